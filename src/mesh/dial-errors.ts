@@ -34,13 +34,16 @@ export interface Unreached {
   readonly words: string
 }
 
+/** Another peer than the expected one answered. libp2p drops the name of noise's error and keeps only its words. */
+const OTHER_PEER = /UnexpectedPeer|does not match expected remote identity key/
+
 const kinds: readonly { readonly kind: UnreachedKind; readonly pattern: RegExp; readonly words: string }[] = [
   { kind: 'handshake', pattern: new RegExp(NO_HANDSHAKE), words: NO_HANDSHAKE },
   { kind: 'refused', pattern: /ECONNREFUSED/, words: 'connection refused' },
   { kind: 'no_route', pattern: /EHOSTUNREACH|ENETUNREACH|EADDRNOTAVAIL/, words: 'no route to this address' },
   { kind: 'name_not_found', pattern: /ENOTFOUND|EAI_AGAIN|EAI_NONAME|failed to lookup/, words: 'name not found' },
   { kind: 'no_answer', pattern: /NoAnswerError|ETIMEDOUT|timed? ?out|aborted/i, words: 'no answer' },
-  { kind: 'other_peer', pattern: /UnexpectedPeer|dial self/, words: 'another peer answered' },
+  { kind: 'other_peer', pattern: new RegExp(`${OTHER_PEER.source}|dial self`), words: 'another peer answered' },
   {
     kind: 'handshake',
     pattern: /InvalidCryptoExchange|EncryptionFailed|ECONNRESET|closed|reset|unexpected end/i,
@@ -67,6 +70,6 @@ export function isGone(error: unknown): boolean {
 export function isRefusal(error: unknown): boolean {
   if (error instanceof AggregateError && error.errors.length > 0) return error.errors.every(isRefusal)
   const text = allMessages(error)
-  if (/UnexpectedPeer|InvalidCryptoExchange/.test(text)) return true
+  if (OTHER_PEER.test(text)) return true
   return text.includes('ECONNREFUSED') && !/timed? ?out|EHOSTUNREACH|ENETUNREACH/i.test(text)
 }

@@ -7,6 +7,7 @@
 import { Socket } from 'node:net'
 import { expect, it, vi } from 'vitest'
 import { AddressBook } from '../../src/mesh/address-book.ts'
+import { isRefusal, whyUnreached } from '../../src/mesh/dial-errors.ts'
 import { Gate } from '../../src/mesh/gate.ts'
 import { watchGossip } from '../../src/mesh/gossip-watch.ts'
 import { type Node, startNode, topicOf } from '../../src/mesh/node.ts'
@@ -97,5 +98,16 @@ it('the receiver of small messages does not answer each one with a window update
     } finally {
       write.mockRestore()
     }
+  })
+})
+
+it('a peer counts as gone if a peer with another ID answers at its address', async () => {
+  const gone = await openNode()
+  await gone.stop()
+  await withPair(async (a, b) => {
+    const addresses = b.getMultiaddrs().map((one) => one.decapsulate('/p2p').encapsulate(`/p2p/${gone.peerId}`))
+    const error = await a.dial(addresses).catch((error: unknown) => error)
+    expect(whyUnreached(error).kind).toBe('other_peer')
+    expect(isRefusal(error)).toBe(true)
   })
 })

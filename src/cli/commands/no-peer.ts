@@ -45,7 +45,8 @@ const remedies: Readonly<Record<Problem, (search: Search) => string>> = {
   no_answer: () => 'no answer. A firewall drops the packets, or the host is down',
   no_route: () => 'no route to this address. Use one that this host can reach',
   name_not_found: () => 'name not found. Check the spelling, or use the IP address',
-  other_peer: () => 'this is the address of the command itself',
+  other_peer: () =>
+    'this is the address of the command itself, or of a peer with another ID. Check the port and the ID',
   handshake: ({ hasSecret }) =>
     hasSecret
       ? 'the peer has another secret, or none. Use the same --secret-file everywhere'
