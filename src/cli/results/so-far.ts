@@ -5,7 +5,7 @@ import { latenciesOf } from './latency-log.ts'
 import type { Observation } from './observed.ts'
 import { perfRowsOf } from './perf-log.ts'
 import type { ResultFolder } from './read.ts'
-import { PlanRecord } from './record.ts'
+import { PlanRecord, type StageRecord } from './record.ts'
 import { summaryOf } from './summary.ts'
 import type { RunSummary } from './summary-schema.ts'
 import type { ResultsEnd } from './types.ts'
@@ -30,6 +30,10 @@ export class ResultsSoFar {
   /** Adds a report that no decision contained. */
   addUndelivered(report: StageReport): void {
     this.#record.addUndelivered(report)
+  }
+
+  get stages(): readonly StageRecord[] {
+    return this.#record.stages
   }
 
   summary(end: ResultsEnd): RunSummary {

@@ -9,9 +9,10 @@ import {
   totalOf,
   valueAtPercentile,
 } from '../shared/histogram.ts'
+import { binsByOp } from '../shared/latency-bins.ts'
 import { BUCKET_LABELS, bucketOf } from '../shared/sizes.ts'
 import { addCounts } from '../shared/stats.ts'
-import type { GroupSample, OpStats, PerfSample } from '../shared/types.ts'
+import type { GroupSample, LatencyBins, OpStats, PerfSample } from '../shared/types.ts'
 import type { FioDocument, FioJobFigures, FioLatency } from './output.ts'
 
 const TRANSFERS = ['read', 'write', 'trim'] as const
@@ -77,6 +78,11 @@ function countsOf({ bins }: FioLatency): Float64Array {
     counts[at] = (counts[at] ?? 0) + count
   }
   return counts
+}
+
+export function latenciesOf({ jobs }: FioDocument): LatencyBins[] {
+  const ops = jobs.flatMap(opsOf).filter(({ latency }) => latency.N > 0)
+  return binsByOp(ops.map(({ op, latency }) => ({ op, totalNs: latency.mean * latency.N, counts: countsOf(latency) })))
 }
 
 /** The longest measured time of any operation, in seconds. */

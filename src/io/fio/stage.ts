@@ -9,7 +9,7 @@ import { beginAt } from '../system/begin.ts'
 import { now } from '../system/clock.ts'
 import { measureCpu } from '../system/cpu.ts'
 import { type PlacedJob, placeJob } from './check.ts'
-import { etaOf, FioSamples, secondsOf, statsOf, totalsOf } from './figures.ts'
+import { etaOf, FioSamples, latenciesOf, secondsOf, statsOf, totalsOf } from './figures.ts'
 import { optionOf } from './job-file.ts'
 import type { FioDocument } from './output.ts'
 import { type FioEnd, FioRun } from './run.ts'
@@ -101,6 +101,7 @@ export class FioStages {
         bytesPerSecond: sample.bytes / length,
         p99Ns: sample.p99Ns,
         done: left === null ? null : seconds / (seconds + left),
+        latencies: latenciesOf(document),
       })
     }
     const onAbort = (): void => void run.stop()

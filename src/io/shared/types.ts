@@ -435,6 +435,17 @@ export interface StageProgress {
   readonly done: number | null
   /** Why operations failed so far: the reason that most lanes met. Empty if none failed. */
   readonly failure?: string | undefined
+  /** Since the end of the warm-up. */
+  readonly latencies?: readonly LatencyBins[] | undefined
+}
+
+/** Operations of one kind by latency, see latency-bins.ts. */
+export interface LatencyBins {
+  readonly op: string
+  readonly totalNs: number
+  /** The bin of `counts[0]`: empty bins at both ends are left out. */
+  readonly first: number
+  readonly counts: readonly number[]
 }
 
 /** What the operator of this node allows. */

@@ -2,9 +2,10 @@
 
 import { type Board, HEAD, OPS, onePerThread, SUM, WARM } from '../lanes/board.ts'
 import { encodeHistogram, HISTOGRAM_LENGTH, totalOf } from '../shared/histogram.ts'
+import { binsByOp } from '../shared/latency-bins.ts'
 import { BUCKET_LABELS, BUCKETS } from '../shared/sizes.ts'
 import { addCounts, byOpAndBucket } from '../shared/stats.ts'
-import type { Measuring, OpStats } from '../shared/types.ts'
+import type { LatencyBins, Measuring, OpStats } from '../shared/types.ts'
 
 export interface Totals {
   readonly ops: number
@@ -97,6 +98,21 @@ export function loadOf(
       bytes: firstDone.reduce((sum, one) => sum + one.bytes, 0),
     },
   }
+}
+
+/** Latencies so far, without the warm-up. */
+export function latenciesOf(boards: readonly Board[]): LatencyBins[] {
+  const threads = Map.groupBy(boards, ({ fine }) => fine.buffer)
+  const histograms = [...onePerThread(boards)].flatMap(({ slotOf, fine }) =>
+    [...slotOf].flatMap((slot, key) => {
+      if (slot === 0) return []
+      const lanes = threads.get(fine.buffer) ?? []
+      const totalNs = lanes.reduce((sum, { sums }) => sum + (sums[(slot - 1) * SUM.LENGTH + SUM.NS] ?? 0), 0)
+      const counts = fine.subarray((slot - 1) * HISTOGRAM_LENGTH, slot * HISTOGRAM_LENGTH)
+      return [{ op: OPS[Math.floor(key / BUCKETS)] ?? '', totalNs, counts }]
+    }),
+  )
+  return binsByOp(histograms)
 }
 
 /** Exact sums over all lanes, by op and size bucket. */

@@ -14,7 +14,7 @@ import type { EndpointTotals, RunOptions, StageContext, StageResult } from '../s
 import { now, sleep } from '../system/clock.ts'
 import { clockReadNs } from '../system/clock-cost.ts'
 import type { Device } from './devices.ts'
-import { collectStats, headSum, loadOf, measuredSeconds, totalsOf, warmupOf } from './gauge.ts'
+import { collectStats, headSum, latenciesOf, loadOf, measuredSeconds, totalsOf, warmupOf } from './gauge.ts'
 import { describeLate } from './late-ops.ts'
 import type { Launched } from './launched.ts'
 import { IntervalGauge, PerfLog } from './samples.ts'
@@ -165,6 +165,7 @@ export class LaneWatch {
       p99Ns: interval.p99Ns,
       done: this.#doneShare((at - startAt) / 1000),
       failure: joinFailures(this.#errors.values())[0]?.reason ?? '',
+      latencies: latenciesOf(this.#boards),
     })
   }
 
