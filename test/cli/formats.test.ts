@@ -5,14 +5,15 @@
  */
 
 import { execFile } from 'node:child_process'
-import { chmod, cp, mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
+import { chmod, cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { deflateSync, inflateSync } from 'node:zlib'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { readSecret } from '../../src/cli/commands/mesh-options.ts'
-import { type RunSummary, readResults, readSummary, renderTable, reportOf } from '../../src/cli/mod.ts'
+import { type RunSummary, readResults, readSummary, rebuildResults, renderTable, reportOf } from '../../src/cli/mod.ts'
 
 const samples = fileURLToPath(new URL('./formats/', import.meta.url))
 const main = fileURLToPath(new URL('../../src/cli/main.ts', import.meta.url))
@@ -44,6 +45,15 @@ async function original(name: string): Promise<RunSummary> {
   return JSON.parse(await readFile(path.join(samples, name, 'summary.json'), 'utf8'))
 }
 
+/** Adds a key to every object, also in the packed result of a report. */
+function withLaterKeys(json: string): string {
+  const extended = JSON.parse(json, (key, value) => {
+    if (key !== 'result') return value?.constructor === Object ? { ...value, later: [1] } : value
+    return deflateSync(withLaterKeys(inflateSync(Buffer.from(value, 'base64')).toString())).toString('base64')
+  })
+  return JSON.stringify(extended)
+}
+
 const TWO = ['agent-1', 'agent-2']
 const THREE = [...TWO, 'agent-3']
 const USUAL = ['preflight', 'prepare', 'read', 'mixed', 'cleanup']
@@ -71,6 +81,20 @@ describe.each([
     }
     const { figures } = figuresOf(JSON.parse(await paceline('report', name, '--json')))
     expect(figures).toEqual(figuresOf(await original(name)).figures)
+  })
+
+  it('has the same results with keys that this version does not know', async () => {
+    const dir = path.join(folder, name)
+    const before = await readResults(dir)
+    for (const file of await readdir(dir, { recursive: true })) {
+      if (!/\.jsonl?$/.test(file)) continue
+      const text = await readFile(path.join(dir, file), 'utf8')
+      const extended = file.endsWith('.json') ? withLaterKeys(text) : text.replace(/.+/g, withLaterKeys)
+      await writeFile(path.join(dir, file), extended)
+    }
+    expect(await readResults(dir)).toEqual(before)
+    await rm(path.join(dir, 'summary.json'))
+    expect(figuresOf(await rebuildResults(dir)).figures).toEqual(figuresOf(before.summary).figures)
   })
 
   it('can be read with the exports of the package', async () => {

@@ -102,7 +102,7 @@ describe('results sent between peers', () => {
       bomb,
       'A'.repeat(9 << 20),
       pack(null),
-      pack({ ...result, extra: 1 }),
+      pack({ ...result, stats: undefined }),
       pack({ ...result, seconds: -1 }),
       pack({ ...result, stats: [{ ...first, histogram: 'AAAA' }] }),
       pack({ ...result, stats: [{ ...first, bucket: 'zero' }] }),

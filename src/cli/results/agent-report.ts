@@ -14,7 +14,7 @@ export interface AgentReport {
 }
 
 export const agentReportSchema = z
-  .strictObject({
+  .object({
     agent: z.string().max(256),
     sequence: z.number().int().min(1),
     late: z.boolean(),

@@ -9,7 +9,7 @@ import type { MeshEvent } from '../../mesh/mod.ts'
 const name = z.string().max(256)
 const REASON_MAX = 1000
 
-export const observationSchema = z.strictObject({
+export const observationSchema = z.object({
   /** The observing peer, and the time, ms. */
   by: name,
   at: z.number(),

@@ -35,14 +35,14 @@ export interface Outage {
   readonly until: number
 }
 
-const envelope = z.strictObject({
+const envelope = z.object({
   /** Also in the result, which takes longer to read. Missing in reports of format 1. */
   startedAt: z.number().optional(),
   offsetMs: z.number(),
   about: aboutSchema,
   load: stepLoadSchema.optional(),
   skipped: z.string().max(1000).optional(),
-  outages: z.array(z.strictObject({ from: z.number(), until: z.number() })).optional(),
+  outages: z.array(z.object({ from: z.number(), until: z.number() })).optional(),
   /** Text of `encodeResult`. */
   result: z.string(),
 })

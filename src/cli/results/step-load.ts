@@ -8,7 +8,7 @@ import { mergeIgnoringBucket, sumOfCounts } from './by-op.ts'
 import { isSteady } from './steady.ts'
 
 /** One agent's part. It is in its report beside the whole result, which takes longer to read. */
-export const stepLoadSchema = z.strictObject({
+export const stepLoadSchema = z.object({
   ops: z.number(),
   seconds: z.number(),
   /** Of all operations, see OpStats. */

@@ -10,7 +10,7 @@ const number = z.number()
 const text = z.string().max(100_000)
 const names = z.array(text)
 
-export const figuresSchema = z.strictObject({
+export const figuresSchema = z.object({
   op: z
     .string()
     .max(20)
@@ -30,10 +30,10 @@ export const figuresSchema = z.strictObject({
   maxUs: number.describe('highest latency, µs'),
 })
 
-const spread = z.strictObject({ median: number, lowest: number, highest: number })
+const spread = z.object({ median: number, lowest: number, highest: number })
 
-const warmup = z.strictObject({ ops: number, bytes: number, errors: number })
-const done = z.strictObject({ seconds: number, ops: number, bytes: number })
+const warmup = z.object({ ops: number, bytes: number, errors: number })
+const done = z.object({ seconds: number, ops: number, bytes: number })
 
 /** How results were measured. Folders of format 1 may not have these. */
 const measured = {
@@ -58,7 +58,7 @@ const measured = {
   lastDone: done.optional().describe('what all lanes had done when the last one ended'),
 }
 
-export const agentSchema = z.strictObject({
+export const agentSchema = z.object({
   name: text.describe('name of the agent'),
   status: z.enum(['ok', 'failed']).describe('whether its stage succeeded'),
   reason: text.describe('why it failed'),
@@ -74,17 +74,17 @@ export const agentSchema = z.strictObject({
     .describe('from the end of its work to the start of the next stage, ms; null if there was none'),
   ops: z.array(figuresSchema).describe('results by operation'),
   warnings: z.array(text).describe('problems that make the results doubtful'),
-  errors: z.array(z.strictObject({ message: text, count: number })).describe('an example of each kind of error'),
+  errors: z.array(z.object({ message: text, count: number })).describe('an example of each kind of error'),
   exitCode: number.nullable().describe('of a custom command'),
   cpu: z
-    .strictObject({ host: number.nullable(), process: number.nullable() })
+    .object({ host: number.nullable(), process: number.nullable() })
     .describe('CPU use of the host and of the agent, 0 to 1 of all cores'),
   limits: z.array(text).default([]).describe('what limited the speed other than the storage'),
   ...measured,
 })
 
 /** Operations of one kind that failed, all agents together. */
-const failures = z.strictObject({
+const failures = z.object({
   op: z.string().max(20),
   failed: number,
   /** Operations that succeeded or failed. */
@@ -96,7 +96,7 @@ const failures = z.strictObject({
 })
 
 /** What a target is stored on, with the agents that agree about it. */
-const storageSchema = z.strictObject({
+const storageSchema = z.object({
   agents: names,
   uri: text,
   /** Texts are empty if the system didn't say. */
@@ -107,7 +107,7 @@ const storageSchema = z.strictObject({
   createdBy: text.nullable(),
 })
 
-export const stageSchema = z.strictObject({
+export const stageSchema = z.object({
   sequence: number.describe('position in the plan, from 1'),
   name: text.describe('name of the stage'),
   policy: z.enum(['all_or_nothing', 'majority', 'best_effort']).describe('policy of its barrier'),
@@ -124,7 +124,7 @@ export const stageSchema = z.strictObject({
   missing: names.describe('members whose work is not in the results'),
   absent: names.default([]).describe('agents that were lost or excluded in an earlier stage'),
   excluded: z
-    .array(z.strictObject({ name: text, reason: text }))
+    .array(z.object({ name: text, reason: text }))
     .describe('agents excluded at its barrier: `dead`, `failed`, `straggler` or `left`'),
   seconds: number.describe('measured time of the slowest agent; all rates are based on it'),
   waitedMs: number.describe('time from the first ready agent to the release, ms; not included in other results'),
@@ -133,7 +133,7 @@ export const stageSchema = z.strictObject({
     .default(null)
     .describe('time between the first and the last start, ms; null for one agent'),
   outages: z
-    .array(z.strictObject({ agent: text, from: number, until: number }))
+    .array(z.object({ agent: text, from: number, until: number }))
     .default([])
     .describe(
       "agents that were cut off from the others, and when: Unix time in ms by the leader's clock; up to their report",
@@ -150,25 +150,25 @@ export const stageSchema = z.strictObject({
     .default(null)
     .describe('share of the data written that had reached the storage when the stage ended, 0 to 1; null if unknown'),
   endpoints: z
-    .array(z.strictObject({ uri: text, ops: number, bytes: number, errors: number }))
+    .array(z.object({ uri: text, ops: number, bytes: number, errors: number }))
     .default([])
     .describe('operations by endpoint, if the plan has several'),
   failures: z.array(failures).default([]).describe('operations that failed, with the most frequent reasons'),
   jobs: z
-    .array(z.strictObject({ name: text, seconds: number, ops: z.array(figuresSchema) }))
+    .array(z.object({ name: text, seconds: number, ops: z.array(figuresSchema) }))
     .default([])
     .describe('results by section of a fio job'),
   steady: z
-    .strictObject({ rounds: number, window: number, isSteady: z.boolean() })
+    .object({ rounds: number, window: number, isSteady: z.boolean() })
     .nullable()
     .default(null)
     .describe(
       'with `until_steady`, in the last round: rounds so far, how many were compared, whether their rate was steady',
     ),
   repeated: z
-    .strictObject({
+    .object({
       runs: number,
-      ops: z.array(z.strictObject({ op: z.string().max(20), opsPerSecond: spread, p99Us: spread })),
+      ops: z.array(z.object({ op: z.string().max(20), opsPerSecond: spread, p99Us: spread })),
     })
     .nullable()
     .default(null)
@@ -176,7 +176,7 @@ export const stageSchema = z.strictObject({
       'with `repeat` or `until_steady`, in the last run: median and range of all runs, or of the rounds compared',
     ),
   expectations: z
-    .array(z.strictObject({ text, value: text, isMet: z.boolean() }))
+    .array(z.object({ text, value: text, isMet: z.boolean() }))
     .default([])
     .describe(
       'what the plan expects, what was reached, and whether that is enough; in the last run if there are several',
@@ -185,7 +185,7 @@ export const stageSchema = z.strictObject({
   notes: z.array(text).describe('what you should know before you trust the results'),
 })
 
-export const summarySchema = z.strictObject({
+export const summarySchema = z.object({
   format: z.literal([1, FORMAT]).describe('format of the folder; later releases open all older ones'),
   run: text.describe('run ID'),
   plan: number.describe('number of the plan in its run'),
@@ -199,10 +199,10 @@ export const summarySchema = z.strictObject({
   stages: z.array(stageSchema).describe('results by stage'),
   notReached: names.default([]).describe('stages that never started'),
   leaders: z
-    .array(z.strictObject({ fromSequence: number, term: number, name: text }))
+    .array(z.object({ fromSequence: number, term: number, name: text }))
     .describe('leaders, and the first barrier that each decided'),
   machines: z
-    .array(z.strictObject({ name: text, ...aboutSchema.shape }))
+    .array(z.object({ name: text, ...aboutSchema.shape }))
     .default([])
     .describe('program, host and hardware of each agent'),
   storage: z.array(storageSchema).default([]).describe('file system, device and mount point of each target'),

@@ -4,7 +4,7 @@ import { z } from 'zod'
 
 const text = z.string().max(256)
 
-export const aboutSchema = z.strictObject({
+export const aboutSchema = z.object({
   version: text,
   /** "node 24.18.0" or "deno 2.9.6". */
   runtime: text,

@@ -9,10 +9,10 @@ const GROUP_COUNTS = ['ops', 'bytes']
 const GROUP_AMOUNTS = ['meanNs', 'p50Ns', 'p90Ns', 'p99Ns']
 const SHARES = ['user', 'system', 'iowait']
 
-/** Exactly the fields of a sample, each within its bounds. */
+/** Each field of a sample is within its bounds. Later versions may add others. */
 export function isPerfSample(value: unknown): value is PerfSample {
   return (
-    isRecord(value, COUNTS.length + AMOUNTS.length + GROUPS.length + 2) &&
+    isRecord(value) &&
     COUNTS.every((key) => isCount(value[key])) &&
     AMOUNTS.every((key) => isAmount(value[key])) &&
     GROUPS.every((key) => isGroup(value[key])) &&
@@ -23,18 +23,18 @@ export function isPerfSample(value: unknown): value is PerfSample {
 
 function isGroup(value: unknown): boolean {
   return (
-    isRecord(value, GROUP_COUNTS.length + GROUP_AMOUNTS.length) &&
+    isRecord(value) &&
     GROUP_COUNTS.every((key) => isCount(value[key])) &&
     GROUP_AMOUNTS.every((key) => isAmount(value[key]))
   )
 }
 
 function isCpu(value: unknown): boolean {
-  return isRecord(value, SHARES.length) && SHARES.every((key) => isAmount(value[key]) && Number(value[key]) <= 1)
+  return isRecord(value) && SHARES.every((key) => isAmount(value[key]) && Number(value[key]) <= 1)
 }
 
-function isRecord(value: unknown, fields: number): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && Object.keys(value).length === fields
+function isRecord(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null
 }
 
 function isAmount(value: unknown): boolean {

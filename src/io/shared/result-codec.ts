@@ -28,7 +28,7 @@ const part = z.number().min(0).max(1)
 const share = part.nullable()
 
 const opStats = z
-  .strictObject({
+  .object({
     op: z.enum(['get', 'put', 'stat', 'list', 'delete', 'read', 'write', 'trim', 'sync']),
     job: text(1000).exactOptional(),
     bucket: text(32),
@@ -48,7 +48,7 @@ const opStats = z
   })
   .refine((stats) => stats.bucket === BUCKET_LABELS[stats.bucketIndex], 'bucket and bucketIndex disagree')
 
-const measuring = z.strictObject({
+const measuring = z.object({
   latencyFrom: z.enum(['start', 'intended_start']),
   clockReadNs: amount,
   lanes: count,
@@ -61,10 +61,10 @@ const measuring = z.strictObject({
   lagMs: amount,
   timedOut: count,
   stalledMs: amount,
-  firstDone: z.strictObject({ ops: count, bytes: count }),
+  firstDone: z.object({ ops: count, bytes: count }),
 })
 
-const stageResult = z.strictObject({
+const stageResult = z.object({
   status: z.enum(['ok', 'failed']),
   reason: text(4000),
   code: text(64),
@@ -73,34 +73,34 @@ const stageResult = z.strictObject({
   seconds: amount,
   stats: z.array(opStats).max(STATS_MAX),
   endpoints: z
-    .array(z.strictObject({ uri: text(5000), ops: count, bytes: count, errors: count }))
+    .array(z.object({ uri: text(5000), ops: count, bytes: count, errors: count }))
     .max(256)
     .exactOptional(),
   traffic: z
-    .strictObject({
-      devices: z.array(z.strictObject({ id: text(5000), read: count, written: count })).max(DEVICES_MAX),
+    .object({
+      devices: z.array(z.object({ id: text(5000), read: count, written: count })).max(DEVICES_MAX),
       ownRead: count.nullable(),
     })
     .exactOptional(),
-  warmup: z.strictObject({ ops: count, bytes: count, errors: count }),
+  warmup: z.object({ ops: count, bytes: count, errors: count }),
   perf: z.array(z.custom<PerfSample>(isPerfSample, 'is not a sample')).max(PERF_SAMPLES_MAX),
-  objects: z.strictObject({ created: count, existed: count, deleted: count, missing: count }),
+  objects: z.object({ created: count, existed: count, deleted: count, missing: count }),
   repeated: count,
   firstLaneDoneSeconds: amount,
   lastLaneDoneSeconds: amount,
   measuring,
-  cpu: z.strictObject({ host: share, process: share }),
-  errorSamples: z.array(z.strictObject({ message: text(1000), count })).max(64),
+  cpu: z.object({ host: share, process: share }),
+  errorSamples: z.array(z.object({ message: text(1000), count })).max(64),
   /** Results of format 1 don't have it. */
   failures: z
-    .array(z.strictObject({ op: text(32), reason: text(1000), count }))
+    .array(z.object({ op: text(32), reason: text(1000), count }))
     .max(64)
     .default([]),
   warnings: z.array(text(NOTE_CHARS_MAX)).max(WARNINGS_MAX),
   limits: z.array(text(NOTE_CHARS_MAX)).max(LIMITS_MAX),
   storage: z
     .array(
-      z.strictObject({
+      z.object({
         uri: text(5000),
         fileSystem: text(100),
         device: text(5000),
