@@ -61,6 +61,7 @@ const chapters: readonly Chapter[] = [
   { title: '## steps', steps: ['steps'], text: 'One setting with a list of values: see [Load curves](#load-curves).' },
   { title: '## stop_when', steps: ['stop_when'] },
   { title: '## until_steady', steps: ['until_steady'] },
+  { title: '## pace', steps: ['pace'] },
   {
     title: '## expect',
     steps: ['expect'],
@@ -73,7 +74,7 @@ const chapters: readonly Chapter[] = [
   { title: '## distributed', steps: ['distributed'] },
   { title: '### agents[]', steps: ['distributed', 'agents', '[]'] },
   { title: '### stages[]', steps: stage('execute'), only: stageKeys },
-  ...['validation', 'prepare', 'execute', 'hybrid', 'cleanup', 'custom', 'fio', 'replay'].map((type) => ({
+  ...['validation', 'prepare', 'execute', 'hybrid', 'cleanup', 'custom', 'fio', 'replay', 'checkpoint'].map((type) => ({
     title: `#### ${type} stages`,
     steps: stage(type),
     without: type === 'prepare' ? prepareKeys : stageKeys,

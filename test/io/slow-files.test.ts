@@ -43,6 +43,7 @@ function laneFor(work: ExecuteWork): LaneContext {
     sources: [{ kind: 'collections', parts: [{ collection: 0, numbers: null }], mixed: false, sized: true }],
     listings: [],
     replay: null,
+    accelerators: null,
     consumed: {},
     unmade: [],
     kept: { rows: 16, files: 8, folders: 8, shared: 0 },

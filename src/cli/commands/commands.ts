@@ -184,6 +184,16 @@ const replay = command({
     ),
     from: optional('URI', path, 'the old place, which --target replaces (default: the folder that all have in common)'),
     concurrency: optional('N', count(65_536), 'operations at the same time, on each agent (default: 16)'),
+    cacheBlocks: optional(
+      'N',
+      z.string().regex(/^[0-9]{1,9}$/, 'must be a whole number'),
+      'blocks of a KV cache that stay in memory (default: none)',
+    ),
+    blockSize: optional(
+      'SIZE',
+      z.string().regex(/^[0-9.]{1,16} ?[A-Za-z]{0,3}$/, 'must be a size such as 1MiB'),
+      'size of a block of a KV cache (default: 64KiB)',
+    ),
     ...hosts,
     port,
     agents: agents('number of local peers (default: 3)'),
@@ -201,7 +211,7 @@ const replay = command({
     { given: ['hosts', 'hostsFile'], with: ['agents', 'http'], error: oneEach },
   ],
   notes: [
-    'LOG is an operation log of Paceline, sai3-bench or warp, or a result folder with the logs of all agents. With --hosts, ' +
+    'LOG is an operation log of Paceline, sai3-bench or warp, a result folder with the logs of all agents, or a trace of a KV cache. With --hosts, ' +
       'it must be at the same path on every host.',
     ctrlC,
     exitCodes,

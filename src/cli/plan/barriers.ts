@@ -25,12 +25,16 @@ function syncBarrier(sync: WrittenSync | undefined, type: StageType): Setting {
   return { ...settingOf(defaults), ...settingOf(sync[type]) }
 }
 
+/** `isUneven`: members may finish far apart, so the others wait for them unless the plan sets a time. */
 export function resolveBarrier(
   sync: WrittenSync | undefined,
   type: StageType,
   own: WrittenBarrier | undefined,
+  isUneven: boolean,
 ): BarrierSpec {
-  return { ...builtIn, ...syncBarrier(sync, type), ...settingOf(own) }
+  const given = { ...syncBarrier(sync, type), ...settingOf(own) }
+  const isUntimed = isUneven && given.barrierTimeoutMs === undefined && given.stragglerGraceMs === undefined
+  return { ...builtIn, ...given, ...(isUntimed ? { untimed: true } : {}) }
 }
 
 /** Warns about settings that have no effect. */

@@ -2,6 +2,7 @@
 
 import type { BarrierSpec, Wanted } from '../../barrier/mod.ts'
 import {
+  type CheckpointSpec,
   cacheNote,
   jobNames,
   meanBytes,
@@ -11,7 +12,7 @@ import {
   type StageWork,
   treeFiles,
 } from '../../io/mod.ts'
-import { formatBytes, formatCount, formatNanoseconds, formatShare } from '../shared/format.ts'
+import { formatBytes, formatCount, formatGibibytes, formatNanoseconds, formatShare, plural } from '../shared/format.ts'
 import { printable, shellWord } from '../shared/width.ts'
 import { memoryOf } from './memory.ts'
 import { isRepeat } from './repeats.ts'
@@ -135,8 +136,9 @@ function curvesOf({ stages }: Plan): string[] {
     const { name, setting, stopWhen } = curve
     // A fio job has two stages for each step.
     const values = [...new Set(steps.map(({ value }) => value))].join(', ')
-    const { p99AboveMs = null, gainBelow = null, gainSteps = 1 } = stopWhen ?? {}
+    const { p99AboveMs = null, gainBelow = null, gainSteps = 1, busyBelow } = stopWhen ?? {}
     const ends = [
+      ...(busyBelow === undefined ? [] : [`they are less than ${formatShare(busyBelow)} busy`]),
       ...(p99AboveMs === null ? [] : [`p99 is above ${formatNanoseconds(p99AboveMs * 1e6)}`]),
       ...(gainBelow === null
         ? []
@@ -162,12 +164,14 @@ export function renderPlanDescription(description: PlanDescription): string {
   const lines = [`plan ${description.hash.slice(0, 12)}, agents: ${description.agents}`, '']
   for (const { position, name, type, optional, barrier, seconds, work, run } of description.stages) {
     if (run !== null && run.number > 1) continue
-    const times = run === null ? '' : `, ${run.kind === 'round' ? 'at most ' : ''}${run.most} ${run.kind}s`
+    const times = run === null ? '' : `, ${run.kind === 'round' ? 'at most ' : ''}${plural(run.most, run.kind)}`
     const time = seconds === null ? '' : ` for ${seconds} s`
     const grace = barrier.policy === 'majority' ? `, straggler grace ${barrier.stragglerGraceMs / 1000} s` : ''
     const timeout = `timeout ${barrier.barrierTimeoutMs / 1000} s`
     lines.push(`${position} ${name}: ${type}${time}${optional ? ' (optional)' : ''}, ${work}${times}`)
-    lines.push(`    barrier stage-${position}-${name}: ${barrier.policy}${grace}, ${timeout}`)
+    lines.push(
+      `    barrier stage-${position}-${name}: ${barrier.policy}${barrier.untimed === true ? ', waits for all that are alive' : `${grace}, ${timeout}`}`,
+    )
   }
   lines.push('', `objects: ${description.objects} (${formatBytes(description.bytes)})`)
   lines.push(`memory: at most about ${formatBytes(description.memoryBytes)} per agent`)
@@ -196,6 +200,10 @@ interface Shares {
 
 /** Agents that find the same objects share the work; isolated ones make their own. */
 function madeByAll(shares: readonly Shares[]): Made {
+  const [checkpoint] = shares.flatMap(({ work }) => ('checkpoint' in work ? work.checkpoint : undefined) ?? [])
+  if (checkpoint?.stagesAgo === null) {
+    return { objects: checkpoint.ranks ?? shares.reduce((sum, { agents }) => sum + agents, 0), bytes: checkpoint.bytes }
+  }
   // Agents that share objects have one list of sharers, so that it can be a key.
   const known = new Map<unknown, Set<number>>()
   let [objects, bytes] = [0, 0]
@@ -234,6 +242,12 @@ function summary(work: StageWork, { objects, bytes }: Made): string {
     case 'execute':
     case 'hybrid': {
       if (work.replay != null) return replaySummary(work.replay, work.concurrency)
+      if (work.checkpoint !== undefined) return checkpointSummary(work.checkpoint)
+      if (work.pace !== undefined) {
+        const { accelerators, batch, computeMs } = work.pace
+        const each = `${plural(accelerators, 'accelerator')} and ${work.concurrency} lanes per agent`
+        return `batches of ${plural(batch, 'get')}, ${formatNanoseconds(computeMs * 1e6)} of computing each, ${each}`
+      }
       const total = work.ops.reduce((sum, { weight }) => sum + weight, 0)
       const ops = work.ops.map(
         ({ op, weight, size }) =>
@@ -250,6 +264,11 @@ function summary(work: StageWork, { objects, bytes }: Made): string {
     case 'fio':
       return work.phase === 'layout' ? 'creates the files of the next stage' : `fio ${jobNames(work.job).join(', ')}`
   }
+}
+
+function checkpointSummary({ bytes, ranks, stagesAgo }: CheckpointSpec): string {
+  const who = ranks === null ? 'one rank per agent' : plural(ranks, 'rank')
+  return `${stagesAgo === null ? 'writes' : 'reads'} ${formatGibibytes(bytes)} by ${who}`
 }
 
 function replaySummary({ log, speed, target }: ReplaySpec, lanes: number): string {

@@ -1,5 +1,6 @@
 /** Plans: YAML text -> checked, ordered stages. */
 
+export { isNamedLikeTrace } from './ai-loads.ts'
 export { describePlan, type PlanDescription, renderPlanDescription } from './describe.ts'
 export { PlanError, type PlanErrorCode, type PlanProblem } from './errors.ts'
 export { parsePlan, readablePlan, toPlanSpec } from './parse.ts'

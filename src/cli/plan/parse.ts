@@ -3,8 +3,10 @@
 import { createHash } from 'node:crypto'
 import type { PlanSpec, Wanted } from '../../barrier/mod.ts'
 import type { SharingMode } from '../../io/mod.ts'
+import { trainingFault } from './ai-loads.ts'
 import { noteUnusedSettings, resolveBarrier } from './barriers.ts'
 import { checkPlan, isRelative } from './check.ts'
+import type { StageDraft } from './draft.ts'
 import { errorLimitsOf, retriesOf } from './error-handling.ts'
 import type { JobFiles } from './job-files.ts'
 import { opLogName } from './op-log.ts'
@@ -12,7 +14,7 @@ import { alikeAmong, Places } from './places.ts'
 import type { WrittenAgent, WrittenDistributed, WrittenPlan } from './schema.ts'
 import { type StageType, stageTypes } from './schema-stages.ts'
 import { PlanSource } from './source.ts'
-import { impliedStage, impliedStages, readStages, type StageDraft } from './stages.ts'
+import { impliedStage, impliedStages, readStages } from './stages.ts'
 import { type OpTemplate, type PrepareTemplate, readPrepare, readWorkload } from './storage.ts'
 import type { AgentOverride, Plan, PlanStage } from './types.ts'
 import { noteUnused } from './unused.ts'
@@ -46,7 +48,14 @@ export function parsePlan(
   if (drafts.length === 0 && all.length > 0) source.problem(['skip'], 'leaves no stage to run')
   const whole = contextOf(source, written, { prepare, workload, agents, drafts: all })
   // Skipped stages have run before, so their objects exist.
-  const context = { ...whole, drafts, ...totalsOf({ ...whole, drafts }), made: whole.made, puts: whole.puts }
+  const context = {
+    ...whole,
+    drafts,
+    ...totalsOf({ ...whole, drafts }),
+    made: whole.made,
+    puts: whole.puts,
+    blockPuts: whole.blockPuts,
+  }
   checkWork(source, whole)
   noteUnused(source, written, whole)
   const opLog = opLogName(source, written)
@@ -96,7 +105,10 @@ function readOrNull(yaml: string): Plan | null {
 /** If everything but cleanup stages is left out, there is one in any case. */
 function withoutSkipped(all: readonly StageDraft[], skipped: readonly StageType[]): readonly StageDraft[] {
   const drafts = all.filter(({ type }) => !skipped.includes(type))
-  const onlyCleans = stageTypes.every((type) => skipped.includes(type) === (type !== 'cleanup'))
+  // Lists from earlier releases don't name checkpoints.
+  const onlyCleans = stageTypes.every(
+    (type) => type === 'checkpoint' || skipped.includes(type) === (type !== 'cleanup'),
+  )
   return drafts.length === 0 && onlyCleans ? [impliedStage('cleanup')] : drafts
 }
 
@@ -137,7 +149,7 @@ function stageOf(
   const { name, type, optional, timeoutMs } = draft
   const { durationMs, warmupMs } = timesOf(context, draft)
   const isTimed = (type === 'execute' || type === 'hybrid') && durationMs !== null
-  const resolved = resolveBarrier(sync, type, draft.barrier)
+  const resolved = resolveBarrier(sync, type, draft.barrier, type === 'checkpoint' || draft.isEpoch === true)
   // One agent may have more files to lay out. The others wait for it, however long it takes.
   const barrier = draft.fio?.phase === 'layout' ? { ...resolved, untimed: true } : resolved
   return {
@@ -253,8 +265,10 @@ function checkWork(source: PlanSource, context: PlanContext): void {
   for (const draft of new Map(context.drafts.map((one) => [one.path, one])).values()) {
     const { type, path, step } = draft
     const name = step?.curve.name ?? draft.name
-    if (type === 'execute' || type === 'hybrid') {
+    if (type === 'execute' || type === 'hybrid' || type === 'checkpoint') {
       const workload = draft.workload ?? context.workload
+      const fault = trainingFault(draft, workload, (draft.opsPerSecond ?? context.settings.rate.opsPerSecond) !== null)
+      if (fault !== null) source.problem(path, `: stage "${name}": ${fault}`)
       if (workload.length === 0) source.problem(path, `: stage "${name}" needs a workload`)
       else if (workload.every(({ op }) => op.weight === 0)) {
         source.problem(path, `: stage "${name}": all weights are 0, so no operation would run`)

@@ -26,6 +26,7 @@ export interface AgentPlace extends Place, Pick<PlacesContext, 'endpointStrategy
 
 /** The places of all members. Made once for all of them: a plan may have a thousand agents. */
 export class Places {
+  readonly count: number
   readonly #context: PlacesContext
   readonly #overrides: ReadonlyMap<string, AgentOverride>
   /** Agents that see the same target and endpoints. */
@@ -34,6 +35,7 @@ export class Places {
   readonly #finders = new Map<string, ReadonlyMap<string, readonly string[]>>()
 
   constructor(context: PlacesContext, members: readonly string[]) {
+    this.count = members.length
     this.#context = context
     this.#overrides = new Map(context.agents.map((override) => [override.name, override]))
     this.#groups = [...Map.groupBy(members, (name) => JSON.stringify(this.#sharedPlaceOf(name))).values()]

@@ -22,7 +22,7 @@ export interface Series extends Steps {
 
 /** Whether all runs have the same settings, which makes them no load curve. */
 export function isRepeat({ setting }: Pick<LoadCurve, 'setting'>): boolean {
-  return setting === 'round' || setting === 'run'
+  return ['round', 'run', 'epoch', 'checkpoint'].includes(setting)
 }
 
 const roundMs = 60_000

@@ -1,6 +1,7 @@
 /** The keys of stages and barriers. */
 
 import { z } from 'zod'
+import { checkpoint, kvCache, training } from './schema-ai.ts'
 import { expectAny, expectFio, expectOps, repeat, untilSteady } from './schema-repeats.ts'
 import { lanesMax, objectsMax, prepareKeys, workload } from './schema-storage.ts'
 import {
@@ -19,7 +20,17 @@ import {
   uri,
 } from './schema-values.ts'
 
-export const stageTypes = ['validation', 'prepare', 'execute', 'hybrid', 'cleanup', 'custom', 'fio', 'replay'] as const
+export const stageTypes = [
+  'validation',
+  'prepare',
+  'execute',
+  'hybrid',
+  'cleanup',
+  'custom',
+  'fio',
+  'replay',
+  'checkpoint',
+] as const
 export type StageType = (typeof stageTypes)[number]
 
 /** Defaults. */
@@ -82,6 +93,7 @@ export const barrierSync = z.strictObject({
   custom: barrier.optional().describe('For custom stages.'),
   fio: barrier.optional().describe('For fio stages.'),
   replay: barrier.optional().describe('For replay stages.'),
+  checkpoint: barrier.optional().describe('For checkpoint stages.'),
 })
 
 const lanes = count(1, lanesMax).optional().describe('Lanes per agent. Default: those of the plan.')
@@ -96,7 +108,10 @@ export const stepped = {
     .record(
       z
         .string()
-        .regex(/^(concurrency|io_rate|env\.[A-Za-z_][A-Za-z0-9_]*)$/, 'must be concurrency, io_rate or env.NAME'),
+        .regex(
+          /^(concurrency|io_rate|accelerators|env\.[A-Za-z_][A-Za-z0-9_]*)$/,
+          'must be concurrency, io_rate or env.NAME; with a pace, also accelerators',
+        ),
       z.union([oneOf(['auto']), z.array(argument()).min(1).max(stepsMax)], {
         error: ({ input }) => notThis('a list of values', input),
       }),
@@ -151,6 +166,7 @@ const execute = {
   duration: length.optional().describe('How long to measure. Default: that of the plan.'),
   ...loaded,
   ...untilSteady,
+  ...training,
   expected_objects: uncounted,
 }
 const hybrid = {
@@ -209,7 +225,7 @@ const fio = {
 const replay = {
   type: z.literal('replay').describe('Repeats the operations of a log. The agents share them, so each is done once.'),
   log: text('the path of an operation log').describe(
-    'A log of Paceline, sai3-bench or warp, or a result folder with the logs of all agents. The same path on every host.',
+    'A log of Paceline, sai3-bench or warp, a result folder with the logs of all agents, or a trace of a KV cache. The same path on every host.',
   ),
   speed: speed()
     .prefault(1)
@@ -219,6 +235,7 @@ const replay = {
     .optional()
     .describe('What the target takes the place of. Default: the folder that all objects have in common.'),
   concurrency: lanes,
+  ...kvCache,
   ...expectOps,
 }
 
@@ -247,6 +264,7 @@ const flat = z.discriminatedUnion(
     z.strictObject({ ...common, ...custom }),
     z.strictObject({ ...common, ...fio }),
     z.strictObject({ ...common, ...replay }),
+    z.strictObject({ ...common, ...checkpoint }),
   ],
   { error: wrongType },
 )
@@ -262,6 +280,7 @@ const config = z.discriminatedUnion(
     z.strictObject(custom),
     z.strictObject(fio),
     z.strictObject(replay),
+    z.strictObject(checkpoint),
   ],
   { error: wrongType },
 )

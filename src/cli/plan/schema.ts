@@ -5,6 +5,7 @@
 
 import { z } from 'zod'
 import { barrierLimits } from '../../barrier/mod.ts'
+import { training } from './schema-ai.ts'
 import { expectOps, repeat, untilSteady } from './schema-repeats.ts'
 import { barrierSync, environment, stage, stageTypes, stepped } from './schema-stages.ts'
 import { ioRate, lanesMax, multiEndpoint, prepareSection, workload } from './schema-storage.ts'
@@ -127,6 +128,7 @@ export const planSchema = z.strictObject({
   ...stepped,
   ...repeat,
   ...untilSteady,
+  ...training,
   ...expectOps,
   multi_endpoint: multiEndpoint
     .optional()

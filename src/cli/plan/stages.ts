@@ -1,42 +1,18 @@
 /** The stages of a plan: those in `distributed.stages`, or the default ones. */
 
-import type { ReplaySpec, StageWork } from '../../io/mod.ts'
-import { type FioDraft, layoutSuffix, nameFrom, phasesOfGroup, readFio } from './fio.ts'
+import { blockPuts, readCheckpoints, readTraining } from './ai-loads.ts'
+import type { StageDraft } from './draft.ts'
+import { layoutSuffix, nameFrom, phasesOfGroup, readFio } from './fio.ts'
 import type { JobFiles } from './job-files.ts'
 import { expectationsIn, isRepeat, readRepeats, type Series, type WrittenRepeats } from './repeats.ts'
-import type { StageType, WrittenBarrier, WrittenConfig, WrittenStage } from './schema-stages.ts'
+import type { WrittenTraining } from './schema-ai.ts'
+import type { StageType, WrittenConfig, WrittenStage } from './schema-stages.ts'
 import { prepareKeys } from './schema-storage.ts'
 import type { Path } from './schema-walk.ts'
 import type { PlanSource } from './source.ts'
 import { readSteps, type Steps, stepVariables, type WrittenSteps } from './steps.ts'
-import { type OpTemplate, type PrepareTemplate, readPrepare, readWorkload } from './storage.ts'
-import type { CurveStep, Expectation, LoadCurve } from './types.ts'
-
-/** A stage before the settings of single agents are applied. */
-export interface StageDraft {
-  readonly type: StageType
-  readonly name: string
-  readonly optional: boolean
-  readonly barrier: WrittenBarrier | undefined
-  readonly timeoutMs: number | null
-  readonly durationMs: number | null
-  readonly opsMax: number | null
-  readonly concurrency: number | null
-  /** Rate of each agent; null: that of the plan. */
-  readonly opsPerSecond: number | null
-  readonly warmupMs: number | null
-  /** Drop the cached pages of its files before it starts. */
-  readonly dropsCache: boolean
-  readonly prepare: PrepareTemplate | null
-  readonly workload: readonly OpTemplate[] | null
-  readonly custom: Extract<StageWork, { type: 'custom' }> | null
-  readonly fio: FioDraft | null
-  readonly replay: ReplaySpec | null
-  readonly step: CurveStep | null
-  readonly expect: readonly Expectation[]
-  /** Its place in the plan. */
-  readonly path: Path
-}
+import { type PrepareTemplate, readPrepare, readWorkload } from './storage.ts'
+import type { Expectation, LoadCurve } from './types.ts'
 
 const completions: Readonly<Record<StageType, string>> = {
   validation: 'validation_passed',
@@ -47,6 +23,7 @@ const completions: Readonly<Record<StageType, string>> = {
   custom: 'script_exit',
   fio: 'script_exit',
   replay: 'tasks_done',
+  checkpoint: 'tasks_done',
 }
 
 /** Other types accept `duration_or_tasks` too, as sai3-bench does. This is what ends them. */
@@ -93,7 +70,7 @@ export function readStages(
 /** For a plan without stages: validation, prepare and execute if there is something to do, cleanup if wanted. */
 export function impliedStages(
   source: PlanSource,
-  written: WrittenSteps & WrittenRepeats,
+  written: WrittenSteps & WrittenRepeats & WrittenTraining,
   prepare: PrepareTemplate | null,
   hasWorkload: boolean,
 ): StageDraft[] {
@@ -104,7 +81,7 @@ export function impliedStages(
   if (prepare?.cleanup === true) types.push('cleanup')
   return types.flatMap((type) => {
     const draft = impliedStage(type)
-    return type === 'execute' ? repeated(source, written, [], [draft]) : [draft]
+    return type === 'execute' ? readTraining(source, written, [], repeated(source, written, [], [draft])) : [draft]
   })
 }
 
@@ -170,7 +147,7 @@ function readStage(
         dropsCache: config.cache === 'drop',
         workload: workload === null ? null : readWorkload(source, workload, [...within, 'workload'], prefixShards),
       }
-      return repeated(source, config, within, [own])
+      return readTraining(source, config, within, repeated(source, config, within, [own]))
     }
     case 'custom': {
       const { command, args, env, timeout } = config
@@ -191,8 +168,12 @@ function readStage(
       if (!log.startsWith('/')) source.problem([...within, 'log'], `must be a full path, such as /data/${log}`)
       if (from !== undefined && target === undefined) source.problem([...within, 'from'], 'needs a target')
       const replay = { log, speed, target: target ?? null, from: from ?? null }
-      return [{ ...common, concurrency, replay, expect: expectationsIn(config) }]
+      const puts = blockPuts(replay, config.cache_blocks !== undefined || source.has([...within, 'block_size']))
+      const kvCache = { puts, blockBytes: config.block_size, memoryBlocks: config.cache_blocks ?? null }
+      return [{ ...common, concurrency, replay, kvCache, expect: expectationsIn(config) }]
     }
+    case 'checkpoint':
+      return readCheckpoints(source, config, within, common)
     default:
       return [{ ...common, concurrency }]
   }

@@ -1,13 +1,14 @@
 /** The steps of a load curve: a stage runs once for each value of one setting. */
 
 import { parseCount } from './quantities.ts'
+import { acceleratorsMax, type WrittenTraining } from './schema-ai.ts'
 import { lanesMax } from './schema-storage.ts'
 import { rateMax } from './schema-values.ts'
 import type { Path } from './schema-walk.ts'
 import type { PlanSource } from './source.ts'
 import type { CurveStep, LoadCurve, StopRule } from './types.ts'
 
-export interface WrittenSteps {
+export interface WrittenSteps extends Pick<WrittenTraining, 'pace'> {
   readonly steps?: Readonly<Record<string, 'auto' | readonly string[]>> | undefined
   readonly stop_when?: { readonly p99_above?: number | undefined; readonly gain_below?: number | undefined } | undefined
 }
@@ -42,7 +43,7 @@ export function readSteps(source: PlanSource, written: WrittenSteps, at: Path, t
   }
   const [setting, ...others] = Object.keys(steps)
   if (setting === undefined || others.length > 0) {
-    source.problem([...at, 'steps'], 'must have one setting: concurrency, io_rate or env.NAME')
+    source.problem([...at, 'steps'], 'must have one setting: concurrency, io_rate, accelerators or env.NAME')
     return null
   }
   const path = [...at, 'steps', setting]
@@ -52,11 +53,19 @@ export function readSteps(source: PlanSource, written: WrittenSteps, at: Path, t
     source.problem(path, `has no effect on stages of type ${type}: use ${possible}`)
     return null
   }
+  if (setting === 'accelerators' && written.pace === undefined) {
+    source.problem(path, 'needs an execute stage with a pace, such as pace: { batch: 7, compute: 162ms }')
+  }
   const listed = steps[setting] ?? []
   const own =
     rule === undefined ? null : { p99AboveMs: rule.p99_above ?? null, gainBelow: rule.gain_below ?? null, gainSteps: 1 }
   if (listed !== 'auto') return { setting, values: readValues(source, setting, listed, path), stopWhen: own }
-  if (setting !== 'concurrency') source.problem(path, 'must be a list of values: only concurrency can be auto')
+  if (setting === 'accelerators') {
+    const stopWhen = { ...(own ?? { ...autoRule, gainBelow: null }), busyBelow: written.pace?.needed ?? 0 }
+    return { setting, values: autoLanes, stopWhen }
+  }
+  if (setting !== 'concurrency')
+    source.problem(path, 'must be a list of values: only concurrency can be auto, and accelerators with a pace')
   return { setting, values: autoLanes, stopWhen: own ?? autoRule }
 }
 
@@ -71,7 +80,7 @@ function readValues(source: PlanSource, setting: string, written: readonly strin
 /** Numbers without separators: "1,000" is 1000. */
 function readValue(source: PlanSource, setting: string, text: string, path: Path): string {
   if (variable.test(setting)) return text
-  const max = setting === 'concurrency' ? lanesMax : rateMax
+  const max = { concurrency: lanesMax, accelerators: acceleratorsMax }[setting] ?? rateMax
   const value = parseCount(text) ?? 0
   if (value < 1 || value > max) source.problem(path, `must be a whole number from 1 to ${max}, not ${text}`)
   return String(value)

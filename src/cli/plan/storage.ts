@@ -259,6 +259,6 @@ export function isBelow(uri: string, folder: string): boolean {
 /** For plans without a target. No storage accepts it, so the first stage fails, and its message shows the path. */
 export const nowhere = './'
 
-function asFolder(uri: string): string {
+export function asFolder(uri: string): string {
   return uri === '' || uri.endsWith('/') ? uri : `${uri}/`
 }

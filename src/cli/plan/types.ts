@@ -18,7 +18,7 @@ export interface AgentOverride {
 export interface LoadCurve {
   /** Name of the stage in the plan. */
   readonly name: string
-  /** `concurrency`, `io_rate` or `env.NAME`; `round` or `run` if all settings stay the same. */
+  /** `concurrency`, `io_rate`, `accelerators` or `env.NAME`; `round`, `run`, `epoch` or `checkpoint` if all settings stay the same. */
   readonly setting: string
   /** Null: all steps run. */
   readonly stopWhen: StopRule | null
@@ -32,6 +32,8 @@ export interface StopRule {
   /** In this many steps in a row. One slow step may be chance. */
   readonly gainSteps: number
   readonly steady?: SteadyRule
+  /** The accelerators computed for less than this share of the time, 0..1. */
+  readonly busyBelow?: number
 }
 
 /** The last rounds are steady if their rates differ by at most `range`, and rise or fall by at most `slope`: shares of their mean. */
@@ -60,7 +62,16 @@ export interface CurveStep {
 export interface PlanStage {
   /** Counts from 1; also the sequence of the barrier at its end. */
   readonly position: number
-  readonly type: 'validation' | 'prepare' | 'execute' | 'hybrid' | 'cleanup' | 'custom' | 'fio' | 'replay'
+  readonly type:
+    | 'validation'
+    | 'prepare'
+    | 'execute'
+    | 'hybrid'
+    | 'cleanup'
+    | 'custom'
+    | 'fio'
+    | 'replay'
+    | 'checkpoint'
   readonly name: string
   /** What the barrier core needs to know. */
   readonly spec: StageSpec

@@ -1,8 +1,8 @@
 /** Warns about parts of a valid plan that have no effect. */
 
+import type { StageDraft } from './draft.ts'
 import type { WrittenPlan } from './schema.ts'
 import type { PlanSource } from './source.ts'
-import type { StageDraft } from './stages.ts'
 import { isBelow } from './storage.ts'
 import type { PlanContext } from './work.ts'
 
@@ -10,7 +10,7 @@ export function noteUnused(source: PlanSource, written: WrittenPlan, context: Pl
   noteObjects(source, context)
   if (written.distributed.stages !== undefined) {
     noteSections(source, context)
-    for (const key of ['steps', 'repeat', 'until_steady', 'expect'] as const) {
+    for (const key of ['steps', 'repeat', 'until_steady', 'expect', 'pace', 'epochs'] as const) {
       if (written[key] !== undefined) source.notice([key], 'has no effect: put it into a stage')
     }
   } else if (context.drafts.length === 1) {

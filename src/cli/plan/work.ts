@@ -11,10 +11,18 @@ import {
   treeFiles,
   type ValidationWork,
 } from '../../io/mod.ts'
+import type { StageDraft } from './draft.ts'
 import type { AgentPlace, Place, PlacesContext } from './places.ts'
-import type { StageDraft } from './stages.ts'
 import { stepEnvironment } from './steps.ts'
-import { expandObjects, expandOps, expandTree, type OpTemplate, type PrepareTemplate } from './storage.ts'
+import {
+  expandObjects,
+  expandOps,
+  expandTree,
+  isBelow,
+  nowhere,
+  type OpTemplate,
+  type PrepareTemplate,
+} from './storage.ts'
 
 type WorkSettings = Pick<
   ExecuteWork,
@@ -47,6 +55,8 @@ export interface PlanContext extends PlacesContext {
   readonly operations: readonly OpTemplate[]
   /** If no stage puts anything, the puts of the plan's workload: an earlier plan of the run has done them. */
   readonly puts: readonly OpTemplate[]
+  /** The puts of replays, if their logs turn out to be traces of KV caches. */
+  readonly blockPuts: readonly OpTemplate[]
 }
 
 /** What all stages together make and do. */
@@ -54,14 +64,17 @@ export function totalsOf({
   drafts,
   prepare,
   workload,
-}: Pick<PlanContext, 'drafts' | 'prepare' | 'workload'>): Pick<PlanContext, 'made' | 'operations' | 'puts'> {
+}: Pick<PlanContext, 'drafts' | 'prepare' | 'workload'>): Pick<
+  PlanContext,
+  'made' | 'operations' | 'puts' | 'blockPuts'
+> {
   const prepares = drafts.filter(({ type }) => type === 'prepare')
   const made = [...new Set(prepares.length === 0 ? [prepare] : prepares.map((draft) => draft.prepare ?? prepare))]
-  const working = drafts.filter(({ type }) => type === 'execute' || type === 'hybrid')
-  const own = working.flatMap((draft) => draft.workload ?? [])
+  const working = drafts.filter(({ type }) => type === 'execute' || type === 'hybrid' || type === 'checkpoint')
+  const own = [...new Set(working.flatMap((draft) => draft.workload ?? []))]
   const operations = working.some((draft) => draft.workload === null) ? [...workload, ...own] : own
   const puts = (working.length > 0 ? operations : workload).filter(({ op }) => op.op === 'put')
-  return { made, operations, puts }
+  return { made, operations, puts, blockPuts: drafts.flatMap(({ kvCache }) => kvCache?.puts ?? []) }
 }
 
 export function workOf(context: PlanContext, draft: StageDraft, place: AgentPlace): StageWork {
@@ -86,13 +99,16 @@ export function workOf(context: PlanContext, draft: StageDraft, place: AgentPlac
       const modes = [context.prepare, ...context.made].map((prepare) => prepare?.cleanupMode ?? 'tolerant')
       const mode = modes.find((one) => one !== 'tolerant') ?? 'tolerant'
       const { sharing } = context.settings
-      const putUris = putUrisOf(context, place)
-      const putSharers = place.members.sharersOf(place, 'puts', (at) => putUrisOf(context, at))
+      const urisAt = (at: Place): string[] => [...putUrisOf(context, at), ...blockFolders(context.blockPuts, at)]
+      const putUris = urisAt(place)
+      const putSharers = place.members.sharersOf(place, 'puts', urisAt)
       const sharers = putSharers === undefined ? {} : { putSharers }
       return { type: 'cleanup', objects, trees, putUris, putsAreLiteral: true, ...sharers, sharing, concurrency, mode }
     }
     case 'replay':
       return replayWork(context, draft, place, concurrency)
+    case 'checkpoint':
+      return checkpointWork(context, draft, place)
     case 'custom':
       return withEnvironment(draft.custom ?? noCommand, place, draft)
     case 'fio':
@@ -124,8 +140,9 @@ function jobsOf({ drafts }: PlanContext): StageDraft[] {
 /** The times of an execute or hybrid stage. `durationMs` is null if only a number of operations ends it. */
 export function timesOf(
   context: Pick<PlanContext, 'durationMs' | 'warmupMs'>,
-  { type, durationMs, opsMax, warmupMs }: StageDraft,
+  { type, durationMs, opsMax, warmupMs, isEpoch }: StageDraft,
 ): { durationMs: number | null; warmupMs: number } {
+  if (isEpoch === true || type === 'checkpoint') return { durationMs: null, warmupMs: 0 }
   const isUntimed = type === 'hybrid' && durationMs === null && opsMax !== null
   return { durationMs: isUntimed ? null : (durationMs ?? context.durationMs), warmupMs: warmupMs ?? context.warmupMs }
 }
@@ -160,6 +177,8 @@ function executeWork(context: PlanContext, draft: StageDraft, place: AgentPlace,
     prepared: objects,
     trees,
     endpointStrategy: place.endpointStrategy,
+    ...(draft.pace === undefined ? {} : { pace: draft.pace }),
+    ...(draft.isEpoch === true ? { isEpoch: true } : {}),
     ...(draft.dropsCache ? { dropsCache: true } : {}),
     ...(place.endpoints !== null && place.endpoints.length > 1 ? { endpoints: place.endpoints } : {}),
   }
@@ -167,6 +186,7 @@ function executeWork(context: PlanContext, draft: StageDraft, place: AgentPlace,
 
 /** Its operations, their number and their places are only known where the log is. */
 function replayWork(context: PlanContext, draft: StageDraft, place: AgentPlace, concurrency: number): StageWork {
+  const { puts = [], blockBytes = 0, memoryBlocks = null } = draft.kvCache ?? {}
   return {
     ...executeWork(context, { ...draft, workload: [] }, place, concurrency),
     type: 'hybrid',
@@ -175,7 +195,36 @@ function replayWork(context: PlanContext, draft: StageDraft, place: AgentPlace, 
     rate: { opsPerSecond: null, arrivals: 'fixed' },
     verify: false,
     replay: draft.replay,
+    kvCache: { folders: blockFolders(puts, place), blockBytes, memoryBlocks },
   }
+}
+
+function blockFolders(puts: readonly OpTemplate[], place: Place): string[] {
+  return expandOps(puts, place).flatMap(({ uris }) => uris.filter((uri) => !uri.startsWith(nowhere)))
+}
+
+function checkpointWork(context: PlanContext, draft: StageDraft, place: AgentPlace): StageWork {
+  const { checkpoint, timeoutMs, workload } = draft
+  if (checkpoint === undefined || workload === null || timeoutMs === null) throw new TypeError('Not a checkpoint')
+  const urisAt = (at: Place): string[] => expandOps(workload, at).flatMap(({ uris }) => uris)
+  const sharers = place.members.sharersOf(place, `checkpoints ${workload[0]?.path}`, urisAt)
+  return {
+    ...executeWork(context, draft, place, Math.ceil((checkpoint.ranks ?? 1) / place.members.count)),
+    rate: { opsPerSecond: null, arrivals: 'fixed' },
+    // A part may take minutes, and a checkpoint needs all of them.
+    opTimeoutMs: timeoutMs,
+    errorShareMax: 0,
+    checkpoint: { ...checkpoint, ...(sharers === undefined ? {} : { sharers }) },
+  }
+}
+
+/** Bytes of the checkpoints on one agent's storage. */
+function checkpointBytes({ drafts, settings }: PlanContext, { members }: AgentPlace): number {
+  return drafts.reduce((sum, { checkpoint }) => {
+    if (checkpoint === undefined || checkpoint.stagesAgo !== null) return sum
+    const ranks = checkpoint.ranks ?? members.count
+    return sum + checkpoint.bytes * (settings.sharing === 'isolated' ? Math.ceil(ranks / members.count) / ranks : 1)
+  }, 0)
 }
 
 function setsOf(
@@ -204,7 +253,10 @@ function targetsOf(context: PlanContext, place: AgentPlace): Pick<ValidationWork
     if (range !== null) target.ranges.add(range)
   }
   for (const { baseUris } of [...objects, ...trees]) for (const uri of baseUris) add(uri, true)
-  for (const { replay } of context.drafts) if (replay?.target != null) add(replay.target, true)
+  for (const { replay, kvCache } of context.drafts) {
+    for (const uri of replay?.target == null ? blockFolders(kvCache?.puts ?? [], place) : [replay.target])
+      add(uri, true)
+  }
   for (const op of expandOps(context.operations, place)) {
     const folders = patternsOf(op).map(({ folder }) => folder)
     // A folder that prepare creates through one endpoint doesn't exist yet on the others either.
@@ -222,13 +274,20 @@ function targetsOf(context: PlanContext, place: AgentPlace): Pick<ValidationWork
       writes,
       ...(ranges.size === 0 ? {} : { ranges: [...ranges] }),
     })),
-    bytesNeeded: Math.round(bytesNeeded),
+    bytesNeeded: Math.round(bytesNeeded + checkpointBytes(context, place)),
   }
 }
 
 export function usedPlaces(context: PlanContext, place: AgentPlace): ValidationWork['targets'] {
   const logs = context.drafts.flatMap(({ replay }) => replay?.log ?? [])
-  return [...targetsOf(context, place).targets, ...logs.map((log) => ({ uri: `file://${log}`, writes: false }))]
+  const { targets } = targetsOf(context, place)
+  // A cleanup looks for blocks even if their replay is skipped.
+  const blocks = blockFolders(context.blockPuts, place).filter((uri) => !targets.some((one) => isBelow(uri, one.uri)))
+  return [
+    ...targets,
+    ...blocks.map((uri) => ({ uri, writes: true })),
+    ...logs.map((log) => ({ uri: `file://${log}`, writes: false })),
+  ]
 }
 
 /** Logs that must exist before the run. A command may still write those of later stages. */

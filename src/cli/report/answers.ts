@@ -2,7 +2,7 @@
 
 import { isRepeat, type PlanStage } from '../plan/mod.ts'
 import type { StageSummary } from '../results/mod.ts'
-import { formatNanoseconds, formatRate } from '../shared/format.ts'
+import { formatNanoseconds, formatRate, plural } from '../shared/format.ts'
 import type { Expected, RepeatReport } from './types.ts'
 
 type Planned = readonly Partial<Pick<PlanStage, 'step'>>[]
@@ -11,6 +11,9 @@ type Planned = readonly Partial<Pick<PlanStage, 'step'>>[]
 export function repeatsOf(stages: readonly StageSummary[], planned: Planned): RepeatReport[] {
   const runs = stages.flatMap((stage) => {
     const step = planned[stage.sequence - 1]?.step ?? null
+    // Checkpoints and epochs with a pace have tables of their own.
+    if (stage.checkpoint !== undefined || (stage.accelerators !== undefined && step?.curve.setting === 'epoch'))
+      return []
     return step === null || !isRepeat(step.curve) || stage.ops.length === 0 ? [] : [{ stage, step }]
   })
   return [...Map.groupBy(runs, ({ step }) => step.curve)].map(([{ name, setting }, own]) => {
@@ -23,14 +26,14 @@ export function repeatsOf(stages: readonly StageSummary[], planned: Planned): Re
         value: step.value,
         agents: counted.length + partial.length,
       })),
-      result: last === undefined ? '' : resultOf(last),
+      result: last === undefined ? '' : resultOf(last, setting),
       spreads: last === undefined ? [] : spreadsOf(last),
     }
   })
 }
 
-function resultOf({ steady, repeated }: StageSummary): string {
-  if (steady === null) return `${repeated?.runs} runs`
+function resultOf({ steady, repeated }: StageSummary, setting: string): string {
+  if (steady === null) return plural(repeated?.runs ?? 0, setting)
   return `${steady.isSteady ? 'steady' : 'not steady'} after ${steady.rounds} rounds`
 }
 

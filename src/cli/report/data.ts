@@ -5,6 +5,7 @@ import type { ResultFolder, RunSummary, StageSummary } from '../results/mod.ts'
 import { expectedOf, repeatsOf } from './answers.ts'
 import { AGENT_CURVES_MAX, curvesOf } from './curves.ts'
 import { eventsOf, reachedLines, warningsOf } from './events.ts'
+import { findingsOf } from './findings.ts'
 import { medianRate } from './hosts.ts'
 import { agentsOf } from './lanes.ts'
 import { leadersOf } from './leaders.ts'
@@ -70,6 +71,7 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [] }: ReportOpt
     events: eventsOf({ folder, moments, stages, agents, leaders }),
     loadCurves: loadCurvesOf(stages, planned),
     repeats: repeatsOf(summary.stages, planned),
+    findings: findingsOf(summary.stages, planned),
     expected: expectedOf(summary.stages, planned),
     series,
     curves,

@@ -5,7 +5,7 @@ import type { StageSummary } from '../results/mod.ts'
 /** An agent that is slower than the median by this share gets a note. */
 const SLOW_SHARE = 0.2
 
-type Compared = Pick<StageSummary, 'agents' | 'counted'>
+type Compared = Pick<StageSummary, 'agents' | 'counted' | 'checkpoint' | 'kvCache'>
 
 /** IOPS of the median agent; null for fewer than two. */
 export function medianRate(stage: Compared): number | null {
@@ -26,7 +26,9 @@ export function slowHostNotes(stage: Compared): string[] {
     .map(({ name, rate }) => `${name} was ${Math.round((1 - rate / median) * 100)} % slower than the median agent`)
 }
 
-function ratesOf({ agents, counted }: Compared): { name: string; rate: number }[] {
+function ratesOf({ agents, counted, checkpoint, kvCache }: Compared): { name: string; rate: number }[] {
+  // There, some agents get more work than others.
+  if (checkpoint !== undefined || kvCache !== undefined) return []
   return agents
     .filter(({ name, ops }) => counted.includes(name) && ops.length > 0)
     .map(({ name, ops }) => ({ name, rate: ops.reduce((sum, { opsPerSecond }) => sum + opsPerSecond, 0) }))

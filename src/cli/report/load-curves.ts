@@ -22,7 +22,8 @@ export function loadCurvesOf(stages: readonly StepStage[], planned: readonly Par
   const curves = new Map<LoadCurve, { readonly points: CurvePoint[]; ended: string }>()
   for (const { sequence, skipped, ops, total, counted, partial } of stages) {
     const step = planned[sequence - 1]?.step ?? null
-    if (step === null || isRepeat(step.curve)) continue
+    // Accelerators are judged by how busy they are, not by a knee.
+    if (step === null || isRepeat(step.curve) || step.curve.setting === 'accelerators') continue
     const known = curves.get(step.curve) ?? { points: [], ended: '' }
     curves.set(step.curve, known)
     if (skipped !== '') known.ended = skipped

@@ -5,10 +5,11 @@ import { type Color, paint } from '../shared/paint.ts'
 import { columnsOf, printable } from '../shared/width.ts'
 import { expectedOf, repeatsOf } from './answers.ts'
 import { reachedLines, stageWarnings } from './events.ts'
+import { findingsOf } from './findings.ts'
 import { loadCurvesOf, type PlannedStep } from './load-curves.ts'
 import { barrierWaitMs, measuredStages, totalOf } from './stage.ts'
 import { isMixed, threadsNote } from './threads.ts'
-import type { CurveReport, Expected, RepeatReport } from './types.ts'
+import type { CurveReport, Expected, Finding, RepeatReport } from './types.ts'
 
 export interface TableOptions {
   /** The plan's stages, to tell measurements from preparations, and to find load curves. Default: all stages with operations are shown. */
@@ -36,7 +37,9 @@ export function renderTable(
   const repeats = repeatsOf(summary.stages, planned)
   // Steps of a load curve, and runs of a stage, are rows of its table.
   const rows = [...curves.flatMap(({ points }) => points), ...repeats.flatMap(({ runs }) => runs)]
-  const steps = new Set(rows.map(({ sequence }) => sequence))
+  const findings = findingsOf(summary.stages, planned)
+  const inFindings = findings.flatMap(({ table, sequences }) => (table.length === 0 ? [] : sequences))
+  const steps = new Set([...rows.map(({ sequence }) => sequence), ...inFindings])
   const isShown = ({ sequence, outcome, skipped }: StageSummary) =>
     (measured.has(sequence) && !steps.has(sequence)) || (outcome !== 'complete' && skipped === '')
   const shown = summary.stages.filter(isShown)
@@ -48,6 +51,7 @@ export function renderTable(
   blocks.push(...shown.filter(({ endpoints }) => endpoints.length > 0).map(endpointLines))
   blocks.push(...curves.map((curve) => curveLines(curve, summary.stages, { color, width })))
   blocks.push(...repeats.map((repeat) => repeatLines(repeat, summary.stages, { color, width })))
+  blocks.push(...findings.map((finding) => findingLines(finding, { color, width })))
   blocks.push(expectedLines(expectedOf(summary.stages, planned), color))
   const others = summary.stages.filter((stage) => !isShown(stage) && !steps.has(stage.sequence) && stage.skipped === '')
   const setUp = others.map(({ name, seconds: length }) => printable(`${name} ${seconds(length)}`))
@@ -173,6 +177,19 @@ function runLines(
     ])
   })
   return layOut([[setting, ...columns, ''], ...rows], (text) => text).map((line) => line.trimEnd())
+}
+
+function findingLines({ name, result, isBad, table }: Finding, { color, width }: Look): string[] {
+  const title = wrapped(printable(`${name} | ${result}`), '', width).map((line) =>
+    paint(isBad ? 'yellow' : 'bold', line, color),
+  )
+  return [
+    ...title,
+    ...layOut(
+      table.map((row) => row.map(printable)),
+      (text) => text,
+    ),
+  ]
 }
 
 function expectedLines(expected: readonly Expected[], color: boolean): string[] {

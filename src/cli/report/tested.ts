@@ -104,12 +104,16 @@ function isFirstStep({ step }: PlanStage, at: number, stages: readonly PlanStage
 }
 
 function durationOf({ type, name, expectedSeconds, workFor, step }: PlanStage, members: readonly string[]): string[] {
-  if (type !== 'execute' && type !== 'hybrid') return []
+  if (type !== 'execute' && type !== 'hybrid' && type !== 'checkpoint') return []
   const work = workFor(members[0] ?? '', members)
   const warmup = isLoad(work) ? work.warmupMs / 1000 : 0
   const parts = step !== null && isRepeat(step.curve) ? `${step.curve.setting}s` : 'steps'
   const shown = step === null ? name : `${step.curve.name} in ${parts} of`
-  return [expectedSeconds === null ? name : `${shown} ${formatSeconds(expectedSeconds - warmup).replace(/\.0+ /, ' ')}`]
+  return [
+    expectedSeconds === null
+      ? (step?.curve.name ?? name)
+      : `${shown} ${formatSeconds(expectedSeconds - warmup).replace(/\.0+ /, ' ')}`,
+  ]
 }
 
 /** "a, b, c and 5 more". */

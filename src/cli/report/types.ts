@@ -32,6 +32,7 @@ export interface ReportData extends Readonly<Summary> {
   readonly events: readonly ReportEvent[]
   readonly loadCurves: readonly CurveReport[]
   readonly repeats: readonly RepeatReport[]
+  readonly findings: readonly Finding[]
   readonly expected: readonly Expected[]
   readonly series: readonly StageSeries[]
   readonly curves: readonly LatencyCurve[]
@@ -228,3 +229,13 @@ export interface LatencyCurve {
 
 /** Points of a curve per nine: 10 from 90 % to 99 %, 10 more to 99.9 %. */
 export const CURVE_STEPS = 10
+
+/** The main result of checkpoints, a training or a KV cache. */
+export interface Finding {
+  readonly name: string
+  readonly sequences: readonly number[]
+  readonly result: string
+  readonly isBad: boolean
+  /** The heads of the columns, then a row for each stage. Empty for a stage that runs once. */
+  readonly table: readonly (readonly string[])[]
+}

@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { decodeHistogram, type StageResult, valueAtPercentile } from '../../io/mod.ts'
 import type { StopRule } from '../plan/mod.ts'
 import { formatNanoseconds, formatShare } from '../shared/format.ts'
+import { meanBusy } from './ai-loads.ts'
 import { mergeIgnoringBucket, sumOfCounts } from './by-op.ts'
 import { isSteady } from './steady.ts'
 
@@ -13,20 +14,29 @@ export const stepLoadSchema = z.object({
   seconds: z.number(),
   /** Of all operations, see OpStats. */
   histogram: z.string(),
+  /** Of its accelerators, 0..1. */
+  busy: z.number().optional(),
 })
 export type StepLoad = z.infer<typeof stepLoadSchema>
 
 /** Undefined if nothing was measured. */
-export function stepLoadOf({ stats, seconds }: StageResult): StepLoad | undefined {
+export function stepLoadOf({ stats, seconds, accelerators }: StageResult): StepLoad | undefined {
   // A sync of fio belongs to the writes before it.
   const all = mergeIgnoringBucket(stats.filter(({ op }) => op !== 'sync'))
-  return all === undefined || all.count === 0 ? undefined : { ops: all.count, seconds, histogram: all.histogram }
+  if (all === undefined || all.count === 0) return undefined
+  return {
+    ops: all.count,
+    seconds,
+    histogram: all.histogram,
+    ...(accelerators?.busy == null ? {} : { busy: accelerators.busy }),
+  }
 }
 
 export interface StepRate {
   /** Of one agent, on average: the steps may have different numbers of them. */
   readonly opsPerSecond: number
   readonly p99Ns: number
+  readonly busy?: number
 }
 
 /** All agents together; null without any. */
@@ -35,7 +45,12 @@ export function stepRateOf(loads: readonly StepLoad[]): StepRate | null {
   const ops = loads.reduce((sum, load) => sum + load.ops, 0)
   const seconds = loads.reduce((longest, load) => Math.max(longest, load.seconds), 0)
   const counts = sumOfCounts(loads.map(({ histogram }) => decodeHistogram(histogram)))
-  return { opsPerSecond: ops / seconds / loads.length, p99Ns: valueAtPercentile(counts, 99, ops) }
+  const busy = meanBusy(loads)
+  return {
+    opsPerSecond: ops / seconds / loads.length,
+    p99Ns: valueAtPercentile(counts, 99, ops),
+    ...(busy === null ? {} : { busy }),
+  }
 }
 
 export function ratesOf(steps: readonly StepRate[]): number[] {
@@ -44,12 +59,14 @@ export function ratesOf(steps: readonly StepRate[]): number[] {
 
 /** Why no further step is needed after the last of `steps`; null if one is. */
 export function reasonToStop(
-  { p99AboveMs, gainBelow, gainSteps, steady }: StopRule,
+  { p99AboveMs, gainBelow, gainSteps, steady, busyBelow }: StopRule,
   steps: readonly StepRate[],
 ): string | null {
   const last = steps.at(-1)
   if (last === undefined) return null
   if (steady !== undefined && isSteady(ratesOf(steps), steady)) return 'steady'
+  if (busyBelow !== undefined && last.busy === undefined) return 'the accelerators got fewer than two batches'
+  if ((last.busy ?? 1) < (busyBelow ?? 0)) return `the accelerators were only ${formatShare(last.busy ?? 0)} busy`
   if (p99AboveMs !== null && last.p99Ns > p99AboveMs * 1e6) {
     return `p99 was ${formatNanoseconds(last.p99Ns)}, above ${formatNanoseconds(p99AboveMs * 1e6)}`
   }

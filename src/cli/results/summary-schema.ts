@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import { aboutSchema } from '../shared/about.ts'
+import { aiFields } from './ai-loads.ts'
 
 /** Of result folders. 2: text in TSV files is quoted like in CSV files, and kept from being read as a formula. */
 export const FORMAT = 2
@@ -181,6 +182,7 @@ export const stageSchema = z.object({
     .describe(
       'what the plan expects, what was reached, and whether that is enough; in the last run if there are several',
     ),
+  ...aiFields,
   agents: z.array(agentSchema).describe('results by agent'),
   notes: z.array(text).describe('what you should know before you trust the results'),
 })

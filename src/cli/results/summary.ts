@@ -2,6 +2,7 @@
 
 import { addEndpoints, type OpStats, type StageResult } from '../../io/mod.ts'
 import type { PlanStage } from '../plan/mod.ts'
+import { aiNotes, aiSummaryOf } from './ai-loads.ts'
 import { byOp } from './by-op.ts'
 import { deviceShares } from './device-shares.ts'
 import { measuredFor } from './expectations.ts'
@@ -81,7 +82,8 @@ function summarizeStage(stage: StageRecord, began: readonly string[]): StageSumm
   const excluded = (decision?.excluded ?? []).map(({ name, reason }) => ({ name, reason }))
   const absent = began.filter((name) => !stage.members.includes(name))
   const failures = failuresOf(figured)
-  const notes = notesOf(stage, { figured, missing, absent, failures })
+  const ai = aiSummaryOf(figured)
+  const notes = [...aiNotes(ai), ...notesOf(stage, { figured, missing, absent, failures })]
   const seconds = secondsOf(figured)
   const startSpreadMs = startSpread(beginnings(figured))
   const outages = outagesOf(agents)
@@ -111,6 +113,7 @@ function summarizeStage(stage: StageRecord, began: readonly string[]): StageSumm
     steady: null,
     repeated: null,
     expectations: [],
+    ...ai,
     jobs: jobsIn(mergedStats(stage)).map((job) => ({
       name: job.name,
       seconds: job.seconds,

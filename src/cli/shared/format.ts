@@ -21,6 +21,16 @@ export function formatBytes(bytes: number): string {
   return `${unit === 0 ? String(Math.round(value)) : threeDigits(value)} ${units[unit]}`
 }
 
+/** "104.70 GiB", as sizes of checkpoints are published. */
+export function formatGibibytes(bytes: number): string {
+  return bytes < 2 ** 30 ? formatBytes(bytes) : `${(bytes / 2 ** 30).toFixed(2)} GiB`
+}
+
+/** "1 rank", "1,024 ranks". */
+export function plural(count: number, word: string): string {
+  return `${formatCount(count)} ${word}${count === 1 ? '' : 's'}`
+}
+
 /** "850 ms", "4.2 s", "3m 05s", "2h 10m". */
 export function formatSeconds(seconds: number): string {
   if (seconds < 1) return `${Math.round(seconds * 1000)} ms`

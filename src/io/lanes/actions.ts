@@ -19,6 +19,7 @@ import {
   ListingChooser,
   SizeDrawer,
 } from './choosers.ts'
+import { EpochChooser } from './epoch.ts'
 import { Gate } from './gate.ts'
 import { type LaneContext, storesOf } from './lane.ts'
 
@@ -113,6 +114,7 @@ function buildChooser(
   op: WorkloadOp,
   fresh: Map<number, FreshChooser>,
 ): Chooser {
+  if (work.isEpoch === true) return new EpochChooser(lane)
   const { job, random, cursors } = lane
   const source = job.sources[position]
   const ruleOf = (collection: Collection): SelectionRule => ruleFor(lane, work, collection)

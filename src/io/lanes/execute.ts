@@ -3,6 +3,7 @@
 import { codeOf, describeOpError, IoError } from '../shared/errors.ts'
 import type { ExecuteWork } from '../shared/types.ts'
 import type { Operation, Purpose } from '../stores/operation.ts'
+import { Accelerators } from './accelerators.ts'
 import { buildActions, type LaneAction } from './actions.ts'
 import { CONTROL, type Ended, HEAD, OPS } from './board.ts'
 import { ErrorLimits } from './error-limits.ts'
@@ -28,6 +29,9 @@ export class ExecuteLane implements Script {
   readonly #actions: LaneAction[]
   /** Null if operations are chosen by weight. */
   readonly #replay: ReplayScript | null
+  readonly #accelerators: Accelerators | null
+  /** Something waits for several operations together, so a lane must not take one that another lane could begin sooner. */
+  readonly #takesOne: boolean
   #weights = 0
   /** An operation that was chosen and waits for other lanes. */
   #held: LaneAction | null = null
@@ -49,8 +53,11 @@ export class ExecuteLane implements Script {
   constructor(lane: LaneContext, work: ExecuteWork) {
     this.#lane = lane
     this.#work = work
-    const { replay } = lane.job
+    const { replay, accelerators } = lane.job
+    const { pace } = work
+    this.#accelerators = accelerators === null || pace === undefined ? null : new Accelerators(accelerators, pace, work)
     this.#replay = replay === null ? null : new ReplayScript(lane, replay, work)
+    this.#takesOne = this.#accelerators !== null || this.#replay?.isScripted === true
     this.#actions = this.#replay === null ? buildActions(lane, work) : [...this.#replay.actions]
     this.#weigh()
   }
@@ -64,6 +71,7 @@ export class ExecuteLane implements Script {
     this.#isEven =
       this.#actions.length === 1 &&
       this.#replay === null &&
+      this.#accelerators === null &&
       this.#pacer === null &&
       this.#work.opsMax === null &&
       this.#lane.endpoints === null &&
@@ -96,6 +104,7 @@ export class ExecuteLane implements Script {
   }
 
   next(op: Operation, isAlone: boolean): Next {
+    if (this.#takesOne && !isAlone) return 'later'
     const action = this.#held ?? this.#choose(op)
     if (action === null) return 'over'
     const { gate } = action
@@ -103,8 +112,21 @@ export class ExecuteLane implements Script {
       this.#held = action
       return 'later'
     }
+    if (this.#accelerators !== null && !this.#enterStep(this.#accelerators, op)) {
+      gate?.leave(op)
+      this.#held = action
+      return 'later'
+    }
     this.#held = null
     return 'ready'
+  }
+
+  #enterStep(accelerators: Accelerators, op: Operation): boolean {
+    const sample = accelerators.take()
+    if (sample === null) return false
+    op.turn = sample.step
+    op.startAt = this.#lane.timing.startAt + sample.at
+    return true
   }
 
   #choose(op: Operation): LaneAction | null {
@@ -125,6 +147,7 @@ export class ExecuteLane implements Script {
         return action
       }
       if (opsMax !== null) Atomics.sub(control, CONTROL.TAKEN, 1)
+      if (this.#work.isEpoch === true) break
       if (!action.refills) this.#exhaust(action)
       else if (isStopped(this.#lane)) break
     }
@@ -177,7 +200,9 @@ export class ExecuteLane implements Script {
         this.#delayMeasuring(op)
       }
       if (action.op === DELETE) recorder.add(HEAD.DELETED, 1)
+      this.#replay?.noteSuccess(op)
     }
+    this.#accelerators?.arrive(op.turn, endedAt - this.#lane.timing.startAt)
     if (endedAt > this.#deadline && begunAt >= this.#measuredFrom && !isStopped(this.#lane)) this.#noteLate(op, action)
     action.gate?.leave(op)
     logOperation(this.#lane, op, action.name, from, begunAt < this.#measuredFrom)
@@ -251,6 +276,8 @@ export class ExecuteLane implements Script {
 
   finish(at: number): void {
     const { recorder, timing } = this.#lane
+    // Such a lane may have waited long for its first operation.
+    if (this.#takesOne) recorder.set(HEAD.MEASURED_AT, this.#measuredFrom + timing.toEngineClock)
     // A lane that was too slow has never chosen its last operations.
     if (this.#pacer instanceof Pacer && at >= this.#deadline) {
       recorder.add(HEAD.PLANNED, this.#pacer.countUntil(this.#deadline))

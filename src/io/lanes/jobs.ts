@@ -77,6 +77,8 @@ export interface ReplayPart {
   readonly sizes: SharedArrayBuffer
   /** Int32, two for each object: operations and writes that have ended. */
   readonly ended: SharedArrayBuffer
+  /** Float64, two for each operation that succeeded: its start and end, ms since the start. Null for logs that users bring. */
+  readonly times: SharedArrayBuffer | null
 }
 
 export interface LaneSeat extends BoardMemory {
@@ -134,6 +136,8 @@ export interface Job {
   readonly listings: readonly Listing[]
   /** Null if the stage repeats no log. */
   readonly replay: ReplayPart | null
+  /** Null if no accelerators set the pace. */
+  readonly accelerators: SharedArrayBuffer | null
   /** How many objects of each collection (by its ID) earlier stages have deleted on this agent. */
   readonly consumed: Readonly<Record<string, number>>
   /** For a cleanup: shares of its collections, by their position, that agents may not have created completely. */

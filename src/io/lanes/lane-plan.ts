@@ -115,7 +115,8 @@ const isLocalDisk = (uri: string): boolean => uri.startsWith('direct:') && isOnD
  * operation. Other operations may block, and would delay the lanes of the same thread.
  */
 function sharesRing(work: LaneWork): boolean {
-  if (!isWorkload(work) || work.rate.opsPerSecond !== null || work.replay != null) return false
+  if (!isWorkload(work) || work.rate.opsPerSecond !== null || work.replay != null || work.pace !== undefined)
+    return false
   return work.ops.every(({ op, rangeBytes, uris }) => {
     const isSmall = rangeBytes !== null && rangeBytes <= CHUNK_BYTES
     return op === 'get' && isSmall && uris.every(isLocalDisk)

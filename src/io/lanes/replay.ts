@@ -36,8 +36,11 @@ export class ReplayScript {
   readonly #starts: Float64Array
   /** Of each object that this replay has put; -1 if unknown. Lanes on all threads share them. */
   readonly #sizes: Float64Array
+  readonly #times: Float64Array | null
 
-  constructor(lane: LaneContext, { log, own, sizes, ended }: ReplayPart, { replay, ops }: ExecuteWork) {
+  constructor(lane: LaneContext, { log, own, sizes, ended, times }: ReplayPart, work: ExecuteWork) {
+    const { replay, ops } = work
+    this.#times = times === null ? null : new Float64Array(times)
     this.#lane = lane
     this.#own = new Uint32Array(own)
     this.#after = new Uint32Array(log.after)
@@ -51,7 +54,7 @@ export class ReplayScript {
     this.#starts = new Float64Array(log.starts)
     this.#sizes = new Float64Array(sizes)
     const data = ops[0]?.data ?? { fill: 'random', dedupFactor: 1, compressFactor: 1 }
-    this.actions = OPS.map((name) => new ReplayAction(name, this, data))
+    this.actions = OPS.map((name) => new ReplayAction(name, this, data, work))
   }
 
   /** Takes the next operation; undefined if none is left. */
@@ -72,6 +75,19 @@ export class ReplayScript {
     const all = 2 * (this.#nameOf[turn] ?? 0)
     Atomics.add(this.#ended, all, 1)
     if (isWriting(this.#ops[turn] ?? 0)) Atomics.add(this.#ended, all + 1, 1)
+  }
+
+  /** Whether the stage has chosen these operations itself, on objects that the plan has put. */
+  get isScripted(): boolean {
+    return this.#times !== null
+  }
+
+  noteSuccess({ turn, step, begunAt, endedAt }: Operation): void {
+    if (this.#times === null) return
+    const { startAt } = this.#lane.timing
+    // The latency of a put leaves out the time for making its contents, in which the storage keeps working.
+    const end = step === 'put' ? performance.now() : endedAt
+    this.#times.set([begunAt - startAt, Math.max(0, end - startAt)], 2 * turn)
   }
 
   /** When the operation should start, by the lane's clock, ms. */
@@ -115,8 +131,10 @@ export class ReplayAction implements LaneAction {
   readonly refills = false
   readonly #script: ReplayScript
   readonly #data: DataSpec
+  readonly #work: ExecuteWork
 
-  constructor(name: OpName, script: ReplayScript, data: DataSpec) {
+  constructor(name: OpName, script: ReplayScript, data: DataSpec, work: ExecuteWork) {
+    this.#work = work
     this.name = name
     this.op = OPS.indexOf(name)
     this.#script = script
@@ -134,7 +152,11 @@ export class ReplayAction implements LaneAction {
     op.range = 0
     op.verifies = false
     op.partBytes = null
-    if (this.name === 'get') {
+    op.syncs = this.#work.checkpoint !== undefined
+    if (this.name === 'get' && script.isScripted && script.bytesOf(op) >= op.size) {
+      op.ref.size = script.bytesOf(op)
+      op.verifies = this.#work.verify
+    } else if (this.name === 'get') {
       op.range = script.bytesOf(op)
       op.pick = script.pick()
     } else if (this.name === 'put') {

@@ -186,7 +186,7 @@ async function runTogether(state: JobState, lanes: readonly Seated[], threads: L
     }),
   )
   // Lanes wait for their next start by running the event loop, which would look like work.
-  if ('rate' in job.work && job.work.rate.opsPerSecond !== null) return
+  if ('rate' in job.work && (job.work.rate.opsPerSecond !== null || job.accelerators !== null)) return
   // Deno doesn't measure this and returns 0.
   const { active, idle, utilization } = eventLoop.eventLoopUtilization(before)
   // If operations ran one after another, they didn't have to wait for the thread.

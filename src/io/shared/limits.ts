@@ -15,6 +15,8 @@ export const ASYNC_LANES_MIN = 8
 
 /** Objects of a listing that a workload chooses from. A longer listing is sampled evenly. */
 export const LISTED_OBJECTS_MAX = 500_000
+/** The same for an epoch, which needs all of them. */
+export const EPOCH_OBJECTS_MAX = 5_000_000
 
 /** Kinds of errors that are reported with an example. */
 export const ERROR_SAMPLES_MAX = 16

@@ -112,6 +112,17 @@ const stageResult = z.object({
     .default([]),
   output: text(OUTPUT_BYTES_MAX),
   exitCode: z.number().int().nullable(),
+  checkpoint: z
+    .strictObject({
+      op: z.enum(['put', 'get']),
+      ranks: count,
+      slowest: z.strictObject({ rank: count, seconds: amount }).nullable(),
+    })
+    .exactOptional(),
+  accelerators: z.strictObject({ count, busy: share, needed: part }).exactOptional(),
+  kvCache: z
+    .strictObject({ requests: count, blocks: count, memoryHits: count, histogram: text(1_000_000) })
+    .exactOptional(),
   fioJson: text(RESULT_JSON_BYTES_MAX).exactOptional(),
 })
 
@@ -159,6 +170,7 @@ function packed(payload: string): Buffer {
 function check(document: unknown): StageResult {
   const result = stageResult.parse(document)
   for (const stats of result.stats) decodeHistogram(stats.histogram)
+  if (result.kvCache !== undefined) decodeHistogram(result.kvCache.histogram)
   return result
 }
 

@@ -1,5 +1,7 @@
 /** Data of the storage engine: the work of a stage, and its results. */
 
+import type { AiResults, AiWork } from './ai-loads.ts'
+
 export type OpName = 'get' | 'put' | 'stat' | 'list' | 'delete'
 
 /** Operations in results: those of the engine, and those of programs such as fio. */
@@ -155,7 +157,7 @@ export interface ReplaySpec {
   readonly from: string | null
 }
 
-export interface ExecuteWork {
+export interface ExecuteWork extends AiWork {
   readonly type: 'execute' | 'hybrid'
   readonly ops: readonly WorkloadOp[]
   readonly concurrency: number
@@ -370,7 +372,7 @@ export interface EndpointTotals {
   readonly errors: number
 }
 
-export interface StageResult {
+export interface StageResult extends AiResults {
   readonly status: 'ok' | 'failed'
   /** Why it failed, for people; empty when ok. */
   readonly reason: string

@@ -41,13 +41,23 @@ export class Claims {
   async make(works: readonly StageWork[], context: StageContext, folders: Folders, signal: AbortSignal): Promise<void> {
     const seen = new Set<string>()
     const readsOfOthers = works.some(
-      (work) => 'ops' in work && work.pathSelection !== 'exclusive' && work.ops.some(({ op }) => op !== 'put'),
+      (work) =>
+        'ops' in work &&
+        work.checkpoint === undefined &&
+        (work.pathSelection !== 'exclusive' || work.isEpoch === true) &&
+        work.ops.some(({ op }) => op !== 'put'),
     )
-    for (const work of works) {
-      if (work.type !== 'prepare') continue
+    const prepares = works.filter((work) => work.type === 'prepare')
+    const checkpoints = works.filter((work) => 'ops' in work).filter((work) => work.checkpoint !== undefined)
+    for (const work of [...prepares, ...checkpoints]) {
+      const checkpoint = 'checkpoint' in work ? work.checkpoint : undefined
+      const sets =
+        work.type === 'prepare'
+          ? collectionsIn(work, context)
+          : work.ops.map(({ uris }) => ({ logicalBases: uris, sharers: checkpoint?.sharers }))
       const isOwn = work.sharing === 'isolated'
       const name = isOwn ? markOf(context.agent) : NAME
-      for (const { logicalBases, sharers } of collectionsIn(work, context)) {
+      for (const { logicalBases, sharers } of sets) {
         const [base = ''] = logicalBases
         const { scheme, path: folder } = parseUri(base)
         if (!isLocal(scheme) || seen.has(folder)) continue
@@ -55,9 +65,12 @@ export class Claims {
         const through = folders.hold(folder, true).prefix
         const place = asFolder(resolvePath(folder))
         const { agentIndex, agents } = seatAmong(sharers, context)
-        await untilFree(through + name, base, context.run, signal)
-        if (isOwn || agentIndex === 0) await this.#hold(through, place, name, context.run, true)
-        if (isOwn || agents === 1 || !readsOfOthers) continue
+        // The parts of a checkpoint have their run in their names, so other runs leave them alone.
+        if (checkpoint === undefined) {
+          await untilFree(through + name, base, context.run, signal)
+          if (isOwn || agentIndex === 0) await this.#hold(through, place, name, context.run, true)
+        }
+        if (isOwn || agents === 1 || (!readsOfOthers && checkpoint === undefined)) continue
         await this.#hold(through, place, markOf(context.agent), context.run, false)
         const others = (sharers ?? context.agents).filter((agent) => agent !== context.agent)
         await findAny(others, through, base, context, signal)

@@ -52,6 +52,7 @@ class PlanEngine implements Engine {
     places: new Map(),
     gaps: new Gaps(),
     logs: new ReplayLogs(),
+    lastStart: 0,
   }
   readonly #targets = new TargetLog()
   readonly #claims = new Claims()

@@ -19,6 +19,8 @@ interface Making {
 }
 
 export class Gaps {
+  /** Members of each stage, by sequence. */
+  readonly #members = new Map<number, readonly string[]>()
   /** Members of each stage that had finished the one before, by sequence. */
   readonly #finished = new Map<number, readonly string[]>()
   /** The last prepare of each collection, by the collection's ID. */
@@ -26,10 +28,16 @@ export class Gaps {
 
   /** Called whenever a stage is armed. A stage is armed again if its members change; then the last call counts. */
   enter({ sequence, agents, unfinished = [] }: StageContext): void {
+    this.#members.set(sequence, agents)
     this.#finished.set(
       sequence,
       agents.filter((agent) => !unfinished.includes(agent)),
     )
+  }
+
+  /** The agents that began a stage, and those that had finished it when the next one began. */
+  membersOf(sequence: number): { readonly began: readonly string[]; readonly finished: readonly string[] } {
+    return { began: this.#members.get(sequence) ?? [], finished: this.#finished.get(sequence + 1) ?? [] }
   }
 
   /** Called when a prepare has ended on this agent. */

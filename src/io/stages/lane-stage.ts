@@ -1,5 +1,6 @@
 /** Runs one prepare, workload or cleanup: sets up its lanes, starts them together, and collects their results. */
 
+import { Accelerators, acceleratorMemory } from '../lanes/accelerators.ts'
 import { CONTROL, newBoard, newCounts } from '../lanes/board.ts'
 import type { LaneSeat, LaneWork, Listing, ReplayPart } from '../lanes/jobs.ts'
 import {
@@ -17,6 +18,7 @@ import type { LanePool } from '../lanes/pool.ts'
 import { collectionsIn } from '../shared/collections.ts'
 import { allowReads, checkAllowed, narrowed, resolveUri } from '../shared/containment.ts'
 import { IoError } from '../shared/errors.ts'
+import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../shared/limits.ts'
 import { hashNumbers, Random } from '../shared/random.ts'
 import { failResult, plainResult } from '../shared/result.ts'
 import type { Share } from '../shared/shares.ts'
@@ -26,17 +28,19 @@ import { Stores } from '../stores/mod.ts'
 import { openS3, readSettings } from '../stores/s3/places.ts'
 import type { S3Settings } from '../stores/s3/settings.ts'
 import { beginAt } from '../system/begin.ts'
-import { now } from '../system/clock.ts'
+import { now, sleep } from '../system/clock.ts'
 import { measureCpu } from '../system/cpu.ts'
 import { moduleAdvice, native } from '../system/native.ts'
+import { scriptOfCheckpoint } from './checkpoints.ts'
 import { type Device, devicesOf } from './devices.ts'
 import { dropCache, filesToRead } from './drop-cache.ts'
 import type { Gaps } from './gaps.ts'
+import { scriptOfTrace } from './kv-cache.ts'
 import { LaneWatch } from './lane-watch.ts'
 import { Launched, type LaunchedJob } from './launched.ts'
 import { listObjects } from './listing.ts'
 import type { OpLog } from './op-log.ts'
-import { partOf, type ReplayLogs, workOfLog } from './replay-logs.ts'
+import { partOf, type ReplayLogs, type Scripted, timedPartOf, workOfLog } from './replay-logs.ts'
 import { checkDeletes, failEmpty, planSources, type SourcePlan } from './sources.ts'
 import { cpuLimits, engineLimits } from './warnings.ts'
 
@@ -51,7 +55,12 @@ export interface PlanMemory {
   /** Objects that lost, late or failed agents haven't created. */
   readonly gaps: Gaps
   readonly logs: ReplayLogs
+  /** When the previous stage was to start, by the engine's clock, ms. */
+  lastStart: number
 }
+
+/** After a pause, lanes learn of their start this long before it, ms. */
+const START_AHEAD_MS = 50
 
 let nextJob = 1
 
@@ -67,6 +76,8 @@ export class LaneStage {
   readonly #warnings: string[] = []
   #plan: SourcePlan | null = null
   #replay: ReplayPart | null = null
+  #cached: readonly string[] = []
+  #measure = (result: StageResult): StageResult => result
   #launched: Launched | null = null
   #refused: unknown = null
   #devices: readonly Device[] | null = null
@@ -111,8 +122,9 @@ export class LaneStage {
         }
       }
       this.#devices = devicesIn(work)
-      if (isWorkload(work) && work.dropsCache === true && this.#plan !== null) {
-        const warning = await dropCache(filesToRead(work, this.#plan, this.#containment), closing)
+      if (isWorkload(work) && work.dropsCache === true && (this.#plan !== null || this.#cached.length > 0)) {
+        const files = this.#plan === null ? this.#cached : filesToRead(work, this.#plan, this.#containment)
+        const warning = await dropCache(files, closing)
         if (warning !== null) this.#warnings.push(warning)
       }
       if (this.#plan === null || this.#plan.toList.length === 0) this.#launched = await this.#launch([])
@@ -123,14 +135,32 @@ export class LaneStage {
   }
 
   async #readLog(): Promise<void> {
-    if (!isWorkload(this.#work) || this.#work.replay == null) return
-    const log = await this.#memory.logs.read(this.#work.replay, this.#containment)
+    if (!isWorkload(this.#work)) return
+    const { checkpoint, replay } = this.#work
+    if (checkpoint !== undefined) {
+      return this.#follow(await scriptOfCheckpoint(this.#work, checkpoint, this.#context, this.#memory.gaps))
+    }
+    if (replay == null) return
+    const log = await this.#memory.logs.read(replay, this.#containment)
+    if ('requests' in log) {
+      for (const uri of this.#work.kvCache?.folders ?? []) checkAllowed(uri, this.#containment)
+      return this.#follow(await scriptOfTrace(this.#work, log, this.#context))
+    }
     const { agentIndex, agents } = this.#context
     this.#replay = partOf(log, agentIndex, agents.length)
     this.#work = workOfLog(this.#work, log, agents.length)
     this.#warnings.push(...log.warnings)
     const changes = this.#work.ops.some(({ op }) => op === 'put' || op === 'delete')
     if (!changes) this.#containment = allowReads(this.#containment, log.names.bases)
+  }
+
+  #follow({ work, log, cached, measure }: Scripted): void {
+    const { part, times } = timedPartOf(log)
+    this.#work = work
+    this.#replay = part
+    this.#cached = cached
+    this.#measure = (result) => measure(result, times)
+    this.#warnings.push(...log.warnings)
   }
 
   #judge(): void {
@@ -151,6 +181,15 @@ export class LaneStage {
   }
 
   async run(options: RunOptions): Promise<StageResult> {
+    const everyMs = isWorkload(this.#work) ? (this.#work.checkpoint?.everyMs ?? 0) : 0
+    // The previous start was the same on all agents, so this one is too.
+    const startAt = everyMs === 0 ? options.startAt : Math.max(options.startAt, this.#memory.lastStart + everyMs)
+    this.#memory.lastStart = startAt
+    if (startAt > options.startAt) await sleep(startAt - START_AHEAD_MS - now(), options.signal).catch(() => {})
+    return await this.#run(options.signal.aborted ? options : { ...options, startAt })
+  }
+
+  async #run(options: RunOptions): Promise<StageResult> {
     const cpu = measureCpu()
     let result = plainResult({ startedAt: Math.max(now(), options.startAt), endedAt: now() })
     try {
@@ -165,6 +204,7 @@ export class LaneStage {
         devices: this.#devices,
       })
       result = await watch.run(announced ? { ...options, startAt, onStarted: () => {} } : { ...options, startAt })
+      result = await withAccelerators(this.#measure(result), launched.job, options.signal)
       this.#remember(launched.job)
     } catch (error) {
       await this.disarm()
@@ -209,8 +249,10 @@ export class LaneStage {
     signal.addEventListener('abort', onAbort, { once: true })
     try {
       const listings: Listing[] = []
+      const isEpoch = isWorkload(work) && work.isEpoch === true
+      const keepMax = isEpoch ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX
       for (const op of toList) {
-        const { listing, found } = await listObjects(op, (base) => stores.open(base), random, signal)
+        const { listing, found } = await listObjects(op, (base) => stores.open(base), random, signal, keepMax, isEpoch)
         const fed = op.op === 'delete' && isWorkload(work) && work.ops.some((other) => other.op === 'put')
         if (listing.count === 0 && !fed) failEmpty(op)
         if (found > listing.count) {
@@ -238,6 +280,7 @@ export class LaneStage {
     const seats = lanes.map((ops, index): LaneSeat => {
       return { index, ops, board: newBoard(slots), counts: counts[index % threads.length] as SharedArrayBuffer }
     })
+    const pace = isWorkload(this.#work) ? this.#work.pace : undefined
     const shared = {
       kind: 'job',
       id: nextJob++,
@@ -255,6 +298,7 @@ export class LaneStage {
       sources: this.#plan?.sources ?? [],
       listings,
       replay: this.#replay,
+      accelerators: pace === undefined ? null : acceleratorMemory(pace, lanes.length),
       consumed: Object.fromEntries(this.#memory.consumed),
       unmade: this.#unmade(),
       kept: keptFiles(this.#work, lanes.length, threads.length),
@@ -280,7 +324,7 @@ export class LaneStage {
       if (this.#work.type === 'prepare' && this.#work.forceOverwrite) overwritten.clear()
       return
     }
-    if (this.#replay !== null && this.#work.ops.some(({ op }) => op === 'put')) {
+    if (this.#replay?.times === null && this.#work.ops.some(({ op }) => op === 'put')) {
       for (const { id } of collectionsIn(this.#work, this.#context)) overwritten.add(id)
     }
     const collections = this.#plan?.collections ?? []
@@ -295,6 +339,18 @@ export class LaneStage {
       consumed.set(key, (consumed.get(key) ?? 0) + (cursors[position] ?? 0))
     }
   }
+}
+
+/** Adds how busy the accelerators were. An epoch ends when they have computed their last step. */
+async function withAccelerators(result: StageResult, job: LaunchedJob, signal: AbortSignal): Promise<StageResult> {
+  const { work, accelerators: memory } = job
+  if (memory === null || !isWorkload(work) || work.pace === undefined || result.status === 'failed') return result
+  const [startAt = 0] = new Float64Array(job.clock)
+  const { busy, endedAt } = new Accelerators(memory, work.pace, work).finish(result.endedAt - startAt)
+  const accelerators = { count: work.pace.accelerators, busy, needed: work.pace.needed }
+  if (work.durationMs !== null) return { ...result, accelerators }
+  await sleep(startAt + endedAt - now(), signal).catch(() => {})
+  return { ...result, accelerators, endedAt: startAt + endedAt, seconds: endedAt / 1000 }
 }
 
 /** Null if some objects aren't files. */

@@ -1,6 +1,7 @@
 /** Watches the lanes of a running stage (start, progress, cancellation, lanes that hang) and builds the result. */
 
 import { type Board, CONTROL, GIVE_UP, HEAD } from '../lanes/board.ts'
+import { epochShares } from '../lanes/epoch.ts'
 import { joinErrors, joinFailures } from '../lanes/errors.ts'
 import type { ErrorCount, LaneWork } from '../lanes/jobs.ts'
 import { collectionsIn } from '../shared/collections.ts'
@@ -181,10 +182,11 @@ export class LaneWatch {
       const done = heads.reduce((sum, position) => sum + headSum(this.#boards, position), 0)
       return count === 0 ? 1 : Math.min(1, done / count)
     }
-    const { replay } = this.#launched.job
-    if (replay !== null) {
+    const { job } = this.#launched
+    if (job.replay !== null || work.isEpoch === true) {
       const { ops, errors } = totalsOf(this.#boards)
-      return Math.min(1, (ops + errors) / (replay.own.byteLength / 4))
+      const count = job.replay === null ? objectsIn(epochShares(job)) : job.replay.own.byteLength / 4
+      return count === 0 ? 1 : Math.min(1, (ops + errors) / count)
     }
     const { durationMs, warmupMs, opsMax } = work
     const byTime = durationMs === null ? 0 : (seconds * 1000) / (durationMs + warmupMs)

@@ -20,13 +20,14 @@ export interface ListedObjects {
   readonly found: number
 }
 
-/** Objects that an op can choose from. Missing folders have no objects. */
+/** Objects that an op can choose from. Missing folders have no objects. `sorts`: all agents need the same order. */
 export async function listObjects(
   op: Pick<WorkloadOp, 'uris' | 'pattern'>,
   open: (base: string) => Store,
   random: Random,
   signal: AbortSignal,
   keepMax = LISTED_OBJECTS_MAX,
+  sorts = false,
 ): Promise<ListedObjects> {
   const kept: Kept[] = []
   let found = 0
@@ -49,6 +50,7 @@ export async function listObjects(
       }
     }
   }
+  if (sorts) kept.sort((a, b) => a.base - b.base || (a.path < b.path ? -1 : 1))
   return { listing: await packNames(bases, kept), found }
 }
 

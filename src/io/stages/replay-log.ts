@@ -18,14 +18,30 @@ export async function readReplayLog({ log, from, target }: ReplaySpec): Promise<
   const objects = [...uris.keys()]
   const { bases, names } = await (target === null ? placesOf(objects, log) : placesIn(target, objects, from, log))
   const order = await sorted(rows.starts.subarray(0, rows.count))
-  return { ...(await packed(rows, order, uris.size)), names: await packNames(bases, names), warnings }
+  const first = rows.starts[order[0] ?? 0] ?? 0
+  return { ...(await packed(rows, order, first)), names: await packNames(bases, names), warnings }
 }
 
-async function inTurns<T>(items: Iterable<T>, act: (item: T, at: number) => void): Promise<void> {
+/** The log of operations that a stage has chosen itself. They are in order, and their objects are directly in `folders`. */
+export async function ownLog(rows: ReplayRows, folders: readonly string[]): Promise<ReplayLog> {
+  const names: { path: string; base: number }[] = []
+  await inTurns(rows.uris.keys(), (uri) => {
+    const cut = uri.lastIndexOf('/') + 1
+    names.push({ path: uri.slice(cut), base: folders.indexOf(uri.slice(0, cut)) })
+  })
+  const order = new Uint32Array(rows.count).map((_, at) => at)
+  return { ...(await packed(rows, order, 0)), names: await packNames(folders, names), warnings: [] }
+}
+
+export async function inTurns<T>(
+  items: Iterable<T>,
+  act: (item: T, at: number) => void,
+  atOnce = ROWS_AT_ONCE,
+): Promise<void> {
   let at = 0
   for (const item of items) {
     act(item, at++)
-    if (at % ROWS_AT_ONCE === 0) await new Promise((resolve) => setImmediate(resolve))
+    if (at % atOnce === 0) await new Promise((resolve) => setImmediate(resolve))
   }
 }
 
@@ -60,11 +76,11 @@ async function sorted(starts: Float64Array): Promise<Uint32Array> {
   return order
 }
 
-/** In shared memory, with starts relative to the first one. `names`: number of objects. */
+/** In shared memory, with starts relative to `first`. */
 async function packed(
   rows: ReplayRows,
   order: Uint32Array,
-  names: number,
+  first: number,
 ): Promise<Omit<ReplayLog, 'names' | 'warnings'>> {
   const { count } = rows
   const words = (): SharedArrayBuffer => new SharedArrayBuffer(4 * count)
@@ -85,8 +101,7 @@ async function packed(
     new Uint32Array(log.shares),
   ]
   const [bytes, starts] = [new Float64Array(log.bytes), new Float64Array(log.starts)]
-  const [all, writes] = [new Uint32Array(names), new Uint32Array(names)]
-  const first = rows.starts[order[0] ?? 0] ?? 0
+  const [all, writes] = [new Uint32Array(rows.uris.size), new Uint32Array(rows.uris.size)]
   await inTurns(order, (from, to) => {
     const [op, name] = [rows.ops[from] ?? 0, rows.names[from] ?? 0]
     ops[to] = op

@@ -7,9 +7,8 @@ import { readdir, readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
 import { OPS } from '../lanes/board.ts'
-import { checkAllowed } from '../shared/containment.ts'
 import { codeOf, IoError, messageOf } from '../shared/errors.ts'
-import type { Containment, OpName } from '../shared/types.ts'
+import type { OpName } from '../shared/types.ts'
 import { asFolder } from '../shared/uri.ts'
 import { CUT_OFF, linesOf } from './replay-text.ts'
 
@@ -100,9 +99,8 @@ function plural(count: number, word: string): string {
   return `${count} ${word}${count === 1 ? '' : 's'}`
 }
 
-/** Reads only the first lines. Throws IoError if the log isn't allowed, can't be read, or isn't one. */
-export async function checkReplayLog(log: string, containment: Containment): Promise<void> {
-  checkAllowed(`file://${log}`, containment)
+/** Reads only the first lines. Throws IoError if the log can't be read, or isn't one. */
+export async function checkReplayRows(log: string): Promise<void> {
   try {
     for (const file of await filesOf(log)) await checkFile(file)
   } catch (error) {
@@ -120,7 +118,7 @@ async function checkFile(file: string): Promise<void> {
   throw new IoError('BAD_LOG', `${file} is empty`)
 }
 
-function unreadable(log: string, error: unknown): IoError {
+export function unreadable(log: string, error: unknown): IoError {
   if (error instanceof IoError) return error
   const why = codeOf(error) === 'ENOENT' ? 'there is no such file on this host' : messageOf(error)
   return new IoError('BAD_LOG', `Cannot read the operation log ${log}: ${why}`)

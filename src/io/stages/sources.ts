@@ -64,7 +64,7 @@ export function planSources(work: ExecuteWork, context: StageContext, { overwrit
       return { kind: 'collections', parts, mixed, sized }
     }
     if (op.op === 'put') return { kind: 'fresh' }
-    if (op.uris.every((uri) => uri.startsWith('null:'))) return { kind: 'fresh' }
+    if (work.isEpoch !== true && op.uris.every((uri) => uri.startsWith('null:'))) return { kind: 'fresh' }
     toList.push(op)
     return { kind: 'listing', listing: toList.length - 1 }
   })

@@ -1,16 +1,14 @@
 /** Checks before the measurement that all targets are allowed, reachable, writable if necessary, and have enough free space. */
 
-import { closeSync, openSync, statfsSync, unlinkSync, writeSync } from 'node:fs'
+import { closeSync, openSync, unlinkSync, writeSync } from 'node:fs'
 import { totalmem } from 'node:os'
-import path from 'node:path'
 import { checkJob } from '../fio/check.ts'
 import { cacheNote } from '../shared/amounts.ts'
-import { checkAllowed, checkExecAllowed, resolvePath } from '../shared/containment.ts'
+import { checkAllowed, checkExecAllowed } from '../shared/containment.ts'
 import { codeOf, describeOpError, IoError, messageOf } from '../shared/errors.ts'
 import { parsePattern } from '../shared/glob.ts'
 import { hashHex } from '../shared/random.ts'
 import { failResult, plainResult } from '../shared/result.ts'
-import { readable } from '../shared/sizes.ts'
 import type { Containment, RunOptions, StageContext, StageResult, ValidationWork } from '../shared/types.ts'
 import { asFolder, isLocal, parseUri } from '../shared/uri.ts'
 import { checkDirect } from '../stores/direct.ts'
@@ -20,8 +18,9 @@ import { beginAt } from '../system/begin.ts'
 import { now } from '../system/clock.ts'
 import type { Claims } from './claims.ts'
 import { Gaps } from './gaps.ts'
-import { checkReplayLog } from './replay-rows.ts'
+import { checkReplayLog } from './replay-logs.ts'
 import { checkDeletes, planSources } from './sources.ts'
+import { checkSpace } from './space.ts'
 
 /** Folders that stay open during the checks. */
 const HELD_MAX = 128
@@ -184,24 +183,4 @@ function checkFolder(
     if (error instanceof IoError) throw error
     throw new IoError('NOT_WRITABLE', describeOpError('write to', uri, error), { cause: error })
   }
-}
-
-/** Throws IoError NO_SPACE. */
-function checkSpace(place: string, uri: string, bytesNeeded: number, warnings: string[]): void {
-  if (bytesNeeded === 0) return
-  let free: number
-  try {
-    const { bavail, bsize } = statfsSync(existing(resolvePath(place)))
-    free = bavail * bsize
-  } catch (error) {
-    warnings.push(`Could not read the free space of ${uri}: ${messageOf(error)}`)
-    return
-  }
-  if (free >= bytesNeeded) return
-  const text = `${uri} has ${readable(free)} free, but the plan needs up to ${readable(bytesNeeded)}`
-  throw new IoError('NO_SPACE', `${text}. Free some space, or use fewer or smaller objects`)
-}
-
-function existing(place: string): string {
-  return place === '/' ? '/' : place.replace(/\/+$/, '') || path.dirname(place)
 }

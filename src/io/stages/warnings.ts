@@ -76,6 +76,8 @@ function rateWarnings(planned: number, ops: number, result: StageResult, isExpla
 export function engineLimits(work: LaneWork, result: StageResult): string[] {
   const { seconds, stats, measuring } = result
   if (work.type === 'prepare' || work.type === 'cleanup' || work.rate.opsPerSecond !== null) return []
+  // These lanes wait on purpose.
+  if (work.pace !== undefined || work.checkpoint !== undefined) return []
   const { busyShare, lanes, laneOpsMin } = measuring
   const ops = stats.reduce((sum, { count }) => sum + count, 0)
   const errors = stats.reduce((sum, one) => sum + one.errors, 0)

@@ -60,7 +60,7 @@ export class Operation {
   failures: ReadonlyMap<string, unknown> = new Map()
   /** Of files: the folder that stays open until the operation has ended. */
   folder: object | null = null
-  /** Position of the object in the agent's share of a prepare, or of the operation in a log. */
+  /** Position of the object in the agent's share of a prepare, of the operation in a log, or of its step in a training. */
   turn = 0
 
   /** How many operations a series may have. 0: the lane can't do series. */

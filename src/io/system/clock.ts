@@ -12,7 +12,7 @@ export function now(): number {
 export async function sleep(ms: number, signal?: AbortSignal): Promise<void> {
   let left = ms
   for (; left > TIMER_MS_MAX; left -= TIMER_MS_MAX) await pause(TIMER_MS_MAX, signal)
-  await pause(left, signal)
+  await pause(Math.max(0, left), signal)
 }
 
 async function pause(ms: number, signal?: AbortSignal): Promise<void> {

@@ -21,17 +21,37 @@ export function answers() {
             h('li', {}, h('span', { 'aria-hidden': 'true' }, sign), isBad ? h('strong', { class: 'bad' }, text) : text),
           ),
         ),
+        ...data.findings.filter(({ table }) => table.length > 0).map(tableOf),
       )
     },
   }
 }
 
+/** @param {ReportData['findings'][number]} finding */
+function tableOf({ name, sequences, table: [heads = [], ...rows] }) {
+  const head = h(
+    'tr',
+    {},
+    heads.map((text) => h('th', { scope: 'col' }, text)),
+  )
+  const body = rows.map((row) =>
+    h(
+      'tr',
+      {},
+      row.map((text) => h('td', {}, text)),
+    ),
+  )
+  const table = h('table', {}, h('caption', {}, name), h('thead', {}, head), h('tbody', {}, body))
+  return h('div', { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': `${sequences[0]} ${name}` }, table)
+}
+
 /**
  * Also for the results as text.
- * @param {Pick<ReportData, 'expected' | 'repeats'>} data
+ * @param {Pick<ReportData, 'expected' | 'repeats' | 'findings'>} data
  */
-export function linesOf({ expected, repeats }) {
+export function linesOf({ expected, repeats, findings }) {
   return [
+    ...findings.map(({ name, result, isBad }) => ({ sign: isBad ? '✕ ' : '', text: `${name}: ${result}`, isBad })),
     ...expected.map(({ stage, text, value, isMet }) => ({
       sign: isMet ? '✓ ' : '✕ ',
       text: `${stage}: ${text}: ${value}${isMet ? '' : ', not met'}`,

@@ -1,0 +1,69 @@
+/** Work and results of the loads of AI clusters: checkpoints, training reads and KV caches. See docs/ai.md. */
+
+/** One checkpoint, written or read. The stage's only op says where it is. */
+export interface CheckpointSpec {
+  /** Of all parts together. */
+  readonly bytes: number
+  /** Null: one for each agent. */
+  readonly ranks: number | null
+  /** The stage reads what was written this many stages earlier. Null: it writes. */
+  readonly stagesAgo: number | null
+  /** Least time since the start of the previous checkpoint, ms. */
+  readonly everyMs: number
+  /** Agents that see the same objects, including this one. Default: all. */
+  readonly sharers?: readonly string[]
+}
+
+/** The accelerators of one agent. In each step, all of them compute on one batch each. */
+export interface PaceSpec {
+  readonly accelerators: number
+  /** Samples in one batch. */
+  readonly batch: number
+  readonly computeMs: number
+  /** Steps that are read ahead. Null: enough for all lanes, and at least two. */
+  readonly prefetch: number | null
+  /** Share of the time in which they must compute, 0..1. */
+  readonly needed: number
+}
+
+/** Applies if the log of a replay is a trace of a KV cache. */
+export interface KvCacheSpec {
+  /** Folders for the blocks, one per endpoint. None if the plan names no target. */
+  readonly folders: readonly string[]
+  /** For traces without sizes. */
+  readonly blockBytes: number
+  /** Blocks that stay in memory. Null: those that the trace found there, if it says so. */
+  readonly memoryBlocks: number | null
+}
+
+export interface AiWork {
+  readonly checkpoint?: CheckpointSpec
+  readonly pace?: PaceSpec
+  /** The agents read each object once, in an order that differs from stage to stage. */
+  readonly isEpoch?: boolean
+  readonly kvCache?: KvCacheSpec
+}
+
+/** What one agent measured. */
+export interface AiResults {
+  readonly checkpoint?: {
+    readonly op: 'put' | 'get'
+    /** Of all agents. */
+    readonly ranks: number
+    /** Its last part, and the time from the start to the end of that part. Null if it finished none. */
+    readonly slowest: { readonly rank: number; readonly seconds: number } | null
+  }
+  readonly accelerators?: {
+    readonly count: number
+    /** Share of the time in which they computed, 0..1. Null if there was no second step. */
+    readonly busy: number | null
+    readonly needed: number
+  }
+  readonly kvCache?: {
+    readonly requests: number
+    readonly blocks: number
+    readonly memoryHits: number
+    /** Times to load a prefix from the storage, see OpStats. */
+    readonly histogram: string
+  }
+}

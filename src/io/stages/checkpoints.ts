@@ -1,0 +1,74 @@
+/** Decides which parts of a checkpoint an agent writes or reads. Ranks go to the members in turn, and each rank has a lane. */
+
+import { OPS } from '../lanes/board.ts'
+import type { CheckpointSpec } from '../shared/ai-loads.ts'
+import { laneTag } from '../shared/collections.ts'
+import { patternsOf } from '../shared/glob.ts'
+import type { ExecuteWork, StageContext } from '../shared/types.ts'
+import { parseUri } from '../shared/uri.ts'
+import type { Gaps } from './gaps.ts'
+import { ownLog } from './replay-log.ts'
+import type { Scripted } from './replay-logs.ts'
+import { ReplayRows } from './replay-rows.ts'
+
+interface Part {
+  readonly rank: number
+  readonly writer: string
+  readonly uri: string
+  readonly bytes: number
+}
+
+/** `gaps` knows the members of earlier stages. */
+export async function scriptOfCheckpoint(
+  work: ExecuteWork,
+  spec: CheckpointSpec,
+  context: StageContext,
+  gaps: Gaps,
+): Promise<Scripted> {
+  const { agent } = context
+  const op = spec.stagesAgo === null ? 'put' : 'get'
+  const sequence = context.sequence - (spec.stagesAgo ?? 0)
+  const { began, finished } = gaps.membersOf(sequence)
+  const folders = work.ops.flatMap(patternsOf).map(({ folder }) => folder)
+  const all = partsOf(spec, folders, { ...context, sequence, agents: began })
+  const sharers = work.sharing === 'isolated' ? [agent] : (spec.sharers ?? context.agents)
+  const isSeen = (writer: string): boolean =>
+    sharers.includes(writer) || (work.sharing !== 'isolated' && spec.sharers === undefined)
+  const written = all.filter(({ writer }) => writer === agent)
+  const saved = all.filter(({ writer }) => finished.includes(writer) && isSeen(writer))
+  const own = op === 'put' ? written : saved.filter((part) => readerOf(part, sharers) === agent)
+  const rows = new ReplayRows()
+  for (const { uri, bytes } of own) rows.add(OPS.indexOf(op), uri, bytes, 0)
+  const isAlone = op === 'get' && sharers.length === 1
+  return {
+    work: { ...work, concurrency: own.length },
+    log: await ownLog(rows, folders),
+    cached: op === 'get' ? written.flatMap(({ uri }) => (uri.startsWith('file:') ? parseUri(uri).path : [])) : [],
+    measure: (result, times) => {
+      const ends = own.flatMap(({ rank }, at) => {
+        const end = times(at)?.endedAt
+        return end === undefined ? [] : { rank, seconds: end / 1000 }
+      })
+      const [slowest = null] = ends.sort((a, b) => b.seconds - a.seconds)
+      const limits = isAlone ? ['No other agent shares this storage, so the writer read its own parts'] : []
+      return { ...result, limits: [...result.limits, ...limits], checkpoint: { op, ranks: all.length, slowest } }
+    },
+  }
+}
+
+/** `context`: of the stage that writes them. Their names are like those of puts, so a cleanup deletes them. */
+function partsOf({ bytes, ranks }: CheckpointSpec, folders: readonly string[], context: StageContext): Part[] {
+  const { agents } = context
+  const length = ranks ?? agents.length
+  return Array.from({ length }, (_, rank) => {
+    const writer = agents[rank % agents.length] ?? ''
+    const uri = `${folders[rank % folders.length]}${laneTag({ ...context, agent: writer }, 0)}rank-${rank}`
+    return { rank, writer, uri, bytes: Math.floor(bytes / length) + (rank < bytes % length ? 1 : 0) }
+  })
+}
+
+/** Neighbours in the list may be on one host, so the reader is half the list away. All agents share the parts of a lost writer. */
+function readerOf({ rank, writer }: Part, agents: readonly string[]): string | undefined {
+  const at = agents.indexOf(writer)
+  return agents[(at < 0 ? rank : at + Math.floor(agents.length / 2)) % agents.length]
+}
