@@ -70,7 +70,11 @@ describe.concurrent('a node that receives gossip', () => {
     await finished(walk)
   })
 
-  it('disconnects a peer that floods it', async () => {
+  it('disconnects a peer that floods it', async ({ onTestFinished }) => {
+    // A busy machine signs fewer messages per second than the real limit allows.
+    const { gossipPerSecond } = limits
+    Object.assign(limits, { gossipPerSecond: 5 })
+    onTestFinished(() => void Object.assign(limits, { gossipPerSecond }))
     await using world = await World.create()
     const { walk, follower } = await underWay(world)
     await using attacker = await gossiper(world, follower)

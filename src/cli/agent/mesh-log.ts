@@ -10,8 +10,8 @@ import type { Observer } from './observer.ts'
 /** Rejected messages logged per second; the rest are only counted. */
 const REJECTED_PER_SECOND_MAX = 20
 
-/** After a restart, the previous process may still look connected for this long. */
-const NAMESAKE_GRACE_MS = 3000
+/** After a restart, the previous process may still look connected for this long: a dial to its address may take 5 s. */
+const NAMESAKE_GRACE_MS = 6000
 
 type Known = Pick<Mesh, 'peerId' | 'name' | 'peers'> & {
   status(): Pick<ReturnType<Mesh['status']>, 'leaderless' | 'stage'>
