@@ -1,12 +1,31 @@
 /** fio stages with the real fio. */
 
-import { chmodSync, existsSync, readdirSync, readFileSync, statfsSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statfsSync,
+  writeFileSync,
+} from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { Engine, FioWork, RunOptions, StageResult } from '../../src/io/mod.ts'
 import { jobGroups, mergeStats, now, resolveContainment, summarize } from '../../src/io/mod.ts'
 import { hasFio } from './fio-program.ts'
-import { allowing, cleanup, context, isRoot, mountSmall, startEngine, tempFolder } from './helpers.ts'
+import {
+  allowing,
+  cleanup,
+  context,
+  isRoot,
+  mountSmall,
+  onCleanup,
+  runStage,
+  startEngine,
+  tempFolder,
+} from './helpers.ts'
 
 const TWO_JOBS = `[read4k]
 rw=randread
@@ -158,7 +177,7 @@ ioengine=libaio
 userspace_reap
 [read (4k) $(touch here)]
 rw=randread
-[seq/read]
+[seq/4k/read]
 ioengine=psync
 nr_files=3
 [late]
@@ -170,7 +189,7 @@ wait_for=late
 `
     const [first, second] = await runWhole(engine, job)
     const jobsIn = (result: StageResult | undefined) => result?.stats.map((one) => one.job)
-    expect([jobsIn(first), jobsIn(second)]).toEqual([['read (4k) $(touch here)', 'seq/read', 'late'], ['after']])
+    expect([jobsIn(first), jobsIn(second)]).toEqual([['read (4k) $(touch here)', 'seq/4k/read', 'late'], ['after']])
     expect((first?.endedAt ?? 0) - (first?.startedAt ?? 0)).toBeGreaterThan(200)
     const stage = await engine.arm(cleanup([]), context())
     await stage.run({ startAt: now(), signal: new AbortController().signal })
@@ -268,6 +287,17 @@ runtime=1h
       expect(result).toMatchObject({ status: 'failed', code })
       expect(result.reason).toContain(reason)
       expect(existsSync('/dev/paceline-none')).toBe(false)
+    })
+
+    it.skipIf(!existsSync('/dev/shm'))('files in /dev/shm need space and are cleaned up, unlike devices', async () => {
+      const folder = mkdtempSync('/dev/shm/paceline-')
+      onCleanup(() => rmSync(folder, { recursive: true }))
+      const containment = { ...allowing(folder), allowExec: true }
+      expect(await check('[a]\nsize=4000t\n', containment)).toMatchObject({ code: 'NO_SPACE' })
+      expect(await check('[a]\nsize=64k\n', containment)).toMatchObject({ reason: '' })
+      const engine = startEngine(containment)
+      await runWhole(engine, '[a]\nsize=64k\n')
+      expect(await runStage(engine, cleanup([]))).toMatchObject({ objects: { deleted: 1 } })
     })
 
     it('a problem that several groups have is reported once', async () => {

@@ -11,7 +11,7 @@ import { codeOf, IoError, messageOf } from '../shared/errors.ts'
 import type { Containment, FioWork, StageContext } from '../shared/types.ts'
 import { gatedJob, gateVariables } from './gate.ts'
 import { type JobSection, jobVariables, optionOf, readJobFile } from './job-file.ts'
-import { filesOf, type SectionFiles } from './paths.ts'
+import { filesOf, namesDevice, type SectionFiles } from './paths.ts'
 
 const run = promisify(execFile)
 
@@ -90,7 +90,7 @@ export async function checkJob(work: FioWork, context: StageContext, containment
       throw new IoError('NOT_REACHABLE', `The folder ${folder} of fio job ${name} does not exist: create or mount it`)
     }
     // fio would create a regular file there and measure memory instead.
-    const device = files.find((file) => file.startsWith('/dev/') && !existsSync(file))
+    const device = files.find((file) => namesDevice(file) && !existsSync(file))
     if (device !== undefined) {
       throw new IoError('NOT_REACHABLE', `The device ${device} of fio job ${name} does not exist on this host`)
     }
@@ -136,7 +136,7 @@ function checkSpace({ sections }: PlacedJob): void {
   /** By the ID of the file system. */
   const needed = new Map<number, { readonly folder: string; readonly bytes: number }>()
   for (const [file, size] of sizes) {
-    if (file.startsWith('/dev/')) continue
+    if (namesDevice(file)) continue
     const folder = existingFolder(file)
     const missing = Math.max(0, size - (statSync(file, { throwIfNoEntry: false })?.size ?? 0))
     const { dev } = statSync(folder)

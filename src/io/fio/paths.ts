@@ -58,6 +58,11 @@ export function filesOf(section: JobSection, folder: string): SectionFiles {
   return { folders, files: [...new Set(files)], bytes: sizeOfEach(count) }
 }
 
+/** Whether a path stands for a device, even a missing one. /dev/shm and /dev/hugepages have regular files. */
+export function namesDevice(file: string): boolean {
+  return /^\/dev\/(?!shm\/|hugepages\/)/.test(file)
+}
+
 /** Number of threads of a section. */
 export function jobsOf(section: JobSection): number {
   return Math.max(1, wholeNumber(optionOf(section, 'numjobs')) ?? 1)

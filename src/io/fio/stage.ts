@@ -1,8 +1,8 @@
 /** The two stages of a fio job: all hosts create their files and stop at the gate, then start together. */
 
-import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs'
+import { existsSync, rmdirSync, rmSync } from 'node:fs'
 import path from 'node:path'
-import { IoError, messageOf } from '../shared/errors.ts'
+import { codeOf, IoError, messageOf } from '../shared/errors.ts'
 import { failResult, plainResult } from '../shared/result.ts'
 import type { Containment, FioWork, RunOptions, StageContext, StageResult } from '../shared/types.ts'
 import { beginAt } from '../system/begin.ts'
@@ -12,6 +12,7 @@ import { type PlacedJob, placeJob } from './check.ts'
 import { etaOf, FioSamples, latenciesOf, secondsOf, statsOf, totalsOf } from './figures.ts'
 import { optionOf } from './job-file.ts'
 import type { FioDocument } from './output.ts'
+import { namesDevice } from './paths.ts'
 import { type FioEnd, FioRun } from './run.ts'
 
 /** fio's files and processes of one plan. */
@@ -36,7 +37,7 @@ export class FioStages {
   get places(): readonly string[] | null {
     const isKnown = this.#job?.sections.every((one) => one.files.length > 0 && optionOf(one, 'ramp_time') === null)
     if (isKnown !== true) return null
-    return [...new Set(this.files.map((file) => (file.startsWith('/dev/') ? file : path.dirname(file))))]
+    return [...new Set(this.files.map((file) => (namesDevice(file) ? file : path.dirname(file))))]
   }
 
   /** Process of the job at the gate. */
@@ -58,11 +59,11 @@ export class FioStages {
       await this.close()
       const job = placeJob(work, context, this.#containment)
       const files = new Set(job.sections.flatMap((section) => section.files))
-      const missing = [...files].filter((file) => !file.startsWith('/dev/') && !existsSync(file))
+      const missing = [...files].filter((file) => !namesDevice(file) && !existsSync(file))
       for (const file of missing) this.#made.add(file)
       // fio creates them for names with a slash.
       for (const folder of new Set(missing.map((file) => path.dirname(file)))) {
-        if (!existsSync(folder)) this.#madeFolders.add(folder)
+        for (let one = folder; !existsSync(one); one = path.dirname(one)) this.#madeFolders.add(one)
       }
       this.#job = job
       run = new FioRun(job)
@@ -136,9 +137,14 @@ export class FioStages {
         failures.push(messageOf(error))
       }
     }
-    for (const folder of this.#madeFolders) {
-      // Others may have put files there.
-      if (existsSync(folder) && readdirSync(folder).length === 0) rmdirSync(folder)
+    // Inner folders first.
+    for (const folder of [...this.#madeFolders].sort().reverse()) {
+      try {
+        rmdirSync(folder)
+      } catch (error) {
+        // Other agents may have files there, or have removed it just now.
+        if (!['ENOTEMPTY', 'EEXIST', 'ENOENT'].includes(codeOf(error))) failures.push(messageOf(error))
+      }
     }
     this.#made.clear()
     this.#madeFolders.clear()
