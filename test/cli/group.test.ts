@@ -63,7 +63,7 @@ it('newcomers join at the next meeting, and others continue after one has left',
 
 it('a member with another label gets an error, and may meet again', async () => {
   const [c, a, b] = await three('labels')
-  await Promise.all([a, b, c].map((member) => member.meet(null)))
+  await Promise.all([a, b, c].map((member) => member.meet()))
   const late = expect(c.meet(0, { label: 'one' })).rejects.toMatchObject({
     code: 'OUT_OF_STEP',
     message: expect.stringContaining('"two"'),
@@ -110,13 +110,19 @@ it('joining ends if too few members come, or if the program wants that', async (
 })
 
 describe('a wrong option is named at once', () => {
-  it.each<[string, Partial<GroupOptions>]>([
+  it.each<[string, object]>([
     ['size', { size: 0 }],
     ['size', { size: 2.5 }],
     ['name', { name: 'a b' }],
     ['timeoutMs', { timeoutMs: Number.POSITIVE_INFINITY }],
     ['joinTimeoutMs', { joinTimeoutMs: 0 }],
     ['peers', { peers: ['host1'] }],
+    ['peers', { peers: 'host1:4001' }],
+    ['name', { name: 1 }],
+    ['timeoutMs', { timeoutMs: '500' }],
+    ['signal', { signal: new AbortController() }],
+    ['an option', { timeout: 500 }],
+    ['listen', { listen: 4001 }],
     ['listen', { listen: 'nowhere' }],
     ['secret', { secret: 'password' }],
   ])('%s', async (field, options) => {

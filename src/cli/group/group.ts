@@ -105,7 +105,7 @@ class Membership implements Group {
     await this.#joined.promise
   }
 
-  async meet<T>(data: T, { label }: { readonly label?: string | undefined } = {}): Promise<Meeting<T>> {
+  async meet<T>(data?: T, { label }: { readonly label?: string | undefined } = {}): Promise<Meeting<T>> {
     if (this.#ended !== null) throw this.#ended.reason
     if (this.#leaving !== null) throw this.#leaving.reason
     check(this.#waiting === null, 'meet', 'a second call', 'called again only after the last call has ended')

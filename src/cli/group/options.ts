@@ -10,6 +10,7 @@ import { ownVersion } from '../shared/version.ts'
 import { GroupError } from './errors.ts'
 import type { GroupOptions } from './types.ts'
 
+const OPTIONS = ['size', 'name', 'peers', 'listen', 'secret', 'policy', 'timeoutMs', 'joinTimeoutMs', 'signal']
 const JOIN_TIMEOUT_MS = 60_000
 /** How long a member waits for others that it can't reach. */
 const PATIENCE_MS = 120_000
@@ -27,8 +28,12 @@ export interface Settings {
 }
 
 export function settingsOf(group: string, options: GroupOptions): Settings {
+  check(typeof options === 'object' && options !== null, 'options', options, 'an object such as { size: 3 }')
   const { size, joinTimeoutMs = JOIN_TIMEOUT_MS, timeoutMs, policy = 'majority' } = options
-  const { name = defaultName(), peers = [], listen, secret } = options
+  const { name = defaultName(), peers = [], listen, secret, signal } = options
+  for (const key of Object.keys(options)) check(OPTIONS.includes(key), 'an option', key, `one of ${OPTIONS.join(', ')}`)
+  check(Array.isArray(peers), 'peers', peers, 'a list of addresses')
+  check(signal === undefined || signal instanceof AbortSignal, 'signal', signal, 'an AbortSignal')
   const runId = `group-${group}`
   check(
     typeof group === 'string' && plainName.pattern.test(runId),
@@ -36,7 +41,7 @@ export function settingsOf(group: string, options: GroupOptions): Settings {
     group,
     'at most 58 letters, digits, ".", "_" or "-"',
   )
-  check(plainName.pattern.test(name), 'name', name, plainName.words)
+  check(typeof name === 'string' && plainName.pattern.test(name), 'name', name, plainName.words)
   check(
     Number.isInteger(size) && size >= 1 && size <= barrierLimits.membersMax,
     'size',
@@ -85,7 +90,8 @@ export function check(isRight: boolean, field: string, value: unknown, wanted: s
 }
 
 function checkTime(field: string, value: number): void {
-  check(value > 0 && value <= TIMEOUT_MS_MAX, field, value, `a number of milliseconds from 1 to ${TIMEOUT_MS_MAX}`)
+  const isTime = typeof value === 'number' && value > 0 && value <= TIMEOUT_MS_MAX
+  check(isTime, field, value, `a number of milliseconds from 1 to ${TIMEOUT_MS_MAX}`)
 }
 
 function defaultName(): string {
@@ -96,7 +102,7 @@ function defaultName(): string {
 }
 
 function addressOf(field: string, text: string): string {
-  const address = toMultiaddr(text)
+  const address = typeof text === 'string' ? toMultiaddr(text) : null
   if (address === null) throw new GroupError('BAD_OPTION', `${field}: "${text}" is not an address like host1:4001`)
   return address
 }

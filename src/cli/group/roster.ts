@@ -30,7 +30,7 @@ const rosterSchema = z.object({
 type Seat = z.output<typeof seat>
 export type Roster = z.output<typeof rosterSchema>
 
-const noteSchema = z.object({ name: z.string(), label: z.string().optional(), data: z.unknown() })
+const noteSchema = z.object({ name: z.string(), label: z.string().optional(), data: z.unknown().optional() })
 /** What a member brings to a meeting. */
 export type Note = z.output<typeof noteSchema>
 

@@ -50,7 +50,7 @@ export interface Group {
    * Waits until all members meet, and gives each one the data of all. Data travels as JSON. Members that meet with different labels
    * get `OUT_OF_STEP`. Throws a GroupError.
    */
-  meet<T>(data: T, options?: { readonly label?: string | undefined }): Promise<Meeting<T>>
+  meet<T = undefined>(data?: T, options?: { readonly label?: string | undefined }): Promise<Meeting<T>>
   /** Leaves the group; the others continue. Never throws. */
   leave(): Promise<void>
   [Symbol.asyncDispose](): Promise<void>
