@@ -63,3 +63,11 @@ it('a listing ends when the lanes that share it stop using it', async () => {
   walks.close()
   await over.promise
 })
+
+it('leaves out the files of the validation', async () => {
+  const store = new NullStore('null://x/')
+  store.walk = () => [['a', '.hidden', '.paceline-in-use', 'd/b', 'd/.paceline-in-use-0a1b']]
+  const { signal } = new AbortController()
+  const { listing } = await listObjects({ uris: ['null://x/**'] }, () => store, new Random(1), signal)
+  expect(Buffer.from(listing.text).toString()).toBe(['a', '.hidden', 'd/b'].join(''))
+})

@@ -49,7 +49,7 @@ async function lookAt(lane: LaneContext, folder: string, isOurs: (uri: string) =
 }
 
 /** Files of the validation, of this run or another one. */
-function isMark(name: string): boolean {
+export function isMark(name: string): boolean {
   return name.startsWith('.paceline-', name.lastIndexOf('/') + 1)
 }
 

@@ -1,6 +1,7 @@
 /** Lists objects that no prepare stage has created, in batches. If there are too many, it keeps an even sample. */
 
 import type { Listing } from '../lanes/jobs.ts'
+import { isMark } from '../lanes/leftovers.ts'
 import { IoError } from '../shared/errors.ts'
 import { patternsOf } from '../shared/glob.ts'
 import { LISTED_OBJECTS_MAX } from '../shared/limits.ts'
@@ -42,7 +43,7 @@ export async function listObjects(
     for await (const batch of batchesOf(open(folder))) {
       signal.throwIfAborted()
       for (const path of batch) {
-        if (!rest.test(path)) continue
+        if (!rest.test(path) || isMark(path)) continue
         found++
         // Reservoir sampling: each object has the same chance to be kept.
         const at = kept.length < keepMax ? kept.length : random.below(found)
