@@ -76,6 +76,12 @@ describe('slow hosts', () => {
     expect(slowHostNotes(stageOf([100, 80, 110]))).toEqual(['agent-2 was 20 % slower than the median agent'])
     expect(slowHostNotes(stageOf([100, 81, 110]))).toEqual([])
   })
+
+  it('are not those for which a fixed rate planned fewer operations', () => {
+    const stage = stageOf([13, 3, 16])
+    const paced = stage.agents.map((agent) => ({ ...agent, latencyFrom: 'intended_start' as const }))
+    expect(slowHostNotes({ ...stage, agents: paced })).toEqual([])
+  })
 })
 
 it('a disk is not said to be on the file system of /dev', () => {

@@ -19,6 +19,8 @@ export function medianRate(stage: Compared): number | null {
 
 /** "a was 31 % slower than the median agent". */
 export function slowHostNotes(stage: Compared): string[] {
+  // At a fixed rate, random gaps decide how much an agent does. One that falls behind its plan has a warning of its own.
+  if (stage.agents.some(({ latencyFrom }) => latencyFrom === 'intended_start')) return []
   const median = medianRate(stage)
   if (median === null || median === 0) return []
   return ratesOf(stage)
