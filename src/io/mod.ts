@@ -10,7 +10,7 @@
  * ```
  */
 
-export { describeJobs, jobGroups, jobNames } from './fio/groups.ts'
+export { describeJobs, jobGroups, jobNames, jobWrites } from './fio/groups.ts'
 export { isJobFile, jobVariables } from './fio/job-file.ts'
 export type * from './shared/ai-loads.ts'
 export { cacheNote, meanBytes, treeFiles } from './shared/amounts.ts'

@@ -54,3 +54,15 @@ workload: [{ op: get, path: 'd/*' }]
   const command = 'distributed: { stages: [{ order: 1, type: custom, command: ls }] }'
   expect(effectsOf(command)).toEqual(['This plan runs commands on each agent.'])
 })
+
+it('a plan says where its fio jobs write', () => {
+  const job = JSON.stringify('[r]\nfilename=/read\n[a]\nrw=write\nfilename=${TO}\n[b]\nrw=randrw\ndirectory=/mnt/x')
+  const effectsWith = (more: string) =>
+    describePlan(
+      parsePlan(`distributed: { stages: [{ order: 1, type: fio, env: { TO: /data }, job: ${job} }${more}] }`),
+    ).effects
+  expect(effectsWith('')).toEqual([
+    'This plan runs fio jobs on each agent. They write to /data, files in /mnt/x. Files that fio creates stay.',
+  ])
+  expect(effectsWith(', { order: 2, type: cleanup }').join()).toContain('The cleanup deletes the data files')
+})

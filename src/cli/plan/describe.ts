@@ -5,6 +5,7 @@ import {
   type CheckpointSpec,
   cacheNote,
   jobNames,
+  jobWrites,
   meanBytes,
   patternsOf,
   type ReplaySpec,
@@ -65,6 +66,7 @@ export function describePlan(
   const groups = plan.alike(names)
   const targets = new Set<string>()
   const cached = new Set<string>()
+  const byFio = new Set<string>()
   const stages = plan.stages.map((stage): StageDescription => {
     const shares = groups.map(([name = '', ...others]) => ({
       work: stage.workFor(name, names),
@@ -73,6 +75,8 @@ export function describePlan(
     const works = shares.map(({ work }) => work)
     for (const uri of works.flatMap(urisOf)) if (!uri.startsWith(nowhere)) targets.add(uri)
     for (const work of works) cached.add(cacheNote(work, hostBytes) ?? '')
+    for (const place of works.flatMap((work) => (work.type === 'fio' ? jobWrites(work.job, work.env) : [])))
+      byFio.add(place)
     const { position, name, type } = stage
     const { optional, barrier } = stage.spec
     const memoryBytes = Math.max(0, ...works.map(memoryOf))
@@ -93,7 +97,7 @@ export function describePlan(
     targets: [...targets],
     objects,
     bytes,
-    effects: effectsOf(plan, [...written], { objects, bytes }),
+    effects: effectsOf(plan, [...written], [...byFio], { objects, bytes }),
     memoryBytes: Math.max(0, ...stages.map((stage) => stage.memoryBytes)),
     curves: curvesOf(plan),
     notices: [...plan.notices.map(({ message }) => message), notice ?? '', ...cached].filter((text) => text !== ''),
@@ -108,20 +112,33 @@ function runOf({ stages }: Plan, { step }: PlanStage): StageDescription['run'] {
 
 const PLACES_SHOWN = 3
 
-/** `written`: places to which the plan writes. */
-function effectsOf({ stages }: Plan, written: readonly string[], { objects, bytes }: Made): string[] {
+function placesText(places: readonly string[]): string {
+  const more = places.length > PLACES_SHOWN ? ` and ${places.length - PLACES_SHOWN} more places` : ''
+  return places.slice(0, PLACES_SHOWN).join(', ') + more
+}
+
+/** `written`, `byFio`: places to which the plan writes objects, and to which its fio jobs write. */
+function effectsOf(
+  { stages }: Plan,
+  written: readonly string[],
+  byFio: readonly string[],
+  { objects, bytes }: Made,
+): string[] {
   const has = (type: string): boolean => stages.some((stage) => stage.type === type)
   const effects: string[] = []
   if (written.length > 0) {
     const what = objects === 0 ? 'objects' : `${formatCount(objects)} objects (${formatBytes(bytes)})`
-    const more = written.length > PLACES_SHOWN ? ` and ${written.length - PLACES_SHOWN} more places` : ''
     const end = has('cleanup')
       ? 'The cleanup deletes what this run creates, and nothing else.'
       : 'It has no cleanup stage, so they stay there.'
-    effects.push(`This plan writes ${what} to ${written.slice(0, PLACES_SHOWN).join(', ')}${more}. ${end}`)
+    effects.push(`This plan writes ${what} to ${placesText(written)}. ${end}`)
   }
   if (has('custom')) effects.push('This plan runs commands on each agent.')
-  if (has('fio')) effects.push('This plan runs fio jobs on each agent.')
+  if (has('fio')) {
+    const where = byFio.length === 0 ? '' : ` They write to ${placesText(byFio)}.`
+    const end = has('cleanup') ? 'The cleanup deletes the data files that fio creates.' : 'Files that fio creates stay.'
+    effects.push(`This plan runs fio jobs on each agent.${where} ${end}`)
+  }
   return effects
 }
 

@@ -10,7 +10,7 @@ import { commandEnvironment } from '../shared/environment.ts'
 import { codeOf, IoError, messageOf } from '../shared/errors.ts'
 import type { Containment, FioWork, StageContext } from '../shared/types.ts'
 import { gatedJob, gateVariables } from './gate.ts'
-import { type JobSection, jobVariables, optionOf, readJobFile } from './job-file.ts'
+import { type JobSection, jobVariables, optionOf, readJobFile, writes } from './job-file.ts'
 import { filesOf, namesDevice, type SectionFiles } from './paths.ts'
 
 const run = promisify(execFile)
@@ -68,10 +68,6 @@ export function placeJob(work: FioWork, context: StageContext, containment: Cont
     for (const one of folders) if (one.startsWith(`${root}/`)) mkdirSync(one, { recursive: true })
   }
   return { text, sections, env, folder }
-}
-
-function writes(section: JobSection): boolean {
-  return !/^(rand)?read(:|$)/.test(optionOf(section, 'rw') ?? 'read')
 }
 
 /** The value as fio reads it. */

@@ -1,6 +1,6 @@
 /** The parts of a fio job that a plan has to know. */
 
-import { groupsOf, type JobSection, jobOfGroup, optionOf, readJobFile } from './job-file.ts'
+import { groupsOf, type JobSection, jobOfGroup, optionOf, readJobFile, writes } from './job-file.ts'
 import { checkOptions } from './refused.ts'
 
 /** Names of its sections. */
@@ -24,8 +24,7 @@ export function jobGroups(text: string): { readonly job: string; readonly first:
 
 /** What each section does: "randread 4k, iodepth 16". Options that aren't set have fio's defaults. */
 export function describeJobs(text: string, env: Readonly<Record<string, string>>): string[] {
-  const writtenIn = (section: JobSection, name: string) =>
-    optionOf(section, name)?.replace(/\$\{(\w+)\}/g, (written, variable: string) => env[variable] ?? written) ?? null
+  const writtenIn = optionsWith(env)
   return readJobFile(text).map((section) => {
     const access = `${writtenIn(section, 'rw') ?? 'read'} ${writtenIn(section, 'bs') ?? '4k'}`
     const more = ['iodepth', 'numjobs'].flatMap((name) => {
@@ -34,4 +33,23 @@ export function describeJobs(text: string, env: Readonly<Record<string, string>>
     })
     return [access, ...more].join(', ')
   })
+}
+
+/** Where its sections write, as the job names it. */
+export function jobWrites(text: string, env: Readonly<Record<string, string>>): string[] {
+  const writtenIn = optionsWith(env)
+  return readJobFile(text)
+    .filter(writes)
+    .map((section) => {
+      const folder = writtenIn(section, 'directory') ?? writtenIn(section, 'opendir')
+      const device = section.heading.startsWith('/') ? section.heading : null
+      const file = writtenIn(section, 'filename') ?? device ?? writtenIn(section, 'filename_format') ?? 'files'
+      return folder === null && file.startsWith('/') ? file : `${file} in ${folder ?? "fio's working folder"}`
+    })
+}
+
+/** Reads options with the values of these variables. */
+function optionsWith(env: Readonly<Record<string, string>>): (section: JobSection, name: string) => string | null {
+  return (section, name) =>
+    optionOf(section, name)?.replace(/\$\{(\w+)\}/g, (written, variable: string) => env[variable] ?? written) ?? null
 }

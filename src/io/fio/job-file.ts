@@ -118,6 +118,10 @@ export function optionOf({ options }: JobSection, name: string): string | null {
   return options.findLast((option) => option.name === name)?.value ?? null
 }
 
+export function writes(section: JobSection): boolean {
+  return !/^(rand)?read(:|$)/.test(optionOf(section, 'rw') ?? 'read')
+}
+
 /** The job without its other groups. */
 export function jobOfGroup(text: string, sections: readonly JobSection[], group: readonly JobSection[]): string {
   const others = sections.filter((section) => !group.includes(section))
