@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { readEnvironment } from '../../src/cli/commands/env-file.ts'
+import { listedHosts } from '../../src/cli/commands/run-hosts.ts'
 import { readPlanFile } from '../../src/cli/plan/mod.ts'
 
 const MARK = '\ufeff'
@@ -33,6 +34,11 @@ describe.each(encodings)('%s', (_, encode) => {
   it('--env-file gives all variables', async () => {
     const file = fileWith('x.env', 'AWS_ENDPOINT_URL=http://127.0.0.1:9000\r\nNAME=Zoë\r\n')
     expect(await readEnvironment(file)).toEqual({ AWS_ENDPOINT_URL: 'http://127.0.0.1:9000', NAME: 'Zoë' })
+  })
+
+  it('--hosts-file gives all hosts', async () => {
+    const hostsFile = fileWith('hosts.txt', 'host1\r\nhost2 # slow\r\n')
+    expect(await listedHosts({ hosts: null, hostsFile })).toEqual(['host1', 'host2'])
   })
 
   it('a plan and its job file are read', async () => {

@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
+import { decoderFor } from '../../io/mod.ts'
 import type { Mesh } from '../../mesh/mod.ts'
 import {
   checkHosts,
@@ -42,9 +43,14 @@ export async function runOnHosts(command: Options<'run'>): Promise<number> {
 }
 
 /** Null if the command line lists none. */
-export async function listedHosts({ hosts, hostsFile }: Options<'run'>): Promise<readonly string[] | null> {
+export async function listedHosts({
+  hosts,
+  hostsFile,
+}: Pick<Options<'run'>, 'hosts' | 'hostsFile'>): Promise<readonly string[] | null> {
   if (hosts !== null) return readHostList(hosts)
-  return hostsFile === null ? null : readHostList(await readFile(hostsFile, 'utf8'))
+  if (hostsFile === null) return null
+  const bytes = await readFile(hostsFile)
+  return readHostList(decoderFor(bytes).decode(bytes))
 }
 
 async function targetsOf(command: Options<'run'>, plan: Plan): Promise<readonly string[]> {
