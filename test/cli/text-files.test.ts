@@ -6,6 +6,7 @@ import path from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { readEnvironment } from '../../src/cli/commands/env-file.ts'
 import { listedHosts } from '../../src/cli/commands/run-hosts.ts'
+import { readToken } from '../../src/cli/live/token.ts'
 import { readPlanFile } from '../../src/cli/plan/mod.ts'
 
 const MARK = '\ufeff'
@@ -39,6 +40,10 @@ describe.each(encodings)('%s', (_, encode) => {
   it('--hosts-file gives all hosts', async () => {
     const hostsFile = fileWith('hosts.txt', 'host1\r\nhost2 # slow\r\n')
     expect(await listedHosts({ hosts: null, hostsFile })).toEqual(['host1', 'host2'])
+  })
+
+  it('--http-token-file gives the token', async () => {
+    expect(await readToken(fileWith('token', '0123456789abcdef\r\n'))).toBe('0123456789abcdef')
   })
 
   it('a plan and its job file are read', async () => {

@@ -1,10 +1,9 @@
 /** Finds the plan that a run is working on, or its last one, so that its results can be fetched later. */
 
-import type { Mesh } from '../../mesh/mod.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'
 import { type Plan, parsePlan } from '../plan/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
-import { askPeer, askPeers } from './status.ts'
+import { type AskedMesh, askPeer, askPeers } from './status.ts'
 
 const ANSWER_TIMEOUT_MS = 5000
 
@@ -14,7 +13,7 @@ export interface FoundPlan {
 }
 
 /** The newest plan that any peer knows. Throws a PacelineError with code `NO_PLAN` if there is none. */
-export async function findPlan(mesh: Mesh, runId: string): Promise<FoundPlan> {
+export async function findPlan(mesh: AskedMesh, runId: string): Promise<FoundPlan> {
   const rows = await askPeers(mesh)
   const knowing = rows
     .flatMap(({ peerId, status }) => (status?.plan == null ? [] : [{ peerId, number: status.plan.number }]))

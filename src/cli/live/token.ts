@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
+import { decoderFor } from '../../io/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
 
@@ -19,7 +20,8 @@ export async function readToken(file: string): Promise<string> {
     new PacelineError('HTTP_TOKEN', `The token in ${file} cannot be used: ${why}`, { exitCode: 2 })
   let token: string
   try {
-    token = (await readFile(file, 'utf8')).trim()
+    const bytes = await readFile(file)
+    token = decoderFor(bytes).decode(bytes).trim()
   } catch (error) {
     throw refuse(describeFailure(error).message)
   }
