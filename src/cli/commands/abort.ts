@@ -6,6 +6,7 @@
 import type { NodeDocument } from '../control/client-protocol.ts'
 import { printable } from '../shared/width.ts'
 import type { Options } from './commands.ts'
+import { printJson } from './json.ts'
 import { joinAsClient } from './mesh-options.ts'
 import { type AskedMesh, askPeer, askPeers } from './status.ts'
 
@@ -23,10 +24,11 @@ export async function abortPlan(command: Options<'abort'>): Promise<number> {
   const mesh = await joinAsClient(command)
   try {
     const outcome = await askMembers(mesh, command.reason)
-    if (command.json) process.stdout.write(`${JSON.stringify({ run: command.runId, ...outcome })}\n`)
-    else process.stdout.write(`${printable(describe(command.runId, outcome))}\n`)
     const isStopped = outcome.kind === 'ended' ? outcome.status === 'aborted' : outcome.kind !== 'unknown'
-    return isStopped ? 0 : 1
+    const exit = isStopped ? 0 : 1
+    if (command.json) printJson({ run: command.runId, ...outcome, exit })
+    else process.stdout.write(`${printable(describe(command.runId, outcome))}\n`)
+    return exit
   } finally {
     await mesh.close()
   }

@@ -1,8 +1,10 @@
 /** argv -> command -> exit code. Prints expected errors without a stack. */
 
+import { PlanError } from '../plan/errors.ts'
 import { describeFailure, type Failure } from '../shared/failure.ts'
 import { type CommandLine, parseCommandLine } from './args.ts'
 import type { Options } from './commands.ts'
+import { printJson } from './json.ts'
 
 /** Resolves to the exit code; never rejects. */
 export async function runCommand(argv: readonly string[]): Promise<number> {
@@ -10,7 +12,7 @@ export async function runCommand(argv: readonly string[]): Promise<number> {
     return await dispatch(parseCommandLine(argv, process.env))
   } catch (error) {
     // With --json there is always a document.
-    if (argv.includes('--json')) process.stdout.write(failureDocument(describeFailure(error)))
+    if (argv.includes('--json')) printJson(failureDocument(error, argv[0]))
     return printFailure(error)
   }
 }
@@ -75,8 +77,11 @@ function codeShown({ code, message }: Failure): string {
   return code === 'USAGE' || message.includes('\n') ? '' : ` [${code}]`
 }
 
-function failureDocument({ code, message, exitCode }: Failure): string {
-  return `${JSON.stringify({ error: { code, message }, exit: exitCode }, null, 2)}\n`
+function failureDocument(error: unknown, command: string | undefined): object {
+  const { code, message, exitCode: exit } = describeFailure(error)
+  const placed = error instanceof PlanError ? error.problems : []
+  const problems = placed.length > 0 ? placed : [{ line: null, column: null, message }]
+  return { error: { code, message }, ...(command === 'validate' ? { problems } : {}), exit }
 }
 
 function stackOf(error: unknown): string {

@@ -5,6 +5,7 @@ import { unmetIn } from '../shared/exit-codes.ts'
 import { paint, wantsColor } from '../shared/paint.ts'
 import { printable } from '../shared/width.ts'
 import { adviceFor, causeOf } from './advice.ts'
+import { printJson } from './json.ts'
 import type { SessionEnd } from './session.ts'
 
 /**
@@ -13,7 +14,7 @@ import type { SessionEnd } from './session.ts'
  */
 export function tellEnd(end: SessionEnd, options: { readonly runId: string; readonly json: boolean }): void {
   const verdict = `${verdictOf(end)}\n`
-  if (options.json) process.stdout.write(endDocument(options.runId, end))
+  if (options.json) printJson(endDocument(options.runId, end))
   else process.stdout.write(describeResults(end))
   if (end.exit !== 0)
     process.stderr.write(paint('red', verdict, wantsColor(process.stderr.isTTY === true, process.env)))
@@ -32,7 +33,7 @@ function describeResults(end: SessionEnd): string {
   return end.results === null ? table : `${table}results: ${end.results.dir}\n`
 }
 
-function verdictOf(end: SessionEnd): string {
+export function verdictOf(end: SessionEnd): string {
   const problems = end.status === 'completed' && hasProblems(end) ? ' with problems' : ''
   const unmet = end.status === 'completed' ? unmetIn(end.summary?.stages ?? []) : 0
   const but = unmet === 0 ? '' : `, but ${unmet === 1 ? "an expectation isn't" : `${unmet} expectations aren't`} met`
@@ -48,8 +49,7 @@ function hasProblems({ summary }: SessionEnd): boolean {
   return summary?.stages.some(({ outcome }) => outcome !== 'complete') === true
 }
 
-function endDocument(runId: string, end: SessionEnd): string {
+function endDocument(runId: string, end: SessionEnd): object {
   const { plan, status, reason, unilateral, exit, results, summary } = end
-  const document = { run: runId, plan, status, reason, unilateral, exit, results: results?.dir ?? null, summary }
-  return `${JSON.stringify(document, null, 2)}\n`
+  return { run: runId, plan, status, reason, unilateral, exit, results: results?.dir ?? null, summary }
 }

@@ -22,11 +22,12 @@ import { EXIT_EXPECTATION_NOT_MET } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { wantsColor } from '../shared/paint.ts'
 import type { Options } from './commands.ts'
+import { printJson } from './json.ts'
 
 export async function rebuildReport(command: Options<'report'>): Promise<number> {
   if (command.compare.length > 0) return await compare([...command.compare, command.dir], command)
   const summary = await rebuild(command.dir)
-  if (command.json) process.stdout.write(`${JSON.stringify(summary, null, 2)}\n`)
+  if (command.json) printJson(summary)
   else {
     const stages = readablePlan(await planIn(command.dir))?.stages ?? []
     const table = renderTable(summary, { stages, ...terminal() })
@@ -83,17 +84,14 @@ async function compare(dirs: readonly string[], options: Options<'report'>): Pro
   const file = path.resolve(options.out ?? 'compare.html')
   await writeComparison(file, comparison)
   const judgement = options.failAbove === null ? null : judge(comparison, options.failAbove)
-  process.stdout.write(`${comparisonText(comparison, judgement, options)}\n`)
+  const exit = judgement?.changes.some(({ verdict }) => verdict === 'worse') ? EXIT_EXPECTATION_NOT_MET : 0
+  if (options.json) printJson({ ...comparison, ...(judgement === null ? {} : { judgement }), exit })
+  else process.stdout.write(`${comparisonText(comparison, judgement, options)}\n`)
   if (!options.json && !options.markdown) process.stdout.write(`\ncomparison: ${file}\n`)
-  return judgement?.changes.some(({ verdict }) => verdict === 'worse') ? EXIT_EXPECTATION_NOT_MET : 0
+  return exit
 }
 
-function comparisonText(
-  comparison: Comparison,
-  judgement: Judgement | null,
-  { json, markdown }: Options<'report'>,
-): string {
-  if (json) return JSON.stringify(judgement === null ? comparison : { ...comparison, judgement }, null, 2)
+function comparisonText(comparison: Comparison, judgement: Judgement | null, { markdown }: Options<'report'>): string {
   if (markdown) return comparisonInMarkdown(comparison, judgement)
   const verdict = judgement === null ? [] : ['', ...judgementLines(judgement)]
   return [renderComparison(comparison, terminal().color), ...verdict].join('\n')

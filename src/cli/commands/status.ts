@@ -14,6 +14,7 @@ import { compareNames } from '../shared/names.ts'
 import { clip, printableLines } from '../shared/width.ts'
 import type { Options } from './commands.ts'
 import { describeConnections } from './connection-problems.ts'
+import { printJson } from './json.ts'
 import { joinAsClient } from './mesh-options.ts'
 
 const ANSWER_TIMEOUT_MS = 3000
@@ -40,9 +41,9 @@ export async function showStatus(command: Options<'status'>): Promise<number> {
   const mesh = await joinAsClient(command)
   try {
     const rows = await askPeers(mesh)
-    process.stdout.write(
-      command.json ? statusDocument(command.runId, rows) : renderStatus(command.runId, rows, command.verbose),
-    )
+    const leader = rows.find((row) => row.status?.core.role === 'leader')?.name ?? null
+    if (command.json) printJson({ run: command.runId, leader, peers: rows, exit: 0 })
+    else process.stdout.write(renderStatus(command.runId, rows, command.verbose))
     return 0
   } finally {
     await mesh.close()
@@ -107,12 +108,6 @@ async function askStatus(mesh: AskedMesh, peer: PeerInfo): Promise<PeerStatus | 
   const read = (answer: NodeDocument) => (answer.type === 'status' ? answer.status : null)
   // Shown as "no answer".
   return await askPeer(mesh, peer, { type: 'status' }, AbortSignal.timeout(ANSWER_TIMEOUT_MS), read).catch(() => null)
-}
-
-/** Pure. */
-function statusDocument(runId: string, rows: readonly PeerRow[]): string {
-  const leader = rows.find((row) => row.status?.core.role === 'leader')?.name ?? null
-  return `${JSON.stringify({ run: runId, leader, peers: rows }, null, 2)}\n`
 }
 
 /** A table for people. Pure. */

@@ -2,12 +2,15 @@
 
 import { ownAbout } from '../agent/own-about.ts'
 import { describePlan, readPlanFile, renderPlanDescription, skippedTypes } from '../plan/mod.ts'
-import { printableJson } from '../shared/width.ts'
 import type { Options } from './commands.ts'
+import { printJson } from './json.ts'
 
 export async function validatePlan(command: Options<'validate'>): Promise<number> {
   const plan = await readPlanFile(command.plan, skippedTypes(command))
   const description = describePlan(plan, command.agents, ownAbout().memoryBytes)
-  process.stdout.write(command.json ? `${printableJson(description)}\n` : renderPlanDescription(description))
+  // Results and events call the position of a stage its sequence.
+  const stages = description.stages.map((stage) => ({ sequence: stage.position, ...stage }))
+  if (command.json) printJson({ ...description, stages, problems: [], exit: 0 })
+  else process.stdout.write(renderPlanDescription(description))
   return 0
 }

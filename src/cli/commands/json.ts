@@ -1,0 +1,7 @@
+/** What commands print with --json: docs/json.md. */
+
+import { printableJson } from '../shared/width.ts'
+
+export function printJson(document: object): void {
+  process.stdout.write(`${printableJson(document)}\n`)
+}
