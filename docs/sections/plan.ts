@@ -127,7 +127,16 @@ function entriesOf(mapping: JsonSchema): (readonly [string, JsonSchema])[] {
 
 /** For editors: what may stand in a plan. */
 export function planJsonSchema(): string {
-  return `${JSON.stringify({ title: 'Paceline plan', ...jsonSchema('ref') }, null, 1)}\n`
+  const whole = { $id: 'urn:paceline:plan', title: 'Paceline plan', ...jsonSchema('ref') }
+  return `${JSON.stringify(whole, standard, 1)}\n`
+}
+
+/** Strict validators refuse the keywords that only the parser and the manual know, and warn about lists of types. */
+function standard(key: string, value: JsonSchema | null): unknown {
+  if (key === 'properties' || key === 'default' || value?.constructor !== Object) return value
+  const { kind: _, anyway: __, ignored: ___, ...known } = value
+  const { type, ...rest } = known
+  return Array.isArray(type) ? { ...rest, anyOf: type.map((one) => ({ type: one })) } : known
 }
 
 function find(from: JsonSchema, steps: readonly string[]): JsonSchema {

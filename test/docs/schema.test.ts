@@ -3,13 +3,19 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { Ajv2020 } from 'ajv/dist/2020.js'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { parse } from 'yaml'
 
 const root = path.resolve(import.meta.dirname ?? 'test/docs', '../..')
 const schema = JSON.parse(readFileSync(path.join(root, 'docs/plan.schema.json'), 'utf8'))
-const validate = new Ajv2020({ strict: false, allowUnionTypes: true }).compile(schema)
+const validate = new Ajv2020().compile(schema)
 const examples = readdirSync(path.join(root, 'examples')).filter((name) => name.endsWith('.yaml'))
+
+it('has an ID, and a validator with its default settings has no warning about it', () => {
+  using warn = vi.spyOn(console, 'warn')
+  expect(new Ajv2020().addSchema(schema).validate('urn:paceline:plan', { duration: [] })).toBe(false)
+  expect(warn).not.toHaveBeenCalled()
+})
 
 it.each(examples)('examples/%s is a plan', (name) => {
   const plan = parse(readFileSync(path.join(root, 'examples', name), 'utf8'))

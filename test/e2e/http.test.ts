@@ -64,7 +64,7 @@ describe.each(runtimes)('%s: metrics', (runtime) => {
     expect((await submit.ended).code).toBe(0)
     await cluster.until('a has finished', () => cluster.of('run.finished', 'a').length > 0)
 
-    const text = await metricsOf(url, OPENMETRICS, '?agents=all')
+    const text = await metricsOf(url, OPENMETRICS, '?agents=all&stages=all')
     const { stages } = await cluster.summary('a')
     for (const { sequence, name, agents } of stages as Stage[]) {
       for (const { name: agent, ops } of agents) {
@@ -90,7 +90,9 @@ describe.each(runtimes)('%s: metrics', (runtime) => {
     for (const accept of ['*/*', 'text/plain']) {
       const plain = await metricsOf(url, accept)
       expect(plain).toContain('# TYPE paceline_operations_total counter\n')
+      expect(plain).not.toMatch(/^paceline_stage_/m)
       passesPromtool(plain)
+      passesPromtool(await metricsOf(url, accept, '?stages=all'))
     }
   })
 })
@@ -111,7 +113,7 @@ it('sums over all nodes are right, and so are agent states after a death and aft
   await using cluster = await Cluster.of(names, { args: ['--http', '127.0.0.1:0'] })
   const urls = await Promise.all(names.map((name) => urlOf(cluster, name)))
   const scrape = async (...of: readonly (string | undefined)[]) =>
-    await Promise.all(of.map((url) => metricsOf(url ?? '')))
+    await Promise.all(of.map((url) => metricsOf(url ?? '', OPENMETRICS, '?stages=all')))
   const plan = heldPlan(cluster, { policy: 'majority' })
   expect((await (await cluster.submit(plan, ['--agents', '3'])).ended).code).toBe(0)
   await cluster.until('all have finished', () => cluster.of('run.finished').length === 3)
@@ -121,6 +123,7 @@ it('sums over all nodes are right, and so are agent states after a death and aft
   const total = figures.reduce((sum, { count }) => sum + count, 0)
   expect(sumOf(all, 'paceline_operations_total')).toEqual({ '': total })
   expect(sumOf(all, 'paceline_stage_latency_seconds_count')).toEqual({ '': total })
+  expect(sumOf(all, 'paceline_latency_seconds_count')).toEqual({ '': total })
   expect(sumOf(all, 'paceline_bytes_total')).toEqual({ '': figures.reduce((sum, { bytes }) => sum + bytes, 0) })
   expect(sumOf(all, 'paceline_agent_state', 'state')).toEqual({ finished: 3 })
 
@@ -266,11 +269,11 @@ it('`run` prints the address of the live page', async () => {
   expect((await run.ended).code).toBe(0)
 })
 
-it('`run` keeps its pages for the last scrape, and says if traces were not sent', async () => {
+it('`run` keeps the work of all agents for the last scrape, and says if traces were not sent', async () => {
   await using cluster = await Cluster.create()
   const plan = path.join(cluster.folder, 'plan.yaml')
   await writeFile(plan, "target: null:///x/\nduration: 1s\nworkload: [{ op: put, path: 'a/', size: 4KiB }]\n")
-  const flags = ['--agents', '1', '--allow', 'null://', '--http', '127.0.0.1:0', '--linger', '600s', '--json']
+  const flags = ['--agents', '2', '--allow', 'null://', '--http', '127.0.0.1:0', '--linger', '600s', '--json']
   // Nothing listens on port 1.
   const env = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://127.0.0.1:1' }
   const run = cluster.command(['run', plan, ...flags], { env })
@@ -279,7 +282,10 @@ it('`run` keeps its pages for the last scrape, and says if traces were not sent'
   const { summary } = JSON.parse(run.stdout)
   const done = (summary.stages as Stage[]).flatMap(({ ops }) => ops).reduce((sum, { count }) => sum + count, 0)
   expect(done).toBeGreaterThan(0)
-  expect(sampleOf(await metricsOf(url), 'paceline_operations_total{agent="agent-1"}')).toBe(done)
+  const text = await metricsOf(url)
+  expect(sumOf([text], 'paceline_operations_total')).toEqual({ '': done })
+  expect(sumOf([text], 'paceline_latency_seconds_count', 'op')).toEqual({ put: done })
+  expect(await metricsOf(url, OPENMETRICS, '?agents=own')).not.toContain('agent="agent-2"')
   run.kill('SIGINT')
   expect((await run.ended).code).toBe(0)
   expect(run.stderr).toMatch(/Traces are not exported: .+\n$/)

@@ -2,9 +2,10 @@
 
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { z } from 'zod'
 import { Cluster, hasDeno, type LoggedEvent } from './cluster.ts'
+import { HELD, heldPlan, hold, untilWaiting } from './plans.ts'
 
 const RUNTIMES = hasDeno ? (['node', 'deno'] as const) : (['node'] as const)
 /** Its collector never answers. */
@@ -109,12 +110,14 @@ describe('traces of a plan', () => {
     deaf.close()
   })
 
-  it('all peers share one trace, each with a span of the plan', () => {
+  it('all peers share one trace, each with a span of the plan below one root', () => {
     const traces = new Set(collector.spans.map(({ traceId }) => traceId))
     expect([...traces]).toEqual([expect.stringMatching(/^[0-9a-f]{32}$/)])
     expect(new Set(collector.spans.map(({ service }) => service))).toEqual(new Set(['bench']))
     const roots = collector.spans.filter(({ parentSpanId }) => parentSpanId === undefined)
-    expect(roots.map(({ name, attributes }) => [name, attributes.get('paceline.peer')]).sort()).toEqual(
+    expect(roots.map(({ name }) => name)).toEqual([`run ${cluster.runId}`])
+    const plans = collector.spans.filter(({ parentSpanId }) => parentSpanId === roots[0]?.spanId)
+    expect(plans.map(({ name, attributes }) => [name, attributes.get('paceline.peer')]).sort()).toEqual(
       [...RUNTIMES].sort().map((peer) => ['plan 1', peer]),
     )
   })
@@ -152,6 +155,25 @@ describe('traces of a plan', () => {
     expect(warnings.map(({ code }) => code)).toEqual(['TRACES_NOT_EXPORTED'])
   })
 })
+
+it("the root is below the submitter's TRACEPARENT, and is sent even if the first agent dies", async () => {
+  const collector = new Collector(false)
+  onTestFinished(() => collector.close())
+  const env = { OTEL_EXPORTER_OTLP_ENDPOINT: await collector.listen() }
+  await using cluster = await Cluster.of(['a', 'b', 'c'], { args: ['--once'], env })
+  const [trace, job] = ['1f'.repeat(16), '2e'.repeat(8)]
+  await hold(cluster, 'a')
+  await cluster.submit(heldPlan(cluster, { policy: 'majority' }), ['--agents', '3'], {
+    env: { TRACEPARENT: `00-${trace}-${job}-01` },
+  })
+  await untilWaiting(cluster, ['b', 'c'], HELD)
+  await cluster.kill('a')
+  await Promise.all(['b', 'c'].map((name) => cluster.ended(name)))
+  const below = (id: string | undefined) => collector.spans.filter(({ parentSpanId }) => parentSpanId === id)
+  expect(new Set(collector.spans.map(({ traceId }) => traceId))).toEqual(new Set([trace]))
+  expect(below(job).map(({ name }) => name)).toEqual([`run ${cluster.runId}`])
+  expect(below(below(job)[0]?.spanId).map(({ name }) => name)).toEqual(['plan 1', 'plan 1'])
+}, 120_000)
 
 function secondsOf(span: CollectedSpan | undefined): number {
   return span === undefined ? Number.NaN : Number(span.endTimeUnixNano - span.startTimeUnixNano) / 1e9

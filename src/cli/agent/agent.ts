@@ -6,9 +6,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Member, Output, PeerId, PlanStatus, StageReport, StartDecision } from '../../barrier/mod.ts'
-import { type Containment, now, QUIET_AFTER_START_MS, type StageResult } from '../../io/mod.ts'
+import { type Containment, now, QUIET_AFTER_START_MS, type StageProgress, type StageResult } from '../../io/mod.ts'
 import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
-import type { AgentProgress } from '../control/feed.ts'
+import { PROGRESS_INTERVAL_SECONDS } from '../control/feed.ts'
 import type { HandedPlan, HandIn } from '../control/hand-in.ts'
 import { writeReport } from '../report/mod.ts'
 import { type Observation, observationOf, openResults, type PlanResults, stepLoadOf } from '../results/mod.ts'
@@ -38,8 +38,6 @@ export interface AgentOptions {
 }
 
 type Event<T extends Output['type']> = Extract<Output, { type: T }>
-
-const PROGRESS_INTERVAL_SECONDS = 1
 
 /** The next stage is armed before this one is reported ready, unless arming takes longer than this. */
 const ARM_AHEAD_MS = 3000
@@ -262,10 +260,10 @@ class PlanWork {
     }
   }
 
-  #progressOf(sequence: number): (progress: AgentProgress['progress']) => void {
+  #progressOf(sequence: number): (progress: StageProgress) => void {
     const { uid } = this.#start.plan
-    return steadyProgress(PROGRESS_INTERVAL_SECONDS, (progress) =>
-      this.#options.observers.progress({ uid, sequence, progress }),
+    return steadyProgress(PROGRESS_INTERVAL_SECONDS, ({ latencies, ...progress }) =>
+      this.#options.observers.progress({ uid, sequence, progress, latencies }),
     )
   }
 

@@ -52,8 +52,8 @@ function command<const N extends string, S extends Readonly<Record<string, z.Zod
 }
 
 /** More is a typing error. */
-const agentsMax = 1000
-const agents = (help: string) => optional('N', count(agentsMax), help)
+export const AGENTS_MAX = 1000
+const agents = (help: string) => optional('N', count(AGENTS_MAX), help)
 const runId = flag('ID', peerName, 'name of the run')
 const json = toggle('print one JSON document to standard output at the end')
 export const OUT_DEFAULT = 'results'
@@ -246,6 +246,11 @@ export const node = command({
     out,
     ...pages,
     linger: optional('SECONDS', seconds, `with --once: ${lingering}`),
+    metrics: optional(
+      'own|all',
+      z.enum(['own', 'all'], 'must be own or all'),
+      'whose work /metrics contains: all agents, if only this node is scraped (default: own)',
+    ),
     log: optional(
       'json|pretty',
       z.enum(['json', 'pretty'], 'must be json or pretty'),
@@ -256,7 +261,7 @@ export const node = command({
     noRendezvous: toggle('do not look for peers on this host through the temp directory'),
     stopOnEof: toggle('leave when standard input closes; ignore Ctrl-C, which the parent process handles'),
   },
-  rules: [lingerAlone],
+  rules: [lingerAlone, { given: ['metrics'], without: ['http'], error: '--metrics needs --http' }],
   notes: [
     'SIGTERM and Ctrl-C make the node leave the run cleanly: a leader hands over, and finished stages and their ' +
       'results are kept. The exit code is then 0. If a plan was running, it is 130 after Ctrl-C, and 5 (excluded) ' +

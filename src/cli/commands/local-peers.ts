@@ -163,7 +163,7 @@ export class LocalPeers {
     const isShown = http !== null && name === names[0]
     const args = nodeArguments({
       ...{ runId, name, once: true, out: this.#outOf(name), secretFile, allow, allowPlan: plan.hash, endpoint },
-      ...(isShown ? { http, httpTokenFile, linger: String((linger ?? 0) / 1000) } : {}),
+      ...(isShown ? { http, httpTokenFile, metrics: 'all', linger: String((linger ?? 0) / 1000) } : {}),
     })
     const [program, ...before] = ownProgram(this.#options)
     const child = spawn(program, [...before, ...args], { stdio: ['pipe', log.fd, errors.fd] })

@@ -37,7 +37,13 @@ export async function runNode(command: Options<'node'>): Promise<number> {
   const { runId } = command
   const observers = new Observers()
   observers.add({ log: createLog({ form, run: runId, peer: name, color: wantsColor(isTerminal, process.env) }) })
-  const tracing = await startTracing({ runId, peer: name, env: process.env, log: observers.log })
+  const tracing = await startTracing({
+    runId,
+    peer: name,
+    peerId: () => mesh.peerId,
+    env: process.env,
+    log: observers.log,
+  })
   observers.add(tracing)
   // Fail now rather than after an hour of work.
   await checkWritable(command.out)
@@ -117,6 +123,7 @@ async function takePart({ command, mesh, observers, containment, signals, look }
     mesh,
     runId: command.runId,
     version,
+    agents: command.metrics ?? 'own',
     status: () => peerStatus(served),
     onDefect: tellDefect('Could not serve a page'),
   })

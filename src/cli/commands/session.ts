@@ -1,6 +1,5 @@
 /** Submits one plan for a person: shows its progress, writes the results, reports how it ended. */
 
-import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { barrierLimits, type PeerId, type PlanStatus, type StageReport } from '../../barrier/mod.ts'
 import type { Mesh } from '../../mesh/mod.ts'
@@ -18,6 +17,7 @@ import {
   withLeaderless,
   withProgress,
 } from '../control/progress.ts'
+import { newSubmission } from '../control/trace-parent.ts'
 import type { Plan } from '../plan/mod.ts'
 import { writeReport } from '../report/mod.ts'
 import {
@@ -50,12 +50,15 @@ export interface SessionOptions {
   /** Show no progress: the caller prints one document at the end. */
   readonly quiet: boolean
   /** The first aborts the plan cleanly, the second ends the session at once. */
-  readonly signals: StopSignals
+  readonly signals: Pick<StopSignals, 'first' | 'second'>
+  /** What the results say after the first one. Default: Ctrl-C. */
+  readonly stopReason?: string
+  readonly onView?: (view: PlanView) => void
   /** Agents that can't be reached are looked for as long as the plan can run, not just for a minute. */
   readonly isPatient: boolean
-  /** Whether the first signal ends the session at once while the plan isn't accepted yet (the peers are our own). */
+  /** Ctrl-C before the plan is accepted quits at once (the peers are our own). */
   readonly quitBeforeStart: boolean
-  /** Resolves if no agent can be reached any more, whatever is tried. */
+  /** Resolves if no agent can be reached any more, whatever is tried. If it rejects, so does the session. */
   readonly cutOff?: Promise<unknown>
   /** The command that fetches the results later. Default: `submit --attach`. */
   readonly attachWith?: string
@@ -128,7 +131,7 @@ class Session {
 
   constructor(options: SessionOptions) {
     this.#options = options
-    this.#submission = options.attachedTo ?? randomUUID()
+    this.#submission = options.attachedTo ?? newSubmission(process.env)
     this.#collector = new Collector(options.mesh, this.#submission, (report) => this.#keep(report))
     const stages = options.plan.stages.map(({ name, type, expectedSeconds }) => ({ name, type, expectedSeconds }))
     this.#view = newPlanView(options.runId, stages, Date.now())
@@ -144,7 +147,7 @@ class Session {
     void signals.first.then(() => {
       if (attachedTo !== null || hasEnded) return
       this.#display.print('aborting the plan; press Ctrl-C again to quit at once')
-      abort.abort('cancelled (Ctrl-C)')
+      abort.abort(this.#options.stopReason ?? QUIT_BY_HAND.reason)
     })
     const following = followPlan({
       mesh,
@@ -152,6 +155,7 @@ class Session {
       ...(isPatient ? { patienceMs: longestRunMs(plan) } : {}),
       detach,
       abortPlan: abort.signal,
+      isUnwanted: () => hasEnded,
       onDocument: (document, from) => this.#take(document, from.peerId),
       onOverruled: (sequence) => this.#goBack(sequence),
       onSilent: (names) => {
@@ -250,6 +254,7 @@ class Session {
   }
 
   #show(view: PlanView): void {
+    if (view !== this.#view) this.#options.onView?.(view)
     this.#view = view
     this.#display.update(view)
   }

@@ -27,11 +27,25 @@ export interface KeptPlan {
 
 const PLANS_KEPT = 2
 
+export const PROGRESS_INTERVAL_SECONDS = 1
+/** Kinds of operations in one stage. */
+export const OPS_MAX = 16
+
+const count = z.number().min(0)
+const bins = z.object({
+  op: z.string().max(20),
+  totalNs: count,
+  first: count.int(),
+  counts: z.array(count).max(100).readonly(),
+})
+
 /** Gossiped by agents during a stage. */
 export const agentProgressSchema = z.object({
   uid: z.string().max(256),
   sequence: z.number().int(),
   progress: progressSchema,
+  /** For metrics; clients don't get them. */
+  latencies: z.array(bins).max(OPS_MAX).readonly().optional(),
 })
 export type AgentProgress = z.infer<typeof agentProgressSchema>
 

@@ -27,6 +27,8 @@ export interface FollowOptions {
   readonly onWaiting: (name: string) => void
   /** Aborts the plan, with the signal's reason. */
   readonly abortPlan: AbortSignal
+  /** True once nobody waits for the end, so that no search for peers keeps the process alive. */
+  readonly isUnwanted?: () => boolean
 }
 
 export interface FollowedPlan {
@@ -127,7 +129,7 @@ class PlanFollower {
   }
 
   async #run(): Promise<FollowEnd> {
-    while (this.#mayHearMore()) {
+    while (this.#options.isUnwanted?.() !== true && this.#mayHearMore()) {
       const overruling = this.#overruling
       this.#overruling = null
       const peer = overruling === null ? this.#pickPeer() : null
@@ -423,16 +425,17 @@ export function agentsOf(mesh: Pick<Mesh, 'peerId' | 'peers'>): PeerInfo[] {
 }
 
 /** True as soon as an agent is connected, false after `timeoutMs` without one. */
-export async function waitForAgent(mesh: Mesh, timeoutMs: number): Promise<boolean> {
+export async function waitForAgent(mesh: Mesh, timeoutMs: number, stop?: Promise<unknown>): Promise<boolean> {
   const found = () => agentsOf(mesh).some((peer) => peer.connected)
-  if (!found()) await nextArrival(mesh, timeoutMs)
+  if (!found()) await nextArrival(mesh, timeoutMs, stop)
   return found()
 }
 
-/** Resolves when the next agent joins, or after `timeoutMs`. */
-async function nextArrival(mesh: Pick<Mesh, 'onEvent'>, timeoutMs: number): Promise<void> {
+/** Resolves when the next agent joins, after `timeoutMs`, or when `early` settles. */
+async function nextArrival(mesh: Pick<Mesh, 'onEvent'>, timeoutMs: number, early?: Promise<unknown>): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>()
   const timer = setTimeout(resolve, timeoutMs)
+  early?.finally(resolve).catch(() => {})
   const stop = mesh.onEvent((event) => {
     if (event.type === 'peer_joined' && event.peer.role === 'agent') resolve()
   })

@@ -1,7 +1,7 @@
 /** All metrics with their descriptions, used by metrics.ts and docs/metrics.md. Data only. */
 
 export interface Family {
-  /** Counters without the `_total` that their samples end with. */
+  /** Without `_total`, which the library adds. */
   readonly name: string
   readonly type: 'counter' | 'gauge' | 'histogram' | 'summary'
   readonly help: string
@@ -63,6 +63,11 @@ export const families = {
   agentP99: gauge('paceline_latency_p99_seconds', 'Current 99th percentile of the latency in the running stage', [
     'agent',
   ]),
+  latency: familyOf('histogram')(
+    'paceline_latency_seconds',
+    'Latency of the operations that succeeded after the warm-up',
+    ['plan', 'sequence', 'stage', 'op'],
+  ),
   stageLatency: familyOf('summary')(
     'paceline_stage_latency_seconds',
     'Latency in the finished stages of the latest plan; quantiles 0.5, 0.9, 0.95, 0.99, 0.999, 1',

@@ -1,19 +1,23 @@
 /** The metrics of this node for Prometheus. */
 
 import prom from 'prom-client'
+import { BIN_BOUNDS_NS } from '../../io/mod.ts'
 import { type Mesh, type MeshEvent, runtimeName } from '../../mesh/mod.ts'
 import type { AgentProgress } from '../control/feed.ts'
 import type { AgentState } from '../control/progress.ts'
 import type { Figures, RunSummary } from '../results/mod.ts'
-import { type Family, type FamilyKey, families } from './families.ts'
+import { type FamilyKey, families } from './families.ts'
 import { leaderOf } from './live.ts'
-import { AGENTS_MAX, Tally, WorkTally } from './tally.ts'
+import { Tally } from './tally.ts'
 import type { RunWatch, Watched } from './watch.ts'
+import { AGENTS_MAX, type StageLatency, WorkTally } from './work.ts'
 
 /** No whole numbers, because the two text formats write those differently. */
 const WAIT_BOUNDS_SECONDS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 12.5, 62.5, 312.5]
 /** Maximum number of rows about finished stages; the oldest are dropped. */
 const STAGE_ROWS_MAX = 10_000
+/** Stages with a histogram in the usual answer. The ones before the running stage stay, so that a scrape sees their end. */
+const RECENT_STAGES = 3
 
 export interface MetricsOptions {
   readonly mesh: Mesh
@@ -25,6 +29,17 @@ export interface MetricsOptions {
 type Labels = Readonly<Record<string, string | number>>
 /** Whose work is in the answer: this node's, or that of all agents as far as this node knows it. */
 export type Scope = 'own' | 'all'
+
+export interface Wanted {
+  readonly agents: Scope
+  readonly stages: 'recent' | 'all'
+}
+
+interface Sample {
+  readonly metricName: string
+  readonly labels: Labels
+  readonly value: number
+}
 
 /** States of agents once the plan has ended. */
 const AFTER_END = {
@@ -47,7 +62,12 @@ export class Metrics {
   readonly #work = new WorkTally()
   readonly #sets = new Map<FamilyKey, (labels: Labels, value: number) => void>()
   readonly #waits: prom.Histogram
-  readonly #latencies: StageLatencies
+  /** Families whose samples come from our own histograms: the library only takes single observations. */
+  readonly #samples: Record<'latency' | 'stageLatency', Sample[]> = { latency: [], stageLatency: [] }
+  /** The plan that `#work` counts, and the one before it, whose progress may arrive late. */
+  #uid = ''
+  #uidBefore = ''
+  #isScraped = false
 
   constructor(options: MetricsOptions) {
     this.#options = options
@@ -64,26 +84,58 @@ export class Metrics {
         this.#sets.set(key, (of, value) => counter.inc(of, value))
       }
     }
-    const { waits, stageLatency } = families
+    const { waits } = families
     this.#waits = new prom.Histogram({ name: waits.name, help: waits.help, buckets: WAIT_BOUNDS_SECONDS, registers })
-    this.#latencies = new StageLatencies(stageLatency, registers)
+    for (const key of ['latency', 'stageLatency'] as const) {
+      const { name, help, type } = families[key]
+      const metric = new (type === 'summary' ? prom.Summary : prom.Histogram)({ name, help, registers })
+      const get = async () => ({ name, help, type, values: this.#samples[key] })
+      Object.assign(metric, { get, getForPromString: get })
+    }
   }
 
   take(event: MeshEvent): void {
     this.#tally.take(event)
     if (event.type === 'decided' && event.decision.kind === 'release') this.#waits.observe(event.waitedMs / 1000)
+    if (event.type === 'decided' && event.decision.kind === 'start') this.#follow(event.decision.plan.uid)
+    // The next plan may start before the next scrape.
+    if (event.type === 'plan_finished' && this.#isScraped) setImmediate(() => this.#countResults())
   }
 
-  progress(agent: string, progress: AgentProgress): void {
-    this.#work.progress(agent, progress)
+  progress(peer: string, name: string, progress: AgentProgress): void {
+    // A node that takes no part in a plan learns of it only by its progress.
+    if (progress.uid !== this.#uid && this.#options.mesh.status().plan === null) this.#follow(progress.uid)
+    if (progress.uid === this.#uid) this.#work.progress(this.#nameOf(peer) ?? name, progress, performance.now())
+  }
+
+  /** A plan gives different names to peers that have the same one. */
+  #nameOf(peer: string): string | undefined {
+    return this.#options.watch.plan?.view.agents.find((agent) => agent.peer === peer)?.name
+  }
+
+  #follow(uid: string): void {
+    if (uid === this.#uid || uid === this.#uidBefore) return
+    this.#uidBefore = this.#uid
+    this.#uid = uid
+    this.#work.beginPlan()
+  }
+
+  #countResults(): void {
+    const watched = this.#options.watch.plan
+    if (watched?.plan.uid !== this.#uid) return
+    for (const { sequence, agents } of watched.results().stages) {
+      for (const agent of agents) this.#work.result(sequence, agent)
+    }
   }
 
   /**
    * OpenMetrics for clients that request it, such as Prometheus, else the older text format, which writes `_total` in the
-   * names of counters too. `scope`: `own` for the work of this node, so that sums over all nodes are right.
+   * names of counters too.
    */
-  async text(accept: string, scope: Scope): Promise<MetricsText> {
-    this.#fill(scope)
+  async text(accept: string, wanted: Wanted): Promise<MetricsText> {
+    this.#isScraped = true
+    this.#countResults()
+    this.#fill(wanted)
     const body = await this.#registry.metrics()
     if (accept.includes('application/openmetrics-text')) return { type: prom.Registry.OPENMETRICS_CONTENT_TYPE, body }
     const plain = body.replace(
@@ -93,7 +145,9 @@ export class Metrics {
     return { type: prom.Registry.PROMETHEUS_CONTENT_TYPE, body: plain }
   }
 
-  #fill(scope: Scope): void {
+  #fill({ agents: scope, stages }: Wanted): void {
+    this.#samples.latency = []
+    this.#samples.stageLatency = []
     for (const key of familyKeys()) {
       if (key !== 'waits') this.#registry.getSingleMetric(families[key].name)?.reset()
     }
@@ -102,12 +156,32 @@ export class Metrics {
     this.#fillMesh()
     this.#fillTally()
     this.#fillProcess()
-    if (watch.plan !== null) this.#fillPlan(watch.plan, scope)
-    for (const [agent, work] of this.#work.totals) {
-      if (scope === 'own' && agent !== mesh.name) continue
-      this.#set('agentOps', work.ops, { agent })
-      this.#set('agentBytes', work.bytes, { agent })
-      this.#set('agentErrors', work.errors, { agent })
+    const own = this.#nameOf(mesh.peerId) ?? mesh.name
+    const isChosen = (agent: string) => scope === 'all' || agent === own
+    const now = performance.now()
+    for (const [agent, [ops = 0, bytes = 0, errors = 0]] of this.#work.totals(now)) {
+      if (!isChosen(agent)) continue
+      this.#set('agentOps', ops, { agent })
+      this.#set('agentBytes', bytes, { agent })
+      this.#set('agentErrors', errors, { agent })
+    }
+    const watched = watch.plan
+    if (watched === null) return
+    this.#fillPlan(watched, scope)
+    if (stages === 'all') this.#fillStages(watched.results().summary(watched.end()), isChosen)
+    if (watched.plan.uid !== this.#uid) return
+    this.#fillLatencies(watched, this.#work.latencies(isChosen, stages === 'all' ? Infinity : RECENT_STAGES, now))
+  }
+
+  #fillLatencies({ view }: Watched, latencies: readonly StageLatency[]): void {
+    for (const { sequence, op, totalNs, below } of latencies) {
+      const labels = { plan: view.plan, sequence, stage: view.stages[sequence - 1]?.name ?? '', op }
+      for (const [bin, count] of below.entries()) {
+        const ns = BIN_BOUNDS_NS[bin]
+        this.#add('latency', '_bucket', count, { ...labels, le: ns === undefined ? '+Inf' : ns / 1e9 })
+      }
+      this.#add('latency', '_sum', totalNs / 1e9, labels)
+      this.#add('latency', '_count', below.at(-1) ?? 0, labels)
     }
   }
 
@@ -168,29 +242,30 @@ export class Metrics {
       this.#set('agentBytesRate', isWorking ? progress.bytesPerSecond : 0, { agent })
       if (isWorking) this.#set('agentP99', progress.p99Ns / 1e9, { agent })
     }
-    const summary = watched.results().summary(watched.end())
-    this.#work.results(watched.plan.uid, summary)
-    this.#fillStages(summary, scope)
   }
 
-  #fillStages({ plan, stages }: RunSummary, scope: Scope): void {
-    const own = this.#options.mesh.name
+  #fillStages({ plan, stages }: RunSummary, isChosen: (agent: string) => boolean): void {
     const rows = stages.flatMap(({ sequence, name: stage, agents }) =>
       agents
-        .filter(({ name }) => scope === 'all' || name === own)
+        .filter(({ name }) => isChosen(name))
         .map(({ name: agent, ops, seconds }) => ({ labels: { plan, sequence, stage, agent }, ops, seconds })),
     )
-    const latencies: LatencyRow[] = []
     for (const { labels, ops, seconds } of rows.slice(-STAGE_ROWS_MAX)) {
       this.#set('stageSeconds', seconds, labels)
       for (const figures of ops) {
         const ofOp = { ...labels, op: figures.op }
         this.#set('stageBytes', figures.bytes, ofOp)
         this.#set('stageErrors', figures.errors, ofOp)
-        latencies.push({ labels: ofOp, figures })
+        for (const [quantile, us] of quantilesOf(figures))
+          this.#add('stageLatency', '', us / 1e6, { ...ofOp, quantile })
+        this.#add('stageLatency', '_sum', (figures.meanUs * figures.count) / 1e6, ofOp)
+        this.#add('stageLatency', '_count', figures.count, ofOp)
       }
     }
-    this.#latencies.show(latencies)
+  }
+
+  #add(key: 'latency' | 'stageLatency', suffix: string, value: number, labels: Labels): void {
+    this.#samples[key].push({ metricName: families[key].name + suffix, labels, value })
   }
 
   #set(key: FamilyKey, value: number, labels: Labels = {}): void {
@@ -200,39 +275,6 @@ export class Metrics {
 
 function familyKeys(): FamilyKey[] {
   return Object.keys(families).filter((key): key is FamilyKey => key in families)
-}
-
-interface LatencyRow {
-  readonly labels: Labels
-  readonly figures: Figures
-}
-
-/** A summary whose quantiles come from exact histograms. */
-class StageLatencies extends prom.Summary {
-  readonly #family: Family
-  #rows: readonly LatencyRow[] = []
-
-  constructor(family: Family, registers: prom.Registry<prom.OpenMetricsContentType>[]) {
-    super({ name: family.name, help: family.help, labelNames: [...family.labels], registers })
-    this.#family = family
-  }
-
-  show(rows: readonly LatencyRow[]): void {
-    this.#rows = rows
-  }
-
-  override async get(): ReturnType<prom.Summary['get']> {
-    const { name } = this.#family
-    const values = this.#rows.flatMap(({ labels, figures }) => {
-      const sum = (figures.meanUs * figures.count) / 1e6
-      return [
-        ...quantilesOf(figures).map(([quantile, us]) => ({ labels: { ...labels, quantile }, value: us / 1e6 })),
-        { metricName: `${name}_sum`, labels, value: sum },
-        { metricName: `${name}_count`, labels, value: figures.count },
-      ]
-    })
-    return { ...(await super.get()), values }
-  }
 }
 
 function quantilesOf({ p50Us, p90Us, p95Us, p99Us, p999Us, maxUs }: Figures): [quantile: string, us: number][] {

@@ -4,7 +4,7 @@
  *
  * ```ts
  * const server = await startHttp({ host: '127.0.0.1', port: 0, tokenFile: null })
- * const look = openPages(server, { mesh, runId, version, status: () => status, onDefect: console.error })
+ * const look = openPages(server, { mesh, runId, version, agents: 'own', status: () => status, onDefect: console.error })
  * look.progress(own)
  * await server.close()
  * ```
@@ -18,7 +18,7 @@ import { type AgentProgress, agentProgressSchema } from '../control/feed.ts'
 import { renderPage } from '../report/mod.ts'
 import { EventHub } from './hub.ts'
 import { LiveDocuments } from './live.ts'
-import { Metrics, type Scope } from './metrics.ts'
+import { Metrics, type Scope, type Wanted } from './metrics.ts'
 import { type Answer, type HttpServer, plain, type Route } from './server.ts'
 import { RunWatch } from './watch.ts'
 
@@ -29,6 +29,8 @@ export interface PagesOptions {
   readonly mesh: Mesh
   readonly runId: string
   readonly version: string
+  /** Whose work /metrics contains, unless the request says it. */
+  readonly agents: Scope
   readonly status: () => PeerStatus
   /** Called if a page couldn't be made. */
   readonly onDefect: (error: unknown) => void
@@ -54,7 +56,7 @@ const NOW_MS = 1000
 const REPORT_AFTER_MS = 300
 
 /** Call it right after creating the mesh, before the first event. */
-export function openPages(server: HttpServer, { mesh, runId, version, status, onDefect }: PagesOptions): Pages {
+export function openPages(server: HttpServer, { mesh, runId, version, agents, status, onDefect }: PagesOptions): Pages {
   const watch = new RunWatch(runId, mesh.name)
   const metrics = new Metrics({ mesh, watch, runId, version })
   mesh.onEvent((event) => {
@@ -64,7 +66,7 @@ export function openPages(server: HttpServer, { mesh, runId, version, status, on
     const parsed = agentProgressSchema.safeParse(event.data)
     if (!parsed.success) return
     watch.progress(event.from, parsed.data)
-    metrics.progress(event.name, parsed.data)
+    metrics.progress(event.from, event.name, parsed.data)
   })
   const live = new LiveDocuments({ mesh, watch, runId, version })
   const document = (kind: 'report' | 'now') => live.document(kind)
@@ -85,13 +87,13 @@ export function openPages(server: HttpServer, { mesh, runId, version, status, on
     ['/events', (request, response) => hub.connect(request, response)],
     ['/healthz', () => json({ status: 'ok', run: runId, peer: mesh.name })],
     ['/status', () => json(status())],
-    ['/metrics', ({ headers, url }) => metrics.text(headers.accept ?? '', scopeOf(url ?? '')).then(ok)],
+    ['/metrics', ({ headers, url }) => metrics.text(headers.accept ?? '', wantedBy(url ?? '', agents)).then(ok)],
   ]
   server.open(new Map(routes), onDefect)
   return {
     progress: (progress) => {
       watch.progress(mesh.peerId, progress)
-      metrics.progress(mesh.name, progress)
+      metrics.progress(mesh.peerId, mesh.name, progress)
     },
     undelivered: (plan, reports) => watch.undelivered(plan, reports),
     unread: async (lingerMs) => {
@@ -110,9 +112,13 @@ export function openPages(server: HttpServer, { mesh, runId, version, status, on
   }
 }
 
-/** `/metrics?agents=all` is for those who scrape a single node. */
-function scopeOf(url: string): Scope {
-  return URL.parse(url, 'http://localhost')?.searchParams.get('agents') === 'all' ? 'all' : 'own'
+function wantedBy(url: string, usual: Scope): Wanted {
+  const query = URL.parse(url, 'http://localhost')?.searchParams
+  const agents = query?.get('agents')
+  return {
+    agents: agents === 'all' || agents === 'own' ? agents : usual,
+    stages: query?.get('stages') === 'all' ? 'all' : 'recent',
+  }
 }
 
 function livePage(runId: string): Answer {

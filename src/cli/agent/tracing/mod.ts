@@ -1,6 +1,6 @@
 /**
  * OpenTelemetry traces of this node's plans, if the environment names an OTLP endpoint. All peers of a plan share one trace.
- * Each has a span for the plan, with a child span for every stage and every wait at a barrier.
+ * Below its root, each has a span for the plan, with a child span for every stage and every wait at a barrier.
  */
 
 import type { Tracing, TracingOptions } from './types.ts'

@@ -23,7 +23,7 @@ const SPANS_MAX = 2048
 export function openTraces(options: TracingOptions): Tracing {
   const sender = new Sender(options)
   const spans = new PlanSpans({ ...options, done: (span) => sender.add(span) })
-  return { log: (event) => spans.take(event), close: () => sender.close() }
+  return { meshEvent: (event) => spans.note(event), log: (event) => spans.take(event), close: () => sender.close() }
 }
 
 class Sender {

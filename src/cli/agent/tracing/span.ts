@@ -6,7 +6,8 @@ export type Attributes = Readonly<Record<string, string | number | boolean | rea
 
 export interface SpanOptions {
   readonly traceId: string
-  readonly parent: Span | null
+  readonly id: string
+  readonly parentId: string | undefined
   readonly name: string
   readonly start: number
   readonly attributes: Attributes
@@ -19,7 +20,6 @@ const STATUS_ERROR = 2
 
 export class Span {
   readonly #options: SpanOptions
-  readonly #id = randomBytes(8).toString('hex')
   readonly #events: object[] = []
   #attributes: Attributes
   #status: { readonly code?: number; readonly message?: string } = {}
@@ -31,7 +31,8 @@ export class Span {
 
   /** Starts a span below this one. */
   child(name: string, start: number, attributes: Attributes): Span {
-    return new Span({ ...this.#options, parent: this, name, start, attributes })
+    const id = randomBytes(8).toString('hex')
+    return new Span({ ...this.#options, id, parentId: this.#options.id, name, start, attributes })
   }
 
   set(attributes: Attributes): void {
@@ -47,11 +48,11 @@ export class Span {
   }
 
   end(at: number): void {
-    const { traceId, parent, name, start, done } = this.#options
+    const { traceId, id, parentId, name, start, done } = this.#options
     done({
       traceId,
-      spanId: this.#id,
-      ...(parent === null ? {} : { parentSpanId: parent.#id }),
+      spanId: id,
+      parentSpanId: parentId,
       name,
       kind: KIND_INTERNAL,
       startTimeUnixNano: nanoseconds(start),

@@ -1,28 +1,22 @@
 /** Makes spans from the events that this node logs. Times are on its own clock, as in the log. */
 
-import { createHash } from 'node:crypto'
-import { now } from '../../../mesh/mod.ts'
+import type { StartDecision } from '../../../barrier/mod.ts'
+import { type MeshEvent, now } from '../../../mesh/mod.ts'
 import type { LogEvent } from '../events.ts'
+import { RootSpan } from './root.ts'
 import { type Attributes, Span } from './span.ts'
+import type { TracingOptions } from './types.ts'
 
 type Event<T extends LogEvent['event']> = Extract<LogEvent, { event: T }>
 
-/** Derived from what all members agreed on. Two plans never share one, even with the same text. */
-function traceIdOf(run: string, { plan, hash }: Event<'plan.accepted'>, startAt: number): string {
-  return createHash('sha256')
-    .update(JSON.stringify([run, plan, hash, startAt]))
-    .digest('hex')
-    .slice(0, 32)
-}
-
-export interface PlanSpansOptions {
-  readonly runId: string
-  readonly peer: string
+export interface PlanSpansOptions extends TracingOptions {
   /** Gets each span when it has ended. */
   readonly done: (span: object) => void
 }
 
 interface OpenPlan {
+  readonly root: RootSpan
+  readonly run: Span
   readonly span: Span
   readonly common: Attributes
   stage: { readonly span: Span; readonly at: number } | null
@@ -31,18 +25,20 @@ interface OpenPlan {
 
 export class PlanSpans {
   readonly #options: PlanSpansOptions
-  #accepted: { readonly event: Event<'plan.accepted'>; readonly at: number } | null = null
   #plan: OpenPlan | null = null
 
   constructor(options: PlanSpansOptions) {
     this.#options = options
   }
 
+  /** Gets each event of the mesh before it is logged. */
+  note(event: MeshEvent): void {
+    if (event.type === 'decided' && event.decision.kind === 'start') this.#open(event.decision)
+    else this.#plan?.root.take(event)
+  }
+
   take(event: LogEvent): void {
     switch (event.event) {
-      case 'plan.accepted':
-        this.#accepted = { event, at: now() }
-        return
       case 'stage.started':
         return this.#stageStarted(event)
       case 'stage.finished':
@@ -50,7 +46,8 @@ export class PlanSpans {
       case 'barrier.waiting':
         return this.#waiting(event)
       case 'barrier.released':
-        return event.sequence === 0 ? this.#open(event) : this.#released(event)
+        if (event.sequence > 0) this.#released(event)
+        return
       case 'barrier.aborted':
         return this.#aborted(event)
       case 'leader.elected':
@@ -66,22 +63,21 @@ export class PlanSpans {
     }
   }
 
-  #open({ startAt, plan }: Event<'barrier.released'>): void {
-    const accepted = this.#accepted
-    // This peer isn't a member of the plan.
-    if (accepted === null || accepted.event.plan !== plan) return
+  #open(start: StartDecision): void {
     const { runId, peer, done } = this.#options
-    const { hash, agents, stages } = accepted.event
-    const traceId = traceIdOf(runId, accepted.event, startAt)
-    const common = { 'paceline.run': runId, 'paceline.peer': peer, 'paceline.plan': plan }
+    const { plan, spec, members } = start
+    const root = new RootSpan(start, this.#options)
+    const ofRun = prefixed({ run: runId, plan: plan.number })
     const attributes = {
-      ...common,
-      'paceline.plan.hash': hash,
-      'paceline.plan.agents': [...agents],
-      'paceline.plan.stages': [...stages],
+      ...ofRun,
+      'paceline.plan.hash': spec.hash,
+      'paceline.plan.agents': members.map(({ name }) => name),
+      'paceline.plan.stages': spec.stages.map(({ name }) => name),
     }
-    const span = new Span({ traceId, parent: null, name: `plan ${plan}`, start: accepted.at, attributes, done })
-    this.#plan = { span, common, stage: null, barrier: null }
+    const common = { ...ofRun, 'paceline.peer': peer }
+    const run = new Span({ ...root.ids, name: `run ${runId}`, start: now(), attributes, done })
+    const span = run.child(`plan ${plan.number}`, now(), { ...attributes, ...common })
+    this.#plan = root.isSampled ? { root, run, span, common, stage: null, barrier: null } : null
   }
 
   #stageStarted({ sequence, stage, at, offsetMs }: Event<'stage.started'>): void {
@@ -148,9 +144,11 @@ export class PlanSpans {
     if (plan === null || plan.common['paceline.plan'] !== number) return
     plan.stage?.span.end(now())
     plan.barrier?.span.end(now())
-    plan.span.set(prefixed({ status, exit, unilateral }))
-    if (status !== 'completed') plan.span.fail(reason)
-    plan.span.end(now())
+    for (const span of plan.root.isOwn ? [plan.span, plan.run] : [plan.span]) {
+      span.set(prefixed({ status, exit, unilateral }))
+      if (status !== 'completed') span.fail(reason)
+      span.end(now())
+    }
     this.#plan = null
   }
 
