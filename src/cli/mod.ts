@@ -9,4 +9,5 @@
 
 export * from './plan/mod.ts'
 export * from './report/mod.ts'
+export { CURVE_STEPS } from './report/types.ts'
 export * from './results/mod.ts'

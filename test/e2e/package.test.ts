@@ -14,7 +14,7 @@ const PLAN = 'target: null://x/\nduration: 300ms\nworkload: [{ op: put, path: x,
 /** A program that uses the exports. */
 const USE = `
 import { BarrierCore, type CoreStatus } from 'paceline/barrier'
-import { parsePlan } from 'paceline/cli'
+import { CURVE_STEPS, parsePlan } from 'paceline/cli'
 import { createEngine, resolveContainment } from 'paceline/io'
 import { createMesh, type Mesh, type PeerInfo } from 'paceline/mesh'
 
@@ -27,7 +27,7 @@ const mesh: Mesh = await createMesh({ runId: 'r1', name: 'b', listen: [], join: 
   mdns: false, rendezvousDir: null, role: 'agent', version: '0.0.0' })
 const peers: readonly PeerInfo[] = mesh.peers()
 await mesh.leave()
-console.log(status.self.name, peers.length, plan.stages.map(({ name }) => name).join())
+console.log(CURVE_STEPS, status.self.name, peers.length, plan.stages.map(({ name }) => name).join())
 `
 
 const VERSION = /^\d+\.\d+\.\d+/
@@ -111,7 +111,7 @@ it('a project can depend on the folder of a fresh clone', async () => {
 describe('programs of docs/library.md', () => {
   const page = readFileSync(path.join(root, 'docs/library.md'), 'utf8')
   const programs = [...page.matchAll(/^```ts\n([\s\S]*?)^```$/gm)].map(([, text = '']) => text)
-  const names = ['nightly.ts', 'pictures.ts', 'sensors.ts']
+  const names = ['nightly.ts', 'pictures.ts', 'sensors.ts', 'benchmark.ts']
   const runtimes = { node: [process.execPath], deno: [path.join(root, 'node_modules/deno/deno'), 'run', '-A'] }
 
   let project: string
@@ -151,6 +151,9 @@ describe('programs of docs/library.md', () => {
       expect(pictures.sort()).toEqual(Array.from({ length: 12 }, (_, at) => `picture-${at}.jpg`).sort())
       const rounds = await together(runtime, 'sensors.ts')
       expect(rounds.filter((line) => line.startsWith('20 '))).toHaveLength(3)
+      await writeFile(path.join(project, 'plan.yaml'), PLAN)
+      const [program = '', ...flags] = runtimes[runtime]
+      expect(run(project, 'env', 'NO_COLOR=1', program, ...flags, 'benchmark.ts')).toMatch(/^execute put [\d.]+\n$/)
     },
     120_000,
   )
@@ -189,5 +192,5 @@ it('the installed package runs plans on Node and works as a library', async () =
   await writeFile(path.join(folder, 'use.mts'), USE)
   const tsc = path.join(root, 'node_modules', 'typescript', 'bin', 'tsc')
   run(folder, process.execPath, tsc, '--strict', '--module', 'nodenext', '--types', 'node', 'use.mts')
-  expect(run(folder, process.execPath, 'use.mjs').trim()).toBe('a 1 validation,execute')
+  expect(run(folder, process.execPath, 'use.mjs').trim()).toBe('10 a 1 validation,execute')
 }, 120_000)

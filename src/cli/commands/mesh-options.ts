@@ -45,9 +45,13 @@ async function readKeyFile(file: string): Promise<Uint8Array> {
 
 /**
  * Joins a run as a client and waits until one of its peers is found; the caller closes the mesh. Throws a PacelineError
- * with code `NO_PEER`. `secret`: its content, if it has been read already.
+ * with code `NO_PEER`. `secret`: its content, if it has been read already. `stop`: ends the search when it settles.
  */
-export async function joinAsClient(flags: ClientFlags, secret?: Uint8Array | null): Promise<Mesh> {
+export async function joinAsClient(
+  flags: ClientFlags,
+  secret?: Uint8Array | null,
+  stop?: Promise<unknown>,
+): Promise<Mesh> {
   const { createMesh } = await import('../../mesh/mod.ts')
   const key = secret === undefined ? await readSecret(flags.secretFile) : secret
   const mesh = await createMesh({
@@ -63,12 +67,12 @@ export async function joinAsClient(flags: ClientFlags, secret?: Uint8Array | nul
     version: ownVersion(),
   })
   const refused: Extract<MeshEvent, { type: 'refused' }>[] = []
-  const stop = mesh.onEvent((event) => {
+  const stopListening = mesh.onEvent((event) => {
     if (event.type === 'trouble') process.stderr.write(`warning: ${event.error.message}\n`)
     if (event.type === 'refused') refused.push(event)
   })
-  const isFound = await waitForAgent(mesh, flags.wait)
-  stop()
+  const isFound = await waitForAgent(mesh, flags.wait, stop)
+  stopListening()
   if (isFound) return mesh
   await mesh.close()
   throw noPeerError({ ...flags, hasSecret: key !== null, refused })

@@ -15,8 +15,8 @@ import { setEnvironment } from './env-file.ts'
 import { LocalPeers } from './local-peers.ts'
 import { joinAsClient, readSecret } from './mesh-options.ts'
 import { tellAws, tellNotices } from './notices.ts'
-import { followSession, QUIT_BY_HAND, type SessionEnd } from './session.ts'
-import { type StopSignals, watchSignals } from './signals.ts'
+import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } from './session.ts'
+import { watchSignals } from './signals.ts'
 import { showSpinner } from './terminal/mod.ts'
 
 /** Long, because the machine may be busy starting all the peers. */
@@ -32,11 +32,26 @@ export async function runLocally(command: Options<'run'>): Promise<number> {
   await tellAws(plan, command.endpoint)
   await checkWritable(command.out)
   const secret = await readSecret(command.secretFile)
+  const onEnd = (end: SessionEnd, runId: string) => tellEnd(end, { runId, json: command.json })
+  return (await runOnLocalPeers(command, plan, secret, { signals: watchSignals(), onEnd })).exit
+}
+
+/** The command line, or a program. */
+interface Caller extends Pick<SessionOptions, 'signals' | 'stopReason' | 'onView'> {
+  readonly onEnd?: (end: SessionEnd, runId: string) => void
+}
+
+/** Settles when the peers have ended. */
+export async function runOnLocalPeers(
+  command: Options<'run'>,
+  plan: Plan,
+  secret: Uint8Array | null,
+  caller: Caller,
+): Promise<SessionEnd> {
   const runId = command.cleanupRun ?? command.runId ?? `local-${randomBytes(4).toString('hex')}`
   const names = localPeerNames(plan, command.agents)
   const scratch = path.join(tmpdir(), `paceline-run-${runId}-${process.pid}`)
   const peers = new LocalPeers({ runId, names, scratch, plan, command })
-  const signals = watchSignals()
   if (!command.json)
     process.stderr.write(
       `starting ${names.length} local ${names.length === 1 ? 'peer' : 'peers'}: ${names.join(', ')}\n`,
@@ -47,10 +62,10 @@ export async function runLocally(command: Options<'run'>): Promise<number> {
   const isShown = command.http !== null
   let pages: 'ended' | 'stopped' = 'ended'
   try {
-    end = await followOn(peers, { command, plan, runId, names, signals, secret })
+    end = await followOn(peers, { command, plan, runId, names, caller, secret })
     if (isShown) {
-      tellEnd(end, { runId, json: command.json })
-      pages = await peers.linger(signals.first, () =>
+      caller.onEnd?.(end, runId)
+      pages = await peers.linger(caller.signals.first, () =>
         process.stderr.write('The live view stays open. Press Ctrl-C to close it.\n'),
       )
     }
@@ -63,8 +78,8 @@ export async function runLocally(command: Options<'run'>): Promise<number> {
     if (kept) await peers.removeScratch()
     else process.stderr.write(`Peer logs: ${scratch}\n`)
   }
-  if (!isShown) tellEnd(end, { runId, json: command.json })
-  return end.exit
+  if (!isShown) caller.onEnd?.(end, runId)
+  return end
 }
 
 interface Run {
@@ -72,7 +87,7 @@ interface Run {
   readonly plan: Plan
   readonly runId: string
   readonly names: readonly string[]
-  readonly signals: StopSignals
+  readonly caller: Caller
   readonly secret: Uint8Array | null
 }
 
@@ -84,22 +99,17 @@ async function followOn(peers: LocalPeers, run: Run): Promise<SessionEnd> {
     const message = `Cannot start a local peer: ${words}`
     if (!started) failed.reject(new PacelineError('PEER_NOT_STARTED', message, { exitCode }))
   })
-  const following = follow(peers, run, () => {
-    started = true
-  })
-  return await Promise.race([following, failed.promise])
-}
-
-async function follow(peers: LocalPeers, run: Run, onStarted: () => void): Promise<SessionEnd> {
-  const { command, plan, runId, names, signals, secret } = run
+  const { command, plan, runId, names, caller, secret } = run
   const { secretFile } = command
   const flags = { runId, secretFile, noMdns: true, peer: [], wait: FIND_PEER_MS }
   // Ctrl-C while the peers are starting doesn't wait for them.
   const isWatched = process.stderr.isTTY === true && process.env.TERM !== 'dumb' && !command.json
   const spinner = isWatched ? showSpinner(process.stderr, 'waiting for the local peers') : null
-  const mesh = await Promise.race([joinAsClient(flags, secret), signals.first]).finally(() => spinner?.close())
-  if (typeof mesh === 'string') return QUIT_BY_HAND
+  const stop = Promise.race([caller.signals.first, failed.promise])
+  const joining = joinAsClient(flags, secret, stop)
   try {
+    const mesh = await Promise.race([joining, stop]).finally(() => spinner?.close())
+    if (typeof mesh === 'string') return QUIT_BY_HAND
     const shownAt = command.http === null ? '' : await peers.liveView()
     if (shownAt !== '') process.stderr.write(`live view: ${shownAt}\n`)
     return await followSession({
@@ -112,19 +122,22 @@ async function follow(peers: LocalPeers, run: Run, onStarted: () => void): Promi
       detach: false,
       out: command.out,
       quiet: command.json,
-      signals,
+      ...caller,
       isPatient: false,
       quitBeforeStart: true,
-      onStarted,
+      cutOff: failed.promise,
+      onStarted: () => {
+        started = true
+      },
     })
   } finally {
-    await mesh.close()
+    await (await joining.catch(() => null))?.close()
   }
 }
 
 /** Copies what only the peers have into the result folder. False if something else of theirs is needed. */
 async function keepLogs(peers: LocalPeers, names: readonly string[], end: SessionEnd): Promise<boolean> {
-  if (end.results === null) return false
+  if (end.results === null) return end.status === 'interrupted'
   for (const name of names) {
     const folder = path.join(end.results.dir, agentFolder(name))
     await mkdir(folder, { recursive: true })
