@@ -102,3 +102,13 @@ it('a run shows that it is alive', async () => {
   await Promise.all([claim(0, 'first').made, claim(1, 'first').made])
   await expect(claim(0, 'second').made).rejects.toMatchObject({ code: 'IN_USE' })
 })
+
+it('the next agent takes over the files of a lost one, and leaves none', async () => {
+  vi.useRealTimers()
+  const [lost, heir] = [claim(0), claim(1)]
+  await Promise.all([lost.made, heir.made])
+  await heir.claims.inherit(agentOf(['b'], 0, { run: 'own', heirOf: ['a'] }))
+  expect(readFileSync(mark(), 'utf8')).toBe('own')
+  await heir.claims.close()
+  expect(files()).toEqual([])
+})

@@ -34,6 +34,9 @@ interface Claim {
 
 export class Claims {
   readonly #held: Claim[] = []
+  /** Folders in which the agents have files, and whether this agent may have to take over that of the first one. */
+  readonly #places: { readonly place: string; readonly sharers: readonly string[] | undefined; isDeputy: boolean }[] =
+    []
   #timer: NodeJS.Timeout | undefined
   #isRenewing = false
 
@@ -65,6 +68,7 @@ export class Claims {
         const through = folders.hold(folder, true).prefix
         const place = asFolder(resolvePath(folder))
         const { agentIndex, agents } = seatAmong(sharers, context)
+        this.#places.push({ place, sharers, isDeputy: checkpoint === undefined && !isOwn && agentIndex > 0 })
         // The parts of a checkpoint have their run in their names, so other runs leave them alone.
         if (checkpoint === undefined) {
           await untilFree(through + name, base, context.run, signal)
@@ -75,6 +79,20 @@ export class Claims {
         const others = (sharers ?? context.agents).filter((agent) => agent !== context.agent)
         await findAny(others, through, base, context, signal)
       }
+    }
+  }
+
+  /** Call for each stage. Removes the files of lost agents, and keeps other runs away in place of the first one. */
+  async inherit(context: StageContext): Promise<void> {
+    const { run, heirOf = [] } = context
+    for (const one of this.#places) {
+      const { place, sharers } = one
+      for (const file of heirOf.map((agent) => place + markOf(agent))) {
+        if (ownerOf(file)?.run === run) await rm(file, { force: true })
+      }
+      if (!one.isDeputy || seatAmong(sharers, context).agentIndex > 0) continue
+      one.isDeputy = false
+      if (ownerOf(place + NAME)?.run === run) await this.#hold(place, place, NAME, run, true)
     }
   }
 
@@ -107,9 +125,12 @@ export class Claims {
 
 /** A command of the plan may have put another folder there. */
 async function release({ file, handle }: Claim): Promise<void> {
-  const [own, there] = await Promise.all([handle.stat(), stat(file)])
-  if (own.ino === there.ino && own.dev === there.dev) await rm(file)
-  await handle.close()
+  try {
+    const [own, there] = await Promise.all([handle.stat(), stat(file)])
+    if (own.ino === there.ino && own.dev === there.dev) await rm(file)
+  } finally {
+    await handle.close()
+  }
 }
 
 interface Owner {

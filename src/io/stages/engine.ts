@@ -97,6 +97,8 @@ class PlanEngine implements Engine {
     const invalid = context.agentIndex < 0 || context.agentIndex >= context.agents.length
     if (invalid) return refusing(new IoError('BAD_WORK', `${context.agent} is not one of the agents of this stage`))
     this.#memory.gaps.enter(context)
+    // If the storage fails, the stage itself reports that.
+    await this.#claims.inherit(context).catch(() => {})
     if (work.type === 'validation') {
       const place = { containment: this.#containment, endpoint: this.#endpoint, claims: this.#claims }
       return { run: (options) => runValidation(work, context, place, options) }
