@@ -6,20 +6,23 @@ const MIB = 1024 * 1024
 
 /** A node without a stage. */
 const idleBytes = 110 * MIB
-/** Each lane of a file workload is a thread. */
-const threadBytes = 16 * MIB
+/** The thread that plans, and the buffer and rows of each lane on files. */
+const plannerBytes = 40 * MIB
+const threadBytes = 2.25 * MIB
 /** S3 lanes share about two busy threads, whose responses wait for garbage collection. */
 const sharedThreadsBytes = 128 * MIB
 /** Buffer and statistics of an S3 lane. */
 const sharedLaneBytes = 3 * MIB
 /** The engine starts at most this many lanes for files. */
-const fileLanesMax = 512
+const fileLanesMax = 2048
 
 export function memoryOf(work: StageWork): number {
   if (work.type === 'validation' || work.type === 'custom' || work.type === 'fio') return idleBytes
   const lanes = work.concurrency
   const isShared = urisOf(work).some((uri) => uri.startsWith('s3:'))
-  const perLane = isShared ? sharedThreadsBytes + lanes * sharedLaneBytes : Math.min(lanes, fileLanesMax) * threadBytes
+  const perLane = isShared
+    ? sharedThreadsBytes + lanes * sharedLaneBytes
+    : plannerBytes + Math.min(lanes, fileLanesMax) * threadBytes
   return idleBytes + perLane
 }
 
