@@ -4,6 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { planOfJob } from '../../src/cli/plan/fio.ts'
 import { parsePlan, readPlanFile } from '../../src/cli/plan/mod.ts'
 
 const JOB = `[global]
@@ -119,4 +120,10 @@ describe('a job file in place of a plan', () => {
     vi.stubEnv('DIR', undefined)
     await expect(readPlanFile(path.join(folder, 'job.fio'))).rejects.toThrow('put DIR=... before the command')
   })
+})
+
+it('a job file alone is refused with its own line', () => {
+  expect(() => planOfJob('[a]\nsize=1m\ngtod_reduce=1\n', 'a.fio', {})).toThrow(
+    /^a.fio: Line 3 of the fio job: gtod_reduce/,
+  )
 })

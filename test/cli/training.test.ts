@@ -104,6 +104,7 @@ it('steps set the accelerators and their lanes, for all epochs', () => {
 
 it.each([
   [`${READS}, steps: { accelerators: auto }`, 'needs an execute stage with a pace'],
+  [`${READS}, epochs: 100, steps: { concurrency: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11] }`, 'has 1100 stages'],
   [`${READS}, epochs: 2, repeat: 2`, "can't be combined with epochs"],
   [`${READS}, pace: { batch: 1, compute: 1s, needed: 101% }`, 'at most 100%'],
   [`${READS}, pace: { batch: 1, compute: 1s }, steps: { io_rate: [5] }`, "can't be combined with io_rate"],

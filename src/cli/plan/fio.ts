@@ -92,6 +92,16 @@ export function planOfJob(
     const what = unset.map((name) => `\${${name}}`).join(', ')
     throw new PlanError('PLAN_INVALID', `${file} uses ${what}, which is not set: put ${settings} before the command`)
   }
+  try {
+    jobGroups(job.replace(/^\uFEFF/, ''))
+  } catch (error) {
+    if (!(error instanceof IoError)) throw error
+    // A line of the plan around the job would mean nothing to its author.
+    const line = Number(/^Line (\d+)/.exec(error.message)?.[1] ?? 1)
+    throw new PlanError('PLAN_INVALID', `${file}: ${error.message}`, {
+      problems: [{ line, column: 1, message: error.message }],
+    })
+  }
   const env = Object.fromEntries(names.map((name) => [name, environment[name]]))
   const name = nameFrom(path.basename(file).replace(/\.(fio|ini|job|txt)$/, '')).slice(0, 60)
   return planOfStage({

@@ -1,7 +1,7 @@
 /** Turns YAML text into a plan. */
 
 import { createHash } from 'node:crypto'
-import type { PlanSpec, Wanted } from '../../barrier/mod.ts'
+import { barrierLimits, type PlanSpec, type Wanted } from '../../barrier/mod.ts'
 import type { SharingMode } from '../../io/mod.ts'
 import { trainingFault } from './ai-loads.ts'
 import { noteUnusedSettings, resolveBarrier } from './barriers.ts'
@@ -46,6 +46,12 @@ export function parsePlan(
   const skip = [...new Set([...written.skip, ...skipped])]
   const drafts = withoutSkipped(all, skip)
   if (drafts.length === 0 && all.length > 0) source.problem(['skip'], 'leaves no stage to run')
+  if (drafts.length > barrierLimits.stagesMax) {
+    source.problem(
+      [],
+      `this plan has ${drafts.length} stages with all its steps and runs; at most ${barrierLimits.stagesMax} are possible`,
+    )
+  }
   const whole = contextOf(source, written, { prepare, workload, agents, drafts: all })
   // Skipped stages have run before, so their objects exist.
   const context = {
