@@ -51,7 +51,12 @@ export async function scriptOfCheckpoint(
       })
       const [slowest = null] = ends.sort((a, b) => b.seconds - a.seconds)
       const limits = isAlone ? ['No other agent shares this storage, so the writer read its own parts'] : []
-      return { ...result, limits: [...result.limits, ...limits], checkpoint: { op, ranks: all.length, slowest } }
+      return {
+        ...result,
+        seconds: slowest?.seconds ?? result.seconds,
+        limits: [...result.limits, ...limits],
+        checkpoint: { op, ranks: all.length, slowest },
+      }
     },
   }
 }

@@ -42,7 +42,11 @@ function tableOf({ name, sequences, table: [heads = [], ...rows] }) {
     ),
   )
   const table = h('table', {}, h('caption', {}, name), h('thead', {}, head), h('tbody', {}, body))
-  return h('div', { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': `${sequences[0]} ${name}` }, table)
+  return h(
+    'div',
+    { class: 'scroll finding', tabindex: 0, role: 'region', 'aria-label': `${sequences[0]} ${name}` },
+    table,
+  )
 }
 
 /**
