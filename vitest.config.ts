@@ -6,7 +6,7 @@ const long = [
   'test/hosts/**/*.test.ts',
   'test/chaos/**/*.long.test.ts',
   'test/mesh/attacks-{clients,memory}.test.ts',
-  'test/io/{s3,s3-faults,runtimes,memory,growing,slow-files,slow-mount}.test.ts',
+  'test/io/{s3,s3-faults,real-stores,runtimes,memory,growing,slow-files,slow-mount}.test.ts',
 ]
 /** Of these, what shows quickly that all parts work together. */
 const smoke = ['test/e2e/{policies,piped-plans}.test.ts']

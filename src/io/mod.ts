@@ -1,5 +1,5 @@
 /**
- * The storage load engine. It does the work of one stage at a time, on files (with or without O_DIRECT), on S3, or on nothing,
+ * The storage load engine. It does the work of one stage at a time, on files (with or without O_DIRECT), on object storage, or on nothing,
  * and measures every operation in nanoseconds. It doesn't know the plan's YAML or the messages between agents.
  *
  * ```ts
@@ -23,11 +23,11 @@ export { QUIET_AFTER_START_MS } from './shared/limits.ts'
 export { failResult, plainResult } from './shared/result.ts'
 export { decodeResult, encodeResult, readResult } from './shared/result-codec.ts'
 export { BUCKET_LABELS } from './shared/sizes.ts'
-export { addEndpoints, mergeStats, type Summary, summarize } from './shared/stats.ts'
+export { addEndpoints, addFirstBytes, mergeStats, type Summary, summarize, summarizeTimes } from './shared/stats.ts'
 export { decoderFor } from './shared/text.ts'
 export type * from './shared/types.ts'
-export { uriFault } from './shared/uri.ts'
+export { isRemote, uriFault } from './shared/uri.ts'
 export { createEngine, type EngineOptions } from './stages/engine.ts'
 export { isKvTrace } from './stages/kv-trace.ts'
-export { impliedAws } from './stores/s3/places.ts'
+export { impliedAws, impliedClouds, storeNeeds } from './stores/remote.ts'
 export { now, sleep } from './system/clock.ts'

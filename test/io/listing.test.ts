@@ -4,8 +4,8 @@ import { expect, it } from 'vitest'
 import { SharedWalks } from '../../src/io/lanes/shared-walk.ts'
 import { Random } from '../../src/io/shared/random.ts'
 import { listObjects } from '../../src/io/stages/listing.ts'
+import { parseListPage } from '../../src/io/stores/http/xml.ts'
 import { NullStore } from '../../src/io/stores/null.ts'
-import { parseListPage } from '../../src/io/stores/s3/xml.ts'
 
 const PAGES = 400
 const ENTRIES = 1000

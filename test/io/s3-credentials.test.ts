@@ -7,9 +7,8 @@ import type { AddressInfo } from 'node:net'
 import { HeadBucketCommand, S3Client as SdkClient } from '@aws-sdk/client-s3'
 import type { HttpRequest } from '@smithy/types'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
+import { impliedAws, openRemote } from '../../src/io/stores/remote.ts'
 import { findCredentials } from '../../src/io/stores/s3/credentials.ts'
-import { S3Client } from '../../src/io/stores/s3/mod.ts'
-import { impliedAws } from '../../src/io/stores/s3/places.ts'
 import { readConnection } from '../../src/io/stores/s3/settings.ts'
 import { ObjectRef } from '../../src/io/stores/types.ts'
 import { onCleanup, tempFolder } from './helpers.ts'
@@ -185,8 +184,11 @@ describe('credentials', () => {
       sessionToken: null,
       expiresAt: Date.now() + 1000,
     }
-    const settings = { ...readConnection(server.endpoint, process.env), credentials }
-    const client = new S3Client({ settings, timeoutMs: null, onRepeat: () => {} })
+    const rest = { customerKey: null, expiresAt: credentials.expiresAt, backoffMs: 1, throttledBackoffMs: 1 }
+    const access = { ...readConnection(server.endpoint, process.env), credentials, ...rest }
+    const client = await openRemote([
+      { scheme: 's3', choice: { endpoint: server.endpoint, profile: null, options: {} }, access },
+    ])
     onCleanup(() => client.close())
     const store = client.open(server.base)
     const ref = new ObjectRef()

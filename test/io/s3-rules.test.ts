@@ -5,8 +5,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net'
 import { describe, expect, it } from 'vitest'
 import type { StageResult, WorkloadOp } from '../../src/io/mod.ts'
-import { S3Client } from '../../src/io/stores/s3/mod.ts'
-import { readS3Settings } from '../../src/io/stores/s3/settings.ts'
+import { openRemote, readSettings } from '../../src/io/stores/remote.ts'
 import type { S3Store } from '../../src/io/stores/s3/store.ts'
 import { ObjectRef } from '../../src/io/stores/types.ts'
 import { countOf, objectSet, onCleanup, op, operations, prepare, runStage } from './helpers.ts'
@@ -97,13 +96,9 @@ describe('a request is repeated', () => {
 })
 
 async function openStore({ base }: ScriptedServer): Promise<S3Store> {
-  const client = new S3Client({
-    settings: await readS3Settings(null, process.env),
-    timeoutMs: null,
-    onRepeat: () => {},
-  })
+  const client = await openRemote(await readSettings([base], null))
   onCleanup(() => client.close())
-  return client.open(base)
+  return client.open(base) as S3Store
 }
 
 async function walkAll(store: S3Store): Promise<void> {

@@ -1,6 +1,7 @@
 import aws4 from 'aws4'
 import { describe, expect, it } from 'vitest'
-import { encodeKey, encodePart, endpointFor, parsePlace } from '../../src/io/stores/s3/place.ts'
+import { encodeKey, encodePart } from '../../src/io/stores/http/keys.ts'
+import { endpointFor, parsePlace } from '../../src/io/stores/s3/place.ts'
 import { Signer } from '../../src/io/stores/s3/signer.ts'
 
 const credentials = { accessKeyId: 'AKIDEXAMPLE', secretAccessKey: 'wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY' }

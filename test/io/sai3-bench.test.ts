@@ -68,8 +68,8 @@ it('operations are counted by endpoint', async () => {
   const ran = await runStage(engine, operations([gets], 1000, { prepared: [set], endpoints }))
   const { count, bytes, errors } = countOf(ran, 'get')
   expect(ran.endpoints).toEqual([
-    { uri: endpoints[0], ops: expect.any(Number), bytes: expect.any(Number), errors: 0 },
-    { uri: endpoints[1], ops: expect.any(Number), bytes: expect.any(Number), errors },
+    { uri: endpoints[0], ops: expect.any(Number), bytes: expect.any(Number), times: expect.any(Object), errors: 0 },
+    { uri: endpoints[1], ops: expect.any(Number), bytes: expect.any(Number), times: expect.any(Object), errors },
   ])
   const [first, second] = ran.endpoints ?? []
   expect((first?.ops ?? 0) + (second?.ops ?? 0)).toBe(count)

@@ -10,8 +10,8 @@ import { keysFor, knownKeysOf, meantOption, type Path, placesBelow, schemaAt } f
 import { type PlanSource, pathText } from './source.ts'
 
 /** Storage that sai3-bench or other tools support and Paceline doesn't. */
-const foreignSchemes = /^(az|gs|gcs|https?):\/\//
-const ownSchemes = /^(file|direct|s3|null):\/\//
+const foreignSchemes = /^(gcs|https?):\/\//
+const ownSchemes = /^(file|direct|s3|az|gs|null):\/\//
 
 /** Unknown keys listed per mapping; the rest is counted. */
 const unknownKeysMax = 40
@@ -99,7 +99,7 @@ function checkUri(source: PlanSource, path: Path, value: string, relative: boole
     if (fault !== null) source.problem(path, `: ${fault}`)
     return
   }
-  const supported = 'use file://, direct://, s3:// or null://'
+  const supported = 'use file://, direct://, s3://, az://, gs:// or null://'
   if (foreignSchemes.test(value)) {
     source.notice(path, `: Paceline can't reach ${value}, so the validation stage will fail; ${supported}`)
   } else

@@ -11,6 +11,7 @@ import {
   type ReplaySpec,
   type SizeSpec,
   type StageWork,
+  storeNeeds,
   treeFiles,
 } from '../../io/mod.ts'
 import { formatBytes, formatCount, formatGibibytes, formatNanoseconds, formatShare, plural } from '../shared/format.ts'
@@ -43,6 +44,8 @@ export interface PlanDescription {
   readonly agents: string
   readonly stages: readonly StageDescription[]
   readonly targets: readonly string[]
+  /** Credentials that the targets need. */
+  readonly needs: readonly string[]
   readonly objects: number
   readonly bytes: number
   /** Estimate per agent, for its largest stage. */
@@ -95,6 +98,7 @@ export function describePlan(
     agents: agentsText(wanted),
     stages,
     targets: [...targets],
+    needs: storeNeeds([...targets], plan.store),
     objects,
     bytes,
     effects: effectsOf(plan, [...written], [...byFio], { objects, bytes }),
@@ -193,6 +197,7 @@ export function renderPlanDescription(description: PlanDescription): string {
   lines.push('', `objects: ${description.objects} (${formatBytes(description.bytes)})`)
   lines.push(`memory: at most about ${formatBytes(description.memoryBytes)} per agent`)
   lines.push(...description.targets.map((uri) => `target: ${uri}`))
+  lines.push(...description.needs.map((need) => `needs: ${need}`))
   lines.push(...description.effects)
   lines.push(...description.curves.map((curve) => `load curve: ${curve}`))
   lines.push(...description.notices.map((notice) => `note: ${notice}`))

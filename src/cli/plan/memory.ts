@@ -1,6 +1,6 @@
 /** Estimates the memory that an agent needs for a stage. Measured and rounded up. Pure. */
 
-import type { StageWork } from '../../io/mod.ts'
+import { isRemote, type StageWork } from '../../io/mod.ts'
 
 const MIB = 1024 * 1024
 
@@ -19,7 +19,7 @@ const fileLanesMax = 2048
 export function memoryOf(work: StageWork): number {
   if (work.type === 'validation' || work.type === 'custom' || work.type === 'fio') return idleBytes
   const lanes = work.concurrency
-  const isShared = urisOf(work).some((uri) => uri.startsWith('s3:'))
+  const isShared = urisOf(work).some(isRemote)
   const perLane = isShared
     ? sharedThreadsBytes + lanes * sharedLaneBytes
     : plannerBytes + Math.min(lanes, fileLanesMax) * threadBytes

@@ -9,6 +9,7 @@ import { checkPlan, isRelative } from './check.ts'
 import type { StageDraft } from './draft.ts'
 import { errorLimitsOf, retriesOf } from './error-handling.ts'
 import type { JobFiles } from './job-files.ts'
+import { storeOptionsOf } from './object-storage.ts'
 import { opLogName } from './op-log.ts'
 import { alikeAmong, Places } from './places.ts'
 import type { WrittenAgent, WrittenDistributed, WrittenPlan } from './schema.ts'
@@ -85,6 +86,7 @@ export function parsePlan(
     alike: (members) => alikeAmong(context, members),
     agentReadyTimeoutMs: distributed.agent_ready_timeout,
     opLog,
+    store: context.settings.store ?? {},
     // sai3-bench's addresses have the port of its own agent.
     hosts: distributed.agents.flatMap(({ address }) => address?.replace(/:\d+$/, '') ?? []),
     ssh: sshOf(distributed),
@@ -178,6 +180,7 @@ function contextOf(
   parts: Pick<PlanContext, 'prepare' | 'workload' | 'agents' | 'drafts'>,
 ): PlanContext {
   const { distributed, multi_endpoint, io_rate, error_handling } = written
+  const store = storeOptionsOf(source, written)
   return {
     ...parts,
     ...totalsOf(parts),
@@ -192,6 +195,7 @@ function contextOf(
       rate: { opsPerSecond: io_rate?.iops ?? null, arrivals: io_rate?.distribution ?? 'fixed' },
       verify: written.verify,
       ...(written.checksum === undefined ? {} : { checksum: written.checksum }),
+      ...(store === undefined ? {} : { store }),
       dynamicPutPool: written.dynamic_put_pool,
       opTimeoutMs: written.op_timeout,
       errorLimits: errorLimitsOf(error_handling),

@@ -48,7 +48,7 @@ function expectationsOf<const Op extends string>(ops: readonly Op[]) {
   }
 }
 
-const ops = ['get', 'put', 'stat', 'list', 'delete'] as const
+const ops = ['get', 'put', 'stat', 'list', 'delete', 'copy', 'tag', 'versions'] as const
 const opsOfPrograms = ['read', 'write', 'trim', 'sync'] as const
 
 export const expectOps = expectationsOf(ops)

@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import type { SizeSpec } from '../../io/mod.ts'
+import { requestKeys } from './object-storage.ts'
 import { count, duration, flag, ignored, notThis, oneOf, path, rate, size, text, typeIn, uri } from './schema-values.ts'
 
 /** Most objects of a plan. Their numbers stay exact, even multiplied by a stride. */
@@ -167,8 +168,14 @@ export const prepareSection = z.strictObject({
 /** Keys that only some operations use. With others, validation says that they have no effect. */
 export const opsOfKey: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(
-    [...Object.keys(sizes), ...Object.keys(content), 'part_size', 'sync'].map((key) => [key, ['put']]),
+    [...Object.keys(sizes), ...Object.keys(content), 'part_size', 'part_concurrency', 'versions', 'sync'].map((key) => [
+      key,
+      ['put'],
+    ]),
   ),
+  storage_class: ['put', 'copy'],
+  tags: ['put', 'copy', 'tag'],
+  batch_size: ['multi_delete'],
   range_size: ['get'],
   recursive: ['rmdir'],
 }
@@ -176,12 +183,26 @@ export const opsOfKey: Readonly<Record<string, readonly string[]>> = {
 export const workload = z
   .array(
     z.strictObject({
-      op: oneOf(['get', 'put', 'stat', 'list', 'delete', 'mkdir', 'rmdir']).describe(
-        'The operation. mkdir and rmdir are skipped: folders are created and removed with their objects.',
+      op: oneOf([
+        'get',
+        'put',
+        'stat',
+        'list',
+        'delete',
+        'copy',
+        'multi_delete',
+        'tag',
+        'versions',
+        'mkdir',
+        'rmdir',
+      ]).describe(
+        'The operation. copy, multi_delete, tag and versions need object storage. mkdir and rmdir are skipped: folders are created and removed with their objects.',
       ),
       path: path()
         .prefault('')
-        .describe('Objects to get, stat or delete, with * and ? as wildcards. For put and list: the folder.'),
+        .describe(
+          'Objects to get, stat, copy, tag or delete, with * and ? as wildcards. For put, list and versions: the folder.',
+        ),
       weight: count(0, weightMax)
         .prefault(1)
         .describe('How often this operation is chosen, relative to the weights of the others.'),
@@ -196,7 +217,9 @@ export const workload = z
       sync: flag()
         .prefault(false)
         .describe('Files: each put ends when the device has the data (fsync before the file is closed).'),
-      part_size: size(1).optional().describe('Upload in parts of this size (S3).'),
+      ...requestKeys,
+      batch_size: count(1, 1000).prefault(100).describe('Objects that one multi_delete deletes.'),
+      versions: count(1, factorMax).prefault(1).describe('Object storage: put each object this many times.'),
       recursive: flag().prefault(false).describe('For rmdir, which is skipped.'),
       use_multi_endpoint: flag().optional().describe(useMultiEndpoint),
     }),

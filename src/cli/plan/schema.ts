@@ -5,6 +5,7 @@
 
 import { z } from 'zod'
 import { barrierLimits } from '../../barrier/mod.ts'
+import { storeKeys } from './object-storage.ts'
 import { training } from './schema-ai.ts'
 import { expectOps, repeat, untilSteady } from './schema-repeats.ts'
 import { barrierSync, environment, stage, stageTypes, stepped } from './schema-stages.ts'
@@ -116,7 +117,7 @@ const errorHandling = z.strictObject({
 export const planSchema = z.strictObject({
   target: uri()
     .optional()
-    .describe('Where the objects are: file://, direct:// (O_DIRECT), s3:// or null:// (no storage).'),
+    .describe('Where the objects are: file://, direct:// (O_DIRECT), s3://, az://, gs:// or null:// (no storage).'),
   duration: duration().prefault('60s').describe('How long execute stages run, unless they have their own duration.'),
   concurrency: count(1, lanesMax).prefault(16).describe('Lanes per agent: operations in progress at the same time.'),
   warmup_period: duration()
@@ -137,6 +138,7 @@ export const planSchema = z.strictObject({
   checksum: oneOf(['crc32', 'md5', 'none'])
     .optional()
     .describe('Checksum that S3 puts are sent with: crc32 like AWS clients, md5 for older servers, or none.'),
+  ...storeKeys,
   dynamic_put_pool: flag()
     .prefault(false)
     .describe('Gets and stats also use objects that the same lane has put, if their path matches.'),

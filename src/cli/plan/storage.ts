@@ -10,6 +10,7 @@ import {
   type WorkloadOp,
 } from '../../io/mod.ts'
 import { isRelative } from './check.ts'
+import { opOptionsOf } from './object-storage.ts'
 import type { AgentPlace, Place } from './places.ts'
 import {
   opsOfKey,
@@ -133,8 +134,6 @@ export function readWorkload(
   return written.flatMap((op, at) => readOp(source, op, [...path, at], prefixShards))
 }
 
-const s3PartBytesMin = 5 * 2 ** 20
-
 function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards: number): OpTemplate[] {
   const { op } = written
   if (op === 'mkdir' || op === 'rmdir') {
@@ -145,8 +144,12 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
     if (ops.includes(op) || !source.has([...path, key])) continue
     source.notice([...path, key], `has no effect on ${op}, only on ${ops.join(' and ')}`)
   }
-  if ((written.part_size ?? s3PartBytesMin) < s3PartBytesMin && source.mentions('s3://')) {
-    source.problem([...path, 'part_size'], 'must be at least 5MiB: S3 accepts no smaller parts')
+  const options = opOptionsOf(source, written, path)
+  if (
+    /^(copy|multi_delete|tag|versions)$/.test(op) &&
+    !['s3://', 'az://', 'gs://'].some((uri) => source.mentions(uri))
+  ) {
+    source.problem([...path, 'op'], `: ${op} needs object storage: s3://, az:// or gs://`)
   }
   const size = op === 'put' ? sizeOf(source, written, path) : null
   if (op === 'put' && size === null) source.problem(path, 'is a put and needs object_size or size_spec')
@@ -155,7 +158,10 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
       path: written.path,
       spread: written.use_multi_endpoint ?? null,
       op: {
-        op: op satisfies OpName,
+        op: op === 'multi_delete' ? 'delete' : (op satisfies OpName),
+        ...(op === 'multi_delete' ? { batch: written.batch_size } : {}),
+        ...(op === 'put' && written.versions > 1 ? { versions: written.versions } : {}),
+        ...(options === undefined ? {} : { options }),
         weight: written.weight,
         size,
         data: dataOf(written),

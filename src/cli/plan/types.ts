@@ -1,7 +1,7 @@
 /** A validated plan. */
 
 import type { StageSpec, Wanted } from '../../barrier/mod.ts'
-import type { MeasuredOp, StageWork, ValidationWork } from '../../io/mod.ts'
+import type { MeasuredOp, StageWork, StoreOptions, ValidationWork } from '../../io/mod.ts'
 
 /** Settings of one named agent (`distributed.agents[]`); null: those of the plan. */
 export interface AgentOverride {
@@ -98,6 +98,8 @@ export interface Plan {
   readonly yaml: string
   /** SHA-256 of the YAML text, hex. */
   readonly hash: string
+  /** What it says about requests to object storage. */
+  readonly store?: StoreOptions
   readonly stages: readonly PlanStage[]
   /** URIs at which an agent's paths begin; none if each path of the plan is absolute. */
   readonly targetsFor: (agentName: string) => readonly string[]

@@ -38,6 +38,7 @@ type WorkSettings = Pick<
   | 'retries'
   | 'perfLogIntervalMs'
   | 'checksum'
+  | 'store'
 >
 
 export interface PlanContext extends PlacesContext {
@@ -73,17 +74,19 @@ export function totalsOf({
   const working = drafts.filter(({ type }) => type === 'execute' || type === 'hybrid' || type === 'checkpoint')
   const own = [...new Set(working.flatMap((draft) => draft.workload ?? []))]
   const operations = working.some((draft) => draft.workload === null) ? [...workload, ...own] : own
-  const puts = (working.length > 0 ? operations : workload).filter(({ op }) => op.op === 'put')
+  const puts = (working.length > 0 ? operations : workload).filter(({ op }) => op.op === 'put' || op.op === 'copy')
   return { made, operations, puts, blockPuts: drafts.flatMap(({ kvCache }) => kvCache?.puts ?? []) }
 }
 
 export function workOf(context: PlanContext, draft: StageDraft, place: AgentPlace): StageWork {
   const ofAgent = draft.step?.curve.setting === 'concurrency' ? null : place.concurrency
   const concurrency = ofAgent ?? draft.concurrency ?? context.concurrency
+  const onStores = context.settings.store === undefined ? {} : { store: context.settings.store }
   switch (draft.type) {
     case 'validation':
       return {
         type: 'validation',
+        ...onStores,
         ...targetsOf(context, place),
         commands: commandsOf(context),
         logs: logsOf(context),
@@ -103,7 +106,18 @@ export function workOf(context: PlanContext, draft: StageDraft, place: AgentPlac
       const putUris = urisAt(place)
       const putSharers = place.members.sharersOf(place, 'puts', urisAt)
       const sharers = putSharers === undefined ? {} : { putSharers }
-      return { type: 'cleanup', objects, trees, putUris, putsAreLiteral: true, ...sharers, sharing, concurrency, mode }
+      return {
+        type: 'cleanup',
+        ...onStores,
+        objects,
+        trees,
+        putUris,
+        putsAreLiteral: true,
+        ...sharers,
+        sharing,
+        concurrency,
+        mode,
+      }
     }
     case 'replay':
       return replayWork(context, draft, place, concurrency)
@@ -159,6 +173,7 @@ function prepareWork(context: PlanContext, draft: StageDraft, place: AgentPlace,
     forceOverwrite: prepare?.forceOverwrite ?? false,
     strategy: prepare?.strategy ?? 'sequential',
     postDelayMs: prepare?.postDelayMs ?? 0,
+    ...(settings.store === undefined ? {} : { store: settings.store }),
     ...(settings.checksum === undefined ? {} : { checksum: settings.checksum }),
   }
 }
@@ -261,7 +276,7 @@ function targetsOf(context: PlanContext, place: AgentPlace): Pick<ValidationWork
     const folders = patternsOf(op).map(({ folder }) => folder)
     // A folder that prepare creates through one endpoint doesn't exist yet on the others either.
     const isMade = folders.some((folder) => targets.get(folder)?.writes === true)
-    for (const folder of folders) add(folder, isMade || op.op === 'put' || op.op === 'delete', op.rangeBytes)
+    for (const folder of folders) add(folder, isMade || ['put', 'delete', 'copy', 'tag'].includes(op.op), op.rangeBytes)
   }
   if (context.drafts.some(({ type }) => type === 'cleanup')) {
     for (const uri of putUrisOf(context, place)) add(uri.slice(0, uri.lastIndexOf('/') + 1), true)

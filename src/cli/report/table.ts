@@ -49,6 +49,7 @@ export function renderTable(
     shown.filter(({ outcome }) => outcome !== 'complete').map((one) => heading(one, summary.agents.length, color)),
   )
   blocks.push(...shown.filter(({ endpoints }) => endpoints.length > 0).map(endpointLines))
+  blocks.push(...shown.filter(({ firstByte }) => firstByte.length > 0).map(firstByteLines))
   blocks.push(...curves.map((curve) => curveLines(curve, summary.stages, { color, width })))
   blocks.push(...repeats.map((repeat) => repeatLines(repeat, summary.stages, { color, width })))
   blocks.push(...findings.map((finding) => findingLines(finding, { color, width })))
@@ -220,11 +221,20 @@ function jobFigures({ jobs }: Pick<StageSummary, 'jobs'>): Figures[] {
 }
 
 function endpointLines({ sequence, name, endpoints, seconds: length }: StageSummary): string[] {
-  const lines = endpoints.map(({ uri, ops, bytes, errors }) => {
+  const lines = endpoints.map(({ uri, ops, bytes, errors, p50Us, p99Us = 0 }) => {
+    const times = p50Us === undefined ? '' : `, p50 ${duration(p50Us)}, p99 ${duration(p99Us)}`
     const speed = length === 0 ? '' : `, ${rate(ops / length)} ops/s, ${rate(bytes / 1048576 / length)} MiB/s`
-    return printable(`   ${uri}: ${ops} ops, ${errors} errors${speed}`)
+    return printable(`   ${uri}: ${ops} ops, ${errors} errors${speed}${times}`)
   })
   return [printable(`${sequence} ${name}, by endpoint`), ...lines]
+}
+
+function firstByteLines({ sequence, name, firstByte }: StageSummary): string[] {
+  const lines = firstByte.map(
+    ({ op, meanUs, p50Us, p99Us, maxUs }) =>
+      `   ${op}: mean ${duration(meanUs)}, p50 ${duration(p50Us)}, p99 ${duration(p99Us)}, max ${duration(maxUs)}`,
+  )
+  return [`${sequence} ${name}, time to first byte`, ...lines].map(printable)
 }
 
 /** Lines of a table. Columns of text are aligned to the left. */

@@ -15,7 +15,9 @@ export const figuresSchema = z.object({
   op: z
     .string()
     .max(20)
-    .describe('operation: `get`, `put`, `stat`, `list`, `delete`; `read`, `write`, `trim`, `sync` of fio'),
+    .describe(
+      'operation: `get`, `put`, `stat`, `list`, `delete`, `copy`, `tag`, `versions`; `read`, `write`, `trim`, `sync` of fio',
+    ),
   count: number.describe('operations that succeeded'),
   bytes: number.describe('bytes transferred by them'),
   errors: number.describe('failed operations, not included in rates and latencies'),
@@ -30,6 +32,8 @@ export const figuresSchema = z.object({
   p999Us: number.describe('99.9th percentile, µs'),
   maxUs: number.describe('highest latency, µs'),
 })
+
+const times = z.strictObject({ meanUs: number, p50Us: number, p90Us: number, p99Us: number, maxUs: number })
 
 const spread = z.object({ median: number, lowest: number, highest: number })
 
@@ -151,9 +155,13 @@ export const stageSchema = z.object({
     .default(null)
     .describe('share of the data written that had reached the storage when the stage ended, 0 to 1; null if unknown'),
   endpoints: z
-    .array(z.object({ uri: text, ops: number, bytes: number, errors: number }))
+    .array(z.object({ uri: text, ops: number, bytes: number, errors: number, ...times.partial().shape }))
     .default([])
-    .describe('operations by endpoint, if the plan has several'),
+    .describe('operations and their latencies (µs) by endpoint, if the plan has several'),
+  firstByte: z
+    .array(z.strictObject({ op: z.string().max(20), ...times.shape }))
+    .default([])
+    .describe('time to first byte of gets and puts on object storage, µs'),
   failures: z.array(failures).default([]).describe('operations that failed, with the most frequent reasons'),
   jobs: z
     .array(z.object({ name: text, seconds: number, ops: z.array(figuresSchema) }))

@@ -1,6 +1,6 @@
 /** Creates the content of summary.json: the results, the agents that they include, and what is missing. */
 
-import { addEndpoints, type OpStats, type StageResult } from '../../io/mod.ts'
+import { addEndpoints, addFirstBytes, type OpStats, type StageResult, summarizeTimes } from '../../io/mod.ts'
 import type { PlanStage } from '../plan/mod.ts'
 import { aiNotes, aiSummaryOf } from './ai-loads.ts'
 import { byOp } from './by-op.ts'
@@ -108,7 +108,13 @@ function summarizeStage(stage: StageRecord, began: readonly string[]): StageSumm
     outages,
     ops: figuresByOp(mergedStats(stage), seconds),
     ...deviceShares(figured.map(({ result }) => result)),
-    endpoints: addEndpoints(figured.map(({ result }) => result.endpoints ?? [])),
+    endpoints: addEndpoints(figured.map(({ result }) => result.endpoints ?? [])).map(({ times, ...totals }) =>
+      times === undefined || totals.ops === 0 ? totals : { ...totals, ...summarizeTimes(times) },
+    ),
+    firstByte: addFirstBytes(figured.flatMap(({ result }) => result.firstByte ?? [])).map((one) => ({
+      op: one.op,
+      ...summarizeTimes(one),
+    })),
     failures,
     steady: null,
     repeated: null,

@@ -22,6 +22,7 @@ import {
 import { EpochChooser } from './epoch.ts'
 import { Gate } from './gate.ts'
 import { type LaneContext, storesOf } from './lane.ts'
+import { type Choose, specialChoice } from './object-ops.ts'
 
 /** An op as a lane of a workload uses it: chosen from weights, or repeated from a log. */
 export interface LaneAction extends Purpose {
@@ -42,6 +43,7 @@ export class Action implements LaneAction {
   readonly #spec: WorkloadOp
   readonly #range: number
   readonly #chooser: Chooser
+  readonly #special: Choose | null
   readonly #lane: LaneContext
   readonly #sizes: SizeDrawer | null
   readonly #verifies: boolean
@@ -60,9 +62,10 @@ export class Action implements LaneAction {
     this.#spec = spec
     this.#range = spec.op === 'get' ? (spec.rangeBytes ?? 0) : 0
     this.#chooser = chooser
+    this.#special = specialChoice(spec, chooser, lane, lane.seat.index * work.ops.length + position)
     this.#lane = lane
     this.#sizes = spec.op === 'put' && spec.size !== null ? new SizeDrawer(spec.size, lane.random) : null
-    const isBalanced = work.endpointStrategy === 'least_connections' && spec.uris.length > 1
+    const isBalanced = work.endpointStrategy === 'least_connections' && spec.uris.length > 1 && spec.op !== 'copy'
     this.#balance = isBalanced ? new LeastConnections(lane) : null
     this.#verifies = work.verify && spec.op === 'get'
     this.#isEven = this.gate === null && !isBalanced && (spec.size === null || spec.size.kind === 'fixed')
@@ -77,11 +80,12 @@ export class Action implements LaneAction {
     const many = op.seriesMax > 0 && this.#isEven ? this.#chooser.nextSeries?.(ref, op.seriesMax) : null
     if (many == null) op.seriesMax = 0
     else op.series = many.series
-    const store = many?.store ?? this.#chooser.next(ref)
+    const store = many?.store ?? (this.#special === null ? this.#chooser.next(ref) : this.#special(op))
     if (store === null) return false
     op.store = this.#balance === null ? store : this.#balance.choose(store)
     op.action = this
-    op.step = this.name
+    op.step = this.#spec.batch === undefined ? this.name : 'bulk'
+    op.options = this.#spec.options
     op.size = this.#sizes === null ? ref.size : this.#sizes.next()
     op.range = this.#range
     if (this.#range > 0) op.pick = this.#lane.random.fraction()

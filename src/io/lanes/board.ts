@@ -7,7 +7,7 @@ import { COARSE_LENGTH, HISTOGRAM_LENGTH, HISTOGRAM_MAX_NS, histogramIndex } fro
 import { BUCKETS, bucketOf } from '../shared/sizes.ts'
 import type { OpName } from '../shared/types.ts'
 
-export const OPS: readonly OpName[] = ['get', 'put', 'stat', 'list', 'delete']
+export const OPS: readonly OpName[] = ['get', 'put', 'stat', 'list', 'delete', 'copy', 'tag', 'versions']
 
 /** Samples are kept for gets, for puts, and for all other ops together. */
 export const GROUPS = ['get', 'put', 'meta'] as const

@@ -9,14 +9,15 @@ import { type Pattern, putPatternsOf } from '../shared/glob.ts'
 import { isIn, objectsIn } from '../shared/shares.ts'
 import { deletionOf, type TreeShare } from '../shared/subtrees.ts'
 import type { CleanupWork } from '../shared/types.ts'
+import { isRemote } from '../shared/uri.ts'
 import { Operation } from '../stores/operation.ts'
-import { isOnS3 } from '../stores/s3/places.ts'
 import type { Store } from '../stores/types.ts'
 import { sleep } from '../system/clock.ts'
 import { type Ended, HEAD, OPS } from './board.ts'
 import { type CollectionStores, type OwnPart, ownParts, pointIn } from './choosers.ts'
 import {
   endLane,
+  forEachDeleted,
   isMissing,
   isStopped,
   type LaneContext,
@@ -81,7 +82,7 @@ export class CleanupLane implements Script {
     this.#trees = trees
     this.#puts = new OwnPuts(lane, work)
     // A strict cleanup looks at each object, so batches would gain nothing.
-    this.#batches = work.mode !== 'strict' && urisOf(work).every(isOnS3) ? new Map() : null
+    this.#batches = work.mode !== 'strict' && urisOf(work).every(isRemote) ? new Map() : null
     this.#steps = this.#plan()
   }
 
@@ -245,7 +246,7 @@ export class CleanupLane implements Script {
     while (!this.#isAlone) yield 'later'
     walks.end(key)
     while (walks.endedBy(key) < job.seats.length) {
-      if (job.s3 !== null) this.wait = sleep(MEET_MS)
+      if (job.remote !== null) this.wait = sleep(MEET_MS)
       yield 'later'
     }
   }
@@ -268,6 +269,11 @@ export class CleanupLane implements Script {
       this.#lane.warn(`Unfinished uploads may be left: ${describeOpError('list', store.base, error)}`)
     })
     yield 'later'
+    if (store.removeHidden === undefined) return
+    this.wait = store.removeHidden(isOurs).catch((error) => {
+      this.#lane.warn(`Old versions may be left: ${describeOpError('delete', store.base, error)}`)
+    })
+    yield 'later'
   }
 
   drop(): void {}
@@ -281,15 +287,7 @@ export class CleanupLane implements Script {
   end(op: Operation): number {
     if (op.step === 'rmdir') this.#endFolder(op)
     else if (op.step !== 'bulk') this.#endOne(op)
-    else {
-      const { error, paths } = op
-      for (const path of paths) {
-        const cut = path.lastIndexOf('/') + 1
-        op.ref.name(path.slice(0, cut), path.slice(cut))
-        op.error = error ?? op.failures.get(path)
-        this.#endOne(op)
-      }
-    }
+    else forEachDeleted(op, () => this.#endOne(op))
     return 0
   }
 

@@ -7,7 +7,16 @@ import { Accelerators } from './accelerators.ts'
 import { buildActions, type LaneAction } from './actions.ts'
 import { CONTROL, type Ended, HEAD, OPS } from './board.ts'
 import { ErrorLimits } from './error-limits.ts'
-import { endLane, isStopped, type LaneContext, logOperation, type Next, recordFailure, type Script } from './lane.ts'
+import {
+  endLane,
+  forEachDeleted,
+  isStopped,
+  type LaneContext,
+  logOperation,
+  type Next,
+  recordFailure,
+  type Script,
+} from './lane.ts'
 import { Pacer } from './pacer.ts'
 import { ReplayScript } from './replay.ts'
 import { retryPause } from './retries.ts'
@@ -175,7 +184,7 @@ export class ExecuteLane implements Script {
   }
 
   end(op: Operation): number {
-    const { recorder, endpoints } = this.#lane
+    const { recorder } = this.#lane
     const { action, begunAt, endedAt } = op
     if (action === null) throw new TypeError('An operation without an action has ended')
     const isPaced = this.#pacer !== null
@@ -186,15 +195,31 @@ export class ExecuteLane implements Script {
     if (op.error === undefined && endedAt - begunAt > this.#work.opTimeoutMs) {
       op.error = timedOut(endedAt - begunAt, this.#work.opTimeoutMs)
     }
-    if (op.error !== undefined) {
-      const again = this.#repeatAt(op)
-      if (again > 0) return again
-      this.#fail(op, action)
-    } else {
+    const again = op.error === undefined ? 0 : this.#repeatAt(op)
+    if (again > 0) return again
+    if (endedAt > this.#deadline && begunAt >= this.#measuredFrom && !isStopped(this.#lane)) this.#noteLate(op, action)
+    if (op.step === 'bulk') this.#recordEach(op, action, from)
+    else this.#record(op, action, from)
+    this.#accelerators?.arrive(op.turn, endedAt - this.#lane.timing.startAt)
+    action.gate?.leave(op)
+    return 0
+  }
+
+  #recordEach(op: Operation, action: Purpose, from: number): void {
+    forEachDeleted(op, () => this.#record(op, action, from))
+  }
+
+  /** `from`: when its latency begins. */
+  #record(op: Operation, action: Purpose, from: number): void {
+    const { recorder, endpoints, firstBytes } = this.#lane
+    const { begunAt, endedAt } = op
+    if (op.error !== undefined) this.#fail(op, action)
+    else {
       const bytes = action.op === GET || action.op === PUT ? op.answer : 0
       if (begunAt >= this.#measuredFrom) {
         recorder.success(action.op, bytes, (endedAt - from) * 1e6)
-        endpoints?.success(op.at, bytes)
+        endpoints?.success(op.at, bytes, endedAt - from)
+        firstBytes?.add(op)
       } else {
         recorder.warm(action.op, bytes, (endedAt - from) * 1e6)
         this.#delayMeasuring(op)
@@ -202,12 +227,8 @@ export class ExecuteLane implements Script {
       if (action.op === DELETE) recorder.add(HEAD.DELETED, 1)
       this.#replay?.noteSuccess(op)
     }
-    this.#accelerators?.arrive(op.turn, endedAt - this.#lane.timing.startAt)
-    if (endedAt > this.#deadline && begunAt >= this.#measuredFrom && !isStopped(this.#lane)) this.#noteLate(op, action)
-    action.gate?.leave(op)
     logOperation(this.#lane, op, action.name, from, begunAt < this.#measuredFrom)
     if (this.#limits !== null && op.error !== undefined && !isStopped(this.#lane)) this.#heed(this.#limits, op, action)
-    return 0
   }
 
   /** At a fixed rate: how late the operation has begun, and when the lane began to measure. */

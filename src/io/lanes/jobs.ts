@@ -6,10 +6,11 @@ import type {
   Containment,
   EndpointTotals,
   ExecuteWork,
+  FirstByte,
   PrepareWork,
   StageContext,
 } from '../shared/types.ts'
-import type { S3Settings } from '../stores/s3/settings.ts'
+import type { RemoteSettings } from '../stores/remote.ts'
 import type { BoardMemory } from './board.ts'
 
 /** Stages that need lanes: all but validation and commands. */
@@ -122,8 +123,8 @@ export interface Job {
   readonly slots: number
   /** True if threads of the C module work on files. */
   readonly usesRows: boolean
-  /** Null if nothing is on S3. */
-  readonly s3: S3Settings | null
+  /** Null if nothing is on object storage. */
+  readonly remote: RemoteSettings | null
   /** CONTROL positions, Int32. */
   readonly control: SharedArrayBuffer
   /**
@@ -178,6 +179,7 @@ export type FromThread =
       /** Reasons other than the storage that slowed down this thread's lanes. */
       readonly limits: readonly string[]
       readonly endpoints: readonly EndpointTotals[]
+      readonly firstByte: readonly FirstByte[]
       /** Set if the stage must fail. The code is that of an IoError or a system error. */
       readonly failure: { readonly code: string; readonly message: string } | null
     }

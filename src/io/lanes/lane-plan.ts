@@ -5,10 +5,9 @@ import { patternsOf, putPatternsOf } from '../shared/glob.ts'
 import { ASYNC_LANES_MIN, ASYNC_THREADS_MAX, CHUNK_BYTES, LANES_MAX } from '../shared/limits.ts'
 import { BUCKETS, bucketOf, largestOf, smallestOf } from '../shared/sizes.ts'
 import type { ExecuteWork, StageWork } from '../shared/types.ts'
-import { parseUri } from '../shared/uri.ts'
+import { isRemote, parseUri } from '../shared/uri.ts'
 import { HELD_FOLDERS_MAX } from '../stores/mod.ts'
 import { isOnDevice } from '../stores/mounts.ts'
-import { isOnS3 } from '../stores/s3/places.ts'
 import { openFilesMax } from '../system/open-files.ts'
 import { OPS } from './board.ts'
 import type { KeptFiles, LaneWork } from './jobs.ts'
@@ -17,13 +16,13 @@ function isLaneWork(work: StageWork): work is LaneWork {
   return work.type !== 'validation' && work.type !== 'custom' && work.type !== 'fio'
 }
 
-export function needsS3(work: LaneWork): boolean {
-  return urisOf(work).some(isOnS3)
+export function needsRequests(work: LaneWork): boolean {
+  return urisOf(work).some(isRemote)
 }
 
 /** True if some of the stage's objects need no requests. */
 export function needsRows(work: LaneWork): boolean {
-  return !urisOf(work).every(isOnS3)
+  return !urisOf(work).every(isRemote)
 }
 
 /** Maximum number of lanes of one engine. */
@@ -43,7 +42,7 @@ export function isWorkload(work: LaneWork): work is ExecuteWork {
 
 /** JavaScript threads that plan the stage. For S3, more threads than half the cores would only compete for CPU time. */
 export function planningThreads(work: LaneWork, lanes: number): number {
-  if (!needsS3(work)) return 1
+  if (!needsRequests(work)) return 1
   const threads = Math.min(ASYNC_THREADS_MAX, Math.max(1, Math.floor(os.availableParallelism() / 2)))
   return Math.max(1, Math.min(threads, Math.floor(lanes / ASYNC_LANES_MIN)))
 }

@@ -5,11 +5,12 @@ import type { ContentPools } from '../shared/content.ts'
 import { codeOf, type IoErrorCode } from '../shared/errors.ts'
 import type { Random } from '../shared/random.ts'
 import { takenAtOnce } from '../shared/shares.ts'
+import type { OpName } from '../shared/types.ts'
 import type { Operation } from '../stores/operation.ts'
 import type { ObjectRef, Store } from '../stores/types.ts'
 import { type Board, CONTROL, type Ended, HEAD, type Recorder } from './board.ts'
 import type { CollectionStores } from './choosers.ts'
-import type { EndpointCounts } from './endpoint-counts.ts'
+import type { EndpointCounts, FirstBytes } from './details.ts'
 import type { ErrorCounter } from './errors.ts'
 import type { Job, LaneSeat } from './jobs.ts'
 import type { OpRows } from './op-rows.ts'
@@ -62,6 +63,8 @@ export interface LaneContext {
   readonly rows: OpRows | null
   /** Null if there is only one endpoint. */
   readonly endpoints: EndpointCounts | null
+  /** Null if there are only files. */
+  readonly firstBytes: FirstBytes | null
   readonly timing: Timing
   openStore(base: string): Store
   /** Stores that show the same objects through other hosts, and the store itself. Complete when all choosers exist. */
@@ -116,18 +119,23 @@ export function isMissing(error: unknown): boolean {
   return code === 'ENOENT' || code === 'NOT_FOUND'
 }
 
+/** After a delete of many objects: lets `op` stand for each of them in turn. */
+export function forEachDeleted(op: Operation, record: () => void): void {
+  const { error, paths } = op
+  for (const path of paths) {
+    const cut = path.lastIndexOf('/') + 1
+    op.ref.name(path.slice(0, cut), path.slice(cut))
+    op.error = error ?? op.failures.get(path)
+    record()
+  }
+}
+
 /** Adds an operation to the log, if there is one. `name`: what it counts as. */
-export function logOperation(
-  lane: LaneContext,
-  op: Operation,
-  name: 'get' | 'put' | 'stat' | 'list' | 'delete',
-  from: number,
-  warm: boolean,
-): void {
+export function logOperation(lane: LaneContext, op: Operation, name: OpName, from: number, warm: boolean): void {
   const { rows, seat } = lane
   if (rows === null) return
-  const { ref, endedAt: to, error } = op
-  rows.add({ lane: seat.index, op: name, store: op.at, ref, from, to, answer: op.answer, error, warm })
+  const { ref, endedAt: to, firstByteAt, error } = op
+  rows.add({ lane: seat.index, op: name, store: op.at, ref, from, to, firstByteAt, answer: op.answer, error, warm })
 }
 
 /** Counts a failed operation on `ref` in `store`. `bytes`: what it would have transferred. */

@@ -18,7 +18,16 @@ const CHUNK_CHARS = 256 * 1024
 const PENDING_MAX = 4
 const ERROR_CHARS_MAX = 200
 
-const NAMES: Readonly<Record<OpName, string>> = { get: 'GET', put: 'PUT', stat: 'HEAD', list: 'LIST', delete: 'DELETE' }
+const NAMES: Readonly<Record<OpName, string>> = {
+  get: 'GET',
+  put: 'PUT',
+  stat: 'HEAD',
+  list: 'LIST',
+  delete: 'DELETE',
+  copy: 'COPY',
+  tag: 'TAG',
+  versions: 'VERSIONS',
+}
 
 export interface DoneOp {
   readonly lane: number
@@ -28,6 +37,8 @@ export interface DoneOp {
   /** Start and end by the thread's clock, ms. The difference is the latency. */
   readonly from: number
   readonly to: number
+  /** 0 if there was no answer to a request. */
+  readonly firstByteAt: number
   /** The answer of the store: bytes, a size or a count. */
   readonly answer: number
   /** Undefined if it succeeded. */
@@ -57,18 +68,19 @@ export class OpRows {
   }
 
   /** Adds an operation that has been measured. */
-  add({ lane, op, store, ref, from, to, answer, error, warm }: DoneOp): void {
+  add({ lane, op, store, ref, from, to, firstByteAt, answer, error, warm }: DoneOp): void {
     // The stage was stopped. The results don't count it either.
     if (codeOf(error) === 'CANCELLED') return
     const index = Atomics.add(this.#counter, 0, 1n)
     const bytes = error === undefined && (op === 'get' || op === 'put') ? answer : 0
-    const objects = op === 'list' ? answer : 1
+    const objects = op === 'list' || op === 'versions' ? answer : 1
     const uri = store.describe(ref)
     const path = uri.indexOf('://') + 3
     const why = error === undefined ? '' : cell(describeReason(error)).slice(0, ERROR_CHARS_MAX)
     const what = `${index}\t${lane}\t${NAMES[op]}\t${this.#agent}\t${objects}\t${bytes}`
     const where = `${endpointOf(uri, path)}\t${cell(uri.slice(path))}\t${why}`
-    const when = `${this.#time(from)}\t\t${this.#time(to)}\t${Math.round((to - from) * 1e6)}`
+    const first = firstByteAt > 0 ? this.#time(Math.min(firstByteAt, to)) : ''
+    const when = `${this.#time(from)}\t${first}\t${this.#time(to)}\t${Math.round((to - from) * 1e6)}`
     this.#text += `${what}\t${where}\t${when}\t${this.#stage}\t${warm ? 1 : 0}\n`
     if (this.#text.length >= CHUNK_CHARS) this.flush()
   }

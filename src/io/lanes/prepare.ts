@@ -57,7 +57,7 @@ export class PrepareLane implements Script {
   /** The objects that the lane has taken and not yet chosen. */
   #turn = 0
   #end = 0
-  /** On S3: turns of the objects that must be created, once all were looked at. */
+  /** On object storage: turns of the objects that must be created, once all were looked at. */
   readonly #missing: number[] = []
   #isLooking: boolean
   #failuresInARow = 0
@@ -73,11 +73,11 @@ export class PrepareLane implements Script {
     const shares = creationShares(work.sharing, collections, lane.job.context)
     this.#parts = ownParts(stores, shares)
     this.#count = objectsIn(shares)
-    const onS3 = lane.job.s3 !== null
-    // Operations on S3 take long: with several objects at once, some lanes would end long before others.
-    this.#taken = onS3 ? 1 : TAKEN_AT_ONCE
+    const isRemote = lane.job.remote !== null
+    // Requests take long: with several objects at once, some lanes would end long before others.
+    this.#taken = isRemote ? 1 : TAKEN_AT_ONCE
     // There, looking for an object takes about as long as a small put, so it mustn't be part of the rate of puts.
-    this.#isLooking = onS3 && !work.forceOverwrite && !work.skipVerification
+    this.#isLooking = isRemote && !work.forceOverwrite && !work.skipVerification
     this.#shuffle = work.strategy === 'parallel' ? new Shuffle(this.#count) : null
     this.#isEven = this.#parts.length === 1 && this.#shuffle === null
   }
@@ -163,6 +163,7 @@ export class PrepareLane implements Script {
     }
     if (op.error === undefined) {
       recorder.success(PUT, op.answer, (op.endedAt - op.begunAt) * 1e6)
+      this.#lane.firstBytes?.add(op)
       recorder.add(HEAD.CREATED, 1)
       this.#failuresInARow = 0
     } else {

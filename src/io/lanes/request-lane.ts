@@ -69,6 +69,7 @@ async function pauseUntil(lane: LaneContext, at: number): Promise<void> {
 async function perform(op: Operation, lane: LaneContext, queue: RowQueue | null): Promise<void> {
   op.error = undefined
   op.endedAt = op.begunAt
+  op.firstByteAt = 0
   const check = op.verifies ? new Comparison(op, lane) : null
   try {
     op.answer = 'stat' in op.at ? await request(op, lane, check?.verify ?? null) : await performRow(op, queue)
@@ -83,26 +84,34 @@ async function request(op: Operation, lane: LaneContext, verify: Verify | null):
   const store = op.at as ObjectStore
   switch (step) {
     case 'get': {
-      if (op.range === 0) return await store.get(ref, verify)
+      if (op.range === 0) return await store.get(ref, verify, op)
       const size = op.size >= 0 ? op.size : await store.findSize(ref)
       // Reading nothing would count as a very fast read.
       if (size === 0 && ref.size !== 0) throw new IoError('TRUNCATED', 'is empty: it has no range to read')
       const places = Math.floor(size / op.range)
       const offset = places > 1 ? Math.floor(op.pick * places) * op.range : 0
-      return await store.getRange(ref, offset, Math.min(op.range, size), verify)
+      return await store.getRange(ref, offset, Math.min(op.range, size), verify, op)
     }
     case 'put': {
       if (op.data === null) throw new TypeError('A put has no content')
       const content = lane.pools.for(op.data).open(contentKey(store.base + ref.dir, ref.file))
-      return await store.put(ref, op.size, content, op.partBytes)
+      return await store.put(ref, op.size, content, op.partBytes, op)
     }
     case 'stat':
     case 'look':
-      return await store.stat(ref)
+      return await store.stat(ref, op)
     case 'list':
-      return await store.list(ref.dir)
+    case 'versions':
+      return await store.list(ref.dir, step === 'versions', op)
+    case 'copy':
+      if (op.copy === null) throw new TypeError('A copy has no name')
+      await (op.copy.store as ObjectStore).copy(store, ref, op.copy.name, op)
+      return 0
+    case 'tag':
+      await store.tag(ref, op)
+      return 0
     case 'bulk':
-      op.failures = await store.removeMany(op.paths)
+      op.failures = await store.removeMany(op.paths, op.action === null ? undefined : op)
       return op.paths.length - op.failures.size
     case 'delete':
       if (op.looksFirst) {
@@ -110,7 +119,7 @@ async function request(op: Operation, lane: LaneContext, verify: Verify | null):
         await store.stat(ref)
         op.begunAt = performance.now()
       }
-      return await store.remove(ref)
+      return await store.remove(ref, op)
     case 'rmdir':
       return 0
   }

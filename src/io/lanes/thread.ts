@@ -8,15 +8,15 @@ import { codeOf, IO_ERROR_CODES, type IoErrorCode, messageOf } from '../shared/e
 import { Random } from '../shared/random.ts'
 import type { CleanupWork } from '../shared/types.ts'
 import { Stores } from '../stores/mod.ts'
-import type { S3Client } from '../stores/s3/mod.ts'
+import { openRemote, type Remote } from '../stores/remote.ts'
 import { now } from '../system/clock.ts'
 import { native, nativeFill, openLanes } from '../system/native.ts'
 import type { LaneThreads } from '../system/queue.ts'
 import { CONTROL, GIVE_UP, HEAD, openBoard, Recorder, SUM, WARM } from './board.ts'
 import { laneSeed } from './choosers.ts'
 import { CleanupLane } from './cleanup.ts'
+import { EndpointCounts, FirstBytes } from './details.ts'
 import { removeFolders } from './empty-folders.ts'
-import { EndpointCounts } from './endpoint-counts.ts'
 import { ErrorCounter } from './errors.ts'
 import { ExecuteLane } from './execute.ts'
 import type { FromThread, Job, LaneSeat, ToThread } from './jobs.ts'
@@ -72,6 +72,7 @@ interface JobState {
   readonly timing: Timing
   readonly rows: OpRows | null
   readonly endpoints: EndpointCounts | null
+  readonly firstBytes: FirstBytes | null
   readonly pools: ContentPools
 }
 
@@ -82,7 +83,7 @@ interface Seated {
 
 async function runJob(job: Job): Promise<void> {
   const receivedAt = now()
-  const state = openJob(job, new Stores(job.containment, await openS3(job), job.kept.folders))
+  const state = openJob(job, new Stores(job.containment, await remoteFor(job), job.kept.folders))
   const { outcome, control } = state
   let threads: LaneThreads | null = null
   running = state
@@ -105,7 +106,16 @@ async function runJob(job: Job): Promise<void> {
   const errors = state.errors.flatMap((counter) => counter.totals())
   const { warnings, limits, failure } = outcome
   const endpoints = state.endpoints?.totals() ?? []
-  send({ kind: 'done', id: job.id, errors, warnings: [...warnings], limits, endpoints, failure })
+  send({
+    kind: 'done',
+    id: job.id,
+    errors,
+    warnings: [...warnings],
+    limits,
+    endpoints,
+    firstByte: state.firstBytes?.totals() ?? [],
+    failure,
+  })
 }
 
 function openJob(job: Job, stores: Stores): JobState {
@@ -121,19 +131,18 @@ function openJob(job: Job, stores: Stores): JobState {
     timing,
     rows: job.opLog === null ? null : new OpRows(job, job.opLog, timing, sendRows),
     endpoints: isWorkload(job.work) && job.work.endpoints !== undefined ? new EndpointCounts(job.work.endpoints) : null,
+    firstBytes: job.remote === null ? null : new FirstBytes(),
     pools: new ContentPools(nativeFill()),
   }
 }
 
 /** The client is only loaded if it is needed. */
-async function openS3(job: Job): Promise<S3Client | null> {
-  const { s3, seats, slots, work } = job
+async function remoteFor(job: Job): Promise<Remote | null> {
+  const { remote, seats, slots, work } = job
   const [first] = seats
-  if (s3 === null || first === undefined) return null
+  if (remote === null || first === undefined) return null
   const recorder = new Recorder(openBoard(first, slots), slots)
-  const { S3Client } = await import('../stores/s3/mod.ts')
-  return new S3Client({
-    settings: s3,
+  return await openRemote(remote, {
     timeoutMs: 'opTimeoutMs' in work ? work.opTimeoutMs : null,
     onRepeat: (isThrottle) => {
       recorder.add(HEAD.REPEATED, 1)
@@ -149,7 +158,7 @@ async function runLanes(state: JobState, lanes: readonly Seated[], threads: Lane
   timing.startAt = (clock[0] ?? 0) - timing.toEngineClock
   const [first] = lanes
   if (first === undefined) return
-  if (job.s3 === null && threads !== null) runRows(control, lanes, threads)
+  if (job.remote === null && threads !== null) runRows(control, lanes, threads)
   else await runTogether(state, lanes, threads)
   if (job.work.type === 'cleanup') await endCleanup(first.lane, job.work, lanes.length, state.outcome.limits)
 }
@@ -223,6 +232,7 @@ function createLane(state: JobState, seat: LaneSeat): Seated {
   const board = openBoard(seat, slots)
   const counter = new ErrorCounter((error) => send({ kind: 'error', id: job.id, lane: seat.index, error }))
   state.errors.push(counter)
+  const tenant = (context.agentIndex * job.lanes + seat.index) % (work.store?.credentials?.length ?? 1)
   const lane: LaneContext = {
     job,
     seat,
@@ -236,8 +246,9 @@ function createLane(state: JobState, seat: LaneSeat): Seated {
     walks: state.walks,
     rows: state.rows,
     endpoints: state.endpoints,
+    firstBytes: state.firstBytes,
     timing: state.timing,
-    openStore: (base) => stores.open(base),
+    openStore: (base) => stores.open(base, tenant),
     alternativesTo: (store) => stores.alternativesTo(store),
     warn: (message) => outcome.warnings.add(message),
     fail: (code, message, stop) => {

@@ -13,7 +13,7 @@ export const IO_ERROR_CODES = {
   NOT_SHARED: 'an agent has another storage than the others, but the plan says that they share the objects',
   IN_USE: 'another run is using the same objects',
   NO_SPACE: 'there is not enough free space for the plan',
-  NO_CREDENTIALS: 'the S3 credentials are missing or incomplete',
+  NO_CREDENTIALS: 'the credentials for the object storage are missing or incomplete',
   PREPARE_INCOMPLETE: 'objects could not be created',
   CLEANUP_INCOMPLETE: 'objects could not be deleted',
   COMMAND_FAILED: 'a custom command could not be started, or ended with an error',

@@ -27,9 +27,11 @@ const text = (max: number): z.ZodString => z.string().max(max)
 const part = z.number().min(0).max(1)
 const share = part.nullable()
 
+const times = { totalNs: z.number().min(0), histogram: text(1_000_000) }
+
 const opStats = z
   .object({
-    op: z.enum(['get', 'put', 'stat', 'list', 'delete', 'read', 'write', 'trim', 'sync']),
+    op: z.enum(['get', 'put', 'stat', 'list', 'delete', 'copy', 'tag', 'versions', 'read', 'write', 'trim', 'sync']),
     job: text(1000).exactOptional(),
     bucket: text(32),
     bucketIndex: z
@@ -73,8 +75,14 @@ const stageResult = z.object({
   seconds: amount,
   stats: z.array(opStats).max(STATS_MAX),
   endpoints: z
-    .array(z.object({ uri: text(5000), ops: count, bytes: count, errors: count }))
+    .array(
+      z.object({ uri: text(5000), ops: count, bytes: count, errors: count, times: z.object(times).exactOptional() }),
+    )
     .max(256)
+    .exactOptional(),
+  firstByte: z
+    .array(z.object({ op: z.enum(['get', 'put']), ...times }))
+    .max(2)
     .exactOptional(),
   traffic: z
     .object({
@@ -169,7 +177,9 @@ function packed(payload: string): Buffer {
 
 function check(document: unknown): StageResult {
   const result = stageResult.parse(document)
-  for (const stats of result.stats) decodeHistogram(stats.histogram)
+  const { stats, firstByte = [], endpoints = [] } = result
+  for (const { histogram } of [...stats, ...firstByte, ...endpoints.flatMap((one) => one.times ?? [])])
+    decodeHistogram(histogram)
   if (result.kvCache !== undefined) decodeHistogram(result.kvCache.histogram)
   return result
 }

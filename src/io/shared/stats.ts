@@ -11,7 +11,7 @@ import {
   totalOf,
   valueAtPercentile,
 } from './histogram.ts'
-import type { EndpointTotals, OpStats } from './types.ts'
+import type { EndpointTotals, FirstByte, OpStats, Times } from './types.ts'
 
 /**
  * Adds up statistics of the same op and size bucket, so that percentiles cover all latencies.
@@ -64,7 +64,20 @@ export function addCounts(into: Float64Array, counts: Counts): void {
   }
 }
 
-const OP_ORDER: readonly string[] = ['get', 'put', 'stat', 'list', 'delete', 'read', 'write', 'trim', 'sync']
+const OP_ORDER: readonly string[] = [
+  'get',
+  'put',
+  'stat',
+  'list',
+  'delete',
+  'copy',
+  'tag',
+  'versions',
+  'read',
+  'write',
+  'trim',
+  'sync',
+]
 
 export function byOpAndBucket(a: OpStats, b: OpStats): number {
   return OP_ORDER.indexOf(a.op) - OP_ORDER.indexOf(b.op) || a.bucketIndex - b.bucketIndex
@@ -112,10 +125,36 @@ export function summarize(stats: OpStats, seconds: number): Summary {
 
 /** Adds up totals, endpoint by endpoint. */
 export function addEndpoints(all: readonly (readonly EndpointTotals[])[]): EndpointTotals[] {
-  const sums = new Map<string, EndpointTotals>()
-  for (const { uri, ops, bytes, errors } of all.flat()) {
-    const sum = sums.get(uri) ?? { uri, ops: 0, bytes: 0, errors: 0 }
-    sums.set(uri, { uri, ops: sum.ops + ops, bytes: sum.bytes + bytes, errors: sum.errors + errors })
-  }
-  return [...sums.values()]
+  return [...Map.groupBy(all.flat(), ({ uri }) => uri)].map(([uri, group]) => {
+    const sum = (key: 'ops' | 'bytes' | 'errors'): number => group.reduce((total, one) => total + one[key], 0)
+    const times = group.flatMap((one) => one.times ?? [])
+    return {
+      uri,
+      ops: sum('ops'),
+      bytes: sum('bytes'),
+      errors: sum('errors'),
+      ...(times.length === 0 ? {} : { times: addTimes(times) }),
+    }
+  })
+}
+
+export function addFirstBytes(all: readonly FirstByte[]): FirstByte[] {
+  const sums = [...Map.groupBy(all, ({ op }) => op)].map(([op, group]) => ({ op, ...addTimes(group) }))
+  return sums.sort((a, b) => OP_ORDER.indexOf(a.op) - OP_ORDER.indexOf(b.op))
+}
+
+function addTimes(all: readonly Times[]): Times {
+  const counts = new Float64Array(HISTOGRAM_LENGTH)
+  for (const { histogram } of all) addHistogram(counts, histogram)
+  return { totalNs: all.reduce((sum, { totalNs }) => sum + totalNs, 0), histogram: encodeHistogram(counts) }
+}
+
+export function summarizeTimes({
+  totalNs,
+  histogram,
+}: Times): Pick<Summary, 'meanUs' | 'p50Us' | 'p90Us' | 'p99Us' | 'maxUs'> {
+  const counts = decodeHistogram(histogram)
+  const total = totalOf(counts)
+  const at = (percent: number): number => valueAtPercentile(counts, percent, total) / 1000
+  return { meanUs: totalNs / Math.max(1, total) / 1000, p50Us: at(50), p90Us: at(90), p99Us: at(99), maxUs: at(100) }
 }

@@ -1,8 +1,13 @@
 /** Data of the storage engine: the work of a stage, and its results. */
 
 import type { AiResults, AiWork } from './ai-loads.ts'
+import type { EndpointTotals, FirstByte } from './details.ts'
+import type { OnStores, OpOptions } from './store-options.ts'
 
-export type OpName = 'get' | 'put' | 'stat' | 'list' | 'delete'
+export type * from './details.ts'
+export type * from './store-options.ts'
+
+export type OpName = 'get' | 'put' | 'stat' | 'list' | 'delete' | 'copy' | 'tag' | 'versions'
 
 /** Operations in results: those of the engine, and those of programs such as fio. */
 export type MeasuredOp = OpName | 'read' | 'write' | 'trim' | 'sync'
@@ -78,6 +83,11 @@ export interface WorkloadOp {
   readonly rangeBytes: number | null
   /** Part size of multipart uploads to S3. Null: one request per object, up to the limit of S3. */
   readonly partBytes: number | null
+  readonly options?: OpOptions
+  /** A delete removes this many objects with one request. */
+  readonly batch?: number
+  /** A put writes each object this many times. */
+  readonly versions?: number
   /** A put to a file ends when the device has its data. Default: no. */
   readonly syncs?: boolean
   /** Objects of a put are spread over this many folders. Default: 1, none. */
@@ -113,7 +123,7 @@ export interface RetrySpec {
   readonly jitter: number
 }
 
-export interface ValidationWork {
+export interface ValidationWork extends OnStores {
   readonly type: 'validation'
   /** All folders that the plan uses, whether it writes there, and the sizes of ranges that it reads. */
   readonly targets: readonly { readonly uri: string; readonly writes: boolean; readonly ranges?: readonly number[] }[]
@@ -129,7 +139,7 @@ export interface ValidationWork {
   readonly works?: readonly StageWork[]
 }
 
-export interface PrepareWork {
+export interface PrepareWork extends OnStores {
   readonly type: 'prepare'
   readonly objects: readonly ObjectSet[]
   readonly trees: readonly TreeSpec[]
@@ -157,7 +167,7 @@ export interface ReplaySpec {
   readonly from: string | null
 }
 
-export interface ExecuteWork extends AiWork {
+export interface ExecuteWork extends AiWork, OnStores {
   readonly type: 'execute' | 'hybrid'
   readonly ops: readonly WorkloadOp[]
   readonly concurrency: number
@@ -197,7 +207,7 @@ export interface ExecuteWork extends AiWork {
   readonly replay?: ReplaySpec | null
 }
 
-export interface CleanupWork {
+export interface CleanupWork extends OnStores {
   readonly type: 'cleanup'
   /** Only these objects, those of `trees`, and what the run's own puts wrote to `putUris` are deleted. */
   readonly objects: readonly ObjectSet[]
@@ -363,15 +373,6 @@ export interface DeviceTraffic {
   readonly ownRead: number | null
 }
 
-/** Measured operations through one endpoint. */
-export interface EndpointTotals {
-  readonly uri: string
-  /** Without errors. */
-  readonly ops: number
-  readonly bytes: number
-  readonly errors: number
-}
-
 export interface StageResult extends AiResults {
   readonly status: 'ok' | 'failed'
   /** Why it failed, for people; empty when ok. */
@@ -385,6 +386,8 @@ export interface StageResult extends AiResults {
   readonly stats: readonly OpStats[]
   /** Only if the plan has several endpoints. */
   readonly endpoints?: readonly EndpointTotals[]
+  /** Only on object storage. */
+  readonly firstByte?: readonly FirstByte[]
   /** Missing if the devices of the workload's files are unknown. */
   readonly traffic?: DeviceTraffic
   readonly warmup: { readonly ops: number; readonly bytes: number; readonly errors: number }

@@ -2,17 +2,18 @@
 
 import { IoError, messageOf } from './errors.ts'
 
-export type Scheme = 'file' | 'direct' | 's3' | 'null'
+export type RemoteScheme = 's3' | 'az' | 'gs'
+export type Scheme = 'file' | 'direct' | RemoteScheme | 'null'
 
-const SCHEMES: readonly string[] = ['file', 'direct', 's3', 'null']
+const SCHEMES: readonly string[] = ['file', 'direct', 's3', 'az', 'gs', 'null']
 
 export interface TargetUri {
   readonly scheme: Scheme
-  /** `file`, `direct`: an absolute path. `s3`: `bucket/key` or `host:port/bucket/key`. `null`: anything. */
+  /** `file`, `direct`: an absolute path. `s3`: `bucket/key` or `host:port/bucket/key`. `az`: `account/container/key`. `gs`: `bucket/key`. `null`: anything. */
   readonly path: string
 }
 
-/** Throws IoError BAD_URI for other schemes, relative paths, NUL characters and s3 URIs without a bucket. */
+/** Throws IoError BAD_URI for other schemes, relative paths, NUL characters and URIs without a bucket. */
 export function parseUri(uri: string): TargetUri {
   const match = /^([a-z][a-z0-9+.-]*):\/\/(.*)$/s.exec(uri)
   const scheme = match?.[1]
@@ -20,7 +21,7 @@ export function parseUri(uri: string): TargetUri {
   if (scheme === undefined || path === undefined || !isScheme(scheme)) {
     throw new IoError(
       'BAD_URI',
-      `Cannot use ${uri}: a target is file:///path, direct:///path, s3://bucket/prefix or null://`,
+      `Cannot use ${uri}: a target is file:///path, direct:///path, s3://bucket/prefix, az://account/container/prefix, gs://bucket/prefix or null://`,
     )
   }
   if (path.includes('\0')) throw new IoError('BAD_URI', 'Cannot use a URI that contains a NUL character')
@@ -30,7 +31,14 @@ export function parseUri(uri: string): TargetUri {
       `Cannot use ${uri}: the path must be absolute (${scheme}:///${path.replace(/^\.?\/*/, '')})`,
     )
   }
-  if (scheme === 's3' && path.replace(/^\/+/, '') === '')
+  // The account becomes a part of a host name.
+  if (scheme === 'az' && !/^[a-z0-9]{3,24}\/[a-z0-9$][a-z0-9-]{2,62}(?:\/|$)/.test(path)) {
+    throw new IoError(
+      'BAD_URI',
+      `Cannot use ${uri}: write az://account/container/prefix/, with names of at least three small letters or digits`,
+    )
+  }
+  if ((scheme === 's3' || scheme === 'gs') && path.replace(/^\/+/, '') === '')
     throw new IoError('BAD_URI', `Cannot use ${uri}: the bucket is missing`)
   return { scheme, path }
 }
@@ -52,6 +60,11 @@ function isScheme(text: string): text is Scheme {
 /** True for files, with or without the page cache. */
 export function isLocal(scheme: Scheme): boolean {
   return scheme === 'file' || scheme === 'direct'
+}
+
+/** True for object storage, which is reached with requests. */
+export function isRemote(uri: string): boolean {
+  return /^(?:s3|az|gs):/.test(uri)
 }
 
 /** Adds a slash at the end if there is none. */

@@ -81,7 +81,11 @@ class PlanEngine implements Engine {
   }
 
   async #armWatched(work: StageWork, context: StageContext): Promise<ArmedStage> {
-    const describe = await this.#targets.watch(context.targets ?? [], this.#endpoint)
+    const describe = await this.#targets.watch(
+      context.targets ?? [],
+      this.#endpoint,
+      'store' in work ? work.store : undefined,
+    )
     const armed = await this.#arm(work, context)
     return {
       run: async (options) => {

@@ -8,8 +8,8 @@ import {
   keptFiles,
   laneGroups,
   lanesMax,
+  needsRequests,
   needsRows,
-  needsS3,
   planningThreads,
   slotsFor,
   urisOf,
@@ -23,10 +23,9 @@ import { hashNumbers, Random } from '../shared/random.ts'
 import { failResult, plainResult } from '../shared/result.ts'
 import type { Share } from '../shared/shares.ts'
 import type { Containment, RunOptions, StageContext, StageResult } from '../shared/types.ts'
-import { isLocal, parseUri } from '../shared/uri.ts'
+import { isLocal, isRemote, parseUri } from '../shared/uri.ts'
 import { Stores } from '../stores/mod.ts'
-import { openS3, readSettings } from '../stores/s3/places.ts'
-import type { S3Settings } from '../stores/s3/settings.ts'
+import { openRemote, RemoteProbe, type RemoteSettings, readSettings } from '../stores/remote.ts'
 import { beginAt } from '../system/begin.ts'
 import { now, sleep } from '../system/clock.ts'
 import { measureCpu } from '../system/cpu.ts'
@@ -72,7 +71,7 @@ export class LaneStage {
   readonly #memory: PlanMemory
   readonly #endpoint: string | null
   readonly #opLog: OpLog | null
-  #s3: S3Settings | null = null
+  #remote: RemoteSettings | null = null
   readonly #warnings: string[] = []
   #plan: SourcePlan | null = null
   #replay: ReplayPart | null = null
@@ -88,7 +87,7 @@ export class LaneStage {
     readonly containment: Containment
     readonly pool: LanePool
     readonly memory: PlanMemory
-    /** S3 endpoint for targets without a host. Null: from the environment. */
+    /** Endpoint for targets without a host. Null: from the environment. */
     readonly endpoint: string | null
     readonly opLog: OpLog | null
   }) {
@@ -105,11 +104,15 @@ export class LaneStage {
   async arm(closing: AbortSignal): Promise<void> {
     try {
       await this.#readLog()
+      const unused = urisOf(this.#work).filter((uri) => isRemote(uri) && !this.#memory.places.has(uri))
       this.#judge()
       const work = this.#work
-      if (needsS3(work)) {
-        const settings = await readSettings(this.#endpoint)
-        this.#s3 = 'checksum' in work ? { ...settings, checksum: work.checksum ?? settings.checksum } : settings
+      if (needsRequests(work)) {
+        const options = 'checksum' in work ? { ...work.store, checksum: work.checksum } : (work.store ?? {})
+        this.#remote = await readSettings(urisOf(work), this.#endpoint, options)
+        // The plan may have no validation stage.
+        const probe = new RemoteProbe(this.#endpoint, options, closing)
+        if (work.type !== 'cleanup') for (const uri of new Set(unused)) await probe.createBucket(uri)
       }
       if (isWorkload(work)) {
         if (work.ops.length === 0) throw new IoError('BAD_WORK', 'This stage has no operations to do')
@@ -243,8 +246,8 @@ export class LaneStage {
     const toList = this.#plan?.toList ?? []
     const work = this.#work
     const random = new Random(hashNumbers(this.#context.seed, this.#context.sequence))
-    const s3 = this.#s3 === null ? null : await openS3(this.#s3, null)
-    const stores = new Stores(this.#containment, s3)
+    const remote = this.#remote === null ? null : await openRemote(this.#remote)
+    const stores = new Stores(this.#containment, remote)
     const onAbort = (): void => stores.cancel()
     signal.addEventListener('abort', onAbort, { once: true })
     try {
@@ -291,7 +294,7 @@ export class LaneStage {
       threads: threads.length,
       slots,
       usesRows: needsRows(this.#work),
-      s3: this.#s3,
+      remote: this.#remote,
       control: new SharedArrayBuffer(4 * CONTROL.LENGTH),
       clock: new SharedArrayBuffer(8 * (1 + lanes.length)),
       cursors: new SharedArrayBuffer(4 * (isWorkload(this.#work) ? 2 * this.#work.ops.length : 2)),

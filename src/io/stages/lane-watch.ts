@@ -9,9 +9,9 @@ import { codeOf, IoError, type IoErrorCode, messageOf } from '../shared/errors.t
 import { ABORT_GRACE_MS, PROGRESS_INTERVAL_MS, QUIET_AFTER_START_MS } from '../shared/limits.ts'
 import { failResult, plainResult } from '../shared/result.ts'
 import { creationShares, objectsIn } from '../shared/shares.ts'
-import { addEndpoints } from '../shared/stats.ts'
+import { addEndpoints, addFirstBytes } from '../shared/stats.ts'
 import { deletionOf } from '../shared/subtrees.ts'
-import type { EndpointTotals, RunOptions, StageContext, StageResult } from '../shared/types.ts'
+import type { EndpointTotals, FirstByte, RunOptions, StageContext, StageResult } from '../shared/types.ts'
 import { now, sleep } from '../system/clock.ts'
 import { clockReadNs } from '../system/clock-cost.ts'
 import type { Device } from './devices.ts'
@@ -43,6 +43,7 @@ export class LaneWatch {
   readonly #limits: string[] = []
   /** Errors by thread. While a thread is running: the first error of each kind, by lane. */
   readonly #errors = new Map<string, readonly ErrorCount[]>()
+  readonly #firstBytes: FirstByte[] = []
   readonly #endpoints: (readonly EndpointTotals[])[] = []
   readonly #gauge: IntervalGauge
   readonly #perf: PerfLog
@@ -207,7 +208,7 @@ export class LaneWatch {
 
   async #collect(done: Launched['done'][number], thread: number): Promise<void> {
     try {
-      const { errors, warnings, limits, endpoints, failure } = await done
+      const { errors, warnings, limits, endpoints, firstByte, failure } = await done
       for (const key of this.#errors.keys()) {
         const lane = /^lane (\d+)$/.exec(key)?.[1]
         if (lane !== undefined && Number(lane) % this.#launched.threads.length === thread) this.#errors.delete(key)
@@ -216,6 +217,7 @@ export class LaneWatch {
       for (const warning of warnings) this.#warnings.add(warning)
       this.#limits.push(...limits)
       this.#endpoints.push(endpoints)
+      this.#firstBytes.push(...firstByte)
       if (failure !== null) this.#failure ??= failure
     } catch (error) {
       // The lane is lost, but its results aren't. The stage has failed, so the other lanes can stop.
@@ -284,7 +286,7 @@ export class LaneWatch {
       repeated: sum(HEAD.REPEATED),
       measuring: {
         latencyFrom: isPaced(this.#work) ? 'intended_start' : 'start',
-        threads: this.#launched.job.s3 !== null || this.#launched.job.kept.shared > 0 ? 'shared' : 'own',
+        threads: this.#launched.job.remote !== null || this.#launched.job.kept.shared > 0 ? 'shared' : 'own',
         clockReadNs: clockReadNs(),
         stalledMs: this.#stalls.totalMs,
         ...loadOf(boards, seconds),
@@ -293,6 +295,7 @@ export class LaneWatch {
       lastLaneDoneSeconds: ends.length === 0 ? 0 : Math.max(...ends),
       errorSamples: joinErrors(this.#errors.values()),
       failures: joinFailures(this.#errors.values()),
+      ...(this.#firstBytes.length === 0 ? {} : { firstByte: addFirstBytes(this.#firstBytes) }),
       ...(this.#endpoints.flat().length === 0 ? {} : { endpoints: addEndpoints(this.#endpoints) }),
     }
     const [throttled, planned] = [sum(HEAD.THROTTLED), sum(HEAD.PLANNED)]

@@ -16,7 +16,7 @@ export function describeLate(boards: readonly Board[]): string | null {
   const groups = [...Map.groupBy(slow, ({ op }) => op)].map(([op, group]) => {
     const seconds = group.map(({ ms }) => Math.round(ms / 1000))
     const [least, most] = [Math.min(...seconds), Math.max(...seconds)]
-    return `${group.length} ${op}${group.length > 1 ? 's' : ''} took ${least < most ? `${least} to ` : ''}${most} s`
+    return `${group.length} ${op === 'copy' || op === 'versions' ? `${op} operation` : op}${group.length > 1 ? 's' : ''} took ${least < most ? `${least} to ` : ''}${most} s`
   })
   return groups.length === 0 ? null : groups.join(', ')
 }

@@ -255,12 +255,12 @@ function columnsIn(names: readonly string[], file: string): Columns {
 /** `file` is a whole URI, a path after the scheme, or, in logs of warp, only the object's name. */
 function uriOf(endpoint: string, file: string): string {
   if (/^\w+:\/\//.test(file)) return file
-  const scheme = /^(file|direct|s3|null):\/\//.exec(endpoint)?.[1]
+  const scheme = /^(file|direct|s3|az|gs|null):\/\//.exec(endpoint)?.[1]
   return scheme === undefined ? file : `${scheme}://${file}`
 }
 
 /** Folders and buckets. Bulk deletes of warp have no name at all. */
-const NAMELESS = /^(?:s3:\/\/[^/]*|.*\/)?$/s
+const NAMELESS = /^(?:(?:s3:\/|gs:\/|az:\/\/[^/]*)\/[^/]*|.*\/)?$/s
 
 /**
  * NaN for anything but a whole number. Spreadsheets separate thousands, as in `4,096`, which is read. They also round large numbers,

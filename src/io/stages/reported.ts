@@ -16,7 +16,7 @@ const count = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)
 
 const line = z
   .strictObject({
-    op: z.enum(['get', 'put', 'stat', 'list', 'delete', 'read', 'write', 'trim', 'sync']),
+    op: z.enum(['get', 'put', 'stat', 'list', 'delete', 'copy', 'tag', 'versions', 'read', 'write', 'trim', 'sync']),
     count,
     bytes: count.default(0),
     errors: count.default(0),

@@ -7,6 +7,7 @@ import { IoError } from '../shared/errors.ts'
 import { type Pattern, patternsOf } from '../shared/glob.ts'
 import { isIn, objectsIn } from '../shared/shares.ts'
 import type { Containment, ExecuteWork, StageContext, WorkloadOp } from '../shared/types.ts'
+import { isRemote } from '../shared/uri.ts'
 import type { Gap, Gaps } from './gaps.ts'
 
 /** Number of names that are tested to see whether a pattern matches a whole collection. */
@@ -30,11 +31,28 @@ interface Past {
   readonly gaps: Gaps
 }
 
+/** Whether only object storage can do this. */
+export function isSpecial({ op, batch, versions }: WorkloadOp): boolean {
+  return op === 'copy' || op === 'tag' || op === 'versions' || batch !== undefined || versions !== undefined
+}
+
+/** Throws IoError BAD_WORK. */
+function checkPossible({ op, batch, uris }: WorkloadOp): void {
+  const wrong = uris.find((uri) => !isRemote(uri) || (op === 'tag' && uri.startsWith('gs:')))
+  if (wrong === undefined) return
+  const what = batch !== undefined ? 'multi_delete' : op === 'put' ? 'A put with versions' : op
+  throw new IoError(
+    'BAD_WORK',
+    `${what} isn't possible on ${wrong}: it needs s3://${op === 'tag' ? '' : ', gs://'} or az://`,
+  )
+}
+
 export function planSources(work: ExecuteWork, context: StageContext, { overwritten, gaps }: Past): SourcePlan {
   const collections = collectionsOf(work.prepared, work.trees, work.sharing, context)
+  for (const op of work.ops.filter(isSpecial)) checkPossible(op)
   const lost = new Set<string>()
   const matched = work.ops.map((op) => {
-    const parts = op.op === 'list' ? [] : matchOp(op, collections)
+    const parts = op.op === 'list' || op.op === 'versions' ? [] : matchOp(op, collections)
     // A put creates missing objects.
     if (op.op === 'put') return parts
     return parts.flatMap((part) => {
@@ -57,7 +75,7 @@ export function planSources(work: ExecuteWork, context: StageContext, { overwrit
   const toList: WorkloadOp[] = []
   const sources = work.ops.map((op, position): Source => {
     const parts = matched[position] ?? []
-    if (op.op === 'list') return { kind: 'folders' }
+    if (op.op === 'list' || op.op === 'versions') return { kind: 'folders' }
     if (parts.length > 0) {
       const mixed = parts.some(({ collection: c }) => readSomewhere.has(c) && deletedSomewhere.has(c))
       const sized = parts.every(({ collection: c }) => !replaced.has(c) && !overwritten.has(collections[c]?.id ?? ''))
@@ -73,8 +91,11 @@ export function planSources(work: ExecuteWork, context: StageContext, { overwrit
 
 /** Throws IoError NOT_ALLOWED if the workload deletes objects that no prepare stage creates, where only the plan says so. */
 export function checkDeletes({ toList }: SourcePlan, containment: Containment): void {
-  for (const { folder } of toList.filter(({ op }) => op === 'delete').flatMap(patternsOf)) {
-    checkDestroys(folder, `The workload deletes objects in ${folder} that this plan doesn't create`, containment)
+  for (const op of toList.filter(({ op }) => op === 'delete' || op === 'tag')) {
+    const does = op.op === 'tag' ? 'replaces the tags of' : 'deletes'
+    for (const { folder } of patternsOf(op)) {
+      checkDestroys(folder, `The workload ${does} objects in ${folder} that this plan doesn't create`, containment)
+    }
   }
 }
 

@@ -2,10 +2,10 @@
 
 import { existsSync } from 'node:fs'
 import { resolvePath } from '../shared/containment.ts'
-import type { TargetStorage } from '../shared/types.ts'
-import { isLocal, parseUri } from '../shared/uri.ts'
+import type { StoreOptions, TargetStorage } from '../shared/types.ts'
+import { isLocal, isRemote, parseUri } from '../shared/uri.ts'
 import { mountOf } from '../stores/mounts.ts'
-import { isOnS3, serverOf } from '../stores/s3/places.ts'
+import { serversOf } from '../stores/remote.ts'
 
 /** Targets of one result, at most. */
 const TARGETS_MAX = 32
@@ -13,15 +13,19 @@ const TARGETS_MAX = 32
 export class TargetLog {
   readonly #known = new Set<string>()
 
-  /** Call it before a stage, and the returned function after it. `endpoint`: for S3, from the command line. */
-  async watch(uris: readonly string[], endpoint: string | null): Promise<() => readonly TargetStorage[]> {
+  /** Call it before a stage, and the returned function after it. `endpoint`: from the command line. */
+  async watch(
+    uris: readonly string[],
+    endpoint: string | null,
+    options?: StoreOptions,
+  ): Promise<() => readonly TargetStorage[]> {
     const fresh = [...new Set(uris)].filter((uri) => !this.#known.has(uri)).slice(0, TARGETS_MAX)
     const onFiles = fresh.filter((uri) => isLocal(parseUri(uri).scheme))
     const missing = new Set(onFiles.filter((uri) => !existsSync(pathOf(uri))))
-    const onS3 = await Promise.all(fresh.filter(isOnS3).map((uri) => onServer(uri, endpoint)))
+    const onServers = await Promise.all(fresh.filter(isRemote).map((uri) => onServer(uri, endpoint, options)))
     return () => {
       const found = onFiles.filter((uri) => existsSync(pathOf(uri))).map((uri) => onFileSystem(uri, missing.has(uri)))
-      const news = [...onS3.flat(), ...found].filter(({ uri }) => !this.#known.has(uri))
+      const news = [...onServers.flat(), ...found].filter(({ uri }) => !this.#known.has(uri))
       for (const { uri } of news) this.#known.add(uri)
       return news
     }
@@ -34,9 +38,10 @@ function onFileSystem(uri: string, created: boolean): TargetStorage {
 }
 
 /** None if the settings are wrong: the stage itself reports that. */
-async function onServer(uri: string, endpoint: string | null): Promise<TargetStorage[]> {
-  const device = await serverOf(uri, endpoint).catch(() => null)
-  return device === null ? [] : [{ uri, fileSystem: 'S3', device, mountPoint: '', created: false }]
+async function onServer(uri: string, endpoint: string | null, options?: StoreOptions): Promise<TargetStorage[]> {
+  const servers = await serversOf(uri, endpoint, options).catch(() => [])
+  const device = [...new Set(servers.map(({ url }) => url))].slice(0, 8).join(', ')
+  return servers.slice(0, 1).map(({ name }) => ({ uri, fileSystem: name, device, mountPoint: '', created: false }))
 }
 
 function pathOf(uri: string): string {

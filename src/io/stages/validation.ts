@@ -10,16 +10,16 @@ import { parsePattern } from '../shared/glob.ts'
 import { hashHex } from '../shared/random.ts'
 import { failResult, plainResult } from '../shared/result.ts'
 import type { Containment, RunOptions, StageContext, StageResult, ValidationWork } from '../shared/types.ts'
-import { asFolder, isLocal, parseUri } from '../shared/uri.ts'
+import { asFolder, isLocal, isRemote, parseUri } from '../shared/uri.ts'
 import { checkDirect } from '../stores/direct.ts'
 import { Folders } from '../stores/folders.ts'
-import { S3Probe } from '../stores/s3/places.ts'
+import { RemoteProbe } from '../stores/remote.ts'
 import { beginAt } from '../system/begin.ts'
 import { now } from '../system/clock.ts'
 import type { Claims } from './claims.ts'
 import { Gaps } from './gaps.ts'
 import { checkReplayLog } from './replay-logs.ts'
-import { checkDeletes, planSources } from './sources.ts'
+import { checkDeletes, isSpecial, planSources } from './sources.ts'
 import { checkSpace } from './space.ts'
 
 /** Folders that stay open during the checks. */
@@ -30,7 +30,7 @@ const REASONS_MAX = 5
 
 export interface ValidationPlace {
   readonly containment: Containment
-  /** S3 endpoint for targets without a host. Null: from the environment. */
+  /** Endpoint for targets without a host. Null: from the environment. */
   readonly endpoint: string | null
   readonly claims: Claims
 }
@@ -66,11 +66,11 @@ export async function runValidation(
       })
     }
     for (const one of work.works ?? []) {
-      if (!('ops' in one) || one.ops.every(({ op }) => op !== 'delete')) continue
+      if (!('ops' in one) || one.ops.every((op) => op.op !== 'delete' && !isSpecial(op))) continue
       await attempt(() => checkDeletes(planSources(one, context, { overwritten: new Set(), gaps }), containment))
     }
     for (const log of work.logs ?? []) await attempt(() => checkReplayLog(log, containment))
-    const s3 = new S3Probe(endpoint, probeName(context), options.signal)
+    const remote = new RemoteProbe(endpoint, work.store ?? {}, options.signal)
     try {
       for (const { uri, writes, ranges } of mergeTargets(work.targets)) {
         options.signal.throwIfAborted()
@@ -78,7 +78,7 @@ export async function runValidation(
           const folder = uri.endsWith('/') ? uri : parsePattern(uri).folder
           checkAllowed(folder, containment)
           const { scheme, path: place } = parseUri(folder)
-          if (scheme === 's3') await s3.check(asFolder(folder), writes)
+          if (isRemote(folder)) await remote.check(asFolder(folder), writes, probeName(context))
           if (!isLocal(scheme)) return
           const alsoFile = (name: string | null): void => {
             if (scheme === 'direct') checkDirect(folders, asFolder(place), ranges, name)
@@ -90,7 +90,6 @@ export async function runValidation(
       if (failures.length === 0) await claims.make(work.works ?? [], context, folders, options.signal)
     } finally {
       folders.close()
-      s3.close()
     }
   } catch (error) {
     failures.push(options.signal.aborted ? new IoError('CANCELLED', 'The stage was cancelled') : error)

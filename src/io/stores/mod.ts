@@ -2,11 +2,11 @@
 
 import { IoError } from '../shared/errors.ts'
 import type { Containment } from '../shared/types.ts'
-import { asFolder, parseUri } from '../shared/uri.ts'
+import { asFolder, isRemote, parseUri } from '../shared/uri.ts'
 import { FileStore } from './file.ts'
 import { Folders } from './folders.ts'
 import { NullStore } from './null.ts'
-import type { S3Client } from './s3/mod.ts'
+import type { Remote } from './remote.ts'
 import type { Store } from './types.ts'
 
 /** Folders that one thread keeps open, at most. */
@@ -16,20 +16,22 @@ export const HELD_FOLDERS_MAX = 4096
 export class Stores {
   readonly #stores = new Map<string, Store>()
   readonly #folders: Folders
-  readonly #s3: S3Client | null
+  readonly #remote: Remote | null
 
-  /** `s3`: closed with the stores; null if nothing is on S3. `foldersMax`: how many folders stay open. */
-  constructor(containment: Containment, s3: S3Client | null, foldersMax = HELD_FOLDERS_MAX) {
+  /** `remote`: closed with the stores; null if nothing is on object storage. `foldersMax`: how many folders stay open. */
+  constructor(containment: Containment, remote: Remote | null, foldersMax = HELD_FOLDERS_MAX) {
     this.#folders = new Folders(containment, foldersMax)
-    this.#s3 = s3
+    this.#remote = remote
   }
 
-  open(uri: string): Store {
+  /** `tenant`: position in the plan's `credentials`. */
+  open(uri: string, tenant = 0): Store {
     const base = asFolder(uri)
-    let store = this.#stores.get(base)
+    const key = tenant > 0 && isRemote(base) ? `${tenant} ${base}` : base
+    let store = this.#stores.get(key)
     if (store === undefined) {
-      store = this.#create(base)
-      this.#stores.set(base, store)
+      store = this.#create(base, tenant)
+      this.#stores.set(key, store)
     }
     return store
   }
@@ -40,23 +42,23 @@ export class Stores {
     return [...this.#stores.values()].filter(({ place }) => place === store.place)
   }
 
-  #create(base: string): Store {
+  #create(base: string, tenant: number): Store {
     const { scheme } = parseUri(base)
     if (scheme === 'null') return new NullStore(base)
-    if (scheme !== 's3') return new FileStore(base, this.#folders, this.#stores.size)
-    if (this.#s3 === null) throw new IoError('BAD_WORK', `${base} was not expected: there is no S3 client`)
-    return this.#s3.open(base)
+    if (!isRemote(base)) return new FileStore(base, this.#folders, this.#stores.size)
+    if (this.#remote === null) throw new IoError('BAD_WORK', `${base} was not expected: there is no client for it`)
+    return this.#remote.open(base, tenant)
   }
 
   /** Ends requests that are under way; files have none. */
   cancel(): void {
-    this.#s3?.cancel()
+    this.#remote?.cancel()
   }
 
   close(): void {
     for (const store of this.#stores.values()) store.close()
     this.#stores.clear()
     this.#folders.close()
-    this.#s3?.close()
+    this.#remote?.close()
   }
 }

@@ -1,12 +1,12 @@
 /** One operation of a lane: what to do, then what came of it. A lane uses its operations again and again. */
 
 import type { Digits } from '../shared/collections.ts'
-import type { DataSpec, OpName } from '../shared/types.ts'
+import type { DataSpec, OpName, OpOptions } from '../shared/types.ts'
 import type { RowQueue } from '../system/queue.ts'
 import { ObjectRef, type Store } from './types.ts'
 
 /** `look`: whether the object exists. `rmdir`: removes an empty folder. `bulk`: deletes many objects of a store. */
-export type Step = 'get' | 'put' | 'stat' | 'list' | 'delete' | 'look' | 'rmdir' | 'bulk'
+export type Step = OpName | 'look' | 'rmdir' | 'bulk'
 
 /**
  * One operation after another on objects whose names differ in a number. A lane of the C module needs JavaScript only after the last one,
@@ -51,6 +51,9 @@ export class Operation {
   /** Leaves an object that has the right size. */
   keeps = false
   partBytes: number | null = null
+  options: OpOptions | undefined
+  /** `copy`: the new object. */
+  copy: { readonly store: Store; readonly name: string } | null = null
   /** Puts of files end with fsync. */
   syncs = false
   /** Deletes an object only if it exists. */
@@ -72,6 +75,9 @@ export class Operation {
   /** Not before this time. 0: at once. */
   startAt = 0
   begunAt = 0
+  /** Of requests: see Call. 0 for files. */
+  sentAt = 0
+  firstByteAt = 0
   /** Without the time that comparing data has taken. */
   endedAt = 0
   /** Number of the attempt that has ended. */

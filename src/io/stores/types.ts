@@ -2,6 +2,7 @@
 
 import type { Collection, Digits, Place } from '../shared/collections.ts'
 import type { Content } from '../shared/content.ts'
+import type { OpOptions } from '../shared/types.ts'
 
 /** Compares the data of a get with what it should be; throws IoError CORRUPT. */
 export type Verify = (offset: number, data: Buffer) => void
@@ -110,11 +111,22 @@ export interface Store {
   readonly hasFolders?: boolean
   /** Aborts unfinished uploads of objects that `isOurs` accepts by their path. */
   abortUploads?(isOurs: (path: string) => boolean): Promise<void>
+  /** Deletes the old versions of such objects that were deleted before: listings don't show them. */
+  removeHidden?(isOurs: (path: string) => boolean): Promise<void>
   /** All objects below `dir` in batches, as paths relative to the base. */
   walk(dir: string): Iterable<readonly string[]> | AsyncIterable<readonly string[]>
   /** The object's URI, for messages. */
   describe(ref: ObjectRef): string
   close(): void
+}
+
+/** An operation as its requests see it. They note times in it, by `performance.now()`. */
+export interface Call {
+  readonly options: OpOptions | undefined
+  /** When the last chunk of a large body was passed to the connection. */
+  sentAt: number
+  /** When the latest answer began. */
+  firstByteAt: number
 }
 
 /**
@@ -123,18 +135,25 @@ export interface Store {
  */
 export interface ObjectStore extends Store {
   /** Reads the whole object. Throws IoError TRUNCATED if it has fewer bytes than `ref.size`. */
-  get(ref: ObjectRef, verify: Verify | null): Promise<number>
-  getRange(ref: ObjectRef, offset: number, length: number, verify: Verify | null): Promise<number>
+  get(ref: ObjectRef, verify: Verify | null, call?: Call): Promise<number>
+  getRange(ref: ObjectRef, offset: number, length: number, verify: Verify | null, call?: Call): Promise<number>
   /** Creates or replaces the object. If it fails, no incomplete object is left. */
-  put(ref: ObjectRef, size: number, content: Content, partBytes: number | null): Promise<number>
+  put(ref: ObjectRef, size: number, content: Content, partBytes: number | null, call?: Call): Promise<number>
   /** Returns -1 if the storage doesn't tell the size. */
-  stat(ref: ObjectRef): Promise<number>
+  stat(ref: ObjectRef, call?: Call): Promise<number>
   /** Size of an object whose size the plan doesn't know, to choose a range. Listed objects are asked only once. */
   findSize(ref: ObjectRef): Promise<number>
   /** Deleting something that doesn't exist succeeds. */
-  remove(ref: ObjectRef): Promise<number>
-  /** Deletes many objects at once, with all their versions. Returns what couldn't be deleted, by path relative to the base. */
-  removeMany(paths: readonly string[]): Promise<ReadonlyMap<string, unknown>>
-  /** Counts the objects in the folder `dir` ('' or with a slash at its end) and its subfolders. */
-  list(dir: string): Promise<number>
+  remove(ref: ObjectRef, call?: Call): Promise<number>
+  /**
+   * Deletes many objects at once. Without a `call`, it is a cleanup, which also deletes their versions on S3. Returns what couldn't be
+   * deleted, by path relative to the base.
+   */
+  removeMany(paths: readonly string[], call?: Call): Promise<ReadonlyMap<string, unknown>>
+  /** Counts the objects in the folder `dir` ('' or with a slash at its end) and its subfolders, or all their versions. */
+  list(dir: string, hasVersions?: boolean, call?: Call): Promise<number>
+  /** Lets the server copy an object of a store of the same service to `name` in this one. */
+  copy(from: this, ref: ObjectRef, name: string, call?: Call): Promise<void>
+  /** Replaces the object's tags. */
+  tag(ref: ObjectRef, call?: Call): Promise<void>
 }

@@ -2,11 +2,12 @@
 
 import { codeOf, type IoError } from '../../shared/errors.ts'
 import { S3_PAGE_ENTRIES } from '../../shared/limits.ts'
-import { md5Of } from './checksum.ts'
-import type { S3Endpoint } from './endpoint.ts'
-import { answerError } from './faults.ts'
-import { encodePart } from './place.ts'
-import { elementsOf, escapeText, Pages, textOf } from './xml.ts'
+import { md5Of } from '../http/checksum.ts'
+import type { Endpoint } from '../http/endpoint.ts'
+import { answerError } from '../http/faults.ts'
+import { encodePart, queryOf } from '../http/keys.ts'
+import { elementsOf, escapeText, Pages, textOf } from '../http/xml.ts'
+import type { Call } from '../types.ts'
 
 /** What one request deletes, at most. */
 export const DELETES_MAX = 1000
@@ -31,11 +32,11 @@ export function isWritable(key: string): boolean {
 
 /** One bucket, as a cleanup needs it. */
 export class Bulk {
-  readonly #endpoint: S3Endpoint
+  readonly #endpoint: Endpoint
   readonly #bucketPath: string
   #hasVersions: Promise<boolean> | null = null
 
-  constructor(endpoint: S3Endpoint, bucketPath: string) {
+  constructor(endpoint: Endpoint, bucketPath: string) {
     this.#endpoint = endpoint
     this.#bucketPath = bucketPath
   }
@@ -55,7 +56,7 @@ export class Bulk {
   }
 
   /** Deletes up to DELETES_MAX versions. Returns what couldn't be deleted, by key. */
-  async delete(versions: readonly Version[]): Promise<Map<string, IoError>> {
+  async delete(versions: readonly Version[], call?: Call): Promise<Map<string, IoError>> {
     const objects = versions.map(({ key, id }) => {
       const version = id === null ? '' : `<VersionId>${escapeText(id)}</VersionId>`
       return `<Object><Key>${escapeText(key)}</Key>${version}</Object>`
@@ -72,6 +73,7 @@ export class Bulk {
       query: 'delete=',
       body,
       extra,
+      call,
       wantsText: true,
     })
     const failures = new Map<string, IoError>()
@@ -113,6 +115,17 @@ export class Bulk {
     return versions
   }
 
+  /** Keys that start with `prefix` and have a delete marker, page by page. */
+  async *deletedKeys(prefix: string): AsyncIterable<string[]> {
+    // A page continues after a whole key, whose newest version comes first. The caller may have deleted the others by then.
+    const pages = new Pages('NextKeyMarker')
+    for (let next: readonly string[] | null = []; next !== null; ) {
+      const text = await this.#get(queryOf({ 'key-marker': next[0] ?? '', prefix, versions: null }))
+      yield elementsOf(text, 'DeleteMarker').flatMap((element) => textOf(element, 'Key') ?? [])
+      next = pages.after(text)
+    }
+  }
+
   /** Unfinished uploads of keys that start with `prefix`. */
   async *uploads(prefix: string): AsyncIterable<Upload> {
     const pages = new Pages('NextKeyMarker', 'NextUploadIdMarker')
@@ -142,10 +155,4 @@ export class Bulk {
       if (codeOf(error) !== 'NOT_FOUND') throw error
     }
   }
-}
-
-/** Leaves out empty values; null is a key without a value. Keys must be sorted. */
-function queryOf(values: Readonly<Record<string, string | null>>): string {
-  const entries = Object.entries(values).filter(([, value]) => value !== '')
-  return entries.map(([key, value]) => `${key}=${encodePart(value ?? '')}`).join('&')
 }

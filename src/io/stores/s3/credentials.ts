@@ -4,7 +4,8 @@
  */
 
 import { IoError, messageOf } from '../../shared/errors.ts'
-import { type Environment, Profile, Variables } from './profile.ts'
+import { type Environment, Variables } from '../http/variables.ts'
+import { Profile } from './profile.ts'
 
 export interface S3Credentials {
   readonly accessKeyId: string
@@ -32,10 +33,18 @@ const ASKING_KEYS = [
   'login_session',
 ]
 
-/** Throws IoError NO_CREDENTIALS. */
-export async function findCredentials(environment: Environment): Promise<S3Credentials> {
+/** `name`: only this profile counts. Throws IoError NO_CREDENTIALS. */
+export async function findCredentials(environment: Environment, name: string | null = null): Promise<S3Credentials> {
   const env = new Variables(environment)
-  const profile = new Profile(env)
+  const profile = new Profile(env, name)
+  if (name !== null) {
+    const found = await fromProfile(profile, env)
+    if (found !== null) return found
+    throw new IoError(
+      'NO_CREDENTIALS',
+      `The plan names the profile "${name}", which has no credentials: add it to ~/.aws/credentials`,
+    )
+  }
   return fromVariables(env) ?? (await fromProfile(profile, env)) ?? (await fromTokenFile(env)) ?? fail(profile)
 }
 

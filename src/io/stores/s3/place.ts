@@ -1,4 +1,4 @@
-/** Reads `s3:` URIs, and encodes keys for requests. Pure. */
+/** Reads `s3:` and `gs:` URIs. Pure. */
 
 import { IoError } from '../../shared/errors.ts'
 import { asFolder, parseUri } from '../../shared/uri.ts'
@@ -21,7 +21,10 @@ export function parsePlace(uri: string): S3Place {
   const host = HOST.test(first) ? first : null
   const bucket = host === null ? first : (rest.shift() ?? '')
   if (!BUCKET.test(bucket)) {
-    throw new IoError('BAD_URI', `Cannot use ${uri}: "${bucket}" is not a bucket name; write s3://bucket/prefix/`)
+    throw new IoError(
+      'BAD_URI',
+      `Cannot use ${uri}: "${bucket}" is not a bucket name; write ${parseUri(uri).scheme}://bucket/prefix/`,
+    )
   }
   return { host, bucket, prefix: rest.join('/') }
 }
@@ -32,24 +35,4 @@ export function endpointFor(host: string, configured: string): string {
   const url = URL.parse(`${isSecure ? 'https' : 'http'}://${host}`)
   if (url === null) throw new IoError('BAD_URI', `Cannot use s3://${host}/: "${host}" is not a host and port`)
   return url.origin
-}
-
-const PLAIN = /^[A-Za-z0-9_.~/-]*$/
-
-/** Percent-encodes everything except slashes and unreserved characters, as signatures need it. */
-export function encodeKey(key: string): string {
-  return PLAIN.test(key) ? key : key.split('/').map(encodePart).join('/')
-}
-
-/** Encodes slashes too. */
-export function encodePart(text: string): string {
-  return encodeURIComponent(text).replace(/[!'()*]/g, (c) => `%${c.charCodeAt(0).toString(16).toUpperCase()}`)
-}
-
-/** A proxy on the way to the storage may resolve `..` in a path, so refuse it. `path` starts with a slash. Throws IoError NOT_ALLOWED. */
-export function checkPath(path: string): string {
-  if (path.includes('/.') && /\/\.\.?(?:\/|$)/.test(path)) {
-    throw new IoError('NOT_ALLOWED', `A key may not have parts named "." or "..": ${path}`)
-  }
-  return path
 }

@@ -1,30 +1,10 @@
-/** Reads the environment variables and `~/.aws` files that AWS's own clients use. */
+/** Reads the `~/.aws` files that AWS's own clients use. */
 
 import { readFileSync } from 'node:fs'
 import os from 'node:os'
 import { codeOf, messageOf } from '../../shared/errors.ts'
 import { decoderFor } from '../../shared/text.ts'
-
-export type Environment = Readonly<Record<string, string | undefined>>
-
-/** Environment variables. Those that Deno hides from this process count as not set. */
-export class Variables {
-  readonly #env: Environment
-
-  constructor(env: Environment) {
-    this.#env = env
-  }
-
-  get(name: string): string | null {
-    try {
-      const value = this.#env[name]
-      return value === undefined || value === '' ? null : value
-    } catch (error) {
-      if (error instanceof Error && error.name === 'NotCapable') return null
-      throw error
-    }
-  }
-}
+import type { Variables } from '../http/variables.ts'
 
 /** The chosen profile. Values in `~/.aws/credentials` have priority over those in `~/.aws/config`. Files are read when needed. */
 export class Profile {
@@ -33,9 +13,9 @@ export class Profile {
   #values: ReadonlyMap<string, string> | null = null
   readonly #problems: string[] = []
 
-  constructor(env: Variables) {
+  constructor(env: Variables, name: string | null = null) {
     this.#env = env
-    this.name = env.get('AWS_PROFILE') ?? 'default'
+    this.name = name ?? env.get('AWS_PROFILE') ?? 'default'
   }
 
   get(key: string): string | null {
@@ -80,7 +60,7 @@ export class Profile {
 type Sections = ReadonlyMap<string, ReadonlyMap<string, string>>
 
 /** Values by section and key. Those in the indented lines below `s3 =` have keys such as `s3.endpoint_url`. */
-function sectionsIn(text: string): Sections {
+export function sectionsIn(text: string): Sections {
   const sections = new Map<string, Map<string, string>>()
   let section = new Map<string, string>()
   let group = ''

@@ -1,48 +1,93 @@
 /** Endpoint, region and the like, from the same variables and files as AWS's own clients. */
 
-import { readFileSync } from 'node:fs'
-import { IoError, messageOf } from '../../shared/errors.ts'
+import { IoError } from '../../shared/errors.ts'
 import { S3_ATTEMPTS_DEFAULT, S3_ATTEMPTS_MAX } from '../../shared/limits.ts'
-import type { Checksum } from './checksum.ts'
+import type { Checksum } from '../http/checksum.ts'
+import type { Access } from '../http/endpoint.ts'
+import { checkEndpoint } from '../http/keys.ts'
+import type { Choice } from '../http/service.ts'
+import { type Environment, Variables } from '../http/variables.ts'
 import { findCredentials, type S3Credentials } from './credentials.ts'
-import { type Environment, Profile, Variables } from './profile.ts'
+import { Profile } from './profile.ts'
 
 /** Plain data, which is only passed to lane threads. */
-export interface S3Settings extends S3Connection {
+export interface S3Settings extends S3Connection, Access {
+  /** For SSE-C, base64. */
+  readonly customerKey: string | null
   readonly credentials: S3Credentials
 }
 
-export interface S3Connection {
+export interface S3Connection extends Pick<Access, 'attempts' | 'caFile'> {
   /** `http://host:port`, maybe with a path; for targets that name no host. */
   readonly endpoint: string
   /** Nobody named an endpoint, so it is AWS. */
   readonly isAws: boolean
   readonly region: string
-  /** How often a request is sent at most, including the first time. */
-  readonly attempts: number
-  /** Certificates to trust, a file (PEM); null: those of the system. Only read for `https:` endpoints. */
-  readonly caFile: string | null
+  /** The bucket is a part of the host's name instead of the path. */
+  readonly isVirtual: boolean
   /** What puts are sent with. */
   readonly checksum: Checksum
 }
 
+type Values = Pick<Profile, 'get' | 'getForS3'>
+
 const REGION_DEFAULT = 'us-east-1'
 
-/** `endpoint`: from the command line, with priority over everything else. Throws IoError NO_CREDENTIALS or BAD_URI. */
-export async function readS3Settings(endpoint: string | null, environment: Environment): Promise<S3Settings> {
-  return { ...readConnection(endpoint, environment), credentials: await findCredentials(environment) }
+/** Throws IoError NO_CREDENTIALS or BAD_URI. */
+export async function readS3Settings(choice: Choice): Promise<S3Settings> {
+  const connection = connectionFor(choice)
+  const credentials = await findCredentials(process.env, choice.profile)
+  const customerKey = choice.options.encryption === 'sse-c' ? readCustomerKey() : null
+  return {
+    ...connection,
+    credentials,
+    customerKey,
+    expiresAt: credentials.expiresAt,
+    backoffMs: 100,
+    throttledBackoffMs: 500,
+  }
 }
 
-/** Throws IoError BAD_URI. */
-export function readConnection(endpoint: string | null, environment: Environment): S3Connection {
+/** It isn't in the plan, because plans are sent to other hosts and kept with the results. */
+function readCustomerKey(): string {
+  const key = new Variables(process.env).get('PACELINE_SSE_C_KEY')?.trim() ?? ''
+  if (/^[A-Za-z0-9+/]{43}=$/.test(key)) return key
+  throw new IoError(
+    'NO_CREDENTIALS',
+    'encryption: sse-c needs 32 bytes as base64 in PACELINE_SSE_C_KEY: openssl rand -base64 32 makes some',
+  )
+}
+
+/** With what the plan says. Throws IoError BAD_URI. */
+export function connectionFor({ endpoint, profile, options }: Choice): S3Connection {
+  const connection = readConnection(endpoint, process.env, profile)
+  const { checksum = connection.checksum, addressing } = options
+  return {
+    ...connection,
+    checksum,
+    isVirtual: addressing === undefined ? connection.isVirtual : addressing === 'virtual_host',
+  }
+}
+
+/** `endpoint`: from the command line, with priority over everything else. Settings that the profile `name` lacks come from the usual one. */
+export function readConnection(
+  endpoint: string | null,
+  environment: Environment,
+  name: string | null = null,
+): S3Connection {
   const env = new Variables(environment)
-  const profile = new Profile(env)
+  const [own, usual] = [new Profile(env, name), new Profile(env)]
+  const profile: Values = {
+    get: (key) => own.get(key) ?? usual.get(key),
+    getForS3: (key) => own.getForS3(key) ?? own.get(key) ?? usual.getForS3(key),
+  }
   const region = env.get('AWS_REGION') ?? env.get('AWS_DEFAULT_REGION') ?? profile.get('region') ?? REGION_DEFAULT
   const named = endpoint ?? configuredEndpoint(env, profile)
   return {
     endpoint: checkEndpoint(named ?? awsEndpoint(region)),
     isAws: named === null,
     region,
+    isVirtual: profile.get('s3.addressing_style') === 'virtual',
     attempts: readAttempts(env, profile),
     caFile: env.get('AWS_CA_BUNDLE') ?? profile.get('ca_bundle'),
     checksum: readChecksum(env, profile),
@@ -67,17 +112,7 @@ function awsEndpoint(region: string): string {
   return `https://s3.${region}.${DOMAINS[partition] ?? 'amazonaws.com'}`
 }
 
-/** Removes slashes at the end. Throws IoError BAD_URI. */
-function checkEndpoint(text: string): string {
-  const url = URL.canParse(text) ? new URL(text) : null
-  const plain = url !== null && url.username === '' && url.password === '' && url.search === '' && url.hash === ''
-  if (url === null || !plain || !/^https?:$/.test(url.protocol)) {
-    throw new IoError('BAD_URI', 'Cannot use the S3 endpoint: it must be a URL such as http://127.0.0.1:9000')
-  }
-  return url.href.replace(/\/+$/, '')
-}
-
-function configuredEndpoint(env: Variables, profile: Profile): string | null {
+function configuredEndpoint(env: Variables, profile: Values): string | null {
   // AWS's clients skip other values than these two.
   const choices = [env.get('AWS_IGNORE_CONFIGURED_ENDPOINT_URLS'), profile.get('ignore_configured_endpoint_urls')]
   if (choices.find((choice) => choice === 'true' || choice === 'false') === 'true') return null
@@ -85,26 +120,13 @@ function configuredEndpoint(env: Variables, profile: Profile): string | null {
   return fromVariable ?? profile.getForS3('endpoint_url') ?? profile.get('endpoint_url')
 }
 
-function readAttempts(env: Variables, profile: Profile): number {
+function readAttempts(env: Variables, profile: Values): number {
   const wanted = Number(env.get('AWS_MAX_ATTEMPTS') ?? profile.get('max_attempts') ?? S3_ATTEMPTS_DEFAULT)
   return Number.isInteger(wanted) && wanted >= 1 ? Math.min(wanted, S3_ATTEMPTS_MAX) : S3_ATTEMPTS_DEFAULT
 }
 
 /** AWS's clients have the same setting. S3 itself requires a checksum only for buckets with object locks. */
-function readChecksum(env: Variables, profile: Profile): Checksum {
+function readChecksum(env: Variables, profile: Values): Checksum {
   const wanted = env.get('AWS_REQUEST_CHECKSUM_CALCULATION') ?? profile.get('request_checksum_calculation')
   return wanted?.toLowerCase() === 'when_required' ? 'none' : 'crc32'
-}
-
-/** Null if no file was named. Throws IoError BAD_URI. */
-export function readCertificates({ caFile: file }: S3Settings, origin: string): string | null {
-  if (file === null || !origin.startsWith('https:')) return null
-  try {
-    return readFileSync(file, 'utf8')
-  } catch (error) {
-    throw new IoError(
-      'BAD_URI',
-      `Cannot read the certificates that AWS_CA_BUNDLE or ca_bundle names: ${messageOf(error)}`,
-    )
-  }
 }

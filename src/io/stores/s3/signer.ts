@@ -4,37 +4,14 @@
  */
 
 import { createHmac, hash } from 'node:crypto'
-import type { Header } from './checksum.ts'
+import type { Header } from '../http/checksum.ts'
+import { KeyedHash } from '../http/keyed-hash.ts'
 import type { S3Credentials } from './credentials.ts'
 
 const UNSIGNED = 'UNSIGNED-PAYLOAD'
 const ALGORITHM = 'AWS4-HMAC-SHA256'
-const BLOCK_BYTES = 64
-const DIGEST_BYTES = 32
-/** The longest text to sign. Usually it has some 140 characters. */
-const TEXT_BYTES_MAX = 512
 
-/** HMAC-SHA256 with one key. Two one-shot hashes take a tenth of the time of an `Hmac` object. */
-class KeyedHash {
-  readonly #inner = Buffer.alloc(BLOCK_BYTES + TEXT_BYTES_MAX)
-  readonly #outer = Buffer.alloc(BLOCK_BYTES + DIGEST_BYTES)
-
-  /** `key`: at most one block. */
-  constructor(key: Buffer) {
-    for (let i = 0; i < BLOCK_BYTES; i++) {
-      this.#inner[i] = 0x36 ^ (key[i] ?? 0)
-      this.#outer[i] = 0x5c ^ (key[i] ?? 0)
-    }
-  }
-
-  /** `text`: ASCII. */
-  hex(text: string): string {
-    const length = this.#inner.write(text, BLOCK_BYTES, 'latin1')
-    const digest = hash('sha256', this.#inner.subarray(0, BLOCK_BYTES + length), 'buffer')
-    this.#outer.set(digest, BLOCK_BYTES)
-    return hash('sha256', this.#outer, 'hex')
-  }
-}
+const nameIn = (line: string): string => line.slice(0, line.indexOf(':'))
 
 /** Signs requests to one host. */
 export class Signer {
@@ -61,20 +38,37 @@ export class Signer {
   /**
    * Returns the headers of a request, names and values in turn. `path` and `query` are encoded, with the query's keys sorted.
    * `extra`: one more header, before `x-amz-content-sha256` in alphabetical order; it must be signed if it starts with `x-amz-`.
+   * `more`: any others, with names in small letters.
    */
-  sign(method: string, path: string, query: string, extra: Header | null = null, at = Date.now()): string[] {
+  sign(
+    method: string,
+    path: string,
+    query: string,
+    extra: Header | null = null,
+    at = Date.now(),
+    more: readonly Header[] = [],
+  ): string[] {
     const second = Math.floor(at / 1000)
     if (second !== this.#second) this.#moveTo(second)
     this.#key ??= this.#keyFor(this.#day)
     const isSigned = extra?.[0].startsWith('x-amz-') === true
     const extraLine = isSigned ? `${extra[0]}:${extra[1]}\n` : ''
-    const names =
+    let names =
       `host;${isSigned ? `${extra[0]};` : ''}x-amz-content-sha256;x-amz-date` +
       (this.#token === '' ? '' : ';x-amz-security-token')
-    const headerLines = `host:${this.#host}\n${extraLine}x-amz-content-sha256:${UNSIGNED}\nx-amz-date:${this.#date}\n${this.#token}`
+    let headerLines = `host:${this.#host}\n${extraLine}x-amz-content-sha256:${UNSIGNED}\nx-amz-date:${this.#date}\n${this.#token}`
+    if (more.length > 0) {
+      const lines = [
+        ...headerLines.split('\n').slice(0, -1),
+        ...more.map(([name, value]) => `${name}:${value.replace(/ +/g, ' ')}`),
+      ]
+      lines.sort((a, b) => (nameIn(a) < nameIn(b) ? -1 : 1))
+      names = lines.map(nameIn).join(';')
+      headerLines = `${lines.join('\n')}\n`
+    }
     const request = `${method}\n${path}\n${query}\n${headerLines}\n${names}\n${UNSIGNED}`
     const canonical = hash('sha256', request, 'hex')
-    const signature = this.#key.hex(`${ALGORITHM}\n${this.#date}\n${this.#scope}\n${canonical}`)
+    const signature = this.#key.of(`${ALGORITHM}\n${this.#date}\n${this.#scope}\n${canonical}`, 'hex')
     const headers = [
       'x-amz-content-sha256',
       UNSIGNED,
@@ -83,7 +77,8 @@ export class Signer {
       'authorization',
       `${this.#authorizationHead}SignedHeaders=${names}, Signature=${signature}`,
     ]
-    if (extra !== null) headers.push(...extra)
+    if (extra !== null) headers.push(extra[0], extra[1])
+    for (const [name, value] of more) headers.push(name, value)
     const { sessionToken } = this.#credentials
     if (sessionToken !== null) headers.push('x-amz-security-token', sessionToken)
     return headers

@@ -1,4 +1,4 @@
-/** Reads S3's answers in XML. */
+/** Reads the answers of services, most of which are XML. */
 
 import { XMLParser } from 'fast-xml-parser'
 import { z } from 'zod'
@@ -11,7 +11,7 @@ const errorBody = z.object({
   Error: z.object({ Code: z.string().max(100), Message: text, Region: text, Endpoint: text }),
 })
 
-export interface S3Fault {
+export interface Fault {
   readonly code: string
   readonly message: string
   /** The region and the host to use; '' if the server doesn't tell. */
@@ -19,10 +19,16 @@ export interface S3Fault {
   readonly host: string
 }
 
-/** Null if the text isn't an S3 error. */
-export function parseFault(text: string): S3Fault | null {
-  const read = errorBody.safeParse(parse(text))
-  if (!read.success) return null
+const googleError = z.object({ error: z.object({ message: text }) })
+
+/** Texts are empty if the answer names no error. Azure has its code in a header too, which is all that a HEAD gets. */
+export function parseFault(text: string, headers: Readonly<Record<string, unknown>>): Fault {
+  const inHeader = /^\w{1,100}$/.exec(String(headers['x-ms-error-code'] ?? ''))?.[0] ?? ''
+  const plain = { code: inHeader, message: '', region: '', host: '' }
+  if (text === '') return plain
+  const body = parse(text)
+  const read = errorBody.safeParse(body)
+  if (!read.success) return { ...plain, message: googleError.safeParse(body).data?.error.message ?? '' }
   const { Code: code, Message: message, Region: region, Endpoint: host } = read.data.Error
   return { code, message, region, host }
 }
@@ -36,11 +42,12 @@ export function parseUploadId(text: string): string {
   return read.data.InitiateMultipartUploadResult.UploadId
 }
 
-function parse(text: string): unknown {
+/** XML or JSON. */
+export function parse(text: string): unknown {
   try {
-    return parser.parse(text)
+    return text.startsWith('{') ? JSON.parse(text) : parser.parse(text)
   } catch {
-    // Not XML. The schemas reject it.
+    // The schemas reject it.
     return null
   }
 }
@@ -49,8 +56,8 @@ function parse(text: string): unknown {
  * The keys on a page of a listing. Uses patterns instead of the parser, which takes a hundred times as long for a page of a
  * thousand keys: listings would measure the parser. Throws IoError STORE_REFUSED for anything but a page.
  */
-export function parseListPage(text: string): string[] {
-  if (!text.includes('<ListBucketResult')) throw new IoError('STORE_REFUSED', 'the answer is not a listing')
+export function parseListPage(text: string, start = '<ListBucketResult'): string[] {
+  if (!text.includes(start)) throw new IoError('STORE_REFUSED', 'the answer is not a listing')
   const decode = text.includes('<EncodingType>url</EncodingType>') ? decodeUrl : decodeEntities
   const keys: string[] = []
   for (const match of text.matchAll(/<Key>([^<]*)<\/Key>/g)) keys.push(decode(match[1] ?? ''))
@@ -80,19 +87,23 @@ export class Pages {
       if (!/<IsTruncated>\s*true\s*</.test(page)) return null
       throw new IoError('STORE_REFUSED', 'the listing continues, but the server does not say where')
     }
-    const place = next.join(' ')
+    this.pass(next.join(' '))
+    return next
+  }
+
+  /** Notes where the next page starts. Throws like `after`. */
+  pass(place: string): void {
     if (place === this.#known) {
       throw new IoError('STORE_REFUSED', 'the listing would never end: the server leads to the same page again')
     }
     // Remembering pages 1, 2, 4, 8 and so on is enough to notice a circle of any length.
     this.#passed += 1
     if (Number.isInteger(Math.log2(this.#passed))) this.#known = place
-    return next
   }
 }
 
 /** Throws IoError STORE_REFUSED. */
-function decodeUrl(text: string): string {
+export function decodeUrl(text: string): string {
   if (!/[%+&]/.test(text)) return text
   try {
     return decodeURIComponent(decodeEntities(text).replaceAll('+', ' '))
@@ -116,9 +127,16 @@ export function escapeText(text: string): string {
   return text.replace(/[&<>"'\t\r\n]/g, (character) => `&#${character.charCodeAt(0)};`)
 }
 
+export function tagSet(tags: Readonly<Record<string, string>> = { paceline: 'tagged' }): string {
+  const all = Object.entries(tags).map(
+    ([key, value]) => `<Tag><Key>${escapeText(key)}</Key><Value>${escapeText(value)}</Value></Tag>`,
+  )
+  return `<TagSet>${all.join('')}</TagSet>`
+}
+
 const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" }
 
-function decodeEntities(text: string): string {
+export function decodeEntities(text: string): string {
   if (!text.includes('&')) return text
   return text.replace(/&(?:#x([0-9a-fA-F]{1,6})|#(\d{1,7})|(\w+));/g, (all, hex, decimal, name) => {
     if (name !== undefined) return ENTITIES[name] ?? all

@@ -1,24 +1,34 @@
-/** One request with its repetitions, which follow the rules of AWS's clients. It handles the events of the HTTP client. */
+/** One request with its repetitions. It handles the events of the HTTP client. */
 
-import type { Client, Dispatcher } from 'undici'
+import type { Dispatcher } from 'undici'
 import { IoError } from '../../shared/errors.ts'
+import type { Call } from '../types.ts'
 import type { Header } from './checksum.ts'
+import type { Connection, Connections } from './connections.ts'
 import { answerError, isPassing, isThrottle, isUnconnected, transportError } from './faults.ts'
 import { parseFault } from './xml.ts'
 
-export interface S3Request {
+export interface HttpRequest {
   readonly method: 'GET' | 'PUT' | 'HEAD' | 'DELETE' | 'POST'
   /** Encoded, with a slash at its start. */
   readonly path: string
   /** Encoded, keys sorted, each with an equals sign; '' for none. */
   readonly query: string
   /** Value of the `range` header. */
-  readonly range?: string
-  readonly body?: Buffer | S3Stream
+  readonly range?: string | undefined
+  readonly body?: Buffer | BodyStream
   /** One more header, such as the checksum of the body. */
   readonly extra?: Header | null
+  readonly headers?: readonly Header[]
+  /** It describes a new object. */
+  readonly creates?: boolean
+  readonly isInBatch?: boolean
+  /** The operation that it belongs to. */
+  readonly call?: Call | undefined
+  /** Answers from 300 up that count as a success. */
+  readonly tolerates?: (status: number, code: string) => boolean
   /** Gets the body of a successful answer piece by piece. By default its bytes are only counted. */
-  readonly onData?: (data: Buffer) => void
+  readonly onData?: ((data: Buffer) => void) | undefined
   /** Keeps the body of a successful answer as text. It may be an error all the same, if S3 answers before the work is done. */
   readonly wantsText?: boolean
   /** For cleaning up: is sent even after everything else was cancelled. */
@@ -28,12 +38,12 @@ export interface S3Request {
 }
 
 /** A body that doesn't fit into one buffer. Each attempt calls `open`. */
-export interface S3Stream {
+export interface BodyStream {
   readonly length: number
   open(): AsyncIterable<Buffer>
 }
 
-export interface S3Response {
+export interface HttpResponse {
   readonly status: number
   /** Size of the body. */
   readonly bytes: number
@@ -42,19 +52,26 @@ export interface S3Response {
 }
 
 /** The object's size in an answer to HEAD; -1 if the server doesn't tell it. */
-export function sizeIn({ headers }: S3Response): number {
+export function sizeIn({ headers }: HttpResponse): number {
   const length = Number(headers['content-length'] ?? -1)
   return Number.isSafeInteger(length) ? length : -1
 }
 
+export interface RepeatRules {
+  /** How often a request is sent at most, including the first time. */
+  readonly attempts: number
+  /** Longest pause after the first attempt, ms. It doubles with each attempt; the actual pause is a random part of it. */
+  readonly backoffMs: number
+  readonly throttledBackoffMs: number
+}
+
 /** What an operation needs from its endpoint. */
 export interface OperationHost {
-  readonly attemptsMax: number
-  /** An unused connection. */
-  take(): Client
-  /** `isClean`: the connection can be used again. */
-  giveBack(client: Client, isClean: boolean): void
-  headersFor(request: S3Request): string[]
+  readonly rules: RepeatRules
+  readonly connections: Connections
+  /** Path and query to send. */
+  targetOf(request: HttpRequest): string
+  headersFor(request: HttpRequest): string[]
   /** Removes credentials from a server's message. */
   redact(text: string): string
   /** Returns what a repetition costs; 0 if there were too many lately. */
@@ -63,9 +80,6 @@ export interface OperationHost {
   onEnd(operation: Operation, isSuccess: boolean): void
 }
 
-/** Longest pause after the first attempt, ms. It doubles with each attempt; the actual pause is a random part of it. */
-const BACKOFF_MS = 100
-const THROTTLED_BACKOFF_MS = 500
 const BACKOFF_MS_MAX = 20_000
 /** If a server asks for a longer pause (`Retry-After`), the request fails at once. */
 const RETRY_AFTER_MS_MAX = 60_000
@@ -75,29 +89,29 @@ const UNCONNECTED_PAUSE_MS = 100
 const TEXT_BYTES_MAX = 8 * 1024 * 1024
 
 export class Operation implements Dispatcher.DispatchHandler {
-  readonly request: S3Request
+  readonly request: HttpRequest
   /** By `performance.now()`; infinite if there is none. */
   readonly deadline: number
   /** What the latest repetition has cost; 0 if there was none. */
   repeatCost = 0
   readonly #host: OperationHost
-  readonly #resolve: (response: S3Response) => void
+  readonly #resolve: (response: HttpResponse) => void
   readonly #reject: (error: IoError) => void
-  #client: Client | null = null
+  #connection: Connection | null = null
   #attempt = 0
   #isOver = false
   #timer: ReturnType<typeof setTimeout> | null = null
   #status = 0
-  #headers: S3Response['headers'] = {}
+  #headers: HttpResponse['headers'] = {}
   #bytes = 0
   #text: Buffer[] = []
   #wrong: unknown = null
 
   constructor(
-    request: S3Request,
+    request: HttpRequest,
     deadline: number,
     host: OperationHost,
-    resolve: (response: S3Response) => void,
+    resolve: (response: HttpResponse) => void,
     reject: (error: IoError) => void,
   ) {
     this.request = request
@@ -109,7 +123,7 @@ export class Operation implements Dispatcher.DispatchHandler {
 
   start(): void {
     const { request } = this
-    const { method, path, query, range, body } = request
+    const { method, range, body } = request
     this.#attempt++
     this.#status = 0
     this.#bytes = 0
@@ -118,13 +132,12 @@ export class Operation implements Dispatcher.DispatchHandler {
     if (range !== undefined) headers.push('range', range)
     const isStream = body !== undefined && !Buffer.isBuffer(body)
     if (isStream) headers.push('content-length', String(body.length))
-    const client = this.#host.take()
-    this.#client = client
-    const target = query === '' ? path : `${path}?${query}`
+    this.#connection = this.#host.connections.take()
+    const target = this.#host.targetOf(request)
     // The client accepts any iterable, though its types only name streams.
     const sent = (isStream ? body.open() : (body ?? null)) as Buffer | null
     // Without `reset: false`, the client closes the connection after each HEAD.
-    client.dispatch({ method, path: target, headers, body: sent, reset: false }, this)
+    this.#connection.client.dispatch({ method, path: target, headers, body: sent, reset: false }, this)
   }
 
   /** Ends the operation now, and closes its connection. */
@@ -137,9 +150,11 @@ export class Operation implements Dispatcher.DispatchHandler {
     if (this.#isOver) controller.abort(new Error('the operation is over'))
   }
 
-  onResponseStart(_controller: Dispatcher.DispatchController, status: number, headers: S3Response['headers']): void {
+  onResponseStart(_controller: Dispatcher.DispatchController, status: number, headers: HttpResponse['headers']): void {
     this.#status = status
     this.#headers = headers
+    const { call } = this.request
+    if (call !== undefined) call.firstByteAt = performance.now()
   }
 
   onResponseData(_controller: Dispatcher.DispatchController, data: Buffer): void {
@@ -162,8 +177,11 @@ export class Operation implements Dispatcher.DispatchHandler {
     this.#release(true)
     const text = this.#text.length === 0 ? '' : Buffer.concat(this.#text).toString('utf8')
     const status = this.#status
-    const code = status >= 300 || text.includes('<Error>') ? (parseFault(text)?.code ?? '') : ''
-    if (status >= 300 || code !== '') {
+    const code =
+      status >= 300 || (text.includes('<Error>') && text.trimStart().startsWith('<'))
+        ? parseFault(text, this.#headers).code
+        : ''
+    if ((status >= 300 || code !== '') && this.request.tolerates?.(status, code) !== true) {
       if (isPassing(status, code) && this.#repeat(isThrottle(status, code), false, this.#pauseAsked())) return
       this.#fail(answerError({ status, headers: this.#headers, text }, (words) => this.#host.redact(words)))
     } else if (this.#wrong !== null) {
@@ -189,9 +207,9 @@ export class Operation implements Dispatcher.DispatchHandler {
   }
 
   #release(isClean: boolean): void {
-    const client = this.#client
-    this.#client = null
-    if (client !== null) this.#host.giveBack(client, isClean)
+    const connection = this.#connection
+    this.#connection = null
+    if (connection !== null) this.#host.connections.giveBack(connection, isClean)
   }
 
   /** What the header `Retry-After` asks for, ms: seconds, or a date. */
@@ -204,8 +222,9 @@ export class Operation implements Dispatcher.DispatchHandler {
 
   /** True if there will be another attempt, after `pauseMs` at the earliest. */
   #repeat(isThrottle: boolean, isTimeout: boolean, pauseMs: number): boolean {
-    if (this.#attempt >= this.#host.attemptsMax || pauseMs > RETRY_AFTER_MS_MAX) return false
-    const base = isThrottle ? THROTTLED_BACKOFF_MS : BACKOFF_MS
+    const { attempts, backoffMs, throttledBackoffMs } = this.#host.rules
+    if (this.#attempt >= attempts || pauseMs > RETRY_AFTER_MS_MAX) return false
+    const base = isThrottle ? throttledBackoffMs : backoffMs
     const wait = Math.max(pauseMs, Math.random() * Math.min(BACKOFF_MS_MAX, base * 2 ** (this.#attempt - 1)))
     if (performance.now() + wait >= this.deadline) return false
     const cost = this.#host.payRepeat(isTimeout)

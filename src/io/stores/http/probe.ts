@@ -3,7 +3,7 @@
 import type { Content } from '../../shared/content.ts'
 import { codeOf, describeOpError, IoError, type IoErrorCode } from '../../shared/errors.ts'
 import { ObjectRef } from '../types.ts'
-import type { S3Store } from './store.ts'
+import type { HttpStore } from './store.ts'
 
 const PROBE = Buffer.from('paceline')
 
@@ -17,7 +17,7 @@ const probeContent: Content = {
  * Lists a little, or where the plan writes: puts, reads and deletes an object `name`. Throws IoError NOT_REACHABLE,
  * FORBIDDEN or NOT_WRITABLE.
  */
-export async function probe(store: S3Store, writes: boolean, name: string): Promise<void> {
+export async function probe(store: HttpStore, writes: boolean, name: string): Promise<void> {
   if (!writes) {
     await attempt('list', store.base, 'NOT_REACHABLE', () => store.glance())
     return
@@ -30,8 +30,14 @@ export async function probe(store: S3Store, writes: boolean, name: string): Prom
   try {
     await attempt('read', where, 'NOT_REACHABLE', () => store.get(ref, compare))
   } finally {
-    await attempt('delete', where, 'NOT_WRITABLE', () => store.remove(ref))
+    await attempt('delete', where, 'NOT_WRITABLE', () => store.erase(name))
   }
+}
+
+/** Creates the bucket if it is missing. One that exists stays as it is, and other problems show when it is used. */
+export async function provideBucket(store: HttpStore): Promise<void> {
+  if ((await store.glance().catch(codeOf)) !== 'NOT_FOUND') return
+  await attempt('create the bucket of', store.base, 'NOT_WRITABLE', () => store.createBucket())
 }
 
 function compare(offset: number, data: Buffer): void {
@@ -51,7 +57,8 @@ async function attempt(
   } catch (error) {
     const code = codeOf(error)
     const isAway = code === 'CONNECTION_LOST' || code === 'TIMED_OUT'
-    const hint = isAway ? ': check the endpoint (--endpoint, or AWS_ENDPOINT_URL)' : ''
+    const variable = where.startsWith('s3:') ? ', or AWS_ENDPOINT_URL' : ''
+    const hint = isAway ? `: check the endpoint (--endpoint${variable})` : ''
     throw new IoError(toldAs(code, otherwise), describeOpError(what, where, error) + hint, { cause: error })
   }
 }

@@ -1,16 +1,12 @@
-/** Connections to one S3 endpoint, one for each request under way. */
+/** The requests to one endpoint: their credentials, deadlines and repetitions. */
 
-import { Client } from 'undici'
-import { IoError } from '../../shared/errors.ts'
-import type { S3Credentials } from './credentials.ts'
-import { Operation, type OperationHost, type S3Request, type S3Response } from './operation.ts'
+import { readFileSync } from 'node:fs'
+import { IoError, messageOf } from '../../shared/errors.ts'
+import type { Header } from './checksum.ts'
+import { Connections } from './connections.ts'
+import { type HttpRequest, type HttpResponse, Operation, type OperationHost, type RepeatRules } from './operation.ts'
 import { RepeatBudget } from './repeats.ts'
-import { readCertificates, type S3Settings } from './settings.ts'
-import { Signer } from './signer.ts'
 
-/** Unused connections are closed after this time. */
-const KEEP_ALIVE_MS = 60_000
-const CONNECT_MS = 10_000
 /** How long an answer may make no progress, if there is no limit for whole operations. */
 const STALL_MS = 60_000
 /** How often deadlines are checked, at least and at most. */
@@ -19,46 +15,65 @@ const SWEEP_MS_MIN = 5
 /** For requests that clean up after a cancellation. */
 const LAST_WORDS_MS = 500
 
-export interface EndpointOptions {
-  readonly url: string
-  readonly settings: S3Settings
+const NO_HEADERS: readonly Header[] = []
+/** Headers that describe a new object. Services refuse them in other requests. */
+const OF_OBJECTS =
+  /^(?:content-|cache-control|expires|x-\w+-(?:meta-|acl|grant-|blob-|object-lock-|storage-class|tagging|server-side-))/
+
+/** What the settings of all services have. Plain data. */
+export interface Access extends RepeatRules {
+  /** Certificates to trust, a file (PEM); null: those of the system. Only read for `https:` endpoints. */
+  readonly caFile: string | null
+  /** When the credentials must be renewed, ms since the epoch; null: never. */
+  readonly expiresAt: number | null
+}
+
+export interface Authorizer {
+  /** They are removed from the server's messages. */
+  readonly secrets: readonly string[]
+  /** Is added to each query. */
+  readonly query?: string
+  /** Names and values in turn: its own headers, the request's `extra`, and `more`. */
+  headersFor(request: HttpRequest, more: readonly Header[]): string[]
+}
+
+export interface Watch {
   /** For one operation with all its attempts. Null: no limit, except for answers that make no progress. */
   readonly timeoutMs: number | null
   readonly onRepeat: (isThrottle: boolean) => void
 }
 
-export class S3Endpoint implements OperationHost {
-  readonly attemptsMax: number
+export interface EndpointOptions extends Watch {
+  readonly url: string
+  readonly access: Access
+  /** Of the plan. */
+  readonly headers: readonly Header[]
+}
+
+export class Endpoint implements OperationHost {
+  readonly rules: RepeatRules
+  readonly connections: Connections
+  authorizer: Authorizer
   readonly #options: EndpointOptions
-  readonly #origin: string
   /** The path in front of the bucket. */
   readonly #base: string
-  #credentials: S3Credentials
-  #signer: Signer
-  readonly #ca: string | null
-  readonly #idle: Client[] = []
   readonly #underWay = new Set<Operation>()
   readonly #budget = new RepeatBudget()
   #sweep: ReturnType<typeof setInterval> | null = null
   #isCancelled = false
 
   /** Throws IoError BAD_URI if the certificates to trust can't be read. */
-  constructor(options: EndpointOptions) {
-    const { origin, pathname, host } = new URL(options.url)
-    const { credentials, region, attempts } = options.settings
+  constructor(options: EndpointOptions, authorizer: Authorizer) {
+    const { origin, pathname } = new URL(options.url)
     this.#options = options
-    this.#origin = origin
-    this.#base = pathname === '/' ? '' : pathname.replace(/\/$/, '')
-    this.#credentials = credentials
-    this.#signer = new Signer(credentials, region, host)
-    this.#ca = readCertificates(options.settings, origin)
-    this.attemptsMax = attempts
-  }
-
-  /** For all requests from now on. */
-  renew(credentials: S3Credentials): void {
-    this.#credentials = credentials
-    this.#signer = new Signer(credentials, this.#options.settings.region, new URL(this.#options.url).host)
+    this.#base = pathname.replace(/\/$/, '')
+    this.authorizer = authorizer
+    this.rules = options.access
+    this.connections = new Connections(
+      origin,
+      readCertificates(options.access, origin),
+      options.timeoutMs === null ? STALL_MS : 0,
+    )
   }
 
   get url(): string {
@@ -77,7 +92,7 @@ export class S3Endpoint implements OperationHost {
   }
 
   /** Resolves with a successful answer; rejects with an IoError. */
-  request(request: S3Request): Promise<S3Response> {
+  request(request: HttpRequest): Promise<HttpResponse> {
     return new Promise((resolve, reject) => {
       if (this.#isCancelled && request.isLast !== true) {
         reject(cancelled())
@@ -118,27 +133,7 @@ export class S3Endpoint implements OperationHost {
     this.cancel()
     for (const operation of this.#underWay) operation.cut(cancelled())
     if (this.#sweep !== null) clearInterval(this.#sweep)
-    for (const client of this.#idle.splice(0)) drop(client)
-  }
-
-  take(): Client {
-    return this.#idle.pop() ?? this.#connect()
-  }
-
-  giveBack(client: Client, isClean: boolean): void {
-    if (isClean) this.#idle.push(client)
-    else drop(client)
-  }
-
-  #connect(): Client {
-    const stall = this.#options.timeoutMs === null ? STALL_MS : 0
-    return new Client(this.#origin, {
-      pipelining: 1,
-      keepAliveTimeout: KEEP_ALIVE_MS,
-      headersTimeout: stall,
-      bodyTimeout: stall,
-      connect: { timeout: CONNECT_MS, ...(this.#ca === null ? {} : { ca: this.#ca }) },
-    })
+    this.connections.close()
   }
 
   /** The path to send for a path that starts with a bucket. */
@@ -146,13 +141,24 @@ export class S3Endpoint implements OperationHost {
     return this.#base + path
   }
 
-  headersFor({ method, path, query, extra = null }: S3Request): string[] {
-    return this.#signer.sign(method, path, query, extra)
+  targetOf({ path, query }: Pick<HttpRequest, 'path' | 'query'>): string {
+    const own = this.authorizer.query
+    if (own === undefined) return query === '' ? path : `${path}?${query}`
+    return query === '' ? `${path}?${own}` : `${path}?${query}&${own}`
+  }
+
+  headersFor(request: HttpRequest): string[] {
+    const { headers = NO_HEADERS, call, creates = false } = request
+    const ofOp = call?.options?.headers
+    if (ofOp === undefined && this.#options.headers.length === 0) return this.authorizer.headersFor(request, headers)
+    const wanted = [...this.#options.headers, ...Object.entries(ofOp ?? {})].filter(
+      ([name]) => creates || !OF_OBJECTS.test(name),
+    )
+    return this.authorizer.headersFor(request, [...new Map([...wanted, ...headers])])
   }
 
   redact(text: string): string {
-    const { accessKeyId, secretAccessKey, sessionToken } = this.#credentials
-    const secrets = [secretAccessKey, accessKeyId, sessionToken ?? '']
+    const { secrets } = this.authorizer
     return secrets.reduce((rest, secret) => (secret === '' ? rest : rest.replaceAll(secret, '***')), text)
   }
 
@@ -170,9 +176,17 @@ export class S3Endpoint implements OperationHost {
   }
 }
 
-function drop(client: Client): void {
-  // If it has failed already, there is nothing left to do.
-  client.destroy().catch(() => {})
+/** Null if no file was named. Throws IoError BAD_URI. */
+function readCertificates({ caFile: file }: Access, origin: string): string | null {
+  if (file === null || !origin.startsWith('https:')) return null
+  try {
+    return readFileSync(file, 'utf8')
+  } catch (error) {
+    throw new IoError(
+      'BAD_URI',
+      `Cannot read the certificates that AWS_CA_BUNDLE or ca_bundle names: ${messageOf(error)}`,
+    )
+  }
 }
 
 function cancelled(): IoError {

@@ -1,7 +1,7 @@
 /** Explains failed requests, with stable codes. Pure. */
 
 import { codeOf, IoError, type IoErrorCode, messageOf } from '../../shared/errors.ts'
-import { parseFault, type S3Fault } from './xml.ts'
+import { type Fault, parseFault } from './xml.ts'
 
 const MESSAGE_CHARS_MAX = 200
 
@@ -16,11 +16,22 @@ const INSUFFICIENT_STORAGE = 507
 
 /** What to do about the most common errors. */
 const HINTS: Readonly<Record<string, string>> = {
-  NoSuchBucket: 'create the bucket, or correct its name',
+  NoSuchBucket: 'create the bucket, or correct its name; create_bucket: true in the plan creates it',
+  ContainerNotFound: 'create the container, or correct its name; create_bucket: true in the plan creates it',
+  AuthenticationFailed: "check the account's key or the SAS token, and this machine's clock",
   InvalidAccessKeyId: 'check the access key',
   SignatureDoesNotMatch: 'check the secret key',
   RequestTimeTooSkewed: "set this machine's clock",
   ExpiredToken: 'get new credentials: the session token has expired',
+}
+
+const MISSING_BUCKETS = new Map([
+  ['NoSuchBucket', 'the bucket does not exist'],
+  ['ContainerNotFound', 'the container does not exist'],
+])
+
+export function isMissingObject(status: number, code: string): boolean {
+  return status === 404 && !MISSING_BUCKETS.has(code)
 }
 
 export interface FailedAnswer {
@@ -32,15 +43,15 @@ export interface FailedAnswer {
 /** `redact`: removes credentials from the server's message. */
 export function answerError(answer: FailedAnswer, redact: (text: string) => string): IoError {
   const { status, text } = answer
-  const fault = text === '' ? null : parseFault(text)
-  const code = fault?.code ?? ''
+  const fault = parseFault(text, answer.headers)
+  const { code } = fault
   const what = code === '' ? `${status}` : `${status} ${code}`
   const isElsewhere = (status >= 300 && status < 400) || code === 'AuthorizationHeaderMalformed'
   const hint = isElsewhere ? whereToAsk(answer, fault) : HINTS[code]
   const advice = hint === undefined ? '' : `: ${hint}`
-  const words = clean(redact(fault?.message ?? ''))
+  const words = clean(redact(fault.message))
   if (status === 404) {
-    const thing = code === 'NoSuchBucket' ? 'the bucket does not exist' : 'does not exist'
+    const thing = MISSING_BUCKETS.get(code) ?? 'does not exist'
     return new IoError('NOT_FOUND', `${thing} (${what})${advice}`)
   }
   const kind = kindOf(status, code)
@@ -49,10 +60,10 @@ export function answerError(answer: FailedAnswer, redact: (text: string) => stri
 }
 
 /** The region may also be part of the host that the answer names, such as `bucket.s3.eu-west-3.amazonaws.com`. */
-function whereToAsk({ headers }: FailedAnswer, fault: S3Fault | null): string {
-  const host = URL.parse(String(headers.location))?.host ?? fault?.host ?? ''
+function whereToAsk({ headers }: FailedAnswer, fault: Fault): string {
+  const host = URL.parse(String(headers.location))?.host ?? fault.host
   const inHost = /(?:^|\.)s3[.-]([a-z]+-[a-z-]+-\d+)\./.exec(host)?.[1]
-  const region = [headers['x-amz-bucket-region'], fault?.region, inHost].find((name) =>
+  const region = [headers['x-amz-bucket-region'], fault.region, inHost].find((name) =>
     /^[\w-]{1,40}$/.test(`${name ?? ''}`),
   )
   if (region !== undefined) return `use the region ${region} (AWS_REGION) and its endpoint`

@@ -13,6 +13,13 @@ export type Checksum = (typeof CHECKSUMS)[number]
 /** Name and value. */
 export type Header = readonly [name: string, value: string]
 
+/** The headers that have a value. */
+export function withValues(headers: Readonly<Record<string, string | undefined>>): Header[] {
+  return Object.entries(headers).flatMap(([name, value]) =>
+    value === undefined || value === '' ? [] : [[name, value] as const],
+  )
+}
+
 /** Chunks between two turns of the event loop, which other lanes wait for. */
 const CHUNKS_AT_ONCE = { md5: 4, crc32: 64 } as const
 

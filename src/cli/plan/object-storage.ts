@@ -1,0 +1,126 @@
+/** The keys about requests to object storage. */
+
+import { z } from 'zod'
+import type { OpOptions, StoreOptions } from '../../io/mod.ts'
+import { count, flag, oneOf, size, text } from './schema-values.ts'
+import type { Path } from './schema-walk.ts'
+import type { PlanSource } from './source.ts'
+
+const entriesMax = 50
+const partBytesMin = 5 * 2 ** 20
+
+/** The client sets these itself. Some would lead a request to objects that a node doesn't allow, or put a secret into the results. */
+const reserved =
+  /^(host|authorization|connection|keep-alive|upgrade|expect|transfer-encoding|content-(length|md5|range)|(x-\w+-)?(date|range|version))$|-(copy|rename)-source|-override$|^x-http-method|^x-amz-(checksum-crc32|checksum-algorithm|content-sha256|security-token)$|-(customer|encryption)-key$/i
+
+const ascii = (what: string) =>
+  text(what, 2048).refine((value) => /^[ -~]*$/.test(value), 'must have only ASCII characters')
+const isFew = (entries: object): boolean => Object.keys(entries).length <= entriesMax
+const tooMany = `must have at most ${entriesMax} entries`
+
+const headerName = z
+  .string()
+  .regex(/^[\w-]{1,200}$/, 'must be the name of a header, such as x-amz-meta-team')
+  .refine((name) => !reserved.test(name), 'must not be a header that Paceline sets itself, or that contains a key')
+
+/** Of the plan, and of single ops. */
+export const requestKeys = {
+  part_size: size(1).optional().describe('Object storage: upload larger objects in parts of this size.'),
+  part_concurrency: count(1, 256)
+    .optional()
+    .describe('Parts of one upload that are sent at the same time. Default: 1.'),
+  storage_class: ascii('a storage class')
+    .optional()
+    .describe('Storage class of new objects; on Azure, their access tier.'),
+  tags: z
+    .record(z.string().min(1).max(128), text('a text', 256))
+    .refine(isFew, tooMany)
+    .optional()
+    .describe('Tags of new objects, and those that the operation tag sets (S3, Azure).'),
+  headers: z
+    .record(headerName, ascii('a text'))
+    .refine(isFew, tooMany)
+    .optional()
+    .describe('More HTTP headers for requests to object storage.'),
+}
+
+export const storeKeys = {
+  ...requestKeys,
+  credentials: z
+    .array(text('the name of a profile', 200))
+    .min(1)
+    .max(1000)
+    .optional()
+    .describe('Profiles in ~/.aws of each agent. The lanes use them in turn.'),
+  addressing: oneOf(['path', 'virtual_host'])
+    .optional()
+    .describe('S3: whether the bucket is in the path or in the host name. Default: as the profile says, or path.'),
+  create_bucket: flag().prefault(false).describe('Create missing buckets and containers. A cleanup leaves them.'),
+  versioning: flag().prefault(false).describe('Buckets that create_bucket creates keep old versions (S3, Google).'),
+  encryption: oneOf(['sse-s3', 'sse-kms', 'sse-c'])
+    .optional()
+    .describe('S3: server-side encryption. For sse-c, agents read the key from PACELINE_SSE_C_KEY.'),
+  kms_key_id: ascii('the ID of a key').optional().describe("The key for sse-kms. Default: the server's own."),
+}
+
+/** Undefined if nothing has a value. */
+function defined<T extends object>(values: T): T | undefined {
+  const entries = Object.entries(values).filter(([, value]) => value !== undefined)
+  return entries.length === 0 ? undefined : (Object.fromEntries(entries) as T)
+}
+
+/** Says which of these keys do nothing, because the plan has no storage that uses them. */
+function noteOthers(source: PlanSource, path: Path, keys: readonly string[], schemes: readonly string[]): void {
+  if (schemes.some((scheme) => source.mentions(scheme))) return
+  for (const key of keys)
+    if (source.has([...path, key])) source.notice([...path, key], `has no effect: it is for ${schemes.join(', ')}`)
+}
+
+export function opOptionsOf(
+  source: PlanSource,
+  written: z.output<z.ZodObject<typeof requestKeys>>,
+  path: Path,
+): OpOptions | undefined {
+  const { part_size, part_concurrency, storage_class, tags, headers } = written
+  if ((part_size ?? partBytesMin) < partBytesMin && (source.mentions('s3://') || source.mentions('gs://'))) {
+    source.problem(
+      [...path, 'part_size'],
+      `must be at least 5MiB: ${source.mentions('s3://') ? 'S3' : 'Google'} accepts no smaller parts`,
+    )
+  }
+  if (part_concurrency !== undefined && !source.mentions('part_size')) {
+    source.notice([...path, 'part_concurrency'], 'only affects very large objects: add part_size')
+  }
+  noteOthers(source, path, ['storage_class', 'headers'], ['s3://', 'az://', 'gs://'])
+  noteOthers(source, path, ['tags'], ['s3://', 'az://'])
+  const entries = headers && Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value.trim()])
+  return defined({
+    partConcurrency: part_concurrency,
+    storageClass: storage_class?.trim(),
+    tags,
+    headers: entries && Object.fromEntries(entries),
+  })
+}
+
+export function storeOptionsOf(
+  source: PlanSource,
+  written: z.output<z.ZodObject<typeof storeKeys>> & Pick<StoreOptions, 'checksum'>,
+): StoreOptions | undefined {
+  const { credentials, addressing, create_bucket, versioning, encryption, kms_key_id, part_size, checksum } = written
+  if (kms_key_id !== undefined && encryption !== 'sse-kms') source.problem(['kms_key_id'], 'needs encryption: sse-kms')
+  if (versioning && !create_bucket)
+    source.problem(['versioning'], 'needs create_bucket: true; existing buckets stay as they are')
+  noteOthers(source, [], ['credentials', 'addressing', 'versioning'], ['s3://', 'gs://'])
+  noteOthers(source, [], ['encryption'], ['s3://'])
+  const createBucket = !create_bucket ? undefined : versioning ? 'versioned' : 'plain'
+  return defined<StoreOptions>({
+    ...opOptionsOf(source, written, []),
+    credentials,
+    addressing,
+    createBucket,
+    encryption,
+    kmsKeyId: kms_key_id,
+    partBytes: part_size,
+    checksum,
+  })
+}

@@ -1,0 +1,69 @@
+/** Chooses objects for the ops that only object storage has. */
+
+import { laneTag } from '../shared/collections.ts'
+import { patternsOf } from '../shared/glob.ts'
+import type { WorkloadOp } from '../shared/types.ts'
+import type { Operation } from '../stores/operation.ts'
+import { ObjectRef, type Store } from '../stores/types.ts'
+import type { Chooser } from './choosers.ts'
+import type { LaneContext } from './lane.ts'
+
+/** Fills in the objects of an operation, and returns their store. Null if there are none. */
+export type Choose = (op: Operation) => Store | null
+
+/** Null for ops that need one object after another. `laneNumber`: for new names. */
+export function specialChoice(
+  spec: WorkloadOp,
+  chooser: Chooser,
+  lane: LaneContext,
+  laneNumber: number,
+): Choose | null {
+  if (spec.op === 'copy') return copies(spec, chooser, lane, laneNumber)
+  if (spec.batch !== undefined) return batches(spec.batch, chooser)
+  return spec.versions === undefined ? null : repeated(spec.versions, chooser)
+}
+
+/** A copy gets the name that a put with the same path would, so that a cleanup finds it. */
+function copies(spec: WorkloadOp, chooser: Chooser, lane: LaneContext, laneNumber: number): Choose {
+  const places = patternsOf(spec).map(({ folder, prefix }) => ({ store: lane.openStore(folder), prefix }))
+  const tag = laneTag(lane.job.context, laneNumber)
+  let made = 0
+  return (op) => {
+    const from = chooser.next(op.ref)
+    if (from === null) return null
+    const to =
+      places.find(({ store: { base } }) => from.base.startsWith(base) || base.startsWith(from.base)) ?? places[0]
+    op.copy = to === undefined ? null : { store: to.store, name: to.prefix + tag + made++ }
+    return from
+  }
+}
+
+/** Only the last batch of each store is smaller than `size`. */
+function batches(size: number, chooser: Chooser): Choose {
+  const waiting = new Map<Store, string[]>()
+  const take = (op: Operation, store: Store): Store => {
+    op.paths = waiting.get(store) ?? []
+    waiting.delete(store)
+    return store
+  }
+  return (op) => {
+    for (let store = chooser.next(op.ref); store !== null; store = chooser.next(op.ref)) {
+      const paths = waiting.get(store) ?? []
+      waiting.set(store, paths)
+      if (paths.push(op.ref.dir + op.ref.file) === size) return take(op, store)
+    }
+    const [rest] = waiting.keys()
+    return rest === undefined || chooser.refills === true ? null : take(op, rest)
+  }
+}
+
+function repeated(times: number, chooser: Chooser): Choose {
+  const ref = new ObjectRef()
+  let store: Store | null = null
+  let done = 0
+  return (op) => {
+    if (done++ % times === 0) store = chooser.next(ref)
+    op.ref.copy(ref)
+    return store
+  }
+}

@@ -1,0 +1,58 @@
+/** `gs://`: Google Cloud Storage. HMAC keys use its XML API through the S3 client, and accounts use its JSON API. */
+
+import type { Access } from '../http/endpoint.ts'
+import { checkEndpoint } from '../http/keys.ts'
+import type { Choice, Server, Service } from '../http/service.ts'
+import { Variables } from '../http/variables.ts'
+import { findCredentials } from '../s3/credentials.ts'
+import { service as s3 } from '../s3/mod.ts'
+import type { S3Settings } from '../s3/settings.ts'
+import { findGoogleCredentials, type Token } from './credentials.ts'
+import { JsonStore } from './store.ts'
+
+type GoogleSettings = S3Settings | (Token & Access & { readonly endpoint: string })
+
+function serverFor({ endpoint }: Choice): Server {
+  const env = new Variables(process.env)
+  const named =
+    endpoint ?? env.get('GCS_ENDPOINT_URL') ?? env.get('STORAGE_EMULATOR_HOST')?.replace(/^(?!\w+:\/\/)/, 'http://')
+  return { url: checkEndpoint(named ?? 'https://storage.googleapis.com'), isImplied: named === undefined }
+}
+
+export const service: Service<GoogleSettings> = {
+  serverOf: (_uri, choice) => serverFor(choice),
+  async read(choice) {
+    const { profile, options } = choice
+    const common = {
+      endpoint: serverFor(choice).url,
+      attempts: 4,
+      backoffMs: 1000,
+      throttledBackoffMs: 1000,
+      caFile: null,
+    }
+    const found = await (profile === null
+      ? findGoogleCredentials(new Variables(process.env))
+      : findCredentials(process.env, profile))
+    if ('token' in found) return { ...common, ...found }
+    // Google refuses the checksums of AWS.
+    const checksum = options.checksum === 'md5' ? 'md5' : 'none'
+    const isVirtual = options.addressing === 'virtual_host'
+    return {
+      ...common,
+      credentials: found,
+      expiresAt: found.expiresAt,
+      region: 'auto',
+      checksum,
+      isVirtual,
+      isAws: false,
+      customerKey: null,
+    }
+  },
+  urlOf: (uri, settings) => ('token' in settings ? settings.endpoint : s3.urlOf(uri, settings)),
+  authorizer(uri, settings) {
+    if (!('token' in settings)) return s3.authorizer(uri, settings)
+    const own = settings.token === '' ? [] : ['authorization', `Bearer ${settings.token}`]
+    return { secrets: [settings.token], headersFor: ({ extra }, more) => own.concat(extra ?? [], ...more) }
+  },
+  open: (parts, settings) => ('token' in settings ? new JsonStore(parts, settings.project) : s3.open(parts, settings)),
+}

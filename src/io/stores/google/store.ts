@@ -1,0 +1,179 @@
+/** The requests of Google's JSON API. */
+
+import { z } from 'zod'
+import { IoError } from '../../shared/errors.ts'
+import { deleteInBatch } from '../http/batch.ts'
+import type { Header } from '../http/checksum.ts'
+import { encodePart, queryOf } from '../http/keys.ts'
+import type { BodyStream, HttpRequest } from '../http/operation.ts'
+import { sendParts, type Upload } from '../http/parts.ts'
+import { type Failures, HttpStore, type Listing, type StoreParts } from '../http/store.ts'
+import { Pages, parse } from '../http/xml.ts'
+import { parsePlace } from '../s3/place.ts'
+import type { Call, ObjectRef } from '../types.ts'
+
+const CHUNKS = {
+  wholeMax: 5 * 2 ** 30,
+  usual: 16 * 2 ** 20,
+  smallest: 1,
+  unit: 256 * 1024,
+  countMax: Number.POSITIVE_INFINITY,
+}
+/** The status of an upload that waits for more. */
+const INCOMPLETE = 308
+
+const object = z.object({ size: z.coerce.number().default(0) })
+const page = z.object({
+  items: z.array(z.object({ name: z.string() })).nullish(),
+  nextPageToken: z.string().default(''),
+})
+const rewrite = z.object({ done: z.boolean(), rewriteToken: z.string().default('') })
+
+function post(value: unknown): Pick<HttpRequest, 'method' | 'headers' | 'body'> {
+  return { method: 'POST', headers: [['content-type', 'application/json']], body: Buffer.from(JSON.stringify(value)) }
+}
+
+export class JsonStore extends HttpStore {
+  readonly #project: string
+  readonly #uploadPath: string
+
+  constructor(parts: StoreParts, project: string) {
+    const { bucket, prefix } = parsePlace(parts.base)
+    const root = parts.endpoint.pathOf(`/storage/v1/b/${bucket}/o/`)
+    const checksum = parts.options.checksum === 'md5' ? 'md5' : 'none'
+    super(parts, {
+      bucket,
+      prefix,
+      root,
+      checksum,
+      parts: CHUNKS,
+      batchMax: 100,
+      readHeaders: [],
+      getQuery: 'alt=media',
+    })
+    this.#project = project
+    this.#uploadPath = parts.endpoint.pathOf(`/upload/storage/v1/b/${bucket}/o`)
+  }
+
+  async #ask<T>(request: HttpRequest, schema: z.ZodType<T>): Promise<T> {
+    const { text } = await this.endpoint.request({ ...request, wantsText: true })
+    const read = schema.safeParse(text.startsWith('{') ? parse(text) : null)
+    if (!read.success) throw new IoError('STORE_REFUSED', "the answer isn't one of Google's JSON API")
+    return read.data
+  }
+
+  protected override pathOf(name: string): string {
+    return this.layout.root + encodePart(this.keyOf(name))
+  }
+
+  protected headersToCreate(): Header[] {
+    return []
+  }
+
+  protected override putRequest(name: string, body: Buffer | BodyStream, md5: Header | null, call?: Call): HttpRequest {
+    const query = `name=${encodePart(this.keyOf(name))}&uploadType=media`
+    return {
+      method: 'POST',
+      path: this.#uploadPath,
+      query,
+      body,
+      extra: md5 && ['x-goog-hash', `md5=${md5[1]}`],
+      creates: true,
+      call,
+    }
+  }
+
+  /** A plain upload has no place for a storage class. */
+  protected override partSize(size: number, wanted: number | null, call?: Call): number | null {
+    return super.partSize(size, wanted) ?? (this.optionsOf(call).storageClass === undefined ? null : Math.max(1, size))
+  }
+
+  /** A resumable upload, whose chunks must arrive in order. */
+  protected async upload(name: string, upload: Upload): Promise<void> {
+    const { size, partBytes, deadline, call } = upload
+    const common = { path: this.#uploadPath, deadline, call }
+    const about = { name: this.keyOf(name), storageClass: this.optionsOf(call).storageClass }
+    const begun = await this.endpoint.request({
+      ...common,
+      ...post(about),
+      query: 'uploadType=resumable',
+      creates: true,
+    })
+    // Only its query: the token must not go to another host.
+    const query = URL.parse(String(begun.headers.location))?.search.slice(1)
+    if (query === undefined) throw new IoError('STORE_REFUSED', 'the answer has no upload ID')
+    await sendParts({ ...upload, concurrency: 1, checksum: 'none' }, ({ index, body }) => {
+      const end = index * partBytes + body.length
+      const extra = ['content-range', `bytes ${size === 0 ? '*' : `${index * partBytes}-${end - 1}`}/${size}`] as const
+      const tolerates = (status: number): boolean => status === INCOMPLETE && end < size
+      return this.endpoint.request({ ...common, method: 'PUT', query, body, extra, tolerates })
+    })
+  }
+
+  override async stat(ref: ObjectRef, call?: Call): Promise<number> {
+    return (await this.#ask({ method: 'GET', path: this.pathOf(ref.dir + ref.file), query: '', call }, object)).size
+  }
+
+  async copy(from: this, ref: ObjectRef, name: string, call?: Call): Promise<void> {
+    const path = `${from.pathOf(ref.dir + ref.file)}/rewriteTo/b/${this.layout.bucket}/o/${encodePart(this.keyOf(name))}`
+    const request = {
+      ...post({ storageClass: this.optionsOf(call).storageClass }),
+      path,
+      deadline: this.endpoint.deadline(),
+      call,
+    }
+    for (let state = { done: false, rewriteToken: '' }; !state.done; ) {
+      state = await this.#ask({ ...request, query: queryOf({ rewriteToken: state.rewriteToken }) }, rewrite)
+    }
+  }
+
+  tag(): Promise<void> {
+    throw new IoError('BAD_WORK', 'objects at Google have no tags')
+  }
+
+  protected removeBatch(names: readonly string[], call?: Call): Promise<Failures> {
+    const batch = { path: this.endpoint.pathOf('/batch/storage/v1'), query: '', call }
+    return deleteInBatch(
+      this.endpoint,
+      batch,
+      names.map((name) => [name, this.deleteRequest(name)]),
+    )
+  }
+
+  protected async *pages({
+    prefix,
+    hasVersions,
+    entriesMax,
+    deadline,
+    call,
+  }: Listing): AsyncIterable<readonly string[]> {
+    const pages = new Pages()
+    const wanted = {
+      fields: 'items(name),nextPageToken',
+      maxResults: `${entriesMax}`,
+      prefix,
+      versions: hasVersions ? 'true' : '',
+    }
+    for (let pageToken = ''; ; pages.pass(pageToken)) {
+      const query = queryOf({ ...wanted, pageToken })
+      const { items, nextPageToken } = await this.#ask(
+        { method: 'GET', path: this.layout.root.slice(0, -1), query, deadline, call },
+        page,
+      )
+      yield (items ?? []).map(({ name }) => name)
+      if (nextPageToken === '') return
+      pageToken = nextPageToken
+    }
+  }
+
+  async createBucket(): Promise<void> {
+    const bucket = { name: this.layout.bucket, versioning: { enabled: this.options.createBucket === 'versioned' } }
+    const path = this.endpoint.pathOf('/storage/v1/b')
+    await this.endpoint.request({
+      ...post(bucket),
+      path,
+      query: queryOf({ project: this.#project }),
+      tolerates: (status) => status === 409,
+    })
+  }
+}

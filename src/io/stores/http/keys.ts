@@ -1,0 +1,39 @@
+/** Writes and checks the parts of URLs. Pure. */
+
+import { IoError } from '../../shared/errors.ts'
+
+const PLAIN = /^[A-Za-z0-9_.~/-]*$/
+
+/** Percent-encodes everything except slashes and unreserved characters, as signatures need it. */
+export function encodeKey(key: string): string {
+  return PLAIN.test(key) ? key : key.split('/').map(encodePart).join('/')
+}
+
+/** Encodes slashes too. */
+export function encodePart(text: string): string {
+  return encodeURIComponent(text).replace(/[!'()*]/g, (c) => `%${c.charCodeAt(0).toString(16).toUpperCase()}`)
+}
+
+/** A proxy on the way to the storage may resolve `..` in a path, so refuse it. `path` starts with a slash. Throws IoError NOT_ALLOWED. */
+export function checkPath(path: string): string {
+  if (path.includes('/.') && /\/\.\.?(?:\/|$)/.test(path)) {
+    throw new IoError('NOT_ALLOWED', `A key may not have parts named "." or "..": ${path}`)
+  }
+  return path
+}
+
+/** Leaves out empty values unless it `keepsEmpty`; null is a key without a value. For signatures, keys must be sorted. */
+export function queryOf(values: Readonly<Record<string, string | null>>, keepsEmpty = false): string {
+  const entries = Object.entries(values).filter(([, value]) => keepsEmpty || value !== '')
+  return entries.map(([key, value]) => `${encodePart(key)}=${encodePart(value ?? '')}`).join('&')
+}
+
+/** Removes slashes at the end. Throws IoError BAD_URI. */
+export function checkEndpoint(text: string): string {
+  const url = URL.canParse(text) ? new URL(text) : null
+  const plain = url !== null && url.username === '' && url.password === '' && url.search === '' && url.hash === ''
+  if (url === null || !plain || !/^https?:$/.test(url.protocol)) {
+    throw new IoError('BAD_URI', 'Cannot use the endpoint: it must be a URL such as http://127.0.0.1:9000')
+  }
+  return url.href.replace(/\/+$/, '')
+}

@@ -1,0 +1,33 @@
+/** What one kind of object storage adds to the code that all of them share. */
+
+import type { StoreOptions } from '../../shared/types.ts'
+import type { Access, Authorizer } from './endpoint.ts'
+import type { HttpStore, StoreParts } from './store.ts'
+
+/** What the user has chosen. The rest comes from the environment. */
+export interface Choice {
+  /** From the command line. */
+  readonly endpoint: string | null
+  /** One of the plan's `credentials`. */
+  readonly profile: string | null
+  readonly options: StoreOptions
+}
+
+export interface Server {
+  /** Maybe with a path, without a slash at its end. */
+  readonly url: string
+  /** Nobody has named an endpoint, so it is the cloud's own. */
+  readonly isImplied: boolean
+}
+
+/** All functions may throw IoError BAD_URI or NO_CREDENTIALS. */
+export interface Service<A extends Access = Access> {
+  /** Needs no credentials. */
+  serverOf(uri: string, choice: Choice): Server
+  /** Finds credentials and settings. Is called again before they expire. */
+  read(choice: Choice): Promise<A>
+  /** Where requests for this URI go. */
+  urlOf(uri: string, access: A): string
+  authorizer(uri: string, access: A): Authorizer
+  open(parts: StoreParts, access: A): HttpStore
+}
