@@ -69,6 +69,8 @@ const chapters: readonly Chapter[] = [
     text: 'For all operations together. The same keys can be below the name of an operation: `expect: { put: { p99_below: 10ms } }`.',
   },
   { title: '## multi_endpoint', steps: ['multi_endpoint'] },
+  { title: '## tags', steps: ['tags'], text: 'Names and values: see [Object storage](object-storage.md#keys).' },
+  { title: '## headers', steps: ['headers'], text: 'Names and values: see [Object storage](object-storage.md#keys).' },
   { title: '## error_handling', steps: ['error_handling'] },
   { title: '## perf_log', steps: ['perf_log'] },
   { title: '## distributed', steps: ['distributed'] },

@@ -74,7 +74,7 @@ const allowOnly = allow('only use storage with this prefix; may be repeated (def
 const endpoint = optional(
   'URL',
   url,
-  'S3 endpoint for targets that name no host (default: from the AWS environment and ~/.aws)',
+  'server for s3://, az:// and gs:// targets (default: from the environment and ~/.aws)',
 )
 const lingering = 'keep serving --http this long after the plan, and as long as a page is open'
 const pages = {

@@ -54,8 +54,8 @@ export function describeFlag([key, type]: [string, z.ZodType]) {
 export const peerName = z.string().regex(plainName.pattern, `must be ${plainName.words}`)
 export const path = z.string().max(4096, 'is too long')
 export const uriPrefix = path.regex(
-  /^(\/|(file|direct):\/\/\/|s3:\/\/|null:\/\/)/,
-  'must be a full path, file:///path, direct:///path, s3://bucket/prefix or null://',
+  /^(\/|(file|direct):\/\/\/|(s3|az|gs):\/\/|null:\/\/)/,
+  'must be a full path, file:///path, direct:///path, s3://bucket/prefix, az://account/container, gs://bucket or null://',
 )
 export const url = z.url({ protocol: /^https?$/, error: 'must be a URL such as http://127.0.0.1:9000' }).max(4096)
 export const address = z

@@ -1,6 +1,6 @@
 /** Prints what a user should know before a plan starts. */
 
-import { impliedAws } from '../../io/mod.ts'
+import { impliedClouds } from '../../io/mod.ts'
 import { describePlan, type Plan } from '../plan/mod.ts'
 import { printable } from '../shared/width.ts'
 
@@ -13,6 +13,7 @@ export function tellNotices(plan: Plan, agents: number | null, hostBytes: number
 
 /** `endpoint`: from the command line. For peers on this host, which have the same environment. */
 export async function tellAws(plan: Plan, endpoint: string | null): Promise<void> {
-  const url = await impliedAws(describePlan(plan).targets, endpoint)
-  if (url !== null) process.stderr.write(`note: S3 requests go to AWS (${url}). For another server, use --endpoint\n`)
+  for (const note of await impliedClouds(describePlan(plan).targets, endpoint, plan.store)) {
+    process.stderr.write(`note: ${note}. For another server, use --endpoint\n`)
+  }
 }

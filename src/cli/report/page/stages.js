@@ -4,6 +4,7 @@ import { answers } from './answers.js'
 import { folded, h, section } from './dom.js'
 import { bytes, count, latency, milliseconds, percent, rate, seconds } from './format.js'
 import { loadCurves } from './load-curves.js'
+import { requestTables } from './requests.js'
 import { outcomeBadge, resultsTable } from './results.js'
 import { sortableTable } from './table.js'
 
@@ -13,6 +14,7 @@ export function stagesSection() {
   const summary = answers()
   const results = resultsTable()
   const curves = loadCurves()
+  const requests = requestTables()
   const byOp = sortableTable('Results by stage and operation, all agents', OP_COLUMNS)
   const byAgent = sortableTable('Results by stage, agent and operation', AGENT_COLUMNS)
   const stages = sortableTable('Stages', STAGE_COLUMNS)
@@ -24,7 +26,16 @@ export function stagesSection() {
     folded('Run times, waits and policies', stages.element),
   )
   const waiting = h('p', { class: 'muted' }, 'No stage has finished yet.')
-  const element = section('results', 'Results', waiting, summary.element, results.element, curves.element, details)
+  const element = section(
+    'results',
+    'Results',
+    waiting,
+    summary.element,
+    results.element,
+    curves.element,
+    requests.element,
+    details,
+  )
   return {
     element,
     /** @param {ReportData} data */
@@ -34,6 +45,7 @@ export function stagesSection() {
       summary.update(data)
       results.update(data)
       curves.update(data)
+      requests.update(data)
       byOp.update(data.stages.flatMap((stage) => stage.ops.map((figures) => ({ stage, figures }))))
       byAgent.update(data.stages.flatMap((stage) => stage.agents.flatMap((agent) => agentRows(stage, agent))))
       stages.update(data.stages)
