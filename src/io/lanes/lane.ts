@@ -6,6 +6,7 @@ import { codeOf, type IoErrorCode } from '../shared/errors.ts'
 import type { Random } from '../shared/random.ts'
 import { takenAtOnce } from '../shared/shares.ts'
 import type { OpName } from '../shared/types.ts'
+import { isRemote } from '../shared/uri.ts'
 import type { Operation } from '../stores/operation.ts'
 import type { ObjectRef, Store } from '../stores/types.ts'
 import { type Board, CONTROL, type Ended, HEAD, type Recorder } from './board.ts'
@@ -106,11 +107,15 @@ export function endLane({ recorder, control, timing }: LaneContext, at: number):
 }
 
 export function storesOf(lane: LaneContext): CollectionStores[] {
-  const { work, context } = lane.job
+  const { work, context, sources } = lane.job
+  const used = sources.flatMap((source) => (source.kind === 'collections' ? source.parts : []))
+  // A workload has no client for the services of prepared objects that it doesn't use.
+  const isUnused = (index: number): boolean => 'ops' in work && used.every((part) => part.collection !== index)
   return collectionsIn(work, context).map((collection, index) => ({
     collection,
     index,
-    stores: collection.bases.map((base) => lane.openStore(base)),
+    stores:
+      isUnused(index) && collection.bases.some(isRemote) ? [] : collection.bases.map((base) => lane.openStore(base)),
   }))
 }
 
