@@ -10,7 +10,7 @@ import { Signer } from '../../src/io/stores/s3/signer.ts'
 
 const [client = '', op = '', ...numbers] = process.argv.slice(2)
 const [bytes = 4096, objects = 1000, seconds = 3, lanes = 32] = numbers.map(Number)
-const base = process.env.BENCH_BASE ?? ''
+const base = (process.env.BENCH_BASE ?? '').replace('s3://', client === 'azure' ? 'az://bench/' : 's3://')
 const endpoint = process.env.AWS_ENDPOINT_URL ?? ''
 const [bucket = '', ...prefix] = base.slice('s3://'.length).split('/')
 
@@ -199,7 +199,7 @@ async function runStage(
 }
 
 async function measure(): Promise<Figures | null> {
-  if (client === 'paceline') return await measureEngine()
+  if (client === 'paceline' || client === 'azure') return await measureEngine()
   if (client === 'aws4+undici') return await measureLoops(aws4OverUndici())
   if (client === 'signer+dispatch') return await measureLoops(signerOverDispatch())
   if (client === 'aws-sdk') return await measureLoops(await awsSdk())
@@ -209,7 +209,7 @@ async function measure(): Promise<Figures | null> {
   await runStage(
     client === 'cleanup'
       ? { ...shared, ...cleanup }
-      : { ...shared, ...prepare, strategy: 'sequential', postDelayMs: 0 },
+      : { ...shared, ...prepare, strategy: 'sequential', postDelayMs: 0, store: { createBucket: 'plain' } },
   )
   return null
 }

@@ -1,16 +1,19 @@
 /**
- * Compares S3 clients, each in its own process, against a minimal server on loopback or a real one.
+ * Compares S3 clients, each in its own process, against a minimal server on loopback, MinIO if it is on the PATH, or any
+ * other server. On the minimal one, the client `azure` is Paceline with az://.
  *
  *   npm run bench:s3 -- [--seconds 3] [--repeat 3] [--lanes 32] [--only paceline] [--on node,deno]
- *                       [--endpoint URL --bucket NAME]
+ *                       [--loads put] [--servers minimal,minio] [--endpoint URL --bucket NAME]
  *
- * With --endpoint, credentials come from the usual AWS variables. The bucket must exist, and everything below its
+ * With --endpoint, credentials come from the usual AWS variables. A missing bucket is created, and everything below its
  * `paceline-bench/` is created and deleted. For each load it prints the median operations per second with their range,
  * the CPU time per operation of the client's process, and how both compare with the best other client.
  */
 
-import { type ChildProcess, execFile, spawn } from 'node:child_process'
+import { execFile, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
 import { parseArgs, promisify } from 'node:util'
@@ -22,8 +25,10 @@ const { values } = parseArgs({
     seconds: { type: 'string', default: '3' },
     repeat: { type: 'string', default: '3' },
     lanes: { type: 'string', default: '32' },
-    only: { type: 'string', default: 'paceline,signer+dispatch,aws4+undici,aws-sdk' },
+    only: { type: 'string', default: 'paceline,azure,signer+dispatch,aws4+undici,aws-sdk' },
     on: { type: 'string', default: 'node,deno' },
+    loads: { type: 'string', default: '' },
+    servers: { type: 'string', default: spawnSync('minio', ['--version']).status === 0 ? 'minimal,minio' : 'minimal' },
     endpoint: { type: 'string' },
     bucket: { type: 'string', default: 'paceline-bench' },
   },
@@ -42,37 +47,63 @@ type Environment = Record<string, string>
 const folder = import.meta.dirname
 const deno = path.join(folder, '../../node_modules/.bin/deno')
 
-async function main(): Promise<void> {
-  const clients = values.only.split(',')
-  for (const load of LOADS) {
-    const target = await startTarget(load)
+const KEYS = {
+  AWS_ACCESS_KEY_ID: 'nobody',
+  AWS_SECRET_ACCESS_KEY: 'nothing-secret',
+  AWS_REGION: 'us-east-1',
+  AZURE_STORAGE_CONNECTION_STRING: 'AccountName=bench;AccountKey=bm90aGluZw==',
+}
+
+interface Target {
+  readonly env: Environment
+  stop(): unknown
+}
+
+async function measureOn(server: string): Promise<void> {
+  console.log(`server: ${server}`)
+  const clients = values.only.split(',').filter((client) => client !== 'azure' || server === 'minimal')
+  for (const load of LOADS.filter(({ name }) => name.includes(values.loads))) {
+    const target = await startTarget(server, load)
+    const env = { ...target.env, BENCH_BASE: `s3://${values.bucket}/paceline-bench/${load.bytes}/` }
     try {
-      await runLoad('node', 'prepare', load, target.env)
-      for (const runtime of values.on.split(','))
-        print(runtime, load, await compare(runtime, clients, load, target.env))
-      // The built-in server stores nothing and has no listings.
-      if (values.endpoint !== undefined) await runLoad('node', 'cleanup', load, target.env)
+      if (server !== 'minimal') await runLoad('node', 'prepare', load, env)
+      for (const runtime of values.on.split(',')) print(runtime, load, await compare(runtime, clients, load, env))
+      if (values.endpoint !== undefined) await runLoad('node', 'cleanup', load, env)
     } finally {
-      target.server?.kill()
+      await target.stop()
     }
   }
 }
 
-async function startTarget(load: Load): Promise<{ env: Environment; server?: ChildProcess }> {
-  const base = `s3://${values.bucket}/paceline-bench/${load.bytes}/`
-  if (values.endpoint !== undefined) return { env: { BENCH_BASE: base, AWS_ENDPOINT_URL: values.endpoint } }
+async function startTarget(name: string, load: Load): Promise<Target> {
+  if (values.endpoint !== undefined) return { env: { AWS_ENDPOINT_URL: values.endpoint }, stop: () => {} }
+  if (name === 'minio') return await startMinio()
+  if (name !== 'minimal') throw new Error(`--servers: ${name} is neither minimal nor minio`)
   const server = spawn(process.execPath, [path.join(folder, 'server.ts'), String(load.bytes)], {
     stdio: ['ignore', 'pipe', 'inherit'],
   })
   const [port] = await once(createInterface(server.stdout), 'line')
-  const env = {
-    BENCH_BASE: base,
-    AWS_ENDPOINT_URL: `http://127.0.0.1:${port}`,
-    AWS_ACCESS_KEY_ID: 'nobody',
-    AWS_SECRET_ACCESS_KEY: 'nothing',
-    AWS_REGION: 'us-east-1',
+  return { env: { ...KEYS, AWS_ENDPOINT_URL: `http://127.0.0.1:${port}` }, stop: () => server.kill() }
+}
+
+async function startMinio(): Promise<Target> {
+  const cwd = mkdtempSync(path.join(tmpdir(), 'paceline-minio-'))
+  const own = {
+    MINIO_ROOT_USER: KEYS.AWS_ACCESS_KEY_ID,
+    MINIO_ROOT_PASSWORD: KEYS.AWS_SECRET_ACCESS_KEY,
+    MINIO_UPDATE: 'off',
+    MINIO_BROWSER: 'off',
   }
-  return { env, server }
+  const server = spawn('sh', ['-c', 'exec minio server data --address 127.0.0.1:0 --certs-dir certs 2>&1'], {
+    cwd,
+    env: { ...process.env, ...own },
+  })
+  const ended = once(server, 'exit').then(() => rmSync(cwd, { recursive: true }))
+  const url = await new Promise<string>((resolve, reject) => {
+    createInterface(server.stdout).on('line', (line) => line.startsWith('API:') && resolve(line.split(' ')[1] ?? ''))
+    void ended.then(() => reject(new Error('MinIO did not start')))
+  })
+  return { env: { ...KEYS, AWS_ENDPOINT_URL: url }, stop: () => server.kill('SIGKILL') && ended }
 }
 
 /** Clients take turns, so that changes in the machine's speed affect all of them. */
@@ -121,7 +152,14 @@ function print(runtime: string, load: Load, measured: ReadonlyMap<string, readon
     )
   }
   const own = medians.find(({ client }) => client === 'paceline')
-  const others = medians.filter((one) => one !== own)
+  const others = medians.filter((one) => one !== own && one.client !== 'azure')
+  const azure = medians.find(({ client }) => client === 'azure')
+  if (own !== undefined && azure !== undefined) {
+    const ofS3 = azure.rates.map((rate, turn) => rate / (own.rates[turn] ?? Number.NaN))
+    console.log(
+      `${runtime.padEnd(5)} ${load.name.padEnd(10)} azure / paceline: ${median(ofS3).toFixed(2)} ${rangeOf(ofS3, 2)}`,
+    )
+  }
   if (own === undefined || others.length === 0) return
   const best = others.reduce((one, other) => (other.ops > one.ops ? other : one))
   const shares = own.rates.map((rate, turn) => rate / (best.rates[turn] ?? Number.NaN))
@@ -134,4 +172,4 @@ function rangeOf(numbers: readonly number[], digits: number): string {
   return `(${Math.min(...numbers).toFixed(digits)}-${Math.max(...numbers).toFixed(digits)})`
 }
 
-await main()
+for (const server of (values.endpoint ?? values.servers).split(',')) await measureOn(server)
