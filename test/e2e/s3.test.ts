@@ -7,6 +7,7 @@ import path from 'node:path'
 import { zstdDecompressSync } from 'node:zlib'
 import { startFauxqs } from 'fauxqs'
 import { afterAll, describe, expect, it } from 'vitest'
+import { renderTable } from '../../src/cli/report/table.ts'
 import { hasDeno } from './cluster.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/e2e', '../..')
@@ -86,6 +87,10 @@ describe.each(RUNTIMES)('paceline run on %s, on s3://', (name, command) => {
     const [dir = ''] = await readdir(out)
     const summary = JSON.parse(await readFile(path.join(out, dir, 'summary.json'), 'utf8'))
     expect(summary.status).toBe('completed')
+    expect(summary.stages[2].firstByte).toContainEqual(
+      expect.objectContaining({ op: 'get', p99Us: expect.any(Number) }),
+    )
+    expect(renderTable(summary)).toMatch(/time to first byte\n +get: mean \d/)
     const opLog = await readFile(path.join(out, dir, 'agents/agent-1/op_log.tsv.zst'))
     expect(zstdDecompressSync(opLog).toString()).toMatch(
       `\tGET\tagent-1\t1\t4096\ts3://${BUCKET}\t${BUCKET}/data/prepared-`,

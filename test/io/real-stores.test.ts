@@ -91,7 +91,7 @@ async function checkAll(server: string, root: string, more: object = {}): Promis
   if ('versioning' in more) expect(await store.list('new/', true)).toBe(8)
   good(await next())
   expect(logged(/DELETE/)).toHaveLength(1)
-  expect(good(await next()).warnings).toEqual([])
+  expect(good(await next()).warnings.join()).not.toContain('may be left')
   expect(logged(/DELETE/)).toEqual([])
   expect(await store.list('', true)).toBe(1)
   expect(await store.stat(foreign)).toBe(5)

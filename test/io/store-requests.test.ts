@@ -4,7 +4,7 @@ import dns from 'node:dns'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer, type ServerResponse } from 'node:http'
 import { createServer as createSecureServer } from 'node:https'
-import { zstdDecompressSync } from 'node:zlib'
+import { crc32, zstdDecompressSync } from 'node:zlib'
 import { beforeEach, expect, it, vi } from 'vitest'
 import { describePlan, parsePlan } from '../../src/cli/plan/mod.ts'
 import {
@@ -156,6 +156,32 @@ it("needs --allow to replace the tags of objects that aren't the plan's", async 
   const engine = startEngine(allowPlan(resolveContainment([], false), [base]))
   expect((await runStage(engine, operations([op('tag', `${base}*`)], 1))).code).toBe('NOT_ALLOWED')
   expect(requests).toEqual([])
+})
+
+it.each([target, 'null://a/'])(
+  'a workload on %s needs nothing for objects that are prepared elsewhere',
+  async (uri) => {
+    const { endpoint } = await startPlain()
+    const keys = { target: uri, prepare: { ensure_objects: [{ base_uri: 'az://account/other/', count: 1 }] } }
+    expect((await stepThrough(endpoint, keys, [doing('put', 1, { op: 'put', size: 1 })])()).reason).toBe('')
+  },
+)
+
+it("lanes that share memory don't change each other's bodies while a slow server reads them", async () => {
+  await startPlain()
+  const server = createServer((request, response) => {
+    let crc = 0
+    request.on('data', (data: Buffer) => {
+      crc = crc32(data, crc)
+      request.pause()
+      setTimeout(() => request.resume(), 1)
+    })
+    const wanted = Buffer.from(`${request.headers['x-amz-checksum-crc32']}`, 'base64').readUInt32BE()
+    request.on('end', () => response.writeHead(crc === wanted ? 200 : 400).end())
+  })
+  const stages = [doing('put', 8, { op: 'put', size: 6 * 2 ** 20 + 5000 })]
+  const result = await stepThrough(`http://127.0.0.1:${await listen(server)}`, { target, concurrency: 4 }, stages)()
+  expect(countOf(result, 'put')).toMatchObject({ count: 8, errors: 0 })
 })
 
 /** Returns a function that sends one request. All names have these addresses, in a changing order. */

@@ -195,7 +195,7 @@ export class ContentPool {
 
 /** The pools of a thread, by DataSpec. Most stages need only one. They share their memory. */
 export class ContentPools {
-  readonly #pools = new Map<string, ContentPool>()
+  readonly #pools = new Map<number, ContentPool>()
   readonly #fill: Fill
   readonly #chunk = Buffer.alloc(CHUNK_BYTES)
 
@@ -205,7 +205,7 @@ export class ContentPools {
 
   for(spec: DataSpec): ContentPool {
     const { copies, filled } = formOf(spec)
-    const key = `${copies} ${filled}`
+    const key = copies * (PAGE_BYTES + 1) + filled
     let pool = this.#pools.get(key)
     if (pool === undefined) {
       pool = new ContentPool(spec, this.#fill, this.#chunk)

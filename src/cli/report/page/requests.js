@@ -63,6 +63,7 @@ export function requestTables() {
   const byEndpoint = sortableTable('Results by endpoint', ENDPOINTS)
   const firstBytes = sortableTable('Time to first byte', FIRST_BYTES)
   const element = h('div')
+  for (const table of [byEndpoint, firstBytes]) table.element.style.marginTop = '1rem'
   return {
     element,
     /** @param {ReportData} data */

@@ -32,7 +32,8 @@ export function checksumOf(kind: Checksum, content: Content, data: Buffer): Head
   if (kind === 'none') return null
   if (kind === 'md5') return md5Of(data)
   const whole = data.length - (data.length % PAGE_BYTES)
-  return crcHeader(crc32(data.subarray(whole), content.crcOfPages(0, whole, 0)))
+  const crc = content.crcOfPages(0, whole, 0)
+  return crcHeader(whole === data.length ? crc : crc32(data.subarray(whole), crc))
 }
 
 /** For a body that is sent in chunks: `length` bytes of `content` from `offset`. */
@@ -58,8 +59,9 @@ export async function checksumOfPart(
   return md5 === null ? crcHeader(crc) : ['content-md5', md5.digest('base64')]
 }
 
+const crcBytes = Buffer.alloc(4)
+
 function crcHeader(crc: number): Header {
-  const bytes = Buffer.alloc(4)
-  bytes.writeUInt32BE(crc)
-  return ['x-amz-checksum-crc32', bytes.toString('base64')]
+  crcBytes.writeUInt32BE(crc)
+  return ['x-amz-checksum-crc32', crcBytes.toString('base64')]
 }

@@ -40,7 +40,7 @@ export interface HttpRequest {
 /** A body that doesn't fit into one buffer. Each attempt calls `open`. */
 export interface BodyStream {
   readonly length: number
-  open(): AsyncIterable<Buffer>
+  open(): Iterable<Buffer>
 }
 
 export interface HttpResponse {

@@ -1,12 +1,16 @@
 /** Cuts a large object into parts, and sends several of them at a time. */
 
+import { getDefaultHighWaterMark } from 'node:stream'
 import type { Content } from '../../shared/content.ts'
 import { IoError } from '../../shared/errors.ts'
-import { CHUNK_BYTES } from '../../shared/limits.ts'
+import { PAGE_BYTES } from '../../shared/limits.ts'
 import type { Call } from '../types.ts'
 import type { BodyBuffers } from './buffers.ts'
 import { type Checksum, checksumOfPart, type Header } from './checksum.ts'
 import type { BodyStream } from './operation.ts'
+
+/** Larger bodies are made in chunks of this size while they are sent, so that the data is still in the CPU's cache. */
+export const SENT_BYTES = 256 * 1024
 
 /** The rules of a service. Sizes are in bytes. */
 export interface PartRules {
@@ -53,25 +57,23 @@ export interface Part {
 
 /** Returns the results in the order of the parts. After an error, it waits for the parts under way, and starts no others. */
 export async function sendParts<T>(upload: Upload, send: (part: Part) => Promise<T>): Promise<T[]> {
-  const { size, partBytes, content, buffers, call } = upload
+  const { size, partBytes, content } = upload
   const count = Math.max(1, Math.ceil(size / partBytes))
   const results: T[] = []
   const errors: unknown[] = []
   let next = 0
   const work = async (): Promise<void> => {
-    const buffer = buffers.take(CHUNK_BYTES)
     try {
       while (next < count && errors.length === 0) {
         const index = next++
         const offset = index * partBytes
         const length = Math.min(partBytes, size - offset)
         const checksum = await checksumOfPart(upload.checksum, content, offset, length)
-        results[index] = await send({ index, body: bodyOf(content, offset, length, buffer, call), checksum })
+        results[index] = await send({ index, body: bodyOf(upload, offset, length), checksum })
       }
     } catch (error) {
       errors.push(error)
     }
-    buffers.giveBack(buffer)
   }
   await Promise.all(Array.from({ length: Math.min(count, upload.concurrency) }, work))
   if (errors.length > 0) throw errors[0]
@@ -79,15 +81,19 @@ export async function sendParts<T>(upload: Upload, send: (part: Part) => Promise
 }
 
 /** `length` bytes of an object from `offset`, which is a multiple of a page. */
-function bodyOf(content: Content, offset: number, length: number, buffer: Buffer, call?: Call): BodyStream {
+function bodyOf({ content, buffers, call }: Upload, offset: number, length: number): BodyStream {
   return {
     length,
-    async *open() {
-      for (let at = 0; at < length; at += CHUNK_BYTES) {
-        const chunk = content.slice(offset + at, Math.min(CHUNK_BYTES, length - at), buffer)
+    *open() {
+      for (let at = 0; at < length; at += SENT_BYTES) {
+        const size = Math.min(SENT_BYTES, length - at)
+        // The client only waits until a chunk is sent if it fills the socket's buffer. The memory of a smaller one can't be used again.
+        const isAwaited = size >= getDefaultHighWaterMark(false)
+        const buffer = isAwaited ? buffers.take(size) : Buffer.allocUnsafeSlow(size + PAGE_BYTES)
+        const chunk = content.slice(offset + at, size, buffer)
         if (call !== undefined) call.sentAt = performance.now()
-        // The client asks for the next chunk after this one was sent, because a chunk is larger than a socket's buffer.
         yield chunk
+        if (isAwaited) buffers.giveBack(buffer)
       }
     },
   }

@@ -12,7 +12,7 @@ import type { Endpoint } from './endpoint.ts'
 import { isMissingObject } from './faults.ts'
 import { checkPath, encodeKey } from './keys.ts'
 import { type BodyStream, type HttpRequest, sizeIn } from './operation.ts'
-import { type PartRules, partSize, sendParts, type Upload } from './parts.ts'
+import { type PartRules, partSize, SENT_BYTES, sendParts, type Upload } from './parts.ts'
 
 export interface StoreParts {
   readonly base: string
@@ -165,7 +165,7 @@ export abstract class HttpStore implements ObjectStore {
     const { checksum } = this.layout
     const buffers = this.#buffers
     const part = this.partSize(size, partBytes ?? this.options.partBytes ?? null, call)
-    if (part !== null || size > CHUNK_BYTES) {
+    if (part !== null || size > SENT_BYTES) {
       const concurrency = this.optionsOf(call).partConcurrency ?? 1
       const upload = {
         size,
