@@ -127,6 +127,11 @@ distributed:
     expect(local[2]).toBe('3 agents × 4 lanes on 1 host')
   })
 
+  it.each(['300 KiB', '10 MiB', '1.5 MiB', '100 B'])('writes %s with all its digits', (size) => {
+    const yaml = `target: null://\nprepare: { ensure_objects: [{ count: 1, size: ${size} }] }`
+    expect(testedOf(parsePlan(yaml), { agents: ['a'], hosts: 1, storage: [] })).toContain(`1 × ${size}`)
+  })
+
   it('names what the sections of a fio job do', () => {
     const job = '[global]\nbs=8k\n[a]\nrw=randread\niodepth=${DEPTH}\n[b]\nstonewall\nrw=write\nbs=1m'
     const stages = `[{ order: 1, type: fio, env: { DEPTH: 16 }, job: ${JSON.stringify(job)} }]`

@@ -83,9 +83,7 @@ function rangesOf(loads: readonly ExecuteWork[]): string[] {
 }
 
 function bytesText(bytes: number): string {
-  return formatBytes(bytes)
-    .replace(/\.?0+ /, ' ')
-    .replace(/^ /, '0 ')
+  return formatBytes(bytes).replace(/\.0+ |(\.\d*?)0+ /, '$1 ')
 }
 
 function sizeOf(agents: number, hosts: number, loads: readonly ExecuteWork[]): string {
