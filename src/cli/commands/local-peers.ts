@@ -34,6 +34,8 @@ const END_MS = 4000
 const LEAVE_MS = 6000
 /** Most of a peer's standard error that is shown. */
 const STDERR_CHARS_MAX = 4000
+/** Time for a peer on a busy machine to write the results of a long plan. */
+const WRITE_RESULTS_MS = 60_000
 const POLL_MS = 100
 /** Nodes without readers end sooner. */
 const LINGER_TOLD_MS = 3000
@@ -105,13 +107,15 @@ export class LocalPeers {
   async linger(stop: Promise<unknown>, onOpen: () => void): Promise<'ended' | 'stopped'> {
     const [first] = this.#peers
     if (first === undefined) return 'ended'
-    const giveUpAt = performance.now() + END_MS
-    while (!isFinished(await readFile(this.logOf(first.name), 'utf8'))) {
-      // A peer that had no part in a plan has nothing to show.
-      if (first.process.exitCode !== null || performance.now() > giveUpAt) return 'ended'
-      await sleep(POLL_MS)
-    }
     const over = Promise.race([first.ended.then(() => 'ended' as const), stop.then(() => 'stopped' as const)])
+    const since = performance.now()
+    const hasLogged = async (event: string) =>
+      (await readFile(this.logOf(first.name), 'utf8')).includes(`"event":"${event}"`)
+    while (!(await hasLogged('run.finished'))) {
+      // A peer that had no part in a plan has nothing to show.
+      const limitMs = (await hasLogged('plan.accepted')) ? WRITE_RESULTS_MS : END_MS
+      if (performance.now() - since > limitMs || (await atMost(POLL_MS, over)) !== 'late') return 'ended'
+    }
     if ((await atMost(LINGER_TOLD_MS, over)) === 'late') onOpen()
     return await over
   }
@@ -205,10 +209,6 @@ async function makeScratch(folder: string): Promise<void> {
 
 const listening = z.object({ event: z.literal('node.listening'), http: z.string() })
 const warning = z.object({ event: z.literal('node.warning'), code: z.string(), message: z.string() })
-
-function isFinished(log: string): boolean {
-  return log.includes('"event":"run.finished"')
-}
 
 /** Null until the log contains the address of the live view. The last line may be incomplete. */
 function addressIn(log: string): string | null {
