@@ -12,8 +12,9 @@ const validate = new Ajv2020().compile(schema)
 const examples = readdirSync(path.join(root, 'examples')).filter((name) => name.endsWith('.yaml'))
 
 it('has an ID, and a validator with its default settings has no warning about it', () => {
-  using warn = vi.spyOn(console, 'warn')
-  expect(new Ajv2020().addSchema(schema).validate('urn:paceline:plan', { duration: [] })).toBe(false)
+  const warn = vi.fn()
+  const ajv = new Ajv2020({ logger: { log: warn, warn, error: warn } })
+  expect(ajv.addSchema(schema).validate('urn:paceline:plan', { duration: [] })).toBe(false)
   expect(warn).not.toHaveBeenCalled()
 })
 

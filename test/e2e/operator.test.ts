@@ -126,7 +126,7 @@ it('status shows every peer, and abort ends the plan on all of them', async () =
 it('abort reports how the plan ended', async () => {
   await using cluster = await Cluster.of(['a', 'b'])
   const submit = await cluster.submit(
-    "target: null:///x/\nduration: 30s\nworkload: [{ op: put, path: 'a/', size: 4KiB }]\n",
+    "target: null:///x/\nduration: 1h\nio_rate: { iops: 100 }\nworkload: [{ op: put, path: 'a/', size: 4KiB }]\n",
   )
   await cluster.until('a stage runs', () => cluster.of('stage.started').some(({ sequence }) => sequence === 2))
   const abort = cluster.command(['abort', '--run-id', cluster.runId, '--no-mdns', '--reason', 'enough'])
