@@ -33,7 +33,7 @@ export const figuresSchema = z.object({
   maxUs: number.describe('highest latency, µs'),
 })
 
-const times = z.strictObject({ meanUs: number, p50Us: number, p90Us: number, p99Us: number, maxUs: number })
+const times = z.object({ meanUs: number, p50Us: number, p90Us: number, p99Us: number, maxUs: number })
 
 const spread = z.object({ median: number, lowest: number, highest: number })
 
@@ -159,7 +159,7 @@ export const stageSchema = z.object({
     .default([])
     .describe('operations and their latencies (µs) by endpoint, if the plan has several'),
   firstByte: z
-    .array(z.strictObject({ op: z.string().max(20), ...times.shape }))
+    .array(z.object({ op: z.string().max(20), ...times.shape }))
     .default([])
     .describe('time to first byte of gets and puts on object storage, µs'),
   failures: z.array(failures).default([]).describe('operations that failed, with the most frequent reasons'),

@@ -121,16 +121,14 @@ const stageResult = z.object({
   output: text(OUTPUT_BYTES_MAX),
   exitCode: z.number().int().nullable(),
   checkpoint: z
-    .strictObject({
+    .object({
       op: z.enum(['put', 'get']),
       ranks: count,
-      slowest: z.strictObject({ rank: count, seconds: amount }).nullable(),
+      slowest: z.object({ rank: count, seconds: amount }).nullable(),
     })
     .exactOptional(),
-  accelerators: z.strictObject({ count, busy: share, needed: part }).exactOptional(),
-  kvCache: z
-    .strictObject({ requests: count, blocks: count, memoryHits: count, histogram: text(1_000_000) })
-    .exactOptional(),
+  accelerators: z.object({ count, busy: share, needed: part }).exactOptional(),
+  kvCache: z.object({ requests: count, blocks: count, memoryHits: count, histogram: text(1_000_000) }).exactOptional(),
   fioJson: text(RESULT_JSON_BYTES_MAX).exactOptional(),
 })
 
