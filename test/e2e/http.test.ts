@@ -64,7 +64,7 @@ describe.each(runtimes)('%s: metrics', (runtime) => {
     expect((await submit.ended).code).toBe(0)
     await cluster.until('a has finished', () => cluster.of('run.finished', 'a').length > 0)
 
-    const text = await metricsOf(url, OPENMETRICS, '?agents=all&stages=all')
+    const text = await metricsOf(url, OPENMETRICS, '?agents=all')
     const { stages } = await cluster.summary('a')
     for (const { sequence, name, agents } of stages as Stage[]) {
       for (const { name: agent, ops } of agents) {
@@ -90,7 +90,6 @@ describe.each(runtimes)('%s: metrics', (runtime) => {
     for (const accept of ['*/*', 'text/plain']) {
       const plain = await metricsOf(url, accept)
       expect(plain).toContain('# TYPE paceline_operations_total counter\n')
-      expect(plain).not.toMatch(/^paceline_stage_/m)
       passesPromtool(plain)
       passesPromtool(await metricsOf(url, accept, '?stages=all'))
     }
@@ -107,6 +106,18 @@ function sumOf(texts: readonly string[], metric: string, by = ''): Record<string
   }
   return sums
 }
+
+it('a long plan has its last five stages in the metrics, and all on request', async () => {
+  await using cluster = await Cluster.of(['a'], { args: ['--http', '127.0.0.1:0'] })
+  const url = await urlOf(cluster, 'a')
+  await (await cluster.submit('target: null://x/\nduration: 10ms\nrepeat: 6\nworkload: [{ op: put, size: 1 }]\n')).ended
+  await cluster.until('a has finished', () => cluster.of('run.finished').length > 0)
+  const stagesIn = async (query: string) =>
+    Object.keys(sumOf([await metricsOf(url, OPENMETRICS, query)], 'paceline_stage_duration_seconds', 'sequence')).join(
+      '',
+    )
+  expect([await stagesIn(''), await stagesIn('?stages=all')]).toEqual(['34567', '1234567'])
+})
 
 it('sums over all nodes are right, and so are agent states after a death and after the end', async () => {
   const names = ['a', 'b', 'c']

@@ -18,6 +18,8 @@ const WAIT_BOUNDS_SECONDS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 12.5, 62.5, 312
 const STAGE_ROWS_MAX = 10_000
 /** Stages with a histogram in the usual answer. The ones before the running stage stay, so that a scrape sees their end. */
 const RECENT_STAGES = 3
+/** Finished stages with results in the usual answer: all of a short plan. */
+const FINISHED_STAGES = 5
 
 export interface MetricsOptions {
   readonly mesh: Mesh
@@ -168,7 +170,11 @@ export class Metrics {
     const watched = watch.plan
     if (watched === null) return
     this.#fillPlan(watched, scope)
-    if (stages === 'all') this.#fillStages(watched.results().summary(watched.end()), isChosen)
+    const summary = watched.results().summary(watched.end())
+    this.#fillStages(
+      stages === 'all' ? summary : { ...summary, stages: summary.stages.slice(-FINISHED_STAGES) },
+      isChosen,
+    )
     if (watched.plan.uid !== this.#uid) return
     this.#fillLatencies(watched, this.#work.latencies(isChosen, stages === 'all' ? Infinity : RECENT_STAGES, now))
   }
