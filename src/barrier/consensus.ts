@@ -16,6 +16,7 @@ import type { Message } from './messages.ts'
 import type { Ballot, PeerId } from './plans.ts'
 import { majorityOf } from './policy.ts'
 import { hasAccepted } from './recall.ts'
+import { hopMs, isPresent, keepSpreading, newSpread, onHolder, stallsAt } from './spreading.ts'
 import type { LeaderState, PeerState, PlanState } from './state.ts'
 import type { Step } from './step.ts'
 
@@ -56,8 +57,27 @@ export function propose(step: Step, decision: Decision, carriedFrom: Ballot | nu
   if (decision.kind !== 'start') acceptOwn(step, plan, lead, decision)
   const hold = (peer: PeerId) => carriedFrom !== null && hasAccepted(plan, lead, peer, carriedFrom)
   const lacking = plan.members.flatMap(({ peer }) => (hold(peer) ? [] : [peer]))
-  step.sendEach(lacking, { type: 'propose', ballot: lead.ballot, decision })
-  for (const { peer } of plan.members) if (hold(peer)) remind(step, peer)
+  const holders = plan.members.map(({ peer }) => peer).filter(hold)
+  lead.spread = newSpread(step, plan, decision, holders)
+  if (lead.spread === null) step.sendEach(lacking, { type: 'propose', ballot: lead.ballot, decision })
+  for (const peer of holders) remind(step, peer)
+}
+
+/** Leader: true while members pass the proposal on. Those that it didn't reach are then reminded, and ask the leader for it. */
+function awaitsSpread(step: Step, plan: PlanState, lead: LeaderState): boolean {
+  const { spread } = lead
+  if (spread === null || spread.isOver) return false
+  if (keepSpreading(step, plan, lead, spread)) return true
+  spread.isOver = true
+  lead.repeatAt = step.now + lead.repeatMs
+  for (const member of plan.members) if (isPresent(step, plan, member)) remind(step, member.peer)
+  return false
+}
+
+/** Leader: when to do something about members that haven't accepted the open proposal. */
+export function proposalWakeAt({ proposal, spread, repeatAt }: LeaderState): number | null {
+  if (proposal === null) return null
+  return spread === null || spread.isOver ? repeatAt : stallsAt(spread)
 }
 
 /** Leader: announces and applies the proposal once a quorum has accepted it. True if it did. */
@@ -66,6 +86,8 @@ export function decideIfChosen(step: Step): boolean {
   const { lead } = state
   const plan = openPlan(state)
   if (lead === null || plan === null || lead.proposal === null) return false
+  // A member can't start without the value, so an earlier announcement would split the start.
+  if (awaitsSpread(step, plan, lead)) return false
   const { proposal } = lead
   const members = plan.members.map((member) => member.peer)
   if (mayAcceptStart(step, plan, lead, proposal)) acceptOwn(step, plan, lead, proposal)
@@ -117,6 +139,7 @@ export function tickProposal(step: Step): void {
   const { lead } = state
   const plan = openPlan(state)
   if (lead === null || plan === null || lead.proposal === null || now < lead.repeatAt) return
+  if (lead.spread?.isOver === false) return
   lead.repeatMs = Math.min(2 * lead.repeatMs, limits.repeatIntervalsMax * heartbeatSpec(state).heartbeatIntervalMs)
   lead.repeatAt = now + lead.repeatMs
   for (const { peer } of plan.members) remind(step, peer)
@@ -172,7 +195,9 @@ export function onAccept(step: Step, from: PeerId, message: Of<'accept'>): void 
   const plan = openPlan(state)
   if (plan === null || !samePlan(plan.ref, message.plan) || message.sequence !== plan.openSequence) return
   if (lead.proposal === null || !isMember(state, plan.members, from)) return
+  if (lead.accepts.has(from)) return
   lead.accepts.add(from)
+  onHolder(step, lead, from)
 }
 
 export function onCatchup(step: Step, from: PeerId, message: Of<'catchup'>): void {
@@ -211,16 +236,18 @@ export function onRefuse(step: Step, known: PeerState, message: Of<'refuse'>): v
 
 /**
  * Leader: a new start time if the decision's own has passed, or will pass before every member hears of it, because members
- * prepared slowly or the leader changed. The value itself must not change, so the time is announced beside it. It uses the
+ * prepared slowly, passed it on, or the leader changed. The value itself must not change, so the time is announced beside it. It uses the
  * clock of the leader that made the decision, because all members have measured that one.
  */
 function freshStart(step: Step, lead: LeaderState, decision: Decision): number | null {
   const own = sameBallot(decision.ballot, lead.ballot)
-  if (decision.kind === 'abort' || (own && decision.kind === 'release')) return null
+  if (decision.kind === 'abort' || (own && decision.kind === 'release' && lead.spread === null)) return null
   const offset = offsetTo(step, decision.ballot.peer)
   if (offset === null) return null
   const carriedMs = decision.kind === 'start' ? limits.startLeadMaxMs : limits.startLeadUnknownMs
-  const leadMs = own ? limits.startLeadArmedMs : carriedMs
+  const directMs = own ? limits.startLeadArmedMs : carriedMs
+  // The announcement is small, so it takes less time than a copy did.
+  const leadMs = lead.spread === null ? directMs : Math.min(limits.startLeadMaxMs, carriedMs + hopMs(lead.spread))
   const startAt = step.now + offset + leadMs
   return startAt > decision.startAt ? startAt : null
 }

@@ -54,7 +54,7 @@ import { electorate, isMember, nameOf, openPlan, samePlan, stageAt } from './mem
 import type { Message } from './messages.ts'
 import { bestSample } from './offset.ts'
 import type { Ballot, Member, PeerId } from './plans.ts'
-import { onDecided, onDecision, onPropose, onRemind } from './proposals.ts'
+import { onDecided, onDecision, onPass, onPropose, onRelay, onRemind } from './proposals.ts'
 import { type CoreState, initialState, type PeerState } from './state.ts'
 import { Step } from './step.ts'
 import {
@@ -211,6 +211,10 @@ function dispatch(step: Step, known: PeerState, message: Message): void {
       return onPropose(step, from, message)
     case 'remind':
       return onRemind(step, from, message)
+    case 'pass':
+      return onPass(step, from, message)
+    case 'relay':
+      return onRelay(step, from, message)
     case 'accept':
       return onAccept(step, from, message)
     case 'refuse':

@@ -262,6 +262,7 @@ export function offsetTo(step: Step, peer: string): number | null {
 function resetLead(step: Step): void {
   const { lead } = step.state
   if (lead === null) return
+  lead.spread = null
   lead.proposal = null
   lead.recall = null
   lead.accepts = new Set()

@@ -6,7 +6,7 @@
 import { assert } from './assert.ts'
 import { compareBallots, sameBallot, showBallot } from './ballot.ts'
 import { askDecisions } from './catchup.ts'
-import { loseLeader, pingPeer, placeInLine, promise, sawTerm, scheduleElection, stepDown } from './following.ts'
+import { isFirstInLine, loseLeader, pingPeer, promise, sawTerm, scheduleElection, stepDown } from './following.ts'
 import { faultOf } from './invariants.ts'
 import { limits } from './limits.ts'
 import { recheckMembers } from './liveness.ts'
@@ -162,7 +162,7 @@ export function onHandover(step: Step, from: PeerId, message: Of<'handover'>): v
 export function awaitGreeting({ state, now, dice }: Step): void {
   const isFresh = state.leader === null && state.promised.term === 0 && state.campaign === null
   if (!isFresh || state.electionAt === null) return
-  const turnMs = placeInLine(state) === 0 ? 0 : limits.meetingTurnMs
+  const turnMs = isFirstInLine(state) ? 0 : limits.meetingTurnMs
   const crowdMs = Math.min(limits.meetingEachMs * state.peers.size, limits.meetingCrowdMaxMs)
   const meetingMs = (limits.meetingMs + crowdMs) * (1 + dice / 2) + turnMs
   const at = Math.min(now + meetingMs, state.leaderlessSince + limits.meetingMaxMs)
@@ -221,6 +221,7 @@ function newLeader(ballot: Ballot, promises: LeaderState['promises'], now: numbe
     promises,
     recall: null,
     proposal: null,
+    spread: null,
     proposalOf: ballot,
     proposedAt: now,
     proposedSequence: -1,

@@ -64,8 +64,17 @@ export function scheduleElection(step: Step, headStartMs = 0): void {
 }
 
 /** How many connected voters come before this peer. All peers use the same order. */
-export function placeInLine(state: CoreState): number {
+function placeInLine(state: CoreState): number {
   return electorate(state).filter((peer) => peer < state.self.peer && state.peers.get(peer)?.connected).length
+}
+
+/** Asked for each peer that is met, so it stops at the first one that comes before this peer. */
+export function isFirstInLine(state: CoreState): boolean {
+  if (openPlan(state) !== null) return placeInLine(state) === 0
+  for (const [peer, { connected, verdict }] of state.peers) {
+    if (connected && verdict !== 'left' && peer < state.self.peer) return false
+  }
+  return true
 }
 
 /** Tells the sender of an outdated ballot which one this peer has promised. */

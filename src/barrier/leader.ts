@@ -10,6 +10,7 @@ import {
   decideIfChosen,
   hasPromises,
   needsEverybody,
+  proposalWakeAt,
   propose,
   tickProposal,
 } from './consensus.ts'
@@ -21,6 +22,7 @@ import { limits } from './limits.ts'
 import { countPresent, lateFrom } from './liveness.ts'
 import { heartbeatSpec, isAlive, isMember, nameOf, openPlan, silenceMs, stageAt } from './membership.ts'
 import type { ReadinessDigest } from './messages.ts'
+import { someOf } from './names.ts'
 import { bestKnownClock } from './offset.ts'
 import type { Member, PeerId, StageSpec } from './plans.ts'
 import { firstReady, judge, majorityOf, type Standing } from './policy.ts'
@@ -71,7 +73,7 @@ export function leaderWakeAt(step: Step): number | null {
   const { lead } = step.state
   if (lead === null) return null
   let wakeAt = lead.heartbeatAt
-  const repeatAt = lead.proposal === null ? null : lead.repeatAt
+  const repeatAt = proposalWakeAt(lead)
   const recallAt = lead.recall?.until ?? null
   for (const at of [lead.digestAt, lead.recheckAt, repeatAt, recallAt, lead.gathering?.deadlineAt ?? null]) {
     if (at !== null && at < wakeAt) wakeAt = at
@@ -82,7 +84,8 @@ export function leaderWakeAt(step: Step): number | null {
 /** Readiness changed: schedule a digest that also covers the next changes. */
 export function digestSoon(step: Step): void {
   const { lead } = step.state
-  if (lead !== null) lead.digestAt ??= step.now + limits.digestDelayMs
+  const crowdMs = (step.state.plan?.members.length ?? 0) * limits.digestDelayEachMs
+  if (lead !== null) lead.digestAt ??= step.now + Math.max(limits.digestDelayMs, crowdMs)
 }
 
 /** Announces this leader at once: to all members after an election, and to each newcomer. */
@@ -269,7 +272,7 @@ function giveUpStart(step: Step, plan: PlanState, lead: LeaderState): boolean {
 function startAbortReason(step: Step, plan: PlanState): string {
   if (plan.abortReason !== null) return plan.abortReason
   const refusals = [...plan.refusals].map(([peer, reason]) => `${nameOf(step.state, peer)}: ${reason}`)
-  return refusals.length > 0 ? refusals.join(', ') : 'not every wanted peer took part'
+  return refusals.length > 0 ? someOf(refusals) : 'not every wanted peer took part'
 }
 
 /** Idle leader: proposes the start as soon as the requested peers are present. */

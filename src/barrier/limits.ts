@@ -10,6 +10,20 @@ export const limits = {
   reportsCharsMax: 28 * 1024 * 1024,
   /** The payload of a ready that is sent along with a vote. */
   promisedReadyCharsMax: 64 * 1024,
+  /** The leader sends a proposal up to this size to every member itself: that is faster than passing it on. */
+  directCharsMax: 48 * 1024,
+  /** Roughly what a member's ID and name add to a proposal. */
+  memberChars: 300,
+  /** Copies of a larger proposal that each member sends. */
+  spreadCopies: 2,
+  /** If no copy arrives for this long, plus the time for its size at this rate, other members send it. */
+  spreadPatienceMs: 250,
+  spreadCharsPerMs: 125_000,
+  /** After this many copies for one member, or this many waits in vain, members ask the leader itself. */
+  spreadTriesMax: 2,
+  spreadStallsMax: 3,
+  /** Members that get the leader's own report at once: the first in line to replace it. */
+  successors: 7,
   planCharsMax: 1024 * 1024,
   membersMax: 4096,
   stagesMax: 1000,
@@ -51,6 +65,8 @@ export const limits = {
   starvedPatience: 8,
   /** Readiness changes within this time are gossiped together, as each gossip costs every peer several signed messages. */
   digestDelayMs: 250,
+  /** With many members the time is this per member. Each heartbeat has a digest anyway. */
+  digestDelayEachMs: 20,
   /**
    * Time between the proposal of a decision and the start that it announces. It covers members that learn of the decision
    * late, because of garbage collection or a busy CPU, say. The first start uses the maximum.

@@ -21,6 +21,7 @@ import {
   stageAt,
 } from './membership.ts'
 import type { Message } from './messages.ts'
+import { someOf } from './names.ts'
 import { addRelayed, addSample, bestSample, offsetSample } from './offset.ts'
 import type { Member, PeerId } from './plans.ts'
 import type { CoreState, PeerState, PlanState } from './state.ts'
@@ -160,7 +161,7 @@ export function keepReport(
   digestSoon(step)
 }
 
-/** Tells the leader that this peer is ready. A leader tells all members, who need its report if it dies. */
+/** Tells the leader that this peer is ready. A leader tells its successors, who need its report if it dies. */
 export function sendReady(step: Step): void {
   const { state } = step
   const plan = openPlan(state)
@@ -168,12 +169,16 @@ export function sendReady(step: Step): void {
   if (plan === null || note === null) return
   const message = { type: 'ready', plan: plan.ref, ...note } as const
   plan.reportedAt.set(note.sequence, step.now)
-  if (state.lead !== null) {
-    step.sendEach(
-      plan.members.map((member) => member.peer),
-      message,
-    )
-  } else if (state.leader !== null) step.send(state.leader.peer, message)
+  if (state.lead !== null) step.sendEach(successors(state, plan), message)
+  else if (state.leader !== null) step.send(state.leader.peer, message)
+}
+
+/** The members that stand first for election (`placeInLine`), and the one that a leader hands over to. */
+function successors(state: CoreState, plan: PlanState): PeerId[] {
+  const others = plan.members.filter(({ peer }) => peer !== state.self.peer)
+  if (others.length <= limits.successors) return others.map(({ peer }) => peer)
+  const present = others.filter((member) => absence(state, plan, member) === null).map(({ peer }) => peer)
+  return [...present.slice(0, 1), ...present.slice(1).sort()].slice(0, limits.successors)
 }
 
 /** Released sequences whose report by `peer` this peer holds and no decision has carried yet. */
@@ -326,7 +331,7 @@ function loseQuorum(step: Step): void {
   const stage = stageAt(plan, plan.position)
   const missing = missingMembers(state, plan)
   const members = plan.members.length
-  const why = missing.map(({ name, reason }) => `${name}: ${reason}`).join(', ')
+  const why = someOf(missing.map(({ name, reason }) => `${name}: ${reason}`))
   const reason =
     missing.length === 0
       ? `no majority of ${members} members answered`

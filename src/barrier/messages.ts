@@ -106,6 +106,16 @@ export type Message =
       readonly sequence: number
       readonly origin: Ballot
     }
+  /** Leader to a member that has accepted the value of `ballot`: send it to these members. */
+  | {
+      readonly type: 'pass'
+      readonly ballot: Ballot
+      readonly plan: PlanRef
+      readonly sequence: number
+      readonly to: readonly PeerId[]
+    }
+  /** A proposal that a member passes on. The receiver answers the leader, `ballot.peer`. */
+  | { readonly type: 'relay'; readonly ballot: Ballot; readonly decision: Decision }
   | { readonly type: 'accept'; readonly ballot: Ballot; readonly plan: PlanRef; readonly sequence: number }
   /** The sender isn't taking part in this plan (any more): it is busy, or the start is outdated. */
   | {

@@ -1,6 +1,7 @@
 /** Decides when a barrier may be released: a pure function of the members' states. */
 
 import type { Decision, Exclusion } from './decisions.ts'
+import { someOf } from './names.ts'
 import type { BarrierSpec, PeerId, Policy } from './plans.ts'
 
 export interface Standing {
@@ -137,7 +138,7 @@ function describe(excluded: readonly Exclusion[]): string {
     straggler: 'is not ready',
     unreachable: 'is not reachable',
   } as const
-  return excluded.map(({ name, reason }) => `${name} ${words[reason]}`).join(', ')
+  return someOf(excluded.map(({ name, reason }) => `${name} ${words[reason]}`))
 }
 
 function timedOut(spec: BarrierSpec, late: readonly Exclusion[]): string {

@@ -1,7 +1,7 @@
 /** How a member handles proposals and decisions. */
 
 import { beginArming, takeProposal } from './accepting.ts'
-import { compareBallots, sameBallot } from './ballot.ts'
+import { compareBallots, sameBallot, showBallot } from './ballot.ts'
 import { askDecisions, awaitDecision, giveDecisions, NOT_IN_PLAN, refuse } from './catchup.ts'
 import { applyDecision, bind } from './course.ts'
 import type { StartDecision } from './decisions.ts'
@@ -84,6 +84,46 @@ export function onRemind(step: Step, from: PeerId, message: Of<'remind'>): void 
   if (value !== null) onPropose(step, from, { type: 'propose', ballot, decision: value })
   else if (compareBallots(ballot, state.promised) < 0) rejectBallot(step, from, ballot, 'remind')
   else askDecisions(step, plan, from, sequence + 1)
+}
+
+/** Passes on a value that this peer has accepted. If it has moved on since, the leader asks somebody else. */
+export function onPass(step: Step, from: PeerId, { ballot, plan: ref, sequence, to }: Of<'pass'>): void {
+  const { state } = step
+  const plan = planFor(step, from, ref, 'pass')
+  if (plan === null) return
+  const decision = valueAt(plan, ballot)
+  if (ballot.peer !== from) step.reject('not_leader', from, 'pass', from, ballot.peer)
+  else if (sequence !== plan.openSequence)
+    step.reject('stale_sequence', from, 'pass', `${plan.openSequence}`, `${sequence}`)
+  else if (decision === null) step.reject('stale_term', from, 'pass', showBallot(state.promised), showBallot(ballot))
+  else {
+    const receivers = to.filter((peer) => isMember(state, plan.members, peer))
+    step.sendEach(receivers, { type: 'relay', ballot, decision })
+  }
+}
+
+/** Counts as a proposal of the leader itself. It may outlive that leader, and nobody should follow a dead one. */
+export function onRelay(step: Step, from: PeerId, { ballot, decision }: Of<'relay'>): void {
+  const { state } = step
+  const plan = planFor(step, from, decision.plan, 'relay')
+  if (plan === null) return
+  const isThere = state.peers.get(ballot.peer)?.connected === true && isMember(state, plan.members, ballot.peer)
+  const isDecided = plan.announced !== null && sameBallot(plan.announced.ballot, ballot)
+  if (isThere || isDecided) onPropose(step, ballot.peer, { type: 'propose', ballot, decision })
+  else step.reject('not_leader', from, 'relay', 'a proposal of a connected member', showBallot(ballot))
+}
+
+/** The open plan, if it is `ref` and the sender is one of its members. */
+function planFor(step: Step, from: PeerId, ref: PlanRef, type: 'pass' | 'relay'): PlanState | null {
+  const { state } = step
+  const plan = openPlan(state)
+  if (plan === null || !samePlan(plan.ref, ref)) {
+    step.reject(plan === null ? 'no_plan' : 'stale_plan', from, type, showPlan(plan?.ref ?? null), showPlan(ref))
+    return null
+  }
+  if (isMember(state, plan.members, from)) return plan
+  step.reject('not_member', from, type, `a member of sequence ${plan.openSequence}`, nameOf(state, from))
+  return null
 }
 
 /** The plan that `start` begins, joined now if necessary. Null if this peer refuses. */

@@ -139,6 +139,8 @@ const electionMessages = [
 const consensusMessages = [
   z.strictObject({ type: z.literal('propose'), ballot, decision }),
   z.strictObject({ type: z.literal('remind'), ballot, plan, sequence, origin: ballot }),
+  z.strictObject({ type: z.literal('pass'), ballot, plan, sequence, to: z.array(id).max(limits.spreadCopies) }),
+  z.strictObject({ type: z.literal('relay'), ballot, decision }),
   z.strictObject({ type: z.literal('accept'), ballot, plan, sequence }),
   z.strictObject({
     type: z.literal('refuse'),

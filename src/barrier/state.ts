@@ -116,6 +116,26 @@ export interface Recall {
   readonly waitMs: number
 }
 
+/** How far a large proposal has spread. */
+export interface Spread {
+  readonly decision: Decision
+  readonly chars: number
+  /** The members that each one passes the value on to, once it has accepted. */
+  tree: Map<PeerId, readonly PeerId[]>
+  /** By receiver: its last copy, and how many were sent to it. */
+  readonly deliveries: Map<PeerId, { readonly from: PeerId; readonly at: number; readonly tries: number }>
+  /** Receivers whose accept is due. */
+  readonly underWay: Set<PeerId>
+  /** Number of copies, by sender. */
+  readonly copies: Map<PeerId, number>
+  /** Copies that arrived at the first try, and the sum of their times. */
+  hops: { readonly count: number; readonly ms: number }
+  /** When the last accept arrived, or the tree was planned. */
+  movedAt: number
+  stalls: number
+  isOver: boolean
+}
+
 export interface LeaderState {
   readonly ballot: Ballot
   readonly electedAt: number
@@ -124,6 +144,8 @@ export interface LeaderState {
   recall: Recall | null
   /** The value that this leader proposed for the open sequence. */
   proposal: Decision | null
+  /** Null if the leader sends the proposal to everybody itself. */
+  spread: Spread | null
   /** The earlier ballot at which others may have seen that value. */
   proposalOf: Ballot
   proposedAt: number

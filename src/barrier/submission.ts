@@ -5,6 +5,7 @@ import { showBallot } from './ballot.ts'
 import { limits } from './limits.ts'
 import { nameOf, openPlan, showPlan, silenceMs } from './membership.ts'
 import type { Message, SubmitOutcome } from './messages.ts'
+import { someOf } from './names.ts'
 import type { Member, PeerId, PlanRef, PlanSpec, Wanted } from './plans.ts'
 import type { CoreState, Gathering, LeaderState, PeerState, PendingSubmit } from './state.ts'
 import type { Step } from './step.ts'
@@ -270,12 +271,12 @@ function uniquelyNamed(members: readonly Member[]): Member[] {
 }
 
 function missingText(wanted: Wanted, present: readonly Member[], others: readonly string[]): string {
-  const names = present.map((member) => member.name).join(', ')
-  const busy = others.length === 0 ? '' : `; busy with another plan: ${others.join(', ')}`
+  const names = someOf(present.map((member) => member.name))
+  const busy = others.length === 0 ? '' : `; busy with another plan: ${someOf(others)}`
   if (wanted.kind === 'names') {
     const missing = wanted.names.filter((name) => !present.some((member) => member.name === name))
     if (missing.length === 0) return `${twinsText(wanted.names, present)}${busy}`
-    return `these agents didn't connect in time: ${missing.join(', ')} (connected and idle: ${names})${busy}`
+    return `these agents didn't connect in time: ${someOf(missing, 24)} (connected and idle: ${names})${busy}`
   }
   const count = wanted.kind === 'count' ? wanted.count : 1
   return `the plan needs ${count} agents, but only ${present.length} connected in time (${names})${busy}`
@@ -284,8 +285,14 @@ function missingText(wanted: Wanted, present: readonly Member[], others: readonl
 function twinsText(names: readonly string[], present: readonly Member[]): string {
   const twins = names.map((name) => ({ name, peers: present.filter((member) => member.name === name) }))
   const shown = twins.filter(({ peers }) => peers.length > 1)
-  const told = shown.map(({ name, peers }) => `${peers.map(({ peer }) => peer).join(' and ')} are both named "${name}"`)
-  return `${told.join('; ')}. Stop one of them, or restart it with another --name`
+  const told = shown.map(
+    ({ name, peers }) =>
+      `${peers
+        .slice(0, 2)
+        .map(({ peer }) => peer)
+        .join(' and ')} are both named "${name}"`,
+  )
+  return `${someOf(told)}. Stop one of them, or restart it with another --name`
 }
 
 /** Refuses a plan without stages or agents. */

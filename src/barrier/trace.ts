@@ -104,7 +104,10 @@ function details(message: Message): string[] {
     }
     case 'reject':
       return [showBallot(message.ballot), `promised=${showBallot(message.promised)}`]
+    case 'pass':
+      return [showBallot(message.ballot), at(message.plan, message.sequence), `to=${list(message.to)}`]
     case 'propose':
+    case 'relay':
       return [showBallot(message.ballot), showDecision(message.decision)]
     case 'decided':
       return [showBallot(message.ballot), at(message.plan, message.sequence), ...showStart(message.startAt)]

@@ -57,10 +57,11 @@ export class Dialer {
     return this.#node.peerId.toString() < peer
   }
 
-  dialSoon(record: PeerRecord): void {
+  /** `isOneSided`: the other peer has no reason to dial at the same time. */
+  dialSoon(record: PeerRecord, isOneSided = false): void {
     if (this.#closed || record.dialing || record.guard.banned || this.isConnected(record)) return
     record.dialing = true
-    const isFirst = this.#isEager || this.goesFirst(record)
+    const isFirst = isOneSided || this.#isEager || this.goesFirst(record)
     setTimeout(() => void this.#dial(record), isFirst ? 0 : limits.dialCourtesyMs)
   }
 

@@ -173,7 +173,8 @@ export class Peers {
   send(peer: string, document: unknown): void {
     const record = this.#records.get(peer)
     if (record === undefined) return
-    if (!this.#outbox.send(record, document) && record.present) this.#dialer.dialSoon(record)
+    if (!this.#outbox.send(record, document) && record.present)
+      this.#dialer.dialSoon(record, isOfType(document, 'relay'))
   }
 
   /** The last message to a peer is one that it answers at once. If no answer comes, its connection is replaced. */

@@ -95,6 +95,14 @@ export class Arbitrary {
       sequence: this.#sequence(),
       origin: this.#ballot(),
     }),
+    pass: () => ({
+      type: 'pass',
+      ballot: this.#ballot(),
+      plan: this.#plan(),
+      sequence: this.#sequence(),
+      to: this.#peers().slice(0, 2),
+    }),
+    relay: () => ({ type: 'relay', ballot: this.#ballot(), decision: this.#decision() }),
     accept: () => ({ type: 'accept', ballot: this.#ballot(), plan: this.#plan(), sequence: this.#sequence() }),
     refuse: () => ({
       type: 'refuse',

@@ -25,6 +25,7 @@ const forgeries: Record<string, Forge> = {
   vote: (ballot, plan) => ({ type: 'vote', ballot, plan, sequence: 1, inFull: false }),
   propose: (ballot, _, decision) => ({ type: 'propose', ballot, decision }),
   remind: (ballot, plan) => ({ type: 'remind', ballot, plan, sequence: 1, origin: ballot }),
+  pass: (ballot, plan) => ({ type: 'pass', ballot, plan, sequence: 1, to: [ballot.peer] }),
   decided: (ballot, plan) => ({ type: 'decided', ballot, plan, sequence: 1, startAt: null }),
   handover: (ballot) => ({ type: 'handover', ballot }),
 }

@@ -47,6 +47,7 @@ const settings = new Set([
   'show',
   'hide',
   'slow',
+  'results',
   'hold',
   'forget',
   'cut',
@@ -89,6 +90,10 @@ const commands: Readonly<Record<string, Command>> = {
   /** withdraw WHO NAME REASON: cancels a plan that was submitted there. */
   withdraw: (world, [who = '', submission = '', ...reason]) =>
     world.tell(who, { type: 'withdraw', submission, reason: reason.join(' ') }),
+  /** results CHARS: the size of each member's results from now on. */
+  results: (world, [chars = '']) => {
+    world.resultChars = Number(chars)
+  },
   finish: each((world, name) => world.finish(name, 'ok')),
   fail: each((world, name) => world.finish(name, 'failed')),
   /** slow b: b prepares for a plan until the command `armed b`. */

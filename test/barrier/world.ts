@@ -51,6 +51,7 @@ interface Hold {
 }
 
 export class World {
+  resultChars = 0
   readonly telling = new Telling()
   now = 0
   #flights: Flight[] = []
@@ -124,7 +125,13 @@ export class World {
     if (actor.stage === null) throw new Error(`${name} runs no stage`)
     const { plan, sequence } = actor.stage
     actor.stage = null
-    this.#feed(actor, { type: 'ready', plan, sequence, status, payload: `${name}'s results of ${sequence}` })
+    this.#feed(actor, {
+      type: 'ready',
+      plan,
+      sequence,
+      status,
+      payload: `${name}'s results of ${sequence}`.padEnd(this.resultChars),
+    })
   }
 
   /** From now on it is only prepared for a plan after `armed`. */

@@ -33,13 +33,17 @@ export class Walk {
   /** The last stage that peers finish by themselves. */
   #until: number
 
-  constructor(peers: readonly TestPeer[], until = Number.POSITIVE_INFINITY) {
+  constructor(
+    peers: readonly TestPeer[],
+    until = Number.POSITIVE_INFINITY,
+    payloadOf = (_name: string): string => 'payload',
+  ) {
     this.#peers = peers
     this.#until = until
     for (const { mesh } of peers) {
       mesh.onEvent((event) => {
         if (event.type !== 'run_stage') return
-        const ready = () => mesh.ready(event.plan, event.sequence, 'ok', 'payload')
+        const ready = () => mesh.ready(event.plan, event.sequence, 'ok', payloadOf(mesh.name))
         if (event.sequence <= this.#until) ready()
         else this.#waiting.push(ready)
       })

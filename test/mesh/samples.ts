@@ -101,6 +101,8 @@ const byType: { readonly [T in MessageType]: Extract<Message, { type: T }> } = {
   reject: { type: 'reject', ballot, promised: { term: 9, peer: '12D3KooWB' } },
   propose: { type: 'propose', ballot, decision: decisions.start },
   remind: { type: 'remind', ballot, plan, sequence: 1, origin: ballot },
+  pass: { type: 'pass', ballot, plan, sequence: 1, to: ['12D3KooWB'] },
+  relay: { type: 'relay', ballot, decision: decisions.release },
   accept: { type: 'accept', ballot, plan, sequence: 1 },
   refuse: { type: 'refuse', ballot, plan, reason: 'busy with plan 2', accepted: false, busyWith: plan, planMax: 3 },
   decided: { type: 'decided', ballot, plan, sequence: 1, startAt: 1_700_000_000_100.5 },

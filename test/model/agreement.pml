@@ -89,6 +89,15 @@ hidden byte enough, unchosen;
 #define active(p) (has(bound, p) && !has(ended, p) && open[p] <= LAST)
 #define isStart(b, s) ((s) == 0 && proposed[at(b, s)] == (b) && made[at(b, s)] != NOBODY)
 
+#ifdef SPREAD
+#include "spreading.pml"
+#else
+#define mayAccept(p, b) true
+#define valueOf(p, b, s) proposed[at(b, s)]
+#define survives(b, s) true
+#define PASSES(p, b)
+#endif
+
 /* Once a quorum has accepted a value it is chosen, even if nobody knows that yet. */
 inline choose(b, s) {
   if
@@ -97,6 +106,7 @@ inline choose(b, s) {
   fi;
   if
   :: enough && chosen[s] == 0 ->
+    assert(survives(b, s)); /* nothing lost */
     chosen[s] = proposed[at(b, s)];
     roster[s + 1] = made[at(chosen[s], s)]
   :: enough && chosen[s] != 0 -> assert(chosen[s] == proposed[at(b, s)]) /* agreement */
@@ -356,7 +366,7 @@ inline decideIfChosen(p) {
 #endif
 
 inline onDecided(p, s) {
-  applyDecision(p, s, proposed[at(accepted[p], s)])
+  applyDecision(p, s, valueOf(p, accepted[p], s))
 }
 
 /* Catching up: any peer can send a decided value in full. This also delivers the start to a peer that missed it. */
@@ -368,7 +378,7 @@ inline onDecided(p, s) {
   :: d_step { planForStartFits(p, b) -> planForStart(p, b) }
 
 #define PER_BALLOT_AND_SEQUENCE(p, b, s) \
-  :: d_step { onProposeFits(p, b, s) -> onPropose(p, b, s) } \
+  :: d_step { onProposeFits(p, b, s) && mayAccept(p, b) -> onPropose(p, b, s) } \
   :: d_step { onDecidedFits(p, b, s) -> onDecided(p, s) }
 
 #define PER_OTHER(p, q) \
@@ -386,7 +396,7 @@ inline onDecided(p, s) {
 #define SEQUENCES(M, p, b) M(p, b, FIRST) M(p, b, FIRST + 1) M(p, b, LAST)
 #endif
 
-#define ballot(p, b) PER_BALLOT(p, b) SEQUENCES(PER_BALLOT_AND_SEQUENCE, p, b)
+#define ballot(p, b) PER_BALLOT(p, b) PASSES(p, b) SEQUENCES(PER_BALLOT_AND_SEQUENCE, p, b)
 
 proctype peer(byte me) {
   do

@@ -28,7 +28,12 @@ const later: Setting = {
   defines: { N: 3, TERMS: 1, FIRST: 1, LAST: 1, ELECTIONS: 3 },
 }
 
-export const settings: readonly Setting[] = [barriers, start, later]
+const spread: Setting = {
+  name: '3 members, 1 barrier, 3 elections, values passed on',
+  defines: { ...later.defines, SPREAD: 1 },
+}
+
+export const settings: readonly Setting[] = [barriers, start, later, spread]
 
 /** Three bits per state: the table is full, and the search ends, after about 55 million states. */
 const BITS = 27
@@ -74,6 +79,8 @@ export const lies: readonly Lie[] = [
   { name: 'a ready of an earlier stage counts', define: 'LIE_EARLIER_READY', setting: few },
   { name: 'a release is announced before a majority has it', define: 'LIE_ANNOUNCED_EARLY', setting: few },
   { name: 'a new incarnation votes', define: 'LIE_NEW_INCARNATION_VOTES', setting: few },
+  { name: 'a member accepts before it has the results', define: 'LIE_ACCEPTS_THE_NAME', setting: spread },
+  { name: 'a member passes on the value of another ballot', define: 'LIE_ANY_VALUE_PASSED', setting: spread },
   { name: 'a start needs a majority only', define: 'LIE_START_BY_MAJORITY', setting: start },
   { name: 'a start that another leader carried over is freed', define: 'LIE_CARRIED_START_FREED', setting: starts },
   { name: 'a start is accepted late, whatever was promised since', define: 'LIE_PROMISE_IGNORED', setting: starts },

@@ -50,6 +50,7 @@ export class AgreementRule {
         violated('one proposer a ballot', `${proc.member.peer} proposed for another`)
       this.#proposed(proc, ballot, decision)
     } else if (message.type === 'remind') this.#reminded(proc, message)
+    else if (message.type === 'relay') this.#relayed(proc, message)
     else if (message.type === 'accept') {
       const book = this.#books.ofPlan(message.plan.uid)
       const proposal = book.proposals.get(keyOf(message.sequence, message.ballot))
@@ -86,6 +87,12 @@ export class AgreementRule {
         `${proc.member.peer} acts on ${showDecision(decision)}, not on ${showDecision(chosen.decision)}`,
       )
     }
+  }
+
+  #relayed(proc: Proc, { ballot, decision }: Extract<Message, { type: 'relay' }>): void {
+    const proposal = this.#books.ofPlan(decision.plan.uid).proposals.get(keyOf(decision.sequence, ballot))
+    if (proposal !== undefined && this.#same(proposal.decision, decision)) return
+    violated('one value a ballot', `${proc.member.peer} passes on what wasn't proposed at ${showBallot(ballot)}`)
   }
 
   /** A reminder proposes the value of an earlier ballot, so it must have been proposed there. */

@@ -22,11 +22,17 @@ export class Bandwidth {
   }
 }
 
+/** The same results are part of many messages. */
+const lists = new WeakMap<object, number>()
+
 /** Approximate length of the message as text. */
 export function charsOf(value: unknown): number {
   if (typeof value === 'string') return value.length + 2
   if (typeof value !== 'object' || value === null) return 6
+  const known = lists.get(value)
+  if (known !== undefined) return known
   let chars = 2
   for (const [key, one] of Object.entries(value)) chars += key.length + 4 + charsOf(one)
+  if (Array.isArray(value)) lists.set(value, chars)
   return chars
 }

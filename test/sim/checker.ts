@@ -9,6 +9,7 @@ import { ArmingRule } from './arming-rule.ts'
 import { Books, type CheckerOptions, readyKey } from './books.ts'
 import { CourseRule } from './course-rule.ts'
 import type { Proc, Watcher } from './proc.ts'
+import { SpreadRule } from './spread-rule.ts'
 import { Tally } from './tally.ts'
 
 export class Checker implements Watcher {
@@ -18,12 +19,14 @@ export class Checker implements Watcher {
   readonly #agreement: AgreementRule
   readonly #course: CourseRule
   readonly #arming: ArmingRule
+  readonly #spread: SpreadRule
 
   constructor(options: CheckerOptions) {
     this.#options = options
     this.#agreement = new AgreementRule(this.books, options, this.tally)
     this.#course = new CourseRule(this.books, options, this.#agreement)
     this.#arming = new ArmingRule(this.books, options)
+    this.#spread = new SpreadRule(this.books, options.calm)
   }
 
   booted(proc: Proc): void {
@@ -31,6 +34,7 @@ export class Checker implements Watcher {
   }
 
   fed(proc: Proc, input: Input): void {
+    this.#spread.fed(proc, input)
     if (input.type === 'abort' || input.type === 'withdraw') this.#agreement.abortAsked(input.reason)
     if (input.type === 'armed') this.#arming.armed(proc, input.plan)
     if (input.type === 'ready') {
@@ -47,6 +51,7 @@ export class Checker implements Watcher {
       case 'send':
         this.#agreement.said(proc, output.message)
         this.#arming.said(proc, output.message)
+        this.#spread.carried(proc, output)
         return
       case 'plan_proposed':
         this.#arming.proposed(proc, output)

@@ -157,8 +157,8 @@ export const liesOfAgreement: readonly Mutation[] = [
     edits: [
       edit(
         'proposals.ts',
-        '  else askDecisions(step, plan, from, sequence + 1)\n}\n\n/** The plan that',
-        '}\n\n/** The plan that',
+        '  else askDecisions(step, plan, from, sequence + 1)\n}\n\n/** Passes on',
+        '}\n\n/** Passes on',
       ),
       edit('proposals.ts', "    else step.send(from, { type: 'catchup', plan: ref, sequence: 0 })\n", ''),
     ],

@@ -2,6 +2,8 @@
 
 import { edit, type Mutation } from './mutation.ts'
 
+const outages = { file: 'outages.test.ts', name: 'nobody is lost' }
+
 export const liesOfLiveness: readonly Mutation[] = [
   {
     name: 'a leader that hears nobody judges the others',
@@ -30,17 +32,17 @@ export const liesOfLiveness: readonly Mutation[] = [
   },
   {
     name: 'a new leader counts the silence of an outage',
-    outage: 'nobody is lost',
+    test: outages,
     edits: [edit('liveness.ts', 'isOutage ? now : state.leaderHeardAt', 'Number.NEGATIVE_INFINITY')],
   },
   {
     name: 'a member that comes back is late at once',
-    outage: 'nobody is lost',
+    test: outages,
     edits: [edit('liveness.ts', 'Math.max(state.lead.electedAt, known.backAt) + reportMs', 'reportMs')],
   },
   {
     name: 'a silent member is late',
-    outage: 'nobody is lost',
+    test: outages,
     edits: [edit('liveness.ts', 'return Number.POSITIVE_INFINITY', 'return Number.NEGATIVE_INFINITY')],
   },
   {

@@ -32,11 +32,11 @@ export async function hunt(mutation: Mutation | null, runs: number, workers: num
     writeFileSync(path.join(folder, 'package.json'), '{ "type": "module" }')
     if (mutation !== null) for (const { file, text } of mutated(mutation)) writeFileSync(path.join(folder, file), text)
     const started = performance.now()
-    const { story, outage } = mutation ?? {}
-    if (story !== undefined || outage !== undefined) {
-      const file = story === undefined ? 'test/sim/outages.test.ts' : 'test/barrier/scenarios.test.ts'
-      const { code, text } = await runTest(folder, file, story ?? outage ?? '')
-      return { by: code === 0 ? null : (story ?? 'outages'), text, ms: performance.now() - started }
+    const { story, test } = mutation ?? {}
+    if (story !== undefined || test !== undefined) {
+      const file = test !== undefined ? `test/sim/${test.file}` : 'test/barrier/scenarios.test.ts'
+      const { code, text } = await runTest(folder, file, story ?? test?.name ?? '')
+      return { by: code === 0 ? null : (story ?? path.basename(file)), text, ms: performance.now() - started }
     }
     const { code, text } = await simulate(folder, mutation?.from ?? 1, runs, workers)
     const ms = performance.now() - started
@@ -70,7 +70,7 @@ interface Played {
 
 function runTest(folder: string, file: string, name: string): Promise<Played> {
   const vitest = path.join(root, 'node_modules/vitest/vitest.mjs')
-  return run([vitest, 'run', file, '-t', name], folder)
+  return run([vitest, 'run', file, '--bail=1', '--testTimeout=120000', '-t', name], folder)
 }
 
 function simulate(folder: string, from: number, runs: number, workers: number): Promise<Played> {

@@ -17,8 +17,8 @@ export interface Mutation {
   readonly from?: number
   /** The scenario in test/barrier/scenarios that finds it, if no history does. */
   readonly story?: string
-  /** The test in test/sim/outages.test.ts that finds it. */
-  readonly outage?: string
+  /** The test in test/sim that finds it. */
+  readonly test?: { readonly file: string; readonly name: string }
 }
 
 export function edit(file: string, find: string, replace: string): Edit {

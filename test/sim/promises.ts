@@ -62,6 +62,7 @@ function wordOf(message: Message): Ballot | undefined {
     case 'vote':
     case 'propose':
     case 'remind':
+    case 'pass':
     case 'pong':
       return message.ballot
     case 'prevote_reply':

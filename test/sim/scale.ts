@@ -1,78 +1,113 @@
-/** npm run sim:scale: messages and bytes of a barrier with 10 to 1,000 members. */
+/** npm run sim:scale: messages, bytes and time of a barrier with up to 1,000 members, after a stage of one minute. */
 
 import { parseArgs } from 'node:util'
-import type { Message, Output } from '../../src/barrier/mod.ts'
+import type { Decision, Message, Output } from '../../src/barrier/mod.ts'
 import { barrierSpec, planOf } from '../barrier/plans.ts'
+import type { Proc, Watcher } from './proc.ts'
 import { Rehearsal } from './rehearsal.ts'
 
+/** All figures are per barrier. */
 export interface Cost {
   readonly count: number
-  /** Messages of all members together, per barrier. */
+  /** Messages of all members together. */
   readonly messages: number
   /** Bytes of messages without results. */
   readonly bytes: number
-  /** Bytes of proposals, which send the results of all members to each member. */
-  readonly resultBytes: number
+  /** What the busiest member sends. */
+  readonly busiestBytes: number
+  /** From the last ready to the last start of the next stage. Counts the network, but no processor time. */
+  readonly ms: number
 }
+
+/** What a stage of one minute leaves on each member. */
+export const RESULT_BYTES = 15_000
+/** 10 Gb/s. */
+export const BYTES_PER_MS = 1_250_000
 
 /** Limits per member and barrier. */
 const MESSAGES_MAX = 5.5
 const BYTES_MAX = 800
-/** Limit per member and result. Each member gets the results of all, which are as small as possible here. */
-const RESULT_BYTES_MAX = 300
+/** In multiples of the results of all. */
+const BUSIEST_MAX = 3
+const BARRIER_MS_MAX = 2000
 
 /** Their number depends on time, not on barriers. */
 const timed: ReadonlySet<Message['type']> = new Set(['ping', 'pong', 'heartbeat'])
 
-class Scales {
+export class Scales implements Watcher {
   messages = 0
   bytes = 0
-  resultBytes = 0
-  /** A message to many peers is serialized once. */
-  readonly #sizes = new WeakMap<Message, number>()
+  readonly sent = new Map<Proc, number>()
+  readonly #sizes = new WeakMap<Decision, number>()
 
-  weigh(output: Output): void {
+  booted(): void {}
+
+  fed(): void {}
+
+  carried(proc: Proc, output: Output): void {
     if (output.type !== 'send' && output.type !== 'broadcast') return
     const { message } = output
     if (timed.has(message.type)) return
-    const size = this.#sizes.get(message) ?? JSON.stringify(message).length
-    this.#sizes.set(message, size)
+    const bytes = JSON.stringify({ ...message, decision: undefined, payload: undefined }).length
     this.messages += 1
-    if (message.type === 'propose') this.resultBytes += size
-    else this.bytes += size
+    this.bytes += bytes
+    this.sent.set(proc, (this.sent.get(proc) ?? 0) + bytes + this.#resultBytes(message))
   }
+
+  #resultBytes(message: Message): number {
+    if (!('decision' in message)) return message.type === 'ready' ? message.payload.length : 0
+    const size = this.#sizes.get(message.decision) ?? JSON.stringify(message.decision).length
+    this.#sizes.set(message.decision, size)
+    return size
+  }
+}
+
+/** When each member starts the stage after the barrier, in ms after the last ready. */
+export function startsAfter(show: Rehearsal, sequence: number): number[] {
+  const readies = show.seen.filter(({ output }) => output.type === 'waiting' && output.sequence === sequence)
+  const readyAt = Math.max(...readies.map(({ at }) => at))
+  return show.seen.flatMap(({ at, host, output }) => {
+    if (output.type !== 'run_stage' || output.sequence !== sequence + 1) return []
+    const clock = show.cluster.procOn(host)?.clock
+    return clock === undefined ? [] : [Math.max(at, clock.when(output.startAt)) - readyAt]
+  })
 }
 
 export function costOf(count: number): Cost {
   const barriers = 2
-  const show = new Rehearsal({ count, stageMs: () => 300 })
+  // A barrier after one second is the same as one after a minute: the lead time of a start grows no further.
+  const show = new Rehearsal({ count, stageMs: () => 1000, chars: RESULT_BYTES, charsPerMs: BYTES_PER_MS })
   show.start(planOf({ submission: 'p', stages: 3, barrier: barrierSpec('all_or_nothing'), agents: count }))
   const scales = new Scales()
-  show.cluster.watchers.push({
-    booted: () => undefined,
-    fed: () => undefined,
-    carried: (_, output) => scales.weigh(output),
-  })
-  show.until(10_000, () => show.cluster.live().every(({ stage }) => stage?.sequence === 1 + barriers))
-  const { messages, bytes, resultBytes } = scales
-  return { count, messages: messages / barriers, bytes: bytes / barriers, resultBytes: resultBytes / barriers }
+  show.cluster.watchers.push(scales)
+  show.until(60_000, () => show.cluster.live().every(({ stage }) => stage?.sequence === 1 + barriers))
+  return {
+    count,
+    messages: scales.messages / barriers,
+    bytes: scales.bytes / barriers,
+    busiestBytes: Math.max(...scales.sent.values()) / barriers,
+    ms: Math.max(...startsAfter(show, 1), ...startsAfter(show, 2)),
+  }
 }
 
 /** Says which limit is exceeded; undefined if none is. */
-export function excess({ count, messages, bytes, resultBytes }: Cost): string | undefined {
+export function excess({ count, messages, bytes, busiestBytes, ms }: Cost): string | undefined {
   if (messages / count > MESSAGES_MAX) return `${messages} messages for ${count} members`
   if (bytes / count > BYTES_MAX) return `${bytes} bytes without results for ${count} members`
-  if (resultBytes / count / count > RESULT_BYTES_MAX) return `${resultBytes} bytes of results for ${count} members`
+  if (busiestBytes > BUSIEST_MAX * count * RESULT_BYTES) return `${busiestBytes} bytes from one of ${count} members`
+  if (ms > BARRIER_MS_MAX) return `${Math.round(ms)} ms for a barrier of ${count} members`
   return undefined
 }
 
 function main(): void {
-  const { values } = parseArgs({ options: { members: { type: 'string', default: '10,100,1000' } } })
+  const { values } = parseArgs({ options: { members: { type: 'string', default: '3,8,10,100,1000' } } })
+  process.stdout.write('One barrier, with results of 15 KB per member and links of 10 Gb/s:\n')
   for (const count of values.members.split(',').map(Number)) {
     const cost = costOf(count)
-    const each = (all: number) => Math.round(all / count)
+    const times = (cost.busiestBytes / count / RESULT_BYTES).toFixed(2)
     process.stdout.write(
-      `${count} members: ${cost.messages} messages, ${each(cost.bytes)} bytes a member, and ${each(cost.resultBytes)} of results\n`,
+      `${count} members: ${cost.messages} messages; the busiest member sends ${(cost.busiestBytes / 1e6).toFixed(2)} MB, ` +
+        `${times} times the results of all; the next stage starts after ${Math.round(cost.ms)} ms\n`,
     )
     const fault = excess(cost)
     if (fault === undefined) continue

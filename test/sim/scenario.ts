@@ -57,6 +57,7 @@ export interface PlannedSubmit {
 export interface StageCourse {
   readonly durationMs: number
   readonly status: ReadyStatus
+  readonly chars: number
 }
 
 export interface Scenario {
@@ -98,16 +99,17 @@ export function makeScenario(seed: number, members?: number): Scenario {
   for (let round = 0; round < 4; round += 1) prng.next()
   const count =
     members ??
-    prng.weighted([
-      [1, 2],
-      [2, 4],
-      [3, 30],
-      [4, 15],
-      [5, 25],
-      [6, 6],
-      [7, 10],
-      [9, 4],
-    ] as const)
+    (hasLargeResults(seed) ? prng.int(1, 4) : 0) +
+      prng.weighted([
+        [1, 2],
+        [2, 4],
+        [3, 30],
+        [4, 15],
+        [5, 25],
+        [6, 6],
+        [7, 10],
+        [9, 4],
+      ] as const)
   const hosts = Array.from({ length: count }, (_, index) => hostName(index))
   const calm = prng.chance(0.06)
   const healAt = prng.between(4000, 16_000)
@@ -127,7 +129,7 @@ export function makeScenario(seed: number, members?: number): Scenario {
     submits: Array.from({ length: plans }, (_, index) => planSubmit(prng, seed, index, hosts, healAt, calm)),
     aborts: !calm && prng.chance(0.12) ? [{ at: prng.between(1500, healAt) }] : [],
     troubles: calm ? [] : [...planTroubles(prng, healAt, clocksJump), ...planOutages(seed, healAt)],
-    triggers: calm ? [] : [...planTriggers(prng), ...planAmbush(seed, count)],
+    triggers: calm ? [] : [...planTriggers(prng), ...planAmbush(seed, count), ...planRelayFaults(seed)],
     cutMode: prng.pick(['drop', 'hold']),
     clockOffsetMs: prng.pick([0, 5, 1000, 500_000]),
     clockDrift: prng.pick([0, 0.0001, 0.002]),
@@ -166,6 +168,7 @@ export function stageCourse(scenario: Scenario, prng: Prng, host: string, stage:
   return {
     durationMs: straggles ? base + stage.barrier.barrierTimeoutMs * prng.between(0.3, 2) : base,
     status: prng.chance(scenario.failShare) ? 'failed' : 'ok',
+    chars: hasLargeResults(scenario.seed) ? 20_000 : 0,
   }
 }
 
@@ -354,6 +357,21 @@ function planTriggers(prng: Prng): Trigger[] {
       [prng.between(0, 300), 1],
     ] as const),
     lastsMs: lasting(prng),
+  }))
+}
+
+/** These histories have more members, which pass their results on to each other. */
+function hasLargeResults(seed: number): boolean {
+  return seed % 9 === 5
+}
+
+function planRelayFaults(seed: number): Trigger[] {
+  if (!hasLargeResults(seed)) return []
+  const prng = new Prng(seed + 3)
+  return planTriggers(prng).map((one) => ({
+    ...one,
+    on: prng.pick(['send pass', 'send relay'] as const),
+    where: 'any',
   }))
 }
 

@@ -16,6 +16,8 @@ const wanted = [
   'leaders that excluded themselves as failed',
   'leaders that excluded themselves as straggler',
   'peers ended quorum_lost',
+  'proposals passed on',
+  'proposals passed on for a later leader',
   'refused stale_incarnation',
   'refused stale_plan',
   'refused stale_sequence',
@@ -43,7 +45,11 @@ export class Tally {
     if (output.type === 'plan_finished') this.add(`peers ended ${output.status}`)
     if (output.type === 'submit_outcome') this.add(`submissions ${output.outcome.status}`)
     if (output.type !== 'send') return
-    const { type } = output.message
+    const { message } = output
+    const { type } = message
+    if (type === 'relay') {
+      this.add(`proposals passed on${sameBallot(message.ballot, message.decision.ballot) ? '' : ' for a later leader'}`)
+    }
     if (type === 'decision') this.add('catch-ups')
     if (type === 'handover') this.add('handovers')
     if (type === 'refuse') this.add('starts refused')
