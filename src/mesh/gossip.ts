@@ -13,6 +13,7 @@ import { checkGossip, type Gossip } from './wire.ts'
 export interface GossipEvents {
   onMessage(from: string, incarnation: string, message: Message, at: number): void
   onProgress(from: string, incarnation: string, data: unknown): void
+  onWatching(from: string): void
   onRefused(reason: RefuseReason, from: string, expected: string, got: string): void
   /** True for an agent of this run that is here, in this incarnation. */
   knows(peer: string, incarnation: string): boolean
@@ -75,6 +76,10 @@ export class GossipTopic {
     this.#publish({ type: 'progress', data })
   }
 
+  watching(): void {
+    this.#publish({ type: 'watching' })
+  }
+
   /** Delayed, so that it doesn't slow down a release. A peer that missed older decisions notices by the newest one. */
   #later(message: Extract<Message, { type: 'decided' }>): void {
     this.#decided = message
@@ -119,6 +124,7 @@ export class GossipTopic {
     }
     this.#remember(counted, gossip.number)
     if (gossip.type === 'message') this.#events.onMessage(author, incarnation, gossip.message, at)
+    else if (gossip.type === 'watching') this.#events.onWatching(author)
     else this.#events.onProgress(author, incarnation, gossip.data)
     return TopicValidatorResult.Accept
   }

@@ -14,6 +14,13 @@ export const limits = {
   unsentMax: 256,
   /** Gossip about decisions is delayed by this, and then carries only the newest: members were told directly. */
   decidedGossipMs: 500,
+  /** Up to this many agents gossip their progress. More send it to the peers that watch, unless too many of them do. */
+  progressGossipAgentsMax: 12,
+  watchersMax: 8,
+  /** When a peer first says that it watches, how often it repeats that, and how long the others believe it. */
+  watchingFirstMs: 500,
+  watchingAgainMs: 5000,
+  watchingForgottenMs: 20_000,
   /** Documents of nodes to clients, and requests of clients. */
   clientFrameBytesMax: 32 * 1024 * 1024,
   requestBytesMax: 4 * 1024 * 1024,

@@ -16,6 +16,7 @@ import {
   type StartDecision,
 } from '../barrier/mod.ts'
 import { AddressBook } from './address-book.ts'
+import { Audience } from './audience.ts'
 import { clientChannel, requestBudget } from './client.ts'
 import { now } from './clock.ts'
 import { whyUnreached } from './dial-errors.ts'
@@ -30,7 +31,7 @@ import { Peers, type PeersParts } from './peers.ts'
 import { type Entry, Rendezvous, sealOf } from './rendezvous.ts'
 import { runtimeName } from './runtime.ts'
 import type { ClientChannel, Mesh, MeshEvent, MeshOptions, PeerInfo, RefuseReason } from './types.ts'
-import { checkMessage } from './wire.ts'
+import { checkMessage, checkProgress, isOfType } from './wire.ts'
 
 /** Joins the mesh of a run. Throws MeshError if an option is wrong or the node can't listen. */
 export async function createMesh(options: MeshOptions): Promise<Mesh> {
@@ -86,6 +87,12 @@ class RunningMesh implements Mesh {
   #clientHandler: ((channel: ClientChannel) => void) | undefined
   #proposedHandler: (start: StartDecision) => Promise<void> = async () => undefined
   #clients = 0
+  readonly #agents = new Set<string>()
+  readonly #audience = new Audience({
+    agents: () => this.#agents.size,
+    isWatching: () => this.#options.watchesProgress !== false || this.#clients > 0,
+    announce: () => this.#gossip?.watching(),
+  })
   readonly #closing = new AbortController()
   readonly #refusedAt = new Map<string, number>()
   /** Resolves when the core has left the run cleanly. */
@@ -176,7 +183,9 @@ class RunningMesh implements Mesh {
   }
 
   publishProgress(data: unknown): void {
-    this.#gossip?.progress(data)
+    const receivers = this.#options.watchesProgress === false ? this.#audience.receivers() : null
+    if (receivers === null) this.#gossip?.progress(data)
+    else for (const peer of receivers) this.#peers.send(peer, { type: 'progress', data })
   }
 
   onClient(handler: (channel: ClientChannel) => void): void {
@@ -207,6 +216,7 @@ class RunningMesh implements Mesh {
     this.#driver?.stop()
     this.#peers.close()
     this.#gossip?.close()
+    this.#audience.close()
     await this.#rendezvous?.close().catch(() => undefined)
     // libp2p waits for slow peers; connections that are still open then end with the process.
     await atMost(limits.leaveMs, this.#node.stop())
@@ -217,9 +227,11 @@ class RunningMesh implements Mesh {
       onMessage: (from, incarnation, message, at) => this.#take(from, incarnation, message, at),
       onProgress: (from, incarnation, data) => this.#onProgress(from, incarnation, data),
       onRefused: (reason, from, expected, got) => this.#peers.refuse(from, reason, expected, got),
+      onWatching: (from) => this.#audience.add(from),
       knows: (peer, incarnation) => this.#peers.knows(peer, incarnation),
       guardOf: (peer) => this.#peers.guardOf(peer),
     })
+    this.#audience.announceSoon()
     const bounds = { maxInboundStreams: limits.clientStreamsPerConnection }
     await this.#node.handle(
       protocols.client,
@@ -238,6 +250,7 @@ class RunningMesh implements Mesh {
       return
     }
     this.#clients += 1
+    this.#audience.announceSoon()
     stream.addEventListener('close', () => {
       this.#clients -= 1
     })
@@ -315,6 +328,7 @@ class RunningMesh implements Mesh {
   #act(output: Exclude<Output, { type: 'send' | 'broadcast' | 'probe' }>): void {
     this.#emit(output)
     if (output.type === 'plan_proposed') void this.#arm(output.decision)
+    if (output.type === 'plan_started') this.#audience.announceSoon()
     if (output.type === 'left') this.#left.resolve()
   }
 
@@ -327,10 +341,13 @@ class RunningMesh implements Mesh {
     this.#emit({ type: 'peer_joined', peer })
     if (peer.role !== 'agent') return
     const { peerId, name, incarnation } = peer
+    this.#agents.add(peerId)
     this.#driver?.feed({ type: 'peer_up', member: { peer: peerId, name, incarnation } })
   }
 
   #onDown(peer: PeerInfo): void {
+    this.#agents.delete(peer.peerId)
+    this.#audience.remove(peer.peerId)
     this.#emit({ type: 'peer_left', peer: { ...peer, connected: false } })
     if (peer.role === 'agent') this.#driver?.feed({ type: 'peer_down', peer: peer.peerId })
   }
@@ -343,10 +360,21 @@ class RunningMesh implements Mesh {
   }
 
   #onFrame(peer: PeerInfo, document: unknown, at: number, bytes: number): void {
+    if (peer.role === 'agent' && isOfType(document, 'progress')) return this.#onDirectProgress(peer, document, bytes)
     const checked = checkMessage(document)
     if (!checked.ok) this.#peers.refuse(peer.peerId, 'malformed', 'a message of the protocol', checked.fault, bytes)
     else if (peer.role === 'agent') this.#take(peer.peerId, peer.incarnation, checked.value, at)
     else this.#peers.refuse(peer.peerId, 'role', 'agreement messages of agents', `${checked.value.type} of a client`)
+  }
+
+  /** It has the same limits as by gossip. */
+  #onDirectProgress({ peerId, incarnation }: PeerInfo, document: unknown, bytes: number): void {
+    const checked = checkProgress(document)
+    if (!checked.ok || bytes > limits.gossipBytesMax) {
+      this.#peers.refuse(peerId, 'malformed', 'a progress report', checked.ok ? `${bytes} bytes` : checked.fault, bytes)
+    } else if (this.#peers.guardOf(peerId)?.gossip.take() === false) {
+      this.#peers.refuse(peerId, 'rate', `at most ${limits.gossipPerSecond} progress reports per second`, 'more')
+    } else this.#onProgress(peerId, incarnation, checked.value.data)
   }
 
   #take(from: string, incarnation: string, message: Message, at: number): void {

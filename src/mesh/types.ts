@@ -21,6 +21,8 @@ export interface MeshOptions {
   /** An `agent` runs plans. A `client` (submit, status, abort) never votes and is never a member. */
   readonly role: 'agent' | 'client'
   readonly version: string
+  /** False: this agent needs `agent_progress` only while it serves a client, which saves CPU time in large runs. Default: true. */
+  readonly watchesProgress?: boolean
 }
 
 export interface PeerInfo {

@@ -5,7 +5,7 @@ import { z } from 'zod'
 import { type Message, namePattern, schemas } from '../barrier/mod.ts'
 import { limits } from './limits.ts'
 
-export const wireVersion = 8
+export const wireVersion = 9
 
 const id = z.string().min(1).max(128)
 const count = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)
@@ -59,7 +59,11 @@ const envelope = { run: z.string().max(128), incarnation: id, number: count }
 const gossip = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('message'), ...envelope, message: schemas.message }),
   z.strictObject({ type: z.literal('progress'), ...envelope, data: z.unknown() }),
+  z.strictObject({ type: z.literal('watching'), ...envelope }),
 ])
+
+/** Progress that is sent directly, to a peer that is watching. */
+const progress = z.strictObject({ type: z.literal('progress'), data: z.unknown() })
 
 export type Gossip = z.infer<typeof gossip>
 
@@ -77,6 +81,7 @@ export type Checked<T> = { readonly ok: true; readonly value: T } | { readonly o
 export const checkMessage = (document: unknown): Checked<Message> => check(schemas.message, document)
 export const checkHello = (document: unknown): Checked<Hello> => check(hello, document)
 export const checkIntroduction = (document: unknown): Checked<Introduction> => check(introduction, document)
+export const checkProgress = (document: unknown): Checked<z.infer<typeof progress>> => check(progress, document)
 export const checkGossip = (document: unknown): Checked<Gossip> => check(gossip, document)
 
 function check<T>(schema: z.ZodType<T>, document: unknown): Checked<T> {

@@ -1,0 +1,73 @@
+/**
+ * Who gets the progress of this agent. By gossip, each of N agents would check N signatures per second. So in a large run the
+ * peers that show progress say so, and the others send it to them directly.
+ */
+
+import { now } from './clock.ts'
+import { limits } from './limits.ts'
+
+export interface AudienceActs {
+  /** Number of other agents that are here. */
+  agents(): number
+  /** This peer needs the progress of the others. */
+  isWatching(): boolean
+  announce(): void
+}
+
+export class Audience {
+  readonly #acts: AudienceActs
+  /** When each watcher last announced itself. */
+  readonly #watchers = new Map<string, number>()
+  #timer: NodeJS.Timeout | undefined
+  #dueAt = Number.POSITIVE_INFINITY
+  #closed = false
+
+  constructor(acts: AudienceActs) {
+    this.#acts = acts
+  }
+
+  /** The peers that get progress directly; null if gossip is cheap enough, or cheaper. */
+  receivers(): string[] | null {
+    const watchers = this.#heardWithin(limits.watchingForgottenMs)
+    return this.#acts.agents() < limits.progressGossipAgentsMax || watchers.length > limits.watchersMax
+      ? null
+      : watchers
+  }
+
+  add(peer: string): void {
+    this.#watchers.set(peer, now())
+  }
+
+  remove(peer: string): void {
+    this.#watchers.delete(peer)
+  }
+
+  /** This peer may have begun to watch, or others may not know that yet. Short requests of clients are over before it says so. */
+  announceSoon(): void {
+    if (this.#dueAt > now() + limits.watchingFirstMs) this.#announceAfter(limits.watchingFirstMs)
+  }
+
+  close(): void {
+    this.#closed = true
+    clearTimeout(this.#timer)
+  }
+
+  #announceAfter(ms: number): void {
+    clearTimeout(this.#timer)
+    this.#dueAt = Number.POSITIVE_INFINITY
+    if (this.#closed || !this.#acts.isWatching()) return
+    this.#dueAt = now() + ms
+    this.#timer = setTimeout(() => {
+      // Others may see more agents than this peer does. If enough others watch, all progress comes by gossip anyway.
+      const isLarge = this.#acts.agents() >= limits.progressGossipAgentsMax / 2
+      const isGossiped = this.#heardWithin(2 * limits.watchingAgainMs).length > limits.watchersMax
+      if (isLarge && !isGossiped && this.#acts.isWatching()) this.#acts.announce()
+      this.#announceAfter(limits.watchingAgainMs)
+    }, ms)
+  }
+
+  #heardWithin(ms: number): string[] {
+    const since = now() - ms
+    return [...this.#watchers].flatMap(([peer, at]) => (at > since ? peer : []))
+  }
+}

@@ -1,0 +1,40 @@
+/** In a large run, progress goes only to the peers that show it. */
+
+import { expect, it, onTestFinished } from 'vitest'
+import { Audience } from '../../src/mesh/audience.ts'
+import { limits } from '../../src/mesh/limits.ts'
+import { led, met, type TestPeer, World } from './helpers.ts'
+
+it('peers that watch or serve a client get progress, and no others', { timeout: 240_000 }, async () => {
+  await using world = await World.create()
+  const quiet = (name: string) => world.peer(name, { watchesProgress: false })
+  const [watcher, server, sender] = [await world.peer('watcher'), await quiet('server'), await quiet('sender')]
+  while (world.peers.length <= limits.progressGossipAgentsMax + 1) await quiet(`p${world.peers.length}`)
+  await met(world.peers)
+  await led(world.peers)
+  const timer = setInterval(() => sender.mesh.publishProgress({ ops: 7 }), 200)
+  onTestFinished(() => clearInterval(timer))
+  const hears = (peer: TestPeer) => peer.of('agent_progress').length > 0
+  await watcher.until('it gets progress', () => hears(watcher), 90_000)
+  expect(watcher.of('agent_progress')[0]).toMatchObject({ name: 'sender', data: { ops: 7 } })
+  expect(hears(server)).toBe(false)
+
+  server.mesh.onClient(() => undefined)
+  const client = await world.peer('client', { role: 'client' })
+  const channel = await client.mesh.openClient(server.mesh.peerId, AbortSignal.timeout(60_000), server.mesh.addrs())
+  await channel.send({})
+  await server.until('it gets progress', () => hears(server), 90_000)
+  expect(world.peers.filter(hears).map(({ name }) => name)).toEqual(['watcher', 'server'])
+})
+
+it('progress is gossiped in small runs, and if many peers watch', () => {
+  let agents = 7
+  const audience = new Audience({ agents: () => agents, isWatching: () => false, announce: () => undefined })
+  expect(audience.receivers()).toBeNull()
+  agents = 200
+  expect(audience.receivers()).toEqual([])
+  for (let at = 0; at <= limits.watchersMax; at += 1) audience.add(`p${at}`)
+  expect(audience.receivers()).toBeNull()
+  audience.remove('p0')
+  expect(audience.receivers()).toHaveLength(limits.watchersMax)
+})
