@@ -73,7 +73,9 @@ describe('slow hosts', () => {
     expect(medianRate(stageOf([100, 80, 110]))).toBe(100)
     expect(medianRate(stageOf([100, 80, 110, 120]))).toBe(105)
     expect(medianRate(stageOf([100]))).toBeNull()
-    expect(slowHostNotes(stageOf([100, 80, 110]))).toEqual(['agent-2 was 20 % slower than the median agent'])
+    expect(slowHostNotes(stageOf([100, 80, 110]))).toEqual([
+      { text: 'agent-2 was 20 % slower than the median agent', weight: 20 },
+    ])
     expect(slowHostNotes(stageOf([100, 81, 110]))).toEqual([])
   })
 

@@ -1,5 +1,6 @@
 /** Turns the results of a plan, finished or running, into what a report shows. Pure. */
 
+import { someOf } from '../../barrier/mod.ts'
 import { readablePlan } from '../plan/mod.ts'
 import type { ResultFolder, RunSummary, StageSummary } from '../results/mod.ts'
 import { expectedOf, repeatsOf } from './answers.ts'
@@ -127,7 +128,7 @@ function notesOf({ clock }: Moments, series: readonly StageSeries[], histograms:
     'Percentiles cover all operations of all agents (merged histograms, not averages).',
   ]
   if (clock.unknown.length > 0) {
-    notes.push(`Clock offset unknown for ${clock.unknown.join(', ')}: their times are uncorrected.`)
+    notes.push(`Clock offset unknown for ${someOf(clock.unknown)}: their times are uncorrected.`)
   }
   if (step !== undefined) {
     const interval = step === 1 ? 'second' : `${Number(step.toFixed(1))} s`

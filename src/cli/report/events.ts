@@ -1,5 +1,6 @@
 /** The event log of a report: what happened, in order of time. Pure. */
 
+import { someOf } from '../../barrier/mod.ts'
 import type { ResultFolder, RunSummary } from '../results/mod.ts'
 import { slowHostNotes } from './hosts.ts'
 import type { Moments } from './moments.ts'
@@ -24,7 +25,7 @@ export function eventsOf({ folder, moments, stages, agents, leaders }: EventSour
   const start: ReportEvent = {
     at: 0,
     weight: 'plain',
-    text: `Plan ${summary.plan} started on ${summary.agents.join(', ')}. Leader: ${leader}`,
+    text: `Plan ${summary.plan} started on ${someOf(summary.agents)}. Leader: ${leader}`,
   }
   return [
     start,
@@ -76,8 +77,9 @@ export function warningsOf({ summary }: ResultFolder, measured: ReadonlySet<numb
 export function stageWarnings({ stages, agents, reason }: RunSummary, measured: ReadonlySet<number>): string[] {
   const notes = stages.flatMap((stage) => {
     const name = `${stage.sequence} (${stage.name})`
-    const own = measured.has(stage.sequence) ? [...memoryNotes(stage), ...slowHostNotes(stage)] : []
-    return [...stage.notes, ...own].map((text) => ({ stage: name, text }))
+    const isMeasured = measured.has(stage.sequence)
+    const plain = [...stage.notes, ...(isMeasured ? memoryNotes(stage) : [])].map((text) => ({ text }))
+    return [...plain, ...(isMeasured ? slowHostNotes(stage) : [])].map((note) => ({ stage: name, ...note }))
   })
   // The first warning already says why the plan was aborted.
   const others = notes.filter(({ text }) => text !== `aborted: ${reason}`)

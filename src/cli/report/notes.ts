@@ -1,9 +1,12 @@
 /** Joins notes that say the same about several agents, or in several stages. Pure. */
 
+import { someOf } from '../../barrier/mod.ts'
 export interface StageNote {
   /** "3 (read)". */
   readonly stage: string
   readonly text: string
+  /** If too many agents have this note to name them all, those with the highest weight are named. */
+  readonly weight?: number
 }
 
 export interface JoinedNote {
@@ -17,10 +20,12 @@ interface Parts {
   /** ": " or " ". */
   readonly link: string
   readonly rest: string
+  readonly weight?: number | undefined
 }
 
 /** Up to this many agents are named, else counted. */
 const NAMED_MAX = 3
+const LIST = /(?<![\w.-])[\w.-]+(?:, [\w.-]+)+/g
 /** Numbers by themselves, not those in file names, versions and addresses. */
 const NUMBER = /(?<![\w./:-])\d[\d,]*(?:\.\d+)?(?![\w/:-]|\.\w)/g
 
@@ -28,16 +33,32 @@ const NUMBER = /(?<![\w./:-])\d[\d,]*(?:\.\d+)?(?![\w/:-]|\.\w)/g
 export function joinNotes(notes: readonly StageNote[], agents: readonly string[]): JoinedNote[] {
   const known = new Set(agents)
   const groups = new Map<string, { stages: Set<string>; parts: Parts[] }>()
-  for (const { stage, text } of notes) {
+  for (const { stage, text, weight } of notes) {
     const parts = partsOf(text, known)
     // Without agents in front, numbers that differ mean different things.
     const key = parts.agents.length === 0 ? text : `${parts.link}${parts.rest.replace(NUMBER, '#')}`
     const group = groups.get(key) ?? { stages: new Set(), parts: [] }
     group.stages.add(stage)
-    group.parts.push(parts)
+    group.parts.push({ ...parts, weight })
     groups.set(key, group)
   }
-  return [...groups.values()].map(({ stages, parts }) => ({ stages: [...stages], text: sentence(parts, agents) }))
+  return [...groups.values()].map(({ stages, parts }) => ({
+    stages: [...stages],
+    text: withShortLists(sentence(parts, agents), known) + worstOf(parts),
+  }))
+}
+
+function withShortLists(text: string, known: ReadonlySet<string>): string {
+  return text.replace(LIST, (list) => {
+    const names = list.split(', ')
+    return names.every((name) => known.has(name)) ? someOf(names) : list
+  })
+}
+
+function worstOf(parts: readonly Parts[]): string {
+  const weighed = parts.filter(({ weight }) => weight !== undefined).sort((a, b) => (b.weight ?? 0) - (a.weight ?? 0))
+  const names = [...new Set(weighed.flatMap(({ agents }) => agents))]
+  return names.length > NAMED_MAX ? `; the worst first: ${someOf(names)}` : ''
 }
 
 function partsOf(text: string, known: ReadonlySet<string>): Parts {

@@ -1,7 +1,9 @@
 /** Progress as plain lines: when a stage starts or ends, and every few seconds in between. Pure. */
 
+import { someOf } from '../../../barrier/mod.ts'
 import { describeLeaderless } from '../../control/leaderless.ts'
 import { namesIn, type PlanView, totalsOf } from '../../control/progress.ts'
+import { slowAgents } from '../../report/mod.ts'
 import { formatBytes, formatCount, formatRate, formatSeconds } from '../../shared/format.ts'
 import { printable } from '../../shared/width.ts'
 
@@ -11,6 +13,14 @@ export const AFTER_THE_LAST = 'All stages done. Writing results…'
 /** Between two status lines at first. */
 export const PLAIN_INTERVAL_MS = 5000
 const PLAIN_PAUSE_MAX_MS = 600_000
+/** More agents than this share a line. */
+const NAMED_MAX = 3
+/** The median of fewer agents varies too much from second to second. */
+const COMPARED_MIN = 9
+/** The operations of one second vary by chance: by up to this many standard deviations. */
+const NOISE = 4
+/** In these stages some agents get more work than others. */
+const UNEVEN = ['checkpoint', 'kv_cache']
 
 /** Long stages get fewer lines: one each time that a twentieth more has passed, at least every 10 minutes. */
 export function plainPauseMs(elapsedMs: number): number {
@@ -26,14 +36,7 @@ export function plainChanges(before: PlanView, after: PlanView): string[] {
   }
   if (after.leaderless !== null && before.leaderless === null) lines.push(describeLeaderless(after.leaderless))
   if (after.unilateral && !before.unilateral) lines.push('Continuing without a quorum; the results will say so')
-  for (const agent of after.agents) {
-    const old = before.agents.find((one) => one.peer === agent.peer)
-    if (agent.state === old?.state) continue
-    if (agent.state === 'dead') lines.push(`${agent.name} was lost`)
-    else if (old?.state === 'dead') lines.push(`${agent.name} is back`)
-    if (agent.state === 'excluded') lines.push(`${agent.name} was excluded`)
-    if (agent.state === 'failed') lines.push(`${agent.name} failed`)
-  }
+  lines.push(...agentChanges(before, after))
   if (after.sequence !== before.sequence && after.skipped !== '') {
     lines.push(
       `stage ${before.sequence} (${stageName(before, before.sequence)}): left out: ${printable(after.skipped)}`,
@@ -42,11 +45,39 @@ export function plainChanges(before: PlanView, after: PlanView): string[] {
   return lines
 }
 
+function agentChanges(before: PlanView, after: PlanView): string[] {
+  const old = new Map(before.agents.map(({ peer, state }) => [peer, state]))
+  const changed = after.agents.filter(({ peer, state }) => state !== old.get(peer))
+  const groups = [
+    ['was lost', 'were lost', changed.filter(({ state }) => state === 'dead')],
+    ['is back', 'are back', changed.filter(({ peer }) => old.get(peer) === 'dead')],
+    ['was excluded', 'were excluded', changed.filter(({ state }) => state === 'excluded')],
+    ['failed', 'failed', changed.filter(({ state }) => state === 'failed')],
+  ] as const
+  return groups.flatMap(([one, many, agents]) => {
+    const names = agents.map(({ name }) => name)
+    return names.length > NAMED_MAX
+      ? `${names.length} agents ${many}: ${someOf(names)}`
+      : names.map((name) => `${name} ${one}`)
+  })
+}
+
+/** "a (-41%)" for each running agent that is far below the median, the slowest first. */
+export function slowIn({ agents, stages, sequence }: PlanView): string[] {
+  if (UNEVEN.includes(stages[sequence - 1]?.type ?? '')) return []
+  const rates = agents.flatMap(({ name, state, progress }) =>
+    state === 'working' && progress !== null ? { name, rate: progress.opsPerSecond } : [],
+  )
+  return rates.length < COMPARED_MIN
+    ? []
+    : slowAgents(rates, NOISE).map(({ name, percent }) => `${name} (-${percent}%)`)
+}
+
 /** Says which stage has started, if another one has. */
 export function plainStart(before: PlanView, after: PlanView): string[] {
   const name = stageName(after, after.sequence)
   if (after.sequence === before.sequence || name === '') return []
-  const agents = before.sequence === 0 ? ` on ${after.agents.map((agent) => agent.name).join(', ')}` : ''
+  const agents = before.sequence === 0 ? ` on ${someOf(after.agents.map((agent) => agent.name))}` : ''
   return [`stage ${after.sequence} of ${after.stages.length} (${name}): started${agents}`]
 }
 
@@ -65,7 +96,9 @@ export function plainStatus(view: PlanView, now: number): string {
   if (totals.errors > 0) parts.push(totals.failures)
   const [ready, working] = [namesIn(view, 'ready'), namesIn(view, 'working')]
   if (view.leaderless !== null) parts.push(describeLeaderless(view.leaderless))
-  else if (ready.length > 0 && working.length > 0) parts.push(`waiting for ${working.join(', ')}`)
+  else if (ready.length > 0 && working.length > 0) parts.push(`waiting for ${someOf(working)}`)
+  const slow = slowIn(view)
+  if (slow.length > 0) parts.push(`slow: ${someOf(slow, NAMED_MAX)}`)
   return `stage ${view.sequence} of ${view.stages.length} (${stageName(view, view.sequence)}): ${parts.join(', ')}`
 }
 

@@ -1,11 +1,12 @@
 /** The live block as lines of text. Pure. */
 
+import { someOf } from '../../../barrier/mod.ts'
 import { describeLeaderless } from '../../control/leaderless.ts'
 import { namesIn, type PlanView, type Totals, totalsOf } from '../../control/progress.ts'
 import { formatBytes, formatCount, formatNanoseconds, formatRate, formatSeconds } from '../../shared/format.ts'
 import { type Color, paint } from '../../shared/paint.ts'
 import { clip, columnsOf, printable } from '../../shared/width.ts'
-import { AFTER_THE_LAST } from './plain.ts'
+import { AFTER_THE_LAST, slowIn } from './plain.ts'
 import { spinnerAt } from './spinner.ts'
 
 const BAR_WIDTH_MAX = 40
@@ -80,6 +81,7 @@ function renderAgents(view: PlanView, { width, color }: RenderOptions): string[]
     ['done', 'green', ready],
     // Once an agent is done, it waits for the others.
     [ready.length === 0 ? 'running' : 'waiting for', 'none', namesIn(view, 'working')],
+    ['slow', 'yellow', slowIn(view)],
     ['failed', 'red', namesIn(view, 'failed')],
     ['lost', 'red', namesIn(view, 'dead')],
     ['excluded', 'yellow', namesIn(view, 'excluded')],
@@ -100,9 +102,9 @@ function renderAgents(view: PlanView, { width, color }: RenderOptions): string[]
 
 /** The names that fit, and the number of the others. */
 function listNames(label: string, names: readonly string[], width: number): string {
-  for (let shown = names.length; shown > 0; shown -= 1) {
-    const more = shown === names.length ? '' : ` and ${names.length - shown} more`
-    const line = `${label}${names.slice(0, shown).join(', ')}${more}`
+  // A name and its comma take at least three columns.
+  for (let shown = Math.min(names.length, Math.ceil(width / 3)); shown > 0; shown -= 1) {
+    const line = label + someOf(names, shown)
     if (columnsOf(line) <= width) return line
   }
   return clip(label + names.join(', '), width)

@@ -1,7 +1,7 @@
 /** The agents: how the plan ended for each, its host and versions, and what its target is stored on. */
 
 import { fill, h, section } from './dom.js'
-import { bytes, plural } from './format.js'
+import { bytes, plural, someOf } from './format.js'
 import { sortableTable } from './table.js'
 
 /** @import { ReportAgent, ReportData, TargetStorage } from '../types.ts' */
@@ -29,9 +29,15 @@ export function agentsSection() {
       storage.update(data.storage)
       const gone = agents.filter(({ fate }) => fate !== 'took_part')
       lost.hidden = gone.length === 0
+      /** @type {Map<string, string[]>} */
+      const alike = new Map()
+      for (const agent of gone) {
+        const text = farewell(agent, data)
+        alike.set(text, [...(alike.get(text) ?? []), agent.name])
+      }
       fill(
         lost,
-        gone.map((agent) => h('li', {}, farewell(agent, data))),
+        [...alike].map(([text, names]) => h('li', {}, h('strong', {}, names.join(', ')), h('span', {}, text))),
       )
       table.update(
         agents.map((agent) => ({
@@ -51,14 +57,12 @@ export function agentsSection() {
  * @param {ReportAgent} agent
  * @param {ReportData} data
  */
-function farewell({ name, fateText, delivered }, { stages }) {
+function farewell({ fateText, delivered }, { stages }) {
   const done = stages
     .filter(({ sequence, outcome }) => delivered.includes(sequence) && outcome !== 'aborted')
     .map((stage) => stage.name)
   const work = done.length === 0 ? 'Not included in any result.' : `Included in the results of ${listOf(done)}.`
-  return [h('strong', {}, name), `: ${fateText}. ${work}`].map((part) =>
-    part instanceof Node ? part : h('span', {}, part),
-  )
+  return `: ${fateText}. ${work}`
 }
 
 /**
@@ -100,7 +104,7 @@ const STORAGE_COLUMNS = [
   { title: 'File system', value: ({ fileSystem }) => fileSystem || '–' },
   { title: 'Mount point', value: ({ mountPoint }) => mountPoint || '–' },
   { title: 'Folder', value: ({ createdBy }) => (createdBy === null ? 'existed' : `created by stage ${createdBy}`) },
-  { title: 'Agents', value: ({ agents }) => agents.join(', ') },
+  { title: 'Agents', value: ({ agents }) => agents.join(', '), show: ({ agents }) => someOf(agents) },
 ]
 
 /** @param {ReportAgent} agent */

@@ -137,3 +137,11 @@ function digits(value) {
   if (size >= 100) return count(value)
   return size >= 10 ? value.toFixed(1) : value.toFixed(2)
 }
+
+/**
+ * "a, b, c and 197 more"
+ * @param {readonly string[]} names
+ */
+export function someOf(names, most = 8) {
+  return names.slice(0, most).join(', ') + (names.length > most ? ` and ${count(names.length - most)} more` : '')
+}

@@ -7,7 +7,7 @@ import { compare } from './table.js'
 /** @import { ReportData, ReportStage } from '../types.ts' */
 
 /** A host that differs from the median by this share is marked. */
-const NOTABLE = 0.2
+export const NOTABLE = 0.2
 /** The slowest ones are always shown. */
 const HOSTS_SHOWN = 16
 const STAGES_SHOWN = 6
@@ -52,6 +52,18 @@ export function hostsSection() {
       draw()
     },
   }
+}
+
+/**
+ * Names of the hosts that were slow in a measured stage, the slowest first.
+ * @param {readonly ReportStage[]} stages
+ */
+export function slowHosts(stages) {
+  const slow = stages
+    .filter(({ isMeasured }) => isMeasured)
+    .flatMap(hostsOf)
+    .filter(({ difference }) => difference <= -NOTABLE)
+  return [...new Set(slow.sort((a, b) => a.difference - b.difference).map(({ name }) => name))]
 }
 
 /**

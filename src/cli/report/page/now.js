@@ -1,19 +1,11 @@
 /** The part of the live page that shows the running stage, its agents, the peers and the leader. */
 
+import { agentsNow } from './agents-now.js'
 import { fill, h, withUnit } from './dom.js'
 import { bandwidth, count, latency, percent, plain, rate, seconds } from './format.js'
 
-/** @import { PeerNow, PlanNow, RunNow } from '../now.ts' */
-/** @import { OpenAgent, ReportData } from '../types.ts' */
-
-/** @type {Record<OpenAgent['state'], readonly [sign: string, text: string]>} */
-const STATES = {
-  working: ['▶', 'running'],
-  ready: ['✓', 'done, waiting'],
-  failed: ['!', 'stage failed'],
-  dead: ['✕', 'lost'],
-  excluded: ['⊘', 'excluded'],
-}
+/** @import { PlanNow, RunNow } from '../now.ts' */
+/** @import { ReportData } from '../types.ts' */
 
 const ENDS = {
   running: 'Now',
@@ -35,8 +27,7 @@ export function nowSection() {
   })
   const save = h('a', { href: 'report.html', download: 'report.html', class: 'save-report' }, 'Save report')
   const figures = h('dl', { class: 'figures now' })
-  const agents = h('ul', { class: 'agents-now', 'aria-label': 'Agents' })
-  const peers = h('ul', { class: 'peers', 'aria-label': 'Peers of the run' })
+  const agents = agentsNow()
   const title = h('h2', { id: 'now-title' }, 'Now')
   const element = h(
     'section',
@@ -46,8 +37,7 @@ export function nowSection() {
     save,
     bar,
     figures,
-    agents,
-    peers,
+    ...agents.elements,
   )
   let hasEnded = false
   let isLive = false
@@ -79,19 +69,13 @@ export function nowSection() {
       drawConnection()
       setText(title, report === null ? `Run ${now.run}` : hasEnded ? ENDS[report.status] : 'Now')
       setText(status, sentence(now, report))
-      // Peers of `run` end with their plan.
-      peers.hidden = hasEnded && now.peers.every(({ name, connected }) => name === now.node || !connected)
       bar.hidden = plan === null
       figures.hidden = plan === null
       if (plan !== null) {
         drawBar(bar, plan)
         fill(figures, figuresOf(plan))
       }
-      fill(agents, plan === null ? null : plan.open.agents.map(agentRow))
-      fill(
-        peers,
-        now.peers.map((peer) => peerChip(peer, now)),
-      )
+      agents.update(now, hasEnded)
     },
   }
 }
@@ -156,54 +140,18 @@ function figuresOf(plan) {
   const elapsed = at - open.from
   const left = open.expectedSeconds === null ? null : Math.max(0, open.expectedSeconds - elapsed)
   const done = doneOf(plan)
+  // More than seven digits don't fit.
+  const total = (/** @type {number} */ value) => (value < 1e7 ? count(value) : rate(value))
   /** @type {[string, string][]} */
   const items = [
     ['IOPS', rate(sum(working.map(({ opsPerSecond }) => opsPerSecond)))],
     ['Throughput', bandwidth(sum(working.map(({ mibPerSecond }) => mibPerSecond)))],
     ['Highest p99', p99 === 0 ? '–' : latency(p99)],
-    ['Operations', count(sum(all.map(({ ops }) => ops)))],
-    ['Errors', count(sum(all.map(({ errors }) => errors)))],
+    ['Operations', total(sum(all.map(({ ops }) => ops)))],
+    ['Errors', total(sum(all.map(({ errors }) => errors)))],
     ['Done', done === null ? '–' : percent(done)],
     ['Elapsed', plain(seconds(Math.round(elapsed)))],
     ['Remaining', left === null ? '–' : plain(seconds(Math.round(left)))],
   ]
   return items.map(([term, value]) => h('div', { class: 'large' }, h('dt', {}, term), h('dd', {}, ...withUnit(value))))
-}
-
-/** @param {OpenAgent} agent */
-function agentRow({ name, state, progress }) {
-  const [sign, text] = STATES[state]
-  const done = state === 'ready' ? 1 : (progress?.done ?? null)
-  const figures =
-    progress === null
-      ? ''
-      : `${rate(progress.opsPerSecond)} IOPS · ${bandwidth(progress.mibPerSecond)} · p99 ${latency(progress.p99Us)}`
-  return h(
-    'li',
-    { class: `agent-now ${state}` },
-    h('span', { class: 'name', title: name }, name),
-    h('span', { class: 'state' }, h('span', { 'aria-hidden': 'true' }, sign), ` ${text}`),
-    h(
-      'span',
-      { class: 'meter', 'aria-hidden': 'true' },
-      h('i', { style: { width: `${((done ?? 0) * 100).toFixed(1)}%` } }),
-    ),
-    h('span', { class: 'muted' }, state === 'working' ? figures : ''),
-  )
-}
-
-/**
- * @param {PeerNow} peer
- * @param {RunNow} now
- */
-function peerChip({ name, runtime, connected }, { leader, node }) {
-  const notes = [leader === name ? 'leader' : '', node === name ? 'this node' : '', connected ? '' : 'not connected']
-  const text = notes.filter((note) => note !== '').join(', ')
-  return h(
-    'li',
-    { class: `peer${connected ? '' : ' gone'}${leader === name ? ' leading' : ''}` },
-    h('b', {}, name),
-    h('span', { class: 'muted' }, runtime),
-    text === '' ? null : h('span', { class: 'note' }, text),
-  )
 }

@@ -27,6 +27,8 @@ import { csvOf, download, fileName } from './share.js'
 const LONG = 30
 /** Further rows are only in the CSV file, so that the page stays quick. */
 const ROWS_MAX = 500
+/** A table with more rows scrolls by itself. */
+const ROWS_TALL = 40
 
 /**
  * A sortable table that keeps its order when rows change. Columns of numbers are aligned to the right unless `left` is set.
@@ -63,6 +65,7 @@ export function sortableTable(caption, columns) {
       body,
       shown.map((row) => rowOf(row, columns, numeric)),
     )
+    element.classList.toggle('tall', shown.length > ROWS_TALL)
     more.hidden = shown.length === rows.length
     more.textContent = `${count(rows.length - shown.length)} more rows are in the CSV file.`
   }

@@ -2,6 +2,7 @@
 
 import { choiceOf, fill, folded, h, section } from './dom.js'
 import { axisTime, milliseconds, moment, plain, seconds } from './format.js'
+import { slowHosts } from './hosts.js'
 import { hasShortStages, timeScale } from './scale.js'
 import { sortableTable } from './table.js'
 
@@ -26,7 +27,7 @@ const SPANS = {
   open: 'running now',
 }
 
-/** Agents shown at first: all that had trouble or led, then the others. */
+/** Agents shown at first: those that led, were slow or had trouble, then the others. */
 const LANES_SHOWN = 24
 /** Of the column with the names of agents, CSS pixels. */
 const NAMES_WIDTH = 136
@@ -110,12 +111,13 @@ export function timelineSection() {
 }
 
 /** @param {ReportData} data */
-function mostTelling({ agents, leaders }) {
+function mostTelling({ agents, leaders, stages }) {
   if (agents.length <= LANES_SHOWN) return agents
-  const led = new Set(leaders.map(({ name }) => name))
-  const telling = agents.filter(({ name, fate, marks }) => fate !== 'took_part' || marks.length > 0 || led.has(name))
-  const names = new Set([...new Set([...telling, ...agents])].slice(0, LANES_SHOWN))
-  return agents.filter((agent) => names.has(agent))
+  const troubled = agents.filter(({ fate, marks }) => fate !== 'took_part' || marks.length > 0)
+  const slowest = slowHosts(stages).slice(0, LANES_SHOWN / 3)
+  const ranked = new Set([...slowest, ...[...leaders, ...troubled, ...agents].map(({ name }) => name)])
+  const names = new Set([...ranked].slice(0, LANES_SHOWN))
+  return agents.filter(({ name }) => names.has(name))
 }
 
 /**

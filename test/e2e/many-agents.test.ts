@@ -1,0 +1,148 @@
+/** The report, the live page and the terminal with generated results of 200 agents: five are slow, and twenty get lost. */
+
+import type { Browser, Page } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { plainChanges, plainStart, plainStatus } from '../../src/cli/commands/terminal/plain.ts'
+import { renderBlock } from '../../src/cli/commands/terminal/render.ts'
+import { type AgentView, newPlanView, type PlanView } from '../../src/cli/control/progress.ts'
+import { laneOf, openAgent } from '../../src/cli/live/lanes.ts'
+import { type RunNow, renderPage, renderTable, reportOf, reportPage } from '../../src/cli/report/mod.ts'
+import { type ResultFolder, ResultsSoFar } from '../../src/cli/results/mod.ts'
+import { resultOfLoads } from '../cli/loads.ts'
+import { madeUpRun, type StageSketch } from '../cli/samples.ts'
+import { expectFitAndAccessible, hasChromium, launch, openPage, SCREENS } from './browser.ts'
+
+const NAMES = Array.from({ length: 200 }, (_, at) => `host-${at + 1}`)
+/** The slowest first. */
+const SLOW = ['host-187', 'host-42', 'host-133', 'host-9', 'host-200']
+const LOST = NAMES.slice(60, 80)
+const STAGES = 10
+const LOST_IN = 6
+
+/** No two results are equal, so they can't be packed better than real ones. */
+function speedOf(name: string, sequence: number): number {
+  return SLOW.includes(name)
+    ? 0.3 + 0.1 * SLOW.indexOf(name)
+    : 1 + 0.05 * Math.sin(NAMES.indexOf(name) * 2.1 + sequence)
+}
+
+function stageOf(sequence: number): StageSketch {
+  const works = NAMES.filter((name) => sequence < LOST_IN || !LOST.includes(name)).map((name) => {
+    const speed = speedOf(name, sequence)
+    const load = { op: 'get', perSecond: 17_000 * speed, medianUs: 820 / speed, bytes: 65_536 } as const
+    return [name, { seconds: 60, result: resultOfLoads(60, [load]) }] as const
+  })
+  const excluded = sequence === LOST_IN ? LOST.map((name) => ({ name, reason: 'dead' as const })) : []
+  return { name: `read-${sequence}`, leader: 'host-1', term: 1, works: Object.fromEntries(works), excluded }
+}
+
+function viewOf(lost: readonly string[]): PlanView {
+  const agents = NAMES.map((name): AgentView => {
+    const opsPerSecond = 17_000 * speedOf(name, 0)
+    const rates = { opsPerSecond, bytesPerSecond: opsPerSecond * 65_536, p99Ns: 3e6 }
+    const progress = { seconds: 30, ops: 30 * opsPerSecond, bytes: 1e9, errors: 0, done: 0.5, ...rates }
+    return { peer: name, name, state: lost.includes(name) ? 'dead' : 'working', progress }
+  })
+  const empty = newPlanView('many', [{ name: 'read', type: 'execute', expectedSeconds: 60 }], 0)
+  return { ...empty, plan: 1, sequence: 1, leader: 'host-1', agents }
+}
+
+let folder: ResultFolder
+
+beforeAll(() => {
+  const stages = Array.from({ length: STAGES }, (_, at) => stageOf(at + 1))
+  const { start, decisions } = madeUpRun({ agents: NAMES, stages })
+  const results = new ResultsSoFar('many', start)
+  for (const decision of decisions) results.add(decision, false, 1)
+  folder = results.folder({ status: 'completed', reason: '', unilateral: false }, [])
+}, 300_000)
+
+describe('the terminal', () => {
+  it('shows progress in a few lines, with the slowest agents', () => {
+    const lines = renderBlock(viewOf(LOST), { width: 80, color: false, now: 30_000 })
+    expect(lines).toHaveLength(6)
+    expect(lines).toContain('  slow 5: host-187 (-70%), host-42 (-60%), host-133 (-50%) and 2 more')
+  })
+
+  it('writes short lines to a log', () => {
+    const [before, after] = [viewOf([]), viewOf(LOST)]
+    expect(plainStart({ ...before, sequence: 0 }, before).join()).toMatch(/host-8 and 192 more$/)
+    expect(plainChanges(before, after)).toEqual([`20 agents were lost: ${LOST.slice(0, 8).join(', ')} and 12 more`])
+    expect(plainStatus(after, 30_000)).toContain('slow: host-187 (-70%)')
+  })
+
+  it('shows the results on one screen, and names the slow agents', () => {
+    const text = renderTable(folder.summary)
+    expect(text.split('\n').length).toBeLessThan(25)
+    expect(text).toContain(`slower than the median agent; the worst first: ${SLOW.join(', ')}`)
+    expect(text).toContain('host-68 and 12 more took no part')
+  })
+})
+
+describe.skipIf(!hasChromium)('in a browser', { timeout: 300_000 }, () => {
+  let browser: Browser
+
+  beforeAll(async () => {
+    browser = await launch()
+  }, 120_000)
+
+  afterAll(() => browser?.close())
+
+  /** Requests never leave the browser. */
+  async function open(html: string, events = ''): Promise<Page> {
+    const page = await openPage(browser, 'about:blank', SCREENS[0])
+    page.setDefaultTimeout(120_000)
+    await page.route('**/*', (route) => route.abort())
+    await page.route('**/page', (route) => route.fulfill({ contentType: 'text/html', body: html }))
+    await page.route('**/events', (route) => route.fulfill({ contentType: 'text/event-stream', body: events }), {
+      times: 1,
+    })
+    await page.goto('http://paceline.invalid/page')
+    return page
+  }
+
+  it('the report is below 10 MB, and shows slow hosts first', async () => {
+    const html = reportPage(folder)
+    expect(Buffer.byteLength(html)).toBeLessThan(10e6)
+    const page = await open(html)
+    const hosts = page.locator('.hosts').first()
+    await hosts.waitFor()
+    expect(await hosts.locator('.slow .name').allTextContents()).toEqual(SLOW)
+    expect(await page.locator('.lane .name').allTextContents()).toEqual(expect.arrayContaining(SLOW))
+    expect(await page.locator('.gone li').count()).toBe(1)
+    expect(await page.evaluate('document.documentElement.scrollHeight')).toBeLessThan(7000)
+    await expectFitAndAccessible(page, 'report-200-hosts', SCREENS[0])
+    await page.close()
+  })
+
+  it('the live page counts the agents, and shows slow and lost ones first', async () => {
+    const report = { ...reportOf(folder, { madeBy: '0.1.0' }), status: 'running', verdict: 'running' }
+    const { agents } = viewOf(LOST)
+    const [sequence, from, to] = [STAGES + 1, report.seconds, report.seconds + 30]
+    const stage = { sequence, name: 'read', type: 'execute', from, expectedSeconds: 60 }
+    const now: RunNow = {
+      ...{ run: 'many', node: 'host-2', version: '0.1.0', leader: 'host-1', term: 1 },
+      peers: NAMES.map((name) => ({ name, runtime: 'node 26', version: '0.1.0', connected: !LOST.includes(name) })),
+      plan: {
+        ...{ plan: 1, seconds: to, series: null },
+        open: { ...stage, agents: agents.map((agent) => openAgent(agent, 0.5)) },
+        lanes: agents.map((agent) => laneOf(agent, { sequence, stage: 'read', from, to, since: () => undefined })),
+      },
+    }
+    const events = Object.entries({ report, now }).map(
+      ([kind, data]) => `event: ${kind}\ndata: ${JSON.stringify(data)}\n\n`,
+    )
+    const html = renderPage({ title: 'many', main: 'live', styles: ['live'], data: null, text: '', connect: "'self'" })
+    const page = await open(html, events.join(''))
+    await page.getByText('180 running (5 slow) · 20 lost').waitFor()
+    const shown = await page.locator('.agent-now .name').allTextContents()
+    expect(shown.slice(0, 6)).toEqual([...SLOW, LOST[0]])
+    expect(shown).toHaveLength(16)
+    expect(await page.locator('.agent-now.slow .state').first().textContent()).toMatch(/slow, −70\s%/)
+    expect(await page.locator('.figures.now').textContent()).toContain('Operations101M')
+    await expectFitAndAccessible(page, 'live-200-hosts', SCREENS[3])
+    await page.locator('#now').getByRole('button', { name: 'Show all 200' }).click()
+    expect([await page.locator('.agent-now').count(), await page.locator('.peer').count()]).toEqual([200, 200])
+    await page.close()
+  })
+})
