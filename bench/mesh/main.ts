@@ -1,69 +1,134 @@
 /**
- * Starts many peers on this machine. Measures how long they take to meet and to run a small plan, and the CPU time.
+ * Starts many peers on this machine. They meet, run ten stages, and lose some peers at once. Measures the time and CPU time of each part.
  *
- *   npm run bench:mesh -- [--peers 64] [--runtime node]
+ *   npm run bench:mesh -- [--peers 128] [--lose 20] [--seconds 3] [--runtime node]
  */
 
+import { execFileSync } from 'node:child_process'
 import os from 'node:os'
 import process from 'node:process'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { Cluster, launcher } from '../../test/e2e/cluster.ts'
+import { Cluster, type LoggedEvent, launcher } from '../../test/e2e/cluster.ts'
 import { costOf } from '../cost.ts'
 import { median, sum } from '../statistics.ts'
 
 const { values } = parseArgs({
-  options: { peers: { type: 'string', default: '64' }, runtime: { type: 'string', default: 'node' } },
+  options: {
+    peers: { type: 'string', default: '128' },
+    lose: { type: 'string' },
+    seconds: { type: 'string', default: '3' },
+    runtime: { type: 'string', default: 'node' },
+  },
 })
 
-const MEET_MS = 180_000
+const WAIT_MS = 300_000
+const STAGES = 10
+/** Peers are killed during this stage. */
+const LOSS_STAGE = 6
+
+const { runtime } = values
+const peers = Number(values.peers)
+const lose = Number(values.lose ?? Math.round((peers * 20) / 128))
+if (runtime !== 'node' && runtime !== 'deno') throw new Error('--runtime: node or deno')
+if (!Number.isInteger(peers) || peers < 2) throw new Error('--peers: a whole number, at least 2')
+if (!Number.isInteger(lose) || lose < 0 || 2 * lose >= peers) throw new Error('--lose: fewer than half of the peers')
+if (!(Number(values.seconds) > 0)) throw new Error('--seconds: the duration of a stage')
+
+const sequences = Array.from({ length: STAGES }, (_, at) => at + 1)
+// A light load leaves the processors to the mesh.
 const PLAN = `
 target: null://bench/
 concurrency: 1
-distributed:
-  stages:
-    - { name: check, order: 1, type: validation }
-    - { name: read, order: 2, type: execute, duration: 1s }
+io_rate: { iops: 10 }
 workload:
   - { op: get, path: "*", weight: 1 }
+distributed:
+  agent_ready_timeout: ${WAIT_MS / 1000}s
+  barrier_sync: { type: majority, straggler_grace: 120s }
+  stages:
+${sequences.map((at) => `    - { name: read-${at}, order: ${at}, type: execute, duration: ${values.seconds}s }`).join('\n')}
 `
 
-const { runtime } = values
-if (runtime !== 'node' && runtime !== 'deno') throw new Error('--runtime: node or deno')
-const peers = Number(values.peers)
-const options = { runtime, script: launcher, mdns: true } as const
+// Without a current bundle, each peer would compile all sources.
+execFileSync(process.execPath, [`${import.meta.dirname}/../../scripts/setup.js`], { stdio: 'inherit' })
+const options = { runtime, script: launcher } as const
 // The cluster ends its peers as this process exits.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
 await using cluster = await Cluster.create()
-const count = (event: string): number => cluster.of(event).length
-const began = performance.now()
-const secondsSince = (from: number): string => ((performance.now() - from) / 1000).toFixed(1)
+let lap = { at: performance.now(), cpuMs: 0 }
+const names = Array.from({ length: peers }, (_, at) => `p${at + 1}`)
+const alive = new Map(names.map((name) => [name, cluster.start(name, options)]))
+const cpuMs = new Map<string, number>()
 
-const nodes = Array.from({ length: peers }, (_, at) => cluster.start(`p${at + 1}`, options))
-await cluster.until('all listen', () => count('node.listening') >= peers, MEET_MS)
-console.log(`${peers} peers on ${os.availableParallelism()} cores: all listen after ${secondsSince(began)} s`)
-await cluster.until('all have met', () => count('peer.joined') >= peers * (peers - 1), MEET_MS)
-const costs = nodes.map((node) => costOf(node.process))
-const cpu = costs.map(({ cpuMs }) => cpuMs / 1000)
-console.log(
-  `each knows the ${peers - 1} others after ${secondsSince(began)} s; CPU time ${sum(cpu).toFixed(1)} s, a peer ` +
-    `${median(cpu).toFixed(2)} s; memory of a peer ${median(costs.map((one) => one.residentMiB)).toFixed(0)} MiB`,
-)
-const [refused] = cluster.of('message.rejected')
-if (refused !== undefined) {
-  console.log(`refused: ${count('message.rejected')}, the first: ${JSON.stringify(refused)}`)
+const seconds = (ms: number): string => `${(ms / 1000).toFixed(2)} s`
+const eventsOf = (event: string, sequence?: number): LoggedEvent[] =>
+  cluster.of(event).filter((one) => alive.has(one.peer) && (sequence === undefined || one.sequence === sequence))
+const last = (events: readonly LoggedEvent[]): number => Math.max(...events.map(({ time }) => time))
+
+/** Looks a few times per second: a look at each of tens of thousands of events would slow the peers down. */
+async function untilAll(event: string, sequence?: number, times = 1): Promise<LoggedEvent[]> {
+  for (const end = performance.now() + WAIT_MS; performance.now() < end; await sleep(200)) {
+    for (const [name, { end, stderr }] of alive) if (end !== null) throw new Error(`${name} has ended: ${stderr}`)
+    const failed = cluster.of('run.finished').find(({ status }) => status !== 'completed')
+    if (failed !== undefined) throw new Error(`The plan ended for ${failed.peer}: ${failed.reason}`)
+    const events = eventsOf(event, sequence)
+    if (events.length >= alive.size * times && new Set(events.map(({ peer }) => peer)).size === alive.size)
+      return events
+  }
+  throw new Error(`Not all peers logged ${event}\n${cluster.timeline(20)}`)
 }
-const names = cluster.living()
-await cluster.until(
-  'all have a leader',
-  () => names.every((name) => cluster.of('leader.elected', name).length > 0),
-  MEET_MS,
-)
-const terms = cluster.of('leader.elected').map(({ term }) => Number(term))
-console.log(`all have a leader after ${secondsSince(began)} s; highest term ${Math.max(...terms)}`)
 
-const submitted = performance.now()
+/** Prints what the time since the last call has cost. */
+function tell(what: string, more = ''): void {
+  const memory = [...alive].map(([name, program]) => {
+    const cost = costOf(program.process)
+    cpuMs.set(name, cost.cpuMs)
+    return cost.residentMiB
+  })
+  const before = lap
+  lap = { at: performance.now(), cpuMs: sum([...cpuMs.values()]) }
+  const costs = `${seconds(lap.at - before.at)}, CPU time ${seconds(lap.cpuMs - before.cpuMs)}`
+  console.log(`${what.padEnd(18)} ${costs}, ${median(memory).toFixed(0)} MiB per peer${more}`)
+}
+
+/** Kills the leader and others from all over the roster. */
+function kill(): void {
+  const others = Array.from({ length: lose }, (_, at) => `p${1 + Math.floor((at * peers) / lose)}`)
+  for (const name of [...new Set([cluster.leader(), ...others])].slice(0, lose)) {
+    alive.get(name)?.kill('SIGKILL')
+    alive.delete(name)
+  }
+  console.log(`killed ${lose} peers at once, the leader among them`)
+}
+
+console.log(`${peers} peers on ${os.availableParallelism()} cores`)
+await untilAll('node.listening')
+await untilAll('peer.joined', undefined, peers - 1)
+tell('all have met')
+await untilAll('leader.elected')
+tell('all have a leader')
 const submit = await cluster.submit(PLAN, ['--agents', `${peers}`], options)
+const refused = submit.ended.then(() => Promise.reject(new Error(`The plan didn't start: ${submit.stderr}`)))
+await Promise.race([untilAll('plan.accepted'), refused])
+tell('the plan starts')
+
+for (const sequence of sequences) {
+  const starts = (await untilAll('stage.started', sequence)).map(({ ownAt }) => Number(ownAt))
+  if (sequence === LOSS_STAGE && lose > 0) kill()
+  const barrierMs = last(await untilAll('barrier.released', sequence)) - last(eventsOf('barrier.waiting', sequence))
+  tell(
+    `stage ${sequence}`,
+    `; start skew ${seconds(Math.max(...starts) - Math.min(...starts))}, barrier ${seconds(barrierMs)}`,
+  )
+}
+
+await untilAll('run.finished')
 const { code } = await submit.ended
-console.log(`the plan ended with exit code ${code} after ${secondsSince(submitted)} s`)
+tell('results written')
+const term = Math.max(...cluster.of('leader.elected').map((one) => Number(one.term)))
+const rejected = Map.groupBy(cluster.of('message.rejected'), ({ reason }) => reason)
+console.log(`all ${alive.size} survivors completed; exit code of submit ${code}; highest term ${term}`)
+console.log(`rejected messages: ${[...rejected].map(([why, list]) => `${list.length} ${why}`).join(', ') || 'none'}`)
 if (code !== 0) console.log(submit.stderr)
 process.exitCode = code === 0 ? 0 : 1
