@@ -36,7 +36,7 @@ if (!Number.isInteger(lose) || lose < 0 || 2 * lose >= peers) throw new Error('-
 if (!(Number(values.seconds) > 0)) throw new Error('--seconds: the duration of a stage')
 
 const sequences = Array.from({ length: STAGES }, (_, at) => at + 1)
-// A light load leaves the processors to the mesh.
+// A light load leaves the processors to the mesh. Peers wait for a processor for seconds, so they get more time than by default.
 const PLAN = `
 target: null://bench/
 concurrency: 1
@@ -45,7 +45,7 @@ workload:
   - { op: get, path: "*", weight: 1 }
 distributed:
   agent_ready_timeout: ${WAIT_MS / 1000}s
-  barrier_sync: { type: majority, straggler_grace: 120s }
+  barrier_sync: { type: majority, heartbeat_interval: 5s, query_timeout: 10s, straggler_grace: 120s }
   stages:
 ${sequences.map((at) => `    - { name: read-${at}, order: ${at}, type: execute, duration: ${values.seconds}s }`).join('\n')}
 `

@@ -319,6 +319,8 @@ function discountLateness(step: Step, lateMs: number): void {
   state.starvedUntil = Math.max(state.starvedUntil, now + 2 * lateMs)
   excuse(step, isStarved ? lateMs : 2 * lateMs)
   state.leaderHeardAt = Math.min(now, state.leaderHeardAt + 2 * lateMs)
+  const spread = state.lead?.spread ?? null
+  if (spread !== null && !isStarved) spread.movedAt = Math.min(now, spread.movedAt + 2 * lateMs)
   if (campaign !== null) campaign.retryAt = Math.min(campaign.retryAt + 2 * lateMs, campaign.latestAt)
   if (lateMs > limits.pauseMs && !isStarved) afterPause(step)
 }

@@ -19,6 +19,8 @@ export const limits = {
   /** If no copy arrives for this long, plus the time for its size at this rate, other members send it. */
   spreadPatienceMs: 250,
   spreadCharsPerMs: 125_000,
+  /** The first copies may take this many times as long. */
+  spreadFirstPatience: 4,
   /** After this many copies for one member, or this many waits in vain, members ask the leader itself. */
   spreadTriesMax: 2,
   spreadStallsMax: 3,

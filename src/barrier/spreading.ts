@@ -53,10 +53,11 @@ export function keepSpreading(step: Step, plan: PlanState, lead: LeaderState, sp
   return false
 }
 
-/** When the leader stops waiting for the copies that are under way. Until one has arrived, the network may just be slow. */
+/** When the leader stops waiting for the copies that are under way. If none of several has arrived, the network is probably slow. */
 export function stallsAt(spread: Spread): number {
   const expectedMs = limits.spreadPatienceMs + spread.chars / limits.spreadCharsPerMs
-  const waitMs = spread.hops.count === 0 ? expectedMs * 2 ** spread.stalls : Math.max(expectedMs, 2 * hopMs(spread))
+  const isUnknown = spread.hops.count === 0 && spread.underWay.size > 1
+  const waitMs = isUnknown ? expectedMs * limits.spreadFirstPatience : Math.max(expectedMs, 2 * hopMs(spread))
   return spread.movedAt + waitMs
 }
 
@@ -93,8 +94,9 @@ function planTree(step: Step, plan: PlanState, lead: LeaderState, spread: Spread
   const copies = (peer: PeerId): number => spread.copies.get(peer) ?? 0
   const ready = plan.reports.get(plan.openSequence)
   const doubt = (peer: PeerId): number => (!present.has(peer) ? 3 : tries(peer) > 0 ? 2 : ready?.has(peer) ? 0 : 1)
-  // A silent member gets one copy: if it is only suspended, it finds the decision when it continues.
-  const triesMax = (peer: PeerId): number => (present.has(peer) ? limits.spreadTriesMax : 1)
+  const isPassedOn = (peer: PeerId): boolean => spread.deliveries.get(peer)?.from !== state.self.peer
+  // Another copy helps only if the sender may have failed. A silent member gets one, which it finds if it was only suspended.
+  const triesMax = (peer: PeerId): number => (present.has(peer) && isPassedOn(peer) ? limits.spreadTriesMax : 1)
   const lacking = plan.members
     .map(({ peer }) => peer)
     .filter((peer) => !lead.accepts.has(peer) && state.peers.get(peer)?.connected && tries(peer) < triesMax(peer))

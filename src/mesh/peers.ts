@@ -62,6 +62,7 @@ export class Peers {
   readonly #renewal: Renewal<PeerRecord>
   readonly #introductions: Introductions
   readonly #inbounds = new Set<Inbound>()
+  #isCrowded = false
   #closed = false
 
   constructor({ node, gate, book }: PeersParts, self: SelfInfo, events: PeersEvents) {
@@ -180,7 +181,8 @@ export class Peers {
   /** The last message to a peer is one that it answers at once. If no answer comes, its connection is replaced. */
   expectAnswer(peer: string): void {
     const record = this.#records.get(peer)
-    if (record?.up) this.#renewal.onAsked(record)
+    // Many peers on one host answer late because they lack CPU time, and handshakes would make that worse.
+    if (record?.up && !(record.near && this.#isCrowded)) this.#renewal.onAsked(record)
   }
 
   /** Writes what was sent in this turn of the event loop. */
@@ -244,7 +246,8 @@ export class Peers {
     const record = peer === this.#node.peerId.toString() ? undefined : this.#records.ofHearsay(peer)
     if (record !== undefined) record.near = isOurs
     const isKnown = record?.info !== undefined || record?.dialing === true
-    const isNeighbour = count <= limits.neighboursMax || this.#linkedOrSoon() < limits.newcomerLinks
+    this.#isCrowded = count > limits.neighboursMax
+    const isNeighbour = !this.#isCrowded || this.#linkedOrSoon() < limits.newcomerLinks
     // Gossip needs some links, so replace those that failed.
     if (record?.present && isNeighbour) this.#dialer.dialSoon(record)
     if (record === undefined || isKnown || !isOurs || isNeighbour) return this.meet(peer, addrs)

@@ -108,6 +108,7 @@ describe('a gossip topic', () => {
     const guard = new Guard()
     // biome-ignore lint/suspicious/noExplicitAny: what is used of a node
     new GossipTopic({ services: { pubsub } } as any, 'r1', 'own', {
+      onWatching: () => undefined,
       onMessage: (_, __, message) => told.push(message),
       onProgress: (_, __, data) => told.push(data),
       onRefused: (reason) => refused.push(reason),

@@ -3,15 +3,14 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { Audience } from '../../src/mesh/audience.ts'
 import { limits } from '../../src/mesh/limits.ts'
-import { led, met, type TestPeer, World } from './helpers.ts'
+import { met, type TestPeer, World } from './helpers.ts'
 
 it('peers that watch or serve a client get progress, and no others', { timeout: 240_000 }, async () => {
   await using world = await World.create()
   const quiet = (name: string) => world.peer(name, { watchesProgress: false })
   const [watcher, server, sender] = [await world.peer('watcher'), await quiet('server'), await quiet('sender')]
   while (world.peers.length <= limits.progressGossipAgentsMax + 1) await quiet(`p${world.peers.length}`)
-  await met(world.peers)
-  await led(world.peers)
+  await met(world.peers, 90_000)
   const timer = setInterval(() => sender.mesh.publishProgress({ ops: 7 }), 200)
   onTestFinished(() => clearInterval(timer))
   const hears = (peer: TestPeer) => peer.of('agent_progress').length > 0

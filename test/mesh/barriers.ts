@@ -56,9 +56,9 @@ export class Walk {
   }
 
   /** Every peer has completed the plan with all the others. */
-  async completed(): Promise<void> {
+  async completed(timeoutMs = 30_000): Promise<void> {
     for (const peer of this.#peers) {
-      await peer.until('its plan has ended', () => peer.of('plan_finished').length > 0, 30_000)
+      await peer.until('its plan has ended', () => peer.of('plan_finished').length > 0, timeoutMs)
       const [end] = peer.of('plan_finished')
       if (end?.status !== 'completed') throw new Error(`${peer.name}: ${end?.status} ${end?.reason}`)
       const faults = peer.of('fault')

@@ -52,7 +52,7 @@ export class TestPeer {
     if (holds()) return
     const { promise, resolve, reject } = Promise.withResolvers<void>()
     const timer = setTimeout(() => {
-      const last = this.events.slice(-12).map((event) => JSON.stringify(event))
+      const last = this.events.slice(-12).map((event) => JSON.stringify(event).slice(0, 1000))
       reject(new Error(`${this.name} waited in vain until ${what}\n${last.join('\n')}`))
     }, timeoutMs)
     const look = () => {

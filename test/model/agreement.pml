@@ -366,7 +366,9 @@ inline decideIfChosen(p) {
 #endif
 
 inline onDecided(p, s) {
-  applyDecision(p, s, valueOf(p, accepted[p], s))
+  best = valueOf(p, accepted[p], s);
+  applyDecision(p, s, best);
+  best = 0
 }
 
 /* Catching up: any peer can send a decided value in full. This also delivers the start to a peer that missed it. */

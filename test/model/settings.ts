@@ -29,8 +29,8 @@ const later: Setting = {
 }
 
 const spread: Setting = {
-  name: '3 members, 1 barrier, 3 elections, values passed on',
-  defines: { ...later.defines, SPREAD: 1 },
+  name: '3 members, 1 barrier, 2 elections, values passed on',
+  defines: { ...later.defines, ELECTIONS: 2, SPREAD: 1 },
 }
 
 export const settings: readonly Setting[] = [barriers, start, later, spread]

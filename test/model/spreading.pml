@@ -17,9 +17,9 @@ byte copy[(BALLOTS + 1) * N]; /* propose(b) or relay(b) to p: the value in it; 0
 #define holds(p, b, s) (has(accepts[at(b, s)], p) && valueOf(p, b, s) == proposed[at(b, s)])
 #define survives(b, s) (holds(0, b, s) + holds(1, b, s) + holds(2, b, s) >= 2)
 
-/* The leader's request may arrive after the member has accepted another value. */
+/* A member passes on only the value that it has accepted at this ballot. */
 #ifdef LIE_ANY_VALUE_PASSED
-#define onPassFits(p, b) (has(accepts[at(b, LAST)], p) && accepted[p] != 0)
+#define onPassFits(p, b) (proposed[at(b, LAST)] != 0 && accepted[p] != 0)
 #else
 #define onPassFits(p, b) (accepted[p] == (b))
 #endif

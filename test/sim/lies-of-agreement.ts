@@ -106,7 +106,7 @@ export const liesOfAgreement: readonly Mutation[] = [
   },
   {
     name: 'a peer accepts a start that it has refused',
-    from: 40100,
+    story: '56-refused-for-good.txt',
     edits: [
       edit(
         'proposals.ts',

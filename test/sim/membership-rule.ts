@@ -77,8 +77,8 @@ export class MembershipRule implements Watcher {
     const limitMs = queriesMs + (isNew ? 0 : silenceMs - heartbeatIntervalMs) - SLACK_MS
     // It takes a leader that long to notice that it is cut off itself.
     const noticedMs = (barrierLimits.deafIntervals + 1) * heartbeatIntervalMs
-    const own = [leader.pause, this.#cutOff(leader, members)].filter((one) => one !== null)
-    const away = [network.absence(leader.host, other.host), other.pause].filter(
+    const own = [leader.pause, this.#cutOff(leader, other, members)].filter((one) => one !== null)
+    const away = [joined(network.absence(leader.host, other.host), heartbeatIntervalMs), other.pause].filter(
       (one) => one !== undefined && one !== null,
     )
     return away.some(({ from, to }) => {
@@ -94,11 +94,15 @@ export class MembershipRule implements Watcher {
   }
 
   /** When the leader last couldn't reach a majority itself. All cuts heal together. */
-  #cutOff(leader: Proc, members: readonly Member[]): Absence | null {
+  #cutOff(leader: Proc, other: Proc, members: readonly Member[]): Absence | null {
     const hosts = members.flatMap(
       ({ peer }) => this.#cluster.procs.findLast((one) => one.member.peer === peer)?.host ?? [],
     )
-    const cuts = hosts.flatMap((host) => this.#cluster.network.absence(leader.host, host) ?? [])
+    const { network } = this.#cluster
+    const isHeard = (host: string) => network.passes(host, leader.host)
+    // A leader that can't send, but hears the others, has no reason to excuse the one that it doesn't hear.
+    const noticed = hosts.filter((host) => isHeard(other.host) || !isHeard(host) || network.connects(host, leader.host))
+    const cuts = noticed.flatMap((host) => network.absence(leader.host, host) ?? [])
     const to = cuts.some((one) => one.to === null) ? null : Math.max(...cuts.map((one) => one.to ?? 0))
     const starts = cuts
       .filter((one) => one.to === to)
@@ -120,4 +124,10 @@ export class MembershipRule implements Watcher {
     })
     return told.length === 0 ? ', which was always reachable' : `, which was unreachable ${told.join(' and ')}`
   }
+}
+
+/** Two absences are one if there was no time for a heartbeat between them. */
+function joined(last: Absence | undefined, heartbeatMs: number): Absence | undefined {
+  if (last?.before === undefined || last.from - (last.before.to ?? last.from) >= heartbeatMs) return last
+  return joined({ ...last.before, to: last.to }, heartbeatMs)
 }

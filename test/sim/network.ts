@@ -30,6 +30,7 @@ export type CutMode = 'drop' | 'hold'
 export interface Absence {
   readonly from: number
   readonly to: number | null
+  readonly before?: Absence | undefined
 }
 
 export class Network {
@@ -48,7 +49,8 @@ export class Network {
   /** Cuts the link in one direction. */
   cut(from: string, to: string, mode: CutMode): void {
     if (from === to) return
-    if (this.connects(from, to)) this.#absences.set(pairOf(from, to), { from: this.#now(), to: null })
+    if (this.connects(from, to))
+      this.#absences.set(pairOf(from, to), { from: this.#now(), to: null, before: this.absence(from, to) })
     this.#cuts.set(`${from}>${to}`, mode)
   }
 
@@ -60,7 +62,7 @@ export class Network {
   /** Repairs all links. Returns the deliveries that they held back. */
   heal(): (() => void)[] {
     this.#cuts.clear()
-    for (const [pair, { from, to }] of this.#absences) this.#absences.set(pair, { from, to: to ?? this.#now() })
+    for (const [pair, one] of this.#absences) this.#absences.set(pair, { ...one, to: one.to ?? this.#now() })
     const held = this.#held.map(({ deliver }) => deliver)
     this.#held = []
     return held

@@ -24,6 +24,10 @@ function barrier(prepare: (show: Rehearsal, leader: Proc) => void, charsPerMs = 
     ms: Math.max(...starts),
     skewMs: Math.max(...starts) - Math.min(...starts),
     copies: Math.max(...scales.sent.values()) / ALL_CHARS,
+    toldLate: show.seen.filter(
+      ({ at, host, output }) =>
+        output.type === 'run_stage' && output.startAt < (show.cluster.procOn(host)?.clock.at(at) ?? 0),
+    ).length,
     survivors: starts.length,
   }
 }
@@ -56,6 +60,7 @@ it.each([
       const seen = barrier((show) => onSent(show, types, number, (to) => show.cluster.crash(to, ending)))
       expect(seen.survivors).toBe(COUNT - 1)
       expect(seen.ms - usualMs, `message ${number}`).toBeLessThan(delayMs)
+      expect(seen.toldLate).toBe(0)
       expect(seen.skewMs).toBeLessThan(2)
       expect(seen.copies).toBeLessThan(3)
     }

@@ -19,8 +19,6 @@ const NAMED_MAX = 3
 const COMPARED_MIN = 9
 /** The operations of one second vary by chance: by up to this many standard deviations. */
 const NOISE = 4
-/** In these stages some agents get more work than others. */
-const UNEVEN = ['checkpoint', 'kv_cache']
 
 /** Long stages get fewer lines: one each time that a twentieth more has passed, at least every 10 minutes. */
 export function plainPauseMs(elapsedMs: number): number {
@@ -64,7 +62,8 @@ function agentChanges(before: PlanView, after: PlanView): string[] {
 
 /** "a (-41%)" for each running agent that is far below the median, the slowest first. */
 export function slowIn({ agents, stages, sequence }: PlanView): string[] {
-  if (UNEVEN.includes(stages[sequence - 1]?.type ?? '')) return []
+  // Some agents write larger parts than others.
+  if (stages[sequence - 1]?.type === 'checkpoint') return []
   const rates = agents.flatMap(({ name, state, progress }) =>
     state === 'working' && progress !== null ? { name, rate: progress.opsPerSecond } : [],
   )

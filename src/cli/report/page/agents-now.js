@@ -12,9 +12,8 @@ import { NOTABLE } from './hosts.js'
 const SHOWN = 16
 /** Fewer agents are easy to compare, and their median varies too much from second to second. */
 const COMPARED_MIN = 9
-/** As in the terminal: standard deviations that are chance, and stages in which some agents get more work. */
+/** The operations of one second vary by chance: by up to this many standard deviations. */
 const NOISE = 4
-const UNEVEN = ['checkpoint', 'kv_cache']
 
 /** @type {Record<OpenAgent['state'], readonly [sign: string, text: string]>} */
 const STATES = {
@@ -69,14 +68,14 @@ export function agentsNow() {
 /**
  * Adds how far each running agent is below the median, as a negative share of it.
  * @param {readonly OpenAgent[]} agents
- * @param {string} type
+ * @param {string} type of the stage; in a checkpoint some agents get more work than others
  * @returns {Compared[]}
  */
 function compared(agents, type) {
   const rateOf = (/** @type {OpenAgent} */ { state, progress }) =>
     state === 'working' ? progress?.opsPerSecond : undefined
   const rates = agents.flatMap((agent) => rateOf(agent) ?? []).sort((a, b) => a - b)
-  const median = rates.length < COMPARED_MIN || UNEVEN.includes(type) ? 0 : (rates[Math.floor(rates.length / 2)] ?? 0)
+  const median = rates.length < COMPARED_MIN || type === 'checkpoint' ? 0 : (rates[Math.floor(rates.length / 2)] ?? 0)
   return agents.map((agent) => {
     const lag = median - (rateOf(agent) ?? median)
     return { ...agent, difference: lag > NOISE * Math.sqrt(median) ? -lag / median : 0 }
