@@ -59,7 +59,7 @@ export class Audience {
     this.#dueAt = now() + ms
     this.#timer = setTimeout(() => {
       // Others may see more agents than this peer does. If enough others watch, all progress comes by gossip anyway.
-      const isLarge = this.#acts.agents() >= limits.progressGossipAgentsMax / 2
+      const isLarge = this.#acts.agents() >= limits.progressGossipAgentsMax * 0.75
       const isGossiped = this.#heardWithin(2 * limits.watchingAgainMs).length > limits.watchersMax
       if (isLarge && !isGossiped && this.#acts.isWatching()) this.#acts.announce()
       this.#announceAfter(limits.watchingAgainMs)

@@ -90,7 +90,7 @@ class RunningMesh implements Mesh {
   readonly #agents = new Set<string>()
   readonly #audience = new Audience({
     agents: () => this.#agents.size,
-    isWatching: () => this.#options.watchesProgress !== false || this.#clients > 0,
+    isWatching: () => this.#options.watchesProgress === true || this.#clients > 0,
     announce: () => this.#gossip?.watching(),
   })
   readonly #closing = new AbortController()
@@ -183,7 +183,7 @@ class RunningMesh implements Mesh {
   }
 
   publishProgress(data: unknown): void {
-    const receivers = this.#options.watchesProgress === false ? this.#audience.receivers() : null
+    const receivers = this.#options.watchesProgress === undefined ? null : this.#audience.receivers()
     if (receivers === null) this.#gossip?.progress(data)
     else for (const peer of receivers) this.#peers.send(peer, { type: 'progress', data })
   }

@@ -21,7 +21,10 @@ export interface MeshOptions {
   /** An `agent` runs plans. A `client` (submit, status, abort) never votes and is never a member. */
   readonly role: 'agent' | 'client'
   readonly version: string
-  /** False: this agent needs `agent_progress` only while it serves a client, which saves CPU time in large runs. Default: true. */
+  /**
+   * If set, this agent's progress in a large run goes only to agents that set it to true or serve a client, which saves CPU time.
+   * By default it goes to all.
+   */
   readonly watchesProgress?: boolean
 }
 

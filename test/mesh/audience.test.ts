@@ -8,7 +8,11 @@ import { met, type TestPeer, World } from './helpers.ts'
 it('peers that watch or serve a client get progress, and no others', { timeout: 240_000 }, async () => {
   await using world = await World.create()
   const quiet = (name: string) => world.peer(name, { watchesProgress: false })
-  const [watcher, server, sender] = [await world.peer('watcher'), await quiet('server'), await quiet('sender')]
+  const [watcher, server, sender] = [
+    await world.peer('watcher', { watchesProgress: true }),
+    await quiet('server'),
+    await quiet('sender'),
+  ]
   while (world.peers.length <= limits.progressGossipAgentsMax + 1) await quiet(`p${world.peers.length}`)
   await met(world.peers, 90_000)
   const timer = setInterval(() => sender.mesh.publishProgress({ ops: 7 }), 200)
