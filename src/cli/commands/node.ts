@@ -180,6 +180,7 @@ async function startMesh(command: Options<'node'>, name: string): Promise<Mesh> 
     mdns: !command.noMdns,
     rendezvousDir: command.noRendezvous ? null : rendezvousDir(),
     role: 'agent',
+    watchesProgress: command.http !== null,
     version: ownVersion(),
   })
 }

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { copyFile, mkdir, readdir } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { someOf } from '../../barrier/mod.ts'
 import { ownAbout } from '../agent/own-about.ts'
 import { localPeerNames, type Plan, readPlanFile, skippedTypes } from '../plan/mod.ts'
 import { agentFolder, checkWritable } from '../results/mod.ts'
@@ -53,9 +54,7 @@ export async function runOnLocalPeers(
   const scratch = path.join(tmpdir(), `paceline-run-${runId}-${process.pid}`)
   const peers = new LocalPeers({ runId, names, scratch, plan, command })
   if (!command.json)
-    process.stderr.write(
-      `starting ${names.length} local ${names.length === 1 ? 'peer' : 'peers'}: ${names.join(', ')}\n`,
-    )
+    process.stderr.write(`starting ${names.length} local ${names.length === 1 ? 'peer' : 'peers'}: ${someOf(names)}\n`)
   await peers.start()
   let end: SessionEnd | null = null
   // With a live view, the results come first: its pages stay open as long as somebody reads them.

@@ -1,7 +1,7 @@
 /** Which agents a submitted plan is still waiting for, according to the peer that received it. */
 
 import { z } from 'zod'
-import { barrierLimits, type PlanSpec } from '../../barrier/mod.ts'
+import { barrierLimits, type PlanSpec, someOf } from '../../barrier/mod.ts'
 import type { Mesh } from '../../mesh/mod.ts'
 
 const names = z.array(z.string().max(256)).max(barrierLimits.membersMax)
@@ -30,6 +30,6 @@ export function describeGathering(
 ): string | null {
   if (missing.length === 0 && more === 0) return null
   const names = missing.length > 0 ? missing : started.filter((name) => !present.includes(name))
-  const wanted = names.length > 0 ? names.join(', ') : `${more} more ${more === 1 ? 'agent' : 'agents'}`
-  return `waiting for ${wanted} (connected: ${present.join(', ')})`
+  const wanted = names.length > 0 ? someOf(names) : `${more} more ${more === 1 ? 'agent' : 'agents'}`
+  return `waiting for ${wanted} (connected: ${someOf(present)})`
 }

@@ -1,13 +1,13 @@
 /** Describes a peer that waits at a barrier without a leader. Pure. */
 
-import type { Leaderless } from '../../barrier/mod.ts'
+import { type Leaderless, someOf } from '../../barrier/mod.ts'
 
 /** An election takes less than this, so a shorter time without a leader isn't reported. */
 export const LEADERLESS_AFTER_MS = 2000
 
 /** Text after the peer's name: which members it waits for and why, for how long, and what happens then. */
 export function describeLeaderless({ members, missing, givesUpInMs, next }: Leaderless): string {
-  const who = missing.map(({ name, reason }) => `${name} (${reason})`).join(', ')
+  const who = someOf(missing.map(({ name, reason }) => `${name} (${reason})`))
   const what =
     2 * (members - missing.length) > members
       ? `no leader among ${members} members yet${who === '' ? '' : `; missing: ${who}`}`

@@ -1,5 +1,6 @@
 /** Results as text: a table of the measured stages, the others in one line, then each warning once. Pure. */
 
+import { someOf } from '../../barrier/mod.ts'
 import { describeStorage, type Figures, type RunSummary, type StageSummary } from '../results/mod.ts'
 import { type Color, paint } from '../shared/paint.ts'
 import { columnsOf, printable } from '../shared/width.ts'
@@ -73,7 +74,7 @@ export function renderTable(
 /** "file:///mnt/bench/ is on /dev/sda1 (ext4, mounted at /mnt)". */
 function storageLines({ storage, agents }: RunSummary): string[] {
   return storage.map((target) => {
-    const who = target.agents.length === agents.length ? '' : `${target.agents.join(', ')}: `
+    const who = target.agents.length === agents.length ? '' : `${someOf(target.agents)}: `
     return printable(`${who}${target.uri} is on ${describeStorage(target)}`)
   })
 }
