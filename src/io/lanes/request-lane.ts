@@ -35,7 +35,8 @@ export async function runRequests(lane: LaneContext, script: Script, queue: RowQ
       if (isStopped(lane) || last >= script.deadline) break
       continue
     }
-    await pauseUntil(lane, Math.min(Math.max(op.startAt, script.resumeAt), script.deadline))
+    const startAt = Math.max(op.startAt, script.resumeAt)
+    if (startAt > 0) await pauseUntil(lane, Math.min(startAt, script.deadline))
     op.begunAt = performance.now()
     if (isStopped(lane) || op.begunAt >= script.deadline) {
       script.drop(op)

@@ -57,7 +57,8 @@ export class Endpoint implements OperationHost {
   readonly #options: EndpointOptions
   /** The path in front of the bucket. */
   readonly #base: string
-  readonly #underWay = new Set<Operation>()
+  /** Not a Set: its outdated tables keep finished operations alive until the next full garbage collection. */
+  readonly #underWay: Operation[] = []
   readonly #budget = new RepeatBudget()
   #sweep: ReturnType<typeof setInterval> | null = null
   #isCancelled = false
@@ -82,7 +83,7 @@ export class Endpoint implements OperationHost {
 
   /** Number of operations under way. */
   get active(): number {
-    return this.#underWay.size
+    return this.#underWay.length
   }
 
   /** When an operation that starts now must be finished. */
@@ -101,7 +102,7 @@ export class Endpoint implements OperationHost {
       const deadline =
         request.isLast === true ? performance.now() + LAST_WORDS_MS : (request.deadline ?? this.deadline())
       const operation = new Operation(request, deadline, this, resolve, reject)
-      this.#underWay.add(operation)
+      operation.position = this.#underWay.push(operation) - 1
       if (deadline !== Number.POSITIVE_INFINITY) this.#sweep ??= this.#startSweep()
       operation.start()
     })
@@ -117,7 +118,7 @@ export class Endpoint implements OperationHost {
   #cutLate(): void {
     const now = performance.now()
     const { timeoutMs } = this.#options
-    for (const operation of this.#underWay) {
+    for (const operation of [...this.#underWay]) {
       if (operation.deadline > now) continue
       operation.cut(new IoError('TIMED_OUT', `no complete answer within ${timeoutMs ?? LAST_WORDS_MS} ms`))
     }
@@ -126,12 +127,12 @@ export class Endpoint implements OperationHost {
   /** Ends all operations. Afterwards, only requests that clean up are sent. */
   cancel(): void {
     this.#isCancelled = true
-    for (const operation of this.#underWay) if (operation.request.isLast !== true) operation.cut(cancelled())
+    for (const operation of [...this.#underWay]) if (operation.request.isLast !== true) operation.cut(cancelled())
   }
 
   close(): void {
     this.cancel()
-    for (const operation of this.#underWay) operation.cut(cancelled())
+    for (const operation of [...this.#underWay]) operation.cut(cancelled())
     if (this.#sweep !== null) clearInterval(this.#sweep)
     this.connections.close()
   }
@@ -171,7 +172,11 @@ export class Endpoint implements OperationHost {
   }
 
   onEnd(operation: Operation, isSuccess: boolean): void {
-    this.#underWay.delete(operation)
+    const last = this.#underWay.pop()
+    if (last !== undefined && last !== operation) {
+      last.position = operation.position
+      this.#underWay[last.position] = last
+    }
     if (isSuccess) this.#budget.give(operation.repeatCost)
   }
 }

@@ -94,6 +94,8 @@ export class Operation implements Dispatcher.DispatchHandler {
   readonly deadline: number
   /** What the latest repetition has cost; 0 if there was none. */
   repeatCost = 0
+  /** Among the operations that its endpoint has under way. */
+  position = 0
   readonly #host: OperationHost
   readonly #resolve: (response: HttpResponse) => void
   readonly #reject: (error: IoError) => void
