@@ -49,6 +49,7 @@ export class LaneWatch {
   readonly #perf: PerfLog
   #failure: LaneFailure | null = null
   #given = 0
+  #startSeen = false
   #startTold = false
   #stalls = new StallMeter(0)
   readonly #devices: readonly Device[] | null
@@ -96,7 +97,7 @@ export class LaneWatch {
       await this.#finish(startAt, signal)
     } finally {
       endWatch()
-      this.#tellStart(options)
+      this.#tellStart(options, true)
       this.#stalls.tick(now())
       signal.removeEventListener('abort', onAbort)
     }
@@ -146,9 +147,13 @@ export class LaneWatch {
   }
 
   /** Reports the start once. Lanes send no message for it, because that would wake this thread while they need all cores. */
-  #tellStart(options: RunOptions): void {
+  #tellStart(options: RunOptions, isOver = false): void {
     const starts = this.#boards.map(({ head }) => head[HEAD.STARTED_AT] ?? 0).filter((at) => at > 0)
     if (this.#startTold || starts.length === 0) return
+    // Lanes note their starts one after another, so the earliest one may be missing at the first look.
+    const isCertain = isOver || this.#startSeen || starts.length === this.#boards.length
+    this.#startSeen = true
+    if (!isCertain) return
     this.#startTold = true
     options.onStarted?.(Math.min(...starts))
   }
