@@ -58,9 +58,11 @@ test('results say which agent was cut off for a while, and contain its work', as
   )
   await untilWaiting(cluster, [h2.name, h3.name], HELD)
   const elections = () => cluster.of('leader.elected', h3.name).length
-  const before = elections()
+  // It may have lost a leader already, while the peers met.
+  const losses = () => cluster.of('leader.lost', h3.name).length
+  const [before, lostBefore] = [elections(), losses()]
   network.isolate(h3)
-  await cluster.until('h3 has lost the others', () => cluster.of('leader.lost', h3.name).length > 0)
+  await cluster.until('h3 has lost the others', () => losses() > lostBefore)
   // Shorter outages aren't worth a line.
   await sleep(2000)
   network.heal()
