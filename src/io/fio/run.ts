@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { codeOf, IoError, messageOf } from '../shared/errors.ts'
 import { now, sleep } from '../system/clock.ts'
-import { endProcesses, guardProcesses, MARK_VARIABLE, newMark } from '../system/processes.ts'
+import { endProcesses, MARK_VARIABLE, newMark, startGuarded } from '../system/processes.ts'
 import type { PlacedJob } from './check.ts'
 import { gatedJob, gateVariables, isFirst, isSlow, WAIT_SCRIPT } from './gate.ts'
 import { type FioDocument, FioOutput } from './output.ts'
@@ -37,6 +37,7 @@ export class FioRun {
   readonly ended: Promise<FioEnd>
   onDocument: (document: FioDocument) => void = () => {}
   readonly #folder: string
+  readonly #endGuard: (mayContinue: boolean) => void
   readonly #child: ChildProcess
   readonly #mark = newMark()
   readonly #threads: number
@@ -59,12 +60,16 @@ export class FioRun {
       writeFileSync(this.#path('wait'), WAIT_SCRIPT)
       writeFileSync(this.#path('job.fio'), gatedJob(text, sections))
       // json+ has the bins of latencies.
-      this.#child = spawn('fio', ['--output-format=json+', '--eta=never', this.#path('job.fio')], {
-        cwd: folder,
-        env: { ...env, ...gateVariables(this.#folder), [MARK_VARIABLE]: this.#mark },
-        stdio: ['ignore', 'pipe', 'pipe'],
-        detached: true,
-      })
+      const { child, endGuard } = startGuarded(this.#mark, () =>
+        spawn('fio', ['--output-format=json+', '--eta=never', this.#path('job.fio')], {
+          cwd: folder,
+          env: { ...env, ...gateVariables(this.#folder), [MARK_VARIABLE]: this.#mark },
+          stdio: ['ignore', 'pipe', 'pipe'],
+          detached: true,
+        }),
+      )
+      this.#child = child
+      this.#endGuard = endGuard
     } catch (error) {
       rmSync(this.#folder, { recursive: true, force: true })
       throw new IoError('COMMAND_FAILED', `fio could not be started: ${messageOf(error)}`, { cause: error })
@@ -88,14 +93,13 @@ export class FioRun {
     }
     this.#child.stdout?.setEncoding('utf8').on('data', (text: string) => this.#output.add(text))
     this.#child.stderr?.setEncoding('utf8').on('data', (text: string) => this.#errors.add(text))
-    const endGuard = this.#child.pid === undefined ? null : guardProcesses(this.#child.pid, this.#mark)
     this.#child.once('exit', () => clearTimeout(this.#report))
     const failure = await new Promise<unknown>((resolve) => {
       this.#child.once('error', resolve)
       this.#child.once('close', () => resolve(null))
     })
     this.#isOver = true
-    endGuard?.(true)
+    this.#endGuard(true)
     if (this.#gate !== null) closeSync(this.#gate)
     rmSync(this.#folder, { recursive: true, force: true })
     const missing = codeOf(failure) === 'ENOENT' ? ['fio is not installed on this host; install it'] : []

@@ -9,7 +9,7 @@ import { failResult, plainResult } from '../shared/result.ts'
 import type { Containment, CustomWork, RunOptions, StageContext, StageResult } from '../shared/types.ts'
 import { beginAt } from '../system/begin.ts'
 import { now, sleep } from '../system/clock.ts'
-import { endProcesses, guardProcesses, MARK_VARIABLE, newMark } from '../system/processes.ts'
+import { endProcesses, MARK_VARIABLE, newMark, startGuarded } from '../system/processes.ts'
 import { ReportedFigures } from './reported.ts'
 
 /** How long to wait for the rest of a command's output, ms: child processes that it left behind may keep the pipe open. */
@@ -68,16 +68,17 @@ async function runCommand(
   output: Tail,
 ): Promise<number> {
   const mark = newMark()
-  const child = spawn(work.command, [...work.args], {
-    env: { ...env, [MARK_VARIABLE]: mark },
-    stdio: ['ignore', 'pipe', 'pipe'],
-    // Its own process group, so that everything it starts can be ended with it.
-    detached: true,
-    shell: false,
-  })
+  const { child, endGuard } = startGuarded(mark, () =>
+    spawn(work.command, [...work.args], {
+      env: { ...env, [MARK_VARIABLE]: mark },
+      stdio: ['ignore', 'pipe', 'pipe'],
+      // Its own process group, so that everything it starts can be ended with it.
+      detached: true,
+      shell: false,
+    }),
+  )
   child.stdout.on('data', (chunk: Buffer) => output.add(chunk))
   child.stderr.on('data', (chunk: Buffer) => output.add(chunk))
-  const endGuard = child.pid === undefined ? null : guardProcesses(child.pid, mark)
   let timedOut = false
   const onAbort = (): void => endCommand(child, mark)
   const onTimeout = (): void => {
@@ -94,7 +95,7 @@ async function runCommand(
     return 0
   } finally {
     // This process may end before it has ended the whole group.
-    endGuard?.(!timedOut && !signal.aborted)
+    endGuard(!timedOut && !signal.aborted)
     ended.abort()
     signal.removeEventListener('abort', onAbort)
   }

@@ -3,7 +3,7 @@
  * are found by a mark in their environment, which children inherit.
  */
 
-import { spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import process from 'node:process'
@@ -48,13 +48,13 @@ function environmentOf(pid: string): string {
   }
 }
 
-/** The system closes the pipe of a process that died. A guard that reads a line first leaves the command alone. */
-const GUARD = `read -r told || {
+/** The system closes the pipe of a process that died. The first line is the process group; after a second one, the guard leaves the command alone. */
+const GUARD = `read -r group; read -r told || {
   end() {
-    kill -s "$1" -- "-$2"
+    [ -z "$2" ] || kill -s "$1" -- "-$2"
     for file in $(grep -ls "$3" /proc/[0-9]*/environ); do pid=\${file#/proc/}; kill -s "$1" "\${pid%/environ}"; done
   }
-  end TERM "$1" "$2"; sleep 1; end KILL "$1" "$2"
+  end TERM "$group" "$1"; sleep 1; end KILL "$group" "$1"
 }`
 
 declare const Deno:
@@ -67,13 +67,29 @@ function mayRunShell(): boolean {
 }
 
 /**
- * Ends a command and all that it started if this process dies first, even by SIGKILL. Call the function returned when the command
+ * Ends a command and all that it started if this process dies first, even by SIGKILL. Call `endGuard` when the command
  * has ended; it says whether processes that it left behind may continue. Without a shell, a command outlives such a death.
  */
-export function guardProcesses(id: number, mark: string): (mayContinue: boolean) => void {
-  if (!mayRunShell()) return () => {}
+export function startGuarded<Child extends ChildProcess>(
+  mark: string,
+  start: () => Child,
+): { readonly child: Child; readonly endGuard: (mayContinue: boolean) => void } {
+  // The guard comes first, because this process may be killed right after the command has started.
+  const guard = startGuard(mark)
   try {
-    const guard = spawn('sh', ['-c', GUARD, 'sh', String(id), `${MARK_VARIABLE}=${mark}`], {
+    const child = start()
+    guard?.write(`${child.pid ?? ''}\n`)
+    return { child, endGuard: (mayContinue) => void guard?.end(mayContinue ? 'done\n' : '') }
+  } catch (error) {
+    guard?.end()
+    throw error
+  }
+}
+
+function startGuard(mark: string): ChildProcess['stdin'] {
+  if (!mayRunShell()) return null
+  try {
+    const guard = spawn('sh', ['-c', GUARD, 'sh', `${MARK_VARIABLE}=${mark}`], {
       stdio: ['pipe', 'ignore', 'ignore'],
       env: { PATH: process.env.PATH },
       // Ctrl-C at the terminal is for this process, which ends the command itself.
@@ -82,8 +98,8 @@ export function guardProcesses(id: number, mark: string): (mayContinue: boolean)
     guard.on('error', () => {})
     guard.stdin.on('error', () => {})
     guard.unref()
-    return (mayContinue) => void guard.stdin.end(mayContinue ? 'done\n' : '')
+    return guard.stdin
   } catch {
-    return () => {}
+    return null
   }
 }
