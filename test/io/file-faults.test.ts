@@ -184,10 +184,11 @@ describe.each(SCHEMES)('%s:// with %i lanes', (scheme, concurrency) => {
       writeFileSync(`${folder}/data/prepared-0000000${number}.dat`, Buffer.alloc(4096))
       chmodSync(`${folder}/data/prepared-0000000${number}.dat`, mode)
     }
-    chownSync(`${folder}/data`, 0, 0)
+    chownSync(`${folder}/data`, NOBODY, NOBODY)
     const script = fileURLToPath(new URL('forbidden.ts', import.meta.url))
-    const options = { uid: NOBODY, gid: NOBODY, env: { ...process.env, HOME: folder } }
-    const { stdout } = await promisify(execFile)(process.execPath, [script, `${scheme}://${folder}/`], options)
+    // Root without its privileges: another user may not be able to read the checkout.
+    const words = ['--bounding-set=-all', '--inh-caps=-all', process.execPath, script, `${scheme}://${folder}/`]
+    const { stdout } = await promisify(execFile)('setpriv', words)
     const seen = JSON.parse(stdout)
     expect(seen.validation).toMatchObject({ status: 'failed', code: 'NOT_WRITABLE' })
     expect(seen.prepare).toMatchObject({ status: 'failed', code: 'PREPARE_INCOMPLETE', count: 0, bytes: 0 })

@@ -1,5 +1,5 @@
 /**
- * Runs a plan in a folder without the permissions for it, as a user other than root, and prints one line of JSON. Argument: URI of
+ * Runs a plan in a folder without the permissions for it, and without root's privileges, and prints one line of JSON. Argument: URI of
  * a folder with a readable `data/`, whose second object can't be read.
  */
 
