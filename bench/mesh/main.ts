@@ -1,10 +1,11 @@
 /**
  * Starts many peers on this machine. They meet, run ten stages, and lose some peers at once. Measures the time and CPU time of each part.
  *
- *   npm run bench:mesh -- [--peers 128] [--lose 20] [--seconds 1] [--runtime node]
+ *   npm run bench:mesh -- [--peers 128] [--lose 20] [--seconds 1] [--runtime node] [--events FILE]
  */
 
 import { execFileSync } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
 import os from 'node:os'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -19,6 +20,7 @@ const { values } = parseArgs({
     lose: { type: 'string' },
     seconds: { type: 'string', default: '1' },
     runtime: { type: 'string', default: 'node' },
+    events: { type: 'string' },
   },
 })
 
@@ -45,7 +47,7 @@ workload:
   - { op: get, path: "*", weight: 1 }
 distributed:
   agent_ready_timeout: ${WAIT_MS / 1000}s
-  barrier_sync: { type: majority, heartbeat_interval: 5s, query_timeout: 10s, straggler_grace: 120s }
+  barrier_sync: { type: majority, straggler_grace: 120s, agent_barrier_timeout: ${WAIT_MS / 1000}s }
   stages:
 ${sequences.map((at) => `    - { name: read-${at}, order: ${at}, type: execute, duration: ${values.seconds}s }`).join('\n')}
 `
@@ -56,9 +58,13 @@ const options = { runtime, script: launcher } as const
 // The cluster ends its peers as this process exits.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
 await using cluster = await Cluster.create()
+process.on('exit', () => {
+  if (values.events !== undefined)
+    writeFileSync(values.events, cluster.events.map((one) => `${JSON.stringify(one)}\n`).join(''))
+})
 let lap = { at: performance.now(), cpuMs: 0 }
 const names = Array.from({ length: peers }, (_, at) => `p${at + 1}`)
-const alive = new Map([['p1', cluster.start('p1', options)]])
+const alive = new Map(names.map((name) => [name, cluster.start(name, options)]))
 const cpuMs = new Map<string, number>()
 
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(2)} s`
@@ -92,26 +98,25 @@ function tell(what: string, more = ''): void {
   console.log(`${what.padEnd(18)} ${costs}, ${median(memory).toFixed(0)} MiB per peer${more}`)
 }
 
-/** Kills peers from all over the roster, but not the first one. */
+/** Kills the leader, and peers from all over the roster. */
 function kill(): void {
+  const leader = String(cluster.of('leader.elected').at(-1)?.leader)
   for (let at = 0; at < lose; at += 1) {
-    const name = `p${2 + Math.floor((at * peers) / lose)}`
+    const name = `p${1 + ((names.indexOf(leader) + Math.floor((at * peers) / lose)) % peers)}`
     alive.get(name)?.kill('SIGKILL')
     alive.delete(name)
   }
-  console.log(`killed ${lose} peers at once`)
+  console.log(`killed ${lose} peers at once, including the leader, ${leader}`)
 }
 
 console.log(`${peers} peers on ${os.availableParallelism()} cores`)
-// The first peer leads and serves the submitter. It answers everybody, so an equal share of the processors isn't enough for it.
+await untilAll('node.listening')
+tell('all have started')
+await untilAll('peer.joined', undefined, peers - 1)
 await untilAll('leader.elected')
+tell('all have a leader')
 const submit = await cluster.submit(PLAN, ['--agents', `${peers}`], options)
 const refused = submit.ended.then(() => Promise.reject(new Error(`The plan didn't start: ${submit.stderr}`)))
-await Promise.race([submit.says('waiting for'), refused])
-tell('the first peer')
-for (const name of names.slice(1)) alive.set(name, cluster.start(name, { ...options, prefix: ['nice', '-n', '19'] }))
-await untilAll('peer.joined', undefined, peers - 1)
-tell('all have met')
 await Promise.race([untilAll('plan.accepted'), refused])
 tell('the plan starts')
 

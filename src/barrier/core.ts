@@ -8,7 +8,7 @@ import { armingWakeAt, onArmed, tickArming } from './accepting.ts'
 import { assert } from './assert.ts'
 import { refuse } from './catchup.ts'
 import { needsEverybody, onAccept, onCatchup, onRefuse, remind } from './consensus.ts'
-import { finishStage } from './course.ts'
+import { finishStage, onCrowd } from './course.ts'
 import type { Decision } from './decisions.ts'
 import {
   awaitGreeting,
@@ -143,6 +143,9 @@ function take(step: Step, input: Input): void {
     case 'unreachable':
       onUnreachable(step, input.peer)
       return
+    case 'crowd':
+      onCrowd(step, input.crowd)
+      return
     case 'submit':
       submit(step, input.spec)
       return
@@ -184,6 +187,7 @@ function takeMessage(step: Step, from: PeerId, incarnation: string, message: Mes
     return
   }
   if (message.type === 'answer') onAnswer(step, known, message)
+  known.hasSpoken = true
   heard(step, known)
   dispatch(step, known, message)
 }

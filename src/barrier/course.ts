@@ -3,10 +3,10 @@
 import { assert } from './assert.ts'
 import type { Decision, Exclusion, ReleaseDecision, StageReport, StartDecision } from './decisions.ts'
 import { loseLeader, measureClock, scheduleElection } from './following.ts'
-import type { Input, PlanStatus } from './interface.ts'
+import type { Crowd, Input, PlanStatus } from './interface.ts'
 import { isNamed } from './invariants.ts'
 import { limits } from './limits.ts'
-import { announcedStart, samePlan, silenceMs, stageAt } from './membership.ts'
+import { announcedStart, heartbeatSpec, samePlan, silenceMs, stageAt } from './membership.ts'
 import { bestSample } from './offset.ts'
 import type { Member, PeerId } from './plans.ts'
 import type { HeldReport, PlanState } from './state.ts'
@@ -57,6 +57,13 @@ export function bind(step: Step, start: StartDecision): PlanState {
   return plan
 }
 
+export function onCrowd(step: Step, crowd: Crowd): void {
+  const silence = silenceMs(step.state)
+  step.state.crowd = crowd
+  if (silenceMs(step.state) < silence) restartSilence(step)
+  step.state.pingAt = Math.min(step.state.pingAt, step.now + heartbeatSpec(step.state).heartbeatIntervalMs)
+}
+
 /**
  * The new sequence may use shorter heartbeats than the last one. Count silence from now, as nobody had to send that often
  * before.
@@ -64,8 +71,12 @@ export function bind(step: Step, start: StartDecision): PlanState {
 function keepPace(step: Step, silenceBeforeMs: number): void {
   const { state, now } = step
   if (silenceMs(state) >= silenceBeforeMs) return
-  if (state.leader !== null) state.leaderHeardAt = Math.max(state.leaderHeardAt, now)
   state.pingAt = Math.min(state.pingAt, now)
+  restartSilence(step)
+}
+
+function restartSilence({ state, now }: Step): void {
+  if (state.leader !== null) state.leaderHeardAt = Math.max(state.leaderHeardAt, now)
   for (const peer of state.peers.values()) if (peer.connected) peer.silentSince = now
 }
 

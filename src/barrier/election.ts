@@ -6,7 +6,16 @@
 import { assert } from './assert.ts'
 import { compareBallots, sameBallot, showBallot } from './ballot.ts'
 import { askDecisions } from './catchup.ts'
-import { isFirstInLine, loseLeader, pingPeer, promise, sawTerm, scheduleElection, stepDown } from './following.ts'
+import {
+  crowdTurnMs,
+  isFirstInLine,
+  loseLeader,
+  pingPeer,
+  promise,
+  sawTerm,
+  scheduleElection,
+  stepDown,
+} from './following.ts'
 import { faultOf } from './invariants.ts'
 import { limits } from './limits.ts'
 import { recheckMembers } from './liveness.ts'
@@ -166,7 +175,7 @@ export function awaitGreeting({ state, now, dice }: Step): void {
   const crowdMs = Math.min(limits.meetingEachMs * state.peers.size, limits.meetingCrowdMaxMs)
   const meetingMs = (limits.meetingMs + crowdMs) * (1 + dice / 2) + turnMs
   const at = Math.min(now + meetingMs, state.leaderlessSince + limits.meetingMaxMs)
-  state.electionAt = Math.max(state.electionAt, at)
+  state.electionAt = Math.max(state.electionAt, at + limits.crowdMeetingTurns * crowdTurnMs(state))
 }
 
 export function tickElection(step: Step): void {
@@ -261,7 +270,9 @@ function retryMs({ state, dice }: Step): number {
 
 /** How long a campaign waits for answers. Without a plan it can afford to wait for slow peers. */
 function patience(step: Step): Pick<Campaign, 'retryAt' | 'latestAt'> {
-  const ms = openPlan(step.state) === null ? limits.idlePatienceMs : retryMs(step)
+  const ms =
+    (openPlan(step.state) === null ? limits.idlePatienceMs : retryMs(step)) +
+    limits.crowdPatienceShare * step.state.crowd.connectMs
   return { retryAt: step.now + ms, latestAt: step.now + limits.starvedPatience * ms }
 }
 

@@ -4,6 +4,13 @@ import type { Decision, ReadyStatus, StageReport, StartDecision } from './decisi
 import type { Message, MessageType, ReadinessDigest, SubmitOutcome } from './messages.ts'
 import type { Ballot, Member, PeerId, PlanRef, PlanSpec } from './plans.ts'
 
+/** Many peers on this host, which connect on demand and wait for the same processors. */
+export interface Crowd {
+  readonly peers: readonly PeerId[]
+  /** How long one of them needs to connect to all others; 0 if they are few. */
+  readonly connectMs: number
+}
+
 /** What the driver tells the core. Each input comes with the time (own clock, ms) and a random number in [0, 1). */
 export type Input =
   | { readonly type: 'tick' }
@@ -14,6 +21,7 @@ export type Input =
   | { readonly type: 'peer_down'; readonly peer: PeerId }
   /** Its host refused the connection that `probe` asked for: nothing listens there, or another incarnation does. */
   | { readonly type: 'unreachable'; readonly peer: PeerId }
+  | { readonly type: 'crowd'; readonly crowd: Crowd }
   /** This peer's own plan submission, or one handed to it by a client. */
   | { readonly type: 'submit'; readonly spec: PlanSpec }
   | { readonly type: 'abort'; readonly reason: string }

@@ -85,7 +85,7 @@ export function leaderWakeAt(step: Step): number | null {
 export function digestSoon(step: Step): void {
   const { lead } = step.state
   const crowdMs = (step.state.plan?.members.length ?? 0) * limits.digestDelayEachMs
-  if (lead !== null) lead.digestAt ??= step.now + Math.max(limits.digestDelayMs, crowdMs)
+  if (lead !== null) lead.digestAt ??= step.now + Math.max(limits.digestDelayMs, crowdMs, step.state.crowd.connectMs)
 }
 
 /** Announces this leader at once: to all members after an election, and to each newcomer. */

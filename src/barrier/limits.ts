@@ -48,6 +48,8 @@ export const limits = {
   meetingEachMs: 20,
   meetingCrowdMaxMs: 3000,
   meetingMaxMs: 20_000,
+  /** On a crowded host, turns are this many times as long while peers start. */
+  crowdMeetingTurns: 4,
   /** Candidates wait for their turn plus a random time. All candidates after `electionTurnsMax` share the last turn. */
   electionTurnMs: 20,
   electionTurnsMax: 3,
@@ -63,6 +65,8 @@ export const limits = {
   idleGraceMs: 1000,
   /** How long a candidate waits for answers if no plan is running. */
   idlePatienceMs: 1500,
+  /** On a crowded host it waits longer, by this share of the time that connecting to all peers takes. */
+  crowdPatienceShare: 0.25,
   /** A candidate that lacks processor time waits up to this many times as long as others. */
   starvedPatience: 8,
   /** Readiness changes within this time are gossiped together, as each gossip costs every peer several signed messages. */
@@ -96,6 +100,8 @@ export const limits = {
   /** The first pings to a new leader come quickly, to measure the clock offset. */
   quickPings: 10,
   quickPingMs: 40,
+  /** They are left out on a host so crowded that connecting takes longer than this: they would only wait for each other. */
+  quickPingsCrowdMsMax: 2000,
   offsetSamples: 16,
   offsetAgeMaxMs: 120_000,
   /** Two clocks may drift by this share of the elapsed time plus `driftMsMin`. A larger change is a jump. */

@@ -40,6 +40,7 @@ export function onPeerUp(step: Step, member: Member): boolean {
     lastHeardAt: now,
     silentSince: now,
     backAt: now,
+    hasSpoken: false,
     verdict: 'alive',
     query: null,
     plan: null,

@@ -10,10 +10,10 @@ import { digestSoon, greet } from './leader.ts'
 import { limits } from './limits.ts'
 import { callIn } from './liveness.ts'
 import {
-  heartbeatSpec,
   isMember,
   nameOf,
   openPlan,
+  plannedHeartbeats,
   planUnderWay,
   samePlan,
   showPlan,
@@ -205,11 +205,19 @@ export function tickMember(step: Step): void {
   if (state.leader !== null && state.lead === null && now >= state.pingAt) {
     const quick = state.quickPings > 0
     if (quick) state.quickPings -= 1
-    state.pingAt = now + (quick ? limits.quickPingMs : heartbeatSpec(state).heartbeatIntervalMs)
+    state.pingAt = now + pingPauseMs(state, state.leader.peer, quick)
     pingPeer(step, state.leader.peer)
   }
   const lostAt = quorumLostAt(state)
   if (lostAt !== null && now >= lostAt) loseQuorum(step)
+}
+
+/** A leader on another host doesn't know that this one is crowded, and expects the usual pings. */
+function pingPauseMs(state: CoreState, leader: PeerId, isQuick: boolean): number {
+  const { connectMs, peers } = state.crowd
+  const crowdMs = peers.includes(leader) ? connectMs : 0
+  if (isQuick && crowdMs < limits.quickPingsCrowdMsMax) return limits.quickPingMs
+  return Math.max(plannedHeartbeats(state).heartbeatIntervalMs, crowdMs)
 }
 
 export function memberWakeAt(step: Step): number | null {

@@ -2,7 +2,7 @@
 
 import { isNamed } from './invariants.ts'
 import { idleBarrier } from './limits.ts'
-import type { BarrierSpec, Member, PeerId, PlanRef, StageSpec } from './plans.ts'
+import type { Member, PeerId, PlanRef, StageSpec } from './plans.ts'
 import { majorityOf } from './policy.ts'
 import type { CoreState, PeerState, PlanState } from './state.ts'
 
@@ -43,8 +43,16 @@ export function stageAt(plan: PlanState, sequence: number): StageSpec | undefine
   return plan.spec.stages[sequence - 1]
 }
 
-/** The heartbeat and query settings in force: of the open sequence, else of the first stage, else the idle ones. */
-export function heartbeatSpec(state: CoreState): typeof idleBarrier | BarrierSpec {
+/** The heartbeat and query settings in force. A crowded host needs longer times: heartbeats alone would keep it busy. */
+export function heartbeatSpec(state: CoreState): typeof idleBarrier {
+  const spec = plannedHeartbeats(state)
+  const { connectMs } = state.crowd
+  if (connectMs <= spec.heartbeatIntervalMs) return spec
+  return { ...spec, heartbeatIntervalMs: connectMs, queryTimeoutMs: Math.max(spec.queryTimeoutMs, connectMs) }
+}
+
+/** Those of the open sequence, else of the first stage, else the idle ones. */
+export function plannedHeartbeats(state: CoreState): typeof idleBarrier {
   const plan = openPlan(state)
   if (plan === null) return idleBarrier
   return (stageAt(plan, plan.openSequence) ?? stageAt(plan, 1))?.barrier ?? idleBarrier

@@ -20,6 +20,7 @@ export function newSpread(step: Step, plan: PlanState, decision: Decision, holde
   return {
     decision,
     chars,
+    connectMs: state.crowd.connectMs,
     tree: new Map(),
     deliveries: new Map(holders.map((peer) => [peer, { from: state.self.peer, at: now, tries: 0 }])),
     underWay: new Set(holders.filter((peer) => peer !== state.self.peer)),
@@ -58,7 +59,7 @@ export function stallsAt(spread: Spread): number {
   const expectedMs = limits.spreadPatienceMs + spread.chars / limits.spreadCharsPerMs
   const isUnknown = spread.hops.count === 0 && spread.underWay.size > 1
   const waitMs = isUnknown ? expectedMs * limits.spreadFirstPatience : Math.max(expectedMs, 2 * hopMs(spread))
-  return spread.movedAt + waitMs
+  return spread.movedAt + waitMs + spread.connectMs
 }
 
 /** Mean time from the request for a copy to the accept of its receiver. */

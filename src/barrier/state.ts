@@ -2,7 +2,7 @@
 
 import { NO_BALLOT } from './ballot.ts'
 import type { Accepted, Decision, ReadyStatus } from './decisions.ts'
-import type { PlanStatus } from './interface.ts'
+import type { Crowd, PlanStatus } from './interface.ts'
 import { limits } from './limits.ts'
 import type { Message, ReadinessDigest, SubmitOutcome } from './messages.ts'
 import type { OffsetSample } from './offset.ts'
@@ -27,6 +27,8 @@ export interface PeerState {
   silentSince: number
   /** When it was first heard again after a silence. */
   backAt: number
+  /** A message has come from it. On a crowded host, peers know of each other long before that. */
+  hasSpoken: boolean
   /** `silent`: it didn't answer. `dead`: its process is gone. `left`: it announced that it was leaving the run. */
   verdict: 'alive' | 'silent' | 'dead' | 'left'
   query: Query | null
@@ -120,6 +122,8 @@ export interface Recall {
 export interface Spread {
   readonly decision: Decision
   readonly chars: number
+  /** On a crowded host, a member first has to connect to those that it sends copies to. */
+  readonly connectMs: number
   /** The members that each one passes the value on to, once it has accepted. */
   tree: Map<PeerId, readonly PeerId[]>
   /** By receiver: its last copy, and how many were sent to it. */
@@ -250,6 +254,7 @@ export interface CoreState {
   expectedWakeAt: number | null
   /** The process was late. If it is late again before this time, it lacks processor time. */
   starvedUntil: number
+  crowd: Crowd
   rejected: Map<string, number>
 }
 
@@ -287,6 +292,7 @@ export function initialState(self: Member, now: number, dice: number): CoreState
     left: false,
     expectedWakeAt: null,
     starvedUntil: now,
+    crowd: { peers: [], connectMs: 0 },
     rejected: new Map(),
   }
 }

@@ -229,6 +229,10 @@ export function wantedPeers(
   present.sort((a, b) => compareText(a.name, b.name) || compareText(a.peer, b.peer))
   const { wanted } = gathering.spec
   const members = choose(state.self, present, wanted)
+  // The plan's limits for silence apply from its proposal on, and leave no time to connect.
+  const unheard =
+    state.crowd.connectMs === 0 ? [] : (members ?? []).filter(({ peer }) => state.peers.get(peer)?.hasSpoken === false)
+  if (unheard.length > 0) return { kind: 'missing', detail: () => unheardText(unheard) }
   if (members !== undefined) return { kind: 'roster', members: uniquelyNamed(members) }
   const busy = () => here.flatMap(({ member, plan }) => (plan === null ? [] : [member.name]))
   return { kind: 'missing', detail: () => missingText(wanted, present, busy()) }
@@ -280,6 +284,11 @@ function missingText(wanted: Wanted, present: readonly Member[], others: readonl
   }
   const count = wanted.kind === 'count' ? wanted.count : 1
   return `the plan needs ${count} agents, but only ${present.length} connected in time (${names})${busy}`
+}
+
+function unheardText(members: readonly Member[]): string {
+  const names = someOf(members.map(({ name }) => name))
+  return `these agents run, but didn't answer in time: ${names}. Start fewer agents on one host, or raise agent_ready_timeout`
 }
 
 function twinsText(names: readonly string[], present: readonly Member[]): string {

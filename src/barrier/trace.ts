@@ -13,6 +13,8 @@ export function showInput(input: Input): string {
       return input.type
     case 'message':
       return `${input.from} says ${showMessage(input.message)}`
+    case 'crowd':
+      return `crowd ${input.crowd.connectMs}`
     case 'peer_up':
       return `peer_up ${input.member.peer}`
     case 'peer_down':

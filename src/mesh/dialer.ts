@@ -31,6 +31,9 @@ export class Dialer {
   /** Dials at once, without waiting for the other side to do so. */
   readonly #isEager: boolean
   readonly #acts: DialerActs
+  /** Peers of this host that wait to be dialled, and how many are being dialled. */
+  readonly #waiting: PeerRecord[] = []
+  #nearDials = 0
   #closed = false
 
   constructor({ node, book }: DialerParts, isEager: boolean, acts: DialerActs) {
@@ -62,7 +65,18 @@ export class Dialer {
     if (this.#closed || record.dialing || record.guard.banned || this.isConnected(record)) return
     record.dialing = true
     const isFirst = isOneSided || this.#isEager || this.goesFirst(record)
-    setTimeout(() => void this.#dial(record), isFirst ? 0 : limits.dialCourtesyMs)
+    setTimeout(
+      () => void (record.near ? this.#dialInTurn(record) : this.#dial(record)),
+      isFirst ? 0 : limits.dialCourtesyMs,
+    )
+  }
+
+  /** Drops the dials that still wait for their turn, and the messages that they were for. */
+  dropWaiting(): void {
+    for (const record of this.#waiting.splice(0)) {
+      record.dialing = false
+      record.unsent = []
+    }
   }
 
   /** Dials an address given by a person. Throws if nobody answers there. */
@@ -147,6 +161,14 @@ export class Dialer {
     } catch (error) {
       return isRefusal(error)
     }
+  }
+
+  async #dialInTurn(record: PeerRecord): Promise<void> {
+    this.#waiting.push(record)
+    if (this.#nearDials >= limits.nearDialsMax) return
+    this.#nearDials += 1
+    for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) await this.#dial(next)
+    this.#nearDials -= 1
   }
 
   async #dial(record: PeerRecord): Promise<void> {

@@ -18,6 +18,8 @@ export interface InboundEvents {
   /** `at`: when it arrived, on this process's clock; `bytes`: its length. */
   onDocument(document: unknown, at: number, bytes: number): void
   onBytes(): void
+  /** It runs on this host, where it may lack CPU time. */
+  isNear(): boolean
   /** Bytes of all peers' unfinished frames. */
   heldByAll(): number
   onRefused(reason: RefuseReason, expected: string, got: string, bytes?: number): void
@@ -59,7 +61,7 @@ export class Inbound {
   look(): void {
     const { missing } = this.#reader
     if (this.#greeted && missing === 0) return
-    this.#looks += 1
+    this.#looks += this.#events.isNear() ? limits.nearLookShare : 1
     if (!this.#greeted) {
       if (this.#looks < limits.helloLooks) return
       this.#refuse('hello', 'a hello at once', missing === 0 ? 'silence' : 'an unfinished one')

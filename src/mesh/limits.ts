@@ -9,7 +9,11 @@ export const limits = {
   /** Up to this many peers on one host all connect to each other ... */
   neighboursMax: 8,
   /** ... further ones connect to this many, and to others once there is a message for them. */
-  newcomerLinks: 4,
+  newcomerLinks: 2,
+  /** Handshakes with peers of this host at once. If a busy process begins too many, none of them ends in time. */
+  nearDialsMax: 8,
+  /** Connecting to a peer of a crowded host takes about this long for each peer that shares its core. */
+  crowdedDialMs: 2,
   /** Messages that are kept until such a connection is open. */
   unsentMax: 256,
   /** Gossip about decisions is delayed by this, and then carries only the newest: members were told directly. */
@@ -45,6 +49,8 @@ export const limits = {
   /** Looks until a new peer must have said hello, and until more of an unfinished frame must have come. */
   helloLooks: 3,
   frameLooks: 4,
+  /** What a look counts for a peer on this host, which may lack CPU time. */
+  nearLookShare: 1 / 8,
   /** Bytes of all peers' unfinished frames together. */
   unfinishedBytesMax: 64 * 1024 * 1024,
   /** An unfinished frame may take one more look per this many missing bytes. */

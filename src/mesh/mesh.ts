@@ -19,6 +19,7 @@ import { AddressBook } from './address-book.ts'
 import { Audience } from './audience.ts'
 import { clientChannel, requestBudget } from './client.ts'
 import { now } from './clock.ts'
+import { CrowdWatch } from './crowd.ts'
 import { whyUnreached } from './dial-errors.ts'
 import { type Carrier, Driver } from './driver.ts'
 import { allMessages, MeshError } from './errors.ts'
@@ -264,15 +265,20 @@ class RunningMesh implements Mesh {
     const { peerId } = this
     // An entry never changes, and is reported again every few seconds.
     const sealed = new WeakMap<Entry, boolean>()
+    const crowd = new CrowdWatch((input) => this.#driver?.feed(input))
     this.#rendezvous = new Rendezvous(rendezvousDir, runId, peerId, {
       onFound: (entry, count) => {
         const { peer, addrs, who, seal } = entry
         const isSealed = sealed.get(entry) ?? seal === sealOf(secret, peer)
         sealed.set(entry, isSealed)
-        if (isSealed) this.#peers.meetHere(peer, addrs, who, count)
-        else this.#peers.meet(peer, addrs)
+        if (!isSealed) return this.#peers.meet(peer, addrs)
+        crowd.add(peer)
+        this.#peers.meetHere(peer, addrs, who, count)
       },
-      onGone: (peer) => this.#peers.goneHere(peer),
+      onGone: (peer) => {
+        crowd.remove(peer)
+        this.#peers.goneHere(peer)
+      },
     })
     const addrs = this.addrs().slice(0, limits.addressesMax)
     try {
@@ -329,6 +335,7 @@ class RunningMesh implements Mesh {
     this.#emit(output)
     if (output.type === 'plan_proposed') void this.#arm(output.decision)
     if (output.type === 'plan_started') this.#audience.announceSoon()
+    if (output.type === 'leader_lost' && output.ballot.peer === this.peerId) this.#peers.stopGreeting()
     if (output.type === 'left') this.#left.resolve()
   }
 

@@ -72,13 +72,16 @@ export async function startNode(options: MeshOptions, gate: Gate, book: AddressB
         dialTimeout: limits.patientDialMs,
         addressDialTimeout: limits.patientDialMs,
         inboundUpgradeTimeout: limits.patientDialMs,
+        inboundStreamProtocolNegotiationTimeout: limits.patientDialMs,
+        outboundStreamProtocolNegotiationTimeout: limits.patientDialMs,
         addressSorter: (a, b) => book.compare(a.multiaddr.toString(), b.multiaddr.toString()),
         reconnectRetries: 0,
       },
       connectionMonitor: { enabled: false },
       peerDiscovery: await discovery(options),
       services: {
-        identify: identify(),
+        // If it fails, there is never any gossip on that connection.
+        identify: identify({ timeout: limits.patientDialMs }),
         pubsub: gossipsub({
           emitSelf: false,
           allowPublishToZeroTopicPeers: true,

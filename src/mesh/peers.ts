@@ -79,7 +79,8 @@ export class Peers {
       onUnreachable: (peer) => events.onUnreachable(peer),
     })
     this.#upkeep = new Upkeep<PeerRecord>({
-      peers: () => this.#records.all(),
+      // Links within a host don't break unnoticed. On a crowded one, silence only means a lack of CPU time.
+      peers: () => [...this.#records.all()].filter(({ up, near }) => !(up && near && this.#isCrowded)),
       goesFirst: (record) => this.#dialer.goesFirst(record),
       sayAlive: ({ peer }) => this.send(peer, alive),
       reach: (record) => this.#dialer.reach(record),
@@ -185,6 +186,11 @@ export class Peers {
     if (record?.up && !(record.near && this.#isCrowded)) this.#renewal.onAsked(record)
   }
 
+  /** This peer doesn't lead any more, so it needn't connect to everybody. */
+  stopGreeting(): void {
+    this.#dialer.dropWaiting()
+  }
+
   /** Writes what was sent in this turn of the event loop. */
   writeOut(): void {
     this.#outbox.writeOut()
@@ -250,10 +256,11 @@ export class Peers {
     const isNeighbour = !this.#isCrowded || this.#linkedOrSoon() < limits.newcomerLinks
     // Gossip needs some links, so replace those that failed.
     if (record?.present && isNeighbour) this.#dialer.dialSoon(record)
-    if (record === undefined || isKnown || !isOurs || isNeighbour) return this.meet(peer, addrs)
+    if (record === undefined || isKnown || !isOurs || !this.#isCrowded) return this.meet(peer, addrs)
     record.addrs = addrs
     record.info = { peerId: peer, addrs, connected: true, ...info }
     record.present = true
+    if (isNeighbour) this.#dialer.dialSoon(record)
     this.#events.onUp(record.info)
   }
 
@@ -300,7 +307,7 @@ export class Peers {
 
   /** Opens a stream for messages to a peer, also in the place of another one. */
   async #link(record: PeerRecord, connection: Connection): Promise<void> {
-    const signal = AbortSignal.timeout(limits.linkOpenMs)
+    const signal = AbortSignal.timeout(record.near ? limits.patientDialMs : limits.linkOpenMs)
     const stream = await connection.newStream(protocols.peer, { signal })
     record.link = new Link(stream)
     record.linkedOver = connection
@@ -357,6 +364,7 @@ export class Peers {
         record.tending.heard = true
         record.answers.heard()
       },
+      isNear: () => record.near,
       heldByAll: () => [...this.#inbounds].reduce((sum, { held }) => sum + held, 0),
       onRefused: (reason, expected, got, bytes) => this.refuse(record.peer, reason, expected, got, bytes),
       onEnd: () => {

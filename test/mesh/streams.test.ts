@@ -47,7 +47,14 @@ class FakeStream extends EventTarget {
 }
 
 /** A stream that receives nothing of interest. */
-const deaf = { onHello: () => 0, onDocument: () => {}, onBytes: () => {}, heldByAll: () => 0, onRefused: () => {} }
+const deaf = {
+  onHello: () => 0,
+  onDocument: () => {},
+  onBytes: () => {},
+  isNear: () => false,
+  heldByAll: () => 0,
+  onRefused: () => {},
+}
 
 const noise = new Uint8Array([0, 0, 0, 2, 1, 2])
 
@@ -141,6 +148,34 @@ it('a busy peer on this host still counts as there, unlike one that has ended', 
     for (const id of [busy, ended]) peers.send(id, { type: 'alive' })
     await vi.advanceTimersByTimeAsync(limits.dialCourtesyMs)
     expect(gone).toEqual([ended])
+    peers.close()
+  } finally {
+    vi.useRealTimers()
+  }
+})
+
+it('a peer dials only a few others of a crowded host at once, and drops the rest when it no longer leads', async () => {
+  vi.useFakeTimers()
+  try {
+    const keys = await Promise.all(Array.from({ length: 30 }, () => generateKeyPair('Ed25519')))
+    const [peerId, ...others] = keys.map((key) => peerIdFromPrivateKey(key))
+    const dials: (() => void)[] = []
+    const dial = () => new Promise<void>((resolve) => dials.push(resolve))
+    const node = { peerId, dial, getConnections: () => [] } as unknown as Node
+    const peers = new Peers({ node, gate: new Gate(false), book: new AddressBook() }, self, quiet)
+    for (const id of others.map(String)) {
+      peers.meetHere(id, ['/ip4/127.0.0.1/tcp/4001'], peers.identity(), keys.length)
+      peers.send(id, { type: 'alive' })
+    }
+    await vi.advanceTimersByTimeAsync(limits.dialCourtesyMs)
+    expect(dials).toHaveLength(limits.nearDialsMax)
+    dials[0]?.()
+    await vi.advanceTimersByTimeAsync(1)
+    expect(dials).toHaveLength(limits.nearDialsMax + 1)
+    peers.stopGreeting()
+    for (const end of dials) end()
+    await vi.advanceTimersByTimeAsync(1)
+    expect(dials).toHaveLength(limits.nearDialsMax + 1)
     peers.close()
   } finally {
     vi.useRealTimers()

@@ -1,0 +1,31 @@
+/** Counts the peers of the run on this host, and tells the core how much they slow each other down. */
+
+import { availableParallelism } from 'node:os'
+import type { Input } from '../barrier/mod.ts'
+import { limits } from './limits.ts'
+
+export class CrowdWatch {
+  readonly #peers = new Set<string>()
+  readonly #cores = availableParallelism()
+  readonly #tell: (input: Input) => void
+
+  constructor(tell: (input: Input) => void) {
+    this.#tell = tell
+  }
+
+  add(peer: string): void {
+    if (this.#peers.has(peer)) return
+    this.#peers.add(peer)
+    this.#report()
+  }
+
+  remove(peer: string): void {
+    if (this.#peers.delete(peer)) this.#report()
+  }
+
+  #report(): void {
+    const count = this.#peers.size + 1
+    const connectMs = count > limits.neighboursMax ? count * (count / this.#cores) * limits.crowdedDialMs : 0
+    this.#tell({ type: 'crowd', crowd: { peers: [...this.#peers], connectMs } })
+  }
+}

@@ -1,0 +1,101 @@
+/** Many peers on one host know of each other at once, but their messages take seconds. Each candidate costs a handshake with every peer. */
+
+import { expect, it } from 'vitest'
+import { barrierSpec, planOf } from '../barrier/plans.ts'
+import { Checker } from './checker.ts'
+import { Cluster } from './cluster.ts'
+import { Prng } from './prng.ts'
+import { hostName } from './scenario.ts'
+
+const HOSTS = Array.from({ length: 40 }, (_, at) => hostName(at))
+const CONNECT_MS = 16_000
+const SEEDS = [1, 2, 3, 4, 5]
+
+/** `near`: the peers that share a host. */
+function crowded(seed: number, near = HOSTS) {
+  const cluster = new Cluster({
+    prng: new Prng(seed),
+    hosts: HOSTS,
+    stage: () => ({ durationMs: 20_000, status: 'ok' }),
+    trace: null,
+    clockOffsetMs: 0,
+    clockDrift: 0,
+    copyMessages: false,
+  })
+  const candidates = new Set<string>()
+  const completed = new Set<string>()
+  cluster.watchers.push(new Checker({ now: () => cluster.now, calm: false, clocksJump: false }), {
+    booted: () => undefined,
+    fed: () => undefined,
+    carried: ({ host }, output) => {
+      if (output.type === 'send' && output.message.type === 'prevote') candidates.add(host)
+      if (output.type === 'plan_finished' && output.status === 'completed') completed.add(host)
+    },
+  })
+  for (const host of HOSTS) {
+    const proc = cluster.boot(host)
+    if (near.includes(host)) cluster.feed(proc, { type: 'crowd', crowd: { peers: near, connectMs: CONNECT_MS } })
+  }
+  cluster.run(300)
+  const slowDown = () => {
+    cluster.network.weather = { ...cluster.network.weather, delayMinMs: 1000, delayMaxMs: 2500 }
+  }
+  const submit = () => {
+    const barrier = barrierSpec('majority', { stragglerGraceMs: 600_000, barrierTimeoutMs: 600_000 })
+    const plan = planOf({ submission: 's', stages: 3, barrier, agents: HOSTS.length })
+    for (const leader of cluster.leaders()) cluster.submit(leader, { ...plan, agentReadyTimeoutMs: 120_000 })
+  }
+  return { cluster, candidates, completed, slowDown, submit }
+}
+
+it.each(SEEDS)(
+  'one peer stands at the start, and one after the leader and five others were killed (seed %i)',
+  (seed) => {
+    const { cluster, candidates, completed, slowDown, submit } = crowded(seed)
+    slowDown()
+    cluster.run(60_000)
+    expect(candidates.size).toBe(1)
+    submit()
+    expect(cluster.run(200_000, () => cluster.live().every((proc) => cluster.statusOf(proc).sequence === 2))).toBe(true)
+    for (const proc of [...cluster.leaders(), ...cluster.live().slice(10, 15)]) cluster.crash(proc, 'kill')
+    cluster.run(cluster.now + 200_000)
+    expect(completed.size).toBe(HOSTS.length - 6)
+    expect(candidates.size).toBe(2)
+  },
+)
+
+it('the next peer stands if the first in line is suspended', () => {
+  const { cluster } = crowded(1)
+  cluster.run(10_000)
+  const [leader, first, next] = cluster.live().sort((a, b) => (a.member.peer < b.member.peer ? -1 : 1))
+  if (leader === undefined || first === undefined) throw new Error('Peers are missing')
+  cluster.pause(first)
+  cluster.crash(leader, 'kill')
+  cluster.run(cluster.now + CONNECT_MS + 1000)
+  expect(cluster.leaders().map(({ host }) => host)).toEqual([next?.host])
+})
+
+it('the leader proposes a plan only after it has heard all of its members', () => {
+  const { cluster, completed, submit } = crowded(1)
+  const [slow] = cluster.live().slice(20)
+  if (slow === undefined) throw new Error('A peer is missing')
+  cluster.pause(slow)
+  cluster.run(3500)
+  submit()
+  cluster.run(5000)
+  expect(cluster.sent.get('propose')).toBeUndefined()
+  cluster.resume(slow)
+  cluster.run(100_000)
+  expect(completed.size).toBe(HOSTS.length)
+})
+
+it.each([
+  { where: 'the same host rarely', near: HOSTS, pauseMs: CONNECT_MS },
+  { where: 'another host as often as it expects', near: HOSTS.slice(1), pauseMs: 1000 },
+])('peers ping a leader on $where', ({ near, pauseMs }) => {
+  const { cluster } = crowded(1, near)
+  cluster.run(10_000)
+  cluster.sent.clear()
+  cluster.run(cluster.now + 10 * pauseMs)
+  expect((cluster.sent.get('ping') ?? 0) / (HOSTS.length - 1)).toBeCloseTo(10, 0)
+})
