@@ -9,9 +9,9 @@ import {
   HISTOGRAM_LENGTH,
   HISTOGRAM_MAX_NS,
   highestAt,
-  highestOf,
   histogramIndex,
   lowestAt,
+  readPercentiles,
   totalOf,
   valueAtPercentile,
 } from '../../src/io/shared/histogram.ts'
@@ -61,10 +61,19 @@ describe('histogram', () => {
   it('agrees with hdr-histogram-js on every percentile', () => {
     const { counts, theirs } = sample(20_000)
     const total = totalOf(counts)
+    const read = readPercentiles(encodeHistogram(counts))
     for (const percent of [0.01, 1, 25, 50, 90, 99, 99.9, 99.99, 100]) {
+      expect(read.at(percent)).toBe(theirs.getValueAtPercentile(percent))
       expect(valueAtPercentile(counts, percent, total)).toBe(theirs.getValueAtPercentile(percent))
     }
-    expect(highestOf(counts)).toBe(theirs.getValueAtPercentile(100))
+    expect(read.highest).toBe(theirs.getValueAtPercentile(100))
+    expect(read.lowest).toBe(lowestAt(counts.findIndex((count) => count > 0)))
+    expect(read.total).toBe(theirs.totalCount)
+  })
+
+  it('has only zeros if it is empty', () => {
+    const { total, lowest, highest, at } = readPercentiles(encodeHistogram([]))
+    expect([total, lowest, highest, at(50)]).toEqual([0, 0, 0, 0])
   })
 
   it('reads what hdr-histogram-js writes, and vice versa', () => {

@@ -173,8 +173,8 @@ export class PlanRecord {
       const report = read(payload)
       if (!this.machines.has(agent)) this.machines.set(agent, report.about)
       const partial = isPartial(report.result)
-      stage.agents.push({ agent, ...report, ...how, late: how.late && !partial, partial, payload })
-      stage.agents.sort((a, b) => compareNames(a.agent, b.agent))
+      const at = 1 + stage.agents.findLastIndex((one) => compareNames(one.agent, agent) <= 0)
+      stage.agents.splice(at, 0, { agent, ...report, ...how, late: how.late && !partial, partial, payload })
     } catch (error) {
       // A damaged report must not cost the results of the other agents.
       stage.unreadable.push(`${agent}: ${error instanceof Error ? error.message : String(error)}`)

@@ -8,7 +8,10 @@ export const plainName = {
   words: '1 to 64 letters, digits, ".", "_" or "-" not starting with "." or "-"',
 } as const
 
+let collator: Intl.Collator | undefined
+
 /** "agent-2" before "agent-10". */
 export function compareNames(a: string, b: string): number {
-  return a.localeCompare(b, 'en', { numeric: true })
+  collator ??= new Intl.Collator('en', { numeric: true })
+  return collator.compare(a, b)
 }

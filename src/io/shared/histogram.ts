@@ -60,24 +60,41 @@ export function totalOf(counts: Counts): number {
  * The value that `percent` of all values don't exceed, ns; 0 for an empty histogram. `scale` is 8 for coarse histograms.
  */
 export function valueAtPercentile(counts: Counts, percent: number, total: number, scale: 1 | 8 = 1): number {
+  const at = positionOf(counts, percent, total)
+  return at < 0 ? 0 : highestAt(at * scale + scale - 1)
+}
+
+/** The counter that contains a percentile; -1 if there is none. */
+function positionOf(counts: Counts, percent: number, total: number): number {
   // Without the epsilon, rounding would make 99.9 % of 1000 into 1000 instead of 999.
   const wanted = Math.max(1, Math.ceil((percent / 100) * total * (1 - Number.EPSILON * 4)))
   let seen = 0
   for (let i = 0; i < counts.length; i++) {
     seen += counts[i] ?? 0
-    if (seen >= wanted) return highestAt(i * scale + scale - 1)
+    if (seen >= wanted) return i
   }
-  return 0
+  return -1
 }
 
-export function lowestOf(counts: Counts): number {
-  for (let i = 0; i < counts.length; i++) if (counts[i] !== 0) return lowestAt(i)
-  return 0
+/** Values are in ns, and 0 if the histogram is empty. */
+export interface Percentiles {
+  readonly total: number
+  readonly lowest: number
+  readonly highest: number
+  at(percent: number): number
 }
 
-export function highestOf(counts: Counts): number {
-  for (let i = counts.length - 1; i >= 0; i--) if (counts[i] !== 0) return highestAt(i)
-  return 0
+/** Like `decodeHistogram`, but skips the empty counters: at each barrier, every peer reads the histograms of all agents. */
+export function readPercentiles(text: string): Percentiles {
+  const indexes: number[] = []
+  const counts: number[] = []
+  readCounters(text, (index, count) => {
+    indexes.push(index)
+    counts.push(count)
+  })
+  const total = totalOf(counts)
+  const at = (percent: number): number => highestAt(indexes[positionOf(counts, percent, total)] ?? 0)
+  return { total, lowest: lowestAt(indexes[0] ?? 0), highest: highestAt(indexes.at(-1) ?? 0), at }
 }
 
 const COOKIE = 0x1c849303 | 0x10
@@ -146,15 +163,24 @@ export function decodeHistogram(text: string): Float64Array {
 
 /** Like `decodeHistogram`, but adds the counts to existing ones. */
 export function addHistogram(into: Float64Array, text: string): void {
+  readCounters(text, (index, count) => {
+    into[index] = (into[index] ?? 0) + count
+  })
+}
+
+/** Gets the counters that aren't empty, in order. */
+type TakeCounter = (index: number, count: number) => void
+
+function readCounters(text: string, take: TakeCounter): void {
   try {
-    decode(text, into)
+    decode(text, take)
   } catch (error) {
     if (error instanceof IoError) throw error
     throw new IoError('BAD_RESULT', 'Cannot read a histogram: its compression is damaged', { cause: error })
   }
 }
 
-function decode(text: string, into: Float64Array): void {
+function decode(text: string, take: TakeCounter): void {
   const outer = Buffer.from(text, 'base64')
   if (outer.length < 8 || outer.readInt32BE(0) !== COOKIE_COMPRESSED) throw damaged('not a V2 histogram')
   const raw = inflateSync(outer.subarray(8, 8 + outer.readInt32BE(4)), { maxOutputLength: RAW_BYTES_MAX })
@@ -179,7 +205,7 @@ function decode(text: string, into: Float64Array): void {
       index += (value + 1) / 2
     } else {
       if (index >= HISTOGRAM_LENGTH) throw damaged('it has too many counters')
-      into[index] = (into[index] ?? 0) + value / 2
+      if (value > 0) take(index, value / 2)
       index++
     }
     if (index > HISTOGRAM_LENGTH) throw damaged('it has too many counters')

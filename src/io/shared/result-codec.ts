@@ -4,7 +4,7 @@ import { setImmediate } from 'node:timers/promises'
 import { deflateSync, inflate, inflateSync } from 'node:zlib'
 import { z } from 'zod'
 import { IoError, messageOf } from './errors.ts'
-import { decodeHistogram } from './histogram.ts'
+import { readPercentiles } from './histogram.ts'
 import { OUTPUT_BYTES_MAX, PERF_SAMPLES_MAX, RESULT_JSON_BYTES_MAX, RESULT_TEXT_CHARS_MAX } from './limits.ts'
 import { isPerfSample } from './perf-check.ts'
 import { BUCKET_LABELS } from './sizes.ts'
@@ -177,8 +177,8 @@ function check(document: unknown): StageResult {
   const result = stageResult.parse(document)
   const { stats, firstByte = [], endpoints = [] } = result
   for (const { histogram } of [...stats, ...firstByte, ...endpoints.flatMap((one) => one.times ?? [])])
-    decodeHistogram(histogram)
-  if (result.kvCache !== undefined) decodeHistogram(result.kvCache.histogram)
+    readPercentiles(histogram)
+  if (result.kvCache !== undefined) readPercentiles(result.kvCache.histogram)
   return result
 }
 

@@ -1,16 +1,6 @@
 /** Merges statistics of lanes, agents and stages exactly, and computes rates and percentiles from them. Pure. */
 
-import {
-  addHistogram,
-  type Counts,
-  decodeHistogram,
-  encodeHistogram,
-  HISTOGRAM_LENGTH,
-  highestOf,
-  lowestOf,
-  totalOf,
-  valueAtPercentile,
-} from './histogram.ts'
+import { addHistogram, type Counts, encodeHistogram, HISTOGRAM_LENGTH, readPercentiles } from './histogram.ts'
 import type { EndpointTotals, FirstByte, OpStats, Times } from './types.ts'
 
 /**
@@ -102,9 +92,8 @@ export interface Summary {
 
 /** `seconds` is the measured time; if it is 0, so are the rates. Throws IoError BAD_RESULT for a damaged histogram. */
 export function summarize(stats: OpStats, seconds: number): Summary {
-  const counts = decodeHistogram(stats.histogram)
-  const total = totalOf(counts)
-  const at = (percent: number): number => valueAtPercentile(counts, percent, total) / 1000
+  const values = readPercentiles(stats.histogram)
+  const at = (percent: number): number => values.at(percent) / 1000
   const rate = (amount: number): number => (seconds > 0 ? amount / seconds : 0)
   return {
     count: stats.count,
@@ -113,13 +102,13 @@ export function summarize(stats: OpStats, seconds: number): Summary {
     opsPerSecond: rate(stats.count),
     mibPerSecond: rate(stats.bytes) / 1048576,
     meanUs: stats.count === 0 ? 0 : stats.totalNs / stats.count / 1000,
-    minUs: (stats.minNs ?? lowestOf(counts)) / 1000,
+    minUs: (stats.minNs ?? values.lowest) / 1000,
     p50Us: at(50),
     p90Us: at(90),
     p95Us: at(95),
     p99Us: at(99),
     p999Us: at(99.9),
-    maxUs: (stats.maxNs ?? highestOf(counts)) / 1000,
+    maxUs: (stats.maxNs ?? values.highest) / 1000,
   }
 }
 
@@ -153,8 +142,13 @@ export function summarizeTimes({
   totalNs,
   histogram,
 }: Times): Pick<Summary, 'meanUs' | 'p50Us' | 'p90Us' | 'p99Us' | 'maxUs'> {
-  const counts = decodeHistogram(histogram)
-  const total = totalOf(counts)
-  const at = (percent: number): number => valueAtPercentile(counts, percent, total) / 1000
-  return { meanUs: totalNs / Math.max(1, total) / 1000, p50Us: at(50), p90Us: at(90), p99Us: at(99), maxUs: at(100) }
+  const values = readPercentiles(histogram)
+  const at = (percent: number): number => values.at(percent) / 1000
+  return {
+    meanUs: totalNs / Math.max(1, values.total) / 1000,
+    p50Us: at(50),
+    p90Us: at(90),
+    p99Us: at(99),
+    maxUs: at(100),
+  }
 }
