@@ -14,8 +14,8 @@ const base = (process.env.BENCH_BASE ?? '').replace('s3://', client === 'azure' 
 const endpoint = process.env.AWS_ENDPOINT_URL ?? ''
 const [bucket = '', ...prefix] = base.slice('s3://'.length).split('/')
 
-/** Lanes run this long before the measurement. */
-const WARMUP_MS = 1000
+/** Lanes run this long before the measurement. On slow cores, the runtime compiles for more than a second. */
+const WARMUP_MS = 3000
 
 export interface Figures {
   readonly opsPerSecond: number

@@ -43,8 +43,18 @@ export async function runRequests(lane: LaneContext, script: Script, queue: RowQ
       last = op.begunAt
       break
     }
+    const store = 'stat' in op.at ? (op.at as ObjectStore) : null
     for (;;) {
-      await perform(op, lane, queue)
+      op.error = undefined
+      op.endedAt = op.begunAt
+      op.firstByteAt = 0
+      const check = op.verifies ? new Comparison(op, lane) : null
+      try {
+        op.answer = await (store === null ? performRow(op, queue) : request(op, store, lane, check?.verify ?? null))
+      } catch (error) {
+        op.error = error
+      }
+      if (store !== null) op.endedAt = performance.now() - (check?.ms ?? 0)
       const again = script.end(op)
       if (again === 0) break
       await pauseUntil(lane, again)
@@ -67,63 +77,57 @@ async function pauseUntil(lane: LaneContext, at: number): Promise<void> {
   }
 }
 
-async function perform(op: Operation, lane: LaneContext, queue: RowQueue | null): Promise<void> {
-  op.error = undefined
-  op.endedAt = op.begunAt
-  op.firstByteAt = 0
-  const check = op.verifies ? new Comparison(op, lane) : null
-  try {
-    op.answer = 'stat' in op.at ? await request(op, lane, check?.verify ?? null) : await performRow(op, queue)
-  } catch (error) {
-    op.error = error
-  }
-  if ('stat' in op.at) op.endedAt = performance.now() - (check?.ms ?? 0)
-}
-
-async function request(op: Operation, lane: LaneContext, verify: Verify | null): Promise<number> {
+/** Not async: for gets and puts, each further promise lowers the rate. */
+function request(op: Operation, store: ObjectStore, lane: LaneContext, verify: Verify | null): Promise<number> {
   const { ref, step } = op
-  const store = op.at as ObjectStore
   switch (step) {
-    case 'get': {
-      if (op.range === 0) return await store.get(ref, verify, op)
-      const size = op.size >= 0 ? op.size : await store.findSize(ref)
-      // Reading nothing would count as a very fast read.
-      if (size === 0 && ref.size !== 0) throw new IoError('TRUNCATED', 'is empty: it has no range to read')
-      const places = Math.floor(size / op.range)
-      const offset = places > 1 ? Math.floor(op.pick * places) * op.range : 0
-      return await store.getRange(ref, offset, Math.min(op.range, size), verify, op)
-    }
+    case 'get':
+      return op.range === 0 ? store.get(ref, verify, op) : getRange(op, store, verify)
     case 'put': {
       if (op.data === null) throw new TypeError('A put has no content')
       const content = lane.pools.for(op.data).open(contentKey(store.base + ref.dir, ref.file))
-      return await store.put(ref, op.size, content, op.partBytes, op)
+      return store.put(ref, op.size, content, op.partBytes, op)
     }
     case 'stat':
     case 'look':
-      return await store.stat(ref, op)
+      return store.stat(ref, op)
     case 'list':
     case 'versions':
-      return await store.list(ref.dir, step === 'versions', op)
+      return store.list(ref.dir, step === 'versions', op)
     case 'copy':
       if (op.copy === null) throw new TypeError('A copy has no name')
-      await (op.copy.store as ObjectStore).copy(store, ref, op.copy.name, op)
-      return 0
+      return (op.copy.store as ObjectStore).copy(store, ref, op.copy.name, op).then(() => 0)
     case 'tag':
-      await store.tag(ref, op)
-      return 0
+      return store.tag(ref, op).then(() => 0)
     case 'bulk':
-      op.failures = await store.removeMany(op.paths, op.action === null ? undefined : op)
-      return op.paths.length - op.failures.size
+      return removeMany(op, store)
     case 'delete':
-      if (op.looksFirst) {
-        // Deleting something that doesn't exist succeeds. The look only counts in the latency of a failure.
-        await store.stat(ref)
-        op.begunAt = performance.now()
-      }
-      return await store.remove(ref, op)
+      return op.looksFirst ? removeExisting(op, store) : store.remove(ref, op)
     case 'rmdir':
-      return 0
+      return Promise.resolve(0)
   }
+}
+
+async function getRange(op: Operation, store: ObjectStore, verify: Verify | null): Promise<number> {
+  const { ref } = op
+  const size = op.size >= 0 ? op.size : await store.findSize(ref)
+  // Reading nothing would count as a very fast read.
+  if (size === 0 && ref.size !== 0) throw new IoError('TRUNCATED', 'is empty: it has no range to read')
+  const places = Math.floor(size / op.range)
+  const offset = places > 1 ? Math.floor(op.pick * places) * op.range : 0
+  return await store.getRange(ref, offset, Math.min(op.range, size), verify, op)
+}
+
+async function removeMany(op: Operation, store: ObjectStore): Promise<number> {
+  op.failures = await store.removeMany(op.paths, op.action === null ? undefined : op)
+  return op.paths.length - op.failures.size
+}
+
+/** Deleting something that doesn't exist succeeds, so look first. The look only counts in the latency of a failure. */
+async function removeExisting(op: Operation, store: ObjectStore): Promise<number> {
+  await store.stat(op.ref)
+  op.begunAt = performance.now()
+  return await store.remove(op.ref, op)
 }
 
 /** Compares what a get has read. Data keeps arriving meanwhile, so only comparing the last part adds to the time. */

@@ -105,6 +105,9 @@ export const fillPages: Fill = (into, object, { copies, filled }, first) => {
   }
 }
 
+const startOf = (buffer: Buffer, length: number): Buffer =>
+  length === buffer.length ? buffer : buffer.subarray(0, length)
+
 /** The contents of one lane for one DataSpec. */
 export class ContentPool {
   readonly #spec: DataSpec
@@ -144,8 +147,8 @@ export class ContentPool {
 
   #slice(key: ContentKey, offset: number, length: number, into = this.#chunk): Buffer {
     const pages = Math.ceil(length / PAGE_BYTES) * PAGE_BYTES
-    if (length > 0) this.#fill(into.subarray(0, pages), key, this.#form, offset / PAGE_BYTES)
-    return into.subarray(0, length)
+    if (length > 0) this.#fill(startOf(into, pages), key, this.#form, offset / PAGE_BYTES)
+    return startOf(into, length)
   }
 
   /** Throws IoError CORRUPT with the first wrong byte: see `findWrong`. */

@@ -59,9 +59,18 @@ export async function checksumOfPart(
   return md5 === null ? crcHeader(crc) : ['content-md5', md5.digest('base64')]
 }
 
-const crcBytes = Buffer.alloc(4)
+const BASE64 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'
+const digit = (bits: number): number => BASE64.charCodeAt(bits & 63)
 
+/** Base64 of its four bytes. A Buffer would call into the runtime for that. */
 function crcHeader(crc: number): Header {
-  crcBytes.writeUInt32BE(crc)
-  return ['x-amz-checksum-crc32', crcBytes.toString('base64')]
+  const text = String.fromCharCode(
+    digit(crc >>> 26),
+    digit(crc >>> 20),
+    digit(crc >>> 14),
+    digit(crc >>> 8),
+    digit(crc >>> 2),
+    digit(crc << 4),
+  )
+  return ['x-amz-checksum-crc32', `${text}==`]
 }
