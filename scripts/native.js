@@ -21,7 +21,8 @@ const PARTS = {
   'src/io/native': {
     ending: '.node',
     // It must stay loaded after the JavaScript thread that used it, because its own threads may still be ending.
-    words: (sources) => `${LIBRARY} -Wl,-z,nodelete -I node_modules/node-api-headers/include ${sources}`,
+    words: (sources) =>
+      `${LIBRARY} -flto -flto-partition=none -Wl,-z,nodelete -I node_modules/node-api-headers/include ${sources}`,
   },
   'scripts/launcher': {
     ending: '',

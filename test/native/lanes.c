@@ -33,6 +33,7 @@ long __real_syscall(long number, ...);
 static bool refuses_ring;
 
 ssize_t __wrap_pread(int fd, void *into, size_t length, off_t offset);
+ssize_t __wrap_pwrite(int fd, const void *from, size_t length, off_t offset);
 
 /** Most containers don't permit io_uring. Reads more arguments than some calls have. */
 __attribute__((no_sanitize_address)) long __wrap_syscall(long number, ...) {
@@ -42,6 +43,10 @@ __attribute__((no_sanitize_address)) long __wrap_syscall(long number, ...) {
   for (int i = 0; i < 6; i++) a[i] = va_arg(rest, long);
   va_end(rest);
   if (number == SYS_pread64) return __wrap_pread(a[0], (void *)a[1], a[2], a[3]);
+  if (number == SYS_pwrite64) return __wrap_pwrite(a[0], (void *)a[1], a[2], a[3]);
+  // The thread sanitizer must see these, or it takes a file for an earlier one with the same number.
+  if (number == SYS_openat) return openat(a[0], (char *)a[1], a[2], a[3]);
+  if (number == SYS_close) return close(a[0]);
   if (number != SYS_io_uring_setup || !refuses_ring) return __real_syscall(number, a[0], a[1], a[2], a[3], a[4], a[5]);
   errno = EPERM;
   return -1;

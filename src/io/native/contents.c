@@ -37,7 +37,7 @@ static void fill_page(char *restrict out, const Contents *c, uint32_t page) {
   if (c->filled < PAGE) memset(end, 0, PAGE - c->filled);
 }
 
-void fill_pages(char *out, Contents c, uint32_t first, uint32_t pages) {
+__attribute__((noinline)) void fill_pages(char *out, Contents c, uint32_t first, uint32_t pages) {
   if (c.filled == 0) memset(out, 0, (size_t)pages * PAGE);
   else for (uint32_t i = 0; i < pages; i++) fill_page(out + (size_t)i * PAGE, &c, unique_page(first + i, c.copies));
 }
@@ -54,7 +54,7 @@ static uint32_t place_in(const char *data, size_t length, uint64_t offset, Conte
   return second ^ base_page[1] ^ mix(salt_of(unique_page((offset + skip) / PAGE, c.copies)));
 }
 
-int64_t find_wrong(const char *data, size_t length, uint64_t offset, Contents c) {
+__attribute__((noinline)) int64_t find_wrong(const char *data, size_t length, uint64_t offset, Contents c) {
   char expected[PAGE];
   if (c.filled > 0) c.place = place_in(data, length, offset, c);
   for (size_t at = 0; at < length;) {

@@ -1,4 +1,5 @@
-// Performs single rows by system calls. Calls whose wrappers are newer than glibc 2.28 are made by number.
+// Performs single rows by system calls. Most are made by number: glibc 2.28 lacks some wrappers, and others prepare for the end of
+// the thread each time.
 #define _GNU_SOURCE
 #include "lanes.h"
 #include <dirent.h>
@@ -17,11 +18,33 @@ enum { SAFE = O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, MODE = 0666, SECTOR = 512 };
 
 #define LAST_ERROR (-(int64_t)errno)
 
-/** Whether a call that failed is worth another try. */
-static bool is_brief(int *tries) { return errno == EINTR || (errno == EAGAIN && ++*tries <= PATIENCE); }
+/** Returns -errno if it fails. Tests replace `syscall`. */
+static inline int64_t call_once(long number, long a, long b, long c, long d, long e) {
+#if defined(__x86_64__) && !defined(TESTS)
+  register long fourth __asm__("r10") = d, fifth __asm__("r8") = e;
+  __asm__ volatile("syscall" : "+a"(number) : "D"(a), "S"(b), "d"(c), "r"(fourth), "r"(fifth) : "rcx", "r11", "memory");
+  return number;
+#else
+  int64_t result = syscall(number, a, b, c, d, e);
+  return result < 0 ? LAST_ERROR : result;
+#endif
+}
 
-#define PERSIST(result, call) \
-  for (int tries = 0; ((result) = (call)) < 0 && is_brief(&tries);) {}
+/** Repeats a call that was only interrupted. */
+static inline int64_t call(long number, long a, long b, long c, long d, long e) {
+  for (int tries = 0;;) {
+    int64_t result = call_once(number, a, b, c, d, e);
+    if (result != -EINTR && (result != -EAGAIN || ++tries > PATIENCE)) return result;
+  }
+}
+
+static int open_in(int folder, const char *name, int flags) { return call(SYS_openat, folder, (long)name, flags | SAFE, MODE, 0); }
+
+/** The file is closed even if a signal interrupted this. */
+static int64_t close_file(int fd) {
+  int64_t failed = call_once(SYS_close, fd, 0, 0, 0, 0);
+  return failed == -EINTR ? 0 : failed;
+}
 
 static uint64_t up(uint64_t bytes, uint64_t unit) { return (bytes + unit - 1) / unit * unit; }
 
@@ -29,15 +52,12 @@ static bool is_stopped(const Queue *q) { return atomic_load_explicit(&q->marks->
 
 /** `name` null: the open file `fd` itself. */
 static int64_t look(int fd, const char *name, unsigned mask, struct statx *into) {
-  int64_t done;
-  PERSIST(done, syscall(SYS_statx, fd, name ? name : "", name ? AT_SYMLINK_NOFOLLOW : AT_EMPTY_PATH, mask, into));
-  return done < 0 ? LAST_ERROR : 0;
+  return call(SYS_statx, fd, (long)(name ? name : ""), name ? AT_SYMLINK_NOFOLLOW : AT_EMPTY_PATH, mask, (long)into);
 }
 
 /** Block devices have a size too, but statx reports 0 for them. */
-static int64_t size_in(const struct statx *s) {
+__attribute__((noinline)) static int64_t device_size(const struct statx *s) {
   char place[64], text[32] = "";
-  if (s->stx_size > 0 || !S_ISBLK(s->stx_mode)) return s->stx_size;
   snprintf(place, sizeof place, "/sys/dev/block/%u:%u/size", s->stx_rdev_major, s->stx_rdev_minor);
   int fd = open(place, O_RDONLY | O_CLOEXEC);
   if (fd < 0) return LAST_ERROR;
@@ -50,7 +70,7 @@ static int64_t size_in(const struct statx *s) {
 static int64_t size_of(int fd, const char *name) {
   struct statx s;
   int64_t failed = look(fd, name, STATX_TYPE | STATX_SIZE, &s);
-  return failed ? failed : size_in(&s);
+  return failed ? failed : s.stx_size == 0 && S_ISBLK(s.stx_mode) ? device_size(&s) : (int64_t)s.stx_size;
 }
 
 #ifndef STATX_DIOALIGN // Linux 6.1
@@ -72,9 +92,7 @@ static int unit_of(int fd) {
 }
 
 static int open_to_read(Queue *q, const Row *r) {
-  int fd;
-  PERSIST(fd, openat(r->folder, q->names[r - q->rows], O_RDONLY | SAFE | (r->flags & DIRECT ? O_DIRECT : 0)));
-  return fd < 0 ? LAST_ERROR : fd;
+  return open_in(r->folder, q->names[r - q->rows], O_RDONLY | (r->flags & DIRECT ? O_DIRECT : 0));
 }
 
 static Contents contents_of(const Row *r) {
@@ -100,9 +118,8 @@ static int64_t read_all(Queue *q, Row *r, int fd, int unit, uint64_t offset, uin
   while (total < length) {
     if (total > 0 && is_stopped(q)) return CANCELLED;
     uint64_t left = length - total;
-    int64_t got;
-    PERSIST(got, pread(fd, q->buffer, wanted(q, left, unit), offset + total));
-    if (got < 0) return LAST_ERROR;
+    int64_t got = call(SYS_pread64, fd, (long)q->buffer, wanted(q, left, unit), offset + total, 0);
+    if (got < 0) return got;
     if ((uint64_t)got > left) got = left;
     if (!is_right(q, r, got, offset + total)) return CORRUPT;
     total += got;
@@ -119,7 +136,7 @@ static int64_t get(Queue *q, Row *r) {
   // After the end of a file, direct reads may fail instead of returning nothing.
   if (direct && size < 0 && (size = size_of(fd, 0)) < 0) done = size;
   else done = read_all(q, r, fd, direct ? unit_of(fd) : 0, 0, size < 0 ? UINT64_MAX : (uint64_t)size);
-  close(fd);
+  close_file(fd);
   if (done < 0 || size < 0 || done >= size) return done;
   r->detail = done;
   return TRUNCATED;
@@ -159,11 +176,9 @@ File *open_range(Queue *q, Row *r) {
   return close_own(r, f), (File *)0;
 }
 
-/** The first call that reads the range. pread(3) would prepare for the end of the thread each time. */
+/** The first call that reads the range. */
 static int64_t read_first(const Queue *q, const Row *r, const File *f) {
-  int64_t got;
-  PERSIST(got, syscall(SYS_pread64, f->fd, q->buffer, wanted(q, r->length, f->unit), (int64_t)r->offset));
-  return got < 0 ? LAST_ERROR : got;
+  return call(SYS_pread64, f->fd, (long)q->buffer, wanted(q, r->length, f->unit), r->offset, 0);
 }
 
 double end_range(Queue *q, Row *r, File *f, int64_t got) {
@@ -195,20 +210,15 @@ static int64_t empty(Queue *q, int fd) {
   if (!S_ISREG(s.stx_mode)) return NOT_A_FILE;
   if (s.stx_nlink > 1) return OTHER_LINKS;
   q->expects_new = s.stx_size == 0;
-  if (s.stx_size > 0) PERSIST(done, ftruncate(fd, 0));
-  return done < 0 ? LAST_ERROR : 0;
+  return s.stx_size > 0 ? call(SYS_ftruncate, fd, 0, 0, 0, 0) : 0;
 }
 
 /** Creates the file, or empties the one that is there. Tries first what was right for the last file. */
 static int64_t open_to_write(Queue *q, const Row *r) {
   const char *name = q->names[r - q->rows];
-  int fd, flags = O_WRONLY | O_CREAT | SAFE | (r->flags & DIRECT ? O_DIRECT : 0);
-  if (q->expects_new) {
-    PERSIST(fd, openat(r->folder, name, flags | O_EXCL, MODE));
-    if (fd >= 0 || errno != EEXIST) return fd < 0 ? LAST_ERROR : fd;
-  }
-  PERSIST(fd, openat(r->folder, name, flags, MODE));
-  if (fd < 0) return LAST_ERROR;
+  int fd, flags = O_WRONLY | O_CREAT | (r->flags & DIRECT ? O_DIRECT : 0);
+  if (q->expects_new && (fd = open_in(r->folder, name, flags | O_EXCL)) != -EEXIST) return fd;
+  if ((fd = open_in(r->folder, name, flags)) < 0) return fd;
   int64_t failed = empty(q, fd);
   if (failed) close(fd);
   return failed ? failed : fd;
@@ -216,9 +226,8 @@ static int64_t open_to_write(Queue *q, const Row *r) {
 
 static int64_t write_all(int fd, const char *data, uint64_t length, uint64_t offset) {
   for (uint64_t done = 0; done < length;) {
-    int64_t wrote;
-    PERSIST(wrote, pwrite(fd, data + done, length - done, offset + done));
-    if (wrote < 0) return LAST_ERROR;
+    int64_t wrote = call(SYS_pwrite64, fd, (long)(data + done), length - done, offset + done, 0);
+    if (wrote < 0) return wrote;
     done += wrote;
   }
   return 0;
@@ -238,10 +247,7 @@ static int64_t write_file(Queue *q, const Row *r, int fd) {
     }
     failed = write_all(fd, q->buffer, r->flags & DIRECT ? up(length, PAGE) : length, at);
   }
-  if (!failed && r->flags & DIRECT && size % PAGE != 0) {
-    PERSIST(failed, ftruncate(fd, size));
-    if (failed) return LAST_ERROR;
-  }
+  if (!failed && r->flags & DIRECT && size % PAGE != 0) failed = call(SYS_ftruncate, fd, size, 0, 0, 0);
   if (!failed && r->flags & SYNC && fsync(fd) != 0) return LAST_ERROR;
   return failed;
 }
@@ -250,17 +256,17 @@ static int64_t put(Queue *q, Row *r) {
   int64_t fd = open_to_write(q, r);
   if (fd < 0) return fd;
   int64_t failed = write_file(q, r, fd);
-  // Network file systems may report write errors only now. The file is closed even if a signal interrupted this.
-  if (close(fd) != 0 && !failed && errno != EINTR) failed = LAST_ERROR;
+  // Network file systems may report write errors only now.
+  int64_t closed = close_file(fd);
+  if (!failed) failed = closed;
   // An incomplete file would be read as a good one later.
   if (failed) unlinkat(r->folder, q->names[r - q->rows], 0);
   return failed ? failed : (int64_t)r->size;
 }
 
-static int64_t count_files(int parent, const char *name) {
-  int fd;
-  PERSIST(fd, openat(parent, name, O_RDONLY | O_DIRECTORY | SAFE));
-  if (fd < 0) return LAST_ERROR;
+__attribute__((noinline)) static int64_t count_files(int parent, const char *name) {
+  int fd = open_in(parent, name, O_RDONLY | O_DIRECTORY);
+  if (fd < 0) return fd;
   DIR *folder = fdopendir(fd);
   if (!folder) return close(fd), -ENOMEM;
   int64_t files = 0;
@@ -282,9 +288,7 @@ static int64_t count_files(int parent, const char *name) {
 }
 
 static int64_t remove_entry(Queue *q, const Row *r, int flags) {
-  int64_t done;
-  PERSIST(done, unlinkat(r->folder, q->names[r - q->rows], flags));
-  return done < 0 ? LAST_ERROR : 0;
+  return call(SYS_unlinkat, r->folder, (long)q->names[r - q->rows], flags, 0, 0);
 }
 
 bool make_ready(Queue *q, Row *r) {

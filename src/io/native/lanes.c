@@ -7,6 +7,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -238,8 +239,11 @@ static bool note_in_series(Queue *q, Row *r) {
   return false;
 }
 
-/** One row for many numbered files: JavaScript has next to nothing to do for each of them. */
-static double perform_series(Queue *q, Row *r, double t) {
+/**
+ * One row for many numbered files: JavaScript has next to nothing to do for each of them. All calls are inlined, because the CPU
+ * mispredicts each return after a system call.
+ */
+__attribute__((flatten)) static double perform_series(Queue *q, Row *r, double t) {
   uint32_t folder = r->place;
   r->done = r->kept = r->start = 0;
   do {
@@ -294,6 +298,8 @@ static void leave(Lanes *lanes) {
 
 static void *work(void *arg) {
   Lanes *lanes = arg;
+  // Changes nothing, but gives the thread its own copy of the credentials. Each open and close counts their users.
+  prctl(PR_SET_KEEPCAPS, prctl(PR_GET_KEEPCAPS, 0, 0, 0, 0), 0, 0, 0);
   if (lanes->count == 1 || !work_together(lanes)) work_alone(lanes);
   for (uint32_t i = 0; i < lanes->count; i++) free_queue(lanes->queues[i]);
   leave(lanes);

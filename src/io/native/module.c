@@ -17,20 +17,15 @@ static _Thread_local uint32_t lane_count;
 
 typedef struct { double number[ARGUMENTS]; char *data; size_t length; } Arguments;
 
-/** Reads numbers and booleans, and at most one typed array. */
+/** Reads numbers, and at most one typed array. */
 static Arguments read_arguments(napi_env env, napi_callback_info info) {
   napi_value given[ARGUMENTS];
   size_t count = ARGUMENTS;
   Arguments a = {0};
   napi_get_cb_info(env, info, &count, given, 0, 0);
   for (size_t i = 0; i < count && i < ARGUMENTS; i++) {
-    bool is_array = false;
-    napi_is_typedarray(env, given[i], &is_array);
-    if (!is_array) napi_get_value_double(env, given[i], &a.number[i]);
-    else {
-      napi_typedarray_type type;
-      napi_get_typedarray_info(env, given[i], &type, &a.length, (void **)&a.data, 0, 0);
-    }
+    if (napi_get_value_double(env, given[i], &a.number[i]) == napi_ok) continue;
+    napi_get_typedarray_info(env, given[i], 0, &a.length, (void **)&a.data, 0, 0);
   }
   return a;
 }
