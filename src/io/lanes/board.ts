@@ -153,9 +153,18 @@ export class Recorder {
   }
 
   /** Counts operations of a series, each of which transferred `bytes`. */
-  successes(op: number, bytes: number, { latencies, from, count }: Ended): void {
-    const { sums, fine, coarse } = this.#board
+  successes(op: number, bytes: number, ended: Ended): void {
+    const { sums } = this.#board
     const slot = this.#slot(op * BUCKETS + bucketOf(bytes))
+    const at = slot * SUM.LENGTH
+    sums[at + SUM.NS] = (sums[at + SUM.NS] as number) + this.#countLatencies(op, slot, 1, ended)
+    sums[at] = (sums[at] as number) + ended.count
+    sums[at + SUM.BYTES] = (sums[at + SUM.BYTES] as number) + ended.count * bytes
+  }
+
+  /** Returns their sum. The warm-up has the `weight` 0 in its slot: it runs the same code, which is then compiled when measuring begins. */
+  #countLatencies(op: number, slot: number, weight: 0 | 1, { latencies, from, count }: Ended): number {
+    const { fine, coarse } = this.#board
     const first = slot * HISTOGRAM_LENGTH
     const firstStep = Math.min(op, GROUP_META) * COARSE_LENGTH
     const mask = latencies.length - 1
@@ -163,15 +172,12 @@ export class Recorder {
     for (let i = from; i < from + count; i++) {
       const ns = latencies[i & mask] as number
       const index = histogramIndex(ns)
-      fine[first + index] = (fine[first + index] as number) + 1
+      fine[first + index] = (fine[first + index] as number) + weight
       const step = firstStep + (index >> 3)
       coarse[step] = (coarse[step] as number) + 1
       sum += ns
     }
-    const at = slot * SUM.LENGTH
-    sums[at] = (sums[at] as number) + count
-    sums[at + SUM.BYTES] = (sums[at + SUM.BYTES] as number) + count * bytes
-    sums[at + SUM.NS] = (sums[at + SUM.NS] as number) + sum
+    return sum
   }
 
   /** Counts an operation of the warm-up. */
@@ -186,8 +192,12 @@ export class Recorder {
     warm[at + WARM.NS] = (warm[at + WARM.NS] as number) + ns
   }
 
-  warmSeries(op: number, bytes: number, { latencies, from, count }: Ended): void {
-    for (let i = from; i < from + count; i++) this.warm(op, bytes, latencies[i & (latencies.length - 1)] as number)
+  warmSeries(op: number, bytes: number, ended: Ended): void {
+    const { warm } = this.#board
+    const at = Math.min(op, GROUP_META) * WARM.LENGTH
+    warm[at + WARM.NS] = (warm[at + WARM.NS] as number) + this.#countLatencies(op, 0, 0, ended)
+    warm[at] = (warm[at] as number) + ended.count
+    warm[at + WARM.BYTES] = (warm[at + WARM.BYTES] as number) + ended.count * bytes
   }
 
   /** `bytes`: what the operation would have transferred, or 0. It only selects the size bucket. */

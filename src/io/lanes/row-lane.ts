@@ -17,8 +17,12 @@ import { errorOf } from './row-errors.ts'
 /** How far ahead operations are chosen, ms: enough for a busy host to give this thread its turn. */
 const AHEAD_MS = 8
 const AHEAD_MIN = 2
+/** The same for series. They need no decisions, and each turn of this thread takes CPU time from the lanes. */
+const SERIES_AHEAD_MS = 48
+/** Longest time between two turns for single operations, ms. */
+const TURN_MS_MAX = 5
 /** Parts in which a lane gets the operations of series: while it does one, the others wait. */
-const SERIES_AHEAD = 4
+const SERIES_AHEAD = 6
 const SERIES_OPS_MAX = LATENCIES / (SERIES_AHEAD + 1)
 
 export class RowLane {
@@ -98,6 +102,7 @@ export class RowLane {
     const before = this.#underWay
     let began = 0
     let ended = 0
+    let areSeries = true
     while (this.#read !== finished) {
       const slot = this.#read & mask
       const op = this.#ops[slot] as Operation
@@ -108,11 +113,12 @@ export class RowLane {
       ended = times[at + ROW.ENDED] as number
       this.#read = (this.#read + 1) | 0
       this.#underWay -= op.series?.count ?? 1
+      areSeries &&= op.series !== null
       if (op.series === null) this.#record(op, at)
       else this.#recordSeries(op, op.series, at)
       if (this.#again !== op) this.#idle.push(op)
     }
-    if (before > this.#underWay) this.#adapt(before - this.#underWay, ended - began)
+    if (before > this.#underWay) this.#adapt(before - this.#underWay, ended - began, areSeries)
     if (this.#again !== null && this.#queue.isHalted) {
       const op = this.#again
       this.#again = null
@@ -122,13 +128,15 @@ export class RowLane {
   }
 
   /** Chooses how many operations to write ahead, from the time that the last ones took. */
-  #adapt(count: number, tookMs: number): void {
+  #adapt(count: number, tookMs: number, areSeries: boolean): void {
     const ms = tookMs / count
     // A lane that had to wait seems slower than it is.
     const isDry = this.#read === this.#written
-    const wanted = isDry ? 2 * this.#ahead : Math.ceil(AHEAD_MS / Math.max(ms, Number.EPSILON))
+    const wanted = isDry
+      ? 2 * this.#ahead
+      : Math.ceil((areSeries ? SERIES_AHEAD_MS : AHEAD_MS) / Math.max(ms, Number.EPSILON))
     this.#ahead = Math.max(AHEAD_MIN, Math.min(this.#aheadMax, wanted))
-    this.halfMs = (this.#ahead * ms) / 2
+    this.halfMs = Math.min(areSeries ? SERIES_AHEAD_MS : TURN_MS_MAX, (this.#ahead * ms) / 2)
   }
 
   #record(op: Operation, at: number): void {

@@ -38,7 +38,9 @@ if ('flushCompileCache' in module) module.flushCompileCache()
 /** If a thread is busy for more than this share of its time, answers have to wait for it. */
 const UTILIZATION_MAX = 0.95
 /** Longest time between two looks at lanes on files, ms: they notice a stop then. */
-const TURN_MS_MAX = 5
+const BEAT_MS = 20
+/** Looks come this long before the times of samples, so that each sample covers the same time, ms. */
+const BEAT_LEAD_MS = 3
 /** Average number of running operations from which they count as simultaneous. */
 const TOGETHER_MIN = 1.2
 
@@ -152,19 +154,19 @@ async function remoteFor(job: Job): Promise<Remote | null> {
 }
 
 async function runLanes(state: JobState, lanes: readonly Seated[], threads: LaneThreads | null): Promise<void> {
-  const { job, control, timing } = state
+  const { job, timing } = state
   const clock = new Float64Array(job.clock)
   timing.toEngineClock = performance.timeOrigin + (clock[1 + (job.seats[0]?.index ?? 0)] ?? 0)
   timing.startAt = (clock[0] ?? 0) - timing.toEngineClock
   const [first] = lanes
   if (first === undefined) return
-  if (job.remote === null && threads !== null) runRows(control, lanes, threads)
+  if (job.remote === null && threads !== null) runRows(state, lanes, threads)
   else await runTogether(state, lanes, threads)
   if (job.work.type === 'cleanup') await endCleanup(first.lane, job.work, lanes.length, state.outcome.limits)
 }
 
 /** Serves the threads that work on files until all lanes are done. */
-function runRows(control: Int32Array, seated: readonly Seated[], threads: LaneThreads): void {
+function runRows({ control, timing }: JobState, seated: readonly Seated[], threads: LaneThreads): void {
   let open = seated.flatMap(({ lane, script }, at) => {
     const queue = threads.queues[at]
     return queue === undefined ? [] : [new RowLane(lane, script, queue)]
@@ -174,7 +176,8 @@ function runRows(control: Int32Array, seated: readonly Seated[], threads: LaneTh
   native()?.urgency(2)
   native()?.urgency(1)
   while (open.length > 0 && Atomics.load(control, CONTROL.STOP) !== GIVE_UP) {
-    threads.turn(Math.min(TURN_MS_MAX, ...open.map(({ halfMs }) => halfMs)))
+    const beatMs = BEAT_MS - (Math.max(0, performance.now() + BEAT_LEAD_MS - timing.startAt) % BEAT_MS)
+    threads.turn(Math.min(beatMs, ...open.map(({ halfMs }) => halfMs)))
     open = open.filter((lane) => lane.serve())
     // They may have waited for operations that have just been recorded.
     open = open.filter((lane) => !lane.isHeld || lane.serve())

@@ -18,7 +18,7 @@ enum {
   SPIN_NS = 60000,        // timers are about this late, so the last part of a wait is spent reading the clock
   OTHERS_BEGIN_NS = 500000, // after its first operation, a lane lets the other lanes and agents of its host begin
   NAP_NS = 100000000,
-  SERIES_MS = 5,          // progress is at most this old
+  SERIES_MS = 10,         // progress is at most this old
   LONG_NS = 2000000000,   // JavaScript looks at operations that took longer
 };
 

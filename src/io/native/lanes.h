@@ -17,7 +17,7 @@ enum {
   /** A name of 255 bytes and its end. */
   NAME = 256,
   PATIENCE = 100, // how often EAGAIN is worth another try; from a pipe it may last for ever
-  LATENCIES = 8192,
+  LATENCIES = 32768,
   NO_NUMBER = -1,
 };
 

@@ -35,8 +35,14 @@ function addToBins(bins: number[], counts: Counts): void {
   const { length } = counts
   for (let bin = 0, at = 0; at < length; bin++) {
     const end = bin < BIN_BOUNDS_NS.length ? Math.min(length, FIRST_END + bin * WIDTH) : length
-    let sum = bins[bin] ?? 0
-    for (; at < end; at++) sum += counts[at] ?? 0
-    bins[bin] = sum
+    bins[bin] = (bins[bin] ?? 0) + sumOf(counts, at, end)
+    at = end
   }
+}
+
+/** A small function is compiled sooner, and this runs five times a second on a core that lanes need. */
+function sumOf(counts: Counts, from: number, end: number): number {
+  let sum = 0
+  for (let at = from; at < end; at++) sum += counts[at] ?? 0
+  return sum
 }

@@ -23,10 +23,15 @@ interface Reading {
 function read(boards: readonly Board[]): Reading {
   const groups = GROUPS.map((): [number, number, number] => [0, 0, 0])
   const coarse = new Float64Array(COARSE_LENGTH * GROUPS.length)
+  const keys = new Set<number>()
+  for (const { slotOf } of onePerThread(boards)) {
+    for (let key = 0; key < slotOf.length; key++) if (slotOf[key] !== 0) keys.add(key)
+  }
   for (const board of boards) {
-    for (const [key, slot] of board.slotOf.entries()) {
-      const group = groups[Math.min(Math.floor(key / BUCKETS), GROUP_META)]
-      if (slot === 0 || group === undefined) continue
+    for (const key of keys) {
+      const slot = board.slotOf[key] ?? 0
+      const group = slot === 0 ? undefined : groups[Math.min(Math.floor(key / BUCKETS), GROUP_META)]
+      if (group === undefined) continue
       const at = (slot - 1) * SUM.LENGTH
       group[0] += board.sums[at + SUM.COUNT] ?? 0
       group[1] += board.sums[at + SUM.BYTES] ?? 0
@@ -69,16 +74,16 @@ export class IntervalGauge {
     const before = isLonger ? this.#beforeLast : this.#before
     this.#beforeLast = before
     this.#before = now
-    const [get, put, meta] = GROUPS.map((_, at) => groupOf(now, before, at))
-    if (get === undefined || put === undefined || meta === undefined) throw new RangeError('A group is missing')
     const all = new Float64Array(COARSE_LENGTH)
-    for (let at = 0; at < GROUPS.length; at++) addCounts(all, freshCounts(now, before, at))
+    const [get, put, meta] = GROUPS.map((_, at) => groupOf(now, before, at, all))
+    if (get === undefined || put === undefined || meta === undefined) throw new RangeError('A group is missing')
+    const total = totalOf(all)
     return {
       ops: get.ops + put.ops + meta.ops,
       bytes: get.bytes + put.bytes + meta.bytes,
       errors: now.errors - before.errors,
-      p50Ns: valueAtPercentile(all, 50, totalOf(all), COARSE_SCALE),
-      p99Ns: valueAtPercentile(all, 99, totalOf(all), COARSE_SCALE),
+      p50Ns: valueAtPercentile(all, 50, total, COARSE_SCALE),
+      p99Ns: valueAtPercentile(all, 99, total, COARSE_SCALE),
       get,
       put,
       meta,
@@ -86,19 +91,28 @@ export class IntervalGauge {
   }
 }
 
-function freshCounts(now: Reading, before: Reading, group: number): Float64Array {
-  const from = group * COARSE_LENGTH
-  return now.coarse.slice(from, from + COARSE_LENGTH).map((count, i) => count - (before.coarse[from + i] ?? 0))
-}
-
-function groupOf(now: Reading, before: Reading, group: number): GroupSample {
+/** Also adds the group's latencies to `all`. */
+function groupOf(now: Reading, before: Reading, group: number, all: Float64Array): GroupSample {
   const [ops = 0, bytes = 0, ns = 0] = (now.groups[group] ?? []).map((sum, i) => sum - (before.groups[group]?.[i] ?? 0))
-  const counts = freshCounts(now, before, group)
-  const total = totalOf(counts)
+  if (ops === 0) return { ops, bytes, meanNs: 0, p50Ns: 0, p90Ns: 0, p99Ns: 0 }
+  const counts = new Float64Array(COARSE_LENGTH)
+  const total = subtract(counts, now.coarse, before.coarse, group * COARSE_LENGTH)
+  addCounts(all, counts)
   const [p50Ns = 0, p90Ns = 0, p99Ns = 0] = [50, 90, 99].map((percent) =>
     valueAtPercentile(counts, percent, total, COARSE_SCALE),
   )
-  return { ops, bytes, meanNs: ops > 0 ? Math.round(ns / ops) : 0, p50Ns, p90Ns, p99Ns }
+  return { ops, bytes, meanNs: Math.round(ns / ops), p50Ns, p90Ns, p99Ns }
+}
+
+/** Returns the sum of the differences. */
+function subtract(into: Float64Array, now: Float64Array, before: Float64Array, from: number): number {
+  let total = 0
+  for (let i = 0; i < into.length; i++) {
+    const count = (now[from + i] ?? 0) - (before[from + i] ?? 0)
+    into[i] = count
+    total += count
+  }
+  return total
 }
 
 /** How many samples each agent may keep: an even number. */

@@ -70,7 +70,7 @@ export const UPPER_HALF = 16
 export const ROW_BYTES = 128
 export const NAME_BYTES = 256
 /** Of series, in words of 4 bytes after the names. */
-export const LATENCIES = 8192
+export const LATENCIES = 32_768
 
 /** Without latencies. */
 export function queueBytes(rows: number, nameBytes: number): number {
