@@ -66,14 +66,12 @@ static Queue *new_queue(Sizes s) {
   size_t bytes = sizeof(Queue) + files;
   Queue *q = calloc(1, bytes);
   if (!q) return 0;
-  char *m = mmap(0, shared, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-  char *b = aligned_alloc(LARGE_PAGE, LARGE_PAGE);
-  if (m == MAP_FAILED || !b) {
-    if (m != MAP_FAILED) munmap(m, shared);
-    return free(b), free(q), (Queue *)0;
-  }
+  // One mapping for the rows and the buffer, which is aligned to a large page: lanes start sooner than with two.
+  char *m = mmap(0, shared + 2 * LARGE_PAGE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  if (m == MAP_FAILED) return free(q), (Queue *)0;
+  char *b = m + shared + -(uintptr_t)(m + shared) % LARGE_PAGE;
   // Where large pages are the default, each lane would take 2 MiB for its first byte.
-  madvise(b, LARGE_PAGE, MADV_NOHUGEPAGE);
+  madvise(m, shared + 2 * LARGE_PAGE, MADV_NOHUGEPAGE);
   *q = (Queue){.marks = (void *)m, .rows = (void *)(m + sizeof(Marks)), .names = (void *)(m + sizeof(Marks) + (s.rows + 1) * sizeof(Row)),
     .latencies = (void *)(m + rows), .mask = s.rows - 1, .bytes = shared, .buffer = b, .buffer_bytes = s.buffer_bytes, .files = (File *)(q + 1), .file_count = s.files,
     .origin = s.origin, .expects_new = true};
@@ -83,8 +81,7 @@ static Queue *new_queue(Sizes s) {
 
 static void free_queue(Queue *q) {
   for (uint32_t i = 0; i <= q->file_count; i++) if (q->files[i].fd >= 0) close(q->files[i].fd);
-  free(q->buffer);
-  munmap(q->marks, q->bytes);
+  munmap(q->marks, q->bytes + 2 * LARGE_PAGE);
   free(q);
 }
 
