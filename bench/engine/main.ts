@@ -18,7 +18,7 @@ import os from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
 import { parseArgs, promisify } from 'node:util'
-import { median } from '../statistics.ts'
+import { median, sum } from '../statistics.ts'
 import { allCases, type Case, CURVE, MIB, READ_FILES, type Unit } from './cases.ts'
 import { hasElbencho, runElbencho } from './elbencho.ts'
 import { type Figures, figuresSchema, rateOf, type Timing } from './figures.ts'
@@ -83,7 +83,7 @@ async function main(): Promise<void> {
       rows.push(...own)
       for (const row of own) console.log(line(row, own))
     }
-    for (const text of curves(rows)) console.log(text)
+    for (const text of [...curves(rows), ...overall(rows)]) console.log(text)
     if (values.json !== undefined) writeFileSync(values.json, `${JSON.stringify(rows, null, 2)}\n`)
   } finally {
     for (const made of [folder, smallFolder, programs]) rmSync(made, { recursive: true, force: true })
@@ -194,9 +194,34 @@ function curves(rows: readonly Row[]): string[] {
   })
 }
 
+/** Geometric means over all turns of many cases, which show differences that the noise of a single case hides. */
+function overall(rows: readonly Row[]): string[] {
+  const ours = rows.filter(({ system, case: one }) => system in commands && one.kind !== 'null' && one.kind !== 'start')
+  const groups = Map.groupBy(ours, ({ system, case: one }) => `${groupOf(one)}, ${system}`)
+  return [...groups].map(([name, group]) => {
+    const shares = ['limit', 'fio', 'fio-uring', 'elbencho'].flatMap((peer) => {
+      const logs = group.flatMap(({ case: one, figures }) => {
+        const other = rows.find((row) => row.case === one && row.system === peer)
+        return other === undefined ? [] : ratiosOf(figures, other.figures, one.unit).map(Math.log)
+      })
+      return logs.length === 0 ? [] : [`${Math.exp(sum(logs) / logs.length).toFixed(2)} of ${peer}`]
+    })
+    return `${name}: ${shares.join(', ')}`
+  })
+}
+
+function groupOf({ kind, direct }: Case): string {
+  if (direct) return 'direct I/O'
+  return kind === 'small' ? 'small files' : `cached ${kind}s`
+}
+
+function ratiosOf(ours: readonly Figures[], theirs: readonly Figures[], unit: Unit): number[] {
+  return ours.map((each, i) => rateOf(each, unit) / rateOf(theirs[i] ?? each, unit))
+}
+
 /** The median ratio of neighbouring turns, and the range. */
 function shareOf(ours: readonly Figures[], theirs: readonly Figures[], unit: Unit): string {
-  const ratios = ours.map((each, i) => rateOf(each, unit) / rateOf(theirs[i] ?? each, unit))
+  const ratios = ratiosOf(ours, theirs, unit)
   return `${median(ratios).toFixed(2)} (${Math.min(...ratios).toFixed(2)}-${Math.max(...ratios).toFixed(2)})`
 }
 
