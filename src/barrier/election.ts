@@ -7,13 +7,13 @@ import { assert } from './assert.ts'
 import { compareBallots, sameBallot, showBallot } from './ballot.ts'
 import { askDecisions } from './catchup.ts'
 import {
-  crowdTurnMs,
   isFirstInLine,
   loseLeader,
   pingPeer,
   promise,
   sawTerm,
   scheduleElection,
+  standsAt,
   stepDown,
 } from './following.ts'
 import { faultOf } from './invariants.ts'
@@ -175,7 +175,7 @@ export function awaitGreeting({ state, now, dice }: Step): void {
   const crowdMs = Math.min(limits.meetingEachMs * state.peers.size, limits.meetingCrowdMaxMs)
   const meetingMs = (limits.meetingMs + crowdMs) * (1 + dice / 2) + turnMs
   const at = Math.min(now + meetingMs, state.leaderlessSince + limits.meetingMaxMs)
-  state.electionAt = Math.max(state.electionAt, at + limits.crowdMeetingTurns * crowdTurnMs(state))
+  state.electionAt = Math.max(state.electionAt, at)
 }
 
 export function tickElection(step: Step): void {
@@ -186,14 +186,14 @@ export function tickElection(step: Step): void {
     scheduleElection(step)
   }
   if (state.campaign !== null && now >= state.campaign.retryAt) endCampaign(step)
-  if (state.electionAt !== null && now >= state.electionAt) standForElection(step)
+  if (state.electionAt !== null && now >= standsAt(state, state.electionAt)) standForElection(step)
   if (state.leader === null && state.campaign === null && state.electionAt === null) scheduleElection(step)
 }
 
 export function electionWakeAt(step: Step): number | null {
   const { state } = step
   if (state.campaign !== null) return state.campaign.retryAt
-  if (state.electionAt !== null) return state.electionAt
+  if (state.electionAt !== null) return standsAt(state, state.electionAt)
   if (state.leader !== null && state.lead === null) return state.leaderHeardAt + silenceMs(state)
   return state.leader === null && mayStand(step) ? step.now : null
 }

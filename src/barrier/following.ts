@@ -60,15 +60,16 @@ export function scheduleElection(step: Step, headStartMs = 0): void {
   const { state, now, dice } = step
   const place = Math.min(placeInLine(state), limits.electionTurnsMax)
   const waitMs = place === 0 ? 0 : place * limits.electionTurnMs + dice * limits.electionSpreadMs
-  state.electionAt = now + headStartMs + waitMs + crowdTurnMs(state)
+  state.electionAt = now + headStartMs + waitMs
 }
 
 /**
- * On a crowded host, each peer before this one gets the time to connect to all others. If several do that at once, no handshake ends in
- * time, so nobody hears a leader, and still more peers stand.
+ * When this peer stands for election. On a crowded host, each peer before it first gets the time to connect to all others. If several
+ * do that at once, no handshake ends in time, so nobody hears a leader, and still more peers stand.
  */
-export function crowdTurnMs(state: CoreState): number {
-  return state.crowd.connectMs === 0 ? 0 : placeInLine(state) * state.crowd.connectMs
+export function standsAt(state: CoreState, electionAt: number): number {
+  const turnMs = state.crowd.connectMs * (state.promised.term === 0 ? limits.crowdMeetingTurns : 1)
+  return turnMs === 0 ? electionAt : electionAt + placeInLine(state) * turnMs
 }
 
 /** How many connected voters come before this peer. All peers use the same order. */

@@ -3,7 +3,7 @@
 import { compareBallots, sameBallot } from './ballot.ts'
 import { askDecisions, decisionsFor, NOT_IN_PLAN, refuse } from './catchup.ts'
 import type { ReadyNote } from './decisions.ts'
-import { crowdTurnMs, led, loseLeader, promise, rejectBallot, sawTerm, stepDown } from './following.ts'
+import { led, loseLeader, promise, rejectBallot, sawTerm, stepDown } from './following.ts'
 import { limits } from './limits.ts'
 import { isMember, nameOf, openPlan, samePlan, showPlan } from './membership.ts'
 import type { Message } from './messages.ts'
@@ -48,16 +48,12 @@ function makeWay(step: Step, ballot: Ballot): void {
     state.favourite = { ballot, until: now + limits.idleGraceMs }
     if (state.campaign?.phase === 'prevote') state.campaign = null
     state.electionAt = now + graceMs(step)
-  } else if (state.electionAt !== null)
-    state.electionAt = Math.max(state.electionAt, now + limits.prevoteGraceMs + crowdTurnMs(state))
+  } else if (state.electionAt !== null) state.electionAt = Math.max(state.electionAt, now + limits.prevoteGraceMs)
 }
 
 /** How long this peer gives a candidate to win before it stands itself. */
 function graceMs(step: Step): number {
-  return (
-    (openPlan(step.state) === null ? limits.idleGraceMs : limits.candidateGraceMs) * (1 + step.dice) +
-    crowdTurnMs(step.state)
-  )
+  return (openPlan(step.state) === null ? limits.idleGraceMs : limits.candidateGraceMs) * (1 + step.dice)
 }
 
 export function onVote(step: Step, from: PeerId, message: Of<'vote'>): void {

@@ -167,7 +167,10 @@ export class Dialer {
     this.#waiting.push(record)
     if (this.#nearDials >= limits.nearDialsMax) return
     this.#nearDials += 1
-    for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) await this.#dial(next)
+    for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) {
+      // Suspended peers must not hold up the others.
+      await Promise.race([this.#dial(next), sleep(limits.dialMs, undefined, { ref: false })])
+    }
     this.#nearDials -= 1
   }
 

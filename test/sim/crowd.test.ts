@@ -75,6 +75,18 @@ it('the next peer stands if the first in line is suspended', () => {
   expect(cluster.leaders().map(({ host }) => host)).toEqual([next?.host])
 })
 
+it("a peer doesn't wait for the turns of others that die after the leader", () => {
+  const { cluster } = crowded(1)
+  cluster.run(10_000)
+  const [leader, ...line] = cluster.live().sort((a, b) => (a.member.peer < b.member.peer ? -1 : 1))
+  for (const proc of line.slice(0, 10)) cluster.pause(proc)
+  if (leader !== undefined) cluster.crash(leader, 'kill')
+  cluster.run(11_000)
+  for (const proc of line.slice(0, 10)) cluster.crash(proc, 'kill')
+  cluster.run(12_000)
+  expect(cluster.leaders().map(({ host }) => host)).toEqual([line[10]?.host])
+})
+
 it('the leader proposes a plan only after it has heard all of its members', () => {
   const { cluster, completed, submit } = crowded(1)
   const [slow] = cluster.live().slice(20)
