@@ -76,6 +76,23 @@ describe.skipIf(!hasChromium)(
       await page.close()
     })
 
+    it.each([
+      { seconds: 0.001, marked: 0 },
+      { seconds: 20, marked: 1 },
+    ])('at a fixed rate, marks a host as slow only if chance is ruled out: $seconds s', async ({ seconds, marked }) => {
+      const results = await slowHostRun()
+      const stages = results.summary.stages.map((stage) => ({
+        ...stage,
+        seconds,
+        agents: stage.agents.map((agent) => ({ ...agent, latencyFrom: 'intended_start' as const })),
+      }))
+      const page = await open({ ...results, summary: { ...results.summary, stages } })
+      const hosts = page.locator('.hosts').first()
+      expect(await hosts.locator('.host').first().textContent()).toMatch(/^host-5/)
+      expect(await hosts.locator('.host.slow').count()).toBe(marked)
+      await page.close()
+    })
+
     it('shows lost agents, failed operations and why they failed', async () => {
       const page = await open(await troubledRun())
       expect(await page.locator('#verdict').textContent()).toContain('completed with problems')

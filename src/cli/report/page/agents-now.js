@@ -2,7 +2,7 @@
 
 import { fill, h } from './dom.js'
 import { bandwidth, count, latency, rate, signed } from './format.js'
-import { NOTABLE } from './hosts.js'
+import { NOISE, NOTABLE } from './hosts.js'
 
 /** @import { PeerNow, RunNow } from '../now.ts' */
 /** @import { OpenAgent } from '../types.ts' */
@@ -12,8 +12,6 @@ import { NOTABLE } from './hosts.js'
 const SHOWN = 16
 /** Fewer agents are easy to compare, and their median varies too much from second to second. */
 const COMPARED_MIN = 9
-/** The operations of one second vary by chance: by up to this many standard deviations. */
-const NOISE = 4
 
 /** @type {Record<OpenAgent['state'], readonly [sign: string, text: string]>} */
 const STATES = {

@@ -8,11 +8,13 @@ import { compare } from './table.js'
 
 /** A host that differs from the median by this share is marked. */
 export const NOTABLE = 0.2
+/** Numbers of operations vary by chance: by up to this many standard deviations. */
+export const NOISE = 4
 /** The slowest ones are always shown. */
 const HOSTS_SHOWN = 16
 const STAGES_SHOWN = 6
 
-/** @typedef {{ name: string, rate: number, mibPerSecond: number, p99Us: number, difference: number }} Host */
+/** @typedef {{ name: string, rate: number, mibPerSecond: number, p99Us: number, difference: number, kind: string }} Host */
 
 export function hostsSection() {
   const stages = h('div', { class: 'host-stages' })
@@ -62,7 +64,7 @@ export function slowHosts(stages) {
   const slow = stages
     .filter(({ isMeasured }) => isMeasured)
     .flatMap(hostsOf)
-    .filter(({ difference }) => difference <= -NOTABLE)
+    .filter(({ kind }) => kind === 'slow')
   return [...new Set(slow.sort((a, b) => a.difference - b.difference).map(({ name }) => name))]
 }
 
@@ -82,15 +84,19 @@ function worstStages(stages) {
  * @param {ReportStage} stage
  * @returns {Host[]}
  */
-function hostsOf({ agents, counted, medianRate }) {
+function hostsOf({ agents, counted, medianRate, seconds }) {
   const included = new Set(counted)
-  const hosts = agents.flatMap(({ name, ops }) => {
+  const hosts = agents.flatMap(({ name, ops, latencyFrom }) => {
     if (!included.has(name) || ops.length === 0) return []
     const own = ops.reduce((sum, { opsPerSecond }) => sum + opsPerSecond, 0)
     const mibPerSecond = ops.reduce((sum, one) => sum + one.mibPerSecond, 0)
     const p99Us = Math.max(...ops.map((one) => one.p99Us))
     const median = medianRate ?? 0
-    return [{ name, rate: own, mibPerSecond, p99Us, difference: median === 0 ? 0 : own / median - 1 }]
+    const difference = median === 0 ? 0 : own / median - 1
+    // At a fixed rate, random gaps decide how much an agent does.
+    const chance = latencyFrom === 'intended_start' ? NOISE / Math.sqrt(median * seconds) : 0
+    const kind = Math.abs(difference) < Math.max(NOTABLE, chance) ? '' : difference < 0 ? 'slow' : 'fast'
+    return [{ name, rate: own, mibPerSecond, p99Us, difference, kind }]
   })
   return hosts.sort((a, b) => a.rate - b.rate || compare(a.name, b.name))
 }
@@ -122,8 +128,7 @@ function stageBlock(stage, isWhole) {
  * @param {Host} host
  * @param {number} highest
  */
-function hostRow({ name, rate: own, mibPerSecond, p99Us, difference }, highest) {
-  const kind = difference <= -NOTABLE ? 'slow' : difference >= NOTABLE ? 'fast' : ''
+function hostRow({ name, rate: own, mibPerSecond, p99Us, difference, kind }, highest) {
   const width = `${((100 * own) / highest).toFixed(2)}%`
   const title = `${name}: ${rate(own)} IOPS, ${bandwidth(mibPerSecond)}, p99 ${latency(p99Us)}`
   return h(
