@@ -91,7 +91,10 @@ const LANE_FILES = 2
 /** Kept open for ranged reads, by all lanes together. */
 const KEPT_MAX = 8192
 /** Operations that one lane can have written ahead. With more, they leave the CPU's caches before their turn. */
-const ROWS = 256
+const ROWS_MAX = 256
+const ROWS_MIN = 64
+/** Of all lanes together: what one thread can choose in 10 ms. More memory would cause full garbage collections at the start. */
+const ROWS_OF_ALL = 32_768
 
 const powerBelow = (value: number): number => 2 ** Math.floor(Math.log2(Math.max(1, value)))
 
@@ -100,7 +103,7 @@ export function keptFiles(work: LaneWork, lanes: number, threads: number, openMa
   const left = Math.max(2, openMax - OTHER_FILES - LANE_FILES * lanes)
   const folders = Math.max(1, Math.min(HELD_FOLDERS_MAX, Math.floor(left / 4 / threads)))
   return {
-    rows: ROWS,
+    rows: Math.max(ROWS_MIN, Math.min(ROWS_MAX, powerBelow(ROWS_OF_ALL / lanes))),
     files: powerBelow(Math.min(KEPT_MAX, left / 2) / lanes),
     folders,
     shared: sharesRing(work) && lanes > 1 ? os.availableParallelism() : 0,

@@ -9,7 +9,7 @@ import { FileStore } from '../stores/file.ts'
 import { Operation, type RowStore, type Series } from '../stores/operation.ts'
 import type { Store } from '../stores/types.ts'
 import type { RowQueue } from '../system/queue.ts'
-import { HALT, LATENCIES, RESULT, ROW, ROW_WORD } from '../system/rows.ts'
+import { HALT, RESULT, ROW, ROW_WORD } from '../system/rows.ts'
 import { CONTROL, HEAD } from './board.ts'
 import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
 import { errorOf } from './row-errors.ts'
@@ -23,7 +23,6 @@ const SERIES_AHEAD_MS = 48
 const TURN_MS_MAX = 5
 /** Parts in which a lane gets the operations of series: while it does one, the others wait. */
 const SERIES_AHEAD = 6
-const SERIES_OPS_MAX = LATENCIES / (SERIES_AHEAD + 1)
 
 export class RowLane {
   readonly lane: LaneContext
@@ -65,7 +64,9 @@ export class RowLane {
     this.#queue = queue
     // Each operation has its own line in a log.
     this.#hasSeries = queue.latencies !== null && lane.rows === null && lane.job.kept.shared === 0
-    this.#aheadMax = this.#hasSeries ? SERIES_AHEAD * SERIES_OPS_MAX : queue.extra
+    // One more part than wanted may be under way, and all their latencies must fit.
+    const partMax = Math.floor((queue.latencies?.length ?? 0) / (SERIES_AHEAD + 1))
+    this.#aheadMax = this.#hasSeries ? SERIES_AHEAD * partMax : queue.extra
   }
 
   begin(): void {

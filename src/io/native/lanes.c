@@ -62,7 +62,7 @@ static void sleep_ns(double ns) {
 /** Null if there is no memory. */
 static Queue *new_queue(Sizes s) {
   size_t files = (s.files + 1) * sizeof(File);
-  size_t rows = sizeof(Marks) + (s.rows + 1) * (sizeof(Row) + NAME), shared = rows + LATENCIES * sizeof(uint32_t);
+  size_t rows = sizeof(Marks) + (s.rows + 1) * (sizeof(Row) + NAME), shared = rows + s.rows * ROW_LATENCIES * sizeof(uint32_t);
   size_t bytes = sizeof(Queue) + files;
   Queue *q = calloc(1, bytes);
   if (!q) return 0;
@@ -227,7 +227,7 @@ static bool note_in_series(Queue *q, Row *r) {
   if (r->result == KEPT) r->kept++;
   else if (!is_expected(r) || ns >= LONG_NS) return false;
   else {
-    q->latencies[q->noted++ & (LATENCIES - 1)] = ns;
+    q->latencies[q->noted++ & ((q->mask + 1) * ROW_LATENCIES - 1)] = ns;
     r->done++;
   }
   if (r->done + r->kept == r->count) return false;

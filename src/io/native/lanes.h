@@ -17,7 +17,7 @@ enum {
   /** A name of 255 bytes and its end. */
   NAME = 256,
   PATIENCE = 100, // how often EAGAIN is worth another try; from a pipe it may last for ever
-  LATENCIES = 32768,
+  ROW_LATENCIES = 128, // room in the ring of latencies, for each row of a queue
   NO_NUMBER = -1,
 };
 

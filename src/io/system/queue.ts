@@ -4,7 +4,6 @@ import { encodeName } from './names.ts'
 import {
   HALT,
   KIND,
-  LATENCIES,
   MARK,
   MARK_TIME,
   MARKS_BYTES,
@@ -69,7 +68,7 @@ export class RowQueue {
     this.extra = rows
     this.mask = rows - 1
     const end = queueBytes(rows, nameBytes)
-    this.latencies = memory.byteLength > end ? new Uint32Array(memory, end, LATENCIES) : null
+    this.latencies = memory.byteLength > end ? new Uint32Array(memory, end) : null
     this.#kept = { mask: files - 1, owners: new Float64Array(files).fill(-1), numbers: new Float64Array(files) }
   }
 

@@ -69,10 +69,8 @@ export const ROW_WORD = {
 export const UPPER_HALF = 16
 export const ROW_BYTES = 128
 export const NAME_BYTES = 256
-/** Of series, in words of 4 bytes after the names. */
-export const LATENCIES = 32_768
 
-/** Without latencies. */
+/** Without the latencies of series, which follow the names in words of 4 bytes. */
 export function queueBytes(rows: number, nameBytes: number): number {
   return MARKS_BYTES + (rows + 1) * (ROW_BYTES + nameBytes)
 }
