@@ -24,7 +24,7 @@ const { values } = parseArgs({
   },
 })
 
-const WAIT_MS = 300_000
+const WAIT_MS = 600_000
 const STAGES = 10
 /** Peers are killed during this stage. */
 const LOSS_STAGE = 6
