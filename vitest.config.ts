@@ -10,6 +10,8 @@ const long = [
 ]
 /** Of these, what shows quickly that all parts work together. */
 const smoke = ['test/e2e/{policies,piped-plans}.test.ts']
+/** Linux shares the CPUs equally among login sessions, so five busy ones would starve a suite beside them. */
+const alone = ['test/hosts/ssh.test.ts']
 
 export default defineConfig({
   test: {
@@ -20,7 +22,8 @@ export default defineConfig({
     projects: [
       { extends: true, test: { name: 'quick', include: ['test/**/*.test.ts'], exclude: long } },
       { extends: true, test: { name: 'smoke', include: smoke } },
-      { extends: true, test: { name: 'long', include: long, exclude: smoke } },
+      { extends: true, test: { name: 'long', include: long, exclude: [...smoke, ...alone] } },
+      { extends: true, test: { name: 'alone', include: alone, sequence: { groupOrder: 1 } } },
       {
         extends: true,
         // Without the C module, files are reached by Node's own functions.
