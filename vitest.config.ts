@@ -10,8 +10,8 @@ const long = [
 ]
 /** Of these, what shows quickly that all parts work together. */
 const smoke = ['test/e2e/{policies,piped-plans}.test.ts']
-/** Linux shares the CPUs equally among login sessions, so five busy ones would starve a suite beside them. */
-const alone = ['test/hosts/ssh.test.ts']
+/** Linux shares the CPUs equally among login sessions, so several busy ones would starve a suite beside them. */
+const alone = ['test/hosts/{ssh,readme}.test.ts']
 
 export default defineConfig({
   test: {
@@ -23,7 +23,7 @@ export default defineConfig({
       { extends: true, test: { name: 'quick', include: ['test/**/*.test.ts'], exclude: long } },
       { extends: true, test: { name: 'smoke', include: smoke } },
       { extends: true, test: { name: 'long', include: long, exclude: [...smoke, ...alone] } },
-      { extends: true, test: { name: 'alone', include: alone, sequence: { groupOrder: 1 } } },
+      { extends: true, test: { name: 'alone', include: alone, maxWorkers: 1, sequence: { groupOrder: 1 } } },
       {
         extends: true,
         // Without the C module, files are reached by Node's own functions.
