@@ -2,4 +2,4 @@
 
 export * from './cli/commands/run-plan.ts'
 export * from './cli/group/mod.ts'
-export { PlanError, type PlanProblem } from './cli/plan/errors.ts'
+export { PlanError, type PlanProblem } from './cli/language/errors.ts'

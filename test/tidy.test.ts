@@ -54,7 +54,8 @@ const source = filesBelow('src')
 const rooms: Record<string, Record<string, readonly string[]>> = {
   cli: {
     shared: [],
-    plan: ['shared'],
+    language: ['shared'],
+    plan: ['language', 'shared'],
     results: ['plan', 'shared'],
     report: ['results', 'plan', 'shared'],
     control: ['results', 'plan', 'shared'],
@@ -62,7 +63,7 @@ const rooms: Record<string, Record<string, readonly string[]>> = {
     agent: ['control', 'report', 'results', 'plan', 'shared'],
     group: ['shared'],
     hosts: ['shared'],
-    commands: ['hosts', 'agent', 'live', 'control', 'report', 'results', 'plan', 'shared'],
+    commands: ['hosts', 'agent', 'live', 'control', 'report', 'results', 'plan', 'language', 'shared'],
   },
   io: {
     shared: [],

@@ -1,6 +1,6 @@
 /** argv -> command -> exit code. Prints expected errors without a stack. */
 
-import { PlanError } from '../plan/errors.ts'
+import { PlanError } from '../language/errors.ts'
 import { describeFailure, type Failure } from '../shared/failure.ts'
 import { type CommandLine, parseCommandLine } from './args.ts'
 import type { Options } from './commands.ts'

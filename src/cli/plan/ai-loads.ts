@@ -1,13 +1,13 @@
 /** The stages of checkpoints, trainings and KV caches. */
 
 import type { ReplaySpec } from '../../io/mod.ts'
+import type { Path } from '../language/schema-walk.ts'
+import type { PlanSource } from '../language/source.ts'
+import { asFolder, type OpTemplate } from '../language/storage.ts'
 import type { StageDraft } from './draft.ts'
 import { expectationsIn, type WrittenRepeats } from './repeats.ts'
 import { models, type WrittenCheckpoint, type WrittenTraining } from './schema-ai.ts'
-import type { Path } from './schema-walk.ts'
-import type { PlanSource } from './source.ts'
 import type { WrittenSteps } from './steps.ts'
-import { asFolder, type OpTemplate } from './storage.ts'
 
 /** 2 for the weight, 12 for the state of the optimizer. */
 const bytesPerParameter = 14

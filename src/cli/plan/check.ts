@@ -2,12 +2,13 @@
 
 import type { z } from 'zod'
 import { uriFault } from '../../io/mod.ts'
+import { asFlag, notThis } from '../language/schema-values.ts'
+import { keysFor, knownKeysOf, meantOption, type Path, placesBelow, schemaAt } from '../language/schema-walk.ts'
+import { type PlanSource, pathText } from '../language/source.ts'
+import { isRelative } from '../language/storage.ts'
 import { nearestWord } from '../shared/nearest.ts'
 import { noteDecimalSizes, notePastedCharacters } from './pitfalls.ts'
 import { planSchema, type WrittenPlan } from './schema.ts'
-import { asFlag, notThis } from './schema-values.ts'
-import { keysFor, knownKeysOf, meantOption, type Path, placesBelow, schemaAt } from './schema-walk.ts'
-import { type PlanSource, pathText } from './source.ts'
 
 /** Storage that sai3-bench or other tools support and Paceline doesn't. */
 const foreignSchemes = /^(gcs|https?):\/\//
@@ -104,9 +105,4 @@ function checkUri(source: PlanSource, path: Path, value: string, relative: boole
     source.notice(path, `: Paceline can't reach ${value}, so the validation stage will fail; ${supported}`)
   } else
     source.problem(path, `must be a URI such as file:///tmp/paceline/x/, not ${JSON.stringify(value)}; ${supported}`)
-}
-
-/** Whether a path is relative to the target, not a URI. */
-export function isRelative(path: string): boolean {
-  return !/^[A-Za-z][A-Za-z0-9+.-]*:\/\//.test(path)
 }

@@ -14,11 +14,11 @@ import {
   storeNeeds,
   treeFiles,
 } from '../../io/mod.ts'
+import { nowhere } from '../language/storage.ts'
 import { formatBytes, formatCount, formatGibibytes, formatNanoseconds, formatShare, plural } from '../shared/format.ts'
 import { printable, shellWord } from '../shared/width.ts'
 import { memoryOf } from './memory.ts'
 import { isRepeat } from './repeats.ts'
-import { nowhere } from './storage.ts'
 import type { Plan, PlanStage } from './types.ts'
 import { agentsNotice, wantedAgents } from './wanted.ts'
 

@@ -1,8 +1,8 @@
 import type { CheckpointSpec, KvCacheSpec, PaceSpec, ReplaySpec, StageWork } from '../../io/mod.ts'
+import type { Path } from '../language/schema-walk.ts'
+import type { OpTemplate, PrepareTemplate } from '../language/storage.ts'
 import type { FioDraft } from './fio.ts'
 import type { StageType, WrittenBarrier } from './schema-stages.ts'
-import type { Path } from './schema-walk.ts'
-import type { OpTemplate, PrepareTemplate } from './storage.ts'
 import type { CurveStep, Expectation } from './types.ts'
 
 /** A stage before the settings of single agents are applied. */

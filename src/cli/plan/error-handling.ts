@@ -1,8 +1,8 @@
 /** Reads `error_handling`: what a workload does about errors. */
 
 import type { ErrorLimitSpec, RetrySpec } from '../../io/mod.ts'
+import type { PlanSource } from '../language/source.ts'
 import type { WrittenErrorHandling } from './schema.ts'
-import type { PlanSource } from './source.ts'
 
 /** Keys that only count with `retry_on_error: true`. */
 const RETRY_KEYS = [

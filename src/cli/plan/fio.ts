@@ -2,11 +2,11 @@
 
 import path from 'node:path'
 import { type FioWork, IoError, jobGroups, jobVariables } from '../../io/mod.ts'
-import { PlanError } from './errors.ts'
-import { type JobFiles, scalarOf } from './job-files.ts'
+import { PlanError } from '../language/errors.ts'
+import { type JobFiles, scalarOf } from '../language/job-files.ts'
+import type { Path } from '../language/schema-walk.ts'
+import type { PlanSource } from '../language/source.ts'
 import { planOfStage } from './replay.ts'
-import type { Path } from './schema-walk.ts'
-import type { PlanSource } from './source.ts'
 
 /** One phase of one group. */
 export interface FioDraft extends FioWork {

@@ -1,8 +1,8 @@
 /** Plans: YAML text -> checked, ordered stages. */
 
+export { PlanError, type PlanErrorCode, type PlanProblem } from '../language/errors.ts'
 export { isNamedLikeTrace } from './ai-loads.ts'
 export { describePlan, type PlanDescription, renderPlanDescription } from './describe.ts'
-export { PlanError, type PlanErrorCode, type PlanProblem } from './errors.ts'
 export { parsePlan, readablePlan, toPlanSpec } from './parse.ts'
 export { readPlanFile } from './read.ts'
 export { isRepeat } from './repeats.ts'

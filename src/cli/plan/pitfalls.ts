@@ -1,8 +1,8 @@
 /** Warns about valid plans that probably don't say what their author meant. */
 
+import type { Path } from '../language/schema-walk.ts'
+import type { PlanSource } from '../language/source.ts'
 import { describeCharacter } from '../shared/width.ts'
-import type { Path } from './schema-walk.ts'
-import type { PlanSource } from './source.ts'
 
 /** Curly quotes at an end of a text, a long dash where an option begins, and spaces that only look like ordinary ones. */
 const pasted = /^[“”„«»‘’‚‹›]|[“”„«»‘’‚‹›]$|(?<=^|\s)[–—]|[\u00a0\u00ad\u2007\u200b\u202f\u2060\ufeff]/gu

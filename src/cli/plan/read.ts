@@ -2,12 +2,12 @@
 
 import { type FileHandle, open } from 'node:fs/promises'
 import { decoderFor, isJobFile } from '../../io/mod.ts'
-import { PlanError } from './errors.ts'
+import { PlanError } from '../language/errors.ts'
+import { jobFilesBeside } from '../language/job-files.ts'
+import { planBytesMax } from '../language/source.ts'
 import { planOfJob } from './fio.ts'
-import { jobFilesBeside } from './job-files.ts'
 import { parsePlan } from './parse.ts'
 import type { StageType } from './schema-stages.ts'
-import { planBytesMax } from './source.ts'
 import type { Plan } from './types.ts'
 
 /** Names of standard input. We read the stream, as opening /dev/stdin fails if it is a socket. */

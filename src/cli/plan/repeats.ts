@@ -1,8 +1,8 @@
 /** Stages that run several times with the same settings, and what is expected of them. */
 
-import { durationText } from './quantities.ts'
-import type { Path } from './schema-walk.ts'
-import type { PlanSource } from './source.ts'
+import { durationText } from '../language/quantities.ts'
+import type { Path } from '../language/schema-walk.ts'
+import type { PlanSource } from '../language/source.ts'
 import type { Steps } from './steps.ts'
 import type { Expectation, LoadCurve, SteadyRule } from './types.ts'
 

@@ -1,9 +1,9 @@
 /** The keys of checkpoints, training reads and KV caches. */
 
 import { z } from 'zod'
+import { lanesMax } from '../language/schema-storage.ts'
+import { count, duration, oneOf, path, percentage, size } from '../language/schema-values.ts'
 import { expectOps } from './schema-repeats.ts'
-import { lanesMax } from './schema-storage.ts'
-import { count, duration, oneOf, path, percentage, size } from './schema-values.ts'
 
 /** Ranks as in MLPerf Storage. */
 export const models = {

@@ -1,7 +1,7 @@
 /** The keys of stages that run several times, and of what is expected of their results. */
 
 import { z } from 'zod'
-import { amount, count, duration, percentage, rateMax } from './schema-values.ts'
+import { amount, count, duration, percentage, rateMax } from '../language/schema-values.ts'
 
 const runsMax = 100
 

@@ -1,9 +1,7 @@
 /** The keys of stages and barriers. */
 
 import { z } from 'zod'
-import { checkpoint, kvCache, training } from './schema-ai.ts'
-import { expectAny, expectFio, expectOps, repeat, untilSteady } from './schema-repeats.ts'
-import { lanesMax, objectsMax, prepareKeys, workload } from './schema-storage.ts'
+import { lanesMax, objectsMax, prepareKeys, workload } from '../language/schema-storage.ts'
 import {
   argument,
   count,
@@ -18,7 +16,9 @@ import {
   text,
   typeIn,
   uri,
-} from './schema-values.ts'
+} from '../language/schema-values.ts'
+import { checkpoint, kvCache, training } from './schema-ai.ts'
+import { expectAny, expectFio, expectOps, repeat, untilSteady } from './schema-repeats.ts'
 
 export const stageTypes = [
   'validation',

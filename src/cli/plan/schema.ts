@@ -5,12 +5,12 @@
 
 import { z } from 'zod'
 import { barrierLimits } from '../../barrier/mod.ts'
-import { storeKeys } from './object-storage.ts'
+import { storeKeys } from '../language/object-storage.ts'
+import { ioRate, lanesMax, multiEndpoint, prepareSection, workload } from '../language/schema-storage.ts'
+import { amount, count, duration, flag, ignored, oneOf, peerName, text, uri } from '../language/schema-values.ts'
 import { training } from './schema-ai.ts'
 import { expectOps, repeat, untilSteady } from './schema-repeats.ts'
 import { barrierSync, environment, stage, stageTypes, stepped } from './schema-stages.ts'
-import { ioRate, lanesMax, multiEndpoint, prepareSection, workload } from './schema-storage.ts'
-import { amount, count, duration, flag, ignored, oneOf, peerName, text, uri } from './schema-values.ts'
 
 const agent = z.strictObject({
   id: peerName().optional().describe('The --name of a peer. Default: any peer.'),

@@ -1,17 +1,17 @@
 /** The stages of a plan: those in `distributed.stages`, or the default ones. */
 
+import type { JobFiles } from '../language/job-files.ts'
+import { prepareKeys } from '../language/schema-storage.ts'
+import type { Path } from '../language/schema-walk.ts'
+import type { PlanSource } from '../language/source.ts'
+import { type PrepareTemplate, readPrepare, readWorkload } from '../language/storage.ts'
 import { blockPuts, readCheckpoints, readTraining } from './ai-loads.ts'
 import type { StageDraft } from './draft.ts'
 import { layoutSuffix, nameFrom, phasesOfGroup, readFio } from './fio.ts'
-import type { JobFiles } from './job-files.ts'
 import { expectationsIn, isRepeat, readRepeats, type Series, type WrittenRepeats } from './repeats.ts'
 import type { WrittenTraining } from './schema-ai.ts'
 import type { StageType, WrittenConfig, WrittenStage } from './schema-stages.ts'
-import { prepareKeys } from './schema-storage.ts'
-import type { Path } from './schema-walk.ts'
-import type { PlanSource } from './source.ts'
 import { readSteps, type Steps, stepVariables, type WrittenSteps } from './steps.ts'
-import { type PrepareTemplate, readPrepare, readWorkload } from './storage.ts'
 import type { Expectation, LoadCurve } from './types.ts'
 
 const completions: Readonly<Record<StageType, string>> = {

@@ -1,11 +1,11 @@
 /** The steps of a load curve: a stage runs once for each value of one setting. */
 
-import { parseCount } from './quantities.ts'
+import { parseCount } from '../language/quantities.ts'
+import { lanesMax } from '../language/schema-storage.ts'
+import { rateMax } from '../language/schema-values.ts'
+import type { Path } from '../language/schema-walk.ts'
+import type { PlanSource } from '../language/source.ts'
 import { acceleratorsMax, type WrittenTraining } from './schema-ai.ts'
-import { lanesMax } from './schema-storage.ts'
-import { rateMax } from './schema-values.ts'
-import type { Path } from './schema-walk.ts'
-import type { PlanSource } from './source.ts'
 import type { CurveStep, LoadCurve, StopRule } from './types.ts'
 
 export interface WrittenSteps extends Pick<WrittenTraining, 'pace'> {

@@ -3,16 +3,7 @@
 import type { StageSpec, Wanted } from '../../barrier/mod.ts'
 import type { MeasuredOp, StageWork, StoreOptions, ValidationWork } from '../../io/mod.ts'
 
-/** Settings of one named agent (`distributed.agents[]`); null: those of the plan. */
-export interface AgentOverride {
-  readonly name: string
-  readonly target: string | null
-  readonly concurrency: number | null
-  readonly endpoints: readonly string[] | null
-  readonly endpointStrategy: 'round_robin' | 'least_connections' | null
-  /** For commands. */
-  readonly env: Readonly<Record<string, string>>
-}
+export type { AgentOverride } from '../language/places.ts'
 
 /** A stage that the plan runs several times: with one value of a setting after another, or with the same settings. */
 export interface LoadCurve {

@@ -1,9 +1,9 @@
 /** Warns about parts of a valid plan that have no effect. */
 
+import type { PlanSource } from '../language/source.ts'
+import { isBelow } from '../language/storage.ts'
 import type { StageDraft } from './draft.ts'
 import type { WrittenPlan } from './schema.ts'
-import type { PlanSource } from './source.ts'
-import { isBelow } from './storage.ts'
 import type { PlanContext } from './work.ts'
 
 export function noteUnused(source: PlanSource, written: WrittenPlan, context: PlanContext): void {

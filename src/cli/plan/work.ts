@@ -11,9 +11,7 @@ import {
   treeFiles,
   type ValidationWork,
 } from '../../io/mod.ts'
-import type { StageDraft } from './draft.ts'
-import type { AgentPlace, Place, PlacesContext } from './places.ts'
-import { stepEnvironment } from './steps.ts'
+import type { AgentPlace, Place, PlacesContext } from '../language/places.ts'
 import {
   expandObjects,
   expandOps,
@@ -22,7 +20,9 @@ import {
   nowhere,
   type OpTemplate,
   type PrepareTemplate,
-} from './storage.ts'
+} from '../language/storage.ts'
+import type { StageDraft } from './draft.ts'
+import { stepEnvironment } from './steps.ts'
 
 type WorkSettings = Pick<
   ExecuteWork,

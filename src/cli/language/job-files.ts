@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { decoderFor } from '../../io/mod.ts'
-import { PlanError } from './errors.ts'
+import { PlanError } from '../language/errors.ts'
 
 /** Texts of job files, by the names that a plan uses. */
 export type JobFiles = Pick<ReadonlyMap<string, string>, 'get'>

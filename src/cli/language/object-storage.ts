@@ -2,9 +2,9 @@
 
 import { z } from 'zod'
 import type { OpOptions, StoreOptions } from '../../io/mod.ts'
-import { count, flag, oneOf, size, text } from './schema-values.ts'
-import type { Path } from './schema-walk.ts'
-import type { PlanSource } from './source.ts'
+import { count, flag, oneOf, size, text } from '../language/schema-values.ts'
+import type { Path } from '../language/schema-walk.ts'
+import type { PlanSource } from '../language/source.ts'
 
 const entriesMax = 50
 const partBytesMin = 5 * 2 ** 20

@@ -2,8 +2,21 @@
 
 import { z } from 'zod'
 import type { SizeSpec } from '../../io/mod.ts'
+import {
+  count,
+  duration,
+  flag,
+  ignored,
+  notThis,
+  oneOf,
+  path,
+  rate,
+  size,
+  text,
+  typeIn,
+  uri,
+} from '../language/schema-values.ts'
 import { requestKeys } from './object-storage.ts'
-import { count, duration, flag, ignored, notThis, oneOf, path, rate, size, text, typeIn, uri } from './schema-values.ts'
 
 /** Most objects of a plan. Their numbers stay exact, even multiplied by a stride. */
 export const objectsMax = 1_000_000_000_000

@@ -1,6 +1,15 @@
 /** Where each agent finds what a plan names, and which agents find the same objects. Pure. */
 
-import type { AgentOverride } from './types.ts'
+/** Settings of one named agent (`distributed.agents[]`); null: those of the plan. */
+export interface AgentOverride {
+  readonly name: string
+  readonly target: string | null
+  readonly concurrency: number | null
+  readonly endpoints: readonly string[] | null
+  readonly endpointStrategy: 'round_robin' | 'least_connections' | null
+  /** For commands. */
+  readonly env: Readonly<Record<string, string>>
+}
 
 /** Where an agent's paths begin, and its endpoints if there are several. */
 export interface Place {

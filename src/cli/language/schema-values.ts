@@ -1,7 +1,6 @@
 /** The types of values in plans, as zod schemas. */
 
 import { z } from 'zod'
-import { plainName } from '../shared/names.ts'
 import {
   durationText,
   parseCount,
@@ -10,7 +9,8 @@ import {
   parsePercentage,
   parseSize,
   sizeText,
-} from './quantities.ts'
+} from '../language/quantities.ts'
+import { plainName } from '../shared/names.ts'
 
 const DAY_MS = 86_400_000
 

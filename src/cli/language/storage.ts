@@ -9,18 +9,17 @@ import {
   treeFiles,
   type WorkloadOp,
 } from '../../io/mod.ts'
-import { isRelative } from './check.ts'
-import { opOptionsOf } from './object-storage.ts'
-import type { AgentPlace, Place } from './places.ts'
 import {
   opsOfKey,
   type WrittenObjects,
   type WrittenOp,
   type WrittenPrepare,
   type WrittenSizes,
-} from './schema-storage.ts'
-import type { Path } from './schema-walk.ts'
-import type { PlanSource } from './source.ts'
+} from '../language/schema-storage.ts'
+import type { Path } from '../language/schema-walk.ts'
+import type { PlanSource } from '../language/source.ts'
+import { opOptionsOf } from './object-storage.ts'
+import type { AgentPlace, Place } from './places.ts'
 
 export interface ObjectsTemplate {
   readonly baseUri: string | null
@@ -267,4 +266,9 @@ export const nowhere = './'
 
 export function asFolder(uri: string): string {
   return uri === '' || uri.endsWith('/') ? uri : `${uri}/`
+}
+
+/** Whether a path is relative to the target, not a URI. */
+export function isRelative(path: string): boolean {
+  return !/^[A-Za-z][A-Za-z0-9+.-]*:\/\//.test(path)
 }
