@@ -177,14 +177,16 @@ it('sources run without a build step: the compiler refuses what is not erasable,
   expect(source.filter(({ code }) => /^export default/m.test(code)).map(({ name }) => name)).toEqual([])
 })
 
-it('every folder of src has a mod.ts, and both configurations export it: the package as JavaScript with types', () => {
+it('every folder of src has a mod.ts, and both configurations export the same entry points', () => {
   const folders = Object.keys(allowed)
   const exportsOf = (name: string) => JSON.parse(readFileSync(path.join(root, name), 'utf8')).exports
   const each = (target: (folder: string) => unknown) =>
     Object.fromEntries(['.', ...folders.map((folder) => `./${folder}`)].map((place) => [place, target(place.slice(1))]))
-  expect(exportsOf('deno.json')).toEqual(each((folder) => `./src${folder}/mod.ts`))
+  // Parts that other parts import show them more than they show users.
+  const entry = (folder: string) => `${folder}/${['', '/cli'].includes(folder) ? 'mod' : 'public'}`
+  expect(exportsOf('deno.json')).toEqual(each((folder) => `./src${entry(folder)}.ts`))
   expect(exportsOf('package.json')).toEqual(
-    each((folder) => ({ types: `./dist${folder}/mod.d.ts`, default: `./dist${folder}/mod.js` })),
+    each((folder) => ({ types: `./dist${entry(folder)}.d.ts`, default: `./dist${entry(folder)}.js` })),
   )
   for (const folder of folders) expect(source.map(({ name }) => name)).toContain(`src/${folder}/mod.ts`)
 })

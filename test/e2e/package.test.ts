@@ -6,6 +6,7 @@ import { cp, mkdir, mkdtemp, readdir, rename, rm, symlink, writeFile } from 'nod
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { PROGRAMS } from '../released/programs.ts'
 import { hasDeno, Program } from './cluster.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/e2e', '../..')
@@ -37,7 +38,7 @@ const PATH = `${path.dirname(process.execPath)}:${process.env.PATH}`
 
 function run(cwd: string, command: string, ...args: string[]): string {
   const { stdout, stderr, status } = spawnSync(command, args, { cwd, env: { ...process.env, PATH }, encoding: 'utf8' })
-  if (status !== 0) throw new Error(`${command} ${args.join(' ')} ended with ${status}: ${stderr}`)
+  if (status !== 0) throw new Error(`${command} ${args.join(' ')} ended with ${status}: ${stderr}${stdout}`)
   return stdout
 }
 
@@ -140,6 +141,15 @@ describe('programs of docs/library.md', () => {
     const types = path.join(root, 'node_modules/@types')
     const tsc = [path.join(root, 'node_modules/typescript/bin/tsc'), '--strict', '--noEmit', '--module', 'nodenext']
     run(project, process.execPath, ...tsc, '--target', 'es2024', '--typeRoots', types, '--types', 'node', ...names)
+  })
+
+  it.each(PROGRAMS)('the released program %s compiles and runs', async (program) => {
+    await cp(path.join(root, 'test/released/programs', program), path.join(project, program))
+    const tsc = [path.join(root, 'node_modules/typescript/bin/tsc'), '--strict', '--noEmit', '--target', 'esnext']
+    const types = ['--typeRoots', path.join(root, 'node_modules/@types'), '--types', 'node']
+    for (const module of ['nodenext', 'preserve'])
+      run(project, process.execPath, ...tsc, ...types, '--module', module, program)
+    expect(run(project, process.execPath, program)).toMatch(/^ok$/m)
   })
 
   it.each(hasDeno ? (['node', 'deno'] as const) : (['node'] as const))(

@@ -5,14 +5,7 @@ import { logEventSchema, logLineFields } from '../../src/cli/agent/events.ts'
 import { COMMANDS, type FlagSpec } from '../../src/cli/commands/commands.ts'
 import { planSchema } from '../../src/cli/plan/mod.ts'
 import { EXIT_INTERRUPTED, EXIT_OF_STATUS, EXIT_TERMINATED } from '../../src/cli/shared/exit-codes.ts'
-import * as exported from './exports.ts'
 import { commands, events, exitCodes, flagVariables, lineFields, planKeys } from './interface.ts'
-
-/** The compiler checks types, because it reads the same file. */
-it('every released value is still exported', () => {
-  const missing = Object.entries(exported).filter(([, value]) => value === undefined)
-  expect(missing.map(([name]) => name)).toEqual([])
-})
 
 it('exit codes are unchanged', () => {
   const today = { ...EXIT_OF_STATUS, interrupted: EXIT_INTERRUPTED, terminated: EXIT_TERMINATED }

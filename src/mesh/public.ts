@@ -1,0 +1,18 @@
+/** What `paceline/mesh` exports: the released names, and those that docs/library.md describes. */
+
+export {
+  type ClientChannel,
+  createMesh,
+  generateSecret,
+  type Mesh,
+  MeshError,
+  type MeshErrorCode,
+  type MeshEvent,
+  type MeshOptions,
+  meshLimits,
+  normalizeSecret,
+  now,
+  type PeerInfo,
+  type RefuseReason,
+  runtimeName,
+} from './mod.ts'
