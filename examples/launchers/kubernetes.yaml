@@ -40,7 +40,7 @@ spec:
           labelSelector: { matchLabels: { app: paceline } }
       containers:
         - name: peer
-          image: registry.example/paceline:0.1.0
+          image: registry.example/paceline:0.2.0
           args:
             - node
             - --run-id=demo

@@ -379,7 +379,7 @@ export class Peers {
 
   /** Returns how long frames of this peer may be; 0 if it isn't one of this run. */
   #onHello(record: PeerRecord, inbound: Inbound, document: unknown): number {
-    const greeting = judgeHello(document, this.#self.run, record.info)
+    const greeting = judgeHello(document, this.#self, record.info)
     if (!greeting.ok) {
       this.#events.onRefused('hello', record.peer, greeting.expected, greeting.got)
       void this.#turnAway(record)

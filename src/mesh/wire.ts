@@ -5,7 +5,8 @@ import { z } from 'zod'
 import { type Message, namePattern, schemas } from '../barrier/mod.ts'
 import { limits } from './limits.ts'
 
-export const wireVersion = 9
+/** Rises with every change of a message between releases, and the version of the package rises with it. */
+export const wireVersion = 10
 
 const id = z.string().min(1).max(128)
 const count = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)
@@ -24,6 +25,9 @@ export const identity = z.strictObject({
   version: z.string().max(40),
   runtime: z.string().max(40),
 })
+
+/** The part of a hello that is the same in all releases. */
+export const release = identity.pick({ wire: true, version: true }).loose()
 
 export type Identity = z.infer<typeof identity>
 

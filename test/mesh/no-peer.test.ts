@@ -2,7 +2,9 @@
 
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { describeSearch, type Search } from '../../src/cli/commands/no-peer.ts'
+import { judgeHello } from '../../src/mesh/greeting.ts'
 import { generateSecret, type MeshOptions, normalizeSecret } from '../../src/mesh/mod.ts'
+import { wireVersion } from '../../src/mesh/wire.ts'
 import { type TestPeer, World } from './helpers.ts'
 
 const newSecret = () => normalizeSecret(new TextEncoder().encode(generateSecret()))
@@ -62,4 +64,17 @@ it('a command suggests a firewall, or an address if it had none', () => {
   const text = describeSearch({ ...search, peer: [address], refused: [silent] })
   expect(text).toMatch(/10\.0\.0\.7:4001: no answer\. A firewall/)
   expect(text).not.toContain('--peer')
+})
+
+it('a command names both versions if a peer has another release, whatever else its hello contains', () => {
+  const greeting = judgeHello(
+    { type: 'hello', wire: 9, version: '0.1.0', other: 1 },
+    { run: 'r', version: '7.0.0' },
+    undefined,
+  )
+  if (greeting.ok) throw new Error('The hello was accepted')
+  const refused = [{ type: 'refused', reason: 'hello', from: 'p', ...greeting }] as const
+  expect(describeSearch({ runId: 'r', peer: [], wait: 5000, noMdns: true, hasSecret: false, refused })).toBe(
+    `A peer runs Paceline 0.1.0 (wire version 9), but this command is Paceline 7.0.0 (wire version ${wireVersion}): install the same version everywhere`,
+  )
 })

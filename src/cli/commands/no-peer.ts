@@ -22,6 +22,10 @@ export function noPeerError(search: Search): PacelineError {
 export function describeSearch(search: Search): string {
   const { runId, peer: peers, wait, noMdns, refused } = search
   const within = `within ${wait / 1000} s`
+  const otherRelease = refused.find(({ reason, expected }) => reason === 'hello' && expected.startsWith('Paceline '))
+  if (otherRelease !== undefined) {
+    return `A peer runs ${otherRelease.got}, but this command is ${otherRelease.expected}: install the same version everywhere`
+  }
   const otherRun = refused.find(({ reason, expected }) => reason === 'hello' && expected === `run ${runId}`)
   if (otherRun !== undefined) {
     return `No peer of run "${runId}" found ${within}, but one of ${otherRun.got.replace(/^run (.*)$/, 'run "$1"')}: check --run-id`
