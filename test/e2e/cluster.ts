@@ -11,7 +11,7 @@ import { z } from 'zod'
 import { type LogEvent, logEventSchema, logLineFields } from '../../src/cli/agent/events.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
-const main = path.join(root, 'src/cli/main.ts')
+export const main = path.join(root, 'src/cli/main.ts')
 /** The launcher that users start. */
 export const launcher = path.join(root, 'bin/paceline.js')
 const WAIT_MS = 30_000
@@ -92,9 +92,9 @@ export class Program {
 }
 
 /** Starts the runtimes directly, because a wrapper would catch their signals. */
-function runtimeCommand({ runtime = 'node', denoFlags = ['-A'], script = main }: PeerOptions): string[] {
-  if (runtime === 'node') return [process.execPath, script]
-  return [path.join(root, 'node_modules/deno/deno'), 'run', ...denoFlags, script]
+function runtimeCommand({ runtime = 'node', denoFlags = ['-A'], script }: PeerOptions): string[] {
+  if (runtime === 'node') return [process.execPath, script ?? launcher]
+  return [path.join(root, 'node_modules/deno/deno'), 'run', ...denoFlags, script ?? main]
 }
 
 function noMdns({ mdns = false }: PeerOptions): string[] {
@@ -113,7 +113,7 @@ export interface PeerOptions {
   readonly mdns?: boolean
   /** Deno's permissions; all by default. */
   readonly denoFlags?: readonly string[]
-  /** The script to start; by default the program without its launcher. */
+  /** The script to start. Default: the launcher on Node, which uses the bundle if it is current, and the sources on Deno. */
   readonly script?: string
 }
 

@@ -3,7 +3,7 @@
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { Cluster, launcher } from './cluster.ts'
+import { Cluster, launcher, main } from './cluster.ts'
 
 it('a peer whose core breaks an invariant exits with an error, and the others continue', async () => {
   await using cluster = await Cluster.create()
@@ -19,7 +19,7 @@ BarrierCore.prototype.step = function (input, ...rest) {
 }
 `,
   )
-  cluster.start('a', { env: { NODE_OPTIONS: `--import=${broken}` } })
+  cluster.start('a', { script: main, env: { NODE_OPTIONS: `--import=${broken}` } })
   for (const name of ['b', 'c']) cluster.start(name)
   await cluster.met()
   const plan = `
