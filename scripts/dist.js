@@ -18,13 +18,15 @@ export function installedMain() {
 
 export function makeDist() {
   rmSync(dist, { recursive: true, force: true })
-  run(process.execPath, [
-    path.join(root, 'node_modules', 'typescript', 'bin', 'tsc'),
-    '-p',
-    'scripts/tsconfig.dist.json',
-  ])
+  const tsc = path.join(root, 'node_modules', 'typescript', 'bin', 'tsc')
   const page = path.join('cli', 'report', 'page')
-  cpSync(path.join(root, 'src', page), path.join(dist, page), { recursive: true })
+  const emit = ['--noEmit', 'false', '--rewriteRelativeImportExtensions', '--rootDir', 'src', '--outDir', 'dist']
+  run(process.execPath, [tsc, '-p', path.join('src', page), ...emit])
+  run(process.execPath, [tsc, '-p', 'scripts/tsconfig.dist.json'])
+  cpSync(path.join(root, 'src', page), path.join(dist, page), {
+    recursive: true,
+    filter: (file) => !/\.(ts|json)$/.test(file),
+  })
   for (const platform of platforms) {
     cpSync(made('src/io/native', platform), path.join(dist, `io/native/${platform}.node`))
   }

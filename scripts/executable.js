@@ -28,6 +28,8 @@ const manifest = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'
 const NODE_VERSION = manifest.config.localNode
 /** Files of packages that the program reads at run time. */
 const PACKAGE_FILES = ['uplot/package.json', 'uplot/LICENSE', 'uplot/dist']
+/** The report page is assembled from these at run time. */
+const PAGE_SOURCES = ['cli/report/page', 'cli/shared/format.ts']
 
 export const artifacts = path.join(root, 'artifacts')
 
@@ -59,7 +61,8 @@ async function makeExecutable(platform, work) {
   writeFileSync(path.join(home, 'dist/package.json'), '{ "type": "commonjs" }')
   const { name, version } = manifest
   writeFileSync(path.join(home, 'package.json'), JSON.stringify({ name, version, commit: commitOf(root) }))
-  cpSync(path.join(root, 'src/cli/report/page'), path.join(home, 'dist/cli/report/page'), { recursive: true })
+  for (const file of PAGE_SOURCES)
+    cpSync(path.join(root, 'src', file), path.join(home, 'dist', file), { recursive: true })
   cpSync(path.join(root, 'examples/quickstart.yaml'), path.join(home, 'examples/quickstart.yaml'))
   cpSync(path.join(root, 'scripts/launcher/LICENSE-musl'), path.join(home, 'LICENSE-musl'))
   const modules = path.resolve(createRequire(import.meta.url).resolve(PACKAGE_FILES[0]), '../..')

@@ -119,7 +119,7 @@ describe('the rule that ends a curve', () => {
     // One slow step doesn't end a curve that needs two.
     [{ ...rule, gainSteps: 2 }, rates(100, 90, 150), null],
     [{ ...rule, gainSteps: 2 }, rates(100, 150, 150, 151), 'operations per second grew by less than 5 % in 2 steps'],
-    [{ ...rule, p99AboveMs: 0.9 }, rates(100), 'p99 was 1.00 ms, above 900 us'],
+    [{ ...rule, p99AboveMs: 0.9 }, rates(100), 'p99 was 1.00 ms, above 900 µs'],
   ])('%j, %j: %s', (given, steps, reason) => {
     expect(reasonToStop(given, steps)).toBe(reason)
   })
@@ -145,7 +145,7 @@ describe('the rule that ends a curve', () => {
 })
 
 // Checked with the page, for which it is written.
-const { meaningOf } = await import(new URL('../../src/cli/report/page/curve-text.js', import.meta.url).href)
+const { meaningOf } = await import(new URL('../../src/cli/report/page/curve-text.ts', import.meta.url).href)
 
 describe('the knee', () => {
   /** Rate and mean latency of each step. */

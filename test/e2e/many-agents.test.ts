@@ -138,7 +138,7 @@ describe.skipIf(!hasChromium)('in a browser', { timeout: 300_000 }, () => {
     const shown = await page.locator('.agent-now .name').allTextContents()
     expect(shown.slice(0, 6)).toEqual([...SLOW, LOST[0]])
     expect(shown).toHaveLength(16)
-    expect(await page.locator('.agent-now.slow .state').first().textContent()).toMatch(/slow, −70\s%/)
+    expect(await page.locator('.agent-now.slow .state').first().textContent()).toMatch(/slow, -70\s%/)
     expect(await page.locator('.figures.now').textContent()).toContain('Operations101M')
     await expectFitAndAccessible(page, 'live-200-hosts', SCREENS[3])
     await page.locator('#now').getByRole('button', { name: 'Show all 200' }).click()

@@ -79,7 +79,7 @@ describe.skipIf(!hasChromium)('report.html of a run in which the leader was kill
     for (const screen of SCREENS) await expectFitAndAccessible(page, 'compare', screen)
     const changes = await page.locator('.change').allTextContents()
     expect(changes.length).toBeGreaterThan(0)
-    expect(changes.filter((change) => change !== '±0 %')).toEqual([])
+    expect(changes.filter((change) => change !== '0 %')).toEqual([])
     await page.close()
   })
 })

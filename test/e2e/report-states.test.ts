@@ -66,7 +66,7 @@ describe.skipIf(!hasChromium)(
       const results = await slowHostRun()
       const page = await open(results)
       const [read] = await page.locator('.hosts').all()
-      expect(await read?.locator('.host').first().textContent()).toMatch(/^host-5.*−3\d %$/)
+      expect(await read?.locator('.host').first().textContent()).toMatch(/^host-5.*-3\d %$/)
       expect(await read?.locator('.host.slow').count()).toBe(1)
       const warnings = await page.locator('#warnings li').allTextContents()
       expect(warnings).toEqual([
@@ -98,7 +98,7 @@ describe.skipIf(!hasChromium)(
       expect(await page.locator('#verdict').textContent()).toContain('completed with problems')
       expect(await page.locator('.facts').textContent()).toContain('1 agent lost')
       expect(await page.locator('.results tbody tr').first().textContent()).toContain('3 of 4')
-      expect(await page.locator('.results').textContent()).toContain('123,036 (18 %)')
+      expect(await page.locator('.results').textContent()).toContain('123,036 (18.4 %)')
       expect(await page.locator('#warnings').textContent()).toContain('gets failed (18.4 %): does not exist (ENOENT)')
       await page.close()
     })

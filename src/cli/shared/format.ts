@@ -1,12 +1,24 @@
-/** Numbers for people. Pure. */
+/** Number formats of the terminal, of messages and of the report page. Pure, and without imports: browsers run it too. */
 
 export function formatCount(value: number): string {
   return Math.round(value).toLocaleString('en-US')
 }
 
-/** "21.4 %"; a share (0..1) that isn't 0 is never shown as 0. */
+/** "21.4 %". A share (0..1) between 0 and 1 is never shown as 0 or as 100 %. */
 export function formatShare(share: number): string {
-  return share > 0 && share < 0.001 ? 'under 0.1 %' : `${Number((100 * share).toFixed(1))} %`
+  if (share > 0 && share < 0.001) return 'under 0.1 %'
+  return `${share > 0.999 && share < 1 ? 99.9 : Number((100 * share).toFixed(1))} %`
+}
+
+/** "21 %", for progress and load. */
+export function formatPercent(share: number): string {
+  return `${Math.round(100 * share)} %`
+}
+
+/** "-31 %", "+4 %", "0 %". */
+export function formatChange(share: number): string {
+  const percent = Math.round(100 * share)
+  return `${percent > 0 ? '+' : ''}${percent} %`
 }
 
 /** Binary units, three digits. */
@@ -26,6 +38,11 @@ export function formatGibibytes(bytes: number): string {
   return bytes < 2 ** 30 ? formatBytes(bytes) : `${(bytes / 2 ** 30).toFixed(2)} GiB`
 }
 
+/** "3.17 GiB/s". */
+export function formatThroughput(mibPerSecond: number): string {
+  return `${formatBytes(mibPerSecond * 2 ** 20)}/s`
+}
+
 /** "1 rank", "1,024 ranks". */
 export function plural(count: number, word: string): string {
   return `${formatCount(count)} ${word}${count === 1 ? '' : 's'}`
@@ -36,28 +53,75 @@ export function formatSeconds(seconds: number): string {
   if (seconds < 1) return `${Math.round(seconds * 1000)} ms`
   if (seconds < 60) return `${threeDigits(seconds)} s`
   const whole = Math.round(seconds)
-  if (whole < 3600) return `${Math.floor(whole / 60)}m ${String(whole % 60).padStart(2, '0')}s`
-  return `${Math.floor(whole / 3600)}h ${String(Math.floor((whole % 3600) / 60)).padStart(2, '0')}m`
+  if (whole < 3600) return `${Math.floor(whole / 60)}m ${twoPlaces(whole % 60)}s`
+  return `${Math.floor(whole / 3600)}h ${twoPlaces(Math.floor((whole % 3600) / 60))}m`
 }
 
-/** "9.8 us", "1.25 ms", "2.1 s". */
+/** "9.80 µs", "1.25 ms", "2.10 s". */
 export function formatNanoseconds(ns: number): string {
-  if (ns < 1000) return `${Math.round(ns)} ns`
-  if (ns < 1e6) return `${threeDigits(ns / 1e3)} us`
-  if (ns < 1e9) return `${threeDigits(ns / 1e6)} ms`
+  if (ns < 999.5) return `${Math.round(ns)} ns`
+  if (ns < 999.5e3) return `${threeDigits(ns / 1e3)} µs`
+  if (ns < 999.5e6) return `${threeDigits(ns / 1e6)} ms`
   return `${threeDigits(ns / 1e9)} s`
 }
 
-/** "812", "23.4k", "1.20M". */
+export function formatMicroseconds(us: number): string {
+  return formatNanoseconds(us * 1e3)
+}
+
+export function formatMilliseconds(ms: number): string {
+  return ms === 0 ? '0 ms' : formatNanoseconds(ms * 1e6)
+}
+
+/** "2.07", "50", "812", "23.4k", "1.20M". */
 export function formatRate(perSecond: number): string {
-  if (perSecond < 1000) return String(Math.round(perSecond))
-  if (perSecond < 1e6) return `${threeDigits(perSecond / 1e3)}k`
+  if (perSecond < 999.5) return Number.isInteger(perSecond) ? String(perSecond) : threeDigits(perSecond)
+  if (perSecond < 999.5e3) return `${threeDigits(perSecond / 1e3)}k`
   return `${threeDigits(perSecond / 1e6)}M`
+}
+
+/** A time after the start: "12.3 s", "4:05", "1:04:05". */
+export function formatMoment(seconds: number): string {
+  if (seconds < 120) return `${seconds.toFixed(seconds < 10 ? 2 : 1)} s`
+  const [hours, minutes] = [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60]
+  return `${hours > 0 ? `${hours}:${twoPlaces(minutes)}` : minutes}:${twoPlaces(Math.floor(seconds % 60))}`
+}
+
+/** A mark of a time axis: "90 s", "5 min", "2 h", "2:30 h". */
+export function formatAxisTime(seconds: number): string {
+  if (seconds < 120 && seconds % 60 !== 0) {
+    return withoutZeros(seconds < 1 ? formatMilliseconds(seconds * 1000) : `${seconds.toFixed(1)} s`)
+  }
+  const minutes = Math.round(seconds / 60)
+  if (seconds !== minutes * 60) return formatMoment(seconds)
+  if (minutes === 0) return '0'
+  if (minutes % 60 === 0) return `${minutes / 60} h`
+  return minutes < 120 ? `${minutes} min` : `${Math.floor(minutes / 60)}:${twoPlaces(minutes % 60)} h`
+}
+
+/** "2026-01-31 14:05 UTC", from Unix time in ms. */
+export function formatDate(ms: number): string {
+  return `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC`
+}
+
+/** "10 ms" for "10.0 ms". */
+export function withoutZeros(number: string): string {
+  return number.replace(/(\.\d*?)0+(?=[ kM]|$)/, '$1').replace(/\.(?=[ kM]|$)/, '')
+}
+
+/** "a, b, c and 5 more": at most `most` entries, the last of which counts the rest. */
+export function listed(parts: readonly string[], most = 4): string {
+  if (parts.length <= most) return parts.join(', ')
+  return `${parts.slice(0, most - 1).join(', ')} and ${formatCount(parts.length - most + 1)} more`
 }
 
 function threeDigits(value: number): string {
   if (value >= 99.95) return value.toFixed(0)
   return value >= 9.995 ? value.toFixed(1) : value.toFixed(2)
+}
+
+function twoPlaces(value: number): string {
+  return String(value).padStart(2, '0')
 }
 
 /** Aligns cells in columns. */

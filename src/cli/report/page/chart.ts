@@ -1,42 +1,51 @@
 /** A line chart. Mouse and keyboard can hide its lines and read its points. */
 
-import { fill, h, isolated, newId } from './dom.js'
-import { axisTime, plain } from './format.js'
-import { TIME_STEPS } from './scale.js'
-import { download, fileName } from './share.js'
-import { colour, dashOf, lineName, onThemeChange, swatch } from './theme.js'
+import type UPlot from 'uplot'
+import { formatAxisTime, withoutZeros } from '../../shared/format.ts'
+import { fill, h, isolated, newId, type Part } from './dom.ts'
+import { TIME_STEPS } from './scale.ts'
+import { download, fileName } from './share.ts'
+import { colour, dashOf, lineName, onThemeChange, swatch } from './theme.ts'
 
 /**
  * `values` are drawn; `shown`, if given, are the numbers at the cursor (stacked lines are drawn above their own value).
- * @typedef {{
- *   readonly label: string
- *   readonly values: readonly (number | null)[]
- *   readonly shown?: readonly (number | null)[]
- *   readonly index: number
- *   readonly filled?: boolean
- * }} Line
- *
- * `total`: read at the cursor above the lines.
- *
- * @typedef {{ readonly at: number, readonly text: string, readonly strong: boolean }} Landmark
- *
- * `formatTick` formats the marks of the y axis. `ticks`, if given, are the only positions for marks on the x axis.
- * @typedef {{
- *   readonly title: string
- *   readonly xs: readonly number[]
- *   readonly lines: readonly Line[]
- *   readonly formatX: (x: number) => string
- *   readonly formatY: (y: number) => string
- *   readonly formatTick: (y: number) => string
- *   readonly ticks?: readonly number[]
- *   readonly logarithmic?: boolean
- *   readonly stepped?: boolean
- *   readonly isTime?: boolean
- *   readonly total?: readonly (number | null)[]
- *   readonly landmarks?: readonly Landmark[]
- *   readonly titleX: string
- * }} ChartSpec
  */
+export interface Line {
+  readonly label: string
+  readonly values: readonly (number | null)[]
+  readonly shown?: readonly (number | null)[]
+  readonly index: number
+  readonly filled?: boolean
+}
+
+/** `total`: read at the cursor above the lines. */
+export interface Landmark {
+  readonly at: number
+  readonly text: string
+  readonly strong: boolean
+}
+
+/**
+ * `formatTick` formats the marks of the y axis. `ticks`, if given, are the only positions for marks on the x axis.
+ */
+export interface ChartSpec {
+  readonly title: string
+  readonly xs: readonly number[]
+  readonly lines: readonly Line[]
+  readonly formatX: (x: number) => string
+  readonly formatY: (y: number) => string
+  readonly formatTick: (y: number) => string
+  readonly ticks?: readonly number[]
+  readonly logarithmic?: boolean
+  readonly stepped?: boolean
+  readonly isTime?: boolean
+  readonly total?: readonly (number | null)[]
+  readonly landmarks?: readonly Landmark[]
+  readonly titleX: string
+}
+
+/** The document loads the library before this script. */
+declare const uPlot: typeof UPlot
 
 const HEIGHT = 280
 /** Room for the longest text on the x axis, CSS pixels. */
@@ -46,10 +55,7 @@ const LANDMARK_GAP = 6
 /** Lines that are read at the cursor; of more, the highest. */
 const READ_MAX = 10
 
-/**
- * @param {string} label
- */
-export function lineChart(label) {
+export function lineChart(label: string): Part<ChartSpec> {
   const plot = h('div', { class: 'plot' })
   const legend = h('div', { class: 'legend lines', role: 'group', 'aria-label': `${label}: lines` })
   const readout = h('output', { class: 'readout', 'aria-live': 'polite', hidden: true })
@@ -71,15 +77,11 @@ export function lineChart(label) {
     'PNG',
   )
   const element = h('div', { class: 'chart' }, h('div', { class: 'chart-head' }, title, png), frame, legend)
-  /** @type {Set<string>} */
-  const hidden = new Set()
-  /** @type {ChartSpec | null} */
-  let spec = null
-  /** @type {import('uplot') | null} */
-  let chart = null
+  const hidden = new Set<string>()
+  let spec: ChartSpec | null = null
+  let chart: UPlot | null = null
 
-  /** @param {Event} event */
-  function onKey(event) {
+  function onKey(event: Event): void {
     if (!(event instanceof KeyboardEvent) || chart === null || spec === null) return
     const step = { ArrowLeft: -1, ArrowRight: 1, PageUp: -10, PageDown: 10 }[event.key]
     if (step === undefined) return
@@ -89,7 +91,7 @@ export function lineChart(label) {
     chart.setCursor({ left: chart.valToPos(spec.xs[next] ?? 0, 'x'), top: 1 })
   }
 
-  function draw() {
+  function draw(): void {
     chart?.destroy()
     chart = null
     if (spec === null || spec.lines.length === 0) return
@@ -97,8 +99,7 @@ export function lineChart(label) {
     drawLegend(spec)
   }
 
-  /** @param {ChartSpec} current */
-  function drawLegend(current) {
+  function drawLegend(current: ChartSpec): void {
     fill(
       legend,
       current.lines.map((line) =>
@@ -112,17 +113,13 @@ export function lineChart(label) {
     )
   }
 
-  /** @param {Line} line */
-  function toggle(line) {
+  function toggle(line: Line): void {
     if (!hidden.delete(line.label)) hidden.add(line.label)
     draw()
   }
 
-  /**
-   * Shows the values at the cursor beside it, on the side with more room.
-   * @param {number | null | undefined} at
-   */
-  function read(at) {
+  /** Shows the values at the cursor beside it, on the side with more room. */
+  function read(at: number | null | undefined): void {
     const current = spec
     const x = at === null || at === undefined ? undefined : current?.xs[at]
     if (current === null || chart === null || x === undefined || at === null || at === undefined) {
@@ -152,7 +149,7 @@ export function lineChart(label) {
   }
 
   /** The chart with its title and legend, as a picture on the page's background. */
-  function save() {
+  function save(): void {
     const current = spec
     if (chart === null || current === null) return
     const source = chart.ctx.canvas
@@ -194,8 +191,7 @@ export function lineChart(label) {
   onThemeChange(draw)
   return {
     element,
-    /** @param {ChartSpec} fresh */
-    update(fresh) {
+    update(fresh: ChartSpec) {
       const same = spec !== null && shapeOf(spec) === shapeOf(fresh)
       spec = fresh
       title.textContent = fresh.title
@@ -206,14 +202,13 @@ export function lineChart(label) {
   }
 }
 
-/**
- * Positions of a legend's entries, in as many rows as they need.
- * @param {CanvasRenderingContext2D} context
- * @param {readonly Line[]} lines
- * @param {number} width
- * @param {number} unit
- */
-function legendPlaces(context, lines, width, unit) {
+/** Positions of a legend's entries, in as many rows as they need. */
+function legendPlaces(
+  context: CanvasRenderingContext2D,
+  lines: readonly Line[],
+  width: number,
+  unit: number,
+): { line: Line; x: number; row: number }[] {
   let [x, row] = [10 * unit, 0]
   return lines.map((line) => {
     const needed = context.measureText(line.label).width + 37 * unit
@@ -224,27 +219,20 @@ function legendPlaces(context, lines, width, unit) {
   })
 }
 
-/** @param {ChartSpec} spec */
-function shapeOf({ lines, logarithmic, ticks, landmarks, title }) {
+function shapeOf({ lines, logarithmic, ticks, landmarks, title }: ChartSpec): string {
   return JSON.stringify([lines.map(({ label, filled }) => [label, filled]), logarithmic, ticks, landmarks, title])
 }
 
-/**
- * @param {ChartSpec} spec
- * @returns {import('uplot').AlignedData}
- */
-function dataOf({ xs, lines }) {
+function dataOf({ xs, lines }: ChartSpec): UPlot.AlignedData {
   return [[...xs], ...lines.map(({ values }) => [...values])]
 }
 
-/**
- * @param {ChartSpec} spec
- * @param {number} width
- * @param {ReadonlySet<string>} hidden
- * @param {(at: number | null | undefined) => void} read
- * @returns {import('uplot').Options}
- */
-function optionsOf(spec, width, hidden, read) {
+function optionsOf(
+  spec: ChartSpec,
+  width: number,
+  hidden: ReadonlySet<string>,
+  read: (at: number | null | undefined) => void,
+): UPlot.Options {
   const paths = spec.stepped === true ? uPlot.paths.stepped?.({ align: 1 }) : undefined
   return {
     width,
@@ -275,33 +263,17 @@ function optionsOf(spec, width, hidden, read) {
   }
 }
 
-/**
- * @param {import('uplot')} _
- * @param {number | null} __
- * @param {number | null} highest
- * @returns {[number, number]}
- */
-function fromZero(_, __, highest) {
+function fromZero(_: UPlot, __: number | null, highest: number | null): [number, number] {
   return [0, highest === null || highest <= 0 ? 1 : highest * 1.08]
 }
 
-/**
- * Powers of ten around the values.
- * @param {import('uplot')} _
- * @param {number | null} lowest
- * @param {number | null} highest
- * @returns {[number, number]}
- */
-function decades(_, lowest, highest) {
+/** Powers of ten around the values. */
+function decades(_: UPlot, lowest: number | null, highest: number | null): [number, number] {
   const [low, high] = [Math.log10(lowest ?? 1), Math.log10(highest ?? 1)]
   return [10 ** Math.floor(low - 0.01), 10 ** Math.ceil(high + 0.01)]
 }
 
-/**
- * @param {ChartSpec} spec
- * @returns {import('uplot').Axis[]}
- */
-function axesOf({ formatX, formatTick, ticks, titleX, logarithmic, isTime }) {
+function axesOf({ formatX, formatTick, ticks, titleX, logarithmic, isTime }: ChartSpec): UPlot.Axis[] {
   const common = {
     stroke: colour('muted'),
     grid: { stroke: colour('grid'), width: 1 },
@@ -316,41 +288,32 @@ function axesOf({ formatX, formatTick, ticks, titleX, logarithmic, isTime }) {
       labelSize: 20,
       size: 28,
       values: (_, splits) =>
-        splits.map((value) => (value === null ? '' : isTime ? axisTime(value) : plain(formatX(value)))),
+        splits.map((value) => (value === null ? '' : isTime ? formatAxisTime(value) : withoutZeros(formatX(value)))),
       ...(isTime === true ? { incrs: TIME_STEPS, space: TICK_WIDTH } : {}),
       ...(ticks === undefined ? {} : { splits: () => [...ticks], filter: (chart, splits) => thinned(chart, splits) }),
     },
     {
       ...common,
       size: 64,
-      values: (_, splits) => splits.map((value) => (value === null ? '' : plain(formatTick(value)))),
+      values: (_, splits) => splits.map((value) => (value === null ? '' : withoutZeros(formatTick(value)))),
       // On a logarithmic axis only powers of ten have a text.
       ...(logarithmic === true ? { filter: (_, splits) => splits.map(powerOfTen) } : {}),
     },
   ]
 }
 
-/**
- * Every nth mark, so that their texts don't overlap.
- * @param {import('uplot')} chart
- * @param {readonly number[]} splits
- */
-function thinned({ width }, splits) {
+/** Every nth mark, so that their texts don't overlap. */
+function thinned({ width }: UPlot, splits: readonly number[]): (number | null)[] {
   const each = Math.ceil((splits.length * TICK_WIDTH) / width)
   return splits.map((value, at) => (at % each === 0 ? value : null))
 }
 
-/** @param {number} value */
-function powerOfTen(value) {
+function powerOfTen(value: number): number | null {
   const power = Math.log10(value)
   return Math.abs(power - Math.round(power)) < 1e-6 ? value : null
 }
 
-/**
- * @param {import('uplot')} chart
- * @param {readonly Landmark[]} landmarks
- */
-function drawLandmarks(chart, landmarks) {
+function drawLandmarks(chart: UPlot, landmarks: readonly Landmark[]): void {
   const { ctx, bbox } = chart
   const unit = devicePixelRatio
   ctx.save()
@@ -381,16 +344,12 @@ function drawLandmarks(chart, landmarks) {
   ctx.restore()
 }
 
-/**
- * Opaque, because stacked areas are drawn over each other.
- * @param {string} line
- */
-function faded(line) {
+/** Opaque, because stacked areas are drawn over each other. */
+function faded(line: string): string {
   const [own, ground] = [channels(line), channels(colour('surface'))]
   return `rgb(${own.map((value, at) => Math.round(value * 0.42 + (ground[at] ?? 0) * 0.58)).join(', ')})`
 }
 
-/** @param {string} rgb */
-function channels(rgb) {
+function channels(rgb: string): number[] {
   return (rgb.match(/\d+/g) ?? []).slice(0, 3).map(Number)
 }

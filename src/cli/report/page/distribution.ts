@@ -1,18 +1,17 @@
 /** Latency by percentile, on a logarithmic scale: each further nine takes the same width. */
 
-import { lineChart } from './chart.js'
-import { fill, folded, h, section, selectOf } from './dom.js'
-import { count, latency } from './format.js'
-import { stageName } from './stages.js'
-import { sortableTable } from './table.js'
-
-/** @import { LatencyCurve, ReportData } from '../types.ts' */
+import { formatCount, formatMicroseconds } from '../../shared/format.ts'
+import type { LatencyCurve, ReportData } from '../types.ts'
+import { type ChartSpec, lineChart } from './chart.ts'
+import { fill, folded, h, type Part, section, selectOf } from './dom.ts'
+import { stageName } from './stages.ts'
+import { type Column, sortableTable } from './table.ts'
 
 /** Points of a curve per nine: CURVE_STEPS of types.ts. */
 const STEPS = 10
 const PERCENTILES = [50, 90, 99, 99.9, 99.99, 99.999]
 
-export function distributionSection() {
+export function distributionSection(): Part<ReportData> {
   const chart = lineChart('Latency by percentile')
   const stageChoice = selectOf('Stage', (stage) => choose({ stage }))
   const linesChoice = selectOf('Lines', (lines) => choose({ lines }))
@@ -21,8 +20,7 @@ export function distributionSection() {
   const body = h('div', {})
   const element = section('distribution', 'Latency distribution', body)
   const choice = { stage: '', lines: 'ops' }
-  /** @type {ReportData | null} */
-  let shown = null
+  let shown: ReportData | null = null
   const draw = () => {
     const data = shown
     if (data === null) return
@@ -35,15 +33,13 @@ export function distributionSection() {
     chart.update(specOf(chosen(curves, choice.lines), subject))
     table.update(data.curves.map((curve) => rowOf(curve, data)))
   }
-  /** @param {Partial<typeof choice>} change */
-  const choose = (change) => {
+  const choose = (change: Partial<typeof choice>) => {
     Object.assign(choice, change)
     draw()
   }
   return {
     element,
-    /** @param {ReportData} data */
-    update(data) {
+    update(data: ReportData) {
       if (data.curves.length === 0) return fill(body, h('p', { class: 'muted' }, 'No latencies were measured.'))
       if (shown === null || shown.curves.length === 0) {
         fill(body, controls, chart.element, folded('Show as table', table.element))
@@ -56,45 +52,27 @@ export function distributionSection() {
   }
 }
 
-/** @param {readonly LatencyCurve[]} curves */
-function busiest(curves) {
+function busiest(curves: readonly LatencyCurve[]): string {
   const [most] = [...curves].sort((a, b) => b.count - a.count)
   return String(most?.sequence ?? '')
 }
 
-/**
- * @param {ReportData} data
- * @returns {[string, string][]}
- */
-function stagesIn(data) {
+function stagesIn(data: ReportData): [string, string][] {
   const sequences = [...new Set(data.curves.map(({ sequence }) => sequence))]
   return sequences.map((sequence) => [String(sequence), `${sequence} ${stageName(data, sequence)}`])
 }
 
-/**
- * @param {readonly LatencyCurve[]} curves
- * @returns {[string, string][]}
- */
-function linesIn(curves) {
+function linesIn(curves: readonly LatencyCurve[]): [string, string][] {
   const ops = new Set(curves.filter(({ agent }) => agent !== null).map(({ op }) => op))
-  /** @type {(op: string) => [string, string]} */
-  const each = (op) => [op, `${op}, by agent`]
+  const each: (op: string) => [string, string] = (op) => [op, `${op}, by agent`]
   return [['ops', 'By operation, all agents'], ...[...ops].map(each)]
 }
 
-/**
- * @param {readonly LatencyCurve[]} curves
- * @param {string} lines
- */
-function chosen(curves, lines) {
+function chosen(curves: readonly LatencyCurve[], lines: string): LatencyCurve[] {
   return lines === 'ops' ? curves.filter(({ agent }) => agent === null) : curves.filter(({ op }) => op === lines)
 }
 
-/**
- * @param {readonly LatencyCurve[]} curves
- * @param {string} subject
- */
-function specOf(curves, subject) {
+function specOf(curves: readonly LatencyCurve[], subject: string): ChartSpec {
   const length = Math.max(0, ...curves.map(({ us }) => us.length))
   const nines = Math.ceil((length - 1) / STEPS)
   return {
@@ -106,40 +84,36 @@ function specOf(curves, subject) {
       values: Array.from({ length }, (_, at) => us[at] ?? null),
     })),
     formatX: percentileAt,
-    formatY: latency,
-    formatTick: latency,
+    formatY: formatMicroseconds,
+    formatTick: formatMicroseconds,
     ticks: Array.from({ length: nines + 1 }, (_, at) => at),
     logarithmic: true,
     titleX: 'Percentile (log scale)',
   }
 }
 
-/**
- * "99.9 %" for 3: one in a thousand is slower.
- * @param {number} nines
- */
-function percentileAt(nines) {
+/** "99.9 %" for 3: one in a thousand is slower. */
+function percentileAt(nines: number): string {
   const percent = 100 * (1 - 10 ** -nines)
   return `${Number(percent.toFixed(Math.max(0, Math.ceil(nines) - 1)))} %`
 }
 
-/**
- * The curve's point at or above a percentile; null if there are too few operations for it.
- * @param {LatencyCurve} curve
- * @param {number} percent
- */
-function valueAt({ us }, percent) {
+/** The curve's point at or above a percentile; null if there are too few operations for it. */
+function valueAt({ us }: LatencyCurve, percent: number): number | null {
   const at = Math.ceil(-Math.log10(1 - percent / 100) * STEPS - 1e-9)
   return us[at] ?? null
 }
 
-/**
- * @typedef {{ stage: string, op: string, agent: string, count: number, values: (number | null)[], max: number }} TableRow
- * @param {LatencyCurve} curve
- * @param {ReportData} data
- * @returns {TableRow}
- */
-function rowOf(curve, data) {
+interface TableRow {
+  stage: string
+  op: string
+  agent: string
+  count: number
+  values: (number | null)[]
+  max: number
+}
+
+function rowOf(curve: LatencyCurve, data: ReportData): TableRow {
   return {
     stage: `${curve.sequence} ${stageName(data, curve.sequence)}`,
     op: curve.op,
@@ -150,19 +124,18 @@ function rowOf(curve, data) {
   }
 }
 
-/** @type {readonly import('./table.js').Column<TableRow>[]} */
-const TABLE_COLUMNS = [
+const TABLE_COLUMNS: readonly Column<TableRow>[] = [
   { title: 'Stage', value: ({ stage }) => stage },
   { title: 'Op', value: ({ op }) => op },
   { title: 'Agent', value: ({ agent }) => agent },
-  { title: 'Ops', value: (row) => row.count, show: (row) => count(row.count) },
+  { title: 'Ops', value: (row) => row.count, show: (row) => formatCount(row.count) },
   ...PERCENTILES.map((percent, at) => ({
     title: `${percent} %`,
-    value: (/** @type {TableRow} */ { values }) => values[at] ?? null,
-    show: (/** @type {TableRow} */ { values }) => {
+    value: ({ values }: TableRow) => values[at] ?? null,
+    show: ({ values }: TableRow) => {
       const value = values[at]
-      return value === null || value === undefined ? '–' : latency(value)
+      return value === null || value === undefined ? '–' : formatMicroseconds(value)
     },
   })),
-  { title: 'Max', value: ({ max }) => max, show: ({ max }) => latency(max) },
+  { title: 'Max', value: ({ max }) => max, show: ({ max }) => formatMicroseconds(max) },
 ]

@@ -1,14 +1,12 @@
 /** The scale of the timeline. Pure. */
 
-/** @import { ReportData } from '../types.ts' */
+import type { ReportData } from '../types.ts'
 
-/**
- * @typedef {{
- *   readonly position: (seconds: number) => number
- *   readonly ticks: readonly number[]
- *   readonly isTrue: boolean
- * }} Scale
- */
+export interface Scale {
+  readonly position: (seconds: number) => number
+  readonly ticks: readonly number[]
+  readonly isTrue: boolean
+}
 
 /** Steps of time axes, seconds: people think in minutes and hours. */
 export const TIME_STEPS = [
@@ -25,11 +23,8 @@ const SHARE_MIN = 0.08
 /**
  * Converts seconds to positions from 0 to 1. With enlarged short stages, each stage has its own scale, and the ticks are
  * where stages begin.
- * @param {ReportData} data
- * @param {boolean} widened
- * @returns {Scale}
  */
-export function timeScale(data, widened) {
+export function timeScale(data: ReportData, widened: boolean): Scale {
   const end = Math.max(data.seconds, 1e-3)
   if (!widened) return { position: (seconds) => clamp(seconds / end), ticks: niceTicks(end), isTrue: true }
   const borders = [...new Set([0, ...data.stages.map(({ to }) => to), end])].sort((a, b) => a - b)
@@ -37,11 +32,9 @@ export function timeScale(data, widened) {
   const least = end * Math.min(SHARE_MIN, 0.5 / Math.max(1, lengths.length))
   const widths = lengths.map((length) => Math.max(length, least))
   const total = widths.reduce((sum, width) => sum + width, 0)
-  /** @type {number[]} */
-  const starts = [0]
+  const starts: number[] = [0]
   for (const width of widths) starts.push((starts.at(-1) ?? 0) + width / total)
-  /** @param {number} seconds */
-  const position = (seconds) => {
+  const position = (seconds: number) => {
     const at = Math.max(
       0,
       borders.findLastIndex((border) => border <= seconds),
@@ -56,21 +49,16 @@ export function timeScale(data, widened) {
   return { position, ticks, isTrue: false }
 }
 
-/**
- * Whether a stage would be too narrow to see at scale.
- * @param {ReportData} data
- */
-export function hasShortStages({ stages, seconds }) {
+/** Whether a stage would be too narrow to see at scale. */
+export function hasShortStages({ stages, seconds }: ReportData): boolean {
   return stages.length <= ENLARGED_MAX && stages.some(({ from, to }) => to - from < seconds * 0.04)
 }
 
-/** @param {number} share */
-function clamp(share) {
+function clamp(share: number): number {
   return Math.min(1, Math.max(0, share))
 }
 
-/** @param {number} end */
-function niceTicks(end) {
+function niceTicks(end: number): number[] {
   const step = TIME_STEPS.find((choice) => choice >= end / 8) ?? end / 8
   return Array.from({ length: Math.floor(end / step) + 1 }, (_, at) => at * step)
 }

@@ -1,10 +1,9 @@
 /** The first thing on the page: the main results of each measured stage. */
 
-import { fill, folded, h, withUnit } from './dom.js'
-import { count, plural, seconds } from './format.js'
-import { figuresOf, HEADS } from './summary.js'
-
-/** @import { OpFigures, ReportData, ReportStage, StageTotal } from '../types.ts' */
+import { formatCount, formatSeconds, plural } from '../../shared/format.ts'
+import type { OpFigures, ReportData, ReportStage, StageTotal } from '../types.ts'
+import { type Child, fill, folded, h, type Part, withUnit } from './dom.ts'
+import { figuresOf, HEADS } from './summary.ts'
 
 const OUTCOMES = {
   complete: ['✓', 'complete'],
@@ -16,7 +15,7 @@ const OUTCOMES = {
 /** Further stages are shown on request. */
 const STAGES_SHOWN = 12
 
-export function resultsTable() {
+export function resultsTable(): Part<ReportData> {
   const body = h('tbody', { role: 'rowgroup' })
   const heads = HEADS.map((text) => h('th', { scope: 'col', role: 'columnheader' }, text))
   const head = h('thead', { role: 'rowgroup' }, h('tr', { role: 'row' }, heads))
@@ -25,13 +24,12 @@ export function resultsTable() {
   const more = h('button', { type: 'button', onclick: () => showAll() })
   const setUp = h('div', { class: 'set-up' })
   let isWhole = false
-  /** @type {readonly ReportStage[]} */
-  let measured = []
+  let measured: readonly ReportStage[] = []
   const draw = () => {
     const shown = isWhole ? measured : measured.slice(0, STAGES_SHOWN)
     fill(body, shown.flatMap(rowsOf))
     more.hidden = shown.length === measured.length
-    more.textContent = `Show all ${count(measured.length)} stages`
+    more.textContent = `Show all ${formatCount(measured.length)} stages`
   }
   const showAll = () => {
     isWhole = true
@@ -39,8 +37,7 @@ export function resultsTable() {
   }
   return {
     element: h('div', {}, table, more, setUp),
-    /** @param {ReportData} data */
-    update({ stages }) {
+    update({ stages }: ReportData) {
       measured = stages.filter(({ isMeasured }) => isMeasured)
       table.hidden = measured.length === 0
       draw()
@@ -49,8 +46,7 @@ export function resultsTable() {
   }
 }
 
-/** @param {ReportStage} stage */
-function rowsOf(stage) {
+function rowsOf(stage: ReportStage): HTMLElement[] {
   const { total, ops, counted, partial, members, outcome, name, sequence } = stage
   if (total === null) return []
   const isMixed = ops.length > 1
@@ -73,11 +69,7 @@ function rowsOf(stage) {
   return [first, ...each, ...byJob]
 }
 
-/**
- * @param {string} title
- * @param {OpFigures} figures
- */
-function opRow(title, figures) {
+function opRow(title: string, figures: OpFigures): HTMLElement {
   return h(
     'tr',
     { role: 'row', class: 'op' },
@@ -87,8 +79,7 @@ function opRow(title, figures) {
   )
 }
 
-/** @param {StageTotal} figures */
-function cellsOf(figures) {
+function cellsOf(figures: StageTotal): HTMLElement[] {
   const texts = figuresOf(figures)
   const errors = texts.pop() ?? ''
   return [
@@ -97,26 +88,18 @@ function cellsOf(figures) {
   ]
 }
 
-/**
- * @param {string} label shown beside the value on narrow screens
- * @param {import('./dom.js').Child | import('./dom.js').Child[]} content
- * @param {string | null} [kind]
- */
-function cell(label, content, kind = null) {
+/** `label`: shown beside the value on narrow screens. */
+function cell(label: string, content: Child | Child[], kind: string | null = null): HTMLElement {
   return h('td', { role: 'cell', 'data-label': label, class: kind }, ...[content].flat())
 }
 
-/** @param {ReportStage['outcome']} outcome */
-export function outcomeBadge(outcome) {
+export function outcomeBadge(outcome: ReportStage['outcome']): HTMLElement {
   const [sign = '', word = ''] = OUTCOMES[outcome]
   return h('span', { class: `badge ${outcome}` }, h('span', { 'aria-hidden': 'true' }, sign), ` ${word}`)
 }
 
-/**
- * Stages that only prepare or clean up, in one folded line.
- * @param {readonly ReportStage[]} stages
- */
-function setUpLine(stages) {
+/** Stages that only prepare or clean up, in one folded line. */
+function setUpLine(stages: readonly ReportStage[]): HTMLElement | null {
   if (stages.length === 0) return null
   const length = stages.reduce((sum, stage) => sum + stage.seconds, 0)
   const troubled = stages.filter(({ outcome }) => outcome !== 'complete')
@@ -124,12 +107,14 @@ function setUpLine(stages) {
   const problems = troubled.length === 0 ? '' : `, ${plural(troubled.length, 'problem')}`
   const items = stages.map((stage) => {
     const made =
-      stage.total === null ? '' : `, ${count(stage.total.count)} ${stage.ops.map(({ op }) => `${op}s`).join(', ')}`
+      stage.total === null
+        ? ''
+        : `, ${formatCount(stage.total.count)} ${stage.ops.map(({ op }) => `${op}s`).join(', ')}`
     const failed = stage.outcome === 'complete' ? null : outcomeBadge(stage.outcome)
-    return h('li', {}, h('b', {}, stage.name), ` ${seconds(stage.seconds)}${made} `, failed)
+    return h('li', {}, h('b', {}, stage.name), ` ${formatSeconds(stage.seconds)}${made} `, failed)
   })
   return folded(
-    `${plural(stages.length, 'set-up stage')}${names} (${seconds(length)}${problems})`,
+    `${plural(stages.length, 'set-up stage')}${names} (${formatSeconds(length)}${problems})`,
     h('ul', { class: 'notes plain' }, items),
   )
 }

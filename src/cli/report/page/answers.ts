@@ -1,15 +1,13 @@
 /** What was expected of the stages, and what several runs of one show together. */
 
-import { fill, h } from './dom.js'
+import type { ReportData } from '../types.ts'
+import { fill, h, type Part } from './dom.ts'
 
-/** @import { ReportData } from '../types.ts' */
-
-export function answers() {
+export function answers(): Part<ReportData> {
   const element = h('div')
   return {
     element,
-    /** @param {ReportData} data */
-    update(data) {
+    update(data: ReportData) {
       const lines = linesOf(data)
       element.hidden = lines.length === 0
       fill(
@@ -27,8 +25,7 @@ export function answers() {
   }
 }
 
-/** @param {ReportData['findings'][number]} finding */
-function tableOf({ name, sequences, table: [heads = [], ...rows] }) {
+function tableOf({ name, sequences, table: [heads = [], ...rows] }: ReportData['findings'][number]): HTMLElement {
   const head = h(
     'tr',
     {},
@@ -49,11 +46,12 @@ function tableOf({ name, sequences, table: [heads = [], ...rows] }) {
   )
 }
 
-/**
- * Also for the results as text.
- * @param {Pick<ReportData, 'expected' | 'repeats' | 'findings'>} data
- */
-export function linesOf({ expected, repeats, findings }) {
+/** Also for the results as text. */
+export function linesOf({
+  expected,
+  repeats,
+  findings,
+}: Pick<ReportData, 'expected' | 'repeats' | 'findings'>): { sign: string; text: string; isBad: boolean }[] {
   return [
     ...findings.map(({ name, result, isBad }) => ({ sign: isBad ? '✕ ' : '', text: `${name}: ${result}`, isBad })),
     ...expected.map(({ stage, text, value, isMet }) => ({

@@ -1,29 +1,22 @@
 /** Light or dark theme: the system's by default, always light on paper. */
 
-import { h } from './dom.js'
+import { h } from './dom.ts'
 
-const THEMES = /** @type {const} */ (['auto', 'light', 'dark'])
+const THEMES = ['auto', 'light', 'dark'] as const
 const NAMES = { auto: 'Auto', light: 'Light', dark: 'Dark' }
 const STORED = 'paceline-theme'
 
-/** @type {(() => void)[]} */
-const listeners = []
+const listeners: (() => void)[] = []
 
-/**
- * Calls `listener` when the theme changes, and before and after printing.
- * @param {() => void} listener
- */
-export function onThemeChange(listener) {
+/** Calls `listener` when the theme changes, and before and after printing. */
+export function onThemeChange(listener: () => void): void {
   listeners.push(listener)
 }
 
 const probe = h('i', { hidden: true })
 
-/**
- * A colour of the style sheet in the current theme: "rgb(10, 98, 184)".
- * @param {string} name
- */
-export function colour(name) {
+/** A colour of the style sheet in the current theme: "rgb(10, 98, 184)". */
+export function colour(name: string): string {
   if (!probe.isConnected) document.body.append(probe)
   probe.style.color = `var(--${name})`
   return getComputedStyle(probe).color
@@ -33,38 +26,28 @@ export function colour(name) {
 const DASHES = [[], [9, 4], [2, 4], [9, 4, 2, 4], [16, 5], [5, 3, 1, 3, 1, 3]]
 const COLOURS = 8
 
-/**
- * Another one each time that the colours start again: 48 lines differ.
- * @param {number} index
- */
-export function dashOf(index) {
+/** Another one each time that the colours start again: 48 lines differ. */
+export function dashOf(index: number): number[] {
   return DASHES[((index % COLOURS) + Math.floor(index / COLOURS)) % DASHES.length] ?? []
 }
 
-/**
- * The name of a line's colour in the style sheet.
- * @param {number} index
- */
-export function lineName(index) {
+/** The name of a line's colour in the style sheet. */
+export function lineName(index: number): string {
   return `line-${index % COLOURS}`
 }
 
-/**
- * A piece of a line, for legends.
- * @param {number} index
- */
-export function swatch(index) {
+/** A piece of a line, for legends. */
+export function swatch(index: number): HTMLElement {
   const [dash = 0] = dashOf(index)
   const pattern = dash === 0 ? 'solid' : dash < 3 ? 'dotted' : 'dashed'
   return h('i', { class: 'swatch', style: { 'border-top': `3px ${pattern} var(--${lineName(index)})` } })
 }
 
-export function themeButton() {
+export function themeButton(): HTMLElement {
   let theme = storedTheme()
   const button = h('button', { type: 'button', class: 'quiet', onclick: () => show(next()) })
   const next = () => THEMES[(THEMES.indexOf(theme) + 1) % THEMES.length] ?? 'auto'
-  /** @param {typeof theme} chosen */
-  const show = (chosen) => {
+  const show = (chosen: typeof theme) => {
     theme = chosen
     document.documentElement.dataset.theme = chosen
     button.textContent = `Theme: ${NAMES[chosen]}`
@@ -80,8 +63,7 @@ export function themeButton() {
   return button
 }
 
-/** @returns {(typeof THEMES)[number]} */
-function storedTheme() {
+function storedTheme(): (typeof THEMES)[number] {
   try {
     const stored = localStorage.getItem(STORED)
     return THEMES.find((theme) => theme === stored) ?? 'auto'
@@ -91,8 +73,7 @@ function storedTheme() {
   }
 }
 
-/** @param {string} theme */
-function store(theme) {
+function store(theme: string): void {
   try {
     localStorage.setItem(STORED, theme)
   } catch {

@@ -1,11 +1,18 @@
 /** The part of the live page that shows the running stage, its agents, the peers and the leader. */
 
-import { agentsNow } from './agents-now.js'
-import { fill, h, withUnit } from './dom.js'
-import { bandwidth, count, latency, percent, plain, rate, seconds } from './format.js'
-
-/** @import { PlanNow, RunNow } from '../now.ts' */
-/** @import { ReportData } from '../types.ts' */
+import {
+  formatCount,
+  formatMicroseconds,
+  formatPercent,
+  formatRate,
+  formatSeconds,
+  formatThroughput,
+  withoutZeros,
+} from '../../shared/format.ts'
+import type { PlanNow, RunNow } from '../now.ts'
+import type { ReportData } from '../types.ts'
+import { agentsNow } from './agents-now.ts'
+import { fill, h, withUnit } from './dom.ts'
 
 const ENDS = {
   running: 'Now',
@@ -15,7 +22,11 @@ const ENDS = {
   excluded: 'This agent was excluded',
 }
 
-export function nowSection() {
+export function nowSection(): {
+  element: HTMLElement
+  connected(isConnected: boolean): void
+  update(now: RunNow, report: ReportData | null): void
+} {
   const badge = h('span', { class: 'badge', id: 'connection' }, 'Connecting…')
   const status = h('p', { role: 'status', class: 'stage-now' })
   const bar = h('div', {
@@ -53,17 +64,12 @@ export function nowSection() {
   drawConnection()
   return {
     element,
-    /** @param {boolean} isConnected */
-    connected(isConnected) {
+    connected(isConnected: boolean) {
       isLive = isConnected
       wasLive ||= isConnected
       drawConnection()
     },
-    /**
-     * @param {RunNow} now
-     * @param {ReportData | null} report
-     */
-    update(now, report) {
+    update(now: RunNow, report: ReportData | null) {
       const { plan } = now
       hasEnded = plan === null && report !== null && report.status !== 'running'
       drawConnection()
@@ -80,20 +86,12 @@ export function nowSection() {
   }
 }
 
-/**
- * Only writes a text that changed, because screen readers announce each write.
- * @param {Element} element
- * @param {string} text
- */
-function setText(element, text) {
+/** Only writes a text that changed, because screen readers announce each write. */
+function setText(element: Element, text: string): void {
   if (element.textContent !== text) element.textContent = text
 }
 
-/**
- * @param {RunNow} now
- * @param {ReportData | null} report
- */
-function sentence({ plan, leader, node }, report) {
+function sentence({ plan, leader, node }: RunNow, report: ReportData | null): string {
   const who = `${leader === null ? 'No leader at the moment' : `Leader: ${leader}`}. Connected to ${node}.`
   if (plan !== null) {
     const stages = report?.planned.length ?? plan.open.sequence
@@ -107,51 +105,44 @@ function sentence({ plan, leader, node }, report) {
 /**
  * Average over the agents that are running or done. An agent that reports no progress is estimated from the expected
  * time. Null while nothing is known.
- * @param {PlanNow} plan
  */
-function doneOf({ open: { agents, expectedSeconds, from }, seconds: at }) {
+function doneOf({ open: { agents, expectedSeconds, from }, seconds: at }: PlanNow): number | null {
   const byTime = expectedSeconds === null || expectedSeconds <= 0 ? null : Math.min(1, (at - from) / expectedSeconds)
   const present = agents.filter(({ state }) => state === 'working' || state === 'ready')
   const shares = present.map(({ state, progress }) => (state === 'ready' ? 1 : (progress?.done ?? byTime)))
   if (shares.every((share) => share === null)) return null
-  return shares.reduce((/** @type {number} */ sum, share) => sum + (share ?? 0), 0) / shares.length
+  return shares.reduce((sum: number, share) => sum + (share ?? 0), 0) / shares.length
 }
 
-/**
- * @param {HTMLElement} bar
- * @param {PlanNow} plan
- */
-function drawBar(bar, plan) {
+function drawBar(bar: HTMLElement, plan: PlanNow): void {
   const done = doneOf(plan)
   if (done === null) bar.removeAttribute('aria-valuenow')
   else bar.setAttribute('aria-valuenow', (done * 100).toFixed(0))
   fill(bar, h('i', { style: { width: `${((done ?? 0) * 100).toFixed(1)}%` } }))
 }
 
-/** @param {PlanNow} plan */
-function figuresOf(plan) {
+function figuresOf(plan: PlanNow): HTMLElement[] {
   const { open, seconds: at } = plan
   const working = open.agents.flatMap(({ state, progress }) =>
     progress === null || state !== 'working' ? [] : [progress],
   )
   const all = open.agents.flatMap(({ progress }) => (progress === null ? [] : [progress]))
-  const sum = (/** @type {readonly number[]} */ values) => values.reduce((total, value) => total + value, 0)
+  const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0)
   const p99 = Math.max(0, ...working.map(({ p99Us }) => p99Us))
   const elapsed = at - open.from
   const left = open.expectedSeconds === null ? null : Math.max(0, open.expectedSeconds - elapsed)
   const done = doneOf(plan)
   // More than seven digits don't fit.
-  const total = (/** @type {number} */ value) => (value < 1e7 ? count(value) : rate(value))
-  /** @type {[string, string][]} */
-  const items = [
-    ['IOPS', rate(sum(working.map(({ opsPerSecond }) => opsPerSecond)))],
-    ['Throughput', bandwidth(sum(working.map(({ mibPerSecond }) => mibPerSecond)))],
-    ['Highest p99', p99 === 0 ? '–' : latency(p99)],
+  const total = (value: number) => (value < 1e7 ? formatCount(value) : formatRate(value))
+  const items: [string, string][] = [
+    ['IOPS', formatRate(sum(working.map(({ opsPerSecond }) => opsPerSecond)))],
+    ['Throughput', formatThroughput(sum(working.map(({ mibPerSecond }) => mibPerSecond)))],
+    ['Highest p99', p99 === 0 ? '–' : formatMicroseconds(p99)],
     ['Operations', total(sum(all.map(({ ops }) => ops)))],
     ['Errors', total(sum(all.map(({ errors }) => errors)))],
-    ['Done', done === null ? '–' : percent(done)],
-    ['Elapsed', plain(seconds(Math.round(elapsed)))],
-    ['Remaining', left === null ? '–' : plain(seconds(Math.round(left)))],
+    ['Done', done === null ? '–' : formatPercent(done)],
+    ['Elapsed', withoutZeros(formatSeconds(Math.round(elapsed)))],
+    ['Remaining', left === null ? '–' : withoutZeros(formatSeconds(Math.round(left)))],
   ]
   return items.map(([term, value]) => h('div', { class: 'large' }, h('dt', {}, term), h('dd', {}, ...withUnit(value))))
 }

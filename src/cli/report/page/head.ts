@@ -1,11 +1,10 @@
 /** The top of the page: which run it was, how it ended, and what it tested. */
 
-import { fill, h, section } from './dom.js'
-import { plural, seconds } from './format.js'
-import { copyButton } from './share.js'
-import { markdownOf } from './summary.js'
-
-/** @import { ReportData } from '../types.ts' */
+import { formatSeconds, plural } from '../../shared/format.ts'
+import type { ReportData } from '../types.ts'
+import { fill, h, type Part, section } from './dom.ts'
+import { copyButton } from './share.ts'
+import { markdownOf } from './summary.ts'
 
 const VERDICTS = {
   running: ['●', 'running'],
@@ -24,15 +23,13 @@ const TITLES = {
 /** Further warnings are folded. */
 const WARNINGS_SHOWN = 5
 
-export function headSection() {
+export function headSection(): Part<ReportData> {
   const element = h('header', { class: 'head' })
-  /** @type {ReportData | null} */
-  let shown = null
+  let shown: ReportData | null = null
   const copy = copyButton('Copy summary', () => (shown === null ? '' : markdownOf(shown)))
   return {
     element,
-    /** @param {ReportData} data */
-    update(data) {
+    update(data: ReportData) {
       shown = data
       const { run, plan, tested, verdict, reason } = data
       const title = h('div', { class: 'title' }, h('h1', {}, run, h('small', {}, `plan ${plan}`)), badge(data), copy)
@@ -52,47 +49,41 @@ export function headSection() {
   }
 }
 
-/** @param {ReportData} data */
-function badge({ verdict, status }) {
+function badge({ verdict, status }: ReportData): HTMLElement {
   const [sign = '', word = ''] = VERDICTS[verdict]
   const text = verdict === 'failed' ? status.replace('_', ' ') : word
   return h('span', { class: `badge ${verdict}`, id: 'verdict' }, h('span', { 'aria-hidden': 'true' }, sign), ` ${text}`)
 }
 
-/** @param {ReportData} data */
-function facts(data) {
+function facts(data: ReportData): HTMLElement[] {
   const done = data.stages.length
   const planned = Math.max(done, data.planned.length)
   const started = new Date(data.origin)
   return [
     h('time', { datetime: started.toISOString() }, `${started.toISOString().slice(0, 19).replace('T', ' ')} UTC`),
-    data.status === 'running' ? `${seconds(data.seconds)} so far` : `took ${seconds(data.seconds)}`,
+    data.status === 'running' ? `${formatSeconds(data.seconds)} so far` : `took ${formatSeconds(data.seconds)}`,
     done === planned ? plural(planned, 'stage') : `${done} of ${plural(planned, 'stage')}`,
     ...losses(data),
     data.leaders.length > 1 && `${data.leaders.length} leaders`,
   ].flatMap((fact) => (fact === false ? [] : [h('span', {}, fact)]))
 }
 
-/**
- * "1 agent lost", "2 agents excluded".
- * @param {ReportData} data
- */
-function losses({ agents }) {
-  const fates = /** @type {const} */ (['lost', 'excluded', 'failed'])
+/** "1 agent lost", "2 agents excluded". */
+function losses({ agents }: ReportData): HTMLElement[] {
+  const fates = ['lost', 'excluded', 'failed'] as const
   return fates.flatMap((fate) => {
     const number = agents.filter((agent) => agent.fate === fate).length
     return number === 0 ? [] : [h('strong', { class: 'warning' }, `${plural(number, 'agent')} ${fate}`)]
   })
 }
 
-export function warningsSection() {
+export function warningsSection(): Part<ReportData> {
   const list = h('div')
   const element = section('warnings', '', list)
   const title = element.firstElementChild
   return {
     element,
-    /** @param {ReportData} data */
-    update({ warnings, verdict }) {
+    update({ warnings, verdict }: ReportData) {
       element.hidden = warnings.length === 0
       element.className = `warnings ${verdict}`
       if (title !== null) title.textContent = TITLES[verdict]

@@ -1,19 +1,18 @@
 /** The report page: creates its sections once, and updates them with each new report. */
 
-import { agentsSection } from './agents.js'
-import { topBar } from './bar.js'
-import { distributionSection } from './distribution.js'
-import { h, unfold } from './dom.js'
-import { headSection, warningsSection } from './head.js'
-import { hostsSection } from './hosts.js'
-import { overTimeSection } from './over-time.js'
-import { planSection } from './plan.js'
-import { stagesSection } from './stages.js'
-import { timelineSection } from './timeline.js'
+import type { ReportData } from '../types.ts'
+import { agentsSection } from './agents.ts'
+import { topBar } from './bar.ts'
+import { distributionSection } from './distribution.ts'
+import { h, unfold } from './dom.ts'
+import { headSection, warningsSection } from './head.ts'
+import { hostsSection } from './hosts.ts'
+import { overTimeSection } from './over-time.ts'
+import { planSection } from './plan.ts'
+import { stagesSection } from './stages.ts'
+import { timelineSection } from './timeline.ts'
 
-/** @import { ReportData } from '../types.ts' */
-
-const LINKS = /** @type {const} */ ([
+const LINKS = [
   ['results', 'Results'],
   ['hosts', 'Hosts'],
   ['timeline', 'Timeline'],
@@ -21,14 +20,12 @@ const LINKS = /** @type {const} */ ([
   ['distribution', 'Latency'],
   ['agents', 'Agents'],
   ['plan', 'Plan'],
-])
+] as const
 
 /**
  * Creates the page in `root`. `render` can be called again with newer data, and keeps what the reader has selected.
- * @param {HTMLElement} root
- * @returns {{ render(data: ReportData): void }}
  */
-export function createPage(root) {
+export function createPage(root: HTMLElement): { render(data: ReportData): void } {
   const head = headSection()
   const sections = [
     head,
@@ -55,13 +52,9 @@ export function createPage(root) {
   }
 }
 
-/**
- * Unfolds everything while printing.
- * @param {HTMLElement} root
- */
-function openForPrint(root) {
-  /** @type {HTMLDetailsElement[]} */
-  let opened = []
+/** Unfolds everything while printing. */
+function openForPrint(root: HTMLElement): void {
+  let opened: HTMLDetailsElement[] = []
   matchMedia('print').addEventListener('change', ({ matches }) => {
     if (matches) opened = [...root.querySelectorAll('details')].filter(({ open }) => !open)
     for (const details of opened) details.open = matches

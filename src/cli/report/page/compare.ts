@@ -1,19 +1,17 @@
 /** The page that compares runs: a block for each stage and operation, with what became better or worse. */
 
-import { topBar } from './bar.js'
-import { curveChart } from './curve-chart.js'
-import { withData } from './data.js'
-import { h } from './dom.js'
-import { bandwidth, count, latency, rate, signed } from './format.js'
-
-/** @import { ComparedCurve, ComparedMeasure, ComparedRun, ComparedStage, Comparison } from '../compare.ts' */
+import { formatChange, formatCount, formatMicroseconds, formatRate, formatThroughput } from '../../shared/format.ts'
+import type { ComparedCurve, ComparedMeasure, ComparedRun, ComparedStage, Comparison } from '../compare.ts'
+import { topBar } from './bar.ts'
+import { curveChart } from './curve-chart.ts'
+import { withData } from './data.ts'
+import { h } from './dom.ts'
 
 /** Of more runs, the first and the last are written; the bars show all. */
 const VALUES_MAX = 4
 const WORDS = { better: 'better', worse: 'worse', same: 'about the same' }
 
-/** @param {Comparison} comparison */
-function show({ runs, stages, curves, changes, warnings }) {
+function show({ runs, stages, curves, changes, warnings }: Comparison): void {
   document.title = `Run comparison: ${runs.map(({ name }) => name).join(', ')}`
   document.body.append(
     topBar(),
@@ -35,22 +33,13 @@ function show({ runs, stages, curves, changes, warnings }) {
   )
 }
 
-/**
- * @param {ComparedRun} run
- * @param {number} at
- */
-function runOf({ name, status, agents, startedAt }, at) {
+function runOf({ name, status, agents, startedAt }: ComparedRun, at: number): HTMLElement {
   const date = startedAt === null ? [] : [`${new Date(startedAt).toISOString().slice(0, 16).replace('T', ' ')} UTC`]
   const facts = [...date, `${agents} ${agents === 1 ? 'agent' : 'agents'}`, status.replace('_', ' ')]
   return h('li', {}, h('b', {}, letterOf(at)), ` ${name} `, h('small', {}, facts.join(' · ')))
 }
 
-/**
- * @param {string} kind
- * @param {string} title
- * @param {readonly string[]} texts
- */
-function noteSection(kind, title, texts) {
+function noteSection(kind: string, title: string, texts: readonly string[]): HTMLElement | null {
   if (texts.length === 0) return null
   const items = texts.map((text) => h('li', {}, text))
   return h(
@@ -63,10 +52,8 @@ function noteSection(kind, title, texts) {
 
 /**
  * The first and the last run in one chart. Mean latencies, because only these are exact for several operations together.
- * @param {ComparedCurve} curve
- * @param {number} runs
  */
-function curveBlock({ name, setting, base, other }, runs) {
+function curveBlock({ name, setting, base, other }: ComparedCurve, runs: number): HTMLElement {
   const title = `${name}: mean latency by rate, one point for each ${setting}`
   const chart = curveChart(title)
   chart.update(
@@ -84,13 +71,11 @@ function curveBlock({ name, setting, base, other }, runs) {
   return h('div', { class: 'chart' }, h('div', { class: 'chart-head' }, h('h3', {}, title)), chart.element)
 }
 
-/** @param {number} at */
-function letterOf(at) {
+function letterOf(at: number): string {
   return at < 26 ? String.fromCharCode(65 + at) : String(at + 1)
 }
 
-/** @param {ComparedStage} stage */
-function stageBlock({ stage, op, measures }) {
+function stageBlock({ stage, op, measures }: ComparedStage): HTMLElement {
   return h(
     'div',
     { class: 'compared-stage' },
@@ -99,8 +84,7 @@ function stageBlock({ stage, op, measures }) {
   )
 }
 
-/** @param {ComparedMeasure} measure */
-function measureRow({ name, values, change, noise, verdict }) {
+function measureRow({ name, values, change, noise, verdict }: ComparedMeasure): HTMLElement {
   const texts = values.map((value) => (value === null ? '–' : textOf(name, value)))
   const shown = texts.length <= VALUES_MAX ? texts : [...texts.slice(0, 1), '…', ...texts.slice(-1)]
   return h(
@@ -117,35 +101,24 @@ function measureRow({ name, values, change, noise, verdict }) {
   )
 }
 
-/**
- * A small bar for each run.
- * @param {readonly (number | null)[]} values
- */
-function trend(values) {
+/** A small bar for each run. */
+function trend(values: readonly (number | null)[]): HTMLElement {
   const highest = Math.max(1e-9, ...values.map((value) => value ?? 0))
   const bars = values.map((value) => h('i', { style: { height: `${((100 * (value ?? 0)) / highest).toFixed(1)}%` } }))
   return h('span', { class: 'trend', 'aria-hidden': 'true' }, bars)
 }
 
-/**
- * @param {ComparedMeasure['name']} name
- * @param {number} value
- */
-function textOf(name, value) {
-  if (name === 'IOPS') return rate(value)
-  if (name === 'Throughput') return bandwidth(value)
-  return name === 'Errors' ? count(value) : latency(value)
+function textOf(name: ComparedMeasure['name'], value: number): string {
+  if (name === 'IOPS') return formatRate(value)
+  if (name === 'Throughput') return formatThroughput(value)
+  return name === 'Errors' ? formatCount(value) : formatMicroseconds(value)
 }
 
-/**
- * "−15 % ▼": the arrow shows the direction, the colour whether that is good.
- * @param {number | null} change
- * @param {ComparedMeasure['verdict']} verdict
- */
-function changeText(change, verdict) {
+/** "−15 % ▼": the arrow shows the direction, the colour whether that is good. */
+function changeText(change: number | null, verdict: ComparedMeasure['verdict']): string {
   if (change === null) return verdict === 'same' ? '' : '▲'
-  const text = signed(change)
-  return text === '±0 %' ? text : `${text} ${change < 0 ? '▼' : '▲'}`
+  const text = formatChange(change)
+  return text === '0 %' ? text : `${text} ${change < 0 ? '▼' : '▲'}`
 }
 
 withData(show)

@@ -1,53 +1,53 @@
 /** Charts of IOPS, throughput and latency over time. */
 
-import { lineChart } from './chart.js'
-import { choiceOf, fill, folded, h, section, selectOf } from './dom.js'
-import { bandwidth, count, latency, moment, rate } from './format.js'
-import { stageName } from './stages.js'
-import { compare, sortableTable } from './table.js'
-
-/** @import { AgentSeries, ReportData, StageSeries } from '../types.ts' */
-/** @import { ChartSpec, Line } from './chart.js' */
+import { formatCount, formatMicroseconds, formatMoment, formatRate, formatThroughput } from '../../shared/format.ts'
+import type { AgentSeries, ReportData, StageSeries } from '../types.ts'
+import { type ChartSpec, type Line, lineChart } from './chart.ts'
+import { choiceOf, fill, folded, h, type Part, section, selectOf } from './dom.ts'
+import { stageName } from './stages.ts'
+import { type Column, compare, sortableTable } from './table.ts'
 
 /** With more agents than this, one line for each would be unreadable. */
 const AGENTS_EACH_MAX = 8
 
-/** @type {Record<string, { title: string, unit: string, format: (value: number) => string, tick: (value: number) => string }>} */
-const MEASURES = {
-  opsPerSecond: { title: 'IOPS', unit: '', format: rate, tick: rate },
-  mibPerSecond: { title: 'Throughput', unit: ' (MiB/s)', format: bandwidth, tick: rate },
-  errors: { title: 'Errors', unit: ' per interval', format: count, tick: rate },
+const MEASURES: Record<
+  string,
+  { title: string; unit: string; format: (value: number) => string; tick: (value: number) => string }
+> = {
+  opsPerSecond: { title: 'IOPS', unit: '', format: formatRate, tick: formatRate },
+  mibPerSecond: { title: 'Throughput', unit: ' (MiB/s)', format: formatThroughput, tick: formatRate },
+  errors: { title: 'Errors', unit: ' per interval', format: formatCount, tick: formatRate },
 }
 
-/** @type {readonly (readonly [string, string])[]} */
-const VIEWS = [
+const VIEWS: readonly (readonly [string, string])[] = [
   ['total', 'Total'],
   ['stacked', 'Stacked'],
   ['each', 'By agent'],
 ]
-/** @type {readonly (readonly [string, string])[]} */
-const PERCENTILES = [
+const PERCENTILES: readonly (readonly [string, string])[] = [
   ['p99Us', 'p99'],
   ['p50Us', 'p50'],
 ]
-/** @type {readonly (readonly [string, string])[]} */
-const SPREADS = [
+const SPREADS: readonly (readonly [string, string])[] = [
   ['each', 'By agent'],
   ['highest', 'Worst agent'],
 ]
 
-/** @typedef {{ stage: string, measure: string, view: string, percentile: string, spread: string }} Choice */
+interface Choice {
+  stage: string
+  measure: string
+  view: string
+  percentile: string
+  spread: string
+}
 
-export function overTimeSection() {
+export function overTimeSection(): Part<ReportData> {
   const throughput = lineChart('Throughput over time')
   const latencies = lineChart('Latency percentiles over time')
   const table = sortableTable('IOPS, throughput and latency over time, by stage and agent', TABLE_COLUMNS)
-  /** @type {Choice} */
-  const choice = { stage: 'all', measure: 'opsPerSecond', view: 'stacked', percentile: 'p99Us', spread: 'each' }
-  /** @type {ReportData | null} */
-  let shown = null
-  /** @type {ReturnType<typeof controlsOf> | null} */
-  let controls = null
+  const choice: Choice = { stage: 'all', measure: 'opsPerSecond', view: 'stacked', percentile: 'p99Us', spread: 'each' }
+  let shown: ReportData | null = null
+  let controls: ReturnType<typeof controlsOf> | null = null
   const draw = () => {
     if (shown === null) return
     const series = shown.series.filter(({ sequence }) => choice.stage === 'all' || String(sequence) === choice.stage)
@@ -56,15 +56,13 @@ export function overTimeSection() {
   }
   const body = h('div', {})
   const element = section('over-time', 'Over time', body)
-  /** @param {Partial<Choice>} change */
-  const choose = (change) => {
+  const choose = (change: Partial<Choice>) => {
     Object.assign(choice, change)
     draw()
   }
   return {
     element,
-    /** @param {ReportData} data */
-    update(data) {
+    update(data: ReportData) {
       shown = data
       if (data.series.length === 0) {
         controls = null
@@ -84,11 +82,7 @@ export function overTimeSection() {
   }
 }
 
-/**
- * @param {Choice} choice
- * @param {(change: Partial<Choice>) => void} choose
- */
-function controlsOf(choice, choose) {
+function controlsOf(choice: Choice, choose: (change: Partial<Choice>) => void): Part<ReportData> {
   const stage = selectOf('Stage', (value) => choose({ stage: value }))
   const measure = selectOf('Show', (value) => choose({ measure: value }))
   const percentile = selectOf('Latency', (value) => choose({ percentile: value }))
@@ -96,8 +90,7 @@ function controlsOf(choice, choose) {
   const spreads = choiceOf('Latency of agents', SPREADS, choice.spread, (spread) => choose({ spread }))
   return {
     element: h('div', { class: 'controls' }, stage.element, measure.element, views, percentile.element, spreads),
-    /** @param {ReportData} data */
-    update(data) {
+    update(data: ReportData) {
       stage.update(
         [['all', 'All stages'], ...data.series.map(({ sequence }) => stageOption(data, sequence))],
         choice.stage,
@@ -111,27 +104,21 @@ function controlsOf(choice, choose) {
   }
 }
 
-/**
- * @param {ReportData} data
- * @param {number} sequence
- * @returns {[string, string]}
- */
-function stageOption(data, sequence) {
+function stageOption(data: ReportData, sequence: number): [string, string] {
   return [String(sequence), `${sequence} ${stageName(data, sequence)}`]
 }
 
-/**
- * @param {readonly StageSeries[]} series
- * @param {ReportData} data
- */
-function frameOf(series, data) {
+function frameOf(
+  series: readonly StageSeries[],
+  data: ReportData,
+): Omit<ChartSpec, 'lines' | 'formatY' | 'formatTick' | 'title'> {
   const landmarks = [
     ...series.map(({ sequence, from }) => ({ at: from, text: stageName(data, sequence), strong: false })),
     ...data.leaders.slice(1).map(({ from, name }) => ({ at: from, text: `leader: ${name}`, strong: true })),
   ]
   return {
     xs: series.flatMap((stage) => edgesOf(stage)),
-    formatX: moment,
+    formatX: formatMoment,
     titleX: 'Time since the first stage started',
     stepped: true,
     isTime: true,
@@ -139,22 +126,18 @@ function frameOf(series, data) {
   }
 }
 
-/**
- * Where a stage's intervals begin, its end, and a point right after it without a value, which ends the line.
- * @param {StageSeries} series
- */
-function edgesOf({ from, to, step, agents }) {
+/** Where a stage's intervals begin, its end, and a point right after it without a value, which ends the line. */
+function edgesOf({ from, to, step, agents }: StageSeries): number[] {
   const length = agents[0]?.opsPerSecond.length ?? 0
   return [...Array.from({ length }, (_, at) => from + at * step), to, to + 1e-6]
 }
 
-/**
- * An agent's values at those edges.
- * @param {readonly StageSeries[]} series
- * @param {string} name
- * @param {(agent: AgentSeries) => readonly (number | null)[]} valuesOf
- */
-function alongEdges(series, name, valuesOf) {
+/** An agent's values at those edges. */
+function alongEdges(
+  series: readonly StageSeries[],
+  name: string,
+  valuesOf: (agent: AgentSeries) => readonly (number | null)[],
+): (number | null)[] {
   return series.flatMap((stage) => {
     const agent = stage.agents.find((one) => one.name === name)
     const empty = edgesOf(stage).map(() => null)
@@ -164,14 +147,11 @@ function alongEdges(series, name, valuesOf) {
   })
 }
 
-/**
- * @param {readonly StageSeries[]} series
- * @param {{ measure: string, view: string }} choice
- * @returns {Pick<ChartSpec, 'lines' | 'formatY' | 'formatTick' | 'title' | 'total'>}
- */
-function throughputLines(series, { measure, view }) {
-  /** @param {AgentSeries} agent */
-  const valuesOf = (agent) =>
+function throughputLines(
+  series: readonly StageSeries[],
+  { measure, view }: { measure: string; view: string },
+): Pick<ChartSpec, 'lines' | 'formatY' | 'formatTick' | 'title' | 'total'> {
+  const valuesOf = (agent: AgentSeries) =>
     measure === 'errors' ? agent.errors : measure === 'mibPerSecond' ? agent.mibPerSecond : agent.opsPerSecond
   const lines = agentsIn(series).map((label, index) => ({ label, index, values: alongEdges(series, label, valuesOf) }))
   const { title = '', unit = '', format = String, tick = String } = MEASURES[measure] ?? {}
@@ -184,14 +164,9 @@ function throughputLines(series, { measure, view }) {
   return { ...common, title: `${title}${unit}, ${view === 'stacked' ? 'agents stacked' : 'by agent'}`, lines: drawn }
 }
 
-/**
- * The highest line comes first, because the others are drawn over it.
- * @param {readonly Line[]} lines
- * @returns {Line[]}
- */
-function stacked(lines) {
-  /** @type {(number | null)[]} */
-  let below = []
+/** The highest line comes first, because the others are drawn over it. */
+function stacked(lines: readonly Line[]): Line[] {
+  let below: (number | null)[] = []
   const stack = lines.map((line) => {
     const ground = below
     const values = line.values.map((value, at) => (value === null ? (ground[at] ?? null) : value + (ground[at] ?? 0)))
@@ -201,19 +176,16 @@ function stacked(lines) {
   return stack.reverse()
 }
 
-/**
- * @param {readonly StageSeries[]} series
- * @param {{ percentile: string, spread: string }} choice
- * @returns {Pick<ChartSpec, 'lines' | 'formatY' | 'formatTick' | 'title'>}
- */
-function latencyLines(series, { percentile, spread }) {
-  /** @param {AgentSeries} agent */
-  const valuesOf = (agent) => (percentile === 'p50Us' ? agent.p50Us : agent.p99Us)
+function latencyLines(
+  series: readonly StageSeries[],
+  { percentile, spread }: { percentile: string; spread: string },
+): Pick<ChartSpec, 'lines' | 'formatY' | 'formatTick' | 'title'> {
+  const valuesOf = (agent: AgentSeries) => (percentile === 'p50Us' ? agent.p50Us : agent.p99Us)
   const word = percentile === 'p50Us' ? 'p50' : 'p99'
   const each = agentsIn(series).map((name, index) => {
     return { label: name, index, values: alongEdges(series, name, valuesOf) }
   })
-  const common = { formatY: latency, formatTick: latency }
+  const common = { formatY: formatMicroseconds, formatTick: formatMicroseconds }
   if (spread !== 'highest') return { ...common, title: `${word} latency, by agent`, lines: each }
   const values = (each[0]?.values ?? []).map((_, at) => highest(each.map((line) => line.values[at] ?? null)))
   return {
@@ -223,30 +195,32 @@ function latencyLines(series, { percentile, spread }) {
   }
 }
 
-/** @param {readonly (number | null)[]} values */
-function sumOf(values) {
+function sumOf(values: readonly (number | null)[]): number | null {
   const known = values.filter((value) => value !== null)
   return known.length === 0 ? null : known.reduce((sum, value) => sum + value, 0)
 }
 
-/** @param {readonly (number | null)[]} values */
-function highest(values) {
+function highest(values: readonly (number | null)[]): number | null {
   const known = values.filter((value) => value !== null)
   return known.length === 0 ? null : Math.max(...known)
 }
 
-/** @param {readonly StageSeries[]} series */
-function agentsIn(series) {
+function agentsIn(series: readonly StageSeries[]): string[] {
   return [...new Set(series.flatMap(({ agents }) => agents.map(({ name }) => name)))].sort(compare)
 }
 
-/**
- * @typedef {{ stage: string, agent: string, lowest: number, mean: number, highest: number, bandwidth: number, p50: number, p99: number }} TableRow
- * @param {StageSeries} series
- * @param {ReportData} data
- * @returns {TableRow[]}
- */
-function tableRows({ sequence, agents }, data) {
+interface TableRow {
+  stage: string
+  agent: string
+  lowest: number
+  mean: number
+  highest: number
+  bandwidth: number
+  p50: number
+  p99: number
+}
+
+function tableRows({ sequence, agents }: StageSeries, data: ReportData): TableRow[] {
   return agents.map(({ name, opsPerSecond, mibPerSecond, p50Us, p99Us }) => ({
     stage: `${sequence} ${stageName(data, sequence)}`,
     agent: name,
@@ -259,19 +233,17 @@ function tableRows({ sequence, agents }, data) {
   }))
 }
 
-/** @param {readonly number[]} values */
-function meanOf(values) {
+function meanOf(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0) / Math.max(1, values.length)
 }
 
-/** @type {readonly import('./table.js').Column<TableRow>[]} */
-const TABLE_COLUMNS = [
+const TABLE_COLUMNS: readonly Column<TableRow>[] = [
   { title: 'Stage', value: ({ stage }) => stage },
   { title: 'Agent', value: ({ agent }) => agent },
-  { title: 'Lowest IOPS', value: ({ lowest }) => lowest, show: ({ lowest }) => rate(lowest) },
-  { title: 'Mean IOPS', value: ({ mean }) => mean, show: ({ mean }) => rate(mean) },
-  { title: 'Highest IOPS', value: (row) => row.highest, show: (row) => rate(row.highest) },
-  { title: 'Mean MiB/s', value: (row) => row.bandwidth, show: (row) => rate(row.bandwidth) },
-  { title: 'Highest p50', value: ({ p50 }) => p50, show: ({ p50 }) => latency(p50) },
-  { title: 'Highest p99', value: ({ p99 }) => p99, show: ({ p99 }) => latency(p99) },
+  { title: 'Lowest IOPS', value: ({ lowest }) => lowest, show: ({ lowest }) => formatRate(lowest) },
+  { title: 'Mean IOPS', value: ({ mean }) => mean, show: ({ mean }) => formatRate(mean) },
+  { title: 'Highest IOPS', value: (row) => row.highest, show: (row) => formatRate(row.highest) },
+  { title: 'Mean MiB/s', value: (row) => row.bandwidth, show: (row) => formatRate(row.bandwidth) },
+  { title: 'Highest p50', value: ({ p50 }) => p50, show: ({ p50 }) => formatMicroseconds(p50) },
+  { title: 'Highest p99', value: ({ p99 }) => p99, show: ({ p99 }) => formatMicroseconds(p99) },
 ]

@@ -1,10 +1,9 @@
 /** The bar at the top of every page: name, links to the sections, theme. */
 
-import { h } from './dom.js'
-import { themeButton } from './theme.js'
+import { type Child, h } from './dom.ts'
+import { themeButton } from './theme.ts'
 
-/** @param {import('./dom.js').Child} [nav] */
-export function topBar(nav = null) {
+export function topBar(nav: Child = null): HTMLElement {
   const logo = h('span', { class: 'logo', 'aria-hidden': 'true' }, h('i'), h('i'), h('i'))
   return h('div', { class: 'bar' }, h('span', { class: 'brand' }, logo, 'paceline'), nav, themeButton())
 }

@@ -1,18 +1,24 @@
-/**
- * Creates elements without markup, so that names from plans and peers are always text, never HTML.
- * @typedef {Node | string | number | null | false} Child
- * @typedef {Record<string, string | number | boolean | null | ((event: Event) => void) | Record<string, string>>} Attributes
- */
+/** Creates elements without markup, so that names from plans and peers are always text, never HTML. */
 
-/**
- * Creates an element. `on...` adds a listener, `style` sets properties, `true` and `false` switch an attribute.
- * @template {keyof HTMLElementTagNameMap} K
- * @param {K} tag
- * @param {Attributes} [attributes]
- * @param {...(Child | Child[])} children
- * @returns {HTMLElementTagNameMap[K]}
- */
-export function h(tag, attributes = {}, ...children) {
+export type Child = Node | string | number | null | false
+
+export type Attributes = Record<
+  string,
+  string | number | boolean | null | ((event: Event) => void) | Record<string, string>
+>
+
+/** A part of the page that is created once, and updated with each new report. */
+export interface Part<Data> {
+  readonly element: HTMLElement
+  update(data: Data): void
+}
+
+/** Creates an element. `on...` adds a listener, `style` sets properties, `true` and `false` switch an attribute. */
+export function h<K extends keyof HTMLElementTagNameMap>(
+  tag: K,
+  attributes: Attributes = {},
+  ...children: (Child | Child[])[]
+): HTMLElementTagNameMap[K] {
   const element = document.createElement(tag)
   for (const [name, value] of Object.entries(attributes)) {
     if (value === null || value === false) continue
@@ -32,11 +38,7 @@ export function h(tag, attributes = {}, ...children) {
 const RIGHT_TO_LEFT = /[\u0590-\u08ff\u200e\u200f\u202a-\u202e\u2066-\u2069\ufb1d-\ufdff\ufe70-\ufefc]/
 const TURNED = new RegExp(`(${RIGHT_TO_LEFT.source}(?:[^A-Za-z\\n]*${RIGHT_TO_LEFT.source})*)`)
 
-/**
- * @param {Element} element
- * @param {readonly Child[]} children
- */
-export function append(element, children) {
+export function append(element: Element, children: readonly Child[]): void {
   for (const child of children) {
     if (child === null || child === false) continue
     if (child instanceof Node) element.append(child)
@@ -44,11 +46,7 @@ export function append(element, children) {
   }
 }
 
-/**
- * @param {string} text
- * @returns {(Node | string)[]}
- */
-function textNodes(text) {
+function textNodes(text: string): (Node | string)[] {
   if (!RIGHT_TO_LEFT.test(text)) return [text]
   return text.split(TURNED).map((part, at) => {
     if (at % 2 === 0) return part
@@ -58,63 +56,43 @@ function textNodes(text) {
   })
 }
 
-/**
- * The same for texts without elements, such as titles and those in charts.
- * @param {string} text
- */
-export function isolated(text) {
+/** The same for texts without elements, such as titles and those in charts. */
+export function isolated(text: string): string {
   return RIGHT_TO_LEFT.test(text) ? text.replace(new RegExp(TURNED, 'g'), '\u2068$1\u2069') : text
 }
 
-/**
- * @param {Element} element
- * @param {...(Child | Child[])} children
- */
-export function fill(element, ...children) {
+export function fill(element: Element, ...children: (Child | Child[])[]): void {
   element.replaceChildren()
   append(element, children.flat())
 }
 
-/**
- * "12 ms" with the unit in smaller letters.
- * @param {string} text
- */
-export function withUnit(text) {
+/** "12 ms" with the unit in smaller letters. */
+export function withUnit(text: string): (string | HTMLElement)[] {
   const at = text.indexOf(' ')
   return at === -1 ? [text] : [text.slice(0, at), h('small', {}, ` ${text.slice(at + 1)}`)]
 }
 
-/**
- * A section of the page with its heading.
- * @param {string} id
- * @param {string} title
- * @param {...(Child | Child[])} content
- */
-export function section(id, title, ...content) {
+/** A section of the page with its heading. */
+export function section(id: string, title: string, ...content: (Child | Child[])[]): HTMLElement {
   const heading = `${id}-title`
   return h('section', { id, 'aria-labelledby': heading }, h('h2', { id: heading }, title), ...content)
 }
 
 let used = 0
 
-/**
- * An ID that is unique on the page.
- * @param {string} prefix
- */
-export function newId(prefix) {
+/** An ID that is unique on the page. */
+export function newId(prefix: string): string {
   used += 1
   return `${prefix}-${used}`
 }
 
-/**
- * A group of buttons, one of them pressed.
- * @template {string} T
- * @param {string} label
- * @param {readonly (readonly [T, string])[]} choices
- * @param {T} chosen
- * @param {(choice: T) => void} onChoose
- */
-export function choiceOf(label, choices, chosen, onChoose) {
+/** A group of buttons, one of them pressed. */
+export function choiceOf<T extends string>(
+  label: string,
+  choices: readonly (readonly [T, string])[],
+  chosen: T,
+  onChoose: (choice: T) => void,
+): HTMLElement {
   const buttons = choices.map(([value, text]) =>
     h(
       'button',
@@ -136,20 +114,17 @@ export function choiceOf(label, choices, chosen, onChoose) {
 
 /**
  * A drop-down list. Its options are only replaced if they changed, so that an open list stays open on a live page.
- * @param {string} label
- * @param {(choice: string) => void} onChoose
  */
-export function selectOf(label, onChoose) {
+export function selectOf(
+  label: string,
+  onChoose: (choice: string) => void,
+): { element: HTMLElement; update(options: readonly (readonly [string, string])[], chosen: string): void } {
   const id = newId('select')
   const select = h('select', { id, onchange: () => onChoose(select.value) })
   let offered = ''
   return {
     element: h('span', { class: 'field' }, h('label', { for: id }, label), select),
-    /**
-     * @param {readonly (readonly [string, string])[]} options
-     * @param {string} chosen
-     */
-    update(options, chosen) {
+    update(options: readonly (readonly [string, string])[], chosen: string) {
       const offers = JSON.stringify(options)
       if (offers !== offered) {
         fill(
@@ -163,30 +138,19 @@ export function selectOf(label, onChoose) {
   }
 }
 
-/**
- * Folded content, such as a table with the content of a picture.
- * @param {string} summary
- * @param {...(Child | Child[])} content
- */
-export function folded(summary, ...content) {
+/** Folded content, such as a table with the content of a picture. */
+export function folded(summary: string, ...content: (Child | Child[])[]): HTMLElement {
   const details = h('details', { ontoggle: () => unfold(details) }, h('summary', {}, summary), ...content)
   return details
 }
 
 const UNFOLD = 'unfold'
 
-/**
- * Tells the content of an element that it can be seen now.
- * @param {Element} element
- */
-export function unfold(element) {
+/** Tells the content of an element that it can be seen now. */
+export function unfold(element: Element): void {
   for (const part of element.querySelectorAll('.scroll')) part.dispatchEvent(new Event(UNFOLD))
 }
 
-/**
- * @param {Element} element
- * @param {() => void} listener
- */
-export function onUnfold(element, listener) {
+export function onUnfold(element: Element, listener: () => void): void {
   element.addEventListener(UNFOLD, listener)
 }

@@ -1,10 +1,9 @@
 /** A bar for each host and measured stage, the slowest first, to find the one that holds the others back. */
 
-import { choiceOf, fill, h, section } from './dom.js'
-import { bandwidth, latency, plural, rate, signed } from './format.js'
-import { compare } from './table.js'
-
-/** @import { ReportData, ReportStage } from '../types.ts' */
+import { formatChange, formatMicroseconds, formatRate, formatThroughput, plural } from '../../shared/format.ts'
+import type { ReportData, ReportStage } from '../types.ts'
+import { choiceOf, fill, h, type Part, section } from './dom.ts'
+import { compare } from './table.ts'
 
 /** A host that differs from the median by this share is marked. */
 export const NOTABLE = 0.2
@@ -14,14 +13,20 @@ export const NOISE = 4
 const HOSTS_SHOWN = 16
 const STAGES_SHOWN = 6
 
-/** @typedef {{ name: string, rate: number, mibPerSecond: number, p99Us: number, difference: number, kind: string }} Host */
+interface Host {
+  name: string
+  rate: number
+  mibPerSecond: number
+  p99Us: number
+  difference: number
+  kind: string
+}
 
-export function hostsSection() {
+export function hostsSection(): Part<ReportData> {
   const stages = h('div', { class: 'host-stages' })
   const controls = h('div', { class: 'controls' })
   const element = section('hosts', 'Hosts', controls, stages)
-  /** @type {ReportData | null} */
-  let shown = null
+  let shown: ReportData | null = null
   let isWhole = false
   const draw = () => {
     const compared = (shown?.stages ?? []).filter(({ isMeasured, medianRate }) => isMeasured && medianRate !== null)
@@ -30,12 +35,11 @@ export function hostsSection() {
     const isLong = most > HOSTS_SHOWN || compared.length > STAGES_SHOWN
     if (!isLong) fill(controls)
     else if (controls.childElementCount === 0) {
-      /** @type {[string, string][]} */
-      const choices = [
+      const choices: [string, string][] = [
         ['slowest', 'Slowest hosts'],
         ['all', 'All hosts and stages'],
       ]
-      const choose = (/** @type {string} */ choice) => {
+      const choose = (choice: string) => {
         isWhole = choice === 'all'
         draw()
       }
@@ -48,19 +52,15 @@ export function hostsSection() {
   }
   return {
     element,
-    /** @param {ReportData} data */
-    update(data) {
+    update(data: ReportData) {
       shown = data
       draw()
     },
   }
 }
 
-/**
- * Names of the hosts that were slow in a measured stage, the slowest first.
- * @param {readonly ReportStage[]} stages
- */
-export function slowHosts(stages) {
+/** Names of the hosts that were slow in a measured stage, the slowest first. */
+export function slowHosts(stages: readonly ReportStage[]): string[] {
   const slow = stages
     .filter(({ isMeasured }) => isMeasured)
     .flatMap(hostsOf)
@@ -68,23 +68,16 @@ export function slowHosts(stages) {
   return [...new Set(slow.sort((a, b) => a.difference - b.difference).map(({ name }) => name))]
 }
 
-/**
- * Of many stages, those with the slowest hosts, in their order.
- * @param {readonly ReportStage[]} stages
- */
-function worstStages(stages) {
+/** Of many stages, those with the slowest hosts, in their order. */
+function worstStages(stages: readonly ReportStage[]): readonly ReportStage[] {
   if (stages.length <= STAGES_SHOWN) return stages
-  const slowest = (/** @type {ReportStage} */ stage) => hostsOf(stage)[0]?.difference ?? 0
+  const slowest = (stage: ReportStage) => hostsOf(stage)[0]?.difference ?? 0
   const worst = new Set([...stages].sort((a, b) => slowest(a) - slowest(b)).slice(0, STAGES_SHOWN))
   return stages.filter((stage) => worst.has(stage))
 }
 
-/**
- * The slowest first.
- * @param {ReportStage} stage
- * @returns {Host[]}
- */
-function hostsOf({ agents, counted, medianRate, seconds }) {
+/** The slowest first. */
+function hostsOf({ agents, counted, medianRate, seconds }: ReportStage): Host[] {
   const included = new Set(counted)
   const hosts = agents.flatMap(({ name, ops, latencyFrom }) => {
     if (!included.has(name) || ops.length === 0) return []
@@ -101,11 +94,7 @@ function hostsOf({ agents, counted, medianRate, seconds }) {
   return hosts.sort((a, b) => a.rate - b.rate || compare(a.name, b.name))
 }
 
-/**
- * @param {ReportStage} stage
- * @param {boolean} isWhole
- */
-function stageBlock(stage, isWhole) {
+function stageBlock(stage: ReportStage, isWhole: boolean): HTMLElement {
   const hosts = hostsOf(stage)
   const highest = Math.max(...hosts.map((host) => host.rate), 1e-9)
   const shown = isWhole ? hosts : hosts.slice(0, HOSTS_SHOWN)
@@ -114,7 +103,7 @@ function stageBlock(stage, isWhole) {
   return h(
     'div',
     { class: 'host-stage' },
-    h('h3', {}, stage.name, h('small', {}, ` median ${rate(stage.medianRate ?? 0)} IOPS`)),
+    h('h3', {}, stage.name, h('small', {}, ` median ${formatRate(stage.medianRate ?? 0)} IOPS`)),
     h(
       'ol',
       { class: 'hosts', 'aria-label': `Hosts in ${stage.name}, the slowest first`, style: { '--median': median } },
@@ -124,19 +113,15 @@ function stageBlock(stage, isWhole) {
   )
 }
 
-/**
- * @param {Host} host
- * @param {number} highest
- */
-function hostRow({ name, rate: own, mibPerSecond, p99Us, difference, kind }, highest) {
+function hostRow({ name, rate: own, mibPerSecond, p99Us, difference, kind }: Host, highest: number): HTMLElement {
   const width = `${((100 * own) / highest).toFixed(2)}%`
-  const title = `${name}: ${rate(own)} IOPS, ${bandwidth(mibPerSecond)}, p99 ${latency(p99Us)}`
+  const title = `${name}: ${formatRate(own)} IOPS, ${formatThroughput(mibPerSecond)}, p99 ${formatMicroseconds(p99Us)}`
   return h(
     'li',
     { class: `host ${kind}`, title },
     h('span', { class: 'name' }, name),
     h('span', { class: 'track', 'aria-hidden': 'true' }, h('i', { style: { width } })),
-    h('span', { class: 'value' }, rate(own)),
-    h('span', { class: 'difference' }, signed(difference)),
+    h('span', { class: 'value' }, formatRate(own)),
+    h('span', { class: 'difference' }, formatChange(difference)),
   )
 }

@@ -1,10 +1,9 @@
 /** The plan as submitted, and how the numbers were calculated. */
 
-import { fill, h, section } from './dom.js'
+import type { ReportData } from '../types.ts'
+import { fill, h, type Part, section } from './dom.ts'
 
-/** @import { ReportData } from '../types.ts' */
-
-export function planSection() {
+export function planSection(): Part<ReportData> {
   const yaml = h('pre', { tabindex: 0, 'aria-label': 'YAML of the plan' })
   const hash = h('p', { class: 'muted' })
   const notes = h('ul', { class: 'notes plain' })
@@ -21,8 +20,7 @@ export function planSection() {
   )
   return {
     element,
-    /** @param {ReportData} data */
-    update(data) {
+    update(data: ReportData) {
       fill(yaml, data.yaml)
       fill(hash, `SHA-256 ${data.hash}. Report made by Paceline ${data.madeBy}.`)
       filesTitle.hidden = data.files.length === 0
@@ -35,8 +33,7 @@ export function planSection() {
   }
 }
 
-/** @type {readonly (readonly [RegExp, string])[]} */
-const CONTENTS = [
+const CONTENTS: readonly (readonly [RegExp, string])[] = [
   [/^summary\.json$/, 'all results, for programs'],
   [/_results\.tsv$/, 'results of a stage, with the columns of sai3-bench'],
   [/^perf_log\.tsv$/, 'rates and latencies of every second'],
@@ -49,11 +46,8 @@ const CONTENTS = [
 /** Of more files with the same kind of content, the first are listed. */
 const FILES_MAX = 8
 
-/**
- * Files with the same kind of content share a line.
- * @param {readonly string[]} names
- */
-function fileGroups(names) {
+/** Files with the same kind of content share a line. */
+function fileGroups(names: readonly string[]): HTMLElement[] {
   return CONTENTS.flatMap(([pattern, text]) => {
     const own = names.filter((name) => pattern.test(name))
     if (own.length === 0) return []

@@ -1,15 +1,11 @@
 /** Copies and downloads: what readers take along from a page. */
 
-import { h } from './dom.js'
+import { h } from './dom.ts'
 
 /** How long a button says that it has copied something. */
 const TOLD_MS = 2000
 
-/**
- * @param {string} label
- * @param {() => string} textOf
- */
-export function copyButton(label, textOf) {
+export function copyButton(label: string, textOf: () => string): HTMLElement {
   const button = h('button', { type: 'button', class: 'quiet', onclick: () => void copy() }, label)
   const copy = async () => {
     button.textContent = (await copyText(textOf())) ? 'Copied' : 'Copying is not allowed here'
@@ -20,8 +16,7 @@ export function copyButton(label, textOf) {
   return button
 }
 
-/** @param {string} text */
-async function copyText(text) {
+async function copyText(text: string): Promise<boolean> {
   try {
     await navigator.clipboard.writeText(text)
     return true
@@ -37,35 +32,25 @@ async function copyText(text) {
   }
 }
 
-/**
- * @param {string} name
- * @param {Blob} content
- */
-export function download(name, content) {
+export function download(name: string, content: Blob): void {
   const url = URL.createObjectURL(content)
   const link = h('a', { href: url, download: name })
   link.click()
   setTimeout(() => URL.revokeObjectURL(url), TOLD_MS)
 }
 
-/**
- * "Results by agent" becomes "nightly-42-plan-1-results-by-agent.csv".
- * @param {string} title
- * @param {string} extension
- */
-export function fileName(title, extension) {
+/** "Results by agent" becomes "nightly-42-plan-1-results-by-agent.csv". */
+export function fileName(title: string, extension: string): string {
   const run = document.title.replace(/:.*$/, '')
   const words = `${run} ${title}`.toLowerCase().match(/[a-z0-9]+/g) ?? []
   return `${words.join('-')}.${extension}`
 }
 
-/** @param {readonly (readonly (string | number | null)[])[]} rows */
-export function csvOf(rows) {
+export function csvOf(rows: readonly (readonly (string | number | null)[])[]): string {
   return `${rows.map((row) => row.map(cell).join(',')).join('\r\n')}\r\n`
 }
 
-/** @param {string | number | null} value */
-function cell(value) {
+function cell(value: string | number | null): string {
   if (value === null) return ''
   if (typeof value === 'number') return String(value)
   // Spreadsheets calculate text that begins like this; the apostrophe keeps it text.

@@ -1,20 +1,17 @@
 /** A chart for each load curve, with what it shows in one sentence. */
 
-import { curveChart } from './curve-chart.js'
-import { meaningOf } from './curve-text.js'
-import { fill, h } from './dom.js'
-import { plural } from './format.js'
+import { plural } from '../../shared/format.ts'
+import type { CurveReport, ReportData } from '../types.ts'
+import { curveChart } from './curve-chart.ts'
+import { meaningOf } from './curve-text.ts'
+import { fill, h, type Part } from './dom.ts'
 
-/** @import { CurveReport, ReportData } from '../types.ts' */
-
-export function loadCurves() {
+export function loadCurves(): Part<ReportData> {
   const element = h('div')
-  /** @type {Map<string, { readonly block: HTMLElement, update(curve: CurveReport): void }>} */
-  const known = new Map()
+  const known = new Map<string, { readonly block: HTMLElement; update(curve: CurveReport): void }>()
   return {
     element,
-    /** @param {ReportData} data */
-    update({ loadCurves: curves }) {
+    update({ loadCurves: curves }: ReportData) {
       const blocks = curves.map((curve) => {
         const key = `${curve.points[0]?.sequence}`
         const one = known.get(key) ?? curveBlock(curve)
@@ -27,27 +24,28 @@ export function loadCurves() {
   }
 }
 
-/** @param {CurveReport} first */
-function curveBlock({ name, setting }) {
+function curveBlock({ name, setting }: CurveReport): { block: HTMLElement; update(curve: CurveReport): void } {
   const title = `${name}: latency by rate, one point for each ${setting}`
   const chart = curveChart(title)
   const meaning = h('p', { class: 'muted' })
   return {
     block: h('div', { class: 'chart' }, h('div', { class: 'chart-head' }, h('h3', {}, title)), chart.element, meaning),
-    /** @param {CurveReport} curve */
-    update(curve) {
+    update(curve: CurveReport) {
       chart.update(linesOf(curve))
       meaning.textContent = meaningOf(curve)
     },
   }
 }
 
-/** @param {CurveReport} curve */
-function linesOf({ points, knee }) {
-  const percentiles = /** @type {const} */ ([
+function linesOf({ points, knee }: CurveReport): {
+  label: 'p50' | 'p99'
+  index: number
+  points: { x: number; y: number; text: string; strong: boolean }[]
+}[] {
+  const percentiles = [
     ['p99', 'p99Us'],
     ['p50', 'p50Us'],
-  ])
+  ] as const
   return percentiles.map(([label, key], index) => ({
     label,
     index,

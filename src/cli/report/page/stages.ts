@@ -1,16 +1,23 @@
 /** Tables with all results: by stage and operation, by agent, and how the stages went. */
 
-import { answers } from './answers.js'
-import { folded, h, section } from './dom.js'
-import { bytes, count, latency, milliseconds, percent, rate, seconds } from './format.js'
-import { loadCurves } from './load-curves.js'
-import { requestTables } from './requests.js'
-import { outcomeBadge, resultsTable } from './results.js'
-import { sortableTable } from './table.js'
+import {
+  formatBytes,
+  formatCount,
+  formatMicroseconds,
+  formatMilliseconds,
+  formatPercent,
+  formatRate,
+  formatSeconds,
+} from '../../shared/format.ts'
+import type { AgentFigures, OpFigures, ReportData, ReportStage } from '../types.ts'
+import { answers } from './answers.ts'
+import { folded, h, type Part, section } from './dom.ts'
+import { loadCurves } from './load-curves.ts'
+import { requestTables } from './requests.ts'
+import { outcomeBadge, resultsTable } from './results.ts'
+import { type Column, sortableTable } from './table.ts'
 
-/** @import { AgentFigures, OpFigures, ReportData, ReportStage } from '../types.ts' */
-
-export function stagesSection() {
+export function stagesSection(): Part<ReportData> {
   const summary = answers()
   const results = resultsTable()
   const curves = loadCurves()
@@ -38,8 +45,7 @@ export function stagesSection() {
   )
   return {
     element,
-    /** @param {ReportData} data */
-    update(data) {
+    update(data: ReportData) {
       waiting.hidden = data.stages.length > 0
       details.hidden = data.stages.length === 0
       summary.update(data)
@@ -53,21 +59,19 @@ export function stagesSection() {
   }
 }
 
-/**
- * Name of a finished or running stage.
- * @param {ReportData} data
- * @param {number} sequence
- */
-export function stageName({ stages, open }, sequence) {
+/** Name of a finished or running stage. */
+export function stageName({ stages, open }: ReportData, sequence: number): string {
   const stage =
     stages[sequence - 1]?.sequence === sequence ? stages[sequence - 1] : stages.find((one) => one.sequence === sequence)
   return stage?.name ?? (open?.sequence === sequence ? open.name : '')
 }
 
-/** @typedef {{ readonly stage: ReportStage, readonly figures: OpFigures }} OpRow */
+interface OpRow {
+  readonly stage: ReportStage
+  readonly figures: OpFigures
+}
 
-/** @type {import('./table.js').Column<OpRow>} */
-const STAGE_COLUMN = {
+const STAGE_COLUMN: Column<OpRow> = {
   title: 'Stage',
   left: true,
   value: ({ stage }) => stage.sequence,
@@ -75,29 +79,32 @@ const STAGE_COLUMN = {
   text: ({ stage }) => `${stage.sequence} ${stage.name}`,
 }
 
-/** @type {readonly import('./table.js').Column<OpRow>[]} */
-const FIGURE_COLUMNS = [
+const FIGURE_COLUMNS: readonly Column<OpRow>[] = [
   { title: 'Op', value: ({ figures }) => figures.op },
-  { title: 'Ops', value: ({ figures }) => figures.count, show: ({ figures }) => count(figures.count) },
+  { title: 'Ops', value: ({ figures }) => figures.count, show: ({ figures }) => formatCount(figures.count) },
   {
     title: 'Errors',
     value: ({ figures }) => figures.errors,
     show: ({ figures }) =>
-      figures.errors > 0 ? h('strong', { class: 'bad' }, `! ${count(figures.errors)}`) : count(figures.errors),
+      figures.errors > 0
+        ? h('strong', { class: 'bad' }, `! ${formatCount(figures.errors)}`)
+        : formatCount(figures.errors),
   },
-  { title: 'IOPS', value: ({ figures }) => figures.opsPerSecond, show: ({ figures }) => rate(figures.opsPerSecond) },
+  {
+    title: 'IOPS',
+    value: ({ figures }) => figures.opsPerSecond,
+    show: ({ figures }) => formatRate(figures.opsPerSecond),
+  },
   {
     title: 'MiB/s',
     value: ({ figures }) => figures.mibPerSecond,
-    show: ({ figures }) => (figures.bytes === 0 ? '–' : rate(figures.mibPerSecond)),
+    show: ({ figures }) => (figures.bytes === 0 ? '–' : formatRate(figures.mibPerSecond)),
   },
   ...latencyColumns(),
 ]
 
-/** @returns {import('./table.js').Column<OpRow>[]} */
-function latencyColumns() {
-  /** @type {readonly (readonly [string, keyof OpFigures & `${string}Us`])[]} */
-  const columns = [
+function latencyColumns(): Column<OpRow>[] {
+  const columns: readonly (readonly [string, keyof OpFigures & `${string}Us`])[] = [
     ['Mean', 'meanUs'],
     ['p50', 'p50Us'],
     ['p90', 'p90Us'],
@@ -110,24 +117,19 @@ function latencyColumns() {
     title,
     unit: 'us',
     value: ({ figures }) => figures[key],
-    show: ({ figures }) => (figures.count === 0 ? '–' : latency(figures[key])),
+    show: ({ figures }) => (figures.count === 0 ? '–' : formatMicroseconds(figures[key])),
   }))
 }
 
 const OP_COLUMNS = [STAGE_COLUMN, ...FIGURE_COLUMNS]
 
-/**
- * @typedef {OpRow & { readonly agent: AgentFigures }} AgentRow
- * @param {ReportStage} stage
- * @param {AgentFigures} agent
- * @returns {AgentRow[]}
- */
-function agentRows(stage, agent) {
+type AgentRow = OpRow & { readonly agent: AgentFigures }
+
+function agentRows(stage: ReportStage, agent: AgentFigures): AgentRow[] {
   return agent.ops.map((figures) => ({ stage, agent, figures }))
 }
 
-/** @type {readonly import('./table.js').Column<AgentRow>[]} */
-const AGENT_COLUMNS = [
+const AGENT_COLUMNS: readonly Column<AgentRow>[] = [
   STAGE_COLUMN,
   {
     title: 'Agent',
@@ -139,12 +141,11 @@ const AGENT_COLUMNS = [
     title: 'CPU',
     hint: "CPU use of the agent's whole host",
     value: ({ agent }) => agent.cpu.host ?? -1,
-    show: ({ agent }) => (agent.cpu.host === null ? '–' : percent(agent.cpu.host)),
+    show: ({ agent }) => (agent.cpu.host === null ? '–' : formatPercent(agent.cpu.host)),
   },
 ]
 
-/** @type {readonly import('./table.js').Column<ReportStage>[]} */
-const STAGE_COLUMNS = [
+const STAGE_COLUMNS: readonly Column<ReportStage>[] = [
   {
     title: 'Stage',
     left: true,
@@ -162,26 +163,26 @@ const STAGE_COLUMNS = [
     show: ({ counted, members }) => `${counted.length} of ${members.length}`,
     text: ({ counted, members }) => `${counted.length} of ${members.length}`,
   },
-  { title: 'Run time', unit: 's', value: (stage) => stage.seconds, show: (stage) => seconds(stage.seconds) },
+  { title: 'Run time', unit: 's', value: (stage) => stage.seconds, show: (stage) => formatSeconds(stage.seconds) },
   {
     title: 'Barrier wait',
     unit: 'ms',
     hint: 'Longest time that an agent waited for the others',
     value: ({ barrierWaitMs }) => barrierWaitMs,
-    show: ({ barrierWaitMs }) => milliseconds(barrierWaitMs),
+    show: ({ barrierWaitMs }) => formatMilliseconds(barrierWaitMs),
   },
   {
     title: 'Start skew',
     unit: 'ms',
     hint: 'Time between the first and the last start',
     value: ({ startSpreadMs }) => startSpreadMs ?? 0,
-    show: ({ startSpreadMs }) => (startSpreadMs === null ? '–' : milliseconds(startSpreadMs)),
+    show: ({ startSpreadMs }) => (startSpreadMs === null ? '–' : formatMilliseconds(startSpreadMs)),
   },
   {
     title: 'Transferred',
     unit: 'bytes',
     value: ({ total }) => total?.bytes ?? 0,
-    show: ({ total }) => (total === null || total.bytes === 0 ? '–' : bytes(total.bytes)),
+    show: ({ total }) => (total === null || total.bytes === 0 ? '–' : formatBytes(total.bytes)),
   },
   { title: 'Leader', value: ({ leader }) => leader },
 ]

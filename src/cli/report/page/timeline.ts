@@ -1,24 +1,20 @@
 /** The timeline: when each agent ran and waited, who led, when barriers were released. */
 
-import { choiceOf, fill, folded, h, section } from './dom.js'
-import { axisTime, milliseconds, moment, plain, seconds } from './format.js'
-import { slowHosts } from './hosts.js'
-import { hasShortStages, timeScale } from './scale.js'
-import { sortableTable } from './table.js'
+import { formatAxisTime, formatMilliseconds, formatMoment, formatSeconds, withoutZeros } from '../../shared/format.ts'
+import type { LeaderPeriod, Mark, ReportAgent, ReportData, ReportStage, Span } from '../types.ts'
+import { type Child, choiceOf, fill, folded, h, type Part, section } from './dom.ts'
+import { slowHosts } from './hosts.ts'
+import { hasShortStages, type Scale, timeScale } from './scale.ts'
+import { type Column, sortableTable } from './table.ts'
 
-/** @import { LeaderPeriod, Mark, ReportAgent, ReportData, ReportStage, Span } from '../types.ts' */
-/** @import { Scale } from './scale.js' */
-
-/** @type {Record<Mark['kind'], readonly [string, string]>} */
-const MARKS = {
+const MARKS: Record<Mark['kind'], readonly [string, string]> = {
   lost: ['✕', 'lost'],
   excluded: ['⊘', 'excluded'],
   failed: ['!', 'stage failed'],
   late: ['◷', 'late'],
 }
 
-/** @type {Record<Span['kind'], string>} */
-const SPANS = {
+const SPANS: Record<Span['kind'], string> = {
   work: 'running',
   wait: 'waiting at a barrier',
   silent: 'no result',
@@ -42,17 +38,15 @@ const RELEASE_MIN = 0.006
 /** Spans narrower than this share of the timeline are drawn as one. */
 const SPAN_MIN = 0.002
 
-export function timelineSection() {
+export function timelineSection(): Part<ReportData> {
   const picture = h('div', { class: 'timeline', role: 'img' })
   const more = h('button', { type: 'button', onclick: () => showAll() })
   const controls = h('div', { class: 'controls' })
   const events = h('ol', { class: 'events' })
   const legend = h('ul', { class: 'legend', 'aria-hidden': 'true' })
   const way = sortableTable('Run and wait times by agent', WAY_COLUMNS)
-  /** @type {boolean | null} */
-  let widened = null
-  /** @type {ReportData | null} */
-  let shown = null
+  let widened: boolean | null = null
+  let shown: ReportData | null = null
   let isWhole = false
   let width = 0
   const draw = () => {
@@ -83,16 +77,14 @@ export function timelineSection() {
   )
   return {
     element,
-    /** @param {ReportData} data */
-    update(data) {
+    update(data: ReportData) {
       if (shown === null) {
         const start = hasShortStages(data) ? 'widened' : 'true'
-        /** @type {[string, string][]} */
-        const choices = [
+        const choices: [string, string][] = [
           ['widened', 'Enlarge short stages'],
           ['true', 'To scale'],
         ]
-        const choose = (/** @type {string} */ choice) => {
+        const choose = (choice: string) => {
           widened = choice === 'widened'
           draw()
         }
@@ -103,15 +95,14 @@ export function timelineSection() {
       fill(legend, keysOf(data))
       fill(
         events,
-        data.events.map(({ at, weight, text }) => h('li', { class: weight }, h('b', {}, moment(at)), text)),
+        data.events.map(({ at, weight, text }) => h('li', { class: weight }, h('b', {}, formatMoment(at)), text)),
       )
       way.update(waysOf(data))
     },
   }
 }
 
-/** @param {ReportData} data */
-function mostTelling({ agents, leaders, stages }) {
+function mostTelling({ agents, leaders, stages }: ReportData): readonly ReportAgent[] {
   if (agents.length <= LANES_SHOWN) return agents
   const troubled = agents.filter(({ fate, marks }) => fate !== 'took_part' || marks.length > 0)
   const slowest = slowHosts(stages).slice(0, LANES_SHOWN / 3)
@@ -120,11 +111,8 @@ function mostTelling({ agents, leaders, stages }) {
   return agents.filter(({ name }) => names.has(name))
 }
 
-/**
- * The legend, limited to what the timeline contains.
- * @param {ReportData} data
- */
-function keysOf({ agents }) {
+/** The legend, limited to what the timeline contains. */
+function keysOf({ agents }: ReportData): HTMLElement[] {
   const spans = new Set(agents.flatMap(({ spans }) => spans.map(({ kind }) => kind)))
   const marks = new Set(agents.flatMap(({ marks }) => marks.map(({ kind }) => kind)))
   return [
@@ -134,21 +122,11 @@ function keysOf({ agents }) {
   ]
 }
 
-/**
- * @param {string} kind
- * @param {string} sign
- * @param {string} text
- */
-function key(kind, sign, text) {
+function key(kind: string, sign: string, text: string): HTMLElement {
   return h('li', {}, h('i', { class: `key ${kind}` }, sign), text)
 }
 
-/**
- * @param {HTMLElement} picture
- * @param {ReportData} data
- * @param {Scale} scale
- */
-function drawTimeline(picture, data, scale) {
+function drawTimeline(picture: HTMLElement, data: ReportData, scale: Scale): void {
   picture.setAttribute('aria-label', describe(data))
   const { stages, agents, leaders } = data
   picture.classList.toggle('dense', agents.length > DENSE)
@@ -191,21 +169,12 @@ function drawTimeline(picture, data, scale) {
   )
 }
 
-/**
- * Without enlarged stages, ticks are whole seconds, minutes or hours.
- * @param {number} tick
- * @param {Scale} scale
- */
-function tickText(tick, { isTrue }) {
-  return isTrue ? axisTime(tick) : plain(moment(tick))
+/** Without enlarged stages, ticks are whole seconds, minutes or hours. */
+function tickText(tick: number, { isTrue }: Scale): string {
+  return isTrue ? formatAxisTime(tick) : withoutZeros(formatMoment(tick))
 }
 
-/**
- * @param {string} name
- * @param {string} kind
- * @param {import('./dom.js').Child[]} content
- */
-function row(name, kind, content) {
+function row(name: string, kind: string, content: Child[]): HTMLElement {
   return h(
     'div',
     { class: `row ${kind}` },
@@ -216,50 +185,34 @@ function row(name, kind, content) {
 
 /**
  * Without room for its name, a stage has its number, or nothing.
- * @param {ReportStage} stage
- * @param {Scale} scale
- * @param {number} track width of the timeline, CSS pixels
+ * `track`: width of the timeline, CSS pixels.
  */
-function stageHead(stage, scale, track) {
+function stageHead(stage: ReportStage, scale: Scale, track: number): HTMLElement | null {
   const room = ((scale.position(stage.to) - scale.position(stage.from)) * track - 10) / LETTER
   const text = [stage.name, String(stage.sequence)].find(({ length }) => length <= room)
   if (text === undefined) return null
-  const title = `Stage ${stage.sequence} (${stage.name}): ${stage.outcome} after ${seconds(stage.to - stage.from)}`
+  const title = `Stage ${stage.sequence} (${stage.name}): ${stage.outcome} after ${formatSeconds(stage.to - stage.from)}`
   return h('span', { class: `stage-head ${stage.outcome}`, title, style: between(scale, stage.from, stage.to) }, text)
 }
 
-/**
- * @param {ReportData} data
- * @param {Scale} scale
- */
-function openHead({ open, seconds: until }, scale) {
+function openHead({ open, seconds: until }: ReportData, scale: Scale): HTMLElement | null {
   if (open === null) return null
   const title = `Stage ${open.sequence} (${open.name}): running`
   return h('span', { class: 'stage-head', title, style: between(scale, open.from, until) }, open.name)
 }
 
-/**
- * @param {LeaderPeriod} period
- * @param {ReportData} data
- * @param {Scale} scale
- */
-function leaderBar(period, data, scale) {
+function leaderBar(period: LeaderPeriod, data: ReportData, scale: Scale): HTMLElement {
   const { name, term, from, to, seen } = period
-  const title = `Leader ${name} (term ${term}) since ${moment(from)}${seen ? '' : ' or earlier'}`
+  const title = `Leader ${name} (term ${term}) since ${formatMoment(from)}${seen ? '' : ' or earlier'}`
   const style = between(scale, from, to ?? data.seconds)
   return h('span', { class: `leader-bar ${from > 0 ? 'changed' : ''}`, title, style }, h('span', {}, name))
 }
 
-/**
- * @param {ReportAgent} agent
- * @param {ReportData} data
- * @param {Scale} scale
- */
-function laneOf(agent, data, scale) {
+function laneOf(agent: ReportAgent, data: ReportData, scale: Scale): HTMLElement[] {
   const spans = joined(agent.spans, scale).map(({ kind, from, to, text }) =>
     h('i', {
       class: `span ${kind}`,
-      title: `${text} (${moment(from)} to ${moment(to)})`,
+      title: `${text} (${formatMoment(from)} to ${formatMoment(to)})`,
       style: between(scale, from, to),
     }),
   )
@@ -269,19 +222,14 @@ function laneOf(agent, data, scale) {
       h('i', { class: 'leads', title: `leader (term ${term})`, style: between(scale, from, to ?? data.seconds) }),
     )
   const marks = agent.marks.map(({ kind, at: when, text }) =>
-    h('i', { class: `mark ${kind}`, title: `${text} (${moment(when)})`, style: at(scale, when) }, MARKS[kind][0]),
+    h('i', { class: `mark ${kind}`, title: `${text} (${formatMoment(when)})`, style: at(scale, when) }, MARKS[kind][0]),
   )
   return [...spans, ...leads, ...marks]
 }
 
-/**
- * Joins spans of running and waiting that are too narrow to see, so that a thousand stages can be drawn.
- * @param {readonly Span[]} spans
- * @param {Scale} scale
- */
-function joined(spans, scale) {
-  /** @type {Span[]} */
-  const kept = []
+/** Joins spans of running and waiting that are too narrow to see, so that a thousand stages can be drawn. */
+function joined(spans: readonly Span[], scale: Scale): Span[] {
+  const kept: Span[] = []
   for (const span of spans) {
     const last = kept.at(-1)
     const isPlain = (span.kind === 'work' || span.kind === 'wait') && last?.kind === 'work'
@@ -292,62 +240,49 @@ function joined(spans, scale) {
   return kept
 }
 
-/**
- * @param {ReportStage} stage
- * @param {Scale} scale
- */
-function spreadOf({ from, to, startSpreadMs, name }, scale) {
+function spreadOf({ from, to, startSpreadMs, name }: ReportStage, scale: Scale): HTMLElement | null {
   if (startSpreadMs === null) return null
-  const text = milliseconds(startSpreadMs)
+  const text = formatMilliseconds(startSpreadMs)
   const title = `All agents started ${name} within ${text}`
   return h('span', { class: 'spread', title, style: between(scale, from, to) }, h('span', {}, text))
 }
 
-/**
- * @param {Scale} scale
- * @param {number} moment
- */
-function at(scale, moment) {
+function at(scale: Scale, moment: number): { left: string } {
   return { left: `${(scale.position(moment) * 100).toFixed(3)}%` }
 }
 
-/**
- * Keeps the first and the last text inside the timeline.
- * @param {number} position
- */
-function edge(position) {
+/** Keeps the first and the last text inside the timeline. */
+function edge(position: number): 'first' | 'last' | null {
   return position < 0.02 ? 'first' : position > 0.97 ? 'last' : null
 }
 
-/**
- * @param {Scale} scale
- * @param {number} from
- * @param {number} to
- */
-function between(scale, from, to) {
+function between(scale: Scale, from: number, to: number): { left: string; width: string } {
   const [left, right] = [scale.position(from), scale.position(to)]
   return { left: `${(left * 100).toFixed(3)}%`, width: `${(Math.max(0, right - left) * 100).toFixed(3)}%` }
 }
 
-/** @param {ReportData} data */
-function describe({ agents, stages, leaders, seconds: length }) {
+function describe({ agents, stages, leaders, seconds: length }: ReportData): string {
   const lost = agents.filter(({ fate }) => fate !== 'took_part').map(({ name, fateText }) => `${name}: ${fateText}`)
-  const led = leaders.map(({ name, from }) => `${name} from ${moment(from)}`).join(', ')
+  const led = leaders.map(({ name, from }) => `${name} from ${formatMoment(from)}`).join(', ')
   return [
-    `Timeline of ${agents.length} agents through ${stages.length} stages in ${seconds(length)}`,
+    `Timeline of ${agents.length} agents through ${stages.length} stages in ${formatSeconds(length)}`,
     `Leaders: ${led}`,
     ...lost,
     'The tables below contain the same information',
   ].join('. ')
 }
 
-/** @typedef {{ agent: string, sequence: number, stage: string, from: number, worked: number, waited: number, end: string }} Way */
+interface Way {
+  agent: string
+  sequence: number
+  stage: string
+  from: number
+  worked: number
+  waited: number
+  end: string
+}
 
-/**
- * @param {ReportData} data
- * @returns {Way[]}
- */
-function waysOf({ agents, stages }) {
+function waysOf({ agents, stages }: ReportData): Way[] {
   return agents.flatMap(({ name, spans }) =>
     stages.flatMap(({ sequence, name: stage }) => {
       const own = spans.filter((span) => span.sequence === sequence)
@@ -362,8 +297,7 @@ function waysOf({ agents, stages }) {
   )
 }
 
-/** @type {readonly import('./table.js').Column<Way>[]} */
-const WAY_COLUMNS = [
+const WAY_COLUMNS: readonly Column<Way>[] = [
   { title: 'Agent', value: ({ agent }) => agent },
   {
     title: 'Stage',
@@ -371,8 +305,8 @@ const WAY_COLUMNS = [
     value: ({ sequence }) => sequence,
     show: ({ sequence, stage }) => `${sequence} ${stage}`,
   },
-  { title: 'Started', value: ({ from }) => from, show: ({ from }) => moment(from) },
-  { title: 'Run time', value: ({ worked }) => worked, show: ({ worked }) => seconds(worked) },
-  { title: 'Barrier wait', value: ({ waited }) => waited, show: ({ waited }) => seconds(waited) },
+  { title: 'Started', value: ({ from }) => from, show: ({ from }) => formatMoment(from) },
+  { title: 'Run time', value: ({ worked }) => worked, show: ({ worked }) => formatSeconds(worked) },
+  { title: 'Barrier wait', value: ({ waited }) => waited, show: ({ waited }) => formatSeconds(waited) },
   { title: 'Result', value: ({ end }) => end, show: ({ end }) => (end === SPANS.work ? 'complete' : end) },
 ]

@@ -1,10 +1,9 @@
 /** The agents: how the plan ended for each, its host and versions, and what its target is stored on. */
 
-import { fill, h, section } from './dom.js'
-import { bytes, plural, someOf } from './format.js'
-import { sortableTable } from './table.js'
-
-/** @import { ReportAgent, ReportData, TargetStorage } from '../types.ts' */
+import { formatBytes, listed, plural } from '../../shared/format.ts'
+import type { ReportAgent, ReportData, TargetStorage } from '../types.ts'
+import { fill, h, type Part, section } from './dom.ts'
+import { type Column, sortableTable } from './table.ts'
 
 const FATES = {
   took_part: '✓ finished',
@@ -15,22 +14,20 @@ const FATES = {
   unknown: '? unknown',
 }
 
-export function agentsSection() {
+export function agentsSection(): Part<ReportData> {
   const lost = h('ul', { class: 'notes gone' })
   const table = sortableTable('Hosts and versions', COLUMNS)
   const storage = sortableTable('Storage', STORAGE_COLUMNS)
   const element = section('agents', 'Agents', lost, table.element, storage.element)
   return {
     element,
-    /** @param {ReportData} data */
-    update(data) {
+    update(data: ReportData) {
       const { agents, stages, leaders } = data
       storage.element.hidden = data.storage.length === 0
       storage.update(data.storage)
       const gone = agents.filter(({ fate }) => fate !== 'took_part')
       lost.hidden = gone.length === 0
-      /** @type {Map<string, string[]>} */
-      const alike = new Map()
+      const alike = new Map<string, string[]>()
       for (const agent of gone) {
         const text = farewell(agent, data)
         alike.set(text, [...(alike.get(text) ?? []), agent.name])
@@ -53,11 +50,7 @@ export function agentsSection() {
   }
 }
 
-/**
- * @param {ReportAgent} agent
- * @param {ReportData} data
- */
-function farewell({ fateText, delivered }, { stages }) {
+function farewell({ fateText, delivered }: ReportAgent, { stages }: ReportData): string {
   const done = stages
     .filter(({ sequence, outcome }) => delivered.includes(sequence) && outcome !== 'aborted')
     .map((stage) => stage.name)
@@ -65,18 +58,18 @@ function farewell({ fateText, delivered }, { stages }) {
   return `: ${fateText}. ${work}`
 }
 
-/**
- * "read, mixed and cleanup"
- * @param {readonly string[]} names
- */
-function listOf(names) {
+/** "read, mixed and cleanup" */
+function listOf(names: readonly string[]): string {
   return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
 }
 
-/** @typedef {{ readonly agent: ReportAgent, readonly stages: number, readonly led: string }} Row */
+interface Row {
+  readonly agent: ReportAgent
+  readonly stages: number
+  readonly led: string
+}
 
-/** @type {readonly import('./table.js').Column<Row>[]} */
-const COLUMNS = [
+const COLUMNS: readonly Column<Row>[] = [
   { title: 'Agent', value: ({ agent }) => agent.name },
   { title: 'Status', value: ({ agent }) => FATES[agent.fate] },
   {
@@ -93,22 +86,21 @@ const COLUMNS = [
   {
     title: 'Memory',
     value: ({ agent }) => agent.machine?.memoryBytes ?? 0,
-    show: ({ agent }) => (typeof agent.machine?.memoryBytes === 'number' ? bytes(agent.machine.memoryBytes) : '–'),
+    show: ({ agent }) =>
+      typeof agent.machine?.memoryBytes === 'number' ? formatBytes(agent.machine.memoryBytes) : '–',
   },
 ]
 
-/** @type {readonly import('./table.js').Column<TargetStorage>[]} */
-const STORAGE_COLUMNS = [
+const STORAGE_COLUMNS: readonly Column<TargetStorage>[] = [
   { title: 'Target', value: ({ uri }) => uri },
   { title: 'Device', value: ({ device }) => device || '–' },
   { title: 'File system', value: ({ fileSystem }) => fileSystem || '–' },
   { title: 'Mount point', value: ({ mountPoint }) => mountPoint || '–' },
   { title: 'Folder', value: ({ createdBy }) => (createdBy === null ? 'existed' : `created by stage ${createdBy}`) },
-  { title: 'Agents', value: ({ agents }) => agents.join(', '), show: ({ agents }) => someOf(agents) },
+  { title: 'Agents', value: ({ agents }) => agents.join(', '), show: ({ agents }) => listed(agents, 9) },
 ]
 
-/** @param {ReportAgent} agent */
-function processor({ machine }) {
+function processor({ machine }: ReportAgent): string {
   if (machine === null) return '–'
   const cores = plural(machine.cores, 'core')
   return machine.cpu === null ? cores : `${machine.cpu}, ${cores}`

@@ -1,10 +1,9 @@
 /** The live page: shows each new report, and adds the progress of the running stage to it. */
 
-import { nowSection } from './now.js'
-import { createPage } from './page.js'
-
-/** @import { RunNow } from '../now.ts' */
-/** @import { ReportData } from '../types.ts' */
+import type { RunNow } from '../now.ts'
+import type { ReportData } from '../types.ts'
+import { nowSection } from './now.ts'
+import { createPage } from './page.ts'
 
 /** The server sends something at least every 10 s. After this silence the page connects again. */
 const SILENCE_MAX_MS = 25_000
@@ -17,33 +16,22 @@ main?.firstElementChild?.after(now.element)
 const sections = [...(main?.children ?? [])].filter((element) => element !== now.element)
 show(sections, false)
 
-/** @type {ReportData | null} */
-let report = null
-/** @type {RunNow | null} */
-let latest = null
+let report: ReportData | null = null
+let latest: RunNow | null = null
 
-/**
- * @param {readonly Element[]} elements
- * @param {boolean} shown
- */
-function show(elements, shown) {
+function show(elements: readonly Element[], shown: boolean): void {
   for (const element of elements) element.toggleAttribute('hidden', !shown)
 }
 
-function render() {
+function render(): void {
   if (latest !== null) now.update(latest, report)
   if (report === null) return
   show(sections, true)
   page.render(withNow(report, latest))
 }
 
-/**
- * The latest report with the progress of the running stage.
- * @param {ReportData} data
- * @param {RunNow | null} state
- * @returns {ReportData}
- */
-function withNow(data, state) {
+/** The latest report with the progress of the running stage. */
+function withNow(data: ReportData, state: RunNow | null): ReportData {
   const plan = state?.plan ?? null
   if (plan === null || plan.plan !== data.plan || data.status !== 'running') return data
   const agents = data.agents.map((agent) => {
@@ -55,11 +43,10 @@ function withNow(data, state) {
   return { ...data, agents, series, seconds: Math.max(data.seconds, plan.seconds), open: plan.open }
 }
 
-function follow() {
+function follow(): void {
   const source = new EventSource('events')
   let heard = Date.now()
-  /** @param {(document: unknown) => void} take */
-  const listener = (take) => (/** @type {Event} */ event) => {
+  const listener = (take: (document: unknown) => void) => (event: Event) => {
     heard = Date.now()
     now.connected(true)
     if (event instanceof MessageEvent) take(JSON.parse(event.data))
@@ -68,13 +55,13 @@ function follow() {
   source.addEventListener(
     'report',
     listener((document) => {
-      report = /** @type {ReportData} */ (document)
+      report = document as ReportData
     }),
   )
   source.addEventListener(
     'now',
     listener((document) => {
-      latest = /** @type {RunNow} */ (document)
+      latest = document as RunNow
     }),
   )
   const again = () => {

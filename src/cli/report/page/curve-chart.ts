@@ -1,27 +1,33 @@
 /** Latency against the rate that was reached, with a line through the steps of each load curve. */
 
-import { fill, h, isolated } from './dom.js'
-import { latency, plain, rate } from './format.js'
-import { dashOf, lineName, swatch } from './theme.js'
+import { formatMicroseconds, formatRate, withoutZeros } from '../../shared/format.ts'
+import { fill, h, isolated, type Part } from './dom.ts'
+import { dashOf, lineName, swatch } from './theme.ts'
 
-/**
- * `text` names the step. A `strong` point is the knee.
- * @typedef {{ readonly x: number, readonly y: number, readonly text: string, readonly strong: boolean }} Point
- * @typedef {{ readonly label: string, readonly index: number, readonly points: readonly Point[] }} CurveLine
- */
+/** `text` names the step. A `strong` point is the knee. */
+export interface Point {
+  readonly x: number
+  readonly y: number
+  readonly text: string
+  readonly strong: boolean
+}
+
+export interface CurveLine {
+  readonly label: string
+  readonly index: number
+  readonly points: readonly Point[]
+}
 
 const HEIGHT = 300
 const MARGIN = { top: 24, right: 36, bottom: 40, left: 64 }
 /** Room for the text of a mark on the x axis, CSS pixels. */
 const TICK_WIDTH = 90
 
-/** @param {string} label */
-export function curveChart(label) {
+export function curveChart(label: string): Part<readonly CurveLine[]> {
   const plot = h('div', { class: 'plot' })
   const legend = h('div', { class: 'legend lines' })
   const element = h('div', { class: 'frame curve', role: 'img', 'aria-label': label }, plot, legend)
-  /** @type {readonly CurveLine[]} */
-  let lines = []
+  let lines: readonly CurveLine[] = []
   const draw = () => fill(plot, picture(lines, Math.max(280, plot.clientWidth || 600)))
   let width = 0
   new ResizeObserver(() => {
@@ -31,8 +37,7 @@ export function curveChart(label) {
   }).observe(plot)
   return {
     element,
-    /** @param {readonly CurveLine[]} fresh */
-    update(fresh) {
+    update(fresh: readonly CurveLine[]) {
       lines = fresh
       draw()
       fill(
@@ -43,39 +48,30 @@ export function curveChart(label) {
   }
 }
 
-/**
- * @param {readonly CurveLine[]} lines
- * @param {number} width
- */
-function picture(lines, width) {
+function picture(lines: readonly CurveLine[], width: number): SVGElement {
   const points = lines.flatMap((line) => line.points)
   const xMax = Math.max(1e-9, ...points.map(({ x }) => x)) * 1.04
   const decades = [Math.min(...points.map(({ y }) => y)), Math.max(...points.map(({ y }) => y))].map(Math.log10)
   const [low, high] = [Math.floor((decades[0] ?? 0) - 0.01), Math.ceil((decades[1] ?? 1) + 0.01)]
   const inner = { width: width - MARGIN.left - MARGIN.right, height: HEIGHT - MARGIN.top - MARGIN.bottom }
-  /** @param {number} x */
-  const left = (x) => MARGIN.left + (inner.width * x) / xMax
-  /** @param {number} y */
-  const top = (y) => MARGIN.top + inner.height * (1 - (Math.log10(y) - low) / (high - low))
+  const left = (x: number) => MARGIN.left + (inner.width * x) / xMax
+  const top = (y: number) => MARGIN.top + inner.height * (1 - (Math.log10(y) - low) / (high - low))
   const powers = Array.from({ length: high - low + 1 }, (_, at) => 10 ** (low + at))
   const floor = MARGIN.top + inner.height
   return svg(
     'svg',
     { width, height: HEIGHT, 'aria-hidden': 'true' },
     ...powers.map((y) => svg('path', { class: 'grid', d: `M${MARGIN.left} ${top(y)}h${inner.width}` })),
-    ...powers.map((y) => text(plain(latency(y)), MARGIN.left - 8, top(y) + 4, 'end')),
-    ...marksTo(xMax, inner.width / TICK_WIDTH).map((x) => text(plain(rate(x)), left(x), floor + 18, 'middle')),
+    ...powers.map((y) => text(withoutZeros(formatMicroseconds(y)), MARGIN.left - 8, top(y) + 4, 'end')),
+    ...marksTo(xMax, inner.width / TICK_WIDTH).map((x) =>
+      text(withoutZeros(formatRate(x)), left(x), floor + 18, 'middle'),
+    ),
     text('operations per second', MARGIN.left + inner.width / 2, HEIGHT - 4, 'middle'),
     ...lines.flatMap((line) => drawn(line, left, top)),
   )
 }
 
-/**
- * @param {CurveLine} line
- * @param {(x: number) => number} left
- * @param {(y: number) => number} top
- */
-function drawn({ points, index }, left, top) {
+function drawn({ points, index }: CurveLine, left: (x: number) => number, top: (y: number) => number): SVGElement[] {
   const way = points.map(({ x, y }, at) => `${at === 0 ? 'M' : 'L'}${left(x).toFixed(1)} ${top(y).toFixed(1)}`)
   const path = svg('path', { class: 'line', d: way.join(''), 'stroke-dasharray': dashOf(index).join(' ') })
   path.style.setProperty('stroke', `var(--${lineName(index)})`)
@@ -91,37 +87,21 @@ function drawn({ points, index }, left, top) {
   ]
 }
 
-/**
- * Round numbers from 0 to `max`, at most `most` steps.
- * @param {number} max
- * @param {number} most
- */
-function marksTo(max, most) {
+/** Round numbers from 0 to `max`, at most `most` steps. */
+function marksTo(max: number, most: number): number[] {
   const least = max / Math.max(1, most)
   const power = 10 ** Math.floor(Math.log10(least))
   const step = ([1, 2, 5, 10].find((one) => one * power >= least) ?? 10) * power
   return Array.from({ length: Math.floor(max / step) + 1 }, (_, at) => at * step)
 }
 
-/**
- * @param {string} content
- * @param {number} x
- * @param {number} y
- * @param {'middle' | 'end'} anchor
- */
-function text(content, x, y, anchor) {
+function text(content: string, x: number, y: number, anchor: 'middle' | 'end'): SVGElement {
   const element = svg('text', { x, y, 'text-anchor': anchor })
   element.textContent = isolated(content)
   return element
 }
 
-/**
- * @param {string} tag
- * @param {Record<string, string | number>} attributes
- * @param {...Element} children
- * @returns {SVGElement}
- */
-function svg(tag, attributes, ...children) {
+function svg(tag: string, attributes: Record<string, string | number>, ...children: Element[]): SVGElement {
   const element = document.createElementNS('http://www.w3.org/2000/svg', tag)
   for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, String(value))
   element.append(...children)

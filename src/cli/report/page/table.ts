@@ -1,27 +1,22 @@
 /** Tables that can be sorted by clicking on a column, and saved as CSV. */
 
-import { fill, h, onUnfold } from './dom.js'
-import { count } from './format.js'
-import { csvOf, download, fileName } from './share.js'
-
-/**
- * @typedef {import('./dom.js').Child} Child
- */
+import { formatCount } from '../../shared/format.ts'
+import { type Child, fill, h, onUnfold } from './dom.ts'
+import { csvOf, download, fileName } from './share.ts'
 
 /**
  * `value` is used for sorting, and shown unless there is a `show`. CSV files have the value, with `unit` in the head of its
  * column, or `text`.
- * @template R
- * @typedef {{
- *   readonly title: string
- *   readonly value: (row: R) => string | number | null
- *   readonly show?: (row: R) => Child | Child[]
- *   readonly text?: (row: R) => string
- *   readonly unit?: string
- *   readonly hint?: string
- *   readonly left?: boolean
- * }} Column
  */
+export interface Column<R> {
+  readonly title: string
+  readonly value: (row: R) => string | number | null
+  readonly show?: (row: R) => Child | Child[]
+  readonly text?: (row: R) => string
+  readonly unit?: string
+  readonly hint?: string
+  readonly left?: boolean
+}
 
 /** Texts with more characters than this are wrapped. */
 const LONG = 30
@@ -32,16 +27,13 @@ const ROWS_TALL = 40
 
 /**
  * A sortable table that keeps its order when rows change. Columns of numbers are aligned to the right unless `left` is set.
- * @template R
- * @param {string} caption
- * @param {readonly Column<R>[]} columns
- * @returns {{ readonly element: HTMLElement, update(rows: readonly R[]): void }}
  */
-export function sortableTable(caption, columns) {
-  /** @type {{ at: number, down: boolean } | null} */
-  let order = null
-  /** @type {readonly R[]} */
-  let rows = []
+export function sortableTable<R>(
+  caption: string,
+  columns: readonly Column<R>[],
+): { readonly element: HTMLElement; update(rows: readonly R[]): void } {
+  let order: { at: number; down: boolean } | null = null
+  let rows: readonly R[] = []
   const body = h('tbody')
   const more = h('p', { class: 'muted', hidden: true })
   const heads = columns.map((column, at) =>
@@ -67,10 +59,9 @@ export function sortableTable(caption, columns) {
     )
     element.classList.toggle('tall', shown.length > ROWS_TALL)
     more.hidden = shown.length === rows.length
-    more.textContent = `${count(rows.length - shown.length)} more rows are in the CSV file.`
+    more.textContent = `${formatCount(rows.length - shown.length)} more rows are in the CSV file.`
   }
-  /** @param {number} at */
-  const sortBy = (at) => {
+  const sortBy = (at: number) => {
     // Numbers start with the highest.
     const first = isNumeric(columns[at], rows)
     order = order?.at === at ? { at, down: !order.down } : { at, down: first }
@@ -99,33 +90,22 @@ export function sortableTable(caption, columns) {
   }
 }
 
-/**
- * @template R
- * @param {Column<R> | undefined} column
- * @param {readonly R[]} rows
- */
-function isNumeric(column, rows) {
+function isNumeric<R>(column: Column<R> | undefined, rows: readonly R[]): boolean {
   return rows.length > 0 && rows.every((row) => typeof (column?.value(row) ?? 0) === 'number')
 }
 
-/**
- * @template R
- * @param {readonly R[]} rows
- * @param {{ at: number, down: boolean } | null} order
- * @param {readonly Column<R>[]} columns
- */
-function sorted(rows, order, columns) {
+function sorted<R>(
+  rows: readonly R[],
+  order: { at: number; down: boolean } | null,
+  columns: readonly Column<R>[],
+): readonly R[] {
   const column = columns[order?.at ?? -1]
   if (order === null || column === undefined) return rows
   return [...rows].sort((a, b) => compare(column.value(a), column.value(b)) * (order.down ? -1 : 1))
 }
 
-/**
- * "agent-2" before "agent-10".
- * @param {string | number | null} a
- * @param {string | number | null} b
- */
-export function compare(a, b) {
+/** "agent-2" before "agent-10". */
+export function compare(a: string | number | null, b: string | number | null): number {
   if (a === null || b === null) return Number(a !== null) - Number(b !== null)
   if (typeof a === 'number' && typeof b === 'number') return a - b
   return COLLATOR.compare(String(a), String(b))
@@ -133,13 +113,7 @@ export function compare(a, b) {
 
 const COLLATOR = new Intl.Collator('en', { numeric: true })
 
-/**
- * @template R
- * @param {R} row
- * @param {readonly Column<R>[]} columns
- * @param {readonly boolean[]} numeric
- */
-function rowOf(row, columns, numeric) {
+function rowOf<R>(row: R, columns: readonly Column<R>[], numeric: readonly boolean[]): HTMLElement {
   return h(
     'tr',
     {},

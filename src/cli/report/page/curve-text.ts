@@ -1,21 +1,17 @@
 /** What a load curve shows, in a sentence. */
 
-import { latency, rate } from './format.js'
+import { formatMicroseconds, formatRate } from '../../shared/format.ts'
+import type { CurvePoint, CurveReport } from '../types.ts'
 
-/** @import { CurvePoint, CurveReport } from '../types.ts' */
-
-/**
- * Where the storage is used best, and why the curve ends.
- * @param {CurveReport} curve
- */
-export function meaningOf({ points, setting, knee, ended }) {
+/** Where the storage is used best, and why the curve ends. */
+export function meaningOf({ points, setting, knee, ended }: CurveReport): string {
   const best = points.find(({ sequence }) => sequence === knee)
   const sentences = []
   if (best !== undefined) {
-    const reached = `${rate(best.opsPerSecond)} operations per second, p99 ${latency(best.p99Us)}`
+    const reached = `${formatRate(best.opsPerSecond)} operations per second, p99 ${formatMicroseconds(best.p99Us)}`
     sentences.push(`Knee at ${setting} ${best.value}: ${reached}. More load mostly raises the latency.`)
   } else {
-    const rateOf = (/** @type {CurvePoint} */ point) => point.opsPerSecond / Math.max(1, point.agents)
+    const rateOf = (point: CurvePoint) => point.opsPerSecond / Math.max(1, point.agents)
     const fastest = points.reduce((one, other) => (rateOf(other) > rateOf(one) ? other : one))
     const last = points.at(-1) ?? fastest
     const isHighest = rateOf(last) >= rateOf(fastest)

@@ -1,16 +1,14 @@
 /** The results as text, for a chat, an issue or a document. Pure. */
 
-import { linesOf } from './answers.js'
-import { bandwidth, count, latency, rate, share } from './format.js'
-
-/** @import { ReportData, ReportStage, StageTotal } from '../types.ts' */
+import { formatCount, formatMicroseconds, formatRate, formatShare, formatThroughput } from '../../shared/format.ts'
+import type { ReportData, ReportStage, StageTotal } from '../types.ts'
+import { linesOf } from './answers.ts'
 
 export const HEADS = ['Stage', 'IOPS', 'Throughput', 'p50', 'p99', 'Errors', 'Hosts']
 /** Longer lists of warnings end with their number. */
 const WARNINGS_MAX = 10
 
-/** @param {ReportData} data */
-export function markdownOf(data) {
+export function markdownOf(data: ReportData): string {
   const { run, plan, status, origin, madeBy, hash, tested, stages, warnings, agents } = data
   const date = new Date(origin).toISOString().slice(0, 16).replace('T', ' ')
   const versions = new Set(agents.flatMap(({ machine }) => machine?.version ?? []))
@@ -34,8 +32,7 @@ export function markdownOf(data) {
   ].join('\n')
 }
 
-/** @param {ReportStage} stage */
-function rowsOf({ name, total, ops, counted, partial, members, absent }) {
+function rowsOf({ name, total, ops, counted, partial, members, absent }: ReportStage): string[][] {
   if (total === null) return []
   const hosts = `${counted.length + partial.length} of ${members.length + absent.length}`
   const [only, ...others] = ops
@@ -46,24 +43,26 @@ function rowsOf({ name, total, ops, counted, partial, members, absent }) {
   ]
 }
 
-/**
- * The cells below `HEADS`, without the first and the last.
- * @param {StageTotal} figures
- */
-export function figuresOf({ opsPerSecond, mibPerSecond, bytes, p50Us, p99Us, count: done, errors }) {
+/** The cells below `HEADS`, without the first and the last. */
+export function figuresOf({
+  opsPerSecond,
+  mibPerSecond,
+  bytes,
+  p50Us,
+  p99Us,
+  count: done,
+  errors,
+}: StageTotal): string[] {
   return [
-    rate(opsPerSecond),
-    bytes === 0 ? '–' : bandwidth(mibPerSecond),
-    done === 0 ? '–' : latency(p50Us),
-    done === 0 ? '–' : latency(p99Us),
-    errors === 0 ? '0' : `${count(errors)} (${share(errors / (done + errors))})`,
+    formatRate(opsPerSecond),
+    bytes === 0 ? '–' : formatThroughput(mibPerSecond),
+    done === 0 ? '–' : formatMicroseconds(p50Us),
+    done === 0 ? '–' : formatMicroseconds(p99Us),
+    errors === 0 ? '0' : `${formatCount(errors)} (${formatShare(errors / (done + errors))})`,
   ]
 }
 
-/**
- * Names must not end a cell, or become markup.
- * @param {string} text
- */
-function escaped(text) {
+/** Names must not end a cell, or become markup. */
+function escaped(text: string): string {
   return text.replace(/[\\`*_[\]<>|]/g, '\\$&').replace(/\s+/g, ' ')
 }

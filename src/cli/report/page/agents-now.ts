@@ -1,20 +1,18 @@
 /** The agents and peers of the live page. If there are many, it shows those that need attention. */
 
-import { fill, h } from './dom.js'
-import { bandwidth, count, latency, rate, signed } from './format.js'
-import { NOISE, NOTABLE } from './hosts.js'
+import { formatChange, formatCount, formatMicroseconds, formatRate, formatThroughput } from '../../shared/format.ts'
+import type { PeerNow, RunNow } from '../now.ts'
+import type { OpenAgent } from '../types.ts'
+import { fill, h } from './dom.ts'
+import { NOISE, NOTABLE } from './hosts.ts'
 
-/** @import { PeerNow, RunNow } from '../now.ts' */
-/** @import { OpenAgent } from '../types.ts' */
-
-/** @typedef {OpenAgent & { readonly difference: number }} Compared */
+type Compared = OpenAgent & { readonly difference: number }
 
 const SHOWN = 16
 /** Fewer agents are easy to compare, and their median varies too much from second to second. */
 const COMPARED_MIN = 9
 
-/** @type {Record<OpenAgent['state'], readonly [sign: string, text: string]>} */
-const STATES = {
+const STATES: Record<OpenAgent['state'], readonly [sign: string, text: string]> = {
   working: ['▶', 'running'],
   ready: ['✓', 'done, waiting'],
   failed: ['!', 'stage failed'],
@@ -22,20 +20,21 @@ const STATES = {
   excluded: ['⊘', 'excluded'],
 }
 
-export function agentsNow() {
+export function agentsNow(): {
+  elements: HTMLElement[]
+  update(now: RunNow, hasEnded: boolean): void
+} {
   const counts = h('p', { class: 'agent-counts', hidden: true })
   const agents = h('ul', { class: 'agents-now', 'aria-label': 'Agents' })
   const peers = h('ul', { class: 'peers', 'aria-label': 'Peers of the run' })
   const more = h('button', { type: 'button', class: 'all-agents', hidden: true, onclick: () => toggle() })
-  /** @type {RunNow | null} */
-  let shown = null
+  let shown: RunNow | null = null
   let isWhole = false
   const toggle = () => {
     isWhole = !isWhole
     if (shown !== null) draw(shown)
   }
-  /** @param {RunNow} now */
-  const draw = (now) => {
+  const draw = (now: RunNow) => {
     const all = compared(now.plan?.open.agents ?? [], now.plan?.open.type ?? '')
     counts.hidden = all.length <= SHOWN
     counts.textContent = countsOf(all)
@@ -46,15 +45,11 @@ export function agentsNow() {
     )
     const most = Math.max(all.length, now.peers.length)
     more.hidden = most <= SHOWN || peers.hidden
-    more.textContent = isWhole ? 'Show fewer' : `Show all ${count(most)}`
+    more.textContent = isWhole ? 'Show fewer' : `Show all ${formatCount(most)}`
   }
   return {
     elements: [counts, agents, peers, more],
-    /**
-     * @param {RunNow} now
-     * @param {boolean} hasEnded
-     */
-    update(now, hasEnded) {
+    update(now: RunNow, hasEnded: boolean) {
       shown = now
       // Peers of `run` end with their plan.
       peers.hidden = hasEnded && now.peers.every(({ name, connected }) => name === now.node || !connected)
@@ -65,13 +60,10 @@ export function agentsNow() {
 
 /**
  * Adds how far each running agent is below the median, as a negative share of it.
- * @param {readonly OpenAgent[]} agents
- * @param {string} type of the stage; in a checkpoint some agents get more work than others
- * @returns {Compared[]}
+ * `type`: of the stage; in a checkpoint some agents get more work than others.
  */
-function compared(agents, type) {
-  const rateOf = (/** @type {OpenAgent} */ { state, progress }) =>
-    state === 'working' ? progress?.opsPerSecond : undefined
+function compared(agents: readonly OpenAgent[], type: string): Compared[] {
+  const rateOf = ({ state, progress }: OpenAgent) => (state === 'working' ? progress?.opsPerSecond : undefined)
   const rates = agents.flatMap((agent) => rateOf(agent) ?? []).sort((a, b) => a - b)
   const median = rates.length < COMPARED_MIN || type === 'checkpoint' ? 0 : (rates[Math.floor(rates.length / 2)] ?? 0)
   return agents.map((agent) => {
@@ -80,51 +72,44 @@ function compared(agents, type) {
   })
 }
 
-/** @param {Compared} agent */
-function isSlow({ difference }) {
+function isSlow({ difference }: Compared): boolean {
   return difference <= -NOTABLE
 }
 
-/** @param {readonly Compared[]} agents */
-function countsOf(agents) {
+function countsOf(agents: readonly Compared[]): string {
   const slow = agents.filter(isSlow).length
   const parts = Object.entries(STATES).flatMap(([key, [, text]]) => {
     const number = agents.filter(({ state }) => state === key).length
     return number === 0
       ? []
-      : `${count(number)} ${text}${key === 'working' && slow > 0 ? ` (${count(slow)} slow)` : ''}`
+      : `${formatCount(number)} ${text}${key === 'working' && slow > 0 ? ` (${formatCount(slow)} slow)` : ''}`
   })
   return parts.join(' · ')
 }
 
-/**
- * The slowest first. Lost agents get only a few rows, so that they don't hide those that everybody waits for.
- * @param {readonly Compared[]} agents
- */
-function notableAgents(agents) {
+/** The slowest first. Lost agents get only a few rows, so that they don't hide those that everybody waits for. */
+function notableAgents(agents: readonly Compared[]): readonly Compared[] {
   if (agents.length <= SHOWN) return agents
-  const inState = (/** @type {string} */ wanted) => agents.filter(({ state }) => state === wanted)
+  const inState = (wanted: string) => agents.filter(({ state }) => state === wanted)
   const slow = agents.filter(isSlow).sort((a, b) => a.difference - b.difference)
   const out = ['failed', 'dead', 'excluded'].flatMap(inState).slice(0, SHOWN / 4)
   return [...new Set([...slow.slice(0, SHOWN - out.length), ...out, ...inState('working'), ...agents])].slice(0, SHOWN)
 }
 
-/** @param {RunNow} now */
-function notablePeers({ peers, leader, node }) {
+function notablePeers({ peers, leader, node }: RunNow): readonly PeerNow[] {
   if (peers.length <= SHOWN) return peers
   const named = peers.filter(({ name }) => name === leader || name === node)
   return [...new Set([...named, ...peers.filter(({ connected }) => !connected)])].slice(0, SHOWN / 2)
 }
 
-/** @param {Compared} agent */
-function agentRow(agent) {
+function agentRow(agent: Compared): HTMLElement {
   const { name, state, progress, difference } = agent
-  const [sign, text] = isSlow(agent) ? ['▼', `slow, ${signed(difference)}`] : STATES[state]
+  const [sign, text] = isSlow(agent) ? ['▼', `slow, ${formatChange(difference)}`] : STATES[state]
   const done = state === 'ready' ? 1 : (progress?.done ?? null)
   const figures =
     progress === null
       ? ''
-      : `${rate(progress.opsPerSecond)} IOPS · ${bandwidth(progress.mibPerSecond)} · p99 ${latency(progress.p99Us)}`
+      : `${formatRate(progress.opsPerSecond)} IOPS · ${formatThroughput(progress.mibPerSecond)} · p99 ${formatMicroseconds(progress.p99Us)}`
   return h(
     'li',
     { class: `agent-now ${state}${isSlow(agent) ? ' slow' : ''}` },
@@ -139,11 +124,7 @@ function agentRow(agent) {
   )
 }
 
-/**
- * @param {PeerNow} peer
- * @param {RunNow} now
- */
-function peerChip({ name, runtime, connected }, { leader, node }) {
+function peerChip({ name, runtime, connected }: PeerNow, { leader, node }: RunNow): HTMLElement {
   const notes = [leader === name ? 'leader' : '', node === name ? 'this node' : '', connected ? '' : 'not connected']
   const text = notes.filter((note) => note !== '').join(', ')
   return h(
