@@ -31,3 +31,22 @@ it.skipIf(library === null || !isPrivileged())('real-time priority ends with the
   library?.urgency(0)
   expect([waiting, first, policy()]).toEqual([1, 0, 0])
 })
+
+/** Raising the limit needs CAP_SYS_RESOURCE, which containers often lack: then root is dropped while the thread has priority. */
+it.skipIf(library === null || process.getuid?.() !== 0 || !isPrivileged())(
+  'a user who is not root gives it back too',
+  () => {
+    const module = new URL(`../../src/io/native/linux-${process.arch}.node`, import.meta.url).pathname
+    const script = `
+    const library = require(${JSON.stringify(module)})
+    const policy = () => fs.readFileSync('/proc/thread-self/stat', 'utf8').split(') ')[1].split(' ')[38]
+    library.urgency(2)
+    process.setuid(65534)
+    const waiting = policy()
+    library.urgency(1)
+    const first = policy()
+    library.urgency(0)
+    console.log(waiting, first, policy())`
+    expect(execFileSync(process.execPath, ['-e', script], { encoding: 'utf8' })).toBe('1 0 0\n')
+  },
+)

@@ -3,7 +3,7 @@
 import { type Collection, laneTag } from '../shared/collections.ts'
 import { patternsOf } from '../shared/glob.ts'
 import { type SelectionRule, seatAmong } from '../shared/shares.ts'
-import type { ExecuteWork, OpName, WorkloadOp } from '../shared/types.ts'
+import type { DataSpec, ExecuteWork, OpName, WorkloadOp } from '../shared/types.ts'
 import type { Operation, Purpose } from '../stores/operation.ts'
 import type { ObjectRef, Store } from '../stores/types.ts'
 import { LeastConnections } from './balance.ts'
@@ -47,6 +47,7 @@ export class Action implements LaneAction {
   readonly #lane: LaneContext
   readonly #sizes: SizeDrawer | null
   readonly #verifies: boolean
+  readonly #forms: readonly DataSpec[]
   /** Whether all operations do the same with different objects. */
   readonly #isEven: boolean
   readonly #balance: LeastConnections | null
@@ -68,6 +69,7 @@ export class Action implements LaneAction {
     const isBalanced = work.endpointStrategy === 'least_connections' && spec.uris.length > 1 && spec.op !== 'copy'
     this.#balance = isBalanced ? new LeastConnections(lane) : null
     this.#verifies = work.verify && spec.op === 'get'
+    this.#forms = lane.job.forms?.[position] ?? [spec.data]
     this.#isEven = this.gate === null && !isBalanced && (spec.size === null || spec.size.kind === 'fixed')
   }
 
@@ -90,7 +92,8 @@ export class Action implements LaneAction {
     op.range = this.#range
     if (this.#range > 0) op.pick = this.#lane.random.fraction()
     op.verifies = this.#verifies
-    op.data = this.#verifies ? (ref.collection?.data ?? this.#spec.data) : this.#spec.data
+    if (this.#verifies) op.forms = ref.collection !== null && ref.size >= 0 ? [ref.collection.data] : this.#forms
+    op.data = this.#verifies ? (op.forms[0] ?? null) : this.#spec.data
     op.partBytes = this.#spec.partBytes
     op.syncs = this.#spec.syncs === true
     return true

@@ -66,7 +66,16 @@ export const HEAD = {
   /** If the last operation ended long after the stage's time: how long it took, ms, and its position in OPS. */
   LATE_MS: 19,
   LATE_OP: 20,
-  LENGTH: 21,
+  /** When the operation in progress began (0: there is none), and its position in OPS (-1: in a prepare or cleanup). */
+  BUSY_SINCE: 21,
+  BUSY_OP: 22,
+  /** Measured reads whose data was compared and right, and their bytes. */
+  VERIFIED: 23,
+  VERIFIED_BYTES: 24,
+  /** From here on, for each of OPS: successes, then failures. Both include the warm-up. */
+  SUCCEEDED: 25,
+  FAILED: 25 + OPS.length,
+  LENGTH: 25 + 2 * OPS.length,
 } as const
 
 /** Positions in a slot of `sums`. */
@@ -140,6 +149,7 @@ export class Recorder {
 
   success(op: number, bytes: number, ns: number): void {
     const { sums, fine, coarse } = this.#board
+    this.add(HEAD.SUCCEEDED + op, 1)
     const slot = this.#slot(op * BUCKETS + bucketOf(bytes))
     const index = histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS))
     const counter = slot * HISTOGRAM_LENGTH + index
@@ -169,6 +179,7 @@ export class Recorder {
     const firstStep = Math.min(op, GROUP_META) * COARSE_LENGTH
     const mask = latencies.length - 1
     let sum = 0
+    this.add(HEAD.SUCCEEDED + op, count)
     for (let i = from; i < from + count; i++) {
       const ns = latencies[i & mask] as number
       const index = histogramIndex(ns)
@@ -183,6 +194,7 @@ export class Recorder {
   /** Counts an operation of the warm-up. */
   warm(op: number, bytes: number, ns: number): void {
     const { warm, coarse } = this.#board
+    this.add(HEAD.SUCCEEDED + op, 1)
     const group = Math.min(op, GROUP_META)
     const step = group * COARSE_LENGTH + (histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS)) >> 3)
     coarse[step] = (coarse[step] as number) + 1
@@ -204,6 +216,17 @@ export class Recorder {
   failure(op: number, bytes: number): void {
     const at = this.#slot(op * BUCKETS + bucketOf(bytes)) * SUM.LENGTH + SUM.ERRORS
     this.#board.sums[at] = (this.#board.sums[at] as number) + 1
+  }
+
+  /** Notes the operation in progress. `since`: by the engine's clock, ms; 0 if there is none. */
+  begin(op: number, since: number): void {
+    this.set(HEAD.BUSY_OP, op)
+    this.set(HEAD.BUSY_SINCE, since)
+  }
+
+  verified(reads: number, bytes: number): void {
+    this.add(HEAD.VERIFIED, reads)
+    this.add(HEAD.VERIFIED_BYTES, bytes)
   }
 
   add(position: number, amount: number): void {

@@ -175,8 +175,10 @@ export class ExecuteLane implements Script {
     this.#lastEnd = endedAt
     const got = range > 0 ? Math.min(range, ref.size) : ref.size
     const bytes = action.op === GET ? got : action.op === PUT ? size : 0
-    if (begunAt >= this.#measuredFrom) recorder.successes(action.op, bytes, ended)
-    else {
+    if (begunAt >= this.#measuredFrom) {
+      recorder.successes(action.op, bytes, ended)
+      if (op.verifies) recorder.verified(ended.count, ended.count * bytes)
+    } else {
       recorder.warmSeries(action.op, bytes, ended)
       this.#delayMeasuring(op)
     }
@@ -218,6 +220,7 @@ export class ExecuteLane implements Script {
       const bytes = action.op === GET || action.op === PUT ? op.answer : 0
       if (begunAt >= this.#measuredFrom) {
         recorder.success(action.op, bytes, (endedAt - from) * 1e6)
+        if (op.verifies) recorder.verified(1, bytes)
         endpoints?.success(op.at, bytes, endedAt - from)
         firstBytes?.add(op)
       } else {

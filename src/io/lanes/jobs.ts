@@ -4,6 +4,7 @@ import type { Share } from '../shared/shares.ts'
 import type {
   CleanupWork,
   Containment,
+  DataSpec,
   EndpointTotals,
   ExecuteWork,
   FirstByte,
@@ -134,6 +135,8 @@ export interface Job {
   /** Int32 counters from which lanes take the next objects: [op] in a workload, else [0]. [1]: subtrees of a cleanup. */
   readonly cursors: SharedArrayBuffer
   readonly sources: readonly Source[]
+  /** For each op: the contents that its objects may have, if the plan hasn't prepared them or has replaced them. */
+  readonly forms?: readonly (readonly DataSpec[])[]
   readonly listings: readonly Listing[]
   /** Null if the stage repeats no log. */
   readonly replay: ReplayPart | null

@@ -153,6 +153,7 @@ export function recordFailure(
 ): void {
   // The stage was stopped; the storage didn't fail.
   if (codeOf(error) === 'CANCELLED') return
+  lane.recorder.add(HEAD.FAILED + failed.op, 1)
   if (failed.measured) lane.recorder.failure(failed.op, Math.max(0, failed.bytes))
   else lane.recorder.add(HEAD.WARM_ERRORS, 1)
   if (isMissing(error)) lane.recorder.add(HEAD.MISSING, 1)

@@ -1,6 +1,7 @@
 /** Chooses objects for the ops that only object storage has. */
 
 import { laneTag } from '../shared/collections.ts'
+import { contentKey, copySuffix } from '../shared/content-key.ts'
 import { patternsOf } from '../shared/glob.ts'
 import type { WorkloadOp } from '../shared/types.ts'
 import type { Operation } from '../stores/operation.ts'
@@ -33,7 +34,8 @@ function copies(spec: WorkloadOp, chooser: Chooser, lane: LaneContext, laneNumbe
     if (from === null) return null
     const to =
       places.find(({ store: { base } }) => from.base.startsWith(base) || base.startsWith(from.base)) ?? places[0]
-    op.copy = to === undefined ? null : { store: to.store, name: to.prefix + tag + made++ }
+    const suffix = copySuffix(contentKey(from.base + op.ref.dir, op.ref.file))
+    op.copy = to === undefined ? null : { store: to.store, name: to.prefix + tag + made++ + suffix }
     return from
   }
 }

@@ -156,6 +156,7 @@ export class ReplayAction implements LaneAction {
     if (this.name === 'get' && script.isScripted && script.bytesOf(op) >= op.size) {
       op.ref.size = script.bytesOf(op)
       op.verifies = this.#work.verify
+      op.forms = [this.#data]
     } else if (this.name === 'get') {
       op.range = script.bytesOf(op)
       op.pick = script.pick()

@@ -9,6 +9,7 @@ import { HALT, MARK_TIME, RESULT, ROW } from '../system/rows.ts'
 import { CONTROL } from './board.ts'
 import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
 import { errorOf } from './row-errors.ts'
+import { Comparison, tooLong } from './verify.ts'
 
 /** How often a lane looks whether it may continue, ms. */
 const LOOK_MS = 1
@@ -48,12 +49,15 @@ export async function runRequests(lane: LaneContext, script: Script, queue: RowQ
       op.error = undefined
       op.endedAt = op.begunAt
       op.firstByteAt = 0
-      const check = op.verifies ? new Comparison(op, lane) : null
+      const check = op.verifies ? new Comparison(op, lane.pools) : null
+      lane.recorder.begin(op.action?.op ?? -1, performance.now() + lane.timing.toEngineClock)
       try {
         op.answer = await (store === null ? performRow(op, queue) : request(op, store, lane, check?.verify ?? null))
+        if (check !== null && op.ref.size >= 0 && op.answer > op.ref.size) throw tooLong(op.answer, op.ref.size)
       } catch (error) {
         op.error = error
       }
+      lane.recorder.begin(-1, 0)
       if (store !== null) op.endedAt = performance.now() - (check?.ms ?? 0)
       const again = script.end(op)
       if (again === 0) break
@@ -128,22 +132,6 @@ async function removeExisting(op: Operation, store: ObjectStore): Promise<number
   await store.stat(op.ref)
   op.begunAt = performance.now()
   return await store.remove(op.ref, op)
-}
-
-/** Compares what a get has read. Data keeps arriving meanwhile, so only comparing the last part adds to the time. */
-class Comparison {
-  ms = 0
-  readonly verify: Verify
-
-  constructor({ ref, data, at: store }: Operation, { pools }: LaneContext) {
-    const key = contentKey(store.base + ref.dir, ref.file)
-    const pool = data === null ? null : pools.for(data)
-    this.verify = (offset, part) => {
-      const from = performance.now()
-      pool?.verify(key, offset, part)
-      this.ms = performance.now() - from
-    }
-  }
 }
 
 /** Performs an operation on a file. A thread of its own does it, while the others of this one continue. */

@@ -4,12 +4,15 @@ import { IoError } from '../shared/errors.ts'
 import type { Operation } from '../stores/operation.ts'
 import { RESULT } from '../system/rows.ts'
 import { systemError } from '../system/system-error.ts'
+import { tooLong } from './verify.ts'
 
 /** `detail`: what else the row says, see native/lanes.h. */
 export function errorOf(op: Operation, result: number, detail: number): unknown {
   switch (result) {
     case RESULT.TRUNCATED:
       return new IoError('TRUNCATED', `ends after ${detail} of ${op.ref.size} bytes`)
+    case RESULT.TOO_LONG:
+      return tooLong(detail, op.ref.size)
     case RESULT.CORRUPT:
       return new IoError('CORRUPT', `byte ${detail} is not what was written`)
     case RESULT.MISALIGNED:

@@ -3,7 +3,6 @@
  * afterwards.
  */
 
-import { contentKey } from '../shared/content.ts'
 import { codeOf } from '../shared/errors.ts'
 import { FileStore } from '../stores/file.ts'
 import { Operation, type RowStore, type Series } from '../stores/operation.ts'
@@ -13,6 +12,7 @@ import { HALT, RESULT, ROW, ROW_WORD } from '../system/rows.ts'
 import { CONTROL, HEAD } from './board.ts'
 import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
 import { errorOf } from './row-errors.ts'
+import { hasOtherContents } from './verify.ts'
 
 /** How far ahead operations are chosen, ms: enough for a busy host to give this thread its turn. */
 const AHEAD_MS = 8
@@ -79,6 +79,7 @@ export class RowLane {
   serve(): boolean {
     if (!this.#hasBegun) this.#noteBegin()
     this.#recordAll()
+    this.#noteActivity()
     if (Atomics.load(this.lane.control, CONTROL.DONE) !== 0) this.lane.recorder.noteFirstDone()
     if (isStopped(this.lane)) this.#queue.stop()
     if (!this.#isOver || this.#rests.length > 0) this.#write()
@@ -167,7 +168,7 @@ export class RowLane {
       op.isKept = true
       this.#script.end(op)
       this.#release(op)
-    } else if (result === RESULT.CORRUPT && this.#hasOldContents(op, at)) {
+    } else if (result === RESULT.CORRUPT && this.#hasOtherContents(op, at)) {
       op.answer = op.range > 0 ? (times[at + ROW.LENGTH] as number) : Math.max(op.ref.size, 0)
       this.#lastEnd = op.endedAt
       this.#script.end(op)
@@ -207,20 +208,22 @@ export class RowLane {
     this.#rests.push(rest)
   }
 
-  /** Whether an object has contents that only older releases wrote. Lanes don't know them, so this thread reads it again. */
-  #hasOldContents({ store, ref, range, data }: Operation, at: number): boolean {
-    if (!(store instanceof FileStore) || data === null) return false
+  #hasOtherContents(op: Operation, at: number): boolean {
+    const { store, ref, range } = op
+    if (!(store instanceof FileStore)) return false
     const { times } = this.#queue
     const [from, length] =
       range > 0 ? [times[at + ROW.OFFSET] ?? 0, times[at + ROW.LENGTH] ?? 0] : [0, Number.POSITIVE_INFINITY]
-    const pool = this.lane.pools.for(data)
-    const key = contentKey(store.base + ref.dir, ref.file)
-    let offset = from
-    for (const part of store.read(ref, from, length)) {
-      if (pool.findWrong(key, offset, part) >= 0) return false
-      offset += part.length
-    }
-    return true
+    return hasOtherContents(op, this.lane.pools, from, store.read(ref, from, length))
+  }
+
+  /** The oldest row that hasn't ended is in progress, unless it waits for its start. */
+  #noteActivity(): void {
+    const { recorder, timing } = this.lane
+    const op = this.#again ?? (this.#read === this.#written ? undefined : this.#ops[this.#read & this.#queue.mask])
+    const since = Math.max(op?.startAt ?? 0, this.#lastEnd, this.#script.resumeAt, timing.startAt)
+    const isBusy = op !== undefined && since <= performance.now()
+    recorder.begin(op?.action?.op ?? -1, isBusy ? since + timing.toEngineClock : 0)
   }
 
   #release(op: Operation): void {

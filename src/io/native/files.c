@@ -109,6 +109,17 @@ static bool is_right(Queue *q, Row *r, int64_t length, uint64_t offset) {
   return wrong < 0;
 }
 
+/** Reads stop at the planned size, so only this finds a file that has grown. Returns 0 or the failure. */
+static int64_t check_size(Queue *q, Row *r, int fd) {
+  if (!(r->flags & VERIFY) || r->size < 0) return 0;
+  double from = clock_of(q);
+  int64_t size = size_of(fd, 0);
+  q->apart += clock_of(q) - from;
+  if (size <= r->size) return size < 0 ? size : 0;
+  r->detail = size;
+  return TOO_LONG;
+}
+
 /** How much to ask for in one call. */
 static uint64_t wanted(const Queue *q, uint64_t left, int unit) { return left > q->buffer_bytes ? q->buffer_bytes : unit ? up(left, unit) : left; }
 
@@ -136,7 +147,9 @@ static int64_t get(Queue *q, Row *r) {
   // After the end of a file, direct reads may fail instead of returning nothing.
   if (direct && size < 0 && (size = size_of(fd, 0)) < 0) done = size;
   else done = read_all(q, r, fd, direct ? unit_of(fd) : 0, 0, size < 0 ? UINT64_MAX : (uint64_t)size);
+  int64_t wrong = done < 0 ? 0 : check_size(q, r, fd);
   close_file(fd);
+  if (wrong) return wrong;
   if (done < 0 || size < 0 || done >= size) return done;
   r->detail = done;
   return TRUNCATED;
@@ -193,6 +206,8 @@ double end_range(Queue *q, Row *r, File *f, int64_t got) {
     r->detail = r->offset + done;
     done = TRUNCATED;
   }
+  int64_t wrong = done < 0 ? 0 : check_size(q, r, f->fd);
+  if (wrong) done = wrong;
   close_own(r, f);
   return done;
 }

@@ -50,6 +50,7 @@ enum Result {
   EMPTY = -1004,        // there is no range to read
   NOT_A_FILE = -1005,
   OTHER_LINKS = -1006,  // a hard link, maybe in a place that must not change
+  TOO_LONG = -1000,     // `detail`: the size of the file
   CANCELLED = -1007,
   // These aren't failures.
   NOT_DONE = -1008,     // the time was up before this row's turn

@@ -36,12 +36,15 @@ void be_urgent(void) {
   usual.runtime = 0;
   Attributes first = usual;
   first.policy = SCHED_FIFO, first.flags = RESET_ON_FORK, first.nice = 0, first.priority = 1;
-  if (ask(first)) now_is = FIRST;
-  else if (ask_short()) now_is = SHORT;
+  if (ask(first)) {
+    now_is = FIRST;
+    // Without CAP_SYS_NICE, the kernel refuses every request that would clear this flag.
+    usual.flags |= RESET_ON_FORK;
+  } else if (ask_short()) now_is = SHORT;
 }
 
 void take_short_turns(void) {
-  if (now_is == FIRST) ask_short();
+  if (now_is == FIRST && !ask_short()) be_usual();
 }
 
 void be_usual(void) {

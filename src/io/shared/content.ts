@@ -160,9 +160,9 @@ export class ContentPool {
   /**
    * Compares the data read at `offset` of an object with what must be there. The name must match. The folder may be a different one,
    * because other hosts may see the same storage through another path, but it must be the same for all pages. Returns the position of
-   * the first wrong byte, or -1.
+   * the first wrong byte, or -1. `acceptsOld`: the format of older releases is right too.
    */
-  findWrong(key: ContentKey, offset: number, data: Buffer): number {
+  findWrong(key: ContentKey, offset: number, data: Buffer, acceptsOld = true): number {
     if (data.length === 0) return -1
     const isRandom = this.#form.filled > 0
     const own = { name: key.name, place: isRandom ? this.#placeIn(key, offset, data) : key.place }
@@ -172,7 +172,7 @@ export class ContentPool {
       const length = Math.min(CHUNK_BYTES - skip, data.length - at)
       const expected = this.#slice(own, offset + at - skip, length + skip).subarray(skip)
       if (expected.compare(data, at, at + length) !== 0) {
-        if (isRandom && this.#hasStamps(key, offset, data)) return -1
+        if (isRandom && acceptsOld && this.#hasStamps(key, offset, data)) return -1
         let wrong = 0
         while (expected[wrong] === data[at + wrong]) wrong++
         return offset + at + wrong

@@ -90,6 +90,7 @@ const stageResult = z.object({
       ownRead: count.nullable(),
     })
     .exactOptional(),
+  verified: z.object({ reads: count, bytes: count }).exactOptional(),
   warmup: z.object({ ops: count, bytes: count, errors: count }),
   perf: z.array(z.custom<PerfSample>(isPerfSample, 'is not a sample')).max(PERF_SAMPLES_MAX),
   objects: z.object({ created: count, existed: count, deleted: count, missing: count }),

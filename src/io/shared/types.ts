@@ -388,6 +388,8 @@ export interface StageResult extends AiResults {
   readonly endpoints?: readonly EndpointTotals[]
   /** Only on object storage. */
   readonly firstByte?: readonly FirstByte[]
+  /** Only with `verify`: measured reads whose data was compared and right, and their bytes. */
+  readonly verified?: { readonly reads: number; readonly bytes: number }
   /** Missing if the devices of the workload's files are unknown. */
   readonly traffic?: DeviceTraffic
   readonly warmup: { readonly ops: number; readonly bytes: number; readonly errors: number }

@@ -49,6 +49,7 @@ class PlanEngine implements Engine {
   readonly #memory: PlanMemory = {
     consumed: new Map(),
     overwritten: new Set(),
+    written: [],
     places: new Map(),
     gaps: new Gaps(),
     logs: new ReplayLogs(),

@@ -5,7 +5,8 @@ import { encodeHistogram, HISTOGRAM_LENGTH, totalOf } from '../shared/histogram.
 import { binsByOp } from '../shared/latency-bins.ts'
 import { BUCKET_LABELS, BUCKETS } from '../shared/sizes.ts'
 import { addCounts, byOpAndBucket } from '../shared/stats.ts'
-import type { LatencyBins, Measuring, OpStats } from '../shared/types.ts'
+import type { LatencyBins, Measuring, OpName, OpStats } from '../shared/types.ts'
+import { now } from '../system/clock.ts'
 
 export interface Totals {
   readonly ops: number
@@ -151,4 +152,28 @@ function collectOne(
   }
   // Counted from the histogram, so that both agree: an abandoned lane may have been interrupted between two additions.
   return { count: totalOf(counts), bytes, errors, totalNs: Math.round(totalNs), counts }
+}
+
+/** What one kind of operation has done so far, including the warm-up, and what is in progress. */
+export interface Activity {
+  readonly op: OpName
+  readonly succeeded: number
+  readonly failed: number
+  readonly inProgress: number
+  /** When the oldest operation in progress began, by the engine's clock, ms. Null if there is none. */
+  readonly oldestSince: number | null
+}
+
+/** Of a workload or replay, for each kind of operation that has begun. Lanes on files report every 20 ms, others at once. */
+export function activityOf(boards: readonly Board[]): Activity[] {
+  const busy = boards.filter(({ head }) => (head[HEAD.BUSY_SINCE] ?? 0) > 0)
+  return OPS.flatMap((op, at) => {
+    const starts = busy
+      .filter(({ head }) => head[HEAD.BUSY_OP] === at)
+      .map(({ head }) => head[HEAD.BUSY_SINCE] || now())
+    const [succeeded, failed] = [headSum(boards, HEAD.SUCCEEDED + at), headSum(boards, HEAD.FAILED + at)]
+    if (succeeded + failed + starts.length === 0) return []
+    const oldestSince = starts.length === 0 ? null : Math.min(...starts)
+    return [{ op, succeeded, failed, inProgress: starts.length, oldestSince }]
+  })
 }

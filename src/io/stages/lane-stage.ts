@@ -22,7 +22,7 @@ import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../shared/limits.ts'
 import { hashNumbers, Random } from '../shared/random.ts'
 import { failResult, plainResult } from '../shared/result.ts'
 import type { Share } from '../shared/shares.ts'
-import type { Containment, RunOptions, StageContext, StageResult } from '../shared/types.ts'
+import type { Containment, RunOptions, StageContext, StageResult, WorkloadOp } from '../shared/types.ts'
 import { isLocal, isRemote, parseUri } from '../shared/uri.ts'
 import { Stores } from '../stores/mod.ts'
 import { openRemote, RemoteProbe, type RemoteSettings, readSettings } from '../stores/remote.ts'
@@ -40,7 +40,7 @@ import { Launched, type LaunchedJob } from './launched.ts'
 import { listObjects } from './listing.ts'
 import type { OpLog } from './op-log.ts'
 import { partOf, type ReplayLogs, type Scripted, timedPartOf, workOfLog } from './replay-logs.ts'
-import { checkDeletes, failEmpty, planSources, type SourcePlan } from './sources.ts'
+import { checkDeletes, failEmpty, formsOf, planSources, putsOf, type SourcePlan } from './sources.ts'
 import { cpuLimits, engineLimits } from './warnings.ts'
 
 /** What earlier stages of the plan have done on this agent. */
@@ -49,6 +49,8 @@ export interface PlanMemory {
   readonly consumed: Map<string, number>
   /** Collections in which puts may have replaced objects. */
   readonly overwritten: Set<string>
+  /** The puts of earlier stages. */
+  readonly written: WorkloadOp[]
   /** Where each folder of the plan was, links resolved, when a stage first used it. */
   readonly places: Map<string, string>
   /** Objects that lost, late or failed agents haven't created. */
@@ -299,6 +301,7 @@ export class LaneStage {
       clock: new SharedArrayBuffer(8 * (1 + lanes.length)),
       cursors: new SharedArrayBuffer(4 * (isWorkload(this.#work) ? 2 * this.#work.ops.length : 2)),
       sources: this.#plan?.sources ?? [],
+      forms: isWorkload(this.#work) ? formsOf(this.#work, this.#memory.written) : [],
       listings,
       replay: this.#replay,
       accelerators: pace === undefined ? null : acceleratorMemory(pace, lanes.length),
@@ -327,6 +330,7 @@ export class LaneStage {
       if (this.#work.type === 'prepare' && this.#work.forceOverwrite) overwritten.clear()
       return
     }
+    this.#memory.written.splice(0, Number.POSITIVE_INFINITY, ...putsOf([...this.#memory.written, ...this.#work.ops]))
     if (this.#replay?.times === null && this.#work.ops.some(({ op }) => op === 'put')) {
       for (const { id } of collectionsIn(this.#work, this.#context)) overwritten.add(id)
     }

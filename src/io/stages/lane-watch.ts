@@ -300,6 +300,9 @@ export class LaneWatch {
       lastLaneDoneSeconds: ends.length === 0 ? 0 : Math.max(...ends),
       errorSamples: joinErrors(this.#errors.values()),
       failures: joinFailures(this.#errors.values()),
+      ...('verify' in this.#work && this.#work.verify
+        ? { verified: { reads: sum(HEAD.VERIFIED), bytes: sum(HEAD.VERIFIED_BYTES) } }
+        : {}),
       ...(this.#firstBytes.length === 0 ? {} : { firstByte: addFirstBytes(this.#firstBytes) }),
       ...(this.#endpoints.flat().length === 0 ? {} : { endpoints: addEndpoints(this.#endpoints) }),
     }

@@ -3,10 +3,11 @@
 import type { Source, SourcePart } from '../lanes/jobs.ts'
 import { type Collection, collectionsOf, FlatSet } from '../shared/collections.ts'
 import { checkDestroys } from '../shared/containment.ts'
+import { formOf } from '../shared/content.ts'
 import { IoError } from '../shared/errors.ts'
 import { type Pattern, patternsOf } from '../shared/glob.ts'
 import { isIn, objectsIn } from '../shared/shares.ts'
-import type { Containment, ExecuteWork, StageContext, WorkloadOp } from '../shared/types.ts'
+import type { Containment, DataSpec, ExecuteWork, StageContext, WorkloadOp } from '../shared/types.ts'
 import { isRemote } from '../shared/uri.ts'
 import type { Gap, Gaps } from './gaps.ts'
 
@@ -166,4 +167,25 @@ export function failEmpty(op: WorkloadOp): never {
   const where = op.uris.join(', ')
   const hint = 'Add a prepare stage that creates them, or correct the path'
   throw new IoError('NO_OBJECTS', `${op.op} has no objects: nothing matches ${where}. ${hint}`)
+}
+
+/** The puts among `ops`, without those that write the same contents to the same place. */
+export function putsOf(ops: readonly WorkloadOp[]): WorkloadOp[] {
+  const puts = ops.filter(({ op }) => op === 'put')
+  return [...new Map(puts.map((put) => [JSON.stringify([put.uris, put.data]), put])).values()]
+}
+
+/** For each op: the contents that the plan has written in or below its folders. `earlier`: the puts of earlier stages. */
+export function formsOf(work: ExecuteWork, earlier: readonly WorkloadOp[]): DataSpec[][] {
+  const foldersOf = (op: WorkloadOp): string[] => patternsOf(op).map(({ folder }) => folder)
+  const puts = putsOf([...earlier, ...work.ops]).map((put) => ({ baseUris: foldersOf(put), data: put.data }))
+  // file: and direct: reach the same files.
+  const pathOf = (uri: string): string => uri.slice(uri.indexOf(':'))
+  return work.ops.map((op) => {
+    const folders = foldersOf(op).map(pathOf)
+    const isNear = (base: string): boolean => folders.some((one) => one.startsWith(base) || base.startsWith(one))
+    const near = [...puts, ...work.prepared, ...work.trees].filter(({ baseUris }) => baseUris.map(pathOf).some(isNear))
+    const all = [...near.map(({ data }) => data), op.data]
+    return [...new Map(all.map((data) => [JSON.stringify(formOf(data)), data])).values()]
+  })
 }

@@ -48,6 +48,8 @@ export class Operation {
   /** Contents to write, or to compare with. */
   data: DataSpec | null = null
   verifies = false
+  /** The contents that a verified object may have. The first one is `data`. */
+  forms: readonly DataSpec[] = []
   /** Leaves an object that has the right size. */
   keeps = false
   partBytes: number | null = null
@@ -112,6 +114,7 @@ export class Operation {
     this.range = from.range
     this.data = from.data
     this.verifies = from.verifies
+    this.forms = from.forms
     this.keeps = from.keeps
     this.partBytes = from.partBytes
     this.syncs = from.syncs

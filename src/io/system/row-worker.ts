@@ -111,6 +111,12 @@ class Row {
     if (wrong >= 0) throw new Refusal(RESULT.CORRUPT, wrong)
   }
 
+  /** Reads stop at the planned size, so only this finds a file that has grown. */
+  checkSize(fd: number): void {
+    const size = this.has(FLAG.VERIFY) && this.size >= 0 ? fstatSync(fd).size : -1
+    if (size > this.size) throw new Refusal(RESULT.TOO_LONG, size)
+  }
+
   get key(): { readonly name: number; readonly place: number } {
     return { name: this.word(ROW_WORD.NAME) >>> 0, place: this.word(ROW_WORD.PLACE) >>> 0 }
   }
@@ -156,6 +162,7 @@ function get(row: Row): number {
     const size = row.size < 0 && row.has(FLAG.DIRECT) ? fstatSync(fd).size : row.size
     const total = readAll(row, fd, 0, size < 0 ? Number.POSITIVE_INFINITY : size)
     if (total < size) throw new Refusal(RESULT.TRUNCATED, total)
+    row.checkSize(fd)
     return total
   } finally {
     closeSync(fd)
@@ -183,6 +190,7 @@ function range(row: Row): number {
     if (row.has(FLAG.DIRECT) && offset % PAGE_BYTES !== 0) throw new Refusal(RESULT.MISALIGNED, PAGE_BYTES)
     const total = readAll(row, fd, offset, length)
     if (total < length && row.size >= 0) throw new Refusal(RESULT.TRUNCATED, offset + total)
+    row.checkSize(fd)
     return total
   } finally {
     if (file < 0) closeSync(fd)

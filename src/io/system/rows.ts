@@ -17,6 +17,7 @@ export const FLAG = { DIRECT: 1, VERIFY: 2, OPEN: 4, FILL: 8, KEEP: 16, SYNC: 32
 
 /** Results below 0 are -errno, or one of these. */
 export const RESULT = {
+  TOO_LONG: -1000,
   TRUNCATED: -1001,
   CORRUPT: -1002,
   MISALIGNED: -1003,
