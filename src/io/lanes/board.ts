@@ -72,10 +72,11 @@ export const HEAD = {
   /** Measured reads whose data was compared and right, and their bytes. */
   VERIFIED: 23,
   VERIFIED_BYTES: 24,
-  /** From here on, for each of OPS: successes, then failures. Both include the warm-up. */
+  /** From here on, for each of OPS: successes, failures and bytes. All include the warm-up. */
   SUCCEEDED: 25,
   FAILED: 25 + OPS.length,
-  LENGTH: 25 + 2 * OPS.length,
+  BYTES: 25 + 2 * OPS.length,
+  LENGTH: 25 + 3 * OPS.length,
 } as const
 
 /** Positions in a slot of `sums`. */
@@ -150,6 +151,7 @@ export class Recorder {
   success(op: number, bytes: number, ns: number): void {
     const { sums, fine, coarse } = this.#board
     this.add(HEAD.SUCCEEDED + op, 1)
+    this.add(HEAD.BYTES + op, bytes)
     const slot = this.#slot(op * BUCKETS + bucketOf(bytes))
     const index = histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS))
     const counter = slot * HISTOGRAM_LENGTH + index
@@ -164,6 +166,7 @@ export class Recorder {
 
   /** Counts operations of a series, each of which transferred `bytes`. */
   successes(op: number, bytes: number, ended: Ended): void {
+    this.add(HEAD.BYTES + op, ended.count * bytes)
     const { sums } = this.#board
     const slot = this.#slot(op * BUCKETS + bucketOf(bytes))
     const at = slot * SUM.LENGTH
@@ -195,6 +198,7 @@ export class Recorder {
   warm(op: number, bytes: number, ns: number): void {
     const { warm, coarse } = this.#board
     this.add(HEAD.SUCCEEDED + op, 1)
+    this.add(HEAD.BYTES + op, bytes)
     const group = Math.min(op, GROUP_META)
     const step = group * COARSE_LENGTH + (histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS)) >> 3)
     coarse[step] = (coarse[step] as number) + 1
@@ -205,6 +209,7 @@ export class Recorder {
   }
 
   warmSeries(op: number, bytes: number, ended: Ended): void {
+    this.add(HEAD.BYTES + op, ended.count * bytes)
     const { warm } = this.#board
     const at = Math.min(op, GROUP_META) * WARM.LENGTH
     warm[at + WARM.NS] = (warm[at + WARM.NS] as number) + this.#countLatencies(op, 0, 0, ended)

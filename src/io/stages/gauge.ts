@@ -159,9 +159,11 @@ export interface Activity {
   readonly op: OpName
   readonly succeeded: number
   readonly failed: number
-  readonly inProgress: number
-  /** When the oldest operation in progress began, by the engine's clock, ms. Null if there is none. */
-  readonly oldestSince: number | null
+  readonly bytes: number
+  /** Operations that have begun and not ended. */
+  readonly waiting: number
+  /** When the oldest operation in progress began, by the engine's clock, ms. 0 if there is none. */
+  readonly oldestAt: number
 }
 
 /** Of a workload or replay, for each kind of operation that has begun. Lanes on files report every 20 ms, others at once. */
@@ -173,7 +175,7 @@ export function activityOf(boards: readonly Board[]): Activity[] {
       .map(({ head }) => head[HEAD.BUSY_SINCE] || now())
     const [succeeded, failed] = [headSum(boards, HEAD.SUCCEEDED + at), headSum(boards, HEAD.FAILED + at)]
     if (succeeded + failed + starts.length === 0) return []
-    const oldestSince = starts.length === 0 ? null : Math.min(...starts)
-    return [{ op, succeeded, failed, inProgress: starts.length, oldestSince }]
+    const oldestAt = starts.length === 0 ? 0 : Math.min(...starts)
+    return [{ op, succeeded, failed, bytes: headSum(boards, HEAD.BYTES + at), waiting: starts.length, oldestAt }]
   })
 }
