@@ -18,7 +18,7 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
     'prepare the objects first, and check that all hosts share the target; if each has its own, set distributed.shared_filesystem: false',
   ],
   [/^majority: /, 'restart the lost agents, or use the policy best_effort'],
-  [/ (?:died|left)\b/, 'to continue without lost agents, use the policy majority'],
+  [/ (?:died|left|was lost)\b/, 'to continue without lost agents, use the policy majority'],
   [/is not ready/, 'raise agent_barrier_timeout, or use the policy majority to continue without slow agents'],
 ]
 

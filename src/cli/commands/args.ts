@@ -39,12 +39,16 @@ export function nodeArguments(
     readonly [K in keyof Options<'node'>]?: string | boolean | readonly string[] | null
   },
 ): string[] {
-  const words = Object.entries(options).flatMap(([key, value]) => {
+  return ['node', '--stop-on-eof', '--log', 'json', '--no-mdns', ...flagWords(options)]
+}
+
+/** Options as words of a command line. */
+export function flagWords(options: Readonly<Record<string, string | boolean | readonly string[] | null>>): string[] {
+  return Object.entries(options).flatMap(([key, value]) => {
     if (value === null || value === false) return []
     const flag = `--${flagName(key)}`
     return value === true ? [flag] : [value].flat().flatMap((one) => [flag, one])
   })
-  return ['node', '--stop-on-eof', '--log', 'json', '--no-mdns', ...words]
 }
 
 function unknownCommand(word: string): PacelineError {

@@ -56,7 +56,8 @@ export async function attachToRun(command: Options<'run'>, runId: string): Promi
       state !== null && isAlive
         ? await followAgain(there, state, { command, signals })
         : await collect(there, { runId, out: command.out, signals })
-    tellEnd(end, { runId, json: command.json })
+    const all = state?.hosts.map(({ target }) => target) ?? targets
+    tellEnd(end, runId, { ...command, hosts: all.join(','), hostsFile: null, port: state?.port ?? command.port })
     // Somebody who stops watching leaves the run alone.
     if (end.results === null || !end.isWhole) return end.exit
     const isTidy = await leaveHosts(
@@ -147,8 +148,16 @@ async function collect(peers: readonly PeerFolder[], { runId, out, signals }: Co
   const summary = await rebuildResults(dir)
   await writeReport(dir)
   const { plan, status, reason, unilateral, stages } = summary
-  const planned = readablePlan(await readFile(path.join(dir, 'plan.yaml'), 'utf8'))?.stages ?? []
-  const end = { plan, unilateral, results: { dir }, isWhole: true, summary, planned }
+  const source = readablePlan(await readFile(path.join(dir, 'plan.yaml'), 'utf8'))
+  const end = {
+    plan,
+    unilateral,
+    results: { dir },
+    isWhole: true,
+    summary,
+    planned: source?.stages ?? [],
+    ...(source === null ? {} : { source }),
+  }
   // Peers stop, or leave the plan, if the machine that started them is gone.
   const isCutShort = status === 'running' || status === 'excluded'
   if (!isCutShort) return { ...end, status, reason, exit: exitOf(status, stages) }

@@ -99,6 +99,7 @@ const skips = {
   skipPrepare: toggle('use objects that an earlier run has created'),
   noCleanup: toggle('keep the objects'),
 }
+const cleanupRun = optional('ID', peerName, 'only delete what the run with this ID has left behind')
 const skipsPrepare = {
   given: ['prepareOnly'],
   with: ['skipPrepare'],
@@ -112,7 +113,12 @@ const hosts = {
   ),
   hostsFile: file('a file with the names of the hosts'),
 }
-const port = flag('PORT', count(65_535).prefault('4001'), 'port of the peers on these hosts (default: 4001)')
+export const PORT_DEFAULT = 4001
+const port = flag(
+  'PORT',
+  count(65_535).prefault(`${PORT_DEFAULT}`),
+  `port of the peers on these hosts (default: ${PORT_DEFAULT})`,
+)
 const hostsNeeded = '--port and --detach need --hosts'
 const oneEach = "--hosts: can't be combined with --agents or --http: each host has one agent"
 
@@ -142,7 +148,7 @@ export const run = command({
     agents: agents('number of local peers, including those that the plan names (default: the number it lists, else 3)'),
     ...skips,
     runId: optional('ID', peerName, 'name of the run (default: generated)'),
-    cleanupRun: optional('ID', peerName, 'only delete what the run with this ID has left behind'),
+    cleanupRun,
     secretFile,
     envFile,
     allow: allowOnly,
@@ -279,6 +285,7 @@ const submit = command({
     ...client,
     agents: agents('agents to wait for (default: those in the plan, else all peers)'),
     ...skips,
+    cleanupRun,
     detach: toggle('return as soon as the plan is accepted'),
     attach: toggle(
       'without PLAN.yaml: follow the plan that runs, or fetch the results of the last one; Ctrl-C leaves it running',
@@ -292,6 +299,11 @@ const submit = command({
       given: ['attach'],
       with: ['plan', 'agents', 'detach'],
       error: '--attach: follows a plan that was submitted before: it takes no plan, --agents or --detach',
+    },
+    {
+      given: ['cleanupRun'],
+      with: ['attach', 'prepareOnly', 'skipPrepare', 'noCleanup'],
+      error: '--cleanup-run: cannot be combined with --attach or flags that leave out stages',
     },
     skipsPrepare,
   ],

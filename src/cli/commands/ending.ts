@@ -6,19 +6,21 @@ import { paint, wantsColor } from '../shared/paint.ts'
 import { printable } from '../shared/width.ts'
 import { adviceFor, causeOf } from './advice.ts'
 import { printJson } from './json.ts'
+import { describeLeftovers, type Started } from './leftovers.ts'
 import type { SessionEnd } from './session.ts'
 
 /**
  * Prints the results to standard output, and a last line with the verdict: to standard output too, or to standard error if
  * the plan didn't complete, so that it also shows when only standard output is redirected.
  */
-export function tellEnd(end: SessionEnd, options: { readonly runId: string; readonly json: boolean }): void {
+export function tellEnd(end: SessionEnd, runId: string, command: Started): void {
   const verdict = `${verdictOf(end)}\n`
-  if (options.json) printJson(endDocument(options.runId, end))
+  if (command.json) printJson(endDocument(runId, end))
   else process.stdout.write(describeResults(end))
+  for (const line of describeLeftovers(end, runId, command)) process.stderr.write(`${line}\n`)
   if (end.exit !== 0)
     process.stderr.write(paint('red', verdict, wantsColor(process.stderr.isTTY === true, process.env)))
-  else if (!options.json) {
+  else if (!command.json) {
     const color = wantsColor(process.stdout.isTTY === true, process.env)
     process.stdout.write(paint(end.unilateral || hasProblems(end) ? 'yellow' : 'green', verdict, color))
   }

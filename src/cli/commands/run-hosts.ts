@@ -90,7 +90,7 @@ class HostRun {
     try {
       end = await this.#work()
       // Before the hosts are tidied up: one that is gone would delay the results.
-      tellEnd(end, { runId, json: this.#command.json })
+      tellEnd(end, runId, this.#command)
       if (end.status === 'accepted') {
         say(
           `The run continues without this machine. "paceline run --attach ${runId}" shows it and fetches the results.`,

@@ -33,7 +33,7 @@ export async function runLocally(command: Options<'run'>): Promise<number> {
   await tellAws(plan, command.endpoint)
   await checkWritable(command.out)
   const secret = await readSecret(command.secretFile)
-  const onEnd = (end: SessionEnd, runId: string) => tellEnd(end, { runId, json: command.json })
+  const onEnd = (end: SessionEnd, runId: string) => tellEnd(end, runId, command)
   return (await runOnLocalPeers(command, plan, secret, { signals: watchSignals(), onEnd })).exit
 }
 

@@ -80,6 +80,7 @@ export interface SessionEnd {
   readonly summary: RunSummary | null
   /** Stages of the plan, to tell measurements from preparations. */
   readonly planned?: readonly { readonly type: string }[]
+  readonly source?: Plan
 }
 
 /** The end of a session that was cancelled before a peer was asked for anything. */
@@ -107,7 +108,7 @@ function longestRunMs({ stages }: Plan): number {
 
 export async function followSession(options: SessionOptions): Promise<SessionEnd> {
   const session = new Session(options)
-  return { ...(await session.run()), planned: options.plan.stages }
+  return { ...(await session.run()), planned: options.plan.stages, source: options.plan }
 }
 
 class Session {

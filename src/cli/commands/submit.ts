@@ -3,6 +3,7 @@
 import type { Mesh } from '../../mesh/mod.ts'
 import { readPlanFile, skippedTypes } from '../plan/mod.ts'
 import { checkWritable } from '../results/mod.ts'
+import { PacelineError } from '../shared/errors.ts'
 import { findPlan } from './attach.ts'
 import { type Options, OUT_DEFAULT } from './commands.ts'
 import { tellEnd } from './ending.ts'
@@ -37,12 +38,12 @@ export async function submitPlan(command: Options<'submit'>): Promise<number> {
   // Ctrl-C while peers are looked for ends the command at once; the search ends with the process.
   const mesh = await Promise.race([joinAsClient(command), signals.first])
   if (typeof mesh === 'string') {
-    tellEnd(QUIT_BY_HAND, { runId: command.runId, json: command.json })
+    tellEnd(QUIT_BY_HAND, command.runId, command)
     return QUIT_BY_HAND.exit
   }
   try {
     const end = await follow(mesh)
-    tellEnd(end, { runId: command.runId, json: command.json })
+    tellEnd(end, command.runId, command)
     return end.exit
   } finally {
     await mesh.close()
@@ -50,6 +51,11 @@ export async function submitPlan(command: Options<'submit'>): Promise<number> {
 }
 
 async function readTask(file: string, command: Options<'submit'>): Promise<Task> {
+  if (command.cleanupRun !== null && command.cleanupRun !== command.runId) {
+    throw new PacelineError('USAGE', `--cleanup-run: start the nodes with --run-id ${command.cleanupRun}`, {
+      exitCode: 2,
+    })
+  }
   const plan = await readPlanFile(file, skippedTypes(command))
   tellNotices(plan, command.agents)
   return { plan, agents: command.agents, attachedTo: null }
