@@ -1,5 +1,5 @@
 import type { z } from 'zod'
-import { agentSchema, figuresSchema, stageSchema, summarySchema } from '../../src/cli/results/summary-schema.ts'
+import { agentSchema, figuresSchema, stageSchema, summarySchema } from '../../src/cli/model/summary-schema.ts'
 import { markdownTable } from './table.ts'
 
 const parts: readonly (readonly [title: string, fields: Readonly<Record<string, z.ZodType>>])[] = [

@@ -15,6 +15,15 @@ export { isJobFile, jobVariables } from './fio/job-file.ts'
 export type * from './shared/ai-loads.ts'
 export { cacheNote, meanBytes, treeFiles } from './shared/amounts.ts'
 export { allowPlan, resolveContainment } from './shared/containment.ts'
+export {
+  type Diagnostic,
+  type DiagnosticRule,
+  type DiagnosticValues,
+  describeDiagnostic,
+  fillIn,
+  IO_DIAGNOSTICS,
+  type ValuesOf,
+} from './shared/diagnostics.ts'
 export { IO_ERROR_CODES, IoError, type IoErrorCode } from './shared/errors.ts'
 export { patternsOf } from './shared/glob.ts'
 export { decodeHistogram, encodeHistogram, highestAt, lowestAt, valueAtPercentile } from './shared/histogram.ts'

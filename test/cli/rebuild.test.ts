@@ -67,7 +67,7 @@ it('each stage is summarized once, so later barriers do not take longer', () => 
   const before = stagesNow()
   expect(before.map(({ name }) => name)).toEqual(['check', 'read'])
   const [check] = before
-  expect(stagesNow()[0]).toBe(check)
+  expect(stagesNow()[0]?.ops).toBe(check?.ops)
   // Late reports are still added to their stage.
   const again = run.decisions[3]
   if (again?.kind !== 'release') throw new Error('made up otherwise')
@@ -75,7 +75,7 @@ it('each stage is summarized once, so later barriers do not take longer', () => 
   const late = { peer: 'peer-beta', name: 'beta', sequence: 2, status: 'ok', payload } as const
   record.add({ ...again, reports: [...again.reports, late] }, false, 1)
   const [same, read] = stagesNow()
-  expect(same).toBe(check)
+  expect(same?.ops).toBe(check?.ops)
   expect(before[1]?.counted).toEqual(['alpha', 'gamma'])
   expect(read?.counted).toEqual(['alpha', 'beta', 'gamma'])
 })
@@ -194,6 +194,7 @@ describe('a result folder', () => {
       'decisions.jsonl',
       'latency.hlog',
       'observed.jsonl',
+      'outline.json',
       'perf_log.tsv',
       'perf_log_all.tsv',
       'plan.yaml',

@@ -11,7 +11,7 @@ import { loadCurvesOf } from '../../src/cli/report/load-curves.ts'
 import { renderTable, reportOf } from '../../src/cli/report/mod.ts'
 import { openResults, type RunSummary, readResults, stepLoadOf } from '../../src/cli/results/mod.ts'
 import { decodeReport, encodeReport } from '../../src/cli/results/stage-report.ts'
-import { exitOf } from '../../src/cli/shared/exit-codes.ts'
+
 import { madeUpRun, type Work } from './samples.ts'
 
 const planText = (stage: string, more = '') => `
@@ -159,13 +159,4 @@ describe('the results of all rounds', () => {
     expect(report.expected).toHaveLength(2)
     expect(loadCurvesOf(report.stages, stages)).toEqual([])
   })
-})
-
-it('an expectation that is not met only counts if the run is good otherwise', () => {
-  const stage = (outcome: string, isMet: boolean) => ({ outcome, expectations: [{ isMet }] })
-  expect(exitOf('completed', [stage('complete', true), stage('degraded', false)])).toBe(7)
-  expect(exitOf('completed', [stage('complete', true)])).toBe(0)
-  expect(exitOf('completed', [stage('complete', false), stage('failed', true)])).toBe(1)
-  expect(exitOf('aborted', [stage('complete', false)])).toBe(1)
-  expect(exitOf('quorum_lost', [stage('complete', false)])).toBe(3)
 })

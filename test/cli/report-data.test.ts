@@ -2,6 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { diagnose } from '../../src/cli/model/mod.ts'
 import { type ReportData, renderTable, reportOf, reportPage } from '../../src/cli/report/mod.ts'
 import { observationOf, openResults, type ResultFolder, readResults } from '../../src/cli/results/mod.ts'
 import { madeUpRun, type RunSketch, STARTED_AT } from './samples.ts'
@@ -113,7 +114,7 @@ describe('the report of a run whose leader was lost', () => {
   it('is marked as degraded, with warnings', () => {
     expect(data.verdict).toBe('degraded')
     expect(data.stages.map(({ outcome }) => outcome)).toEqual(['complete', 'degraded', 'degraded'])
-    expect(data.warnings.join('\n')).toMatch(/\(read\): .*alpha/)
+    expect(data.warnings.join('\n')).toMatch(/read: .*alpha/)
     expect(data.events.map(({ text }) => text).join('\n')).toMatch(
       /Leader: alpha\n[\s\S]*beta became leader \(term 2\)/,
     )
@@ -209,8 +210,8 @@ describe('the report of an aborted plan', () => {
   it('contains each warning once', () => {
     expect(data.warnings).toEqual([
       "The plan didn't complete (aborted): all_or_nothing: agent-2 failed",
-      "Stage 1 (fill): Results don't include agent-1, agent-10",
-      'Stage 1 (fill): agent-2 failed: no luck',
+      "Stage fill: Results don't include agent-1, agent-10",
+      'Stage fill: agent-2 failed: no luck',
     ])
   })
 })
@@ -256,7 +257,10 @@ describe('hostile or unusual texts and numbers', () => {
     const out = await mkdtemp(path.join(tmpdir(), 'paceline-report-'))
     const { summary } = await folderOf(out)
     await rm(out, { recursive: true, force: true })
-    const stages = summary.stages.map((stage) => ({ ...stage, notes: ['cannot read a\u001b[2J\u009b2Jb\nc'] }))
-    expect(renderTable({ ...summary, stages })).toContain('(clean): cannot read a\\x1b[2J\\u009b2Jb\\nc\n')
+    const stages = summary.stages.map((stage) => ({
+      ...stage,
+      diagnostics: ['cannot read a\u001b[2J\u009b2Jb\nc'].map((text) => diagnose('OTHER_NOTE', { text })),
+    }))
+    expect(renderTable({ ...summary, stages })).toContain('clean: cannot read a\\x1b[2J\\u009b2Jb\\nc\n')
   })
 })

@@ -2,52 +2,12 @@
 
 import { describe, expect, it } from 'vitest'
 import { parsePlan } from '../../src/cli/plan/mod.ts'
-import { medianRate, slowHostNotes } from '../../src/cli/report/hosts.ts'
-import { joinNotes } from '../../src/cli/report/notes.ts'
 import { renderTable } from '../../src/cli/report/table.ts'
 import { testedOf } from '../../src/cli/report/tested.ts'
 import { isMixed, threadsNote } from '../../src/cli/report/threads.ts'
 import { describeStorage } from '../../src/cli/results/mod.ts'
+import { medianRate, slowAgentsIn } from '../../src/cli/results/slow-agents.ts'
 import { cleanRun } from './made-up-reports.ts'
-
-const agents = Array.from({ length: 16 }, (_, at) => `agent-${at + 1}`)
-
-describe('notes', () => {
-  it('appear once for all agents and stages, with the range of their numbers', () => {
-    const stalled = agents
-      .slice(0, 15)
-      .map((name, at) => `${name}: This agent was stalled for ${(2.3 + at * 0.08).toFixed(1)} s (suspended)`)
-    const notes = ['1 (fill)', '2 (read)'].flatMap((stage) => stalled.map((text) => ({ stage, text })))
-    expect(joinNotes(notes, agents)).toEqual([
-      {
-        stages: ['1 (fill)', '2 (read)'],
-        text: '15 of 16 agents (all but agent-16) were stalled for 2.3 to 3.4 s (suspended)',
-      },
-    ])
-  })
-
-  it('keep names and numbers that belong to something', () => {
-    const texts = [
-      'agent-1 failed: no /d/f-1.dat',
-      'agent-2 failed: no /d/f-2.dat',
-      'agent-1, agent-2: low memory',
-      'alone',
-    ]
-    expect(
-      joinNotes(
-        texts.map((text) => ({ stage: '1', text })),
-        agents,
-      ).map(({ text }) => text),
-    ).toEqual(texts)
-  })
-
-  it('count more than three agents', () => {
-    const notes = agents.map((name) => ({ stage: '1', text: `${name}: low memory` }))
-    expect(joinNotes(notes, agents).map(({ text }) => text)).toEqual(['All 16 agents: low memory'])
-    expect(joinNotes(notes.slice(0, 3), agents)[0]?.text).toBe('agent-1, agent-2, agent-3: low memory')
-    expect(joinNotes(notes.slice(0, 5), agents)[0]?.text).toBe('5 of 16 agents: low memory')
-  })
-})
 
 const figures = { count: 1, bytes: 0, errors: 0, mibPerSecond: 0, meanUs: 0, minUs: 0, p50Us: 0, p90Us: 0 }
 const rest = { p95Us: 0, p99Us: 0, p999Us: 0, maxUs: 0 }
@@ -73,16 +33,20 @@ describe('slow hosts', () => {
     expect(medianRate(stageOf([100, 80, 110]))).toBe(100)
     expect(medianRate(stageOf([100, 80, 110, 120]))).toBe(105)
     expect(medianRate(stageOf([100]))).toBeNull()
-    expect(slowHostNotes(stageOf([100, 80, 110]))).toEqual([
-      { text: 'agent-2 was 20 % slower than the median agent', weight: 20 },
-    ])
-    expect(slowHostNotes(stageOf([100, 81, 110]))).toEqual([])
+    expect(slowAgentsIn(stageOf([100, 80, 110]))).toEqual([{ name: 'agent-2', percent: 20 }])
+    expect(slowAgentsIn(stageOf([100, 81, 110]))).toEqual([])
+  })
+
+  it('are not those with fewer lanes', () => {
+    const stage = stageOf([100, 25, 110])
+    const agents = stage.agents.map((agent, at) => ({ ...agent, lanes: at === 1 ? 1 : 4 }))
+    expect(slowAgentsIn({ ...stage, agents })).toEqual([])
   })
 
   it('are not those for which a fixed rate planned fewer operations', () => {
     const stage = stageOf([13, 3, 16])
     const paced = stage.agents.map((agent) => ({ ...agent, latencyFrom: 'intended_start' as const }))
-    expect(slowHostNotes({ ...stage, agents: paced })).toEqual([])
+    expect(slowAgentsIn({ ...stage, agents: paced })).toEqual([])
   })
 })
 
@@ -160,7 +124,7 @@ it('the table has one line for each stage, and fits the terminal', async () => {
   const { summary } = await cleanRun()
   const [stage] = summary.stages.filter(({ ops }) => ops.length === 1)
   if (stage === undefined) throw new Error('no stage with one operation')
-  const stages = Array.from({ length: 40 }, (_, at) => ({ ...stage, sequence: at + 1, notes: [] }))
+  const stages = Array.from({ length: 40 }, (_, at) => ({ ...stage, sequence: at + 1, diagnostics: [] }))
   const many = { ...summary, stages, storage: [] }
   expect(renderTable(many).split('\n')).toHaveLength(41)
   for (const line of renderTable(many, { width: 80 }).split('\n')) expect(line.length).toBeLessThanOrEqual(80)

@@ -132,7 +132,7 @@ describe('a last stage that best_effort released without a late agent', () => {
       ops: ['200 get'],
     })
     const { warnings } = reportOf(await readResults(results.dir), { madeBy: '0.0.0' })
-    expect(warnings).toEqual(["Stage 1 (read): Results don't include gamma: too late for the barrier"])
+    expect(warnings).toEqual(["Stage read: Results don't include gamma: too late for the barrier"])
   })
 })
 

@@ -1,10 +1,13 @@
 /** Notes of a stage name the agents that started late. */
 
 import { expect, it } from 'vitest'
-import { skewNotes } from '../../src/cli/results/notes.ts'
+import { startsApart } from '../../src/cli/results/notes.ts'
+
+const skewNotes = (startSpreadMs: number | null, seconds: number) =>
+  startsApart({ startSpreadMs, seconds }).map(({ text }) => text)
 
 it('starts 3.4 s apart in a stage of 3 s are reported, a few milliseconds are not', () => {
-  expect(skewNotes(3400, 3)).toEqual([expect.stringContaining('started up to 3.4 s apart in a stage of 3.0 s')])
+  expect(skewNotes(3400, 3)).toEqual([expect.stringContaining('started up to 3.4 s apart in a stage of 3 s')])
   expect(skewNotes(12, 3)).toEqual([])
 })
 

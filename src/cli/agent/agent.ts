@@ -10,12 +10,13 @@ import { type Containment, now, QUIET_AFTER_START_MS, type StageProgress, type S
 import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
 import { PROGRESS_INTERVAL_SECONDS } from '../control/feed.ts'
 import type { HandedPlan, HandIn } from '../control/hand-in.ts'
+import { exitOf } from '../model/mod.ts'
 import { writeReport } from '../report/mod.ts'
 import { type Observation, observationOf, openResults, type PlanResults, stepLoadOf } from '../results/mod.ts'
 import { toldReport } from '../results/stage-report.ts'
 import { failedStage, sumOf } from '../results/stage-result.ts'
 import { atMost } from '../shared/at-most.ts'
-import { EXIT_OF_STATUS, exitOf } from '../shared/exit-codes.ts'
+import { EXIT_OF_STATUS } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
 import type { Observer } from './observer.ts'
 import { Outages } from './outages.ts'
@@ -326,7 +327,7 @@ class PlanWork {
     try {
       for (const report of undelivered) results?.addUndelivered(report)
       const summary = await results?.finish({ status, reason, unilateral })
-      if (exit === 0) exit = exitOf(status, summary?.stages)
+      if (exit === 0) exit = exitOf(status, summary?.verdict)
       if (results !== null) await writeReport(results.dir)
     } catch (error) {
       this.#warn('Could not complete the results', error)

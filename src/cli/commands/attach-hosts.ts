@@ -16,10 +16,11 @@ import {
   stateOf,
   USUAL_SSH,
 } from '../hosts/mod.ts'
+import { exitOf } from '../model/mod.ts'
 import { readablePlan, writeReport } from '../report/mod.ts'
 import { agentFolder, checkWritable, newFolder, rebuildResults } from '../results/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
-import { EXIT_OF_STATUS, exitOf } from '../shared/exit-codes.ts'
+import { EXIT_OF_STATUS } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { findPlan } from './attach.ts'
 import type { Options } from './commands.ts'
@@ -147,7 +148,7 @@ async function collect(peers: readonly PeerFolder[], { runId, out, signals }: Co
   }
   const summary = await rebuildResults(dir)
   await writeReport(dir)
-  const { plan, status, reason, unilateral, stages } = summary
+  const { plan, status, reason, unilateral } = summary
   const source = readablePlan(await readFile(path.join(dir, 'plan.yaml'), 'utf8'))
   const end = {
     plan,
@@ -160,7 +161,7 @@ async function collect(peers: readonly PeerFolder[], { runId, out, signals }: Co
   }
   // Peers stop, or leave the plan, if the machine that started them is gone.
   const isCutShort = status === 'running' || status === 'excluded'
-  if (!isCutShort) return { ...end, status, reason, exit: exitOf(status, stages) }
+  if (!isCutShort) return { ...end, status, reason, exit: exitOf(status, summary.verdict) }
   return { ...end, status: 'lost', reason: 'its peers stopped before the end', exit: EXIT_OF_STATUS.quorum_lost }
 }
 

@@ -1,7 +1,7 @@
 /** Reports how a plan ended, as text or as one JSON document. */
 
+import { verdictWords } from '../model/mod.ts'
 import { renderTable } from '../report/mod.ts'
-import { unmetIn } from '../shared/exit-codes.ts'
 import { paint, wantsColor } from '../shared/paint.ts'
 import { printable } from '../shared/width.ts'
 import { adviceFor, causeOf } from './advice.ts'
@@ -22,7 +22,7 @@ export function tellEnd(end: SessionEnd, runId: string, command: Started): void 
     process.stderr.write(paint('red', verdict, wantsColor(process.stderr.isTTY === true, process.env)))
   else if (!command.json) {
     const color = wantsColor(process.stdout.isTTY === true, process.env)
-    process.stdout.write(paint(end.unilateral || hasProblems(end) ? 'yellow' : 'green', verdict, color))
+    process.stdout.write(paint(end.summary?.verdict === 'doubtful' ? 'yellow' : 'green', verdict, color))
   }
 }
 
@@ -36,19 +36,14 @@ function describeResults(end: SessionEnd): string {
 }
 
 export function verdictOf(end: SessionEnd): string {
-  const problems = end.status === 'completed' && hasProblems(end) ? ' with problems' : ''
-  const unmet = end.status === 'completed' ? unmetIn(end.summary?.stages ?? []) : 0
-  const but = unmet === 0 ? '' : `, but ${unmet === 1 ? "an expectation isn't" : `${unmet} expectations aren't`} met`
-  const alone = end.unilateral ? ' alone, without a quorum' : ''
+  const { status, unilateral, summary } = end
+  // `accepted`, `rejected` and `lost` are ends of the command, not of the plan.
+  const words =
+    summary?.status === status ? verdictWords(summary) : `${status}${unilateral ? ' alone, without a quorum' : ''}`
   const cause = causeOf(end.reason, end.summary)
   const advice = end.exit === 0 ? '' : adviceFor(cause)
   const why = cause === '' ? '' : `: ${printable(cause)}${advice === '' ? '' : `. To fix it, ${advice}`}`
-  return `${end.plan === 0 ? 'plan' : `plan ${end.plan}`} ${end.status}${problems}${alone}${but}${why}`
-}
-
-/** Operations failed, or results lack the work of an agent. */
-function hasProblems({ summary }: SessionEnd): boolean {
-  return summary?.stages.some(({ outcome }) => outcome !== 'complete') === true
+  return `${end.plan === 0 ? 'plan' : `plan ${end.plan}`} ${words}${why}`
 }
 
 function endDocument(runId: string, end: SessionEnd): object {

@@ -2,9 +2,9 @@
 
 import { z } from 'zod'
 import { type AgentState, type PlanView, totalsOf } from '../control/progress.ts'
+import type { RunSummary } from '../model/summary-schema.ts'
 import { readPlanFile } from '../plan/mod.ts'
 import { checkWritable } from '../results/mod.ts'
-import type { RunSummary } from '../results/summary-schema.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { EXIT_EXPECTATION_NOT_MET } from '../shared/exit-codes.ts'
 import { AGENTS_MAX, run } from './commands.ts'

@@ -18,6 +18,7 @@ import {
   withProgress,
 } from '../control/progress.ts'
 import { newSubmission } from '../control/trace-parent.ts'
+import { exitOf } from '../model/mod.ts'
 import type { Plan } from '../plan/mod.ts'
 import { writeReport } from '../report/mod.ts'
 import {
@@ -29,7 +30,7 @@ import {
   rewindResults,
 } from '../results/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
-import { EXIT_INTERRUPTED, EXIT_OF_STATUS, EXIT_OUT_OF_REACH, exitOf } from '../shared/exit-codes.ts'
+import { EXIT_INTERRUPTED, EXIT_OF_STATUS, EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { wantsColor } from '../shared/paint.ts'
 import type { StopSignals } from './signals.ts'
@@ -365,7 +366,7 @@ class Session {
         this.#show(withEnd(this.#view, status, reason, unilateral))
         const summary = await this.#finish(status, reason, unilateral)
         // Missing results are a failure even if the plan completed.
-        const exit = status === 'completed' && this.#isUnwritten ? 1 : exitOf(status, summary?.stages)
+        const exit = status === 'completed' && this.#isUnwritten ? 1 : exitOf(status, summary?.verdict)
         const isWhole = this.#results !== null && !this.#isUnwritten
         return { plan, status, reason, unilateral, exit, results: this.#results, isWhole, summary }
       }

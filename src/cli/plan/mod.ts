@@ -3,6 +3,7 @@
 export { PlanError, type PlanErrorCode, type PlanProblem } from '../language/errors.ts'
 export { isNamedLikeTrace } from './ai-loads.ts'
 export { describePlan, type PlanDescription, renderPlanDescription } from './describe.ts'
+export { outlineOf } from './outline.ts'
 export { parsePlan, readablePlan, toPlanSpec } from './parse.ts'
 export { readPlanFile } from './read.ts'
 export { isRepeat } from './repeats.ts'

@@ -3,11 +3,11 @@
 import { someOf } from '../../barrier/mod.ts'
 import { readablePlan } from '../plan/mod.ts'
 import type { ResultFolder, RunSummary, StageSummary } from '../results/mod.ts'
+import { medianRate } from '../results/slow-agents.ts'
 import { expectedOf, repeatsOf } from './answers.ts'
 import { AGENT_CURVES_MAX, curvesOf } from './curves.ts'
 import { eventsOf, reachedLines, warningsOf } from './events.ts'
 import { findingsOf } from './findings.ts'
-import { medianRate } from './hosts.ts'
 import { agentsOf } from './lanes.ts'
 import { leadersOf } from './leaders.ts'
 import { loadCurvesOf } from './load-curves.ts'
@@ -77,7 +77,7 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [] }: ReportOpt
     series,
     curves,
     yaml: plan,
-    warnings: warningsOf(folder, measured),
+    warnings: warningsOf(folder),
     notes: [
       ...notesOf(
         moments,

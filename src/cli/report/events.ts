@@ -1,11 +1,11 @@
 /** The event log of a report: what happened, in order of time. Pure. */
 
 import { someOf } from '../../barrier/mod.ts'
+import { withAdvice } from '../model/mod.ts'
 import type { ResultFolder, RunSummary } from '../results/mod.ts'
-import { slowHostNotes } from './hosts.ts'
 import type { Moments } from './moments.ts'
-import { joinNotes, type StageNote } from './notes.ts'
-import { memoryNotes, storageNotes } from './reached.ts'
+import { warningsOf as joinedWarnings } from './notes.ts'
+import { storageNotes } from './reached.ts'
 import type { LeaderPeriod, ReportAgent, ReportEvent, ReportStage } from './types.ts'
 
 /** Up to this many stages are named in a warning, else counted. */
@@ -61,7 +61,7 @@ function changeOf(period: LeaderPeriod, index: number): ReportEvent[] {
 }
 
 /** What a reader should know before trusting the numbers, most important first. */
-export function warningsOf({ summary }: ResultFolder, measured: ReadonlySet<number>): string[] {
+export function warningsOf({ summary }: ResultFolder): string[] {
   const warnings: string[] = []
   if (summary.status !== 'completed' && summary.status !== 'running') {
     const why = summary.reason === '' ? '' : `: ${summary.reason}`
@@ -70,33 +70,29 @@ export function warningsOf({ summary }: ResultFolder, measured: ReadonlySet<numb
   if (summary.unilateral) {
     warnings.push('This agent lost the others and continued alone: from then on, results contain only its own work')
   }
-  return [...warnings, ...stageWarnings(summary, measured)]
+  return [...warnings, ...stageWarnings(summary)]
 }
 
-/** Each note once, with the stages and agents that it is about. */
-export function stageWarnings({ stages, agents, reason }: RunSummary, measured: ReadonlySet<number>): string[] {
-  const notes = stages.flatMap((stage) => {
-    const name = `${stage.sequence} (${stage.name})`
-    const isMeasured = measured.has(stage.sequence)
-    const plain = [...stage.notes, ...(isMeasured ? memoryNotes(stage) : [])].map((text) => ({ text }))
-    return [...plain, ...(isMeasured ? slowHostNotes(stage) : [])].map((note) => ({ stage: name, ...note }))
-  })
-  // The first warning already says why the plan was aborted.
-  const others = notes.filter(({ text }) => text !== `aborted: ${reason}`)
-  return joined(others, { stages, agents })
+/** Each cause once, with the stages that it is about. */
+export function stageWarnings(summary: RunSummary): string[] {
+  return joinedWarnings(summary).map((one) => `${stagesOf(one.stages, summary)}: ${withAdvice(one)}`)
 }
 
 /** What was read from the storage itself. */
-export function reachedLines({ stages, agents }: RunSummary, measured: ReadonlySet<number>): string[] {
-  const notes = stages
+export function reachedLines(summary: RunSummary, measured: ReadonlySet<number>): string[] {
+  const notes = summary.stages
     .filter(({ sequence }) => measured.has(sequence))
-    .flatMap((stage) => storageNotes(stage).map((text) => ({ stage: `${stage.sequence} (${stage.name})`, text })))
-  return joined(notes, { stages, agents })
+    .flatMap((stage) => storageNotes(stage).map((text) => ({ name: stage.name, text })))
+  return [...Map.groupBy(notes, ({ text }) => text)].map(
+    ([text, own]) =>
+      `${stagesOf(
+        own.map(({ name }) => name),
+        summary,
+      )}: ${text}`,
+  )
 }
 
-function joined(notes: readonly StageNote[], { stages, agents }: Pick<RunSummary, 'stages' | 'agents'>): string[] {
-  return joinNotes(notes, agents).map((note) => {
-    if (note.stages.length > STAGES_NAMED_MAX) return `${note.stages.length} of ${stages.length} stages: ${note.text}`
-    return `Stage${note.stages.length > 1 ? 's' : ''} ${note.stages.join(', ')}: ${note.text}`
-  })
+function stagesOf(names: readonly string[], { stages }: RunSummary): string {
+  if (names.length > STAGES_NAMED_MAX) return `${names.length} of ${stages.length} stages`
+  return `Stage${names.length > 1 ? 's' : ''} ${names.join(', ')}`
 }

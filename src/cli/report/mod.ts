@@ -1,10 +1,10 @@
 /** Results for people. */
 
+export { slowAgents } from '../results/slow-agents.ts'
 export { type Comparison, compareRuns, startOf } from './compare.ts'
 export { comparisonInMarkdown } from './compare-markdown.ts'
 export { judgementLines, renderComparison } from './compare-text.ts'
 export { readablePlan, reportOf } from './data.ts'
-export { slowAgents } from './hosts.ts'
 export { type Judgement, judge } from './judge.ts'
 export type * from './now.ts'
 export { type PageOptions, renderPage } from './page.ts'

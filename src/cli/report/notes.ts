@@ -1,90 +1,92 @@
-/** Joins notes that say the same about several agents, or in several stages. Pure. */
+/** Joins the diagnostics of all stages and agents into one warning for each cause. Pure. */
 
 import { someOf } from '../../barrier/mod.ts'
-export interface StageNote {
-  /** "3 (read)". */
-  readonly stage: string
-  readonly text: string
-  /** If too many agents have this note to name them all, those with the highest weight are named. */
-  readonly weight?: number
-}
+import { DIAGNOSTICS, diagnosed, type RunSummary, ruleOf, type StageDiagnostic } from '../model/mod.ts'
 
-export interface JoinedNote {
+export interface Warning extends Pick<StageDiagnostic, 'code' | 'severity' | 'text' | 'advice'> {
+  /** Names of stages. A stage is named by its iterations only if the warning isn't about all of them. */
   readonly stages: readonly string[]
-  readonly text: string
 }
 
-/** A note that begins with the names of agents: "a, b: low memory" or "a was lost". */
-interface Parts {
-  readonly agents: readonly string[]
-  /** ": " or " ". */
-  readonly link: string
-  readonly rest: string
-  readonly weight?: number | undefined
+interface Found extends StageDiagnostic {
+  readonly sequence: number
 }
 
-/** Up to this many agents are named, else counted. */
+type Run = Pick<RunSummary, 'stages' | 'agents' | 'answers' | 'reason'>
+
+/** Up to this many agents or iterations are named, else counted. */
 const NAMED_MAX = 3
-const LIST = /(?<![\w.-])[\w.-]+(?:, [\w.-]+)+/g
-/** Numbers by themselves, not those in file names, versions and addresses. */
-const NUMBER = /(?<![\w./:-])\d[\d,]*(?:\.\d+)?(?![\w/:-]|\.\w)/g
+const SEVERITIES = ['error', 'warning', 'note']
+const CODES = Object.keys(DIAGNOSTICS)
 
-/** `agents`: all of the run. In the order of their first notes. */
-export function joinNotes(notes: readonly StageNote[], agents: readonly string[]): JoinedNote[] {
-  const known = new Set(agents)
-  const groups = new Map<string, { stages: Set<string>; parts: Parts[] }>()
-  for (const { stage, text, weight } of notes) {
-    const parts = partsOf(text, known)
-    // Without agents in front, numbers that differ mean different things.
-    const key = parts.agents.length === 0 ? text : `${parts.link}${parts.rest.replace(NUMBER, '#')}`
-    const group = groups.get(key) ?? { stages: new Set(), parts: [] }
-    group.stages.add(stage)
-    group.parts.push({ ...parts, weight })
-    groups.set(key, group)
-  }
-  return [...groups.values()].map(({ stages, parts }) => ({
-    stages: [...stages],
-    text: withShortLists(sentence(parts, agents), known) + worstOf(parts),
-  }))
+/** Errors first, otherwise in the order in which they happened. */
+export function warningsOf(run: Run): Warning[] {
+  const measured = new Set(run.answers.flatMap(({ points }) => points.flatMap(({ sequences }) => sequences)))
+  const found = run.stages
+    .flatMap(({ sequence, diagnostics }) => diagnostics.map((one) => ({ ...one, sequence })))
+    .filter((one) => measured.has(one.sequence) || !isAboutSpeed(one.code))
+    // The verdict already says why the plan was aborted.
+    .filter(({ code, values }) => code !== 'ABORTED' || values.reason !== run.reason)
+  return [...Map.groupBy(found, causeOf).values()]
+    .flatMap((group) => warningOf(group, run))
+    .sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
 }
 
-function withShortLists(text: string, known: ReadonlySet<string>): string {
-  return text.replace(LIST, (list) => {
-    const names = list.split(', ')
-    return names.every((name) => known.has(name)) ? someOf(names) : list
+/** Nobody asks what limited a stage that only sets up. The two exceptions come from such stages, but aren't about them. */
+function isAboutSpeed(code: string): boolean {
+  return ruleOf(code)?.isLimit === true && !['FITS_IN_MEMORY', 'OBJECTS_STAY', 'OTHER_LIMIT'].includes(code)
+}
+
+/** Diagnostics that only differ in their numbers have one cause. */
+function causeOf({ code, values, text }: Found): string {
+  const rule = ruleOf(code)
+  if (rule === undefined) return text
+  const words = Object.values(values).filter((value) => rule.isExact || typeof value === 'string')
+  return rule.cause ?? JSON.stringify([code, words])
+}
+
+function warningOf(group: readonly Found[], run: Run): Warning[] {
+  const [first] = group.toSorted((a, b) => CODES.indexOf(a.code) - CODES.indexOf(b.code))
+  if (first === undefined) return []
+  const own = group.filter(({ code }) => code === first.code)
+  const stages = stageNames(new Set(own.map(({ sequence }) => sequence)), run)
+  // These sentences don't begin with their agents, or this version doesn't know how they are made.
+  const isKept = ruleOf(first.code) === undefined || first.code === 'OPERATIONS_FAILED'
+  const concerned = new Set(own.flatMap(({ agents }) => agents))
+  const agents = run.agents.filter((name) => concerned.has(name))
+  const who = describeAgents(agents, run.agents)
+  const { code, severity, text, advice } = isKept ? first : diagnosed(first.code, rangesOf(own), agents, who)
+  return [{ code, severity, text: text + worstOf(own), advice, stages }]
+}
+
+/** Numbers that differ become a range: "2.3 to 3.5". */
+function rangesOf(group: readonly Found[]): StageDiagnostic['values'] {
+  const entries = Object.entries(group[0]?.values ?? {}).map(([name, first]) => {
+    if (typeof first === 'string') return [name, first]
+    const sorted = group.map(({ values }) => Number(values[name])).sort((a, b) => a - b)
+    return [name, sorted[0] === sorted.at(-1) ? first : `${sorted[0]} to ${sorted.at(-1)}`]
   })
+  return Object.fromEntries(entries)
 }
 
-function worstOf(parts: readonly Parts[]): string {
-  const weighed = parts.filter(({ weight }) => weight !== undefined).sort((a, b) => (b.weight ?? 0) - (a.weight ?? 0))
-  const names = [...new Set(weighed.flatMap(({ agents }) => agents))]
-  return names.length > NAMED_MAX ? `; the worst first: ${someOf(names)}` : ''
+/** If slow agents are too many to name, a reader still needs to know where to look. */
+function worstOf(group: readonly Found[]): string {
+  const slow = group.filter(({ code }) => code === 'SLOW_AGENT')
+  const names = new Set(
+    slow.sort((a, b) => Number(b.values.percent) - Number(a.values.percent)).flatMap((one) => one.agents),
+  )
+  return names.size > NAMED_MAX ? `; the worst first: ${someOf([...names])}` : ''
 }
 
-function partsOf(text: string, known: ReadonlySet<string>): Parts {
-  const colon = text.indexOf(': ')
-  const listed = text.slice(0, Math.max(0, colon)).split(', ')
-  if (listed.every((name) => known.has(name))) {
-    const rest = text.slice(colon + 2)
-    const self = /^This agent (was .*)$/s.exec(rest)?.[1]
-    return self === undefined ? { agents: listed, link: ': ', rest } : { agents: listed, link: ' ', rest: self }
-  }
-  const space = text.indexOf(' ')
-  const first = text.slice(0, Math.max(0, space))
-  return known.has(first)
-    ? { agents: [first], link: ' ', rest: text.slice(space + 1) }
-    : { agents: [], link: '', rest: text }
-}
-
-function sentence(parts: readonly Parts[], all: readonly string[]): string {
-  const [first] = parts
-  if (first === undefined) return ''
-  const names = new Set(parts.flatMap(({ agents }) => agents))
-  const who = all.filter((name) => names.has(name))
-  const rest = withRanges(parts.map((one) => one.rest))
-  if (who.length === 0) return rest
-  const isOne = who.length === 1
-  return `${describeAgents(who, all)}${first.link}${isOne ? rest : rest.replace(/^was /, 'were ')}`
+function stageNames(sequences: ReadonlySet<number>, { stages, answers }: Run): string[] {
+  const own = stages.filter(({ sequence }) => sequences.has(sequence))
+  const groups = Map.groupBy(own, (stage) => answers.find((one) => one.sequences.includes(stage.sequence)))
+  return [...groups].flatMap(([answer, iterations]) => {
+    const count = answer?.points.flatMap((point) => point.sequences).length ?? 0
+    if (answer !== undefined && iterations.length >= count) return [answer.name]
+    if (answer === undefined || iterations.length <= NAMED_MAX) return iterations.map(({ name }) => name)
+    return [`${answer.name} (${iterations.length} of ${count} iterations)`]
+  })
 }
 
 /** "a, b", "All 16 agents", "15 of 16 agents (all but g)". */
@@ -93,20 +95,4 @@ export function describeAgents(who: readonly string[], all: readonly string[]): 
   if (who.length === all.length) return `All ${all.length} agents`
   const others = all.filter((name) => !who.includes(name))
   return `${who.length} of ${all.length} agents${others.length === 1 ? ` (all but ${others.join()})` : ''}`
-}
-
-/** Texts that only differ in their numbers, as one: "2.3 to 3.5 s". */
-function withRanges(texts: readonly string[]): string {
-  const rows = texts.map((text) => text.match(NUMBER) ?? [])
-  let at = -1
-  return (texts[0] ?? '').replace(NUMBER, (own) => {
-    at += 1
-    const column = rows.map((row) => row[at] ?? own).sort((a, b) => numberOf(a) - numberOf(b))
-    const [lowest = own, highest = own] = [column[0], column.at(-1)]
-    return lowest === highest ? own : `${lowest} to ${highest}`
-  })
-}
-
-function numberOf(number: string): number {
-  return Number(number.replaceAll(',', ''))
 }

@@ -63,7 +63,7 @@ export function renderTable(
   blocks.push([...storage, ...reached])
   const loads = summary.stages.filter(({ sequence }) => measured.has(sequence))
   if (isMixed(loads)) blocks.push(wrapped(printable(threadsNote(loads)), '', width))
-  const warnings = stageWarnings(summary, measured)
+  const warnings = stageWarnings(summary)
   if (warnings.length > 0) blocks.push(noteLines(warnings, color, width))
   return blocks
     .filter((lines) => lines.length > 0)

@@ -3,7 +3,7 @@
  * against it. Times are seconds after `origin` on one clock, unless the name says otherwise.
  */
 
-import type { Figures, RunSummary, StageSummary } from '../results/summary-schema.ts'
+import type { Figures, RunSummary, StageSummary } from '../model/summary-schema.ts'
 import type { About } from '../shared/about.ts'
 
 type Summary = Pick<RunSummary, 'run' | 'plan' | 'hash' | 'status' | 'reason' | 'unilateral' | 'storage'>

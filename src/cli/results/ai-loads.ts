@@ -1,49 +1,11 @@
 /** Results of checkpoints, trainings and KV caches, for all agents together. Pure. */
 
-import { z } from 'zod'
 import { type AiResults, decodeHistogram, type StageResult, valueAtPercentile } from '../../io/mod.ts'
+import type { StageSummary } from '../model/mod.ts'
 import { sumOfCounts } from './by-op.ts'
 import { sumOf } from './stage-result.ts'
 
-const number = z.number()
-
-/** Fields of a stage in summary.json. */
-export const aiFields = {
-  checkpoint: z
-    .object({
-      op: z.enum(['put', 'get']),
-      ranks: number,
-      parts: number,
-      isComplete: z.boolean(),
-      bytes: number,
-      seconds: number,
-      gibPerSecond: number,
-      slowest: z.object({ rank: number, agent: z.string().max(1000) }).nullable(),
-    })
-    .optional()
-    .describe(
-      'of a [checkpoint](ai.md#checkpoints): parts that were written or read, the time of the slowest rank, and its agent',
-    ),
-  accelerators: z
-    .object({ count: number, busy: number.nullable(), needed: number, isFed: z.boolean() })
-    .optional()
-    .describe('with [`pace`](ai.md#training-reads): those of all agents, how busy they were and must be, 0 to 1'),
-  kvCache: z
-    .object({
-      requests: number,
-      blocks: number,
-      hitShare: number,
-      memoryHitShare: number,
-      storageHitShare: number,
-      prefixes: z.object({ count: number, p50Us: number, p99Us: number, maxUs: number }),
-    })
-    .optional()
-    .describe(
-      'of a [KV cache](ai.md#kv-caches): hits as shares of all blocks, 0 to 1; times to load a prefix from the storage',
-    ),
-}
-
-export type AiSummary = z.infer<z.ZodObject<typeof aiFields>>
+type AiSummary = Pick<StageSummary, 'checkpoint' | 'accelerators' | 'kvCache'>
 
 type Agents = readonly { readonly agent: string; readonly result: StageResult }[]
 
@@ -106,16 +68,4 @@ function kvCacheOf(agents: Agents): AiSummary {
       prefixes: { count, p50Us: us(50), p99Us: us(99), maxUs: us(100) },
     },
   }
-}
-
-/** What keeps the stage from being a plain success. */
-export function aiNotes({ checkpoint, accelerators }: AiSummary): string[] {
-  if (accelerators?.busy === null) {
-    return [
-      'The accelerators got fewer than two batches, too few to measure them. Use more samples, or a longer duration',
-    ]
-  }
-  if (checkpoint === undefined || checkpoint.isComplete) return []
-  const { op, parts, ranks } = checkpoint
-  return [`The checkpoint is incomplete: only ${parts} of ${ranks} parts were ${op === 'put' ? 'saved' : 'read'}`]
 }

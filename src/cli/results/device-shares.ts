@@ -1,7 +1,7 @@
 /** How much of the transferred data came from the storage or reached it. Pure. */
 
 import type { StageResult } from '../../io/mod.ts'
-import type { StageSummary } from './summary-schema.ts'
+import type { StageSummary } from '../model/mod.ts'
 
 /** `results`: of all agents whose work counts. */
 export function deviceShares(

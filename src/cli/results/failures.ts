@@ -1,8 +1,8 @@
 /** What failed in a stage, by operation, with the most frequent reasons. Pure. */
 
 import type { StageResult } from '../../io/mod.ts'
+import { diagnose, type OpFailures, type StageDiagnostic } from '../model/mod.ts'
 import { formatCount, formatShare } from '../shared/format.ts'
-import type { OpFailures } from './summary-schema.ts'
 
 interface AgentResult {
   readonly agent: string
@@ -47,9 +47,13 @@ function reasonsIn({ failures, errorSamples }: AgentResult['result'], op: string
 }
 
 /** "107,616 of 502,053 gets failed (21.4 %): does not exist (ENOENT)". `agents`: of the stage. */
-export function describeFailures({ op, failed, of, agents: names, reasons }: OpFailures, agents: number): string {
+export function failureDiagnostic(
+  { op, failed, of, agents: names, reasons }: OpFailures,
+  agents: number,
+): StageDiagnostic {
   const where = names.length === 1 && agents > 1 ? `, all on ${names[0]}` : ''
   const more = reasons.length > REASONS_MAX ? ` and ${reasons.length - REASONS_MAX} other reasons` : ''
   const why = reasons.length === 0 ? '' : `: ${reasons.slice(0, REASONS_MAX).join('; ')}${more}`
-  return `${formatCount(failed)} of ${formatCount(of)} ${op}s failed (${formatShare(failed / of)})${where}${why}`
+  const counts = { failed: formatCount(failed), of: formatCount(of), share: formatShare(failed / of) }
+  return { ...diagnose('OPERATIONS_FAILED', { ...counts, op, details: where + why }), agents: names }
 }

@@ -26,13 +26,13 @@ export function jobsIn(stats: readonly OpStats[]): JobStats[] {
 
 const FIO_VERSION = /^fio-[\w.-]+$/
 
-/** What a validation says if agents run different versions of fio; null if they don't. `outputs`: by agent. */
-export function fioVersionsNote(outputs: ReadonlyMap<string, string>): string | null {
+/** Which agents run which version of fio; null if all run the same. `outputs`: by agent. */
+export function fioVersions(outputs: ReadonlyMap<string, string>): string | null {
   const versions = new Map<string, string[]>()
   for (const [agent, version] of outputs) {
     if (FIO_VERSION.test(version)) versions.set(version, [...(versions.get(version) ?? []), agent])
   }
   if (versions.size < 2) return null
   const who = [...versions].map(([version, agents]) => `${version} on ${agents.join(', ')}`)
-  return `Agents run different versions of fio: ${who.join('; ')}`
+  return who.join('; ')
 }

@@ -1,5 +1,12 @@
 /** What a run leaves behind: the result folder, written as decisions come in, and read back. */
 
+export {
+  type Figures,
+  type RunSummary,
+  type StageSummary,
+  summarySchema,
+  type TargetOnStorage,
+} from '../model/mod.ts'
 export { agentFolder, checkWritable, makeFolder, newFolder, safeName, writeWhole } from './files.ts'
 export type { Latency } from './latency-log.ts'
 export { OBSERVATIONS_MAX, type Observation, observationOf, observationSchema } from './observed.ts'
@@ -15,11 +22,4 @@ export { loadIn, type Outage, skippedIn } from './stage-report.ts'
 export { startSpreadOf } from './start-spread.ts'
 export { reasonToStop, type StepRate, stepLoadOf, stepRateOf } from './step-load.ts'
 export { describeStorage } from './storage.ts'
-export {
-  type Figures,
-  type RunSummary,
-  type StageSummary,
-  summarySchema,
-  type TargetOnStorage,
-} from './summary-schema.ts'
 export type * from './types.ts'

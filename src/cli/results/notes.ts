@@ -1,83 +1,93 @@
-/** What readers must know about the results of a stage. Pure. */
+/** The diagnostics of one iteration: what readers must know about its results. Pure. */
 
-import { formatCount } from '../shared/format.ts'
-import { describeFailures } from './failures.ts'
-import { fioVersionsNote } from './jobs.ts'
-import type { AgentStage, StageRecord } from './record.ts'
-import type { OpFailures, StageSummary } from './summary-schema.ts'
+import { describeDiagnostic } from '../../io/mod.ts'
+import { type DiagnosticCode, diagnose, diagnosed, type StageDiagnostic, type StageSummary } from '../model/mod.ts'
+import { failureDiagnostic } from './failures.ts'
+import { fioVersions } from './jobs.ts'
+import { type AgentStage, figuredAgents, type StageRecord } from './record.ts'
+import { slowAgentsIn } from './slow-agents.ts'
 
-export interface Noted {
-  /** Agents whose work the results contain. */
-  readonly figured: readonly AgentStage[]
-  /** Members whose work they don't contain. */
-  readonly missing: readonly string[]
-  /** Agents that began the run and were lost or excluded before this stage. */
-  readonly absent: readonly string[]
-  readonly failures: readonly OpFailures[]
-}
+type Facts = Omit<StageSummary, 'outcome' | 'metrics' | 'diagnostics' | 'notes'>
 
-/** Everything that keeps a stage from being a plain success. */
-export function notesOf(stage: StageRecord, { figured, missing, absent, failures }: Noted): string[] {
-  const notes: string[] = []
+export function diagnosticsOf(stage: StageRecord, facts: Facts): StageDiagnostic[] {
   const { decision } = stage
-  if (decision === null) notes.push('The run ended before this stage was released')
-  if (stage.unilateral) notes.push('Released without a quorum: only the work of this peer is included')
-  for (const failure of failures) notes.push(describeFailures(failure, figured.length))
-  const warmup = figured.reduce((sum, { result }) => sum + result.warmup.errors, 0)
-  if (warmup > 0) notes.push(`${formatCount(warmup)} operations failed during the warm-up`)
-  // The reason of an abort names those that caused it.
-  for (const { name, reason } of decision?.kind === 'release' ? decision.excluded : []) {
-    notes.push(EXCLUSIONS[reason](name))
+  const figured = figuredAgents(stage)
+  const found = aiDiagnostics(facts)
+  if (decision === null) found.push(diagnose('NOT_RELEASED', {}))
+  if (stage.unilateral) found.push(diagnose('RELEASED_ALONE', {}))
+  for (const failure of facts.failures) found.push(failureDiagnostic(failure, figured.length))
+  const count = figured.reduce((sum, { result }) => sum + result.warmup.errors, 0)
+  if (count > 0) found.push(diagnose('WARMUP_FAILED', { count }))
+  found.push(...missingWork(stage, facts))
+  const versions = fioVersions(new Map(stage.agents.map(({ agent, result }) => [agent, result.output])))
+  if (versions !== null) found.push(diagnose('FIO_VERSIONS_DIFFER', { versions }))
+  found.push(...joinAgents(stage.agents.flatMap((one) => ofAgent(one, figured.includes(one)))))
+  for (const reason of stage.unreadable) found.push(diagnose('REPORT_UNREADABLE', { reason }))
+  if (decision?.kind === 'abort') found.push(diagnose('ABORTED', { reason: decision.reason }))
+  for (const { agent, from, until } of facts.outages) {
+    found.push(diagnose('AGENT_CUT_OFF', { from: timeOfDay(from), until: timeOfDay(until) }, [agent]))
   }
-  const late = lateOf(stage).filter((name) => missing.includes(name))
-  const lost = missing.filter((name) => !late.includes(name))
-  if (lost.length > 0) notes.push(`Results don't include ${lost.join(', ')}`)
-  if (late.length > 0) notes.push(`Results don't include ${late.join(', ')}: too late for the barrier`)
-  if (absent.length > 0) notes.push(`${absent.join(', ')} took no part: lost or excluded in an earlier stage`)
-  const partial = figured.filter((one) => one.partial).map(({ agent }) => agent)
-  if (partial.length > 0) {
-    const verb = partial.length === 1 ? 'was' : 'were'
-    notes.push(`Incomplete: ${partial.join(', ')} ${verb} stopped before the end`)
-  }
-  const versions = fioVersionsNote(new Map(stage.agents.map(({ agent, result }) => [agent, result.output])))
-  if (versions !== null) notes.push(versions)
-  for (const one of stage.agents) notes.push(...notesOfAgent(one, figured.includes(one)))
-  for (const fault of stage.unreadable) notes.push(`Cannot read the report of ${fault}`)
-  if (decision?.kind === 'abort') notes.push(`aborted: ${decision.reason}`)
-  return notes
+  return [...found, ...startsApart(facts)]
 }
 
-/** It doesn't keep the stage from being a success: the agent went on working, and its results arrived. */
-export function describeOutage({ agent, from, until }: StageSummary['outages'][number]): string {
-  return `${agent} was cut off from ${timeOfDay(from)} to ${timeOfDay(until)} UTC, and is back`
+const EXCLUSIONS = {
+  dead: 'AGENT_LOST',
+  left: 'AGENT_LEFT',
+  failed: 'EXCLUDED_FAILED',
+  straggler: 'EXCLUDED_LATE',
+  unreachable: 'AGENT_UNREACHABLE',
+} as const
+
+function missingWork({ decision }: StageRecord, { missing, absent, partial }: Facts): StageDiagnostic[] {
+  // The reason of an abort names the agents that caused it.
+  const release = decision?.kind === 'release' ? decision : null
+  // A `best_effort` barrier stops waiting for some members, and they stay members.
+  const waitedFor = release?.policy === 'best_effort' ? release.members : []
+  const late = waitedFor.filter(({ peer, name }) => !release?.ready.includes(peer) && missing.includes(name))
+  const lateNames = late.map(({ name }) => name)
+  const lists: readonly (readonly [DiagnosticCode, readonly string[]])[] = [
+    ...(release?.excluded ?? []).map(({ name, reason }) => [EXCLUSIONS[reason], [name]] as const),
+    ['RESULTS_LACKING', missing.filter((name) => !lateNames.includes(name))],
+    ['RESULTS_TOO_LATE', lateNames],
+    ['AGENT_ABSENT', absent],
+    ['AGENT_STOPPED', partial],
+  ]
+  return lists.flatMap(([code, agents]) => (agents.length === 0 ? [] : [diagnosed(code, {}, agents)]))
+}
+
+function ofAgent({ agent, result, late, partial }: AgentStage, isCounted: boolean): StageDiagnostic[] {
+  const { diagnostics = [], warnings, limits, status, reason } = result
+  const found: StageDiagnostic[] = []
+  if (late) found.push(diagnose(isCounted ? 'AGENT_LATE' : 'AGENT_LATE_APART', {}, [agent]))
+  if (partial && !isCounted) found.push(diagnose('AGENT_STOPPED_APART', {}, [agent]))
+  if (status === 'failed' && !partial) found.push(diagnose('AGENT_FAILED', { reason }, [agent]))
+  const coded = new Map(diagnostics.map((one) => [describeDiagnostic(one), one]))
+  const withCode = (text: string, fallback: DiagnosticCode): StageDiagnostic => {
+    const { code, values } = coded.get(text) ?? { code: fallback, values: { text } }
+    return diagnosed(code, values, [agent])
+  }
+  found.push(...warnings.map((text) => withCode(text, 'OTHER_PROBLEM')))
+  return isCounted ? [...found, ...limits.map((text) => withCode(text, 'OTHER_LIMIT'))] : found
+}
+
+/** One entry for all agents that report the same. */
+function joinAgents(all: readonly StageDiagnostic[]): StageDiagnostic[] {
+  const groups = Map.groupBy(all, ({ code, values }) => JSON.stringify([code, values]))
+  return [...groups.values()].flatMap((group) => {
+    const agents = group.flatMap((one) => one.agents)
+    return group.slice(0, 1).map(({ code, values }) => diagnosed(code, values, agents))
+  })
+}
+
+function aiDiagnostics({ checkpoint, accelerators }: Facts): StageDiagnostic[] {
+  if (accelerators?.busy === null) return [diagnose('TOO_FEW_BATCHES', {})]
+  if (checkpoint === undefined || checkpoint.isComplete) return []
+  const { op, parts, ranks } = checkpoint
+  return [diagnose('CHECKPOINT_INCOMPLETE', { parts, ranks, done: op === 'put' ? 'saved' : 'read' })]
 }
 
 function timeOfDay(ms: number): string {
   return new Date(ms).toISOString().slice(11, 19)
-}
-
-const EXCLUSIONS = {
-  dead: (name: string) => `${name} was lost`,
-  left: (name: string) => `${name} left the run`,
-  failed: (name: string) => `${name} was excluded because its stage failed`,
-  straggler: (name: string) => `${name} was excluded because it was too late`,
-  unreachable: (name: string) => `${name} was not reachable`,
-}
-
-/** Members that a `best_effort` barrier stopped waiting for. They stay members. */
-function lateOf({ decision }: StageRecord): string[] {
-  if (decision?.kind !== 'release' || decision.policy !== 'best_effort') return []
-  const { members, ready } = decision
-  return members.filter(({ peer }) => !ready.includes(peer)).map(({ name }) => name)
-}
-
-function notesOfAgent({ agent, result, late, partial }: AgentStage, figured: boolean): string[] {
-  const notes = result.warnings.map((warning) => `${agent}: ${warning}`)
-  if (result.status === 'failed' && !partial) notes.unshift(`${agent} failed: ${result.reason}`)
-  const apart = figured ? '' : '; its work is listed separately and not included in the totals'
-  if (partial && !figured) notes.unshift(`${agent} was stopped before the end${apart}`)
-  if (late) notes.unshift(`${agent} finished after the barrier was released${apart}`)
-  return notes
 }
 
 /** Shorter stages have no rates worth a warning. */
@@ -85,24 +95,27 @@ const SKEW_STAGE_SECONDS_MIN = 1
 const SKEW_MS_MIN = 250
 const SKEW_SHARE_MIN = 0.1
 
-/** Agents that didn't work at the same time didn't load the storage together: rates of all of them are too high. */
-export function skewNotes(startSpreadMs: number | null, seconds: number): string[] {
+/** Agents that didn't work at the same time didn't load the storage together, so their total rate is too high. */
+export function startsApart({ startSpreadMs, seconds }: Pick<Facts, 'startSpreadMs' | 'seconds'>): StageDiagnostic[] {
   if (startSpreadMs === null || seconds < SKEW_STAGE_SECONDS_MIN) return []
-  const share = startSpreadMs / 1000 / seconds
-  if (startSpreadMs < SKEW_MS_MIN || share < SKEW_SHARE_MIN) return []
-  const apart = `${(startSpreadMs / 1000).toFixed(1)} s apart`
-  return [
-    `Agents started up to ${apart} in a stage of ${seconds.toFixed(1)} s: they didn't load the storage together all the time`,
-  ]
+  if (startSpreadMs < SKEW_MS_MIN || startSpreadMs / 1000 / seconds < SKEW_SHARE_MIN) return []
+  const tenths = (value: number): number => Number(value.toFixed(1))
+  return [diagnose('STARTS_APART', { apart: tenths(startSpreadMs / 1000), seconds: tenths(seconds) })]
 }
 
-/**
- * Reasons other than the storage that may have limited complete results: one note for all agents with the same reason.
- */
-export function limitsOf(agents: readonly AgentStage[]): string[] {
-  const names = new Map<string, string[]>()
-  for (const { agent, result } of agents) {
-    for (const limit of result.limits) names.set(limit, [...(names.get(limit) ?? []), agent])
-  }
-  return [...names].map(([limit, who]) => `${who.join(', ')}: ${limit}`)
+/** Below this share of the data, results are also those of the page cache. */
+const REACHED_MIN = 0.9
+
+/** What only matters if the stage is a measurement. */
+export function measuredDiagnostics(stage: StageSummary): StageDiagnostic[] {
+  const shares = [
+    ['READ_FROM_MEMORY', stage.fromDevice],
+    ['WRITTEN_TO_MEMORY', stage.toDevice],
+  ] as const
+  return [
+    ...shares.flatMap(([code, share]) =>
+      share === null || share >= REACHED_MIN ? [] : [diagnose(code, { percent: Math.round(100 * share) })],
+    ),
+    ...slowAgentsIn(stage).map(({ name, percent }) => diagnose('SLOW_AGENT', { percent }, [name])),
+  ]
 }

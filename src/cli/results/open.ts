@@ -5,6 +5,7 @@
 
 import path from 'node:path'
 import type { Decision, StageReport } from '../../barrier/mod.ts'
+import type { Outline, RunSummary } from '../model/mod.ts'
 import { agentReportText } from './agent-report.ts'
 import {
   agentFolder,
@@ -20,14 +21,14 @@ import { GrowingFile } from './growing-file.ts'
 import { LATENCY_LOG_HEAD, latencyLines } from './latency-log.ts'
 import { mergeAhead, mergedStats } from './merged.ts'
 import { OBSERVATIONS_MAX, type Observation } from './observed.ts'
+import { outlineIn } from './old-formats.ts'
 import { Pauses } from './pauses.ts'
 import { PERF_LOG_HEAD, perfLines } from './perf-log.ts'
 import { totalLines } from './perf-total.ts'
 import { readReportsOf } from './read-reports.ts'
 import { type AgentStage, type DecisionLine, figuredAgents, PlanRecord, type StageRecord } from './record.ts'
 import { readAhead } from './stage-report.ts'
-import { runOf, secondsOf, summaryOf } from './summary.ts'
-import type { RunSummary } from './summary-schema.ts'
+import { secondsOf, summaryOf, summaryOfStage } from './summary.ts'
 import { summaryText } from './summary-text.ts'
 import { resultsTsv } from './tsv.ts'
 import type { PlanResults, ResultsEnd, ResultsInit } from './types.ts'
@@ -38,7 +39,13 @@ export async function openResults(init: ResultsInit): Promise<PlanResults> {
   const name = `${safeName(init.runId)}-${init.start.plan.number}-${time}`
   const dir = await newFolder(path.resolve(init.out, name))
   await writeWhole(path.join(dir, 'plan.yaml'), init.start.spec.yaml)
-  return new ResultsFolder(dir, init, true)
+  const outline = init.outline ?? outlineIn(init.start.spec.yaml)
+  await writeOutline(dir, outline)
+  return new ResultsFolder(dir, { ...init, outline }, true)
+}
+
+export async function writeOutline(dir: string, outline: Outline): Promise<void> {
+  await writeWhole(path.join(dir, 'outline.json'), `${JSON.stringify(outline)}\n`)
 }
 
 /** Opens an existing folder. Its old logs stay until `finish` or `replaceLogs`. */
@@ -83,7 +90,7 @@ export class ResultsFolder implements PlanResults {
   constructor(dir: string, init: ResultsInit, isNew: boolean) {
     this.dir = dir
     this.#init = init
-    this.#record = new PlanRecord(init.start)
+    this.#record = new PlanRecord(init.start, init.outline)
     const log = (name: string, head: string) => new GrowingFile(path.join(dir, name), head, isNew)
     this.#perf = log('perf_log.tsv', PERF_LOG_HEAD)
     this.#perfOfAll = log('perf_log_all.tsv', PERF_LOG_HEAD)
@@ -208,7 +215,7 @@ export class ResultsFolder implements PlanResults {
     const pauses = new Pauses()
     await mergeAhead(stage, pauses)
     // The summary is kept, and needs data that is dropped below.
-    runOf(this.#record, stage)
+    summaryOfStage(this.#record, stage)
     await writeAllWhole(this.#stageFiles(stage), pauses)
     for (const agent of stage.agents) this.#saved.add(agent)
     const { perf, latencies } = this.#logged

@@ -6,12 +6,12 @@
 import { stat } from 'node:fs/promises'
 import path from 'node:path'
 import { decodeHistogram, encodeHistogram } from '../../io/mod.ts'
+import type { RunSummary } from '../model/mod.ts'
 import { sumOfCounts } from './by-op.ts'
 import type { Latency } from './latency-log.ts'
 import type { PerfRow } from './perf-log.ts'
 import { together } from './perf-total.ts'
 import { all, latenciesIn, perfRowsIn, type ResultFolder, readRest, readResults } from './read.ts'
-import type { RunSummary } from './summary-schema.ts'
 
 /** Logs up to this size are read completely. */
 const LOG_BYTES_MAX = 32 * 1024 * 1024

@@ -5,13 +5,14 @@ import { readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { z } from 'zod'
+import { FORMAT, type Outline, outlineSchema, type RunSummary, summarySchema } from '../model/mod.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { ResultsError } from './errors.ts'
 import { isLatencyLogNote, type Latency, parseLatencyLine } from './latency-log.ts'
 import { type Observation, observationSchema } from './observed.ts'
+import { outlineIn, upgraded } from './old-formats.ts'
 import { PERF_LOG_HEAD, type PerfRow, perfRowReader } from './perf-log.ts'
 import { type DecisionLine, decisionLineSchema } from './record.ts'
-import { FORMAT, type RunSummary, summarySchema } from './summary-schema.ts'
 
 /** Of files that are kept in memory. */
 const FILE_BYTES_MAX = 256 * 1024 * 1024
@@ -115,7 +116,14 @@ export async function readSummary(dir: string): Promise<RunSummary> {
   if (format > FORMAT) {
     throw new ResultsError('RESULTS_NEWER', `${dir} was written by a newer version of Paceline: update to open it`)
   }
-  return checkJson(dir, 'summary.json', summarySchema, text)
+  const summary = checkJson(dir, 'summary.json', summarySchema, text)
+  return format === FORMAT ? summary : upgraded(summary, await readText(path.join(dir, 'plan.yaml'), ''))
+}
+
+/** `yaml`: the plan, for folders of formats 1 and 2, and if the file is missing. */
+export async function readOutline(dir: string, yaml: string): Promise<Outline> {
+  const text = await readText(path.join(dir, 'outline.json'), '')
+  return text === '' ? outlineIn(yaml) : checkJson(dir, 'outline.json', outlineSchema, text)
 }
 
 /** `absent`: returned if the file is missing; null if that is an error. */

@@ -4,15 +4,14 @@ import { createHash } from 'node:crypto'
 import { readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import type { Decision, Member, StageReport, StartDecision } from '../../barrier/mod.ts'
-import { PlanError, parsePlan, toPlanSpec } from '../plan/mod.ts'
+import type { Outline, RunSummary, StageSummary } from '../model/mod.ts'
 import type { AgentReport } from './agent-report.ts'
 import { ResultsError } from './errors.ts'
 import { agentFolder, stagePrefix } from './files.ts'
-import { type ResultsFolder, resumeResults } from './open.ts'
-import { readDecisions, readObserved, readSummary, readText } from './read.ts'
+import { type ResultsFolder, resumeResults, writeOutline } from './open.ts'
+import { readDecisions, readObserved, readOutline, readSummary, readText } from './read.ts'
 import { readReports, reportFilesIn } from './read-reports.ts'
 import type { DecisionLine } from './record.ts'
-import type { RunSummary, StageSummary } from './summary-schema.ts'
 import type { PlanResults, ResultsInit } from './types.ts'
 
 type End = Pick<RunSummary, 'run' | 'status' | 'reason' | 'unilateral'>
@@ -40,12 +39,14 @@ export async function rebuildResults(
   }
   const [first] = lines
   if (reports.size === 0 || first === undefined) return await readSummary(dir)
-  const start = startOf(first, lines, yaml)
+  const outline = await readOutline(dir, yaml)
+  const start = startOf(first, specOf(lines, yaml, outline))
   const end = endOf(dir, before, lines, start)
-  const results = resumeResults(dir, { out: path.dirname(dir), runId: end.run, start })
+  const results = resumeResults(dir, { out: path.dirname(dir), runId: end.run, start, outline })
   try {
     for (const observation of await readObserved(dir)) results.observe(observation)
     await restore(results, { dir, reports, lines, start })
+    await writeOutline(dir, outline)
     return await results.finish(end)
   } finally {
     await results.discardLogs()
@@ -144,30 +145,42 @@ function membersOf(names: readonly string[]): Member[] {
   return names.map((name) => ({ peer: name, name, incarnation: '' }))
 }
 
-function startOf(line: DecisionLine, lines: readonly DecisionLine[], yaml: string): StartDecision {
+function startOf(line: DecisionLine, spec: StartDecision['spec']): StartDecision {
   if (line.sequence !== 0) throw new ResultsError('RESULTS_DAMAGED', 'decisions.jsonl does not begin with the start')
-  const spec = specOf(lines, yaml)
   return { ...baseOf(line), kind: 'start', sequence: 0, spec, startAt: line.startAt ?? 0, armMs: 0 }
 }
 
-/** If this version can't read the plan, the decisions still name its stages. */
-function specOf(lines: readonly DecisionLine[], yaml: string): StartDecision['spec'] {
-  try {
-    return toPlanSpec(parsePlan(yaml), '')
-  } catch (error) {
-    if (!(error instanceof PlanError)) throw error
-  }
-  const fallback = toPlanSpec(parsePlan(FALLBACK), '')
-  const [spec] = fallback.stages
-  const stages = lines.flatMap(({ sequence, stage, policy }) =>
-    sequence === 0 || spec === undefined || policy === null
-      ? []
-      : [{ ...spec, name: stage ?? `stage-${sequence}`, barrier: { ...spec.barrier, policy } }],
+/** If this version couldn't read the plan of an old folder, the decisions still name its stages. */
+function specOf(lines: readonly DecisionLine[], yaml: string, outline: Outline): StartDecision['spec'] {
+  const outlined = outline.stages.flatMap(({ iterations }) => iterations).sort((a, b) => a.sequence - b.sequence)
+  const decided = lines.flatMap(({ sequence, stage, policy }) =>
+    sequence === 0 || policy === null ? [] : [{ name: stage ?? `stage-${sequence}`, optional: false, policy }],
   )
-  return { ...fallback, yaml, hash: createHash('sha256').update(yaml).digest('hex'), stages }
+  const stages = (outlined.length > 0 ? outlined : decided).map(({ name, optional, policy }) => ({
+    name,
+    optional,
+    barrierName: name,
+    barrier: { ...NO_TIMES, policy },
+  }))
+  return {
+    submission: '',
+    wanted: { kind: 'all' },
+    agentReadyTimeoutMs: 0,
+    yaml,
+    hash: createHash('sha256').update(yaml).digest('hex'),
+    stages,
+  }
 }
 
-const FALLBACK = 'target: null:///'
+/** Results don't depend on these. */
+const NO_TIMES = {
+  heartbeatIntervalMs: 0,
+  missedThreshold: 0,
+  queryTimeoutMs: 0,
+  queryRetries: 0,
+  barrierTimeoutMs: 0,
+  stragglerGraceMs: 0,
+}
 
 function baseOf(line: DecisionLine) {
   return {

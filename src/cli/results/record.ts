@@ -11,9 +11,10 @@ import {
   schemas,
 } from '../../barrier/mod.ts'
 import type { StageResult } from '../../io/mod.ts'
-import { type PlanStage, readablePlan } from '../plan/mod.ts'
+import type { Outline } from '../model/mod.ts'
 import type { About } from '../shared/about.ts'
 import { compareNames } from '../shared/names.ts'
+import { outlineIn } from './old-formats.ts'
 import { decodeReport, type Outage, type ReportContent } from './stage-report.ts'
 import { isPartial } from './stage-result.ts'
 
@@ -89,18 +90,19 @@ export class PlanRecord {
   readonly machines = new Map<string, About>()
   readonly #names: ReadonlyMap<PeerId, string>
   #members: readonly string[]
-  #planned: readonly PlanStage[] | null = null
+  #outline: Outline | undefined
 
-  constructor(start: StartDecision) {
+  constructor(start: StartDecision, outline?: Outline) {
+    this.#outline = outline
     this.start = start
     this.#names = new Map(start.members.map(({ peer, name }) => [peer, name]))
     this.#members = start.members.map(({ name }) => name)
   }
 
-  /** The stages as the plan describes them; none if this version can't parse it. */
-  get planned(): readonly PlanStage[] {
-    this.#planned ??= readablePlan(this.start.spec.yaml)?.stages ?? []
-    return this.#planned
+  /** Callers that were written for formats 1 and 2 give no outline. */
+  get outline(): Outline {
+    this.#outline ??= outlineIn(this.start.spec.yaml)
+    return this.#outline
   }
 
   /** Returns the sequences of the stages whose results changed. */

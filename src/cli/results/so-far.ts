@@ -1,22 +1,22 @@
 /** The results of a running plan in memory, with the same content as its result folder. */
 
 import type { Decision, StageReport, StartDecision } from '../../barrier/mod.ts'
+import type { Outline, RunSummary } from '../model/mod.ts'
 import { latenciesOf } from './latency-log.ts'
 import type { Observation } from './observed.ts'
 import { perfRowsOf } from './perf-log.ts'
 import type { ResultFolder } from './read.ts'
 import { PlanRecord, type StageRecord } from './record.ts'
 import { summaryOf } from './summary.ts'
-import type { RunSummary } from './summary-schema.ts'
 import type { ResultsEnd } from './types.ts'
 
 export class ResultsSoFar {
   readonly #runId: string
   readonly #record: PlanRecord
 
-  constructor(runId: string, start: StartDecision) {
+  constructor(runId: string, start: StartDecision, outline?: Outline) {
     this.#runId = runId
-    this.#record = new PlanRecord(start)
+    this.#record = new PlanRecord(start, outline)
   }
 
   /**

@@ -6,7 +6,7 @@ import type { StopRule } from '../plan/mod.ts'
 import { formatNanoseconds, formatShare } from '../shared/format.ts'
 import { meanBusy } from './ai-loads.ts'
 import { mergeIgnoringBucket, sumOfCounts } from './by-op.ts'
-import { isSteady } from './steady.ts'
+import { steadinessOf } from './steady.ts'
 
 /** One agent's part. It is in its report beside the whole result, which takes longer to read. */
 export const stepLoadSchema = z.object({
@@ -53,10 +53,6 @@ export function stepRateOf(loads: readonly StepLoad[]): StepRate | null {
   }
 }
 
-export function ratesOf(steps: readonly StepRate[]): number[] {
-  return steps.map(({ opsPerSecond }) => opsPerSecond)
-}
-
 /** Why no further step is needed after the last of `steps`; null if one is. */
 export function reasonToStop(
   { p99AboveMs, gainBelow, gainSteps, steady, busyBelow }: StopRule,
@@ -64,7 +60,14 @@ export function reasonToStop(
 ): string | null {
   const last = steps.at(-1)
   if (last === undefined) return null
-  if (steady !== undefined && isSteady(ratesOf(steps), steady)) return 'steady'
+  if (
+    steady !== undefined &&
+    steadinessOf(
+      steps.map(({ opsPerSecond }) => opsPerSecond),
+      steady,
+    ).isSteady
+  )
+    return 'steady'
   if (busyBelow !== undefined && last.busy === undefined) return 'the accelerators got fewer than two batches'
   if ((last.busy ?? 1) < (busyBelow ?? 0)) return `the accelerators were only ${formatShare(last.busy ?? 0)} busy`
   if (p99AboveMs !== null && last.p99Ns > p99AboveMs * 1e6) {

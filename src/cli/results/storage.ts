@@ -1,7 +1,7 @@
 /** What the targets of a plan are stored on, with the agents that agree about it. Pure. */
 
+import type { TargetOnStorage } from '../model/mod.ts'
 import type { PlanRecord, StageRecord } from './record.ts'
-import type { TargetOnStorage } from './summary-schema.ts'
 
 interface Known {
   /** Versions of the stages that were looked at. */

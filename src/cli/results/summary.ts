@@ -1,28 +1,34 @@
 /** Creates the content of summary.json: the results, the agents that they include, and what is missing. */
 
 import { addEndpoints, addFirstBytes, type OpStats, type StageResult, summarizeTimes } from '../../io/mod.ts'
-import type { PlanStage } from '../plan/mod.ts'
-import { aiNotes, aiSummaryOf } from './ai-loads.ts'
-import { byOp } from './by-op.ts'
+import {
+  type Figures,
+  FORMAT,
+  type Rule,
+  type RunSummary,
+  readingsOf,
+  ruleOf,
+  type StageSummary,
+  withAdvice,
+} from '../model/mod.ts'
+import { aiSummaryOf } from './ai-loads.ts'
+import { conclude } from './answers.ts'
+import { byOp, mergeIgnoringBucket } from './by-op.ts'
 import { deviceShares } from './device-shares.ts'
-import { measuredFor } from './expectations.ts'
 import { failuresOf } from './failures.ts'
 import { jobsIn } from './jobs.ts'
 import { mergedStats, summaryOfOp } from './merged.ts'
-import { describeOutage, limitsOf, notesOf, skewNotes } from './notes.ts'
+import { diagnosticsOf } from './notes.ts'
 import { type AgentStage, figuredAgents, type PlanRecord, type StageRecord } from './record.ts'
-import { type Run, withAllRuns } from './repeated.ts'
 import { sumOf } from './stage-result.ts'
 import { startSpread } from './start-spread.ts'
-import { stepLoadOf, stepRateOf } from './step-load.ts'
 import { storageOf } from './storage.ts'
-import { type Figures, FORMAT, type RunSummary, type StageSummary } from './summary-schema.ts'
 import type { ResultsEnd } from './types.ts'
 
 export function summaryOf(record: PlanRecord, runId: string, { status, reason, unilateral }: ResultsEnd): RunSummary {
   const { start } = record
   const agents = start.members.map(({ name }) => name)
-  return {
+  return conclude({
     format: FORMAT,
     run: runId,
     plan: start.plan.number,
@@ -31,12 +37,13 @@ export function summaryOf(record: PlanRecord, runId: string, { status, reason, u
     reason,
     unilateral,
     agents,
-    stages: withAllRuns(record.stages.map((stage) => runOf(record, stage))),
+    stages: record.stages.map((stage) => summaryOfStage(record, stage)),
     notReached: start.spec.stages.map(({ name }) => name).slice(record.stages.at(-1)?.sequence ?? 0),
     leaders: leadersOf(record),
     machines: machinesOf(record),
     storage: storageOf(record),
-  }
+    outline: record.outline,
+  })
 }
 
 function figuresByOp(stats: readonly OpStats[], seconds: number): Figures[] {
@@ -48,28 +55,23 @@ export function secondsOf(agents: readonly AgentStage[]): number {
   return agents.reduce((longest, { result }) => Math.max(longest, result.seconds), 0)
 }
 
-const known = new WeakMap<StageRecord, { readonly version: number; readonly run: Run }>()
+const known = new WeakMap<StageRecord, { readonly version: number; readonly summary: StageSummary }>()
 
 /** Kept, because percentiles are costly and a stage rarely changes after its decision. */
-export function runOf({ start, planned }: PlanRecord, stage: StageRecord): Run {
+export function summaryOfStage({ start }: PlanRecord, stage: StageRecord): StageSummary {
   const kept = known.get(stage)
-  if (kept?.version === stage.version) return kept.run
+  if (kept?.version === stage.version) return kept.summary
   const began = start.members.map(({ name }) => name)
-  const own = planned[stage.sequence - 1]
-  const run = { summary: summarizeStage(stage, began), planned: own, ...reachedIn(stage, own) }
-  known.set(stage, { version: stage.version, run })
-  return run
+  const summary = summarizeStage(stage, began)
+  known.set(stage, { version: stage.version, summary })
+  return summary
 }
 
-function reachedIn(stage: StageRecord, planned: PlanStage | undefined): Pick<Run, 'rate' | 'values'> {
-  const figured = figuredAgents(stage)
-  const isWatched = planned?.step?.curve.stopWhen?.steady !== undefined
-  // The members decide with the reports that are there in time.
-  const inTime = isWatched ? figured.filter(({ late }) => !late) : []
-  return {
-    rate: stepRateOf(inTime.flatMap(({ result }) => stepLoadOf(result) ?? [])),
-    values: (planned?.expect ?? []).map((one) => measuredFor(one, mergedStats(stage), secondsOf(figured))),
-  }
+/** All operations as one; null if there is only one kind. A sync of fio belongs to the writes before it. */
+function togetherOf(stats: readonly OpStats[], seconds: number): Figures | null {
+  const ops = byOp(stats).filter(({ op }) => op !== 'sync')
+  const all = ops.length < 2 ? undefined : mergeIgnoringBucket(ops)
+  return all === undefined ? null : { op: '', ...summaryOfOp(all, seconds) }
 }
 
 /** `began`: agents that began the run. */
@@ -83,15 +85,14 @@ function summarizeStage(stage: StageRecord, began: readonly string[]): StageSumm
   const absent = began.filter((name) => !stage.members.includes(name))
   const failures = failuresOf(figured)
   const ai = aiSummaryOf(figured)
-  const notes = [...aiNotes(ai), ...notesOf(stage, { figured, missing, absent, failures })]
   const seconds = secondsOf(figured)
   const startSpreadMs = startSpread(beginnings(figured))
   const outages = outagesOf(agents)
-  return {
+  const facts = {
     sequence: stage.sequence,
     name: stage.name,
+    type: '',
     policy: stage.policy,
-    outcome: outcomeOf(stage, figured, missing.length + notes.length),
     skipped: agents.find(({ skipped }) => skipped !== undefined)?.skipped ?? '',
     unilateral: stage.unilateral,
     leader: decision?.leader ?? '',
@@ -126,8 +127,17 @@ function summarizeStage(stage: StageRecord, began: readonly string[]): StageSumm
       ops: figuresByOp(job.stats, job.seconds),
     })),
     agents: agents.map((agent) => agentOf(agent, decision?.kind === 'release' ? decision.startAt : null)),
-    notes: [...notes, ...outages.map(describeOutage), ...skewNotes(startSpreadMs, seconds), ...limitsOf(figured)],
   }
+  const diagnostics = diagnosticsOf(stage, facts)
+  const effects = diagnostics.map(({ code }) => ruleOf(code)?.effect)
+  const measured = {
+    ...facts,
+    outcome: outcomeOf(stage, figured, effects),
+    diagnostics,
+    notes: diagnostics.map(withAdvice),
+  }
+  const reported = figured.map(({ result }) => result.metrics ?? {})
+  return { ...measured, metrics: readingsOf(measured, togetherOf(mergedStats(stage), seconds), reported) }
 }
 
 function outagesOf(agents: readonly AgentStage[]): StageSummary['outages'] {
@@ -178,12 +188,16 @@ function measuredOf(result: StageResult): Partial<StageSummary['agents'][number]
   }
 }
 
-function outcomeOf(stage: StageRecord, figured: readonly AgentStage[], faults: number): StageSummary['outcome'] {
+function outcomeOf(
+  stage: StageRecord,
+  figured: readonly AgentStage[],
+  effects: readonly Rule['effect'][],
+): StageSummary['outcome'] {
   if (stage.decision?.kind === 'abort') return 'aborted'
   const whole = figured.filter(({ partial }) => !partial)
   const isFailed = whole.length > 0 && whole.every(({ result }) => result.status === 'failed')
-  if (isFailed && !stage.optional) return 'failed'
-  return faults > 0 ? 'degraded' : 'complete'
+  if ((isFailed && !stage.optional) || effects.includes('failed')) return 'failed'
+  return effects.includes('degraded') || effects.includes('data_lost') ? 'degraded' : 'complete'
 }
 
 function leadersOf(record: PlanRecord): RunSummary['leaders'] {

@@ -1,14 +1,16 @@
 /** Types for writing the results of a run. */
 
 import type { Decision, PlanStatus, StageReport, StartDecision } from '../../barrier/mod.ts'
+import type { Outline, RunSummary } from '../model/mod.ts'
 import type { Observation } from './observed.ts'
-import type { RunSummary } from './summary-schema.ts'
 
 export interface ResultsInit {
   /** The parent of the result folder. */
   readonly out: string
   readonly runId: string
   readonly start: StartDecision
+  /** Default: made from the plan in `start`. */
+  readonly outline?: Outline | undefined
 }
 
 /** `running`: the end is unknown, for example because this peer was killed. */

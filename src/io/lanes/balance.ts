@@ -1,5 +1,6 @@
 /** `least_connections`: each operation goes to the endpoint with the fewest running operations. */
 
+import { diagnostic } from '../shared/diagnostics.ts'
 import type { Store } from '../stores/types.ts'
 import type { LaneContext } from './lane.ts'
 
@@ -23,7 +24,7 @@ export class LeastConnections {
     if (stores === undefined) {
       stores = this.#lane.alternativesTo(store)
       if (stores.length === 1) {
-        this.#lane.warn(`least_connections: ${store.base} has no other host with the same bucket; using round robin`)
+        this.#lane.warn(diagnostic('ONLY_ONE_ENDPOINT', { uri: store.base }))
       }
       this.#alternatives.set(store, stores)
     }

@@ -4,6 +4,7 @@
  */
 
 import { type Collection, collectionsIn } from '../shared/collections.ts'
+import { diagnostic } from '../shared/diagnostics.ts'
 import { codeOf, describeOpError, messageOf } from '../shared/errors.ts'
 import { type Pattern, putPatternsOf } from '../shared/glob.ts'
 import { isIn, objectsIn } from '../shared/shares.ts'
@@ -266,12 +267,12 @@ export class CleanupLane implements Script {
     this.wait = store.abortUploads(isOurs).catch((error) => {
       // Some servers have no list of uploads.
       if (isMissing(error)) return
-      this.#lane.warn(`Unfinished uploads may be left: ${describeOpError('list', store.base, error)}`)
+      this.#lane.warn(diagnostic('UPLOADS_LEFT', { reason: describeOpError('list', store.base, error) }))
     })
     yield 'later'
     if (store.removeHidden === undefined) return
     this.wait = store.removeHidden(isOurs).catch((error) => {
-      this.#lane.warn(`Old versions may be left: ${describeOpError('delete', store.base, error)}`)
+      this.#lane.warn(diagnostic('VERSIONS_LEFT', { reason: describeOpError('delete', store.base, error) }))
     })
     yield 'later'
   }
@@ -294,7 +295,7 @@ export class CleanupLane implements Script {
   #endFolder({ at: store, ref, begunAt, endedAt, error }: Operation): void {
     this.#foldersMs += endedAt - begunAt
     if (error === undefined || STAYS.has(codeOf(error))) return
-    this.#lane.warn(`Could not remove the empty folder ${store.describe(ref)}: ${messageOf(error)}`)
+    this.#lane.warn(diagnostic('FOLDER_NOT_REMOVED', { folder: store.describe(ref), reason: messageOf(error) }))
   }
 
   #endOne(op: Operation): void {
@@ -329,7 +330,7 @@ export class CleanupLane implements Script {
     const more = this.#left.length - NAMED_MAX
     if (this.#left.length === 0) return
     const rest = more > 0 ? ` and ${more} more` : ''
-    this.#lane.warn(`Could not delete ${this.#left.slice(0, NAMED_MAX).join(', ')}${rest}`)
+    this.#lane.warn(diagnostic('OBJECTS_NOT_DELETED', { objects: this.#left.slice(0, NAMED_MAX).join(', ') + rest }))
   }
 
   finish(at: number): void {

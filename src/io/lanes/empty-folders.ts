@@ -1,5 +1,6 @@
 /** Removes the folders that a prepare created, after a cleanup has deleted their files. */
 
+import { diagnostic } from '../shared/diagnostics.ts'
 import { messageOf } from '../shared/errors.ts'
 import { deletionOf } from '../shared/subtrees.ts'
 import type { CleanupWork } from '../shared/types.ts'
@@ -34,6 +35,6 @@ function removeFolder(lane: LaneContext, store: Store, dir: string): void {
   try {
     store.removeFolder(dir)
   } catch (error) {
-    lane.warn(`Could not remove the empty folder ${store.base}${dir}: ${messageOf(error)}`)
+    lane.warn(diagnostic('FOLDER_NOT_REMOVED', { folder: store.base + dir, reason: messageOf(error) }))
   }
 }

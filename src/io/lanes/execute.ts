@@ -1,5 +1,6 @@
 /** One lane of a workload. Until the time is up, it chooses an op by weight and an object, and records what came of it. */
 
+import { diagnostic } from '../shared/diagnostics.ts'
 import { codeOf, describeOpError, IoError } from '../shared/errors.ts'
 import type { ExecuteWork } from '../shared/types.ts'
 import type { Operation, Purpose } from '../stores/operation.ts'
@@ -293,9 +294,7 @@ export class ExecuteLane implements Script {
   #exhaust(action: LaneAction): void {
     this.#actions.splice(this.#actions.indexOf(action), 1)
     this.#weigh()
-    this.#lane.warn(
-      `${action.name} ran out of objects before the stage ended. Prepare more, or reduce the weight of ${action.name}`,
-    )
+    this.#lane.warn(diagnostic('OBJECTS_RAN_OUT', { op: action.name }))
   }
 
   finish(at: number): void {

@@ -1,5 +1,6 @@
 /** Messages between the engine and its lane threads. */
 
+import type { Diagnostic } from '../shared/diagnostics.ts'
 import type { Share } from '../shared/shares.ts'
 import type {
   CleanupWork,
@@ -67,7 +68,7 @@ export interface ReplayLog {
   readonly shares: SharedArrayBuffer
   readonly names: Listing
   /** What the log has, but can't be repeated. */
-  readonly warnings: readonly string[]
+  readonly warnings: readonly Diagnostic[]
 }
 
 /** One agent's part of a log, in one stage. */
@@ -178,9 +179,7 @@ export type FromThread =
       readonly id: number
       /** Totals of this thread. They replace the errors sent before. */
       readonly errors: readonly ErrorCount[]
-      readonly warnings: readonly string[]
-      /** Reasons other than the storage that slowed down this thread's lanes. */
-      readonly limits: readonly string[]
+      readonly diagnostics: readonly Diagnostic[]
       readonly endpoints: readonly EndpointTotals[]
       readonly firstByte: readonly FirstByte[]
       /** Set if the stage must fail. The code is that of an IoError or a system error. */

@@ -2,6 +2,7 @@
 
 import { collectionsIn } from '../shared/collections.ts'
 import type { ContentPools } from '../shared/content.ts'
+import type { Diagnostic } from '../shared/diagnostics.ts'
 import { codeOf, type IoErrorCode } from '../shared/errors.ts'
 import type { Random } from '../shared/random.ts'
 import { takenAtOnce } from '../shared/shares.ts'
@@ -70,7 +71,7 @@ export interface LaneContext {
   openStore(base: string): Store
   /** Stores that show the same objects through other hosts, and the store itself. Complete when all choosers exist. */
   alternativesTo(store: Store): readonly Store[]
-  warn(message: string): void
+  warn(found: Diagnostic): void
   /** Makes the stage fail, with the first reason given. `stop` also ends the work of all lanes. */
   fail(code: IoErrorCode, message: string, stop: boolean): void
 }

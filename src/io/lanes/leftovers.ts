@@ -1,6 +1,7 @@
 /** After a cleanup: finds objects that stay because this run didn't create them, for example those of a run that was killed. */
 
 import { agentFolder, type Collection, collectionsIn, putNames } from '../shared/collections.ts'
+import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
 import { putPatternsOf } from '../shared/glob.ts'
 import { seatAmong } from '../shared/shares.ts'
 import type { CleanupWork } from '../shared/types.ts'
@@ -11,7 +12,7 @@ const NAMES_MAX = 10_000
 const EXAMPLES = 3
 
 /** One note for each folder in which something stays. Only one agent looks at a shared folder. */
-export async function leftovers(lane: LaneContext, work: CleanupWork): Promise<string[]> {
+export async function leftovers(lane: LaneContext, work: CleanupWork): Promise<Diagnostic[]> {
   const { context } = lane.job
   const collections = collectionsIn(work, context)
   const puts = seatAmong(work.putSharers, context).agentIndex === 0 ? putPatternsOf(work) : []
@@ -21,7 +22,7 @@ export async function leftovers(lane: LaneContext, work: CleanupWork): Promise<s
   const folders = [...new Set([...bases, ...puts.map(({ folder }) => folder)])]
   const outermost = folders.filter((folder) => !folders.some((other) => other !== folder && folder.startsWith(other)))
   const isOurs = ownNames(lane, work, collections)
-  const notes: string[] = []
+  const notes: Diagnostic[] = []
   for (const folder of outermost) {
     const note = await lookAt(lane, folder, isOurs)
     if (note !== null) notes.push(note)
@@ -29,7 +30,7 @@ export async function leftovers(lane: LaneContext, work: CleanupWork): Promise<s
   return notes
 }
 
-async function lookAt(lane: LaneContext, folder: string, isOurs: (uri: string) => boolean): Promise<string | null> {
+async function lookAt(lane: LaneContext, folder: string, isOurs: (uri: string) => boolean): Promise<Diagnostic | null> {
   const others: string[] = []
   let seen = 0
   try {
@@ -44,8 +45,8 @@ async function lookAt(lane: LaneContext, folder: string, isOurs: (uri: string) =
   }
   if (others.length === 0) return null
   const count = seen >= NAMES_MAX ? `at least ${others.length}` : others.length
-  const examples = others.slice(0, EXAMPLES).join(', ')
-  return `${count} objects stay in ${folder}, because this run did not create them: ${examples}${others.length > EXAMPLES ? ', …' : ''}`
+  const examples = others.slice(0, EXAMPLES).join(', ') + (others.length > EXAMPLES ? ', …' : '')
+  return diagnostic('OBJECTS_STAY', { count, folder, examples })
 }
 
 /** Files of the validation, of this run or another one. */

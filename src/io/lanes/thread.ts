@@ -4,6 +4,7 @@ import module from 'node:module'
 import { performance as eventLoop } from 'node:perf_hooks'
 import { parentPort } from 'node:worker_threads'
 import { ContentPools } from '../shared/content.ts'
+import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
 import { codeOf, IO_ERROR_CODES, type IoErrorCode, messageOf } from '../shared/errors.ts'
 import { Random } from '../shared/random.ts'
 import type { CleanupWork } from '../shared/types.ts'
@@ -59,8 +60,7 @@ let running: JobState | null = null
 
 interface Outcome {
   failure: { code: IoErrorCode; message: string } | null
-  readonly warnings: Set<string>
-  readonly limits: string[]
+  readonly diagnostics: Diagnostic[]
 }
 
 /** What the lanes of a job share on this thread. */
@@ -106,14 +106,13 @@ async function runJob(job: Job): Promise<void> {
     state.rows?.flush()
   }
   const errors = state.errors.flatMap((counter) => counter.totals())
-  const { warnings, limits, failure } = outcome
+  const { diagnostics, failure } = outcome
   const endpoints = state.endpoints?.totals() ?? []
   send({
     kind: 'done',
     id: job.id,
     errors,
-    warnings: [...warnings],
-    limits,
+    diagnostics,
     endpoints,
     firstByte: state.firstBytes?.totals() ?? [],
     failure,
@@ -126,7 +125,7 @@ function openJob(job: Job, stores: Stores): JobState {
   return {
     job,
     control: new Int32Array(job.control),
-    outcome: { failure: null, warnings: new Set(), limits: [] },
+    outcome: { failure: null, diagnostics: [] },
     stores,
     errors: [],
     walks: new SharedWalks(),
@@ -162,7 +161,7 @@ async function runLanes(state: JobState, lanes: readonly Seated[], threads: Lane
   if (first === undefined) return
   if (job.remote === null && threads !== null) runRows(state, lanes, threads)
   else await runTogether(state, lanes, threads)
-  if (job.work.type === 'cleanup') await endCleanup(first.lane, job.work, lanes.length, state.outcome.limits)
+  if (job.work.type === 'cleanup') await endCleanup(first.lane, job.work, lanes.length, state.outcome.diagnostics)
 }
 
 /** Serves the threads that work on files until all lanes are done. */
@@ -204,10 +203,7 @@ async function runTogether(state: JobState, lanes: readonly Seated[], threads: L
   // If operations ran one after another, they didn't have to wait for the thread.
   const areTogether = workedMs(lanes) > TOGETHER_MIN * (active + idle)
   if (utilization > UTILIZATION_MAX && areTogether) {
-    const percent = Math.round(utilization * 100)
-    outcome.limits.push(
-      `Paceline was the limit, not the storage: a thread was busy for ${percent} % of the time, and latencies include waiting for it`,
-    )
+    outcome.diagnostics.push(diagnostic('THREAD_BUSY', { percent: Math.round(utilization * 100) }))
   }
 }
 
@@ -223,7 +219,7 @@ function workedMs(lanes: readonly Seated[]): number {
 }
 
 /** Removes folders if this is the last thread: until then, others may still delete files in them. */
-async function endCleanup(lane: LaneContext, work: CleanupWork, lanes: number, notes: string[]): Promise<void> {
+async function endCleanup(lane: LaneContext, work: CleanupWork, lanes: number, notes: Diagnostic[]): Promise<void> {
   if (Atomics.add(lane.control, CONTROL.TAKEN, lanes) + lanes !== lane.job.lanes) return
   removeFolders(lane, work)
   notes.push(...(await leftovers(lane, work)))
@@ -253,7 +249,7 @@ function createLane(state: JobState, seat: LaneSeat): Seated {
     timing: state.timing,
     openStore: (base) => stores.open(base, tenant),
     alternativesTo: (store) => stores.alternativesTo(store),
-    warn: (message) => outcome.warnings.add(message),
+    warn: (found) => outcome.diagnostics.push(found),
     fail: (code, message, stop) => {
       outcome.failure ??= { code, message }
       if (stop) stopAll(control)

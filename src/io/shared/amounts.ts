@@ -1,5 +1,6 @@
 /** How much data a plan creates and reads. Pure. */
 
+import { type Diagnostic, describeDiagnostic, diagnostic } from './diagnostics.ts'
 import { patternsOf } from './glob.ts'
 import { readable } from './sizes.ts'
 import type { ObjectSet, StageWork, TreeSpec } from './types.ts'
@@ -18,12 +19,17 @@ export function meanBytes({ size }: Pick<ObjectSet, 'size'>): number {
   return size.kind === 'uniform' ? (size.min + size.max) / 2 : Math.min(size.max, Math.max(size.min, size.mean))
 }
 
-/** What to say if a workload reads so little data that it may come from the memory of the host; null otherwise. */
-export function cacheNote(work: StageWork, hostBytes: number | null): string | null {
+/** Null unless a workload reads so little data that it may come from the memory of the host. */
+export function fitsInMemory(work: StageWork, hostBytes: number | null): Diagnostic | null {
   const bytes = cachedBytes(work)
   if (bytes === 0 || hostBytes === null || bytes > hostBytes) return null
-  const what = `The data to read (${readable(bytes)}) fits into the memory of the host (${readable(hostBytes)})`
-  return `${what}, so it may not come from the storage: use direct:// instead of file://, cache: drop, or more data`
+  return diagnostic('FITS_IN_MEMORY', { size: readable(bytes), memory: readable(hostBytes) })
+}
+
+/** The same as a sentence. */
+export function cacheNote(work: StageWork, hostBytes: number | null): string | null {
+  const found = fitsInMemory(work, hostBytes)
+  return found === null ? null : describeDiagnostic(found)
 }
 
 /** Bytes of the prepared objects that a workload reads through the page cache, which nothing empties before. */

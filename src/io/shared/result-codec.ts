@@ -3,6 +3,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { deflateSync, inflate, inflateSync } from 'node:zlib'
 import { z } from 'zod'
+import { describeDiagnostic } from './diagnostics.ts'
 import { IoError, messageOf } from './errors.ts'
 import { readPercentiles } from './histogram.ts'
 import { OUTPUT_BYTES_MAX, PERF_SAMPLES_MAX, RESULT_JSON_BYTES_MAX, RESULT_TEXT_CHARS_MAX } from './limits.ts'
@@ -105,6 +106,11 @@ const stageResult = z.object({
     .array(z.object({ op: text(32), reason: text(1000), count }))
     .max(64)
     .default([]),
+  diagnostics: z
+    .array(z.object({ code: text(64), values: z.record(text(64), z.union([text(NOTE_CHARS_MAX), z.number()])) }))
+    .max(WARNINGS_MAX + LIMITS_MAX)
+    .exactOptional(),
+  metrics: z.record(text(64), z.number()).exactOptional(),
   warnings: z.array(text(NOTE_CHARS_MAX)).max(WARNINGS_MAX),
   limits: z.array(text(NOTE_CHARS_MAX)).max(LIMITS_MAX),
   storage: z
@@ -137,7 +143,10 @@ const stageResult = z.object({
 export function encodeResult(result: StageResult): string {
   const warnings = fitted(result.warnings, WARNINGS_MAX)
   const limits = fitted(result.limits, LIMITS_MAX)
-  return deflateSync(JSON.stringify({ ...result, warnings, limits })).toString('base64')
+  // A diagnostic whose sentence was shortened or left out would pass the limits too. Its sentence stands for it.
+  const kept = new Set([...warnings, ...limits])
+  const diagnostics = result.diagnostics?.filter((one) => kept.has(describeDiagnostic(one)))
+  return deflateSync(JSON.stringify({ ...result, diagnostics, warnings, limits })).toString('base64')
 }
 
 /** If there are too many notes, the last one says how many are missing. */

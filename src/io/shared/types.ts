@@ -2,6 +2,7 @@
 
 import type { AiResults, AiWork } from './ai-loads.ts'
 import type { EndpointTotals, FirstByte } from './details.ts'
+import type { Diagnostic } from './diagnostics.ts'
 import type { OnStores, OpOptions } from './store-options.ts'
 
 export type * from './details.ts'
@@ -415,7 +416,11 @@ export interface StageResult extends AiResults {
   readonly errorSamples: readonly { readonly message: string; readonly count: number }[]
   /** Why operations failed, the most frequent reason first. */
   readonly failures: readonly Failure[]
-  /** Problems that readers of the results must know. */
+  /** What readers of the results must know. Add to it with `withDiagnostics`. Missing if there is nothing. */
+  readonly diagnostics?: readonly Diagnostic[]
+  /** The agent's values of metrics that have no field of their own, by the names in src/cli/model/metrics.ts. */
+  readonly metrics?: Readonly<Record<string, number>>
+  /** The sentences of the diagnostics that aren't limits. */
   readonly warnings: readonly string[]
   /** Reasons other than the storage that limited the speed. The results are complete, but may show this host. */
   readonly limits: readonly string[]

@@ -3,6 +3,7 @@
 import { OPS } from '../lanes/board.ts'
 import type { CheckpointSpec } from '../shared/ai-loads.ts'
 import { laneTag } from '../shared/collections.ts'
+import { diagnostic, withDiagnostics } from '../shared/diagnostics.ts'
 import { patternsOf } from '../shared/glob.ts'
 import type { ExecuteWork, StageContext } from '../shared/types.ts'
 import { parseUri } from '../shared/uri.ts'
@@ -50,11 +51,9 @@ export async function scriptOfCheckpoint(
         return end === undefined ? [] : { rank, seconds: end / 1000 }
       })
       const [slowest = null] = ends.sort((a, b) => b.seconds - a.seconds)
-      const limits = isAlone ? ['No other agent shares this storage, so the writer read its own parts'] : []
       return {
-        ...result,
+        ...withDiagnostics(result, isAlone ? [diagnostic('READ_OWN_PARTS', {})] : []),
         seconds: slowest?.seconds ?? result.seconds,
-        limits: [...result.limits, ...limits],
         checkpoint: { op, ranks: all.length, slowest },
       }
     },

@@ -1,5 +1,6 @@
 /** Drops the cached pages of files before a stage, so that its first reads come from the storage. */
 
+import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
 import { IoError } from '../shared/errors.ts'
 import { patternsOf } from '../shared/glob.ts'
 import type { Containment, ExecuteWork } from '../shared/types.ts'
@@ -19,10 +20,10 @@ const HELD_MAX = 128
 const END = Buffer.of(0)
 
 /** Waits until the files are written. Returns a warning if this isn't possible here; null otherwise. */
-export async function dropCache(files: Iterable<string>, signal: AbortSignal): Promise<string | null> {
+export async function dropCache(files: Iterable<string>, signal: AbortSignal): Promise<Diagnostic | null> {
   const library = native()
   if (library === null) {
-    return `Cached files were not dropped, so reads may come from memory: that needs Paceline's own module (${moduleAdvice()})`
+    return diagnostic('CACHE_NOT_DROPPED', { reason: `that needs Paceline's own module (${moduleAdvice()})` })
   }
   let list: Buffer[] = []
   const drop = async (): Promise<void> => {

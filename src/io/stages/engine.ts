@@ -3,6 +3,7 @@
 import { FioStages } from '../fio/stage.ts'
 import { needsLanes } from '../lanes/lane-plan.ts'
 import { LanePool } from '../lanes/pool.ts'
+import { type Diagnostic, describeDiagnostic, withDiagnostics } from '../shared/diagnostics.ts'
 import { IoError } from '../shared/errors.ts'
 import { failResult, plainResult } from '../shared/result.ts'
 import type {
@@ -141,12 +142,15 @@ class PlanEngine implements Engine {
     return await stage.run(options)
   }
 
-  async #runFio(options: RunOptions, devices: readonly Device[] | null, warning: string | null): Promise<StageResult> {
+  async #runFio(
+    options: RunOptions,
+    devices: readonly Device[] | null,
+    warning: Diagnostic | null,
+  ): Promise<StageResult> {
     const measured = measureTraffic(devices, { child: this.#fio.pid })
     const result = await this.#fio.run(options)
     const traffic = measured()
-    const warnings = warning === null ? result.warnings : [...result.warnings, warning]
-    return { ...result, warnings, ...(traffic === undefined ? {} : { traffic }) }
+    return { ...withDiagnostics(result, [warning]), ...(traffic === undefined ? {} : { traffic }) }
   }
 
   /** fio's files have names that only fio's stages know. */
@@ -175,7 +179,7 @@ class PlanEngine implements Engine {
     await this.#turn
     await this.#claims.close()
     const unlogged = (await this.#opLog?.close()) ?? null
-    if (unlogged !== null) throw new IoError('FAILED', unlogged)
+    if (unlogged !== null) throw new IoError('FAILED', describeDiagnostic(unlogged))
   }
 }
 

@@ -1,6 +1,7 @@
 /** Reads traces of KV caches: Mooncake's requests (JSONL with `hash_ids`), and the CSV of MLPerf Storage's generator. */
 
 import { z } from 'zod'
+import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
 import { codeOf, IoError } from '../shared/errors.ts'
 import { REPLAYED_OPS_MAX, unreadable } from './replay-rows.ts'
 import { CUT_OFF, linesOf } from './replay-text.ts'
@@ -24,7 +25,7 @@ export interface KvTrace {
   readonly requests: readonly KvRequest[]
   /** Number of different blocks. */
   readonly blocks: number
-  readonly warnings: readonly string[]
+  readonly warnings: readonly Diagnostic[]
 }
 
 type Line = Omit<KvRequest, 'blocks'> & { readonly ids: readonly (string | number)[] }
@@ -126,7 +127,7 @@ export async function readKvTrace(file: string): Promise<KvTrace> {
     if (codeOf(error) !== CUT_OFF) throw fault
   }
   if (numbers.size === 0) throw fault ?? new IoError('BAD_LOG', `${file} has no requests with blocks`)
-  const warnings = fault === null ? [] : [`The trace ends early: only ${requests.length} requests can be repeated`]
+  const warnings = fault === null ? [] : [diagnostic('TRACE_ENDS_EARLY', { count: requests.length })]
   return { requests, blocks: numbers.size, warnings }
 }
 

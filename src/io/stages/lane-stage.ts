@@ -17,6 +17,7 @@ import {
 import type { LanePool } from '../lanes/pool.ts'
 import { collectionsIn } from '../shared/collections.ts'
 import { allowReads, checkAllowed, narrowed, resolveUri } from '../shared/containment.ts'
+import { type Diagnostic, diagnostic, withDiagnostics } from '../shared/diagnostics.ts'
 import { IoError } from '../shared/errors.ts'
 import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../shared/limits.ts'
 import { hashNumbers, Random } from '../shared/random.ts'
@@ -74,7 +75,7 @@ export class LaneStage {
   readonly #endpoint: string | null
   readonly #opLog: OpLog | null
   #remote: RemoteSettings | null = null
-  readonly #warnings: string[] = []
+  readonly #warnings: Diagnostic[] = []
   #plan: SourcePlan | null = null
   #replay: ReplayPart | null = null
   #cached: readonly string[] = []
@@ -123,7 +124,7 @@ export class LaneStage {
           checkDeletes(this.#plan, this.#containment)
         }
         for (const agent of this.#plan?.lost ?? []) {
-          this.#warnings.push(`${agent} did not finish its share of the prepared objects, so they aren't used`)
+          this.#warnings.push(diagnostic('SHARE_UNFINISHED', { agent }))
         }
       }
       this.#devices = devicesIn(work)
@@ -222,17 +223,8 @@ export class LaneStage {
     }
     result = { ...result, cpu: cpu() }
     const unlogged = (await this.#opLog?.flush()) ?? null
-    const warnings = unlogged === null ? result.warnings : [...result.warnings, unlogged]
-    return {
-      ...result,
-      warnings,
-      limits: [
-        ...result.limits,
-        ...engineLimits(this.#work, result),
-        ...cpuLimits(result),
-        ...runtimeLimits(this.#work),
-      ],
-    }
+    const limits = [...engineLimits(this.#work, result), ...cpuLimits(result), ...runtimeLimits(this.#work)]
+    return withDiagnostics(result, [unlogged, ...limits])
   }
 
   /** Lists objects if necessary. In that case, lanes start after the listing instead of at the common start. */
@@ -261,7 +253,7 @@ export class LaneStage {
         const fed = op.op === 'delete' && isWorkload(work) && work.ops.some((other) => other.op === 'put')
         if (listing.count === 0 && !fed) failEmpty(op)
         if (found > listing.count) {
-          this.#warnings.push(`${op.uris.join(', ')} has ${found} objects; only a random ${listing.count} are used`)
+          this.#warnings.push(diagnostic('LISTING_SAMPLED', { uri: op.uris.join(', '), found, used: listing.count }))
         }
         listings.push(listing)
       }
@@ -276,8 +268,7 @@ export class LaneStage {
     const groups = laneGroups(this.#work)
     const wanted = groups.length
     const possible = lanesMax(this.#work)
-    if (wanted > possible)
-      this.#warnings.push(`The plan asks for ${wanted} lanes; only ${possible} are possible (see ulimit -n)`)
+    if (wanted > possible) this.#warnings.push(diagnostic('FEWER_LANES', { wanted, possible }))
     const lanes = groups.slice(0, possible)
     const slots = slotsFor(this.#work)
     const threads = await this.#pool.take(planningThreads(this.#work, lanes.length))
@@ -366,9 +357,7 @@ function devicesIn(work: LaneWork): readonly Device[] | null {
   return places.every(({ scheme }) => isLocal(scheme)) ? devicesOf(places.map(({ path }) => path)) : null
 }
 
-function runtimeLimits(work: LaneWork): string[] {
+function runtimeLimits(work: LaneWork): Diagnostic[] {
   if (native() !== null || !urisOf(work).some((uri) => /^(file|direct):/.test(uri))) return []
-  return [
-    `Files were reached through the runtime, which is several times slower than Paceline's own module: ${moduleAdvice()}`,
-  ]
+  return [diagnostic('NO_NATIVE_MODULE', { reason: moduleAdvice() })]
 }

@@ -5,6 +5,7 @@ import { epochShares } from '../lanes/epoch.ts'
 import { joinErrors, joinFailures } from '../lanes/errors.ts'
 import type { ErrorCount, LaneWork } from '../lanes/jobs.ts'
 import { collectionsIn } from '../shared/collections.ts'
+import { type Diagnostic, diagnostic, withDiagnostics } from '../shared/diagnostics.ts'
 import { codeOf, IoError, type IoErrorCode, messageOf } from '../shared/errors.ts'
 import { ABORT_GRACE_MS, PROGRESS_INTERVAL_MS, QUIET_AFTER_START_MS } from '../shared/limits.ts'
 import { failResult, plainResult } from '../shared/result.ts'
@@ -39,8 +40,7 @@ export class LaneWatch {
   readonly #context: StageContext
   readonly #launched: Launched
   readonly #boards: readonly Board[]
-  readonly #warnings: Set<string>
-  readonly #limits: string[] = []
+  readonly #diagnostics: Diagnostic[]
   /** Errors by thread. While a thread is running: the first error of each kind, by lane. */
   readonly #errors = new Map<string, readonly ErrorCount[]>()
   readonly #firstBytes: FirstByte[] = []
@@ -59,7 +59,7 @@ export class LaneWatch {
     readonly work: LaneWork
     readonly context: StageContext
     readonly launched: Launched
-    readonly warnings: readonly string[]
+    readonly warnings: readonly Diagnostic[]
     /** Null if they aren't known. */
     readonly devices: readonly Device[] | null
   }) {
@@ -67,7 +67,7 @@ export class LaneWatch {
     this.#context = options.context
     this.#launched = options.launched
     this.#boards = options.launched.openBoards()
-    this.#warnings = new Set(options.warnings)
+    this.#diagnostics = [...options.warnings]
     this.#devices = options.devices
     this.#traffic = measureTraffic(options.devices)
     this.#gauge = new IntervalGauge(this.#boards)
@@ -213,14 +213,13 @@ export class LaneWatch {
 
   async #collect(done: Launched['done'][number], thread: number): Promise<void> {
     try {
-      const { errors, warnings, limits, endpoints, firstByte, failure } = await done
+      const { errors, diagnostics, endpoints, firstByte, failure } = await done
       for (const key of this.#errors.keys()) {
         const lane = /^lane (\d+)$/.exec(key)?.[1]
         if (lane !== undefined && Number(lane) % this.#launched.threads.length === thread) this.#errors.delete(key)
       }
       this.#errors.set(`thread ${thread}`, errors)
-      for (const warning of warnings) this.#warnings.add(warning)
-      this.#limits.push(...limits)
+      this.#diagnostics.push(...diagnostics)
       this.#endpoints.push(endpoints)
       this.#firstBytes.push(...firstByte)
       if (failure !== null) this.#failure ??= failure
@@ -258,7 +257,7 @@ export class LaneWatch {
       head[HEAD.ENDED_AT] = now()
     }
     if (this.#given > 0) {
-      this.#warnings.add(`${this.#given} lanes hang in an operation and were abandoned`)
+      this.#diagnostics.push(diagnostic('LANES_ABANDONED', { count: this.#given }))
       this.#failure ??= { code: 'LANE_LOST', message: 'A lane hangs in an operation: the storage does not answer' }
     }
     Atomics.store(control, CONTROL.STOP, GIVE_UP)
@@ -306,10 +305,10 @@ export class LaneWatch {
       ...(this.#firstBytes.length === 0 ? {} : { firstByte: addFirstBytes(this.#firstBytes) }),
       ...(this.#endpoints.flat().length === 0 ? {} : { endpoints: addEndpoints(this.#endpoints) }),
     }
-    const [throttled, planned] = [sum(HEAD.THROTTLED), sum(HEAD.PLANNED)]
+    // Lanes plan ahead, so a stage that was cancelled has planned operations that were never due.
+    const [throttled, planned] = [sum(HEAD.THROTTLED), signal.aborted ? 0 : sum(HEAD.PLANNED)]
     const found = engineWarnings(this.#work, result, throttled, planned, describeLate(boards))
-    const warnings = [...this.#warnings, ...found]
-    return this.#judge({ ...result, warnings, limits: this.#limits }, signal)
+    return this.#judge(withDiagnostics(result, [...this.#diagnostics, ...found]), signal)
   }
 
   #judge(result: StageResult, signal: AbortSignal): StageResult {

@@ -5,6 +5,7 @@ import { finished, pipeline } from 'node:stream/promises'
 import { constants, createZstdCompress } from 'node:zlib'
 import type { OpLogLink } from '../lanes/jobs.ts'
 import { OP_COLUMNS } from '../lanes/op-rows.ts'
+import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
 import { messageOf } from '../shared/errors.ts'
 
 /** A fast level: compressing takes less time than formatting the text. */
@@ -50,7 +51,7 @@ export class OpLog {
   }
 
   /** Writes everything so far to the file. Returns an error message if that isn't possible, or null. */
-  async flush(): Promise<string | null> {
+  async flush(): Promise<Diagnostic | null> {
     if (this.#failure === null) {
       const flushed = new Promise<void>((resolve) => this.#compress.flush(resolve))
       await Promise.race([flushed, this.#ended])
@@ -59,14 +60,14 @@ export class OpLog {
   }
 
   /** Returns an error message if the file is incomplete, or null. */
-  async close(): Promise<string | null> {
+  async close(): Promise<Diagnostic | null> {
     this.#compress.end()
     await this.#ended
     return this.#trouble()
   }
 
-  #trouble(): string | null {
+  #trouble(): Diagnostic | null {
     if (this.#failure === null) return null
-    return `The operation log ${this.#file} is incomplete: ${messageOf(this.#failure)}`
+    return diagnostic('OP_LOG_INCOMPLETE', { file: this.#file, reason: messageOf(this.#failure) })
   }
 }

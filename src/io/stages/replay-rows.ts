@@ -7,6 +7,7 @@ import { readdir, readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
 import { OPS } from '../lanes/board.ts'
+import { type Diagnostic, describeDiagnostic, diagnostic } from '../shared/diagnostics.ts'
 import { codeOf, IoError, messageOf } from '../shared/errors.ts'
 import type { OpName } from '../shared/types.ts'
 import { asFolder } from '../shared/uri.ts'
@@ -52,7 +53,7 @@ export class ReplayRows {
     this.count += 1
   }
 
-  get warnings(): string[] {
+  get warnings(): Diagnostic[] {
     const { failed, nameless, other } = this.skipped
     const skipped = [
       [failed, 'operation', 'that had failed'],
@@ -60,12 +61,12 @@ export class ReplayRows {
       [other, 'row', 'without a whole get, put, stat, list or delete'],
     ] as const
     const warnings = skipped.flatMap(([count, word, what]) =>
-      count === 0 ? [] : [`Not repeated: ${plural(count, word)} ${what}`],
+      count === 0 ? [] : [diagnostic('ROWS_SKIPPED', { rows: `${plural(count, word)} ${what}` })],
     )
     const [cut, ...more] = this.cut
     if (cut === undefined) return warnings
     const where = more.length === 0 ? cut : `${cut} and ${plural(more.length, 'other file')}`
-    return [`The log ends early, in ${where}: only ${plural(this.count, 'operation')} can be repeated`, ...warnings]
+    return [diagnostic('LOG_ENDS_EARLY', { where, count: this.count }), ...warnings]
   }
 
   #grow(): void {
@@ -90,7 +91,10 @@ export async function readReplayRows(log: string): Promise<ReplayRows> {
     throw unreadable(log, error)
   }
   if (rows.count === 0) {
-    throw new IoError('BAD_LOG', [`${log} has no operations that could be repeated`, ...rows.warnings].join('. '))
+    throw new IoError(
+      'BAD_LOG',
+      [`${log} has no operations that could be repeated`, ...rows.warnings.map(describeDiagnostic)].join('. '),
+    )
   }
   return rows
 }

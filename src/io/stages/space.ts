@@ -3,19 +3,20 @@
 import { existsSync, statfsSync } from 'node:fs'
 import path from 'node:path'
 import { resolvePath } from '../shared/containment.ts'
+import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
 import { IoError, messageOf } from '../shared/errors.ts'
 import { readable } from '../shared/sizes.ts'
 
 /** Throws IoError NO_SPACE. */
 export /** Throws IoError NO_SPACE. */
-function checkSpace(place: string, uri: string, bytesNeeded: number, warnings: string[]): void {
+function checkSpace(place: string, uri: string, bytesNeeded: number, warnings: Diagnostic[]): void {
   if (bytesNeeded === 0) return
   let free: number
   try {
     const { bavail, bsize } = statfsSync(existing(resolvePath(place)))
     free = bavail * bsize
   } catch (error) {
-    warnings.push(`Could not read the free space of ${uri}: ${messageOf(error)}`)
+    warnings.push(diagnostic('SPACE_UNKNOWN', { uri, reason: messageOf(error) }))
     return
   }
   if (free >= bytesNeeded) return

@@ -3,8 +3,9 @@
 import { closeSync, openSync, unlinkSync, writeSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { checkJob } from '../fio/check.ts'
-import { cacheNote } from '../shared/amounts.ts'
+import { fitsInMemory } from '../shared/amounts.ts'
 import { checkAllowed, checkExecAllowed } from '../shared/containment.ts'
+import { type Diagnostic, withDiagnostics } from '../shared/diagnostics.ts'
 import { codeOf, describeOpError, IoError, messageOf } from '../shared/errors.ts'
 import { parsePattern } from '../shared/glob.ts'
 import { hashHex } from '../shared/random.ts'
@@ -44,8 +45,8 @@ export async function runValidation(
   let startedAt = Math.max(options.startAt, now())
   const failures: unknown[] = []
   const gaps = new Gaps()
-  const warnings: string[] = []
-  const limits = new Set((work.works ?? []).flatMap((one) => cacheNote(one, hostBytes()) ?? []))
+  const warnings: Diagnostic[] = []
+  const limits = (work.works ?? []).map((one) => fitsInMemory(one, hostBytes()))
   let fioVersion = ''
   const attempt = async (check: () => unknown): Promise<void> => {
     try {
@@ -95,7 +96,7 @@ export async function runValidation(
     failures.push(options.signal.aborted ? new IoError('CANCELLED', 'The stage was cancelled') : error)
   }
   const plain = plainResult({ startedAt, endedAt: Math.max(now(), startedAt) })
-  const result = { ...plain, warnings, limits: [...limits], output: fioVersion }
+  const result = withDiagnostics({ ...plain, output: fioVersion }, [...warnings, ...limits])
   return failures.length === 0 ? result : failResult(result, joinFailures(failures))
 }
 

@@ -1,6 +1,7 @@
 /** Warnings for results that don't show what the plan asked for, or that show the engine instead of the storage. Pure. */
 
 import type { LaneWork } from '../lanes/jobs.ts'
+import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
 import type { StageResult } from '../shared/types.ts'
 
 /** Without a fixed rate, lanes should spend at least this share of their time in operations. */
@@ -24,26 +25,22 @@ export function engineWarnings(
   throttled: number,
   planned = 0,
   late: string | null = null,
-): string[] {
+): Diagnostic[] {
   const { stats, objects, measuring, repeated } = result
   const ops = stats.reduce((sum, { count }) => sum + count, 0)
   const errors = stats.reduce((sum, one) => sum + one.errors, 0)
-  const warnings: string[] = []
-  if (measuring.stalledMs > 0) {
-    const seconds = (measuring.stalledMs / 1000).toFixed(1)
-    warnings.push(`This agent was stalled for ${seconds} s (suspended or starved of CPU)`)
-  }
-  if (repeated > 0) {
-    const why = throttled > 0 ? `, ${throttled} of them because the storage was too busy` : ''
-    warnings.push(`${repeated} failed attempts were repeated${why}. The latencies include this`)
-  }
+  const found: Diagnostic[] = []
+  if (measuring.stalledMs > 0)
+    found.push(diagnostic('STALLED', { seconds: Math.round(measuring.stalledMs / 100) / 10 }))
+  if (repeated > 0 && throttled > 0) found.push(diagnostic('RETRIED_WHEN_BUSY', { count: repeated, busy: throttled }))
+  else if (repeated > 0) found.push(diagnostic('RETRIED', { count: repeated }))
   if (work.type === 'prepare' && work.skipVerification && !work.forceOverwrite && objects.existed > 0) {
-    warnings.push(`${objects.existed} objects were assumed to exist (skip_verification)`)
+    found.push(diagnostic('OBJECTS_ASSUMED', { count: objects.existed }))
   }
-  if (work.type === 'prepare' || work.type === 'cleanup') return warnings
-  if (late !== null) warnings.push(late)
-  if (work.rate.opsPerSecond === null) return warnings
-  return [...warnings, ...rateWarnings(planned, ops + errors, result, late !== null)]
+  if (work.type === 'prepare' || work.type === 'cleanup') return found
+  if (late !== null) found.push(diagnostic('SLOW_OPERATIONS', { operations: late }))
+  if (work.rate.opsPerSecond === null) return found
+  return [...found, ...rateWarnings(planned, ops + errors, result, late !== null)]
 }
 
 /** What to say if more than `max` (0..1) of all operations failed; null otherwise. */
@@ -62,18 +59,18 @@ export function errorShareFault({ stats, failures }: StageResult, max = 1): stri
 }
 
 /** Gaps between operations are random by default, so the number of operations that were planned counts, not the plan's rate. */
-function rateWarnings(planned: number, ops: number, result: StageResult, isExplained: boolean): string[] {
+function rateWarnings(planned: number, ops: number, result: StageResult, isExplained: boolean): Diagnostic[] {
   const { seconds, measuring } = result
   const { lagMs, lanes } = measuring
   // The end of the stage may cut off the last operation of each lane.
   if (seconds < SECONDS_MIN || ops === 0 || ops + lanes >= planned || ops >= planned * RATE_SHARE_MIN) return []
-  const perSecond = (count: number): number => Math.round(count / seconds)
-  const lag = lagMs >= 1 && !isExplained ? `. Operations started up to ${Math.round(lagMs)} ms late` : ''
-  return [`Only ${perSecond(ops)} of ${perSecond(planned)} ops/s were reached${lag}`]
+  const rates = { reached: Math.round(ops / seconds), planned: Math.round(planned / seconds) }
+  if (lagMs < 1 || isExplained) return [diagnostic('RATE_NOT_REACHED', rates)]
+  return [diagnostic('RATE_LAGGED', { ...rates, lagMs: Math.round(lagMs) })]
 }
 
 /** Reasons other than the storage that limited the speed. */
-export function engineLimits(work: LaneWork, result: StageResult): string[] {
+export function engineLimits(work: LaneWork, result: StageResult): Diagnostic[] {
   const { seconds, stats, measuring } = result
   if (work.type === 'prepare' || work.type === 'cleanup' || work.rate.opsPerSecond !== null) return []
   // These lanes wait on purpose.
@@ -82,31 +79,24 @@ export function engineLimits(work: LaneWork, result: StageResult): string[] {
   const ops = stats.reduce((sum, { count }) => sum + count, 0)
   const errors = stats.reduce((sum, one) => sum + one.errors, 0)
   if (seconds < SECONDS_MIN || ops === 0) return []
-  const limits: string[] = []
+  const limits: Diagnostic[] = []
   // If the CPU was saturated, it was the limit.
   if (busyShare < BUSY_SHARE_MIN && errors === 0 && cpuLimits(result).length === 0) {
-    const percent = Math.round(busyShare * 100)
-    limits.push(`Paceline was the limit, not the storage: lanes spent only ${percent} % of their time in operations`)
+    limits.push(diagnostic('LANES_IDLE', { percent: Math.round(busyShare * 100) }))
   }
   const mean = ops / lanes
   const sameWork = work.ops.every(({ concurrency }) => concurrency === null)
   if (sameWork && mean >= LANE_OPS_MIN && laneOpsMin < mean * LANE_SHARE_MIN) {
-    limits.push(
-      `Some lanes were starved: one of ${lanes} did ${laneOpsMin} operations, the average is ${Math.round(mean)}`,
-    )
+    limits.push(diagnostic('LANES_STARVED', { lanes, fewest: laneOpsMin, mean: Math.round(mean) }))
   }
   return limits
 }
 
 /** `cpu.host` includes other programs. */
-export function cpuLimits(result: StageResult): string[] {
+export function cpuLimits(result: StageResult): Diagnostic[] {
   const { seconds, cpu } = result
   if (seconds < SECONDS_MIN || cpu.host === null || cpu.host < CPU_FULL) return []
-  return [
-    isFromMemory(result)
-      ? 'Client CPU was saturated: mostly the page cache was measured, not the storage'
-      : 'Client CPU was saturated; the storage may be faster than these results',
-  ]
+  return [diagnostic(isFromMemory(result) ? 'CPU_SATURATED_BY_CACHE' : 'CPU_SATURATED', {})]
 }
 
 /** Whether the devices have transferred less than half of the data. */

@@ -2,10 +2,20 @@
 
 import { z } from 'zod'
 import { aboutSchema } from '../shared/about.ts'
-import { aiFields } from './ai-loads.ts'
+import {
+  answerSchema,
+  diagnosticSchema,
+  expectationResultSchema,
+  readingSchema,
+  verdictSchema,
+} from './answer-schema.ts'
+import { outlineSchema } from './outline.ts'
 
-/** Of result folders. 2: text in TSV files is quoted like in CSV files, and kept from being read as a formula. */
-export const FORMAT = 2
+/**
+ * Of result folders. 2: text in TSV files is quoted like in CSV files, and kept from being read as a formula. 3: outline, metrics,
+ * diagnostics, answers and verdict.
+ */
+export const FORMAT = 3
 
 const number = z.number()
 const text = z.string().max(100_000)
@@ -112,13 +122,50 @@ const storageSchema = z.object({
   createdBy: text.nullable(),
 })
 
+/** Results of checkpoints, trainings and KV caches. */
+const aiFields = {
+  checkpoint: z
+    .object({
+      op: z.enum(['put', 'get']),
+      ranks: number,
+      parts: number,
+      isComplete: z.boolean(),
+      bytes: number,
+      seconds: number,
+      gibPerSecond: number,
+      slowest: z.object({ rank: number, agent: z.string().max(1000) }).nullable(),
+    })
+    .optional()
+    .describe(
+      'of a [checkpoint](ai.md#checkpoints): parts that were written or read, the time of the slowest rank, and its agent',
+    ),
+  accelerators: z
+    .object({ count: number, busy: number.nullable(), needed: number, isFed: z.boolean() })
+    .optional()
+    .describe('with [`pace`](ai.md#training-reads): those of all agents, how busy they were and must be, 0 to 1'),
+  kvCache: z
+    .object({
+      requests: number,
+      blocks: number,
+      hitShare: number,
+      memoryHitShare: number,
+      storageHitShare: number,
+      prefixes: z.object({ count: number, p50Us: number, p99Us: number, maxUs: number }),
+    })
+    .optional()
+    .describe(
+      'of a [KV cache](ai.md#kv-caches): hits as shares of all blocks, 0 to 1; times to load a prefix from the storage',
+    ),
+}
+
 export const stageSchema = z.object({
   sequence: number.describe('position in the plan, from 1'),
-  name: text.describe('name of the stage'),
+  name: text.describe('name of the stage, with the number or the value of its iteration'),
+  type: text.default('').describe('kind of the stage'),
   policy: z.enum(['all_or_nothing', 'majority', 'best_effort']).describe('policy of its barrier'),
   outcome: z
     .enum(['complete', 'degraded', 'failed', 'aborted'])
-    .describe('`degraded`: operations failed, or work of an agent is missing; `notes` says what'),
+    .describe('`degraded`: operations failed, or work of an agent is missing; `diagnostics` says what'),
   skipped: text.default('').describe('why this step of a load curve, or this round, was left out; empty if it ran'),
   unilateral: z.boolean().describe('released by this peer alone, without a quorum'),
   leader: text.describe('leader that released it'),
@@ -185,28 +232,34 @@ export const stageSchema = z.object({
       'with `repeat` or `until_steady`, in the last run: median and range of all runs, or of the rounds compared',
     ),
   expectations: z
-    .array(z.object({ text, value: text, isMet: z.boolean() }))
+    .array(expectationResultSchema)
     .default([])
     .describe(
       'what the plan expects, what was reached, and whether that is enough; in the last run if there are several',
     ),
   ...aiFields,
   agents: z.array(agentSchema).describe('results by agent'),
-  notes: z.array(text).describe('what you should know before you trust the results'),
+  metrics: z.array(readingSchema).default([]).describe('all metrics that this iteration measured'),
+  diagnostics: z.array(diagnosticSchema).default([]).describe('what you should know before you trust the results'),
+  notes: z.array(text).describe('sentences of the diagnostics about failures, missing work and limits'),
 })
 
 export const summarySchema = z.object({
-  format: z.literal([1, FORMAT]).describe('format of the folder; later releases open all older ones'),
+  format: z.literal([1, 2, FORMAT]).describe('format of the folder; later releases open all older ones'),
   run: text.describe('run ID'),
   plan: number.describe('number of the plan in its run'),
   hash: text.describe('SHA-256 of `plan.yaml`'),
   status: z
     .enum(['completed', 'aborted', 'quorum_lost', 'excluded', 'running'])
     .describe('how the plan ended for this peer; `running` if the peer was killed before the end'),
+  verdict: verdictSchema
+    .default('unfinished')
+    .describe('the [verdict](#the-verdict) of the run: the worst of its stages'),
   reason: text.describe('why it did not complete'),
   unilateral: z.boolean().describe('this peer continued alone, without a quorum'),
   agents: names.describe('agents that began the run'),
-  stages: z.array(stageSchema).describe('results by stage'),
+  answers: z.array(answerSchema).default([]).describe('the answer of each measured stage of the plan'),
+  stages: z.array(stageSchema).describe('results by iteration: each step, run, round, epoch or checkpoint of a stage'),
   notReached: names.default([]).describe('stages that never started'),
   leaders: z
     .array(z.object({ fromSequence: number, term: number, name: text }))
@@ -216,6 +269,9 @@ export const summarySchema = z.object({
     .default([])
     .describe('program, host and hardware of each agent'),
   storage: z.array(storageSchema).default([]).describe('file system, device and mount point of each target'),
+  outline: outlineSchema
+    .default({ name: '', stages: [] })
+    .describe('the stages of the plan with their iterations, as in `outline.json`'),
 })
 
 export type RunSummary = z.infer<typeof summarySchema>

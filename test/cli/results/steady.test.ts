@@ -1,7 +1,7 @@
 /** A stage that runs in rounds ends when its rate is steady. */
 
 import { describe, expect, it } from 'vitest'
-import { isSteady } from '../../src/cli/results/steady.ts'
+import { steadinessOf } from '../../../src/cli/results/steady.ts'
 
 const RULE = { window: 5, range: 0.2, slope: 0.1 }
 
@@ -13,7 +13,7 @@ const MINUTES = [
 
 describe('the rule for a steady rate', () => {
   it('finds the steady windows of a real disk', () => {
-    const ends = MINUTES.flatMap((_, at) => (isSteady(MINUTES.slice(0, at + 1), RULE) ? [at + 1] : []))
+    const ends = MINUTES.flatMap((_, at) => (steadinessOf(MINUTES.slice(0, at + 1), RULE).isSteady ? [at + 1] : []))
     expect(ends).toEqual([5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 20, 21, 22])
   })
 
@@ -25,6 +25,6 @@ describe('the rule for a steady rate', () => {
     ['one that falls', [106, 103, 100, 97, 94], false],
     ['fewer rounds than the window', [100, 100, 100, 100], false],
   ])('has limits: %s', (_, rates, steady) => {
-    expect(isSteady(rates, RULE)).toBe(steady)
+    expect(steadinessOf(rates, RULE).isSteady).toBe(steady)
   })
 })

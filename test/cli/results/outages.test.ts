@@ -1,9 +1,8 @@
 /** Agents that were cut off and came back: what results say about them. */
 
 import { expect, it } from 'vitest'
-import type { CoreStatus } from '../../src/barrier/mod.ts'
-import { Outages } from '../../src/cli/agent/outages.ts'
-import { describeOutage } from '../../src/cli/results/notes.ts'
+import type { CoreStatus } from '../../../src/barrier/mod.ts'
+import { Outages } from '../../../src/cli/agent/outages.ts'
 
 const member = (name: string) => ({ peer: name, name, incarnation: '1' })
 
@@ -52,11 +51,4 @@ it('an outage that lasts is not reported before its end', () => {
   after(2000, 'leader_lost')
   after(2000, 'leader_elected')
   expect(outages.take()).toEqual([{ from: 97_000, until: 104_000 }])
-})
-
-it('the note names the agent and the times', () => {
-  const at = (text: string) => Date.parse(`2026-05-04T${text}Z`)
-  expect(describeOutage({ agent: 'host2', from: at('10:04:12'), until: at('10:04:22') })).toBe(
-    'host2 was cut off from 10:04:12 to 10:04:22 UTC, and is back',
-  )
 })

@@ -1,9 +1,9 @@
 /** A stage in which operations failed, or which lacks an agent, says so: in its outcome, its notes and the table. */
 
 import { expect, it } from 'vitest'
-import { ResultsSoFar, type RunSummary, renderTable } from '../../src/cli/mod.ts'
-import { exitOf } from '../../src/cli/shared/exit-codes.ts'
-import { madeUpRun, type StageSketch, type Work } from './samples.ts'
+import { ResultsSoFar, type RunSummary, renderTable } from '../../../src/cli/mod.ts'
+import { exitOf } from '../../../src/cli/model/mod.ts'
+import { madeUpRun, type StageSketch, type Work } from '../samples.ts'
 
 const latenciesNs = (count: number) => Array.from({ length: count }, () => 1000)
 const MISSING = 'does not exist (ENOENT)'
@@ -33,7 +33,7 @@ it('failed operations make a stage degraded, with their share and the most frequ
     failures: [{ op: 'get', failed: 110, of: 2000, agents: ['alpha', 'beta'], reasons: [MISSING, FULL] }],
   })
   expect(renderTable(summary)).toContain('110 of 2,000 gets failed (5.5 %)')
-  expect(exitOf('completed', summary.stages)).toBe(0)
+  expect(exitOf('completed', summary.verdict)).toBe(0)
 })
 
 it('failures on one agent of several are attributed to it', () => {
@@ -49,8 +49,8 @@ it('a stage that failed on all agents ends a completed run with exit code 1', ()
   const works = { alpha: { seconds: 1, failed: '50 % of all operations failed' } }
   const summary = summaryOf(['alpha'], { ...read(works), policy: 'best_effort' })
   expect(summary.stages[0]?.outcome).toBe('failed')
-  expect(exitOf('completed', summary.stages)).toBe(1)
-  expect(exitOf('quorum_lost', summary.stages)).toBe(3)
+  expect(exitOf('completed', summary.verdict)).toBe(1)
+  expect(exitOf('quorum_lost', summary.verdict)).toBe(3)
 })
 
 it('stages after the loss of an agent say that it took no part', () => {

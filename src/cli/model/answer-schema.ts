@@ -1,0 +1,87 @@
+/** What Paceline concludes from measurements: values of metrics, diagnostics, the answer of each stage, and the verdict. */
+
+import { z } from 'zod'
+import { stepsSchema } from './outline.ts'
+
+const text = z.string().max(100_000)
+const number = z.number()
+
+/** From the best to the worst. */
+export const verdictSchema = z.enum(['passed', 'doubtful', 'not_met', 'unfinished', 'failed', 'data_lost'])
+
+export const unitSchema = z.enum(['ops/s', 'MiB/s', 'us', 's', '%', 'count'])
+
+export const readingSchema = z.object({
+  name: text.describe('name of the [metric](#metrics)'),
+  op: text.nullable().describe('its operation; null for all operations together, or for the stage as a whole'),
+  value: number.describe('of several iterations: their median, unless the metric takes the worst'),
+  unit: unitSchema.describe('unit of the value'),
+  lowest: number.optional().describe('of several iterations'),
+  highest: number.optional().describe('of several iterations'),
+})
+
+export const diagnosticSchema = z.object({
+  code: text.describe('a stable [code](#diagnostics)'),
+  severity: z.enum(['error', 'warning', 'note']).describe('how much it matters'),
+  agents: z.array(text).describe('agents that it is about; empty if it is about the whole stage'),
+  values: z.record(text, z.union([text, number])).describe('the numbers and names in the text'),
+  text: text.describe('a sentence for people, which may change between releases'),
+  advice: text.describe('what to do about it; empty if there is no advice'),
+})
+
+export const expectationResultSchema = z.object({ text, value: text, isMet: z.boolean() })
+
+/** Iterations with the same settings. Points of one part that differ in their steps are a load curve. */
+const pointSchema = z.object({
+  part: text,
+  steps: stepsSchema,
+  /** What one of its iterations is called: run, round, epoch or checkpoint. Null if there is only one. */
+  repeat: text.nullable(),
+  /** Iterations that ran. */
+  sequences: z.array(number),
+  /** Iterations that `metrics` is made from: those that ran to their end, and of rounds only the last ones. */
+  counted: z.array(number),
+  /** False if no iteration ran to its end. The metrics then come from the work that was done. */
+  isWhole: z.boolean(),
+  /** The answer of the stage is made from this point. */
+  isChosen: z.boolean(),
+  /** From this step on, more load mostly raises the latency. */
+  isKnee: z.boolean(),
+  metrics: z.array(readingSchema),
+  /** Ranges and slopes are shares of the mean rate of the last `window` rounds. */
+  steady: z
+    .object({
+      rounds: number,
+      window: number,
+      isSteady: z.boolean(),
+      range: number,
+      slope: number,
+      allowedRange: number,
+      allowedSlope: number,
+    })
+    .nullable(),
+  /** Why the steps or rounds after it were left out; empty if none were. */
+  ended: text,
+})
+
+export const answerSchema = z.object({
+  name: text.describe('name of the stage in the plan'),
+  type: text.describe('kind of the stage'),
+  sequences: z.array(number).describe('its iterations that ran: entries of `stages`'),
+  verdict: verdictSchema.describe('verdict of this stage'),
+  metrics: z.array(readingSchema).describe('the result of the stage, its headline first'),
+  main: z.array(text).describe('names of the metrics by which comparisons judge it'),
+  expectations: z.array(expectationResultSchema).describe('what the plan expects, and what was reached'),
+  points: z
+    .array(pointSchema)
+    .describe(
+      'metrics of each step and part, from the iterations in `counted`; `metrics` comes from those with `isChosen`',
+    ),
+})
+
+export type Verdict = z.infer<typeof verdictSchema>
+export type Unit = z.infer<typeof unitSchema>
+export type Reading = z.infer<typeof readingSchema>
+export type StageDiagnostic = z.infer<typeof diagnosticSchema>
+export type AnswerPoint = z.infer<typeof pointSchema>
+export type Answer = z.infer<typeof answerSchema>

@@ -1,0 +1,126 @@
+/** The table of diagnostics: those that the engine reports, and those that only the results of all agents show. Pure. */
+
+import { type DiagnosticRule, type DiagnosticValues, fillIn, IO_DIAGNOSTICS, type ValuesOf } from '../../io/mod.ts'
+import type { StageDiagnostic } from './answer-schema.ts'
+
+export interface Rule extends DiagnosticRule {
+  /** Diagnostics with the same cause make one warning: the one that stands first in the table. */
+  readonly cause?: string
+  /** Its numbers only make sense together, so those of several stages aren't joined into ranges. */
+  readonly isExact?: true
+}
+
+const failure = { severity: 'error', effect: 'degraded', isExact: true } as const
+const pageCache = { cause: 'page cache' } as const
+
+/** A text may begin with `{agents}`, and `{was}` agrees with them. Other texts about agents follow their names and a colon. */
+export const DIAGNOSTICS = {
+  NOT_RELEASED: { ...failure, text: 'The run ended before this stage was released' },
+  RELEASED_ALONE: { ...failure, text: 'Released without a quorum: only the work of this peer is included' },
+  ABORTED: { ...failure, text: 'aborted: {reason}' },
+  OPERATIONS_FAILED: { ...failure, text: '{failed} of {of} {op}s failed ({share}){details}' },
+  WARMUP_FAILED: { ...failure, text: '{count:operation} failed during the warm-up' },
+  CHECKPOINT_INCOMPLETE: {
+    ...failure,
+    text: 'The checkpoint is incomplete: only {parts} of {ranks} parts were {done}',
+  },
+  TOO_FEW_BATCHES: {
+    ...failure,
+    text: 'The accelerators got fewer than two batches, too few to measure them',
+    advice: 'Use more samples, or a longer duration',
+  },
+  AGENT_FAILED: { ...failure, text: '{agents} failed: {reason}' },
+  AGENT_LOST: { ...failure, text: '{agents} {was} lost' },
+  AGENT_LEFT: { ...failure, text: '{agents} left the run' },
+  AGENT_UNREACHABLE: { ...failure, text: '{agents} {was} not reachable' },
+  EXCLUDED_FAILED: { ...failure, text: '{agents} {was} excluded because its stage failed' },
+  EXCLUDED_LATE: { ...failure, text: '{agents} {was} excluded because it was too late' },
+  RESULTS_LACKING: { ...failure, text: "Results don't include {agents}" },
+  RESULTS_TOO_LATE: { ...failure, text: "Results don't include {agents}: too late for the barrier" },
+  AGENT_ABSENT: { ...failure, text: '{agents} took no part: lost or excluded in an earlier stage' },
+  AGENT_STOPPED: { ...failure, text: 'Incomplete: {agents} {was} stopped before the end' },
+  AGENT_STOPPED_APART: {
+    ...failure,
+    text: '{agents} {was} stopped before the end; its work is listed separately and not included in the totals',
+  },
+  AGENT_LATE: { ...failure, text: '{agents} finished after the barrier was released' },
+  AGENT_LATE_APART: {
+    ...failure,
+    text: '{agents} finished after the barrier was released; its work is listed separately and not included in the totals',
+  },
+  REPORT_UNREADABLE: { ...failure, text: 'Cannot read the report of {reason}' },
+
+  NOT_STEADY: {
+    severity: 'warning',
+    effect: 'doubtful',
+    isExact: true,
+    text: 'Not steady after {rounds:round}: {reason}',
+    advice: 'Raise until_steady.at_most, or make the rounds longer',
+  },
+  ACCELERATORS_STARVED: {
+    severity: 'warning',
+    effect: 'doubtful',
+    text: 'The storage did not feed {count:accelerator}: busy {busy} % of the time, needed {needed} %',
+  },
+  FIO_VERSIONS_DIFFER: { severity: 'warning', isExact: true, text: 'Agents run different versions of fio: {versions}' },
+  AGENT_CUT_OFF: { severity: 'warning', text: '{agents} {was} cut off from {from} to {until} UTC, and is back' },
+  STARTS_APART: {
+    severity: 'warning',
+    text: "Agents started up to {apart} s apart in a stage of {seconds} s: they didn't load the storage together all the time",
+  },
+  SLOW_AGENT: { severity: 'warning', text: '{agents} {was} {percent} % slower than the median agent' },
+  READ_FROM_MEMORY: {
+    severity: 'warning',
+    ...pageCache,
+    text: '{percent} % of the data read came from the storage, the rest from the page cache',
+    advice: 'Use direct:// instead of file://, cache: drop, or more data',
+  },
+  WRITTEN_TO_MEMORY: {
+    severity: 'warning',
+    text: 'At most {percent} % of the data written had reached the storage when the stage ended, the rest was in the page cache',
+  },
+
+  ...IO_DIAGNOSTICS,
+  STALLED: { ...IO_DIAGNOSTICS.STALLED, text: '{agents} {was} stalled for {seconds} s (suspended or starved of CPU)' },
+  CPU_SATURATED_BY_CACHE: { ...IO_DIAGNOSTICS.CPU_SATURATED_BY_CACHE, ...pageCache },
+  FITS_IN_MEMORY: { ...IO_DIAGNOSTICS.FITS_IN_MEMORY, ...pageCache },
+
+  // Sentences without a code, as in results of formats 1 and 2.
+  OTHER_PROBLEM: { severity: 'warning', effect: 'degraded', text: '{text}' },
+  OTHER_LIMIT: { severity: 'warning', isLimit: true, text: '{text}' },
+  OTHER_NOTE: { severity: 'warning', text: '{text}' },
+} as const satisfies Readonly<Record<string, Rule>>
+
+export type DiagnosticCode = keyof typeof DIAGNOSTICS
+
+/** Undefined for a code of a later release. */
+export function ruleOf(code: string): Rule | undefined {
+  return Object.hasOwn(DIAGNOSTICS, code) ? DIAGNOSTICS[code as DiagnosticCode] : undefined
+}
+
+/** An entry of `stages[].diagnostics`. */
+export function diagnose<Code extends DiagnosticCode>(
+  code: Code,
+  values: Omit<ValuesOf<(typeof DIAGNOSTICS)[Code]>, 'agents' | 'was'>,
+  agents: readonly string[] = [],
+): StageDiagnostic {
+  return diagnosed(code, values as DiagnosticValues, agents)
+}
+
+/** The same for a code that is only known at run time. `who`: how to name the agents. */
+export function diagnosed(
+  code: string,
+  values: DiagnosticValues,
+  agents: readonly string[],
+  who: string = agents.join(', '),
+): StageDiagnostic {
+  const { severity, text, advice = '' } = ruleOf(code) ?? { severity: 'warning', text: code }
+  const template = agents.length === 0 || text.includes('{agents}') ? text : `{agents}: ${text}`
+  const all = { ...values, agents: who, was: agents.length === 1 ? 'was' : 'were' }
+  return { code, severity, agents: [...agents], values, text: fillIn(template, all), advice: fillIn(advice, all) }
+}
+
+/** The sentence with its advice. */
+export function withAdvice({ text, advice }: Pick<StageDiagnostic, 'text' | 'advice'>): string {
+  return advice === '' ? text : `${text}. ${advice}`
+}

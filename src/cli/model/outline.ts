@@ -1,0 +1,56 @@
+/** What results need to know about the stages of a plan. It is stored in the result folder, so that no reader parses the plan. */
+
+import { z } from 'zod'
+
+const text = z.string().max(100_000)
+const number = z.number()
+
+const expectationSchema = z.object({
+  metric: text,
+  /** Null: all operations together. */
+  op: text.nullable(),
+  side: z.enum(['above', 'below']),
+  /** In the unit of the metric. */
+  limit: number,
+})
+
+/** The values of the settings that `steps` changes. The first setting is the x axis of the curve. */
+export const stepsSchema = z.array(z.object({ setting: text, value: text }))
+
+/** One pass of a stage. It ends at a barrier, and has one entry in `stages` of summary.json. */
+const iterationSchema = z.object({
+  sequence: number,
+  name: text,
+  optional: z.boolean(),
+  policy: z.enum(['all_or_nothing', 'majority', 'best_effort']),
+  /** The name of the stage, or of its part: the reads of a checkpoint, a group of a fio job. */
+  part: text,
+  steps: stepsSchema,
+  /** Which one it is of several with the same settings. `word`: run, round, epoch or checkpoint. */
+  repeat: z.object({ word: text, number }).nullable(),
+  /** `setup` isn't measured. `measured` is shown and compared, but isn't part of the answer: rounds before runs. */
+  role: z.enum(['setup', 'measured', 'answer']),
+})
+
+const stageOutlineSchema = z.object({
+  name: text,
+  type: text,
+  description: text.default(''),
+  /** The metrics by which this kind of stage is judged, its headline first. Empty for stages that set up or clean up. */
+  metrics: z.array(text),
+  /** The last `window` rounds are steady if they differ by at most `range` and drift by at most `slope` of their mean. */
+  steady: z.object({ window: number, range: number, slope: number }).nullable(),
+  expect: z.array(expectationSchema),
+  iterations: z.array(iterationSchema),
+})
+
+export const outlineSchema = z.object({
+  /** Of the plan; empty if it has none. */
+  name: text,
+  stages: z.array(stageOutlineSchema),
+})
+
+export type Outline = z.infer<typeof outlineSchema>
+export type StageOutline = z.infer<typeof stageOutlineSchema>
+export type IterationOutline = z.infer<typeof iterationSchema>
+export type MetricExpectation = z.infer<typeof expectationSchema>

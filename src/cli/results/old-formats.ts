@@ -1,0 +1,57 @@
+/** Reads results of formats 1 and 2 into today's model. They have no outline, so this is the one place that parses their plan. */
+
+import { diagnose, type Figures, type Outline, type RunSummary, readingsOf, type StageSummary } from '../model/mod.ts'
+import { outlineOf, readablePlan } from '../plan/mod.ts'
+import { conclude } from './answers.ts'
+
+/** Without stages if this version can't parse the plan. Its results still open. */
+export function outlineIn(yaml: string): Outline {
+  const plan = readablePlan(yaml)
+  return plan === null ? { name: '', stages: [] } : outlineOf(plan)
+}
+
+export function upgraded(summary: RunSummary, yaml: string): RunSummary {
+  const outline = outlineIn(yaml)
+  // The run has judged its expectations, with percentiles that its summary doesn't have.
+  const judged = { ...outline, stages: outline.stages.map((stage) => ({ ...stage, expect: [] })) }
+  return { ...conclude({ ...summary, outline: judged, stages: summary.stages.map(upgradedStage) }), outline }
+}
+
+function upgradedStage(stage: StageSummary): StageSummary {
+  const limits = new Set(stage.agents.flatMap((agent) => agent.limits))
+  const who = (limit: string): string[] =>
+    stage.agents
+      .filter((one) => one.limits.includes(limit) && !stage.missing.includes(one.name))
+      .map(({ name }) => name)
+  const ofAgents = [
+    ...stage.agents.flatMap(({ name, warnings }) =>
+      warnings.map((text) => diagnose('OTHER_PROBLEM', { text }, [name])),
+    ),
+    ...[...limits].map((text) => diagnose('OTHER_LIMIT', { text }, who(text))),
+  ]
+  // `outcome` already says whether the other notes degraded the stage.
+  const diagnostics = stage.notes.map(
+    (text) => ofAgents.find((one) => one.text === text) ?? diagnose('OTHER_NOTE', { text }),
+  )
+  return { ...stage, diagnostics, metrics: readingsOf(stage, together(stage.ops)) }
+}
+
+/** Percentiles can't be added up, so all operations together have none. */
+function together(all: readonly Figures[]): Figures | null {
+  const ops = all.filter(({ op }) => op !== 'sync')
+  if (ops.length < 2) return null
+  const sum = (of: (one: Figures) => number): number => ops.reduce((total, one) => total + of(one), 0)
+  const count = sum((one) => one.count)
+  const unknown = Number.NaN
+  return {
+    op: '',
+    count,
+    bytes: sum((one) => one.bytes),
+    errors: sum((one) => one.errors),
+    opsPerSecond: sum((one) => one.opsPerSecond),
+    mibPerSecond: sum((one) => one.mibPerSecond),
+    meanUs: sum((one) => one.meanUs * one.count) / count,
+    maxUs: Math.max(...ops.map((one) => one.maxUs)),
+    ...{ minUs: unknown, p50Us: unknown, p90Us: unknown, p95Us: unknown, p99Us: unknown, p999Us: unknown },
+  }
+}

@@ -1,0 +1,160 @@
+/**
+ * What a reader of results must know, as a code and values. The sentence and the advice are made from these, so no code has to
+ * read English. This file has the codes that the engine reports; src/cli/model/diagnostics.ts adds those about several agents.
+ */
+
+export interface DiagnosticRule {
+  readonly severity: 'error' | 'warning' | 'note'
+  /** `{name}` stands for a value, and `{name:lane}` for "1 lane" or "3 lanes". */
+  readonly text: string
+  readonly advice?: string
+  /**
+   * `degraded`: operations failed or work is missing, so the stage isn't complete. The others only lower the verdict of the run.
+   */
+  readonly effect?: 'degraded' | 'doubtful' | 'data_lost' | 'failed'
+  /** Something other than the storage limited the speed. */
+  readonly isLimit?: true
+}
+
+const missing = { severity: 'warning', effect: 'degraded' } as const
+const limit = { severity: 'warning', isLimit: true } as const
+
+export const IO_DIAGNOSTICS = {
+  STALLED: { ...missing, text: 'This agent was stalled for {seconds} s (suspended or starved of CPU)' },
+  RATE_NOT_REACHED: { ...missing, text: 'Only {reached} of {planned} ops/s were reached' },
+  RATE_LAGGED: {
+    ...missing,
+    text: 'Only {reached} of {planned} ops/s were reached. Operations started up to {lagMs} ms late',
+  },
+  LANES_ABANDONED: { ...missing, text: '{count} lanes hang in an operation and were abandoned' },
+  SHARE_UNFINISHED: {
+    ...missing,
+    text: "{agent} did not finish its share of the prepared objects, so they aren't used",
+  },
+  OBJECTS_RAN_OUT: {
+    ...missing,
+    text: '{op} ran out of objects before the stage ended',
+    advice: 'Prepare more, or reduce the weight of {op}',
+  },
+  LOG_ENDS_EARLY: { ...missing, text: 'The log ends early, in {where}: only {count:operation} can be repeated' },
+  TRACE_ENDS_EARLY: { ...missing, text: 'The trace ends early: only {count:request} can be repeated' },
+  OP_LOG_INCOMPLETE: { ...missing, text: 'The operation log {file} is incomplete: {reason}' },
+  CACHE_NOT_DROPPED: { ...missing, text: 'Cached files were not dropped, so reads may come from memory: {reason}' },
+  OBJECTS_NOT_DELETED: { ...missing, text: 'Could not delete {objects}' },
+  FOLDER_NOT_REMOVED: { ...missing, text: 'Could not remove the empty folder {folder}: {reason}' },
+  UPLOADS_LEFT: { ...missing, text: 'Unfinished uploads may be left: {reason}' },
+  VERSIONS_LEFT: { ...missing, text: 'Old versions may be left: {reason}' },
+
+  SLOW_OPERATIONS: { severity: 'warning', effect: 'doubtful', text: '{operations}' },
+  RETRIED: { severity: 'warning', text: '{count} failed attempts were repeated. The latencies include this' },
+  RETRIED_WHEN_BUSY: {
+    severity: 'warning',
+    text: '{count} failed attempts were repeated, {busy} of them because the storage was too busy. The latencies include this',
+  },
+  FEWER_LANES: {
+    severity: 'warning',
+    text: 'The plan asks for {wanted} lanes; only {possible} are possible (see ulimit -n)',
+  },
+  LISTING_SAMPLED: { severity: 'warning', text: '{uri} has {found} objects; only a random {used} are used' },
+  ROWS_SKIPPED: { severity: 'warning', text: 'Not repeated: {rows}' },
+  SPACE_UNKNOWN: { severity: 'warning', text: 'Could not read the free space of {uri}: {reason}' },
+  ONLY_ONE_ENDPOINT: {
+    severity: 'warning',
+    text: 'least_connections: {uri} has no other host with the same bucket; using round robin',
+  },
+  OBJECTS_ASSUMED: { severity: 'note', text: '{count} objects were assumed to exist (skip_verification)' },
+
+  LANES_IDLE: {
+    ...limit,
+    text: 'Paceline was the limit, not the storage: lanes spent only {percent} % of their time in operations',
+  },
+  THREAD_BUSY: {
+    ...limit,
+    text: 'Paceline was the limit, not the storage: a thread was busy for {percent} % of the time, and latencies include waiting for it',
+  },
+  LANES_STARVED: {
+    ...limit,
+    text: 'Some lanes were starved: one of {lanes} did {fewest} operations, the average is {mean}',
+  },
+  CPU_SATURATED: { ...limit, text: 'Client CPU was saturated; the storage may be faster than these results' },
+  CPU_SATURATED_BY_CACHE: {
+    ...limit,
+    text: 'Client CPU was saturated: mostly the page cache was measured, not the storage',
+  },
+  FITS_IN_MEMORY: {
+    ...limit,
+    text: 'The data to read ({size}) fits into the memory of the host ({memory}), so it may not come from the storage',
+    advice: 'Use direct:// instead of file://, cache: drop, or more data',
+  },
+  NO_NATIVE_MODULE: {
+    ...limit,
+    text: "Files were reached through the runtime, which is several times slower than Paceline's own module: {reason}",
+  },
+  READ_OWN_PARTS: { ...limit, text: 'No other agent shares this storage, so the writer read its own parts' },
+  OBJECTS_STAY: {
+    ...limit,
+    text: '{count} objects stay in {folder}, because this run did not create them: {examples}',
+  },
+} as const satisfies Readonly<Record<string, DiagnosticRule>>
+
+export type DiagnosticValues = Readonly<Record<string, string | number>>
+
+export interface Diagnostic {
+  readonly code: string
+  readonly values: DiagnosticValues
+}
+
+type NamesIn<Text> = Text extends `${string}{${infer Name}}${infer Rest}`
+  ? (Name extends `${infer Counted}:${string}` ? Counted : Name) | NamesIn<Rest>
+  : never
+
+/** The values that the sentence of a rule needs. The compiler refuses a diagnostic that lacks one. */
+export type ValuesOf<Rule extends DiagnosticRule> = Readonly<Record<NamesIn<Rule['text']>, string | number>>
+
+type IoCode = keyof typeof IO_DIAGNOSTICS
+
+export function diagnostic<Code extends IoCode>(
+  code: Code,
+  values: ValuesOf<(typeof IO_DIAGNOSTICS)[Code]>,
+): Diagnostic {
+  return { code, values }
+}
+
+/** Puts values into the text or the advice of a rule. */
+export function fillIn(template: string, values: DiagnosticValues): string {
+  return template.replace(/\{(\w+)(?::([\w ]+))?\}/g, (_, name: string, noun: string | undefined) => {
+    const value = values[name] ?? ''
+    return noun === undefined ? String(value) : `${value.toLocaleString('en-US')} ${noun}${value === 1 ? '' : 's'}`
+  })
+}
+
+const RULES: Readonly<Record<string, DiagnosticRule>> = IO_DIAGNOSTICS
+
+/** The sentence with its advice. */
+export function describeDiagnostic({ code, values }: Diagnostic): string {
+  const { text = code, advice } = RULES[code] ?? {}
+  return fillIn(advice === undefined ? text : `${text}. ${advice}`, values)
+}
+
+interface Diagnosed {
+  readonly diagnostics?: readonly Diagnostic[]
+  readonly warnings: readonly string[]
+  readonly limits: readonly string[]
+}
+
+/** Adds diagnostics to a result, each one once. `warnings` and `limits` get their sentences. */
+export function withDiagnostics<Result extends Diagnosed>(
+  result: Result,
+  more: readonly (Diagnostic | null)[],
+): Result {
+  const diagnostics = [...(result.diagnostics ?? [])]
+  const [warnings, limits] = [[...result.warnings], [...result.limits]]
+  for (const one of more) {
+    if (one === null) continue
+    const [text, texts] = [describeDiagnostic(one), RULES[one.code]?.isLimit ? limits : warnings]
+    if (texts.includes(text)) continue
+    texts.push(text)
+    diagnostics.push(one)
+  }
+  return diagnostics.length === 0 ? result : { ...result, diagnostics, warnings, limits }
+}
