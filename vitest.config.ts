@@ -4,6 +4,7 @@ import { defineConfig } from 'vitest/config'
 const long = [
   'test/e2e/**/*.test.ts',
   'test/hosts/**/*.test.ts',
+  'test/clusters/*.test.ts',
   'test/chaos/**/*.long.test.ts',
   'test/mesh/attacks-{clients,memory}.test.ts',
   'test/io/{s3,s3-faults,real-stores,runtimes,memory,growing,slow-files,slow-mount}.test.ts',
@@ -11,7 +12,7 @@ const long = [
 /** Of these, what shows quickly that all parts work together. */
 const smoke = ['test/e2e/{policies,piped-plans}.test.ts']
 /** Linux shares the CPUs equally among login sessions, so several busy ones would starve a suite beside them. */
-const alone = ['test/hosts/{ssh,readme}.test.ts']
+const alone = ['test/hosts/{ssh,readme}.test.ts', 'test/clusters/*.test.ts']
 
 export default defineConfig({
   test: {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { readEnvironment } from '../../src/cli/commands/env-file.ts'
-import { listedHosts } from '../../src/cli/commands/run-hosts.ts'
+import { listedHosts } from '../../src/cli/commands/launchers.ts'
 import { readToken } from '../../src/cli/live/token.ts'
 import { readPlanFile } from '../../src/cli/plan/mod.ts'
 

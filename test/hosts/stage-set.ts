@@ -85,12 +85,6 @@ export class StageSet implements AsyncDisposable {
       paceline: `exec node ${main} "$@"`,
       scp: `exec cp -p "$2" "${this.folder}/\${3%:}/"`,
       ssh: `host=$1; shift; cd "${this.folder}/$host"; exec ${on('host')} env ${home('host')} sh -c "$*"`,
-      scontrol: `printf '%s\\n' ${names.join(' ')}`,
-      srun: `
-        while [ "\${1#--}" != "$1" ]; do shift; done
-        trap 'kill $(jobs -p)' TERM
-        for host in ${names.join(' ')}; do ${on('host')} env SLURMD_NODENAME=$host ${home('host')} "$@" & done
-        wait`,
     }
     for (const [name, text] of Object.entries(programs)) {
       const file = path.join(this.folder, 'bin', name)

@@ -1,32 +1,30 @@
 /** `paceline run --attach`: follows a run on other hosts again, or fetches what its peers have left there. */
 
-import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { mkdtemp, readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
   fetchFiles,
   findPeers,
   forgetRun,
+  type Host,
+  type Launcher,
   leaveRun,
   loadRun,
   type PeerFolder,
   type RunState,
-  SshHost,
-  type SshSettings,
   stateOf,
-  USUAL_SSH,
 } from '../hosts/mod.ts'
-import { exitOf } from '../model/mod.ts'
-import { readablePlan, writeReport } from '../report/mod.ts'
-import { agentFolder, checkWritable, newFolder, rebuildResults } from '../results/mod.ts'
+import { agentFolder, checkWritable, newFolder, readDecisions } from '../results/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
-import { EXIT_OF_STATUS } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { findPlan } from './attach.ts'
 import type { Options } from './commands.ts'
+import { endOfFolder, folderOfSamePlan } from './earlier-results.ts'
 import { tellEnd } from './ending.ts'
+import { launcherOfRun } from './launchers.ts'
 import { leaveHosts, placeIn, say } from './leave-hosts.ts'
-import { joinThrough, listedHosts } from './run-hosts.ts'
+import { joinThrough } from './run-hosts.ts'
 import { followSession, QUIT_BY_HAND, type SessionEnd } from './session.ts'
 import { type StopSignals, watchSignals } from './signals.ts'
 
@@ -35,17 +33,15 @@ const LOOK_EVERY_MS = 2000
 /** Returns the exit code. */
 export async function attachToRun(command: Options<'run'>, runId: string): Promise<number> {
   const signals = watchSignals()
-  const listed = await listedHosts(command)
   const state = await loadRun(runId)
-  const targets = listed ?? state?.hosts.map(({ target }) => target)
-  if (targets === undefined) {
-    const what = `This machine has not detached a run "${runId}": name its hosts with --hosts`
-    throw new PacelineError('RUN_UNKNOWN', what, { exitCode: 4 })
-  }
+  const launcher = await launcherOfRun(command, runId, state)
+  const isListed = command.hosts !== null || command.hostsFile !== null
+  const found = await launcher.find()
+  const targets = isListed || state === null ? found : state.hosts.map(({ target }) => target)
   await checkWritable(command.out)
-  const hosts = await connectAgain(targets, state?.ssh ?? USUAL_SSH)
+  const hosts = await connectAgain(targets, launcher)
   try {
-    const peers = listed === null && state !== null ? peersOf(state, hosts) : await findPeers(hosts, runId)
+    const peers = !isListed && state !== null ? peersOf(state, hosts) : await findPeers(hosts, runId)
     const states = await Promise.all(peers.map(stateOf))
     const there = peers.filter((_, at) => states[at] !== 'gone')
     if (there.length === 0) {
@@ -58,12 +54,18 @@ export async function attachToRun(command: Options<'run'>, runId: string): Promi
         ? await followAgain(there, state, { command, signals })
         : await collect(there, { runId, out: command.out, signals })
     const all = state?.hosts.map(({ target }) => target) ?? targets
-    tellEnd(end, runId, { ...command, hosts: all.join(','), hostsFile: null, port: state?.port ?? command.port })
+    const { kind } = launcher.site
+    const where = {
+      hosts: kind === 'ssh' ? all.join(',') : null,
+      slurm: kind === 'slurm',
+      kubernetes: kind === 'kubernetes',
+    }
+    tellEnd(end, runId, { ...command, ...where, hostsFile: null, port: state?.port ?? command.port })
     // Somebody who stops watching leaves the run alone.
     if (end.results === null || !end.isWhole) return end.exit
     const isTidy = await leaveHosts(
       there.map((at) => ({ at, stop: () => leaveRun(at) })),
-      { runId, isStarted: true, dir: end.results.dir, quit: signals.next() },
+      { runId, launcher, isStarted: true, dir: end.results.dir, quit: signals.next() },
     )
     if (isTidy && hosts.length >= (state?.hosts.length ?? 0)) await forgetRun(runId)
     return end.exit
@@ -73,11 +75,11 @@ export async function attachToRun(command: Options<'run'>, runId: string): Promi
 }
 
 /** Hosts that can't be reached are named, and left out. */
-async function connectAgain(targets: readonly string[], ssh: SshSettings): Promise<SshHost[]> {
+async function connectAgain(targets: readonly string[], launcher: Launcher): Promise<Host[]> {
   const connected = await Promise.all(
     targets.map(async (target) => {
       try {
-        return await SshHost.connect(target, ssh)
+        return await launcher.connect(target)
       } catch (error) {
         say(`warning: ${describeFailure(error).message}`)
         return null
@@ -89,7 +91,7 @@ async function connectAgain(targets: readonly string[], ssh: SshSettings): Promi
   return hosts
 }
 
-function peersOf(state: RunState, hosts: readonly SshHost[]): PeerFolder[] {
+function peersOf(state: RunState, hosts: readonly Host[]): PeerFolder[] {
   return state.hosts.flatMap(({ target, name, folder }) => {
     const host = hosts.find((one) => one.target === target)
     return host === undefined ? [] : [{ host, name, folder }]
@@ -140,29 +142,14 @@ async function collect(peers: readonly PeerFolder[], { runId, out, signals }: Co
     const what = `The peers of run "${runId}" never started a plan: see ${peers[0]?.folder} on their hosts`
     throw new PacelineError('NO_PLAN', what, { exitCode: 4 })
   }
-  const dir = await newFolder(path.resolve(out, most.folder))
-  await fetchFiles(most.at, ['results/*/*', 'results/*/agents/*/[0-9]*'], placeIn(dir, most.at))
+  const dir = most.known ?? (await newFolder(path.resolve(out, most.folder)))
+  if (most.known === null)
+    await fetchFiles(most.at, ['results/*/*', 'results/*/agents/*/[0-9]*'], placeIn(dir, most.at))
   for (const { at, alone } of written) {
     // What a peer did without the others doesn't fit their results.
     if (alone === 0) await fetchFiles(at, [`results/*/${agentFolder(at.name)}/[0-9]*`], placeIn(dir, at))
   }
-  const summary = await rebuildResults(dir)
-  await writeReport(dir)
-  const { plan, status, reason, unilateral } = summary
-  const source = readablePlan(await readFile(path.join(dir, 'plan.yaml'), 'utf8'))
-  const end = {
-    plan,
-    unilateral,
-    results: { dir },
-    isWhole: true,
-    summary,
-    planned: source?.stages ?? [],
-    ...(source === null ? {} : { source }),
-  }
-  // Peers stop, or leave the plan, if the machine that started them is gone.
-  const isCutShort = status === 'running' || status === 'excluded'
-  if (!isCutShort) return { ...end, status, reason, exit: exitOf(status, summary.verdict) }
-  return { ...end, status: 'lost', reason: 'its peers stopped before the end', exit: EXIT_OF_STATUS.quorum_lost }
+  return await endOfFolder(dir)
 }
 
 /** Resolves once no peer works on a plan any more. */
@@ -181,6 +168,8 @@ interface Written {
   readonly at: PeerFolder
   /** Name of its result folder. */
   readonly folder: string
+  /** A folder of the same plan on this machine that has more decisions; its files join that one. */
+  readonly known: string | null
   /** Number of its decisions: of the group, and without the others. */
   readonly agreed: number
   readonly alone: number
@@ -192,16 +181,16 @@ async function writtenBy(peers: readonly PeerFolder[], out: string): Promise<Wri
   try {
     const written = await Promise.all(
       peers.map(async (at): Promise<Written[]> => {
-        let folder = ''
-        const file = path.join(draft, at.name)
-        await fetchFiles(at, ['results/*/decisions.jsonl'], (name) => {
-          folder = name.split('/')[1] ?? ''
-          return file
-        })
-        if (folder === '') return []
-        const lines = (await readFile(file, 'utf8')).split('\n').filter(Boolean)
-        const alone = lines.filter((line) => line.includes('"unilateral":true')).length
-        return [{ at, folder, agreed: lines.length - alone, alone }]
+        const own = path.join(draft, at.name)
+        await fetchFiles(at, ['results/*/decisions.jsonl'], (name) => path.join(own, ...name.split('/').slice(1)))
+        const [folder] = await readdir(own).catch(() => [])
+        if (folder === undefined) return []
+        const lines = await readDecisions(path.join(own, folder))
+        const alone = lines.filter(({ unilateral }) => unilateral === true).length
+        const agreed = lines.length - alone
+        const same = await folderOfSamePlan(out, path.join(own, folder))
+        const known = same !== null && (await readDecisions(same)).length > agreed ? same : null
+        return [{ at, folder, known, agreed, alone }]
       }),
     )
     return written.flat().sort((a, b) => b.agreed - a.agreed || b.alone - a.alone)

@@ -5,6 +5,7 @@ import { describeFailure, type Failure } from '../shared/failure.ts'
 import { type CommandLine, parseCommandLine } from './args.ts'
 import type { Options } from './commands.ts'
 import { printJson } from './json.ts'
+import { launch } from './launch.ts'
 
 /** Resolves to the exit code; never rejects. */
 export async function runCommand(argv: readonly string[]): Promise<number> {
@@ -65,11 +66,8 @@ async function dispatch(command: CommandLine): Promise<number> {
 }
 
 async function runPlan(command: Options<'run'>): Promise<number> {
-  const { attach, hosts, hostsFile, ssh } = command
-  if (attach !== null) return await (await import('./attach-hosts.ts')).attachToRun(command, attach)
-  const isLocal = hosts === null && hostsFile === null && !ssh
-  if (isLocal) return await (await import('./run.ts')).runLocally(command)
-  return await (await import('./run-hosts.ts')).runOnHosts(command)
+  if (command.attach === null) return await launch(command)
+  return await (await import('./attach-hosts.ts')).attachToRun(command, command.attach)
 }
 
 /** The code, to look up in docs/troubleshooting.md. Messages about a plan or the command line need none. */

@@ -105,13 +105,50 @@ const skipsPrepare = {
   with: ['skipPrepare'],
   error: '--prepare-only: cannot be combined with --skip-prepare',
 } as const
+const kubernetesName = z
+  .string()
+  .regex(/^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/, 'must be lower-case letters, digits, dots and dashes')
+const userAndGroup = z
+  .string()
+  .regex(/^[1-9][0-9]{0,9}(:[0-9]{1,10})?$/, 'must be a number above 0, or two numbers such as 1000:1000')
+  .transform((text) => ({ uid: Number.parseInt(text, 10), gid: Number(text.replace(/^.*:/, '')) }))
 const hosts = {
   hosts: optional(
     'LIST',
     z.string().max(100_000, 'is too long'),
-    'run on these hosts over SSH: names, addresses or aliases, separated by commas (default: local peers)',
+    'run on these hosts over SSH: names, addresses or aliases, such as a,b or node[01-16] (default: local peers)',
   ),
   hostsFile: file('a file with the names of the hosts'),
+  slurm: toggle('run one agent on each node of the current Slurm job, or of a new one'),
+  nodes: optional(
+    'N',
+    count(AGENTS_MAX),
+    "with --slurm: number of nodes (default: the job's, else the plan's agents, else 3)",
+  ),
+  kubernetes: toggle('run one agent in each of --agents pods, with your kubectl and its context'),
+  claim: optional('NAME', kubernetesName, 'with --kubernetes: an existing volume claim that all pods mount'),
+  storageClass: optional('NAME', kubernetesName, 'with --kubernetes: make a volume of this class for each pod'),
+  volumeSize: optional(
+    'SIZE',
+    z
+      .string()
+      .regex(/^[0-9]{1,9}[KMGTP]i?B?$/, 'must be a size such as 100Gi')
+      .transform((size) => size.replace(/B$/, '')),
+    'with --storage-class: size of each volume (default: 20Gi)',
+  ),
+  mount: optional(
+    'PATH',
+    path.startsWith('/', 'must be a full path'),
+    "where the pods mount the volume (default: /mnt/bench if the plan works below it, else the plan's target)",
+  ),
+  namespace: optional(
+    'NAME',
+    kubernetesName,
+    'with --kubernetes: namespace of the pods (default: that of the context)',
+  ),
+  image: optional('IMAGE', path, 'with --kubernetes: any image with glibc and sh (default: debian:12-slim)'),
+  runAs: optional('UID[:GID]', userAndGroup, 'with --kubernetes: user of the pods (default: 1000)'),
+  detach: toggle('leave the run to the hosts once it has started'),
 }
 export const PORT_DEFAULT = 4001
 const port = flag(
@@ -119,8 +156,34 @@ const port = flag(
   count(65_535).prefault(`${PORT_DEFAULT}`),
   `port of the peers on these hosts (default: ${PORT_DEFAULT})`,
 )
-const hostsNeeded = '--port and --detach need --hosts'
-const oneEach = "--hosts: can't be combined with --agents or --http: each host has one agent"
+/** `sshFlags`: the command's flags that name hosts for SSH. `attach`: its flag for --attach, if it has one. */
+function hostRules<const K extends string>(sshFlags: readonly K[], attach: readonly K[] = []) {
+  const ssh = ['hosts', 'hostsFile', ...sshFlags] as const
+  const oneEach = "--hosts: can't be combined with --agents or --http: each host has one agent"
+  const oneWay = 'choose one of --hosts, --slurm and --kubernetes'
+  const volumes = ['claim', 'storageClass'] as const
+  return [
+    {
+      given: ['detach'],
+      without: [...ssh, ...attach, 'slurm', 'kubernetes'],
+      error: '--detach needs --hosts, --slurm or --kubernetes',
+    },
+    { given: [...ssh, ...attach], with: ['agents', 'http'], error: oneEach },
+    { given: ssh, with: ['slurm', 'kubernetes'], error: oneWay },
+    { given: ['slurm'], with: ['kubernetes'], error: oneWay },
+    { given: ['slurm'], with: ['agents'], error: '--slurm: each node has one agent; use --nodes instead of --agents' },
+    { given: ['slurm', 'kubernetes'], with: ['http'], error: "--http: can't be combined with --slurm or --kubernetes" },
+    { given: ['nodes'], without: ['slurm'], error: '--nodes needs --slurm' },
+    {
+      given: [...volumes, 'namespace', 'image', 'runAs'],
+      without: ['kubernetes'],
+      error: '--claim, --storage-class, --namespace, --image and --run-as need --kubernetes',
+    },
+    { given: ['claim'], with: ['storageClass'], error: '--claim: cannot be combined with --storage-class' },
+    { given: ['volumeSize'], without: ['storageClass'], error: '--volume-size needs --storage-class' },
+    { given: ['mount'], without: volumes, error: '--mount needs --claim or --storage-class' },
+  ] as const
+}
 
 const exitCodes =
   'Exit codes: 0 completed; 1 aborted or failed; 2 bad usage or plan; 3 quorum lost; 4 no peer found, or busy ' +
@@ -139,13 +202,14 @@ export const run = command({
     ...hosts,
     ssh: toggle('run on the addresses of the agents in the plan, with its SSH settings'),
     port,
-    detach: toggle('leave the run to the hosts once it has started'),
     attach: optional(
       'RUN',
       peerName,
-      'follow a detached run again, or fetch what a run has left on --hosts; needs no plan',
+      'follow a detached run again, or fetch what a run has left on its hosts; needs no plan',
     ),
-    agents: agents('number of local peers, including those that the plan names (default: the number it lists, else 3)'),
+    agents: agents(
+      'number of local peers or pods, including those that the plan names (default: the number it lists, else 3)',
+    ),
     ...skips,
     runId: optional('ID', peerName, 'name of the run (default: generated)'),
     cleanupRun,
@@ -167,8 +231,7 @@ export const run = command({
       error: '--cleanup-run: cannot be combined with --run-id or flags that leave out stages',
     },
     { given: ['attach'], with: ['plan'], error: '--attach: needs no plan: it follows the one that was submitted' },
-    { given: ['port', 'detach'], without: ['hosts', 'hostsFile', 'ssh', 'attach'], error: hostsNeeded },
-    { given: ['hosts', 'hostsFile', 'ssh', 'attach'], with: ['agents', 'http'], error: oneEach },
+    ...hostRules(['ssh'], ['attach']),
   ],
   notes: [`${planFile} Without a plan, a short example runs.`, ctrlC, exitCodes],
 })
@@ -202,7 +265,7 @@ const replay = command({
     ),
     ...hosts,
     port,
-    agents: agents('number of local peers (default: 3)'),
+    agents: agents('number of local peers or pods (default: 3)'),
     secretFile,
     envFile,
     allow: allowOnly,
@@ -211,13 +274,9 @@ const replay = command({
     out,
     json,
   },
-  rules: [
-    lingerAlone,
-    { given: ['port'], without: ['hosts', 'hostsFile'], error: hostsNeeded },
-    { given: ['hosts', 'hostsFile'], with: ['agents', 'http'], error: oneEach },
-  ],
+  rules: [lingerAlone, ...hostRules([])],
   notes: [
-    'LOG is an operation log of Paceline, sai3-bench or warp, a result folder with the logs of all agents, or a trace of a KV cache. With --hosts, ' +
+    'LOG is an operation log of Paceline, sai3-bench or warp, a result folder with the logs of all agents, or a trace of a KV cache. With --hosts or --slurm, ' +
       'it must be at the same path on every host.',
     ctrlC,
     exitCodes,

@@ -27,7 +27,10 @@ export function optional<T extends z.ZodType>(value: string, type: T, help?: str
   return flag(value, orNull, help, env)
 }
 
-export function repeatable<T extends z.ZodType>(value: string, type: T, help: string, most = 64) {
+/** How often most flags may be repeated. */
+export const REPEATS_MAX = 64
+
+export function repeatable<T extends z.ZodType>(value: string, type: T, help: string, most = REPEATS_MAX) {
   return flag(value, z.array(type).max(most, `was given more than ${most} times`).readonly().default([]), help)
 }
 

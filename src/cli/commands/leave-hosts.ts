@@ -1,7 +1,7 @@
 /** The end of a run on other hosts: stops its peers, fetches their logs, and removes their files once those have arrived. */
 
 import path from 'node:path'
-import { fetchFiles, type PeerFolder, removeRun } from '../hosts/mod.ts'
+import { fetchFiles, type Launcher, type PeerFolder, removeRun } from '../hosts/mod.ts'
 import { agentFolder } from '../results/mod.ts'
 import { atMost } from '../shared/at-most.ts'
 import { describeFailure } from '../shared/failure.ts'
@@ -19,6 +19,7 @@ export interface PeerToLeave {
 
 export interface Leaving {
   readonly runId: string
+  readonly launcher: Launcher
   /** Whether the plan has started, so that there are results. */
   readonly isStarted: boolean
   /** The folder with all results, which gets the logs. Null: there is none here, so everything stays on the hosts. */
@@ -27,7 +28,7 @@ export interface Leaving {
   readonly quit: Promise<unknown>
 }
 
-/** Resolves to false if something stays on a host, and says how to fetch it. */
+/** Gives the hosts back to their launcher. Resolves to false if something stays on a host, and says how to fetch it. */
 export async function leaveHosts(peers: readonly PeerToLeave[], leaving: Leaving): Promise<boolean> {
   const left = new Set(peers.map(({ at }) => at))
   const awaited = new Set(left)
@@ -46,21 +47,19 @@ export async function leaveHosts(peers: readonly PeerToLeave[], leaving: Leaving
   await Promise.race([Promise.all(leaveAll), leaving.quit])
   clearTimeout(patience)
   for (const warning of warnings) say(`warning: ${warning}`)
-  if (left.size === 0) return true
-  const attach = attachCommand(
-    leaving.runId,
-    [...left].map(({ host }) => host),
+  await leaving.launcher.release()
+  const flags = leaving.launcher.attachFlags(
+    [...left].map(({ host }) => host.target),
+    true,
   )
-  if (leaving.isStarted) say(`"${attach}" fetches what is still on ${namesOf(left)}`)
+  if (left.size === 0 || flags === null) return true
+  if (leaving.isStarted)
+    say(`"paceline run --attach ${leaving.runId} ${flags}" fetches what is still on ${namesOf(left)}`)
   return false
 }
 
 function namesOf(peers: ReadonlySet<PeerFolder>): string {
   return [...peers].map(({ host }) => host.target).join(', ')
-}
-
-export function attachCommand(runId: string, hosts: readonly { readonly target: string }[]): string {
-  return `paceline run --attach ${runId} --hosts ${hosts.map(({ target }) => target).join(',')}`
 }
 
 /** Null, or why its files stay. */

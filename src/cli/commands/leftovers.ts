@@ -11,6 +11,7 @@ import { printable, shellWord } from '../shared/width.ts'
 import { flagWords } from './args.ts'
 import { type Options, PORT_DEFAULT } from './commands.ts'
 import type { SessionEnd } from './session.ts'
+import { hasLauncher, isSlurmTask } from './where.ts'
 
 /** The command line that started or followed the plan. */
 export type Started = Options<'run'> | Options<'submit'>
@@ -20,6 +21,8 @@ export function describeLeftovers(end: SessionEnd, runId: string, command: Start
   const { source: plan, summary } = end
   const hasStarted = end.results !== null || summary !== null
   if (plan === undefined || !hasStarted || end.exit === EXIT_OUT_OF_REACH) return []
+  // These volumes are deleted with their pods.
+  if ('storageClass' in command && command.storageClass !== null) return []
   return [...fioFilesLeft(plan, end), ...objectsLeft(plan, end, runId, command)]
 }
 
@@ -115,10 +118,23 @@ function cleanupWords({ results, summary }: SessionEnd, runId: string, command: 
     const flags = { cleanupRun, runId, peer, secretFile, noMdns, agents: needsAll ? agents : null }
     return ['paceline', 'submit', plan, ...flagWords(flags)]
   }
-  const { hosts, hostsFile, ssh, envFile, allow, endpoint } = command
-  const isLocal = hosts === null && hostsFile === null && !ssh
-  const where = isLocal
-    ? { agents }
-    : { hosts, hostsFile, ssh, port: command.port === PORT_DEFAULT ? null : `${command.port}` }
+  const { hosts, hostsFile, ssh, slurm, kubernetes, claim, mount, namespace, image, runAs, envFile, allow, endpoint } =
+    command
+  if (isSlurmTask(command))
+    return [
+      'srun',
+      `--nodes=${agents}`,
+      'paceline',
+      'run',
+      plan,
+      ...flagWords({ cleanupRun, secretFile, envFile, allow, endpoint }),
+    ]
+  const where = {
+    ...{ hosts, hostsFile, ssh, slurm, kubernetes, claim, mount, namespace, image },
+    nodes: slurm ? agents : null,
+    agents: kubernetes || !hasLauncher(command) ? agents : null,
+    runAs: runAs === null ? null : `${runAs.uid}:${runAs.gid}`,
+    port: command.port === PORT_DEFAULT ? null : `${command.port}`,
+  }
   return ['paceline', 'run', plan, ...flagWords({ cleanupRun, ...where, secretFile, envFile, allow, endpoint })]
 }

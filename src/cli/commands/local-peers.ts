@@ -21,11 +21,19 @@ import { rendezvousDir } from './mesh-options.ts'
 export interface LocalPeersOptions {
   readonly runId: string
   readonly names: readonly string[]
-  /** Folder for the peers' logs and result folders; created here. */
-  readonly scratch: string
   /** What the peers are started for. */
   readonly plan: Plan
   readonly command: Options<'run'>
+  readonly task?: SlurmTask | undefined
+}
+
+/** The one peer that a task of `srun` starts, and how it finds those on the other nodes. */
+export interface SlurmTask {
+  readonly name: string
+  /** The agents of all tasks. */
+  readonly all: readonly string[]
+  readonly listen: readonly string[]
+  readonly join: readonly string[]
 }
 
 /** Time for peers to end by themselves, then to leave when asked, before they are killed. */
@@ -52,6 +60,8 @@ interface LocalPeer {
 }
 
 export class LocalPeers {
+  /** Folder for the peers' logs and result folders. */
+  readonly scratch: string
   readonly #options: LocalPeersOptions
   readonly #peers: LocalPeer[] = []
   readonly #allEnded = Promise.withResolvers<void>()
@@ -59,10 +69,14 @@ export class LocalPeers {
 
   constructor(options: LocalPeersOptions) {
     this.#options = options
+    this.scratch = path.join(
+      tmpdir(),
+      `paceline-run-${options.runId}${options.task === undefined ? '' : `-${options.task.name}`}-${process.pid}`,
+    )
   }
 
   async start(): Promise<void> {
-    await makeScratch(this.#options.scratch)
+    await makeScratch(this.scratch)
     for (const name of this.#options.names) this.#peers.push(await this.#spawn(name))
     void Promise.all(this.#peers.map((peer) => peer.ended)).then(() => this.#allEnded.resolve())
   }
@@ -72,8 +86,18 @@ export class LocalPeers {
     return this.#firstFailure.promise
   }
 
+  get ended(): Promise<void> {
+    return this.#allEnded.promise
+  }
+
+  /** Resolves after `ms` if no plan has started on the first peer by then. */
+  async isUnused(ms: number): Promise<void> {
+    await sleep(ms)
+    if ((await this.resultsOf(this.#options.names[0] ?? '')).length > 0) await this.ended
+  }
+
   logOf(name: string): string {
-    return path.join(this.#options.scratch, `${name}.jsonl`)
+    return path.join(this.scratch, `${name}.jsonl`)
   }
 
   /** Its result folders. */
@@ -146,20 +170,20 @@ export class LocalPeers {
   }
 
   async removeScratch(): Promise<void> {
-    await rm(this.#options.scratch, { recursive: true, force: true })
+    await rm(this.scratch, { recursive: true, force: true })
   }
 
   #outOf(name: string): string {
-    return path.join(this.#options.scratch, 'results', name)
+    return path.join(this.scratch, 'results', name)
   }
 
   /** Standard error of a peer. */
   #wordsOf(name: string): string {
-    return path.join(this.#options.scratch, `${name}.err`)
+    return path.join(this.scratch, `${name}.err`)
   }
 
   async #spawn(name: string): Promise<LocalPeer> {
-    const { runId, names, plan, command } = this.#options
+    const { runId, names, plan, command, task } = this.#options
     const { secretFile, allow, endpoint, http, httpTokenFile, linger } = command
     const log = await open(this.logOf(name), 'w')
     const errors = await open(this.#wordsOf(name), 'w')
@@ -167,9 +191,10 @@ export class LocalPeers {
     const isShown = http !== null && name === names[0]
     const args = nodeArguments({
       ...{ runId, name, once: true, out: this.#outOf(name), secretFile, allow, allowPlan: plan.hash, endpoint },
+      ...(task === undefined ? {} : { listen: task.listen, join: task.join }),
       ...(isShown ? { http, httpTokenFile, metrics: 'all', linger: String((linger ?? 0) / 1000) } : {}),
     })
-    const [program, ...before] = ownProgram(this.#options)
+    const [program, ...before] = ownProgram(this.#options, this.scratch)
     const child = spawn(program, [...before, ...args], { stdio: ['pipe', log.fd, errors.fd] })
     // Writing to a peer that has ended fails.
     child.stdin?.on('error', () => {})
@@ -220,7 +245,10 @@ function addressIn(log: string): string | null {
 }
 
 /** This program on this runtime, as a command line. */
-function ownProgram({ scratch, names, plan, command: { secretFile } }: LocalPeersOptions): [string, ...string[]] {
+function ownProgram(
+  { names, plan, command: { secretFile } }: LocalPeersOptions,
+  scratch: string,
+): [string, ...string[]] {
   const place = (file: string) => fileURLToPath(new URL(file, import.meta.url))
   const executable = process.env.PACELINE_EXECUTABLE
   if (executable !== undefined && 'pacelineHome' in globalThis) return [executable]

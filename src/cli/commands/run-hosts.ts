@@ -1,31 +1,30 @@
-/** `paceline run --hosts`: runs a plan on other hosts, which need only an SSH server. */
+/** Runs a plan on the hosts of a launcher: checks them, starts peers, follows the plan, fetches the results and tidies up. */
 
 import { randomBytes } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
-import { decoderFor } from '../../io/mod.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Mesh } from '../../mesh/mod.ts'
 import {
   checkHosts,
+  type Host,
   installProgram,
+  type Launcher,
   peerFolder,
   planHosts,
   type ReadyHost,
   RemotePeer,
-  readHostList,
-  type SshHost,
   saveRun,
-  USUAL_SSH,
 } from '../hosts/mod.ts'
 import { type Plan, readPlanFile, skippedTypes } from '../plan/mod.ts'
 import { checkWritable } from '../results/mod.ts'
-import { PacelineError } from '../shared/errors.ts'
 import { EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
 import { nodeArguments } from './args.ts'
 import type { Options } from './commands.ts'
 import { describeConnections } from './connection-problems.ts'
 import { tellEnd } from './ending.ts'
 import { readEnvironment } from './env-file.ts'
-import { attachCommand, leaveHosts, say } from './leave-hosts.ts'
+import { REPEATS_MAX } from './flags.ts'
+import { launcherFor } from './launchers.ts'
+import { leaveHosts, say } from './leave-hosts.ts'
 import { joinAsClient, readSecret } from './mesh-options.ts'
 import { tellNotices } from './notices.ts'
 import { followSession, QUIT_BY_HAND, type SessionEnd } from './session.ts'
@@ -34,52 +33,37 @@ import { askPeers } from './status.ts'
 
 const FIND_PEER_MS = 30_000
 
-export async function runOnHosts(command: Options<'run'>): Promise<number> {
+/** Time for the last messages of peers that have ended. */
+const LAST_WORDS_MS = 3000
+
+/** `inputs`: local files that the agents read. */
+export async function runOnHosts(command: Options<'run'>, inputs: readonly string[]): Promise<number> {
   const signals = watchSignals()
   const plan = await readPlanFile(command.plan, skippedTypes(command))
-  tellNotices(plan, command.agents)
   await checkWritable(command.out)
-  return await new HostRun(command, plan, await targetsOf(command, plan), signals).run()
-}
-
-/** Null if the command line lists none. */
-export async function listedHosts({
-  hosts,
-  hostsFile,
-}: Pick<Options<'run'>, 'hosts' | 'hostsFile'>): Promise<readonly string[] | null> {
-  if (hosts !== null) return readHostList(hosts)
-  if (hostsFile === null) return null
-  const bytes = await readFile(hostsFile)
-  return readHostList(decoderFor(bytes).decode(bytes))
-}
-
-async function targetsOf(command: Options<'run'>, plan: Plan): Promise<readonly string[]> {
-  const listed = await listedHosts(command)
-  if (listed !== null) return listed
-  if (command.ssh && plan.hosts.length > 0) return plan.hosts
-  throw new PacelineError('BAD_HOSTS', 'The plan has no agents with an address: list the hosts with --hosts', {
-    exitCode: 2,
-  })
+  const runId = command.cleanupRun ?? command.runId ?? `run-${randomBytes(4).toString('hex')}`
+  return await new HostRun(command, runId, plan, await launcherFor(command, runId, plan, inputs), signals).run()
 }
 
 class HostRun {
   readonly runId: string
   readonly #command: Options<'run'>
   readonly #plan: Plan
-  readonly #targets: readonly string[]
+  readonly #launcher: Launcher
   readonly #signals: StopSignals
   readonly #startedAt = new Date()
   #hosts: readonly ReadyHost[] = []
   #peers: readonly RemotePeer[] = []
   #secret = ''
   #isStarted = false
+  #isCancelled = false
   #environment: Awaited<ReturnType<typeof readEnvironment>> = {}
 
-  constructor(command: Options<'run'>, plan: Plan, targets: readonly string[], signals: StopSignals) {
-    this.runId = command.cleanupRun ?? command.runId ?? `run-${randomBytes(4).toString('hex')}`
+  constructor(command: Options<'run'>, runId: string, plan: Plan, launcher: Launcher, signals: StopSignals) {
+    this.runId = runId
     this.#command = command
     this.#plan = plan
-    this.#targets = targets
+    this.#launcher = launcher
     this.#signals = signals
   }
 
@@ -105,7 +89,8 @@ class HostRun {
 
   async #work(): Promise<SessionEnd> {
     const started = await Promise.race([this.#start(), this.#signals.first])
-    if (typeof started === 'string') return QUIT_BY_HAND
+    this.#isCancelled = typeof started === 'string'
+    if (this.#isCancelled) return QUIT_BY_HAND
     const end = await this.#follow()
     if (end.status === 'accepted') await this.#letGo()
     return end
@@ -115,22 +100,28 @@ class HostRun {
     const { port, allow, secretFile, envFile } = this.#command
     if (envFile !== null) this.#environment = await readEnvironment(envFile)
     const { wanted } = this.#plan
-    const planned = planHosts(this.#targets, wanted.kind === 'names' ? wanted.names : [])
+    const targets = await this.#launcher.acquire()
+    if (this.#isCancelled) return
+    const planned = planHosts(targets, wanted.kind === 'names' ? wanted.names : [])
+    tellNotices(this.#plan, planned.length)
     say(
       `Checking ${planned.length} ${planned.length === 1 ? 'host' : 'hosts'}: ${planned.map((one) => one.target).join(', ')}`,
     )
     const usesFio = this.#plan.stages.some(({ type }) => type === 'fio')
     const names = planned.map(({ name }) => name)
     const folders = placesNeeded(this.#plan, allow, names)
-    this.#hosts = await checkHosts(planned, this.#plan.ssh ?? USUAL_SSH, { port, usesFio, folders })
+    this.#hosts = await checkHosts(planned, this.#launcher, { port, usesFio, folders })
     const without = this.#hosts.filter(({ facts }) => !facts.isInstalled)
     if (without.length > 0) say(`Copying the program to ${without.map(({ target }) => target).join(', ')}`)
-    await Promise.all(without.map(({ host, facts, program }) => installProgram(host, facts, program)))
+    // The nodes of a Slurm cluster usually share a home, so the others find the first one's copy.
+    for (const hosts of this.#launcher.isQueued ? [without.slice(0, 1), without.slice(1)] : [without]) {
+      await Promise.all(hosts.map(({ host, facts, program }) => installProgram(host, facts, program)))
+    }
     const { generateSecret } = await import('../../mesh/mod.ts')
     this.#secret =
       secretFile === null ? generateSecret() : new TextDecoder().decode((await readSecret(secretFile)) ?? undefined)
     if (!this.#secret.endsWith('\n')) this.#secret += '\n'
-    this.#peers = this.#hosts.map((ready) => this.#startPeer(ready))
+    if (!this.#isCancelled) this.#peers = this.#hosts.map((ready) => this.#startPeer(ready))
   }
 
   #startPeer({ host, name, facts, program }: ReadyHost): RemotePeer {
@@ -141,9 +132,11 @@ class HostRun {
       name,
       out: 'results',
       listen: [`/ip4/0.0.0.0/tcp/${port}`],
-      join: others.map((ip) => `/${ip.includes(':') ? 'ip6' : 'ip4'}/${ip}/tcp/${port}`),
+      // A peer learns the remaining addresses from these.
+      join: others.slice(0, REPEATS_MAX).map((ip) => `/${ip.includes(':') ? 'ip6' : 'ip4'}/${ip}/tcp/${port}`),
       allow,
       allowPlan: this.#plan.hash,
+      once: this.#command.detach && this.#launcher.isQueued,
       endpoint,
     })
     const words = [`${facts.home}/${program.version}/paceline`, ...options]
@@ -180,7 +173,10 @@ class HostRun {
           isPatient: true,
           quitBeforeStart: true,
           cutOff: this.#cutOff(),
-          attachWith: attachCommand(this.runId, this.#hosts),
+          attachWith: `paceline run --attach ${this.runId} ${this.#launcher.attachFlags(
+            this.#hosts.map(({ target }) => target),
+            false,
+          )}`,
           onStarted: () => {
             this.#isStarted = true
           },
@@ -203,17 +199,16 @@ class HostRun {
     return `. The hosts must reach each other at TCP port ${this.#command.port}: ${problems.join('; ')}`
   }
 
-  /** Resolves if the connections to all hosts have failed. Their peers then stop within a minute. */
-  async #cutOff(): Promise<void> {
+  /** Resolves when no peer is left. Peers whose connections have failed stop within a minute. */
+  async #cutOff(): Promise<'unreachable' | 'ended'> {
     const cutOff = await Promise.all(this.#peers.map((peer) => peer.isCutOff()))
-    if (!cutOff.includes(true)) await new Promise<never>(() => {})
+    return cutOff.includes(true) ? 'unreachable' : await sleep(LAST_WORDS_MS, 'ended' as const)
   }
 
   async #letGo(): Promise<void> {
     const hosts = this.#peers.map(({ at }) => ({ target: at.host.target, name: at.name, folder: at.folder }))
     const { port } = this.#command
-    const ssh = this.#plan.ssh ?? USUAL_SSH
-    await saveRun({ run: this.runId, secret: this.#secret, port, ssh: { ...ssh }, hosts })
+    await saveRun({ run: this.runId, secret: this.#secret, port, site: this.#launcher.site, hosts })
     await Promise.all(this.#peers.map((peer) => peer.detach()))
   }
 
@@ -224,6 +219,7 @@ class HostRun {
       this.#peers.map((peer) => ({ at: peer.at, stop: () => peer.stop() })),
       {
         runId: this.runId,
+        launcher: this.#launcher,
         isStarted: this.#isStarted,
         dir: end?.isWhole === true ? (end.results?.dir ?? null) : null,
         quit: isHurried ? Promise.resolve() : this.#signals.next(),
@@ -232,16 +228,15 @@ class HostRun {
   }
 }
 
-/** A client whose connections go through SSH: this machine may not reach the peers' ports. */
+/** A client whose connections go through the launcher: this machine may not reach the peers' ports. */
 export async function joinThrough(
-  hosts: readonly { readonly host: SshHost }[],
+  hosts: readonly { readonly host: Host }[],
   port: number,
   runId: string,
   secret: string,
 ): Promise<Mesh> {
   const { normalizeSecret } = await import('../../mesh/mod.ts')
-  const ports = await Promise.all(hosts.map(({ host }) => host.forward(port)))
-  const peers = ports.map((own) => `/ip4/127.0.0.1/tcp/${own}`)
+  const peers = await Promise.all(hosts.map(({ host }) => host.reach(port)))
   const flags = { runId, secretFile: null, noMdns: true, peer: peers, wait: FIND_PEER_MS }
   return await joinAsClient(flags, normalizeSecret(new TextEncoder().encode(secret)))
 }

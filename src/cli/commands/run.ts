@@ -2,7 +2,6 @@
 
 import { randomBytes } from 'node:crypto'
 import { copyFile, mkdir, readdir } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { someOf } from '../../barrier/mod.ts'
 import { ownAbout } from '../agent/own-about.ts'
@@ -13,7 +12,7 @@ import { describeFailure } from '../shared/failure.ts'
 import type { Options } from './commands.ts'
 import { tellEnd } from './ending.ts'
 import { setEnvironment } from './env-file.ts'
-import { LocalPeers } from './local-peers.ts'
+import { LocalPeers, type SlurmTask } from './local-peers.ts'
 import { joinAsClient, readSecret } from './mesh-options.ts'
 import { tellAws, tellNotices } from './notices.ts'
 import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } from './session.ts'
@@ -40,6 +39,8 @@ export async function runLocally(command: Options<'run'>): Promise<number> {
 /** The command line, or a program. */
 interface Caller extends Pick<SessionOptions, 'signals' | 'stopReason' | 'onView'> {
   readonly onEnd?: (end: SessionEnd, runId: string) => void
+  /** Under srun, the other agents are started by the tasks on their nodes. */
+  readonly task?: SlurmTask
 }
 
 /** Settles when the peers have ended. */
@@ -50,10 +51,10 @@ export async function runOnLocalPeers(
   caller: Caller,
 ): Promise<SessionEnd> {
   const runId = command.cleanupRun ?? command.runId ?? `local-${randomBytes(4).toString('hex')}`
-  const names = localPeerNames(plan, command.agents)
-  const scratch = path.join(tmpdir(), `paceline-run-${runId}-${process.pid}`)
-  const peers = new LocalPeers({ runId, names, scratch, plan, command })
-  if (!command.json)
+  const { task } = caller
+  const names = task === undefined ? localPeerNames(plan, command.agents) : [task.name]
+  const peers = new LocalPeers({ runId, names, plan, command, task })
+  if (!command.json && task === undefined)
     process.stderr.write(`starting ${names.length} local ${names.length === 1 ? 'peer' : 'peers'}: ${someOf(names)}\n`)
   await peers.start()
   let end: SessionEnd | null = null
@@ -61,7 +62,7 @@ export async function runOnLocalPeers(
   const isShown = command.http !== null
   let pages: 'ended' | 'stopped' = 'ended'
   try {
-    end = await followOn(peers, { command, plan, runId, names, caller, secret })
+    end = await followOn(peers, { command, plan, runId, names: task?.all ?? names, caller, secret })
     if (isShown) {
       caller.onEnd?.(end, runId)
       pages = await peers.linger(caller.signals.first, () =>
@@ -75,7 +76,7 @@ export async function runOnLocalPeers(
     if (untraced !== null) process.stderr.write(`${untraced}\n`)
     const kept = end === null ? false : await keepLogs(peers, names, end).catch(tellUnkept)
     if (kept) await peers.removeScratch()
-    else process.stderr.write(`Peer logs: ${scratch}\n`)
+    else process.stderr.write(`Peer logs: ${peers.scratch}\n`)
   }
   if (!isShown) caller.onEnd?.(end, runId)
   return end
@@ -135,7 +136,7 @@ async function followOn(peers: LocalPeers, run: Run): Promise<SessionEnd> {
 }
 
 /** Copies what only the peers have into the result folder. False if something else of theirs is needed. */
-async function keepLogs(peers: LocalPeers, names: readonly string[], end: SessionEnd): Promise<boolean> {
+export async function keepLogs(peers: LocalPeers, names: readonly string[], end: SessionEnd): Promise<boolean> {
   if (end.results === null) return end.status === 'interrupted'
   for (const name of names) {
     const folder = path.join(end.results.dir, agentFolder(name))

@@ -59,8 +59,8 @@ export interface SessionOptions {
   readonly isPatient: boolean
   /** Ctrl-C before the plan is accepted quits at once (the peers are our own). */
   readonly quitBeforeStart: boolean
-  /** Resolves if no agent can be reached any more, whatever is tried. If it rejects, so does the session. */
-  readonly cutOff?: Promise<unknown>
+  /** Resolves if no agent can be reached any more, or all have ended. If it rejects, so does the session. */
+  readonly cutOff?: Promise<'unreachable' | 'ended'>
   /** The command that fetches the results later. Default: `submit --attach`. */
   readonly attachWith?: string
   readonly onStarted: () => void
@@ -183,8 +183,8 @@ class Session {
   }
 
   async #cutOffEnd(): Promise<FollowEnd> {
-    await (this.#options.cutOff ?? new Promise<never>(() => {}))
-    return { kind: 'lost', silent: this.#accepted === 0 ? [] : (this.#options.names ?? []) }
+    const how = await (this.#options.cutOff ?? new Promise<never>(() => {}))
+    return { kind: 'lost', silent: this.#accepted === 0 || how === 'ended' ? [] : (this.#options.names ?? []) }
   }
 
   /** Waits until the members have written their result folders. Their reports come too late for our own results. */

@@ -3,13 +3,14 @@
 import { PacelineError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { renderColumns } from '../shared/format.ts'
+import type { Host } from './host.ts'
 import type { PlannedHost } from './host-list.ts'
+import type { Launcher } from './launcher.ts'
 import { type Program, programFor } from './program.ts'
-import { SshHost, type SshSettings } from './ssh.ts'
 import { type HostFacts, surveyHost } from './survey.ts'
 
 export interface ReadyHost extends PlannedHost {
-  readonly host: SshHost
+  readonly host: Host
   readonly facts: HostFacts
   readonly program: Program
 }
@@ -29,10 +30,10 @@ type Checked = { readonly ready: ReadyHost } | { readonly target: string; readon
 /** Throws a PacelineError `HOSTS_NOT_READY` with a table of all problems, and then closes all connections. */
 export async function checkHosts(
   hosts: readonly PlannedHost[],
-  settings: SshSettings,
+  launcher: Launcher,
   needs: Needs,
 ): Promise<ReadyHost[]> {
-  const checked = await Promise.all(hosts.map((planned) => checkHost(planned, settings, needs)))
+  const checked = await Promise.all(hosts.map((planned) => checkHost(planned, launcher, needs)))
   const ready = checked.flatMap((one) => ('ready' in one ? [one.ready] : []))
   const rows = checked.flatMap((one) => ('ready' in one ? [] : one.problems.map((problem) => [one.target, problem])))
   if (rows.length === 0) return ready
@@ -43,12 +44,12 @@ export async function checkHosts(
   throw new PacelineError('HOSTS_NOT_READY', text)
 }
 
-async function checkHost(planned: PlannedHost, settings: SshSettings, needs: Needs): Promise<Checked> {
+async function checkHost(planned: PlannedHost, launcher: Launcher, needs: Needs): Promise<Checked> {
   const { target, name } = planned
   const folders = needs.folders(name)
-  let host: SshHost | null = null
+  let host: Host | null = null
   try {
-    host = await SshHost.connect(target, settings)
+    host = await launcher.connect(target)
     // The version is known only with the platform.
     const first = await surveyHost(host, { version: '-', port: needs.port, folders })
     const problems = problemsOf(first, needs, folders)

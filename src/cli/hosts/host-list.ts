@@ -4,18 +4,40 @@ import { PacelineError } from '../shared/errors.ts'
 import { plainName } from '../shared/names.ts'
 
 export interface PlannedHost {
-  /** For ssh: a name, an address, or an alias, perhaps with a user. */
+  /** Its name for the launcher. */
   readonly target: string
   /** Name of its agent. */
   readonly name: string
 }
 
-/** Lines or comma-separated words; `#` begins a comment. */
+/** As many as a plan can have agents. */
+const HOSTS_MAX = 1000
+
+/** Lines or comma-separated words, with Slurm's ranges such as `node[01-16,20]`; `#` begins a comment. Throws `BAD_HOSTS`. */
 export function readHostList(text: string): string[] {
-  return text
-    .split('\n')
-    .flatMap((line) => line.replace(/#.*/, '').split(/[\s,]+/))
-    .filter((word) => word !== '')
+  const hosts: string[] = []
+  for (const [word] of text.replaceAll(/#.*/g, '').matchAll(/(?:\[[\d,-]{1,8000}\]|[^\s,])+/g)) {
+    for (const host of expand(word)) {
+      if (hosts.push(host) > HOSTS_MAX) throw badHosts(`it has more than ${HOSTS_MAX} hosts`)
+    }
+  }
+  return hosts
+}
+
+function* expand(word: string): Generator<string> {
+  const [, before, ranges, after = ''] = /^([^[]*)\[([\d,-]+)\](.*)$/.exec(word) ?? []
+  if (ranges === undefined) {
+    // Brackets with colons hold an IPv6 address.
+    if (/[[\]]/.test(word) && !word.includes(':')) throw badHosts(`"${word}" is not a range such as node[01-16]`)
+    return yield word
+  }
+  for (const range of ranges.split(',')) {
+    const [, first = '', last = first] = /^(\d{1,9})(?:-(\d{1,9}))?$/.exec(range) ?? []
+    if (first === '' || Number(last) < Number(first)) throw badHosts(`"${range}" in ${word} is not a rising range`)
+    for (let number = Number(first); number <= Number(last); number++) {
+      yield* expand(`${before}${String(number).padStart(first.length, '0')}${after}`)
+    }
+  }
 }
 
 /**

@@ -1,10 +1,14 @@
 /**
- * Runs peers on other hosts, which only need an SSH server. Checks the hosts, installs the program, and starts, watches
+ * Runs peers on other hosts, through SSH, Slurm or Kubernetes. Checks the hosts, installs the program, and starts, watches
  * and stops the peers.
  */
 
 export { checkHosts, type ReadyHost } from './check.ts'
+export type { Host } from './host.ts'
 export { type PlannedHost, planHosts, readHostList } from './host-list.ts'
+export { KubernetesLauncher } from './kubernetes.ts'
+export type { Launcher, Site } from './launcher.ts'
+export type { Volume } from './pods.ts'
 export { installProgram } from './program.ts'
 export {
   fetchFiles,
@@ -17,4 +21,5 @@ export {
   stateOf,
 } from './remote-peer.ts'
 export { forgetRun, loadRun, type RunState, saveRun } from './run-state.ts'
-export { SshHost, type SshSettings, USUAL_SSH } from './ssh.ts'
+export { SlurmLauncher } from './slurm.ts'
+export { sshLauncher, USUAL_SSH } from './ssh.ts'

@@ -11,7 +11,7 @@ import { gzip } from 'node:zlib'
 import { PacelineError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { ownVersion } from '../shared/version.ts'
-import type { SshHost } from './ssh.ts'
+import { type Host, whyFailed } from './host.ts'
 import type { HostFacts } from './survey.ts'
 
 /** On each host, this one included. The launcher keeps as many of what it unpacks. */
@@ -78,6 +78,7 @@ async function builtFor(platform: string): Promise<string> {
 const SCRIPT = `
 umask 077
 mkdir -p "$1/$2" && cd "$1/$2" || exit 3
+[ -x paceline ] && exit 0
 new=paceline.$5
 if [ "$3" = gzip ]; then gzip -dc > "$new"; else cat > "$new"; fi
 [ "$(($(wc -c < "$new")))" = "$4" ] && chmod 700 "$new" && mv "$new" paceline || { rm -f "$new"; exit 4; }
@@ -90,13 +91,13 @@ exit 0
 const packed = new Map<string, Promise<Buffer>>()
 
 /** Copies the program to a host that doesn't have this version. Throws a PacelineError `NOT_INSTALLED`. */
-export async function installProgram(host: SshHost, facts: HostFacts, { file, version }: Program): Promise<void> {
+export async function installProgram(host: Host, facts: HostFacts, { file, version }: Program): Promise<void> {
   const bytes = facts.hasGzip ? await compressed(file) : await readFile(file)
   const { size } = await stat(file)
   const args = [facts.home, version, facts.hasGzip ? 'gzip' : 'plain', String(size), randomUUID()]
-  const { code, stderr } = await host.run(SCRIPT, args, pieces(bytes))
-  if (code === 0) return
-  const why = stderr.trim().split('\n').at(-1) || `exit code ${code}`
+  const output = await host.run(SCRIPT, args, pieces(bytes))
+  if (output.code === 0) return
+  const why = whyFailed(output)
   throw new PacelineError(
     'NOT_INSTALLED',
     `${host.target}: cannot copy the program to ${facts.home}/${version}: ${why}`,
@@ -112,6 +113,6 @@ function compressed(file: string): Promise<Buffer> {
 
 const PIECE_BYTES = 256 * 1024
 
-async function* pieces(bytes: Buffer): AsyncGenerator<Buffer> {
+function* pieces(bytes: Buffer): Generator<Buffer> {
   for (let at = 0; at < bytes.length; at += PIECE_BYTES) yield bytes.subarray(at, at + PIECE_BYTES)
 }

@@ -1,4 +1,4 @@
-/** One peer on a host: started, watched and ended over SSH. */
+/** One peer on a host: started, watched and ended with shell scripts. */
 
 import type { ChildProcess } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -7,7 +7,7 @@ import path from 'node:path'
 import { atMost } from '../shared/at-most.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { HERE, HERE_EVERY_MS, STAY } from '../shared/parent.ts'
-import { printedBy, type SshHost } from './ssh.ts'
+import { type Host, printedBy } from './host.ts'
 import { HOME } from './survey.ts'
 
 /** Time for a peer to leave the run and complete its results. */
@@ -68,11 +68,11 @@ elif grep -q '"run.finished"' "$1/log.jsonl"; then echo idle
 else echo working; fi
 `
 
-/** `$1`: run. Prints the folders of this host's peers: other hosts may share its home. */
+/** `$1`: run. Prints the folders of this host's peers: other hosts may share its home. Slurm sets `every_host` to get them all. */
 const FIND = `
 ${HOME}
 for folder in "$home/runs/$1"@*; do
-  [ "$(tail -n 1 "$folder/pid" 2> /dev/null)" = "$(uname -n)" ] && echo "$folder"
+  [ -f "$folder/pid" ] && { [ -n "$every_host" ] || [ "$(tail -n 1 "$folder/pid")" = "$(uname -n)" ]; } && echo "$folder"
 done
 exit 0
 `
@@ -95,7 +95,7 @@ echo end
 `
 
 export interface PeerFolder {
-  readonly host: SshHost
+  readonly host: Host
   /** Name of the agent. */
   readonly name: string
   /** On the host. */
@@ -108,7 +108,7 @@ export function peerFolder(home: string, run: string, startedAt: Date, name: str
 }
 
 /** The peers of a run on these hosts. If there were several runs with this ID: those of the last one. */
-export async function findPeers(hosts: readonly SshHost[], run: string): Promise<PeerFolder[]> {
+export async function findPeers(hosts: readonly Host[], run: string): Promise<PeerFolder[]> {
   const found = await Promise.all(
     hosts.map(async (host) => {
       const { stdout } = await host.run(FIND, [run])
@@ -131,9 +131,6 @@ export async function findPeers(hosts: readonly SshHost[], run: string): Promise
 function partOf(folder: string, at: number): string {
   return folder.split('@').at(at) ?? ''
 }
-
-/** Exit code of ssh if the connection failed. */
-const SSH_FAILED = 255
 
 export class RemotePeer {
   readonly at: PeerFolder
@@ -173,14 +170,14 @@ export class RemotePeer {
   /** Resolves once it has ended: to true if that isn't known, because the connection failed. */
   async isCutOff(): Promise<boolean> {
     const code = await this.#ended
-    return code === null || code === SSH_FAILED
+    return code === null || this.at.host.isDisconnect(code)
   }
 
   /** The peer keeps running when the connection ends. */
   async detach(): Promise<void> {
     clearInterval(this.#signs)
     await new Promise<void>((resolve) => this.#child.stdin?.write(`${STAY}\n`, () => resolve()))
-    // All commands share one connection: the answer to a later one shows that this line has been sent.
+    // The line has arrived by the time a later command has been answered.
     await this.at.host.run('exit 0')
   }
 
@@ -241,17 +238,17 @@ export async function fetchFiles(
   }
 }
 
-function notFetched({ target }: SshHost): PacelineError {
-  return new PacelineError('NOT_FETCHED', `${target}: its files did not arrive whole, so they stay there`)
+function notFetched({ target }: Host): PacelineError {
+  return new PacelineError('NOT_FETCHED', `${target}: its files did not arrive whole`)
 }
 
 /** The output of `FETCH`. Every method throws if it ends too early. */
 class Parcel {
-  readonly #from: SshHost
+  readonly #from: Host
   readonly #pieces: AsyncGenerator<Buffer>
   #rest: Buffer = Buffer.alloc(0)
 
-  constructor(from: SshHost, pieces: AsyncGenerator<Buffer>) {
+  constructor(from: Host, pieces: AsyncGenerator<Buffer>) {
     this.#from = from
     this.#pieces = pieces
   }

@@ -7,16 +7,13 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import path from 'node:path'
 import { z } from 'zod'
+import { siteSchema } from './launcher.ts'
 
 const stateSchema = z.object({
   run: z.string(),
   secret: z.string(),
   port: z.number().int(),
-  ssh: z.strictObject({
-    user: z.string().nullable(),
-    keyFile: z.string().nullable(),
-    knownHosts: z.string().nullable(),
-  }),
+  site: siteSchema,
   /** `folder`: of the peer on the host. */
   hosts: z.array(z.strictObject({ target: z.string(), name: z.string(), folder: z.string() })),
 })
@@ -37,7 +34,9 @@ export async function saveRun(state: RunState): Promise<void> {
 /** Null if this user hasn't detached it here. */
 export async function loadRun(run: string): Promise<RunState | null> {
   try {
-    return stateSchema.parse(JSON.parse(await readFile(fileOf(run), 'utf8')))
+    // Release 0.1.0 saved `ssh` instead of `site`.
+    const { ssh, ...saved } = JSON.parse(await readFile(fileOf(run), 'utf8'))
+    return stateSchema.parse({ site: { kind: 'ssh', ...ssh }, ...saved })
   } catch {
     return null
   }

@@ -1,7 +1,7 @@
 /** Examines a host with one script before anything is started there. */
 
 import { PacelineError } from '../shared/errors.ts'
-import type { SshHost } from './ssh.ts'
+import { type Host, whyFailed } from './host.ts'
 
 export interface HostFacts {
   /** "linux-x64", or the system's own names. */
@@ -23,6 +23,8 @@ export interface HostFacts {
 /** Sets `home`, the folder for the program and for runs. Without it, everything would be written to the root folder. */
 export const HOME = 'home=${XDG_CACHE_HOME:-${HOME:?is empty}/.cache}/paceline'
 
+const NO_HOME = 3
+
 /**
  * Prints `name value` lines. `$1`: version, `$2`: port in hexadecimal, others: folders to look for. Only a POSIX shell and the usual
  * small programs are needed.
@@ -30,7 +32,7 @@ export const HOME = 'home=${XDG_CACHE_HOME:-${HOME:?is empty}/.cache}/paceline'
 const SCRIPT = `
 version=$1 port=$2; shift 2
 ${HOME}
-(umask 077; mkdir -p "$home") || exit 3
+(umask 077; mkdir -p "$home") || exit ${NO_HOME}
 echo "home $home"
 echo "system $(uname -s) $(uname -m)"
 for ip in $(echo "$SSH_CONNECTION" | cut -d' ' -f3) $(hostname -I 2> /dev/null); do echo "address $ip"; done
@@ -59,15 +61,15 @@ export interface Survey {
 }
 
 /** Throws a PacelineError `HOST_UNUSABLE` if the host can't run the script. */
-export async function surveyHost(host: SshHost, { version, port, folders }: Survey): Promise<HostFacts> {
+export async function surveyHost(host: Host, { version, port, folders }: Survey): Promise<HostFacts> {
   const hexPort = port.toString(16).toUpperCase().padStart(4, '0')
-  const { code, stdout, stderr } = await host.run(SCRIPT, [version, hexPort, ...folders])
-  if (code !== 0) {
-    const why = stderr.trim().split('\n').at(-1) || `exit code ${code}`
-    throw new PacelineError('HOST_UNUSABLE', `${host.target}: cannot create a folder in ~/.cache: ${why}`)
+  const output = await host.run(SCRIPT, [version, hexPort, ...folders])
+  if (output.code !== 0) {
+    const what = output.code === NO_HOME ? 'cannot create a folder in ~/.cache' : 'cannot run a shell script'
+    throw new PacelineError('HOST_UNUSABLE', `${host.target}: ${what}: ${whyFailed(output)}`)
   }
-  const facts = readFacts(stdout.toString('utf8'))
-  if (facts.home.startsWith('/')) return facts
+  const facts = readFacts(output.stdout.toString('utf8'))
+  if (facts.home.startsWith('/')) return host.addresses.length > 0 ? { ...facts, addresses: host.addresses } : facts
   const what = `it has no folder for the program (${facts.home === '' ? 'its login shell runs no commands' : facts.home})`
   throw new PacelineError('HOST_UNUSABLE', `${host.target}: ${what}; check what "ssh ${host.target} pwd" prints`)
 }

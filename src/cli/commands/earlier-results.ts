@@ -1,0 +1,45 @@
+/** Result folders that a peer or an earlier command has written. */
+
+import { readdir, readFile } from 'node:fs/promises'
+import path from 'node:path'
+import { exitOf } from '../model/mod.ts'
+import { readablePlan, writeReport } from '../report/mod.ts'
+import { readDecisions, rebuildResults } from '../results/mod.ts'
+import { EXIT_OF_STATUS } from '../shared/exit-codes.ts'
+import type { SessionEnd } from './session.ts'
+
+/** Completes the tables and the page of a folder, and says how its plan ended. */
+export async function endOfFolder(dir: string): Promise<SessionEnd> {
+  const summary = await rebuildResults(dir)
+  await writeReport(dir)
+  const { plan, status, reason, unilateral } = summary
+  const source = readablePlan(await readFile(path.join(dir, 'plan.yaml'), 'utf8'))
+  const end = {
+    plan,
+    unilateral,
+    results: { dir },
+    isWhole: true,
+    summary,
+    planned: source?.stages ?? [],
+    ...(source === null ? {} : { source }),
+  }
+  // Peers stop, or leave the plan, if the machine that started them is gone.
+  const isCutShort = status === 'running' || status === 'excluded'
+  if (!isCutShort) return { ...end, status, reason, exit: exitOf(status, summary.verdict) }
+  return { ...end, status: 'lost', reason: 'its peers stopped before the end', exit: EXIT_OF_STATUS.quorum_lost }
+}
+
+/** The folder in `out` that has the same plan of the same run as `folder`; null if there is none. */
+export async function folderOfSamePlan(out: string, folder: string): Promise<string | null> {
+  const startOf = async (dir: string): Promise<string> => {
+    const [start] = await readDecisions(dir).catch(() => [])
+    return JSON.stringify([start?.plan, start?.startAt, start?.members])
+  }
+  const start = await startOf(folder)
+  // Each writer ends the name with its own time.
+  const prefix = path.basename(folder).replace(/\d{8}T\d{6}Z(-\d+)?$/, '')
+  for (const name of (await readdir(out).catch(() => [])).sort().reverse()) {
+    if (name.startsWith(prefix) && (await startOf(path.join(out, name))) === start) return path.resolve(out, name)
+  }
+  return null
+}

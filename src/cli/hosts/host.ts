@@ -1,0 +1,140 @@
+/** A host on which Paceline runs shell scripts. SSH, Slurm and Kubernetes each provide a way to start them. */
+
+import type { ChildProcess } from 'node:child_process'
+import { createServer, type Server, type Socket } from 'node:net'
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
+
+/** Every script prints this first, because a login shell may print before it. The escapes keep it out of command lines. */
+const OUTPUT_BEGINS = '\u0002paceline\u0003'
+const BEGIN = "printf '\\002paceline\\003'\n"
+
+/** Runs a local program until it ends or standard input closes, so that it doesn't outlive this process. */
+export const WHILE_INPUT_IS_OPEN = `
+exec 3<&0
+"$@" < /dev/null 3<&- &
+program=$!
+{ cat <&3; kill $program; } > /dev/null 2>&1 &
+exec 3<&-
+wait $program
+`
+
+type Input = Iterable<Buffer> | AsyncIterable<Buffer>
+
+export interface Output {
+  readonly code: number | null
+  readonly stdout: Buffer
+  readonly stderr: string
+}
+
+export abstract class Host {
+  /** The name that people know: a host name, an SSH alias, a Slurm node or a pod. */
+  readonly target: string
+  /** IP addresses that the launcher knows. If there are none, the host is asked. */
+  readonly addresses: readonly string[]
+  readonly #servers: Server[] = []
+
+  constructor(target: string, addresses: readonly string[] = []) {
+    this.target = target
+    this.addresses = addresses
+  }
+
+  /** Runs a program on the host, in its own session: the peers must be told about Ctrl-C before they end. */
+  protected abstract spawn(words: readonly string[]): ChildProcess
+
+  /** Whether this exit code of `spawn` means that the connection failed, so that the program may still run. */
+  abstract isDisconnect(code: number): boolean
+
+  /** A multiaddr at which this machine reaches that port of the host. */
+  abstract reach(port: number): Promise<string>
+
+  /** Starts a POSIX shell script on the host. `args` become `$1`, `$2`, … */
+  start(script: string, args: readonly string[] = []): ChildProcess {
+    // Some login shells end a quoted word at a line break, so the script is sent as one line.
+    const line = `${BEGIN}${script.trim()}`.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')
+    return this.spawn(['sh', '-c', 'eval "$(printf %b "$0")"', line, ...args])
+  }
+
+  /** Runs a script to its end; `input` goes to its standard input. */
+  async run(script: string, args: readonly string[] = [], input: Input = []): Promise<Output> {
+    const child = this.start(script, args)
+    return await outputOf(child, input, printedBy(child))
+  }
+
+  /** Opens a local port and passes each connection to `connect`. Returns its multiaddr. */
+  protected async tunnel(connect: (socket: Socket) => ChildProcess): Promise<string> {
+    const server = createServer((socket) => {
+      const child = connect(socket)
+      child.stdin?.on('error', () => {})
+      socket.on('error', () => {})
+      socket.on('close', () => {
+        child.stdin?.end()
+        child.kill()
+      })
+      child.on('error', () => socket.destroy())
+      child.on('close', () => socket.destroy())
+    })
+    this.#servers.push(server)
+    await new Promise<void>((resolve, reject) => {
+      server.once('error', reject)
+      server.listen(0, '127.0.0.1', resolve)
+    })
+    const address = server.address()
+    if (address === null || typeof address === 'string') throw new Error('A TCP server has no port')
+    return `/ip4/127.0.0.1/tcp/${address.port}`
+  }
+
+  async close(): Promise<void> {
+    for (const server of this.#servers) server.close()
+  }
+}
+
+/** Writes `input` to a process and waits for its end. Rejects if it can't be started. */
+export async function outputOf(
+  child: ChildProcess,
+  input: Input = [],
+  printed: AsyncIterable<Buffer> | null = child.stdout,
+): Promise<Output> {
+  const stdout = buffer(printed ?? Readable.from([])).catch(() => Buffer.alloc(0))
+  let stderr = ''
+  child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+    stderr += text
+  })
+  const ended = new Promise<number | null>((resolve, reject) => {
+    child.once('error', reject)
+    child.once('close', resolve)
+  })
+  // The process may end before it has read everything; its exit code says why.
+  child.stdin?.on('error', () => {})
+  for await (const chunk of input) {
+    if (child.exitCode !== null || child.stdin?.writable !== true) break
+    if (!child.stdin.write(chunk)) await Promise.race([drained(child), ended])
+  }
+  child.stdin?.end()
+  return { code: await ended, stdout: await stdout, stderr }
+}
+
+/** The last line that a failed process printed to standard error, or its exit code. */
+export function whyFailed({ code, stderr }: Output): string {
+  return stderr.trim().split('\n').at(-1) || `exit code ${code}`
+}
+
+/** The output of a script, without what the login shell printed before it. Empty if the script didn't start. */
+export async function* printedBy({ stdout }: ChildProcess): AsyncGenerator<Buffer> {
+  let before: Buffer | null = Buffer.alloc(0)
+  for await (const chunk of stdout ?? []) {
+    if (before === null) {
+      yield chunk
+      continue
+    }
+    before = Buffer.concat([before, chunk])
+    const at = before.indexOf(OUTPUT_BEGINS)
+    if (at === -1) continue
+    yield before.subarray(at + OUTPUT_BEGINS.length)
+    before = null
+  }
+}
+
+async function drained(child: ChildProcess): Promise<void> {
+  await new Promise<void>((resolve) => child.stdin?.once('drain', resolve))
+}

@@ -1,0 +1,195 @@
+/** The nodes of a Slurm job: the one that this command runs in, or a new one. Each script is a job step. */
+
+import { type ChildProcess, spawn } from 'node:child_process'
+import { createInterface } from 'node:readline'
+import { PacelineError } from '../shared/errors.ts'
+import { Host, whyFailed } from './host.ts'
+import { readHostList } from './host-list.ts'
+import { type Launcher, runClient, type Say, type Site } from './launcher.ts'
+
+const STEP_NAME = 'paceline'
+
+/**
+ * Runs under salloc on this machine, so the job has no batch node that could die, and can't be requeued. After this command has
+ * ended, it keeps the job until no step has run for 10 s.
+ */
+const HOLD_JOB = `
+echo "granted $SLURM_JOB_ID"
+exec > /dev/null 2>&1
+cat
+idle=0
+while [ $idle -lt 2 ]; do
+  sleep 5
+  steps=$(squeue -h -s -j "$SLURM_JOB_ID" -o %j) || { squeue -h -o %i -j "$SLURM_JOB_ID" 2>&1 | grep -q Invalid && exit; continue; }
+  if echo "$steps" | grep -qx ${STEP_NAME}; then idle=0; else idle=$((idle + 1)); fi
+done
+`
+
+/**
+ * `$1`: job, `$2`: node, others: the program. If the job has lost the node or has ended, the program runs on this machine instead,
+ * where a shared home still has the node's files.
+ */
+const STEP_OR_HERE = `
+job=$1 node=$2; shift 2
+nodes=$(squeue -h -t running -o %N -j "$job" 2> /dev/null)
+[ -n "$nodes" ] && scontrol show hostnames "$nodes" | grep -qxF "$node" || { export every_host=yes; exec "$@"; }
+`
+const STEP = `
+exec srun --jobid="$job" --nodelist="$node" --nodes=1 --ntasks=1 --job-name=${STEP_NAME} --overlap --whole --cpu-bind=none \
+  --no-kill --kill-on-bad-exit=0 --mpi=none --export=ALL --quiet "$@"
+`
+
+export interface SlurmOptions {
+  readonly runId: string
+  /** Null: all nodes of the job that this command runs in, else `usualNodes`. */
+  readonly nodes: number | null
+  readonly usualNodes: number
+  /** The job of a detached run. */
+  readonly job: string | null
+  readonly say: Say
+}
+
+export class SlurmLauncher implements Launcher {
+  readonly isQueued = true
+  readonly #options: SlurmOptions
+  #job: string | null
+  #salloc: ChildProcess | null = null
+  #isAttached: boolean
+
+  constructor(options: SlurmOptions) {
+    this.#options = options
+    this.#job = options.job
+    this.#isAttached = options.job !== null
+  }
+
+  get site(): Site {
+    return { kind: 'slurm', job: this.#job }
+  }
+
+  get #jobName(): string {
+    return `paceline-${this.#options.runId}`
+  }
+
+  async acquire(): Promise<readonly string[]> {
+    const { nodes: wanted, usualNodes, say } = this.#options
+    this.#job = process.env.SLURM_JOB_ID || (await this.#allocate(wanted ?? usualNodes))
+    const nodes = await this.#nodes()
+    if (nodes.length < (wanted ?? 1)) {
+      const has =
+        nodes.length === 0 ? 'is not running' : `has only ${nodes.length} of the ${wanted} nodes that you asked for`
+      throw new PacelineError(
+        'SLURM_FAILED',
+        `Slurm job ${this.#job} ${has}. Without SLURM_JOB_ID, Paceline asks for a new job`,
+      )
+    }
+    if (await forbidRequeue(this.#job)) say(`Switched off requeueing for Slurm job ${this.#job}`)
+    return nodes.slice(0, wanted ?? undefined)
+  }
+
+  async #allocate(nodes: number): Promise<string> {
+    const { say } = this.#options
+    say(`Asking Slurm for ${nodes} ${nodes === 1 ? 'node' : 'nodes'}`)
+    await runClient('salloc', ['--version'])
+    const flags = [`--job-name=${this.#jobName}`, `--nodes=${nodes}`, '--exclusive', '--mem=0', '--no-kill']
+    const salloc = spawn('salloc', [...flags, 'sh', '-c', HOLD_JOB], { stdio: 'pipe', detached: true })
+    this.#salloc = salloc
+    const errors: string[] = []
+    createInterface(salloc.stderr).on('line', (line) => {
+      if (this.#job === null && /queued|not available|not in available/.test(line)) say(line)
+      else errors.push(line.replace(/^salloc: (error: )?/, ''))
+    })
+    return await new Promise<string>((resolve, reject) => {
+      createInterface(salloc.stdout).on('line', (line) => {
+        const job = /^granted (\d+)$/.exec(line)?.[1]
+        if (job !== undefined) resolve(job)
+      })
+      salloc.once('close', () => {
+        const advice = 'SALLOC_PARTITION, SALLOC_ACCOUNT and SALLOC_TIMELIMIT set the options of the job'
+        reject(new PacelineError('SLURM_FAILED', `Slurm refused the job: ${errors.join('; ')}. ${advice}`))
+      })
+    })
+  }
+
+  /** Empty if the job has ended. */
+  async #nodes(): Promise<string[]> {
+    if (this.#job === null) return []
+    const { stdout } = await runClient('squeue', ['-h', '-t', 'running,configuring', '-o', '%N', '-j', this.#job])
+    return readHostList(stdout.toString('utf8'))
+  }
+
+  async find(): Promise<readonly string[]> {
+    this.#isAttached = true
+    this.#job ??= (await this.#ownJobs())[0] ?? null
+    const nodes = await this.#nodes()
+    return nodes.length > 0 ? nodes : ['localhost']
+  }
+
+  /** Jobs that `acquire` has made for this run; never the user's own job. */
+  async #ownJobs(): Promise<string[]> {
+    const { stdout } = await runClient('squeue', ['-h', '--me', '-o', '%i', `--name=${this.#jobName}`])
+    return stdout.toString('utf8').split('\n').filter(Boolean)
+  }
+
+  async connect(target: string): Promise<Host> {
+    const { stdout } = await runClient('scontrol', ['-o', 'show', 'node', target])
+    const address = /\bNodeAddr=(\S+)/.exec(stdout.toString('utf8'))?.[1] ?? target
+    return new SlurmNode(target, { job: this.#job ?? '0', address, mayRunHere: this.#isAttached })
+  }
+
+  async release(): Promise<void> {
+    // salloc withdraws a request that is still waiting.
+    if (this.#job === null) return void this.#salloc?.kill('SIGTERM')
+    if (!(await this.#ownJobs()).includes(this.#job)) return
+    const cancelled = await runClient('scancel', [this.#job])
+    if (cancelled.code === 0) return
+    this.#options.say(`warning: could not end the job: ${whyFailed(cancelled)}. Run "scancel ${this.#job}"`)
+  }
+
+  attachFlags(): string {
+    return '--slurm'
+  }
+}
+
+/** After a node has died, Slurm would run a batch job again, over its first output. True if this changed the job. */
+async function forbidRequeue(job: string): Promise<boolean> {
+  const shown = (await runClient('scontrol', ['-o', 'show', 'job', job])).stdout.toString('utf8')
+  if (!/\bRequeue=1\b/.test(shown) || !/\bBatchFlag=[1-9]/.test(shown)) return false
+  return (await runClient('scontrol', ['update', `JobId=${job}`, 'Requeue=0'])).code === 0
+}
+
+interface NodeOptions {
+  readonly job: string
+  /** A host name or an IP address. */
+  readonly address: string
+  /** Scripts only read and remove files, so they may run on this machine if the node is gone. */
+  readonly mayRunHere: boolean
+}
+
+class SlurmNode extends Host {
+  readonly #options: NodeOptions
+
+  constructor(node: string, options: NodeOptions) {
+    super(node)
+    this.#options = options
+  }
+
+  protected spawn(words: readonly string[]): ChildProcess {
+    const { job, mayRunHere } = this.#options
+    const script = `${mayRunHere ? STEP_OR_HERE : 'job=$1 node=$2; shift 2'}${STEP}`
+    // srun would take the task counts and output files of the surrounding job from these.
+    const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !JOB_VARIABLE.test(name)))
+    return spawn('sh', ['-c', script, 'srun', job, this.target, ...words], { stdio: 'pipe', detached: true, env })
+  }
+
+  /** A step never outlives its srun. */
+  isDisconnect(): boolean {
+    return false
+  }
+
+  async reach(port: number): Promise<string> {
+    const { address } = this.#options
+    return `/${/^[\d.]+$/.test(address) ? 'ip4' : address.includes(':') ? 'ip6' : 'dns'}/${address}/tcp/${port}`
+  }
+}
+
+const JOB_VARIABLE = /^(SRUN_|SLURM_(?!CONF|CLUSTERS|JWT))/

@@ -1,0 +1,110 @@
+/** `paceline run --kubernetes` on a real Kubernetes with three nodes, in a namespace that enforces `restricted`. */
+
+import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
+import { endsWith, hasStarted, Lab, noLab, planOn, UP_MS, WAIT } from './lab.ts'
+
+const IMAGE = ['--image', 'localhost/busybox:lab']
+
+describe.skipIf(noLab !== null)('Kubernetes', { timeout: 240_000 }, () => {
+  let lab: Lab
+  const kubectl = (...args: readonly string[]) => lab.do('run', 'kubectl', '--namespace=bench', ...args)
+  const run = (text: string, ...flags: readonly string[]) =>
+    lab.start(text, [lab.executable, 'run', 'plan.yaml', '--kubernetes', '--namespace', 'bench', ...flags])
+  const create = async (item: object) => {
+    writeFileSync(path.join(lab.folder, 'item.json'), JSON.stringify({ apiVersion: 'v1', ...item }))
+    await kubectl('create', '-f', 'item.json')
+  }
+  /** Returns the folder that holds the volume. */
+  const makeVolume = async (name: string, storageClassName: string, mode: string) => {
+    const folder = path.join(lab.folder, name)
+    mkdirSync(folder)
+    chmodSync(folder, 0o777)
+    const spec = { storageClassName, accessModes: [mode], capacity: { storage: '50Gi' }, hostPath: { path: folder } }
+    await create({ kind: 'PersistentVolume', metadata: { name }, spec })
+    return folder
+  }
+  let shared: string
+
+  beforeAll(async () => {
+    lab = new Lab('kubernetes')
+    await lab.do('up')
+    const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' }
+    await create({ kind: 'Namespace', metadata: { name: 'bench', labels } })
+    shared = await makeVolume('shared', 'shared', 'ReadWriteMany')
+    const spec = {
+      storageClassName: 'shared',
+      accessModes: ['ReadWriteMany'],
+      resources: { requests: { storage: '1Gi' } },
+    }
+    await create({ kind: 'PersistentVolumeClaim', metadata: { name: 'data' }, spec })
+    await vi.waitFor(() => kubectl('get', 'serviceaccount', 'default'), WAIT)
+  }, UP_MS)
+  afterAll(async () => await lab?.down())
+  afterEach(async () => {
+    expect(await kubectl('get', 'pods,secrets,services', '-o', 'name')).toBe('')
+    await vi.waitFor(
+      async () => expect(await kubectl('get', 'pvc', '-o', 'name')).toBe('persistentvolumeclaim/data'),
+      WAIT,
+    )
+  }, 240_000)
+
+  it('runs on a shared claim with one pod per node, and completes under majority if a pod is deleted', async () => {
+    writeFileSync(path.join(shared, 'theirs'), '')
+    const plan = planOn('file:///mnt/bench/sub/', '6s', 'majority')
+    const started = run(plan, ...IMAGE, '--agents', '3', '--claim', 'data', '--run-id', 'a')
+    await hasStarted(started)
+    const nodes = await kubectl('get', 'pods', '-o', 'jsonpath={.items[*].spec.nodeName}')
+    expect(nodes.split(' ').sort()).toEqual(['node1', 'node2', 'node3'])
+    await kubectl('delete', 'pod', 'paceline-a-1')
+    await endsWith(started, 0)
+    expect(started.stderr).not.toMatch(/is back|--attach/)
+    expect(lab.summary().stages.at(-1)?.counted).toEqual(['paceline-a-2', 'paceline-a-3'])
+    expect(readFileSync(path.join(lab.results(), 'agents/paceline-a-2/events.jsonl'), 'utf8')).toContain('run.finished')
+    expect(readdirSync(path.join(shared, 'sub/a')).length).toBeGreaterThan(0)
+    expect(statSync(path.join(shared, 'theirs')).gid).toBe(0)
+  })
+
+  it('gives each pod its own volume, and removes pods and claims after Ctrl-C', async () => {
+    const folders = [
+      await makeVolume('own-1', 'own', 'ReadWriteOnce'),
+      await makeVolume('own-2', 'own', 'ReadWriteOnce'),
+    ]
+    const plan = planOn('file:///data/', '1h').replace('distributed:', 'distributed:\n  shared_filesystem: false')
+    const started = run(plan, ...IMAGE, '--agents', '2', '--storage-class', 'own')
+    await hasStarted(started)
+    await vi.waitFor(
+      () => expect(folders.map((folder) => readdirSync(folder).includes('a'))).toEqual([true, true]),
+      WAIT,
+    )
+    await lab.interrupt()
+    await endsWith(started, 130)
+    expect(lab.summary().status).toBe('aborted')
+  })
+
+  it('continues after --detach; --attach fetches the results and removes the pods', async () => {
+    await endsWith(run(planOn('null://x/', '3s'), ...IMAGE, '--agents', '2', '--detach', '--run-id', 'Night_1'), 0)
+    await endsWith(lab.start('', [lab.executable, 'run', '--attach', 'Night_1']), 0)
+    expect(lab.summary()).toMatchObject({ status: 'completed' })
+  })
+
+  it('copies the log of a replay into the pods', async () => {
+    const header =
+      'idx\tthread\top\tclient_id\tn_objects\tbytes\tendpoint\tfile\terror\tstart\tfirst_byte\tend\tduration_ns'
+    const row = '0\t0\tPUT\tc\t1\t4096\tnull://\tx/a\t\t2026-01-01T00:00:00Z\t\t2026-01-01T00:00:00.001Z\t1000000'
+    writeFileSync(path.join(lab.folder, 'ops.tsv'), `${header}\n${row}\n`)
+    const flags = ['--kubernetes', '--namespace', 'bench', ...IMAGE, '--agents', '1']
+    await endsWith(lab.start('', [lab.executable, 'replay', 'ops.tsv', ...flags]), 0)
+    expect(lab.summary()).toMatchObject({ status: 'completed' })
+  })
+
+  it("reports Kubernetes' reason for a pod that can't start", async () => {
+    const noImage = run(planOn('null://x/', '1s'), '--image', 'localhost/missing:1', '--agents', '1')
+    await endsWith(noImage, 1)
+    expect(noImage.stderr).toMatch(/paceline-\S+-1 +(ErrImagePull|ImagePullBackOff).*localhost\/missing/)
+    const noClaim = run(planOn('file:///data/', '1s'), ...IMAGE, '--claim', 'other')
+    await endsWith(noClaim, 1)
+    expect(noClaim.stderr).toContain('persistentvolumeclaims "other" not found')
+  })
+})

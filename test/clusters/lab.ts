@@ -1,0 +1,85 @@
+/** A real Slurm or Kubernetes on this machine, started by the scripts in this folder, and Paceline commands in its network. */
+
+import { execFile } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { promisify } from 'node:util'
+import { expect, vi } from 'vitest'
+import { Program } from '../e2e/cluster.ts'
+import { buildExecutable } from '../e2e/executable.ts'
+import { whyNoNamespaces } from '../hosts/netns.ts'
+
+export const noLab = whyNoNamespaces()
+export const UP_MS = 900_000
+export const WAIT = { timeout: 120_000, interval: 200 }
+
+export function planOn(target: string, duration: string, policy = 'all_or_nothing'): string {
+  return `
+target: ${target}
+concurrency: 1
+io_rate: { iops: 50 }
+distributed:
+  barrier_sync: { type: ${policy} }
+  stages:
+    - { name: first, order: 1, type: execute, duration: ${duration}, workload: [{ op: put, path: a/, size: 4KiB }] }
+    - { name: second, order: 2, type: execute, duration: 1s, workload: [{ op: put, path: a/, size: 4KiB }] }
+`
+}
+
+export class Lab {
+  /** Not in the temp folder of the user, which each host may replace with its own. */
+  readonly folder = mkdtempSync('/tmp/pl-lab-')
+  readonly executable = buildExecutable()
+  readonly #script: string
+  readonly #env: NodeJS.ProcessEnv
+
+  constructor(kind: 'slurm' | 'kubernetes') {
+    chmodSync(this.folder, 0o755)
+    this.#script = path.join(import.meta.dirname ?? 'test/clusters', `${kind}.sh`)
+    const cache = path.join(this.folder, 'cache')
+    this.#env = { ...process.env, LAB: `pl${randomBytes(2).toString('hex')}`, XDG_CACHE_HOME: cache }
+  }
+
+  /** Runs a command of the lab's script, and returns what it prints. */
+  async do(...args: readonly string[]): Promise<string> {
+    return (await promisify(execFile)(this.#script, [...args], { cwd: this.folder, env: this.#env })).stdout.trim()
+  }
+
+  async down(): Promise<void> {
+    await this.do('down')
+    rmSync(this.folder, { recursive: true, force: true })
+  }
+
+  /** Starts a command on the login host, with `plan` as plan.yaml and an empty result folder. */
+  start(plan: string, words: readonly string[]): Program {
+    writeFileSync(path.join(this.folder, 'plan.yaml'), plan)
+    rmSync(path.join(this.folder, 'results'), { recursive: true, force: true })
+    const writesPid = ['sh', '-c', 'echo $$ > pid; exec "$@"', 'sh']
+    return new Program([this.#script, 'run', ...writesPid, ...words], { cwd: this.folder, env: this.#env })
+  }
+
+  /** Presses Ctrl-C for the last command, which has its own process numbers. */
+  async interrupt(): Promise<void> {
+    await this.do('run', 'sh', '-c', 'kill -INT "$(cat pid)"')
+  }
+
+  /** The summary of the only result folder. */
+  summary(): { status: string; agents: string[]; stages: { counted: string[] }[] } {
+    return JSON.parse(readFileSync(path.join(this.results(), 'summary.json'), 'utf8'))
+  }
+
+  results(): string {
+    const folders = readdirSync(path.join(this.folder, 'results'))
+    expect(folders).toHaveLength(1)
+    return path.join(this.folder, 'results', folders[0] ?? '')
+  }
+}
+
+export async function hasStarted(run: Program): Promise<void> {
+  await vi.waitFor(() => expect(run.stderr).toContain('(first): started'), WAIT)
+}
+
+export async function endsWith(run: Program, code: number): Promise<void> {
+  expect((await run.ended).code, run.stdout + run.stderr).toBe(code)
+}

@@ -1,0 +1,128 @@
+/** `paceline run --slurm` and `srun paceline run` on a real Slurm with three nodes. */
+
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import path from 'node:path'
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
+import { endsWith, hasStarted, Lab, noLab, planOn, UP_MS, WAIT } from './lab.ts'
+
+const NODES = ['node1', 'node2', 'node3']
+const plan = (duration: string, policy?: string) => planOn('null://x/', duration, policy)
+
+describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
+  let lab: Lab
+  const run = (text: string, ...flags: readonly string[]) => lab.start(text, [lab.executable, 'run', ...flags])
+  const jobs = () => lab.do('run', 'squeue', '-h', '-t', 'pending,running', '-o', '%i')
+  const inCache = (...names: readonly string[]) => {
+    const folder = path.join(lab.folder, 'cache/paceline', ...names)
+    return existsSync(folder) ? readdirSync(folder) : []
+  }
+  const expectLogs = (agents: readonly string[]) => {
+    for (const name of agents) {
+      expect(readFileSync(path.join(lab.results(), 'agents', name, 'events.jsonl'), 'utf8')).toContain('run.finished')
+    }
+  }
+
+  beforeAll(async () => {
+    lab = new Lab('slurm')
+    await lab.do('up')
+  }, UP_MS)
+  afterAll(async () => await lab?.down())
+  afterEach(async () => {
+    await vi.waitFor(async () => {
+      expect(await jobs()).toBe('')
+      for (const node of [1, 2, 3]) {
+        await lab.do('start', String(node))
+        const commands = await lab.do('on', String(node), 'sh', '-c', 'cat /proc/[0-9]*/cmdline || true')
+        expect(commands).not.toContain('--stop-on-eof')
+      }
+    }, WAIT)
+    expect(inCache().filter((name) => name.endsWith('.key'))).toEqual([])
+  }, 240_000)
+
+  it('asks for whole nodes, runs a plan and gives them back', async () => {
+    const started = run(plan('1s'), 'plan.yaml', '--slurm', '--nodes', '3')
+    await hasStarted(started)
+    expect(await lab.do('run', 'scontrol', 'show', 'job')).toMatch(/BatchFlag=0.*OverSubscribe=NO/s)
+    await endsWith(started, 0)
+    expect(lab.summary()).toMatchObject({ status: 'completed', agents: NODES })
+    expectLogs(NODES)
+    expect(inCache('runs')).toEqual([])
+  })
+
+  it("reports Slurm's reason for a refused job", async () => {
+    const refused = lab.start(plan('1s'), [
+      'env',
+      'SALLOC_PARTITION=none',
+      lab.executable,
+      'run',
+      'plan.yaml',
+      '--slurm',
+    ])
+    await endsWith(refused, 1)
+    expect(refused.stderr).toMatch(/Slurm refused the job: .*invalid partition/i)
+  })
+
+  it('uses the batch job that it runs in, and switches off requeueing', async () => {
+    const script = `${lab.executable} run plan.yaml --slurm && scontrol show job $SLURM_JOB_ID`
+    await endsWith(lab.start(plan('1s'), ['sbatch', '--wait', '--nodes=2', '--output=job.txt', '--wrap', script]), 0)
+    expect(lab.summary().agents).toHaveLength(2)
+    expect(readFileSync(path.join(lab.folder, 'job.txt'), 'utf8')).toMatch(/JobState=RUNNING.*Requeue=0/s)
+  })
+
+  it('leaves nothing running after Ctrl-C or scancel', async () => {
+    const interrupted = run(plan('1h'), 'plan.yaml', '--slurm')
+    await hasStarted(interrupted)
+    await lab.interrupt()
+    await endsWith(interrupted, 130)
+    expect(await jobs()).toBe('')
+
+    const cancelled = run(plan('1h'), 'plan.yaml', '--slurm')
+    await hasStarted(cancelled)
+    await lab.do('run', 'scancel', await jobs())
+    expect([1, 3], cancelled.stderr).toContain((await cancelled.ended).code)
+  })
+
+  it('frees the nodes of a detached run when its plan ends; --attach then reads the shared home', async () => {
+    await endsWith(run(plan('1s'), 'plan.yaml', '--slurm', '--detach', '--run-id', 'night'), 0)
+    await vi.waitFor(async () => expect(await jobs()).toBe(''), WAIT)
+    await endsWith(run('', '--attach', 'night'), 0)
+    expect(lab.summary()).toMatchObject({ status: 'completed', agents: NODES })
+    expectLogs(NODES)
+    expect(inCache('runs').filter((name) => name.startsWith('night@'))).toEqual([])
+  })
+
+  it('completes once under majority if a node loses power; --attach adds its log to the same folder', async () => {
+    const started = run(plan('4s', 'majority'), 'plan.yaml', '--slurm', '--run-id', 'power')
+    await hasStarted(started)
+    await lab.do('kill', '1')
+    await endsWith(started, 0)
+    expect(lab.summary().stages.at(-1)?.counted).toEqual(['node2', 'node3'])
+    await lab.do('run', lab.executable, 'run', '--attach', 'power', '--slurm')
+    expect(lab.summary().status).toBe('completed')
+    expect(existsSync(path.join(lab.results(), 'agents/node1/events.jsonl'))).toBe(true)
+  })
+
+  it('runs one agent on each node under srun', async () => {
+    const words = ['srun', '--nodes=3', '--ntasks-per-node=2', lab.executable, 'run', 'plan.yaml']
+    await endsWith(lab.start(plan('1s'), words), 0)
+    expect(lab.summary()).toMatchObject({ status: 'completed', agents: NODES })
+    expectLogs(NODES)
+  })
+
+  it('lets another task write the results if the first node loses power', async () => {
+    const started = lab.start(plan('4s', 'majority'), [
+      'srun',
+      '--nodes=3',
+      '--no-kill',
+      lab.executable,
+      'run',
+      'plan.yaml',
+    ])
+    await hasStarted(started)
+    await lab.do('kill', '1')
+    await endsWith(started, 0)
+    expect(started.stdout).toContain('results: ')
+    expect(lab.summary().status).toBe('completed')
+    expect(lab.summary().stages.at(-1)?.counted).toEqual(['node2', 'node3'])
+  })
+})
