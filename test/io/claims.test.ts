@@ -1,16 +1,17 @@
 /** The validation notices agents with another storage, and other runs that use the same objects. */
 
 import { mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
-import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import type { SharingMode } from '../../src/io/mod.ts'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { resolveContainment, type SharingMode, type StageWork } from '../../src/io/mod.ts'
 import { Claims } from '../../src/io/stages/claims.ts'
-import { Folders } from '../../src/io/stores/folders.ts'
-import { agentOf, allowing, execute, objectSet, onCleanup, op, prepare, tempFolder } from './helpers.ts'
+import { agentOf, allowing, cleanup, execute, objectSet, onCleanup, op, prepare, tempFolder } from './helpers.ts'
+import { keysBelow, startStorage } from './s3-servers.ts'
 
 let folder: string
 beforeEach(() => {
   folder = tempFolder()
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'performance'] })
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
 })
 afterEach(() => vi.useRealTimers())
 
@@ -20,24 +21,32 @@ const AGENTS = ['a', 'b', 'c']
 function claim(agentIndex: number, run = 'own', { storage = 'one', sharing = 'concurrent' as SharingMode } = {}) {
   const base = `file://${folder}/${storage}/data/`
   const works = [prepare([objectSet(base)], { sharing }), execute([op('get', `${base}*`)], { sharing })]
-  const folders = new Folders(allowing(folder), 8)
+  mkdirSync(`${folder}/${storage}/data`, { recursive: true })
   const claims = new Claims()
-  onCleanup(() => folders.close())
   onCleanup(() => claims.close())
   const signal = new AbortController().signal
-  const made = claims.make(works, agentOf(AGENTS, agentIndex, { run }), folders, signal)
+  const made = claims.make(
+    works,
+    agentOf(AGENTS, agentIndex, { run }),
+    { containment: allowing(folder), endpoint: null },
+    signal,
+  )
   made.catch(() => {})
   return { made, claims }
 }
 
-/** Lets time pass until all have ended. */
-async function ended(...all: readonly { readonly made: Promise<void> }[]): Promise<void> {
-  let isOver = false
-  void Promise.allSettled(all.map(({ made }) => made)).then(() => {
-    isOver = true
-  })
-  while (!isOver) await vi.advanceTimersByTimeAsync(100)
+/** Lets time pass until all have ended, or for `ms`. The clock only moves while all of them sleep. */
+async function pass(all: readonly { readonly made: Promise<void> }[], ms = Number.POSITIVE_INFINITY): Promise<void> {
+  let open = all.length
+  for (const { made } of all) void made.catch(() => {}).then(() => open--)
+  for (let left = ms; open > 0 && left > 0; await nextTurn()) {
+    if (vi.getTimerCount() < open) continue
+    vi.advanceTimersByTime(500)
+    left -= 500
+  }
 }
+
+const ended = (...all: readonly { readonly made: Promise<void> }[]): Promise<void> => pass(all)
 
 const files = () => readdirSync(`${folder}/one/data`)
 const mark = () => `${folder}/one/data/.paceline-in-use`
@@ -48,7 +57,7 @@ const leave = (run: string) => {
 
 it('agents that share a storage find each other, whoever comes first, and leave no file', async () => {
   const second = claim(1)
-  await vi.advanceTimersByTimeAsync(3000)
+  await pass([second], 3000)
   const first = claim(0)
   await ended(first, second)
   await Promise.all([first.made, second.made])
@@ -72,6 +81,7 @@ it('agents continue if the first one is lost', async () => {
 
 it('agents with objects of their own need no common storage', async () => {
   const options = { sharing: 'isolated' } as const
+  vi.useRealTimers()
   await claim(0, 'own', options).made
   await claim(1, 'own', { ...options, storage: 'another' }).made
 })
@@ -79,7 +89,7 @@ it('agents with objects of their own need no common storage', async () => {
 it('a run that is under way keeps its objects', async () => {
   leave('earlier')
   const later = claim(0)
-  await vi.advanceTimersByTimeAsync(1000)
+  await pass([later], 1000)
   utimesSync(mark(), 1, 1)
   await ended(later)
   await expect(later.made).rejects.toMatchObject({
@@ -111,4 +121,53 @@ it('the next agent takes over the files of a lost one, and leaves none', async (
   expect(readFileSync(mark(), 'utf8')).toBe('own')
   await heir.claims.close()
   expect(files()).toEqual([])
+})
+
+describe.each(['files', 'object storage'])('on %s', (kind) => {
+  const { signal } = new AbortController()
+
+  async function start() {
+    vi.useRealTimers()
+    const bucket = kind === 'files' ? null : await startStorage()
+    const base = bucket?.base ?? `file://${folder}/`
+    const access = { containment: resolveContainment([base], false), endpoint: null }
+    const sets = [objectSet(base)]
+    const open = (): Claims => {
+      const claims = new Claims()
+      onCleanup(() => claims.close())
+      return claims
+    }
+    const lock = async (run: string, works: StageWork[] = [prepare(sets)], agents = ['a'], at = 0): Promise<Claims> => {
+      const claims = open()
+      await claims.make(works, agentOf(agents, at, { run }), access, signal)
+      return claims
+    }
+    const clean = async (run: string): Promise<void> => {
+      const claims = open()
+      await (await claims.guard(cleanup(sets), agentOf(['x'], 0, { run }), access))(signal)
+      await claims.close()
+    }
+    return { base, sets, lock, clean, names: async () => (bucket === null ? readdirSync(folder) : keysBelow(bucket)) }
+  }
+
+  it('no other run prepares or deletes the objects until the first one has ended', async () => {
+    const { sets, lock, clean, names } = await start()
+    const first = await lock('first')
+    const others = await Promise.allSettled([lock('second'), lock('third', [cleanup(sets)]), clean('fourth')])
+    expect(others).toMatchObject(Array(3).fill({ reason: { code: 'IN_USE' } }))
+    await first.close()
+    expect(await names()).toEqual([])
+    await lock('second')
+  })
+
+  it('the cleanup of a killed run removes the lock files of all its agents', async () => {
+    const { base, sets, lock, clean, names } = await start()
+    const works = [prepare(sets), execute([op('get', `${base}*`)])]
+    // They must not renew their lock.
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+    await Promise.all([0, 1].map((at) => lock('killed', works, ['a', 'b'], at)))
+    expect(await names()).toHaveLength(kind === 'files' ? 3 : 1)
+    await clean('killed')
+    expect(await names()).toEqual([])
+  })
 })

@@ -126,7 +126,7 @@ describe('Azure', () => {
   })
 })
 
-/** Google's token service and JSON API, with two objects on each page. */
+/** Google's token service and JSON API, with two objects on each page. It keeps only a part of the first chunk of an upload. */
 async function startGoogle(): Promise<{ endpoint: string; objects: Map<string, Buffer> }> {
   const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
   const objects = new Map<string, Buffer>()
@@ -145,10 +145,12 @@ async function startGoogle(): Promise<{ endpoint: string; objects: Map<string, B
       return response.setHeader('location', `${endpoint}${path}?upload_id=${JSON.parse(`${body}`).name}`).end()
     const upload = query.get('upload_id')
     if (upload !== null) {
-      const [from, to = 0, size] = request.headers['content-range']?.match(/\d+/g)?.map(Number) ?? []
+      const [from, , size] = request.headers['content-range']?.match(/\d+/g)?.map(Number) ?? []
       const before = objects.get(upload) ?? Buffer.alloc(0)
-      objects.set(upload, Buffer.concat([before, body]))
-      return json({}, from !== before.length ? 400 : to + 1 === size ? 200 : 308)
+      if (from !== before.length) return json({}, 400)
+      const kept = Buffer.concat([before, from === 0 ? body.subarray(0, 300_001) : body])
+      objects.set(upload, kept)
+      return kept.length === size ? json({}) : response.writeHead(308, { range: `bytes=0-${kept.length - 1}` }).end()
     }
     const namesIn = (text: string) =>
       [...text.matchAll(/\/o\/([^/ ]+)/g)].map(([, name = '']) => decodeURIComponent(name))

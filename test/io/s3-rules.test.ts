@@ -120,7 +120,7 @@ describe('a listing', () => {
     ['objects', (store) => store.list('')],
     ['objects to choose from', walkAll],
     ['versions', (store) => store.removeMany(['b'])],
-    ['uploads', (store) => store.abortUploads(() => false)],
+    ['uploads', (store) => store.abortUploads({ start: '', hasObject: () => false })],
   ]
 
   it.each(ways)('of %s fails if the server leads to a page again', async (_, list) => {

@@ -119,6 +119,8 @@ export function stepThrough(endpoint: string, keys: object, stages: readonly obj
   return async () => {
     const work = plan.stages[sequence++]?.workFor('a')
     if (work === undefined) throw new RangeError('The plan has no more stages')
-    return decodeResult(encodeResult(await runStage(engine, work, context({ sequence }))))
+    return decodeResult(
+      encodeResult(await runStage(engine, work, context({ sequence, targets: plan.targetsFor('a') }))),
+    )
   }
 }

@@ -1,9 +1,9 @@
 /**
  * One lane of a cleanup. It only deletes objects that prepare stages and puts of this run created. On S3, a request deletes up to a
- * thousand objects with all their versions, and unfinished uploads are aborted, also those of agents that were killed.
+ * thousand objects with all their versions. leftovers.ts removes what listings don't show.
  */
 
-import { type Collection, collectionsIn } from '../shared/collections.ts'
+import { collectionsIn } from '../shared/collections.ts'
 import { diagnostic } from '../shared/diagnostics.ts'
 import { codeOf, describeOpError, messageOf } from '../shared/errors.ts'
 import { type Pattern, putPatternsOf } from '../shared/glob.ts'
@@ -114,7 +114,6 @@ export class CleanupLane implements Script {
       yield* this.#removePuts(key, place)
       if (places.size > 1) yield* this.#meetOthers(key)
     }
-    if (this.#lane.seat.index === 0) yield* this.#abortUploads([...places.values()])
   }
 
   /** Deletes the object that `#op` points to, at once or with others. */
@@ -252,31 +251,6 @@ export class CleanupLane implements Script {
     }
   }
 
-  *#abortUploads(places: readonly Pattern[]): Generator<Next> {
-    for (const { collection, stores } of this.#stores) {
-      for (const store of stores) yield* this.#abortIn(store, (path) => hasObject(collection, path))
-    }
-    for (const { folder, prefix } of places) {
-      const isPut = (path: string): boolean => this.#puts.includes(path.slice(path.lastIndexOf('/') + 1), prefix)
-      yield* this.#abortIn(this.#lane.openStore(folder), isPut)
-    }
-  }
-
-  *#abortIn(store: Store, isOurs: (path: string) => boolean): Generator<Next> {
-    if (store.abortUploads === undefined) return
-    this.wait = store.abortUploads(isOurs).catch((error) => {
-      // Some servers have no list of uploads.
-      if (isMissing(error)) return
-      this.#lane.warn(diagnostic('UPLOADS_LEFT', { reason: describeOpError('list', store.base, error) }))
-    })
-    yield 'later'
-    if (store.removeHidden === undefined) return
-    this.wait = store.removeHidden(isOurs).catch((error) => {
-      this.#lane.warn(diagnostic('VERSIONS_LEFT', { reason: describeOpError('delete', store.base, error) }))
-    })
-    yield 'later'
-  }
-
   drop(): void {}
 
   endSeries(_op: Operation, ended: Ended): void {
@@ -340,15 +314,4 @@ export class CleanupLane implements Script {
     if (this.#foldersMs > 0) recorder.set(HEAD.MEASURED_UNTIL, at - this.#foldersMs + timing.toEngineClock)
     endLane(this.#lane, at)
   }
-}
-
-/** Whether a collection has an object with this path. Its number is part of the name. */
-function hasObject(collection: Collection, path: string): boolean {
-  const place = { dir: '', name: '' }
-  return (path.match(/\d+/g) ?? []).some((digits) => {
-    const number = Number(digits)
-    if (number >= collection.count) return false
-    collection.locate(number, place)
-    return place.dir + place.name === path
-  })
 }

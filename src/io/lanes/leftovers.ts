@@ -1,18 +1,25 @@
-/** After a cleanup: finds objects that stay because this run didn't create them, for example those of a run that was killed. */
+/**
+ * Ends a cleanup: removes what listings don't show, such as old versions and unfinished uploads, also those of agents that were killed.
+ * Then it finds objects that stay because this run didn't create them.
+ */
 
 import { agentFolder, type Collection, collectionsIn, putNames } from '../shared/collections.ts'
 import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
+import { describeOpError } from '../shared/errors.ts'
 import { putPatternsOf } from '../shared/glob.ts'
 import { seatAmong } from '../shared/shares.ts'
 import type { CleanupWork } from '../shared/types.ts'
-import { isMissing, type LaneContext } from './lane.ts'
+import { levelsBelow } from '../shared/uri.ts'
+import type { Owned, Store } from '../stores/types.ts'
+import { isMissing, isStopped, type LaneContext, storesOf } from './lane.ts'
 
 /** Maximum number of names to look at, because the plan's folders may contain any number of other objects. */
 const NAMES_MAX = 10_000
 const EXAMPLES = 3
 
-/** One note for each folder in which something stays. Only one agent looks at a shared folder. */
+/** Call it after the agent's last lane has ended. One note for each folder in which something stays. Only one agent looks at a shared folder. */
 export async function leftovers(lane: LaneContext, work: CleanupWork): Promise<Diagnostic[]> {
+  if (!isStopped(lane)) for (const [store, owned] of ownedIn(lane, work)) await removeHidden(lane, store, owned)
   const { context } = lane.job
   const collections = collectionsIn(work, context)
   const puts = seatAmong(work.putSharers, context).agentIndex === 0 ? putPatternsOf(work) : []
@@ -28,6 +35,51 @@ export async function leftovers(lane: LaneContext, work: CleanupWork): Promise<D
     if (note !== null) notes.push(note)
   }
   return notes
+}
+
+function* ownedIn(lane: LaneContext, work: CleanupWork): Iterable<readonly [Store, Owned]> {
+  for (const { collection, stores } of storesOf(lane)) {
+    const first = { dir: '', name: '' }
+    collection.locate(0, first)
+    let folders: ReadonlySet<string> | undefined
+    const owned: Owned = {
+      // The names differ only in numbers, which may be padded with spaces.
+      start: (first.dir + first.name).replace(/[\d ].*/s, ''),
+      hasObject: (path) => hasObject(collection, path),
+      hasFolder(path) {
+        folders ??= new Set(collection.folders(Number.POSITIVE_INFINITY))
+        return folders.has(path)
+      },
+    }
+    for (const store of stores) yield [store, owned]
+  }
+  const { runTag } = putNames(lane.job.context, lane.job.context.agent)
+  for (const { folder, prefix } of putPatternsOf(work)) {
+    const isPut = (path: string): boolean => path.startsWith(prefix + runTag, path.lastIndexOf('/') + 1)
+    yield [lane.openStore(folder), { start: '', hasObject: isPut }]
+  }
+}
+
+async function removeHidden(lane: LaneContext, store: Store, owned: Owned): Promise<void> {
+  // A missing bucket has been reported, and some servers have no list of uploads.
+  const warn = (code: 'UPLOADS_LEFT' | 'VERSIONS_LEFT' | 'FOLDER_NOT_REMOVED') => (error: unknown) => {
+    if (isMissing(error)) return
+    lane.warn(diagnostic(code, { folder: store.base, reason: describeOpError('clean up', store.base, error) }))
+  }
+  await store.abortUploads?.(owned).catch(warn('UPLOADS_LEFT'))
+  await store.removeHidden?.(owned).catch(warn('VERSIONS_LEFT'))
+  await store.removeBase?.(levelsBelow(store.base, lane.job.context.targets ?? [])).catch(warn('FOLDER_NOT_REMOVED'))
+}
+
+/** Whether a collection has an object with this path. Its number is part of the name. */
+function hasObject(collection: Collection, path: string): boolean {
+  const place = { dir: '', name: '' }
+  return (path.match(/\d+/g) ?? []).some((digits) => {
+    const number = Number(digits)
+    if (number >= collection.count) return false
+    collection.locate(number, place)
+    return place.dir + place.name === path
+  })
 }
 
 async function lookAt(lane: LaneContext, folder: string, isOurs: (uri: string) => boolean): Promise<Diagnostic | null> {

@@ -58,6 +58,11 @@ export const IO_DIAGNOSTICS = {
   LISTING_SAMPLED: { severity: 'warning', text: '{uri} has {found} objects; only a random {used} are used' },
   ROWS_SKIPPED: { severity: 'warning', text: 'Not repeated: {rows}' },
   SPACE_UNKNOWN: { severity: 'warning', text: 'Could not read the free space of {uri}: {reason}' },
+  SOFT_DELETE: {
+    severity: 'warning',
+    text: "Google keeps and bills deleted objects of the new bucket {bucket} for 7 days, and an HMAC key can't turn this soft delete off",
+    advice: 'Run: gcloud storage buckets update {bucket} --clear-soft-delete',
+  },
   ONLY_ONE_ENDPOINT: {
     severity: 'warning',
     text: 'least_connections: {uri} has no other host with the same bucket; using round robin',

@@ -1,45 +1,25 @@
 /** Target URIs. Paths are taken as written: `file:///a%20b` is a folder called `a%20b`. */
 
 import { IoError, messageOf } from './errors.ts'
-
-export type RemoteScheme = 's3' | 'az' | 'gs'
-export type Scheme = 'file' | 'direct' | RemoteScheme | 'null'
-
-const SCHEMES: readonly string[] = ['file', 'direct', 's3', 'az', 'gs', 'null']
+import { kindOf, SCHEMES, type Scheme, schemeOf } from './schemes.ts'
 
 export interface TargetUri {
   readonly scheme: Scheme
-  /** `file`, `direct`: an absolute path. `s3`: `bucket/key` or `host:port/bucket/key`. `az`: `account/container/key`. `gs`: `bucket/key`. `null`: anything. */
+  /** What follows `://`: an absolute path for files, the bucket and the key for object storage. */
   readonly path: string
 }
 
 /** Throws IoError BAD_URI for other schemes, relative paths, NUL characters and URIs without a bucket. */
 export function parseUri(uri: string): TargetUri {
-  const match = /^([a-z][a-z0-9+.-]*):\/\/(.*)$/s.exec(uri)
-  const scheme = match?.[1]
-  const path = match?.[2]
-  if (scheme === undefined || path === undefined || !isScheme(scheme)) {
-    throw new IoError(
-      'BAD_URI',
-      `Cannot use ${uri}: a target is file:///path, direct:///path, s3://bucket/prefix, az://account/container/prefix, gs://bucket/prefix or null://`,
-    )
+  const scheme = schemeOf(uri)
+  if (scheme === null) {
+    const forms = Object.values(SCHEMES).map(({ form }) => form)
+    throw new IoError('BAD_URI', `Cannot use ${uri}: a target is ${forms.slice(0, -1).join(', ')} or ${forms.at(-1)}`)
   }
+  const path = uri.slice(scheme.length + 3)
   if (path.includes('\0')) throw new IoError('BAD_URI', 'Cannot use a URI that contains a NUL character')
-  if ((scheme === 'file' || scheme === 'direct') && !path.startsWith('/')) {
-    throw new IoError(
-      'BAD_URI',
-      `Cannot use ${uri}: the path must be absolute (${scheme}:///${path.replace(/^\.?\/*/, '')})`,
-    )
-  }
-  // The account becomes a part of a host name.
-  if (scheme === 'az' && !/^[a-z0-9]{3,24}\/[a-z0-9$][a-z0-9-]{2,62}(?:\/|$)/.test(path)) {
-    throw new IoError(
-      'BAD_URI',
-      `Cannot use ${uri}: write az://account/container/prefix/, with names of at least three small letters or digits`,
-    )
-  }
-  if ((scheme === 's3' || scheme === 'gs') && path.replace(/^\/+/, '') === '')
-    throw new IoError('BAD_URI', `Cannot use ${uri}: the bucket is missing`)
+  const fault = SCHEMES[scheme].faultOf(path, scheme)
+  if (fault !== null) throw new IoError('BAD_URI', `Cannot use ${uri}: ${fault}`)
   return { scheme, path }
 }
 
@@ -53,18 +33,14 @@ export function uriFault(uri: string): string | null {
   }
 }
 
-function isScheme(text: string): text is Scheme {
-  return SCHEMES.includes(text)
-}
-
 /** True for files, with or without the page cache. */
 export function isLocal(scheme: Scheme): boolean {
-  return scheme === 'file' || scheme === 'direct'
+  return SCHEMES[scheme].kind === 'files'
 }
 
 /** True for object storage, which is reached with requests. */
 export function isRemote(uri: string): boolean {
-  return /^(?:s3|az|gs):/.test(uri)
+  return kindOf(uri) === 'objects'
 }
 
 /** Adds a slash at the end if there is none. */
@@ -77,4 +53,10 @@ export function splitName(uri: string): readonly [string, string] {
   const start = uri.indexOf('://') + 3
   const cut = Math.max(uri.lastIndexOf('/') + 1, start)
   return [uri.slice(0, cut), uri.slice(cut)]
+}
+
+/** How many folders deep `folder` is below the nearest of `targets`; 0 if it is below none. */
+export function levelsBelow(folder: string, targets: readonly string[]): number {
+  const above = targets.map(asFolder).filter((target) => folder.startsWith(target))
+  return above.length === 0 ? 0 : Math.min(...above.map((target) => folder.slice(target.length).split('/').length - 1))
 }

@@ -1,189 +1,283 @@
 /**
- * From the validation until the plan ends, small files beside the prepared objects say which run they belong to. Other runs find the one
- * of the first agent, and leave the objects alone. An agent that doesn't find the file of any other agent has another storage.
+ * Lock files. From the validation until the plan ends, a small file beside the prepared objects names the run that uses them, on file
+ * systems and in object storage alike. Other runs that would prepare or delete these objects stop with IN_USE.
+ *
+ * On file systems, each agent also writes a marker. An agent that finds no marker of any other agent has another storage.
  */
 
-import { lstatSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { type FileHandle, open, rm, stat } from 'node:fs/promises'
 import { collectionsIn } from '../shared/collections.ts'
-import { resolvePath } from '../shared/containment.ts'
-import { codeOf, IoError } from '../shared/errors.ts'
+import { describeOpError, IoError } from '../shared/errors.ts'
 import { hashHex } from '../shared/random.ts'
+import { kindOf } from '../shared/schemes.ts'
 import { seatAmong } from '../shared/shares.ts'
-import type { StageContext, StageWork } from '../shared/types.ts'
-import { asFolder, isLocal, parseUri } from '../shared/uri.ts'
-import type { Folders } from '../stores/folders.ts'
+import type { CleanupWork, StageContext, StageWork, StoreOptions } from '../shared/types.ts'
+import { asFolder, levelsBelow } from '../shared/uri.ts'
+import { openSmallFiles, type SmallFiles, type StorageAccess } from '../stores/small-files.ts'
 import { now, sleep } from '../system/clock.ts'
 
-const NAME = '.paceline-in-use'
+const LOCK = '.paceline-in-use'
 /** How often a run shows that it is alive. */
 const RENEW_MS = 2000
-/** A run that hasn't done so for this long was killed. */
+/** A run that hasn't renewed its lock for this long was killed. */
 const SILENT_MS = 7000
-/** Time for another agent to create its file, and for the storage to show it. */
+/** Time for another agent to write its marker, and for the storage to show it. */
 const FOUND_MS = 12_000
 const LOOK_MS = 100
-/** A storage that hangs doesn't keep a plan from ending. */
-const RELEASE_MS = 2000
+/** Shortest wait for the write of another run that has found the lock free at the same moment. */
+const SETTLE_MS = 20
+/** A storage that hangs delays a stage, or the end of the plan, by at most this time. */
+const PATIENCE_MS = 2000
 
-interface Claim {
-  readonly file: string
-  readonly handle: FileHandle
-  readonly isRenewed: boolean
+const markerOf = (agent: string): string => `${LOCK}-${hashHex(agent)}`
+
+/** A folder that a plan needs for itself. */
+interface Wanted {
+  readonly base: string
+  /** Null for checkpoints: their names contain the run, so other runs leave them alone. */
+  readonly lock: string | null
+  readonly sharers: readonly string[] | undefined
+  /** Whether this agent reads files that other agents write. */
+  readonly needsOthers: boolean
+  readonly store: StoreOptions | undefined
+}
+
+interface Folder extends Wanted {
+  readonly files: SmallFiles
+  /** What this agent has written, or taken over from a lost one. */
+  readonly own: Set<string>
+  /** After a cleanup: the levels of empty folders that only the lock keeps from being removed. */
+  levels: number
 }
 
 export class Claims {
-  readonly #held: Claim[] = []
-  /** Folders in which the agents have files, and whether this agent may have to take over that of the first one. */
-  readonly #places: { readonly place: string; readonly sharers: readonly string[] | undefined; isDeputy: boolean }[] =
-    []
+  readonly #folders = new Map<string, Folder>()
+  #run = ''
   #timer: NodeJS.Timeout | undefined
-  #isRenewing = false
+  #renewal: Promise<unknown> | null = null
+  #isClosed = false
 
-  /** `works`: the stages of the plan. Throws IoError IN_USE or NOT_SHARED. */
-  async make(works: readonly StageWork[], context: StageContext, folders: Folders, signal: AbortSignal): Promise<void> {
-    const seen = new Set<string>()
-    const readsOfOthers = works.some(
-      (work) =>
-        'ops' in work &&
-        work.checkpoint === undefined &&
-        (work.pathSelection !== 'exclusive' || work.isEpoch === true) &&
-        work.ops.some(({ op }) => op !== 'put'),
-    )
-    const prepares = works.filter((work) => work.type === 'prepare')
-    const checkpoints = works.filter((work) => 'ops' in work).filter((work) => work.checkpoint !== undefined)
-    for (const work of [...prepares, ...checkpoints]) {
-      const checkpoint = 'checkpoint' in work ? work.checkpoint : undefined
-      const sets =
-        work.type === 'prepare'
-          ? collectionsIn(work, context)
-          : work.ops.map(({ uris }) => ({ logicalBases: uris, sharers: checkpoint?.sharers }))
-      const isOwn = work.sharing === 'isolated'
-      const name = isOwn ? markOf(context.agent) : NAME
-      for (const { logicalBases, sharers } of sets) {
-        const [base = ''] = logicalBases
-        const { scheme, path: folder } = parseUri(base)
-        if (!isLocal(scheme) || seen.has(folder)) continue
-        seen.add(folder)
-        const through = folders.hold(folder, true).prefix
-        const place = asFolder(resolvePath(folder))
-        const { agentIndex, agents } = seatAmong(sharers, context)
-        this.#places.push({ place, sharers, isDeputy: checkpoint === undefined && !isOwn && agentIndex > 0 })
-        // The parts of a checkpoint have their run in their names, so other runs leave them alone.
-        if (checkpoint === undefined) {
-          await untilFree(through + name, base, context.run, signal)
-          if (isOwn || agentIndex === 0) await this.#hold(through, place, name, context.run, true)
+  /** `works`: the stages of the plan. Their folders exist. Throws IoError IN_USE, NOT_SHARED or NOT_WRITABLE. */
+  async make(
+    works: readonly StageWork[],
+    context: StageContext,
+    access: StorageAccess,
+    signal: AbortSignal,
+  ): Promise<void> {
+    this.#run = context.run
+    await settleAll(
+      wantedBy(works, context).map(async (wanted) => {
+        try {
+          await this.#take(await this.#open(wanted, access), context, signal)
+        } catch (error) {
+          if (error instanceof IoError && ['IN_USE', 'NOT_SHARED', 'NOT_ALLOWED'].includes(error.code)) throw error
+          throw new IoError('NOT_WRITABLE', describeOpError('lock', wanted.base, error), { cause: error })
         }
-        if (isOwn || agents === 1 || (!readsOfOthers && checkpoint === undefined)) continue
-        await this.#hold(through, place, markOf(context.agent), context.run, false)
-        const others = (sharers ?? context.agents).filter((agent) => agent !== context.agent)
-        await findAny(others, through, base, context, signal)
+      }),
+    )
+  }
+
+  async #open(wanted: Wanted, access: StorageAccess): Promise<Folder> {
+    const known = this.#folders.get(keyOf(wanted))
+    if (known !== undefined) return known
+    const files = await openSmallFiles(wanted.base, access, wanted.store)
+    const folder = { ...wanted, files, own: new Set<string>(), levels: 0 }
+    this.#folders.set(keyOf(wanted), folder)
+    return folder
+  }
+
+  async #take(folder: Folder, context: StageContext, signal: AbortSignal): Promise<void> {
+    const { files, lock, sharers } = folder
+    if (lock !== null) {
+      const lookedAt = await untilFree(folder, context.run, signal)
+      if (isKeeper(folder, context)) {
+        await this.#write(folder, lock)
+        // Not every storage can create a file only if it is missing. So if two runs write at once, the later write wins.
+        await sleep(Math.max(SETTLE_MS, 2 * (now() - lookedAt)), signal)
+        await untilFree(folder, context.run, signal)
       }
+    }
+    const others = (sharers ?? context.agents).filter((agent) => agent !== context.agent)
+    if (!folder.needsOthers || seatAmong(sharers, context).agents === 1) return
+    await this.#write(folder, markerOf(context.agent))
+    const giveUpAt = now() + FOUND_MS
+    for (;;) {
+      // One is enough: the others may be lost.
+      for (const other of others) if ((await files.read(markerOf(other)))?.text === context.run) return
+      if (now() > giveUpAt) throw notShared(folder, context)
+      // A network file system reads a folder again after it has changed the folder itself.
+      const look = `${markerOf(context.agent)}-look`
+      await files.write(look, context.run)
+      await files.remove(look)
+      await sleep(LOOK_MS, signal)
     }
   }
 
-  /** Call for each stage. Removes the files of lost agents, and keeps other runs away in place of the first one. */
+  async #write(folder: Folder, name: string): Promise<void> {
+    if (this.#isClosed) return
+    folder.own.add(name)
+    await folder.files.write(name, this.#run)
+    this.#keepAlive()
+  }
+
+  #keepAlive(): void {
+    if (this.#isClosed) return
+    this.#timer ??= setInterval(() => {
+      const renewals = (): Promise<void>[] => [...this.#folders.values()].map((folder) => this.#renew(folder))
+      this.#renewal ??= Promise.allSettled(renewals()).then(() => {
+        this.#renewal = null
+      })
+    }, RENEW_MS).unref()
+  }
+
+  async #renew({ files, lock, own }: Folder): Promise<void> {
+    if (lock === null || !own.has(lock) || (await files.read(lock))?.text !== this.#run) return
+    if (!this.#isClosed) await files.touch(lock, this.#run)
+  }
+
+  /** Call it for each stage. Takes over the files of lost agents. */
   async inherit(context: StageContext): Promise<void> {
-    const { run, heirOf = [] } = context
-    for (const one of this.#places) {
-      const { place, sharers } = one
-      for (const file of heirOf.map((agent) => place + markOf(agent))) {
-        if (ownerOf(file)?.run === run) await rm(file, { force: true })
-      }
-      if (!one.isDeputy || seatAmong(sharers, context).agentIndex > 0) continue
-      one.isDeputy = false
-      if (ownerOf(place + NAME)?.run === run) await this.#hold(place, place, NAME, run, true)
+    for (const folder of this.#folders.values()) {
+      for (const agent of context.heirOf ?? []) folder.own.add(markerOf(agent))
+      if (folder.lock === null || !isKeeper(folder, context)) continue
+      folder.own.add(folder.lock)
+      this.#keepAlive()
     }
   }
 
-  /** `through`: the open folder; `place`: its path. */
-  async #hold(through: string, place: string, name: string, run: string, isRenewed: boolean): Promise<void> {
-    rmSync(through + name, { force: true })
-    const handle = await open(through + name, 'wx')
-    this.#held.push({ file: place + name, handle, isRenewed })
-    await handle.writeFile(run)
-    this.#timer ??= setInterval(() => void this.#renew(), RENEW_MS).unref()
-  }
-
-  async #renew(): Promise<void> {
-    if (this.#isRenewing) return
-    this.#isRenewing = true
-    const at = new Date()
-    const renewed = this.#held.filter(({ isRenewed }) => isRenewed)
-    await Promise.allSettled(renewed.map(({ handle }) => handle.utimes(at, at)))
-    this.#isRenewing = false
+  /**
+   * Call it when a cleanup is armed. A plan without a validation, as with `--cleanup-run`, holds no locks. Its cleanup still has to wait
+   * for those of other runs, and removes those that its own run has left. Returns that wait, which throws IoError IN_USE.
+   */
+  async guard(
+    work: CleanupWork,
+    context: StageContext,
+    access: StorageAccess,
+  ): Promise<(signal: AbortSignal) => Promise<void>> {
+    this.#run = context.run
+    const contested: Folder[] = []
+    const looks = wantedBy([work], context).map(async (wanted) => {
+      const isNew = !this.#folders.has(keyOf(wanted))
+      const folder = await this.#open(wanted, access)
+      folder.levels = levelsBelow(folder.base, context.targets ?? [])
+      if (isNew && isKeeper(folder, context)) folder.own.add(ALL)
+      if (isNew && ((await ownerOf(folder))?.run ?? context.run) !== context.run) contested.push(folder)
+    })
+    // If the storage fails, the cleanup itself reports that.
+    await patiently(Promise.allSettled(looks))
+    return async (signal) => {
+      await settleAll(contested.map((folder) => untilFree(folder, context.run, signal)))
+    }
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true
     clearInterval(this.#timer)
-    const inTime = new AbortController()
-    const released = Promise.allSettled(this.#held.splice(0).map(release))
-    await Promise.race([released, sleep(RELEASE_MS, inTime.signal).catch(() => {})])
-    inTime.abort()
+    const folders = [...this.#folders.values()]
+    this.#folders.clear()
+    // A renewal under way would bring the lock back.
+    const renewed = this.#renewal ?? Promise.resolve()
+    await patiently(renewed.then(() => Promise.allSettled(folders.map((folder) => this.#release(folder)))))
+    for (const { files } of folders) files.close()
+  }
+
+  async #release({ files, own, levels }: Folder): Promise<void> {
+    const names = own.has(ALL) ? await files.namesStartingWith(LOCK) : [...own]
+    await Promise.allSettled(
+      names.map(async (name) => {
+        if ((await files.read(name))?.text === this.#run) await files.remove(name)
+      }),
+    )
+    if (names.length > 0) await files.removeBase?.(levels)
   }
 }
 
-/** A command of the plan may have put another folder there. */
-async function release({ file, handle }: Claim): Promise<void> {
-  try {
-    const [own, there] = await Promise.all([handle.stat(), stat(file)])
-    if (own.ino === there.ino && own.dev === there.dev) await rm(file)
-  } finally {
-    await handle.close()
-  }
+/** In `Folder.own`: every lock file and marker of this run, whichever agents it had. */
+const ALL = '*'
+
+/** `file:` and `direct:` reach the same files. */
+function keyOf({ base, lock }: Wanted): string {
+  return `${lock} ${kindOf(base) === 'files' ? base.slice(base.indexOf(':')) : base}`
 }
 
-interface Owner {
-  readonly run: string
-  readonly renewedAt: number
+/** The first agent keeps the lock of shared objects. */
+function isKeeper({ lock, sharers }: Wanted, context: StageContext): boolean {
+  return lock !== LOCK || seatAmong(sharers, context).agentIndex === 0
 }
 
-/** Null if there is no such file. */
-function ownerOf(file: string): Owner | null {
-  try {
-    const stats = lstatSync(file)
-    if (!stats.isFile()) return null
-    return { run: /^[\w.-]*/.exec(readFileSync(file, 'utf8'))?.[0] ?? '', renewedAt: stats.mtimeMs }
-  } catch (error) {
-    if (codeOf(error) === 'ENOENT') return null
-    throw error
-  }
+function wantedBy(works: readonly StageWork[], context: StageContext): Wanted[] {
+  const readsOfOthers = works.some(
+    (work) =>
+      'ops' in work &&
+      work.checkpoint === undefined &&
+      (work.pathSelection !== 'exclusive' || work.isEpoch === true) &&
+      work.ops.some(({ op }) => op !== 'put'),
+  )
+  const all = works.flatMap((work): Wanted[] => {
+    if (!('sharing' in work)) return []
+    const isShared = work.sharing !== 'isolated'
+    const wanted = (
+      [base = '']: readonly string[],
+      lock: string | null,
+      sharers: Wanted['sharers'],
+      isRead: boolean,
+    ) => {
+      const needsOthers = isRead && isShared && kindOf(base) === 'files'
+      return { base: asFolder(base), lock, sharers, needsOthers, store: work.store }
+    }
+    if ('ops' in work) {
+      const { checkpoint } = work
+      return checkpoint === undefined ? [] : work.ops.map(({ uris }) => wanted(uris, null, checkpoint.sharers, true))
+    }
+    const lock = isShared ? LOCK : markerOf(context.agent)
+    const isRead = work.type === 'prepare' && readsOfOthers
+    return collectionsIn(work, context).map(({ logicalBases, sharers }) => wanted(logicalBases, lock, sharers, isRead))
+  })
+  const needed = all.filter(
+    ({ base, lock, needsOthers }) => kindOf(base) !== 'nothing' && (lock !== null || needsOthers),
+  )
+  return [...Map.groupBy(needed, keyOf).values()].flatMap(
+    (same) => same.find((one) => one.needsOthers) ?? same.slice(0, 1),
+  )
 }
 
-async function untilFree(file: string, base: string, run: string, signal: AbortSignal): Promise<void> {
+/** Null if the folder is free. `run` is null while the lock is being written, or if another user hides it. */
+async function ownerOf({ files, lock }: Folder): Promise<{ run: string | null; stamp: string } | null> {
+  const file = lock === null ? null : await files.read(lock)
+  return file && { run: /^[\w.-]+/.exec(file.text ?? '')?.[0] ?? null, stamp: file.stamp }
+}
+
+/** Waits until a lock of another run is gone or proves dead. Returns when the last look began. Throws IoError IN_USE. */
+async function untilFree(folder: Folder, run: string, signal: AbortSignal): Promise<number> {
   const giveUpAt = now() + SILENT_MS
-  const first = ownerOf(file)
-  for (let owner = first; owner !== null && owner.run !== run && now() < giveUpAt; owner = ownerOf(file)) {
-    if (owner.renewedAt !== first?.renewedAt) {
-      const what = `Run ${owner.run} is using the objects in ${base}`
+  const stamps = new Set<string>()
+  for (;;) {
+    const lookedAt = now()
+    const owner = await ownerOf(folder)
+    if (owner === null || owner.run === run) return lookedAt
+    stamps.add(owner.stamp)
+    // Writing a file changes its stamp once, before its text can be read.
+    if (stamps.size > (owner.run === null ? 2 : 1)) {
+      const what = `${owner.run === null ? 'Another run' : `Run ${owner.run}`} is using the objects in ${folder.base}`
       throw new IoError('IN_USE', `${what}. Wait until it ends, or use another target`)
     }
+    if (lookedAt >= giveUpAt) return lookedAt
     await sleep(LOOK_MS, signal)
   }
 }
 
-/** The file with which an agent shows the others that it has the same storage. */
-const markOf = (agent: string): string => `${NAME}-${hashHex(agent)}`
+function notShared({ base }: Folder, { agent }: StageContext): IoError {
+  const what = `${agent} doesn't find the files of the other agents in ${base}`
+  const advice = 'If each host has its own storage, add "distributed: { shared_filesystem: false }" to the plan'
+  return new IoError('NOT_SHARED', `${what}. ${advice}`)
+}
 
-/** One of the others is enough: some may be lost. */
-async function findAny(
-  others: readonly string[],
-  through: string,
-  base: string,
-  { run, agent }: StageContext,
-  signal: AbortSignal,
-): Promise<void> {
-  const giveUpAt = now() + FOUND_MS
-  while (!others.some((other) => ownerOf(through + markOf(other))?.run === run)) {
-    if (now() > giveUpAt) {
-      const what = `${agent} doesn't find the files of the other agents in ${base}`
-      const advice = 'If each host has its own storage, add "distributed: { shared_filesystem: false }" to the plan'
-      throw new IoError('NOT_SHARED', `${what}. ${advice}`)
-    }
-    // After a change of its own, a network file system looks at the folder again.
-    const look = `${through}${markOf(agent)}-look`
-    writeFileSync(look, '')
-    rmSync(look)
-    await sleep(LOOK_MS, signal)
-  }
+/** Like `Promise.all`, but nothing is still writing when it throws. */
+async function settleAll(all: readonly Promise<unknown>[]): Promise<void> {
+  for (const result of await Promise.allSettled(all)) if (result.status === 'rejected') throw result.reason
+}
+
+async function patiently(work: Promise<unknown>): Promise<void> {
+  const inTime = new AbortController()
+  await Promise.race([work, sleep(PATIENCE_MS, inTime.signal).catch(() => {})])
+  inTime.abort()
 }

@@ -1,6 +1,6 @@
 /** Checks before the measurement that all targets are allowed, reachable, writable if necessary, and have enough free space. */
 
-import { closeSync, openSync, unlinkSync, writeSync } from 'node:fs'
+import { closeSync, openSync, rmSync, writeSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { checkJob } from '../fio/check.ts'
 import { fitsInMemory } from '../shared/amounts.ts'
@@ -88,7 +88,8 @@ export async function runValidation(
           if (writes) checkSpace(place, folder, work.bytesNeeded, warnings)
         })
       }
-      if (failures.length === 0) await claims.make(work.works ?? [], context, folders, options.signal)
+      warnings.push(...remote.notes)
+      if (failures.length === 0) await claims.make(work.works ?? [], context, { containment, endpoint }, options.signal)
     } finally {
       folders.close()
     }
@@ -173,11 +174,15 @@ function checkFolder(
   try {
     const fd = openSync(probe, 'wx')
     try {
-      writeSync(fd, 'paceline')
+      // Mounts of object stores can't read or delete a file that is open for writing.
+      try {
+        writeSync(fd, 'paceline')
+      } finally {
+        closeSync(fd)
+      }
       checkFile(probeName(context))
     } finally {
-      closeSync(fd)
-      unlinkSync(probe)
+      rmSync(probe, { force: true })
     }
   } catch (error) {
     if (error instanceof IoError) throw error

@@ -1,40 +1,19 @@
 /** The way to object storage. The code of a service is only loaded when needed, because most plans use files. */
 
+import type { Diagnostic } from '../shared/diagnostics.ts'
 import { IoError, messageOf } from '../shared/errors.ts'
+import { type RemoteScheme, SCHEMES, SERVICES, type ServiceTraits } from '../shared/schemes.ts'
 import type { StoreOptions } from '../shared/types.ts'
-import { isRemote, type RemoteScheme } from '../shared/uri.ts'
+import { isRemote } from '../shared/uri.ts'
 import type { ServiceClient } from './http/client.ts'
 import type { Access, Watch } from './http/endpoint.ts'
 import type { Choice, Server, Service } from './http/service.ts'
 import type { HttpStore } from './http/store.ts'
 
-interface Entry {
-  readonly name: string
-  /** Who gets the requests if nobody names an endpoint. */
-  readonly cloud: string
-  readonly credentials: string
-  load(): Promise<{ readonly service: Service }>
-}
-
-const SERVICES: Readonly<Record<RemoteScheme, Entry>> = {
-  s3: {
-    name: 'S3',
-    cloud: 'AWS',
-    credentials: 'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a profile in ~/.aws',
-    load: () => import('./s3/mod.ts'),
-  },
-  az: {
-    name: 'Azure Blob Storage',
-    cloud: 'Azure',
-    credentials: 'AZURE_STORAGE_CONNECTION_STRING, AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN or Entra ID',
-    load: () => import('./azure/mod.ts'),
-  },
-  gs: {
-    name: 'Google Cloud Storage',
-    cloud: 'Google',
-    credentials: 'an HMAC key in GS_ACCESS_KEY_ID and GS_SECRET_ACCESS_KEY, or GOOGLE_APPLICATION_CREDENTIALS',
-    load: () => import('./google/mod.ts'),
-  },
+const CLIENTS: Readonly<Record<RemoteScheme, () => Promise<{ readonly service: Service }>>> = {
+  s3: () => import('./s3/mod.ts'),
+  az: () => import('./azure/mod.ts'),
+  gs: () => import('./google/mod.ts'),
 }
 
 /** For one request of a validation. */
@@ -50,9 +29,14 @@ export type RemoteSettings = readonly {
 const schemeOf = (uri: string): RemoteScheme => uri.slice(0, uri.indexOf(':')) as RemoteScheme
 const schemesOf = (uris: readonly string[]): RemoteScheme[] => [...new Set(uris.filter(isRemote).map(schemeOf))]
 
-/** Azure has no profiles. */
+const hasProfiles = (scheme: RemoteScheme): boolean => SCHEMES[scheme].features.includes('profiles')
+
 function choicesFor(scheme: RemoteScheme, endpoint: string | null, options: StoreOptions): Choice[] {
-  return ((scheme === 'az' ? null : options.credentials) ?? [null]).map((profile) => ({ endpoint, profile, options }))
+  return ((hasProfiles(scheme) ? options.credentials : null) ?? [null]).map((profile) => ({
+    endpoint,
+    profile,
+    options,
+  }))
 }
 
 /** `endpoint`: from the command line; null: as the environment says. Throws IoError NO_CREDENTIALS or BAD_URI. */
@@ -63,7 +47,7 @@ export async function readSettings(
 ): Promise<RemoteSettings> {
   const settings: RemoteSettings[number][] = []
   for (const scheme of schemesOf(uris)) {
-    const { service } = await SERVICES[scheme].load()
+    const { service } = await CLIENTS[scheme]()
     for (const choice of choicesFor(scheme, endpoint, options))
       settings.push({ scheme, choice, access: await service.read(choice) })
   }
@@ -75,7 +59,7 @@ export function storeNeeds(uris: readonly string[], { credentials, encryption }:
   return schemesOf(uris).map((scheme) => {
     const { name, credentials: usual } = SERVICES[scheme]
     const what =
-      credentials === undefined || scheme === 'az' ? usual : `the profiles ${credentials.join(', ')} in ~/.aws`
+      credentials === undefined || !hasProfiles(scheme) ? usual : `the profiles ${credentials.join(', ')} in ~/.aws`
     return `credentials for ${name} on each agent: ${what}${encryption === 'sse-c' ? '; a key in PACELINE_SSE_C_KEY' : ''}`
   })
 }
@@ -85,9 +69,9 @@ export async function serversOf(
   uri: string,
   endpoint: string | null,
   options: StoreOptions = {},
-): Promise<(Server & Pick<Entry, 'name' | 'cloud'>)[]> {
-  const { name, cloud, load } = SERVICES[schemeOf(uri)]
-  const { service } = await load()
+): Promise<(Server & Pick<ServiceTraits, 'name' | 'cloud'>)[]> {
+  const { name, cloud } = SERVICES[schemeOf(uri)]
+  const { service } = await CLIENTS[schemeOf(uri)]()
   return choicesFor(schemeOf(uri), endpoint, options).map((choice) => ({
     ...service.serverOf(uri, choice),
     name,
@@ -108,7 +92,11 @@ export async function impliedClouds(
 
 /** The URL of AWS if requests for any of these URIs go there because nobody has named an endpoint; else null. Throws IoError BAD_URI. */
 export async function impliedAws(uris: readonly string[], endpoint: string | null): Promise<string | null> {
-  const servers = await Promise.all(uris.filter((uri) => uri.startsWith('s3:')).map((uri) => serversOf(uri, endpoint)))
+  const servers = await Promise.all(
+    uris
+      .filter((uri) => isRemote(uri) && SERVICES[schemeOf(uri)].cloud === 'AWS')
+      .map((uri) => serversOf(uri, endpoint)),
+  )
   return servers.flat().find(({ isImplied }) => isImplied)?.url ?? null
 }
 
@@ -121,14 +109,16 @@ export interface Remote {
   close(): void
 }
 
+/** `retries: false`: each request is sent once, so that the caller sees every failure. */
 export async function openRemote(
   settings: RemoteSettings,
-  { timeoutMs = null, onRepeat = () => {} }: Partial<Watch> = {},
+  { timeoutMs = null, onRepeat = () => {}, retries = true }: Partial<Watch & { retries: boolean }> = {},
 ): Promise<Remote> {
   const { ServiceClient } = await import('./http/client.ts')
   const clients: ServiceClient[] = []
   for (const { scheme, choice, access } of settings) {
-    clients.push(new ServiceClient((await SERVICES[scheme].load()).service, choice, access, { timeoutMs, onRepeat }))
+    const rules = retries ? access : { ...access, attempts: 1 }
+    clients.push(new ServiceClient((await CLIENTS[scheme]()).service, choice, rules, { timeoutMs, onRepeat }))
   }
   return {
     open(base, tenant = 0) {
@@ -152,6 +142,8 @@ export class RemoteProbe {
   readonly #options: StoreOptions
   readonly #signal: AbortSignal
   readonly #settings = new Map<RemoteScheme, RemoteSettings>()
+  /** What users should know about the buckets that were created. */
+  readonly notes: Diagnostic[] = []
 
   constructor(endpoint: string | null, options: StoreOptions, signal: AbortSignal) {
     this.#endpoint = endpoint
@@ -170,7 +162,7 @@ export class RemoteProbe {
   async createBucket(folder: string): Promise<void> {
     if (this.#options.createBucket === undefined) return
     const { provideBucket } = await import('./http/probe.ts')
-    await this.#visit(folder, provideBucket)
+    await this.#visit(folder, (store) => provideBucket(store, (note) => this.notes.push(note)))
   }
 
   async #visit(folder: string, action: (store: HttpStore) => Promise<void>): Promise<void> {

@@ -99,6 +99,15 @@ export class ObjectRef {
 
 const place: Place = { dir: '', name: '' }
 
+/** What a run has created in a store. Paths are relative to the store's base. */
+export interface Owned {
+  /** All paths start with it. */
+  readonly start: string
+  hasObject(path: string): boolean
+  /** `path` ends with a slash. */
+  hasFolder?(path: string): boolean
+}
+
 /** One thread's view of one base URI. */
 export interface Store {
   /** URI of its folder, with a slash at the end. */
@@ -109,10 +118,11 @@ export interface Store {
   readonly place?: string
   /** Whether folders exist by themselves, so that a cleanup removes them. */
   readonly hasFolders?: boolean
-  /** Aborts unfinished uploads of objects that `isOurs` accepts by their path. */
-  abortUploads?(isOurs: (path: string) => boolean): Promise<void>
-  /** Deletes the old versions of such objects that were deleted before: listings don't show them. */
-  removeHidden?(isOurs: (path: string) => boolean): Promise<void>
+  abortUploads?(owned: Owned): Promise<void>
+  /** Deletes what listings don't show: old versions, delete markers, uncommitted blocks and empty folders. */
+  removeHidden?(owned: Owned): Promise<void>
+  /** Removes the base's own folder and those above it, `levels` in all, if the service has folders and they are empty. */
+  removeBase?(levels: number): Promise<void>
   /** All objects below `dir` in batches, as paths relative to the base. */
   walk(dir: string): Iterable<readonly string[]> | AsyncIterable<readonly string[]>
   /** The object's URI, for messages. */

@@ -2,22 +2,36 @@
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
-import { IoError } from '../../shared/errors.ts'
-import { PAGE_BYTES } from '../../shared/limits.ts'
+import { codeOf, IoError } from '../../shared/errors.ts'
+import { PAGE_BYTES, S3_PAGE_ENTRIES } from '../../shared/limits.ts'
 import type { OpOptions } from '../../shared/types.ts'
 import { deleteInBatch } from '../http/batch.ts'
 import { type Header, withValues } from '../http/checksum.ts'
-import { queryOf } from '../http/keys.ts'
+import { isMissingObject } from '../http/faults.ts'
+import { encodeKey, queryOf } from '../http/keys.ts'
 import { sendParts, type Upload } from '../http/parts.ts'
-import { type Failures, HttpStore, type Listing, type StoreParts } from '../http/store.ts'
-import { decodeEntities, decodeUrl, Pages, tagSet } from '../http/xml.ts'
-import type { Call, ObjectRef } from '../types.ts'
+import { type Failures, HttpStore, type Listing, type StoreParts, type Version } from '../http/store.ts'
+import { decodeEntities, decodeUrl, Pages, tagSet, textOf } from '../http/xml.ts'
+import type { Call, ObjectRef, Owned } from '../types.ts'
 import { parsePlace } from './settings.ts'
 
 const BLOCKS = { wholeMax: 256 * 2 ** 20, usual: 8 * 2 ** 20, smallest: 1, unit: PAGE_BYTES, countMax: 50_000 }
 const XML = '<?xml version="1.0" encoding="utf-8"?>'
 /** How often a copy that continues on the server is looked at, ms. */
 const COPY_LOOK_MS = 100
+/** Folders that are deleted at the same time. */
+const FOLDERS_AT_ONCE = 16
+/** In a list of blocks, these headers describe the list. The blob gets them with `x-ms-blob-` in front. */
+const BLOB_HEADERS = /^(?:content-(?:type|encoding|language|disposition)|cache-control)$/
+
+/** One entry of a listing. */
+interface Blob {
+  readonly key: string
+  readonly xml: string
+}
+
+/** Accounts with a hierarchical namespace list their folders too. */
+const isFolder = ({ xml }: Blob): boolean => xml.includes('<ResourceType>directory<')
 
 export class AzureStore extends HttpStore {
   readonly #containerPath: string
@@ -33,6 +47,8 @@ export class AzureStore extends HttpStore {
       checksum,
       parts: BLOCKS,
       batchMax: 256,
+      mayRefuseBatches: true,
+      versionKey: 'versionid',
       readHeaders: [],
     })
     this.#containerPath = root.slice(0, -1)
@@ -53,11 +69,14 @@ export class AzureStore extends HttpStore {
       return `<Latest>${id}</Latest>`
     })
     const body = Buffer.from(`${XML}<BlockList>${blocks.join('')}</BlockList>`)
+    const ofBlob = Object.entries({ ...this.options.headers, ...call?.options?.headers })
+      .filter(([header]) => BLOB_HEADERS.test(header))
+      .map(([header, value]): Header => [`x-ms-blob-${header}`, value])
     await this.endpoint.request({
       ...common,
       query: 'comp=blocklist',
       body,
-      headers: propertiesOf(this.optionsOf(call)),
+      headers: [...propertiesOf(this.optionsOf(call)), ...ofBlob],
       creates: true,
     })
   }
@@ -90,27 +109,74 @@ export class AzureStore extends HttpStore {
     })
   }
 
-  protected removeBatch(names: readonly string[], call?: Call): Promise<Failures> {
+  protected removeBatch(versions: readonly Version[], call?: Call): Promise<Failures> {
     // A SAS token for the whole account names its resource types. Azurite only takes its batches at the account.
     const batch = new URLSearchParams(this.endpoint.authorizer.query).has('srt')
       ? { path: this.endpoint.pathOf('/'), query: 'comp=batch', call }
       : { path: this.#containerPath, query: 'comp=batch&restype=container', call }
-    return deleteInBatch(
-      this.endpoint,
-      batch,
-      names.map((name) => [name, this.deleteRequest(name)]),
-    )
+    const deletes = versions.map((version) => [version.name, this.deleteRequest(version)] as const)
+    return deleteInBatch(this.endpoint, batch, deletes)
   }
 
-  protected async *pages({
-    prefix,
-    hasVersions,
-    entriesMax,
-    deadline,
-    call,
-  }: Listing): AsyncIterable<readonly string[]> {
+  protected async *hidden({ start, hasObject, hasFolder }: Owned): AsyncIterable<readonly Version[]> {
+    const { prefix } = this.layout
+    const folders: string[] = []
+    for await (const blobs of this.#everything(prefix + start)) {
+      const versions: Version[] = []
+      for (const blob of blobs.filter(({ key }) => key.startsWith(prefix))) {
+        const name = blob.key.slice(prefix.length)
+        const id = textOf(blob.xml, 'VersionId') ?? undefined
+        // A blob that only has uncommitted blocks is listed without a time.
+        const isHidden =
+          id === undefined ? !blob.xml.includes('<Last-Modified>') : !blob.xml.includes('<IsCurrentVersion>true')
+        if (isFolder(blob)) {
+          if (hasFolder?.(`${name}/`) === true) folders.push(blob.key)
+        } else if (isHidden && hasObject(name)) versions.push({ name, id })
+      }
+      yield versions
+    }
+    const byDepth = Map.groupBy(folders, (key) => key.split('/').length)
+    for (const [, keys] of [...byDepth].sort(([a], [b]) => b - a)) {
+      while (keys.length > 0) await Promise.all(keys.splice(0, FOLDERS_AT_ONCE).map((key) => this.#removeFolder(key)))
+    }
+  }
+
+  async *#everything(prefix: string): AsyncIterable<readonly Blob[]> {
+    const listing = { prefix, entriesMax: S3_PAGE_ENTRIES, deadline: Number.POSITIVE_INFINITY, call: undefined }
+    try {
+      yield* this.#blobs(listing, 'uncommittedblobs,versions')
+    } catch (error) {
+      // Kinds of accounts that have no versions may refuse to list them.
+      if (codeOf(error) !== 'STORE_REFUSED') throw error
+      yield* this.#blobs(listing, '')
+    }
+  }
+
+  override async removeBase(levels: number): Promise<void> {
+    const parts = this.layout.prefix.split('/').slice(0, -1)
+    for (let depth = parts.length; depth > Math.max(0, parts.length - levels); depth--) {
+      const key = parts.slice(0, depth).join('/')
+      const listing = { prefix: key, entriesMax: 1, deadline: this.endpoint.deadline(), call: undefined }
+      const [first] = (await this.#blobs(listing, '').next()).value ?? []
+      if (first?.key !== key || !isFolder(first)) return
+      await this.#removeFolder(key)
+    }
+  }
+
+  /** A folder that isn't empty stays. */
+  async #removeFolder(key: string): Promise<void> {
+    const tolerates = (status: number, code: string): boolean => status === 409 || isMissingObject(status, code)
+    await this.endpoint.request({ method: 'DELETE', path: this.layout.root + encodeKey(key), query: '', tolerates })
+  }
+
+  protected async *pages(listing: Listing): AsyncIterable<readonly string[]> {
+    for await (const blobs of this.#blobs(listing, listing.hasVersions ? 'versions' : ''))
+      yield blobs.filter((blob) => !isFolder(blob)).map(({ key }) => key)
+  }
+
+  async *#blobs(listing: Omit<Listing, 'hasVersions'>, include: string): AsyncGenerator<readonly Blob[], undefined> {
+    const { prefix, entriesMax, deadline, call } = listing
     const pages = new Pages('NextMarker')
-    const include = hasVersions ? 'versions' : ''
     for (let next: readonly string[] | null = []; next !== null; ) {
       const query = queryOf({
         comp: 'list',
@@ -129,14 +195,10 @@ export class AzureStore extends HttpStore {
         call,
       })
       if (!text.includes('<EnumerationResults')) throw new IoError('STORE_REFUSED', 'the answer is not a listing')
-      // Accounts with a hierarchical namespace list their folders too.
-      const blobs = text
-        .split('<Blob>')
-        .slice(1)
-        .filter((blob) => !blob.includes('<ResourceType>directory<'))
-      yield blobs.map((blob) => {
-        const [, attributes = '', name = ''] = /<Name([^>]*)>([^<]*)/.exec(blob) ?? []
-        return attributes.includes('Encoded="true"') ? decodeUrl(name) : decodeEntities(name)
+      const [, ...blobs] = text.split('<Blob>')
+      yield blobs.map((xml) => {
+        const [, attributes = '', name = ''] = /<Name([^>]*)>([^<]*)/.exec(xml) ?? []
+        return { key: attributes.includes('Encoded="true"') ? decodeUrl(name) : decodeEntities(name), xml }
       })
       next = pages.after(text)
     }

@@ -5,10 +5,11 @@ import { checkEndpoint } from '../http/keys.ts'
 import type { Choice, Server, Service } from '../http/service.ts'
 import { Variables } from '../http/variables.ts'
 import { findCredentials } from '../s3/credentials.ts'
-import { service as s3 } from '../s3/mod.ts'
+import { service as s3, withAddressing } from '../s3/mod.ts'
 import type { S3Settings } from '../s3/settings.ts'
 import { findGoogleCredentials, type Token } from './credentials.ts'
 import { JsonStore } from './store.ts'
+import { XmlStore } from './xml-store.ts'
 
 type GoogleSettings = S3Settings | (Token & Access & { readonly endpoint: string })
 
@@ -54,5 +55,6 @@ export const service: Service<GoogleSettings> = {
     const own = settings.token === '' ? [] : ['authorization', `Bearer ${settings.token}`]
     return { secrets: [settings.token], headersFor: ({ extra }, more) => own.concat(extra ?? [], ...more) }
   },
-  open: (parts, settings) => ('token' in settings ? new JsonStore(parts, settings.project) : s3.open(parts, settings)),
+  open: (parts, settings) =>
+    'token' in settings ? new JsonStore(parts, settings.project) : new XmlStore(parts, withAddressing(parts, settings)),
 }

@@ -2,15 +2,16 @@
 
 import { z } from 'zod'
 import { IoError } from '../../shared/errors.ts'
+import { S3_PAGE_ENTRIES } from '../../shared/limits.ts'
 import { deleteInBatch } from '../http/batch.ts'
 import type { Header } from '../http/checksum.ts'
 import { encodePart, queryOf } from '../http/keys.ts'
 import type { BodyStream, HttpRequest } from '../http/operation.ts'
-import { sendParts, type Upload } from '../http/parts.ts'
-import { type Failures, HttpStore, type Listing, type StoreParts } from '../http/store.ts'
+import { bodyOf, type Upload } from '../http/parts.ts'
+import { type Failures, HttpStore, type Listing, type StoreParts, type Version } from '../http/store.ts'
 import { Pages, parse } from '../http/xml.ts'
 import { parsePlace } from '../s3/place.ts'
-import type { Call, ObjectRef } from '../types.ts'
+import type { Call, ObjectRef, Owned } from '../types.ts'
 
 const CHUNKS = {
   wholeMax: 5 * 2 ** 30,
@@ -22,9 +23,17 @@ const CHUNKS = {
 /** The status of an upload that waits for more. */
 const INCOMPLETE = 308
 
+/** An upload fails if this many chunks in a row add nothing. */
+const STUCK_MAX = 3
+
 const object = z.object({ size: z.coerce.number().default(0) })
+const item = z.object({
+  name: z.string(),
+  generation: z.coerce.string().optional(),
+  timeDeleted: z.string().optional(),
+})
 const page = z.object({
-  items: z.array(z.object({ name: z.string() })).nullish(),
+  items: z.array(item).nullish(),
   nextPageToken: z.string().default(''),
 })
 const rewrite = z.object({ done: z.boolean(), rewriteToken: z.string().default('') })
@@ -48,6 +57,8 @@ export class JsonStore extends HttpStore {
       checksum,
       parts: CHUNKS,
       batchMax: 100,
+      mayRefuseBatches: true,
+      versionKey: 'generation',
       readHeaders: [],
       getQuery: 'alt=media',
     })
@@ -102,12 +113,27 @@ export class JsonStore extends HttpStore {
     // Only its query: the token must not go to another host.
     const query = URL.parse(String(begun.headers.location))?.search.slice(1)
     if (query === undefined) throw new IoError('STORE_REFUSED', 'the answer has no upload ID')
-    await sendParts({ ...upload, concurrency: 1, checksum: 'none' }, ({ index, body }) => {
-      const end = index * partBytes + body.length
-      const extra = ['content-range', `bytes ${size === 0 ? '*' : `${index * partBytes}-${end - 1}`}/${size}`] as const
-      const tolerates = (status: number): boolean => status === INCOMPLETE && end < size
-      return this.endpoint.request({ ...common, method: 'PUT', query, body, extra, tolerates })
-    })
+    // Google may store only the start of a chunk. Its answer says how much it has, and the next chunk starts there.
+    for (let offset = 0, stuck = 0; stuck < STUCK_MAX; ) {
+      const end = Math.min(size, offset + partBytes)
+      const extra = ['content-range', `bytes ${offset === size ? '*' : `${offset}-${end - 1}`}/${size}`] as const
+      const body = bodyOf(upload, offset, end - offset)
+      const tolerates = (status: number): boolean => status === INCOMPLETE
+      const { status, headers } = await this.endpoint.request({
+        ...common,
+        method: 'PUT',
+        query,
+        body,
+        extra,
+        tolerates,
+      })
+      if (status !== INCOMPLETE) return
+      const stored = Math.min(end, Number(/^bytes=0-(\d+)$/.exec(String(headers.range))?.[1] ?? -1) + 1)
+      if (stored < end) this.endpoint.onRepeat(false)
+      stuck = stored > offset ? 0 : stuck + 1
+      offset = stored
+    }
+    throw new IoError('STORE_REFUSED', 'the upload makes no progress: the storage keeps none of the chunks')
   }
 
   override async stat(ref: ObjectRef, call?: Call): Promise<number> {
@@ -131,25 +157,32 @@ export class JsonStore extends HttpStore {
     throw new IoError('BAD_WORK', 'objects at Google have no tags')
   }
 
-  protected removeBatch(names: readonly string[], call?: Call): Promise<Failures> {
+  protected removeBatch(versions: readonly Version[], call?: Call): Promise<Failures> {
     const batch = { path: this.endpoint.pathOf('/batch/storage/v1'), query: '', call }
-    return deleteInBatch(
-      this.endpoint,
-      batch,
-      names.map((name) => [name, this.deleteRequest(name)]),
-    )
+    const deletes = versions.map((version) => [version.name, this.deleteRequest(version)] as const)
+    return deleteInBatch(this.endpoint, batch, deletes)
   }
 
-  protected async *pages({
-    prefix,
-    hasVersions,
-    entriesMax,
-    deadline,
-    call,
-  }: Listing): AsyncIterable<readonly string[]> {
+  protected async *hidden({ start, hasObject }: Owned): AsyncIterable<readonly Version[]> {
+    const { prefix } = this.layout
+    const listing = { prefix: prefix + start, hasVersions: true, entriesMax: S3_PAGE_ENTRIES }
+    const all = { ...listing, deadline: Number.POSITIVE_INFINITY, call: undefined }
+    for await (const items of this.#items(all, 'name,generation,timeDeleted')) {
+      const old = items.filter(({ name, timeDeleted }) => name.startsWith(prefix) && timeDeleted !== undefined)
+      const versions = old.map(({ name, generation }) => ({ name: name.slice(prefix.length), id: generation }))
+      yield versions.filter(({ name }) => hasObject(name))
+    }
+  }
+
+  protected async *pages(listing: Listing): AsyncIterable<readonly string[]> {
+    for await (const items of this.#items(listing, 'name')) yield items.map(({ name }) => name)
+  }
+
+  async *#items(listing: Listing, fields: string): AsyncIterable<z.infer<typeof item>[]> {
+    const { prefix, hasVersions, entriesMax, deadline, call } = listing
     const pages = new Pages()
     const wanted = {
-      fields: 'items(name),nextPageToken',
+      fields: `items(${fields}),nextPageToken`,
       maxResults: `${entriesMax}`,
       prefix,
       versions: hasVersions ? 'true' : '',
@@ -160,14 +193,19 @@ export class JsonStore extends HttpStore {
         { method: 'GET', path: this.layout.root.slice(0, -1), query, deadline, call },
         page,
       )
-      yield (items ?? []).map(({ name }) => name)
+      yield items ?? []
       if (nextPageToken === '') return
       pageToken = nextPageToken
     }
   }
 
   async createBucket(): Promise<void> {
-    const bucket = { name: this.layout.bucket, versioning: { enabled: this.options.createBucket === 'versioned' } }
+    const bucket = {
+      name: this.layout.bucket,
+      versioning: { enabled: this.options.createBucket === 'versioned' },
+      // By default, Google keeps and bills deleted objects for 7 days.
+      softDeletePolicy: { retentionDurationSeconds: '0' },
+    }
     const path = this.endpoint.pathOf('/storage/v1/b')
     await this.endpoint.request({
       ...post(bucket),

@@ -27,6 +27,11 @@ export function md5Of(data: Buffer): Header {
   return ['content-md5', hash('md5', data, 'base64')]
 }
 
+export function checksumOfBuffer(kind: Checksum, data: Buffer): Header | null {
+  if (kind === 'none') return null
+  return kind === 'md5' ? md5Of(data) : crcHeader(crc32(data))
+}
+
 /** `data`: all of `content`. */
 export function checksumOf(kind: Checksum, content: Content, data: Buffer): Header | null {
   if (kind === 'none') return null

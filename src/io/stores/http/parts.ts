@@ -80,19 +80,20 @@ export async function sendParts<T>(upload: Upload, send: (part: Part) => Promise
   return results
 }
 
-/** `length` bytes of an object from `offset`, which is a multiple of a page. */
-function bodyOf({ content, buffers, call }: Upload, offset: number, length: number): BodyStream {
+/** `length` bytes of an object from `offset`. */
+export function bodyOf({ content, buffers, call }: Upload, offset: number, length: number): BodyStream {
   return {
     length,
     *open() {
-      for (let at = 0; at < length; at += SENT_BYTES) {
+      // Contents are made from the start of a page.
+      for (let at = -(offset % PAGE_BYTES); at < length; at += SENT_BYTES) {
         const size = Math.min(SENT_BYTES, length - at)
         // The client only waits until a chunk is sent if it fills the socket's buffer. The memory of a smaller one can't be used again.
         const isAwaited = size >= getDefaultHighWaterMark(false)
         const buffer = isAwaited ? buffers.take(size) : Buffer.allocUnsafeSlow(size + PAGE_BYTES)
         const chunk = content.slice(offset + at, size, buffer)
         if (call !== undefined) call.sentAt = performance.now()
-        yield chunk
+        yield at < 0 ? chunk.subarray(-at) : chunk
         if (isAwaited) buffers.giveBack(buffer)
       }
     },

@@ -1,17 +1,11 @@
 /** Is a target there, and may this agent do there what the plan wants to do? */
 
-import type { Content } from '../../shared/content.ts'
+import type { Diagnostic } from '../../shared/diagnostics.ts'
 import { codeOf, describeOpError, IoError, type IoErrorCode } from '../../shared/errors.ts'
-import { ObjectRef } from '../types.ts'
+import { serviceOf } from '../../shared/schemes.ts'
 import type { HttpStore } from './store.ts'
 
 const PROBE = Buffer.from('paceline')
-
-const probeContent: Content = {
-  slice: (offset, length) => PROBE.subarray(offset, offset + length),
-  // It is shorter than a page.
-  crcOfPages: (_offset, _length, crc) => crc,
-}
 
 /**
  * Lists a little, or where the plan writes: puts, reads and deletes an object `name`. Throws IoError NOT_REACHABLE,
@@ -22,28 +16,24 @@ export async function probe(store: HttpStore, writes: boolean, name: string): Pr
     await attempt('list', store.base, 'NOT_REACHABLE', () => store.glance())
     return
   }
-  const ref = new ObjectRef()
-  ref.name('', name)
-  ref.size = PROBE.length
-  const where = store.describe(ref)
-  await attempt('write', where, 'NOT_WRITABLE', () => store.put(ref, PROBE.length, probeContent, null))
+  const where = store.base + name
+  await attempt('write', where, 'NOT_WRITABLE', () => store.write(name, PROBE))
   try {
-    await attempt('read', where, 'NOT_REACHABLE', () => store.get(ref, compare))
+    await attempt('read', where, 'NOT_REACHABLE', async () => compare(await store.read(name)))
   } finally {
     await attempt('delete', where, 'NOT_WRITABLE', () => store.erase(name))
   }
 }
 
 /** Creates the bucket if it is missing. One that exists stays as it is, and other problems show when it is used. */
-export async function provideBucket(store: HttpStore): Promise<void> {
+export async function provideBucket(store: HttpStore, note: (found: Diagnostic) => void): Promise<void> {
   if ((await store.glance().catch(codeOf)) !== 'NOT_FOUND') return
-  await attempt('create the bucket of', store.base, 'NOT_WRITABLE', () => store.createBucket())
+  await attempt('create the bucket of', store.base, 'NOT_WRITABLE', () => store.createBucket(note))
 }
 
-function compare(offset: number, data: Buffer): void {
-  if (!data.equals(PROBE.subarray(offset, offset + data.length))) {
-    throw new IoError('CORRUPT', 'what comes back is not what was written')
-  }
+function compare(data: Buffer | null): void {
+  if (data === null) throw new IoError('NOT_FOUND', 'does not exist, although it was just written (404)')
+  if (!data.equals(PROBE)) throw new IoError('CORRUPT', 'what comes back is not what was written')
 }
 
 async function attempt(
@@ -57,8 +47,7 @@ async function attempt(
   } catch (error) {
     const code = codeOf(error)
     const isAway = code === 'CONNECTION_LOST' || code === 'TIMED_OUT'
-    const variable = where.startsWith('s3:') ? ', or AWS_ENDPOINT_URL' : ''
-    const hint = isAway ? `: check the endpoint (--endpoint${variable})` : ''
+    const hint = isAway ? `: check the endpoint (--endpoint, or ${serviceOf(where)?.endpointVariable})` : ''
     throw new IoError(toldAs(code, otherwise), describeOpError(what, where, error) + hint, { cause: error })
   }
 }

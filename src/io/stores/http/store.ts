@@ -1,17 +1,18 @@
 /** The objects of a bucket whose keys start with one prefix. A service adds the requests in which it differs from the others. */
 
 import type { Content } from '../../shared/content.ts'
+import type { Diagnostic } from '../../shared/diagnostics.ts'
 import { codeOf, IoError } from '../../shared/errors.ts'
 import { CHUNK_BYTES, S3_PAGE_ENTRIES } from '../../shared/limits.ts'
 import type { OpOptions, StoreOptions } from '../../shared/types.ts'
 import { asFolder } from '../../shared/uri.ts'
-import type { Call, ObjectRef, ObjectStore, Verify } from '../types.ts'
+import type { Call, ObjectRef, ObjectStore, Owned, Verify } from '../types.ts'
 import type { BodyBuffers } from './buffers.ts'
-import { type Checksum, checksumOf, type Header } from './checksum.ts'
+import { type Checksum, checksumOf, checksumOfBuffer, type Header } from './checksum.ts'
 import type { Endpoint } from './endpoint.ts'
 import { isMissingObject } from './faults.ts'
-import { checkPath, encodeKey } from './keys.ts'
-import { type BodyStream, type HttpRequest, sizeIn } from './operation.ts'
+import { checkPath, encodeKey, encodePart } from './keys.ts'
+import { type BodyStream, type HttpRequest, type HttpResponse, sizeIn } from './operation.ts'
 import { type PartRules, partSize, SENT_BYTES, sendParts, type Upload } from './parts.ts'
 
 export interface StoreParts {
@@ -33,6 +34,10 @@ export interface Layout {
   readonly parts: PartRules
   /** Objects that one request deletes, at most. */
   readonly batchMax: number
+  /** Whether some accounts or credentials can't use batches, so that a cleanup must try single deletes. */
+  readonly mayRefuseBatches: boolean
+  /** The query parameter that selects a version. */
+  readonly versionKey: string
   /** For gets and stats. */
   readonly readHeaders: readonly Header[]
   readonly getQuery?: string
@@ -46,6 +51,13 @@ export interface Listing {
   /** For all pages together, by `performance.now()`. */
   readonly deadline: number
   readonly call: Call | undefined
+}
+
+/** An object, or one version of it. */
+export interface Version {
+  /** Relative to the base. */
+  readonly name: string
+  readonly id?: string | undefined
 }
 
 /** Errors by the path of their object, relative to the base. */
@@ -80,11 +92,13 @@ export abstract class HttpStore implements ObjectStore {
   /** The keys on each page of a listing. */
   protected abstract pages(listing: Listing): AsyncIterable<readonly string[]>
   /** Up to `batchMax` objects. */
-  protected abstract removeBatch(names: readonly string[], call?: Call): Promise<Failures>
+  protected abstract removeBatch(versions: readonly Version[], call?: Call): Promise<Failures>
+  /** What `removeHidden` has to delete, page by page. */
+  protected abstract hidden(owned: Owned): AsyncIterable<readonly Version[]>
   abstract copy(from: this, ref: ObjectRef, name: string, call?: Call): Promise<void>
   abstract tag(ref: ObjectRef, call?: Call): Promise<void>
-  /** Also succeeds if another agent was faster. */
-  abstract createBucket(): Promise<void>
+  /** Also succeeds if another agent was faster. `note` gets what users should know about the new bucket. */
+  abstract createBucket(note: (found: Diagnostic) => void): Promise<void>
 
   get active(): number {
     return this.endpoint.active
@@ -228,41 +242,90 @@ export abstract class HttpStore implements ObjectStore {
     return size
   }
 
-  protected deleteRequest(name: string, call?: Call): HttpRequest {
-    return { method: 'DELETE', path: this.pathOf(name), query: '', tolerates: isMissingObject, call }
+  protected deleteRequest({ name, id }: Version, call?: Call): HttpRequest {
+    const query = id === undefined ? '' : `${this.layout.versionKey}=${encodePart(id)}`
+    return { method: 'DELETE', path: this.pathOf(name), query, tolerates: isMissingObject, call }
   }
 
   async remove(ref: ObjectRef, call?: Call): Promise<number> {
-    await this.endpoint.request(this.deleteRequest(ref.dir + ref.file, call))
+    await this.endpoint.request(this.deleteRequest({ name: ref.dir + ref.file }, call))
     return 0
   }
 
-  /** Leaves no version of the object on S3, if the credentials allow that. */
-  async erase(name: string): Promise<void> {
-    const { headers } = await this.endpoint.request(this.deleteRequest(name))
-    if (headers['x-amz-delete-marker'] === 'true') await this.removeMany([name]).catch(() => {})
+  /** Creates or replaces a small object. */
+  async write(name: string, body: Buffer): Promise<void> {
+    await this.endpoint.request(this.putRequest(name, body, checksumOfBuffer(this.layout.checksum, body)))
   }
 
-  async removeMany(paths: readonly string[], call?: Call): Promise<Failures> {
+  /** Reads a small object. Null if it doesn't exist. */
+  async read(name: string): Promise<Buffer | null> {
+    const { readHeaders: headers, getQuery: query = '' } = this.layout
+    const pieces: Buffer[] = []
+    const onData = (data: Buffer): number => pieces.push(Buffer.from(data))
+    const path = this.pathOf(name)
+    const answer = await this.endpoint.request({
+      method: 'GET',
+      path,
+      query,
+      headers,
+      onData,
+      tolerates: isMissingObject,
+    })
+    return answer.status === 404 ? null : Buffer.concat(pieces)
+  }
+
+  /** Deletes an object, and its versions if the credentials allow that. */
+  async erase(name: string): Promise<void> {
+    if (this.mayKeepVersions(await this.endpoint.request(this.deleteRequest({ name })))) await this.removeOld(name)
+  }
+
+  /** Judges the answer to a delete. */
+  protected mayKeepVersions(_answer: HttpResponse): boolean {
+    return true
+  }
+
+  /** Deletes the old versions of one object if the credentials allow that. */
+  async removeOld(name: string): Promise<void> {
+    await this.removeHidden({ start: name, hasObject: (path) => path === name }).catch(() => {})
+  }
+
+  async removeHidden(owned: Owned): Promise<void> {
+    const errors: unknown[] = []
+    for await (const versions of this.hidden(owned)) {
+      const [error] = (await this.#removeAll(versions)).values()
+      if (error !== undefined) errors.push(error)
+    }
+    if (errors.length > 0) throw errors[0]
+  }
+
+  async removeBase(_levels: number): Promise<void> {}
+
+  removeMany(paths: readonly string[], call?: Call): Promise<Failures> {
+    return this.#removeAll(
+      paths.map((name) => ({ name })),
+      call,
+    )
+  }
+
+  async #removeAll(versions: readonly Version[], call?: Call): Promise<Failures> {
     const failures: Failures = new Map()
-    const { batchMax } = this.layout
-    for (let at = 0; at < paths.length; at += batchMax) {
-      const names = paths.slice(at, at + batchMax)
-      const failed = await this.removeBatch(names, call).catch((error) => {
-        // At Azure and Google, some kinds of accounts and credentials can't use batches. A cleanup must work there too.
+    const { batchMax, mayRefuseBatches } = this.layout
+    for (let at = 0; at < versions.length; at += batchMax) {
+      const batch = versions.slice(at, at + batchMax)
+      const failed = await this.removeBatch(batch, call).catch((error) => {
         const isRefused = ['STORE_REFUSED', 'FORBIDDEN', 'NOT_FOUND'].includes(codeOf(error))
-        if (call !== undefined || this.base.startsWith('s3:') || !isRefused) throw error
-        return this.removeEach(names)
+        if (call !== undefined || !mayRefuseBatches || !isRefused) throw error
+        return this.removeEach(batch)
       })
       for (const [name, error] of failed) failures.set(name, error)
     }
     return failures
   }
 
-  protected async removeEach(names: readonly string[]): Promise<Failures> {
+  protected async removeEach(versions: readonly Version[]): Promise<Failures> {
     const failures: Failures = new Map()
-    for (const name of names)
-      await this.endpoint.request(this.deleteRequest(name)).catch((error) => failures.set(name, error))
+    for (const version of versions)
+      await this.endpoint.request(this.deleteRequest(version)).catch((error) => failures.set(version.name, error))
     return failures
   }
 

@@ -2,20 +2,26 @@
 
 import { codeOf, type IoError } from '../../shared/errors.ts'
 import { S3_PAGE_ENTRIES } from '../../shared/limits.ts'
-import { md5Of } from '../http/checksum.ts'
+import { type Header, md5Of } from '../http/checksum.ts'
 import type { Endpoint } from '../http/endpoint.ts'
 import { answerError } from '../http/faults.ts'
 import { encodePart, queryOf } from '../http/keys.ts'
+import type { HttpResponse } from '../http/operation.ts'
 import { elementsOf, escapeText, Pages, textOf } from '../http/xml.ts'
 import type { Call } from '../types.ts'
 
 /** What one request deletes, at most. */
 export const DELETES_MAX = 1000
 
-export interface Version {
+export interface KeyVersion {
   readonly key: string
   /** Null: the current version. */
   readonly id: string | null
+}
+
+interface ListedVersion extends KeyVersion {
+  /** `unknown`: a version of which the server doesn't say whether it is the latest. */
+  readonly state: 'current' | 'old' | 'marker' | 'unknown'
 }
 
 export interface Upload {
@@ -34,29 +40,31 @@ export function isWritable(key: string): boolean {
 export class Bulk {
   readonly #endpoint: Endpoint
   readonly #bucketPath: string
-  #hasVersions: Promise<boolean> | null = null
+  readonly #versionHeaders: readonly Header[]
+  #hasVersions: Promise<boolean | null> | null = null
 
-  constructor(endpoint: Endpoint, bucketPath: string) {
+  /** `versionHeaders`: for listings of versions. */
+  constructor(endpoint: Endpoint, bucketPath: string, versionHeaders: readonly Header[]) {
     this.#endpoint = endpoint
     this.#bucketPath = bucketPath
+    this.#versionHeaders = versionHeaders
   }
 
-  async #get(query: string): Promise<string> {
-    const request = { method: 'GET', path: this.#bucketPath, query, wantsText: true } as const
-    return (await this.#endpoint.request(request)).text
+  #get(query: string, headers: readonly Header[] = []): Promise<HttpResponse> {
+    return this.#endpoint.request({ method: 'GET', path: this.#bucketPath, query, headers, wantsText: true })
   }
 
-  /** Whether the bucket keeps, or has kept, old versions. False if we may not ask. */
-  hasVersions(): Promise<boolean> {
+  /** Whether the bucket keeps, or has kept, old versions. Null if the server doesn't tell us. */
+  hasVersions(): Promise<boolean | null> {
     this.#hasVersions ??= this.#get('versioning=').then(
-      (text) => text.includes('<Status>'),
-      () => false,
+      ({ text }) => text.includes('<Status>'),
+      () => null,
     )
     return this.#hasVersions
   }
 
   /** Deletes up to DELETES_MAX versions. Returns what couldn't be deleted, by key. */
-  async delete(versions: readonly Version[], call?: Call): Promise<Map<string, IoError>> {
+  async delete(versions: readonly KeyVersion[], call?: Call): Promise<Map<string, IoError>> {
     const objects = versions.map(({ key, id }) => {
       const version = id === null ? '' : `<VersionId>${escapeText(id)}</VersionId>`
       return `<Object><Key>${escapeText(key)}</Key>${version}</Object>`
@@ -88,47 +96,65 @@ export class Bulk {
     return failures
   }
 
-  /** All versions and delete markers of these keys, which should be close to each other in the listing. */
-  async versionsOf(keys: readonly string[]): Promise<Version[]> {
+  /**
+   * All versions and delete markers of these keys, which should be close to each other in the listing. They start with `prefix`:
+   * credentials may be limited to it.
+   */
+  async versionsOf(prefix: string, keys: readonly string[]): Promise<ListedVersion[]> {
     const wanted = new Set(keys)
     const sorted = keys.map((key) => Buffer.from(key)).sort(Buffer.compare)
     const [first, last] = [sorted[0], sorted.at(-1)]
     if (first === undefined || last === undefined) return []
-    const versions: Version[] = []
+    const versions: ListedVersion[] = []
     // Keys after the marker are listed, so start a little before the first one.
+    const before = first.toString().slice(0, -1)
     const pages = new Pages('NextKeyMarker', 'NextVersionIdMarker')
-    let next: readonly string[] | null = [first.toString().slice(0, -1)]
+    let next: readonly string[] | null = [before.startsWith(prefix) ? before : '']
     while (next !== null && Buffer.compare(Buffer.from(next[0] ?? ''), last) <= 0) {
-      const query = queryOf({
-        'key-marker': next[0] ?? '',
-        'max-keys': `${S3_PAGE_ENTRIES}`,
-        'version-id-marker': next[1] ?? '',
-        versions: null,
-      })
-      const text = await this.#get(query)
-      for (const element of [...elementsOf(text, 'Version'), ...elementsOf(text, 'DeleteMarker')]) {
-        const key = textOf(element, 'Key') ?? ''
-        if (wanted.has(key)) versions.push({ key, id: textOf(element, 'VersionId') })
-      }
+      const text = await this.#versionPage(prefix, next)
+      versions.push(...versionsIn(text).filter(({ key }) => wanted.has(key)))
       next = pages.after(text)
     }
     return versions
   }
 
-  /** Keys that start with `prefix` and have a delete marker, page by page. */
-  async *deletedKeys(prefix: string): AsyncIterable<string[]> {
-    // A page continues after a whole key, whose newest version comes first. The caller may have deleted the others by then.
+  /** Keys that start with `prefix` and have an old version or a delete marker, page by page. */
+  async *keysWithHistory(prefix: string): AsyncIterable<string[]> {
+    // A page continues after a whole key: the caller may have deleted the version at which the last page ended.
     const pages = new Pages('NextKeyMarker')
     for (let next: readonly string[] | null = []; next !== null; ) {
-      const text = await this.#get(queryOf({ 'key-marker': next[0] ?? '', prefix, versions: null }))
-      yield elementsOf(text, 'DeleteMarker').flatMap((element) => textOf(element, 'Key') ?? [])
+      const text = await this.#versionPage(prefix, next)
+      yield versionsIn(text).flatMap(({ key, state }) => (state === 'old' || state === 'marker' ? key : []))
       next = pages.after(text)
     }
   }
 
-  /** Unfinished uploads of keys that start with `prefix`. */
+  async #versionPage(prefix: string, [key = '', id = '']: readonly string[]): Promise<string> {
+    const query = queryOf({
+      'key-marker': key,
+      'max-keys': `${S3_PAGE_ENTRIES}`,
+      prefix,
+      'version-id-marker': id,
+      versions: null,
+    })
+    return (await this.#get(query, this.#versionHeaders)).text
+  }
+
+  /** Unfinished uploads of keys that start with `prefix`, and maybe of others. */
   async *uploads(prefix: string): AsyncIterable<Upload> {
+    const { found, server } = yield* this.#uploads(prefix)
+    if (found > 0 || prefix === '') return
+    // MinIO takes the prefix for a whole key. Without one it also lists uploads of other buckets, whose IDs don't work in ours.
+    try {
+      yield* this.#uploads('')
+    } catch (error) {
+      if (/minio/i.test(server)) throw error
+    }
+  }
+
+  async *#uploads(prefix: string): AsyncGenerator<Upload, { found: number; server: string }> {
     const pages = new Pages('NextKeyMarker', 'NextUploadIdMarker')
+    const seen = { found: 0, server: '' }
     for (let next: readonly string[] | null = []; next !== null; ) {
       const query = queryOf({
         'key-marker': next[0] ?? '',
@@ -137,13 +163,16 @@ export class Bulk {
         'upload-id-marker': next[1] ?? '',
         uploads: null,
       })
-      const text = await this.#get(query)
+      const { text, headers } = await this.#get(query)
+      seen.server = String(headers.server)
       for (const element of elementsOf(text, 'Upload')) {
         const [key, id] = [textOf(element, 'Key'), textOf(element, 'UploadId')]
+        seen.found++
         if (key !== null && id !== null) yield { key, id }
       }
       next = pages.after(text)
     }
+    return seen
   }
 
   /** `path`: of the object, encoded. */
@@ -155,4 +184,19 @@ export class Bulk {
       if (codeOf(error) !== 'NOT_FOUND') throw error
     }
   }
+}
+
+/** Delete markers come last: if a marker were deleted first, an old version would become the current one. */
+function versionsIn(page: string): ListedVersion[] {
+  const read = (element: string, state: ListedVersion['state']): ListedVersion => ({
+    key: textOf(element, 'Key') ?? '',
+    id: textOf(element, 'VersionId'),
+    state,
+  })
+  const stateOf = (latest: string | null): ListedVersion['state'] =>
+    latest === null ? 'unknown' : latest === 'true' ? 'current' : 'old'
+  return [
+    ...elementsOf(page, 'Version').map((element) => read(element, stateOf(textOf(element, 'IsLatest')))),
+    ...elementsOf(page, 'DeleteMarker').map((element) => read(element, 'marker')),
+  ]
 }

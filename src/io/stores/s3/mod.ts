@@ -3,6 +3,7 @@
 import { isIP } from 'node:net'
 import { IoError } from '../../shared/errors.ts'
 import type { Service } from '../http/service.ts'
+import type { StoreParts } from '../http/store.ts'
 import { endpointFor, parsePlace } from './place.ts'
 import { connectionFor, readS3Settings, type S3Connection, type S3Settings } from './settings.ts'
 import { Signer } from './signer.ts'
@@ -40,13 +41,15 @@ export const service: Service<S3Settings> = {
         signer.sign(method, path, query, extra, Date.now(), more),
     }
   },
-  open(parts, settings) {
-    // Like AWS's clients, ignore the profile's style if it isn't possible. A plan must get what it asks for.
-    const isVirtual = settings.isVirtual && fitsHost(parsePlace(parts.base).bucket, parts.endpoint.url)
-    if (parts.options.addressing === 'virtual_host' && !isVirtual) {
-      const needs = 'an endpoint with a host name, and a bucket name of small letters, digits, dots and hyphens'
-      throw new IoError('BAD_URI', `Cannot use ${parts.base}: addressing: virtual_host needs ${needs}`)
-    }
-    return new S3Store(parts, { ...settings, isVirtual })
-  },
+  open: (parts, settings) => new S3Store(parts, withAddressing(parts, settings)),
+}
+
+/** Like AWS's clients, ignores the profile's style if it isn't possible. A plan must get what it asks for. */
+export function withAddressing(parts: StoreParts, settings: S3Settings): S3Settings {
+  const isVirtual = settings.isVirtual && fitsHost(parsePlace(parts.base).bucket, parts.endpoint.url)
+  if (parts.options.addressing === 'virtual_host' && !isVirtual) {
+    const needs = 'an endpoint with a host name, and a bucket name of small letters, digits, dots and hyphens'
+    throw new IoError('BAD_URI', `Cannot use ${parts.base}: addressing: virtual_host needs ${needs}`)
+  }
+  return { ...settings, isVirtual }
 }

@@ -1,15 +1,18 @@
-/** The requests of S3. Google's XML API takes them too. */
+/** The requests of S3. */
 
 import { hash } from 'node:crypto'
+import type { Diagnostic } from '../../shared/diagnostics.ts'
+import { codeOf } from '../../shared/errors.ts'
 import { PAGE_BYTES, S3_PART_BYTES_MIN, S3_PARTS_MAX, S3_SINGLE_PUT_BYTES_MAX } from '../../shared/limits.ts'
 import type { OpOptions } from '../../shared/types.ts'
 import { type Header, md5Of, withValues } from '../http/checksum.ts'
 import { encodeKey, queryOf } from '../http/keys.ts'
+import type { HttpResponse } from '../http/operation.ts'
 import type { Upload } from '../http/parts.ts'
-import { type Failures, HttpStore, type Listing, type StoreParts } from '../http/store.ts'
+import { type Failures, HttpStore, type Layout, type Listing, type StoreParts, type Version } from '../http/store.ts'
 import { escapeText, Pages, parseListPage, tagSet } from '../http/xml.ts'
-import type { Call, ObjectRef } from '../types.ts'
-import { Bulk, DELETES_MAX, isWritable } from './bulk.ts'
+import type { Call, ObjectRef, Owned } from '../types.ts'
+import { Bulk, DELETES_MAX, isWritable, type KeyVersion } from './bulk.ts'
 import { parsePlace } from './place.ts'
 import type { S3Settings } from './settings.ts'
 import { upload } from './upload.ts'
@@ -24,13 +27,22 @@ const PARTS = {
 const NAMESPACE = 'xmlns="http://s3.amazonaws.com/doc/2006-03-01/"'
 const ENCRYPTIONS = { 'sse-s3': 'AES256', 'sse-kms': 'aws:kms', 'sse-c': undefined } as const
 
+/** How a service with S3's interface differs from S3. */
+export interface Dialect extends Pick<Layout, 'mayRefuseBatches' | 'versionKey'> {
+  /** For listings of versions. */
+  readonly versionHeaders: readonly Header[]
+}
+
+const S3: Dialect = { mayRefuseBatches: false, versionKey: 'versionId', versionHeaders: [] }
+
 export class S3Store extends HttpStore {
   readonly #settings: S3Settings
   readonly #bucket: string
   readonly #bucketPath: string
   readonly #bulk: Bulk
+  readonly #versionHeaders: readonly Header[]
 
-  constructor(parts: StoreParts, settings: S3Settings) {
+  constructor(parts: StoreParts, settings: S3Settings, { versionHeaders, ...dialect } = S3) {
     const { bucket, prefix } = parsePlace(parts.base)
     const root = parts.endpoint.pathOf(settings.isVirtual ? '/' : `/${bucket}/`)
     const { checksum, customerKey } = settings
@@ -41,16 +53,17 @@ export class S3Store extends HttpStore {
       checksum,
       parts: PARTS,
       batchMax: DELETES_MAX,
+      ...dialect,
       readHeaders: keyHeaders('x-amz', customerKey),
     })
     this.#settings = settings
     this.#bucket = bucket
     this.#bucketPath = settings.isVirtual ? root : root.slice(0, -1)
-    this.#bulk = new Bulk(parts.endpoint, this.#bucketPath)
+    this.#bulk = new Bulk(parts.endpoint, this.#bucketPath, versionHeaders)
+    this.#versionHeaders = versionHeaders
   }
 
   protected headersToCreate({ storageClass, tags }: OpOptions): Header[] {
-    if (this.base.startsWith('gs:')) return withValues({ 'x-amz-storage-class': storageClass })
     const { encryption, kmsKeyId } = this.options
     const headers = withValues({
       'x-amz-storage-class': storageClass,
@@ -91,36 +104,56 @@ export class S3Store extends HttpStore {
     await this.endpoint.request({ method: 'PUT', path, query: 'tagging=', body, extra: md5Of(body), call })
   }
 
-  protected async removeBatch(names: readonly string[], call?: Call): Promise<Failures> {
-    const bulk = this.#bulk
-    const keys = names.map((name) => this.keyOf(name)).filter(isWritable)
-    // Google has generations instead of version IDs.
-    const hasVersions = call === undefined && this.base.startsWith('s3:') && (await bulk.hasVersions())
-    const versions = hasVersions ? await bulk.versionsOf(keys) : keys.map((key) => ({ key, id: null }))
-    const failures = await this.removeEach(names.filter((name) => !isWritable(this.keyOf(name))))
+  protected async removeBatch(wanted: readonly Version[], call?: Call): Promise<Failures> {
+    const failures = await this.removeEach(wanted.filter(({ name }) => !isWritable(this.keyOf(name))))
+    const named = wanted
+      .map(({ name, id = null }) => ({ key: this.keyOf(name), id }))
+      .filter(({ key }) => isWritable(key))
+    const versions =
+      call === undefined && named.every(({ id }) => id === null) ? await this.#withVersions(named) : named
     for (let at = 0; at < versions.length; at += DELETES_MAX) {
-      for (const [key, error] of await bulk.delete(versions.slice(at, at + DELETES_MAX), call)) {
+      for (const [key, error] of await this.#bulk.delete(versions.slice(at, at + DELETES_MAX), call)) {
         failures.set(key.slice(this.layout.prefix.length), error)
       }
     }
     return failures
   }
 
-  async abortUploads(isOurs: (path: string) => boolean): Promise<void> {
+  /** Deleting versions directly saves the delete markers. If they can't be listed here, `removeHidden` deletes or reports them. */
+  async #withVersions(objects: readonly KeyVersion[]): Promise<readonly KeyVersion[]> {
+    if (this.layout.mayRefuseBatches || (await this.#bulk.hasVersions()) !== true) return objects
+    const keys = objects.map(({ key }) => key)
+    return await this.#bulk.versionsOf(this.layout.prefix, keys).catch((error) => {
+      if (codeOf(error) !== 'FORBIDDEN') throw error
+      return objects
+    })
+  }
+
+  protected override mayKeepVersions({ headers }: HttpResponse): boolean {
+    return headers['x-amz-delete-marker'] === 'true'
+  }
+
+  async abortUploads({ start, hasObject }: Owned): Promise<void> {
     const { prefix } = this.layout
-    for await (const { key, id } of this.#bulk.uploads(prefix)) {
+    for await (const { key, id } of this.#bulk.uploads(prefix + start)) {
       const name = key.slice(prefix.length)
-      if (key.startsWith(prefix) && isOurs(name)) await this.#bulk.abort(this.pathOf(name), id)
+      if (key.startsWith(prefix) && hasObject(name)) await this.#bulk.abort(this.pathOf(name), id)
     }
   }
 
-  async removeHidden(isOurs: (path: string) => boolean): Promise<void> {
-    if (!this.base.startsWith('s3:') || !(await this.#bulk.hasVersions())) return
+  protected async *hidden({ start, hasObject }: Owned): AsyncIterable<readonly Version[]> {
+    const hasVersions = await this.#bulk.hasVersions()
+    if (hasVersions === false) return
     const { prefix } = this.layout
-    for await (const keys of this.#bulk.deletedKeys(prefix)) {
-      const names = keys.filter((key) => key.startsWith(prefix)).map((key) => key.slice(prefix.length))
-      const [error] = (await this.removeMany(names.filter(isOurs))).values()
-      if (error !== undefined) throw error
+    try {
+      for await (const keys of this.#bulk.keysWithHistory(prefix + start)) {
+        const own = keys.filter((key) => key.startsWith(prefix) && hasObject(key.slice(prefix.length)))
+        const versions = (await this.#bulk.versionsOf(prefix + start, own)).filter(({ state }) => state !== 'current')
+        yield versions.map(({ key, id }) => ({ name: key.slice(prefix.length), id: id ?? undefined }))
+      }
+    } catch (error) {
+      // A server that knows neither request has no versions.
+      if (hasVersions === true || !['STORE_REFUSED', 'NOT_FOUND'].includes(codeOf(error))) throw error
     }
   }
 
@@ -148,6 +181,7 @@ export class S3Store extends HttpStore {
         method: 'GET',
         path: this.#bucketPath,
         query,
+        headers: hasVersions ? this.#versionHeaders : [],
         wantsText: true,
         deadline,
         call,
@@ -157,7 +191,7 @@ export class S3Store extends HttpStore {
     }
   }
 
-  async createBucket(): Promise<void> {
+  async createBucket(_note: (found: Diagnostic) => void): Promise<void> {
     const { region } = this.#settings
     const place = `<CreateBucketConfiguration ${NAMESPACE}><LocationConstraint>${escapeText(region)}</LocationConstraint></CreateBucketConfiguration>`
     const request = { method: 'PUT', path: this.#bucketPath, tolerates: (status: number) => status === 409 } as const
@@ -167,9 +201,23 @@ export class S3Store extends HttpStore {
       query: '',
       body: Buffer.from(['us-east-1', 'auto'].includes(region) ? '' : place),
     })
+    if (this.#settings.customerKey !== null) await this.#allowCustomerKeys()
     if (this.options.createBucket !== 'versioned') return
     const body = Buffer.from(`<VersioningConfiguration ${NAMESPACE}><Status>Enabled</Status></VersioningConfiguration>`)
     await this.endpoint.request({ ...request, query: 'versioning=', body, extra: md5Of(body) })
+  }
+
+  /** New buckets at AWS block SSE-C. Other servers allow it, and may refuse this request. */
+  async #allowCustomerKeys(): Promise<void> {
+    const usual =
+      '<ApplyServerSideEncryptionByDefault><SSEAlgorithm>AES256</SSEAlgorithm></ApplyServerSideEncryptionByDefault>'
+    const rule = `<Rule>${usual}<BlockedEncryptionTypes><EncryptionType>NONE</EncryptionType></BlockedEncryptionTypes></Rule>`
+    const body = Buffer.from(
+      `<ServerSideEncryptionConfiguration ${NAMESPACE}>${rule}</ServerSideEncryptionConfiguration>`,
+    )
+    const request = { method: 'PUT', path: this.#bucketPath, query: 'encryption=', body, extra: md5Of(body) } as const
+    // If SSE-C stays blocked, the first put says so.
+    await this.endpoint.request({ ...request, tolerates: (status) => status < 500 || status === 501 })
   }
 }
 

@@ -1,0 +1,115 @@
+/** The schemes of target URIs, and what the storage behind each can do. Code elsewhere asks this table instead of naming a scheme. */
+
+/** What only some kinds of storage have. */
+export type Feature =
+  /** Reads may come from the host's page cache. */
+  | 'pageCache'
+  /** Files are opened with O_DIRECT. */
+  | 'direct'
+  | 'tags'
+  /** The plan's `credentials` and `addressing`. */
+  | 'profiles'
+  /** `create_bucket` can turn on versions. */
+  | 'versioning'
+  | 'encryption'
+
+export type StorageKind = 'files' | 'objects' | 'nothing'
+
+interface Traits {
+  readonly kind: StorageKind
+  /** How a URI is written, for messages. */
+  readonly form: string
+  readonly features: readonly Feature[]
+  /** Why the part after `://` is invalid, or null. */
+  faultOf(path: string, scheme: string): string | null
+}
+
+export interface ServiceTraits extends Traits {
+  readonly kind: 'objects'
+  readonly name: string
+  /** Who gets the requests if nobody names an endpoint. */
+  readonly cloud: string
+  readonly endpointVariable: string
+  /** Where the credentials come from, for messages. */
+  readonly credentials: string
+  /** The smallest `part_size` that any of the service's interfaces accepts, bytes. */
+  readonly partBytesMin: number
+}
+
+const absolute = (path: string, scheme: string): string | null =>
+  path.startsWith('/') ? null : `the path must be absolute (${scheme}:///${path.replace(/^\.?\/*/, '')})`
+
+const withBucket = (path: string): string | null => (path.replace(/^\/+/, '') === '' ? 'the bucket is missing' : null)
+
+export const SERVICES = {
+  s3: {
+    kind: 'objects',
+    form: 's3://bucket/prefix',
+    features: ['tags', 'profiles', 'versioning', 'encryption'],
+    faultOf: withBucket,
+    name: 'S3',
+    cloud: 'AWS',
+    endpointVariable: 'AWS_ENDPOINT_URL',
+    credentials: 'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a profile in ~/.aws',
+    partBytesMin: 5 * 2 ** 20,
+  },
+  az: {
+    kind: 'objects',
+    form: 'az://account/container/prefix',
+    features: ['tags'],
+    // The account becomes a part of a host name.
+    faultOf: (path) =>
+      /^[a-z0-9]{3,24}\/[a-z0-9$][a-z0-9-]{2,62}(?:\/|$)/.test(path)
+        ? null
+        : 'write az://account/container/prefix/, with names of at least three small letters or digits',
+    name: 'Azure Blob Storage',
+    cloud: 'Azure',
+    endpointVariable: 'AZURE_STORAGE_ENDPOINT',
+    credentials: 'AZURE_STORAGE_CONNECTION_STRING, AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN or Entra ID',
+    partBytesMin: 1,
+  },
+  gs: {
+    kind: 'objects',
+    form: 'gs://bucket/prefix',
+    features: ['profiles', 'versioning'],
+    faultOf: withBucket,
+    name: 'Google Cloud Storage',
+    cloud: 'Google',
+    endpointVariable: 'GCS_ENDPOINT_URL',
+    credentials: 'an HMAC key in GS_ACCESS_KEY_ID and GS_SECRET_ACCESS_KEY, or GOOGLE_APPLICATION_CREDENTIALS',
+    partBytesMin: 256 * 1024,
+  },
+} as const satisfies Record<string, ServiceTraits>
+
+const TABLE = {
+  file: { kind: 'files', form: 'file:///path', features: ['pageCache'], faultOf: absolute },
+  direct: { kind: 'files', form: 'direct:///path', features: ['direct'], faultOf: absolute },
+  ...SERVICES,
+  null: { kind: 'nothing', form: 'null://', features: [], faultOf: () => null },
+} as const satisfies Record<string, Traits>
+
+export type RemoteScheme = keyof typeof SERVICES
+export type Scheme = keyof typeof TABLE
+
+export const SCHEMES: Readonly<Record<Scheme, Traits>> = TABLE
+
+/** Null if the text doesn't start with one of our schemes and `://`. */
+export function schemeOf(uri: string): Scheme | null {
+  const name = uri.slice(0, Math.max(0, uri.indexOf('://')))
+  return Object.hasOwn(SCHEMES, name) ? (name as Scheme) : null
+}
+
+export function kindOf(uri: string): StorageKind | null {
+  const scheme = schemeOf(uri)
+  return scheme === null ? null : SCHEMES[scheme].kind
+}
+
+export function supports(uri: string, feature: Feature): boolean {
+  const scheme = schemeOf(uri)
+  return scheme !== null && SCHEMES[scheme].features.includes(feature)
+}
+
+/** Null if the URI isn't one of object storage. */
+export function serviceOf(uri: string): ServiceTraits | null {
+  return kindOf(uri) === 'objects' ? SERVICES[schemeOf(uri) as RemoteScheme] : null
+}

@@ -1,0 +1,179 @@
+/** Small text files in one folder, on a file system or in object storage. Nothing stays open, and nothing blocks the thread. */
+
+import { randomBytes } from 'node:crypto'
+import { constants } from 'node:fs'
+import { lstat, lutimes, open, opendir, realpath, rm, writeFile } from 'node:fs/promises'
+import { checkAllowed } from '../shared/containment.ts'
+import { codeOf } from '../shared/errors.ts'
+import type { Containment, StoreOptions } from '../shared/types.ts'
+import { asFolder, isRemote, parseUri } from '../shared/uri.ts'
+import type { HttpStore } from './http/store.ts'
+import { openRemote, readSettings } from './remote.ts'
+
+/** Of one request. */
+const REQUEST_MS = 10_000
+/** Longer files aren't ours. */
+const TEXT_BYTES_MAX = 1024
+/** A search for names gives up after this many others. */
+const NAMES_MAX = 100_000
+/** In a bucket with versions, each touch leaves one. They are deleted after this many touches. */
+const VERSIONS_MAX = 30
+
+export interface SmallFile {
+  /** The first line. Null if the file is there but can't be read. */
+  readonly text: string | null
+  /** Changes with each write and touch. */
+  readonly stamp: string
+}
+
+export interface SmallFiles {
+  /** Null if there is no such file. */
+  read(name: string): Promise<SmallFile | null>
+  write(name: string, text: string): Promise<void>
+  /** Changes the stamp of a file that contains `text`. */
+  touch(name: string, text: string): Promise<void>
+  remove(name: string): Promise<void>
+  namesStartingWith(start: string): Promise<string[]>
+  /** See `Store`. */
+  removeBase?(levels: number): Promise<void>
+  close(): void
+}
+
+export interface StorageAccess {
+  readonly containment: Containment
+  /** For object storage without a host in its URI. Null: from the environment. */
+  readonly endpoint: string | null
+}
+
+/** Throws if the folder isn't allowed, or doesn't exist on a file system. */
+export async function openSmallFiles(
+  uri: string,
+  { containment, endpoint }: StorageAccess,
+  options: StoreOptions = {},
+): Promise<SmallFiles> {
+  if (!isRemote(uri)) {
+    const folder = await realpath(parseUri(uri).path)
+    checkAllowed(`file://${folder}`, containment)
+    return new OnFileSystem(folder)
+  }
+  checkAllowed(uri, containment)
+  // Other runs must be able to read the files: no archive class, and no key that only we have.
+  const encryption = options.encryption === 'sse-c' ? undefined : options.encryption
+  const settings = await readSettings([uri], endpoint, { ...options, storageClass: undefined, encryption })
+  const remote = await openRemote(settings, { timeoutMs: REQUEST_MS })
+  return new InBucket(remote.open(asFolder(uri)), remote.close)
+}
+
+/** Mounts of object stores only show a file after it is closed, and can't delete an open one. */
+class OnFileSystem implements SmallFiles {
+  readonly #folder: string
+
+  /** `folder`: without links. */
+  constructor(folder: string) {
+    this.#folder = folder
+  }
+
+  /** A command of the plan may have put a link to another place there. */
+  async #pathOf(name: string): Promise<string> {
+    if ((await realpath(this.#folder)) === this.#folder) return asFolder(this.#folder) + name
+    throw Object.assign(new Error(`${this.#folder} has become a link`), { code: 'ENOENT' })
+  }
+
+  async read(name: string): Promise<SmallFile | null> {
+    try {
+      const path = await this.#pathOf(name)
+      if (!(await lstat(path)).isFile()) return null
+      const text = await firstLineOf(path).catch(() => null)
+      // Opening the file has made NFS ask the server for its times.
+      return { text, stamp: `${(await lstat(path)).mtimeMs}` }
+    } catch (error) {
+      if (codeOf(error) === 'ENOENT' || codeOf(error) === 'ESTALE') return null
+      throw error
+    }
+  }
+
+  async write(name: string, text: string): Promise<void> {
+    await this.remove(name)
+    await writeFile(await this.#pathOf(name), text, { flag: 'wx' }).catch((error) => {
+      // Somebody else is writing it at the same moment.
+      if (codeOf(error) !== 'EEXIST') throw error
+    })
+  }
+
+  async touch(name: string, text: string): Promise<void> {
+    const at = new Date()
+    // Some mounts of object stores can't change a file at all.
+    await lutimes(await this.#pathOf(name), at, at).catch(() => this.write(name, text))
+  }
+
+  async remove(name: string): Promise<void> {
+    await rm(await this.#pathOf(name), { force: true })
+  }
+
+  async namesStartingWith(start: string): Promise<string[]> {
+    const names: string[] = []
+    let seen = 0
+    for await (const { name } of await opendir(await this.#pathOf(''), { bufferSize: 1024 })) {
+      if (name.startsWith(start)) names.push(name)
+      if (++seen === NAMES_MAX) break
+    }
+    return names
+  }
+
+  close(): void {}
+}
+
+async function firstLineOf(path: string): Promise<string> {
+  const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK)
+  try {
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(TEXT_BYTES_MAX), 0, TEXT_BYTES_MAX, 0)
+    return buffer.toString('utf8', 0, bytesRead).split('\n')[0] ?? ''
+  } finally {
+    await file.close()
+  }
+}
+
+/** The second line of an object is its stamp: the times of objects only count seconds. */
+class InBucket implements SmallFiles {
+  readonly #store: HttpStore
+  readonly close: () => void
+  #touches = 0
+
+  constructor(store: HttpStore, close: () => void) {
+    this.#store = store
+    this.close = close
+  }
+
+  async read(name: string): Promise<SmallFile | null> {
+    const body = await this.#store.read(name).catch((error) => {
+      // AWS answers this for a missing object if the credentials may not list the bucket.
+      if (codeOf(error) !== 'FORBIDDEN') throw error
+      return null
+    })
+    const [text = '', stamp] = body?.toString('utf8', 0, TEXT_BYTES_MAX).split('\n') ?? []
+    return stamp === undefined ? null : { text, stamp }
+  }
+
+  write(name: string, text: string): Promise<void> {
+    return this.#store.write(name, Buffer.from(`${text}\n${randomBytes(8).toString('hex')}`))
+  }
+
+  async touch(name: string, text: string): Promise<void> {
+    await this.write(name, text)
+    if (++this.#touches % VERSIONS_MAX === 0) await this.#store.removeOld(name)
+  }
+
+  remove(name: string): Promise<void> {
+    return this.#store.erase(name)
+  }
+
+  async namesStartingWith(start: string): Promise<string[]> {
+    const names: string[] = []
+    for await (const page of this.#store.walk(start)) names.push(...page)
+    return names
+  }
+
+  removeBase(levels: number): Promise<void> {
+    return this.#store.removeBase(levels)
+  }
+}
