@@ -1,6 +1,8 @@
 /** The plan reference and the JSON Schema for editors, both from the schema that plans are read with. */
 
 import { z } from 'zod'
+import { stageTypes } from '../../src/cli/kinds/mod.ts'
+import { METRICS } from '../../src/cli/model/mod.ts'
 import { planSchema } from '../../src/cli/plan/mod.ts'
 import { markdownTable } from './table.ts'
 
@@ -65,8 +67,10 @@ const chapters: readonly Chapter[] = [
   {
     title: '## expect',
     steps: ['expect'],
-    only: new Set(['ops_above', 'p99_below', 'errors_below']),
-    text: 'For all operations together. The same keys can be below the name of an operation: `expect: { put: { p99_below: 10ms } }`.',
+    only: new Set(
+      Object.entries(METRICS).map(([name, { better }]) => `${name}_${better === 'higher' ? 'above' : 'below'}`),
+    ),
+    text: 'Each key can end with `_above` or `_below`, and is about all operations together. The same keys can be below the name of an operation: `expect: { put: { p99_below: 10ms } }`.',
   },
   { title: '## multi_endpoint', steps: ['multi_endpoint'] },
   { title: '## tags', steps: ['tags'], text: 'Names and values: see [Object storage](object-storage.md#keys).' },
@@ -76,7 +80,7 @@ const chapters: readonly Chapter[] = [
   { title: '## distributed', steps: ['distributed'] },
   { title: '### agents[]', steps: ['distributed', 'agents', '[]'] },
   { title: '### stages[]', steps: stage('execute'), only: stageKeys },
-  ...['validation', 'prepare', 'execute', 'hybrid', 'cleanup', 'custom', 'fio', 'replay', 'checkpoint'].map((type) => ({
+  ...stageTypes.map((type) => ({
     title: `#### ${type} stages`,
     steps: stage(type),
     without: type === 'prepare' ? prepareKeys : stageKeys,

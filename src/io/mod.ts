@@ -24,6 +24,7 @@ export {
   IO_DIAGNOSTICS,
   type ValuesOf,
 } from './shared/diagnostics.ts'
+export { opEffects } from './shared/effects.ts'
 export { IO_ERROR_CODES, IoError, type IoErrorCode } from './shared/errors.ts'
 export { patternsOf } from './shared/glob.ts'
 export { decodeHistogram, encodeHistogram, highestAt, lowestAt, valueAtPercentile } from './shared/histogram.ts'

@@ -40,7 +40,7 @@ const INVALID: readonly [what: string, yaml: string, message: RegExp][] = [
   [
     'an unknown key without a value',
     changed('duration: 1s', 'nonsense:'),
-    /:3:1: unknown key "nonsense"; allowed here: addressing, checksum, concurrency, /,
+    /:3:1: unknown key "nonsense"; allowed here: addressing, barrier, cache, checksum, /,
   ],
   [
     'an unknown key in a stage',
@@ -67,7 +67,7 @@ const INVALID: readonly [what: string, yaml: string, message: RegExp][] = [
   [
     'a key two levels too high',
     changed('concurrency: 2', 'heartbeat_interval: 2'),
-    /"heartbeat_interval"; it belongs in "distributed\.barrier_sync"\n/,
+    /"heartbeat_interval"; it belongs in "barrier" or "distributed\.barrier_sync"\n/,
   ],
   ['the key __proto__', changed('concurrency: 2', '__proto__: 2'), /:2:1: unknown key "__proto__"/],
   [

@@ -47,7 +47,8 @@ prepare: { cleanup: true, ensure_objects: [{ base_uri: d/, count: 1000, size: 1K
 workload: [{ op: get, path: 'd/*' }]
 `
   expect(effectsOf(plan)).toEqual([
-    'This plan writes 1,000 objects (1000 KiB) to file:///mnt/x/d/. The cleanup deletes what this run creates, and nothing else.',
+    'This plan writes 1,000 objects (1000 KiB) to file:///mnt/x/d/.',
+    'The cleanup deletes the prepared objects in file:///mnt/x/d/, even if they were there before.',
   ])
   expect(effectsOf(plan.replace('cleanup: true', 'cleanup: false')).join()).toMatch(/no cleanup stage, so they stay/)
   expect(effectsOf('target: null://x/\nworkload: [{ op: put, path: d/, size: 1KiB }]')).toEqual([])

@@ -67,7 +67,7 @@ describe('a stage that is repeated', () => {
     ['type: execute, until_steady: { range: 20 }', 'must be a percentage such as 5%, not 20'],
     ['type: fio, job: "[a]\\nsize=1m", until_steady: { round: 9s }', 'has no effect on fio: set runtime in the job'],
     ['type: hybrid, expected_tasks: 9, until_steady: {}', 'unknown key "distributed.stages[0].until_steady"'],
-    ['type: execute, repeat: 2, steps: { concurrency: [1] }', "can't be combined with steps"],
+    ['type: execute, until_steady: {}, steps: { concurrency: [1] }', "can't be combined with steps"],
     ['type: execute, expect: { p99_below: 5 ops }', 'must be a duration such as 30s or 5m'],
     ['type: execute, expect: { write: { ops_above: 5 } }', 'unknown key'],
     [

@@ -110,23 +110,26 @@ export class Rig {
       const own = planned.workFor(agent, names)
       // A best effort doesn't depend on other agents, so it doesn't look for them.
       const isAlone = planned.spec.barrier.policy === 'best_effort'
-      const works = own.type === 'validation' && !isAlone ? plan.stages.map((one) => one.workFor(agent, names)) : []
-      const armed = await engine.arm(own.type === 'validation' ? { ...own, works } : own, {
-        run: runId,
-        plan: start.plan.number,
-        stage: planned.name,
-        sequence,
-        agent,
-        agentIndex,
-        agents: names,
-        heirOf: gone.filter((_, at) => at % names.length === agentIndex),
-        unfinished,
-        // Depends only on the plan, so that a repeated run makes the same random choices.
-        seed: Number.parseInt(plan.hash.slice(0, 8), 16),
-        targets: plan.targetsFor(agent),
-      })
+      const works = planned.validates && !isAlone ? plan.stages.map((one) => one.workFor(agent, names)) : []
+      const armed = await engine.arm(
+        { ...own, ...(planned.validates ? { works } : {}) },
+        {
+          run: runId,
+          plan: start.plan.number,
+          stage: planned.name,
+          sequence,
+          agent,
+          agentIndex,
+          agents: names,
+          heirOf: gone.filter((_, at) => at % names.length === agentIndex),
+          unfinished,
+          // Depends only on the plan, so that a repeated run makes the same random choices.
+          seed: Number.parseInt(plan.hash.slice(0, 8), 16),
+          targets: plan.targetsFor(agent),
+        },
+      )
       const limited = withTimeLimit(armed, planned.timeoutMs)
-      if (planned.type !== 'validation') return limited
+      if (!planned.validates) return limited
       const { leader, ballot } = start
       return withSameVersion(limited, { name: leader, version: () => this.#options.versionOf(ballot.peer) })
     })

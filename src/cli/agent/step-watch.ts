@@ -6,11 +6,13 @@
 import type { ReleaseDecision } from '../../barrier/mod.ts'
 import { type ArmedStage, plainResult } from '../../io/mod.ts'
 import { isRepeat, type LoadCurve, type PlanStage } from '../plan/mod.ts'
-import { loadIn, reasonToStop, type StepRate, stepRateOf } from '../results/mod.ts'
+import { loadIn, medianOf, reasonToStop, type StepRate, stepRateOf } from '../results/mod.ts'
 
 export class StepWatch {
   readonly #stages: readonly PlanStage[]
   readonly #rates = new Map<LoadCurve, readonly StepRate[]>()
+  /** The runs or epochs of the current step. A step is judged when all of them are done. */
+  readonly #runs = new Map<LoadCurve, readonly StepRate[]>()
   /** The last step of a curve that ended early, and why. */
   readonly #ended = new Map<LoadCurve, { readonly sequence: number; readonly reason: string }>()
 
@@ -25,8 +27,13 @@ export class StepWatch {
     const { curve, value } = step
     const own = reports.filter((report) => report.sequence === sequence)
     const rate = stepRateOf(own.flatMap(({ payload }) => loadIn(payload) ?? []))
-    if (rate === null) return
-    const rates = [...(this.#rates.get(curve) ?? []), rate]
+    const runs = [...(this.#runs.get(curve) ?? []), ...(rate === null ? [] : [rate])]
+    const goesOn = this.#stages
+      .slice(sequence)
+      .some((later) => later.step?.curve === curve && later.step.value === value)
+    this.#runs.set(curve, goesOn ? runs : [])
+    if (goesOn || runs.length === 0) return
+    const rates = [...(this.#rates.get(curve) ?? []), medianRate(runs)]
     this.#rates.set(curve, rates)
     const reason = reasonToStop(step.curve.stopWhen, rates)
     if (reason === null) return
@@ -45,6 +52,16 @@ export class StepWatch {
     const end = step === null ? undefined : this.#ended.get(step.curve)
     // An agent that is late may report a step after the curve has ended.
     return end === undefined || sequence <= end.sequence ? undefined : end.reason
+  }
+}
+
+/** Accelerators must be busy in every run, so the lowest share counts. */
+function medianRate(runs: readonly StepRate[]): StepRate {
+  const busy = runs.flatMap((run) => run.busy ?? [])
+  return {
+    opsPerSecond: medianOf(runs.map(({ opsPerSecond }) => opsPerSecond)),
+    p99Ns: medianOf(runs.map(({ p99Ns }) => p99Ns)),
+    ...(busy.length === 0 ? {} : { busy: Math.min(...busy) }),
   }
 }
 

@@ -57,7 +57,7 @@ function shown(input: unknown): string {
 
 /** A number or a text that `read` understands. `kind`: what the plan reference calls it. `fault` says what is wrong with a result that is out of bounds. */
 function quantity<T>(
-  kind: 'size' | 'duration' | 'number' | 'percentage',
+  kind: 'size' | 'throughput' | 'duration' | 'number' | 'percentage',
   expected: string,
   read: (text: string) => T | undefined,
   fault: (result: T) => string | null = () => null,
@@ -86,6 +86,13 @@ function bounded(min: number, max: number, show: (value: number) => string): (va
 /** Bytes. */
 export function size(min = 0) {
   return quantity('size', 'a size such as 4KiB', parseSize, bounded(min, sizeBytesMax, sizeText))
+}
+
+/** Bytes per second. The unit is required, because results are in MiB/s and a plain size is in bytes. */
+export function throughput() {
+  const read = (text: string) =>
+    parseNumber(text) === undefined ? parseSize(text.replace(/\s*\/\s*s$/i, '')) : undefined
+  return quantity('throughput', 'a throughput such as 500MiB/s', read)
 }
 
 /** Milliseconds; plain numbers are written in seconds. */

@@ -140,9 +140,10 @@ export function keysFor(schema: Schema, value: unknown): { readonly all: string[
 
 const levelsBelow = 2
 
-/** Where a misplaced key belongs: the nearest mappings below a place that know it. */
+/** Where a misplaced key belongs: the mappings below a place that know it, the nearest first. */
 export function placesBelow(schema: Schema, value: unknown, key: string): Path[] {
   let level: (Entry & { readonly path: Path })[] = [{ path: [], schema, value }]
+  const found: Path[] = []
   for (let depth = 0; depth < levelsBelow; depth++) {
     level = level.flatMap((above) =>
       keysFor(above.schema, above.value).used.flatMap((name) => {
@@ -151,7 +152,7 @@ export function placesBelow(schema: Schema, value: unknown, key: string): Path[]
       }),
     )
     const places = level.filter((place) => keysFor(place.schema, place.value).used.includes(key))
-    if (places.length > 0) return places.map(({ path }) => path)
+    found.push(...places.map(({ path }) => path))
   }
-  return []
+  return found
 }

@@ -1,10 +1,11 @@
 /** Barrier settings come from the stage's `barrier`, then `barrier_sync.<type>`, then `barrier_sync`, then our defaults. */
 
 import type { BarrierSpec } from '../../barrier/mod.ts'
+import type { StageType } from '../kinds/mod.ts'
 import type { PlanSource } from '../language/source.ts'
 import { noteOtherNames } from './pitfalls.ts'
 import type { WrittenDistributed } from './schema.ts'
-import { builtInBarrier, type StageType, type WrittenBarrier } from './schema-stages.ts'
+import { builtInBarrier, type WrittenBarrier } from './schema-stages.ts'
 
 type WrittenSync = NonNullable<WrittenDistributed['barrier_sync']>
 type Setting = Partial<BarrierSpec>

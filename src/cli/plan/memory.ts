@@ -17,7 +17,7 @@ const sharedLaneBytes = 3 * MIB
 const fileLanesMax = 2048
 
 export function memoryOf(work: StageWork): number {
-  if (work.type === 'validation' || work.type === 'custom' || work.type === 'fio') return idleBytes
+  if (!('concurrency' in work)) return idleBytes
   const lanes = work.concurrency
   const isShared = urisOf(work).some(isRemote)
   const perLane = isShared
@@ -26,9 +26,7 @@ export function memoryOf(work: StageWork): number {
   return idleBytes + perLane
 }
 
-type LaneWork = Exclude<StageWork, { type: 'validation' | 'custom' | 'fio' }>
-
-function urisOf(work: LaneWork): readonly string[] {
+function urisOf(work: StageWork): readonly string[] {
   if ('ops' in work) return work.ops.flatMap(({ uris }) => uris)
-  return [...work.objects, ...work.trees].flatMap(({ baseUris }) => baseUris)
+  return 'trees' in work ? [...work.objects, ...work.trees].flatMap(({ baseUris }) => baseUris) : []
 }

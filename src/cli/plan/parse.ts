@@ -1,26 +1,25 @@
 /** Turns YAML text into a plan. */
 
 import { createHash } from 'node:crypto'
-import { barrierLimits, type PlanSpec, type Wanted } from '../../barrier/mod.ts'
+import type { PlanSpec, Wanted } from '../../barrier/mod.ts'
 import type { SharingMode } from '../../io/mod.ts'
+import { type PlanContext, type StageType, usedPlaces } from '../kinds/mod.ts'
 import type { JobFiles } from '../language/job-files.ts'
 import { storeOptionsOf } from '../language/object-storage.ts'
-import { alikeAmong, Places } from '../language/places.ts'
+import { alikeAmong } from '../language/places.ts'
 import { PlanSource } from '../language/source.ts'
-import { isRelative, type OpTemplate, type PrepareTemplate, readPrepare, readWorkload } from '../language/storage.ts'
-import { trainingFault } from './ai-loads.ts'
-import { noteUnusedSettings, resolveBarrier } from './barriers.ts'
+import { isRelative, type PrepareTemplate, readPrepare, readWorkload } from '../language/storage.ts'
+import { noteUnusedSettings } from './barriers.ts'
 import { checkPlan } from './check.ts'
-import type { StageDraft } from './draft.ts'
 import { errorLimitsOf, retriesOf } from './error-handling.ts'
 import { opLogName } from './op-log.ts'
+import { Schedule } from './schedule.ts'
 import type { WrittenAgent, WrittenDistributed, WrittenPlan } from './schema.ts'
-import { type StageType, stageTypes } from './schema-stages.ts'
-import { impliedStage, impliedStages, readStages } from './stages.ts'
-import type { AgentOverride, Plan, PlanStage } from './types.ts'
+import { onlyCleans } from './skip.ts'
+import { impliedStage, readStages } from './stages.ts'
+import type { AgentOverride, Plan } from './types.ts'
 import { noteUnused } from './unused.ts'
 import { wantedAgents } from './wanted.ts'
-import { type PlanContext, timesOf, totalsOf, usedPlaces, workOf } from './work.ts'
 
 /**
  * Throws PlanError with every problem as file:line:column. `file`: how messages name the text. `jobFiles`: texts of the fio jobs
@@ -35,36 +34,15 @@ export function parsePlan(
   const source = new PlanSource(text, file)
   const written = checkPlan(source)
   const { distributed } = written
-  const prepare = written.prepare === undefined ? null : readPrepare(source, written.prepare, ['prepare'])
-  const prefixShards = prepare?.prefixShards ?? 1
-  const workload = readWorkload(source, written.workload, ['workload'], prefixShards)
-  const agentEnv = new Set(distributed.agents.flatMap(({ env }) => Object.keys(env)))
-  const all =
-    distributed.stages === undefined
-      ? impliedStages(source, written, prepare, executes(source, written, workload))
-      : readStages(source, distributed.stages, { prefixShards, jobFiles, agentEnv })
-  const agents = readAgents(source, distributed.agents)
+  const context = contextOf(source, written)
+  const all = readStages(source, written, context, jobFiles)
   const skip = [...new Set([...written.skip, ...skipped])]
-  const drafts = withoutSkipped(all, skip)
-  if (drafts.length === 0 && all.length > 0) source.problem(['skip'], 'leaves no stage to run')
-  if (drafts.length > barrierLimits.stagesMax) {
-    source.problem(
-      [],
-      `this plan has ${drafts.length} stages with all its steps and runs; at most ${barrierLimits.stagesMax} are possible`,
-    )
-  }
-  const whole = contextOf(source, written, { prepare, workload, agents, drafts: all })
-  // Skipped stages have run before, so their objects exist.
-  const context = {
-    ...whole,
-    drafts,
-    ...totalsOf({ ...whole, drafts }),
-    made: whole.made,
-    puts: whole.puts,
-    blockPuts: whole.blockPuts,
-  }
-  checkWork(source, whole)
-  noteUnused(source, written, whole)
+  const stages = all.filter(({ type }) => !skip.includes(type))
+  // A plan that is only run for its cleanup gets one, even if it has none.
+  if (stages.length === 0 && onlyCleans(skip)) stages.push(impliedStage('cleanup', { source, plan: context, jobFiles }))
+  if (stages.length === 0 && all.length > 0) source.problem(['skip'], 'leaves no stage to run')
+  const schedule = new Schedule(source, context, stages, all)
+  noteUnused(source, written, context, all)
   const opLog = opLogName(source, written)
   noteUnusedSettings(source, distributed)
   source.finish()
@@ -72,17 +50,17 @@ export function parsePlan(
   if (skipped.length > 0 && source.has(['skip'])) source.replace(['skip'], () => skipKey)
   else if (skipped.length > 0) source.prepend(skipKey)
   const yaml = source.changed
-  const placesOf = placesFor(context)
   return {
     yaml,
     hash: createHash('sha256').update(yaml).digest('hex'),
-    stages: drafts.map((draft, at) => stageOf(context, placesOf, draft, at + 1, distributed.barrier_sync)),
+    stages: schedule.iterations(distributed.barrier_sync),
+    outline: schedule.outline(written.name ?? '', distributed.barrier_sync),
     targetsFor: (agentName) => {
-      const { endpoints, target } = placesOf([agentName]).placeOf(agentName)
+      const { endpoints, target } = schedule.placeOf(agentName)
       return endpoints ?? (target === null ? [] : [target])
     },
-    placesFor: (agentName) => usedPlaces(context, placesOf([agentName]).placeOf(agentName)),
-    wanted: wantedOf(agents),
+    placesFor: (agentName) => usedPlaces(schedule.whole, schedule.placeOf(agentName)),
+    wanted: wantedOf(context.agents),
     alike: (members) => alikeAmong(context, members),
     agentReadyTimeoutMs: distributed.agent_ready_timeout,
     opLog,
@@ -110,16 +88,6 @@ function readOrNull(yaml: string): Plan | null {
   }
 }
 
-/** If everything but cleanup stages is left out, there is one in any case. */
-function withoutSkipped(all: readonly StageDraft[], skipped: readonly StageType[]): readonly StageDraft[] {
-  const drafts = all.filter(({ type }) => !skipped.includes(type))
-  // Lists from earlier releases don't name checkpoints.
-  const onlyCleans = stageTypes.every(
-    (type) => type === 'checkpoint' || skipped.includes(type) === (type !== 'cleanup'),
-  )
-  return drafts.length === 0 && onlyCleans ? [impliedStage('cleanup')] : drafts
-}
-
 /** The part of a plan for the barrier core. `agents`: how many to wait for if the plan names none. */
 export function toPlanSpec(plan: Plan, submission: string, agents: number | null = null): PlanSpec {
   return {
@@ -132,59 +100,21 @@ export function toPlanSpec(plan: Plan, submission: string, agents: number | null
   }
 }
 
-/** Stages are asked for the work of one member after another, with the same list of members each time. */
-function placesFor(context: PlanContext): (members: readonly string[]) => Places {
-  const known = new WeakMap<readonly string[], Places>()
-  return (members) => {
-    const places = known.get(members) ?? new Places(context, members)
-    known.set(members, places)
-    return places
-  }
-}
-
 function sshOf({ ssh }: WrittenDistributed): Plan['ssh'] {
   if (ssh === undefined) return null
   return { user: ssh.user ?? null, keyFile: ssh.key_path ?? null, knownHosts: ssh.known_hosts ?? null }
 }
 
-function stageOf(
-  context: PlanContext,
-  placesOf: (members: readonly string[]) => Places,
-  draft: StageDraft,
-  position: number,
-  sync: WrittenDistributed['barrier_sync'],
-): PlanStage {
-  const { name, type, optional, timeoutMs } = draft
-  const { durationMs, warmupMs } = timesOf(context, draft)
-  const isTimed = (type === 'execute' || type === 'hybrid') && durationMs !== null
-  const resolved = resolveBarrier(sync, type, draft.barrier, type === 'checkpoint' || draft.isEpoch === true)
-  // One agent may have more files to lay out. The others wait for it, however long it takes.
-  const barrier = draft.fio?.phase === 'layout' ? { ...resolved, untimed: true } : resolved
-  return {
-    position,
-    type,
-    name,
-    spec: { barrierName: `stage-${position}-${name}`, name, optional, barrier },
-    timeoutMs,
-    workFor: (agentName, members = [agentName]) => workOf(context, draft, placesOf(members).placeOf(agentName)),
-    dropsCache: draft.dropsCache,
-    expectedSeconds: isTimed ? (warmupMs + durationMs) / 1000 : null,
-    step: draft.step,
-    expect: draft.expect,
-  }
-}
-
-function contextOf(
-  source: PlanSource,
-  written: WrittenPlan,
-  parts: Pick<PlanContext, 'prepare' | 'workload' | 'agents' | 'drafts'>,
-): PlanContext {
+function contextOf(source: PlanSource, written: WrittenPlan): PlanContext {
   const { distributed, multi_endpoint, io_rate, error_handling } = written
+  const prepare = written.prepare === undefined ? null : readPrepare(source, written.prepare, ['prepare'])
+  const workload = readWorkload(source, written.workload, ['workload'], prepare?.prefixShards ?? 1)
   const store = storeOptionsOf(source, written)
   return {
-    ...parts,
-    ...totalsOf(parts),
-    target: written.target ?? impliedTarget(source, written, parts.prepare),
+    prepare,
+    workload,
+    agents: readAgents(source, distributed.agents),
+    target: written.target ?? impliedTarget(source, written, prepare),
     endpoints: multi_endpoint?.endpoints ?? null,
     endpointStrategy: multi_endpoint?.strategy ?? 'round_robin',
     durationMs: written.duration,
@@ -230,13 +160,6 @@ function impliedTarget(source: PlanSource, written: WrittenPlan, prepare: Prepar
   return base
 }
 
-/** Whether a plan without stages gets an execute stage. */
-function executes(source: PlanSource, written: WrittenPlan, workload: readonly OpTemplate[]): boolean {
-  if (workload.length === 0 || written.duration > 0) return workload.length > 0
-  source.notice(['duration'], 'is 0, so there is no execute stage')
-  return false
-}
-
 function readAgents(source: PlanSource, written: readonly WrittenAgent[]): AgentOverride[] {
   const seen = new Set<string>()
   const named = written.filter(({ id }) => id !== undefined).length
@@ -266,43 +189,4 @@ function wantedOf(agents: readonly AgentOverride[]): Wanted {
   if (agents.length === 0) return { kind: 'all' }
   if (agents.every(({ name }) => name !== '')) return { kind: 'names', names: agents.map(({ name }) => name) }
   return { kind: 'count', count: agents.length }
-}
-
-/** Finds stages without work, or without a place for it. */
-function checkWork(source: PlanSource, context: PlanContext): void {
-  const placed = context.target !== null || context.endpoints !== null || context.agents.some(isPlaced)
-  // Steps and runs of one stage have the same place in the plan.
-  for (const draft of new Map(context.drafts.map((one) => [one.path, one])).values()) {
-    const { type, path, step } = draft
-    const name = step?.curve.name ?? draft.name
-    if (type === 'execute' || type === 'hybrid' || type === 'checkpoint') {
-      const workload = draft.workload ?? context.workload
-      const fault = trainingFault(draft, workload, (draft.opsPerSecond ?? context.settings.rate.opsPerSecond) !== null)
-      if (fault !== null) source.problem(path, `: stage "${name}": ${fault}`)
-      if (workload.length === 0) source.problem(path, `: stage "${name}" needs a workload`)
-      else if (workload.every(({ op }) => op.weight === 0)) {
-        source.problem(path, `: stage "${name}": all weights are 0, so no operation would run`)
-      }
-      if (!placed && workload.some((op) => isRelative(op.path))) noPlace(source, draft, 'relative paths')
-      const never = draft.expect.find((one) => one.op !== null && !workload.some(({ op }) => op.op === one.op))
-      if (never !== undefined) source.problem(path, `: stage "${name}" expects ${never.op}s, but its workload has none`)
-    }
-    if (type !== 'prepare') continue
-    const prepare = draft.prepare ?? context.prepare
-    if (prepare === null)
-      source.problem(path, `: stage "${name}" needs a prepare section, or ensure_objects of its own`)
-    const made = [...(prepare?.objects ?? []), ...(prepare?.tree == null ? [] : [prepare.tree])]
-    if (!placed && made.some(({ baseUri }) => baseUri === null || isRelative(baseUri))) {
-      noPlace(source, draft, 'objects without base_uri')
-    }
-  }
-}
-
-/** Only a warning: sai3-bench's users often add the target later. */
-function noPlace(source: PlanSource, { name, path }: StageDraft, what: string): void {
-  source.notice(path, `: stage "${name}" will fail: ${what} need a target (target: file:///...)`)
-}
-
-function isPlaced({ target, endpoints }: AgentOverride): boolean {
-  return target !== null || endpoints !== null
 }

@@ -2,12 +2,12 @@
 
 import { type FileHandle, open } from 'node:fs/promises'
 import { decoderFor, isJobFile } from '../../io/mod.ts'
+import type { StageType } from '../kinds/mod.ts'
 import { PlanError } from '../language/errors.ts'
 import { jobFilesBeside } from '../language/job-files.ts'
 import { planBytesMax } from '../language/source.ts'
-import { planOfJob } from './fio.ts'
+import { planOfJob } from './one-stage.ts'
 import { parsePlan } from './parse.ts'
-import type { StageType } from './schema-stages.ts'
 import type { Plan } from './types.ts'
 
 /** Names of standard input. We read the stream, as opening /dev/stdin fails if it is a socket. */

@@ -1,37 +1,8 @@
-/** The keys of stages and barriers. */
+/** The keys that all stages have, and those of barriers. The keys of each kind are in src/cli/kinds. */
 
 import { z } from 'zod'
-import { lanesMax, objectsMax, prepareKeys, workload } from '../language/schema-storage.ts'
-import {
-  argument,
-  count,
-  duration,
-  flag,
-  ignored,
-  name,
-  notThis,
-  oneOf,
-  percentage,
-  speed,
-  text,
-  typeIn,
-  uri,
-} from '../language/schema-values.ts'
-import { checkpoint, kvCache, training } from './schema-ai.ts'
-import { expectAny, expectFio, expectOps, repeat, untilSteady } from './schema-repeats.ts'
-
-export const stageTypes = [
-  'validation',
-  'prepare',
-  'execute',
-  'hybrid',
-  'cleanup',
-  'custom',
-  'fio',
-  'replay',
-  'checkpoint',
-] as const
-export type StageType = (typeof stageTypes)[number]
+import { kinds, type StageType, stageTypes, timeoutSecs, type WrittenRepeats } from '../kinds/mod.ts'
+import { count, duration, flag, name, notThis, oneOf, text, typeIn } from '../language/schema-values.ts'
 
 /** Defaults. */
 const builtIn = {
@@ -72,6 +43,7 @@ const settings = {
 }
 
 export const barrier = z.strictObject(settings)
+const ownBarrier = barrier.optional()
 export type WrittenBarrier = z.output<typeof barrier>
 export const builtInBarrier: WrittenBarrier = barrier.parse(builtIn)
 
@@ -85,208 +57,51 @@ export const barrierSync = z.strictObject({
   enabled: flag().prefault(true).describe('Has no effect: there is always a barrier after each stage.'),
   ...settings,
   ...defaulted,
-  validation: barrier.optional().describe('For validation stages.'),
-  prepare: barrier.optional().describe('For prepare stages.'),
-  execute: barrier.optional().describe('For execute stages.'),
-  hybrid: barrier.optional().describe('For hybrid stages.'),
-  cleanup: barrier.optional().describe('For cleanup stages.'),
-  custom: barrier.optional().describe('For custom stages.'),
-  fio: barrier.optional().describe('For fio stages.'),
-  replay: barrier.optional().describe('For replay stages.'),
-  checkpoint: barrier.optional().describe('For checkpoint stages.'),
+  ...(Object.fromEntries(stageTypes.map((type) => [type, ownBarrier.describe(`For ${type} stages.`)])) as Record<
+    StageType,
+    typeof ownBarrier
+  >),
 })
 
-const lanes = count(1, lanesMax).optional().describe('Lanes per agent. Default: those of the plan.')
-const length = duration({ min: 1 })
-const uncounted = ignored('the number of objects follows from prepare')
-
-const stepsMax = 100
-
-/** Keys of a load curve. */
-export const stepped = {
-  steps: z
-    .record(
-      z
-        .string()
-        .regex(
-          /^(concurrency|io_rate|accelerators|env\.[A-Za-z_][A-Za-z0-9_]*)$/,
-          'must be concurrency, io_rate or env.NAME; with a pace, also accelerators',
-        ),
-      z.union([oneOf(['auto']), z.array(argument()).min(1).max(stepsMax)], {
-        error: ({ input }) => notThis('a list of values', input),
-      }),
-    )
-    .optional()
-    .describe('Run the stage once for each value of a setting, for a load curve; see "Load curves".'),
-  stop_when: z
-    .strictObject({
-      p99_above: duration({ min: 0.001 }).optional().describe('The 99th percentile of the latency was above this.'),
-      gain_below: percentage()
-        .optional()
-        .describe('Operations per second grew by less than this over the highest rate before.'),
-    })
-    .optional()
-    .describe('Leave out the remaining steps after one for which this is true.'),
+/** In a plan without stages, these keys are at the top, and belong to the stage that runs the workload. */
+export const commonKeys = {
+  barrier: ownBarrier.describe('Barrier settings of the stage. Default: those in barrier_sync.'),
+  optional: flag().prefault(false).describe('If the stage fails, continue and mark its results as degraded.'),
+  timeout_secs: timeoutSecs,
 }
 
-const cache = oneOf(['keep', 'drop'])
-  .prefault('keep')
-  .describe(
-    "drop: forget the cached pages of the stage's files before it starts, so that their first reads come from the storage.",
-  )
-
-const loaded = {
-  concurrency: lanes,
-  warmup_period: duration()
-    .optional()
-    .describe('Run this long before the measurement starts. Default: that of the plan.'),
-  workload: workload.optional().describe('Operations of this stage. Default: those of the plan.'),
-  cache,
-  ...stepped,
-  ...repeat,
-  ...expectOps,
-}
-
-const validation = {
-  type: z
-    .literal(['validation', 'preflight'])
-    .describe(
-      'Checks that every target can be reached, permissions, free space, that the agents share the objects, and that all run the same version.',
-    ),
-  expected_objects: uncounted,
-}
-const prepare = {
-  type: z.literal('prepare').describe('Creates objects: those in its own ensure_objects, or else those of the plan.'),
-  ...prepareKeys,
-  concurrency: lanes,
-  expected_objects: uncounted,
-}
-const execute = {
-  type: z.literal('execute').describe('Runs the workload for a given time.'),
-  duration: length.optional().describe('How long to measure. Default: that of the plan.'),
-  ...loaded,
-  ...untilSteady,
-  ...training,
-  expected_objects: uncounted,
-}
-const hybrid = {
-  type: z
-    .literal('hybrid')
-    .describe('Runs the workload for a given time or number of operations, whichever ends first.'),
-  max_duration: length.optional().describe('Longest time.'),
-  duration: length.optional().describe('The same as max_duration.'),
-  expected_tasks: count(1, objectsMax).optional().describe('Most operations per agent.'),
-  ...loaded,
-}
-const cleanup = {
-  type: z
-    .literal('cleanup')
-    .describe("Deletes the objects that the plan's prepare names, and those that this run has put."),
-  concurrency: lanes,
-  expected_objects: uncounted,
-}
-export const environment = z
-  .record(z.string().regex(/^[A-Za-z_][A-Za-z0-9_]*$/, 'must be the name of an environment variable'), argument())
-  .prefault({})
-
-const custom = {
-  type: z.literal('custom').describe('Runs a command on every agent. Nodes that you start yourself need --allow-exec.'),
-  command: argument()
-    .refine((value) => value !== '', 'must be a command, not an empty text')
-    .describe('The program.'),
-  args: z
-    .array(argument())
-    .max(1000)
-    .prefault([])
-    .describe('Its arguments. There is no shell, so nothing in them is expanded.'),
-  env: environment.describe('Environment variables, in addition to PATH, HOME, TMPDIR and PACELINE_...'),
-  timeout: length.optional().describe('Stop the command after this time and fail the stage.'),
-  ...stepped,
-  ...repeat,
-  ...expectAny,
-}
-
-const fio = {
-  type: z
-    .literal('fio')
-    .describe(
-      'Runs a fio job on every member at the same time; needs fio there. Nodes that you start yourself need --allow-exec.',
-    ),
-  job: argument().optional().describe('Text of a fio job file. Sections after a stonewall get a barrier of their own.'),
-  job_file: text('the name of a job file').optional().describe('A job file, relative to the plan, instead of job.'),
-  env: environment.describe('Variables of the job. An agent can have values of its own.'),
-  cache,
-  ...stepped,
-  ...repeat,
-  ...untilSteady,
-  ...expectFio,
-}
-
-const replay = {
-  type: z.literal('replay').describe('Repeats the operations of a log. The agents share them, so each is done once.'),
-  log: text('the path of an operation log').describe(
-    'A log of Paceline, sai3-bench or warp, a result folder with the logs of all agents, or a trace of a KV cache. The same path on every host.',
-  ),
-  speed: speed()
-    .prefault(1)
-    .describe('2: twice as fast as it was. max or 0: as fast as possible. Latencies count from the planned start.'),
-  target: uri().optional().describe('Another place for the objects. Default: where they were.'),
-  from: text()
-    .optional()
-    .describe('What the target takes the place of. Default: the folder that all objects have in common.'),
-  concurrency: lanes,
-  ...kvCache,
-  ...expectOps,
-}
-
-const common = {
+const listedKeys = {
   name: name().optional().describe('Name in results and events. Default: the type.'),
   order: count(0, 1_000_000_000).describe('Stages run in this order. Each needs its own number.'),
   completion: text().optional().describe('Checked only: the type decides when a stage ends.'),
-  barrier: barrier.optional().describe('Barrier settings of this stage. Default: those in barrier_sync.'),
-  optional: flag().prefault(false).describe('If the stage fails, continue and mark its results as degraded.'),
-  timeout_secs: duration({ min: 1 })
-    .optional()
-    .describe('Fail an agent that works on the stage for longer than this. Waiting for others is not included.'),
+  ...commonKeys,
 }
 
-const wrongType = ({ input }: { readonly input?: unknown }): string =>
-  notThis(`one of ${stageTypes.join(', ')}, preflight`, typeIn(input))
+export type WrittenCommon = z.output<z.ZodObject<typeof commonKeys>>
+/** Only the kind knows the types of its other keys. */
+export type WrittenConfig = WrittenRepeats & { readonly type: string; readonly timeout_secs?: number | undefined }
+export type WrittenStage = z.output<z.ZodObject<typeof listedKeys>> &
+  (WrittenConfig | { readonly config: WrittenConfig })
 
-const flat = z.discriminatedUnion(
-  'type',
-  [
-    z.strictObject({ ...common, ...validation }),
-    z.strictObject({ ...common, ...prepare }),
-    z.strictObject({ ...common, ...execute }),
-    z.strictObject({ ...common, ...hybrid }),
-    z.strictObject({ ...common, ...cleanup }),
-    z.strictObject({ ...common, ...custom }),
-    z.strictObject({ ...common, ...fio }),
-    z.strictObject({ ...common, ...replay }),
-    z.strictObject({ ...common, ...checkpoint }),
-  ],
-  { error: wrongType },
-)
+const typeNames = [...stageTypes, ...stageTypes.flatMap((type) => kinds[type].aliases ?? [])]
 
-const config = z.discriminatedUnion(
-  'type',
-  [
-    z.strictObject({ ...validation, timeout_secs: common.timeout_secs }),
-    z.strictObject(prepare),
-    z.strictObject(execute),
-    z.strictObject(hybrid),
-    z.strictObject(cleanup),
-    z.strictObject(custom),
-    z.strictObject(fio),
-    z.strictObject(replay),
-    z.strictObject(checkpoint),
-  ],
-  { error: wrongType },
-)
+/** One mapping for each kind, chosen by `type`. */
+function byType(more: z.ZodRawShape): z.ZodType {
+  const options = stageTypes.map((type): z.ZodObject => {
+    const { about, aliases = [], keys } = kinds[type]
+    return z.strictObject({ ...more, type: z.literal([type, ...aliases]).describe(about), ...keys })
+  })
+  return z.discriminatedUnion('type', options as [z.ZodObject], {
+    error: ({ input }) => notThis(`one of ${typeNames.join(', ')}`, typeIn(input)),
+  })
+}
 
 /** Both forms: `type` with its keys beside it, and `config: { type, ... }`. */
-export const stage = z.union([flat, z.strictObject({ ...common, config })])
+export const stage = z.union([
+  byType(listedKeys),
+  z.strictObject({ ...listedKeys, config: byType({}) }),
+]) as z.ZodType<WrittenStage>
 
-export type WrittenStage = z.output<typeof stage>
-export type WrittenConfig = z.output<typeof config>
+export function defaultsOf(type: StageType): WrittenRepeats {
+  return z.object(kinds[type].keys).parse({})
+}

@@ -5,12 +5,11 @@
 
 import { z } from 'zod'
 import { barrierLimits } from '../../barrier/mod.ts'
+import { environment, execute, hybrid, stageTypes } from '../kinds/mod.ts'
 import { storeKeys } from '../language/object-storage.ts'
 import { ioRate, lanesMax, multiEndpoint, prepareSection, workload } from '../language/schema-storage.ts'
 import { amount, count, duration, flag, ignored, oneOf, peerName, text, uri } from '../language/schema-values.ts'
-import { training } from './schema-ai.ts'
-import { expectOps, repeat, untilSteady } from './schema-repeats.ts'
-import { barrierSync, environment, stage, stageTypes, stepped } from './schema-stages.ts'
+import { barrierSync, commonKeys, stage } from './schema-stages.ts'
 
 const agent = z.strictObject({
   id: peerName().optional().describe('The --name of a peer. Default: any peer.'),
@@ -114,7 +113,19 @@ const errorHandling = z.strictObject({
   retry_jitter_factor: amount(0, 1).prefault(0.25).describe('Fraction by which each pause varies at random.'),
 })
 
+const {
+  duration: _,
+  concurrency: __,
+  warmup_period: ___,
+  workload: ____,
+  ...loadKeys
+} = { ...execute.keys, ...hybrid.keys }
+
+/** In a plan without stages, they belong to the stage that runs the workload. */
+export const stageKeys = { ...loadKeys, ...commonKeys }
+
 export const planSchema = z.strictObject({
+  name: text('a name', 100).optional().describe('Name of the plan, for the title of its report.'),
   target: uri()
     .optional()
     .describe('Where the objects are: file://, direct:// (O_DIRECT), s3://, az://, gs:// or null:// (no storage).'),
@@ -126,11 +137,7 @@ export const planSchema = z.strictObject({
   prepare: prepareSection.optional().describe('Objects to create before the workload.'),
   workload: workload.prefault([]).describe('Operations of execute stages.'),
   io_rate: ioRate.optional().describe('Run at a fixed rate instead of as fast as possible.'),
-  ...stepped,
-  ...repeat,
-  ...untilSteady,
-  ...training,
-  ...expectOps,
+  ...stageKeys,
   multi_endpoint: multiEndpoint
     .optional()
     .describe('Several endpoints of the same storage. Results also have totals per endpoint.'),

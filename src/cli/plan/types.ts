@@ -2,6 +2,8 @@
 
 import type { StageSpec, Wanted } from '../../barrier/mod.ts'
 import type { MeasuredOp, StageWork, StoreOptions, ValidationWork } from '../../io/mod.ts'
+import type { StageType } from '../kinds/mod.ts'
+import type { Outline } from '../model/mod.ts'
 
 export type { AgentOverride } from '../language/places.ts'
 
@@ -50,19 +52,11 @@ export interface CurveStep {
   readonly value: string
 }
 
+/** One iteration of a stage: what the agents do between two barriers. */
 export interface PlanStage {
   /** Counts from 1; also the sequence of the barrier at its end. */
   readonly position: number
-  readonly type:
-    | 'validation'
-    | 'prepare'
-    | 'execute'
-    | 'hybrid'
-    | 'cleanup'
-    | 'custom'
-    | 'fio'
-    | 'replay'
-    | 'checkpoint'
+  readonly type: StageType
   readonly name: string
   /** What the barrier core needs to know. */
   readonly spec: StageSpec
@@ -72,6 +66,10 @@ export interface PlanStage {
   readonly workFor: (agentName: string, members?: readonly string[]) => StageWork
   /** Before it starts, it drops cached pages, which takes time if many were written. */
   readonly dropsCache: boolean
+  /** It checks the other stages, and that all agents run the same version. */
+  readonly validates?: boolean
+  /** It deletes what the other stages create. */
+  readonly cleans?: boolean
   /** For "time left"; null if the stage has no duration. */
   readonly expectedSeconds: number | null
   /** Null if the stage runs once. */
@@ -91,7 +89,10 @@ export interface Plan {
   readonly hash: string
   /** What it says about requests to object storage. */
   readonly store?: StoreOptions
+  /** All iterations, in order. */
   readonly stages: readonly PlanStage[]
+  /** The stages as the user wrote them, with their iterations. Result folders store it. */
+  readonly outline: Outline
   /** URIs at which an agent's paths begin; none if each path of the plan is absolute. */
   readonly targetsFor: (agentName: string) => readonly string[]
   /** All places that the plan names for an agent, and the logs that it repeats. */

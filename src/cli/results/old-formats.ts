@@ -1,13 +1,13 @@
 /** Reads results of formats 1 and 2 into today's model. They have no outline, so this is the one place that parses their plan. */
 
 import { diagnose, type Figures, type Outline, type RunSummary, readingsOf, type StageSummary } from '../model/mod.ts'
-import { outlineOf, readablePlan } from '../plan/mod.ts'
+import { readablePlan } from '../plan/mod.ts'
 import { conclude } from './answers.ts'
 
 /** Without stages if this version can't parse the plan. Its results still open. */
 export function outlineIn(yaml: string): Outline {
   const plan = readablePlan(yaml)
-  return plan === null ? { name: '', stages: [] } : outlineOf(plan)
+  return plan === null ? { name: '', stages: [] } : plan.outline
 }
 
 export function upgraded(summary: RunSummary, yaml: string): RunSummary {

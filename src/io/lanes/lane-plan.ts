@@ -4,17 +4,13 @@ import os from 'node:os'
 import { patternsOf, putPatternsOf } from '../shared/glob.ts'
 import { ASYNC_LANES_MIN, ASYNC_THREADS_MAX, CHUNK_BYTES, LANES_MAX } from '../shared/limits.ts'
 import { BUCKETS, bucketOf, largestOf, smallestOf } from '../shared/sizes.ts'
-import type { ExecuteWork, StageWork } from '../shared/types.ts'
+import type { ExecuteWork } from '../shared/types.ts'
 import { isRemote, parseUri } from '../shared/uri.ts'
 import { HELD_FOLDERS_MAX } from '../stores/mod.ts'
 import { isOnDevice } from '../stores/mounts.ts'
 import { openFilesMax } from '../system/open-files.ts'
 import { OPS } from './board.ts'
 import type { KeptFiles, LaneWork } from './jobs.ts'
-
-function isLaneWork(work: StageWork): work is LaneWork {
-  return work.type !== 'validation' && work.type !== 'custom' && work.type !== 'fio'
-}
 
 export function needsRequests(work: LaneWork): boolean {
   return urisOf(work).some(isRemote)
@@ -29,11 +25,6 @@ export function needsRows(work: LaneWork): boolean {
 export function lanesMax(work: LaneWork): number {
   const possible = Math.max(1, Math.floor((openFilesMax() - OTHER_FILES) / LANE_FILES))
   return needsRows(work) ? Math.min(possible, LANES_MAX) : possible
-}
-
-/** Whether the stage needs lanes. */
-export function needsLanes(work: StageWork): boolean {
-  return isLaneWork(work)
 }
 
 export function isWorkload(work: LaneWork): work is ExecuteWork {

@@ -242,7 +242,18 @@ export interface FioWork {
   readonly dropsCache?: boolean
 }
 
-export type StageWork = ValidationWork | PrepareWork | ExecuteWork | CleanupWork | CustomWork | FioWork
+/** Work by its `type`. A runner with a new type of work can add it from its own file, with `declare module`. */
+export interface Works {
+  validation: ValidationWork
+  prepare: PrepareWork
+  execute: ExecuteWork
+  hybrid: ExecuteWork
+  cleanup: CleanupWork
+  custom: CustomWork
+  fio: FioWork
+}
+
+export type StageWork = Works[keyof Works]
 
 /** Which agent does the work, and its share of it. */
 export interface StageContext {

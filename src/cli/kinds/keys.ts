@@ -1,0 +1,156 @@
+/** Keys that several kinds of stages have. */
+
+import { z } from 'zod'
+import { lanesMax, workload } from '../language/schema-storage.ts'
+import {
+  amount,
+  argument,
+  count,
+  duration,
+  ignored,
+  notThis,
+  oneOf,
+  percentage,
+  throughput,
+} from '../language/schema-values.ts'
+import { METRICS, type MetricExpectation, type MetricName, type Unit } from '../model/mod.ts'
+import type { Written } from './kind.ts'
+
+export const acceleratorsMax = 4096
+const runsMax = 100
+
+export const lanes = count(1, lanesMax).optional().describe('Lanes per agent. Default: those of the plan.')
+export const length = duration({ min: 1 })
+export const uncounted = ignored('the number of objects follows from prepare')
+export const timeoutSecs = length
+  .optional()
+  .describe('Fail an agent that works on the stage for longer than this. Waiting for others is not included.')
+
+export const environment = z
+  .record(z.string().regex(/^[A-Za-z_][A-Za-z0-9_]*$/, 'must be the name of an environment variable'), argument())
+  .prefault({})
+
+const stepsMax = 100
+
+/** Keys of a load curve. */
+export const stepped = {
+  steps: z
+    .record(
+      z
+        .string()
+        .regex(
+          /^(concurrency|io_rate|accelerators|env\.[A-Za-z_][A-Za-z0-9_]*)$/,
+          'must be concurrency, io_rate or env.NAME; with a pace, also accelerators',
+        ),
+      z.union([oneOf(['auto']), z.array(argument()).min(1).max(stepsMax)], {
+        error: ({ input }) => notThis('a list of values', input),
+      }),
+    )
+    .optional()
+    .describe('Run the stage once for each value of a setting, for a load curve; see "Load curves".'),
+  stop_when: z
+    .strictObject({
+      p99_above: duration({ min: 0.001 }).optional().describe('The 99th percentile of the latency was above this.'),
+      gain_below: percentage()
+        .optional()
+        .describe('Operations per second grew by less than this over the highest rate before.'),
+    })
+    .optional()
+    .describe('Leave out the remaining steps after one for which this is true.'),
+}
+
+export const cache = oneOf(['keep', 'drop'])
+  .prefault('keep')
+  .describe(
+    "drop: forget the cached pages of the stage's files before it starts, so that their first reads come from the storage.",
+  )
+
+/** For stages whose rate depends only on the storage. */
+export const untilSteady = {
+  until_steady: z
+    .strictObject({
+      round: duration({ min: 1 })
+        .optional()
+        .meta({ description: 'Length of a round. In fio stages, the job says how long it runs.', default: '60s' }),
+      window: count(2, runsMax).prefault(5).describe('How many rounds are compared: the last ones.'),
+      range: percentage().prefault('20%').describe('Their rates differ by at most this share of their mean.'),
+      slope: percentage()
+        .prefault('10%')
+        .describe('The line fitted through them rises or falls by at most this share of their mean, from end to end.'),
+      at_most: count(2, runsMax).prefault(25).describe('End after this many rounds, steady or not.'),
+    })
+    .optional()
+    .describe('Repeat the stage in rounds until its rate is steady on all agents together; see "Steady state".'),
+}
+
+export const repeat = {
+  repeat: count(1, runsMax)
+    .optional()
+    .describe('Run the stage this many times. Results also have the median and the range.'),
+}
+
+/** How a limit is written for each unit, and its value in that unit. */
+const limitOf: Readonly<Record<Unit, () => z.ZodType<number>>> = {
+  'ops/s': () => amount(0, Number.MAX_SAFE_INTEGER),
+  count: () => amount(0, Number.MAX_SAFE_INTEGER),
+  'MiB/s': () => throughput().transform((bytes) => bytes / 2 ** 20),
+  us: () => duration({ min: 0.001 }).transform((ms) => ms * 1000),
+  s: () => duration({ min: 0.001 }).transform((ms) => ms / 1000),
+  '%': () => percentage().transform((share) => Number((share * 100).toPrecision(12))),
+}
+
+const sides = ['above', 'below'] as const
+const limitKeys = (Object.keys(METRICS) as MetricName[]).flatMap((metric) =>
+  sides.map((side) => ({ key: `${metric}_${side}`, metric, side })),
+)
+const limits = Object.fromEntries(
+  limitKeys.map(({ key, metric }) => {
+    const { description, unit } = METRICS[metric]
+    return [key, limitOf[unit]().optional().describe(`The ${description}.`)]
+  }),
+)
+const limitsOfOp = z.strictObject(limits).optional()
+
+/** Results count a multi_delete as deletes. */
+export const workloadOps = workload.element.shape.op.options.filter((op) => op !== 'multi_delete')
+export const programOps = ['read', 'write', 'trim', 'sync']
+
+/** The key `expect`, with limits for all operations together and for each of `ops`. */
+export function expectOf(ops: readonly string[]): { readonly expect: z.ZodOptional<z.ZodType<Limits>> } {
+  const byOp = Object.fromEntries(ops.map((op) => [op, limitsOfOp.describe(`The same for each ${op}.`)]))
+  return {
+    expect: z
+      .strictObject({ ...limits, ...byOp })
+      .optional()
+      .describe(
+        'What the results must reach, for all operations or for one. If they don\'t, "run" ends with exit code 7.',
+      ),
+  }
+}
+
+type Limits = { readonly [key: string]: number | Limits | undefined }
+
+/** The keys that the parser reads for every kind that has them. */
+export type WrittenRepeats = Partial<Written<typeof stepped & typeof repeat & typeof untilSteady>> & {
+  readonly expect?: Limits | undefined
+  readonly pace?: { readonly needed: number } | undefined
+}
+
+export function expectationsIn(
+  { expect = {} }: Pick<WrittenRepeats, 'expect'>,
+  op: string | null = null,
+): MetricExpectation[] {
+  const own = limitKeys.flatMap(({ key, metric, side }) => {
+    const limit = expect[key]
+    return typeof limit === 'number' ? [{ metric, op, side, limit }] : []
+  })
+  const below = Object.entries(expect).flatMap(([key, one]) =>
+    typeof one === 'object' ? expectationsIn({ expect: one }, key) : [],
+  )
+  return [...own, ...below]
+}
+
+/** A part of an iteration's name. Sections of jobs and values of variables may have any characters. */
+export function nameFrom(text: string): string {
+  return text.replace(/[^A-Za-z0-9._-]+/g, '_') || 'job'
+}

@@ -1,0 +1,181 @@
+/** What every kind of stage provides. The table of kinds is in table.ts; CONTRIBUTING.md shows how to add one. */
+
+import type { z } from 'zod'
+import type { ExecuteWork, FioWork, StageWork } from '../../io/mod.ts'
+import type { JobFiles } from '../language/job-files.ts'
+import type { AgentPlace, PlacesContext } from '../language/places.ts'
+import type { Path } from '../language/schema-walk.ts'
+import type { PlanSource } from '../language/source.ts'
+import type { OpTemplate, PrepareTemplate } from '../language/storage.ts'
+import type { MetricName } from '../model/mod.ts'
+
+export type Written<Keys extends z.ZodRawShape> = z.output<z.ZodObject<Keys>>
+
+export interface StageKind<Keys extends z.ZodRawShape = z.ZodRawShape, Work extends StageWork = StageWork> {
+  /** What it does, for the plan reference. */
+  readonly about: string
+  /** Other names that `type` accepts for it. */
+  readonly aliases?: readonly string[]
+  /** Its own keys. The parser handles those from keys.ts: `steps`, `repeat`, `until_steady` and `expect`. */
+  readonly keys: Keys
+  /** The value of `completion` that describes it. */
+  readonly completion: string
+  /** What ends it, for plans from sai3-bench that say `completion: duration_or_tasks`. */
+  readonly ends?: string
+  /** Settings that `steps` may change. `env` stands for every `env.NAME`. */
+  readonly varies?: readonly string[]
+  /** Reports problems to `at.source`. */
+  read(written: Written<Keys>, at: Reading): StageDraft<Work>
+  /** Its line in `paceline validate`. `shares`: the work of all agents in this iteration. */
+  describe(work: Work, shares: Shares<Work>): string
+  /** What a validation stage checks for one iteration, besides the folders of the stage's `ops`. */
+  needs?(work: Work, place: AgentPlace): Needs
+  /** Everything that the stage writes, deletes and runs. A run announces it before it starts. */
+  effects(stage: StageWorks<Work>): Effects
+}
+
+/** Infers the types of a kind's keys and work. */
+export function stageKind<Keys extends z.ZodRawShape, Work extends StageWork>(
+  kind: StageKind<Keys, Work>,
+): StageKind<Keys, Work> {
+  return kind
+}
+
+/** The settings of a plan outside its stages. */
+export interface PlanContext extends PlacesContext {
+  readonly durationMs: number
+  readonly concurrency: number
+  readonly warmupMs: number
+  /** The same for all workloads. */
+  readonly settings: Pick<
+    ExecuteWork,
+    | 'rate'
+    | 'pathSelection'
+    | 'partitionOverlap'
+    | 'sharing'
+    | 'verify'
+    | 'dynamicPutPool'
+    | 'opTimeoutMs'
+    | 'errorLimits'
+    | 'errorShareMax'
+    | 'retries'
+    | 'perfLogIntervalMs'
+    | 'checksum'
+    | 'store'
+  >
+  readonly prepare: PrepareTemplate | null
+  readonly workload: readonly OpTemplate[]
+}
+
+/** A stage while it is read. */
+export interface Reading {
+  readonly source: PlanSource
+  readonly plan: PlanContext
+  readonly name: string
+  /** The stage's place in the plan, and that of the mapping with the kind's keys. They differ if the stage has a `config`. */
+  readonly path: Path
+  readonly keys: Path
+  /** From `timeout_secs`. */
+  readonly timeoutMs: number | null
+  readonly jobFiles: JobFiles
+  /** The settings that its `steps` change. */
+  readonly varied: readonly string[]
+}
+
+/** A stage before `steps`, `repeat` and `until_steady` multiply its parts. */
+export interface StageDraft<Work extends StageWork = StageWork> {
+  /** Its own metrics, headline first. None: the stage only sets up or cleans up. */
+  readonly metrics: readonly MetricName[]
+  readonly parts: readonly Part<Work>[]
+  /** Objects with fixed names that it creates. Workloads find them without a listing, and a cleanup deletes them. */
+  readonly prepares?: PrepareTemplate | null
+  /** Its operations. A validation stage checks their folders, and a cleanup deletes what they put. */
+  readonly ops?: readonly OpTemplate[]
+  /** Puts that it may turn out to do. A cleanup looks for their objects too. */
+  readonly mayPut?: readonly OpTemplate[]
+  /** It deletes what the other stages create. */
+  readonly cleans?: boolean
+  /** It checks the other stages, and that all agents run the same version. */
+  readonly validates?: boolean
+}
+
+/** Most stages have one part. A checkpoint has a writing and a reading one, and a fio job has one for each group. */
+export interface Part<Work extends StageWork = StageWork> {
+  /** Default: the stage's name. */
+  readonly name?: string
+  /** How often the part itself runs in a row, and what each time is called. */
+  readonly times?: { readonly word: 'epoch' | 'checkpoint'; readonly count: number }
+  /** An iteration that isn't measured comes before each measured one. Its name ends with this text. */
+  readonly setup?: string
+  /** The operations whose expectations it is judged by. Default: all. None: it only prepares a later part. */
+  readonly judged?: readonly string[]
+  /** Missing if no duration ends it. */
+  readonly time?: { readonly durationMs: number; readonly warmupMs: number }
+  /** Agents may finish far apart, so the barrier waits for them unless the plan sets a time. */
+  readonly isUneven?: boolean
+  readonly dropsCache?: boolean
+  /** Default: the stage's `timeout_secs`. `number` counts the part's own `times` from 1. */
+  timeoutMs?(number: number): number
+  work(on: Scene): Work
+}
+
+/** One agent in one iteration. */
+export interface Scene {
+  readonly plan: PlanContext
+  readonly whole: Whole
+  readonly place: AgentPlace
+  /** The value of each setting that `steps` changes. */
+  readonly steps: Readonly<Record<string, string>>
+  /** Counts runs, rounds or the part's own `times` from 1. */
+  readonly number: number
+  readonly isSetup: boolean
+  /** The part's duration, or that of a round. */
+  readonly durationMs: number | null
+}
+
+/** What all stages of a plan do together. */
+export interface Whole {
+  /** Objects with fixed names, also those of skipped stages: an earlier run has created them. */
+  readonly prepared: readonly PrepareTemplate[]
+  /** The operations of the stages that run. */
+  readonly ops: readonly OpTemplate[]
+  /** Operations that create objects, also those of skipped stages. */
+  readonly puts: readonly OpTemplate[]
+  readonly mayPut: readonly OpTemplate[]
+  readonly cleans: boolean
+  /** For each iteration that needs something, in order. */
+  needs(place: AgentPlace): readonly (Needs & { readonly optional: boolean })[]
+}
+
+export interface Needs {
+  /** Folders that it writes to. */
+  readonly folders?: readonly string[]
+  /** Bytes that it stores on this agent's storage. */
+  readonly bytes?: number
+  readonly commands?: readonly string[]
+  readonly jobs?: readonly FioWork[]
+  readonly logs?: readonly string[]
+}
+
+/** The work of all agents in one iteration. Agents with equal work share an entry. */
+export type Shares<Work extends StageWork = StageWork> = readonly { readonly work: Work; readonly agents: number }[]
+
+export interface StageWorks<Work extends StageWork = StageWork> {
+  readonly iterations: readonly Shares<Work>[]
+  /** A rule may leave out the last iterations. */
+  readonly mayEndEarly: boolean
+  /** The plan has a cleanup stage after this one. */
+  readonly isCleaned: boolean
+}
+
+export interface Amount {
+  readonly objects: number
+  readonly bytes: number
+}
+
+export interface Effects {
+  /** New objects. If their number isn't known, `amount` says what limits it: "as much as it can in 5 s". */
+  readonly writes?: readonly { readonly amount: Amount | string; readonly places: readonly string[] }[]
+  /** Whole sentences about everything else. */
+  readonly sentences?: readonly string[]
+}

@@ -1,0 +1,119 @@
+/** Pieces that several kinds build their work and their sentences from. */
+
+import { type ExecuteWork, type ObjectSet, patternsOf, type SizeSpec, type TreeSpec } from '../../io/mod.ts'
+import type { AgentPlace, Place } from '../language/places.ts'
+import {
+  asFolder,
+  expandObjects,
+  expandOps,
+  expandTree,
+  isRelative,
+  nowhere,
+  type OpTemplate,
+  type PrepareTemplate,
+} from '../language/storage.ts'
+import { formatCount } from '../shared/format.ts'
+import type { PlanContext, Reading, Scene, Shares, Whole } from './kind.ts'
+
+/** `own`: the stage's `concurrency`. */
+export function lanesOf({ steps, place, plan }: Scene, own: number | null | undefined): number {
+  return steps.concurrency === undefined ? (place.concurrency ?? own ?? plan.concurrency) : Number(steps.concurrency)
+}
+
+/** The plan's settings for object storage, to spread into a work. */
+export function storeOf({ settings: { store } }: PlanContext): Pick<ExecuteWork, 'store'> {
+  return store === undefined ? {} : { store }
+}
+
+/** An agent's variables win over those of the stage, and those that change from step to step win over both. */
+export function environmentOf({ place, steps }: Scene, own: Readonly<Record<string, string>>): Record<string, string> {
+  const stepped = Object.entries(steps).flatMap(([key, value]) =>
+    key.startsWith('env.') ? [[key.slice(4), value]] : [],
+  )
+  return { ...own, ...place.env, ...Object.fromEntries(stepped) }
+}
+
+export function setsOf(
+  prepares: readonly PrepareTemplate[],
+  place: AgentPlace,
+): { objects: ObjectSet[]; trees: TreeSpec[] } {
+  return {
+    objects: prepares.flatMap(({ objects }) => expandObjects(objects, place)),
+    trees: prepares.flatMap(({ tree }) => expandTree(tree, place)),
+  }
+}
+
+/** Operations on the plan's objects with the plan's settings, but without a rate or an end. */
+export function workloadOf(on: Scene, ops: readonly OpTemplate[], concurrency: number): ExecuteWork {
+  const { place } = on
+  const { objects, trees } = setsOf(on.whole.prepared, place)
+  return {
+    type: 'execute',
+    ops: expandOps(ops, place),
+    concurrency,
+    durationMs: null,
+    warmupMs: 0,
+    opsMax: null,
+    ...on.plan.settings,
+    rate: { opsPerSecond: null, arrivals: 'fixed' },
+    prepared: objects,
+    trees,
+    endpointStrategy: place.endpointStrategy,
+    ...(place.endpoints !== null && place.endpoints.length > 1 ? { endpoints: place.endpoints } : {}),
+  }
+}
+
+/** An operation in a folder, on objects that the engine names itself. */
+export function opIn(folder: string, op: 'put' | 'get', bytesMax: number): OpTemplate {
+  const size = op === 'put' ? ({ kind: 'uniform', min: 0, max: bytesMax } as const) : null
+  const data = { fill: 'random', dedupFactor: 1, compressFactor: 1 } as const
+  return {
+    path: asFolder(folder),
+    spread: null,
+    op: { op, weight: 1, size, data, concurrency: null, rangeBytes: null, partBytes: null },
+  }
+}
+
+/** The URIs of operations, without those that lack a target. */
+export function urisOf(ops: readonly OpTemplate[], place: Place): string[] {
+  return expandOps(ops, place).flatMap(({ uris }) => uris.filter((uri) => !uri.startsWith(nowhere)))
+}
+
+/** What the names of new objects start with. */
+export function putUrisOf({ puts }: Whole, place: Place): string[] {
+  const patterns = expandOps(puts, place).flatMap(patternsOf)
+  return [...new Set(patterns.map(({ folder, prefix }) => folder + prefix))]
+}
+
+/** Warns if `paths` need a target that the plan lacks. It isn't an error: users of sai3-bench often add the target later. */
+export function notePlaceless({ source, plan, name, path }: Reading, what: string, paths: readonly string[]): void {
+  const isPlaced = [plan, ...plan.agents].some(({ target, endpoints }) => target !== null || endpoints !== null)
+  if (isPlaced || !paths.some(isRelative)) return
+  source.notice(path, `: stage "${name}" will fail: ${what} need a target (target: file:///...)`)
+}
+
+export function agentsIn(shares: Shares): number {
+  return shares.reduce((sum, { agents }) => sum + agents, 0)
+}
+
+const PLACES_SHOWN = 3
+
+/** "a, b, c and 5 more places". */
+export function placesText(all: readonly string[]): string {
+  const places = [...new Set(all)]
+  const more = places.length > PLACES_SHOWN ? ` and ${places.length - PLACES_SHOWN} more places` : ''
+  return places.slice(0, PLACES_SHOWN).join(', ') + more
+}
+
+/** Whether data at this URI is stored anywhere. */
+export function isStored(uri: string): boolean {
+  return !uri.startsWith('null:') && !uri.startsWith(nowhere)
+}
+
+/** " of 4,096 bytes", " of 1 to 4,096 bytes": exact, because units are easily mistaken. */
+export function sizesText(specs: readonly SizeSpec[]): string {
+  if (specs.length === 0) return ''
+  const sizes = specs.map((size) => (size.kind === 'fixed' ? { min: size.bytes, max: size.bytes } : size))
+  const [min, max] = [Math.min(...sizes.map((size) => size.min)), Math.max(...sizes.map((size) => size.max))]
+  return min === max ? ` of ${formatCount(min)} bytes` : ` of ${formatCount(min)} to ${formatCount(max)} bytes`
+}

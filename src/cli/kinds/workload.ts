@@ -1,0 +1,134 @@
+/** What execute and hybrid stages have in common: a weighted mix of operations. */
+
+import { type ExecuteWork, meanBytes, opEffects, patternsOf, type WorkloadOp } from '../../io/mod.ts'
+import { workload } from '../language/schema-storage.ts'
+import { duration } from '../language/schema-values.ts'
+import { type OpTemplate, readWorkload } from '../language/storage.ts'
+import { formatBytes, formatCount, formatSeconds, plural } from '../shared/format.ts'
+import { cache, expectationsIn, expectOf, lanes, repeat, stepped, workloadOps } from './keys.ts'
+import type { Effects, Reading, Scene, Shares, StageWorks, Written } from './kind.ts'
+import { agentsIn, isStored, lanesOf, notePlaceless, placesText, sizesText, workloadOf } from './work.ts'
+
+export const workloadKeys = {
+  concurrency: lanes,
+  warmup_period: duration()
+    .optional()
+    .describe('Run this long before the measurement starts. Default: that of the plan.'),
+  workload: workload.optional().describe('Operations of this stage. Default: those of the plan.'),
+  cache,
+  ...stepped,
+  ...repeat,
+  ...expectOf(workloadOps),
+}
+
+type WrittenLoad = Written<typeof workloadKeys>
+
+export const workloadSettings = ['concurrency', 'io_rate']
+
+/** The stage's own operations, or those of the plan. */
+export function readOps(written: WrittenLoad, at: Reading): readonly OpTemplate[] {
+  const { source, plan, name, path, keys } = at
+  const shards = plan.prepare?.prefixShards ?? 1
+  const ops =
+    written.workload === undefined
+      ? plan.workload
+      : readWorkload(source, written.workload, [...keys, 'workload'], shards)
+  if (ops.length === 0) source.problem(path, `: stage "${name}" needs a workload`)
+  else if (ops.every(({ op }) => op.weight === 0)) {
+    source.problem(path, `: stage "${name}": all weights are 0, so no operation would run`)
+  }
+  notePlaceless(
+    at,
+    'relative paths',
+    ops.map(({ path }) => path),
+  )
+  const never = expectationsIn(written).find((one) => one.op !== null && !ops.some(({ op }) => op.op === one.op))
+  if (never !== undefined) source.problem(path, `: stage "${name}" expects ${never.op}s, but its workload has none`)
+  if (at.varied.includes('concurrency') && written.concurrency !== undefined) {
+    source.notice([...keys, 'concurrency'], 'has no effect: steps sets it')
+  }
+  return ops
+}
+
+/** `ownLanes`: instead of the plan's, if the stage has no `concurrency`. */
+export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate[], ownLanes?: number): ExecuteWork {
+  const { rate } = on.plan.settings
+  return {
+    ...workloadOf(on, ops, lanesOf(on, written.concurrency ?? ownLanes)),
+    durationMs: on.durationMs,
+    warmupMs: written.warmup_period ?? on.plan.warmupMs,
+    rate: on.steps.io_rate === undefined ? rate : { ...rate, opsPerSecond: Number(on.steps.io_rate) },
+    ...(written.cache === 'drop' ? { dropsCache: true } : {}),
+  }
+}
+
+export function describeLoad(work: ExecuteWork, shares: Shares<ExecuteWork>): string {
+  const ops = work.ops.map(
+    (op) => `${op.op} ${Math.round(100 * shareOf(op, work))}%${sizesText(op.size === null ? [] : [op.size])}`,
+  )
+  const rate = work.rate.opsPerSecond === null ? '' : `, ${rateText(work.rate.opsPerSecond, agentsIn(shares))}`
+  return `${ops.join(', ')}, ${work.concurrency} lanes per agent${rate}`
+}
+
+function shareOf({ weight }: WorkloadOp, { ops }: ExecuteWork): number {
+  return (
+    weight /
+    Math.max(
+      1,
+      ops.reduce((sum, op) => sum + op.weight, 0),
+    )
+  )
+}
+
+/** "3 agents × 500 = 1,500 ops/s". */
+function rateText(each: number, agents: number): string {
+  return `${agents === 1 ? '' : `${agents} agents × ${formatCount(each)} = `}${formatCount(agents * each)} ops/s`
+}
+
+export function loadEffects(stage: StageWorks<ExecuteWork>): Effects {
+  const ops = stage.iterations.flat().flatMap(({ work }) => work.ops.filter(({ weight }) => weight > 0))
+  const places = ops.filter(creates).flatMap((op) => patternsOf(op).map(({ folder }) => folder))
+  const changing = Map.groupBy(ops, ({ op }) => opEffects[op].destroys)
+  const sentences = [...changing].flatMap(([verb, own]) => {
+    const uris = own.flatMap(({ uris }) => uris).filter(isStored)
+    return verb === undefined || uris.length === 0 ? [] : [`The workload ${verb} objects in ${placesText(uris)}.`]
+  })
+  return { writes: places.length === 0 ? [] : [{ amount: createdText(stage), places }], sentences }
+}
+
+function creates({ op, weight }: WorkloadOp): boolean {
+  return weight > 0 && opEffects[op].does === 'create'
+}
+
+/** How much a workload creates, as far as its rate, its time or its number of operations say. */
+function createdText({ iterations, mayEndEarly }: StageWorks<ExecuteWork>): string {
+  let [seconds, objects, bytes] = [0, 0, 0]
+  const rates = new Set<string>()
+  for (const shares of iterations) {
+    for (const [at, { work, agents }] of shares.entries()) {
+      const own = work.durationMs === null ? Number.POSITIVE_INFINITY : (work.durationMs + work.warmupMs) / 1000
+      const { opsPerSecond } = work.rate
+      // `opsMax` doesn't limit the warm-up.
+      const counted = work.warmupMs > 0 ? null : work.opsMax
+      const most = Math.min(counted ?? Number.POSITIVE_INFINITY, own * (opsPerSecond ?? Number.POSITIVE_INFINITY))
+      if (at === 0) seconds += own
+      if (opsPerSecond !== null) rates.add(rateText(opsPerSecond, agentsIn(shares)))
+      for (const op of work.ops.filter(creates)) {
+        const count = agents * most * shareOf(op, work)
+        objects += count
+        bytes += op.size === null ? 0 : count * meanBytes({ size: op.size })
+      }
+    }
+  }
+  const limit = iterations[0]?.[0]?.work.opsMax ?? null
+  const ends = [
+    ...(Number.isFinite(seconds)
+      ? [`${mayEndEarly ? 'at most ' : ''}${formatSeconds(seconds).replace(/\.0+ /, ' ')}`]
+      : []),
+    ...(limit === null ? [] : [`${plural(limit * iterations.length, 'operation')} per agent`]),
+  ].join(' or ')
+  if (!Number.isFinite(objects)) return `as much as it can in ${ends}`
+  const amount = `${plural(Math.round(objects), 'object')}${bytes === 0 ? '' : ` (${formatBytes(Math.round(bytes))})`}`
+  const rate = rates.size === 1 ? ` at ${[...rates].join()}` : ''
+  return `${mayEndEarly || (limit !== null && Number.isFinite(seconds)) ? 'up to ' : ''}about ${amount} in ${ends}${rate}`
+}

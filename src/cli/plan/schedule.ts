@@ -1,0 +1,136 @@
+/** Lays out the iterations of all stages one after another, and gives each agent its work in them. */
+
+import { type BarrierSpec, barrierLimits } from '../../barrier/mod.ts'
+import { opEffects, type StageWork } from '../../io/mod.ts'
+import { kinds, type PlanContext, type Whole } from '../kinds/mod.ts'
+import { type AgentPlace, Places } from '../language/places.ts'
+import type { PlanSource } from '../language/source.ts'
+import type { Outline } from '../model/mod.ts'
+import { resolveBarrier } from './barriers.ts'
+import { countOf, type Iteration, iterationsOf } from './iterations.ts'
+import type { WrittenDistributed } from './schema.ts'
+import type { Stage } from './stages.ts'
+import type { Expectation, PlanStage } from './types.ts'
+
+type Sync = WrittenDistributed['barrier_sync']
+
+interface Scheduled extends Iteration {
+  readonly stage: Stage
+  readonly sequence: number
+}
+
+export class Schedule {
+  readonly whole: Whole
+  readonly #plan: PlanContext
+  readonly #all: readonly Scheduled[]
+  /** Stages are asked for the work of one member after another, with the same list of members each time. */
+  readonly #places = new WeakMap<readonly string[], Places>()
+
+  /** `stages`: those that run. `written`: also the skipped ones. */
+  constructor(source: PlanSource, plan: PlanContext, stages: readonly Stage[], written: readonly Stage[]) {
+    const { stagesMax } = barrierLimits
+    const count = stages.reduce((sum, { parts, repeats }) => sum + countOf(parts, repeats), 0)
+    if (count > stagesMax) {
+      source.problem([], `this plan has ${count} stages with all its steps and runs; at most ${stagesMax} are possible`)
+    }
+    this.#all = (count > stagesMax ? [] : stages)
+      .flatMap((stage) => [...iterationsOf(stage.name, stage.parts, stage.repeats)].map((one) => ({ ...one, stage })))
+      .map((one, at) => ({ ...one, sequence: at + 1 }))
+    this.#plan = plan
+    const prepared = written.flatMap(({ prepares }) => prepares ?? [])
+    // Without stages that prepare or put, the plan's sections say what an earlier run has left.
+    const ops = written.some((stage) => stage.ops !== undefined)
+      ? written.flatMap(({ ops }) => ops ?? [])
+      : plan.workload
+    this.whole = {
+      prepared: [...new Set(prepared.length === 0 && plan.prepare !== null ? [plan.prepare] : prepared)],
+      ops: [...new Set(stages.flatMap(({ ops }) => ops ?? []))],
+      puts: [...new Set(ops)].filter(({ op }) => opEffects[op.op].does === 'create'),
+      mayPut: written.flatMap(({ mayPut }) => mayPut ?? []),
+      cleans: stages.some(({ cleans }) => cleans),
+      needs: (place) =>
+        this.#all.flatMap((one) => {
+          const needs = kinds[one.stage.type].needs?.(this.#workOf(one, place), place)
+          return needs === undefined ? [] : { ...needs, optional: one.stage.common.optional }
+        }),
+    }
+  }
+
+  placeOf(agent: string, members: readonly string[] = [agent]): AgentPlace {
+    const places = this.#places.get(members) ?? new Places(this.#plan, members)
+    this.#places.set(members, places)
+    return places.placeOf(agent)
+  }
+
+  #workOf({ of, steps, repeat, role, durationMs }: Iteration, place: AgentPlace): StageWork {
+    return of.work({
+      plan: this.#plan,
+      whole: this.whole,
+      place,
+      steps: Object.fromEntries(steps.map(({ setting, value }) => [setting, value])),
+      number: repeat?.number ?? 1,
+      isSetup: role === 'setup',
+      durationMs,
+    })
+  }
+
+  iterations(sync: Sync): PlanStage[] {
+    return this.#all.map((one) => {
+      const { stage, of, sequence, name, role, durationMs } = one
+      return {
+        position: sequence,
+        type: stage.type,
+        name,
+        spec: {
+          barrierName: `stage-${sequence}-${name}`,
+          name,
+          optional: stage.common.optional,
+          barrier: barrierOf(one, sync),
+        },
+        timeoutMs: role === 'setup' ? null : (of.timeoutMs?.(one.repeat?.number ?? 1) ?? stage.timeoutMs),
+        workFor: (agent, members) => this.#workOf(one, this.placeOf(agent, members)),
+        dropsCache: role !== 'setup' && of.dropsCache === true,
+        validates: stage.validates === true,
+        cleans: stage.cleans === true,
+        expectedSeconds: durationMs === null ? null : (durationMs + (of.time?.warmupMs ?? 0)) / 1000,
+        step: one.step,
+        expect: releasedExpectations(one),
+      }
+    })
+  }
+
+  outline(name: string, sync: Sync): Outline {
+    const stages = [...Map.groupBy(this.#all, ({ stage }) => stage)].map(([stage, own]) => ({
+      name: stage.name,
+      type: stage.type,
+      description: '',
+      metrics: [...stage.metrics],
+      steady: stage.repeats.rounds?.steady ?? null,
+      expect: [...stage.expect],
+      iterations: own.map((one) => {
+        const { sequence, name, part, steps, repeat, role } = one
+        const { policy } = barrierOf(one, sync)
+        return { sequence, name, optional: stage.common.optional, policy, part, steps, repeat, role }
+      }),
+    }))
+    return { name, stages }
+  }
+}
+
+function barrierOf({ stage, of, role }: Scheduled, sync: Sync): BarrierSpec {
+  const barrier = resolveBarrier(sync, stage.type, stage.common.barrier, of.isUneven === true)
+  // One agent may have more to set up. The others wait for it, however long it takes.
+  return role === 'setup' ? { ...barrier, untimed: true } : barrier
+}
+
+/** What the limits of the released `Expectation` are divided by: it has ms and shares. */
+const releasedUnits: Readonly<Record<string, number>> = { ops_above: 1, p99_below: 1000, errors_below: 100 }
+
+function releasedExpectations({ stage, of, role }: Scheduled): Expectation[] {
+  return stage.expect.flatMap(({ metric, side, op, limit }) => {
+    const measure = `${metric}_${side}`
+    const unit = releasedUnits[measure]
+    if (unit === undefined || role !== 'answer' || (op !== null && of.judged?.includes(op) === false)) return []
+    return { op, measure, limit: limit / unit } as Expectation
+  })
+}

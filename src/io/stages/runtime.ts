@@ -1,0 +1,33 @@
+/** What the stages of one plan share on an agent, and what a kind of stage must provide to run. */
+
+import type { FioStages } from '../fio/stage.ts'
+import type { LanePool } from '../lanes/pool.ts'
+import type { ArmedStage, Containment, StageContext, StageWork } from '../shared/types.ts'
+import type { Claims } from './claims.ts'
+import type { PlanMemory } from './lane-stage.ts'
+import type { OpLog } from './op-log.ts'
+
+export interface PlanRuntime {
+  readonly containment: Containment
+  /** S3 endpoint for targets without a host. Null: from the environment. */
+  readonly endpoint: string | null
+  readonly opLog: OpLog | null
+  readonly pool: LanePool
+  readonly memory: PlanMemory
+  readonly claims: Claims
+  readonly fio: FioStages
+  /** Aborted when the plan is over. */
+  readonly closing: AbortSignal
+}
+
+export interface Armed extends ArmedStage {
+  /** Called instead of `run` if the members change or the plan ends first. */
+  disarm?(): Promise<void>
+}
+
+export interface Runner<Work extends StageWork = StageWork> {
+  /** Called when the plan starts, for slow preparations. The first stage is armed when they are done. */
+  ahead?(work: Work, runtime: PlanRuntime): Promise<unknown>
+  /** Gets the stage ready, so that only its start is missing. If it can't run, the result of `run` says why. */
+  arm(work: Work, context: StageContext, runtime: PlanRuntime): Armed | Promise<Armed>
+}
