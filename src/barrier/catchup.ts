@@ -2,7 +2,7 @@
 
 import type { Decision } from './decisions.ts'
 import { limits } from './limits.ts'
-import { announcedStart, heartbeatSpec, samePlan } from './membership.ts'
+import { announcedStart, groupOf, heartbeatSpec, samePlan } from './membership.ts'
 import type { Ballot, PeerId, PlanRef } from './plans.ts'
 import type { CoreState, PlanState } from './state.ts'
 import type { Step } from './step.ts'
@@ -32,16 +32,37 @@ export function awaitDecision({ state, now }: Step, plan: PlanState, until: numb
 export function giveDecisions(step: Step, to: PeerId, plan: PlanRef, sequence: number): boolean {
   const { state } = step
   const own = samePlan(state.plan?.ref ?? null, plan) ? state.plan : null
-  const list = decisionsFor(state, to, plan).slice(Math.max(0, sequence))
+  if (own !== null && groupOf(own) !== null && sequence === 0) return sendWelcome(step, own, to)
+  const list = decisionsFor(state, to, plan).filter((decision) => decision.sequence >= sequence)
   for (const decision of list) {
     step.send(to, { type: 'decision', decision, startAt: own === null ? null : announcedStart(own, decision.sequence) })
   }
   return list.length > 0
 }
 
-/** The decisions of a plan that `to` may see: all if it was on the roster, else none, because they contain results. */
-export function decisionsFor(state: CoreState, to: PeerId, plan: PlanRef): readonly Decision[] {
+/** Sends what a peer needs to enter a running group. */
+export function sendWelcome(step: Step, plan: PlanState, to: PeerId): boolean {
+  const [start] = plan.decisions
+  if (start?.kind !== 'start' || plan.group === null) return false
+  step.send(to, { type: 'welcome', start, latest: plan.group.latest })
+  return true
+}
+
+/** The first sequence of the plan for which this peer has no decision to give to `to`. */
+export function knownUntil(state: CoreState, to: PeerId, plan: PlanRef): number {
+  return (decisionsFor(state, to, plan).at(-1)?.sequence ?? -1) + 1
+}
+
+/**
+ * The decisions of a plan that `to` may see: all if it was on the roster, else none, because they contain results. A group shows
+ * the two that it keeps to any peer, because it doesn't remember whom it has dropped.
+ */
+function decisionsFor(state: CoreState, to: PeerId, plan: PlanRef): readonly Decision[] {
   const own = samePlan(state.plan?.ref ?? null, plan) ? state.plan : null
+  const group = groupOf(own)
+  if (own !== null && group !== null) {
+    return [...new Set([...own.decisions, group.lastMeeting, group.latest])].filter((decision) => decision !== null)
+  }
   const held = own ?? state.archive.find((ended) => samePlan(ended.ref, plan))
   return held?.roster.some((member) => member.peer === to) ? held.decisions : []
 }

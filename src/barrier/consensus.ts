@@ -6,12 +6,21 @@
 import { accept } from './accepting.ts'
 import { assert } from './assert.ts'
 import { compareBallots, sameBallot, showBallot } from './ballot.ts'
-import { giveDecisions, NOT_IN_PLAN, refuse } from './catchup.ts'
+import { giveDecisions, NOT_IN_PLAN, refuse, sendWelcome } from './catchup.ts'
 import { applyDecision, finish, offsetTo } from './course.ts'
 import type { Decision } from './decisions.ts'
 import { faultOf } from './invariants.ts'
 import { limits } from './limits.ts'
-import { hasMajority, heartbeatSpec, isMember, openPlan, planUnderWay, samePlan } from './membership.ts'
+import {
+  attendees,
+  groupOf,
+  hasMajority,
+  heartbeatSpec,
+  isMember,
+  openPlan,
+  planUnderWay,
+  samePlan,
+} from './membership.ts'
 import type { Message } from './messages.ts'
 import type { Ballot, PeerId } from './plans.ts'
 import { majorityOf } from './policy.ts'
@@ -39,7 +48,7 @@ export function propose(step: Step, decision: Decision, carriedFrom: Ballot | nu
   assert(lead !== null && plan !== null, 'only the leader of an open plan proposes')
   assert(lead.proposal === null, 'one proposal per sequence and ballot')
   assert(decision.sequence === plan.openSequence && samePlan(decision.plan, plan.ref), 'only the open sequence')
-  const fault = faultOf(decision, plan.members)
+  const fault = faultOf(decision, plan.members, plan.group?.note)
   assert(fault === undefined, `policy holds: ${fault ?? ''}`)
   if (!needsEverybody(lead, decision)) assert(hasPromises(plan, lead), 'a majority of the members has promised')
   if (lead.proposedSequence > 0) learnAcceptSpread(step, lead)
@@ -56,7 +65,7 @@ export function propose(step: Step, decision: Decision, carriedFrom: Ballot | nu
   plan.known = { ballot: lead.ballot, decision }
   if (decision.kind !== 'start') acceptOwn(step, plan, lead, decision)
   const hold = (peer: PeerId) => carriedFrom !== null && hasAccepted(plan, lead, peer, carriedFrom)
-  const lacking = plan.members.flatMap(({ peer }) => (hold(peer) ? [] : [peer]))
+  const lacking = attendees(plan).flatMap(({ peer }) => (hold(peer) ? [] : [peer]))
   const holders = plan.members.map(({ peer }) => peer).filter(hold)
   lead.spread = newSpread(step, plan, decision, holders)
   if (lead.spread === null) step.sendEach(lacking, { type: 'propose', ballot: lead.ballot, decision })
@@ -70,7 +79,7 @@ function awaitsSpread(step: Step, plan: PlanState, lead: LeaderState): boolean {
   if (keepSpreading(step, plan, lead, spread)) return true
   spread.isOver = true
   lead.repeatAt = step.now + lead.repeatMs
-  for (const member of plan.members) if (isPresent(step, plan, member)) remind(step, member.peer)
+  for (const member of attendees(plan)) if (isPresent(step, plan, member)) remind(step, member.peer)
   return false
 }
 
@@ -95,6 +104,7 @@ export function decideIfChosen(step: Step): boolean {
     ? members.every((peer) => lead.accepts.has(peer))
     : hasMajority(members, lead.accepts)
   if (!chosen) return false
+  if (awaitsLastAccepts(step, plan, lead, proposal)) return false
   const startAt = freshStart(step, lead, proposal)
   announce(step, plan, lead, proposal, startAt)
   for (const peer of lead.accepts) {
@@ -102,6 +112,15 @@ export function decideIfChosen(step: Step): boolean {
   }
   applyDecision(step, proposal, startAt)
   return true
+}
+
+/** A leader that leaves a group can't help members catch up afterwards, so it briefly waits for all that it hears. */
+function awaitsLastAccepts(step: Step, plan: PlanState, lead: LeaderState, { members }: Decision): boolean {
+  if (plan.group === null || members.some(({ peer }) => peer === step.state.self.peer)) return false
+  const until = lead.proposedAt + limits.leaveWaitMs
+  const waits = step.now < until && plan.roster.some((one) => !lead.accepts.has(one.peer) && isPresent(step, plan, one))
+  lead.recheckAt = waits ? until : null
+  return waits
 }
 
 /** A leader accepts a start only after it has prepared for the plan, and its own start only after everybody else. */
@@ -142,7 +161,7 @@ export function tickProposal(step: Step): void {
   if (lead.spread?.isOver === false) return
   lead.repeatMs = Math.min(2 * lead.repeatMs, limits.repeatIntervalsMax * heartbeatSpec(state).heartbeatIntervalMs)
   lead.repeatAt = now + lead.repeatMs
-  for (const { peer } of plan.members) remind(step, peer)
+  for (const { peer } of attendees(plan)) remind(step, peer)
 }
 
 /** Leader: reminds a member of the open proposal. The member asks for the value if it lacks it. */
@@ -164,7 +183,7 @@ function offerProposal(step: Step, peer: PeerId): void {
 
 /** The leader still wants this member's accept. */
 function isWanted({ state }: Step, plan: PlanState, lead: LeaderState, peer: PeerId): boolean {
-  return lead.proposal !== null && isMember(state, plan.members, peer) && !lead.accepts.has(peer)
+  return lead.proposal !== null && isMember(state, attendees(plan), peer) && !lead.accepts.has(peer)
 }
 
 /** Leader: asks for promises if members that gave theirs were excluded, and too few are left for the new sequence. */
@@ -194,7 +213,7 @@ export function onAccept(step: Step, from: PeerId, message: Of<'accept'>): void 
     lead.slowestAcceptMs = Math.max(lead.slowestAcceptMs, now - lead.proposedAt)
   const plan = openPlan(state)
   if (plan === null || !samePlan(plan.ref, message.plan) || message.sequence !== plan.openSequence) return
-  if (lead.proposal === null || !isMember(state, plan.members, from)) return
+  if (lead.proposal === null || !isMember(state, attendees(plan), from)) return
   if (lead.accepts.has(from)) return
   lead.accepts.add(from)
   onHolder(step, lead, from)
@@ -224,7 +243,9 @@ export function onRefuse(step: Step, known: PeerState, message: Of<'refuse'>): v
   // It doesn't ping this leader, so remember that it is busy. Otherwise the next start would name it again.
   known.plan = message.busyWith
   const plan = openPlan(state)
-  if (plan === null || !samePlan(plan.ref, message.plan) || !isMember(state, plan.members, from)) return
+  if (plan === null || !samePlan(plan.ref, message.plan) || !isMember(state, attendees(plan), from)) return
+  // Peers leave the run when a group ends for them, so this one hasn't entered it yet.
+  if (groupOf(plan) !== null && sendWelcome(step, plan, from)) return
   state.planMax = Math.max(state.planMax, message.planMax)
   plan.gone.add(from)
   if (plan.openSequence > 0) return
@@ -261,7 +282,7 @@ function announce(
 ): void {
   const message = { type: 'decided', ballot: lead.ballot, plan: plan.ref, sequence, startAt } as const
   step.sendEach(
-    plan.members.map((member) => member.peer),
+    attendees(plan).map((member) => member.peer),
     message,
   )
   step.broadcast(message)

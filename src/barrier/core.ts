@@ -5,6 +5,7 @@
 
 import { askAbort, onAbortRequest } from './aborting.ts'
 import { armingWakeAt, onArmed, tickArming } from './accepting.ts'
+import { onNameTaken } from './admission.ts'
 import { assert } from './assert.ts'
 import { refuse } from './catchup.ts'
 import { needsEverybody, onAccept, onCatchup, onRefuse, remind } from './consensus.ts'
@@ -22,6 +23,7 @@ import {
 import { loseLeader, scheduleElection, stepDown } from './following.ts'
 import type { CoreStatus, Input, Output } from './interface.ts'
 import { assertInvariants } from './invariants.ts'
+import { joiningWakeAt, noteGroup, onDepart, onDissolve, onJoin, onWelcome, seek, tickJoining } from './joining.ts'
 import { advance, digestSoon, greet, leaderWakeAt, tickLeader } from './leader.ts'
 import { limits } from './limits.ts'
 import {
@@ -99,10 +101,11 @@ export class BarrierCore {
     tick(step)
     settle(step)
     if (state.leader !== null && state.leader !== leader) {
-      if (state.lead !== null) greet(step, electorate(state))
+      if (state.lead !== null) greet(step, [...electorate(state), ...newcomersOf(state)])
       reportToNewLeader(step)
       resubmit(step)
       tickSubmits(step)
+      tickJoining(step)
       settle(step)
     }
     leaveInOrder(step)
@@ -119,6 +122,10 @@ export class BarrierCore {
   status(now: number): CoreStatus {
     return describe(this.#state, now)
   }
+}
+
+function newcomersOf({ plan }: CoreState): PeerId[] {
+  return plan?.group?.note.newcomers.map(({ peer }) => peer) ?? []
 }
 
 function take(step: Step, input: Input): void {
@@ -161,8 +168,15 @@ function take(step: Step, input: Input): void {
     case 'armed':
       onArmed(step, input.plan)
       return
+    case 'join':
+      seek(step, input.spec)
+      return
+    case 'connecting':
+      step.state.isConnecting = input.isConnecting
+      return
     case 'leave':
-      if (step.state.leaving === null) step.state.leaving = { since: step.now }
+      if (step.state.plan?.group != null) step.state.departing ??= { since: step.now, to: null, askAt: step.now }
+      else if (step.state.leaving === null) step.state.leaving = { since: step.now }
       return
   }
 }
@@ -200,6 +214,7 @@ function dispatch(step: Step, known: PeerState, message: Message): void {
     case 'pong':
       return onPong(step, known, message)
     case 'heartbeat':
+      noteGroup(step, known, message)
       return onHeartbeat(step, known, message)
     case 'prevote':
       return onPrevote(step, from, message)
@@ -247,6 +262,16 @@ function dispatch(step: Step, known: PeerState, message: Message): void {
       return onSubmitReply(step, message)
     case 'abort_request':
       return onAbortRequest(step, from, message)
+    case 'join':
+      return onJoin(step, known, message)
+    case 'welcome':
+      return onWelcome(step, from, message)
+    case 'name_taken':
+      return onNameTaken(step)
+    case 'depart':
+      return onDepart(step, from, message)
+    case 'dissolve':
+      return onDissolve(step, from, message)
   }
 }
 
@@ -281,6 +306,7 @@ function tick(step: Step): void {
   tickMember(step)
   tickArming(step)
   tickSubmits(step)
+  tickJoining(step)
 }
 
 /** Lets a leader act until there is nothing left to do. */
@@ -380,6 +406,7 @@ function wakeAt(step: Step): number | null {
     armingWakeAt(step),
     leaderWakeAt(step),
     submitsWakeAt(step),
+    joiningWakeAt(step),
     leaveAt,
   ]
   let earliest: number | null = null

@@ -1,27 +1,38 @@
 /** This peer's way through its plan: it joins at the start, decisions move it on, and it ends. */
 
 import { assert } from './assert.ts'
-import type { Decision, Exclusion, ReleaseDecision, StageReport, StartDecision } from './decisions.ts'
+import { sendWelcome } from './catchup.ts'
+import type { Decision, Exclusion, GroupNote, ReleaseDecision, StageReport, StartDecision } from './decisions.ts'
 import { loseLeader, measureClock, scheduleElection } from './following.ts'
 import type { Crowd, Input, PlanStatus } from './interface.ts'
-import { isNamed } from './invariants.ts'
+import { isNamed, rosterOf } from './invariants.ts'
 import { limits } from './limits.ts'
-import { announcedStart, heartbeatSpec, samePlan, silenceMs, stageAt } from './membership.ts'
+import {
+  announcedStart,
+  countsFor,
+  heartbeatSpec,
+  isAlive,
+  lastSequence,
+  samePlan,
+  silenceMs,
+  stageAt,
+} from './membership.ts'
 import { bestSample } from './offset.ts'
 import type { Member, PeerId } from './plans.ts'
-import type { HeldReport, PlanState } from './state.ts'
+import { type GroupState, type HeldReport, newPeer, type PlanState } from './state.ts'
 import type { Step } from './step.ts'
 
-/** idle -> bound: the start of a plan was proposed to this peer, or it learned of the start later. */
-export function bind(step: Step, start: StartDecision): PlanState {
+/** idle -> bound: the start of a plan was proposed to this peer, or it learned of the start later. `entry` names this peer. */
+export function bind(step: Step, start: StartDecision, entry: Decision = start): PlanState {
   const { state, now } = step
   assert(state.plan === null, 'a peer takes part in one plan at a time')
-  assert(isNamed(start.members, state.self), 'only a named peer takes part, in the incarnation that was named')
+  assert(isNamed(rosterOf(entry), state.self), 'only a named peer takes part, in the incarnation that was named')
   const plan: PlanState = {
     ref: start.plan,
     spec: start.spec,
     roster: start.members,
     decisions: [],
+    group: start.spec.group === undefined ? null : newGroup(start),
     openSequence: 0,
     members: start.members,
     accepted: null,
@@ -57,6 +68,11 @@ export function bind(step: Step, start: StartDecision): PlanState {
   return plan
 }
 
+function newGroup({ startAt }: StartDecision): GroupState {
+  const note = { meetings: 0, since: 1, newcomers: [], attended: [], left: [], meeting: null }
+  return { foundedAt: startAt, note, lastMeeting: null, latest: null, leavers: new Set() }
+}
+
 export function onCrowd(step: Step, crowd: Crowd): void {
   const silence = silenceMs(step.state)
   step.state.crowd = crowd
@@ -80,15 +96,24 @@ function restartSilence({ state, now }: Step): void {
   for (const peer of state.peers.values()) if (peer.connected) peer.silentSince = now
 }
 
-/** open -> decided: records the value of the open sequence and acts on it. `startAt` replaces the decision's own start time. */
-export function applyDecision(step: Step, decision: Decision, startAt: number | null = null): void {
+/**
+ * open -> decided: records the value of the open sequence and acts on it. `startAt` replaces the decision's own start time. A
+ * peer that enters a running group applies its start together with `entry`, the decision that names it.
+ */
+export function applyDecision(
+  step: Step,
+  decision: Decision,
+  startAt: number | null = null,
+  entry: Decision | null = null,
+): void {
   const { state, now } = step
   const { plan } = state
   assert(plan !== null && samePlan(plan.ref, decision.plan), 'only decisions of the own plan are applied')
-  assert(decision.sequence === plan.openSequence, 'sequences are decided in order')
+  const maySkip = plan.group !== null && plan.openSequence > 0 && decision.sequence > plan.openSequence
+  assert(decision.sequence === plan.openSequence || maySkip, 'sequences are decided in order')
   const silence = silenceMs(state)
-  plan.decisions.push(decision)
-  plan.openSequence += 1
+  if (plan.group === null || decision.kind === 'start') plan.decisions.push(decision)
+  plan.openSequence = decision.sequence + 1
   plan.accepted = null
   plan.known = null
   plan.arming = null
@@ -101,6 +126,7 @@ export function applyDecision(step: Step, decision: Decision, startAt: number | 
   keepPace(step, silence)
   dropCarried(plan, decision)
   resetLead(step)
+  if (plan.group !== null && decision.kind === 'start') enterGroup(step, plan)
   if (decision.kind === 'start') step.emit({ type: 'plan_started', decision, plan: plan.ref })
   // Nobody saw the start of this plan, so don't show its abort either.
   if (decision.sequence > 0 || decision.kind === 'start') {
@@ -108,6 +134,8 @@ export function applyDecision(step: Step, decision: Decision, startAt: number | 
     step.emit({ type: 'decided', decision, unilateral: false, waitedMs: waited })
   }
   if (decision.kind === 'abort') finish(step, 'aborted', decision.reason)
+  else if (decision.kind === 'release' && decision.group !== undefined) moveGroup(step, plan, decision, decision.group)
+  else if (entry !== null) applyDecision(step, entry)
   else if (!isNamed(decision.members, state.self)) {
     const over = decision.sequence >= plan.spec.stages.length
     if (state.lead !== null && !over) state.lead.heir = decision.members[0]?.peer ?? null
@@ -118,11 +146,75 @@ export function applyDecision(step: Step, decision: Decision, startAt: number | 
   }
 }
 
+function enterGroup(step: Step, plan: PlanState): void {
+  step.state.seeking = null
+  // Founders that refused the start may still accept a welcome.
+  plan.gone.clear()
+  meetRoster(step, plan)
+}
+
+/** A peer of the group that this one hasn't met yet gets the usual time to answer. */
+function meetRoster({ state, now }: Step, { roster }: PlanState): void {
+  for (const member of roster) {
+    if (member.peer === state.self.peer || state.peers.has(member.peer)) continue
+    state.peers.set(member.peer, { ...newPeer(member, now), connected: false })
+  }
+}
+
+/** Takes over the members and newcomers of a group's decision, and forgets what came before. */
+function moveGroup(step: Step, plan: PlanState, decision: ReleaseDecision, note: GroupNote): void {
+  const { state, now } = step
+  const { group } = plan
+  assert(group !== null, 'only a group has decisions of a group')
+  const before = new Map(plan.roster.map(({ peer, incarnation }) => [peer, incarnation]))
+  plan.roster = rosterOf(decision)
+  const stays = new Set(
+    plan.roster.flatMap(({ peer, incarnation }) => (before.get(peer) === incarnation ? [peer] : [])),
+  )
+  const isNextMeeting = note.meetings !== group.note.meetings
+  const held = (isNextMeeting ? undefined : plan.reports.get(plan.position)) ?? new Map<PeerId, HeldReport>()
+  // What a dropped peer said doesn't count for a later process with its peer ID, which has promised nothing.
+  for (const said of [state.lead?.promises, state.campaign?.promises, state.campaign?.granted, group.leavers, held]) {
+    for (const peer of said?.keys() ?? []) if (!stays.has(peer)) said?.delete(peer)
+  }
+  const reportedAt = isNextMeeting ? undefined : plan.reportedAt.get(plan.position)
+  plan.reports = new Map([[plan.openSequence, held]])
+  plan.reportedAt = new Map(reportedAt === undefined ? [] : [[plan.openSequence, reportedAt]])
+  group.note = note
+  group.latest = decision
+  if (note.meeting !== null) group.lastMeeting = decision
+  if (!isNamed(plan.roster, state.self)) {
+    const heir = plan.members.find(({ peer, incarnation }) => isAlive(state.peers.get(peer), incarnation))
+    if (state.lead !== null) state.lead.heir = heir?.peer ?? null
+    finish(step, state.departing === null ? 'excluded' : 'completed', exclusionText(step, decision))
+    return
+  }
+  meetRoster(step, plan)
+  for (const member of plan.roster) {
+    if (state.lead === null || stays.has(member.peer)) continue
+    state.lead.applicants.delete(member.peer)
+    sendWelcome(step, plan, member.peer)
+  }
+  leaveExcludedLeader(step, decision.members)
+  if (plan.position > 0 && !isNextMeeting) plan.position = plan.openSequence
+  else {
+    plan.position = decision.sequence
+    startNext(step, plan, now, 0)
+  }
+}
+
+/** A peer that has been in a group, or can't get into it, leaves the run. */
+export function finishSeeking({ state, now }: Step): void {
+  state.seeking = null
+  state.departing = null
+  state.leaving ??= { since: now }
+}
+
 /** An excluded leader hands over to a member. If that fails, the others stand for election after a short wait. */
 function leaveExcludedLeader(step: Step, members: readonly Member[]): void {
   const { state } = step
   const { leader, plan } = state
-  if (leader === null || state.lead !== null || plan === null || plan.openSequence > plan.spec.stages.length) return
+  if (leader === null || state.lead !== null || plan === null || plan.openSequence > lastSequence(plan)) return
   if (members.some(({ peer }) => peer === leader.peer)) return
   loseLeader(step, 'excluded from the plan')
   scheduleElection(step, limits.candidateGraceMs)
@@ -133,11 +225,11 @@ export function finishStage(step: Step, input: Extract<Input, { type: 'ready' }>
   const { state, now } = step
   const { plan } = state
   if (plan === null || !samePlan(plan.ref, input.plan)) return false
-  if (!plan.running || plan.position !== input.sequence) return false
+  if (!plan.running || plan.position !== countsFor(plan, input.sequence)) return false
   plan.running = false
   plan.waitingSince = now
   const held = { status: input.status, payload: input.payload, readyAt: now }
-  reportsOf(plan, input.sequence).set(state.self.peer, held)
+  reportsOf(plan, plan.position).set(state.self.peer, held)
   if (plan.decisions[input.sequence] === undefined) {
     step.emit({ type: 'waiting', plan: plan.ref, sequence: input.sequence })
   }
@@ -198,7 +290,8 @@ export function finish(step: Step, status: PlanStatus, reason: string): void {
     const reports = heldReports(plan, Math.max(plan.openSequence, plan.position))
     step.emit({ type: 'plan_finished', plan: plan.ref, status, reason, unilateral: plan.unilateral, reports })
   } else step.emit({ type: 'plan_withdrawn', plan: plan.ref })
-  archive(step, plan, shown ? status : 'aborted')
+  if (shown && plan.group !== null) finishSeeking(step)
+  else archive(step, plan, shown ? status : 'aborted')
   state.plan = null
   // Assume that the others are free again. One that isn't will refuse the next start.
   for (const peer of state.peers.values()) if (samePlan(peer.plan, plan.ref)) peer.plan = null
@@ -253,7 +346,7 @@ function goOn(step: Step): void {
 }
 
 function startNext(step: Step, plan: PlanState, startAt: number, offsetMs: number): void {
-  if (plan.position >= plan.spec.stages.length) {
+  if (plan.position >= lastSequence(plan)) {
     finish(step, 'completed', '')
     return
   }

@@ -67,6 +67,30 @@ export interface ReleaseDecision extends DecisionBase {
   readonly waitedMs: number
   /** When the next stage starts, in the clock of `ballot.peer`, ms. The message `decided` may announce a later time. */
   readonly startAt: number
+  /** Only in a group. */
+  readonly group?: GroupNote | undefined
+}
+
+/** The state of a group after a decision. With the decision's `members` it is complete, so earlier decisions can be forgotten. */
+export interface GroupNote {
+  /** Meetings so far. */
+  readonly meetings: number
+  /** The first sequence after the last meeting. A ready for it, or for a later one, counts for the next meeting. */
+  readonly since: number
+  /** The next meeting waits for them, and makes them members. Until then they don't vote. */
+  readonly newcomers: readonly Member[]
+  /** Members that were in step at the last meeting, sorted by name, and the names of those that have left since. */
+  readonly attended: readonly Pick<Member, 'peer' | 'name'>[]
+  readonly left: readonly string[]
+  /** Null if the decision only changes the members. */
+  readonly meeting: MeetingNote | null
+}
+
+export interface MeetingNote {
+  /** The label that counts; null if the members don't agree on one, so that none is in step. */
+  readonly label: string | null
+  readonly joined: readonly string[]
+  readonly lost: readonly { readonly name: string; readonly reason: 'left' | 'lost' | 'late' | 'out of step' }[]
 }
 
 export interface AbortDecision extends DecisionBase {

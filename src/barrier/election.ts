@@ -23,7 +23,7 @@ import { electorate, hasMajority, isMember, nameOf, openPlan, samePlan, silenceM
 import type { Message } from './messages.ts'
 import type { Ballot, PeerId } from './plans.ts'
 import { learnValue } from './recall.ts'
-import type { Campaign, LeaderState, PlanState } from './state.ts'
+import type { Campaign, CoreState, LeaderState, PlanState } from './state.ts'
 import type { Step } from './step.ts'
 import { ownAccepted } from './voting.ts'
 
@@ -138,7 +138,7 @@ function faultOfAccepted(plan: PlanState, { ballot, sequence, accepted }: Of<'pr
   if (decision === null) return undefined
   if (!samePlan(decision.plan, plan.ref)) return 'a value of another plan'
   if (decision.sequence !== sequence) return `a value of sequence ${decision.sequence}, not of ${sequence}`
-  return sequence === plan.openSequence ? faultOf(decision, plan.members) : undefined
+  return sequence === plan.openSequence ? faultOf(decision, plan.members, plan.group?.note) : undefined
 }
 
 /** Somebody promised a higher ballot, so this leader or candidate gives way. */
@@ -148,6 +148,8 @@ export function onReject(step: Step, from: PeerId, message: Of<'reject'>): void 
   if (compareBallots(message.promised, message.ballot) <= 0) return
   if (state.lead !== null && sameBallot(state.lead.ballot, message.ballot)) {
     const plan = openPlan(state)
+    // A newcomer may have promised a high ballot while it was idle. It can follow this leader under a new one.
+    if (plan !== null && isNewcomer(state, plan, from) && callVote(step)) return
     if (plan !== null && (plan.gone.has(from) || !isMember(state, plan.members, from))) return
     stepDown(step, `${nameOf(state, from)} follows a newer leader`)
     scheduleElection(step, plan === null ? limits.idleGraceMs : 0)
@@ -171,7 +173,7 @@ export function onHandover(step: Step, from: PeerId, message: Of<'handover'>): v
 export function awaitGreeting({ state, now, dice }: Step): void {
   const isFresh = state.leader === null && state.promised.term === 0 && state.campaign === null
   if (!isFresh || state.electionAt === null) return
-  const turnMs = isFirstInLine(state) ? 0 : limits.meetingTurnMs
+  const turnMs = isFirstInLine(state) ? 0 : state.seeking === null ? limits.meetingTurnMs : limits.seekingTurnMs
   const crowdMs = Math.min(limits.meetingEachMs * state.peers.size, limits.meetingCrowdMaxMs)
   const meetingMs = (limits.meetingMs + crowdMs) * (1 + dice / 2) + turnMs
   const at = Math.min(now + meetingMs, state.leaderlessSince + limits.meetingMaxMs)
@@ -187,7 +189,12 @@ export function tickElection(step: Step): void {
   }
   if (state.campaign !== null && now >= state.campaign.retryAt) endCampaign(step)
   if (state.electionAt !== null && now >= standsAt(state, state.electionAt)) standForElection(step)
+  if (state.plan !== null && isNewcomer(state, state.plan, state.self.peer)) return
   if (state.leader === null && state.campaign === null && state.electionAt === null) scheduleElection(step)
+}
+
+function isNewcomer(state: CoreState, plan: PlanState, peer: PeerId): boolean {
+  return plan.group !== null && isMember(state, plan.group.note.newcomers, peer)
 }
 
 export function electionWakeAt(step: Step): number | null {
@@ -243,6 +250,7 @@ function newLeader(ballot: Ballot, promises: LeaderState['promises'], now: numbe
     digestAt: null,
     recheckAt: null,
     gathering: null,
+    applicants: new Map(),
     deafSince: null,
     heir: null,
   }

@@ -37,7 +37,11 @@ export type Input =
     }
   /** This peer is ready for the plan of a `plan_proposed`. */
   | { readonly type: 'armed'; readonly plan: PlanRef }
-  /** Leave the run cleanly. */
+  /** Join the run's group, or found one with this plan. `plan_started` follows, or `submit_outcome` if the name is taken. */
+  | { readonly type: 'join'; readonly spec: PlanSpec }
+  /** Whether a peer has accepted a connection but hasn't identified itself yet. It may be a busy member of a group. */
+  | { readonly type: 'connecting'; readonly isConnecting: boolean }
+  /** Leave the run cleanly. A member of a group first waits for the decision that drops it. */
   | { readonly type: 'leave' }
 
 export type RejectReason =

@@ -2,7 +2,7 @@
 
 import { assert } from './assert.ts'
 import { compareBallots, sameBallot, showBallot } from './ballot.ts'
-import type { Decision, ReleaseDecision } from './decisions.ts'
+import type { Decision, GroupNote, ReleaseDecision } from './decisions.ts'
 import type { Member } from './plans.ts'
 import { majorityOf } from './policy.ts'
 import type { CoreState } from './state.ts'
@@ -17,7 +17,8 @@ export function assertInvariants(state: CoreState, before: CoreState['promised']
   if (lead !== null) assert(leader !== null && sameBallot(leader, lead.ballot), 'B2 a leader follows itself')
   if (leader !== null) assert(sameBallot(state.promised, leader), 'B2 a follower has promised only its leader')
   if (plan === null) return
-  assert(plan.decisions.length === plan.openSequence, 'B3 sequences are decided in order')
+  const newest = plan.group?.latest?.sequence ?? plan.decisions.length - 1
+  assert(newest + 1 === plan.openSequence, 'B3 sequences are decided in order')
   if (plan.accepted !== null) {
     assert(plan.accepted.decision.sequence === plan.openSequence, 'B4 only the open sequence has an accepted value')
     assert(compareBallots(plan.accepted.ballot, state.promised) <= 0, 'B4 nothing is accepted above what was promised')
@@ -25,26 +26,48 @@ export function assertInvariants(state: CoreState, before: CoreState['promised']
   if (plan.known !== null)
     assert(plan.known.decision.sequence === plan.openSequence, 'B4 only the open sequence has a value')
   if (plan.position > 0 && !plan.unilateral) {
-    const before = plan.decisions[plan.position - 1]
+    const before = plan.group?.latest ?? plan.decisions[plan.position - 1]
     assert(
-      before !== undefined && before.kind !== 'abort' && isNamed(before.members, state.self),
+      before !== undefined && before.kind !== 'abort' && isNamed(rosterOf(before), state.self),
       `B5 stage ${plan.position} runs only after sequence ${plan.position - 1} was released to this peer`,
     )
   }
 }
 
-/** Why the members of the sequence can't have made this decision; undefined if they can. */
-export function faultOf(decision: Decision, members: readonly Member[]): string | undefined {
+/** Everybody who takes part after the decision. */
+export function rosterOf(decision: Decision): readonly Member[] {
+  const newcomers = decision.kind === 'release' ? decision.group?.newcomers : undefined
+  return newcomers === undefined ? decision.members : [...decision.members, ...newcomers]
+}
+
+/** Why the members of the sequence can't have made this decision; undefined if they can. `group`: its note before that. */
+export function faultOf(decision: Decision, members: readonly Member[], group?: GroupNote): string | undefined {
   if (new Set(decision.members.map(({ peer }) => peer)).size !== decision.members.length) return 'a member named twice'
   if (decision.kind === 'start') {
     if (decision.sequence !== 0) return `a start at sequence ${decision.sequence}`
     return decision.members.length === 0 ? 'a start names nobody' : undefined
   }
-  const incarnations = new Map(members.map(({ peer, incarnation }) => [peer, incarnation]))
+  const incarnations = new Map(
+    [...members, ...(group?.newcomers ?? [])].map(({ peer, incarnation }) => [peer, incarnation]),
+  )
   for (const { peer, name, incarnation } of decision.members) {
     if (incarnations.get(peer) !== incarnation) return `${name} is not a member of sequence ${decision.sequence}`
   }
+  if (decision.kind === 'release' && (group !== undefined || decision.group !== undefined)) {
+    return groupFault(decision, members, group)
+  }
   return decision.kind === 'release' ? policyFault(decision, members) : undefined
+}
+
+function groupFault(decision: ReleaseDecision, members: readonly Member[], before?: GroupNote): string | undefined {
+  const { group } = decision
+  if (group === undefined || before === undefined) return 'a group mixed up with a plan'
+  const roster = rosterOf(decision)
+  if (new Set(roster.map(({ peer }) => peer)).size !== roster.length) return 'a newcomer named twice'
+  if (group.meetings !== before.meetings + (group.meeting === null ? 0 : 1)) return 'a meeting with the wrong number'
+  if (group.meeting === null) return undefined
+  const voters = new Set(members.map(({ peer }) => peer))
+  return policyFault({ ...decision, members: decision.members.filter(({ peer }) => voters.has(peer)) }, members)
 }
 
 function policyFault(decision: ReleaseDecision, members: readonly Member[]): string | undefined {

@@ -1,6 +1,7 @@
 /** The leader: gathers peers for a plan, judges who is ready, proposes decisions and keeps the members informed. */
 
 import { beginArming } from './accepting.ts'
+import { founders } from './admission.ts'
 import { assert } from './assert.ts'
 import { sameBallot } from './ballot.ts'
 import {
@@ -20,10 +21,12 @@ import { callVote } from './election.ts'
 import { scheduleElection, stepDown } from './following.ts'
 import { limits } from './limits.ts'
 import { countPresent, lateFrom } from './liveness.ts'
-import { heartbeatSpec, isAlive, isMember, nameOf, openPlan, silenceMs, stageAt } from './membership.ts'
+import { nextInGroup } from './meeting.ts'
+import { groupOf, heartbeatSpec, isAlive, isMember, nameOf, openPlan, silenceMs, stageAt } from './membership.ts'
 import type { ReadinessDigest } from './messages.ts'
 import { someOf } from './names.ts'
 import { bestKnownClock } from './offset.ts'
+import { encodedBytes, fitting } from './payloads.ts'
 import type { Member, PeerId, StageSpec } from './plans.ts'
 import { firstReady, judge, majorityOf, type Standing } from './policy.ts'
 import { recall, valueAt } from './recall.ts'
@@ -37,7 +40,7 @@ export function advance(step: Step): boolean {
   const { lead } = state
   if (lead === null) return false
   const plan = openPlan(state)
-  if (plan === null) return state.plan === null && startPlan(step, lead)
+  if (plan === null) return state.plan === null && (startPlan(step, lead) || foundGroup(step, lead))
   if (!quorumReachable(step, plan)) {
     stepDown(step, 'it can no longer reach a majority of the members')
     scheduleElection(step, limits.campaignRetryMs)
@@ -98,7 +101,16 @@ export function greet(step: Step, to: Iterable<PeerId>): void {
   const measured = [...state.peers.values()].map(({ member: { peer }, offsets }) => ({ peer, offsets }))
   const clock = bestKnownClock(measured, step.now)
   const { ballot } = lead
-  step.sendEach(to, { type: 'heartbeat', ballot, plan: plan?.ref ?? null, sequence, planMax, digest: null, clock })
+  step.sendEach(to, {
+    type: 'heartbeat',
+    ballot,
+    plan: plan?.ref ?? null,
+    sequence,
+    planMax,
+    digest: null,
+    clock,
+    ...founding(plan),
+  })
 }
 
 function sendHeartbeat(step: Step, lead: LeaderState): void {
@@ -113,7 +125,21 @@ function sendHeartbeat(step: Step, lead: LeaderState): void {
   const sequence = plan?.openSequence ?? 0
   const { planMax } = state
   const { ballot } = lead
-  step.broadcast({ type: 'heartbeat', ballot, plan: plan?.ref ?? null, sequence, planMax, digest, clock: null })
+  step.broadcast({
+    type: 'heartbeat',
+    ballot,
+    plan: plan?.ref ?? null,
+    sequence,
+    planMax,
+    digest,
+    clock: null,
+    ...founding(plan),
+  })
+}
+
+function founding(plan: PlanState | null): { readonly foundedAt?: number } {
+  const group = groupOf(plan)
+  return group === null ? {} : { foundedAt: group.foundedAt }
 }
 
 function readinessDigest(step: Step, plan: PlanState, lead: LeaderState): ReadinessDigest {
@@ -149,7 +175,10 @@ function nextDecision(step: Step, plan: PlanState, lead: LeaderState, carried: A
   if (plan.abortReason !== null) return abort(step, plan, lead, plan.abortReason, [])
   const stage = stageAt(plan, plan.openSequence)
   assert(stage !== undefined, 'an open sequence has a stage')
-  return judgeStage(step, plan, lead, stage)
+  const { group } = plan
+  if (group === null) return judgeStage(step, plan, lead, stage)
+  const [members, newcomers] = [standingsOf(step, plan), standingsOf(step, plan, group.note.newcomers)]
+  return nextInGroup({ step, plan, group, lead, barrier: stage.barrier, members, newcomers })
 }
 
 function judgeStage(step: Step, plan: PlanState, lead: LeaderState, stage: StageSpec): Decision | null {
@@ -203,25 +232,15 @@ function abort(
   }
 }
 
-/** The reports that fit into one decision. */
-function fitting(reports: readonly StageReport[]): readonly StageReport[] {
-  let left = limits.reportsCharsMax
-  return reports.filter(({ payload }) => {
-    const fits = payload.length <= left
-    if (fits) left -= payload.length
-    return fits
-  })
-}
-
 function tooLarge({ name }: StageSpec, reports: readonly StageReport[]): string {
-  const chars = reports.reduce((sum, { payload }) => sum + payload.length, 0)
-  return `the results of stage ${name} together have ${chars} characters, more than ${limits.reportsCharsMax}: use fewer agents or a shorter stage`
+  const bytes = reports.reduce((sum, { payload }) => sum + encodedBytes(payload), 0)
+  return `the results of stage ${name} together have ${bytes} bytes, more than ${limits.reportsCharsMax}: use fewer agents or a shorter stage`
 }
 
-function standingsOf(step: Step, plan: PlanState): Standing[] {
+function standingsOf(step: Step, plan: PlanState, peers: readonly Member[] = plan.members): Standing[] {
   const { state } = step
   const stage = stageAt(plan, plan.openSequence)
-  return plan.members.map(({ peer, name, incarnation }) => {
+  return peers.map(({ peer, name, incarnation }) => {
     const known = state.peers.get(peer)
     const report = plan.reports.get(plan.openSequence)?.get(peer)
     const readyAt = report?.readyAt ?? null
@@ -299,10 +318,23 @@ function startPlan(step: Step, lead: LeaderState): boolean {
   return true
 }
 
+/** Idle leader: proposes the start of a group as soon as enough peers want one. */
+function foundGroup(step: Step, lead: LeaderState): boolean {
+  const spec = step.state.seeking?.spec
+  const members = founders(step, lead)
+  if (spec === undefined || members === null) return false
+  // If this start fails, only peers that ask again are in the next one.
+  lead.applicants.clear()
+  const decision = startDecision(step, lead, { spec, deadlineAt: step.now }, members)
+  bind(step, decision)
+  propose(step, decision)
+  return true
+}
+
 function startDecision(
   step: Step,
   lead: LeaderState,
-  { spec, deadlineAt }: Gathering,
+  { spec, deadlineAt }: Pick<Gathering, 'spec' | 'deadlineAt'>,
   members: readonly Member[],
 ): StartDecision {
   const { state, now } = step

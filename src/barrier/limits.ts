@@ -6,7 +6,7 @@ import type { BarrierSpec } from './plans.ts'
 export const limits = {
   /** The payload of one report, in UTF-16 units. */
   payloadCharsMax: 4 * 1024 * 1024,
-  /** All payloads of one decision, because it is sent as one message. */
+  /** All payloads of one decision, in encoded bytes, because it is sent as one message. */
   reportsCharsMax: 28 * 1024 * 1024,
   /** The payload of a ready that is sent along with a vote. */
   promisedReadyCharsMax: 64 * 1024,
@@ -45,6 +45,8 @@ export const limits = {
   /** It waits again after each peer that it meets, longer if it knows many; `meetingMaxMs` bounds the total. */
   meetingMs: 400,
   meetingTurnMs: 5000,
+  /** Peers that look for a group take shorter turns, because the first in line may belong to a group that is ending. */
+  seekingTurnMs: 1000,
   meetingEachMs: 20,
   meetingCrowdMaxMs: 3000,
   meetingMaxMs: 20_000,
@@ -95,6 +97,10 @@ export const limits = {
   recallsMax: 3,
   /** A leaving leader waits this long for its open proposal. */
   leaveWaitMs: 500,
+  /** A member that leaves a group waits this long for the decision that drops it: enough to replace a silent leader. */
+  departMs: 5000,
+  /** A group whose majority has ended gives up after this time, in which a newer list of members may still arrive. */
+  hopelessMs: 1000,
   /** Interval for sending a submission again until a leader answers. */
   submitRetryMs: 500,
   /** The first pings to a new leader come quickly, to measure the clock offset. */

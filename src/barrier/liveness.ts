@@ -7,6 +7,7 @@ import { askPromise } from './consensus.ts'
 import { limits } from './limits.ts'
 import {
   announcedStart,
+  attendees,
   heartbeatSpec,
   isAlive,
   isMember,
@@ -18,7 +19,7 @@ import {
 import type { Message } from './messages.ts'
 import type { Member, PeerId } from './plans.ts'
 import { majorityOf } from './policy.ts'
-import type { CoreState, PeerState, PlanState, Query } from './state.ts'
+import { type CoreState, newPeer, type PeerState, type PlanState, type Query } from './state.ts'
 import type { Step } from './step.ts'
 
 /** True if the peer was restarted: it is a new incarnation, without the promises of the old one. */
@@ -34,18 +35,7 @@ export function onPeerUp(step: Step, member: Member): boolean {
   }
   if (known !== undefined) endQuery(state, known)
   else forgetGone(state)
-  state.peers.set(member.peer, {
-    member,
-    connected: true,
-    lastHeardAt: now,
-    silentSince: now,
-    backAt: now,
-    hasSpoken: false,
-    verdict: 'alive',
-    query: null,
-    plan: null,
-    offsets: [],
-  })
+  state.peers.set(member.peer, newPeer(member, now))
   return known !== undefined
 }
 
@@ -65,7 +55,7 @@ export function onPeerDown(step: Step, peer: PeerId): void {
   if (known === undefined) return
   known.connected = false
   if (known.query !== null) step.emit({ type: 'probe', peer })
-  else if (known.verdict === 'alive' && openPlan(step.state)?.members.some((member) => member.peer === peer)) {
+  else if (known.verdict === 'alive' && openAttendees(step.state).some((member) => member.peer === peer)) {
     ask(step, known, null)
   }
 }
@@ -114,6 +104,8 @@ export function callIn(step: Step, known: PeerState): void {
   const start = plan?.decisions[0]
   const { peer } = known.member
   if (state.lead === null || plan === null || start === undefined || samePlan(known.plan, plan.ref)) return
+  // In a group, such a peer asks to join and gets a welcome.
+  if (plan.group !== null) return
   if (plan.gone.has(peer) || !isMember(state, plan.members, peer)) return
   step.send(peer, { type: 'decision', decision: start, startAt: announcedStart(plan, 0) })
   askPromise(step, peer)
@@ -175,7 +167,7 @@ function checkOwnLine(step: Step): void {
 
 /** Members count as silent since `since` at the earliest. */
 function trustAgain({ state }: Step, since: number): void {
-  for (const { peer } of openPlan(state)?.members ?? []) {
+  for (const { peer } of openAttendees(state)) {
     const known = state.peers.get(peer)
     if (known === undefined) continue
     if (known.verdict === 'silent') known.verdict = 'alive'
@@ -225,11 +217,16 @@ function watched(step: Step): PeerState[] {
   const { state } = step
   const list: PeerState[] = []
   if (state.lead === null && state.asked.size === 0) return list
-  for (const { peer } of openPlan(state)?.members ?? []) {
+  for (const { peer } of openAttendees(state)) {
     const known = state.peers.get(peer)
     if (known !== undefined && (state.lead !== null || state.asked.has(peer))) list.push(known)
   }
   return list
+}
+
+function openAttendees(state: CoreState): readonly Member[] {
+  const plan = openPlan(state)
+  return plan === null ? [] : attendees(plan)
 }
 
 /** `before`: the last query that counts, if any. */

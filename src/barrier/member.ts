@@ -10,6 +10,9 @@ import { digestSoon, greet } from './leader.ts'
 import { limits } from './limits.ts'
 import { callIn } from './liveness.ts'
 import {
+  attendees,
+  countsFor,
+  groupOf,
   isMember,
   nameOf,
   openPlan,
@@ -24,6 +27,7 @@ import type { Message } from './messages.ts'
 import { someOf } from './names.ts'
 import { addRelayed, addSample, bestSample, offsetSample } from './offset.ts'
 import type { Member, PeerId } from './plans.ts'
+import { majorityOf } from './policy.ts'
 import type { CoreState, PeerState, PlanState } from './state.ts'
 import type { Step } from './step.ts'
 import { ownReady } from './voting.ts'
@@ -129,7 +133,7 @@ export function onReady(step: Step, from: PeerId, message: Of<'ready'>): void {
     )
     return
   }
-  if (!isMember(state, plan.members, from)) {
+  if (!isMember(state, attendees(plan), from)) {
     giveDecisions(step, from, plan.ref, message.sequence)
     step.reject('not_member', from, 'ready', `a member of sequence ${plan.openSequence}`, nameOf(state, from))
     return
@@ -138,14 +142,15 @@ export function onReady(step: Step, from: PeerId, message: Of<'ready'>): void {
     askDecisions(step, plan, from, message.sequence)
     return
   }
-  if (message.sequence < plan.openSequence && !isLateReport(plan, from, message.sequence)) {
+  const sequence = countsFor(plan, message.sequence)
+  if (sequence < plan.openSequence && !isLateReport(plan, from, message.sequence)) {
     // It was probably just slow to arrive. If its sender is behind, our message makes it ask for what it lacks.
     if (state.lead === null) pingPeer(step, from)
     else greet(step, [from])
     step.reject('stale_sequence', from, 'ready', `${plan.openSequence}`, `${message.sequence}`)
     return
   }
-  keepReport(step, plan, from, message)
+  keepReport(step, plan, from, { ...message, sequence })
 }
 
 /** Keeps a ready; the first one counts. */
@@ -175,6 +180,8 @@ export function sendReady(step: Step): void {
 
 /** The members that stand first for election (`placeInLine`), and the one that a leader hands over to. */
 function successors(state: CoreState, plan: PlanState): PeerId[] {
+  // A meeting doesn't need the data of a leader that has died.
+  if (plan.group !== null) return []
   const others = plan.members.filter(({ peer }) => peer !== state.self.peer)
   if (others.length <= limits.successors) return others.map(({ peer }) => peer)
   const present = others.filter((member) => absence(state, plan, member) === null).map(({ peer }) => peer)
@@ -288,6 +295,7 @@ function isLateReport(plan: PlanState, from: PeerId, sequence: number): boolean 
  */
 function quorumLostAt(state: CoreState): number | null {
   const { plan } = state
+  if (plan !== null && groupOf(plan) !== null) return groupLostAt(state, plan)
   if (plan === null || plan.running) return null
   const stage = stageAt(plan, plan.position)
   const timeoutMs = stage?.barrier.barrierTimeoutMs ?? plan.spec.agentReadyTimeoutMs
@@ -295,6 +303,16 @@ function quorumLostAt(state: CoreState): number | null {
   if (plan.unilateral) return plan.waitingSince + timeoutMs
   if (state.lead !== null || state.leader !== null || plan.decisions[plan.position] !== undefined) return null
   return Math.max(plan.waitingSince + timeoutMs, state.leaderlessSince + Math.min(timeoutMs, silenceMs(state)))
+}
+
+/** A group gives up soon if the processes of most members have ended, and else after a meeting has waited without a leader. */
+function groupLostAt(state: CoreState, plan: PlanState): number | null {
+  if (state.leader !== null) return null
+  const ended = missingMembers(state, plan).filter(({ reason }) => !['not connected', 'not answering'].includes(reason))
+  const isHopeless = plan.members.length - ended.length < majorityOf(plan.members.length)
+  if (isHopeless) return state.leaderlessSince + limits.hopelessMs
+  const patienceMs = stageAt(plan, plan.position)?.barrier.barrierTimeoutMs ?? 0
+  return plan.running ? null : Math.max(plan.waitingSince, state.leaderlessSince) + patienceMs
 }
 
 /** Which members are missing and how long this peer keeps waiting; null if it has a leader or needs none. */

@@ -4,13 +4,41 @@ import { isNamed } from './invariants.ts'
 import { idleBarrier } from './limits.ts'
 import type { Member, PeerId, PlanRef, StageSpec } from './plans.ts'
 import { majorityOf } from './policy.ts'
-import type { CoreState, PeerState, PlanState } from './state.ts'
+import type { CoreState, GroupState, PeerState, PlanState } from './state.ts'
 
 /** The plan whose next sequence this peer helps to decide; null if it is idle, continues alone, or nothing is left to decide. */
 export function openPlan(state: CoreState): PlanState | null {
   const { plan } = state
-  if (plan === null || plan.unilateral || plan.openSequence > plan.spec.stages.length) return null
+  if (plan === null || plan.unilateral || plan.openSequence > lastSequence(plan)) return null
   return plan
+}
+
+export function lastSequence(plan: PlanState): number {
+  return plan.group === null ? plan.spec.stages.length : Number.POSITIVE_INFINITY
+}
+
+/** Null unless the plan is a group that has started. */
+export function groupOf(plan: PlanState | null): GroupState | null {
+  return plan !== null && plan.openSequence > 0 ? plan.group : null
+}
+
+/** The peers that get proposals, and that the barrier waits for: the members, and in a group also the newcomers. */
+export function attendees(plan: PlanState): readonly Member[] {
+  return plan.group === null ? plan.members : plan.roster
+}
+
+/** The sequence that a ready counts for. In a group, it stays valid while decisions only change the members. */
+export function countsFor(plan: PlanState, sequence: number): number {
+  const since = groupOf(plan)?.note.since
+  return since !== undefined && sequence >= since && sequence < plan.openSequence ? plan.openSequence : sequence
+}
+
+/** For a peer that looks for a group: the leader of a running one, if it was heard recently. */
+export function runningGroup(state: CoreState, now: number): PeerId | null {
+  const heard = state.seeking?.heard ?? null
+  if (heard === null || now - heard.at >= silenceMs(state)) return null
+  const known = state.peers.get(heard.from)
+  return known?.connected === true && known.verdict !== 'left' ? heard.from : null
 }
 
 export function samePlan(a: PlanRef | null, b: PlanRef | null): boolean {
@@ -40,7 +68,7 @@ export function announcedStart(plan: PlanState, sequence: number): number | null
 
 /** The stage whose barrier is `sequence`; undefined for 0. */
 export function stageAt(plan: PlanState, sequence: number): StageSpec | undefined {
-  return plan.spec.stages[sequence - 1]
+  return plan.spec.stages[(plan.group === null ? sequence : Math.min(sequence, 1)) - 1]
 }
 
 /** The heartbeat and query settings in force. A crowded host needs longer times: heartbeats alone would keep it busy. */

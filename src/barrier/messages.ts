@@ -1,6 +1,6 @@
 /** What peers say to each other. Data only. */
 
-import type { AcceptedNote, Decision, ReadyNote, ReadyStatus } from './decisions.ts'
+import type { AcceptedNote, Decision, ReadyNote, ReadyStatus, ReleaseDecision, StartDecision } from './decisions.ts'
 import type { Ballot, PeerId, PlanRef, PlanSpec } from './plans.ts'
 
 /** Who is ready at the open sequence, as the leader sees it. `digestSequence` counts up within one ballot. */
@@ -58,6 +58,8 @@ export type Message =
       readonly digest: ReadinessDigest | null
       /** For new followers: they have measured this clock too (the previous leader's, say), so they can derive this leader's. */
       readonly clock: ClockNote | null
+      /** Only in a running group: when it was founded, in the founder's clock. */
+      readonly foundedAt?: number | undefined
     }
   | {
       readonly type: 'prevote'
@@ -163,6 +165,15 @@ export type Message =
   | { readonly type: 'withdraw'; readonly submission: string; readonly reason: string }
   | { readonly type: 'submit_reply'; readonly submission: string; readonly outcome: SubmitOutcome }
   | { readonly type: 'abort_request'; readonly plan: PlanRef; readonly reason: string }
+  /** To a leader: the sender wants to be in a group. `isFree`: it sees no sign of a running one, so one may be founded. */
+  | { readonly type: 'join'; readonly isFree: boolean }
+  /** Answers to `join`. `latest` is the group's newest decision, or null if that is the start. */
+  | { readonly type: 'welcome'; readonly start: StartDecision; readonly latest: ReleaseDecision | null }
+  | { readonly type: 'name_taken' }
+  /** To the leader: the sender wants to leave the group. It votes until a decision drops it. */
+  | { readonly type: 'depart'; readonly plan: PlanRef }
+  /** The sender has found an older group, so this one ends. */
+  | { readonly type: 'dissolve'; readonly plan: PlanRef }
 
 export type MessageType = Message['type']
 

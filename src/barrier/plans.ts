@@ -65,4 +65,13 @@ export interface PlanSpec {
   readonly wanted: Wanted
   /** How long to wait for the requested peers. */
   readonly agentReadyTimeoutMs: number
+  /** Makes the plan a group: its only stage repeats without an end, and peers join and leave. */
+  readonly group?: GroupSpec | undefined
+}
+
+export interface GroupSpec {
+  /** Peers that are needed to found the group. */
+  readonly size: number
+  /** False: it takes no newcomers. They wait for the next group. */
+  readonly isOpen: boolean
 }

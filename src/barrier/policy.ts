@@ -44,6 +44,36 @@ export function judge(spec: BarrierSpec, standings: readonly Standing[], now: nu
   }
 }
 
+/**
+ * The next meeting of a group. It waits for newcomers too, but only members count for the policy. The time for late peers
+ * (`stragglerGraceMs`) starts when a majority of the members is ready, so one early peer can't end the group.
+ */
+export function judgeMeeting(
+  spec: BarrierSpec,
+  members: readonly Standing[],
+  newcomers: readonly Standing[],
+  now: number,
+): Verdict {
+  const isStrict = spec.policy === 'all_or_nothing'
+  const majority = majorityOf(members.length)
+  const lost = exclusions(members, ['dead', 'left', 'failed'])
+  if (members.length - lost.length < (isStrict ? members.length : majority)) {
+    return { kind: 'abort', reason: describe(lost), excluded: lost }
+  }
+  const isReady = ({ state }: Standing): boolean => state === 'ready'
+  const times = members.filter(isReady).map(({ readyAt }) => readyAt ?? now)
+  const majorityAt = times.sort((a, b) => a - b)[majority - 1]
+  if (majorityAt === undefined) return pendingUntil(null)
+  const all = [...members, ...newcomers]
+  if (all.some(({ state }) => state === 'waiting')) {
+    const due = spec.untimed === true ? Number.POSITIVE_INFINITY : dueAt(all, majorityAt + spec.stragglerGraceMs)
+    if (now < due) return pendingUntil(due)
+    const late = exclusions(members, ['waiting'])
+    if (isStrict && late.length > 0) return { kind: 'abort', reason: describe(late), excluded: late }
+  }
+  return release(all.filter(isReady), all.filter(isReady), exclusions(all, ['dead', 'left', 'failed', 'waiting']))
+}
+
 /** A time limit, extended for members that had no chance to report by then. */
 function dueAt(standings: readonly Standing[], limitAt: number): number {
   const waiting = standings.filter((member) => member.state === 'waiting')

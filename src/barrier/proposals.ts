@@ -4,10 +4,10 @@ import { beginArming, takeProposal } from './accepting.ts'
 import { compareBallots, sameBallot, showBallot } from './ballot.ts'
 import { askDecisions, awaitDecision, giveDecisions, NOT_IN_PLAN, refuse } from './catchup.ts'
 import { applyDecision, bind } from './course.ts'
-import type { StartDecision } from './decisions.ts'
+import type { Decision, StartDecision } from './decisions.ts'
 import { follow, pingPeer, rejectBallot, stepDown } from './following.ts'
-import { faultOf, isNamed } from './invariants.ts'
-import { isMember, nameOf, openPlan, samePlan, showPlan } from './membership.ts'
+import { faultOf, isNamed, rosterOf } from './invariants.ts'
+import { attendees, groupOf, isMember, nameOf, openPlan, samePlan, showPlan } from './membership.ts'
 import type { Message } from './messages.ts'
 import type { Ballot, PeerId, PlanRef } from './plans.ts'
 import { valueAt } from './recall.ts'
@@ -39,6 +39,8 @@ export function onPropose(step: Step, from: PeerId, message: Of<'propose'>): voi
     return
   }
   if (!isMember(state, plan.members, from)) {
+    // The leader may have become a member by a decision that this peer lacks.
+    if (plan.group !== null && decision.sequence > plan.openSequence) askDecisions(step, plan, from, decision.sequence)
     step.reject('not_member', from, 'propose', `a member of sequence ${plan.openSequence}`, nameOf(state, from))
     return
   }
@@ -50,7 +52,7 @@ export function onPropose(step: Step, from: PeerId, message: Of<'propose'>): voi
     } else askDecisions(step, plan, from, decision.sequence)
     return
   }
-  const fault = faultOf(decision, plan.members)
+  const fault = faultOf(decision, plan.members, plan.group?.note)
   if (fault !== undefined) {
     step.reject('conflict', from, 'propose', 'a decision that the policy allows', fault)
     return
@@ -97,7 +99,7 @@ export function onPass(step: Step, from: PeerId, { ballot, plan: ref, sequence, 
     step.reject('stale_sequence', from, 'pass', `${plan.openSequence}`, `${sequence}`)
   else if (decision === null) step.reject('stale_term', from, 'pass', showBallot(state.promised), showBallot(ballot))
   else {
-    const receivers = to.filter((peer) => isMember(state, plan.members, peer))
+    const receivers = to.filter((peer) => isMember(state, attendees(plan), peer))
     step.sendEach(receivers, { type: 'relay', ballot, decision })
   }
 }
@@ -121,7 +123,7 @@ function planFor(step: Step, from: PeerId, ref: PlanRef, type: 'pass' | 'relay')
     step.reject(plan === null ? 'no_plan' : 'stale_plan', from, type, showPlan(plan?.ref ?? null), showPlan(ref))
     return null
   }
-  if (isMember(state, plan.members, from)) return plan
+  if (isMember(state, attendees(plan), from)) return plan
   step.reject('not_member', from, type, `a member of sequence ${plan.openSequence}`, nameOf(state, from))
   return null
 }
@@ -167,6 +169,7 @@ function whyNot(step: Step, start: StartDecision): string | undefined {
   const last = state.archive.findLast(({ decisions }) => decisions[0]?.kind === 'start')
   if (last !== undefined && start.plan.number <= last.ref.number) return `has already run plan ${last.ref.number}`
   if (state.leaving !== null) return 'leaving the run'
+  if ((start.spec.group === undefined) !== (state.seeking === null)) return 'a group and a plan are mixed up'
   if (!isNamed(start.members, state.self)) return 'restarted after it was chosen'
   return undefined
 }
@@ -225,6 +228,7 @@ export function onDecision(step: Step, from: PeerId, message: Of<'decision'>): v
     step.reject('stale_plan', from, 'decision', showPlan(state.plan?.ref ?? null), showPlan(decision.plan))
     return
   }
+  if (groupOf(plan) !== null) return takeGroupDecision(step, plan, from, decision)
   if (!plan.roster.some((member) => member.peer === from)) {
     step.reject('not_member', from, 'decision', 'a peer of the roster', nameOf(state, from))
     return
@@ -241,9 +245,28 @@ export function onDecision(step: Step, from: PeerId, message: Of<'decision'>): v
     askDecisions(step, plan, from, decision.sequence)
     return
   }
-  const fault = faultOf(decision, plan.members)
+  const fault = faultOf(decision, plan.members, plan.group?.note)
   if (fault !== undefined) step.reject('conflict', from, 'decision', 'a decision that the policy allows', fault)
   else applyDecision(step, decision, message.startAt)
+}
+
+/**
+ * Groups forget decisions, so a peer that is behind skips those that it missed: the next one says all that it needs. But it
+ * never skips a meeting that it took part in. The sender may have joined since this peer last heard of the group.
+ */
+export function takeGroupDecision(step: Step, plan: PlanState, from: PeerId, decision: Decision): void {
+  const before = groupOf(plan)?.note
+  if (before === undefined || decision.kind === 'start' || decision.sequence < plan.openSequence) {
+    step.reject('duplicate', from, 'decision', `${plan.openSequence}`, `${decision.sequence}`)
+    return
+  }
+  const note = decision.kind === 'release' ? decision.group : undefined
+  const isChecked = decision.sequence === plan.openSequence || (decision.kind === 'release' && note === undefined)
+  const fault = isChecked ? faultOf(decision, plan.members, before) : undefined
+  const missed = note === undefined ? 0 : note.meetings - before.meetings - (note.meeting === null ? 0 : 1)
+  if (fault !== undefined) step.reject('conflict', from, 'decision', 'a decision that the policy allows', fault)
+  else if (missed > 0 && isNamed(rosterOf(decision), step.state.self)) askDecisions(step, plan, from, decision.sequence)
+  else applyDecision(step, decision)
 }
 
 /** Only members of the plan may invite this peer to it. */

@@ -21,7 +21,8 @@ const term = z
   .int()
   .min(0)
   .max(2 ** 48)
-const sequence = z.number().int().min(0).max(limits.stagesMax)
+// A group has no last sequence.
+const sequence = count
 
 const ballot = z.strictObject({ term, peer: z.string().max(128) })
 const plan = z.strictObject({ number: count, uid: z.string().min(1).max(300) })
@@ -60,24 +61,47 @@ const spec = z.strictObject({
   stages: z.array(stage).max(limits.stagesMax),
   wanted,
   agentReadyTimeoutMs: duration,
+  group: z.strictObject({ size: z.number().int().min(1).max(limits.membersMax), isOpen: z.boolean() }).optional(),
 })
 const exclusionReason = z.enum(['dead', 'failed', 'straggler', 'left', 'unreachable'])
 const exclusion = z.strictObject({ peer: id, name, reason: exclusionReason })
 const report = z.strictObject({ peer: id, name, sequence, status: readyStatus, payload })
 const decisionBase = { plan, sequence, ballot, leader: name }
+const names = z.array(name).max(limits.membersMax)
+const lost = z.strictObject({ name, reason: z.enum(['left', 'lost', 'late', 'out of step']) })
+const groupNote = z.strictObject({
+  meetings: count,
+  since: count,
+  newcomers: members,
+  attended: z.array(z.strictObject({ peer: id, name })).max(limits.membersMax),
+  left: names,
+  meeting: z
+    .strictObject({ label: payload.nullable(), joined: names, lost: z.array(lost).max(limits.membersMax) })
+    .nullable(),
+})
+const start = z.strictObject({
+  kind: z.literal('start'),
+  ...decisionBase,
+  spec,
+  members,
+  startAt: time,
+  armMs: duration,
+})
+const release = z.strictObject({
+  kind: z.literal('release'),
+  ...decisionBase,
+  policy,
+  members,
+  ready: peers,
+  excluded: z.array(exclusion).max(limits.membersMax),
+  reports: z.array(report).max(4 * limits.membersMax),
+  waitedMs: duration,
+  startAt: time,
+  group: groupNote.optional(),
+})
 const decision = z.discriminatedUnion('kind', [
-  z.strictObject({ kind: z.literal('start'), ...decisionBase, spec, members, startAt: time, armMs: duration }),
-  z.strictObject({
-    kind: z.literal('release'),
-    ...decisionBase,
-    policy,
-    members,
-    ready: peers,
-    excluded: z.array(exclusion).max(limits.membersMax),
-    reports: z.array(report).max(4 * limits.membersMax),
-    waitedMs: duration,
-    startAt: time,
-  }),
+  start,
+  release,
   z.strictObject({
     kind: z.literal('abort'),
     ...decisionBase,
@@ -178,6 +202,7 @@ const memberMessages = [
     planMax: count,
     digest: digest.nullable(),
     clock: z.strictObject({ peer: id, offsetMs: time, errorMs: duration }).nullable(),
+    foundedAt: time.optional(),
   }),
   z.strictObject({ type: z.literal('ready'), plan, ...readyNote }),
   z.strictObject({ type: z.literal('query'), nonce: count }),
@@ -188,10 +213,19 @@ const memberMessages = [
   z.strictObject({ type: z.literal('abort_request'), plan, reason: text }),
 ] as const
 
+const groupMessages = [
+  z.strictObject({ type: z.literal('join'), isFree: z.boolean() }),
+  z.strictObject({ type: z.literal('welcome'), start, latest: release.nullable() }),
+  z.strictObject({ type: z.literal('name_taken') }),
+  z.strictObject({ type: z.literal('depart'), plan }),
+  z.strictObject({ type: z.literal('dissolve'), plan }),
+] as const
+
 const message: z.ZodType<Message> = z.discriminatedUnion('type', [
   ...electionMessages,
   ...consensusMessages,
   ...memberMessages,
+  ...groupMessages,
 ])
 
 const leaderless = z.strictObject({

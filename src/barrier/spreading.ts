@@ -5,15 +5,15 @@
 
 import type { Decision } from './decisions.ts'
 import { limits } from './limits.ts'
-import { isAlive, silenceMs } from './membership.ts'
+import { attendees, isAlive, silenceMs } from './membership.ts'
 import type { Member, PeerId } from './plans.ts'
 import type { LeaderState, PlanState, Spread } from './state.ts'
 import type { Step } from './step.ts'
 
 /** Null if the leader sends the value to everybody itself. `holders` have the value and only get a reminder. */
 export function newSpread(step: Step, plan: PlanState, decision: Decision, holders: readonly PeerId[]): Spread | null {
-  if (decision.kind === 'start' || plan.members.length <= 1 + limits.spreadCopies) return null
-  const listsChars = plan.members.length * limits.memberChars
+  if (decision.kind === 'start' || attendees(plan).length <= 1 + limits.spreadCopies) return null
+  const listsChars = attendees(plan).length * limits.memberChars
   const chars = decision.reports.reduce((sum, { payload }) => sum + payload.length, listsChars)
   if (chars <= limits.directCharsMax) return null
   const { state, now } = step
@@ -77,10 +77,10 @@ export function isPresent({ state, now }: Step, plan: PlanState, { peer, incarna
 
 /** A copy is under way between two members that are both present. */
 function isMoving(step: Step, plan: PlanState, { underWay, deliveries }: Spread): boolean {
-  return plan.members.some((to) => {
+  return attendees(plan).some((to) => {
     if (!underWay.has(to.peer) || !isPresent(step, plan, to)) return false
     const from = deliveries.get(to.peer)?.from
-    return plan.members.some((member) => member.peer === from && isPresent(step, plan, member))
+    return attendees(plan).some((member) => member.peer === from && isPresent(step, plan, member))
   })
 }
 
@@ -90,7 +90,11 @@ function isMoving(step: Step, plan: PlanState, { underWay, deliveries }: Spread)
  */
 function planTree(step: Step, plan: PlanState, lead: LeaderState, spread: Spread): boolean {
   const { state, now } = step
-  const present = new Set(plan.members.filter((member) => isPresent(step, plan, member)).map(({ peer }) => peer))
+  const present = new Set(
+    attendees(plan)
+      .filter((member) => isPresent(step, plan, member))
+      .map(({ peer }) => peer),
+  )
   const tries = (peer: PeerId): number => spread.deliveries.get(peer)?.tries ?? 0
   const copies = (peer: PeerId): number => spread.copies.get(peer) ?? 0
   const ready = plan.reports.get(plan.openSequence)
@@ -98,7 +102,7 @@ function planTree(step: Step, plan: PlanState, lead: LeaderState, spread: Spread
   const isPassedOn = (peer: PeerId): boolean => spread.deliveries.get(peer)?.from !== state.self.peer
   // Another copy helps only if the sender may have failed. A silent member gets one, which it finds if it was only suspended.
   const triesMax = (peer: PeerId): number => (present.has(peer) && isPassedOn(peer) ? limits.spreadTriesMax : 1)
-  const lacking = plan.members
+  const lacking = attendees(plan)
     .map(({ peer }) => peer)
     .filter((peer) => !lead.accepts.has(peer) && state.peers.get(peer)?.connected && tries(peer) < triesMax(peer))
     .sort((a, b) => doubt(a) - doubt(b))

@@ -1,7 +1,7 @@
 /** Everything one peer's core knows. Only the modules of this folder change it, within one step. */
 
 import { NO_BALLOT } from './ballot.ts'
-import type { Accepted, Decision, ReadyStatus } from './decisions.ts'
+import type { Accepted, Decision, GroupNote, ReadyStatus, ReleaseDecision } from './decisions.ts'
 import type { Crowd, PlanStatus } from './interface.ts'
 import { limits } from './limits.ts'
 import type { Message, ReadinessDigest, SubmitOutcome } from './messages.ts'
@@ -46,13 +46,43 @@ export interface HeldReport {
   readonly readyAt: number
 }
 
+/** A group keeps two decisions. All members were ready at the last meeting, so they have all meetings before it. */
+export interface GroupState {
+  readonly foundedAt: number
+  note: GroupNote
+  lastMeeting: ReleaseDecision | null
+  latest: ReleaseDecision | null
+  /** Peers of the roster that have asked to leave. */
+  readonly leavers: Set<PeerId>
+}
+
+/** This peer wants to be in a group. */
+export interface Seeking {
+  readonly spec: PlanSpec
+  /** The last heartbeat of a running group. */
+  heard: { readonly from: PeerId; readonly at: number } | null
+  /** Its last `join`, and when to repeat it. */
+  asked: { readonly to: PeerId | null; readonly isFree: boolean } | null
+  askAt: number
+}
+
+/** A peer that has sent `join` to this leader, first at `since` and last at `at`. */
+export interface Applicant {
+  readonly member: Member
+  readonly since: number
+  readonly at: number
+  readonly isFree: boolean
+}
+
 /** The plan that this peer takes part in, from the proposal of its start until it ends. */
 export interface PlanState {
   readonly ref: PlanRef
   readonly spec: PlanSpec
-  readonly roster: readonly Member[]
-  /** Decided values, indexed by sequence. */
+  /** The members of the start. In a group: the members and newcomers of the open sequence. */
+  roster: readonly Member[]
+  /** Decided values, indexed by sequence. A group keeps only its start here. */
   decisions: Decision[]
+  readonly group: GroupState | null
   openSequence: number
   /** Members of the open sequence. */
   members: readonly Member[]
@@ -166,6 +196,7 @@ export interface LeaderState {
   /** When the policy's verdict may change merely because time has passed. */
   recheckAt: number | null
   gathering: Gathering | null
+  readonly applicants: Map<PeerId, Applicant>
   /** Since when this leader hears less than a majority of the members: until it does again, it judges nobody. */
   deafSince: number | null
   /** This leader was excluded and hands over to this member. */
@@ -248,6 +279,10 @@ export interface CoreState {
    * Time from a proposal to the last accept, ms: a slowly fading maximum. It determines how far ahead starts are announced.
    */
   acceptSpreadMs: number
+  seeking: Seeking | null
+  isConnecting: boolean
+  /** It waits for the decision that drops it from its group. `to`: the leader that it last told. */
+  departing: { readonly since: number; to: PeerId | null; askAt: number } | null
   leaving: { readonly since: number } | null
   left: boolean
   /** When this core asked to be woken. If it is called much later, the process had been suspended. */
@@ -288,11 +323,29 @@ export function initialState(self: Member, now: number, dice: number): CoreState
     quickPings: 0,
     nonce: 0,
     acceptSpreadMs: 1,
+    seeking: null,
+    isConnecting: false,
+    departing: null,
     leaving: null,
     left: false,
     expectedWakeAt: null,
     starvedUntil: now,
     crowd: { peers: [], connectMs: 0 },
     rejected: new Map(),
+  }
+}
+
+export function newPeer(member: Member, now: number): PeerState {
+  return {
+    member,
+    connected: true,
+    lastHeardAt: now,
+    silentSince: now,
+    backAt: now,
+    hasSpoken: false,
+    verdict: 'alive',
+    query: null,
+    plan: null,
+    offsets: [],
   }
 }

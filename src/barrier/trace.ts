@@ -10,7 +10,10 @@ export function showInput(input: Input): string {
   switch (input.type) {
     case 'tick':
     case 'leave':
+    case 'join':
       return input.type
+    case 'connecting':
+      return `connecting ${input.isConnecting}`
     case 'message':
       return `${input.from} says ${showMessage(input.message)}`
     case 'crowd':
@@ -128,7 +131,15 @@ function details(message: Message): string[] {
     case 'answer':
       return [`#${message.nonce}`, message.plan?.uid ?? 'idle']
     case 'leave':
+    case 'name_taken':
       return []
+    case 'join':
+      return message.isFree ? ['free'] : []
+    case 'welcome':
+      return [showDecision(message.latest ?? message.start)]
+    case 'depart':
+    case 'dissolve':
+      return [message.plan.uid]
     case 'handover':
       return [showBallot(message.ballot)]
     case 'submit':
@@ -151,6 +162,11 @@ export function showDecision(decision: Decision): string {
   })
   const tail = `${showExclusions(decision.excluded)} reports=[${reports.join(' ')}]`
   if (decision.kind === 'abort') return `${head} "${decision.reason}"${tail}`
+  if (decision.group !== undefined) {
+    const { meeting, meetings, newcomers } = decision.group
+    const what = meeting === null ? 'change' : `meeting ${meetings}`
+    return `${head} ${what} next=${names(decision.members)} newcomers=${names(newcomers)}${tail}`
+  }
   return `${head} ${decision.policy} ready=${list(decision.ready)} next=${names(decision.members)}${tail}`
 }
 

@@ -1,7 +1,7 @@
 /** The voter's side of an election. A vote is the promise of phase 1 and says what the voter has accepted. */
 
 import { compareBallots, sameBallot } from './ballot.ts'
-import { askDecisions, decisionsFor, NOT_IN_PLAN, refuse } from './catchup.ts'
+import { askDecisions, knownUntil, NOT_IN_PLAN, refuse } from './catchup.ts'
 import type { ReadyNote } from './decisions.ts'
 import { led, loseLeader, promise, rejectBallot, sawTerm, stepDown } from './following.ts'
 import { limits } from './limits.ts'
@@ -22,7 +22,7 @@ export function onPrevote(step: Step, from: PeerId, message: Of<'prevote'>): voi
   state.turnedDown = isLed ? { from, message, until: step.now + limits.prevoteGraceMs } : null
   const { leader, promised } = state
   if (granted) makeWay(step, message.ballot)
-  const known = message.plan === null ? 0 : decisionsFor(state, from, message.plan).length
+  const known = message.plan === null ? 0 : knownUntil(state, from, message.plan)
   step.send(from, { type: 'prevote_reply', ballot: message.ballot, granted, leader, promised, known })
 }
 
@@ -102,6 +102,8 @@ function voteIsForUs(step: Step, from: PeerId, message: Of<'prevote'> | Of<'vote
   }
   if (plan === null) return state.leaving === null
   if (!isMember(state, plan.members, from)) {
+    // The candidate may have become a member by a decision that this peer lacks.
+    if (plan.group !== null && message.sequence > plan.openSequence) askDecisions(step, plan, from, message.sequence)
     helpOn(step, from, plan.ref, message)
     step.reject('not_member', from, message.type, `a member of sequence ${plan.openSequence}`, nameOf(state, from))
     return false
@@ -124,7 +126,7 @@ function voteIsForUs(step: Step, from: PeerId, message: Of<'prevote'> | Of<'vote
  */
 function helpOn(step: Step, from: PeerId, plan: PlanRef, message: Of<'prevote'> | Of<'vote'>): boolean {
   const { leader, promised } = step.state
-  const known = decisionsFor(step.state, from, plan).length
+  const known = knownUntil(step.state, from, plan)
   if (known <= message.sequence) return false
   // A pre-vote gets its answer from the caller.
   if (message.type === 'vote') {

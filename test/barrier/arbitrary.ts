@@ -131,6 +131,15 @@ export class Arbitrary {
     withdraw: () => ({ type: 'withdraw', submission: this.#submission(), reason: 'by hand' }),
     submit_reply: () => ({ type: 'submit_reply', submission: this.#submission(), outcome: this.#outcome() }),
     abort_request: () => ({ type: 'abort_request', plan: this.#plan(), reason: 'by hand' }),
+    join: () => ({ type: 'join', isFree: this.#prng.chance(0.5) }),
+    welcome: () => {
+      const [start, latest] = [this.#decision(), this.#decision()]
+      if (start.kind !== 'start') return this.#makers.welcome()
+      return { type: 'welcome', start, latest: latest.kind === 'release' ? latest : null }
+    },
+    name_taken: () => ({ type: 'name_taken' }),
+    depart: () => ({ type: 'depart', plan: this.#plan() }),
+    dissolve: () => ({ type: 'dissolve', plan: this.#plan() }),
   }
 
   /** Mostly small numbers, which match those in use, and sometimes the largest allowed. */

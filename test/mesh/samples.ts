@@ -36,7 +36,7 @@ const base = { plan, sequence: 1, ballot, leader: 'A' } as const
 const report = { peer: '12D3KooWB', name: 'B', sequence: 1, status: 'ok', payload: 'cGF5bG9hZA==' } as const
 const excluded = [{ peer: '12D3KooWC', name: 'C', reason: 'dead' }] as const
 
-export const decisions: Readonly<Record<Decision['kind'], Decision>> = {
+export const decisions: { readonly [K in Decision['kind']]: Extract<Decision, { kind: K }> } = {
   start: { ...base, kind: 'start', sequence: 0, spec, members, startAt: 1_700_000_000_000.25, armMs: 10_000 },
   release: {
     ...base,
@@ -117,6 +117,25 @@ const byType: { readonly [T in MessageType]: Extract<Message, { type: T }> } = {
   withdraw: { type: 'withdraw', submission: 's-1', reason: 'by hand' },
   submit_reply: { type: 'submit_reply', submission: 's-1', outcome: { status: 'busy', plan, detail: 'plan 3 runs' } },
   abort_request: { type: 'abort_request', plan, reason: 'by hand' },
+  join: { type: 'join', isFree: true },
+  welcome: {
+    type: 'welcome',
+    start: { ...decisions.start, spec: { ...spec, group: { size: 3, isOpen: true } } },
+    latest: {
+      ...decisions.release,
+      group: {
+        meetings: 1,
+        since: 2,
+        newcomers: [member('D')],
+        attended: [{ peer: '12D3KooWB', name: 'B' }],
+        left: ['E'],
+        meeting: { label: 'null', joined: ['B'], lost: [{ name: 'C', reason: 'lost' }] },
+      },
+    },
+  },
+  name_taken: { type: 'name_taken' },
+  depart: { type: 'depart', plan },
+  dissolve: { type: 'dissolve', plan },
 }
 
 export const messages: readonly Message[] = Object.values(byType)

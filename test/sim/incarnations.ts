@@ -1,6 +1,6 @@
 /** The core must reject messages from strangers and older incarnations. */
 
-import type { Input, Output, PeerId } from '../../src/barrier/mod.ts'
+import type { Decision, Input, Output, PeerId } from '../../src/barrier/mod.ts'
 import { violated } from './failure.ts'
 import type { Proc, Watcher } from './proc.ts'
 
@@ -25,7 +25,18 @@ export class IncarnationRule implements Watcher {
   }
 
   carried(proc: Proc, output: Output): void {
+    if (output.type === 'decided') this.#introduce(proc, output.decision)
     if (proc !== this.#due || output.type !== 'rejected') return
     if (output.reason === 'stranger' || output.reason === 'stale_incarnation') this.#due = null
+  }
+
+  /** The decisions of a group name peers that a member may not have met yet. */
+  #introduce(proc: Proc, decision: Decision): void {
+    const known = this.#known.get(proc)
+    const group = decision.kind === 'release' ? decision.group : undefined
+    if (group === undefined && !(decision.kind === 'start' && decision.spec.group !== undefined)) return
+    for (const { peer, incarnation } of [...decision.members, ...(group?.newcomers ?? [])]) {
+      if (known?.has(peer) === false) known.set(peer, incarnation)
+    }
   }
 }

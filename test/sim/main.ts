@@ -5,13 +5,20 @@ import { parseArgs } from 'node:util'
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads'
 import { exitCodes, type FailureKind, SimFailure } from './failure.ts'
 import { runHistory } from './fuzz.ts'
+import { type GroupHistory, rareInGroups, runGroupHistory } from './groups/history.ts'
 import { Tally } from './tally.ts'
+
+/** Histories of plans or of groups, with this many members or a random number. */
+interface Kind {
+  readonly isGroup: boolean
+  readonly members: number | null
+}
 
 interface Share {
   readonly from: number
   readonly runs: number
   readonly step: number
-  readonly members: number | null
+  readonly kind: Kind
 }
 
 interface Found {
@@ -28,12 +35,12 @@ type Report =
 if (isMainThread) await main()
 else work(workerData as Share)
 
-function work({ from, runs, step, members }: Share): void {
+function work({ from, runs, step, kind }: Share): void {
   const tally = new Tally()
   let simulatedMs = 0
   let done = 0
   for (let seed = from; seed < from + runs; seed += step) {
-    const found = tryHistory(seed, members, (history) => {
+    const found = tryHistory(seed, kind, (history) => {
       tally.merge(history.counts)
       simulatedMs += history.simulatedMs
     })
@@ -46,12 +53,14 @@ function work({ from, runs, step, members }: Share): void {
 
 function tryHistory(
   seed: number,
-  members: number | null,
-  take: (history: ReturnType<typeof runHistory>) => void,
+  kind: Kind,
+  take: (history: GroupHistory) => void,
   trace?: (line: string) => void,
 ): Found | null {
   try {
-    take(runHistory(seed, { ...(members === null ? {} : { members }), ...(trace === undefined ? {} : { trace }) }))
+    const { isGroup, members } = kind
+    const run = isGroup ? runGroupHistory : runHistory
+    take(run(seed, { ...(members === null ? {} : { members }), ...(trace === undefined ? {} : { trace }) }))
     return null
   } catch (error) {
     if (!(error instanceof SimFailure)) throw error
@@ -68,21 +77,24 @@ async function main(): Promise<void> {
       from: { type: 'string', default: '1' },
       workers: { type: 'string', default: '2' },
       members: { type: 'string' },
+      groups: { type: 'boolean', default: false },
       'keep-going': { type: 'boolean', default: false },
       // Each rare case must have occurred at least once.
       telling: { type: 'boolean', default: false },
     },
   })
   const members = values.members === undefined ? null : wholeNumber('--members', values.members)
+  const kind = { isGroup: values.groups, members }
   if (values.seed !== undefined) {
-    one(wholeNumber('--seed', values.seed), members, values.trace)
+    one(wholeNumber('--seed', values.seed), kind, values.trace)
     return
   }
   const from = wholeNumber('--from', values.from)
   const runs = wholeNumber('--runs', values.runs)
   const workers = Math.max(1, wholeNumber('--workers', values.workers))
-  const tally = await many(from, runs, workers, members, values['keep-going'])
-  const missing = values.telling && process.exitCode === 0 ? tally.missing() : []
+  const tally = await many(from, runs, workers, kind, values['keep-going'])
+  const missing =
+    values.telling && process.exitCode === 0 ? tally.missing(values.groups ? rareInGroups : undefined) : []
   if (missing.length === 0) return
   process.stdout.write(`These histories prove little: none had ${missing.join(', ')}\n`)
   process.exitCode = 1
@@ -95,22 +107,16 @@ function wholeNumber(flag: string, text: string): number {
   process.exit(2)
 }
 
-function one(seed: number, members: number | null, traced: boolean): void {
+function one(seed: number, kind: Kind, traced: boolean): void {
   const tally = new Tally()
   const trace = traced ? (line: string) => process.stdout.write(`${line}\n`) : undefined
-  const found = tryHistory(seed, members, ({ counts }) => tally.merge(counts), trace)
+  const found = tryHistory(seed, kind, ({ counts }) => tally.merge(counts), trace)
   if (found === null) process.stdout.write(`seed ${seed} passes\n${tally.lines().join('\n')}\n`)
-  else tell(found, members)
+  else tell(found, kind)
   process.exitCode = found === null ? 0 : exitCodes[found.kind]
 }
 
-async function many(
-  from: number,
-  runs: number,
-  workers: number,
-  members: number | null,
-  keepGoing: boolean,
-): Promise<Tally> {
+async function many(from: number, runs: number, workers: number, kind: Kind, keepGoing: boolean): Promise<Tally> {
   const started = performance.now()
   const tally = new Tally()
   const failures: Found[] = []
@@ -121,7 +127,7 @@ async function many(
     from: from + index,
     runs: runs - index,
     step: workers,
-    members,
+    kind,
   }))
   const ended = shares.map(
     (share) =>
@@ -148,16 +154,16 @@ async function many(
   const hours = (simulatedMs / 3_600_000).toFixed(1)
   process.stdout.write(`${runs} histories from seed ${from}: ${hours} simulated hours in ${seconds(started)} s\n`)
   process.stdout.write(`${tally.lines().join('\n')}\n`)
-  for (const found of failures.sort((a, b) => a.seed - b.seed)) tell(found, members)
+  for (const found of failures.sort((a, b) => a.seed - b.seed)) tell(found, kind)
   const worst = failures[0]
   process.exitCode = worst === undefined ? 0 : exitCodes[worst.kind]
   return tally
 }
 
-function tell(found: Found, members: number | null): void {
+function tell(found: Found, { isGroup, members }: Kind): void {
   const size = members === null ? '' : ` --members ${members}`
   process.stdout.write(`FAILED ${found.kind} seed=${found.seed} git=${commit()}\n  ${found.message}\n`)
-  process.stdout.write(`  replay: npm run sim -- --seed ${found.seed}${size} --trace\n`)
+  process.stdout.write(`  replay: npm run sim -- --seed ${found.seed}${size}${isGroup ? ' --groups' : ''} --trace\n`)
 }
 
 function commit(): string {

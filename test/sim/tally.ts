@@ -74,8 +74,8 @@ export class Tally {
   }
 
   /** Expected cases that never occurred. */
-  missing(): string[] {
-    return wanted.filter((what) => !this.counts.has(what))
+  missing(cases: readonly string[] = wanted): string[] {
+    return cases.filter((what) => !this.counts.has(what))
   }
 
   lines(): string[] {
