@@ -48,6 +48,9 @@ const allowed: Record<string, readonly string[]> = {
   cli: ['mesh', 'io', 'barrier'],
 }
 
+/** Small files that commands need at their start, when loading libp2p through mesh/mod.ts would take too long. */
+const sideDoors = /\/mesh\/(host-port|version)\.ts$/
+
 const source = filesBelow('src')
 
 /** The rooms of src/cli and src/io, from the bottom up: each may import only rooms listed for it. */
@@ -63,7 +66,6 @@ const rooms: Record<string, Record<string, readonly string[]>> = {
     control: ['results', 'plan', 'model', 'shared'],
     live: ['control', 'report', 'results', 'plan', 'model', 'shared'],
     agent: ['control', 'report', 'results', 'plan', 'model', 'shared'],
-    group: ['shared'],
     hosts: ['shared'],
     commands: ['hosts', 'agent', 'live', 'control', 'report', 'results', 'plan', 'language', 'model', 'shared'],
   },
@@ -88,7 +90,8 @@ describe('imports go down only', () => {
           const foreign = foreignFolder(file, target)
           if (foreign === undefined) continue
           if (!below.includes(foreign)) wrong.push(`${file.name} imports ${target}`)
-          else if (!target.endsWith(`/${foreign}/mod.ts`)) wrong.push(`${file.name} enters ${foreign} by ${target}`)
+          else if (!target.endsWith(`/${foreign}/mod.ts`) && !sideDoors.test(target))
+            wrong.push(`${file.name} enters ${foreign} by ${target}`)
         }
       }
       expect(wrong).toEqual([])

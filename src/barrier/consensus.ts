@@ -114,13 +114,21 @@ export function decideIfChosen(step: Step): boolean {
   return true
 }
 
-/** A leader that leaves a group can't help members catch up afterwards, so it briefly waits for all that it hears. */
-function awaitsLastAccepts(step: Step, plan: PlanState, lead: LeaderState, { members }: Decision): boolean {
-  if (plan.group === null || members.some(({ peer }) => peer === step.state.self.peer)) return false
+/**
+ * A leader that leaves a group can't help members catch up afterwards. So it briefly waits for the accepts of all that it hears,
+ * and sends its decisions to the rest.
+ */
+function awaitsLastAccepts(step: Step, plan: PlanState, lead: LeaderState, decision: Decision): boolean {
+  if (plan.group === null || decision.members.some(({ peer }) => peer === step.state.self.peer)) return false
   const until = lead.proposedAt + limits.leaveWaitMs
   const waits = step.now < until && plan.roster.some((one) => !lead.accepts.has(one.peer) && isPresent(step, plan, one))
   lead.recheckAt = waits ? until : null
-  return waits
+  if (waits) return true
+  for (const { peer } of plan.roster.filter(({ peer }) => !lead.accepts.has(peer))) {
+    giveDecisions(step, peer, plan.ref, 1)
+    step.send(peer, { type: 'decision', decision, startAt: null })
+  }
+  return false
 }
 
 /** A leader accepts a start only after it has prepared for the plan, and its own start only after everybody else. */

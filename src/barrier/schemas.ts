@@ -21,8 +21,8 @@ const term = z
   .int()
   .min(0)
   .max(2 ** 48)
-// A group has no last sequence.
-const sequence = count
+// A group has no last sequence, but never gets this far.
+const sequence = term
 
 const ballot = z.strictObject({ term, peer: z.string().max(128) })
 const plan = z.strictObject({ number: count, uid: z.string().min(1).max(300) })

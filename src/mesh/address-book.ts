@@ -19,6 +19,9 @@ export class AddressBook {
   /** By address without the peer ID, the oldest first. */
   readonly #experiences = new Map<string, Experience>()
 
+  /** Connections that this peer has opened, and whose handshake hasn't ended. */
+  handshakes = 0
+
   worked(address: string): void {
     this.#note(address, { hasWorked: true, failure: undefined })
   }

@@ -20,6 +20,8 @@ export interface InboundEvents {
   onBytes(): void
   /** It runs on this host, where it may lack CPU time. */
   isNear(): boolean
+  /** It is in this peer's group. Each of its meetings waits for this peer, which slows it down, so its rate isn't limited. */
+  isFellow(): boolean
   /** Bytes of all peers' unfinished frames. */
   heldByAll(): number
   onRefused(reason: RefuseReason, expected: string, got: string, bytes?: number): void
@@ -82,7 +84,7 @@ export class Inbound {
     if (this.#ended) return
     const at = now()
     this.#events.onBytes()
-    if (!this.#guard.bytes.take(part.length)) {
+    if (!this.#events.isFellow() && !this.#guard.bytes.take(part.length)) {
       this.#refuse('rate', `at most ${limits.bytesPerSecond} bytes per second`, 'more')
       return this.abort('too many bytes')
     }
@@ -105,7 +107,7 @@ export class Inbound {
   }
 
   #onBody(body: Uint8Array, at: number): void {
-    if (!this.#guard.messages.take()) {
+    if (!this.#events.isFellow() && !this.#guard.messages.take()) {
       this.#refuse('rate', `at most ${limits.messagesPerSecond} messages per second`, 'more')
       return
     }

@@ -30,7 +30,7 @@ export const limits = {
   requestBytesMax: 4 * 1024 * 1024,
   /** Bytes queued for a slow peer: room for one frame of the largest size, not for two. */
   sendQueueBytesMax: 36 * 1024 * 1024,
-  /** What a peer may send per second on average, and in one burst. */
+  /** What a peer may send per second on average, and in one burst. Members of this peer's group have no such limit. */
   messagesPerSecond: 2000,
   messageBurst: 8000,
   bytesPerSecond: 16 * 1024 * 1024,
@@ -90,6 +90,8 @@ export const limits = {
   probeDialMs: 16,
   /** The peer with the lower ID dials at once, the other one after this, so that they don't both connect. */
   dialCourtesyMs: 400,
+  /** How often a peer that looks for a group checks for unfinished handshakes. */
+  connectingLookMs: 50,
   joinRetryMs: 500,
   joinRetryMaxMs: 5000,
   rendezvousRescanMs: 5000,

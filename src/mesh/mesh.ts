@@ -13,6 +13,7 @@ import {
   type PlanRef,
   type PlanSpec,
   type ReadyStatus,
+  rosterOf,
   type StartDecision,
 } from '../barrier/mod.ts'
 import { AddressBook } from './address-book.ts'
@@ -81,6 +82,8 @@ class RunningMesh implements Mesh {
   readonly #node: Node
   readonly #options: MeshOptions
   readonly #peers: Peers
+  readonly #book: AddressBook
+  #connectingTimer: NodeJS.Timeout | undefined
   readonly #driver: Driver | undefined
   #gossip: GossipTopic | undefined
   #rendezvous: Rendezvous | undefined
@@ -104,6 +107,7 @@ class RunningMesh implements Mesh {
   constructor(parts: PeersParts, options: MeshOptions) {
     const { node } = parts
     this.#node = node
+    this.#book = parts.book
     this.#options = options
     this.peerId = node.peerId.toString()
     this.name = options.name
@@ -130,8 +134,22 @@ class RunningMesh implements Mesh {
     if (this.#options.join.length > 0) void this.#join()
     if (this.#driver !== undefined) {
       this.#emit({ type: 'listening', addrs: this.addrs() })
+      if (this.#options.group !== undefined) this.#seekGroup(this.#driver, this.#options.group)
       this.#driver.start()
     }
+  }
+
+  /** No group may be founded while a peer hasn't answered, because that peer may be a busy member of a running one. */
+  #seekGroup(driver: Driver, spec: PlanSpec): void {
+    driver.feed({ type: 'join', spec })
+    let wasConnecting = false
+    const look = (): void => {
+      const isConnecting = this.#book.handshakes > 0 || this.#peers.isConnecting()
+      if (isConnecting !== wasConnecting) driver.feed({ type: 'connecting', isConnecting })
+      wasConnecting = isConnecting
+    }
+    this.#connectingTimer = setInterval(look, limits.connectingLookMs)
+    look()
   }
 
   addrs(): readonly string[] {
@@ -214,6 +232,7 @@ class RunningMesh implements Mesh {
   async close(): Promise<void> {
     if (this.#closing.signal.aborted) return
     this.#closing.abort()
+    clearInterval(this.#connectingTimer)
     this.#driver?.stop()
     this.#peers.close()
     this.#gossip?.close()
@@ -260,7 +279,7 @@ class RunningMesh implements Mesh {
   }
 
   async #openRendezvous(): Promise<void> {
-    const { rendezvousDir, runId, role, secret } = this.#options
+    const { rendezvousDir, runId, role, secret, group } = this.#options
     if (rendezvousDir === null) return
     const { peerId } = this
     // An entry never changes, and is reported again every few seconds.
@@ -271,6 +290,8 @@ class RunningMesh implements Mesh {
         const { peer, addrs, who, seal } = entry
         const isSealed = sealed.get(entry) ?? seal === sealOf(secret, peer)
         sealed.set(entry, isSealed)
+        // Its handshake could hang, and keep a group from being founded.
+        if (!isSealed && group !== undefined) return this.#refused('handshake', who.name, 'the same secret', 'another')
         if (!isSealed) return this.#peers.meet(peer, addrs)
         crowd.add(peer)
         this.#peers.meetHere(peer, addrs, who, count)
@@ -336,6 +357,10 @@ class RunningMesh implements Mesh {
     if (output.type === 'plan_proposed') void this.#arm(output.decision)
     if (output.type === 'plan_started') this.#audience.announceSoon()
     if (output.type === 'leader_lost' && output.ballot.peer === this.peerId) this.#peers.stopGreeting()
+    if (output.type === 'decided' && this.#options.group !== undefined) {
+      clearInterval(this.#connectingTimer)
+      this.#peers.fellows = new Set(rosterOf(output.decision).map(({ peer }) => peer))
+    }
     if (output.type === 'left') this.#left.resolve()
   }
 

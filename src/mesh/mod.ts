@@ -12,6 +12,8 @@
 
 export { now } from './clock.ts'
 export { MeshError, type MeshErrorCode } from './errors.ts'
+export { GroupError, type GroupErrorCode } from './group/errors.ts'
+export { joinClosedGroup } from './group/group.ts'
 export { limits as meshLimits } from './limits.ts'
 export { createMesh } from './mesh.ts'
 export { runtimeName } from './runtime.ts'

@@ -62,6 +62,8 @@ export class Peers {
   readonly #renewal: Renewal<PeerRecord>
   readonly #introductions: Introductions
   readonly #inbounds = new Set<Inbound>()
+  /** The members and newcomers of this peer's group. */
+  fellows: ReadonlySet<string> = new Set()
   #isCrowded = false
   #closed = false
 
@@ -165,6 +167,12 @@ export class Peers {
   /** The name of an agent that is here, in this incarnation. */
   nameOf(peer: string, incarnation: string): string | undefined {
     return this.knows(peer, incarnation) ? this.#records.get(peer)?.info?.name : undefined
+  }
+
+  /** True while a peer is being dialled, or is connected but hasn't said hello. */
+  isConnecting(): boolean {
+    const unmet = [...this.#records.all()].filter(({ info }) => info === undefined)
+    return unmet.some((record) => record.dialing || this.#dialer.isConnected(record))
   }
 
   isLinked(peer: string): boolean {
@@ -365,6 +373,7 @@ export class Peers {
         record.answers.heard()
       },
       isNear: () => record.near,
+      isFellow: () => this.fellows.has(record.peer),
       heldByAll: () => [...this.#inbounds].reduce((sum, { held }) => sum + held, 0),
       onRefused: (reason, expected, got, bytes) => this.refuse(record.peer, reason, expected, got, bytes),
       onEnd: () => {

@@ -17,7 +17,12 @@ export function inTurns<Components>(
     const transport = create(components)
     const dial = transport.dial.bind(transport)
     transport.dial = async (address, options) => {
-      const answer = new AnswerTimer(options.upgrader, () => book.failed(address.toString(), NO_HANDSHAKE))
+      let opened = 0
+      const answer = new AnswerTimer(options.upgrader, () => {
+        opened += 1
+        book.handshakes += 1
+        book.failed(address.toString(), NO_HANDSHAKE)
+      })
       const signal = AbortSignal.any([options.signal, answer.signal])
       setMaxListeners(0, signal)
       try {
@@ -30,6 +35,7 @@ export function inTurns<Components>(
         if (!options.signal.aborted) book.failed(address.toString(), whyUnreached(cause).words)
         throw cause
       } finally {
+        book.handshakes -= opened
         answer.stop()
       }
     }

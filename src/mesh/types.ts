@@ -26,6 +26,8 @@ export interface MeshOptions {
    * By default it goes to all.
    */
   readonly watchesProgress?: boolean
+  /** Used by `joinGroup`: this agent joins the run's group, or founds one with this plan. */
+  readonly group?: PlanSpec
 }
 
 export interface PeerInfo {

@@ -52,6 +52,7 @@ const deaf = {
   onDocument: () => {},
   onBytes: () => {},
   isNear: () => false,
+  isFellow: () => false,
   heldByAll: () => 0,
   onRefused: () => {},
 }

@@ -35,7 +35,7 @@ describe('messages', () => {
     ['a term with a fraction', { type: 'handover', ballot: { term: 1.5, peer: 'a' } }],
     ['a term beyond all terms', { type: 'handover', ballot: { term: 2 ** 53, peer: 'a' } }],
     ['an endless ID', { type: 'handover', ballot: { term: 1, peer: 'a'.repeat(1000) } }],
-    ['a sequence beyond all stages', { type: 'catchup', plan: { number: 1, uid: 'u' }, sequence: 1e6 }],
+    ['a sequence beyond all meetings', { type: 'catchup', plan: { number: 1, uid: 'u' }, sequence: 2 ** 49 }],
     ['another incarnation of Object', JSON.parse('{"type":"leave","__proto__":{"x":1}}')],
   ])('%s is refused, and the error says where it is', (_, document) => {
     const checked = checkMessage(document)

@@ -127,7 +127,7 @@ export const liesOfAgreement: readonly Mutation[] = [
   },
   {
     name: 'lost proposals are not sent again',
-    edits: [edit('consensus.ts', '  for (const { peer } of plan.members) remind(step, peer)\n}', '}')],
+    edits: [edit('consensus.ts', '  for (const { peer } of attendees(plan)) remind(step, peer)\n}', '}')],
   },
   {
     name: 'a peer supports a candidate although it has a leader',

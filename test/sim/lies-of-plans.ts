@@ -33,7 +33,7 @@ export const liesOfPlans: readonly Mutation[] = [
       edit('member.ts', ' && !isLateReport(plan, from, message.sequence)) {', ' && message.sequence < 0) {'),
       edit(
         'member.ts',
-        '  keepReport(step, plan, from, message)\n}',
+        '  keepReport(step, plan, from, { ...message, sequence })\n}',
         '  keepReport(step, plan, from, { ...message, sequence: plan.openSequence })\n}',
       ),
     ],

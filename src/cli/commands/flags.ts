@@ -1,7 +1,7 @@
 /** What a flag is, and the values that flags take. Pure. */
 
 import { z } from 'zod'
-import { splitHostPort, toMultiaddr } from '../shared/addresses.ts'
+import { splitHostPort, toMultiaddr } from '../../mesh/host-port.ts'
 import { plainName } from '../shared/names.ts'
 
 export interface About {

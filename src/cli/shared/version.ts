@@ -1,20 +1,3 @@
 /** The version of Paceline and of its runtime. */
 
-import { readFileSync } from 'node:fs'
-import { z } from 'zod'
-
-const manifest = z.object({ version: z.string(), commit: z.string().optional() })
-
-function ownManifest(): z.output<typeof manifest> {
-  return manifest.parse(JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8')))
-}
-
-export function ownVersion(): string {
-  return ownManifest().version
-}
-
-/** What `--version` prints. The executable also names its commit and its Node. */
-export function describeVersion(): string {
-  const { version, commit } = ownManifest()
-  return commit === undefined ? version : `${version} (commit ${commit}, Node ${process.versions.node})`
-}
+export { describeVersion, ownVersion } from '../../mesh/version.ts'

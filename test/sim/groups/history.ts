@@ -131,6 +131,8 @@ class History implements Watcher {
     world.network.weather = { ...fairWeather }
     world.heal()
     for (const proc of world.live()) world.resume(proc)
+    // Like the mesh, try again to connect: the last attempt may have met a cut or a pause.
+    world.after(3000, () => world.heal())
     if (!world.run(this.#healAt + RECOVERY_MS, () => this.#done.size === world.hosts.length)) {
       const states = world.live().map((proc) => {
         const { role, plan, sequence } = world.statusOf(proc)

@@ -1,4 +1,4 @@
-/** Addresses on a command line. Pure. */
+/** Addresses as people write them. Commands import this file directly, because mod.ts loads libp2p. */
 
 /** Turns HOST:PORT into a multiaddr, and keeps multiaddrs. Null for anything else. */
 export function toMultiaddr(text: string): string | null {

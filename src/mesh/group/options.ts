@@ -2,32 +2,32 @@
 
 import { hostname, tmpdir, userInfo } from 'node:os'
 import path from 'node:path'
-import { barrierLimits, type PlanSpec } from '../../barrier/mod.ts'
-import { type MeshOptions, normalizeSecret } from '../../mesh/mod.ts'
-import { toMultiaddr } from '../shared/addresses.ts'
-import { plainName } from '../shared/names.ts'
-import { ownVersion } from '../shared/version.ts'
+import { barrierLimits, namePattern, type PlanSpec } from '../../barrier/mod.ts'
+import { toMultiaddr } from '../host-port.ts'
+import { normalizeSecret } from '../secret.ts'
+import type { MeshOptions } from '../types.ts'
+import { ownVersion } from '../version.ts'
 import { GroupError } from './errors.ts'
 import type { GroupOptions } from './types.ts'
 
 const OPTIONS = ['size', 'name', 'peers', 'listen', 'secret', 'policy', 'timeoutMs', 'joinTimeoutMs', 'signal']
 const JOIN_TIMEOUT_MS = 60_000
-/** How long a member waits for others that it can't reach. */
+/** How long a meeting waits for a majority that it can't reach. `timeoutMs` shortens that, but leaves time for an election. */
 const PATIENCE_MS = 120_000
+const PATIENCE_MS_MIN = 5000
+/** A founder that hears nothing of the start for this long looks for a group again. */
+const START_MS = 10_000
 /** Longer timers fire at once. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1
-/** A group's peers also keep the decisions of a plan, so plans are short. */
-const MEETINGS_PER_PLAN = 100
 
 export interface Settings {
   readonly mesh: MeshOptions
   readonly size: number
   readonly joinTimeoutMs: number
   readonly policy: 'majority' | 'all_or_nothing'
-  readonly stages: PlanSpec['stages']
 }
 
-export function settingsOf(group: string, options: GroupOptions): Settings {
+export function settingsOf(group: string, options: GroupOptions, isOpen: boolean): Settings {
   check(typeof options === 'object' && options !== null, 'options', options, 'an object such as { size: 3 }')
   const { size, joinTimeoutMs = JOIN_TIMEOUT_MS, timeoutMs, policy = 'majority' } = options
   const { name = defaultName(), peers = [], listen, secret, signal } = options
@@ -36,12 +36,17 @@ export function settingsOf(group: string, options: GroupOptions): Settings {
   check(signal === undefined || signal instanceof AbortSignal, 'signal', signal, 'an AbortSignal')
   const runId = `group-${group}`
   check(
-    typeof group === 'string' && plainName.pattern.test(runId),
+    typeof group === 'string' && namePattern.test(runId),
     'the name of the group',
     group,
     'at most 58 letters, digits, ".", "_" or "-"',
   )
-  check(typeof name === 'string' && plainName.pattern.test(name), 'name', name, plainName.words)
+  check(
+    typeof name === 'string' && namePattern.test(name),
+    'name',
+    name,
+    '1 to 64 letters, digits, ".", "_" or "-" not starting with "." or "-"',
+  )
   check(
     Number.isInteger(size) && size >= 1 && size <= barrierLimits.membersMax,
     'size',
@@ -57,16 +62,23 @@ export function settingsOf(group: string, options: GroupOptions): Settings {
     missedThreshold: 3,
     queryTimeoutMs: 1000,
     queryRetries: 2,
-    barrierTimeoutMs: timeoutMs ?? PATIENCE_MS,
+    barrierTimeoutMs: Math.max(timeoutMs ?? PATIENCE_MS, PATIENCE_MS_MIN),
     stragglerGraceMs: timeoutMs ?? PATIENCE_MS,
     untimed: timeoutMs === undefined,
   }
-  const stage = { barrierName: 'meeting', name: 'meeting', optional: false, barrier }
+  const spec: PlanSpec = {
+    submission: 'group',
+    hash: 'group',
+    yaml: '',
+    stages: [{ barrierName: 'meeting', name: 'meeting', optional: false, barrier }],
+    wanted: { kind: 'count', count: size },
+    agentReadyTimeoutMs: START_MS,
+    group: { size, isOpen },
+  }
   return {
     size,
     joinTimeoutMs,
     policy,
-    stages: Array.from({ length: MEETINGS_PER_PLAN }, () => stage),
     mesh: {
       runId,
       name,
@@ -78,6 +90,7 @@ export function settingsOf(group: string, options: GroupOptions): Settings {
       rendezvousDir: path.join(tmpdir(), `paceline-groups-${process.getuid?.() ?? userInfo().uid}`),
       role: 'agent',
       version: ownVersion(),
+      group: spec,
     },
   }
 }

@@ -13,7 +13,7 @@ export interface GroupOptions {
   readonly secret?: string | Uint8Array | undefined
   /** `majority` (default): the others continue without a lost member. `all_or_nothing`: they get an error. */
   readonly policy?: 'majority' | 'all_or_nothing' | undefined
-  /** How long a meeting waits for late members. Default: as long as they answer. */
+  /** How long a meeting waits for late members once a majority is ready. Default: as long as they answer. */
   readonly timeoutMs?: number | undefined
   /** How long to wait until `size` members are there. Default: a minute. */
   readonly joinTimeoutMs?: number | undefined

@@ -1,0 +1,148 @@
+/** One member of a group: turns calls into inputs of the barrier core, and its outputs into results. The core decides everything. */
+
+import { barrierLimits, type Decision, type PlanRef, rosterOf } from '../../barrier/mod.ts'
+import { createMesh } from '../mesh.ts'
+import type { Mesh, MeshEvent } from '../types.ts'
+import { meetingOf, payloadOf } from './data.ts'
+import { GroupError } from './errors.ts'
+import { check, type Settings, settingsOf } from './options.ts'
+import type { Group, GroupOptions, Meeting } from './types.ts'
+
+/** Resolves when `size` members are there, or when a running group has let this one in. Throws a GroupError or a MeshError. */
+export async function joinGroup(name: string, options: GroupOptions): Promise<Group> {
+  return await enter(settingsOf(name, options, true), options.signal)
+}
+
+/** The same for a group that takes no newcomers. Processes that come later wait until it has ended, and found the next one. */
+export async function joinClosedGroup(name: string, options: GroupOptions): Promise<Group> {
+  return await enter(settingsOf(name, options, false), options.signal)
+}
+
+async function enter(settings: Settings, signal: AbortSignal | undefined): Promise<Group> {
+  signal?.throwIfAborted()
+  const member = new Membership(await createMesh(settings.mesh), settings)
+  await member.join(signal)
+  return member
+}
+
+class Membership implements Group {
+  readonly name: string
+  readonly #mesh: Mesh
+  readonly #settings: Settings
+  readonly #joined = Promise.withResolvers<void>()
+  /** Aborted with the reason why this process is no longer in the group. */
+  readonly #ended = new AbortController()
+  #closed: Promise<void> | undefined
+  /** Where the next meeting's data goes, and how many processes share the space in its decision. */
+  #next: { readonly plan: PlanRef; readonly sequence: number } | undefined
+  #count = 1
+  #waiting: PromiseWithResolvers<Meeting<unknown>> | null = null
+  /** Why peers couldn't be connected, by address or name. */
+  readonly #failures = new Map<string, string>()
+
+  constructor(mesh: Mesh, settings: Settings) {
+    this.#mesh = mesh
+    this.#settings = settings
+    this.name = mesh.name
+  }
+
+  async join(signal: AbortSignal | undefined): Promise<void> {
+    const timer = setTimeout(() => this.#end(this.#notEnough()), this.#settings.joinTimeoutMs)
+    signal?.addEventListener('abort', () => this.#end(signal.reason), { signal: this.#ended.signal })
+    if (signal?.aborted === true) this.#end(signal.reason)
+    this.#mesh.onEvent((event) => this.#take(event))
+    await this.#joined.promise.finally(() => clearTimeout(timer))
+  }
+
+  async meet<T>(data?: T, { label }: { readonly label?: string | undefined } = {}): Promise<Meeting<T>> {
+    this.#ended.signal.throwIfAborted()
+    check(this.#waiting === null, 'meet', 'a second call', 'called again only after the last call has ended')
+    check(label === undefined || typeof label === 'string', 'label', label, 'a string')
+    const payload = payloadOf(data, label, this.#count)
+    const waiting = Promise.withResolvers<Meeting<unknown>>()
+    this.#waiting = waiting
+    // A member that is alone needs no network to meet. In a loop, it would never let the event loop see newcomers.
+    if (this.#count === 1) setImmediate(() => this.#send(payload))
+    else this.#send(payload)
+    // JSON has carried the data of the other members, which run the same program.
+    return (await waiting.promise) as Meeting<T>
+  }
+
+  async leave(): Promise<void> {
+    this.#end(new GroupError('LEFT', 'This process has left the group'))
+    await this.#closed
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.leave()
+  }
+
+  #send(payload: string): void {
+    if (this.#next === undefined || this.#ended.signal.aborted) return
+    this.#mesh.ready(this.#next.plan, this.#next.sequence, 'ok', payload)
+  }
+
+  /** Waiting calls reject at once. The mesh stays open until the others have agreed that this process leaves. */
+  #end(reason: unknown): void {
+    if (this.#ended.signal.aborted) return
+    this.#ended.abort(reason)
+    this.#closed = this.#mesh.leave(barrierLimits.departMs + barrierLimits.leaveWaitMs).catch(() => undefined)
+    this.#joined.reject(reason)
+    this.#waiting?.reject(reason)
+  }
+
+  #take(event: MeshEvent): void {
+    switch (event.type) {
+      case 'run_stage':
+        this.#next = event
+        return this.#joined.resolve()
+      case 'decided':
+        return this.#decided(event.decision)
+      case 'plan_finished':
+        return this.#end(this.#errorOf(event))
+      case 'submit_outcome':
+        return this.#end(new GroupError('NAME_TAKEN', `Another member is named "${this.name}". Choose another name`))
+      case 'refused':
+        return this.#noteFailure(event)
+      case 'fault':
+        return this.#end(event.error)
+    }
+  }
+
+  #decided(decision: Decision): void {
+    this.#count = rosterOf(decision).length
+    if (decision.kind !== 'release' || !decision.ready.includes(this.#mesh.peerId)) return
+    const result = meetingOf(decision, this.name)
+    if (result instanceof GroupError) this.#waiting?.reject(result)
+    else this.#waiting?.resolve(result)
+    this.#waiting = null
+  }
+
+  #errorOf({ status, reason }: Extract<MeshEvent, { type: 'plan_finished' }>): GroupError {
+    if (status === 'excluded') return new GroupError('EXCLUDED', `The others continued without this process: ${reason}`)
+    const code = this.#settings.policy === 'majority' ? 'NO_MAJORITY' : 'MEMBER_LOST'
+    return new GroupError(code, `The group can't continue: ${reason}`)
+  }
+
+  #noteFailure({ reason, problem, from, expected, got }: Extract<MeshEvent, { type: 'refused' }>): void {
+    if (this.#next !== undefined || this.#failures.size >= FAILURES_MAX) return
+    if (reason === 'handshake' || problem === 'handshake') {
+      this.#failures.set(from, `The handshake with ${from} failed: check that all members have the same secret`)
+    } else if (reason === 'hello') this.#failures.set(from, `A peer was refused: expected ${expected}, got ${got}`)
+    else if (reason === 'join') this.#failures.set(from, `${from} can't be reached: ${got}`)
+  }
+
+  #notEnough(): GroupError {
+    const { size, joinTimeoutMs } = this.#settings
+    const here = this.#mesh.peers().flatMap(({ name, connected }) => (connected ? [name] : []))
+    const within = `within ${joinTimeoutMs / 1000} s`
+    const what =
+      here.length < size
+        ? `The group needs ${size} members, and ${within} there were only ${here.join(', ')}`
+        : `No group let this process in ${within}: a peer doesn't answer. Connected are ${here.join(', ')}`
+    return new GroupError('NOT_ENOUGH_MEMBERS', [what, ...new Set(this.#failures.values())].join('. '))
+  }
+}
+
+/** More would make the message unreadable. */
+const FAILURES_MAX = 4

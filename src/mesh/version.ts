@@ -1,0 +1,20 @@
+/** The version of Paceline and of its runtime. Commands import this file directly, because mod.ts loads libp2p. */
+
+import { readFileSync } from 'node:fs'
+import { z } from 'zod'
+
+const manifest = z.object({ version: z.string(), commit: z.string().optional() })
+
+function ownManifest(): z.output<typeof manifest> {
+  return manifest.parse(JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')))
+}
+
+export function ownVersion(): string {
+  return ownManifest().version
+}
+
+/** What `--version` prints. The executable also names its commit and its Node. */
+export function describeVersion(): string {
+  const { version, commit } = ownManifest()
+  return commit === undefined ? version : `${version} (commit ${commit}, Node ${process.versions.node})`
+}
