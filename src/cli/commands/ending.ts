@@ -1,10 +1,9 @@
 /** Reports how a plan ended, as text or as one JSON document. */
 
-import { verdictWords } from '../model/mod.ts'
+import { adviceOnAbort, type StageSummary, verdictWords } from '../model/mod.ts'
 import { renderTable } from '../report/mod.ts'
 import { paint, wantsColor } from '../shared/paint.ts'
 import { printable } from '../shared/width.ts'
-import { adviceFor, causeOf } from './advice.ts'
 import { printJson } from './json.ts'
 import { describeLeftovers, type Started } from './leftovers.ts'
 import type { SessionEnd } from './session.ts'
@@ -35,15 +34,25 @@ function describeResults(end: SessionEnd): string {
   return end.results === null ? table : `${table}results: ${end.results.dir}\n`
 }
 
-export function verdictOf(end: SessionEnd): string {
+export function verdictOf(end: Pick<SessionEnd, 'plan' | 'status' | 'reason' | 'unilateral' | 'summary'>): string {
   const { status, unilateral, summary } = end
   // `accepted`, `rejected` and `lost` are ends of the command, not of the plan.
   const words =
     summary?.status === status ? verdictWords(summary) : `${status}${unilateral ? ' alone, without a quorum' : ''}`
-  const cause = causeOf(end.reason, end.summary)
-  const advice = end.exit === 0 ? '' : adviceFor(cause)
+  const stage = summary?.stages.findLast(({ outcome }) => outcome === 'aborted')
+  const cause = causeOf(end.reason, stage)
+  const advice = stage === undefined ? '' : adviceOnAbort(stage)
   const why = cause === '' ? '' : `: ${printable(cause)}${advice === '' ? '' : `. To fix it, ${advice}`}`
   return `${end.plan === 0 ? 'plan' : `plan ${end.plan}`} ${words}${why}`
+}
+
+/** The reason of an abort, with the errors of the agents that caused it. */
+function causeOf(reason: string, stage: StageSummary | undefined): string {
+  const failed = (stage?.agents ?? []).filter(
+    ({ name, partial }) => !partial && stage?.excluded.some((one) => one.name === name),
+  )
+  const errors = [...new Set(failed.map((agent) => agent.reason))].filter((text) => !reason.includes(text))
+  return [reason, ...errors].filter((text) => text !== '').join(': ')
 }
 
 function endDocument(runId: string, end: SessionEnd): object {

@@ -2,6 +2,7 @@
 
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
+import { VERDICTS } from '../model/mod.ts'
 import {
   type Comparison,
   compareRuns,
@@ -13,12 +14,12 @@ import {
   renderComparison,
   renderTable,
   startOf,
+  verdictOfJudgement,
   writeComparison,
   writeReport,
 } from '../report/mod.ts'
 import { type PerfRow, type RunSummary, readPerf, readSummary, rebuildResults } from '../results/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
-import { EXIT_EXPECTATION_NOT_MET } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { wantsColor } from '../shared/paint.ts'
 import type { Options } from './commands.ts'
@@ -84,7 +85,7 @@ async function compare(dirs: readonly string[], options: Options<'report'>): Pro
   const file = path.resolve(options.out ?? 'compare.html')
   await writeComparison(file, comparison)
   const judgement = options.failAbove === null ? null : judge(comparison, options.failAbove)
-  const exit = judgement?.changes.some(({ verdict }) => verdict === 'worse') ? EXIT_EXPECTATION_NOT_MET : 0
+  const exit = judgement === null ? 0 : VERDICTS[verdictOfJudgement(judgement)].exit
   if (options.json) printJson({ ...comparison, ...(judgement === null ? {} : { judgement }), exit })
   else process.stdout.write(`${comparisonText(comparison, judgement, options)}\n`)
   if (!options.json && !options.markdown) process.stdout.write(`\ncomparison: ${file}\n`)

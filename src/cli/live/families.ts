@@ -80,6 +80,15 @@ export const families = {
     'Run time of the finished stages of the latest plan, without waits at barriers',
     ['plan', 'sequence', 'stage', 'agent'],
   ),
+  answer: gauge(
+    'paceline_answer',
+    'Each metric of each measured stage of the latest plan, of all agents together: every node reports the same',
+    ['plan', 'stage', 'metric', 'op', 'unit'],
+  ),
+  verdict: gauge('paceline_verdict', 'Always 1. The verdict of the latest plan; unfinished while it runs', [
+    'plan',
+    'verdict',
+  ]),
   cpu: counter('process_cpu_seconds', 'CPU time of this process, including its load threads'),
   memory: gauge('process_resident_memory_bytes', 'Resident memory of this process'),
   started: gauge('process_start_time_seconds', 'When this process started, seconds since 1970'),

@@ -175,6 +175,7 @@ export class Metrics {
       stages === 'all' ? summary : { ...summary, stages: summary.stages.slice(-FINISHED_STAGES) },
       isChosen,
     )
+    this.#fillAnswers(summary)
     if (watched.plan.uid !== this.#uid) return
     this.#fillLatencies(watched, this.#work.latencies(isChosen, stages === 'all' ? Infinity : RECENT_STAGES, now))
   }
@@ -267,6 +268,14 @@ export class Metrics {
         this.#add('stageLatency', '_sum', (figures.meanUs * figures.count) / 1e6, ofOp)
         this.#add('stageLatency', '_count', figures.count, ofOp)
       }
+    }
+  }
+
+  #fillAnswers({ plan, verdict, answers }: RunSummary): void {
+    this.#set('verdict', 1, { plan, verdict })
+    const rows = answers.flatMap(({ name: stage, metrics }) => metrics.map((reading) => ({ stage, ...reading })))
+    for (const { stage, name: metric, op, unit, value } of rows.slice(-STAGE_ROWS_MAX)) {
+      this.#set('answer', value, { plan, stage, metric, op: op ?? 'all', unit })
     }
   }
 

@@ -8,6 +8,8 @@ export interface Rule extends DiagnosticRule {
   readonly cause?: string
   /** Its numbers only make sense together, so those of several stages aren't joined into ranges. */
   readonly isExact?: true
+  /** A figure means something else than usual, so comparisons with other runs say it. */
+  readonly changesMeaning?: true
 }
 
 const failure = { severity: 'error', effect: 'degraded', isExact: true } as const
@@ -63,6 +65,11 @@ export const DIAGNOSTICS = {
     text: 'The storage did not feed {count:accelerator}: busy {busy} % of the time, needed {needed} %',
   },
   FIO_VERSIONS_DIFFER: { severity: 'warning', isExact: true, text: 'Agents run different versions of fio: {versions}' },
+  FIO_COMPLETION_LATENCY: {
+    severity: 'note',
+    changesMeaning: true,
+    text: "The latencies of fio are completion latencies (clat) here. Later releases show fio's total latency (lat), which includes the time to submit an operation",
+  },
   AGENT_CUT_OFF: { severity: 'warning', text: '{agents} {was} cut off from {from} to {until} UTC, and is back' },
   STARTS_APART: {
     severity: 'warning',

@@ -1,5 +1,6 @@
 /** The model of results, which plans, result folders and reports share: metrics, diagnostics, answers and the verdict. No I/O. */
 
+export * from './advice.ts'
 export * from './answer-schema.ts'
 export * from './diagnostics.ts'
 export * from './metrics.ts'

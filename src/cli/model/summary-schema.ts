@@ -77,6 +77,8 @@ export const agentSchema = z.object({
   name: text.describe('name of the agent'),
   status: z.enum(['ok', 'failed']).describe('whether its stage succeeded'),
   reason: text.describe('why it failed'),
+  code: text.optional().describe('the [code](troubleshooting.md) of that reason'),
+  cause: text.optional().describe('the code of the error behind it, such as `ENOSPC`'),
   late: z.boolean().describe('it finished after the barrier was released'),
   partial: z.boolean().default(false).describe('it was stopped before the end'),
   startedAt: number.describe("start of its work, Unix time in ms by the agent's clock"),

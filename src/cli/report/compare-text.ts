@@ -1,6 +1,7 @@
 /** A comparison of runs as text. Pure. */
 
-import { formatBytes, formatCount, formatNanoseconds, formatRate, formatShare } from '../shared/format.ts'
+import { formatMetric } from '../model/mod.ts'
+import { formatRate, formatShare } from '../shared/format.ts'
 import { type Color, paint } from '../shared/paint.ts'
 import { printable } from '../shared/width.ts'
 import { type ComparedMeasure, type Comparison, letterOf } from './compare.ts'
@@ -37,36 +38,43 @@ const VERDICTS = {
   unknown: 'but there is too little data to say how much equal runs vary',
 } as const satisfies Readonly<Record<JudgedChange['verdict'], string>>
 
-/** What is worse by more than the limit, and whether that may be chance. */
-export function judgementLines({ limit, changes }: Judgement): string[] {
+/** What is worse by more than the limit, whether that may be chance, and what couldn't be judged. */
+export function judgementLines({ limit, changes, unjudged = [] }: Judgement): string[] {
   const share = formatShare(limit)
-  if (changes.length === 0) return [`No rate or p99 is worse by more than ${share}.`]
-  return [...Map.groupBy(changes, ({ verdict }) => verdict)].flatMap(([verdict, own]) => [
-    `Worse by more than ${share}, ${VERDICTS[verdict]}:`,
-    ...own.map(({ stage, op, name, change }) => printable(`   ${stage}, ${op}: ${name} ${changeText(change)}`)),
-  ])
+  if (changes.length + unjudged.length === 0) return [`Nothing is worse by more than ${share}.`]
+  const groups = Map.groupBy(changes, ({ verdict, noise }) =>
+    verdict === 'worse' && noise === undefined ? '' : `, ${VERDICTS[verdict]}`,
+  )
+  return [
+    ...[...groups].flatMap(([why, own]) => [
+      `Worse by more than ${share}${why}:`,
+      ...own.map(({ stage, op, name, change }) => printable(`   ${stage}, ${op}: ${name} ${changeText(change)}`)),
+    ]),
+    ...(unjudged.length === 0
+      ? []
+      : ['Not judged, so the comparison fails:', ...unjudged.map((text) => printable(`   ${text}`))]),
+  ]
 }
 
 function layOut(measures: readonly ComparedMeasure[], color: boolean): string[] {
   const texts = measures.map((measure) => valuesText(measure))
+  const nameWidth = Math.max(10, ...measures.map(({ name }) => name.length))
   const width = Math.max(...texts.map(({ length }) => length))
   return measures.map(({ name, change, noise, verdict }, at) => {
     const changed = paint(COLORS[verdict], changeText(change, verdict), color)
     const usual = noise === undefined ? '' : `; equal runs vary by ${noiseText(noise)}`
-    return `   ${name.padEnd(10)}  ${(texts[at] ?? '').padEnd(width)}  ${changed}${usual}`.trimEnd()
+    return `   ${name.padEnd(nameWidth)}  ${(texts[at] ?? '').padEnd(width)}  ${changed}${usual}`.trimEnd()
   })
 }
 
-export function valuesText({ name, values }: ComparedMeasure): string {
-  const texts = values.map((value) => (value === null ? '-' : valueText(name, value)))
+export function valuesText({ unit, values }: ComparedMeasure): string {
+  const texts = values.map((value) => (value === null ? '-' : valueText(unit, value)))
   const shown = texts.length <= VALUES_MAX ? texts : [...texts.slice(0, 2), '…', ...texts.slice(-2)]
   return shown.join(' → ')
 }
 
-function valueText(name: ComparedMeasure['name'], value: number): string {
-  if (name === 'IOPS') return formatRate(value)
-  if (name === 'Throughput') return `${formatBytes(value * 1048576)}/s`
-  return name === 'Errors' ? formatCount(value) : formatNanoseconds(value * 1000)
+function valueText(unit: ComparedMeasure['unit'], value: number): string {
+  return unit === 'ops/s' ? formatRate(value) : formatMetric(unit, value)
 }
 
 /** "-15 % ▼"; the arrow shows the direction, the colour whether that is good. */

@@ -1,13 +1,41 @@
-/** How much equal runs vary, estimated from what the agents of two runs logged every second. Pure. */
+/** How much equal runs vary, estimated from the iterations of two runs, or from what their agents logged every second. Pure. */
 
 import type { PerfRow } from '../results/mod.ts'
 import type { Samples } from './samples.ts'
 
 export type Sampled = 'ops' | 'bytes' | 'p50Us' | 'p99Us'
 
+/** Metrics that follow a column of the performance log. */
+export const LOGGED: Readonly<Record<string, Sampled>> = {
+  ops: 'ops',
+  throughput: 'bytes',
+  p50: 'p50Us',
+  p99: 'p99Us',
+  first_byte: 'p50Us',
+}
+
+/** Student's t by the degrees of freedom: 1 of 100 equal runs is worse by more. The last one stands for all higher ones. */
+const T_OF_ITERATIONS = [31.8, 6.96, 4.54, 3.75, 3.36, 3.14, 3, 2.9, 2.82, 2.76, 2.72, 2.68]
+
+/** Like `noiseOf`, from the values of all iterations of both runs. Null for fewer than four in all. */
+export function noiseOfIterations(base: readonly number[], other: readonly number[], change: number): number | null {
+  const freedom = base.length + other.length - 2
+  if (freedom < 2 || base.length === 0 || other.length === 0) return null
+  const squares = [base, other].flatMap((values) =>
+    values.map((value) => differenceOf(sum(values) / values.length, value) ** 2),
+  )
+  const t = T_OF_ITERATIONS[Math.min(freedom, T_OF_ITERATIONS.length) - 1] ?? 0
+  return asShare(t * Math.sqrt((sum(squares) / freedom) * (1 / base.length + 1 / other.length)), change)
+}
+
+/** What may be 3 times as much may also be a third, which is 67 % less. */
+function asShare(logarithm: number, change: number): number {
+  return Math.abs(Math.expm1(Math.sign(change) * logarithm))
+}
+
 /** Neighbouring seconds are alike, so they are joined into this many parts at most. */
 const PARTS_MAX = 5
-/** Student's t by the number of parts: of 200 equal runs, one is worse by more. */
+/** Student's t by the number of parts: 1 of 200 equal runs is worse by more. */
 const T: Readonly<Record<number, number>> = { 3: 9.92, 4: 5.84, 5: 4.6 }
 
 /**
@@ -30,8 +58,7 @@ export function noiseOf(
   const spread = t * deviationOf(differences)
   // A rate is the mean of its parts. The p99 of a run may come from a single part.
   const noise = of === 'ops' || of === 'bytes' ? spread / Math.sqrt(count) : spread
-  // What may be 3 times as much may also be a third, which is 67 % less.
-  return Math.abs(Math.expm1(Math.sign(change) * noise))
+  return asShare(noise, change)
 }
 
 /** From -2 to 2. Like the logarithm of their ratio, but one of them may be 0. */

@@ -9,15 +9,14 @@ import {
   type Reading,
   type RunSummary,
   readingIn,
-  type StageDiagnostic,
   type StageOutline,
   type StageSummary,
   verdictOfRun,
   verdictOfStage,
   worstOf,
 } from '../model/mod.ts'
+import { measuredDiagnostics, starvedIn } from './doubts.ts'
 import { judgeExpectations } from './expectations.ts'
-import { measuredDiagnostics } from './notes.ts'
 import { spreadOf } from './spread.ts'
 import { describeUnsteady, steadinessOf } from './steady.ts'
 
@@ -226,13 +225,4 @@ function kneeOf(curve: readonly Point[]): Point | undefined {
   const gains = measured.map(({ rate, mean }) => rate / fastest - mean / slowest)
   const knee = gains.indexOf(Math.max(...gains))
   return measured.length < KNEE_STEPS_MIN || knee === measured.length - 1 ? undefined : measured[knee]?.point
-}
-
-/** Only for the chosen point: a curve goes on until accelerators starve. */
-function starvedIn({ accelerators }: StageSummary): StageDiagnostic[] {
-  if (accelerators?.busy == null || accelerators.busy >= accelerators.needed) return []
-  // Rounded down, so that 89.99 % doesn't look like enough.
-  const percent = (share: number): number => Math.floor(share * 1000 + 1e-6) / 10
-  const { count, busy, needed } = accelerators
-  return [diagnose('ACCELERATORS_STARVED', { count, busy: percent(busy), needed: percent(needed) })]
 }

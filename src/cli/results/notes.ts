@@ -5,7 +5,6 @@ import { type DiagnosticCode, diagnose, diagnosed, type StageDiagnostic, type St
 import { failureDiagnostic } from './failures.ts'
 import { fioVersions } from './jobs.ts'
 import { type AgentStage, figuredAgents, type StageRecord } from './record.ts'
-import { slowAgentsIn } from './slow-agents.ts'
 
 type Facts = Omit<StageSummary, 'outcome' | 'metrics' | 'diagnostics' | 'notes'>
 
@@ -101,21 +100,4 @@ export function startsApart({ startSpreadMs, seconds }: Pick<Facts, 'startSpread
   if (startSpreadMs < SKEW_MS_MIN || startSpreadMs / 1000 / seconds < SKEW_SHARE_MIN) return []
   const tenths = (value: number): number => Number(value.toFixed(1))
   return [diagnose('STARTS_APART', { apart: tenths(startSpreadMs / 1000), seconds: tenths(seconds) })]
-}
-
-/** Below this share of the data, results are also those of the page cache. */
-const REACHED_MIN = 0.9
-
-/** What only matters if the stage is a measurement. */
-export function measuredDiagnostics(stage: StageSummary): StageDiagnostic[] {
-  const shares = [
-    ['READ_FROM_MEMORY', stage.fromDevice],
-    ['WRITTEN_TO_MEMORY', stage.toDevice],
-  ] as const
-  return [
-    ...shares.flatMap(([code, share]) =>
-      share === null || share >= REACHED_MIN ? [] : [diagnose(code, { percent: Math.round(100 * share) })],
-    ),
-    ...slowAgentsIn(stage).map(({ name, percent }) => diagnose('SLOW_AGENT', { percent }, [name])),
-  ]
 }

@@ -1,5 +1,6 @@
 /** Reads results of formats 1 and 2 into today's model. They have no outline, so this is the one place that parses their plan. */
 
+import { z } from 'zod'
 import { diagnose, type Figures, type Outline, type RunSummary, readingsOf, type StageSummary } from '../model/mod.ts'
 import { readablePlan } from '../plan/mod.ts'
 import { conclude } from './answers.ts'
@@ -10,11 +11,20 @@ export function outlineIn(yaml: string): Outline {
   return plan === null ? { name: '', stages: [] } : plan.outline
 }
 
-export function upgraded(summary: RunSummary, yaml: string): RunSummary {
+/** Releases whose stages have no `expectations` took fio's completion latency. */
+const laterRelease = z.object({ stages: z.array(z.object({ expectations: z.array(z.unknown()) })) })
+
+/** `text`: summary.json as it was written. */
+export function upgraded(summary: RunSummary, text: string, yaml: string): RunSummary {
   const outline = outlineIn(yaml)
+  const stages = summary.stages.map(upgradedStage)
+  if (!laterRelease.safeParse(JSON.parse(text)).success) {
+    for (const { jobs, diagnostics } of stages)
+      if (jobs.length > 0) diagnostics.push(diagnose('FIO_COMPLETION_LATENCY', {}))
+  }
   // The run has judged its expectations, with percentiles that its summary doesn't have.
   const judged = { ...outline, stages: outline.stages.map((stage) => ({ ...stage, expect: [] })) }
-  return { ...conclude({ ...summary, outline: judged, stages: summary.stages.map(upgradedStage) }), outline }
+  return { ...conclude({ ...summary, outline: judged, stages }), outline }
 }
 
 function upgradedStage(stage: StageSummary): StageSummary {

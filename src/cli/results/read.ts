@@ -117,7 +117,7 @@ export async function readSummary(dir: string): Promise<RunSummary> {
     throw new ResultsError('RESULTS_NEWER', `${dir} was written by a newer version of Paceline: update to open it`)
   }
   const summary = checkJson(dir, 'summary.json', summarySchema, text)
-  return format === FORMAT ? summary : upgraded(summary, await readText(path.join(dir, 'plan.yaml'), ''))
+  return format === FORMAT ? summary : upgraded(summary, text, await readText(path.join(dir, 'plan.yaml'), ''))
 }
 
 /** `yaml`: the plan, for folders of formats 1 and 2, and if the file is missing. */

@@ -160,6 +160,7 @@ function agentOf(
     name: agent,
     status: result.status,
     reason: result.reason,
+    ...(result.status === 'ok' ? {} : { code: result.code, cause: result.cause ?? result.failures[0]?.code ?? '' }),
     late,
     partial,
     startedAt: result.startedAt,

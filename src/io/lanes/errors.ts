@@ -1,6 +1,6 @@
 /** Counts the errors of one lane by kind, and keeps the message of the first one of each kind. */
 
-import { codeOf, describeOpError, describeReason, messageOf } from '../shared/errors.ts'
+import { causeCodeOf, codeOf, describeOpError, describeReason, messageOf } from '../shared/errors.ts'
 import { ERROR_MESSAGE_CHARS_MAX, ERROR_SAMPLES_MAX } from '../shared/limits.ts'
 import type { Failure } from '../shared/types.ts'
 import type { ObjectRef, Store } from '../stores/types.ts'
@@ -36,8 +36,9 @@ export class ErrorCounter {
       message = `other errors, such as: ${message}`
     }
     const reason = describeReason(error).slice(0, ERROR_MESSAGE_CHARS_MAX)
-    this.#counts.set(key, { key, op, reason, message, count: 1 })
-    this.#onNew({ key, op, reason, message, count: 1 })
+    const first = { key, op, reason, code: causeCodeOf(error).slice(0, 64), message, count: 1 }
+    this.#counts.set(key, first)
+    this.#onNew({ ...first })
   }
 
   totals(): ErrorCount[] {
@@ -59,9 +60,9 @@ export function joinErrors(lists: Iterable<readonly ErrorCount[]>): { message: s
 /** The same counts by operation and reason, for all objects together; the most frequent first. */
 export function joinFailures(lists: Iterable<readonly ErrorCount[]>): Failure[] {
   const joined = new Map<string, Failure>()
-  for (const { key, op, reason, count } of [...lists].flat()) {
+  for (const { key, op, reason, code, count } of [...lists].flat()) {
     const known = joined.get(key)
-    joined.set(key, { op, reason: known?.reason ?? reason, count: count + (known?.count ?? 0) })
+    joined.set(key, { op, reason: known?.reason ?? reason, code, count: count + (known?.count ?? 0) })
   }
   return [...joined.values()].sort((a, b) => b.count - a.count).slice(0, ERROR_SAMPLES_MAX)
 }

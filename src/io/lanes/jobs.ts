@@ -164,6 +164,7 @@ export interface ErrorCount {
   readonly op: string
   /** Without the object's name. */
   readonly reason: string
+  readonly code: string
   readonly message: string
   readonly count: number
 }

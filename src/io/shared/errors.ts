@@ -54,6 +54,11 @@ export function codeOf(error: unknown): string {
   return ''
 }
 
+/** The code of the innermost cause that has one: `ENOSPC` for a write that failed because of it. */
+export function causeCodeOf(error: unknown): string {
+  return (error instanceof Error && error.cause !== undefined ? causeCodeOf(error.cause) : '') || codeOf(error)
+}
+
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }

@@ -71,6 +71,7 @@ const stageResult = z.object({
   status: z.enum(['ok', 'failed']),
   reason: text(4000),
   code: text(64),
+  cause: text(64).exactOptional(),
   startedAt: amount,
   endedAt: amount,
   seconds: amount,
@@ -103,7 +104,7 @@ const stageResult = z.object({
   errorSamples: z.array(z.object({ message: text(1000), count })).max(64),
   /** Results of format 1 don't have it. */
   failures: z
-    .array(z.object({ op: text(32), reason: text(1000), count }))
+    .array(z.object({ op: text(32), reason: text(1000), code: text(64).exactOptional(), count }))
     .max(64)
     .default([]),
   diagnostics: z

@@ -1,9 +1,10 @@
 /** Builds results of stages. Pure. */
 
-import { codeOf, messageOf } from './errors.ts'
+import { causeCodeOf, codeOf, messageOf } from './errors.ts'
 import type { Measuring, StageResult } from './types.ts'
 
 const REASON_CHARS_MAX = 2000
+const CODE_CHARS_MAX = 64
 
 const NOTHING_MEASURED: Measuring = {
   latencyFrom: 'start',
@@ -52,11 +53,12 @@ export function plainResult(times: { readonly startedAt: number; readonly endedA
 /** Marks a result as failed and keeps its measurements. If it has already failed, the first reason stays. */
 export function failResult(result: StageResult, error: unknown): StageResult {
   if (result.status === 'failed') return result
-  const code = codeOf(error)
+  const [code, cause] = [codeOf(error), causeCodeOf(error).slice(0, CODE_CHARS_MAX)]
   return {
     ...result,
     status: 'failed',
     code: code === '' ? 'FAILED' : code,
+    ...(cause === code ? {} : { cause }),
     reason: messageOf(error).slice(0, REASON_CHARS_MAX),
   }
 }

@@ -142,7 +142,7 @@ function joinFailures(failures: readonly unknown[]): IoError {
   const told = reasons.slice(0, REASONS_MAX)
   const rest = reasons.length - told.length
   const text = rest > 0 ? `${told.join('; ')}; and ${rest} more` : told.join('; ')
-  return first instanceof IoError ? new IoError(first.code, text) : new IoError('FAILED', text)
+  return new IoError(first instanceof IoError ? first.code : 'FAILED', text, { cause: first })
 }
 
 /**

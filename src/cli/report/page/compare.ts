@@ -1,6 +1,13 @@
 /** The page that compares runs: a block for each stage and operation, with what became better or worse. */
 
-import { formatChange, formatCount, formatMicroseconds, formatRate, formatThroughput } from '../../shared/format.ts'
+import {
+  formatChange,
+  formatCount,
+  formatMicroseconds,
+  formatRate,
+  formatShare,
+  formatThroughput,
+} from '../../shared/format.ts'
 import type { ComparedCurve, ComparedMeasure, ComparedRun, ComparedStage, Comparison } from '../compare.ts'
 import { topBar } from './bar.ts'
 import { curveChart } from './curve-chart.ts'
@@ -84,8 +91,8 @@ function stageBlock({ stage, op, measures }: ComparedStage): HTMLElement {
   )
 }
 
-function measureRow({ name, values, change, noise, verdict }: ComparedMeasure): HTMLElement {
-  const texts = values.map((value) => (value === null ? '–' : textOf(name, value)))
+function measureRow({ name, unit, values, change, noise, verdict }: ComparedMeasure): HTMLElement {
+  const texts = values.map((value) => (value === null ? '–' : textOf(unit, value)))
   const shown = texts.length <= VALUES_MAX ? texts : [...texts.slice(0, 1), '…', ...texts.slice(-1)]
   return h(
     'div',
@@ -108,10 +115,11 @@ function trend(values: readonly (number | null)[]): HTMLElement {
   return h('span', { class: 'trend', 'aria-hidden': 'true' }, bars)
 }
 
-function textOf(name: ComparedMeasure['name'], value: number): string {
-  if (name === 'IOPS') return formatRate(value)
-  if (name === 'Throughput') return formatThroughput(value)
-  return name === 'Errors' ? formatCount(value) : formatMicroseconds(value)
+function textOf(unit: ComparedMeasure['unit'], value: number): string {
+  if (unit === 'ops/s') return formatRate(value)
+  if (unit === 'MiB/s') return formatThroughput(value)
+  if (unit === '%') return formatShare(value / 100)
+  return unit === 'count' ? formatCount(value) : formatMicroseconds(unit === 's' ? value * 1e6 : value)
 }
 
 /** "−15 % ▼": the arrow shows the direction, the colour whether that is good. */

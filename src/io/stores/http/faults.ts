@@ -52,7 +52,8 @@ export function answerError(answer: FailedAnswer, redact: (text: string) => stri
   const words = clean(redact(fault.message))
   if (status === 404) {
     const thing = MISSING_BUCKETS.get(code) ?? 'does not exist'
-    return new IoError('NOT_FOUND', `${thing} (${what})${advice}`)
+    // Advice about missing objects doesn't fit a missing bucket.
+    return new IoError('NOT_FOUND', `${thing} (${what})${advice}`, MISSING_BUCKETS.has(code) ? { cause: { code } } : {})
   }
   const kind = kindOf(status, code)
   const told = hint === undefined && words !== '' ? `: ${words}` : advice

@@ -6,14 +6,14 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { noiseOf } from '../../src/cli/report/noise.ts'
-import type { Samples } from '../../src/cli/report/samples.ts'
-import { openResults, type PerfRow } from '../../src/cli/results/mod.ts'
-import type { PerfSample } from '../../src/io/mod.ts'
-import { Prng } from '../sim/prng.ts'
-import { madeUpRun, statsOf } from './samples.ts'
+import { noiseOf } from '../../../src/cli/report/noise.ts'
+import type { Samples } from '../../../src/cli/report/samples.ts'
+import { openResults, type PerfRow } from '../../../src/cli/results/mod.ts'
+import type { PerfSample } from '../../../src/io/mod.ts'
+import { Prng } from '../../sim/prng.ts'
+import { madeUpRun, statsOf } from '../samples.ts'
 
-const main = fileURLToPath(new URL('../../src/cli/main.ts', import.meta.url))
+const main = fileURLToPath(new URL('../../../src/cli/main.ts', import.meta.url))
 
 let folder: string
 beforeAll(async () => {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { compareRuns, renderComparison } from '../../src/cli/report/mod.ts'
-import { ResultsSoFar } from '../../src/cli/results/mod.ts'
-import { madeUpRun } from './samples.ts'
+import { compareRuns, renderComparison } from '../../../src/cli/report/mod.ts'
+import { ResultsSoFar } from '../../../src/cli/results/mod.ts'
+import { madeUpRun } from '../samples.ts'
 
 function summaryOf(seconds: number, ...names: readonly string[]) {
   const latenciesNs = Array.from({ length: 1000 }, () => 1000)
@@ -37,7 +37,7 @@ it('shows the trend of several runs, and what changed in the plan', () => {
   const comparison = compareRuns(a, c, { between: [b], plans })
   expect(comparison.changes).toEqual(['stages[read].duration: 5s → 9s', 'stages[new].name: not set → new'])
   const [iops] = comparison.stages[0]?.measures ?? []
-  expect(iops).toEqual({ name: 'IOPS', values: [500, 250, 1000], change: 1, verdict: 'better' })
+  expect(iops).toMatchObject({ name: 'IOPS', unit: 'ops/s', values: [500, 250, 1000], change: 1, verdict: 'better' })
   expect(renderComparison(comparison)).toContain('500 → 250 → 1.00k')
 })
 

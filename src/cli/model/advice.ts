@@ -1,0 +1,57 @@
+/** What to do about a plan that didn't complete. Each advice belongs to a code. Pure. */
+
+import type { StageSummary } from './summary-schema.ts'
+
+const SPACE = 'free some space (df -h) or inodes (df -i) on the target, or prepare fewer or smaller objects'
+const PERMISSIONS = 'check the permissions of the target for the user that runs the nodes'
+const OPEN_FILES = 'allow more open files with "ulimit -n"'
+const PREPARE =
+  'prepare the objects first, and check that all hosts share the target; if each has its own, set distributed.shared_filesystem: false'
+
+/** By the error that the storage gave. Other errors of Paceline say themselves what to do. */
+const OF_ERRORS: Readonly<Record<string, string>> = {
+  ENOSPC: SPACE,
+  EDQUOT: SPACE,
+  EACCES: PERMISSIONS,
+  EPERM: PERMISSIONS,
+  EROFS: PERMISSIONS,
+  EMFILE: OPEN_FILES,
+  ENFILE: OPEN_FILES,
+}
+
+/** Codes of stages that failed because of the storage. A command or a log that can't be opened needs other advice. */
+const OF_STORAGE = [
+  'NOT_WRITABLE',
+  'NOT_REACHABLE',
+  'PREPARE_INCOMPLETE',
+  'CLEANUP_INCOMPLETE',
+  'TOO_MANY_ERRORS',
+  'FAILED',
+]
+
+/** `code`: why the agent's stage failed. `cause`: the error behind that. Empty if there is nothing to add to its message. */
+export function adviceOnFailure(code: string, cause: string): string {
+  if (code === 'TOO_MANY_ERRORS' && (cause === 'ENOENT' || cause === 'NOT_FOUND')) return PREPARE
+  const error = OF_STORAGE.includes(code) ? cause : code
+  return Object.hasOwn(OF_ERRORS, error) ? (OF_ERRORS[error] ?? '') : ''
+}
+
+/** About the last stage of a plan that didn't complete. */
+export function adviceOnAbort({
+  agents,
+  excluded,
+  members,
+  policy,
+}: Pick<StageSummary, 'agents' | 'excluded' | 'members' | 'policy'>): string {
+  const failed = agents.filter(({ status, partial }) => status === 'failed' && !partial)
+  const [advice] = failed.map(({ code = '', cause = '' }) => adviceOnFailure(code, cause)).filter((text) => text !== '')
+  if (advice !== undefined) return advice
+  const reasons = new Set(excluded.map(({ reason }) => reason))
+  if (reasons.size === 0 || reasons.has('failed')) return ''
+  // `majority` only helps if more than half of the members stay.
+  const next = policy === 'all_or_nothing' && 2 * excluded.length < members.length ? 'majority' : 'best_effort'
+  if (reasons.has('straggler'))
+    return `raise agent_barrier_timeout, or use the policy ${next} to continue without slow agents`
+  if (next === 'majority') return 'to continue without lost agents, use the policy majority'
+  return 'restart the lost agents, or use the policy best_effort'
+}

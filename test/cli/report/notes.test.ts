@@ -1,0 +1,47 @@
+/** One cause gives one warning, however many agents and stages it concerns. */
+
+import { expect, it } from 'vitest'
+import { warningsOf } from '../../../src/cli/report/notes.ts'
+import { type Diagnostic, diagnostic, withDiagnostics } from '../../../src/io/shared/diagnostics.ts'
+import { gets, planOf, summaryOf } from '../results/runs.ts'
+
+const agents = Array.from({ length: 16 }, (_, at) => `agent-${at + 1}`)
+const told = (...found: readonly Diagnostic[]) => withDiagnostics({ warnings: [], limits: [] }, found)
+const READ = 'name: read, type: execute'
+
+it('a warning names its agents once, with the range of their numbers', () => {
+  const stalled = agents.map((_, at) =>
+    gets(10, 1, at === 15 ? {} : told(diagnostic('STALLED', { seconds: 2 + at / 2 }))),
+  )
+  const summary = summaryOf(
+    planOf('name: fill, type: prepare', `${READ}, repeat: 2`).concat(PREPARE),
+    [stalled, stalled, stalled],
+    { agents },
+  )
+  expect(warningsOf(summary)).toMatchObject([
+    {
+      code: 'STALLED',
+      stages: ['fill', 'read'],
+      text: '15 of 16 agents (all but agent-16) were stalled for 2 to 9 s (suspended or starved of CPU)',
+    },
+  ])
+})
+
+const PREPARE = 'prepare: { ensure_objects: [{ count: 1, size: 1KiB }] }\n'
+
+it('different reasons stay apart', () => {
+  const works = ['no /d/f-1.dat', 'no /d/f-2.dat', 'no /d/f-2.dat'].map((failed) => ({ ...gets(10), failed }))
+  const texts = warningsOf(summaryOf(planOf(READ), [works], { agents: ['a', 'b', 'c'] })).map(({ text }) => text)
+  expect(texts).toEqual(['a failed: no /d/f-1.dat', 'b, c failed: no /d/f-2.dat'])
+})
+
+it('the page cache is one warning, and the limits of set-up stages are left out', () => {
+  const check = { seconds: 1, result: told(diagnostic('FITS_IN_MEMORY', { size: '1 MiB', memory: '8 GiB' })) }
+  const fill = gets(10, 1, told(diagnostic('CPU_SATURATED', {})))
+  const traffic = { devices: [{ id: 'disk', read: 0, written: 0 }], ownRead: 0 }
+  const read = gets(10, 1, { traffic, ...told(diagnostic('CPU_SATURATED_BY_CACHE', {})) })
+  const plan = planOf('type: validation', 'type: prepare', READ, 'name: again, type: execute') + PREPARE
+  expect(warningsOf(summaryOf(plan, [check, fill, read, read]))).toMatchObject([
+    { code: 'READ_FROM_MEMORY', stages: ['read', 'again'], advice: expect.stringContaining('cache: drop') },
+  ])
+})
