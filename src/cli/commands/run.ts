@@ -28,7 +28,7 @@ const OWN_FILES = /\.tsv\.zst$|_whole\.json$/
 export async function runLocally(command: Options<'run'>): Promise<number> {
   const plan = await readPlanFile(command.plan, skippedTypes(command))
   if (command.envFile !== null) await setEnvironment(command.envFile)
-  tellNotices(plan, command.agents, ownAbout().memoryBytes)
+  tellNotices(plan, command.agents ?? localPeerNames(plan, null).length, ownAbout().memoryBytes)
   await tellAws(plan, command.endpoint)
   await checkWritable(command.out)
   const secret = await readSecret(command.secretFile)

@@ -33,7 +33,9 @@ export const prepare = stageKind({
   effects: ({ iterations }) => ({
     writes: iterations.map((shares) => ({
       amount: amountOf(shares),
-      places: shares.flatMap(({ work }) => [...work.objects, ...work.trees].flatMap(({ baseUris }) => baseUris)),
+      places: shares
+        .flatMap(({ work }) => (work.skipVerification && !work.forceOverwrite ? [] : [...work.objects, ...work.trees]))
+        .flatMap(({ baseUris }) => baseUris),
     })),
   }),
 })

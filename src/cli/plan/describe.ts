@@ -55,16 +55,16 @@ export function describePlan(
   const wanted = wantedAgents(plan, agents)
   const notice = agentsNotice(plan, agents)
   const names = namesOf(wanted)
-  const groups = plan.alike(names)
-  const shares = plan.stages.map(
-    (stage): Shares =>
-      groups.map(([name = '', ...others]) => ({ work: stage.workFor(name, names), agents: 1 + others.length })),
-  )
+  const shares = sharesOf(plan, names)
   const stages = plan.stages.map((stage, at) => describeIteration(plan, stage, shares[at] ?? []))
   const cached = new Set(shares.flat().map(({ work }) => cacheNote(work, hostBytes) ?? ''))
   const logs = new Set(shares.flat().flatMap(({ work }) => ('replay' in work ? `file://${work.replay?.log}` : [])))
-  const places = groups.flatMap(([name = '']) => plan.placesFor(name).map(({ uri }) => uri))
+  const places = plan.alike(names).flatMap(([name = '']) => plan.placesFor(name).map(({ uri }) => uri))
   const targets = [...new Set(places)].filter((uri) => !uri.startsWith(nowhere) && !logs.has(uri))
+  const effects = effectsOf(plan, shares)
+  const grows = wanted.kind === 'all' && effectsOf(plan, sharesOf(plan, ['#1', '#2'])).join() !== effects.join()
+  if (grows) effects.push('These numbers are for one agent, and grow with more. --agents N shows those of N agents.')
+  if (plan.store?.createBucket !== undefined) effects.push('This plan creates missing buckets. They stay.')
   return {
     hash: plan.hash,
     agents: agentsText(wanted),
@@ -72,11 +72,20 @@ export function describePlan(
     targets,
     needs: storeNeeds(targets, plan.store),
     ...sumOf(stages),
-    effects: effectsOf(plan, shares),
+    effects,
     memoryBytes: Math.max(0, ...stages.map((stage) => stage.memoryBytes)),
     curves: curvesOf(plan),
     notices: [...plan.notices.map(({ message }) => message), notice ?? '', ...cached].filter((text) => text !== ''),
   }
+}
+
+/** For each iteration. */
+function sharesOf(plan: Plan, names: readonly string[]): Shares[] {
+  const groups = plan.alike(names)
+  return plan.stages.map(
+    (stage): Shares =>
+      groups.map(([name = '', ...others]) => ({ work: stage.workFor(name, names), agents: 1 + others.length })),
+  )
 }
 
 function describeIteration(plan: Plan, stage: PlanStage, shares: Shares): StageDescription {

@@ -5,12 +5,12 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, statfsSync, statSync, write
 import { cpus, tmpdir } from 'node:os'
 import path from 'node:path'
 import { promisify } from 'node:util'
-import { checkDestroys, checkExecAllowed, checkJobPath } from '../shared/containment.ts'
+import { checkAllowed, checkExecAllowed } from '../shared/containment.ts'
 import { commandEnvironment } from '../shared/environment.ts'
 import { codeOf, IoError, messageOf } from '../shared/errors.ts'
 import type { Containment, FioWork, StageContext } from '../shared/types.ts'
 import { gatedJob, gateVariables } from './gate.ts'
-import { type JobSection, jobVariables, optionOf, readJobFile, writes } from './job-file.ts'
+import { type JobSection, jobVariables, readJobFile } from './job-file.ts'
 import { filesOf, namesDevice, type SectionFiles } from './paths.ts'
 
 const run = promisify(execFile)
@@ -56,14 +56,9 @@ export function placeJob(work: FioWork, context: StageContext, containment: Cont
   for (const section of sections) {
     const { folders, files } = section
     const places = files.length > CHECKED_MAX ? new Set(files.map((file) => path.dirname(file))) : files
-    for (const one of [...folders, ...places]) checkJobPath(one, writes(section), containment)
-    const log = optionOf(section, 'read_iolog')
-    if (log !== null)
-      checkDestroys(
-        `file://${path.resolve(folder, log)}`,
-        `The I/O log ${log} may write to any file or device`,
-        containment,
-      )
+    // The job of a user's own plan may use any path; losses.ts finds what it would destroy there.
+    if (containment.mayDestroyIn === undefined)
+      for (const one of [...folders, ...places]) checkAllowed(`file://${one}`, containment)
     // fio needs existing folders. Elsewhere, a missing one may be a forgotten mount.
     for (const one of folders) if (one.startsWith(`${root}/`)) mkdirSync(one, { recursive: true })
   }

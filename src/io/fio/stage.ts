@@ -28,6 +28,11 @@ export class FioStages {
     this.#containment = containment
   }
 
+  /** Files that fio has created in this plan. */
+  get made(): ReadonlySet<string> {
+    return this.#made
+  }
+
   /** Of the last job. */
   get files(): readonly string[] {
     return this.#job?.sections.flatMap(({ files }) => files) ?? []

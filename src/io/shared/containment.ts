@@ -1,6 +1,6 @@
 /** Decides which places this node may use. The operator sets them, not the plan. Paths are resolved before they are checked. */
 
-import { lstatSync, readlinkSync, statSync } from 'node:fs'
+import { lstatSync, readlinkSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import { codeOf, IoError } from './errors.ts'
@@ -139,31 +139,29 @@ export function checkAllowed(uri: string, containment: Containment): void {
   if (!allowed) throw refusal(uri, uri, containment)
 }
 
-/** Throws IoError NOT_ALLOWED if a plan would destroy what it didn't create, in a place that only the plan itself names. */
-export function checkDestroys(uri: string, what: string, containment: Containment): void {
-  const { allow, mayDestroyIn } = containment
-  if (mayDestroyIn === undefined) return
+export function isAllowed(uri: string, containment: Containment): boolean {
   try {
-    checkAllowed(uri, { allow: mayDestroyIn, allowExec: false })
+    checkAllowed(uri, containment)
+    return true
   } catch {
-    // With --allow, only the places named there may be used.
-    const named = new Set([resolveUri(uri), ...allow.filter((place) => !mayDestroyIn.includes(place))])
-    const flags = [...named].map((place) => `--allow ${place}`).join(' ')
-    throw new IoError('NOT_ALLOWED', `${what}. If that is what you want, add ${flags}`)
+    return false
   }
 }
 
-/** A fio job of a user's own plan may use any path, but only overwrite devices that are allowed. */
-export function checkJobPath(place: string, writes: boolean, containment: Containment): void {
-  if (containment.mayDestroyIn === undefined) checkAllowed(`file://${place}`, containment)
-  else if (writes && isDevice(place)) {
-    checkDestroys(`file://${place}`, `This fio job overwrites the device ${place}`, containment)
-  }
+/** Data that a stage would destroy although the plan doesn't own it. `what` is a sentence without its full stop. */
+export interface Loss {
+  readonly uri: string
+  readonly what: string
 }
 
-function isDevice(place: string): boolean {
-  const stats = statSync(place, { throwIfNoEntry: false })
-  return stats !== undefined && !stats.isFile() && !stats.isDirectory() && place !== '/dev/null'
+/** Throws IoError NOT_ALLOWED if the loss is in a place that only the plan itself names. */
+export function checkLoss({ uri, what }: Loss, { allow, mayDestroyIn }: Containment): void {
+  if (mayDestroyIn === undefined || isAllowed(uri, { allow: mayDestroyIn, allowExec: false })) return
+  // With --allow, only the places named there may be used.
+  const named = allow.filter((place) => !mayDestroyIn.includes(place))
+  const isNamed = isAllowed(uri, { allow: named, allowExec: false })
+  const flags = [...new Set([...(isNamed ? [] : [resolveUri(uri)]), ...named])].map((place) => `--allow ${place}`)
+  throw new IoError('NOT_ALLOWED', `${what}. If that is what you want, add ${flags.join(' ')}`)
 }
 
 export function refusal(uri: string, place: string, { ownOnly = false }: Containment): IoError {

@@ -11,8 +11,8 @@ import { Claims } from './claims.ts'
 import { Gaps } from './gaps.ts'
 import { OpLog } from './op-log.ts'
 import { ReplayLogs } from './replay-logs.ts'
-import { runners } from './runners.ts'
-import type { Armed, PlanRuntime, Runner } from './runtime.ts'
+import { checkConsent, runnerOf } from './runners.ts'
+import type { Armed, PlanRuntime } from './runtime.ts'
 import { TargetLog } from './target-log.ts'
 
 export interface EngineOptions {
@@ -54,6 +54,7 @@ class PlanEngine implements Engine {
       },
       claims: new Claims(),
       fio: new FioStages(containment),
+      harmless: new Set(),
       closing: this.#closing.signal,
     }
     // If a preparation fails, the stage that needs it reports that.
@@ -75,11 +76,15 @@ class PlanEngine implements Engine {
     )
     if (closing.aborted) throw new IoError('CLOSED', 'The engine was closed')
     await this.#disarm()
-    if (context.agentIndex < 0 || context.agentIndex >= context.agents.length) {
-      const error = new IoError('BAD_WORK', `${context.agent} is not one of the agents of this stage`)
+    try {
+      if (context.agents[context.agentIndex] === undefined) {
+        throw new IoError('BAD_WORK', `${context.agent} is not one of the agents of this stage`)
+      }
+      memory.gaps.enter(context)
+      await checkConsent(work, context, this.#runtime, false)
+    } catch (error) {
       return { run: () => Promise.resolve(failed(error)) }
     }
-    memory.gaps.enter(context)
     // If the storage fails, the stage itself reports that.
     await claims.inherit(context).catch(() => {})
     const armed = await runnerOf(work).arm(work, context, this.#runtime)
@@ -115,11 +120,7 @@ class PlanEngine implements Engine {
   }
 }
 
-function runnerOf({ type }: StageWork): Runner {
-  return runners[type]
-}
-
-function failed(error: IoError): StageResult {
+function failed(error: unknown): StageResult {
   const at = now()
   return failResult(plainResult({ startedAt: at, endedAt: at }), error)
 }

@@ -41,7 +41,7 @@ import { Launched, type LaunchedJob } from './launched.ts'
 import { listObjects } from './listing.ts'
 import type { OpLog } from './op-log.ts'
 import { partOf, type ReplayLogs, type Scripted, timedPartOf, workOfLog } from './replay-logs.ts'
-import { checkDeletes, failEmpty, formsOf, planSources, putsOf, type SourcePlan } from './sources.ts'
+import { failEmpty, formsOf, planSources, putsOf, type SourcePlan } from './sources.ts'
 import { cpuLimits, engineLimits } from './warnings.ts'
 
 /** What earlier stages of the plan have done on this agent. */
@@ -119,10 +119,7 @@ export class LaneStage {
       }
       if (isWorkload(work)) {
         if (work.ops.length === 0) throw new IoError('BAD_WORK', 'This stage has no operations to do')
-        if (this.#replay === null) {
-          this.#plan = planSources(work, this.#context, this.#memory)
-          checkDeletes(this.#plan, this.#containment)
-        }
+        if (this.#replay === null) this.#plan = planSources(work, this.#context, this.#memory)
         for (const agent of this.#plan?.lost ?? []) {
           this.#warnings.push(diagnostic('SHARE_UNFINISHED', { agent }))
         }

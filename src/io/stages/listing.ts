@@ -60,7 +60,8 @@ function detached(name: string): string {
   return decodeName(encodeName(name))
 }
 
-async function* batchesOf(store: Store): AsyncIterable<readonly string[]> {
+/** A missing folder or bucket has no objects. */
+export async function* batchesOf(store: Store): AsyncIterable<readonly string[]> {
   try {
     for await (const batch of store.walk('')) {
       yield batch

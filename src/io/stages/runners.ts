@@ -1,15 +1,28 @@
 /** How each type of work runs. The kinds of stages that ask for this work are in src/cli/kinds. */
 
+import { placeJob } from '../fio/check.ts'
+import { lossesOfJob } from '../fio/losses.ts'
 import type { LaneWork } from '../lanes/jobs.ts'
+import { isWorkload } from '../lanes/lane-plan.ts'
+import { checkLoss } from '../shared/containment.ts'
 import { withDiagnostics } from '../shared/diagnostics.ts'
 import { IoError } from '../shared/errors.ts'
 import { failResult } from '../shared/result.ts'
-import type { CleanupWork, FioWork, Works } from '../shared/types.ts'
+import type {
+  CleanupWork,
+  CustomWork,
+  FioWork,
+  StageContext,
+  StageWork,
+  ValidationWork,
+  Works,
+} from '../shared/types.ts'
 import { runCustom } from './custom.ts'
 import { devicesOf } from './devices.ts'
 import { dropCache } from './drop-cache.ts'
 import { LaneStage } from './lane-stage.ts'
-import type { Runner } from './runtime.ts'
+import { lossesOfWorkload } from './losses.ts'
+import type { PlanRuntime, Runner } from './runtime.ts'
 import { measureTraffic } from './traffic.ts'
 import { runValidation } from './validation.ts'
 
@@ -18,6 +31,7 @@ const lanes: Required<Runner<LaneWork>> = {
     if ('replay' in work && work.replay != null) memory.logs.readAhead(work.replay, containment)
     return pool.take(1)
   },
+  losses: (work, ...rest) => (isWorkload(work) ? lossesOfWorkload(work, ...rest) : []),
   async arm(work, context, runtime) {
     const stage = new LaneStage({ ...runtime, work, context })
     await stage.arm(runtime.closing)
@@ -27,6 +41,7 @@ const lanes: Required<Runner<LaneWork>> = {
 
 const cleanup: Runner<CleanupWork> = {
   ahead: lanes.ahead,
+  losses: () => [],
   async arm(work, context, runtime) {
     const stage = await lanes.arm(work, context, runtime)
     return {
@@ -45,6 +60,17 @@ const cleanup: Runner<CleanupWork> = {
 }
 
 const fio: Runner<FioWork> = {
+  losses(work, context, { containment, harmless, fio }, isAhead) {
+    if (work.phase !== 'layout') return []
+    for (const file of fio.made) harmless.add(file)
+    try {
+      return lossesOfJob(placeJob(work, context, containment), harmless)
+    } catch (error) {
+      // The check of jobs reports it, unless the stage is optional.
+      if (isAhead) return []
+      throw error
+    }
+  },
   async arm(work, context, { fio, closing }) {
     if (work.phase === 'layout') return { run: (options) => fio.layOut(work, context, options) }
     const warning = work.dropsCache === true ? await dropCache(fio.files, closing) : null
@@ -60,16 +86,46 @@ const fio: Runner<FioWork> = {
   },
 }
 
-export const runners: { readonly [Type in keyof Works]: Runner<Works[Type]> } = {
-  validation: {
-    arm: (work, context, runtime) => ({ run: (options) => runValidation(work, context, runtime, options) }),
+const validation: Runner<ValidationWork> = {
+  losses: () => [],
+  arm(work, context, runtime) {
+    const place = { ...runtime, checkConsent: (later: StageWork) => checkConsent(later, context, runtime, true) }
+    return { run: (options) => runValidation(work, context, place, options) }
   },
+}
+
+const custom: Runner<CustomWork> = {
+  // A user who allows commands allows all that they do.
+  losses: () => [],
+  arm(work, context, { containment, harmless }) {
+    // A command may mount or copy data, so later stages are checked again.
+    harmless.clear()
+    return { run: (options) => runCustom(work, context, containment, options) }
+  },
+}
+
+const runners: { readonly [Type in keyof Works]: Runner<Works[Type]> } = {
+  validation,
   prepare: lanes,
   execute: lanes,
   hybrid: lanes,
   cleanup,
-  custom: {
-    arm: (work, context, { containment }) => ({ run: (options) => runCustom(work, context, containment, options) }),
-  },
+  custom,
   fio,
+}
+
+export function runnerOf({ type }: StageWork): Runner {
+  return runners[type]
+}
+
+/** The one check for everything that can destroy. Throws IoError NOT_ALLOWED, with the flags that would allow the stage. */
+export async function checkConsent(
+  work: StageWork,
+  context: StageContext,
+  runtime: PlanRuntime,
+  isAhead: boolean,
+): Promise<void> {
+  // An operator who names places with --allow has given consent for all of them.
+  if (runtime.containment.mayDestroyIn === undefined) return
+  for await (const loss of runnerOf(work).losses(work, context, runtime, isAhead)) checkLoss(loss, runtime.containment)
 }

@@ -2,6 +2,7 @@
 
 import type { FioStages } from '../fio/stage.ts'
 import type { LanePool } from '../lanes/pool.ts'
+import type { Loss } from '../shared/containment.ts'
 import type { ArmedStage, Containment, StageContext, StageWork } from '../shared/types.ts'
 import type { Claims } from './claims.ts'
 import type { PlanMemory } from './lane-stage.ts'
@@ -16,6 +17,8 @@ export interface PlanRuntime {
   readonly memory: PlanMemory
   readonly claims: Claims
   readonly fio: FioStages
+  /** Logs and files in which the check for losses has found nothing foreign. The plan's own stages may fill them afterwards. */
+  readonly harmless: Set<string>
   /** Aborted when the plan is over. */
   readonly closing: AbortSignal
 }
@@ -28,6 +31,16 @@ export interface Armed extends ArmedStage {
 export interface Runner<Work extends StageWork = StageWork> {
   /** Called when the plan starts, for slow preparations. The first stage is armed when they are done. */
   ahead?(work: Work, runtime: PlanRuntime): Promise<unknown>
+  /**
+   * What the stage would destroy although the plan doesn't own it; nothing if it only uses the plan's own names. The stage is
+   * then only armed with `--allow` for these places. `isAhead`: a validation stage asks, before the plan has changed anything.
+   */
+  losses(
+    work: Work,
+    context: StageContext,
+    runtime: PlanRuntime,
+    isAhead: boolean,
+  ): Iterable<Loss> | AsyncIterable<Loss>
   /** Gets the stage ready, so that only its start is missing. If it can't run, the result of `run` says why. */
   arm(work: Work, context: StageContext, runtime: PlanRuntime): Armed | Promise<Armed>
 }

@@ -2,12 +2,11 @@
 
 import type { Source, SourcePart } from '../lanes/jobs.ts'
 import { type Collection, collectionsOf, FlatSet } from '../shared/collections.ts'
-import { checkDestroys } from '../shared/containment.ts'
 import { formOf } from '../shared/content.ts'
 import { IoError } from '../shared/errors.ts'
 import { type Pattern, patternsOf } from '../shared/glob.ts'
 import { isIn, objectsIn } from '../shared/shares.ts'
-import type { Containment, DataSpec, ExecuteWork, StageContext, WorkloadOp } from '../shared/types.ts'
+import type { DataSpec, ExecuteWork, StageContext, WorkloadOp } from '../shared/types.ts'
 import { isRemote } from '../shared/uri.ts'
 import type { Gap, Gaps } from './gaps.ts'
 
@@ -88,16 +87,6 @@ export function planSources(work: ExecuteWork, context: StageContext, { overwrit
     return { kind: 'listing', listing: toList.length - 1 }
   })
   return { collections, sources, toList, lost: [...lost] }
-}
-
-/** Throws IoError NOT_ALLOWED if the workload deletes objects that no prepare stage creates, where only the plan says so. */
-export function checkDeletes({ toList }: SourcePlan, containment: Containment): void {
-  for (const op of toList.filter(({ op }) => op === 'delete' || op === 'tag')) {
-    const does = op.op === 'tag' ? 'replaces the tags of' : 'deletes'
-    for (const { folder } of patternsOf(op)) {
-      checkDestroys(folder, `The workload ${does} objects in ${folder} that this plan doesn't create`, containment)
-    }
-  }
 }
 
 /** `count`: size of the collection. */

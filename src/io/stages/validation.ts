@@ -10,7 +10,7 @@ import { codeOf, describeOpError, IoError, messageOf } from '../shared/errors.ts
 import { parsePattern } from '../shared/glob.ts'
 import { hashHex } from '../shared/random.ts'
 import { failResult, plainResult } from '../shared/result.ts'
-import type { Containment, RunOptions, StageContext, StageResult, ValidationWork } from '../shared/types.ts'
+import type { Containment, RunOptions, StageContext, StageResult, StageWork, ValidationWork } from '../shared/types.ts'
 import { asFolder, isLocal, isRemote, parseUri } from '../shared/uri.ts'
 import { checkDirect } from '../stores/direct.ts'
 import { Folders } from '../stores/folders.ts'
@@ -20,7 +20,7 @@ import { now } from '../system/clock.ts'
 import type { Claims } from './claims.ts'
 import { Gaps } from './gaps.ts'
 import { checkReplayLog } from './replay-logs.ts'
-import { checkDeletes, isSpecial, planSources } from './sources.ts'
+import { isSpecial, planSources } from './sources.ts'
 import { checkSpace } from './space.ts'
 
 /** Folders that stay open during the checks. */
@@ -34,12 +34,14 @@ export interface ValidationPlace {
   /** Endpoint for targets without a host. Null: from the environment. */
   readonly endpoint: string | null
   readonly claims: Claims
+  /** Throws if a later stage would destroy something without the user's consent. */
+  readonly checkConsent: (work: StageWork) => Promise<void>
 }
 
 export async function runValidation(
   work: ValidationWork,
   context: StageContext,
-  { containment, endpoint, claims }: ValidationPlace,
+  { containment, endpoint, claims, checkConsent }: ValidationPlace,
   options: RunOptions,
 ): Promise<StageResult> {
   let startedAt = Math.max(options.startAt, now())
@@ -67,8 +69,9 @@ export async function runValidation(
       })
     }
     for (const one of work.works ?? []) {
-      if (!('ops' in one) || one.ops.every((op) => op.op !== 'delete' && !isSpecial(op))) continue
-      await attempt(() => checkDeletes(planSources(one, context, { overwritten: new Set(), gaps }), containment))
+      await attempt(() => checkConsent(one))
+      if ('ops' in one && one.ops.some(isSpecial))
+        await attempt(() => planSources(one, context, { overwritten: new Set(), gaps }))
     }
     for (const log of work.logs ?? []) await attempt(() => checkReplayLog(log, containment))
     const remote = new RemoteProbe(endpoint, work.store ?? {}, options.signal)

@@ -1,0 +1,141 @@
+/** Finds the data that a stage would destroy although its plan doesn't own it. Such a stage needs `--allow` for that place. */
+
+import { lstat } from 'node:fs/promises'
+import { OPS } from '../lanes/board.ts'
+import { ListedNames } from '../lanes/choosers.ts'
+import type { ReplayLog } from '../lanes/jobs.ts'
+import { isWriting } from '../lanes/replay.ts'
+import { type Collection, collectionsOf } from '../shared/collections.ts'
+import { isAllowed, type Loss } from '../shared/containment.ts'
+import { opEffects } from '../shared/effects.ts'
+import { codeOf } from '../shared/errors.ts'
+import { patternsOf } from '../shared/glob.ts'
+import type { ExecuteWork, ReplaySpec, StageContext } from '../shared/types.ts'
+import { isLocal, isRemote, parseUri } from '../shared/uri.ts'
+import { Stores } from '../stores/mod.ts'
+import { openRemote, readSettings } from '../stores/remote.ts'
+import { encodeName } from '../system/names.ts'
+import { Gaps } from './gaps.ts'
+import { batchesOf } from './listing.ts'
+import { inTurns } from './replay-log.ts'
+import type { PlanRuntime } from './runtime.ts'
+import { planSources } from './sources.ts'
+
+/** Files that are looked for at the same time. */
+const LOOKUPS_AT_ONCE = 64
+
+/**
+ * Puts, copies, checkpoints and the blocks of KV caches get names that contain the run's ID, so they never replace anything.
+ * `isAhead`: the stage is checked before the plan has changed anything.
+ */
+export async function* lossesOfWorkload(
+  work: ExecuteWork,
+  context: StageContext,
+  runtime: PlanRuntime,
+  isAhead: boolean,
+): AsyncGenerator<Loss> {
+  if (work.replay != null) return yield* lossesOfReplay(work, work.replay, context, runtime, isAhead)
+  if (work.ops.every(({ op }) => opEffects[op].destroys === undefined)) return
+  // Operations list their objects if no prepare stage names them.
+  for (const op of planSources(work, context, { overwritten: new Set(), gaps: new Gaps() }).toList) {
+    const { destroys } = opEffects[op.op]
+    for (const { folder } of destroys === undefined ? [] : patternsOf(op)) {
+      yield { uri: folder, what: `The workload ${destroys} objects in ${folder} that this plan doesn't create` }
+    }
+  }
+}
+
+/** A log names each object, so it only destroys those that exist before it starts. */
+async function* lossesOfReplay(
+  work: ExecuteWork,
+  spec: ReplaySpec,
+  context: StageContext,
+  runtime: PlanRuntime,
+  isAhead: boolean,
+): AsyncGenerator<Loss> {
+  const { containment, memory, harmless } = runtime
+  const key = JSON.stringify(spec)
+  if (harmless.has(key)) return
+  // If the log can't be read, its stage says so. An earlier stage may also write it yet.
+  const log = await memory.logs.read(spec, containment).catch(() => null)
+  if (log === null || 'requests' in log) return
+  // Other agents may have begun the stage, so by then each looks only for the objects that it changes itself.
+  const isOwn = (share: number): boolean => isAhead || share % context.agents.length === context.agentIndex
+  const prepared = context.agents.flatMap((agent) => collectionsOf(work.prepared, work.trees, work.sharing, { agent }))
+  for (const [base, changes] of await changesIn(log, isOwn)) {
+    // The stage refuses places that aren't allowed at all.
+    if (!isAllowed(base, containment)) continue
+    for await (const name of isRemote(base) ? objectsAmong(base, changes, work, runtime) : filesAmong(base, changes)) {
+      const uri = base + name
+      if (prepared.some((collection) => isIn(collection, uri))) continue
+      yield { uri, what: `The replay of ${spec.log} ${changes.get(name)} ${uri}, which this plan doesn't create` }
+    }
+  }
+  if (isAhead) harmless.add(key)
+}
+
+type Changes = Map<string, string>
+
+/** For each base: the names that the log changes, with what it does to each of them first. */
+async function changesIn(log: ReplayLog, isOwn: (share: number) => boolean): Promise<Map<string, Changes>> {
+  const [nameOf, shares] = [new Uint32Array(log.nameOf), new Uint32Array(log.shares)]
+  const names = new ListedNames(log.names)
+  const all = log.names.bases.map((base): [string, Changes] => [base, new Map()])
+  const place = { dir: '', name: '' }
+  await inTurns(new Uint8Array(log.ops), (op, at) => {
+    if (!isWriting(op) || !isOwn(shares[at] ?? 0)) return
+    const number = nameOf[at] ?? 0
+    names.locate(number, place)
+    const changes = all[names.baseOf(number)]?.[1]
+    const name = place.dir + place.name
+    if (changes?.has(name) === false) changes.set(name, OPS[op] === 'delete' ? 'deletes' : 'overwrites')
+  })
+  return new Map(all.filter(([, changes]) => changes.size > 0))
+}
+
+async function* filesAmong(base: string, changes: Changes): AsyncGenerator<string> {
+  const { scheme, path } = parseUri(base)
+  if (!isLocal(scheme)) return
+  const names = [...changes.keys()]
+  for (let from = 0; from < names.length; from += LOOKUPS_AT_ONCE) {
+    const batch = names.slice(from, from + LOOKUPS_AT_ONCE)
+    const found = await Promise.all(batch.map((name) => exists(path + name)))
+    yield* batch.filter((_, at) => found[at])
+  }
+}
+
+/** If the system doesn't say, the file may exist. */
+function exists(file: string): Promise<boolean> {
+  return lstat(file.isWellFormed() ? file : encodeName(file)).then(
+    () => true,
+    (error) => !['ENOENT', 'ENOTDIR', 'ENAMETOOLONG'].includes(codeOf(error)),
+  )
+}
+
+async function* objectsAmong(
+  base: string,
+  changes: Changes,
+  { store }: ExecuteWork,
+  { containment, endpoint, closing }: PlanRuntime,
+): AsyncGenerator<string> {
+  const stores = new Stores(containment, await openRemote(await readSettings([base], endpoint, store ?? {})))
+  const cancel = (): void => stores.cancel()
+  closing.addEventListener('abort', cancel)
+  try {
+    for await (const batch of batchesOf(stores.open(base))) yield* batch.filter((name) => changes.has(name))
+  } finally {
+    closing.removeEventListener('abort', cancel)
+    stores.close()
+  }
+}
+
+/** The name of a prepared object contains its number. */
+function isIn(collection: Collection, uri: string): boolean {
+  const place = { dir: '', name: '' }
+  const same = (one: string): string => one.replace(/^direct:/, 'file:')
+  return (uri.slice(uri.lastIndexOf('/')).match(/\d+/g) ?? []).map(Number).some((number) => {
+    if (number >= collection.count) return false
+    collection.locate(number, place)
+    return collection.bases.some((base) => same(base) + place.dir + place.name === same(uri))
+  })
+}

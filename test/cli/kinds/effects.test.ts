@@ -1,0 +1,59 @@
+/** Before it starts, a run says all that it writes and deletes, with the numbers of all agents. */
+
+import { expect, it } from 'vitest'
+import { describePlan, parsePlan } from '../../../src/cli/plan/mod.ts'
+import { planOf } from '../agents.ts'
+
+const PREPARE = 'prepare: { ensure_objects: [{ base_uri: d/, count: 10, size: 1KiB }] }'
+const MIX = 'workload: [{ op: get, path: "d/*", weight: 3 }, { op: put, path: new/, size: 1KiB }]'
+const X = 'file:///x/'
+
+function effectsOf(stages: readonly string[], more = '', agents: number | null = 3, target = X): string {
+  const plan = parsePlan(planOf(target, stages, `${PREPARE}\n${more}`, 'shared_filesystem: false'))
+  return describePlan(plan, agents).effects.join(' ')
+}
+
+it('counts the objects of all agents, and says if it does not know their number', () => {
+  expect(effectsOf(['type: prepare'])).toBe(
+    `This plan writes 30 objects (30.0 KiB) to ${X}d/. It has no cleanup stage, so they stay there.`,
+  )
+  expect(effectsOf(['type: prepare'], '', null)).toMatch(/writes 10 objects .* These numbers are for one agent/)
+})
+
+it.each([
+  ['type: execute, duration: 5s', '', 'as much as it can in 5 s'],
+  ['type: execute, duration: 5s, warmup_period: 1s, repeat: 2', '', 'as much as it can in 12 s'],
+  ['type: execute, duration: 2s, steps: { concurrency: auto }', '', 'as much as it can in at most 18 s'],
+  [
+    'type: execute, duration: 4s',
+    'io_rate: { iops: 500 }',
+    'about 1,500 objects (1.46 MiB) in 4 s at 3 agents × 500 = 1,500 ops/s',
+  ],
+  ['type: hybrid, expected_tasks: 100', '', 'about 75 objects (75.0 KiB) in 100 operations per agent'],
+])('names the puts of %s %s', (stage, more, amount) => {
+  expect(effectsOf(['type: prepare', `${stage}, ${MIX}`], more)).toContain(`to ${X}d/, and ${amount} to ${X}new/.`)
+})
+
+it('says that a cleanup deletes prepared objects that were there before, with all versions', () => {
+  expect(effectsOf([`type: execute, duration: 1s, ${MIX}`, 'type: cleanup'], '', 3, 's3://b/')).toBe(
+    'This plan writes as much as it can in 1 s to s3://b/new/. The cleanup deletes what this run puts into s3://b/new/, ' +
+      'and the prepared objects in s3://b/d/, even if they were there before. It deletes all their versions.',
+  )
+})
+
+it('names deletes, checkpoints, replays, and writes that come after the cleanup', () => {
+  expect(effectsOf(['type: execute, workload: [{ op: delete, path: "old/*" }]'])).toBe(
+    `The workload deletes objects in ${X}old/*.`,
+  )
+  expect(effectsOf(['type: cleanup', 'type: checkpoint, size: 1MiB, count: 2'])).toContain(
+    `writes 6 objects (2.00 MiB) to ${X}checkpoints/. What it writes after its cleanup stays there.`,
+  )
+  expect(effectsOf(['type: replay, log: /l.tsv, target: "file:///y/"'])).toContain(
+    'repeats the writes and deletes of /l.tsv in file:///y/.',
+  )
+})
+
+it('announces no writes for a plan that only reads, or that stores nothing', () => {
+  expect(effectsOf(['type: execute, workload: [{ op: get, path: "d/*" }]'])).toBe('')
+  expect(effectsOf(['type: prepare', `type: execute, ${MIX}`, 'type: cleanup'], '', 3, 'null://x/')).toBe('')
+})
