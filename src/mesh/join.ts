@@ -19,11 +19,12 @@ export async function keepJoining(
   addresses: readonly string[],
   events: JoinEvents,
   signal: AbortSignal,
+  waitMsMax: number = limits.joinRetryMaxMs,
 ): Promise<void> {
-  await Promise.all(addresses.map((address) => keepOne(address, events, signal)))
+  await Promise.all(addresses.map((address) => keepOne(address, events, signal, waitMsMax)))
 }
 
-async function keepOne(address: string, events: JoinEvents, signal: AbortSignal): Promise<void> {
+async function keepOne(address: string, events: JoinEvents, signal: AbortSignal, waitMsMax: number): Promise<void> {
   let wait: number = limits.joinRetryMs
   let reported = false
   let peer: string | undefined
@@ -40,7 +41,7 @@ async function keepOne(address: string, events: JoinEvents, signal: AbortSignal)
         if (!reported && !signal.aborted) events.onFailure(address, error)
         reported = true
       }
-      wait = Math.min(limits.joinRetryMaxMs, wait * 2)
+      wait = Math.min(waitMsMax, wait * 2)
     }
     await sleep(wait, undefined, { signal, ref: false }).catch(() => undefined)
   }

@@ -94,6 +94,8 @@ export const limits = {
   connectingLookMs: 50,
   joinRetryMs: 500,
   joinRetryMaxMs: 5000,
+  /** The members of a group wait for this dial, and `paceline meet` does so at each barrier. */
+  groupJoinRetryMaxMs: 1000,
   rendezvousRescanMs: 5000,
   /** Time between two looks at links and lost peers; other limits count these looks. */
   lookMs: 2500,

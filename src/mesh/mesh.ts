@@ -201,8 +201,8 @@ class RunningMesh implements Mesh {
     agent.feed({ type: 'ready', plan, sequence, status, payload })
   }
 
-  publishProgress(data: unknown): void {
-    const receivers = this.#options.watchesProgress === undefined ? null : this.#audience.receivers()
+  publishProgress(data: unknown, isForAll = false): void {
+    const receivers = isForAll || this.#options.watchesProgress === undefined ? null : this.#audience.receivers()
     if (receivers === null) this.#gossip?.progress(data)
     else for (const peer of receivers) this.#peers.send(peer, { type: 'progress', data })
   }
@@ -332,7 +332,8 @@ class RunningMesh implements Mesh {
         this.#emit({ type: 'refused', ...event, problem: kind })
       },
     }
-    await keepJoining(this.#options.join, events, this.#closing.signal)
+    const waitMsMax = this.#options.group === undefined ? limits.joinRetryMaxMs : limits.groupJoinRetryMaxMs
+    await keepJoining(this.#options.join, events, this.#closing.signal, waitMsMax)
   }
 
   #carrier(): Carrier {

@@ -122,7 +122,8 @@ export interface Mesh {
   /** Keeps the plan from starting, or aborts it. */
   withdraw(submission: string, reason: string): void
   ready(plan: PlanRef, sequence: number, status: ReadyStatus, payload: string): void
-  publishProgress(data: unknown): void
+  /** `isForAll`: every agent gets it, also in a large run in which only some watch. */
+  publishProgress(data: unknown, isForAll?: boolean): void
   /** Role agent: called for each client stream. */
   onClient(handler: (channel: ClientChannel) => void): void
   /**

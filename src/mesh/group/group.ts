@@ -8,20 +8,34 @@ import { GroupError } from './errors.ts'
 import { check, type Settings, settingsOf } from './options.ts'
 import type { Group, GroupOptions, Meeting } from './types.ts'
 
+const WAITING_NOTICE_MS = 10_000
+/** More would make a message unreadable. */
+const FAILURES_MAX = 4
+
 /** Resolves when `size` members are there, or when a running group has let this one in. Throws a GroupError or a MeshError. */
 export async function joinGroup(name: string, options: GroupOptions): Promise<Group> {
   return await enter(settingsOf(name, options, true), options.signal)
 }
 
-/** The same for a group that takes no newcomers. Processes that come later wait until it has ended, and found the next one. */
-export async function joinClosedGroup(name: string, options: GroupOptions): Promise<Group> {
-  return await enter(settingsOf(name, options, false), options.signal)
+/**
+ * The same for a group that takes no newcomers. Processes that come later wait until it has ended, and found the next one. `data`
+ * is checked before anybody counts on this process. `onWaiting` is told once why joining takes long.
+ */
+export async function joinClosedGroup(
+  name: string,
+  options: GroupOptions,
+  { data, onWaiting }: { readonly data: unknown; readonly onWaiting: (why: string) => void },
+): Promise<Group> {
+  const settings = settingsOf(name, options, false)
+  payloadOf(data, undefined, settings.size)
+  return await enter(settings, options.signal, onWaiting)
 }
 
-async function enter(settings: Settings, signal: AbortSignal | undefined): Promise<Group> {
+async function enter(settings: Settings, signal?: AbortSignal, onWaiting?: (why: string) => void): Promise<Group> {
   signal?.throwIfAborted()
   const member = new Membership(await createMesh(settings.mesh), settings)
-  await member.join(signal)
+  const timer = setTimeout(() => onWaiting?.(member.whyWaiting(WAITING_NOTICE_MS)), WAITING_NOTICE_MS)
+  await member.join(signal).finally(() => clearTimeout(timer))
   return member
 }
 
@@ -47,11 +61,21 @@ class Membership implements Group {
   }
 
   async join(signal: AbortSignal | undefined): Promise<void> {
-    const timer = setTimeout(() => this.#end(this.#notEnough()), this.#settings.joinTimeoutMs)
+    const { joinTimeoutMs } = this.#settings
+    const giveUp = (): void => this.#end(new GroupError('NOT_ENOUGH_MEMBERS', this.whyWaiting(joinTimeoutMs)))
+    const timer = setTimeout(giveUp, joinTimeoutMs)
     signal?.addEventListener('abort', () => this.#end(signal.reason), { signal: this.#ended.signal })
     if (signal?.aborted === true) this.#end(signal.reason)
     this.#mesh.onEvent((event) => this.#take(event))
-    await this.#joined.promise.finally(() => clearTimeout(timer))
+    try {
+      await this.#joined.promise
+    } catch (error) {
+      // The caller gets no group to leave, and may end the process next.
+      await this.#closed
+      throw error
+    } finally {
+      clearTimeout(timer)
+    }
   }
 
   async meet<T>(data?: T, { label }: { readonly label?: string | undefined } = {}): Promise<Meeting<T>> {
@@ -132,17 +156,14 @@ class Membership implements Group {
     else if (reason === 'join') this.#failures.set(from, `${from} can't be reached: ${got}`)
   }
 
-  #notEnough(): GroupError {
-    const { size, joinTimeoutMs } = this.#settings
+  whyWaiting(waitedMs: number): string {
+    const { size } = this.#settings
     const here = this.#mesh.peers().flatMap(({ name, connected }) => (connected ? [name] : []))
-    const within = `within ${joinTimeoutMs / 1000} s`
+    const within = `within ${waitedMs / 1000} s`
     const what =
       here.length < size
         ? `The group needs ${size} members, and ${within} there were only ${here.join(', ')}`
         : `No group let this process in ${within}: a peer doesn't answer. Connected are ${here.join(', ')}`
-    return new GroupError('NOT_ENOUGH_MEMBERS', [what, ...new Set(this.#failures.values())].join('. '))
+    return [what, ...new Set(this.#failures.values())].join('. ')
   }
 }
-
-/** More would make the message unreadable. */
-const FAILURES_MAX = 4
