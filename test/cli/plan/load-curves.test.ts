@@ -1,14 +1,14 @@
 /** Load curves: a stage becomes one stage for each value of a setting, and a rule may leave out the last ones. */
 
 import { describe, expect, it } from 'vitest'
-import type { ReleaseDecision } from '../../src/barrier/mod.ts'
-import { StepWatch } from '../../src/cli/agent/step-watch.ts'
-import { describePlan, type Plan, PlanError, parsePlan } from '../../src/cli/plan/mod.ts'
-import { loadCurvesOf } from '../../src/cli/report/load-curves.ts'
-import { reasonToStop, stepLoadOf, stepRateOf } from '../../src/cli/results/mod.ts'
-import { encodeReport } from '../../src/cli/results/stage-report.ts'
-import { plainResult } from '../../src/io/mod.ts'
-import { statsOf } from './samples.ts'
+import type { ReleaseDecision } from '../../../src/barrier/mod.ts'
+import { StepWatch } from '../../../src/cli/agent/step-watch.ts'
+import { describePlan, type Plan, PlanError, parsePlan } from '../../../src/cli/plan/mod.ts'
+import { loadCurvesOf } from '../../../src/cli/report/load-curves.ts'
+import { reasonToStop, stepLoadOf, stepRateOf } from '../../../src/cli/results/mod.ts'
+import { encodeReport } from '../../../src/cli/results/stage-report.ts'
+import { plainResult } from '../../../src/io/mod.ts'
+import { statsOf } from '../samples.ts'
 
 function planWith(stage: string, more = ''): Plan {
   return parsePlan(`
@@ -145,7 +145,7 @@ describe('the rule that ends a curve', () => {
 })
 
 // Checked with the page, for which it is written.
-const { meaningOf } = await import(new URL('../../src/cli/report/page/curve-text.ts', import.meta.url).href)
+const { meaningOf } = await import(new URL('../../../src/cli/report/page/curve-text.ts', import.meta.url).href)
 
 describe('the knee', () => {
   /** Rate and mean latency of each step. */

@@ -11,10 +11,10 @@ import {
   parsePlan,
   readPlanFile,
   toPlanSpec,
-} from '../../src/cli/plan/mod.ts'
-import { notices } from './helpers.ts'
+} from '../../../src/cli/plan/mod.ts'
+import { notices } from '../helpers.ts'
 
-const folder = path.resolve(import.meta.dirname ?? 'test/cli', '../../../shared/plans/sai3-bench')
+const folder = path.resolve(import.meta.dirname ?? 'test/cli', '../../../../shared/plans/sai3-bench')
 const files = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith('.yaml')) : []
 
 describe.runIf(files.length > 0)('plans of sai3-bench beside this repository', () => {

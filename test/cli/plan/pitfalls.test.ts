@@ -1,8 +1,8 @@
 /** Plans that are easily misread: validation says what they mean. */
 
 import { describe, expect, it } from 'vitest'
-import { describePlan, parsePlan } from '../../src/cli/plan/mod.ts'
-import { notices, refusal } from './helpers.ts'
+import { describePlan, parsePlan } from '../../../src/cli/plan/mod.ts'
+import { notices, refusal } from '../helpers.ts'
 
 const HEAD = 'target: null://x/\n'
 

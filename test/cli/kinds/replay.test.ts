@@ -1,8 +1,8 @@
 /** Plans that repeat an operation log, and the command that makes one. */
 
 import { expect, it } from 'vitest'
-import { parseCommandLine } from '../../src/cli/commands/args.ts'
-import { describePlan, PlanError, parsePlan, planOfLog } from '../../src/cli/plan/mod.ts'
+import { parseCommandLine } from '../../../src/cli/commands/args.ts'
+import { describePlan, PlanError, parsePlan, planOfLog } from '../../../src/cli/plan/mod.ts'
 
 function planWith(stage: string): string {
   return `distributed: { stages: [{ name: again, order: 1, type: replay, ${stage} }] }`

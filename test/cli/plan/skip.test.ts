@@ -4,10 +4,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { parseCommandLine } from '../../src/cli/commands/args.ts'
-import { setEnvironment } from '../../src/cli/commands/env-file.ts'
-import { parsePlan, readPlanFile, skippedTypes } from '../../src/cli/plan/mod.ts'
-import { refusal } from './helpers.ts'
+import { parseCommandLine } from '../../../src/cli/commands/args.ts'
+import { setEnvironment } from '../../../src/cli/commands/env-file.ts'
+import { parsePlan, readPlanFile, skippedTypes } from '../../../src/cli/plan/mod.ts'
+import { refusal } from '../helpers.ts'
 
 function fileWith(text: string): string {
   const folder = mkdtempSync(path.join(tmpdir(), 'paceline-skip-'))

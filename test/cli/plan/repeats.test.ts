@@ -4,15 +4,15 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { ReleaseDecision } from '../../src/barrier/mod.ts'
-import { StepWatch } from '../../src/cli/agent/step-watch.ts'
-import { type Plan, PlanError, parsePlan } from '../../src/cli/plan/mod.ts'
-import { loadCurvesOf } from '../../src/cli/report/load-curves.ts'
-import { renderTable, reportOf } from '../../src/cli/report/mod.ts'
-import { openResults, type RunSummary, readResults, stepLoadOf } from '../../src/cli/results/mod.ts'
-import { decodeReport, encodeReport } from '../../src/cli/results/stage-report.ts'
+import type { ReleaseDecision } from '../../../src/barrier/mod.ts'
+import { StepWatch } from '../../../src/cli/agent/step-watch.ts'
+import { type Plan, PlanError, parsePlan } from '../../../src/cli/plan/mod.ts'
+import { loadCurvesOf } from '../../../src/cli/report/load-curves.ts'
+import { renderTable, reportOf } from '../../../src/cli/report/mod.ts'
+import { openResults, type RunSummary, readResults, stepLoadOf } from '../../../src/cli/results/mod.ts'
+import { decodeReport, encodeReport } from '../../../src/cli/results/stage-report.ts'
 
-import { madeUpRun, type Work } from './samples.ts'
+import { madeUpRun, type Work } from '../samples.ts'
 
 const planText = (stage: string, more = '') => `
 target: null://x/

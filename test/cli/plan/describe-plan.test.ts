@@ -1,7 +1,7 @@
 /** What `paceline validate` says about the work of all agents. */
 
 import { describe, expect, it } from 'vitest'
-import { describePlan, parsePlan, renderPlanDescription } from '../../src/cli/plan/mod.ts'
+import { describePlan, parsePlan, renderPlanDescription } from '../../../src/cli/plan/mod.ts'
 
 function planFor(agents: number, stages: number, agent: (number: number) => string, more = ''): string {
   const types = ['prepare', 'execute', 'cleanup', 'validation']

@@ -1,9 +1,9 @@
 /** Keys of sai3-bench mean what they mean there. The expected values follow from its source. */
 
 import { describe, expect, it } from 'vitest'
-import { describePlan, parsePlan } from '../../src/cli/plan/mod.ts'
-import type { StageWork } from '../../src/io/mod.ts'
-import { notices } from './helpers.ts'
+import { describePlan, parsePlan } from '../../../src/cli/plan/mod.ts'
+import type { StageWork } from '../../../src/io/mod.ts'
+import { notices } from '../helpers.ts'
 
 function worksOf(yaml: string, agent = 'a', members: readonly string[] = [agent]): StageWork[] {
   return parsePlan(yaml).stages.map(({ workFor }) => workFor(agent, members))

@@ -5,11 +5,11 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { describePlan, parsePlan, renderPlanDescription } from '../../src/cli/plan/mod.ts'
-import { printable, printableJson } from '../../src/cli/shared/width.ts'
-import { createEngine, now, resolveContainment, type StageWork } from '../../src/io/mod.ts'
-import { refusal } from './helpers.ts'
-import { LOOKALIKES, type WrittenText, writtenTexts } from './plan-texts.ts'
+import { describePlan, parsePlan, renderPlanDescription } from '../../../src/cli/plan/mod.ts'
+import { printable, printableJson } from '../../../src/cli/shared/width.ts'
+import { createEngine, now, resolveContainment, type StageWork } from '../../../src/io/mod.ts'
+import { refusal } from '../helpers.ts'
+import { LOOKALIKES, type WrittenText, writtenTexts } from '../plan-texts.ts'
 
 const SEED = 20_261_218
 

@@ -1,9 +1,9 @@
 /** Plans with errors are refused quickly, with a code, a place, and what to do. */
 
 import { describe, expect, it } from 'vitest'
-import { PlanError, parsePlan } from '../../src/cli/plan/mod.ts'
-import { Prng } from '../sim/prng.ts'
-import { refusal } from './helpers.ts'
+import { PlanError, parsePlan } from '../../../src/cli/plan/mod.ts'
+import { Prng } from '../../sim/prng.ts'
+import { refusal } from '../helpers.ts'
 
 const GOOD = `target: null:///x/
 concurrency: 2
@@ -205,7 +205,7 @@ const INVALID: readonly [what: string, yaml: string, message: RegExp][] = [
     'a folder mask that leads to another folder',
     changed(
       '  ensure_objects',
-      "  directory_structure: { width: 1, depth: 1, dir_mask: '../%d/%d' }\n  ensure_objects",
+      "  directory_structure: { width: 1, depth: 1, dir_mask: '../../%d/%d' }\n  ensure_objects",
     ),
     /dir_mask must be a file name with two numbers .* and no slash/,
   ],

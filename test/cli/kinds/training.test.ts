@@ -1,11 +1,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { parsePlan } from '../../src/cli/plan/mod.ts'
-import { Accelerators, acceleratorMemory } from '../../src/io/lanes/accelerators.ts'
-import { Permutation } from '../../src/io/shared/permutation.ts'
-import { countOf, tempFolder } from '../io/helpers.ts'
-import { startScript } from '../io/s3-servers.ts'
-import { planOf, startAgents } from './agents.ts'
+import { parsePlan } from '../../../src/cli/plan/mod.ts'
+import { Accelerators, acceleratorMemory } from '../../../src/io/lanes/accelerators.ts'
+import { Permutation } from '../../../src/io/shared/permutation.ts'
+import { countOf, tempFolder } from '../../io/helpers.ts'
+import { startScript } from '../../io/s3-servers.ts'
+import { planOf, startAgents } from '../agents.ts'
 
 const READS = 'type: execute, workload: [{ op: get, path: "data/*" }]'
 const prepared = (count: number) => `prepare: { ensure_objects: [{ base_uri: data/, count: ${count}, size: 1 }] }`

@@ -4,9 +4,9 @@ import { mkdirSync, mkdtempSync, readdirSync, realpathSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { Rig } from '../../src/cli/agent/rig.ts'
-import { parsePlan, toPlanSpec } from '../../src/cli/plan/mod.ts'
-import { resolveContainment, type StageResult } from '../../src/io/mod.ts'
+import { Rig } from '../../../src/cli/agent/rig.ts'
+import { parsePlan, toPlanSpec } from '../../../src/cli/plan/mod.ts'
+import { resolveContainment, type StageResult } from '../../../src/io/mod.ts'
 
 const member = { peer: 'peer-a', name: 'a', incarnation: '1' }
 
