@@ -103,6 +103,31 @@ describe('a trace', () => {
     expect(await readKvTrace(saved(other))).toEqual(await readKvTrace(saved(CSV)))
   })
 
+  it('may be in any letter case', async () => {
+    expect(await readKvTrace(saved(CSV.toUpperCase()))).toEqual(await readKvTrace(saved(CSV)))
+  })
+
+  const requestsAt = (times: readonly number[], more = {}) =>
+    saved(times.map((timestamp) => JSON.stringify({ timestamp, hash_ids: [timestamp], ...more })).join('\n'))
+
+  it.each([
+    ['milliseconds', [1000, 1250, 3000], {}],
+    ['lines out of order', [3000, 1000, 1250], {}],
+    ["Qwen's seconds", [1, 1.25, 3], { parent_chat_id: -1 }],
+    ['Unix time in seconds', [1_800_000_001, 1_800_000_001.25, 1_800_000_003], {}],
+    ['Unix time in microseconds', [0, 250_000, 2_000_000].map((us) => 1.8e15 + us), {}],
+  ])('has its true times with %s', async (_, times, more) => {
+    const requests = [0, 250, 2000].map((at, block) => ({ at, blocks: [block] }))
+    expect(await readKvTrace(requestsAt(times, more))).toEqual({ requests, blocks: 3, warnings: [] })
+  })
+
+  it.each([[[0, 0.25, 2]], [Array.from({ length: 200 }, (_, at) => at >> 2)]])(
+    'has a warning if it may count seconds (%#)',
+    async (times) => {
+      expect((await readKvTrace(requestsAt(times))).warnings).toEqual([{ code: 'TRACE_UNIT_UNSURE', values: {} }])
+    },
+  )
+
   it('may have hashes of 64 bits', async () => {
     const text = '{"timestamp": 0, "hash_ids": [18446744073709551614, 18446744073709551615]}'
     expect((await readKvTrace(saved(text))).blocks).toBe(2)

@@ -127,6 +127,35 @@ describe('operations without the name of an object are left out and counted', ()
 })
 
 describe('a log from a spreadsheet', () => {
+  const TIME = '2026-01-01T00:00:00Z'
+
+  it.each([
+    ['other letter case and spaces', `OP\t Bytes \tFile\tStart\nput \t 4096\tfile:///old/a,b\t${TIME}\n`],
+    ['other names', `operation\tsize\tkey\tstart time\nPUT\t4096\tfile:///old/a,b\t${TIME}\n`],
+    ['commas', `op, bytes, file, start\r\nPUT, "4,096", "file:///old/a,b", ${TIME}\r\n,,,\r\n`],
+    ['semicolons', 'sep=;\n"op";"bytes";"file";"start"\nPUT;4.096;file:///old/a,b;2026-01-01 00:00:00,5\n'],
+    ['CR alone', `op,bytes,file,start\rPUT,4096,"file:///old/a,b",${TIME}\r`],
+  ])('is read with %s', async (_, log) => {
+    const { result, files, sizeOf } = await replayed(log)
+    expect(result).toMatchObject({ status: 'ok', warnings: [] })
+    expect(files.map((name) => [name, sizeOf(name)])).toEqual([['a,b', 4096]])
+  })
+
+  it('gives a warning if puts have no sizes', async () => {
+    const { result } = await replayed(`op\tamount\tfile\tstart\nPUT\t4096\tfile:///old/a\t${TIME}\n`)
+    expect(result.warnings).toEqual(['The log has no column "bytes", so 1 put wrote 0 bytes'])
+  })
+
+  it.each([
+    ['a comma without quotes', `op,bytes,start,file\nPUT,1,${TIME},file:///old/a,b\n`, ':2: this line has 5 cells'],
+    ['spaces as separators', 'op bytes file start\n', 'tabs, commas or semicolons'],
+    ['a JSON array', '[{"timestamp": 0, "hash_ids": [1]}]\n', 'is a JSON array'],
+    ['a JSON array in lines', '[\n{"timestamp": 0, "hash_ids": [1]}\n]\n', 'is a JSON array'],
+    ['an endless line', gzipSync(`${HEAD}\n${'x'.repeat(2 ** 25)}`), ':2: this line is too long'],
+  ])('is refused with the cause if it has %s', async (_, log, cause) => {
+    expect((await replayed(log)).result).toMatchObject({ code: 'BAD_LOG', reason: expect.stringContaining(cause) })
+  })
+
   it.each(['utf8', 'utf16le'] as const)('is read: %s, quotes, separated thousands', async (encoding) => {
     const rows = [
       row('PUT', '"/old/a, ""b"""', '"4,096"'),

@@ -1,21 +1,67 @@
-/** Reads a file of environment variables. */
+/** Reads a file of environment variables, with the lines of dotenv, sh, cmd or PowerShell. */
 
-import { readFile } from 'node:fs/promises'
 import { parseEnv } from 'node:util'
-import { decoderFor } from '../../io/mod.ts'
+import { readText } from '../../io/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
+
+type Variables = Readonly<Record<string, string | undefined>>
+
+const named = ([, name = '', ...values]: RegExpExecArray): Variables => ({
+  [name]: values.find((one) => one !== undefined),
+})
+
+/** Each pattern matches one entry, up to the end of its line. A value in quotes may have several lines. */
+const FORMS: readonly (readonly [RegExp, (match: RegExpExecArray) => Variables])[] = [
+  [/(?:#.*|::.*|@?rem(?: .*)?|@echo off|set [-+]a)?$/imy, () => ({})],
+  [
+    /(?:export +)?[\w.-]+[ \t]*=(?:[ \t]*(?:"[^"]*"|'[^']*'|`[^`]*`))?.*$/my,
+    ([entry]) => parseEnv(`${entry.replace(/^export +/, '')}\n`),
+  ],
+  [/set +"(\w+)=(.*)"[ \t]*$/imy, named],
+  [/set +(\w+)=(?:"(.*)"|(.*\S|))[ \t]*$/imy, named],
+  [/setx +(\w+) +(?:"(.*)"|(\S+))[ \t]*$/imy, named],
+  // PowerShell would replace $ and ` between double quotes.
+  [/\$env:(\w+) *= *(?:"([^"$`]*)"|'([^']*)'|([\w:/.+=-]+));?[ \t]*(?:#.*)?$/imy, named],
+]
 
 /** Sets the variables of a file in this process, and so for peers that it starts. They replace those already set. */
 export async function setEnvironment(file: string): Promise<void> {
   Object.assign(process.env, await readEnvironment(file))
 }
 
-export async function readEnvironment(file: string): Promise<Readonly<Record<string, string | undefined>>> {
-  try {
-    const bytes = await readFile(file)
-    return parseEnv(decoderFor(bytes).decode(bytes))
-  } catch (error) {
-    const why = error instanceof Error ? error.message : String(error)
-    throw new PacelineError('ENV_FILE', `Cannot read the file for --env-file: ${why}`, { exitCode: 2, cause: error })
+/** Throws a PacelineError `ENV_FILE`, also for a line that sets nothing: without it, the load could go to another account. */
+export async function readEnvironment(file: string): Promise<Variables> {
+  const content = await readText(file).catch((error: Error) => {
+    throw new PacelineError('ENV_FILE', `Cannot read the file for --env-file: ${error.message}`, {
+      exitCode: 2,
+      cause: error,
+    })
+  })
+  const text = content.replace(/\r\n?/g, '\n')
+  const variables = {}
+  for (let at = 0; at < text.length; ) {
+    while (text[at] === ' ' || text[at] === '\t') at += 1
+    const entry = entryAt(text, at)
+    if (entry === null) {
+      // The line itself isn't shown: it may contain a secret.
+      const line = text.slice(0, at).split('\n').length
+      throw new PacelineError(
+        'ENV_FILE',
+        `${file}:${line}: this line sets no variable. Write it as NAME=value, or start it with #`,
+        { exitCode: 2 },
+      )
+    }
+    Object.assign(variables, entry.variables)
+    at = entry.end + 1
   }
+  return variables
+}
+
+function entryAt(text: string, at: number): { readonly variables: Variables; readonly end: number } | null {
+  for (const [pattern, read] of FORMS) {
+    pattern.lastIndex = at
+    const match = pattern.exec(text)
+    if (match !== null) return { variables: read(match), end: pattern.lastIndex }
+  }
+  return null
 }

@@ -1,8 +1,7 @@
 /** Turns the flags of a command into the launcher for its hosts. */
 
-import { readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { decoderFor } from '../../io/mod.ts'
+import { readText } from '../../io/mod.ts'
 import {
   KubernetesLauncher,
   type Launcher,
@@ -81,8 +80,10 @@ export async function listedHosts({
 }: Pick<Options<'run'>, 'hosts' | 'hostsFile'>): Promise<readonly string[] | null> {
   if (hosts !== null) return readHostList(hosts)
   if (hostsFile === null) return null
-  const bytes = await readFile(hostsFile)
-  return readHostList(decoderFor(bytes).decode(bytes))
+  const text = await readText(hostsFile).catch((error: Error) => {
+    throw new PacelineError('BAD_HOSTS', `Cannot read the list of hosts: ${error.message}`, { exitCode: 2 })
+  })
+  return readHostList(text)
 }
 
 /** The local paths that a plan works in. */

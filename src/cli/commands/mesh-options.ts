@@ -1,8 +1,9 @@
 /** Shared by the commands that join a mesh. */
 
-import { readFile, stat } from 'node:fs/promises'
+import { stat } from 'node:fs/promises'
 import { tmpdir, userInfo } from 'node:os'
 import path from 'node:path'
+import { readText } from '../../io/mod.ts'
 import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
 import { waitForAgent } from '../control/follow.ts'
 import { PacelineError } from '../shared/errors.ts'
@@ -33,7 +34,7 @@ async function readKeyFile(file: string): Promise<Uint8Array> {
     if (process.getuid !== undefined && (mode & 0o004) !== 0) {
       process.stderr.write(`warning: everybody on this host can read ${file}: run chmod 600 ${file}\n`)
     }
-    return await readFile(file)
+    return new TextEncoder().encode(await readText(file))
   } catch (error) {
     throw new PacelineError(
       'SECRET_UNREADABLE',

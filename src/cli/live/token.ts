@@ -1,8 +1,7 @@
 /** The token of the live view: read from a file, or generated. */
 
 import { randomBytes } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
-import { decoderFor } from '../../io/mod.ts'
+import { readText } from '../../io/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
 
@@ -20,8 +19,7 @@ export async function readToken(file: string): Promise<string> {
     new PacelineError('HTTP_TOKEN', `The token in ${file} cannot be used: ${why}`, { exitCode: 2 })
   let token: string
   try {
-    const bytes = await readFile(file)
-    token = decoderFor(bytes).decode(bytes).trim()
+    token = (await readText(file)).trim()
   } catch (error) {
     throw refuse(describeFailure(error).message)
   }

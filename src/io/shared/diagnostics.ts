@@ -38,6 +38,12 @@ export const IO_DIAGNOSTICS = {
   },
   LOG_ENDS_EARLY: { ...missing, text: 'The log ends early, in {where}: only {count:operation} can be repeated' },
   TRACE_ENDS_EARLY: { ...missing, text: 'The trace ends early: only {count:request} can be repeated' },
+  LOG_WITHOUT_SIZES: { ...missing, text: 'The log has no column "bytes", so {count:put} wrote 0 bytes' },
+  TRACE_UNIT_UNSURE: {
+    severity: 'warning',
+    text: 'The timestamps of the trace were read as milliseconds, but they look like seconds',
+    advice: 'If they are, replay it with speed 0.001',
+  },
   OP_LOG_INCOMPLETE: { ...missing, text: 'The operation log {file} is incomplete: {reason}' },
   CACHE_NOT_DROPPED: { ...missing, text: 'Cached files were not dropped, so reads may come from memory: {reason}' },
   OBJECTS_NOT_DELETED: { ...missing, text: 'Could not delete {objects}' },

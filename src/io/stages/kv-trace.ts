@@ -1,10 +1,11 @@
-/** Reads traces of KV caches: Mooncake's requests (JSONL with `hash_ids`), and the CSV of MLPerf Storage's generator. */
+/** Reads traces of KV caches: requests as Mooncake and Qwen publish them (JSONL with `hash_ids`), and the CSV of MLPerf Storage's generator. */
 
 import { z } from 'zod'
 import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
 import { codeOf, IoError } from '../shared/errors.ts'
 import { REPLAYED_OPS_MAX, unreadable } from './replay-rows.ts'
 import { CUT_OFF, linesOf } from './replay-text.ts'
+import { isRow, Table, wordOf } from './table.ts'
 
 export interface KvRequest {
   /** Ms after the first request. */
@@ -22,64 +23,85 @@ export interface KvRequest {
 }
 
 export interface KvTrace {
+  /** In order of time. */
   readonly requests: readonly KvRequest[]
   /** Number of different blocks. */
   readonly blocks: number
   readonly warnings: readonly Diagnostic[]
 }
 
-type Line = Omit<KvRequest, 'blocks'> & { readonly ids: readonly (string | number)[] }
+/** `at`: as the line has it. `unitMs`: the length of its unit, if the form of the line says it. */
+type Line = Omit<KvRequest, 'blocks'> & { readonly ids: readonly (string | number)[]; readonly unitMs: number | null }
 
-const request = z.object({ timestamp: z.number().min(0), hash_ids: z.array(z.union([z.number(), z.string()])) })
-const decimal = z
-  .string()
-  .regex(/^\d{1,15}([.,]\d+)?$/, "isn't a number")
-  .transform((text) => Number(text.replace(',', '.')))
+const request = z.object({
+  timestamp: z.number().min(0),
+  hash_ids: z.array(z.union([z.number(), z.string()])),
+  parent_chat_id: z.unknown().optional(),
+})
+
+const COLUMNS = {
+  Timestamp: ['timestamp', 'time'],
+  Operation: ['operation', 'op'],
+  Object_Size_Bytes: ['object_size_bytes', 'size_bytes', 'bytes', 'size'],
+  Tier: ['tier'],
+  Key: ['key'],
+  Phase: ['phase'],
+} as const
+type Column = keyof typeof COLUMNS
+
+const word = z.string().transform(wordOf)
 const row = z.object({
-  Timestamp: decimal,
-  Operation: z.enum(['Read', 'Write']),
+  Timestamp: z
+    .string()
+    .regex(/^\d{1,15}([.,]\d+)?$/, "isn't a number")
+    .transform((text) => Number(text.replace(',', '.'))),
+  Operation: word.pipe(z.enum(['read', 'write'], 'must be Read or Write')),
   Object_Size_Bytes: z
     .string()
     .regex(/^\d{1,15}$/, "isn't a whole number")
     .transform(Number),
-  Tier: z.enum(['Tier-0', 'Tier-1', 'Tier-2']),
+  Tier: word.pipe(z.enum(['tier0', 'tier1', 'tier2'], 'must be Tier-0, Tier-1 or Tier-2')),
   Key: z.string().min(1),
-  Phase: z.string().optional(),
+  Phase: word.optional(),
 })
 
 function readRequest(line: string): Line {
   // Hashes of 64 bits would lose digits as numbers.
-  const exact = line.replace(/(?<=[[,]\s*)-?\d{16,}(?=\s*[,\]])/g, '"$&"')
-  const { timestamp, hash_ids } = request.parse(JSON.parse(exact))
-  return { at: timestamp, ids: hash_ids }
+  const exact = line.replace(/([[,]\s*)(-?\d{16,})(?=\s*[,\]])/g, '$1"$2"')
+  const { timestamp, hash_ids, parent_chat_id } = request.parse(JSON.parse(exact))
+  // Qwen's traces name the parent of a chat, and count seconds.
+  return { at: timestamp, ids: hash_ids, unitMs: parent_chat_id === undefined ? null : 1000 }
 }
 
-/** Spreadsheets may use semicolons or tabs, and quotes. */
-function rowReader(header: string): (line: string) => Line {
-  const mark = /[,;\t]/.exec(header)?.[0] ?? ','
-  const cell = new RegExp(`(?:^|${mark}) *(?:"((?:[^"]|"")*)"|([^${mark}]*))`, 'g')
-  const cellsOf = (line: string): string[] => [...line.matchAll(cell)].map(([, a, b]) => (a ?? b ?? '').trim())
-  const names = cellsOf(header)
-  return (line) => {
-    const read = row.parse(Object.fromEntries(cellsOf(line).map((text, at) => [names[at], text])))
-    const access = {
-      isWrite: read.Operation === 'Write',
-      bytes: read.Object_Size_Bytes,
-      isOnStorage: read.Tier === 'Tier-2',
-      isEviction: read.Phase === 'Evict',
-    }
-    return { at: 1000 * read.Timestamp, ids: [read.Key], access }
+function readRow(table: Table<Column>, line: string): Line {
+  const cells = table.cellsOf(line)
+  const fault = table.faultOf(cells)
+  if (fault !== null) throw new IoError('BAD_LOG', fault)
+  const read = row.parse(Object.fromEntries(Object.entries(table.at).map(([name, at]) => [name, cells[at]?.trim()])))
+  const access = {
+    isWrite: read.Operation === 'write',
+    bytes: read.Object_Size_Bytes,
+    isOnStorage: read.Tier === 'tier2',
+    isEviction: read.Phase?.startsWith('evict') === true,
   }
+  return { at: read.Timestamp, ids: [read.Key], access, unitMs: 1000 }
 }
 
-const isHeader = (line: string): boolean => line.includes('Object_Size_Bytes')
+/** Null unless the line is the header of a trace. Files that were joined have several. */
+function tableOf(line: string): Table<Column> | null {
+  if (!/object.?size|tier"?\s*([,;\t]|$)/i.test(line)) return null
+  const table = Table.of(line, COLUMNS)
+  return table.missing(['Tier', 'Object_Size_Bytes']).length === 0 || wordOf(line).includes('objectsizebytes')
+    ? table
+    : null
+}
 
 /** Judges by the first line. False if the file can't be read. */
 export async function isKvTrace(file: string): Promise<boolean> {
   try {
     for await (const lines of linesOf(file)) {
-      const first = lines.find((line) => line.trim() !== '')?.trim()
-      if (first !== undefined) return first.startsWith('{') || isHeader(first)
+      const first = lines.find(isRow)?.trim()
+      if (first !== undefined) return first.startsWith('{') || tableOf(first) !== null
     }
   } catch {
     // The reader of operation logs reports why.
@@ -90,13 +112,10 @@ export async function isKvTrace(file: string): Promise<boolean> {
 /** Throws IoError BAD_LOG. */
 export async function readKvTrace(file: string): Promise<KvTrace> {
   const numbers = new Map<string | number, number>()
-  const numberOf = (id: string | number): number => {
-    if (!numbers.has(id)) numbers.set(id, numbers.size)
-    return numbers.get(id) ?? 0
-  }
   const requests: KvRequest[] = []
-  let read = readRequest
-  let [number, total, origin] = [0, 0, 0]
+  let table: Table<Column> | null = null
+  let unitMs: number | null = null
+  let [number, total] = [0, 0]
   /** Only the last line may be wrong: then the file was cut off. */
   let fault: IoError | null = null
   try {
@@ -104,15 +123,16 @@ export async function readKvTrace(file: string): Promise<KvTrace> {
       for (const line of lines) {
         number += 1
         if (fault !== null) throw fault
-        if (/^[\s,;]*$/.test(line)) continue
-        if (isHeader(line)) {
-          read = rowReader(line)
+        if (!isRow(line)) continue
+        const header: Table<Column> | null = line.startsWith('{') ? null : tableOf(line)
+        if (header !== null) {
+          table = checked(header, `${file}:${number}`)
           continue
         }
         try {
-          const { at, ids, ...rest } = read(line)
-          if (requests.length === 0) origin = at
-          requests.push({ ...rest, at: Math.max(at - origin, requests.at(-1)?.at ?? 0), blocks: ids.map(numberOf) })
+          const { ids, unitMs: own, ...rest }: Line = table === null ? readRequest(line) : readRow(table, line)
+          unitMs ??= own
+          requests.push({ ...rest, blocks: ids.map((id) => numberIn(numbers, id)) })
           total += Math.max(1, ids.length)
         } catch (error) {
           fault = new IoError('BAD_LOG', `${file}:${number}: ${describe(error)}. Correct or remove this line`)
@@ -127,11 +147,51 @@ export async function readKvTrace(file: string): Promise<KvTrace> {
     if (codeOf(error) !== CUT_OFF) throw fault
   }
   if (numbers.size === 0) throw fault ?? new IoError('BAD_LOG', `${file} has no requests with blocks`)
-  const warnings = fault === null ? [] : [diagnostic('TRACE_ENDS_EARLY', { count: requests.length })]
-  return { requests, blocks: numbers.size, warnings }
+  const sorted = inOrder(requests)
+  const origin = sorted[0]?.at ?? 0
+  const known = unitMs ?? unitOfDate(origin)
+  const warnings = [
+    ...(fault === null ? [] : [diagnostic('TRACE_ENDS_EARLY', { count: requests.length })]),
+    ...(known === null && looksLikeSeconds(sorted) ? [diagnostic('TRACE_UNIT_UNSURE', {})] : []),
+  ]
+  const timed = sorted.map((one) => ({ ...one, at: (one.at - origin) * (known ?? 1) }))
+  return { requests: timed, blocks: numbers.size, warnings }
+}
+
+function checked(table: Table<Column>, where: string): Table<Column> {
+  const missing = table.missing(['Timestamp', 'Operation', 'Object_Size_Bytes', 'Tier', 'Key'])
+  if (missing.length === 0) return table
+  const advice = 'Separate the columns with tabs, commas or semicolons'
+  throw new IoError('BAD_LOG', `${where}: this trace has no column ${missing.join(', ')}. ${advice}`)
+}
+
+function numberIn<T>(numbers: Map<T, number>, id: T): number {
+  if (!numbers.has(id)) numbers.set(id, numbers.size)
+  return numbers.get(id) ?? 0
+}
+
+/** Requests with the same time keep the order of their lines. */
+function inOrder(requests: KvRequest[]): readonly KvRequest[] {
+  if (requests.every(({ at }, index) => at >= (requests[index - 1]?.at ?? 0))) return requests
+  const numbers = new Map<number, number>()
+  const sorted = requests.sort((a, b) => a.at - b.at)
+  return sorted.map((one) => ({ ...one, blocks: one.blocks.map((block) => numberIn(numbers, block)) }))
+}
+
+/** The unit (s, ms, µs or ns) in which this is a Unix time from 2017 to 2096, in ms. Null if there is none. */
+function unitOfDate(timestamp: number): number | null {
+  return [1000, 1, 1e-3, 1e-6].find((unitMs) => timestamp * unitMs > 1.5e12 && timestamp * unitMs < 4e12) ?? null
+}
+
+/** Traces in milliseconds have whole numbers, and fewer than 1,000 requests per second. */
+function looksLikeSeconds(sorted: readonly KvRequest[]): boolean {
+  const span = (sorted.at(-1)?.at ?? 0) - (sorted[0]?.at ?? 0)
+  const isDense = sorted.length >= 100 && span > 0 && sorted.length > span
+  return isDense || sorted.some(({ at }) => !Number.isInteger(at))
 }
 
 function describe(error: unknown): string {
+  if (error instanceof IoError) return error.message
   const [issue] = error instanceof z.ZodError ? error.issues : []
   return issue === undefined ? "this line isn't JSON" : `${issue.path.join('.')}: ${issue.message}`
 }

@@ -1,6 +1,6 @@
 /**
  * Reads the rows of operation logs. Paceline, sai3-bench and warp write the same table: one operation per row, with columns
- * separated by tabs and named in the first row. It is usually packed with zstd.
+ * that the first row names. It is usually packed with zstd.
  */
 
 import { readdir, readFile, stat } from 'node:fs/promises'
@@ -11,7 +11,8 @@ import { type Diagnostic, describeDiagnostic, diagnostic } from '../shared/diagn
 import { codeOf, IoError, messageOf } from '../shared/errors.ts'
 import type { OpName } from '../shared/types.ts'
 import { asFolder } from '../shared/uri.ts'
-import { CUT_OFF, linesOf } from './replay-text.ts'
+import { ARRAY_ADVICE, CUT_OFF, linesOf } from './replay-text.ts'
+import { isRow, Table } from './table.ts'
 
 /** About 2 GiB of memory, most of it for names. */
 export const REPLAYED_OPS_MAX = 10_000_000
@@ -39,6 +40,8 @@ export class ReplayRows {
   readonly uris = new Map<string, number>()
   /** Rows that can't be repeated. */
   readonly skipped = { failed: 0, nameless: 0, other: 0 }
+  /** Puts in files that have no column for sizes. */
+  sizeless = 0
   /** Files without their end. */
   readonly cut: string[] = []
 
@@ -63,6 +66,7 @@ export class ReplayRows {
     const warnings = skipped.flatMap(([count, word, what]) =>
       count === 0 ? [] : [diagnostic('ROWS_SKIPPED', { rows: `${plural(count, word)} ${what}` })],
     )
+    if (this.sizeless > 0) warnings.push(diagnostic('LOG_WITHOUT_SIZES', { count: this.sizeless }))
     const [cut, ...more] = this.cut
     if (cut === undefined) return warnings
     const where = more.length === 0 ? cut : `${cut} and ${plural(more.length, 'other file')}`
@@ -116,7 +120,7 @@ async function checkFile(file: string): Promise<void> {
   for await (const lines of linesOf(file)) {
     const first = lines.find(isRow)
     if (first === undefined) continue
-    columnsIn(cellsOf(first), file)
+    tableOf(first, file)
     return
   }
   throw new IoError('BAD_LOG', `${file} is empty`)
@@ -150,7 +154,7 @@ async function clockOffsets(log: string): Promise<ReadonlyMap<string, number>> {
 }
 
 async function readFileInto(rows: ReplayRows, file: string, offsets: ReadonlyMap<string, number>): Promise<void> {
-  let columns: Columns | null = null
+  let table: LogTable | null = null
   let number = 0
   let isWhole = true
   try {
@@ -158,8 +162,8 @@ async function readFileInto(rows: ReplayRows, file: string, offsets: ReadonlyMap
       for (const line of lines) {
         number += 1
         if (!isRow(line)) continue
-        if (columns === null) columns = columnsIn(cellsOf(line), file)
-        else isWhole = readRow(rows, line, { columns, file, number, offsets })
+        if (table === null) table = tableOf(line, file)
+        else isWhole = readRow(rows, line, { table, file, number, offsets })
       }
     }
   } catch (error) {
@@ -170,20 +174,8 @@ async function readFileInto(rows: ReplayRows, file: string, offsets: ReadonlyMap
   if (!isWhole) rows.cut.push(file)
 }
 
-/** warp ends its logs with comments. */
-function isRow(line: string): boolean {
-  return line !== '' && line !== '\r' && !line.startsWith('#')
-}
-
-/** Spreadsheets end lines with CR LF, and put quotes around cells that contain a comma. */
-function cellsOf(line: string): string[] {
-  const cells = (line.endsWith('\r') ? line.slice(0, -1) : line).split('\t')
-  if (!line.includes('"')) return cells
-  return cells.map((cell) => (/^".*"$/.test(cell) ? cell.slice(1, -1).replaceAll('""', '"') : cell))
-}
-
 interface Origin {
-  readonly columns: Columns
+  readonly table: LogTable
   readonly file: string
   /** Of the line. */
   readonly number: number
@@ -192,15 +184,18 @@ interface Origin {
 
 /** Returns false if the row has no end. */
 function readRow(rows: ReplayRows, line: string, origin: Origin): boolean {
-  const { columns, file, offsets } = origin
-  const cells = cellsOf(line)
-  const op = NAMES[(cells[columns.op] ?? '').toUpperCase()]
-  if (op === undefined || cells.length < columns.count) {
+  const { table, file, number, offsets } = origin
+  const columns = table.at
+  const cells = table.cellsOf(line)
+  const fault = table.faultOf(cells)
+  if (fault !== null) throw new IoError('BAD_LOG', `${file}:${number}: ${fault}`)
+  const op = NAMES[(cells[columns.op] ?? '').trim().toUpperCase()]
+  if (op === undefined || cells.length < table.width) {
     rows.skipped.other += 1
-    return cells.length >= columns.count
+    return cells.length >= table.width
   }
-  const object = uriOf(cells[columns.endpoint] ?? '', cells[columns.file] ?? '')
-  if ((cells[columns.error] ?? '') !== '') rows.skipped.failed += 1
+  const object = uriOf(cells[columns.endpoint]?.trim() ?? '', cells[columns.file] ?? '')
+  if ((cells[columns.error]?.trim() ?? '') !== '') rows.skipped.failed += 1
   else if (op === 'list' ? cells[columns.file] === '' : NAMELESS.test(object)) rows.skipped.nameless += 1
   else {
     if (rows.count === REPLAYED_OPS_MAX) {
@@ -212,48 +207,42 @@ function readRow(rows: ReplayRows, line: string, origin: Origin): boolean {
     const uri = op === 'list' ? asFolder(object) : object
     const start = timeOf(cells[columns.start] ?? '')
     if (Number.isNaN(start)) throw badCell(line, origin, 'start', "isn't a time")
-    const bytes = sizeOf(cells[columns.bytes] ?? '')
+    const bytes = sizeOf(cells[columns.bytes]?.trim() ?? '')
     if (Number.isNaN(bytes)) throw badCell(line, origin, 'bytes', "isn't a whole number")
+    if (op === 'put' && columns.bytes < 0) rows.sizeless += 1
     rows.add(OPS.indexOf(op), uri, bytes, start + (offsets.get(cells[columns.client] ?? '') ?? 0))
   }
   return true
 }
 
-function badCell(line: string, { columns, file, number }: Origin, name: 'bytes' | 'start', what: string): IoError {
-  const cells = line.split('\t')
-  const column = cells.slice(0, columns[name]).reduce((sum, cell) => sum + cell.length + 1, 1)
-  const text = (cells[columns[name]] ?? '').trim().slice(0, 100)
-  return new IoError('BAD_LOG', `${file}:${number}:${column}: ${name} ${what}: ${text}`)
+function badCell(line: string, { table, file, number }: Origin, name: 'bytes' | 'start', what: string): IoError {
+  const cells = table.cellsOf(line)
+  const text = (cells[table.at[name]] ?? '').trim()
+  const before = cells.slice(0, table.at[name]).reduce((sum, cell) => sum + cell.length + 1, 0)
+  const column = Math.max(before, line.indexOf(text, before)) + 1
+  return new IoError('BAD_LOG', `${file}:${number}:${column}: ${name} ${what}: ${text.slice(0, 100)}`)
 }
 
-interface Columns {
-  readonly count: number
-  readonly op: number
-  readonly client: number
-  readonly bytes: number
-  readonly endpoint: number
-  readonly file: number
-  readonly error: number
-  readonly start: number
-}
+const COLUMNS = {
+  op: ['op', 'operation'],
+  client: ['client_id'],
+  bytes: ['bytes', 'size', 'size_bytes', 'object_size', 'length'],
+  endpoint: ['endpoint'],
+  file: ['file', 'object', 'key', 'path', 'uri'],
+  error: ['error', 'err'],
+  start: ['start', 'start_time', 'timestamp', 'time'],
+} as const
 
-function columnsIn(names: readonly string[], file: string): Columns {
-  const missing = ['op', 'file', 'start'].filter((name) => !names.includes(name))
-  if (missing.length > 0) {
-    const what = `its first line names no column ${missing.join(', ')}`
-    throw new IoError('BAD_LOG', `${file} isn't an operation log of Paceline, sai3-bench or warp: ${what}`)
-  }
-  const at = (name: string): number => names.indexOf(name)
-  return {
-    count: names.length,
-    op: at('op'),
-    client: at('client_id'),
-    bytes: at('bytes'),
-    endpoint: at('endpoint'),
-    file: at('file'),
-    error: at('error'),
-    start: at('start'),
-  }
+type LogTable = Table<keyof typeof COLUMNS>
+
+function tableOf(header: string, file: string): LogTable {
+  if (/^\s*\[\s*(\{|$)/.test(header)) throw new IoError('BAD_LOG', `${file} is a JSON array. ${ARRAY_ADVICE}`)
+  const table = Table.of(header, COLUMNS)
+  const missing = table.missing(['op', 'file', 'start'])
+  if (missing.length === 0) return table
+  const advice = table.width === 1 ? '. Separate the columns with tabs, commas or semicolons' : ''
+  const what = `its first line names no column ${missing.join(', ')}${advice}`
+  throw new IoError('BAD_LOG', `${file} isn't an operation log of Paceline, sai3-bench or warp: ${what}`)
 }
 
 /** `file` is a whole URI, a path after the scheme, or, in logs of warp, only the object's name. */
@@ -280,10 +269,10 @@ let lastMs = Number.NaN
 
 /** Milliseconds since 1970, with a fraction; NaN for anything but a time. Most rows start in the same second as the one before. */
 function timeOf(text: string): number {
-  const [, second = '', fraction = '', zone = ''] = /^(\d{4}-.{14})(\.\d+)?(.*)$/.exec(text.trim()) ?? []
+  const [, second = '', fraction = '', zone = ''] = /^(\d{4}-.{14})(?:[.,](\d+))?(.*)$/.exec(text.trim()) ?? []
   if (second + zone !== lastSecond) {
     lastMs = Date.parse(second + (zone === '' ? 'Z' : zone))
     lastSecond = second + zone
   }
-  return lastMs + 1000 * Number(fraction || 0)
+  return lastMs + 1000 * Number(`0.${fraction}`)
 }

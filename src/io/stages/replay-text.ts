@@ -4,19 +4,40 @@ import { createReadStream } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import type { Transform } from 'node:stream'
 import { constants, createGunzip, createZstdDecompress } from 'node:zlib'
+import { IoError } from '../shared/errors.ts'
 import { decoderFor } from '../shared/text.ts'
 
 /** The code of the error for packed data that is cut off, as zlib has it. */
 export const CUT_OFF = 'Z_BUF_ERROR'
 
-/** Complete lines, those of one chunk at a time; at last, what comes after the last line end. Throws CUT_OFF. */
+/** A request with a million tokens has about 1.3 million characters. */
+const LINE_CHARS_MAX = 2 ** 24
+
+/** For files that are a JSON array. */
+export const ARRAY_ADVICE = "A trace needs one request per line: jq -c '.[]' makes that from a JSON array"
+
+/**
+ * Complete lines, those of one chunk at a time; at last, what comes after the last line end. Throws CUT_OFF, and IoError BAD_LOG for
+ * a line that is too long.
+ */
 export async function* linesOf(file: string): AsyncIterable<readonly string[]> {
   let decoder: TextDecoder | null = null
-  let rest = ''
+  let lineEnd: string | null = null
+  let [rest, count] = ['', 0]
   for await (const chunk of unpacked(file)) {
     decoder ??= decoderFor(chunk)
-    const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n')
+    const text = decoder.decode(chunk, { stream: true })
+    // Excel for Mac can end lines with CR alone.
+    lineEnd ??= text.includes('\n') ? '\n' : /\r./.test(text) ? '\r' : null
+    // Only the new text is searched, so that a long line takes linear time.
+    const lines = text.split(lineEnd ?? '\n')
+    lines[0] = rest + lines[0]
+    if (lines[0].length > LINE_CHARS_MAX) {
+      const what = `${file}:${count + 1}: this line is too long: it has more than ${LINE_CHARS_MAX} characters`
+      throw new IoError('BAD_LOG', lines[0].trimStart().startsWith('[') ? `${what}. ${ARRAY_ADVICE}` : what)
+    }
     rest = lines.pop() ?? ''
+    count += lines.length
     yield lines
   }
   yield [rest]
