@@ -3,12 +3,12 @@
 # Command: npm start     (or: paceline run examples/quickstart.yaml)
 # Look for: the start skew of the agents in report.html. Time spent waiting at barriers isn't counted.
 
-target: file:///tmp/paceline/quickstart/
+target: direct:///tmp/paceline/quickstart/
 concurrency: 4
 
 prepare:
   ensure_objects:
-    - base_uri: file:///tmp/paceline/quickstart/data/
+    - base_uri: direct:///tmp/paceline/quickstart/data/
       count: 200
       size: 64KiB
       fill: random

@@ -100,6 +100,8 @@ const skips = {
   noCleanup: toggle('keep the objects'),
 }
 const cleanupRun = optional('ID', peerName, 'only delete what the run with this ID has left behind')
+const kill = (help: string) =>
+  optional('WHO@STAGE', z.string().regex(/^[\w.-]{1,64}@.{1,256}$/, 'must be leader@STAGE or AGENT@STAGE'), help)
 const skipsPrepare = {
   given: ['prepareOnly'],
   with: ['skipPrepare'],
@@ -213,6 +215,9 @@ export const run = command({
     ...skips,
     runId: optional('ID', peerName, 'name of the run (default: generated)'),
     cleanupRun,
+    kill: kill(
+      'kill the leader, or the agent with this name, with SIGKILL while it waits at the barrier of this stage',
+    ),
     secretFile,
     envFile,
     allow: allowOnly,
@@ -231,6 +236,7 @@ export const run = command({
       error: '--cleanup-run: cannot be combined with --run-id or flags that leave out stages',
     },
     { given: ['attach'], with: ['plan'], error: '--attach: needs no plan: it follows the one that was submitted' },
+    { given: ['kill'], with: ['attach', 'detach'], error: '--kill: cannot be combined with --attach or --detach' },
     ...hostRules(['ssh'], ['attach']),
   ],
   notes: [`${planFile} Without a plan, a short example runs.`, ctrlC, exitCodes],
@@ -321,6 +327,7 @@ export const node = command({
       z.enum(['json', 'pretty'], 'must be json or pretty'),
       'log format (default: pretty on a terminal, else json)',
     ),
+    kill: kill('kill this node with SIGKILL at the barrier of this stage, if WHO is its name, or leader and it leads'),
     once: toggle('exit after one plan, with its exit code'),
     noMdns,
     noRendezvous: toggle('do not look for peers on this host through the temp directory'),

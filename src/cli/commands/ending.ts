@@ -5,6 +5,7 @@ import { renderTable } from '../report/mod.ts'
 import { paint, wantsColor } from '../shared/paint.ts'
 import { printable } from '../shared/width.ts'
 import { printJson } from './json.ts'
+import { describeKilled } from './kill.ts'
 import { describeLeftovers, type Started } from './leftovers.ts'
 import type { SessionEnd } from './session.ts'
 
@@ -31,7 +32,8 @@ function describeResults(end: SessionEnd): string {
   const shown = { stages: end.planned ?? [], color: wantsColor(isTerminal, process.env) }
   const width = isTerminal ? { width: process.stdout.columns } : {}
   const table = end.summary === null ? '' : `${renderTable(end.summary, { ...shown, ...width })}\n\n`
-  return end.results === null ? table : `${table}results: ${end.results.dir}\n`
+  const killed = end.killed === undefined ? '' : `${describeKilled(end.killed)}\n`
+  return `${table}${killed}${end.results === null ? '' : `results: ${end.results.dir}\n`}`
 }
 
 export function verdictOf(end: Pick<SessionEnd, 'plan' | 'status' | 'reason' | 'unilateral' | 'summary'>): string {
@@ -56,6 +58,6 @@ function causeOf(reason: string, stage: StageSummary | undefined): string {
 }
 
 function endDocument(runId: string, end: SessionEnd): object {
-  const { plan, status, reason, unilateral, exit, results, summary } = end
-  return { run: runId, plan, status, reason, unilateral, exit, results: results?.dir ?? null, summary }
+  const { plan, status, reason, unilateral, exit, results, summary, killed } = end
+  return { run: runId, plan, status, reason, unilateral, exit, results: results?.dir ?? null, summary, killed }
 }

@@ -191,6 +191,7 @@ export class LocalPeers {
     const isShown = http !== null && name === names[0]
     const args = nodeArguments({
       ...{ runId, name, once: true, out: this.#outOf(name), secretFile, allow, allowPlan: plan.hash, endpoint },
+      kill: command.kill,
       ...(task === undefined ? {} : { listen: task.listen, join: task.join }),
       ...(isShown ? { http, httpTokenFile, metrics: 'all', linger: String((linger ?? 0) / 1000) } : {}),
     })
@@ -204,7 +205,8 @@ export class LocalPeers {
         resolve()
       })
       child.on('exit', (code, signal) => {
-        if (code === 2 || code === null) void this.#reportFailure(name, code ?? signal ?? 'unknown')
+        const isPlanned = command.kill !== null && signal === 'SIGKILL'
+        if (code === 2 || (code === null && !isPlanned)) void this.#reportFailure(name, code ?? signal ?? 'unknown')
         resolve()
       })
     })

@@ -22,6 +22,7 @@ import { parentEnd } from '../shared/parent.ts'
 import { ownVersion } from '../shared/version.ts'
 import type { Options } from './commands.ts'
 import { setEnvironment } from './env-file.ts'
+import { killAtBarrier } from './kill.ts'
 import { readSecret, rendezvousDir } from './mesh-options.ts'
 import { type StopSignals, watchSignals } from './signals.ts'
 
@@ -45,6 +46,7 @@ export async function runNode(command: Options<'node'>): Promise<number> {
     log: observers.log,
   })
   observers.add(tracing)
+  if (command.kill !== null) observers.add(killAtBarrier(command.kill, name, observers.log))
   // Fail now rather than after an hour of work.
   await checkWritable(command.out)
   const containment = resolveContainment(command.allow, command.allowExec)

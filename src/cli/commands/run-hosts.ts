@@ -23,8 +23,9 @@ import { describeConnections } from './connection-problems.ts'
 import { tellEnd } from './ending.ts'
 import { readEnvironment } from './env-file.ts'
 import { REPEATS_MAX } from './flags.ts'
+import { killedIn, killOfPeers } from './kill.ts'
 import { launcherFor } from './launchers.ts'
-import { leaveHosts, say } from './leave-hosts.ts'
+import { leaveHosts, placeIn, say } from './leave-hosts.ts'
 import { joinAsClient, readSecret } from './mesh-options.ts'
 import { tellNotices } from './notices.ts'
 import { followSession, QUIT_BY_HAND, type SessionEnd } from './session.ts'
@@ -57,6 +58,8 @@ class HostRun {
   #secret = ''
   #isStarted = false
   #isCancelled = false
+  #isTidy = false
+  #kill: string | null = null
   #environment: Awaited<ReturnType<typeof readEnvironment>> = {}
 
   constructor(command: Options<'run'>, runId: string, plan: Plan, launcher: Launcher, signals: StopSignals) {
@@ -73,6 +76,7 @@ class HostRun {
     let end: SessionEnd | null = null
     try {
       end = await this.#work()
+      if (this.#kill !== null) end = await this.#withKilled(end)
       // Before the hosts are tidied up: one that is gone would delay the results.
       tellEnd(end, runId, this.#command)
       if (end.status === 'accepted') {
@@ -103,12 +107,13 @@ class HostRun {
     const targets = await this.#launcher.acquire()
     if (this.#isCancelled) return
     const planned = planHosts(targets, wanted.kind === 'names' ? wanted.names : [])
+    const names = planned.map(({ name }) => name)
+    this.#kill = killOfPeers(this.#command.kill, this.#plan, names)
     tellNotices(this.#plan, planned.length)
     say(
       `Checking ${planned.length} ${planned.length === 1 ? 'host' : 'hosts'}: ${planned.map((one) => one.target).join(', ')}`,
     )
     const usesFio = this.#plan.stages.some(({ type }) => type === 'fio')
-    const names = planned.map(({ name }) => name)
     const folders = placesNeeded(this.#plan, allow, names)
     this.#hosts = await checkHosts(planned, this.#launcher, { port, usesFio, folders })
     const without = this.#hosts.filter(({ facts }) => !facts.isInstalled)
@@ -136,6 +141,7 @@ class HostRun {
       join: others.slice(0, REPEATS_MAX).map((ip) => `/${ip.includes(':') ? 'ip6' : 'ip4'}/${ip}/tcp/${port}`),
       allow,
       allowPlan: this.#plan.hash,
+      kill: this.#kill,
       once: this.#command.detach && this.#launcher.isQueued,
       endpoint,
     })
@@ -212,7 +218,18 @@ class HostRun {
     await Promise.all(this.#peers.map((peer) => peer.detach()))
   }
 
+  /** The logs of the peers say what `--kill` did, so they are fetched first. */
+  async #withKilled(end: SessionEnd): Promise<SessionEnd> {
+    const { results, isWhole } = end
+    if (results === null || !isWhole) return end
+    await this.#tidy(end)
+    const logs = this.#peers.map(({ at }) => placeIn(results.dir, at)('log.jsonl'))
+    return { ...end, killed: await killedIn(logs) }
+  }
+
   async #tidy(end: SessionEnd | null): Promise<void> {
+    if (this.#isTidy) return
+    this.#isTidy = true
     // The second Ctrl-C ends a started plan, and this command too.
     const isHurried = this.#isStarted && end?.status === 'interrupted'
     await leaveHosts(

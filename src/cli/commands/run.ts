@@ -12,6 +12,7 @@ import { describeFailure } from '../shared/failure.ts'
 import type { Options } from './commands.ts'
 import { tellEnd } from './ending.ts'
 import { setEnvironment } from './env-file.ts'
+import { killedIn, killOfPeers } from './kill.ts'
 import { LocalPeers, type SlurmTask } from './local-peers.ts'
 import { joinAsClient, readSecret } from './mesh-options.ts'
 import { tellAws, tellNotices } from './notices.ts'
@@ -53,7 +54,8 @@ export async function runOnLocalPeers(
   const runId = command.cleanupRun ?? command.runId ?? `local-${randomBytes(4).toString('hex')}`
   const { task } = caller
   const names = task === undefined ? localPeerNames(plan, command.agents) : [task.name]
-  const peers = new LocalPeers({ runId, names, plan, command, task })
+  const kill = killOfPeers(command.kill, plan, names)
+  const peers = new LocalPeers({ runId, names, plan, command: { ...command, kill }, task })
   if (!command.json && task === undefined)
     process.stderr.write(`starting ${names.length} local ${names.length === 1 ? 'peer' : 'peers'}: ${someOf(names)}\n`)
   await peers.start()
@@ -63,6 +65,7 @@ export async function runOnLocalPeers(
   let pages: 'ended' | 'stopped' = 'ended'
   try {
     end = await followOn(peers, { command, plan, runId, names: task?.all ?? names, caller, secret })
+    if (kill !== null) end = { ...end, killed: await killedIn(names.map((name) => peers.logOf(name))) }
     if (isShown) {
       caller.onEnd?.(end, runId)
       pages = await peers.linger(caller.signals.first, () =>

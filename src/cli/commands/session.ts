@@ -33,6 +33,7 @@ import { PacelineError } from '../shared/errors.ts'
 import { EXIT_INTERRUPTED, EXIT_OF_STATUS, EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { wantsColor } from '../shared/paint.ts'
+import type { Killed } from './kill.ts'
 import type { StopSignals } from './signals.ts'
 import { type ProgressDisplay, showProgress } from './terminal/mod.ts'
 
@@ -82,6 +83,8 @@ export interface SessionEnd {
   /** Stages of the plan, to tell measurements from preparations. */
   readonly planned?: readonly { readonly type: string }[]
   readonly source?: Plan
+  /** Only with `--kill`. Null if nobody was killed. */
+  readonly killed?: Killed | null
 }
 
 /** The end of a session that was cancelled before a peer was asked for anything. */

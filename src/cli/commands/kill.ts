@@ -1,0 +1,119 @@
+/**
+ * `--kill WHO@STAGE`: a peer dies at a barrier, so that users see what their plan does then. The peer sends the signal to itself,
+ * because a signal from outside could arrive after the barrier's release.
+ */
+
+import { readFile } from 'node:fs/promises'
+import { z } from 'zod'
+import { someOf } from '../../barrier/mod.ts'
+import type { Log } from '../agent/log.ts'
+import type { Observer } from '../agent/observer.ts'
+import type { Plan } from '../plan/mod.ts'
+import { PacelineError } from '../shared/errors.ts'
+import { formatMilliseconds } from '../shared/format.ts'
+import { printable } from '../shared/width.ts'
+
+const LEADER = 'leader'
+const KILLED = 'KILLED'
+
+/** What happened. It is also the field `killed` of `run --json`. */
+export interface Killed {
+  readonly agent: string
+  readonly sequence: number
+  readonly stage: string
+  readonly wasLeader: boolean
+  /** The next leader; null if the agent wasn't the leader, or if nobody took over. */
+  readonly successor: string | null
+  /** From the signal until the successor was elected. */
+  readonly takeoverMs: number | null
+}
+
+function partsOf(kill: string): { readonly who: string; readonly stage: string } {
+  const cut = kill.indexOf('@')
+  return { who: kill.slice(0, cut), stage: kill.slice(cut + 1) }
+}
+
+/** The flag for the peers of a plan, with the stage as its position. Throws a PacelineError `USAGE`. */
+export function killOfPeers(kill: string | null, { stages }: Plan, agents: readonly string[]): string | null {
+  if (kill === null) return null
+  const refuse = (why: string) => new PacelineError('USAGE', printable(`--kill: ${why}`), { exitCode: 2 })
+  const { who, stage } = partsOf(kill)
+  if (agents.length < 2) throw refuse('this run has only one agent, so nobody could continue. Use 3 or more')
+  if (who !== LEADER && !agents.includes(who)) {
+    throw refuse(`there is no agent "${who}". Choose leader, or one of ${someOf(agents)}`)
+  }
+  // The names of a stage's iterations start with the name of the stage.
+  const found =
+    stages.find(({ name }) => name === stage) ??
+    stages.find(({ step }) => step?.curve.name === stage) ??
+    stages.find(({ position }) => `${position}` === stage)
+  if (found !== undefined) return `${who}@${found.position}`
+  throw refuse(`the plan has no stage "${stage}". Its stages: ${someOf(stages.map(({ name }) => name))}`)
+}
+
+/** For a node. `leader` is the peer that started the stage, so that its successor doesn't die at the same barrier. */
+export function killAtBarrier(kill: string, name: string, log: Log): Observer {
+  const { who, stage } = partsOf(kill)
+  let starter = ''
+  return {
+    log: (event) => {
+      if (event.event === 'barrier.released') starter = event.leader
+      if (event.event !== 'barrier.waiting' || name !== (who === LEADER ? starter : who)) return
+      if (stage !== (/^\d+$/.test(stage) ? `${event.sequence}` : event.stage)) return
+      log({ event: 'node.warning', code: KILLED, message: `Killing this node with SIGKILL, as --kill ${kill} asks` })
+      process.kill(process.pid, 'SIGKILL')
+    },
+  }
+}
+
+const logLine = z.object({
+  time: z.number(),
+  peer: z.string(),
+  event: z.string(),
+  ...z.object({ code: z.string(), leader: z.string(), stage: z.string() }).partial().shape,
+  ...z.object({ sequence: z.number(), offsetMs: z.number() }).partial().shape,
+})
+type LogLine = z.output<typeof logLine>
+
+/** Reads the event logs of all peers. Null if nobody was killed. */
+export async function killedIn(files: readonly string[]): Promise<Killed | null> {
+  const logs = await Promise.all(files.map(readLog))
+  const own = logs.find((log) => log.some(({ code }) => code === KILLED)) ?? []
+  const death = own.findLast(({ code }) => code === KILLED)
+  const { sequence, stage } = own.findLast(({ event }) => event === 'barrier.waiting') ?? {}
+  if (death === undefined || sequence === undefined || stage === undefined) return null
+  const wasLeader = own.findLast(({ event }) => event === 'leader.elected')?.leader === death.peer
+  // All clocks are compared with that of the leader who started the stage.
+  const offsetOf = (log: readonly LogLine[]): number =>
+    log.findLast((line) => line.event === 'stage.started' && line.sequence === sequence)?.offsetMs ?? 0
+  const diedAt = death.time + offsetOf(own)
+  const [first] = logs
+    .flatMap((log) => log.map((line) => ({ ...line, ms: line.time + offsetOf(log) - diedAt })))
+    .filter(({ event, leader, peer, ms }) => wasLeader && event === 'leader.elected' && leader === peer && ms > 0)
+    .sort((a, b) => a.ms - b.ms)
+  return {
+    agent: death.peer,
+    sequence,
+    stage,
+    wasLeader,
+    successor: first?.peer ?? null,
+    takeoverMs: first?.ms ?? null,
+  }
+}
+
+/** Only the few events that matter here. A log may be missing, or end in the middle of a line. */
+async function readLog(file: string): Promise<LogLine[]> {
+  const lines = (await readFile(file, 'utf8').catch(() => '')).split('\n').slice(0, -1)
+  const wanted = lines.filter((line) =>
+    /^\{.*"event":"(node\.warning|barrier\.waiting|leader\.elected|stage\.started)"/.test(line),
+  )
+  return wanted.flatMap((line) => logLine.safeParse(JSON.parse(line)).data ?? [])
+}
+
+export function describeKilled(killed: Killed | null): string {
+  if (killed === null) return '--kill: nobody was killed, because the peer did not reach that barrier.'
+  const { agent, sequence, stage, wasLeader, successor, takeoverMs } = killed
+  const what = `Killed ${wasLeader ? 'the leader ' : ''}${agent} at the barrier of stage ${sequence} (${printable(stage)}).`
+  if (takeoverMs !== null) return `${what} ${successor} took over after ${formatMilliseconds(takeoverMs)}.`
+  return wasLeader ? `${what} Nobody took over: an election needs more than half of the agents.` : what
+}
