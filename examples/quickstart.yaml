@@ -1,10 +1,10 @@
 # Purpose: run five stages in step: validate, create 200 small files per agent, read them, run a mixed load, clean up.
-# Prerequisites: none; works in the temp folder, which nodes may use by default.
+# Prerequisites: none; works in /tmp, which nodes may use by default. If /tmp isn't on a disk, `run` uses /var/tmp.
 # Command: npm start     (or: paceline run examples/quickstart.yaml)
-# Look for: the start skew of the agents in report.html. Time spent waiting at barriers isn't counted.
+# Look for: npm start adds --kill leader@mixed. Another agent takes over, and the remaining two finish the plan.
 
 target: direct:///tmp/paceline/quickstart/
-concurrency: 4
+concurrency: 1 # so that three agents don't saturate a small machine
 
 prepare:
   ensure_objects:
@@ -33,7 +33,7 @@ distributed:
       type: execute
       completion: duration
       duration: 5s
-      barrier: { type: majority }
+      barrier: { type: majority } # the plan continues if an agent dies here
       workload:
         - { op: get, path: "data/*", weight: 60 }
         - { op: put, path: "uploads/", weight: 20, object_size: 16KiB }

@@ -35,7 +35,10 @@ it.each([
     const bench = path.join(cwd, 'bench')
     mkdirSync(bench)
     // Too short to be judged, so that a busy machine can't fail this test.
-    const short = plan.replace('/mnt/bench', bench).replace('30s', '500ms').replace('count: 1000', 'count: 20')
+    const short = plan
+      .replace('direct:///mnt/bench', `file://${bench}`)
+      .replace('30s', '500ms')
+      .replace('count: 1000', 'count: 20')
     writeFileSync(path.join(cwd, 'bench.yaml'), short)
     const comparison = path.join(cwd, 'comparison.md')
     const PATH = [path.join(root, 'bin'), path.dirname(process.execPath), process.env.PATH].join(':')

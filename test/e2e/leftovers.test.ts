@@ -27,7 +27,7 @@ async function followAdvice(cluster: Cluster, program: Program): Promise<void> {
   expect(cleanup.stderr).not.toContain('has left')
 }
 
-it.each([[[]]])(
+it.each([[[]], [['--no-cleanup']]])(
   'after Ctrl-C, with %j',
   async (flags) => {
     await using cluster = await Cluster.create()
@@ -53,5 +53,18 @@ it('after a lost agent, submit names a command for the nodes that are left', asy
   expect((await submit.ended).code).toBe(1)
   expect(submit.stderr).toMatch(/^This run has left at least \d+ objects/m)
   await followAdvice(cluster, submit)
+  expect(await filesOf(cluster)).toEqual([])
+}, 120_000)
+
+it('submit --cleanup-run deletes the objects of a run with another ID', async () => {
+  await using cluster = await Cluster.of(['a'])
+  const plan = planOf(cluster.target, '300ms')
+  await writeFile(path.join(cluster.folder, 'plan.yaml'), plan)
+  const run = cluster.command(['run', 'plan.yaml', '--agents', '1', '--no-cleanup', '--run-id', 'earlier'])
+  expect((await run.ended).code).toBe(0)
+  expect(run.stderr).not.toContain('has left')
+  expect((await filesOf(cluster)).length).toBeGreaterThan(20)
+  const submit = await cluster.submit(plan, ['--cleanup-run', 'earlier'])
+  expect((await submit.ended).code, submit.stderr).toBe(0)
   expect(await filesOf(cluster)).toEqual([])
 }, 120_000)

@@ -56,6 +56,7 @@ function inPlace(word: string): string {
     })
   }
   return word
+    .replace('direct://', 'file://')
     .replace('RUN', folders.find(isLogged) ?? '')
     .replace('/mnt/bench', path.join(cluster.folder, 'bench'))
     .replace('127.0.0.1:9000', `127.0.0.1:${storage.port}`)

@@ -114,7 +114,7 @@ export class Rig {
       const armed = await engine.arm(
         { ...own, ...(planned.validates ? { works } : {}) },
         {
-          run: runId,
+          run: plan.cleanupRun ?? runId,
           plan: start.plan.number,
           stage: planned.name,
           sequence,

@@ -194,13 +194,13 @@ const exitCodes =
 const planFile = 'PLAN.yaml is a file or a pipe; - is standard input.'
 const ctrlC = 'The first Ctrl-C aborts the plan cleanly; the second quits at once.'
 
-const quickstart = fileURLToPath(new URL('../../../examples/quickstart.yaml', import.meta.url))
+export const QUICKSTART = fileURLToPath(new URL('../../../examples/quickstart.yaml', import.meta.url))
 
 export const run = command({
   name: 'run',
   summary: 'run a plan on this machine or on other hosts, and show the results',
   options: {
-    plan: flag('PLAN.yaml', path.default(quickstart)),
+    plan: flag('PLAN.yaml', path.default(QUICKSTART)),
     ...hosts,
     ssh: toggle('run on the addresses of the agents in the plan, with its SSH settings'),
     port,

@@ -1,6 +1,7 @@
 /** Reports how a plan ended, as text or as one JSON document. */
 
 import { adviceOnAbort, type StageSummary, verdictWords } from '../model/mod.ts'
+import type { Plan } from '../plan/mod.ts'
 import { renderTable } from '../report/mod.ts'
 import { paint, wantsColor } from '../shared/paint.ts'
 import { printable } from '../shared/width.ts'
@@ -8,6 +9,15 @@ import { printJson } from './json.ts'
 import { describeKilled } from './kill.ts'
 import { describeLeftovers, type Started } from './leftovers.ts'
 import type { SessionEnd } from './session.ts'
+
+/** A plan that a command starts. */
+export interface Launch {
+  readonly plan: Plan
+  /** Absolute paths of local files that the agents read. */
+  readonly inputs: readonly string[]
+  /** Reports how the plan ended. */
+  readonly tell: typeof tellEnd
+}
 
 /**
  * Prints the results to standard output, and a last line with the verdict: to standard output too, or to standard error if

@@ -1,18 +1,33 @@
 /** Starts a plan in the place that the command line and the environment choose. */
 
+import path from 'node:path'
+import { parsePlan, readPlanFile, skippedTypes } from '../plan/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
-import { type Options, PORT_DEFAULT } from './commands.ts'
+import { type Options, PORT_DEFAULT, QUICKSTART } from './commands.ts'
+import { type Launch, tellEnd } from './ending.ts'
+import { fittedQuickstart } from './quickstart.ts'
 import { hasLauncher, isSlurmTask } from './where.ts'
 
-/** Returns the exit code. `inputs`: absolute paths of local files that the agents read. */
-export async function launch(command: Options<'run'>, inputs: readonly string[] = []): Promise<number> {
-  if (hasLauncher(command)) return await (await import('./run-hosts.ts')).runOnHosts(command, inputs)
-  if (isSlurmTask(command) && command.kill !== null) {
-    throw new PacelineError('USAGE', '--kill: use "paceline run --slurm" instead of srun', { exitCode: 2 })
+/** `text`: a plan that the command has made, instead of the file `command.plan`. Returns the exit code. */
+export async function launch(
+  command: Options<'run'>,
+  { text, inputs = [], tell = tellEnd }: Partial<Omit<Launch, 'plan'> & { readonly text: string }> = {},
+): Promise<number> {
+  const isTask = isSlurmTask(command)
+  if (isTask && command.kill !== null) throw usage('--kill: use "paceline run --slurm" instead of srun')
+  if (!isTask && !hasLauncher(command) && command.port !== PORT_DEFAULT) {
+    throw usage('--port needs --hosts, --slurm or --kubernetes')
   }
-  if (isSlurmTask(command)) return await (await import('./slurm-task.ts')).runAsTask(command)
-  if (command.port !== PORT_DEFAULT) {
-    throw new PacelineError('USAGE', '--port needs --hosts, --slurm or --kubernetes', { exitCode: 2 })
-  }
-  return await (await import('./run.ts')).runLocally(command)
+  const own = text ?? (path.resolve(command.plan) === QUICKSTART ? await fittedQuickstart(command) : null)
+  const skipped = skippedTypes(command)
+  const plan =
+    own === null ? await readPlanFile(command.plan, skipped) : parsePlan(own, command.plan, new Map(), skipped)
+  const launched = { plan, inputs, tell }
+  if (hasLauncher(command)) return await (await import('./run-hosts.ts')).runOnHosts(command, launched)
+  if (isTask) return await (await import('./slurm-task.ts')).runAsTask(command, launched)
+  return await (await import('./run.ts')).runLocally(command, launched)
+}
+
+function usage(message: string): PacelineError {
+  return new PacelineError('USAGE', message, { exitCode: 2 })
 }

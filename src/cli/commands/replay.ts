@@ -1,8 +1,6 @@
 /** `paceline replay`: runs a plan that repeats an operation log. */
 
 import { existsSync } from 'node:fs'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { isKvTrace } from '../../io/mod.ts'
 import { isNamedLikeTrace, planOfLog } from '../plan/mod.ts'
@@ -14,17 +12,10 @@ export async function replayLog(command: Options<'replay'>): Promise<number> {
   const isOnHosts = command.hosts !== null || command.hostsFile !== null
   const file = isOnHosts ? log : path.resolve(log)
   const isHere = existsSync(file)
-  const folder = await mkdtemp(path.join(tmpdir(), 'paceline-replay-'))
-  const plan = path.join(folder, 'replay.yaml')
-  try {
-    const isTrace = (await isKvTrace(file)) || ((isOnHosts || !isHere) && isNamedLikeTrace(file))
-    const settings = { speed, target, from, concurrency, cache_blocks: cacheBlocks, block_size: blockSize }
-    await writeFile(plan, planOfLog(file, settings, isTrace))
-    // With --allow, the peers must also be allowed to read the log.
-    const allow = command.allow.length === 0 ? [] : [...command.allow, `file://${file}`]
-    const asRun = { ...run.schema.parse({}).options, ...command, plan, allow }
-    return await launch(asRun, isHere ? [file] : [])
-  } finally {
-    await rm(folder, { recursive: true, force: true })
-  }
+  const isTrace = (await isKvTrace(file)) || ((isOnHosts || !isHere) && isNamedLikeTrace(file))
+  const settings = { speed, target, from, concurrency, cache_blocks: cacheBlocks, block_size: blockSize }
+  // With --allow, the peers must also be allowed to read the log.
+  const allow = command.allow.length === 0 ? [] : [...command.allow, `file://${file}`]
+  const asRun = { ...run.schema.parse({}).options, ...command, plan: 'replay.yaml', allow }
+  return await launch(asRun, { text: planOfLog(file, settings, isTrace), inputs: isHere ? [file] : [] })
 }

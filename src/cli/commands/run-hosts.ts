@@ -14,13 +14,13 @@ import {
   RemotePeer,
   saveRun,
 } from '../hosts/mod.ts'
-import { type Plan, readPlanFile, skippedTypes } from '../plan/mod.ts'
+import type { Plan } from '../plan/mod.ts'
 import { checkWritable } from '../results/mod.ts'
 import { EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
 import { nodeArguments } from './args.ts'
 import type { Options } from './commands.ts'
 import { describeConnections } from './connection-problems.ts'
-import { tellEnd } from './ending.ts'
+import type { Launch } from './ending.ts'
 import { readEnvironment } from './env-file.ts'
 import { REPEATS_MAX } from './flags.ts'
 import { killedIn, killOfPeers } from './kill.ts'
@@ -37,13 +37,11 @@ const FIND_PEER_MS = 30_000
 /** Time for the last messages of peers that have ended. */
 const LAST_WORDS_MS = 3000
 
-/** `inputs`: local files that the agents read. */
-export async function runOnHosts(command: Options<'run'>, inputs: readonly string[]): Promise<number> {
+export async function runOnHosts(command: Options<'run'>, { plan, inputs, tell }: Launch): Promise<number> {
   const signals = watchSignals()
-  const plan = await readPlanFile(command.plan, skippedTypes(command))
   await checkWritable(command.out)
   const runId = command.cleanupRun ?? command.runId ?? `run-${randomBytes(4).toString('hex')}`
-  return await new HostRun(command, runId, plan, await launcherFor(command, runId, plan, inputs), signals).run()
+  return await new HostRun(command, runId, plan, await launcherFor(command, runId, plan, inputs), signals).run(tell)
 }
 
 class HostRun {
@@ -71,14 +69,14 @@ class HostRun {
   }
 
   /** Returns the exit code. */
-  async run(): Promise<number> {
+  async run(tell: Launch['tell']): Promise<number> {
     const { runId } = this
     let end: SessionEnd | null = null
     try {
       end = await this.#work()
       if (this.#kill !== null) end = await this.#withKilled(end)
       // Before the hosts are tidied up: one that is gone would delay the results.
-      tellEnd(end, runId, this.#command)
+      tell(end, runId, this.#command)
       if (end.status === 'accepted') {
         say(
           `The run continues without this machine. "paceline run --attach ${runId}" shows it and fetches the results.`,

@@ -5,12 +5,12 @@ import { copyFile, mkdir, readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { someOf } from '../../barrier/mod.ts'
 import { ownAbout } from '../agent/own-about.ts'
-import { localPeerNames, type Plan, readPlanFile, skippedTypes } from '../plan/mod.ts'
+import { localPeerNames, type Plan } from '../plan/mod.ts'
 import { agentFolder, checkWritable } from '../results/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
 import type { Options } from './commands.ts'
-import { tellEnd } from './ending.ts'
+import type { Launch } from './ending.ts'
 import { setEnvironment } from './env-file.ts'
 import { killedIn, killOfPeers } from './kill.ts'
 import { LocalPeers, type SlurmTask } from './local-peers.ts'
@@ -26,14 +26,13 @@ const FIND_PEER_MS = 30_000
 /** Operation logs, and reports that were too large for others: only the peer itself has them. */
 const OWN_FILES = /\.tsv\.zst$|_whole\.json$/
 
-export async function runLocally(command: Options<'run'>): Promise<number> {
-  const plan = await readPlanFile(command.plan, skippedTypes(command))
+export async function runLocally(command: Options<'run'>, { plan, tell }: Launch): Promise<number> {
   if (command.envFile !== null) await setEnvironment(command.envFile)
   tellNotices(plan, command.agents ?? localPeerNames(plan, null).length, ownAbout().memoryBytes)
   await tellAws(plan, command.endpoint)
   await checkWritable(command.out)
   const secret = await readSecret(command.secretFile)
-  const onEnd = (end: SessionEnd, runId: string) => tellEnd(end, runId, command)
+  const onEnd = (end: SessionEnd, runId: string) => tell(end, runId, command)
   return (await runOnLocalPeers(command, plan, secret, { signals: watchSignals(), onEnd })).exit
 }
 

@@ -6,12 +6,11 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { toMultiaddr } from '../../mesh/host-port.ts'
 import { planHosts, readHostList } from '../hosts/mod.ts'
-import { type Plan, readPlanFile, skippedTypes } from '../plan/mod.ts'
 import { checkWritable, newFolder } from '../results/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
 import type { Options } from './commands.ts'
 import { endOfFolder, folderOfSamePlan } from './earlier-results.ts'
-import { tellEnd } from './ending.ts'
+import type { Launch } from './ending.ts'
 import { setEnvironment } from './env-file.ts'
 import { REPEATS_MAX } from './flags.ts'
 import { LocalPeers, type SlurmTask } from './local-peers.ts'
@@ -24,11 +23,10 @@ import { watchSignals } from './signals.ts'
 const KEY_WAIT_MS = 90_000
 const POLL_MS = 100
 
-export async function runAsTask(given: Options<'run'>): Promise<number> {
+export async function runAsTask(given: Options<'run'>, { plan, tell }: Launch): Promise<number> {
   const { SLURM_JOB_ID, SLURM_STEP_ID, SLURM_STEP_NODELIST = '', SLURM_NODEID, SLURM_LOCALID } = process.env
   // One agent on each node, however many tasks it has.
   if (Number(SLURM_LOCALID) !== 0) return 0
-  const plan = await readPlanFile(given.plan, skippedTypes(given))
   const agents = planHosts(readHostList(SLURM_STEP_NODELIST), plan.wanted.kind === 'names' ? plan.wanted.names : [])
   const node = readHostList(SLURM_STEP_NODELIST)[Number(SLURM_NODEID)]
   const own = agents.find(({ target }) => target === node)
@@ -46,7 +44,7 @@ export async function runAsTask(given: Options<'run'>): Promise<number> {
     join: others.flatMap(({ target }) => toMultiaddr(`${target}:${command.port}`) ?? []),
   }
   try {
-    if (own !== agents[0]) return await takePart(command, plan, task)
+    if (own !== agents[0]) return await takePart(command, { plan, tell }, task)
     if (given.secretFile === null) await makeKey(keyFile)
     tellNotices(plan, agents.length)
     await checkWritable(command.out)
@@ -54,7 +52,7 @@ export async function runAsTask(given: Options<'run'>): Promise<number> {
     const caller = { signals: watchSignals(), task }
     const end = await runOnLocalPeers(command, plan, secret, {
       ...caller,
-      onEnd: (end, run) => tellEnd(end, run, given),
+      onEnd: (end, run) => tell(end, run, given),
     })
     return end.exit
   } finally {
@@ -81,7 +79,7 @@ async function keyIsThere(file: string): Promise<void> {
 /** Runs a peer until the plan ends. If the first task's agent was lost, the first remaining one writes the results instead. */
 async function takePart(
   command: Options<'run'> & { runId: string; secretFile: string },
-  plan: Plan,
+  { plan, tell }: Pick<Launch, 'plan' | 'tell'>,
   task: SlurmTask,
 ): Promise<number> {
   const runId = command.cleanupRun ?? command.runId
@@ -108,7 +106,7 @@ async function takePart(
     if (isWriter) {
       dir ??= await newFolder(path.resolve(command.out, path.basename(folder)))
       await cp(folder, dir, { recursive: true })
-      tellEnd({ ...end, results: { dir } }, runId, command)
+      tell({ ...end, results: { dir } }, runId, command)
     }
     if (dir !== null) await keepLogs(peers, [task.name], { ...end, results: { dir } })
     // srun ends with the highest exit code of its tasks, and an excluded agent doesn't make the run fail.

@@ -3,7 +3,6 @@
 import type { Mesh } from '../../mesh/mod.ts'
 import { readPlanFile, skippedTypes } from '../plan/mod.ts'
 import { checkWritable } from '../results/mod.ts'
-import { PacelineError } from '../shared/errors.ts'
 import { findPlan } from './attach.ts'
 import { type Options, OUT_DEFAULT } from './commands.ts'
 import { tellEnd } from './ending.ts'
@@ -51,12 +50,7 @@ export async function submitPlan(command: Options<'submit'>): Promise<number> {
 }
 
 async function readTask(file: string, command: Options<'submit'>): Promise<Task> {
-  if (command.cleanupRun !== null && command.cleanupRun !== command.runId) {
-    throw new PacelineError('USAGE', `--cleanup-run: start the nodes with --run-id ${command.cleanupRun}`, {
-      exitCode: 2,
-    })
-  }
-  const plan = await readPlanFile(file, skippedTypes(command))
+  const plan = await readPlanFile(file, skippedTypes(command), command.cleanupRun)
   tellNotices(plan, command.agents)
   return { plan, agents: command.agents, attachedTo: null }
 }

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import type { PlanSpec, Wanted } from '../../barrier/mod.ts'
 import type { SharingMode } from '../../io/mod.ts'
-import { type PlanContext, type StageType, usedPlaces } from '../kinds/mod.ts'
+import { type PlanContext, type StageType, stageTypes, usedPlaces } from '../kinds/mod.ts'
 import type { JobFiles } from '../language/job-files.ts'
 import { storeOptionsOf } from '../language/object-storage.ts'
 import { alikeAmong } from '../language/places.ts'
@@ -23,20 +23,24 @@ import { wantedAgents } from './wanted.ts'
 
 /**
  * Throws PlanError with every problem as file:line:column. `file`: how messages name the text. `jobFiles`: texts of the fio jobs
- * it names. `skipped`: types of stages to leave out. The YAML of the result says so, and has the jobs.
+ * it names. `skipped`: types of stages to leave out. `cleanupRun`: replaces `cleanup_run`. The YAML of the result says so, and has the jobs.
  */
 export function parsePlan(
   text: string,
   file = 'plan.yaml',
   jobFiles: JobFiles = new Map(),
   skipped: readonly StageType[] = [],
+  cleanupRun: string | null = null,
 ): Plan {
   const source = new PlanSource(text, file)
   const written = checkPlan(source)
   const { distributed } = written
   const context = contextOf(source, written)
   const all = readStages(source, written, context, jobFiles)
-  const skip = [...new Set([...written.skip, ...skipped])]
+  const cleaned = cleanupRun ?? written.cleanup_run ?? null
+  // The plan in a result folder skips its cleanup if that run had --no-cleanup.
+  const isCleanup = cleaned !== null || onlyCleans(skipped)
+  const skip = isCleanup ? stageTypes.filter((type) => type !== 'cleanup') : [...new Set([...written.skip, ...skipped])]
   const stages = all.filter(({ type }) => !skip.includes(type))
   // A plan that is only run for its cleanup gets one, even if it has none.
   if (stages.length === 0 && onlyCleans(skip)) stages.push(impliedStage('cleanup', { source, plan: context, jobFiles }))
@@ -46,9 +50,12 @@ export function parsePlan(
   const opLog = opLogName(source, written)
   noteUnusedSettings(source, distributed)
   source.finish()
-  const skipKey = `skip: [${skip.join(', ')}]`
-  if (skipped.length > 0 && source.has(['skip'])) source.replace(['skip'], () => skipKey)
-  else if (skipped.length > 0) source.prepend(skipKey)
+  const set = (key: string, value: string): void => {
+    if (source.has([key])) source.replace([key], () => `${key}: ${value}`)
+    else source.prepend(`${key}: ${value}`)
+  }
+  if (skipped.length > 0) set('skip', `[${skip.join(', ')}]`)
+  if (cleanupRun !== null) set('cleanup_run', JSON.stringify(cleanupRun))
   const yaml = source.changed
   return {
     yaml,
@@ -64,6 +71,7 @@ export function parsePlan(
     alike: (members) => alikeAmong(context, members),
     agentReadyTimeoutMs: distributed.agent_ready_timeout,
     opLog,
+    ...(cleaned === null ? {} : { cleanupRun: cleaned }),
     store: context.settings.store ?? {},
     // sai3-bench's addresses have the port of its own agent.
     hosts: distributed.agents.flatMap(({ address }) => address?.replace(/:\d+$/, '') ?? []),

@@ -14,14 +14,18 @@ import type { Plan } from './types.ts'
 const STDIN_NAMES: ReadonlySet<string> = new Set(['-', '/dev/stdin'])
 
 /**
- * Reads a plan or a fio job file. `skipped`: types of stages to leave out. Throws PlanError if it can't be read, is too large, or
+ * Reads a plan or a fio job file. `skipped` and `cleanupRun`: as for `parsePlan`. Throws PlanError if it can't be read, is too large, or
  * isn't valid.
  */
-export async function readPlanFile(file: string, skipped: readonly StageType[] = []): Promise<Plan> {
+export async function readPlanFile(
+  file: string,
+  skipped: readonly StageType[] = [],
+  cleanupRun: string | null = null,
+): Promise<Plan> {
   const shown = file === '-' ? '<stdin>' : file
   const text = decode(await readBytes(file, shown), shown)
   const plan = isJobFile(text) ? planOfJob(text, shown, process.env) : text
-  return parsePlan(plan, shown, jobFilesBeside(file), skipped)
+  return parsePlan(plan, shown, jobFilesBeside(file), skipped, cleanupRun)
 }
 
 async function readBytes(file: string, shown: string): Promise<Buffer> {

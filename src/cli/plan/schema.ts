@@ -9,6 +9,7 @@ import { environment, execute, hybrid, stageTypes } from '../kinds/mod.ts'
 import { storeKeys } from '../language/object-storage.ts'
 import { ioRate, lanesMax, multiEndpoint, prepareSection, workload } from '../language/schema-storage.ts'
 import { amount, count, duration, flag, ignored, oneOf, peerName, text, uri } from '../language/schema-values.ts'
+import { plainName } from '../shared/names.ts'
 import { barrierSync, commonKeys, stage } from './schema-stages.ts'
 
 const agent = z.strictObject({
@@ -159,6 +160,10 @@ export const planSchema = z.strictObject({
     .max(stageTypes.length)
     .prefault([])
     .describe('Types of stages to leave out. Objects of skipped prepare stages must exist.'),
+  cleanup_run: text('the ID of a run')
+    .refine((id) => plainName.pattern.test(id), `must be ${plainName.words}`)
+    .optional()
+    .describe('Only delete what the run with this ID has left behind, as --cleanup-run does.'),
   distributed: distributed.prefault({}).describe('Agents, stages and barriers.'),
   force_overwrite: ignored('use prepare.force_overwrite'),
   backend: ignored('use target'),

@@ -103,6 +103,8 @@ export interface Plan {
   readonly agentReadyTimeoutMs: number
   /** File name of the operation log; null: no log. */
   readonly opLog: string | null
+  /** The plan only deletes what the run with this ID has left. */
+  readonly cleanupRun?: string
   /** Hosts of the agents, for `run --ssh`. */
   readonly hosts: readonly string[]
   /** How to reach them; null: as the user's own SSH configuration says. */

@@ -1,0 +1,71 @@
+/** `run --kill`: a peer dies at a barrier, and the plan continues or aborts as its policy says. */
+
+import { readFile, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { expect, it } from 'vitest'
+import { Cluster, hasDeno, type PeerOptions, type Program } from './cluster.ts'
+
+const planOf = (policy: string) => `
+target: null://x/
+concurrency: 1
+io_rate: { iops: 50 }
+workload: [{ op: put, size: 1 }]
+distributed:
+  barrier_sync: { type: ${policy} }
+  stages:
+    - { name: first, order: 1, type: execute, duration: 300ms }
+    - { name: second, order: 2, type: execute, duration: 300ms }
+    - { name: third, order: 3, type: execute, duration: 300ms }
+`
+
+async function run(
+  cluster: Cluster,
+  policy: string,
+  flags: readonly string[],
+  options?: PeerOptions,
+): Promise<Program> {
+  await writeFile(path.join(cluster.folder, 'plan.yaml'), planOf(policy))
+  const program = cluster.command(['run', 'plan.yaml', ...flags], options)
+  await program.ended
+  return program
+}
+
+it('with majority, another leader takes over and the plan completes', async () => {
+  await using cluster = await Cluster.create()
+  const { stdout, stderr } = await run(cluster, 'majority', ['--kill', 'leader@second', '--json'])
+  const { exit, killed, summary, results } = JSON.parse(stdout)
+  expect(exit, stderr).toBe(0)
+  expect(killed).toMatchObject({ agent: summary.stages[0].leader, sequence: 2, stage: 'second', wasLeader: true })
+  expect(summary.stages[1]).toMatchObject({
+    leader: killed.successor,
+    excluded: [{ name: killed.agent, reason: 'dead' }],
+  })
+  expect(killed.takeoverMs).toBeGreaterThan(0)
+  expect(summary.stages.map(({ counted }: { counted: string[] }) => counted.length)).toEqual([3, 2, 2])
+  const log = await readFile(path.join(results, 'agents', killed.agent, 'events.jsonl'), 'utf8')
+  const last = log.trimEnd().split('\n').slice(-2)
+  expect(last.map((line) => JSON.parse(line))).toMatchObject([
+    { event: 'barrier.waiting', sequence: 2 },
+    { code: 'KILLED' },
+  ])
+}, 120_000)
+
+it('with all_or_nothing, the plan aborts at that barrier', async () => {
+  await using cluster = await Cluster.create()
+  const program = await run(cluster, 'all_or_nothing', ['--kill', 'agent-3@1'], { runtime: hasDeno ? 'deno' : 'node' })
+  expect(program.end?.code).toBe(1)
+  expect(program.stdout).toMatch(/^Killed (the leader )?agent-3 at the barrier of stage 1 \(first\)\./m)
+  expect(program.stderr).toContain('agent-3 was lost')
+}, 120_000)
+
+it.each([
+  [['--kill', 'leader@fourth'], 'Its stages: first, second, third'],
+  [['--kill', 'agent-4@first'], 'Choose leader, or one of agent-1, agent-2, agent-3'],
+  [['--kill', 'leader'], 'must be leader@STAGE or AGENT@STAGE'],
+  [['--kill', 'leader@first', '--agents', '1'], 'only one agent'],
+])('%j is refused before a peer starts', async (flags, message) => {
+  await using cluster = await Cluster.create()
+  const program = await run(cluster, 'majority', flags)
+  expect([program.end?.code, program.stderr]).toEqual([2, expect.stringContaining(message)])
+  expect(program.stderr).not.toContain('starting')
+})
