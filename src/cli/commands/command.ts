@@ -5,7 +5,6 @@ import { describeFailure, type Failure } from '../shared/failure.ts'
 import { type CommandLine, parseCommandLine } from './args.ts'
 import type { Options } from './commands.ts'
 import { printJson } from './json.ts'
-import { launch } from './launch.ts'
 
 /** Resolves to the exit code; never rejects. */
 export async function runCommand(argv: readonly string[]): Promise<number> {
@@ -66,7 +65,7 @@ async function dispatch(command: CommandLine): Promise<number> {
 }
 
 async function runPlan(command: Options<'run'>): Promise<number> {
-  if (command.attach === null) return await launch(command)
+  if (command.attach === null) return await (await import('./launch.ts')).launch(command)
   return await (await import('./attach-hosts.ts')).attachToRun(command, command.attach)
 }
 

@@ -1,0 +1,193 @@
+/** How a command is declared, and the flags, rules and notes that several commands have. */
+
+import { z } from 'zod'
+import {
+  address,
+  count,
+  describeFlag,
+  flag,
+  hostPort,
+  optional,
+  path,
+  peerName,
+  repeatable,
+  seconds,
+  toggle,
+  uriPrefix,
+  url,
+} from './flags.ts'
+
+/** Flags that don't go together: an error if one of `given` is there, and one of `with`, but none of `without`. */
+export interface Rule<K extends string = string> {
+  /** Missing: always. */
+  readonly given?: readonly K[]
+  readonly with?: readonly K[]
+  readonly without?: readonly K[]
+  readonly error: string
+}
+
+export function command<const N extends string, S extends Readonly<Record<string, z.ZodType>>>(spec: {
+  readonly name: N
+  readonly summary: string
+  /** By name, in camel case. The operand is the one without help. */
+  readonly options: S
+  readonly rules?: readonly Rule<NoInfer<keyof S & string>>[]
+  /** Paragraphs after the flags. */
+  readonly notes: readonly string[]
+}) {
+  const { name, summary, notes } = spec
+  const all = Object.entries(spec.options).map(describeFlag)
+  const rules: readonly Rule[] = spec.rules ?? []
+  return {
+    name,
+    summary,
+    notes,
+    rules,
+    operand: all.find(({ help }) => help === '') ?? null,
+    flags: all.filter(({ help }) => help !== ''),
+    schema: z.object(spec.options).transform((options) => ({ name, options })),
+  }
+}
+
+/** More is a typing error. */
+export const AGENTS_MAX = 1000
+export const agents = (help: string) => optional('N', count(AGENTS_MAX), help)
+export const runId = flag('ID', peerName, 'name of the run')
+export const json = toggle('print one JSON document to standard output at the end')
+export const OUT_DEFAULT = 'results'
+export const out = flag('DIR', path.default(OUT_DEFAULT), 'folder for the results (default: ./results)')
+export const file = (help?: string, env?: string) => optional('FILE', path, help, env)
+export const secretFile = file('key of the private mesh, made by "paceline keygen"', 'PACELINE_SECRET_FILE')
+export const noMdns = toggle('do not look for peers by multicast DNS')
+export const envFile = file('set the environment variables in this file, such as credentials for S3')
+export const client = {
+  runId,
+  peer: repeatable('ADDRESS', address, 'address of a peer: a multiaddr or HOST:PORT; may be repeated'),
+  secretFile,
+  noMdns,
+  wait: flag('SECONDS', seconds.prefault('5'), 'how long to look for a peer (default: 5)'),
+}
+export const allow = (help: string) => repeatable('URI-PREFIX', uriPrefix, help, Number.POSITIVE_INFINITY)
+export const allowOnly = allow('only use storage with this prefix; may be repeated (default: all that the plan names)')
+export const endpoint = optional(
+  'URL',
+  url,
+  'server for s3://, az:// and gs:// targets (default: from the environment and ~/.aws)',
+)
+export const lingering = 'keep serving --http this long after the plan, and as long as a page is open'
+export const pages = {
+  http: optional(
+    'HOST:PORT',
+    hostPort,
+    'serve the live view and Prometheus metrics there, read-only (port 0: any free port; needs a token unless on loopback)',
+  ),
+  httpTokenFile: file(
+    'file with the token for --http (default: none on loopback, otherwise one is generated and printed)',
+    'PACELINE_HTTP_TOKEN_FILE',
+  ),
+  linger: optional('SECONDS', seconds, lingering),
+}
+export const lingerAlone = {
+  given: ['linger'],
+  without: ['http'],
+  error: '--linger: only works together with --http',
+} as const
+export const skips = {
+  prepareOnly: toggle('create the objects of the plan, and leave out all later stages'),
+  skipPrepare: toggle('use objects that an earlier run has created'),
+  noCleanup: toggle('keep the objects'),
+}
+export const cleanupRun = optional('ID', peerName, 'only delete what the run with this ID has left behind')
+export const kill = (help: string) =>
+  optional('WHO@STAGE', z.string().regex(/^[\w.-]{1,64}@.{1,256}$/, 'must be leader@STAGE or AGENT@STAGE'), help)
+export const skipsPrepare = {
+  given: ['prepareOnly'],
+  with: ['skipPrepare'],
+  error: '--prepare-only: cannot be combined with --skip-prepare',
+} as const
+const kubernetesName = z
+  .string()
+  .regex(/^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/, 'must be lower-case letters, digits, dots and dashes')
+const userAndGroup = z
+  .string()
+  .regex(/^[1-9][0-9]{0,9}(:[0-9]{1,10})?$/, 'must be a number above 0, or two numbers such as 1000:1000')
+  .transform((text) => ({ uid: Number.parseInt(text, 10), gid: Number(text.replace(/^.*:/, '')) }))
+export const hosts = {
+  hosts: optional(
+    'LIST',
+    z.string().max(100_000, 'is too long'),
+    'run on these hosts over SSH: names, addresses or aliases, such as a,b or node[01-16] (default: local peers)',
+  ),
+  hostsFile: file('a file with the names of the hosts'),
+  slurm: toggle('run one agent on each node of the current Slurm job, or of a new one'),
+  nodes: optional(
+    'N',
+    count(AGENTS_MAX),
+    "with --slurm: number of nodes (default: the job's, else the plan's agents, else 3)",
+  ),
+  kubernetes: toggle('run one agent in each of --agents pods, with your kubectl and its context'),
+  claim: optional('NAME', kubernetesName, 'with --kubernetes: an existing volume claim that all pods mount'),
+  storageClass: optional('NAME', kubernetesName, 'with --kubernetes: make a volume of this class for each pod'),
+  volumeSize: optional(
+    'SIZE',
+    z
+      .string()
+      .regex(/^[0-9]{1,9}[KMGTP]i?B?$/, 'must be a size such as 100Gi')
+      .transform((size) => size.replace(/B$/, '')),
+    'with --storage-class: size of each volume (default: 20Gi)',
+  ),
+  mount: optional(
+    'PATH',
+    path.startsWith('/', 'must be a full path'),
+    "where the pods mount the volume (default: /mnt/bench if the plan works below it, else the plan's target)",
+  ),
+  namespace: optional(
+    'NAME',
+    kubernetesName,
+    'with --kubernetes: namespace of the pods (default: that of the context)',
+  ),
+  image: optional('IMAGE', path, 'with --kubernetes: any image with glibc and sh (default: debian:12-slim)'),
+  runAs: optional('UID[:GID]', userAndGroup, 'with --kubernetes: user of the pods (default: 1000)'),
+  detach: toggle('leave the run to the hosts once it has started'),
+}
+export const PORT_DEFAULT = 4001
+export const port = flag(
+  'PORT',
+  count(65_535).prefault(`${PORT_DEFAULT}`),
+  `port of the peers on these hosts (default: ${PORT_DEFAULT})`,
+)
+/** `sshFlags`: the command's flags that name hosts for SSH. `attach`: its flag for --attach, if it has one. */
+export function hostRules<const K extends string>(sshFlags: readonly K[], attach: readonly K[] = []) {
+  const ssh = ['hosts', 'hostsFile', ...sshFlags] as const
+  const oneEach = "--hosts: can't be combined with --agents or --http: each host has one agent"
+  const oneWay = 'choose one of --hosts, --slurm and --kubernetes'
+  const volumes = ['claim', 'storageClass'] as const
+  return [
+    {
+      given: ['detach'],
+      without: [...ssh, ...attach, 'slurm', 'kubernetes'],
+      error: '--detach needs --hosts, --slurm or --kubernetes',
+    },
+    { given: [...ssh, ...attach], with: ['agents', 'http'], error: oneEach },
+    { given: ssh, with: ['slurm', 'kubernetes'], error: oneWay },
+    { given: ['slurm'], with: ['kubernetes'], error: oneWay },
+    { given: ['slurm'], with: ['agents'], error: '--slurm: each node has one agent; use --nodes instead of --agents' },
+    { given: ['slurm', 'kubernetes'], with: ['http'], error: "--http: can't be combined with --slurm or --kubernetes" },
+    { given: ['nodes'], without: ['slurm'], error: '--nodes needs --slurm' },
+    {
+      given: [...volumes, 'namespace', 'image', 'runAs'],
+      without: ['kubernetes'],
+      error: '--claim, --storage-class, --namespace, --image and --run-as need --kubernetes',
+    },
+    { given: ['claim'], with: ['storageClass'], error: '--claim: cannot be combined with --storage-class' },
+    { given: ['volumeSize'], without: ['storageClass'], error: '--volume-size needs --storage-class' },
+    { given: ['mount'], without: volumes, error: '--mount needs --claim or --storage-class' },
+  ] as const
+}
+
+export const exitCodes =
+  'Exit codes: 0 completed; 1 aborted or failed; 2 bad usage or plan; 3 quorum lost; 4 no peer found, or busy ' +
+  'with another plan; 5 excluded (node --once); 6 the agents cannot be reached any more; 7 an expectation of the ' +
+  'plan is not met; 130 interrupted.'
+export const planFile = 'PLAN.yaml is a file or a pipe; - is standard input.'
+export const ctrlC = 'The first Ctrl-C aborts the plan cleanly; the second quits at once.'
