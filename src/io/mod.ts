@@ -32,6 +32,19 @@ export { BIN_BOUNDS_NS, binsByOp } from './shared/latency-bins.ts'
 export { QUIET_AFTER_START_MS } from './shared/limits.ts'
 export { failResult, plainResult } from './shared/result.ts'
 export { decodeResult, encodeResult, readResult } from './shared/result-codec.ts'
+export {
+  type Feature,
+  kindOf,
+  listSchemes,
+  localPath,
+  SCHEMES,
+  type ServiceTraits,
+  type StorageKind,
+  schemeOf,
+  schemesWith,
+  serviceOf,
+  supports,
+} from './shared/schemes.ts'
 export { BUCKET_LABELS } from './shared/sizes.ts'
 export { addEndpoints, addFirstBytes, mergeStats, type Summary, summarize, summarizeTimes } from './shared/stats.ts'
 export { decoderFor, readText } from './shared/text.ts'

@@ -311,6 +311,16 @@ runtime=1h
       expect(result.reason).toBe('fio-3.17 on this host is too old: install fio 3.18 or later')
     })
 
+    it('metadata engines have latencies, and the results name the storage', async () => {
+      const { folder, containment } = allowed()
+      const job = `[a]\ndirectory=${folder}\nioengine=filecreate\nfallocate=none\nnrfiles=20\nfilesize=4k\nopenfiles=1\n`
+      const [result] = await runWhole(startEngine(containment), job)
+      const { clat_ns } = JSON.parse(result?.fioJson ?? '').jobs[0].read
+      expect(clat_ns.min).toBeGreaterThan(0)
+      expect(result?.stats).toMatchObject([{ count: 20, minNs: clat_ns.min, maxNs: clat_ns.max }])
+      expect(result?.storage).toMatchObject([{ uri: `file://${folder}/`, fileSystem: expect.stringMatching(/\w/) }])
+    })
+
     it('files that sections share need their space once', async () => {
       const { folder, containment } = allowed()
       const { bavail, bsize } = statfsSync(folder)

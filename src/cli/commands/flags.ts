@@ -1,6 +1,7 @@
 /** What a flag is, and the values that flags take. Pure. */
 
 import { z } from 'zod'
+import { kindOf, localPath, SCHEMES } from '../../io/mod.ts'
 import { splitHostPort, toMultiaddr } from '../../mesh/host-port.ts'
 import { plainName } from '../shared/names.ts'
 
@@ -56,9 +57,11 @@ export function describeFlag([key, type]: [string, z.ZodType]) {
 
 export const peerName = z.string().regex(plainName.pattern, `must be ${plainName.words}`)
 export const path = z.string().max(4096, 'is too long')
-export const uriPrefix = path.regex(
-  /^(\/|(file|direct):\/\/\/|(s3|az|gs):\/\/|null:\/\/)/,
-  'must be a full path, file:///path, direct:///path, s3://bucket/prefix, az://account/container, gs://bucket or null://',
+export const uriPrefix = path.refine(
+  (text) => (localPath(text) ?? text).startsWith('/') || (kindOf(text) ?? 'files') !== 'files',
+  `must be a full path, or a URI: ${Object.values(SCHEMES)
+    .map(({ form }) => form)
+    .join(', ')}`,
 )
 export const url = z.url({ protocol: /^https?$/, error: 'must be a URL such as http://127.0.0.1:9000' }).max(4096)
 export const address = z

@@ -1,7 +1,7 @@
 /** Turns the flags of a command into the launcher for its hosts. */
 
 import path from 'node:path'
-import { readText } from '../../io/mod.ts'
+import { localPath, readText } from '../../io/mod.ts'
 import {
   KubernetesLauncher,
   type Launcher,
@@ -92,7 +92,7 @@ function foldersOf(plan: Plan, agents: readonly string[], inputs: readonly strin
     const targets = plan.targetsFor(agent)
     return targets.length > 0 ? targets : plan.placesFor(agent).map(({ uri }) => uri)
   })
-  const paths = uris.flatMap((uri) => /^(?:file|direct):\/\/(\/.*)$/.exec(uri)?.[1] ?? [])
+  const paths = uris.flatMap((uri) => localPath(uri) ?? [])
   return [...new Set(paths.map((one) => path.resolve(one)))].filter((one) => !inputs.includes(one))
 }
 

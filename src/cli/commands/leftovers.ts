@@ -2,7 +2,7 @@
 
 import path from 'node:path'
 import { someOf } from '../../barrier/mod.ts'
-import { jobWrites } from '../../io/mod.ts'
+import { jobWrites, kindOf } from '../../io/mod.ts'
 import type { Plan } from '../plan/mod.ts'
 import type { RunSummary, StageSummary } from '../results/mod.ts'
 import { EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
@@ -43,7 +43,7 @@ function objectsLeft(plan: Plan, end: SessionEnd, runId: string, command: Starte
   const { summary } = end
   const agents = summary?.agents ?? ['']
   const written = agents.flatMap((agent) => plan.placesFor(agent)).filter(({ writes }) => writes)
-  const places = [...new Set(written.map(({ uri }) => uri))].filter((uri) => !uri.startsWith('null:'))
+  const places = [...new Set(written.map(({ uri }) => uri))].filter((uri) => kindOf(uri) !== 'nothing')
   const amount = summary === null ? 'may have left objects' : amountLeft(plan, summary, end.status === 'completed')
   if (places.length === 0 || amount === null) return []
   const away = 'peer' in command && summary !== null && hasOwnFiles(plan, agents) ? lostAgents(summary) : []

@@ -8,6 +8,7 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
+import { localPath } from '../../io/mod.ts'
 import type { Plan } from '../plan/mod.ts'
 import { makeFolder } from '../results/mod.ts'
 import { atMost } from '../shared/at-most.ts'
@@ -258,7 +259,7 @@ function ownProgram(
   // An executable made by `deno compile` contains its permissions.
   if (isStandalone()) return [process.execPath]
   const storage = names
-    .flatMap((name) => plan.placesFor(name).map(({ uri }) => uri.replace(/^(file|direct):\/\//, '')))
+    .flatMap((name) => plan.placesFor(name).map(({ uri }) => localPath(uri) ?? uri))
     .filter((path) => path.startsWith('/'))
   const defaults = ['paceline', path.join(tmpdir(), 'paceline'), rendezvousDir(), tmpdir()].map((one) =>
     path.resolve(one),

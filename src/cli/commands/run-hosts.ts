@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { localPath } from '../../io/mod.ts'
 import type { Mesh } from '../../mesh/mod.ts'
 import {
   checkHosts,
@@ -261,7 +262,7 @@ export async function joinThrough(
  * the plan names for other agents only, such as the devices of their hosts.
  */
 function placesNeeded(plan: Plan, allow: readonly string[], agents: readonly string[]): (agent: string) => string[] {
-  const places = allow.flatMap((prefix) => prefix.match(/^(?:(?:file|direct):\/\/)?(\/.*)$/)?.[1] ?? [])
+  const places = allow.flatMap((prefix) => (prefix.startsWith('/') ? prefix : (localPath(prefix) ?? [])))
   const named = new Map(
     agents.map((agent) => {
       const works = plan.stages.map((stage) => stage.workFor(agent))

@@ -72,10 +72,11 @@ export const checkpoint = stageKind({
     const who = ranks === null ? 'one rank per agent' : plural(ranks, 'rank')
     return `${stagesAgo === null ? 'writes' : 'reads'} ${formatGibibytes(bytes)} by ${who}`
   },
-  needs({ checkpoint, sharing }, { members }) {
+  needs({ checkpoint, sharing, ops }, { members }) {
     if (checkpoint?.stagesAgo !== null) return {}
     const ranks = checkpoint.ranks ?? members.count
-    return { bytes: checkpoint.bytes * (sharing === 'isolated' ? Math.ceil(ranks / members.count) / ranks : 1) }
+    const bytes = checkpoint.bytes * (sharing === 'isolated' ? Math.ceil(ranks / members.count) / ranks : 1)
+    return { stores: { uris: ops.flatMap(({ uris }) => uris), bytes } }
   },
   effects: ({ iterations }) => ({
     writes: iterations.flatMap((shares) => {

@@ -36,12 +36,14 @@ function workOf(on: Scene, ownLanes: number | undefined): CleanupWork {
   const modes = [plan.prepare, ...whole.prepared].map((prepare) => prepare?.cleanupMode ?? 'tolerant')
   const urisAt = (at: Place): string[] => [...putUrisOf(whole, at), ...urisOf(whole.mayPut, at)]
   const putSharers = place.members.sharersOf(place, 'puts', urisAt)
+  const putShards = Math.max(1, ...whole.puts.map(({ op }) => op.prefixShards ?? 1))
   return {
     type: 'cleanup',
     ...storeOf(plan),
     ...setsOf(whole.prepared, place),
     putUris: urisAt(place),
     putsAreLiteral: true,
+    ...(putShards > 1 ? { putShards } : {}),
     ...(putSharers === undefined ? {} : { putSharers }),
     sharing: plan.settings.sharing,
     concurrency: lanesOf(on, ownLanes),

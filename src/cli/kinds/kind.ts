@@ -143,6 +143,8 @@ export interface Whole {
   readonly puts: readonly OpTemplate[]
   readonly mayPut: readonly OpTemplate[]
   readonly cleans: boolean
+  /** The part of `prepared` that the stages of this run create. */
+  readonly prepares: readonly PrepareTemplate[]
   /** For each iteration that needs something, in order. */
   needs(place: AgentPlace): readonly (Needs & { readonly optional: boolean })[]
 }
@@ -150,8 +152,8 @@ export interface Whole {
 export interface Needs {
   /** Folders that it writes to. */
   readonly folders?: readonly string[]
-  /** Bytes that it stores on this agent's storage. */
-  readonly bytes?: number
+  /** Bytes that it stores on this agent's storage, spread over these folders. */
+  readonly stores?: { readonly uris: readonly string[]; readonly bytes: number }
   readonly commands?: readonly string[]
   readonly jobs?: readonly FioWork[]
   readonly logs?: readonly string[]

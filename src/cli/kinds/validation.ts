@@ -25,17 +25,19 @@ function workOf({ plan, whole, place }: Scene): ValidationWork {
   const required = needs.filter(({ optional }) => !optional)
   // A command may still write the logs of later stages.
   const firstCommand = needs.findIndex(({ commands }) => commands !== undefined)
-  const { objects, trees } = setsOf(whole.prepared, place)
+  const { objects, trees } = setsOf(whole.prepares, place)
+  const others = needs.flatMap(({ stores }) => stores ?? [])
   const bytes = [
     ...objects.map((set) => set.count * meanBytes(set)),
     ...trees.map((tree) => treeFiles(tree) * meanBytes(tree)),
-    ...needs.map((one) => one.bytes ?? 0),
+    ...others.map((one) => one.bytes),
   ]
   return {
     type: 'validation',
     ...storeOf(plan),
     targets: targetsOf(whole, place),
     bytesNeeded: Math.round(bytes.reduce((sum, one) => sum + one, 0)),
+    space: { objects, trees, sharing: plan.settings.sharing, others },
     commands: required.flatMap(({ commands }) => commands ?? []),
     logs: needs.slice(0, firstCommand < 0 ? undefined : firstCommand).flatMap(({ logs }) => logs ?? []),
     jobs: required.flatMap(({ jobs }) => jobs ?? []),
@@ -43,7 +45,8 @@ function workOf({ plan, whole, place }: Scene): ValidationWork {
 }
 
 function targetsOf(whole: Whole, place: AgentPlace): ValidationWork['targets'] {
-  const { objects, trees } = setsOf(whole.prepared, place)
+  // Objects that an earlier run has prepared may be on read-only storage.
+  const { objects, trees } = setsOf(whole.cleans ? whole.prepared : whole.prepares, place)
   const targets = new Map<string, { writes: boolean; readonly ranges: Set<number> }>()
   const add = (uri: string, writes: boolean, range: number | null = null): void => {
     const target = targets.get(uri) ?? { writes: false, ranges: new Set() }
@@ -72,9 +75,13 @@ export function usedPlaces(whole: Whole, place: AgentPlace): ValidationWork['tar
   const targets = targetsOf(whole, place)
   // A cleanup looks there even if the stage that puts there is skipped.
   const others = urisOf(whole.mayPut, place).filter((uri) => !targets.some((one) => isBelow(uri, one.uri)))
+  const { objects, trees } = setsOf(whole.prepared, place)
+  const bases = [...objects, ...trees].flatMap(({ baseUris }) => baseUris)
+  const earlier = [...new Set(bases)].filter((uri) => !targets.some((one) => one.uri === uri))
   const logs = whole.needs(place).flatMap(({ logs }) => logs ?? [])
   return [
     ...targets,
+    ...earlier.map((uri) => ({ uri, writes: false })),
     ...others.map((uri) => ({ uri, writes: true })),
     ...logs.map((log) => ({ uri: `file://${log}`, writes: false })),
   ]

@@ -1,6 +1,6 @@
 /** Pieces that several kinds build their work and their sentences from. */
 
-import { type ExecuteWork, type ObjectSet, patternsOf, type SizeSpec, type TreeSpec } from '../../io/mod.ts'
+import { type ExecuteWork, kindOf, type ObjectSet, patternsOf, type SizeSpec, type TreeSpec } from '../../io/mod.ts'
 import type { AgentPlace, Place } from '../language/places.ts'
 import {
   asFolder,
@@ -107,7 +107,7 @@ export function placesText(all: readonly string[]): string {
 
 /** Whether data at this URI is stored anywhere. */
 export function isStored(uri: string): boolean {
-  return !uri.startsWith('null:') && !uri.startsWith(nowhere)
+  return kindOf(uri) !== 'nothing' && !uri.startsWith(nowhere)
 }
 
 /** " of 4,096 bytes", " of 1 to 4,096 bytes": exact, because units are easily mistaken. */

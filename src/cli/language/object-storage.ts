@@ -1,13 +1,19 @@
 /** The keys about requests to object storage. */
 
 import { z } from 'zod'
-import type { OpOptions, StoreOptions } from '../../io/mod.ts'
+import {
+  type Feature,
+  type OpOptions,
+  type ServiceTraits,
+  type StoreOptions,
+  schemesWith,
+  serviceOf,
+} from '../../io/mod.ts'
 import { count, flag, oneOf, size, text } from '../language/schema-values.ts'
 import type { Path } from '../language/schema-walk.ts'
 import type { PlanSource } from '../language/source.ts'
 
 const entriesMax = 50
-const partBytesMin = 5 * 2 ** 20
 
 /** The client sets these itself. Some would lead a request to objects that a node doesn't allow, or put a secret into the results. */
 const reserved =
@@ -69,8 +75,19 @@ function defined<T extends object>(values: T): T | undefined {
   return entries.length === 0 ? undefined : (Object.fromEntries(entries) as T)
 }
 
+/** The kinds of object storage that the plan uses. */
+export function servicesIn(source: PlanSource): ServiceTraits[] {
+  return schemesWith('objects').flatMap((start) => (source.mentions(start) ? (serviceOf(start) ?? []) : []))
+}
+
+export function noteCaveat(source: PlanSource, path: Path, about: 'versioning' | 'rewrites'): void {
+  for (const caveat of servicesIn(source).flatMap(({ caveats }) => caveats[about] ?? []))
+    source.notice(path, `: ${caveat}`)
+}
+
 /** Says which of these keys do nothing, because the plan has no storage that uses them. */
-function noteOthers(source: PlanSource, path: Path, keys: readonly string[], schemes: readonly string[]): void {
+function noteOthers(source: PlanSource, path: Path, keys: readonly string[], needs: Feature | 'objects'): void {
+  const schemes = schemesWith(needs)
   if (schemes.some((scheme) => source.mentions(scheme))) return
   for (const key of keys)
     if (source.has([...path, key])) source.notice([...path, key], `has no effect: it is for ${schemes.join(', ')}`)
@@ -82,17 +99,17 @@ export function opOptionsOf(
   path: Path,
 ): OpOptions | undefined {
   const { part_size, part_concurrency, storage_class, tags, headers } = written
-  if ((part_size ?? partBytesMin) < partBytesMin && (source.mentions('s3://') || source.mentions('gs://'))) {
-    source.problem(
-      [...path, 'part_size'],
-      `must be at least 5MiB: ${source.mentions('s3://') ? 'S3' : 'Google'} accepts no smaller parts`,
-    )
+  const strict = servicesIn(source).find(({ partBytesMin }) => part_size !== undefined && part_size < partBytesMin)
+  if (strict !== undefined) {
+    const { partBytesMin: bytes, name } = strict
+    const least = bytes < 2 ** 20 ? `${bytes / 1024}KiB` : `${bytes / 2 ** 20}MiB`
+    source.problem([...path, 'part_size'], `must be at least ${least}: ${name} accepts no smaller parts`)
   }
   if (part_concurrency !== undefined && !source.mentions('part_size')) {
     source.notice([...path, 'part_concurrency'], 'only affects very large objects: add part_size')
   }
-  noteOthers(source, path, ['storage_class', 'headers'], ['s3://', 'az://', 'gs://'])
-  noteOthers(source, path, ['tags'], ['s3://', 'az://'])
+  noteOthers(source, path, ['storage_class', 'headers'], 'objects')
+  noteOthers(source, path, ['tags'], 'tags')
   const entries = headers && Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value.trim()])
   return defined({
     partConcurrency: part_concurrency,
@@ -110,8 +127,10 @@ export function storeOptionsOf(
   if (kms_key_id !== undefined && encryption !== 'sse-kms') source.problem(['kms_key_id'], 'needs encryption: sse-kms')
   if (versioning && !create_bucket)
     source.problem(['versioning'], 'needs create_bucket: true; existing buckets stay as they are')
-  noteOthers(source, [], ['credentials', 'addressing', 'versioning'], ['s3://', 'gs://'])
-  noteOthers(source, [], ['encryption'], ['s3://'])
+  noteOthers(source, [], ['credentials', 'addressing'], 'profiles')
+  noteOthers(source, [], ['versioning'], 'versioning')
+  if (versioning) noteCaveat(source, ['versioning'], 'versioning')
+  noteOthers(source, [], ['encryption'], 'encryption')
   const createBucket = !create_bucket ? undefined : versioning ? 'versioned' : 'plain'
   return defined<StoreOptions>({
     ...opOptionsOf(source, written, []),

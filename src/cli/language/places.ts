@@ -21,7 +21,7 @@ export interface PlacesContext {
   readonly target: string | null
   readonly endpoints: readonly string[] | null
   readonly endpointStrategy: 'round_robin' | 'least_connections'
-  /** Endpoints of single agents are other ways to the same objects. */
+  /** The targets and endpoints of single agents are other ways to the same objects. */
   readonly endpointsShared: boolean
   readonly agents: readonly AgentOverride[]
 }
@@ -66,8 +66,8 @@ export class Places {
   /** What decides whether two agents find the same objects. */
   #sharedPlaceOf(agent: string): Place {
     const { target, endpoints, endpointsShared } = this.#context
-    const own = this.#overrides.get(agent)
-    return { target: own?.target ?? target, endpoints: endpointsShared ? endpoints : (own?.endpoints ?? endpoints) }
+    const own = endpointsShared ? undefined : this.#overrides.get(agent)
+    return { target: own?.target ?? target, endpoints: own?.endpoints ?? endpoints }
   }
 
   /**
@@ -78,9 +78,7 @@ export class Places {
     if (this.#groups.length < 2) return undefined
     const finders = this.#finders.get(key) ?? this.#findersOf(urisAt)
     this.#finders.set(key, finders)
-    const { endpoints, endpointsShared } = this.#context
-    const place = endpointsShared ? { ...agent, endpoints } : agent
-    return finders.size < 2 ? undefined : finders.get(urisAt(place).join('\n'))
+    return finders.size < 2 ? undefined : finders.get(urisAt(agent).join('\n'))
   }
 
   #findersOf(urisAt: (place: Place) => readonly string[]): ReadonlyMap<string, readonly string[]> {

@@ -2,6 +2,7 @@
 
 import {
   type DataSpec,
+  listSchemes,
   type ObjectSet,
   type OpName,
   type SizeSpec,
@@ -18,7 +19,7 @@ import {
 } from '../language/schema-storage.ts'
 import type { Path } from '../language/schema-walk.ts'
 import type { PlanSource } from '../language/source.ts'
-import { opOptionsOf } from './object-storage.ts'
+import { noteCaveat, opOptionsOf, servicesIn } from './object-storage.ts'
 import type { AgentPlace, Place } from './places.ts'
 
 export interface ObjectsTemplate {
@@ -144,12 +145,10 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
     source.notice([...path, key], `has no effect on ${op}, only on ${ops.join(' and ')}`)
   }
   const options = opOptionsOf(source, written, path)
-  if (
-    /^(copy|multi_delete|tag|versions)$/.test(op) &&
-    !['s3://', 'az://', 'gs://'].some((uri) => source.mentions(uri))
-  ) {
-    source.problem([...path, 'op'], `: ${op} needs object storage: s3://, az:// or gs://`)
+  if (/^(copy|multi_delete|tag|versions)$/.test(op) && servicesIn(source).length === 0) {
+    source.problem([...path, 'op'], `: ${op} needs object storage: ${listSchemes('objects')}`)
   }
+  if (op === 'put' && written.versions > 1) noteCaveat(source, [...path, 'versions'], 'rewrites')
   const size = op === 'put' ? sizeOf(source, written, path) : null
   if (op === 'put' && size === null) source.problem(path, 'is a put and needs object_size or size_spec')
   return [

@@ -1,7 +1,7 @@
 /** Checks a plan against the table of its keys. */
 
 import type { z } from 'zod'
-import { uriFault } from '../../io/mod.ts'
+import { listSchemes, schemeOf, serviceOf, uriFault } from '../../io/mod.ts'
 import { asFlag, notThis } from '../language/schema-values.ts'
 import { keysFor, knownKeysOf, meantOption, type Path, placesBelow, schemaAt } from '../language/schema-walk.ts'
 import { type PlanSource, pathText } from '../language/source.ts'
@@ -12,7 +12,6 @@ import { planSchema, type WrittenPlan } from './schema.ts'
 
 /** Storage that sai3-bench or other tools support and Paceline doesn't. */
 const foreignSchemes = /^(gcs|https?):\/\//
-const ownSchemes = /^(file|direct|s3|az|gs|null):\/\//
 
 /** Unknown keys listed per mapping; the rest is counted. */
 const unknownKeysMax = 40
@@ -95,12 +94,14 @@ function hintFor(key: string, schema: z.core.$ZodType, value: unknown, path: Pat
 
 function checkUri(source: PlanSource, path: Path, value: string, relative: boolean): void {
   if (relative && isRelative(value)) return
-  if (ownSchemes.test(value)) {
+  if (schemeOf(value) !== null) {
     const fault = uriFault(value)
     if (fault !== null) source.problem(path, `: ${fault}`)
+    const caveat = serviceOf(value)?.caveats.ofUri?.(value) ?? null
+    if (caveat !== null) source.notice(path, `: ${caveat}`)
     return
   }
-  const supported = 'use file://, direct://, s3://, az://, gs:// or null://'
+  const supported = `use ${listSchemes()}`
   if (foreignSchemes.test(value)) {
     source.notice(path, `: Paceline can't reach ${value}, so the validation stage will fail; ${supported}`)
   } else

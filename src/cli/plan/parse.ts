@@ -13,6 +13,7 @@ import { noteUnusedSettings } from './barriers.ts'
 import { checkPlan } from './check.ts'
 import { errorLimitsOf, retriesOf } from './error-handling.ts'
 import { opLogName } from './op-log.ts'
+import { noteLargeCopies } from './pitfalls.ts'
 import { Schedule } from './schedule.ts'
 import type { WrittenAgent, WrittenDistributed, WrittenPlan } from './schema.ts'
 import { onlyCleans } from './skip.ts'
@@ -47,6 +48,7 @@ export function parsePlan(
   if (stages.length === 0 && all.length > 0) source.problem(['skip'], 'leaves no stage to run')
   const schedule = new Schedule(source, context, stages, all)
   noteUnused(source, written, context, all)
+  noteLargeCopies(source, schedule.whole)
   const opLog = opLogName(source, written)
   noteUnusedSettings(source, distributed)
   source.finish()

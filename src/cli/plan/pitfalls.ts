@@ -1,5 +1,7 @@
 /** Warns about valid plans that probably don't say what their author meant. */
 
+import type { Whole } from '../kinds/kind.ts'
+import { servicesIn } from '../language/object-storage.ts'
 import type { Path } from '../language/schema-walk.ts'
 import type { PlanSource } from '../language/source.ts'
 import { describeCharacter } from '../shared/width.ts'
@@ -34,6 +36,22 @@ export function noteDecimalSizes(source: PlanSource, values: readonly { path: Pa
     const binary = `${amount}${unit.toUpperCase()}iB`
     source.notice(path, `is ${here} bytes, as in sai3-bench; fio reads ${value} as ${fio}, which is ${binary} here`)
     return
+  }
+}
+
+export function noteLargeCopies(source: PlanSource, { ops, prepared }: Whole): void {
+  if (!ops.some(({ op }) => op.op === 'copy')) return
+  const sizes = prepared.flatMap(({ objects, tree }) =>
+    [...objects.map(({ set }) => set.size), tree?.size ?? []].flat(),
+  )
+  const largest = Math.max(0, ...sizes.map((size) => (size.kind === 'fixed' ? size.bytes : size.max)))
+  for (const { cloud, copyBytesMax = largest } of servicesIn(source)) {
+    if (largest <= copyBytesMax) continue
+    const limit = `${cloud} copies at most ${copyBytesMax / 2 ** 30} GB with one request`
+    source.notice(
+      source.has(['prepare']) ? ['prepare'] : ['target'],
+      `: ${limit}, so copy will fail for larger objects`,
+    )
   }
 }
 

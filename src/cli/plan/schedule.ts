@@ -44,6 +44,7 @@ export class Schedule {
       : plan.workload
     this.whole = {
       prepared: [...new Set(prepared.length === 0 && plan.prepare !== null ? [plan.prepare] : prepared)],
+      prepares: [...new Set(stages.flatMap(({ prepares }) => prepares ?? []))],
       ops: [...new Set(stages.flatMap(({ ops }) => ops ?? []))],
       puts: [...new Set(ops)].filter(({ op }) => opEffects[op.op].does === 'create'),
       mayPut: written.flatMap(({ mayPut }) => mayPut ?? []),

@@ -1,5 +1,6 @@
 /** Warns about parts of a valid plan that have no effect. */
 
+import { supports } from '../../io/mod.ts'
 import type { PlanContext } from '../kinds/mod.ts'
 import type { PlanSource } from '../language/source.ts'
 import { isBelow } from '../language/storage.ts'
@@ -70,7 +71,7 @@ function noteEndpoints(source: PlanSource, { target, multi_endpoint, distributed
   }))
   for (const { endpoints, path } of [{ endpoints: multi_endpoint, path: ['multi_endpoint', 'strategy'] }, ...agents]) {
     if (endpoints?.strategy !== 'least_connections') continue
-    if (endpoints.endpoints.every((uri) => uri.startsWith('s3:'))) continue
+    if (endpoints.endpoints.every((uri) => supports(uri, 'hosts'))) continue
     source.notice(path, ': least_connections only works for S3; other endpoints are used round-robin')
   }
 }

@@ -1,14 +1,16 @@
 /** Finds problems of a fio job on this host before any host starts. */
 
 import { execFile } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { cpus, tmpdir } from 'node:os'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { checkAllowed, checkExecAllowed } from '../shared/containment.ts'
+import type { Diagnostic } from '../shared/diagnostics.ts'
 import { commandEnvironment } from '../shared/environment.ts'
 import { codeOf, IoError, messageOf } from '../shared/errors.ts'
 import type { Containment, FioWork, StageContext } from '../shared/types.ts'
+import { checkFreeSpace, sizeOfFile } from '../system/free-space.ts'
 import { gatedJob, gateVariables } from './gate.ts'
 import { type JobSection, jobVariables, readJobFile } from './job-file.ts'
 import { filesOf, namesDevice, type SectionFiles } from './paths.ts'
@@ -71,8 +73,12 @@ function valueIn(written: string | null, env: PlacedJob['env']): string | null {
   return value?.replaceAll('$ncpus', String(cpus().length)) ?? null
 }
 
-/** Resolves to fio's version. Throws IoError with what to do about the first problem. */
-export async function checkJob(work: FioWork, context: StageContext, containment: Containment): Promise<string> {
+/** Throws IoError with what to do about the first problem. */
+export async function checkJob(
+  work: FioWork,
+  context: StageContext,
+  containment: Containment,
+): Promise<{ version: string; warnings: Diagnostic[] }> {
   const job = placeJob(work, context, containment)
   const version = await versionOf(job.env)
   for (const { name, folders, files } of job.sections) {
@@ -94,9 +100,9 @@ export async function checkJob(work: FioWork, context: StageContext, containment
       )
     }
   }
-  checkSpace(job)
+  const warnings = checkSpace(job)
   await checkOptions(job)
-  return version
+  return { version, warnings }
 }
 
 async function versionOf(env: PlacedJob['env']): Promise<string> {
@@ -119,34 +125,18 @@ async function versionOf(env: PlacedJob['env']): Promise<string> {
 }
 
 /** Throws IoError NO_SPACE if there isn't enough space for fio's files. */
-function checkSpace({ sections }: PlacedJob): void {
+function checkSpace({ sections }: PlacedJob): Diagnostic[] {
   const sizes = new Map<string, number>()
   for (const { files, bytes } of sections) {
     for (const file of files) sizes.set(file, Math.max(sizes.get(file) ?? 0, bytes ?? 0))
   }
-  /** By the ID of the file system. */
-  const needed = new Map<number, { readonly folder: string; readonly bytes: number }>()
-  for (const [file, size] of sizes) {
-    if (namesDevice(file)) continue
-    const folder = existingFolder(file)
-    const missing = Math.max(0, size - (statSync(file, { throwIfNoEntry: false })?.size ?? 0))
-    const { dev } = statSync(folder)
-    needed.set(dev, { folder, bytes: (needed.get(dev)?.bytes ?? 0) + missing })
-  }
-  for (const { folder, bytes } of needed.values()) {
-    const { bavail, bsize } = statfsSync(folder)
-    if (bavail * bsize >= bytes) continue
-    const [free, wanted] = [bavail * bsize, bytes].map((amount) => `${(amount / 1024 ** 3).toFixed(1)} GiB`)
-    throw new IoError(
-      'NO_SPACE',
-      `${folder} has ${free} free, the fio job needs ${wanted}: free some space, or lower "size"`,
-    )
-  }
-}
-
-function existingFolder(file: string): string {
-  const folder = path.dirname(file)
-  return existsSync(folder) ? folder : existingFolder(folder)
+  const files = [...sizes].filter(([file]) => !namesDevice(file))
+  const needs = [...Map.groupBy(files, ([file]) => path.dirname(file))].map(([folder, own]) => ({
+    folder,
+    bytes: own.reduce((sum, [, size]) => sum + size, 0),
+    existing: () => own.reduce((sum, [file, size]) => sum + Math.min(size, sizeOfFile(file)), 0),
+  }))
+  return checkFreeSpace(needs, 'free some space, or lower "size" in the fio job')
 }
 
 /** fio doesn't know it, so it ends after it has accepted all sections before, and starts nothing. */

@@ -1,5 +1,6 @@
 /** Converts fio's output to the results of a stage. Pure. */
 
+import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
 import {
   COARSE_LENGTH,
   encodeHistogram,
@@ -78,6 +79,18 @@ function countsOf({ bins }: FioLatency): Float64Array {
     counts[at] = (counts[at] ?? 0) + count
   }
   return counts
+}
+
+/** fio counts all longer latencies in the bin that ends here. */
+const LAST_BIN_END_NS = 2 ** 34
+
+export function percentileNote({ jobs }: FioDocument): Diagnostic | null {
+  const cut = jobs
+    .flatMap(opsOf)
+    .map(({ latency }) => latency)
+    .filter(({ max, bins }) => max >= LAST_BIN_END_NS && Object.keys(bins).every((ns) => Number(ns) < LAST_BIN_END_NS))
+  if (cut.length === 0) return null
+  return diagnostic('FIO_PERCENTILES_END', { seconds: (Math.max(...cut.map(({ max }) => max)) / 1e9).toFixed(1) })
 }
 
 export function latenciesOf({ jobs }: FioDocument): LatencyBins[] {

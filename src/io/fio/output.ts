@@ -13,7 +13,12 @@ const latency = z.object({
   bins: z.record(z.string().regex(/^\d+$/), amount).default({}),
 })
 
-const transfers = z.object({ io_bytes: amount, total_ios: amount, runtime: amount, lat_ns: latency })
+const transfers = z
+  .object({ io_bytes: amount, total_ios: amount, runtime: amount, lat_ns: latency, clat_ns: latency.optional() })
+  // Engines for metadata, such as filecreate and filestat, only record completion latencies.
+  .transform(({ clat_ns, ...rest }) =>
+    rest.lat_ns.N === 0 && clat_ns !== undefined ? { ...rest, lat_ns: clat_ns } : rest,
+  )
 
 const options = z.record(z.string(), z.string()).default({})
 

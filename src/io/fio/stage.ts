@@ -2,14 +2,16 @@
 
 import { existsSync, rmdirSync, rmSync } from 'node:fs'
 import path from 'node:path'
+import { withDiagnostics } from '../shared/diagnostics.ts'
 import { codeOf, IoError, messageOf } from '../shared/errors.ts'
 import { failResult, plainResult } from '../shared/result.ts'
 import type { Containment, FioWork, RunOptions, StageContext, StageResult } from '../shared/types.ts'
+import { asFolder } from '../shared/uri.ts'
 import { beginAt } from '../system/begin.ts'
 import { now } from '../system/clock.ts'
 import { measureCpu } from '../system/cpu.ts'
 import { type PlacedJob, placeJob } from './check.ts'
-import { etaOf, FioSamples, latenciesOf, secondsOf, statsOf, totalsOf } from './figures.ts'
+import { etaOf, FioSamples, latenciesOf, percentileNote, secondsOf, statsOf, totalsOf } from './figures.ts'
 import { optionOf } from './job-file.ts'
 import type { FioDocument } from './output.ts'
 import { namesDevice } from './paths.ts'
@@ -43,6 +45,15 @@ export class FioStages {
     const isKnown = this.#job?.sections.every((one) => one.files.length > 0 && optionOf(one, 'ramp_time') === null)
     if (isKnown !== true) return null
     return [...new Set(this.files.map((file) => (namesDevice(file) ? file : path.dirname(file))))]
+  }
+
+  /** The folders that the last job names, or else its devices and the folders of its files. */
+  get targets(): readonly string[] {
+    const placeOf = (file: string): string => (namesDevice(file) ? file : asFolder(path.dirname(file)))
+    const all = this.#job?.sections.flatMap(({ folders, files }) =>
+      folders.length > 0 ? folders.map(asFolder) : files.map(placeOf),
+    )
+    return [...new Set(all)].map((place) => `file://${place}`)
   }
 
   /** Process of the job at the gate. */
@@ -170,7 +181,8 @@ function measured(result: StageResult, { document, json, messages, exitCode }: F
     errors === 0 ? [] : [{ op, reason: `fio job ${job}: ${reasonIn(messages)}`.slice(0, 500), count: errors }],
   )
   const seconds = document === null ? result.seconds : secondsOf(document)
-  return { ...result, stats, seconds, failures, exitCode, fioJson: compact(json), output: messages.join('\n') }
+  const all = { ...result, stats, seconds, failures, exitCode, fioJson: compact(json), output: messages.join('\n') }
+  return withDiagnostics(all, [document && percentileNote(document)])
 }
 
 const UNREADABLE = 'fio ended without results that Paceline can read: check "fio --version" on this host'

@@ -1,7 +1,9 @@
-/** Removes the folders that a prepare created, after a cleanup has deleted their files. */
+/** Removes the folders that prepares and puts created, after a cleanup has deleted their files. */
 
+import { shardFolders } from '../shared/collections.ts'
 import { diagnostic } from '../shared/diagnostics.ts'
 import { messageOf } from '../shared/errors.ts'
+import { putPatternsOf } from '../shared/glob.ts'
 import { deletionOf } from '../shared/subtrees.ts'
 import type { CleanupWork } from '../shared/types.ts'
 import { FileStore } from '../stores/file.ts'
@@ -12,7 +14,11 @@ import { type LaneContext, storesOf } from './lane.ts'
  * Removes the folders in which all agents have deleted files. Each agent tries all of them, and the last one succeeds. Lanes have
  * already removed subtrees with their files. The folders that the plan itself names stay.
  */
-export function removeFolders(lane: LaneContext, { sharing }: CleanupWork): void {
+export function removeFolders(lane: LaneContext, work: CleanupWork): void {
+  const { sharing } = work
+  for (const { folder } of putPatternsOf(work)) {
+    for (const dir of shardFolders(work.putShards)) removeFolder(lane, lane.openStore(folder), dir)
+  }
   const all = storesOf(lane)
   const { trees } = deletionOf(
     sharing,

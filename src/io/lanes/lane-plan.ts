@@ -3,6 +3,7 @@
 import os from 'node:os'
 import { patternsOf, putPatternsOf } from '../shared/glob.ts'
 import { ASYNC_LANES_MIN, ASYNC_THREADS_MAX, CHUNK_BYTES, LANES_MAX } from '../shared/limits.ts'
+import { supports } from '../shared/schemes.ts'
 import { BUCKETS, bucketOf, largestOf, smallestOf } from '../shared/sizes.ts'
 import type { ExecuteWork } from '../shared/types.ts'
 import { isRemote, parseUri } from '../shared/uri.ts'
@@ -101,7 +102,7 @@ export function keptFiles(work: LaneWork, lanes: number, threads: number, openMa
   }
 }
 
-const isLocalDisk = (uri: string): boolean => uri.startsWith('direct:') && isOnDevice(parseUri(uri).path)
+const isLocalDisk = (uri: string): boolean => supports(uri, 'direct') && isOnDevice(parseUri(uri).path)
 
 /**
  * Whether lanes should share threads through io_uring: for direct I/O on local disks, waking a thread for each operation takes more CPU time than the

@@ -3,7 +3,7 @@
  * Then it finds objects that stay because this run didn't create them.
  */
 
-import { agentFolder, type Collection, collectionsIn, putNames } from '../shared/collections.ts'
+import { agentFolder, type Collection, collectionsIn, putNames, shardFolders } from '../shared/collections.ts'
 import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
 import { describeOpError } from '../shared/errors.ts'
 import { putPatternsOf } from '../shared/glob.ts'
@@ -54,17 +54,18 @@ function* ownedIn(lane: LaneContext, work: CleanupWork): Iterable<readonly [Stor
     for (const store of stores) yield [store, owned]
   }
   const { runTag } = putNames(lane.job.context, lane.job.context.agent)
+  const shards = new Set(shardFolders(work.putShards))
   for (const { folder, prefix } of putPatternsOf(work)) {
     const isPut = (path: string): boolean => path.startsWith(prefix + runTag, path.lastIndexOf('/') + 1)
-    yield [lane.openStore(folder), { start: '', hasObject: isPut }]
+    yield [lane.openStore(folder), { start: '', hasObject: isPut, hasFolder: (path) => shards.has(path) }]
   }
 }
 
 async function removeHidden(lane: LaneContext, store: Store, owned: Owned): Promise<void> {
   // A missing bucket has been reported, and some servers have no list of uploads.
-  const warn = (code: 'UPLOADS_LEFT' | 'VERSIONS_LEFT' | 'FOLDER_NOT_REMOVED') => (error: unknown) => {
+  const warn = (what: 'UPLOADS_LEFT' | 'VERSIONS_LEFT' | 'FOLDER_NOT_REMOVED') => (error: unknown) => {
     if (isMissing(error)) return
-    lane.warn(diagnostic(code, { folder: store.base, reason: describeOpError('clean up', store.base, error) }))
+    lane.warn(diagnostic(what, { folder: store.base, reason: describeOpError('clean up', store.base, error) }))
   }
   await store.abortUploads?.(owned).catch(warn('UPLOADS_LEFT'))
   await store.removeHidden?.(owned).catch(warn('VERSIONS_LEFT'))

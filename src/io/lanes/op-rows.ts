@@ -1,6 +1,7 @@
 /** Writes the rows of the operation log on a lane's thread, and sends them to the main thread in chunks. */
 
 import { codeOf, describeReason } from '../shared/errors.ts'
+import { kindOf } from '../shared/schemes.ts'
 import type { OpName } from '../shared/types.ts'
 import type { ObjectRef, Store } from '../stores/types.ts'
 import type { Job } from './jobs.ts'
@@ -113,7 +114,7 @@ export class OpRows {
 
 /** `file://` for files, the host or bucket for objects on S3. */
 function endpointOf(uri: string, path: number): string {
-  if (uri.startsWith('file:') || uri.startsWith('direct:')) return uri.slice(0, path)
+  if (kindOf(uri) === 'files') return uri.slice(0, path)
   const slash = uri.indexOf('/', path)
   return slash < 0 ? uri : uri.slice(0, slash)
 }

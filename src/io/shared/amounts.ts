@@ -2,6 +2,7 @@
 
 import { type Diagnostic, describeDiagnostic, diagnostic } from './diagnostics.ts'
 import { patternsOf } from './glob.ts'
+import { supports } from './schemes.ts'
 import { readable } from './sizes.ts'
 import type { ObjectSet, StageWork, TreeSpec } from './types.ts'
 
@@ -36,7 +37,7 @@ export function cacheNote(work: StageWork, hostBytes: number | null): string | n
 function cachedBytes(work: StageWork): number {
   if (!('ops' in work) || work.dropsCache === true) return 0
   const folders = work.ops.filter(({ op }) => op === 'get').flatMap((op) => patternsOf(op).map(({ folder }) => folder))
-  const cached = folders.filter((uri) => uri.startsWith('file:')).map(placeOf)
+  const cached = folders.filter((uri) => supports(uri, 'pageCache')).map(placeOf)
   const isCached = ({ baseUris }: Pick<ObjectSet, 'baseUris'>): boolean =>
     baseUris.map(placeOf).some((base) => cached.some((folder) => base.startsWith(folder) || folder.startsWith(base)))
   const inSets = work.prepared.filter(isCached).reduce((sum, set) => sum + set.count * meanBytes(set), 0)

@@ -67,6 +67,13 @@ export function agentFolder(sharing: SharingMode, agent: string): string {
   return plain ? `${agent}/` : `${agent.replace(/[^A-Za-z0-9_-]/g, '_').slice(0, 60)}-${hashHex(agent)}/`
 }
 
+const shardFolder = (shard: number): string => `${shard.toString(16).padStart(2, '0')}/`
+
+/** The folders that `key_prefix_shards` spreads puts over. */
+export function shardFolders(shards = 1): string[] {
+  return shards > 1 ? Array.from({ length: shards }, (_, shard) => shardFolder(shard)) : []
+}
+
 /** Of the numbers in the names of flat sets. Larger numbers have more. */
 const DIGITS = 8
 
@@ -114,7 +121,7 @@ export class FlatSet implements Collection {
   }
 
   #shard(number: number): string {
-    return this.#shards > 1 ? `${(number % this.#shards).toString(16).padStart(2, '0')}/` : ''
+    return this.#shards > 1 ? shardFolder(number % this.#shards) : ''
   }
 
   *folders(): Iterable<string> {

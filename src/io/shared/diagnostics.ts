@@ -63,7 +63,20 @@ export const IO_DIAGNOSTICS = {
   },
   LISTING_SAMPLED: { severity: 'warning', text: '{uri} has {found} objects; only a random {used} are used' },
   ROWS_SKIPPED: { severity: 'warning', text: 'Not repeated: {rows}' },
-  SPACE_UNKNOWN: { severity: 'warning', text: 'Could not read the free space of {uri}: {reason}' },
+  SPACE_UNKNOWN: { severity: 'note', text: 'Could not read the free space of {uri}: {reason}' },
+  LINKS_SKIPPED: {
+    severity: 'warning',
+    text: 'Symbolic links in {uri} were left out ({count}, such as {example}): only gets and stats follow links, and only to files in allowed places',
+    advice: 'Add --allow for the place that they point to',
+  },
+  CACHE_UNKNOWN: {
+    severity: 'note',
+    text: 'The page cache was dropped, but the program behind this mount ({fileSystem}) may have a cache of its own',
+  },
+  FIO_PERCENTILES_END: {
+    severity: 'note',
+    text: "fio's percentiles end at 17.1 s, but the slowest operation took {seconds} s. Only mean and max include longer times",
+  },
   SOFT_DELETE: {
     severity: 'warning',
     text: "Google keeps and bills deleted objects of the new bucket {bucket} for 7 days, and an HMAC key can't turn this soft delete off",
@@ -91,6 +104,16 @@ export const IO_DIAGNOSTICS = {
   CPU_SATURATED_BY_CACHE: {
     ...limit,
     text: 'Client CPU was saturated: mostly the page cache was measured, not the storage',
+  },
+  DIRECT_FROM_CACHE: {
+    ...limit,
+    text: 'The device delivered only {percent} % of the data read: btrfs serves compressed files from the page cache, even with direct://',
+    advice: 'Use files that are not compressed, or more data than the host has memory',
+  },
+  DIRECT_IGNORED: {
+    ...limit,
+    text: 'ZFS before 2.3 ignores direct I/O, so the data may come from the memory of the host',
+    advice: 'Set primarycache=metadata on the dataset, or use more data than the host has memory',
   },
   FITS_IN_MEMORY: {
     ...limit,

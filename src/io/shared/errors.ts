@@ -1,5 +1,7 @@
 /** Errors of the storage engine: stable codes for programs, sentences for people. */
 
+import { errnoName } from './errno.ts'
+
 /** Every code that leaves this folder, with what it means. */
 export const IO_ERROR_CODES = {
   NOT_ALLOWED: 'the operator of this node did not allow this place, or commands',
@@ -49,7 +51,8 @@ export class IoError extends Error {
 /** The code of a system error (`ENOENT`, …) or of an IoError, '' if there is none. */
 export function codeOf(error: unknown): string {
   if (typeof error === 'object' && error !== null && 'code' in error && typeof error.code === 'string') {
-    return error.code
+    const isUnnamed = /^unknown/i.test(error.code) && 'errno' in error && typeof error.errno === 'number'
+    return isUnnamed ? errnoName(Math.abs(Number(error.errno))) : error.code
   }
   return ''
 }
@@ -78,6 +81,17 @@ const MEANINGS: Readonly<Record<string, string>> = {
   ENFILE: 'too many open files on this machine',
   EIO: 'the device reported an I/O error',
   EINVAL: 'the file system refused the arguments (it may not support O_DIRECT)',
+  ESTALE: 'the server no longer knows this file handle',
+  EUCLEAN: 'the file system is damaged',
+  EBADMSG: 'the file system found a wrong checksum',
+  EREMOTEIO: 'the server reported an I/O error',
+  ENOTCONN: 'the mount has lost its connection',
+  ENOMEDIUM: 'the device has no medium',
+  ENOKEY: 'the key for encryption or authentication is missing',
+  EKEYEXPIRED: 'the key or ticket has expired',
+  EFBIG: 'the file is too large for this file system or for ulimit -f',
+  ENOLCK: 'no locks are available',
+  EJUKEBOX: 'the server is fetching the file from an archive',
   ENXIO: 'is not a regular file',
 }
 

@@ -12,6 +12,8 @@ export type Feature =
   /** `create_bucket` can turn on versions. */
   | 'versioning'
   | 'encryption'
+  /** A URI may name its host, so that lanes can choose among several. */
+  | 'hosts'
 
 export type StorageKind = 'files' | 'objects' | 'nothing'
 
@@ -34,6 +36,10 @@ export interface ServiceTraits extends Traits {
   readonly credentials: string
   /** The smallest `part_size` that any of the service's interfaces accepts, bytes. */
   readonly partBytesMin: number
+  /** The largest object that one request copies in the cloud itself, bytes. */
+  readonly copyBytesMax?: number
+  /** Surprises that `validate` tells: for a new bucket with versions, for a put with `versions`, and for a URI. */
+  readonly caveats: { readonly versioning?: string; readonly rewrites?: string; ofUri?(uri: string): string | null }
 }
 
 const absolute = (path: string, scheme: string): string | null =>
@@ -45,13 +51,22 @@ export const SERVICES = {
   s3: {
     kind: 'objects',
     form: 's3://bucket/prefix',
-    features: ['tags', 'profiles', 'versioning', 'encryption'],
+    features: ['tags', 'profiles', 'versioning', 'encryption', 'hosts'],
     faultOf: withBucket,
     name: 'S3',
     cloud: 'AWS',
     endpointVariable: 'AWS_ENDPOINT_URL',
     credentials: 'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a profile in ~/.aws',
     partBytesMin: 5 * 2 ** 20,
+    copyBytesMax: 5 * 2 ** 30,
+    caveats: {
+      versioning:
+        'AWS needs up to 15 minutes to turn versioning on, and may answer 404 for objects written in that time; there, create the bucket earlier',
+      ofUri: (uri) =>
+        /^s3:\/\/(?:[^/]+:\d+\/)?[^/]+--x-s3(?:\/|$)/.test(uri)
+          ? "directory buckets (--x-s3) need sessions, which Paceline doesn't have; use a general purpose bucket"
+          : null,
+    },
   },
   az: {
     kind: 'objects',
@@ -67,6 +82,7 @@ export const SERVICES = {
     endpointVariable: 'AZURE_STORAGE_ENDPOINT',
     credentials: 'AZURE_STORAGE_CONNECTION_STRING, AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN or Entra ID',
     partBytesMin: 1,
+    caveats: {},
   },
   gs: {
     kind: 'objects',
@@ -78,6 +94,7 @@ export const SERVICES = {
     endpointVariable: 'GCS_ENDPOINT_URL',
     credentials: 'an HMAC key in GS_ACCESS_KEY_ID and GS_SECRET_ACCESS_KEY, or GOOGLE_APPLICATION_CREDENTIALS',
     partBytesMin: 256 * 1024,
+    caveats: { rewrites: 'Google allows one write per second to each name, so these puts will be throttled (429)' },
   },
 } as const satisfies Record<string, ServiceTraits>
 
@@ -112,4 +129,22 @@ export function supports(uri: string, feature: Feature): boolean {
 /** Null if the URI isn't one of object storage. */
 export function serviceOf(uri: string): ServiceTraits | null {
   return kindOf(uri) === 'objects' ? SERVICES[schemeOf(uri) as RemoteScheme] : null
+}
+
+/** The starts of URIs, such as `s3://`, of one kind of storage or with a feature; by default of all schemes. */
+export function schemesWith(what?: StorageKind | Feature): string[] {
+  const fits = ({ kind, features }: Traits): boolean => [undefined, kind, ...features].includes(what)
+  return Object.entries(SCHEMES).flatMap(([name, traits]) => (fits(traits) ? `${name}://` : []))
+}
+
+/** "s3://, az:// or gs://". */
+export function listSchemes(what?: StorageKind | Feature): string {
+  return schemesWith(what)
+    .join(', ')
+    .replace(/, (?=[^,]*$)/, ' or ')
+}
+
+/** The path of a URI on a file system. Null for other URIs. */
+export function localPath(uri: string): string | null {
+  return kindOf(uri) === 'files' ? uri.slice(uri.indexOf('://') + 3) : null
 }

@@ -132,6 +132,10 @@ export interface ValidationWork extends OnStores {
   readonly targets: readonly { readonly uri: string; readonly writes: boolean; readonly ranges?: readonly number[] }[]
   /** Maximum that the plan stores at any time, in bytes, for the check of free space. 0: unknown. */
   readonly bytesNeeded: number
+  /** Where these bytes go: objects to prepare, which may exist already, and other data. If omitted, each writable target needs all. */
+  readonly space?: Pick<PrepareWork, 'objects' | 'trees' | 'sharing'> & {
+    readonly others: readonly { readonly uris: readonly string[]; readonly bytes: number }[]
+  }
   /** The commands of the plan's custom stages. */
   readonly commands: readonly string[]
   /** fio jobs of the plan. */
@@ -218,6 +222,8 @@ export interface CleanupWork extends OnStores {
   readonly putUris: readonly string[]
   /** True if `putUris` are taken literally. If omitted, they may have wildcards like the URIs of the puts. */
   readonly putsAreLiteral?: boolean
+  /** Puts are spread over this many folders (`key_prefix_shards`). Default: none. */
+  readonly putShards?: number
   /** Agents that put into the same folders, including this one. Default: all. */
   readonly putSharers?: readonly string[]
   readonly sharing: SharingMode

@@ -5,6 +5,7 @@ import type { CheckpointSpec } from '../shared/ai-loads.ts'
 import { laneTag } from '../shared/collections.ts'
 import { diagnostic, withDiagnostics } from '../shared/diagnostics.ts'
 import { patternsOf } from '../shared/glob.ts'
+import { supports } from '../shared/schemes.ts'
 import type { ExecuteWork, StageContext } from '../shared/types.ts'
 import { parseUri } from '../shared/uri.ts'
 import type { Gaps } from './gaps.ts'
@@ -44,7 +45,7 @@ export async function scriptOfCheckpoint(
   return {
     work: { ...work, concurrency: own.length },
     log: await ownLog(rows, folders),
-    cached: op === 'get' ? written.flatMap(({ uri }) => (uri.startsWith('file:') ? parseUri(uri).path : [])) : [],
+    cached: op === 'get' ? written.flatMap(({ uri }) => (supports(uri, 'pageCache') ? parseUri(uri).path : [])) : [],
     measure: (result, times) => {
       const ends = own.flatMap(({ rank }, at) => {
         const end = times(at)?.endedAt

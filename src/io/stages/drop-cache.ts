@@ -1,8 +1,10 @@
 /** Drops the cached pages of files before a stage, so that its first reads come from the storage. */
 
+import { dirname } from 'node:path'
 import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
 import { IoError } from '../shared/errors.ts'
 import { patternsOf } from '../shared/glob.ts'
+import { supports } from '../shared/schemes.ts'
 import type { Containment, ExecuteWork } from '../shared/types.ts'
 import { parseUri } from '../shared/uri.ts'
 import { FileStore } from '../stores/file.ts'
@@ -10,6 +12,8 @@ import { Folders } from '../stores/folders.ts'
 import { sleep } from '../system/clock.ts'
 import { encodeName } from '../system/names.ts'
 import { moduleAdvice, native } from '../system/native.ts'
+import { linkedFile } from './listing.ts'
+import { afterDrop } from './own-caches.ts'
 import type { SourcePlan } from './sources.ts'
 
 /** Files that the C module gets at once. */
@@ -17,6 +21,8 @@ const FILES = 10_000
 const POLL_MS = 5
 /** Folders that stay open. */
 const HELD_MAX = 128
+/** Folders whose file system is looked up. */
+const JUDGED_MAX = 32
 const END = Buffer.of(0)
 
 /** Waits until the files are written. Returns a warning if this isn't possible here; null otherwise. */
@@ -31,12 +37,14 @@ export async function dropCache(files: Iterable<string>, signal: AbortSignal): P
     list = []
     while (library.toDrop() > 0) await sleep(POLL_MS, signal)
   }
+  const folders = new Set<string>()
   for (const file of files) {
+    if (folders.size < JUDGED_MAX) folders.add(dirname(file))
     list.push(encodeName(file), END)
     if (list.length >= 2 * FILES) await drop()
   }
   await drop()
-  return null
+  return afterDrop(folders)
 }
 
 /** Paths of the files that a workload reads through the page cache. */
@@ -50,7 +58,7 @@ export function* filesToRead(
     if (source.kind !== 'collections' || ops[position]?.op !== 'get') continue
     for (const { collection, numbers } of source.parts) {
       const all = collections[collection]
-      const bases = all?.bases.map((base) => (base.startsWith('file:') ? parseUri(base).path : null)) ?? []
+      const bases = all?.bases.map((base) => (supports(base, 'pageCache') ? parseUri(base).path : null)) ?? []
       const count = numbers?.length ?? all?.count ?? 0
       for (let at = 0; at < count; at++) {
         const number = numbers?.[at] ?? at
@@ -64,19 +72,26 @@ export function* filesToRead(
   const folders = new Folders(containment, HELD_MAX)
   try {
     for (const { folder, prefix, rest, single } of toList.filter(({ op }) => op === 'get').flatMap(patternsOf)) {
-      if (!folder.startsWith('file:')) continue
+      if (!supports(folder, 'pageCache')) continue
       const root = parseUri(folder).path
       if (single) yield root + prefix
-      else yield* listed(new FileStore(folder, folders, 0), (name) => rest.test(name), root)
+      else yield* listed(new FileStore(folder, folders, 0), (name) => rest.test(name), root, containment)
     }
   } finally {
     folders.close()
   }
 }
 
-function* listed(store: FileStore, matches: (name: string) => boolean, root: string): Iterable<string> {
+function* listed(
+  store: FileStore,
+  matches: (name: string) => boolean,
+  root: string,
+  containment: Containment,
+): Iterable<string> {
   try {
-    for (const names of store.walk('')) for (const name of names) if (matches(name)) yield root + name
+    const links: string[] = []
+    for (const names of store.walk('', links)) for (const name of names) if (matches(name)) yield root + name
+    yield* links.filter(matches).flatMap((link) => linkedFile(root + link, containment) ?? [])
   } catch {
     // The stage lists them too, and reports what is wrong.
   }

@@ -7,8 +7,8 @@ import { IoError } from '../shared/errors.ts'
 import { failResult, plainResult } from '../shared/result.ts'
 import type { ArmedStage, Containment, Engine, StageContext, StageResult, StageWork } from '../shared/types.ts'
 import { now } from '../system/clock.ts'
-import { Claims } from './claims.ts'
 import { Gaps } from './gaps.ts'
+import { Locks } from './locks.ts'
 import { OpLog } from './op-log.ts'
 import { ReplayLogs } from './replay-logs.ts'
 import { checkConsent, runnerOf } from './runners.ts'
@@ -52,7 +52,7 @@ class PlanEngine implements Engine {
         logs: new ReplayLogs(),
         lastStart: 0,
       },
-      claims: new Claims(),
+      locks: new Locks(),
       fio: new FioStages(containment),
       harmless: new Set(),
       closing: this.#closing.signal,
@@ -68,9 +68,9 @@ class PlanEngine implements Engine {
   }
 
   async #arm(work: StageWork, context: StageContext): Promise<ArmedStage> {
-    const { endpoint, memory, claims, closing } = this.#runtime
+    const { endpoint, memory, locks, closing } = this.#runtime
     const describe = await this.#targets.watch(
-      context.targets ?? [],
+      [...(context.targets ?? []), ...(runnerOf(work).targets?.(work, this.#runtime) ?? [])],
       endpoint,
       'store' in work ? work.store : undefined,
     )
@@ -86,7 +86,7 @@ class PlanEngine implements Engine {
       return { run: () => Promise.resolve(failed(error)) }
     }
     // If the storage fails, the stage itself reports that.
-    await claims.inherit(context).catch(() => {})
+    await locks.inherit(context).catch(() => {})
     const armed = await runnerOf(work).arm(work, context, this.#runtime)
     this.#armed = armed
     return {
@@ -106,7 +106,7 @@ class PlanEngine implements Engine {
   }
 
   async close(): Promise<void> {
-    const { fio, pool, claims, opLog } = this.#runtime
+    const { fio, pool, locks, opLog } = this.#runtime
     this.#closing.abort()
     await this.#disarm()
     await fio.close()
@@ -114,7 +114,7 @@ class PlanEngine implements Engine {
     // Without lanes, the stage that is being armed fails soon.
     await this.#arming
     await this.#disarm()
-    await claims.close()
+    await locks.close()
     const unlogged = (await opLog?.close()) ?? null
     if (unlogged !== null) throw new IoError('FAILED', describeDiagnostic(unlogged))
   }

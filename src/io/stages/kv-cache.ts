@@ -9,12 +9,11 @@ import { laneTag } from '../shared/collections.ts'
 import { IoError } from '../shared/errors.ts'
 import { encodeHistogram, HISTOGRAM_LENGTH, HISTOGRAM_MAX_NS, histogramIndex } from '../shared/histogram.ts'
 import type { ExecuteWork, StageContext } from '../shared/types.ts'
-import { isLocal, parseUri } from '../shared/uri.ts'
 import type { KvRequest, KvTrace } from './kv-trace.ts'
 import { inTurns, ownLog } from './replay-log.ts'
 import { type Scripted, type Times, workOfLog } from './replay-logs.ts'
 import { ReplayRows } from './replay-rows.ts'
-import { checkSpace } from './space.ts'
+import { checkSpaceIn } from './space.ts'
 
 const GET = OPS.indexOf('get')
 const PUT = OPS.indexOf('put')
@@ -44,10 +43,7 @@ export async function scriptOfTrace(work: ExecuteWork, trace: KvTrace, context: 
   await inTurns(trace.requests, (request) => cache.serve(request, isOwn(request)), REQUESTS_AT_ONCE)
   const warnings = [...trace.warnings]
   const bytes = (work.sharing === 'isolated' ? cache.own : cache.all).reduce((sum, size) => sum + Math.max(0, size), 0)
-  for (const uri of spec.folders) {
-    const { scheme, path } = parseUri(uri)
-    if (isLocal(scheme)) checkSpace(path, uri, bytes / spec.folders.length, warnings)
-  }
+  warnings.push(...checkSpaceIn(spec.folders, bytes))
   const log = { ...(await ownLog(cache.rows, spec.folders)), warnings }
   const { counts, prefixes } = cache
   return {

@@ -18,10 +18,12 @@ import type { LanePool } from '../lanes/pool.ts'
 import { collectionsIn } from '../shared/collections.ts'
 import { allowReads, checkAllowed, narrowed, resolveUri } from '../shared/containment.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../shared/diagnostics.ts'
+import { opEffects } from '../shared/effects.ts'
 import { IoError } from '../shared/errors.ts'
 import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../shared/limits.ts'
 import { hashNumbers, Random } from '../shared/random.ts'
 import { failResult, plainResult } from '../shared/result.ts'
+import { kindOf } from '../shared/schemes.ts'
 import type { Share } from '../shared/shares.ts'
 import type { Containment, RunOptions, StageContext, StageResult, WorkloadOp } from '../shared/types.ts'
 import { isLocal, isRemote, parseUri } from '../shared/uri.ts'
@@ -120,6 +122,9 @@ export class LaneStage {
       if (isWorkload(work)) {
         if (work.ops.length === 0) throw new IoError('BAD_WORK', 'This stage has no operations to do')
         if (this.#replay === null) this.#plan = planSources(work, this.#context, this.#memory)
+        // Links in a data set may point to other folders of the plan's target.
+        const onlyReads = work.ops.every(({ op }) => opEffects[op].does === 'read')
+        if (onlyReads) this.#containment = allowReads(this.#containment, this.#context.targets ?? [])
         for (const agent of this.#plan?.lost ?? []) {
           this.#warnings.push(diagnostic('SHARE_UNFINISHED', { agent }))
         }
@@ -246,9 +251,12 @@ export class LaneStage {
       const isEpoch = isWorkload(work) && work.isEpoch === true
       const keepMax = isEpoch ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX
       for (const op of toList) {
-        const { listing, found } = await listObjects(op, (base) => stores.open(base), random, signal, keepMax, isEpoch)
+        const linksTo = opEffects[op.op].does === 'read' ? this.#containment : null
+        const open = (base: string) => stores.open(base)
+        const { listing, found, warnings } = await listObjects(op, open, random, signal, keepMax, isEpoch, linksTo)
+        this.#warnings.push(...warnings)
         const fed = op.op === 'delete' && isWorkload(work) && work.ops.some((other) => other.op === 'put')
-        if (listing.count === 0 && !fed) failEmpty(op)
+        if (listing.count === 0 && !fed) failEmpty(op, warnings)
         if (found > listing.count) {
           this.#warnings.push(diagnostic('LISTING_SAMPLED', { uri: op.uris.join(', '), found, used: listing.count }))
         }
@@ -355,6 +363,6 @@ function devicesIn(work: LaneWork): readonly Device[] | null {
 }
 
 function runtimeLimits(work: LaneWork): Diagnostic[] {
-  if (native() !== null || !urisOf(work).some((uri) => /^(file|direct):/.test(uri))) return []
+  if (native() !== null || !urisOf(work).some((uri) => kindOf(uri) === 'files')) return []
   return [diagnostic('NO_NATIVE_MODULE', { reason: moduleAdvice() })]
 }

@@ -9,6 +9,7 @@ import { z } from 'zod'
 import { OPS } from '../lanes/board.ts'
 import { type Diagnostic, describeDiagnostic, diagnostic } from '../shared/diagnostics.ts'
 import { codeOf, IoError, messageOf } from '../shared/errors.ts'
+import { schemeOf } from '../shared/schemes.ts'
 import type { OpName } from '../shared/types.ts'
 import { asFolder } from '../shared/uri.ts'
 import { ARRAY_ADVICE, CUT_OFF, linesOf } from './replay-text.ts'
@@ -248,7 +249,7 @@ function tableOf(header: string, file: string): LogTable {
 /** `file` is a whole URI, a path after the scheme, or, in logs of warp, only the object's name. */
 function uriOf(endpoint: string, file: string): string {
   if (/^\w+:\/\//.test(file)) return file
-  const scheme = /^(file|direct|s3|az|gs|null):\/\//.exec(endpoint)?.[1]
+  const scheme = schemeOf(endpoint) ?? undefined
   return scheme === undefined ? file : `${scheme}://${file}`
 }
 

@@ -3,30 +3,33 @@
 import { placeJob } from '../fio/check.ts'
 import { lossesOfJob } from '../fio/losses.ts'
 import type { LaneWork } from '../lanes/jobs.ts'
-import { isWorkload } from '../lanes/lane-plan.ts'
+import { isWorkload, urisOf } from '../lanes/lane-plan.ts'
 import { checkLoss } from '../shared/containment.ts'
 import { withDiagnostics } from '../shared/diagnostics.ts'
 import { IoError } from '../shared/errors.ts'
-import { failResult } from '../shared/result.ts'
+import { failResult, plainResult } from '../shared/result.ts'
 import type {
   CleanupWork,
   CustomWork,
+  ExecuteWork,
   FioWork,
   StageContext,
   StageWork,
   ValidationWork,
   Works,
 } from '../shared/types.ts'
+import { now } from '../system/clock.ts'
 import { runCustom } from './custom.ts'
 import { devicesOf } from './devices.ts'
 import { dropCache } from './drop-cache.ts'
 import { LaneStage } from './lane-stage.ts'
 import { lossesOfWorkload } from './losses.ts'
+import { watchDirectReads } from './own-caches.ts'
 import type { PlanRuntime, Runner } from './runtime.ts'
 import { measureTraffic } from './traffic.ts'
 import { runValidation } from './validation.ts'
 
-const lanes: Required<Runner<LaneWork>> = {
+const lanes: Required<Omit<Runner<LaneWork>, 'targets'>> = {
   ahead(work, { memory, containment, pool }) {
     if ('replay' in work && work.replay != null) memory.logs.readAhead(work.replay, containment)
     return pool.take(1)
@@ -39,14 +42,36 @@ const lanes: Required<Runner<LaneWork>> = {
   },
 }
 
+const workload: Runner<ExecuteWork> = {
+  ...lanes,
+  async arm(work, context, runtime) {
+    const stage = await lanes.arm(work, context, runtime)
+    const judge = watchDirectReads(urisOf(work))
+    return {
+      disarm: async () => await stage.disarm?.(),
+      run: (options) => stage.run(options).then((result) => withDiagnostics(result, [judge(result)])),
+    }
+  },
+}
+
 const cleanup: Runner<CleanupWork> = {
   ahead: lanes.ahead,
   losses: () => [],
   async arm(work, context, runtime) {
     const stage = await lanes.arm(work, context, runtime)
+    const untilFree = await runtime.locks.guard(work, context, runtime)
     return {
       disarm: async () => await stage.disarm?.(),
       async run(options) {
+        try {
+          await untilFree(options.signal)
+        } catch (error) {
+          // After a cancellation, the stage itself says so.
+          if (!options.signal.aborted) {
+            await stage.disarm?.()
+            return failResult(plainResult({ startedAt: now(), endedAt: now() }), error)
+          }
+        }
         const result = await stage.run(options)
         // Only fio's stages know the names of its files.
         const { deleted, failures } = runtime.fio.removeFiles()
@@ -71,6 +96,7 @@ const fio: Runner<FioWork> = {
       throw error
     }
   },
+  targets: ({ phase }, { fio }) => (phase === 'run' ? fio.targets : []),
   async arm(work, context, { fio, closing }) {
     if (work.phase === 'layout') return { run: (options) => fio.layOut(work, context, options) }
     const warning = work.dropsCache === true ? await dropCache(fio.files, closing) : null
@@ -107,8 +133,8 @@ const custom: Runner<CustomWork> = {
 const runners: { readonly [Type in keyof Works]: Runner<Works[Type]> } = {
   validation,
   prepare: lanes,
-  execute: lanes,
-  hybrid: lanes,
+  execute: workload,
+  hybrid: workload,
   cleanup,
   custom,
   fio,

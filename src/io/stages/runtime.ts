@@ -4,8 +4,8 @@ import type { FioStages } from '../fio/stage.ts'
 import type { LanePool } from '../lanes/pool.ts'
 import type { Loss } from '../shared/containment.ts'
 import type { ArmedStage, Containment, StageContext, StageWork } from '../shared/types.ts'
-import type { Claims } from './claims.ts'
 import type { PlanMemory } from './lane-stage.ts'
+import type { Locks } from './locks.ts'
 import type { OpLog } from './op-log.ts'
 
 export interface PlanRuntime {
@@ -15,7 +15,7 @@ export interface PlanRuntime {
   readonly opLog: OpLog | null
   readonly pool: LanePool
   readonly memory: PlanMemory
-  readonly claims: Claims
+  readonly locks: Locks
   readonly fio: FioStages
   /** Logs and files in which the check for losses has found nothing foreign. The plan's own stages may fill them afterwards. */
   readonly harmless: Set<string>
@@ -41,6 +41,8 @@ export interface Runner<Work extends StageWork = StageWork> {
     runtime: PlanRuntime,
     isAhead: boolean,
   ): Iterable<Loss> | AsyncIterable<Loss>
+  /** URIs that the stage uses beside the plan's targets. Results say what they are stored on. */
+  targets?(work: Work, runtime: PlanRuntime): readonly string[]
   /** Gets the stage ready, so that only its start is missing. If it can't run, the result of `run` says why. */
   arm(work: Work, context: StageContext, runtime: PlanRuntime): Armed | Promise<Armed>
 }

@@ -3,8 +3,10 @@
 import type { Source, SourcePart } from '../lanes/jobs.ts'
 import { type Collection, collectionsOf, FlatSet } from '../shared/collections.ts'
 import { formOf } from '../shared/content.ts'
+import { type Diagnostic, describeDiagnostic } from '../shared/diagnostics.ts'
 import { IoError } from '../shared/errors.ts'
 import { type Pattern, patternsOf } from '../shared/glob.ts'
+import { kindOf, listSchemes, supports } from '../shared/schemes.ts'
 import { isIn, objectsIn } from '../shared/shares.ts'
 import type { DataSpec, ExecuteWork, StageContext, WorkloadOp } from '../shared/types.ts'
 import { isRemote } from '../shared/uri.ts'
@@ -38,12 +40,12 @@ export function isSpecial({ op, batch, versions }: WorkloadOp): boolean {
 
 /** Throws IoError BAD_WORK. */
 function checkPossible({ op, batch, uris }: WorkloadOp): void {
-  const wrong = uris.find((uri) => !isRemote(uri) || (op === 'tag' && uri.startsWith('gs:')))
+  const wrong = uris.find((uri) => !isRemote(uri) || (op === 'tag' && !supports(uri, 'tags')))
   if (wrong === undefined) return
   const what = batch !== undefined ? 'multi_delete' : op === 'put' ? 'A put with versions' : op
   throw new IoError(
     'BAD_WORK',
-    `${what} isn't possible on ${wrong}: it needs s3://${op === 'tag' ? '' : ', gs://'} or az://`,
+    `${what} isn't possible on ${wrong}: it needs ${listSchemes(op === 'tag' ? 'tags' : 'objects')}`,
   )
 }
 
@@ -82,7 +84,7 @@ export function planSources(work: ExecuteWork, context: StageContext, { overwrit
       return { kind: 'collections', parts, mixed, sized }
     }
     if (op.op === 'put') return { kind: 'fresh' }
-    if (work.isEpoch !== true && op.uris.every((uri) => uri.startsWith('null:'))) return { kind: 'fresh' }
+    if (work.isEpoch !== true && op.uris.every((uri) => kindOf(uri) === 'nothing')) return { kind: 'fresh' }
     toList.push(op)
     return { kind: 'listing', listing: toList.length - 1 }
   })
@@ -152,9 +154,9 @@ function matcherOf(collection: Collection, patterns: readonly Pattern[]): (numbe
 }
 
 /** Throws IoError NO_OBJECTS, because the stage could only measure errors. */
-export function failEmpty(op: WorkloadOp): never {
+export function failEmpty(op: WorkloadOp, causes: readonly Diagnostic[] = []): never {
   const where = op.uris.join(', ')
-  const hint = 'Add a prepare stage that creates them, or correct the path'
+  const hint = causes.map(describeDiagnostic).join('. ') || 'Add a prepare stage that creates them, or correct the path'
   throw new IoError('NO_OBJECTS', `${op.op} has no objects: nothing matches ${where}. ${hint}`)
 }
 

@@ -1,30 +1,65 @@
-/** Checks the free space of a file system. */
+/** What a plan will write to each file system. */
 
-import { existsSync, statfsSync } from 'node:fs'
-import path from 'node:path'
-import { resolvePath } from '../shared/containment.ts'
-import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
-import { IoError, messageOf } from '../shared/errors.ts'
-import { readable } from '../shared/sizes.ts'
+import { meanBytes } from '../shared/amounts.ts'
+import { type Collection, collectionsOf } from '../shared/collections.ts'
+import type { Diagnostic } from '../shared/diagnostics.ts'
+import { kindOf } from '../shared/schemes.ts'
+import { Shuffle } from '../shared/shares.ts'
+import type { StageContext, ValidationWork } from '../shared/types.ts'
+import { parseUri } from '../shared/uri.ts'
+import { checkFreeSpace, type SpaceNeed, sizeOfFile } from '../system/free-space.ts'
 
-/** Throws IoError NO_SPACE. */
-export /** Throws IoError NO_SPACE. */
-function checkSpace(place: string, uri: string, bytesNeeded: number, warnings: Diagnostic[]): void {
-  if (bytesNeeded === 0) return
-  let free: number
-  try {
-    const { bavail, bsize } = statfsSync(existing(resolvePath(place)))
-    free = bavail * bsize
-  } catch (error) {
-    warnings.push(diagnostic('SPACE_UNKNOWN', { uri, reason: messageOf(error) }))
-    return
-  }
-  if (free >= bytesNeeded) return
-  const text = `${uri} has ${readable(free)} free, but the plan needs up to ${readable(bytesNeeded)}`
-  throw new IoError('NO_SPACE', `${text}. Free some space, or use fewer or smaller objects`)
+/** In larger sets, this many objects stand for all when we look for those that exist. */
+const SAMPLES = 2000
+
+const check = (needs: readonly SpaceNeed[]): Diagnostic[] =>
+  checkFreeSpace(needs, 'free some space, or use fewer or smaller objects')
+
+/** For new data that is spread over these folders. Throws IoError NO_SPACE. */
+export function checkSpaceIn(uris: readonly string[], bytes: number): Diagnostic[] {
+  return check(spread(uris, bytes))
 }
 
-/** The folder, or the nearest one above it that exists. */
-function existing(place: string): string {
-  return place === '/' || existsSync(place) ? place : existing(path.dirname(place))
+/** Throws IoError NO_SPACE. */
+export function checkSpace({ space, targets, bytesNeeded }: ValidationWork, context: StageContext): Diagnostic[] {
+  if (space === undefined) return targets.flatMap(({ uri, writes }) => (writes ? checkSpaceIn([uri], bytesNeeded) : []))
+  const { objects, trees, sharing, others } = space
+  const sets = [
+    ...objects.map((set) => ({ mean: meanBytes(set), all: collectionsOf([set], [], sharing, context) })),
+    ...trees.map((tree) => ({ mean: meanBytes(tree), all: collectionsOf([], [tree], sharing, context) })),
+  ]
+  const prepared = new Map<string, SpaceNeed[]>()
+  // Several stages may prepare the same objects. The largest set counts.
+  for (const { mean, all } of sets) {
+    for (const collection of all) {
+      const needs = spread(collection.bases, collection.count * mean, (base) => existingShare(collection, base))
+      if ((needs[0]?.bytes ?? 0) > (prepared.get(collection.id)?.[0]?.bytes ?? 0)) prepared.set(collection.id, needs)
+    }
+  }
+  return check([...[...prepared.values()].flat(), ...others.flatMap(({ uris, bytes }) => spread(uris, bytes))])
+}
+
+/** Objects are spread evenly over the URIs of several endpoints. */
+function spread(uris: readonly string[], total: number, shareIn?: (base: number) => number): SpaceNeed[] {
+  const bytes = total / uris.length
+  return uris.flatMap((uri, at) =>
+    kindOf(uri) === 'files' ? { folder: parseUri(uri).path, bytes, existing: () => bytes * (shareIn?.(at) ?? 0) } : [],
+  )
+}
+
+/** The share of the bytes below one of the collection's bases that are there already, 0..1. */
+function existingShare(collection: Collection, base: number): number {
+  const folder = parseUri(collection.bases[base] ?? '').path
+  const order = new Shuffle(collection.count)
+  const place = { dir: '', name: '' }
+  let [wanted, found] = [0, 0]
+  for (let at = 0; at < Math.min(collection.count, SAMPLES * collection.bases.length); at++) {
+    const number = order.at(at)
+    if (collection.baseOf(number) !== base) continue
+    collection.locate(number, place)
+    const size = collection.sizeOf(number)
+    wanted += size
+    found += Math.min(size, sizeOfFile(folder + place.dir + place.name))
+  }
+  return wanted === 0 ? 1 : found / wanted
 }

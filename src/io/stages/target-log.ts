@@ -1,6 +1,6 @@
 /** Notes what the targets of a plan are stored on, once for each: a forgotten mount or a wrong server shows here. */
 
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { resolvePath } from '../shared/containment.ts'
 import type { StoreOptions, TargetStorage } from '../shared/types.ts'
 import { isLocal, isRemote, parseUri } from '../shared/uri.ts'
@@ -33,6 +33,10 @@ export class TargetLog {
 }
 
 function onFileSystem(uri: string, created: boolean): TargetStorage {
+  const stats = statSync(pathOf(uri))
+  if (stats.isBlockDevice() || stats.isCharacterDevice()) {
+    return { uri, fileSystem: '', device: pathOf(uri), mountPoint: '', created }
+  }
   const { fileSystem, device, mountPoint } = mountOf(pathOf(uri)) ?? { fileSystem: '', device: '', mountPoint: '' }
   return { uri, fileSystem, device, mountPoint, created }
 }

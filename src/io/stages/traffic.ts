@@ -62,12 +62,14 @@ function countersOf(devices: readonly Device[] | null): Counters | null {
     return {
       disks: bytesByDisk(readFileSync('/proc/diskstats', 'utf8')),
       mounts: onNetwork ? bytesByMount(readFileSync('/proc/self/mountstats', 'utf8')) : new Map(),
-      ownRead: ownReadIn(textOf('/proc/self/io')),
+      ownRead: ownReadBytes(),
     }
   } catch {
     return null
   }
 }
+
+export const ownReadBytes = (): number => ownReadIn(textOf('/proc/self/io'))
 
 function textOf(file: string): string {
   try {

@@ -4,12 +4,14 @@ import { closeSync, openSync, rmSync, writeSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { checkJob } from '../fio/check.ts'
 import { fitsInMemory } from '../shared/amounts.ts'
+import { collectionsIn } from '../shared/collections.ts'
 import { checkAllowed, checkExecAllowed } from '../shared/containment.ts'
 import { type Diagnostic, withDiagnostics } from '../shared/diagnostics.ts'
 import { codeOf, describeOpError, IoError, messageOf } from '../shared/errors.ts'
 import { parsePattern } from '../shared/glob.ts'
 import { hashHex } from '../shared/random.ts'
 import { failResult, plainResult } from '../shared/result.ts'
+import { supports } from '../shared/schemes.ts'
 import type { Containment, RunOptions, StageContext, StageResult, StageWork, ValidationWork } from '../shared/types.ts'
 import { asFolder, isLocal, isRemote, parseUri } from '../shared/uri.ts'
 import { checkDirect } from '../stores/direct.ts'
@@ -17,8 +19,8 @@ import { Folders } from '../stores/folders.ts'
 import { RemoteProbe } from '../stores/remote.ts'
 import { beginAt } from '../system/begin.ts'
 import { now } from '../system/clock.ts'
-import type { Claims } from './claims.ts'
 import { Gaps } from './gaps.ts'
+import type { Locks } from './locks.ts'
 import { checkReplayLog } from './replay-logs.ts'
 import { isSpecial, planSources } from './sources.ts'
 import { checkSpace } from './space.ts'
@@ -33,7 +35,7 @@ export interface ValidationPlace {
   readonly containment: Containment
   /** Endpoint for targets without a host. Null: from the environment. */
   readonly endpoint: string | null
-  readonly claims: Claims
+  readonly locks: Locks
   /** Throws if a later stage would destroy something without the user's consent. */
   readonly checkConsent: (work: StageWork) => Promise<void>
 }
@@ -41,7 +43,7 @@ export interface ValidationPlace {
 export async function runValidation(
   work: ValidationWork,
   context: StageContext,
-  { containment, endpoint, claims, checkConsent }: ValidationPlace,
+  { containment, endpoint, locks, checkConsent }: ValidationPlace,
   options: RunOptions,
 ): Promise<StageResult> {
   let startedAt = Math.max(options.startAt, now())
@@ -65,7 +67,9 @@ export async function runValidation(
     const folders = new Folders(containment, HELD_MAX)
     for (const job of work.jobs ?? []) {
       await attempt(async () => {
-        fioVersion = await checkJob(job, context, containment)
+        const checked = await checkJob(job, context, containment)
+        fioVersion = checked.version
+        warnings.push(...checked.warnings)
       })
     }
     for (const one of work.works ?? []) {
@@ -82,17 +86,18 @@ export async function runValidation(
           const folder = uri.endsWith('/') ? uri : parsePattern(uri).folder
           checkAllowed(folder, containment)
           const { scheme, path: place } = parseUri(folder)
-          if (isRemote(folder)) await remote.check(asFolder(folder), writes, probeName(context))
+          if (isRemote(folder))
+            await remote.check(asFolder(folder), writes, probeName(context), sampleIn(folder, work, context))
           if (!isLocal(scheme)) return
           const alsoFile = (name: string | null): void => {
-            if (scheme === 'direct') checkDirect(folders, asFolder(place), ranges, name)
+            if (supports(folder, 'direct')) checkDirect(folders, asFolder(place), ranges, name)
           }
           checkFolder(asFolder(place), folder, writes, folders, context, alsoFile)
-          if (writes) checkSpace(place, folder, work.bytesNeeded, warnings)
         })
       }
       warnings.push(...remote.notes)
-      if (failures.length === 0) await claims.make(work.works ?? [], context, { containment, endpoint }, options.signal)
+      if (failures.length === 0) warnings.push(...checkSpace(work, context))
+      if (failures.length === 0) await locks.make(work.works ?? [], context, { containment, endpoint }, options.signal)
     } finally {
       folders.close()
     }
@@ -131,6 +136,17 @@ function mergeTargets(targets: ValidationWork['targets']): readonly Target[] {
     })
   }
   return [...merged.values()]
+}
+
+/** The path of a prepared object below the folder. Null if the plan names none. */
+function sampleIn(folder: string, { works = [] }: ValidationWork, context: StageContext): string | null {
+  const place = { dir: '', name: '' }
+  for (const collection of works.flatMap((work) => ('ops' in work ? collectionsIn(work, context) : []))) {
+    collection.locate(0, place)
+    const uri = (collection.bases[0] ?? '') + place.dir + place.name
+    if (uri.startsWith(folder)) return uri.slice(folder.length)
+  }
+  return null
 }
 
 /** A name for each agent, because all agents check the same folder at the same time. */

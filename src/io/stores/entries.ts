@@ -1,6 +1,6 @@
 /** What a folder contains. */
 
-import { closeSync, constants, lstatSync, opendirSync, openSync } from 'node:fs'
+import { closeSync, constants, type Dirent, lstatSync, opendirSync, openSync } from 'node:fs'
 import { decodeName, fsPath } from '../system/names.ts'
 import { type Native, native } from '../system/native.ts'
 import { systemError } from '../system/system-error.ts'
@@ -8,15 +8,14 @@ import { systemError } from '../system/system-error.ts'
 export interface Entry {
   /** See names.ts if it isn't UTF-8. */
   readonly name: string
-  /** Links are `other`. */
-  readonly kind: 'file' | 'folder' | 'other'
+  readonly kind: 'file' | 'folder' | 'link' | 'other'
 }
 
 /** Entries that are read at once without the C module. */
 const READ_AHEAD = 1024
 /** Positions in `struct linux_dirent64`, in bytes, and its types; some file systems don't report them. */
 const DIRENT = { LENGTH: 16, TYPE: 18, NAME: 19 } as const
-const DIRENT_KINDS = { 4: 'folder', 8: 'file' } as const
+const DIRENT_KINDS = { 4: 'folder', 8: 'file', 10: 'link' } as const
 const DIRENT_UNKNOWN = 0
 const DIRENTS_BYTES = 64 * 1024
 
@@ -39,7 +38,10 @@ function* readFolder(library: Native, prefix: string): Iterable<Entry> {
         const name = decodeName(buffer, start, buffer.indexOf(0, start))
         const type = buffer[at + DIRENT.TYPE]
         if (name === '.' || name === '..') continue
-        const kind = type === DIRENT_UNKNOWN ? kindOf(prefix + name) : DIRENT_KINDS[type as keyof typeof DIRENT_KINDS]
+        const kind =
+          type === DIRENT_UNKNOWN
+            ? kindOf(lstatSync(fsPath(prefix + name)))
+            : DIRENT_KINDS[type as keyof typeof DIRENT_KINDS]
         yield { name, kind: kind ?? 'other' }
       }
     }
@@ -48,9 +50,8 @@ function* readFolder(library: Native, prefix: string): Iterable<Entry> {
   }
 }
 
-function kindOf(path: string): Entry['kind'] {
-  const stats = lstatSync(fsPath(path))
-  return stats.isFile() ? 'file' : stats.isDirectory() ? 'folder' : 'other'
+function kindOf(stats: Pick<Dirent, 'isFile' | 'isDirectory' | 'isSymbolicLink'>): Entry['kind'] {
+  return stats.isFile() ? 'file' : stats.isDirectory() ? 'folder' : stats.isSymbolicLink() ? 'link' : 'other'
 }
 
 function* readByRuntime(path: string): Iterable<Entry> {
@@ -59,7 +60,7 @@ function* readByRuntime(path: string): Iterable<Entry> {
   try {
     for (let entry = folder.readSync(); entry !== null; entry = folder.readSync()) {
       const name = decodeName(Buffer.from(entry.name))
-      yield { name, kind: entry.isFile() ? 'file' : entry.isDirectory() ? 'folder' : 'other' }
+      yield { name, kind: kindOf(entry) }
     }
   } finally {
     folder.closeSync()

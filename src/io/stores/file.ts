@@ -3,6 +3,7 @@
 import { closeSync, constants, openSync, readSync, rmdirSync } from 'node:fs'
 import { codeOf, IoError } from '../shared/errors.ts'
 import { CHUNK_BYTES } from '../shared/limits.ts'
+import { supports } from '../shared/schemes.ts'
 import { asFolder, parseUri } from '../shared/uri.ts'
 import { fsPath, showName } from '../system/names.ts'
 import type { RowQueue } from '../system/queue.ts'
@@ -36,12 +37,12 @@ export class FileStore implements RowStore {
 
   /** `number`: different for all stores of a thread. */
   constructor(base: string, folders: Folders, number: number) {
-    const { scheme, path } = parseUri(base)
+    const { path } = parseUri(base)
     this.base = asFolder(base)
     this.#root = asFolder(path)
     this.#folders = folders
     this.#number = number
-    this.#flags = scheme === 'direct' ? FLAG.DIRECT : 0
+    this.#flags = supports(base, 'direct') ? FLAG.DIRECT : 0
     if (this.#flags !== 0 && constants.O_DIRECT === undefined)
       throw new IoError('BAD_URI', `Cannot use ${base}: this system has no O_DIRECT`)
   }
@@ -149,20 +150,21 @@ export class FileStore implements RowStore {
     }
   }
 
-  /** Links are neither followed nor counted. */
-  *walk(dir: string): Iterable<readonly string[]> {
+  /** Links aren't followed. */
+  *walk(dir: string, links?: string[]): Iterable<readonly string[]> {
     const folders = [dir]
     for (let folder = folders.pop(); folder !== undefined; folder = folders.pop()) {
       let batch: string[] = []
       for (const entry of entriesOf(this.#folders.hold(this.#root + folder, false))) {
         if (entry.kind === 'folder') folders.push(`${folder}${entry.name}/`)
         else if (entry.kind === 'file') batch.push(folder + entry.name)
-        if (batch.length === BATCH) {
+        else if (entry.kind === 'link') links?.push(folder + entry.name)
+        if (batch.length === BATCH || (entry.kind === 'link' && (links?.length ?? 1) % BATCH === 0)) {
           yield batch
           batch = []
         }
       }
-      if (batch.length > 0) yield batch
+      if (batch.length > 0 || (links?.length ?? 0) > 0) yield batch
     }
   }
 

@@ -151,11 +151,11 @@ export class RemoteProbe {
     this.#signal = signal
   }
 
-  /** `name`: of the object that it writes and deletes. Throws IoError if there are no credentials, no bucket, no access or no server. */
-  async check(folder: string, writes: boolean, name: string): Promise<void> {
+  /** See `probe`. Throws IoError if there are no credentials, no bucket, no access or no server. */
+  async check(folder: string, writes: boolean, name: string, sample: string | null = null): Promise<void> {
     const { probe } = await import('./http/probe.ts')
     await this.createBucket(folder)
-    await this.#visit(folder, (store) => probe(store, writes, name))
+    await this.#visit(folder, (store) => probe(store, writes, name, sample))
   }
 
   /** Only if the plan asks for it, and if the bucket is missing. */

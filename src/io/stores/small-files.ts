@@ -3,10 +3,12 @@
 import { randomBytes } from 'node:crypto'
 import { constants } from 'node:fs'
 import { lstat, lutimes, open, opendir, realpath, rm, writeFile } from 'node:fs/promises'
+import os from 'node:os'
 import { checkAllowed } from '../shared/containment.ts'
 import { codeOf } from '../shared/errors.ts'
 import type { Containment, StoreOptions } from '../shared/types.ts'
 import { asFolder, isRemote, parseUri } from '../shared/uri.ts'
+import { systemError } from '../system/system-error.ts'
 import type { HttpStore } from './http/store.ts'
 import { openRemote, readSettings } from './remote.ts'
 
@@ -76,7 +78,7 @@ class OnFileSystem implements SmallFiles {
   /** A command of the plan may have put a link to another place there. */
   async #pathOf(name: string): Promise<string> {
     if ((await realpath(this.#folder)) === this.#folder) return asFolder(this.#folder) + name
-    throw Object.assign(new Error(`${this.#folder} has become a link`), { code: 'ENOENT' })
+    throw systemError(os.constants.errno.ENOENT, 'open', this.#folder)
   }
 
   async read(name: string): Promise<SmallFile | null> {

@@ -17,6 +17,7 @@ import {
 import os from 'node:os'
 import { workerData } from 'node:worker_threads'
 import { ContentPools, type Form, fillPages } from '../shared/content.ts'
+import { errnoOf } from '../shared/errno.ts'
 import { codeOf } from '../shared/errors.ts'
 import { CHUNK_BYTES, PAGE_BYTES } from '../shared/limits.ts'
 import type { DataSpec } from '../shared/types.ts'
@@ -285,7 +286,7 @@ function resultOf(row: Row): number {
   try {
     return perform(row)
   } catch (error) {
-    if (!(error instanceof Refusal)) return -(os.constants.errno[codeOf(error) as 'EIO'] ?? os.constants.errno.EIO)
+    if (!(error instanceof Refusal)) return -(errnoOf(codeOf(error)) ?? os.constants.errno.EIO)
     times[row.at + ROW.DETAIL] = error.detail
     return error.result
   }

@@ -3,17 +3,28 @@
 import type { Diagnostic } from '../../shared/diagnostics.ts'
 import { codeOf, describeOpError, IoError, type IoErrorCode } from '../../shared/errors.ts'
 import { serviceOf } from '../../shared/schemes.ts'
+import { ObjectRef } from '../types.ts'
 import type { HttpStore } from './store.ts'
 
 const PROBE = Buffer.from('paceline')
 
 /**
  * Lists a little, or where the plan writes: puts, reads and deletes an object `name`. Throws IoError NOT_REACHABLE,
- * FORBIDDEN or NOT_WRITABLE.
+ * FORBIDDEN or NOT_WRITABLE. `sample`: a prepared object; a plan that knows the names of its objects needs no right to list.
  */
-export async function probe(store: HttpStore, writes: boolean, name: string): Promise<void> {
+export async function probe(
+  store: HttpStore,
+  writes: boolean,
+  name: string,
+  sample: string | null = null,
+): Promise<void> {
   if (!writes) {
-    await attempt('list', store.base, 'NOT_REACHABLE', () => store.glance())
+    await attempt('list', store.base, 'NOT_REACHABLE', () => store.glance()).catch((error) => {
+      if (sample === null || codeOf(error) !== 'FORBIDDEN') throw error
+      const ref = new ObjectRef()
+      ref.name('', sample)
+      return store.stat(ref).catch(() => Promise.reject(error))
+    })
     return
   }
   const where = store.base + name

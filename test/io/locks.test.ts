@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { resolveContainment, type SharingMode, type StageWork } from '../../src/io/mod.ts'
-import { Claims } from '../../src/io/stages/claims.ts'
+import { Locks } from '../../src/io/stages/locks.ts'
 import { agentOf, allowing, cleanup, execute, objectSet, onCleanup, op, prepare, tempFolder } from './helpers.ts'
 import { keysBelow, startStorage } from './s3-servers.ts'
 
@@ -22,17 +22,17 @@ function claim(agentIndex: number, run = 'own', { storage = 'one', sharing = 'co
   const base = `file://${folder}/${storage}/data/`
   const works = [prepare([objectSet(base)], { sharing }), execute([op('get', `${base}*`)], { sharing })]
   mkdirSync(`${folder}/${storage}/data`, { recursive: true })
-  const claims = new Claims()
-  onCleanup(() => claims.close())
+  const locks = new Locks()
+  onCleanup(() => locks.close())
   const signal = new AbortController().signal
-  const made = claims.make(
+  const made = locks.make(
     works,
     agentOf(AGENTS, agentIndex, { run }),
     { containment: allowing(folder), endpoint: null },
     signal,
   )
   made.catch(() => {})
-  return { made, claims }
+  return { made, locks }
 }
 
 /** Lets time pass until all have ended, or for `ms`. The clock only moves while all of them sleep. */
@@ -62,7 +62,7 @@ it('agents that share a storage find each other, whoever comes first, and leave 
   await ended(first, second)
   await Promise.all([first.made, second.made])
   expect(files()).toHaveLength(3)
-  await Promise.all([first.claims.close(), second.claims.close()])
+  await Promise.all([first.locks.close(), second.locks.close()])
   expect(files()).toEqual([])
 })
 
@@ -117,9 +117,9 @@ it('the next agent takes over the files of a lost one, and leaves none', async (
   vi.useRealTimers()
   const [lost, heir] = [claim(0), claim(1)]
   await Promise.all([lost.made, heir.made])
-  await heir.claims.inherit(agentOf(['b'], 0, { run: 'own', heirOf: ['a'] }))
+  await heir.locks.inherit(agentOf(['b'], 0, { run: 'own', heirOf: ['a'] }))
   expect(readFileSync(mark(), 'utf8')).toBe('own')
-  await heir.claims.close()
+  await heir.locks.close()
   expect(files()).toEqual([])
 })
 
@@ -132,20 +132,20 @@ describe.each(['files', 'object storage'])('on %s', (kind) => {
     const base = bucket?.base ?? `file://${folder}/`
     const access = { containment: resolveContainment([base], false), endpoint: null }
     const sets = [objectSet(base)]
-    const open = (): Claims => {
-      const claims = new Claims()
-      onCleanup(() => claims.close())
-      return claims
+    const open = (): Locks => {
+      const locks = new Locks()
+      onCleanup(() => locks.close())
+      return locks
     }
-    const lock = async (run: string, works: StageWork[] = [prepare(sets)], agents = ['a'], at = 0): Promise<Claims> => {
-      const claims = open()
-      await claims.make(works, agentOf(agents, at, { run }), access, signal)
-      return claims
+    const lock = async (run: string, works: StageWork[] = [prepare(sets)], agents = ['a'], at = 0): Promise<Locks> => {
+      const locks = open()
+      await locks.make(works, agentOf(agents, at, { run }), access, signal)
+      return locks
     }
     const clean = async (run: string): Promise<void> => {
-      const claims = open()
-      await (await claims.guard(cleanup(sets), agentOf(['x'], 0, { run }), access))(signal)
-      await claims.close()
+      const locks = open()
+      await (await locks.guard(cleanup(sets), agentOf(['x'], 0, { run }), access))(signal)
+      await locks.close()
     }
     return { base, sets, lock, clean, names: async () => (bucket === null ? readdirSync(folder) : keysBelow(bucket)) }
   }

@@ -49,7 +49,7 @@ interface Folder extends Wanted {
   levels: number
 }
 
-export class Claims {
+export class Locks {
   readonly #folders = new Map<string, Folder>()
   #run = ''
   #timer: NodeJS.Timeout | undefined

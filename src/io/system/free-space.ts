@@ -1,0 +1,62 @@
+/** Checks that file systems have room for what a plan will write. */
+
+import { existsSync, statfsSync, statSync } from 'node:fs'
+import path from 'node:path'
+import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
+import { IoError, messageOf } from '../shared/errors.ts'
+import { readable } from '../shared/sizes.ts'
+
+export interface SpaceNeed {
+  /** An absolute path, which may not exist yet. */
+  readonly folder: string
+  readonly bytes: number
+  /** How many of these bytes are there already. It is only called if the space would otherwise be short. */
+  existing?(): number
+}
+
+/** Adds up the needs of each file system. Throws IoError NO_SPACE with `advice`. Returns warnings about what it couldn't check. */
+export function checkFreeSpace(needs: readonly SpaceNeed[], advice: string): Diagnostic[] {
+  const placed = needs.filter(({ bytes }) => bytes > 0).map((need) => ({ need, folder: nearestExisting(need.folder) }))
+  const unknown: Diagnostic[] = []
+  for (const together of Map.groupBy(placed, ({ folder }) => statSync(folder).dev).values()) {
+    const [first] = together
+    if (first === undefined) continue
+    const uri = first.need.folder
+    let free: number
+    try {
+      free = freeBytes(first.folder)
+    } catch (error) {
+      unknown.push(diagnostic('SPACE_UNKNOWN', { uri, reason: messageOf(error) }))
+      continue
+    }
+    const total = together.reduce((sum, { need }) => sum + need.bytes, 0)
+    const missing = total <= free ? 0 : together.reduce((rest, { need }) => rest - (need.existing?.() ?? 0), total)
+    if (missing <= free) continue
+    throw new IoError(
+      'NO_SPACE',
+      `${uri} has ${readable(free)} free, but the plan needs up to ${readable(missing)}: ${advice}`,
+    )
+  }
+  return unknown
+}
+
+function freeBytes(folder: string): number {
+  const stats: { blocks: number; bavail: number; bsize: number; frsize?: number } = statfsSync(folder)
+  // Mounts of object stores, and a tmpfs without a limit.
+  if (stats.blocks === 0) throw new Error('the file system reports no size')
+  // Blocks are counted in `frsize`. `bsize` is the preferred size of a transfer, which can be 256 times as large.
+  return stats.bavail * (stats.frsize || stats.bsize)
+}
+
+function nearestExisting(place: string): string {
+  return place === '/' || existsSync(place) ? place : nearestExisting(path.dirname(place))
+}
+
+/** 0 if the file is missing or hidden from us. */
+export function sizeOfFile(file: string): number {
+  try {
+    return statSync(file, { throwIfNoEntry: false })?.size ?? 0
+  } catch {
+    return 0
+  }
+}
