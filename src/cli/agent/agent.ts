@@ -158,7 +158,8 @@ class PlanWork {
 
   async #open(): Promise<PlanResults | null> {
     try {
-      return await openResults({ out: this.#options.out, runId: this.#options.runId, start: this.#start })
+      const { out, runId } = this.#options
+      return await openResults({ out, runId, start: this.#start, outline: await this.#rig.outline() })
     } catch (error) {
       this.#warn('Cannot write results', error)
       return null

@@ -64,6 +64,11 @@ export class Rig {
     await Promise.allSettled([this.arm(1, this.start.members)])
   }
 
+  /** Undefined if this version can't read the plan. */
+  async outline(): Promise<Plan['outline'] | undefined> {
+    return await this.#prepared.then(({ plan }) => plan.outline).catch(() => undefined)
+  }
+
   /** Call when the plan starts. If the plan asks for an operation log, `file` gives its path; null: don't write one. */
   async logOperations(file: (name: string) => Promise<string | null>): Promise<void> {
     const name = await this.#prepared.then(({ plan }) => plan.opLog).catch(() => null)

@@ -278,7 +278,8 @@ class Session {
     this.#show(view)
     const [start] = kept
     if (start?.decision.kind !== 'start') return
-    const init = { out: this.#options.out, runId: this.#options.runId, start: start.decision }
+    const { out, runId, plan } = this.#options
+    const init = { out, runId, start: start.decision, outline: plan.outline }
     this.#written = this.#written.then(async () => {
       try {
         if (this.#results !== null) this.#results = await rewindResults(this.#results.dir, init, kept)
@@ -306,11 +307,11 @@ class Session {
 
   /** Also after an earlier attempt failed, for example because the disk was full: with all decisions up to `sequence`. */
   async #open(sequence: number): Promise<void> {
-    const { out, runId } = this.#options
+    const { out, runId, plan } = this.#options
     const documents = this.#decisions.filter(({ decision }) => decision.sequence <= sequence)
     const start = documents[0]?.decision
     if (start?.kind !== 'start') return
-    const results = await openResults({ out, runId, start })
+    const results = await openResults({ out, runId, start, outline: plan.outline })
     this.#results = results
     let failure: unknown = null
     for (const document of documents) {
@@ -326,7 +327,7 @@ class Session {
   #inMemory(end: PlanEnd): RunSummary | null {
     const start = this.#decisions[0]?.decision
     if (start?.kind !== 'start') return null
-    const results = new ResultsSoFar(this.#options.runId, start)
+    const results = new ResultsSoFar(this.#options.runId, start, this.#options.plan.outline)
     for (const { decision, unilateral, waitedMs } of this.#decisions) results.add(decision, unilateral, waitedMs)
     for (const report of this.#undelivered) results.addUndelivered(report)
     return results.summary(end)
