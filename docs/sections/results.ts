@@ -1,10 +1,25 @@
 import type { z } from 'zod'
-import { agentSchema, figuresSchema, stageSchema, summarySchema } from '../../src/cli/model/summary-schema.ts'
+import {
+  agentSchema,
+  answerSchema,
+  DIAGNOSTICS,
+  diagnosticSchema,
+  figuresSchema,
+  METRICS,
+  type Metric,
+  type Rule,
+  readingSchema,
+  stageSchema,
+  summarySchema,
+} from '../../src/cli/model/mod.ts'
 import { markdownTable } from './table.ts'
 
 const parts: readonly (readonly [title: string, fields: Readonly<Record<string, z.ZodType>>])[] = [
   ['The run', summarySchema.shape],
+  ['answers[]', answerSchema.shape],
+  ['metrics[]', readingSchema.shape],
   ['stages[]', stageSchema.shape],
+  ['stages[].diagnostics[]', diagnosticSchema.shape],
   ['stages[].agents[]', agentSchema.shape],
   ['ops[]', figuresSchema.shape],
 ]
@@ -16,4 +31,24 @@ export function resultsTable(): string {
     return `### ${title}\n\n${markdownTable(['field', 'meaning'], rows)}`
   })
   return `${tables.join('\n\n')}\n`
+}
+
+export function stageMetricsTable(): string {
+  const rows = Object.entries<Metric>(METRICS).map(([name, { unit, better, description }]) => [
+    `\`${name}\``,
+    unit,
+    better,
+    description,
+  ])
+  return `${markdownTable(['metric', 'unit', 'better', 'meaning'], rows)}\n`
+}
+
+export function diagnosticsTable(): string {
+  const rows = Object.entries<Rule>(DIAGNOSTICS).map(([code, { severity, effect = '', text }]) => {
+    const sentence = text
+      .replace('{was}', 'was')
+      .replace(/\{(\w+)(?::([\w ]*))?\}/g, (_, name, noun) => `\`${name}\`${noun ? ` ${noun}s` : ''}`)
+    return [`\`${code}\``, severity, effect, sentence]
+  })
+  return `${markdownTable(['code', 'severity', 'effect', 'text, with the names of its values'], rows)}\n`
 }

@@ -1,7 +1,7 @@
 /**
  * Result folders and key files of all formats open in every release. The samples in formats/ never change. Format 1: the
  * quickstart, and a run under `majority` in which agent-3 was killed while it read. Format 2: failed operations, a fio job
- * with two sections, and a command that reports results.
+ * with two sections, and a command that reports results. Format 3: two runs that miss their expectation, and a checkpoint.
  */
 
 import { execFile } from 'node:child_process'
@@ -13,7 +13,15 @@ import { promisify } from 'node:util'
 import { deflateSync, inflateSync } from 'node:zlib'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { readSecret } from '../../src/cli/commands/mesh-options.ts'
-import { type RunSummary, readResults, readSummary, rebuildResults, renderTable, reportOf } from '../../src/cli/mod.ts'
+import {
+  compareRuns,
+  type RunSummary,
+  readResults,
+  readSummary,
+  rebuildResults,
+  renderTable,
+  reportOf,
+} from '../../src/cli/mod.ts'
 
 const samples = fileURLToPath(new URL('./formats/', import.meta.url))
 const main = fileURLToPath(new URL('../../src/cli/main.ts', import.meta.url))
@@ -58,11 +66,13 @@ const TWO = ['agent-1', 'agent-2']
 const THREE = [...TWO, 'agent-3']
 const USUAL = ['preflight', 'prepare', 'read', 'mixed', 'cleanup']
 const WITH_FIO = ['check', 'fill', 'mixed', 'fio-layout', 'fio', 'command', 'clean']
+const WITH_RUNS = ['fill', 'mixed-run-1', 'mixed-run-2', 'save-1', 'save-read-1', 'clean']
 
 describe.each([
   { name: '1/quickstart', with: 'read', gets: 57_994, errors: 0, agents: THREE, rows: 28, stages: USUAL },
   { name: '1/majority', with: 'read', gets: 50_792, errors: 0, agents: TWO, rows: 18, stages: USUAL },
   { name: '2/mixed', with: 'mixed', gets: 115_131, errors: 1172, agents: TWO, rows: 16, stages: WITH_FIO },
+  { name: '3/answers', with: 'mixed-run-1', gets: 375, errors: 25, agents: TWO, rows: 16, stages: WITH_RUNS },
 ])('the sample $name', ({ name, with: measured, gets, errors, agents, rows, stages }) => {
   it('has the same results in "paceline report"', async () => {
     const summary: RunSummary = JSON.parse(await paceline('report', name, '--json'))
@@ -120,6 +130,40 @@ it('"paceline report --compare" compares the samples', async () => {
     ['p99 us', expect.closeTo(34, 0), expect.closeTo(28, 0)],
     ['errors', 0, 0],
   ])
+})
+
+it.each([
+  ['1/quickstart', 'doubtful', ['read execute ops', 'mixed execute ops']],
+  ['1/majority', 'doubtful', ['read execute ops', 'mixed execute ops']],
+  ['2/mixed', 'doubtful', ['mixed execute ops', 'fio fio ops', 'command custom ops']],
+  ['3/answers', 'not_met', ['mixed execute ops', 'save checkpoint checkpoint']],
+])('the sample %s has the verdict %s, and an answer for each measured stage', async (name, verdict, answers) => {
+  const summary = await readSummary(path.join(folder, name))
+  expect(summary.verdict).toBe(verdict)
+  expect(summary.answers.map(({ name, type, metrics }) => `${name} ${type} ${metrics[0]?.name}`)).toEqual(answers)
+  for (const { notes, diagnostics } of summary.stages) expect(diagnostics.length).toBeGreaterThanOrEqual(notes.length)
+})
+
+it('a folder of format 3 has its answers without a plan that this version can parse', async () => {
+  const dir = path.join(folder, '3/answers')
+  const before = await readSummary(dir)
+  await writeFile(path.join(dir, 'plan.yaml'), 'a_later_key: true')
+  await rm(path.join(dir, 'summary.json'))
+  const { answers, verdict } = await rebuildResults(dir)
+  expect(verdict).toBe('not_met')
+  expect(answers.map(({ metrics }) => metrics[0])).toEqual(before.answers.map(({ metrics }) => metrics[0]))
+})
+
+it("a comparison says if only one run has fio's completion latencies", async () => {
+  const older = await readSummary(path.join(folder, '2/mixed'))
+  const warningsWith = (other: RunSummary) =>
+    compareRuns(older, other).warnings.filter((text) => text.includes('(clat)'))
+  expect(warningsWith(structuredClone(older))).toEqual([])
+  // The releases with total latencies are those that know expectations.
+  const written = await original('2/mixed')
+  const stages = written.stages.map((stage) => ({ ...stage, expectations: [] }))
+  await writeFile(path.join(folder, '2/mixed/summary.json'), JSON.stringify({ ...written, stages }))
+  expect(warningsWith(await readSummary(path.join(folder, '2/mixed')))).toEqual([expect.stringMatching(/^A /)])
 })
 
 it('the key file is accepted', async () => {

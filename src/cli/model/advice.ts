@@ -52,6 +52,6 @@ export function adviceOnAbort({
   const next = policy === 'all_or_nothing' && 2 * excluded.length < members.length ? 'majority' : 'best_effort'
   if (reasons.has('straggler'))
     return `raise agent_barrier_timeout, or use the policy ${next} to continue without slow agents`
-  if (next === 'majority') return 'to continue without lost agents, use the policy majority'
+  if (next === 'majority') return 'use the policy majority to continue without lost agents'
   return 'restart the lost agents, or use the policy best_effort'
 }

@@ -20,7 +20,7 @@ export const DIAGNOSTICS = {
   NOT_RELEASED: { ...failure, text: 'The run ended before this stage was released' },
   RELEASED_ALONE: { ...failure, text: 'Released without a quorum: only the work of this peer is included' },
   ABORTED: { ...failure, text: 'aborted: {reason}' },
-  OPERATIONS_FAILED: { ...failure, text: '{failed} of {of} {op}s failed ({share}){details}' },
+  OPERATIONS_FAILED: { ...failure, text: '{failed:} of {of:} {op}s failed ({share}){details}' },
   WARMUP_FAILED: { ...failure, text: '{count:operation} failed during the warm-up' },
   CHECKPOINT_INCOMPLETE: {
     ...failure,
@@ -64,6 +64,11 @@ export const DIAGNOSTICS = {
     effect: 'doubtful',
     text: 'The storage did not feed {count:accelerator}: busy {busy} % of the time, needed {needed} %',
   },
+  NOTHING_VERIFIED: {
+    severity: 'warning',
+    text: 'Nothing was verified: the stage read no object whose contents Paceline knows',
+  },
+  VERIFIED: { severity: 'note', text: 'Verified {reads:read} ({mib} MiB)' },
   FIO_VERSIONS_DIFFER: { severity: 'warning', isExact: true, text: 'Agents run different versions of fio: {versions}' },
   FIO_COMPLETION_LATENCY: {
     severity: 'note',

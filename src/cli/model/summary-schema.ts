@@ -239,6 +239,10 @@ export const stageSchema = z.object({
     .describe(
       'what the plan expects, what was reached, and whether that is enough; in the last run if there are several',
     ),
+  verified: z
+    .object({ reads: number, bytes: number })
+    .optional()
+    .describe('with `verify`: the reads whose data was compared'),
   ...aiFields,
   agents: z.array(agentSchema).describe('results by agent'),
   metrics: z.array(readingSchema).default([]).describe('all metrics that this iteration measured'),

@@ -2,6 +2,7 @@
 
 import { someOf } from '../../barrier/mod.ts'
 import { DIAGNOSTICS, diagnosed, type RunSummary, ruleOf, type StageDiagnostic } from '../model/mod.ts'
+import { formatShare } from '../shared/format.ts'
 
 export interface Warning extends Pick<StageDiagnostic, 'code' | 'severity' | 'text' | 'advice'> {
   /** Names of stages. A stage is named by its iterations only if the warning isn't about all of them. */
@@ -41,6 +42,7 @@ function isAboutSpeed(code: string): boolean {
 function causeOf({ code, values, text }: Found): string {
   const rule = ruleOf(code)
   if (rule === undefined) return text
+  if (code === 'OPERATIONS_FAILED') return JSON.stringify([code, values.op, values.details])
   const words = Object.values(values).filter((value) => rule.isExact || typeof value === 'string')
   return rule.cause ?? JSON.stringify([code, words])
 }
@@ -50,13 +52,23 @@ function warningOf(group: readonly Found[], run: Run): Warning[] {
   if (first === undefined) return []
   const own = group.filter(({ code }) => code === first.code)
   const stages = stageNames(new Set(own.map(({ sequence }) => sequence)), run)
-  // These sentences don't begin with their agents, or this version doesn't know how they are made.
-  const isKept = ruleOf(first.code) === undefined || first.code === 'OPERATIONS_FAILED'
   const concerned = new Set(own.flatMap(({ agents }) => agents))
   const agents = run.agents.filter((name) => concerned.has(name))
   const who = describeAgents(agents, run.agents)
-  const { code, severity, text, advice } = isKept ? first : diagnosed(first.code, rangesOf(own), agents, who)
+  const joined =
+    first.code === 'OPERATIONS_FAILED'
+      ? diagnosed(first.code, totalOf(own), [])
+      : diagnosed(first.code, rangesOf(own), agents, who)
+  // The sentence of a later release can't be made again.
+  const { code, severity, text, advice } = ruleOf(first.code) === undefined ? first : joined
   return [{ code, severity, text: text + worstOf(own), advice, stages }]
+}
+
+/** Failed operations add up. */
+function totalOf(group: readonly Found[]): StageDiagnostic['values'] {
+  const sum = (name: string): number => group.reduce((total, { values }) => total + Number(values[name]), 0)
+  const [failed, of] = [sum('failed'), sum('of')]
+  return { ...group[0]?.values, failed, of, share: formatShare(failed / of) }
 }
 
 /** Numbers that differ become a range: "2.3 to 3.5". */

@@ -15,7 +15,18 @@ export function measuredDiagnostics(stage: StageSummary): StageDiagnostic[] {
     ...shares.flatMap(([code, share]) =>
       share === null || share >= REACHED_MIN ? [] : [diagnose(code, { percent: Math.round(100 * share) })],
     ),
+    ...verifiedIn(stage),
     ...slowAgentsIn(stage).map(({ name, percent }) => diagnose('SLOW_AGENT', { percent }, [name])),
+  ]
+}
+
+function verifiedIn({ verified }: StageSummary): StageDiagnostic[] {
+  if (verified === undefined) return []
+  const { reads, bytes } = verified
+  return [
+    reads === 0
+      ? diagnose('NOTHING_VERIFIED', {})
+      : diagnose('VERIFIED', { reads, mib: Number((bytes / 2 ** 20).toFixed(2)) }),
   ]
 }
 

@@ -2,7 +2,7 @@
 
 import type { StageResult } from '../../io/mod.ts'
 import { diagnose, type OpFailures, type StageDiagnostic } from '../model/mod.ts'
-import { formatCount, formatShare } from '../shared/format.ts'
+import { formatShare } from '../shared/format.ts'
 
 interface AgentResult {
   readonly agent: string
@@ -54,6 +54,6 @@ export function failureDiagnostic(
   const where = names.length === 1 && agents > 1 ? `, all on ${names[0]}` : ''
   const more = reasons.length > REASONS_MAX ? ` and ${reasons.length - REASONS_MAX} other reasons` : ''
   const why = reasons.length === 0 ? '' : `: ${reasons.slice(0, REASONS_MAX).join('; ')}${more}`
-  const counts = { failed: formatCount(failed), of: formatCount(of), share: formatShare(failed / of) }
+  const counts = { failed, of, share: formatShare(failed / of) }
   return { ...diagnose('OPERATIONS_FAILED', { ...counts, op, details: where + why }), agents: names }
 }

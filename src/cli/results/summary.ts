@@ -120,6 +120,7 @@ function summarizeStage(stage: StageRecord, began: readonly string[]): StageSumm
     steady: null,
     repeated: null,
     expectations: [],
+    ...verifiedBy(figured),
     ...ai,
     jobs: jobsIn(mergedStats(stage)).map((job) => ({
       name: job.name,
@@ -138,6 +139,12 @@ function summarizeStage(stage: StageRecord, began: readonly string[]): StageSumm
   }
   const reported = figured.map(({ result }) => result.metrics ?? {})
   return { ...measured, metrics: readingsOf(measured, togetherOf(mergedStats(stage), seconds), reported) }
+}
+
+function verifiedBy(agents: readonly AgentStage[]): Pick<StageSummary, 'verified'> {
+  const all = agents.flatMap(({ result }) => result.verified ?? [])
+  const sum = (key: 'reads' | 'bytes'): number => all.reduce((total, one) => total + one[key], 0)
+  return all.length === 0 ? {} : { verified: { reads: sum('reads'), bytes: sum('bytes') } }
 }
 
 function outagesOf(agents: readonly AgentStage[]): StageSummary['outages'] {

@@ -5,7 +5,7 @@
 
 export interface DiagnosticRule {
   readonly severity: 'error' | 'warning' | 'note'
-  /** `{name}` stands for a value, and `{name:lane}` for "1 lane" or "3 lanes". */
+  /** `{name}` stands for a value, `{name:}` for "1,000", and `{name:lane}` for "1 lane" or "3 lanes". */
   readonly text: string
   readonly advice?: string
   /**
@@ -156,9 +156,11 @@ export function diagnostic<Code extends IoCode>(
 
 /** Puts values into the text or the advice of a rule. */
 export function fillIn(template: string, values: DiagnosticValues): string {
-  return template.replace(/\{(\w+)(?::([\w ]+))?\}/g, (_, name: string, noun: string | undefined) => {
+  return template.replace(/\{(\w+)(?::([\w ]*))?\}/g, (_, name: string, noun: string | undefined) => {
     const value = values[name] ?? ''
-    return noun === undefined ? String(value) : `${value.toLocaleString('en-US')} ${noun}${value === 1 ? '' : 's'}`
+    if (noun === undefined) return String(value)
+    const count = value.toLocaleString('en-US')
+    return noun === '' ? count : `${count} ${noun}${value === 1 ? '' : 's'}`
   })
 }
 

@@ -45,3 +45,19 @@ it('the page cache is one warning, and the limits of set-up stages are left out'
     { code: 'READ_FROM_MEMORY', stages: ['read', 'again'], advice: expect.stringContaining('cache: drop') },
   ])
 })
+
+it('failed operations of all runs add up', () => {
+  const works = [1, 2].map((count) => ({ seconds: 1, latenciesNs: Array(999).fill(1), failures: { gone: count } }))
+  expect(warningsOf(summaryOf(planOf(`${READ}, repeat: 2`), works))).toMatchObject([
+    { stages: ['read'], text: '3 of 2,001 gets failed (0.1 %): gone' },
+  ])
+})
+
+it('results say how much was verified', () => {
+  const textOf = (reads: number) => {
+    const work = gets(10, 1, { verified: { reads, bytes: reads * 2 ** 20 } })
+    return warningsOf(summaryOf(planOf(READ), [work], { agents: ['a', 'b'] })).map(({ text }) => text)
+  }
+  expect(textOf(5)).toEqual(['Verified 10 reads (10 MiB)'])
+  expect(textOf(0)).toEqual([expect.stringContaining('Nothing was verified')])
+})
