@@ -102,8 +102,8 @@ distributed:
     const noticesFor = (stage: string, hostBytes: number | null) =>
       describePlan(parsePlan(planWith(stage)), null, hostBytes).notices
     expect(noticesFor('type: execute', 2 * GIB)).toEqual([
-      'The data to read (1.0 GiB) fits into the memory of the host (2.0 GiB), so it may not come from the storage: ' +
-        'use direct:// instead of file://, cache: drop, or more data',
+      'The data to read (1.0 GiB) fits into the memory of the host (2.0 GiB), so it may not come from the storage. ' +
+        'Use direct:// instead of file://, cache: drop, or more data',
     ])
     expect(noticesFor('type: execute', GIB / 2)).toEqual([])
     expect(noticesFor('type: execute', null)).toEqual([])

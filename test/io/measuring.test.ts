@@ -5,6 +5,7 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { decodeResult, encodeResult, plainResult, type StageResult } from '../../src/io/mod.ts'
+import { describeDiagnostic } from '../../src/io/shared/diagnostics.ts'
 import { StallMeter } from '../../src/io/stages/stalls.ts'
 import { cpuLimits, engineLimits, engineWarnings } from '../../src/io/stages/warnings.ts'
 import { clockReadNs } from '../../src/io/system/clock-cost.ts'
@@ -99,15 +100,27 @@ describe('warnings and limits', () => {
   })
 
   it('name a slow engine, starved lanes, and a saturated CPU', () => {
-    expect(engineLimits(work, { ...fine, measuring: { ...measuring, busyShare: 0.5 } }).join()).toContain('only 50 %')
+    expect(
+      engineLimits(work, { ...fine, measuring: { ...measuring, busyShare: 0.5 } })
+        .map(describeDiagnostic)
+        .join(),
+    ).toContain('only 50 %')
     const uneven = { ...measuring, laneOpsMin: 10, laneOpsMax: 1990 }
-    expect(engineLimits(work, { ...fine, measuring: uneven }).join()).toContain('starved')
-    expect(cpuLimits({ ...fine, cpu: { host: 0.99, process: 0.2 } }).join()).toContain('Client CPU')
+    expect(
+      engineLimits(work, { ...fine, measuring: uneven })
+        .map(describeDiagnostic)
+        .join(),
+    ).toContain('starved')
+    expect(
+      cpuLimits({ ...fine, cpu: { host: 0.99, process: 0.2 } })
+        .map(describeDiagnostic)
+        .join(),
+    ).toContain('Client CPU')
   })
 
   it('name an agent that was stalled', () => {
     const result = { ...fine, measuring: { ...measuring, stalledMs: 3200 } }
-    expect(engineWarnings(work, result, 0).join()).toContain('stalled for 3.2 s')
+    expect(engineWarnings(work, result, 0).map(describeDiagnostic).join()).toContain('stalled for 3.2 s')
   })
 })
 
