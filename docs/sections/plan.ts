@@ -147,7 +147,8 @@ function standard(key: string, value: JsonSchema | null): unknown {
 
 function find(from: JsonSchema, steps: readonly string[]): JsonSchema {
   const [step, ...rest] = steps
-  if (step === undefined) return from
+  // Some mappings have a short form beside them.
+  if (step === undefined) return from.anyOf?.map(asSchema).find(({ type }) => type === 'object') ?? from
   const next =
     step === '[]' ? from.items : step.startsWith('{') ? ofType(from, step.slice(1, -1)) : from.properties?.[step]
   if (next === undefined || Array.isArray(next)) throw new Error(`The plan schema has no ${steps.join('.')}`)
@@ -184,6 +185,7 @@ function kindOf(entry: JsonSchema): string {
   if (entry.type === 'array') return 'list'
   if (entry.type === 'object') return 'mapping'
   if (entry.type === 'boolean') return 'boolean'
-  if (entry.anyOf !== undefined) return 'size or mapping'
+  if (entry.anyOf !== undefined)
+    return `${entry.anyOf.map((one) => kindOf(asSchema(one))).find((kind) => !/mapping/.test(kind)) ?? 'size'} or mapping`
   return 'text'
 }

@@ -28,7 +28,10 @@ export function startAgents(yaml: string, names: readonly string[]) {
         .filter(({ agent }) => members.includes(agent))
         .map(async ({ agent, engine }, at) => ({
           agent,
-          own: await engine.arm(stage.workFor(agent, members), agentOf(members, at, { sequence })),
+          own: await engine.arm(
+            stage.workFor(agent, members),
+            agentOf(members, at, { sequence, working: stage.agents ?? members.length }),
+          ),
         })),
     )
     const startAt = now()

@@ -100,6 +100,7 @@ export class Rig {
 
   /** Starts the lanes for a stage ahead of time. Errors are reported when the stage runs. */
   arm(sequence: number, members: readonly Member[]): Promise<ArmedStage> {
+    this.#steps.noteMembers(sequence, members.length)
     if (this.reasonToSkip(sequence) !== undefined) return Promise.resolve(skippedStage)
     const names = members.map((member) => member.name)
     const unfinished = this.#unfinished.get(sequence - 1) ?? []
@@ -126,6 +127,7 @@ export class Rig {
           agent,
           agentIndex,
           agents: names,
+          ...(planned.agents === undefined ? {} : { working: planned.agents }),
           heirOf: gone.filter((_, at) => at % names.length === agentIndex),
           unfinished,
           // Depends only on the plan, so that a repeated run makes the same random choices.

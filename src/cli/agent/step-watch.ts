@@ -7,6 +7,7 @@ import type { ReleaseDecision } from '../../barrier/mod.ts'
 import { type ArmedStage, plainResult } from '../../io/mod.ts'
 import { isRepeat, type LoadCurve, type PlanStage } from '../plan/mod.ts'
 import { loadIn, medianOf, reasonToStop, type StepRate, stepRateOf } from '../results/mod.ts'
+import { plural } from '../shared/format.ts'
 
 export class StepWatch {
   readonly #stages: readonly PlanStage[]
@@ -15,6 +16,7 @@ export class StepWatch {
   readonly #runs = new Map<LoadCurve, readonly StepRate[]>()
   /** The last step of a curve that ended early, and why. */
   readonly #ended = new Map<LoadCurve, { readonly sequence: number; readonly reason: string }>()
+  readonly #members = new Map<number, number>()
 
   constructor(stages: readonly PlanStage[]) {
     this.#stages = stages
@@ -26,7 +28,11 @@ export class StepWatch {
     if (step === null || step.curve.stopWhen === null || this.#ended.has(step.curve)) return
     const { curve, value } = step
     const own = reports.filter((report) => report.sequence === sequence)
-    const rate = stepRateOf(own.flatMap(({ payload }) => loadIn(payload) ?? []))
+    const loads = own.flatMap(({ payload }) => loadIn(payload) ?? [])
+    const each = stepRateOf(loads)
+    // If the number of agents is the setting, the rate of all of them must grow, not that of each.
+    const rate =
+      each !== null && curve.setting === 'agents' ? { ...each, opsPerSecond: each.opsPerSecond * loads.length } : each
     const runs = [...(this.#runs.get(curve) ?? []), ...(rate === null ? [] : [rate])]
     const goesOn = this.#stages
       .slice(sequence)
@@ -41,6 +47,11 @@ export class StepWatch {
     this.#ended.set(curve, { sequence, reason: `${reason}${where}` })
   }
 
+  /** Call when a stage is armed. If it is armed again, the last call counts. */
+  noteMembers(sequence: number, count: number): void {
+    this.#members.set(sequence, count)
+  }
+
   /** Whether a rule reads what this stage reaches. */
   mayEndAfter(sequence: number): boolean {
     return (this.#stages[sequence - 1]?.step?.curve.stopWhen ?? null) !== null
@@ -48,7 +59,9 @@ export class StepWatch {
 
   /** Why a stage is left out; undefined if it runs. */
   reasonToSkip(sequence: number): string | undefined {
-    const step = this.#stages[sequence - 1]?.step ?? null
+    const { step = null, agents = 0 } = this.#stages[sequence - 1] ?? {}
+    const members = this.#members.get(sequence) ?? agents
+    if (members < agents) return `the run had only ${plural(members, 'agent')}`
     const end = step === null ? undefined : this.#ended.get(step.curve)
     // An agent that is late may report a step after the curve has ended.
     return end === undefined || sequence <= end.sequence ? undefined : end.reason

@@ -27,7 +27,7 @@ export const custom = stageKind({
   },
   completion: 'script_exit',
   ends: 'with its command; to limit the time, use timeout',
-  varies: ['env'],
+  varies: ['env', 'agents'],
   read({ command, args, env, timeout: timeoutMs = null }) {
     const work = (on: Scene): CustomWork => ({ type: 'custom', command, args, env: environmentOf(on, env), timeoutMs })
     return { metrics: ['ops', 'throughput', 'p99'], parts: [{ work }] }

@@ -51,7 +51,7 @@ export const execute = stageKind({
     const ops = readOps(written, at)
     const fault = trainingFault(written, ops, at)
     if (fault !== null) at.source.problem(at.path, `: stage "${at.name}": ${fault}`)
-    if (epochs !== undefined) checkEpochs(written, epochs, at)
+    if (epochs !== undefined) checkEpochs(written, at)
     const hasLanes = at.source.has(['concurrency'])
     const time = {
       durationMs: written.duration ?? at.plan.durationMs,
@@ -92,21 +92,24 @@ function pacedLoad(
 }
 
 /** Why a training can't run this workload; null if it can. */
-function trainingFault({ pace, epochs }: WrittenExecute, ops: readonly OpTemplate[], at: Reading): string | null {
+function trainingFault(
+  { pace, epochs, io_rate }: WrittenExecute,
+  ops: readonly OpTemplate[],
+  at: Reading,
+): string | null {
   if (pace === undefined && epochs === undefined) return null
-  const hasRate = at.varied.includes('io_rate') || at.plan.settings.rate.opsPerSecond !== null
+  const hasRate =
+    at.varied.includes('io_rate') ||
+    (io_rate === undefined ? at.plan.settings.rate.opsPerSecond : io_rate.iops) !== null
   if (pace !== undefined && hasRate) return "pace can't be combined with io_rate"
   if (ops.some(({ op }) => op.op !== 'get')) return 'with pace or epochs, the workload can only have gets'
   const isPlain = ops.length <= 1 && ops.every(({ op }) => op.rangeBytes === null)
   return epochs !== undefined && !isPlain ? 'with epochs, the workload must be one get of whole objects' : null
 }
 
-function checkEpochs(written: WrittenExecute, epochs: number, { source, keys }: Reading): void {
-  for (const key of [['repeat'], ['until_steady'], ...(epochs > 1 ? [['stop_when', 'gain_below']] : [])]) {
-    if (source.has([...keys, ...key])) source.problem([...keys, ...key], "can't be combined with epochs")
-  }
-  if (epochs > 1 && written.steps?.concurrency === 'auto') {
-    source.problem([...keys, 'steps', 'concurrency'], 'must be a list of values if there are several epochs')
+function checkEpochs(written: WrittenExecute, { source, keys }: Reading): void {
+  for (const key of ['repeat', 'until_steady'] as const) {
+    if (written[key] !== undefined) source.problem([...keys, key], "can't be combined with epochs")
   }
   for (const key of ['duration', 'warmup_period']) {
     if (source.has([...keys, key])) source.notice([...keys, key], 'has no effect: an epoch reads each object once')

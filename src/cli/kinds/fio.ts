@@ -27,7 +27,7 @@ export const fio = stageKind({
   keys,
   completion: 'script_exit',
   ends: 'with fio; to limit the time, set runtime in the job',
-  varies: ['env'],
+  varies: ['env', 'agents'],
   read(written, at) {
     if (written.until_steady?.round !== undefined) {
       at.source.problem([...at.keys, 'until_steady', 'round'], 'has no effect on fio: set runtime in the job')

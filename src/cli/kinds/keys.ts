@@ -7,6 +7,7 @@ import {
   argument,
   count,
   duration,
+  flag,
   ignored,
   notThis,
   oneOf,
@@ -16,6 +17,7 @@ import {
 import { METRICS, type MetricExpectation, type MetricName, type Unit } from '../model/mod.ts'
 import type { Written } from './kind.ts'
 
+export const agentsMax = 1000
 export const acceleratorsMax = 4096
 const runsMax = 100
 
@@ -39,15 +41,15 @@ export const stepped = {
       z
         .string()
         .regex(
-          /^(concurrency|io_rate|accelerators|env\.[A-Za-z_][A-Za-z0-9_]*)$/,
-          'must be concurrency, io_rate or env.NAME; with a pace, also accelerators',
+          /^(concurrency|io_rate|block_size|agents|accelerators|env\.[A-Za-z_][A-Za-z0-9_]*)$/,
+          'must be concurrency, io_rate, block_size, agents or env.NAME; with a pace, also accelerators',
         ),
       z.union([oneOf(['auto']), z.array(argument()).min(1).max(stepsMax)], {
         error: ({ input }) => notThis('a list of values', input),
       }),
     )
     .optional()
-    .describe('Run the stage once for each value of a setting, for a load curve; see "Load curves".'),
+    .describe('Run the stage once for each value of one or two settings, for a load curve; see "Load curves".'),
   stop_when: z
     .strictObject({
       p99_above: duration({ min: 0.001 }).optional().describe('The 99th percentile of the latency was above this.'),
@@ -65,19 +67,23 @@ export const cache = oneOf(['keep', 'drop'])
     "drop: forget the cached pages of the stage's files before it starts, so that their first reads come from the storage.",
   )
 
+const steadyRule = z.strictObject({
+  round: duration({ min: 1 })
+    .optional()
+    .meta({ description: 'Length of a round. In fio stages, the job says how long it runs.', default: '60s' }),
+  window: count(2, runsMax).prefault(5).describe('How many rounds are compared: the last ones.'),
+  range: percentage().prefault('20%').describe('Their rates differ by at most this share of their mean.'),
+  slope: percentage()
+    .prefault('10%')
+    .describe('The line fitted through them rises or falls by at most this share of their mean, from end to end.'),
+  at_most: count(2, runsMax).prefault(25).describe('End after this many rounds, steady or not.'),
+})
+
 /** For stages whose rate depends only on the storage. */
 export const untilSteady = {
   until_steady: z
-    .strictObject({
-      round: duration({ min: 1 })
-        .optional()
-        .meta({ description: 'Length of a round. In fio stages, the job says how long it runs.', default: '60s' }),
-      window: count(2, runsMax).prefault(5).describe('How many rounds are compared: the last ones.'),
-      range: percentage().prefault('20%').describe('Their rates differ by at most this share of their mean.'),
-      slope: percentage()
-        .prefault('10%')
-        .describe('The line fitted through them rises or falls by at most this share of their mean, from end to end.'),
-      at_most: count(2, runsMax).prefault(25).describe('End after this many rounds, steady or not.'),
+    .union([steadyRule, flag().transform((isOn) => (isOn ? steadyRule.parse({}) : undefined))], {
+      error: ({ input }) => notThis('true, false or a mapping', input),
     })
     .optional()
     .describe('Repeat the stage in rounds until its rate is steady on all agents together; see "Steady state".'),
@@ -128,7 +134,7 @@ export function expectOf(ops: readonly string[]): { readonly expect: z.ZodOption
   }
 }
 
-type Limits = { readonly [key: string]: number | Limits | undefined }
+export type Limits = { readonly [key: string]: number | Limits | undefined }
 
 /** The keys that the parser reads for every kind that has them. */
 export type WrittenRepeats = Partial<Written<typeof stepped & typeof repeat & typeof untilSteady>> & {

@@ -1,7 +1,7 @@
 /** What execute and hybrid stages have in common: a weighted mix of operations. */
 
 import { type ExecuteWork, meanBytes, opEffects, patternsOf, type WorkloadOp } from '../../io/mod.ts'
-import { workload } from '../language/schema-storage.ts'
+import { ioRate, workload } from '../language/schema-storage.ts'
 import { duration } from '../language/schema-values.ts'
 import { type OpTemplate, readWorkload } from '../language/storage.ts'
 import { formatBytes, formatCount, formatSeconds, plural } from '../shared/format.ts'
@@ -15,6 +15,7 @@ export const workloadKeys = {
     .optional()
     .describe('Run this long before the measurement starts. Default: that of the plan.'),
   workload: workload.optional().describe('Operations of this stage. Default: those of the plan.'),
+  io_rate: ioRate.optional().describe('Run at a fixed rate. Default: that of the plan.'),
   cache,
   ...stepped,
   ...repeat,
@@ -23,7 +24,7 @@ export const workloadKeys = {
 
 type WrittenLoad = Written<typeof workloadKeys>
 
-export const workloadSettings = ['concurrency', 'io_rate']
+export const workloadSettings = ['concurrency', 'io_rate', 'agents']
 
 /** The stage's own operations, or those of the plan. */
 export function readOps(written: WrittenLoad, at: Reading): readonly OpTemplate[] {
@@ -52,7 +53,9 @@ export function readOps(written: WrittenLoad, at: Reading): readonly OpTemplate[
 
 /** `ownLanes`: instead of the plan's, if the stage has no `concurrency`. */
 export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate[], ownLanes?: number): ExecuteWork {
-  const { rate } = on.plan.settings
+  const own = written.io_rate
+  const rate: ExecuteWork['rate'] =
+    own === undefined ? on.plan.settings.rate : { opsPerSecond: own.iops, arrivals: own.distribution }
   return {
     ...workloadOf(on, ops, lanesOf(on, written.concurrency ?? ownLanes)),
     durationMs: on.durationMs,
@@ -120,7 +123,7 @@ function createdText({ iterations, mayEndEarly }: StageWorks<ExecuteWork>): stri
       }
     }
   }
-  const limit = iterations[0]?.[0]?.work.opsMax ?? null
+  const limit = iterations.flat()[0]?.work.opsMax ?? null
   const ends = [
     ...(Number.isFinite(seconds)
       ? [`${mayEndEarly ? 'at most ' : ''}${formatSeconds(seconds).replace(/\.0+ /, ' ')}`]

@@ -5,7 +5,7 @@ const timeUnits: Readonly<Record<string, number>> = Object.fromEntries(
   (
     [
       [1e-6, 'ns nsec nanos'],
-      [0.001, 'us usec micros'],
+      [0.001, 'us \u00b5s \u03bcs usec micros'],
       [1, 'ms msec millis'],
       [1000, 's sec secs second seconds'],
       [60_000, 'm min mins minute minutes'],
@@ -49,7 +49,7 @@ export function durationText(ms: number): string {
 export function parseDuration(text: string): number | undefined {
   const plain = parseNumber(text)
   if (plain !== undefined) return plain * 1000
-  const parts = [...text.toLowerCase().matchAll(/(\d+(?:\.\d+)?)\s*([a-z]+)\s*/g)]
+  const parts = [...text.toLowerCase().matchAll(/(\d+(?:\.\d+)?)\s*([a-z\u00b5\u03bc]+)\s*/g)]
   if (parts.length === 0 || parts.map(([part]) => part).join('') !== text.toLowerCase()) return undefined
   const total = parts.reduce((sum, [, amount, unit = '']) => sum + Number(amount) * (timeUnits[unit] ?? Number.NaN), 0)
   return Number.isNaN(total) ? undefined : total
@@ -69,7 +69,28 @@ export function parseCount(text: string): number | undefined {
 
 /** A number from 0, as YAML has them (`1e6`, `0x1F`), or with separators between groups of three digits. */
 export function parseNumber(text: string): number | undefined {
-  const plain = /^\d{1,3}([,_ ]\d{3})+(\.\d+)?$/.test(text) ? text.replace(/[,_ ]/g, '') : text
+  const plain = /^\d{1,3}([,_'\s]\d{3})+(\.\d+)?$/.test(text) ? text.replace(/[,_'\s]/g, '') : text
   const isNumber = /^(\+?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?|0x[\da-f]+|0o[0-7]+)$/i.test(plain)
   return isNumber && Number.isFinite(Number(plain)) ? Number(plain) : undefined
+}
+
+/** Two ways to write a quantity whose point or comma may be meant either way. */
+export interface Readings {
+  /** As Paceline reads it. */
+  readonly here: string
+  readonly other: string
+  /** Hardly anyone who means `here` writes it this way: `10.000`, `0,500`. */
+  readonly isUnlikely: boolean
+}
+
+/** Undefined if the text has only one reading. In much of Europe, a point separates thousands and a comma begins the fraction. */
+export function readingsOf(text: string): Readings | undefined {
+  const [, whole = '', mark, digits = '', unit = ''] = /^(\d{1,3})([.,])(\d{3})(\s*[^\d.,_'\s].*)?$/.exec(text) ?? []
+  const [joined, fraction] = [`${whole}${digits}`, `${whole}.${digits}`].map((number) => `${Number(number)}${unit}`)
+  if (mark === undefined || joined === undefined || fraction === undefined) return undefined
+  const startsWithZero = whole.startsWith('0')
+  if (mark === '.') return startsWithZero ? undefined : { here: fraction, other: joined, isUnlikely: digits === '000' }
+  // A count has no fraction, and nobody writes 1,000 for 1.
+  const isClear = !startsWithZero && (unit === '' || digits === '000')
+  return isClear ? undefined : { here: joined, other: fraction, isUnlikely: startsWithZero }
 }

@@ -252,12 +252,17 @@ export const multiEndpoint = z.strictObject({
     .describe('URIs of the same storage: mount points, or addresses of an S3 server.'),
 })
 
-export const ioRate = z.strictObject({
+const rateKeys = z.strictObject({
   iops: rate().prefault('max').describe('Operations per second and agent, over all its lanes. max or 0: no limit.'),
   distribution: oneOf(['exponential', 'uniform', 'deterministic', 'fixed'])
     .transform((kind) => (kind === 'exponential' ? kind : 'fixed'))
     .prefault('exponential')
     .describe('exponential: random gaps between operations, as from independent clients. Others: equal gaps.'),
+})
+
+/** `io_rate: 500` is short for `io_rate: { iops: 500 }`. */
+export const ioRate = z.union([rateKeys, rate().transform((iops) => ({ ...rateKeys.parse({}), iops }))], {
+  error: ({ input }) => notThis('operations per second, or a mapping with iops', input),
 })
 
 export type WrittenObjects = z.output<typeof objects>

@@ -8,6 +8,7 @@ import {
   parseNumber,
   parsePercentage,
   parseSize,
+  readingsOf,
   sizeText,
 } from '../language/quantities.ts'
 import { plainName } from '../shared/names.ts'
@@ -67,6 +68,15 @@ function quantity<T>(
     .transform((value, context): T => {
       const written = String(value).trim()
       const result = written.length > quantityCharsMax ? undefined : read(written)
+      const readings = readingsOf(written)
+      if (
+        readings !== undefined &&
+        (readings.isUnlikely || (result === undefined && read(readings.other) !== undefined))
+      ) {
+        const message = `could mean ${readings.here} or ${readings.other}: write it without a separator for thousands, and with a point before a fraction`
+        context.issues.push({ code: 'custom', message, input: value })
+        return z.NEVER
+      }
       const wrong = result === undefined ? expected : fault(result)
       if (result !== undefined && wrong === null) return result
       context.issues.push({ code: 'custom', message: notThis(wrong ?? expected, value), input: value })

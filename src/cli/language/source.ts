@@ -18,6 +18,7 @@ export class PlanSource extends YamlText {
   readonly notices: { readonly message: string }[] = []
   readonly #file: string
   readonly #lines: readonly string[]
+  #words: readonly string[] | undefined
 
   /** Throws PlanError if the text is too large or not YAML. */
   constructor(text: string, file: string) {
@@ -31,9 +32,10 @@ export class PlanSource extends YamlText {
     this.finish('PLAN_SYNTAX')
   }
 
-  /** Whether `text` is anywhere in the plan. */
+  /** Whether the plan has this key, or a place that starts with this text. Comments, commands and labels don't count. */
   mentions(text: string): boolean {
-    return this.#lines.some((line) => line.includes(text))
+    this.#words ??= [...new Set(wordsIn(this.value))]
+    return this.#words.some((word) => word.startsWith(text))
   }
 
   /** Reports a problem with the value at a path. */
@@ -69,6 +71,16 @@ export class PlanSource extends YamlText {
     const text = whole.slice(from, from + lineCharsMax)
     return `${this.#file}:${line}:${column}: ${cut(message)}\n    ${text}\n    ${' '.repeat(column - 1 - from)}^`
   }
+}
+
+/** Keys whose values are free text. */
+const freeText = /^(name|command|args|env|job|job_file|tags|headers|from)$/
+
+/** All keys, and the schemes of all URIs. */
+function wordsIn(value: unknown): string[] {
+  if (typeof value === 'string') return /^\w+:\/\//.exec(value) ?? []
+  if (typeof value !== 'object' || value === null) return []
+  return Object.entries(value).flatMap(([key, item]) => (freeText.test(key) ? [key] : [key, ...wordsIn(item)]))
 }
 
 /** A path as text: `prepare.ensure_objects[0].count`. */

@@ -7,7 +7,8 @@ import { keysFor, knownKeysOf, meantOption, type Path, placesBelow, schemaAt } f
 import { type PlanSource, pathText } from '../language/source.ts'
 import { isRelative } from '../language/storage.ts'
 import { nearestWord } from '../shared/nearest.ts'
-import { noteDecimalSizes, notePastedCharacters } from './pitfalls.ts'
+import { hintForStageKey, hintForWord } from './other-words.ts'
+import { noteDecimalSizes, noteDoubtfulNumbers, notePastedCharacters } from './pitfalls.ts'
 import { planSchema, type WrittenPlan } from './schema.ts'
 
 /** Storage that sai3-bench or other tools support and Paceline doesn't. */
@@ -31,6 +32,7 @@ export function checkPlan(source: PlanSource): WrittenPlan {
   source.finish()
   notePastedCharacters(source, value)
   noteDecimalSizes(source, known)
+  noteDoubtfulNumbers(source, known)
   if (!checked.success) throw new TypeError('A plan with problems got past the check')
   return checked.data
 }
@@ -87,9 +89,18 @@ function unknownKey(source: PlanSource, path: Path, key: string): string {
 function hintFor(key: string, schema: z.core.$ZodType, value: unknown, path: Path): string {
   const places = placesBelow(schema, value, key).map((place) => `"${pathText([...path, ...place])}"`)
   if (places.length > 0) return `it belongs in ${places.join(' or ')}`
+  const known = path.includes('expect')
+    ? undefined
+    : (hintForWord(key) ?? (isStage(path) ? hintForStageKey(key) : undefined))
+  if (known !== undefined) return known
   const { all, used } = keysFor(schema, value)
   const nearest = nearestWord(key, all)
   return nearest === undefined ? `allowed here: ${used.sort().join(', ')}` : `did you mean "${nearest}"?`
+}
+
+/** The plan itself stands for a stage if it has none. */
+function isStage(path: Path): boolean {
+  return path.length === 0 || /^distributed\.stages\[\d+\](\.config)?$/.test(pathText(path))
 }
 
 function checkUri(source: PlanSource, path: Path, value: string, relative: boolean): void {

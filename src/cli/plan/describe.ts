@@ -81,11 +81,11 @@ export function describePlan(
 
 /** For each iteration. */
 function sharesOf(plan: Plan, names: readonly string[]): Shares[] {
-  const groups = plan.alike(names)
-  return plan.stages.map(
-    (stage): Shares =>
-      groups.map(([name = '', ...others]) => ({ work: stage.workFor(name, names), agents: 1 + others.length })),
-  )
+  const all = plan.alike(names)
+  return plan.stages.map(({ agents = 0, workFor }) => {
+    const groups = agents === 0 ? all : agents > names.length ? [] : plan.alike(names.slice(0, agents))
+    return groups.map(([name = '', ...others]) => ({ work: workFor(name, names), agents: 1 + others.length }))
+  })
 }
 
 function describeIteration(plan: Plan, stage: PlanStage, shares: Shares): StageDescription {

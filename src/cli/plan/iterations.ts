@@ -2,15 +2,16 @@
 
 import {
   acceleratorsMax,
+  agentsMax,
   nameFrom,
   type Part,
   type Reading,
   type StageKind,
   type WrittenRepeats,
 } from '../kinds/mod.ts'
-import { durationText, parseCount } from '../language/quantities.ts'
+import { durationText, sizeText } from '../language/quantities.ts'
 import { lanesMax } from '../language/schema-storage.ts'
-import { rateMax } from '../language/schema-values.ts'
+import { count, rateMax, size } from '../language/schema-values.ts'
 import type { Path } from '../language/schema-walk.ts'
 import type { PlanSource } from '../language/source.ts'
 import type { IterationOutline } from '../model/mod.ts'
@@ -51,15 +52,21 @@ export function readRepeats(written: WrittenRepeats, type: string, kind: StageKi
   if (steps !== undefined && written.until_steady !== undefined) {
     source.problem([...keys, 'until_steady'], "can't be combined with steps")
   }
-  if (steps !== undefined && at.varied.length !== 1) {
-    source.problem([...keys, 'steps'], 'must have one setting: concurrency, io_rate, accelerators or env.NAME')
+  if (steps !== undefined && (at.varied.length < 1 || at.varied.length > 2)) {
+    source.problem(
+      [...keys, 'steps'],
+      'must have one or two settings: concurrency, io_rate, block_size, agents or env.NAME',
+    )
   }
   const settings = Object.entries(steps ?? {}).map(([setting, listed]) => {
     const path = [...keys, 'steps', setting]
     const possible = kind.varies ?? []
     if (!possible.includes(setting.replace(/\..*/, ''))) {
       const names = possible.flatMap((one) => (one === 'accelerators' ? [] : one.replace(/^env$/, 'env.NAME')))
-      source.problem(path, `has no effect on stages of type ${type}: use ${names.join(' or ')}`)
+      source.problem(
+        path,
+        `has no effect on stages of type ${type}: use ${names.slice(0, -1).join(', ')} or ${names.at(-1)}`,
+      )
     } else if (setting === 'accelerators' && written.pace === undefined) {
       source.problem(path, 'needs an execute stage with a pace, such as pace: { batch: 7, compute: 162ms }')
     } else if (listed === 'auto' && setting !== 'concurrency' && setting !== 'accelerators') {
@@ -67,7 +74,26 @@ export function readRepeats(written: WrittenRepeats, type: string, kind: StageKi
     }
     return { setting, values: listed === 'auto' ? autoValues : readValues(source, setting, listed, path) }
   })
+  // A rule ends a curve, so the setting that is `auto` must be the one that changes along it.
+  const rank = ({ setting }: (typeof settings)[number]): number =>
+    steps?.[setting] === 'auto' ? 0 : 1 + axisRank(setting)
+  settings.sort((a, b) => rank(a) - rank(b))
+  if (Object.values(steps ?? {}).filter((listed) => listed === 'auto').length > 1) {
+    source.problem([...keys, 'steps'], 'can have only one setting that is auto')
+  }
+  const most = Math.max(...(settings.find(({ setting }) => setting === 'agents')?.values.map(Number) ?? []))
+  if (at.plan.agents.length > 0 && most > at.plan.agents.length) {
+    source.problem(
+      [...keys, 'steps', 'agents'],
+      `goes up to ${most}, but distributed.agents has only ${at.plan.agents.length}`,
+    )
+  }
   return { settings, stopWhen: stopRuleOf(written), rounds: readRounds(written, at), runs }
+}
+
+/** Of two settings, the one that says more about the load is the x axis. Of two variables, it is the first. */
+function axisRank(setting: string): number {
+  return ['accelerators', 'io_rate', 'concurrency', 'agents', 'env', 'block_size'].indexOf(setting.replace(/\..*/, ''))
 }
 
 function stopRuleOf({ steps, stop_when: rule, pace }: WrittenRepeats): StopRule | null {
@@ -78,17 +104,17 @@ function stopRuleOf({ steps, stop_when: rule, pace }: WrittenRepeats): StopRule 
 
 function readRounds({ until_steady: written, repeat }: WrittenRepeats, { source, keys }: Reading): Repeats['rounds'] {
   if (written === undefined) return null
-  const { round: ms = roundMs, at_most: count, ...steady } = written
-  if (steady.window > count) {
+  const { round: ms = roundMs, at_most: most, ...steady } = written
+  if (steady.window > most) {
     source.problem(
       [...keys, 'until_steady', 'window'],
-      `: at most ${count} rounds never fill a window of ${steady.window}`,
+      `: at most ${most} rounds never fill a window of ${steady.window}`,
     )
   }
   if (repeat === undefined && source.has([...keys, 'duration'])) {
     source.notice([...keys, 'duration'], `has no effect: each round takes ${durationText(ms)}`)
   }
-  return { count, ms, steady }
+  return { count: most, ms, steady }
 }
 
 function readValues(source: PlanSource, setting: string, written: readonly string[], path: Path): string[] {
@@ -99,13 +125,15 @@ function readValues(source: PlanSource, setting: string, written: readonly strin
   return values
 }
 
-/** Numbers lose their separators: "1,000" is 1000. */
+/** Each value has one spelling: "1,000" is 1000, and 4096 bytes are 4KiB. */
 function readValue(source: PlanSource, setting: string, text: string, path: Path): string {
   if (setting.startsWith('env.')) return text
-  const max = { concurrency: lanesMax, accelerators: acceleratorsMax }[setting] ?? rateMax
-  const value = parseCount(text) ?? 0
-  if (value < 1 || value > max) source.problem(path, `must be a whole number from 1 to ${max}, not ${text}`)
-  return String(value)
+  const max = { concurrency: lanesMax, accelerators: acceleratorsMax, agents: agentsMax }[setting] ?? rateMax
+  const { data, error } = (
+    setting === 'block_size' ? size(1).transform(sizeText) : count(1, max).transform(String)
+  ).safeParse(text)
+  for (const { message } of error?.issues ?? []) source.problem(path, message)
+  return data ?? text
 }
 
 /** One pass through some parts of a stage. */
@@ -143,8 +171,8 @@ export function* iterationsOf(stage: string, parts: readonly Part[], repeats: Re
         for (const repeat of of.times === undefined ? [pass.repeat] : numbered(of.times.word, of.times.count)) {
           const values = steps.toReversed().map(({ value }) => valueName(value))
           // "save-1" says enough for a checkpoint.
-          const count = repeat === null ? [] : [...(repeat.word === 'checkpoint' ? [] : [repeat.word]), repeat.number]
-          const name = [part, ...values, ...count].join('-')
+          const suffix = repeat === null ? [] : [...(repeat.word === 'checkpoint' ? [] : [repeat.word]), repeat.number]
+          const name = [part, ...values, ...suffix].join('-')
           const ms = repeat?.word === 'round' ? repeats.rounds?.ms : of.time?.durationMs
           const durationMs = of.time === undefined ? null : (ms ?? null)
           const common = { of, part, steps, repeat, durationMs, step: stepOf(part, steps, repeat) }
@@ -176,8 +204,8 @@ function passesOf(parts: readonly Part[], { rounds, runs }: Repeats): Pass[] {
   ]
 }
 
-function numbered(word: NonNullable<Iteration['repeat']>['word'], count: number): Iteration['repeat'][] {
-  return Array.from({ length: count }, (_, before) => ({ word, number: before + 1 }))
+function numbered(word: NonNullable<Iteration['repeat']>['word'], length: number): Iteration['repeat'][] {
+  return Array.from({ length }, (_, before) => ({ word, number: before + 1 }))
 }
 
 function valueName(value: string): string {

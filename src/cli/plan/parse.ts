@@ -20,7 +20,7 @@ import { onlyCleans } from './skip.ts'
 import { impliedStage, readStages } from './stages.ts'
 import type { AgentOverride, Plan } from './types.ts'
 import { noteUnused } from './unused.ts'
-import { wantedAgents } from './wanted.ts'
+import { mostAgents, wantedAgents } from './wanted.ts'
 
 /**
  * Throws PlanError with every problem as file:line:column. `file`: how messages name the text. `jobFiles`: texts of the fio jobs
@@ -59,17 +59,18 @@ export function parsePlan(
   if (skipped.length > 0) set('skip', `[${skip.join(', ')}]`)
   if (cleanupRun !== null) set('cleanup_run', JSON.stringify(cleanupRun))
   const yaml = source.changed
+  const iterations = schedule.iterations(distributed.barrier_sync)
   return {
     yaml,
     hash: createHash('sha256').update(yaml).digest('hex'),
-    stages: schedule.iterations(distributed.barrier_sync),
+    stages: iterations,
     outline: schedule.outline(written.name ?? '', distributed.barrier_sync),
     targetsFor: (agentName) => {
       const { endpoints, target } = schedule.placeOf(agentName)
       return endpoints ?? (target === null ? [] : [target])
     },
     placesFor: (agentName) => usedPlaces(schedule.whole, schedule.placeOf(agentName)),
-    wanted: wantedOf(context.agents),
+    wanted: wantedOf(context.agents, mostAgents(iterations)),
     alike: (members) => alikeAmong(context, members),
     agentReadyTimeoutMs: distributed.agent_ready_timeout,
     opLog,
@@ -194,9 +195,9 @@ function readAgents(source: PlanSource, written: readonly WrittenAgent[]): Agent
   })
 }
 
-/** The named agents, if each has a name; otherwise their number; without a list, all peers present. */
-function wantedOf(agents: readonly AgentOverride[]): Wanted {
-  if (agents.length === 0) return { kind: 'all' }
+/** The named agents, if each has a name; otherwise their number; without a list, as many as its steps need, or all peers present. */
+function wantedOf(agents: readonly AgentOverride[], needed: number): Wanted {
+  if (agents.length === 0) return needed === 0 ? { kind: 'all' } : { kind: 'count', count: needed }
   if (agents.every(({ name }) => name !== '')) return { kind: 'names', names: agents.map(({ name }) => name) }
   return { kind: 'count', count: agents.length }
 }

@@ -2,9 +2,22 @@
 
 import type { Whole } from '../kinds/kind.ts'
 import { servicesIn } from '../language/object-storage.ts'
-import type { Path } from '../language/schema-walk.ts'
+import { parseNumber, readingsOf } from '../language/quantities.ts'
+import type { KnownKey, Path } from '../language/schema-walk.ts'
 import type { PlanSource } from '../language/source.ts'
 import { describeCharacter } from '../shared/width.ts'
+
+/** Says how `1.500 MB` is read, and that a plain number as the limit of a latency means seconds. */
+export function noteDoubtfulNumbers(source: PlanSource, values: readonly KnownKey[]): void {
+  for (const { path, value, meta } of values) {
+    if (typeof value !== 'string' || meta.kind === undefined) continue
+    const readings = readingsOf(value.trim())
+    if (readings !== undefined) source.notice(path, `is ${readings.here}; if you mean ${readings.other}, write that`)
+    const isLimit = meta.kind === 'duration' && /_(above|below)$/.test(String(path.at(-1)))
+    if (isLimit && (parseNumber(value) ?? 0) > 0)
+      source.notice(path, `has no unit, so it means ${value} s; for milliseconds, write ${value}ms`)
+  }
+}
 
 /** Curly quotes at an end of a text, a long dash where an option begins, and spaces that only look like ordinary ones. */
 const pasted = /^[“”„«»‘’‚‹›]|[“”„«»‘’‚‹›]$|(?<=^|\s)[–—]|[\u00a0\u00ad\u2007\u200b\u202f\u2060\ufeff]/gu
@@ -21,7 +34,7 @@ export function notePastedCharacters(source: PlanSource, value: unknown, path: P
 }
 
 const sizeKeys: ReadonlySet<PropertyKey> = new Set(
-  'size_spec size_distribution object_size size min_size max_size file_size range_size part_size fixed mean std_dev min max'.split(
+  'block_size size_spec size_distribution object_size size min_size max_size file_size range_size part_size fixed mean std_dev min max'.split(
     ' ',
   ),
 )

@@ -94,6 +94,7 @@ export class Schedule {
         validates: stage.validates === true,
         cleans: stage.cleans === true,
         expectedSeconds: durationMs === null ? null : (durationMs + (of.time?.warmupMs ?? 0)) / 1000,
+        ...agentsOf(one),
         step: one.step,
         expect: releasedExpectations(one),
       }
@@ -116,6 +117,11 @@ export class Schedule {
     }))
     return { name, stages }
   }
+}
+
+function agentsOf({ steps }: Iteration): Pick<PlanStage, 'agents'> {
+  const value = steps.find(({ setting }) => setting === 'agents')?.value
+  return value === undefined ? {} : { agents: Number(value) }
 }
 
 function barrierOf({ stage, of, role }: Scheduled, sync: Sync): BarrierSpec {

@@ -5,7 +5,7 @@
 
 import { z } from 'zod'
 import { barrierLimits } from '../../barrier/mod.ts'
-import { environment, execute, hybrid, stageTypes } from '../kinds/mod.ts'
+import { agentsMax, environment, execute, hybrid, stageTypes } from '../kinds/mod.ts'
 import { storeKeys } from '../language/object-storage.ts'
 import { ioRate, lanesMax, multiEndpoint, prepareSection, workload } from '../language/schema-storage.ts'
 import { amount, count, duration, flag, ignored, oneOf, peerName, text, uri } from '../language/schema-values.ts'
@@ -36,7 +36,7 @@ const ssh = z.strictObject({
 const distributed = z.strictObject({
   agents: z
     .array(agent)
-    .max(barrierLimits.membersMax)
+    .max(agentsMax)
     .prefault([])
     .describe(
       'Agents that take part: by name if each has an id, otherwise only their number counts. Default: all peers present.',
@@ -119,6 +119,7 @@ const {
   concurrency: __,
   warmup_period: ___,
   workload: ____,
+  io_rate: _____,
   ...loadKeys
 } = { ...execute.keys, ...hybrid.keys }
 

@@ -55,7 +55,15 @@ function impliedStages(written: WrittenPlan, around: Surroundings): Stage[] {
   const hasWorkload = plan.workload.length > 0
   if (hasWorkload && written.duration === 0) source.notice(['duration'], 'is 0, so there is no execute stage')
   // These belong to the plan. The stage inherits all but the name.
-  const { duration: _, concurrency: __, warmup_period: ___, workload: ____, name: _name, ...own } = written
+  const {
+    duration: _,
+    concurrency: __,
+    warmup_period: ___,
+    workload: ____,
+    io_rate: _____,
+    name: _name,
+    ...own
+  } = written
   const type = source.has(['expected_tasks']) || source.has(['max_duration']) ? 'hybrid' : 'execute'
   for (const key of Object.keys(kinds.execute.keys)) {
     if (key in kinds[type].keys || !source.has([key])) continue

@@ -70,6 +70,8 @@ export interface PlanStage {
   readonly validates?: boolean
   /** It deletes what the other stages create. */
   readonly cleans?: boolean
+  /** Only this many members work, the first ones. The others wait at the barrier. Default: all. */
+  readonly agents?: number
   /** For "time left"; null if the stage has no duration. */
   readonly expectedSeconds: number | null
   /** Null if the stage runs once. */

@@ -10,8 +10,16 @@ export function wantedAgents({ wanted }: Plan, agents: number | null): Wanted {
   return agents === null || wanted.kind === 'names' ? wanted : { kind: 'count', count: agents }
 }
 
-/** Explains why `agents` has no effect; null if it has. */
-export function agentsNotice({ wanted }: Plan, agents: number | null): string | null {
+/** The highest value of `agents` in the steps of a plan; 0 without such steps. */
+export function mostAgents(stages: Plan['stages']): number {
+  return Math.max(0, ...stages.map(({ agents }) => agents ?? 0))
+}
+
+/** Explains why `agents` has no effect, or is too low; null otherwise. */
+export function agentsNotice({ wanted, stages }: Plan, agents: number | null): string | null {
+  if (agents !== null && wanted.kind !== 'names' && agents < mostAgents(stages)) {
+    return `the steps go up to ${mostAgents(stages)} agents; those with more than ${agents} will be left out`
+  }
   if (agents === null || wanted.kind !== 'names' || wanted.names.length === agents) return null
   const names = wanted.names.join(', ')
   return `the plan names its agents (${names}), so --agents ${agents} has no effect; remove the ids in distributed.agents to choose by number`

@@ -44,6 +44,11 @@ export function readJobFile(text: string): JobSection[] {
   const defaults: JobOption[] = []
   let current: { readonly heading: string; readonly from: number; readonly options: JobOption[] } | null = null
   const lines = text.split('\n')
+  // Each section gets a copy of the defaults, so they are counted first.
+  const count = lines.filter((line) => /^\s*\[(?!global)/.test(line)).length
+  if (count > SECTIONS_MAX) {
+    throw new IoError('BAD_JOB', `The fio job has ${count} sections; at most ${SECTIONS_MAX} are supported`)
+  }
   const finish = (end: number): void => {
     if (current === null) return
     const { heading, from, options } = current
@@ -67,9 +72,6 @@ export function readJobFile(text: string): JobSection[] {
     }
   }
   finish(lines.length + 1)
-  if (sections.length > SECTIONS_MAX) {
-    throw new IoError('BAD_JOB', `The fio job has ${sections.length} sections; at most ${SECTIONS_MAX} are supported`)
-  }
   if (sections.length === 0) {
     throw new IoError('BAD_JOB', 'The fio job has no section besides [global], so there is nothing to run')
   }

@@ -87,7 +87,9 @@ class PlanEngine implements Engine {
     }
     // If the storage fails, the stage itself reports that.
     await locks.inherit(context).catch(() => {})
-    const armed = await runnerOf(work).arm(work, context, this.#runtime)
+    const agents = context.agents.slice(0, context.working)
+    const armed =
+      context.agentIndex < agents.length ? await runnerOf(work).arm(work, { ...context, agents }, this.#runtime) : idle
     this.#armed = armed
     return {
       run: async (options) => {
@@ -118,6 +120,10 @@ class PlanEngine implements Engine {
     const unlogged = (await opLog?.close()) ?? null
     if (unlogged !== null) throw new IoError('FAILED', describeDiagnostic(unlogged))
   }
+}
+
+const idle: Armed = {
+  run: ({ startAt }) => Promise.resolve(plainResult({ startedAt: startAt, endedAt: startAt })),
 }
 
 function failed(error: unknown): StageResult {

@@ -90,7 +90,11 @@ function parseLine(text: string, number: number): OpStats {
     const [issue] = parsed.error.issues
     throw fail(`${issue?.path.join('.') ?? ''} ${issue?.message}`.trim())
   }
-  const { op, count: ops, bytes, errors, latency_ns } = parsed.data
+  return statsOfReported(parsed.data)
+}
+
+/** `latency_ns`: the number of operations by their latency. */
+export function statsOfReported({ op, count: ops, bytes, errors, latency_ns }: z.output<typeof line>): OpStats {
   const counts = new Float64Array(HISTOGRAM_LENGTH)
   let totalNs = 0
   for (const [ns, times] of Object.entries(latency_ns)) {

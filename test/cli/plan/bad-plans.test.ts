@@ -50,7 +50,7 @@ const INVALID: readonly [what: string, yaml: string, message: RegExp][] = [
   [
     'a key of another type of stage',
     changed('type: validation', 'type: validation, command: x'),
-    /unknown key "distributed\.stages\[0\]\.command"; allowed here: barrier, /,
+    /unknown key "distributed\.stages\[0\]\.command"; it belongs in a stage of type custom/,
   ],
   [
     'a key that belongs in the config of its stage',

@@ -77,13 +77,13 @@ describe('steps', () => {
   })
 
   it.each([
-    ['type: execute, steps: { concurency: [1] }', 'must be concurrency, io_rate or env.NAME'],
+    ['type: execute, steps: { concurency: [1] }', 'must be concurrency, io_rate, block_size, agents or env.NAME'],
     ['type: execute, steps: { concurrency: 4 }', 'must be a list of values, not 4'],
-    ['type: execute, steps: { concurrency: [4, x] }', 'must be a whole number from 1 to 65536, not x'],
+    ['type: execute, steps: { concurrency: [4, x] }', 'must be a whole number from 1 to 65536, not "x"'],
     ['type: execute, steps: { concurrency: [4, 4] }', '4 is in the list twice'],
-    ['type: execute, steps: { concurrency: [1], io_rate: [1] }', 'must have one setting'],
+    ['type: execute, steps: { concurrency: [1], io_rate: [1], agents: [1] }', 'must have one or two settings'],
     ['type: execute, steps: { io_rate: auto }', 'only concurrency can be auto'],
-    ['type: execute, steps: { env.QD: [1] }', 'has no effect on stages of type execute: use concurrency or io_rate'],
+    ['type: execute, steps: { env.QD: [1] }', 'has no effect on stages of type execute: use concurrency, io_rate'],
     ['type: execute, stop_when: { gain_below: 5% }', 'needs steps'],
     [
       'type: execute, steps: { concurrency: [1] }, stop_when: { gain_below: 5 }',

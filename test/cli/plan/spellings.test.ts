@@ -1,0 +1,96 @@
+/** Plans as people type them: separators, short forms, the words of other tools, and keys of stages in a plan without stages. */
+
+import { expect, it } from 'vitest'
+import { execute, hybrid } from '../../../src/cli/kinds/mod.ts'
+import { describePlan, parsePlan, planSchema } from '../../../src/cli/plan/mod.ts'
+import { jobGroups } from '../../../src/io/mod.ts'
+import { notices, refusal } from '../helpers.ts'
+
+const PLAN = 'target: null://x/\nworkload: [{ op: get, path: "*" }]\n'
+const objects = (count: string, size: string): string =>
+  `${PLAN}prepare:\n  ensure_objects:\n    - count: ${count}\n      size: ${size}\n`
+const stagesOf = (keys: string) => parsePlan(PLAN + keys).stages.slice(1)
+
+it.each([
+  ['10.000', '1', 'could mean 10 or 10000'],
+  ['1.500', '1', 'could mean 1.5 or 1500'],
+  ['1', '0,500 MB', 'could mean 500 MB or 0.5 MB'],
+  ['1', '4.096', 'could mean 4.096 or 4096'],
+  ['1', '2.000 KiB', 'could mean 2 KiB or 2000 KiB'],
+])('count %s with size %s is refused with both readings', (count, size, message) => {
+  expect(refusal(objects(count, size)).message).toContain(message)
+})
+
+it.each([
+  ['10,000', '0.500 MB', 5e9, []],
+  ["10'000", '1\u202f000', 1e7, [expect.stringContaining('pasted')]],
+  ['1', '1.500 MB', 1.5e6, [expect.stringContaining('is 1.5 MB; if you mean 1500 MB, write that')]],
+  ['1', '1,500 MB', 1.5e9, [expect.stringContaining('is 1500 MB; if you mean 1.5 MB, write that')]],
+])('count %s with size %s is %d bytes', (count, size, bytes, notes) => {
+  const plan = parsePlan(objects(count, size))
+  expect(describePlan(plan).bytes).toBe(bytes)
+  expect(notices(plan)).toEqual(notes)
+})
+
+it.each(['500\u00b5s', '500\u03bcs', '500 us'])('%s is half a millisecond', (time) => {
+  expect(parsePlan(`${PLAN}expect: { p99_below: ${time} }`).outline.stages[1]?.expect).toMatchObject([{ limit: 500 }])
+})
+
+it('a limit of a latency without a unit gets a note', () => {
+  expect(notices(parsePlan(`${PLAN}expect: { get: { p99_below: 10 }, ops_above: 10 }`))).toEqual([
+    expect.stringContaining('p99_below has no unit, so it means 10 s; for milliseconds, write 10ms'),
+  ])
+})
+
+it('a comment or a label that names object storage changes nothing', () => {
+  const copy = 'target: file:///x/\nworkload: [{ op: copy, path: "*" }]\n'
+  for (const more of ['# s3://bucket/', 'name: s3://bucket/'])
+    expect(refusal(copy + more).message).toContain('needs object storage')
+  expect(notices(parsePlan('target: az://account/container/\npart_size: 1MiB # not for s3://\nprepare: {}'))).toEqual(
+    [],
+  )
+})
+
+it('limits are checked before everything is built', () => {
+  expect(refusal(`${PLAN}distributed: { agents: [${Array(1001).fill('{}')}] }`).message).toContain(
+    'more than 1000 entries',
+  )
+  const values = Array.from({ length: 100 }, (_, at) => at + 1)
+  const many = `${PLAN}repeat: 100\nsteps: { concurrency: [${values}], io_rate: [${values}] }`
+  expect(refusal(many).message).toContain('has 1000001 stages')
+  expect(() => jobGroups(`[global]\n${'bs=4k\n'.repeat(20_000)}${'[j]\n'.repeat(100_000)}`)).toThrow('100000 sections')
+})
+
+it('io_rate and until_steady have short forms', () => {
+  const workOf = (keys: string) => stagesOf(keys).map(({ name, workFor }) => ({ name, ...workFor('a') }))
+  expect(workOf('io_rate: 500')).toEqual(workOf('io_rate: { iops: 500 }'))
+  expect(workOf('io_rate: 500')).toMatchObject([{ rate: { opsPerSecond: 500 } }])
+  expect(workOf('until_steady: true')).toEqual(workOf('until_steady: {}'))
+  expect(workOf('until_steady: false')).toEqual(workOf(''))
+  expect(refusal(`${PLAN}io_rate: fast`).message).toContain('io_rate must be max, or a whole number')
+  expect(refusal(`${PLAN}io_rate: { iop: 5 }`).message).toContain('did you mean "iops"?')
+  expect(refusal(`${PLAN}until_steady: yes`).message).toMatch(/until_steady must be true.*false/)
+})
+
+it.each([
+  ['rate', 'use "io_rate"'],
+  ['iodepth', 'use "concurrency"'],
+  ['concurrent', 'use "concurrency"'],
+  ['obj.size', 'use "size"'],
+  ['timelimit', 'use "duration"'],
+  ['ramp_time', 'use "warmup_period"'],
+  ['direct', 'direct://'],
+  ['ranks', 'it belongs in a stage of type checkpoint'],
+])('the unknown key %s leads to the right one', (key, hint) => {
+  expect(refusal(`${PLAN}${key}: 1`).message).toContain(hint)
+})
+
+it('every key of a workload stage works in a plan without stages', () => {
+  expect(Object.keys(planSchema.shape)).toEqual(
+    expect.arrayContaining(Object.keys({ ...execute.keys, ...hybrid.keys })),
+  )
+  expect(stagesOf('cache: drop\noptional: true\ntimeout_secs: 9\nbarrier: { type: majority }')).toMatchObject([
+    { dropsCache: true, timeoutMs: 9000, spec: { optional: true, barrier: { policy: 'majority' } } },
+  ])
+  expect(stagesOf('expected_tasks: 7')[0]?.workFor('a')).toMatchObject({ type: 'hybrid', opsMax: 7, durationMs: null })
+})
