@@ -14,7 +14,6 @@ import { formatMilliseconds } from '../shared/format.ts'
 import { printable } from '../shared/width.ts'
 
 const LEADER = 'leader'
-const KILLED = 'KILLED'
 
 /** What happened. It is also the field `killed` of `run --json`. */
 export interface Killed {
@@ -60,7 +59,7 @@ export function killAtBarrier(kill: string, name: string, log: Log): Observer {
       if (event.event === 'barrier.released') starter = event.leader
       if (event.event !== 'barrier.waiting' || name !== (who === LEADER ? starter : who)) return
       if (stage !== (/^\d+$/.test(stage) ? `${event.sequence}` : event.stage)) return
-      log({ event: 'node.warning', code: KILLED, message: `Killing this node with SIGKILL, as --kill ${kill} asks` })
+      log({ event: 'node.warning', code: 'KILLED', message: `Killing this node with SIGKILL, as --kill ${kill} asks` })
       process.kill(process.pid, 'SIGKILL')
     },
   }
@@ -78,8 +77,8 @@ type LogLine = z.output<typeof logLine>
 /** Reads the event logs of all peers. Null if nobody was killed. */
 export async function killedIn(files: readonly string[]): Promise<Killed | null> {
   const logs = await Promise.all(files.map(readLog))
-  const own = logs.find((log) => log.some(({ code }) => code === KILLED)) ?? []
-  const death = own.findLast(({ code }) => code === KILLED)
+  const own = logs.find((log) => log.some(({ code }) => code === 'KILLED')) ?? []
+  const death = own.findLast(({ code }) => code === 'KILLED')
   const { sequence, stage } = own.findLast(({ event }) => event === 'barrier.waiting') ?? {}
   if (death === undefined || sequence === undefined || stage === undefined) return null
   const wasLeader = own.findLast(({ event }) => event === 'leader.elected')?.leader === death.peer

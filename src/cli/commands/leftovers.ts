@@ -55,8 +55,10 @@ function objectsLeft(plan: Plan, end: SessionEnd, runId: string, command: Starte
 /** Null if nothing is left, or only what the plan was meant to leave. */
 function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): string | null {
   const typeOf = ({ sequence }: StageSummary) => plan.stages[sequence - 1]?.type
+  // No cleanup deletes what the replay of a log has written; the plan has announced that.
+  const isOfLog = (stage: StageSummary) => typeOf(stage) === 'replay' && stage.kvCache == null
   const cleanupAt = summary.stages.findLastIndex((stage) => typeOf(stage) === 'cleanup' && hasCleaned(stage))
-  const sinceCleanup = summary.stages.slice(cleanupAt + 1)
+  const sinceCleanup = summary.stages.slice(cleanupAt + 1).filter((stage) => !isOfLog(stage))
   const cleans = plan.stages.slice(cleanupAt + 1).some(({ type }) => type === 'cleanup')
   if (!isCompleted || cleans) {
     const hasWorked = sinceCleanup.some((stage) => typeOf(stage) !== 'validation')

@@ -2,6 +2,7 @@
 
 import { type CleanupWork, isRemote } from '../../io/mod.ts'
 import type { Place } from '../language/places.ts'
+import { flag } from '../language/schema-values.ts'
 import { lanes, uncounted } from './keys.ts'
 import { type Scene, stageKind } from './kind.ts'
 import { isStored, lanesOf, placesText, putUrisOf, setsOf, storeOf, urisOf } from './work.ts'
@@ -9,10 +10,23 @@ import { isStored, lanesOf, placesText, putUrisOf, setsOf, storeOf, urisOf } fro
 export const cleanup = stageKind({
   about:
     "Deletes the objects that the plan's prepare names, even if they were there before, and those that this run has put.",
-  keys: { concurrency: lanes, expected_objects: uncounted },
+  keys: {
+    concurrency: lanes,
+    remove_folders: flag()
+      .prefault(false)
+      .describe('Also remove the folders of the objects and the target itself, if they are empty.'),
+    expected_objects: uncounted,
+  },
   completion: 'tasks_done',
   ends: 'when all objects are deleted, however long that takes',
-  read: (written) => ({ metrics: [], parts: [{ work: (on) => workOf(on, written.concurrency) }], cleans: true }),
+  read({ concurrency, remove_folders }) {
+    const work = (on: Scene): CleanupWork => ({
+      ...workOf(on, concurrency),
+      ...(remove_folders ? { removesFolders: true } : {}),
+    })
+    return { metrics: [], parts: [{ work }], cleans: true }
+  },
+  needs: ({ removesFolders }, { target }) => (removesFolders === true && target !== null ? { folders: [target] } : {}),
   describe: ({ concurrency }) => `deletes prepared and put objects, ${concurrency} lanes per agent`,
   effects({ iterations }) {
     const works = iterations.flat().map(({ work }) => work)
@@ -27,7 +41,10 @@ export const cleanup = stageKind({
     ]
     if (deleted.length === 0) return {}
     const versions = [...prepared, ...puts].some(isRemote) ? ' It deletes all their versions.' : ''
-    return { sentences: [`The cleanup deletes ${deleted.join(', and ')}.${versions}`] }
+    const folders = works.some(({ removesFolders }) => removesFolders)
+      ? ' It removes their folders if they are empty.'
+      : ''
+    return { sentences: [`The cleanup deletes ${deleted.join(', and ')}.${versions}${folders}`] }
   },
 })
 

@@ -9,7 +9,7 @@ import { describeOpError } from '../shared/errors.ts'
 import { putPatternsOf } from '../shared/glob.ts'
 import { seatAmong } from '../shared/shares.ts'
 import type { CleanupWork } from '../shared/types.ts'
-import { levelsBelow } from '../shared/uri.ts'
+import { asFolder, levelsBelow } from '../shared/uri.ts'
 import type { Owned, Store } from '../stores/types.ts'
 import { isMissing, isStopped, type LaneContext, storesOf } from './lane.ts'
 
@@ -19,7 +19,7 @@ const EXAMPLES = 3
 
 /** Call it after the agent's last lane has ended. One note for each folder in which something stays. Only one agent looks at a shared folder. */
 export async function leftovers(lane: LaneContext, work: CleanupWork): Promise<Diagnostic[]> {
-  if (!isStopped(lane)) for (const [store, owned] of ownedIn(lane, work)) await removeHidden(lane, store, owned)
+  if (!isStopped(lane)) for (const [store, owned] of ownedIn(lane, work)) await removeHidden(lane, work, store, owned)
   const { context } = lane.job
   const collections = collectionsIn(work, context)
   const puts = seatAmong(work.putSharers, context).agentIndex === 0 ? putPatternsOf(work) : []
@@ -61,7 +61,7 @@ function* ownedIn(lane: LaneContext, work: CleanupWork): Iterable<readonly [Stor
   }
 }
 
-async function removeHidden(lane: LaneContext, store: Store, owned: Owned): Promise<void> {
+async function removeHidden(lane: LaneContext, work: CleanupWork, store: Store, owned: Owned): Promise<void> {
   // A missing bucket has been reported, and some servers have no list of uploads.
   const warn = (what: 'UPLOADS_LEFT' | 'VERSIONS_LEFT' | 'FOLDER_NOT_REMOVED') => (error: unknown) => {
     if (isMissing(error)) return
@@ -69,7 +69,11 @@ async function removeHidden(lane: LaneContext, store: Store, owned: Owned): Prom
   }
   await store.abortUploads?.(owned).catch(warn('UPLOADS_LEFT'))
   await store.removeHidden?.(owned).catch(warn('VERSIONS_LEFT'))
-  await store.removeBase?.(levelsBelow(store.base, lane.job.context.targets ?? [])).catch(warn('FOLDER_NOT_REMOVED'))
+  // The user may have made the folders of a file system, so they only go if the plan says so.
+  if (store.hasFolders === true && work.removesFolders !== true) return
+  const { targets = [] } = lane.job.context
+  const hasTarget = work.removesFolders === true && targets.some((target) => store.base.startsWith(asFolder(target)))
+  await store.removeBase?.(levelsBelow(store.base, targets) + Number(hasTarget)).catch(warn('FOLDER_NOT_REMOVED'))
 }
 
 /** Whether a collection has an object with this path. Its number is part of the name. */

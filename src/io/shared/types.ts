@@ -226,6 +226,8 @@ export interface CleanupWork extends OnStores {
   readonly putShards?: number
   /** Agents that put into the same folders, including this one. Default: all. */
   readonly putSharers?: readonly string[]
+  /** Also remove the folders of the objects, up to the targets and with them, if they are empty. */
+  readonly removesFolders?: boolean
   readonly sharing: SharingMode
   readonly concurrency: number
   readonly mode: 'strict' | 'tolerant' | 'best_effort'

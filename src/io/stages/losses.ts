@@ -4,8 +4,9 @@ import { lstat } from 'node:fs/promises'
 import { OPS } from '../lanes/board.ts'
 import { ListedNames } from '../lanes/choosers.ts'
 import type { ReplayLog } from '../lanes/jobs.ts'
+import { isMark } from '../lanes/leftovers.ts'
 import { isWriting } from '../lanes/replay.ts'
-import { type Collection, collectionsOf } from '../shared/collections.ts'
+import { type Collection, collectionsOf, putNames } from '../shared/collections.ts'
 import { isAllowed, type Loss } from '../shared/containment.ts'
 import { opEffects } from '../shared/effects.ts'
 import { codeOf } from '../shared/errors.ts'
@@ -35,13 +36,38 @@ export async function* lossesOfWorkload(
   isAhead: boolean,
 ): AsyncGenerator<Loss> {
   if (work.replay != null) return yield* lossesOfReplay(work, work.replay, context, runtime, isAhead)
+  for (const op of work.ops.filter(({ op }) => op === 'put')) {
+    for (const { folder } of patternsOf(op)) runtime.harmless.add(putsIn(folder))
+  }
   if (work.ops.every(({ op }) => opEffects[op].destroys === undefined)) return
   // Operations list their objects if no prepare stage names them.
   for (const op of planSources(work, context, { overwritten: new Set(), gaps: new Gaps() }).toList) {
     const { destroys } = opEffects[op.op]
     for (const { folder } of destroys === undefined ? [] : patternsOf(op)) {
+      if (op.op !== 'delete' && (await hasOnlyOwnPuts(folder, context, runtime))) continue
       yield { uri: folder, what: `The workload ${destroys} objects in ${folder} that this plan doesn't create` }
     }
+  }
+}
+
+const putsIn = (folder: string): string => `puts in ${folder}`
+
+/** Whether the plan puts files into this folder, and it has no files but those of this run. */
+async function hasOnlyOwnPuts(
+  folder: string,
+  context: StageContext,
+  { harmless, containment }: PlanRuntime,
+): Promise<boolean> {
+  if (!harmless.has(putsIn(folder)) || isRemote(folder) || !isAllowed(folder, containment)) return false
+  const { runTag } = putNames(context, context.agent)
+  const stores = new Stores(containment, null)
+  try {
+    for await (const batch of batchesOf(stores.open(folder))) {
+      if (batch.some((name) => !name.includes(runTag) && !isMark(name))) return false
+    }
+    return true
+  } finally {
+    stores.close()
   }
 }
 
