@@ -3,6 +3,7 @@
 import { type CleanupWork, isRemote } from '../../io/mod.ts'
 import type { Place } from '../language/places.ts'
 import { flag } from '../language/schema-values.ts'
+import { plural } from '../shared/format.ts'
 import { lanes, uncounted } from './keys.ts'
 import { type Scene, stageKind } from './kind.ts'
 import { isStored, lanesOf, placesText, putUrisOf, setsOf, storeOf, urisOf } from './work.ts'
@@ -27,7 +28,7 @@ export const cleanup = stageKind({
     return { metrics: [], parts: [{ work }], cleans: true }
   },
   needs: ({ removesFolders }, { target }) => (removesFolders === true && target !== null ? { folders: [target] } : {}),
-  describe: ({ concurrency }) => `deletes prepared and put objects, ${concurrency} lanes per agent`,
+  describe: ({ concurrency }) => `deletes prepared and put objects, ${plural(concurrency, 'lane')} per agent`,
   effects({ iterations }) {
     const works = iterations.flat().map(({ work }) => work)
     const sets = works.flatMap(({ objects, trees }) => [...objects, ...trees])

@@ -71,7 +71,7 @@ export const execute = stageKind({
   describe(work, shares) {
     if (work.pace === undefined) return describeLoad(work, shares)
     const { accelerators, batch, computeMs } = work.pace
-    const each = `${plural(accelerators, 'accelerator')} and ${work.concurrency} lanes per agent`
+    const each = `${plural(accelerators, 'accelerator')} and ${plural(work.concurrency, 'lane')} per agent`
     return `batches of ${plural(batch, 'get')}, ${formatNanoseconds(computeMs * 1e6)} of computing each, ${each}`
   },
   effects: loadEffects,

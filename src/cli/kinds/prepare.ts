@@ -3,7 +3,7 @@
 import { meanBytes, type PrepareWork, treeFiles } from '../../io/mod.ts'
 import { prepareKeys, type WrittenPrepare } from '../language/schema-storage.ts'
 import { type PrepareTemplate, readPrepare } from '../language/storage.ts'
-import { formatBytes } from '../shared/format.ts'
+import { formatBytes, plural } from '../shared/format.ts'
 import { lanes, uncounted } from './keys.ts'
 import { type Amount, type Reading, type Scene, type Shares, type StageDraft, stageKind } from './kind.ts'
 import { lanesOf, notePlaceless, setsOf, sizesText, storeOf } from './work.ts'
@@ -28,7 +28,7 @@ export const prepare = stageKind({
   describe(work, shares) {
     const { objects, bytes } = amountOf(shares)
     const sizes = sizesText([...work.objects, ...work.trees].map(({ size }) => size))
-    return `${objects} objects${sizes}, ${formatBytes(bytes)}, ${work.concurrency} lanes per agent`
+    return `${objects} objects${sizes}, ${formatBytes(bytes)}, ${plural(work.concurrency, 'lane')} per agent`
   },
   effects: ({ iterations }) => ({
     writes: iterations.map((shares) => ({

@@ -3,6 +3,7 @@
 import type { ExecuteWork } from '../../io/mod.ts'
 import { count, size, speed, text, uri } from '../language/schema-values.ts'
 import { asFolder } from '../language/storage.ts'
+import { plural } from '../shared/format.ts'
 import { expectOf, lanes, workloadOps } from './keys.ts'
 import { type Effects, type Scene, type StageWorks, stageKind } from './kind.ts'
 import { isStored, lanesOf, opIn, placesText, urisOf, workloadOf } from './work.ts'
@@ -53,7 +54,7 @@ export const replay = stageKind({
     const { log, speed, target } = replay ?? {}
     const pace =
       speed === null ? 'as fast as possible' : speed === 1 ? 'at its own speed' : `at ${speed} times its speed`
-    return `repeats ${log} ${pace}${target === null ? '' : ` on ${target}`}, ${concurrency} lanes per agent`
+    return `repeats ${log} ${pace}${target === null ? '' : ` on ${target}`}, ${plural(concurrency, 'lane')} per agent`
   },
   needs: ({ replay, kvCache }) => ({
     folders: replay?.target == null ? (kvCache?.folders ?? []) : [replay.target],

@@ -70,7 +70,7 @@ export function describeLoad(work: ExecuteWork, shares: Shares<ExecuteWork>): st
     (op) => `${op.op} ${Math.round(100 * shareOf(op, work))}%${sizesText(op.size === null ? [] : [op.size])}`,
   )
   const rate = work.rate.opsPerSecond === null ? '' : `, ${rateText(work.rate.opsPerSecond, agentsIn(shares))}`
-  return `${ops.join(', ')}, ${work.concurrency} lanes per agent${rate}`
+  return `${ops.join(', ')}, ${plural(work.concurrency, 'lane')} per agent${rate}`
 }
 
 function shareOf({ weight }: WorkloadOp, { ops }: ExecuteWork): number {
@@ -96,7 +96,18 @@ export function loadEffects(stage: StageWorks<ExecuteWork>): Effects {
     const uris = own.flatMap(({ uris }) => uris).filter(isStored)
     return verb === undefined || uris.length === 0 ? [] : [`The workload ${verb} objects in ${placesText(uris)}.`]
   })
-  return { writes: places.length === 0 ? [] : [{ amount: createdText(stage), places }], sentences }
+  return {
+    writes: places.length === 0 ? [] : [{ amount: createdText(stage), places }],
+    sentences: [...ratesText(stage), ...sentences],
+  }
+}
+
+/** The highest fixed rate of a stage; nothing if it has none. */
+function ratesText({ iterations }: StageWorks<ExecuteWork>): string[] {
+  const rates = iterations.map((shares) => ({ each: shares[0]?.work.rate.opsPerSecond ?? 0, agents: agentsIn(shares) }))
+  const fixed = rates.filter(({ each }) => each > 0).sort((a, b) => b.each * b.agents - a.each * a.agents)
+  const [highest, lowest] = [fixed[0], fixed.at(-1)].map((one) => one && rateText(one.each, one.agents))
+  return highest === undefined ? [] : [`The workload runs at ${highest === lowest ? '' : 'up to '}${highest}.`]
 }
 
 function creates({ op, weight }: WorkloadOp): boolean {
@@ -106,7 +117,6 @@ function creates({ op, weight }: WorkloadOp): boolean {
 /** How much a workload creates, as far as its rate, its time or its number of operations say. */
 function createdText({ iterations, mayEndEarly }: StageWorks<ExecuteWork>): string {
   let [seconds, objects, bytes] = [0, 0, 0]
-  const rates = new Set<string>()
   for (const shares of iterations) {
     for (const [at, { work, agents }] of shares.entries()) {
       const own = work.durationMs === null ? Number.POSITIVE_INFINITY : (work.durationMs + work.warmupMs) / 1000
@@ -115,7 +125,6 @@ function createdText({ iterations, mayEndEarly }: StageWorks<ExecuteWork>): stri
       const counted = work.warmupMs > 0 ? null : work.opsMax
       const most = Math.min(counted ?? Number.POSITIVE_INFINITY, own * (opsPerSecond ?? Number.POSITIVE_INFINITY))
       if (at === 0) seconds += own
-      if (opsPerSecond !== null) rates.add(rateText(opsPerSecond, agentsIn(shares)))
       for (const op of work.ops.filter(creates)) {
         const count = agents * most * shareOf(op, work)
         objects += count
@@ -132,6 +141,5 @@ function createdText({ iterations, mayEndEarly }: StageWorks<ExecuteWork>): stri
   ].join(' or ')
   if (!Number.isFinite(objects)) return `as much as it can in ${ends}`
   const amount = `${plural(Math.round(objects), 'object')}${bytes === 0 ? '' : ` (${formatBytes(Math.round(bytes))})`}`
-  const rate = rates.size === 1 ? ` at ${[...rates].join()}` : ''
-  return `${mayEndEarly || (limit !== null && Number.isFinite(seconds)) ? 'up to ' : ''}about ${amount} in ${ends}${rate}`
+  return `${mayEndEarly || (limit !== null && Number.isFinite(seconds)) ? 'up to ' : ''}about ${amount} in ${ends}`
 }

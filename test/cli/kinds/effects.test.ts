@@ -24,14 +24,18 @@ it.each([
   ['type: execute, duration: 5s', '', 'as much as it can in 5 s'],
   ['type: execute, duration: 5s, warmup_period: 1s, repeat: 2', '', 'as much as it can in 12 s'],
   ['type: execute, duration: 2s, steps: { concurrency: auto }', '', 'as much as it can in at most 18 s'],
-  [
-    'type: execute, duration: 4s',
-    'io_rate: { iops: 500 }',
-    'about 1,500 objects (1.46 MiB) in 4 s at 3 agents × 500 = 1,500 ops/s',
-  ],
+  ['type: execute, duration: 4s', 'io_rate: { iops: 500 }', 'about 1,500 objects (1.46 MiB) in 4 s'],
   ['type: hybrid, expected_tasks: 100', '', 'about 75 objects (75.0 KiB) in 100 operations per agent'],
 ])('names the puts of %s %s', (stage, more, amount) => {
   expect(effectsOf(['type: prepare', `${stage}, ${MIX}`], more)).toContain(`to ${X}d/, and ${amount} to ${X}new/.`)
+})
+
+it('names a fixed rate as that of all agents', () => {
+  const reads = 'type: execute, workload: [{ op: get, path: "d/*" }]'
+  expect(effectsOf([reads], 'io_rate: 500')).toBe('The workload runs at 3 agents × 500 = 1,500 ops/s.')
+  expect(effectsOf([`${reads}, steps: { io_rate: [10, 20], agents: [1, 2] }`])).toBe(
+    'The workload runs at up to 2 agents × 20 = 40 ops/s.',
+  )
 })
 
 it('says that a cleanup deletes prepared objects that were there before, with all versions', () => {
