@@ -2,7 +2,7 @@
  * The agreement of src/barrier as a Promela model, for spin. README.md says what it covers and maps it to the code.
  *
  * Settings: N members, TERMS election rounds, sequences FIRST..LAST (FIRST 0: the start is decided too; FIRST 1: it is
- * given). LIE_... switches one mistake on: the model must then fail.
+ * given). FOUNDERS makes it a group with this set of first members. LIE_... switches one mistake on: the model must then fail.
  *
  * Messages are never removed: a peer may receive one late, twice, in any order, or never. A crash is a peer that does
  * no more. So loss, delay, duplication, reordering, partitions and crashes are all here without a step of their own.
@@ -29,6 +29,11 @@
 #define BALLOTS (N * TERMS)
 #define EVERYBODY ((1 << N) - 1)
 #define NOBODY 0
+#ifdef FOUNDERS
+#define FIRST_MEMBERS FOUNDERS
+#else
+#define FIRST_MEMBERS EVERYBODY
+#endif
 #define bit(p) (1 << (p))
 #define has(set, p) (((set) >> (p)) & 1)
 #define count(set) (has(set, 0) + has(set, 1) + has(set, 2) + has(set, 3) + has(set, 4))
@@ -84,7 +89,7 @@ byte roster[LAST + 2]; /* members of each sequence, by what was chosen */
 
 /* Only for use within one step; not part of the state. */
 hidden byte best, q, s, v;
-hidden byte enough, unchosen;
+hidden byte enough, unchosen, skips;
 
 #define active(p) (has(bound, p) && !has(ended, p) && open[p] <= LAST)
 #define isStart(b, s) ((s) == 0 && proposed[at(b, s)] == (b) && made[at(b, s)] != NOBODY)
@@ -148,10 +153,18 @@ inline applyDecision(p, sequence, value) {
   assert(chosen[s] == v); /* no early start, and agreement */
   decisions = decisions | bit(s);
   bound = bound | bit(p);
+  skips = (open[p] < s);
   open[p] = s + 1;
   accepted[p] = 0;
   if
   :: made[at(v, s)] == NOBODY -> ended = ended | bit(p)
+#ifdef FOUNDERS
+  /* Peers that aren't members stay: they may be newcomers, which accept proposals but don't count. */
+#ifdef LIE_SKIPPER_KEEPS_MEMBERS
+  :: made[at(v, s)] != NOBODY && skips -> skip
+#endif
+  :: else -> members[p] = made[at(v, s)]
+#else
   :: else ->
     assert(s == 0 || (made[at(v, s)] & ~begun[s]) == 0); /* the policy: who goes on can have been ready */
     members[p] = made[at(v, s)];
@@ -159,6 +172,7 @@ inline applyDecision(p, sequence, value) {
     :: !has(members[p], p) -> ended = ended | bit(p)
     :: else -> begun[s + 1] = begun[s + 1] | bit(p)
     fi
+#endif
   fi;
   if
   :: has(ended, p) || open[p] > LAST -> promised[p] = 0; lead[p] = 0; campaign[p] = 0; granted[p] = 0; members[p] = 0
@@ -181,6 +195,12 @@ inline callVote(p) {
   granted[p] = bit(p);
   votes[promised[p]] = bit(open[p]);
   answerVote(p, promised[p])
+#ifdef FOUNDERS
+  if
+  :: members[p] == bit(p) -> lead[p] = campaign[p]; campaign[p] = 0 /* a member that is alone needs no vote */
+  :: else
+  fi
+#endif
 }
 
 /* A candidate that is behind gets no vote; one that is ahead does. */
@@ -251,8 +271,13 @@ inline startIsFree(p, knowsRefusals) {
   fi
 }
 
+#ifdef LIE_OLD_PROMISES_SUFFICE
+#define hasPromises(p) true
+#else
+#define hasPromises(p) hasMajority(members[p], granted[p])
+#endif
 #define proposeFits(p) \
-  (active(p) && lead[p] != 0 && proposed[at(lead[p], open[p])] == 0 && hasMajority(members[p], granted[p]))
+  (active(p) && lead[p] != 0 && has(members[p], p) && proposed[at(lead[p], open[p])] == 0 && hasPromises(p))
 
 /* `next`: the value, if the leader may choose one. */
 inline propose(p, next, knowsRefusals) {
@@ -290,8 +315,13 @@ inline propose(p, next, knowsRefusals) {
 #else
 #define counts(p) begun[open[p]]
 #endif
+#ifdef FOUNDERS
+/* A group may change to any set of members, also to one that has none of the old ones. */
+#define releaseFits(p, next) proposeFits(p)
+#else
 #define releaseFits(p, next) \
   (proposeFits(p) && open[p] > 0 && ((next) & ~(counts(p) & members[p])) == 0 && hasMajority(members[p], next))
+#endif
 
 #define mine(p, b, s) (active(p) && open[p] == (s) && has(members[p], owner(b)))
 #ifdef LIE_PROMISE_IGNORED
@@ -339,6 +369,8 @@ inline planForStart(p, b) {
 #define isLeadersProposal(p) (active(p) && lead[p] != 0 && proposed[at(lead[p], open[p])] != 0)
 #ifdef LIE_ANNOUNCED_EARLY
 #define decideIfChosenFits(p) isLeadersProposal(p)
+#elif defined(LIE_NEWCOMERS_VOTE)
+#define decideIfChosenFits(p) (isLeadersProposal(p) && count(accepts[at(lead[p], open[p])]) >= majorityOf(count(members[p])))
 #else
 #ifdef LIE_NEXT_MEMBERS_COUNTED
 #define decideIfChosenFits(p) (isLeadersProposal(p) && !isStart(lead[p], open[p]) && \
@@ -372,7 +404,13 @@ inline onDecided(p, s) {
 }
 
 /* Catching up: any peer can send a decided value in full. This also delivers the start to a peer that missed it. */
-#define onDecisionFits(p, s) (has(decisions, s) && ((active(p) && open[p] == (s)) || \
+#ifdef FOUNDERS
+/* A group forgets decisions, so a peer that is behind skips them. */
+#define isNext(p, s) (open[p] <= (s))
+#else
+#define isNext(p, s) (open[p] == (s))
+#endif
+#define onDecisionFits(p, s) (has(decisions, s) && ((active(p) && isNext(p, s)) || \
    (FIRST == 0 && (s) == 0 && !has(bound, p) && !has(refusals, p) && made[at(chosen[0], 0)] != NOBODY)))
 
 #define PER_BALLOT(p, b) \
@@ -449,11 +487,11 @@ init {
     for (p : 0 .. N - 1) {
       open[p] = FIRST;
       if
-      :: FIRST > 0 -> members[p] = EVERYBODY
+      :: FIRST > 0 -> members[p] = FIRST_MEMBERS
       :: else
       fi
     }
-    roster[FIRST] = EVERYBODY;
+    roster[FIRST] = FIRST_MEMBERS;
     if
     :: FIRST > 0 -> bound = EVERYBODY; begun[FIRST] = EVERYBODY
     :: else ->

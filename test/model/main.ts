@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
-import { lies, longSettings, type Setting, settings } from './settings.ts'
+import { lies, longLies, longSettings, type Setting, settings } from './settings.ts'
 
 const model = path.join(import.meta.dirname ?? 'test/model', 'agreement.pml')
 
@@ -62,8 +62,8 @@ async function check({ name, setting, lie }: Job): Promise<Outcome> {
     const defines = Object.entries(setting.defines).map(([key, value]) => `-D${key}=${value}`)
     await mustRun('spin', ['-a', ...defines, ...(lie === null ? [] : [`-D${lie}`]), model], folder)
     const mode = setting.bits === undefined ? [] : ['-DBITSTATE']
-    // Bugs are found within seconds, so optimising the search isn't worth the compile time.
-    const speed = lie === null ? '-O2' : '-O0'
+    // Bugs are found, and groups are searched, within seconds: optimising the search isn't worth the compile time.
+    const speed = lie === null && setting.defines.FOUNDERS === undefined ? '-O2' : '-O0'
     await mustRun('cc', [speed, '-w', '-DSAFETY', '-DNOCLAIM', ...mode, '-o', 'pan', 'pan.c'], folder)
     // -E: a peer without a possible step isn't an error; -m: deeper than any path; -w: size of the hash table, 2^w.
     const text = await mustRun('./pan', ['-E', '-n', '-m10000', `-w${setting.bits ?? 25}`], folder)
@@ -118,7 +118,8 @@ async function main(): Promise<void> {
   const jobs: Job[] = [...settings, ...(values.long ? longSettings : [])].map((setting) => {
     return { name: setting.name, setting, lie: null }
   })
-  for (const { name, define, setting } of lies) jobs.push({ name: `bug: ${name}`, setting, lie: define })
+  for (const { name, define, setting } of [...lies, ...(values.long ? longLies : [])])
+    jobs.push({ name: `bug: ${name}`, setting, lie: define })
   const ok = await checkAll(jobs.filter(({ name }) => name.includes(values.only)))
   const verdict = ok ? 'The model holds, and every planted bug is found' : 'The model fails, or misses a planted bug'
   process.stdout.write(`${verdict} (${((performance.now() - started) / 1000).toFixed(0)} s)\n`)

@@ -33,12 +33,29 @@ const spread: Setting = {
   defines: { ...later.defines, ELECTIONS: 2, SPREAD: 1 },
 }
 
-export const settings: readonly Setting[] = [barriers, start, later, spread]
+/** FOUNDERS is a set: one bit for each peer. */
+const growing: Setting = {
+  name: 'a group of 1 with 2 newcomers, 2 changes, 3 elections',
+  defines: { N: 3, TERMS: 1, FIRST: 1, LAST: 2, ELECTIONS: 3, FOUNDERS: 4 },
+}
+
+const changing: Setting = {
+  name: 'a group of 2 with 1 newcomer, 2 changes, 2 elections',
+  defines: { ...growing.defines, ELECTIONS: 2, FOUNDERS: 6 },
+}
+
+const skipping: Setting = {
+  name: 'a group of 1 with 2 newcomers, 3 changes, 1 election',
+  defines: { ...growing.defines, LAST: 3, ELECTIONS: 1 },
+}
+
+export const settings: readonly Setting[] = [barriers, start, later, spread, growing, changing]
 
 /** Three bits per state: the table is full, and the search ends, after about 55 million states. */
 const BITS = 27
 
 export const longSettings: readonly Setting[] = [
+  skipping,
   {
     name: '3 peers, the start and 1 barrier, 2 changes of leader (bitstate)',
     defines: { N: 3, FIRST: 0, LAST: 1, ELECTIONS: 2 },
@@ -64,6 +81,7 @@ export const longSettings: readonly Setting[] = [
 /** Bugs are found early, so fewer ballots are enough. */
 const few: Setting = { name: 'one term', defines: { N: 3, TERMS: 1, FIRST: 1, LAST: 2, ELECTIONS: 3 } }
 const four: Setting = { name: 'four members', defines: { N: 4, TERMS: 1, FIRST: 1, LAST: 2, ELECTIONS: 2 } }
+const skips: Setting = { name: 'three changes', defines: { ...skipping.defines, ELECTIONS: 2, FOUNDERS: 7 } }
 const starts: Setting = { name: 'two changes of leader', defines: { N: 3, FIRST: 0, LAST: 1, ELECTIONS: 2 } }
 
 export const lies: readonly Lie[] = [
@@ -81,8 +99,18 @@ export const lies: readonly Lie[] = [
   { name: 'a new incarnation votes', define: 'LIE_NEW_INCARNATION_VOTES', setting: few },
   { name: 'a member accepts before it has the results', define: 'LIE_ACCEPTS_THE_NAME', setting: spread },
   { name: 'a member passes on the value of another ballot', define: 'LIE_ANY_VALUE_PASSED', setting: spread },
+  { name: "a group counts a newcomer's accept", define: 'LIE_NEWCOMERS_VOTE', setting: changing },
+  {
+    name: "a group's leader relies on promises of former members",
+    define: 'LIE_OLD_PROMISES_SUFFICE',
+    setting: growing,
+  },
   { name: 'a start needs a majority only', define: 'LIE_START_BY_MAJORITY', setting: start },
   { name: 'a start that another leader carried over is freed', define: 'LIE_CARRIED_START_FREED', setting: starts },
   { name: 'a start is accepted late, whatever was promised since', define: 'LIE_PROMISE_IGNORED', setting: starts },
   { name: 'a refusal frees a start that was accepted', define: 'LIE_REFUSES_AFTER_ACCEPTING', setting: starts },
+]
+
+export const longLies: readonly Lie[] = [
+  { name: "a group's member skips a change of members", define: 'LIE_SKIPPER_KEEPS_MEMBERS', setting: skips },
 ]
