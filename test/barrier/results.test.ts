@@ -5,7 +5,7 @@ import { BarrierCore, barrierLimits, type Output } from '../../src/barrier/mod.t
 import { barrierSpec, planOf } from './plans.ts'
 
 /** A run with one peer and results of the given size. */
-function decideWith(chars: number): Output[] {
+function decideWith(chars: number, char = 'x'): Output[] {
   let now = 0
   const core = new BarrierCore({ self: { peer: 'a', name: 'a', incarnation: '1' }, now, dice: 0.5 })
   const barrier = barrierSpec('all_or_nothing')
@@ -15,7 +15,7 @@ function decideWith(chars: number): Output[] {
     const started = core.step({ type: 'tick' }, now, 0.5).find(({ type }) => type === 'run_stage')
     if (started?.type !== 'run_stage') continue
     const { plan, sequence } = started
-    return core.step({ type: 'ready', plan, sequence, status: 'ok', payload: 'x'.repeat(chars) }, now, 0.5)
+    return core.step({ type: 'ready', plan, sequence, status: 'ok', payload: char.repeat(chars) }, now, 0.5)
   }
 }
 
@@ -31,6 +31,11 @@ it("results that don't fit into one message abort the plan, and the reason says 
   // The peer that measured them still has them.
   const finished = outputs.find(({ type }) => type === 'plan_finished')
   expect(finished).toMatchObject({ status: 'aborted', reports: [{ peer: 'a', sequence: 1, status: 'ok' }] })
+})
+
+it.each(['語', '"'])('the size of results counts in encoded bytes, of which %s has several', (char) => {
+  const decided = decideWith(barrierLimits.reportsCharsMax / 2 + 1, char).find(({ type }) => type === 'decided')
+  expect(decided).toMatchObject({ decision: { kind: 'abort', reason: expect.stringContaining('bytes') } })
 })
 
 /** What `b` answers to a vote request while it waits at the first barrier with results of the given size. */

@@ -1,7 +1,7 @@
 /**
  * npm run chaos -- [--minutes 5] [--seed 1] [--rounds N] [--kind "split"] [--runtimes node,deno] [--logs DIR] [--verbose]
  * npm run chaos:net does the same with five to seven hosts in network namespaces, whose connections are cut and
- * repaired.
+ * repaired. npm run chaos:groups (--groups) plays histories of a group on five such hosts.
  *
  * Plays one history per seed on real processes, starting with `--seed`, until the time is over, and checks what each of
  * them left behind. Exits with 1 after the first history that breaks a rule. It then keeps its timeline and files, and
@@ -18,6 +18,7 @@ import { hasDeno, type Runtime } from '../e2e/cluster.ts'
 import { whyNoNamespaces } from '../hosts/netns.ts'
 import { check } from './check.ts'
 import type { Evidence, Violation } from './evidence.ts'
+import { playGroupRound } from './groups/round.ts'
 import { describeHistory, type History, historyOf, kinds } from './history.ts'
 import { outageHistoryOf, outageKinds } from './outages.ts'
 import { playRound } from './round.ts'
@@ -31,6 +32,7 @@ interface Options {
   readonly chosen: readonly History['kind'][]
   /** Only network outages, on more hosts. */
   readonly outages: boolean
+  readonly groups: boolean
   readonly runtimes: readonly Runtime[]
   readonly logs: string
   readonly verbose: boolean
@@ -47,6 +49,7 @@ function readOptions(): Options {
       logs: { type: 'string', default: path.join(tmpdir(), `paceline-chaos-${process.pid}`) },
       verbose: { type: 'boolean', default: false },
       outages: { type: 'boolean', default: false },
+      groups: { type: 'boolean', default: false },
     },
   })
   const [minutes, seed, rounds] = [Number(values.minutes), Number(values.seed), Number(values.rounds)]
@@ -61,8 +64,8 @@ function readOptions(): Options {
     if (word !== 'node' && word !== 'deno') throw new Error('--runtimes: node, deno, or both with a comma')
     return word
   })
-  const { logs, verbose, outages } = values
-  return { minutes, seed, rounds, chosen, runtimes, logs, verbose, outages }
+  const { logs, verbose, outages, groups } = values
+  return { minutes, seed, rounds, chosen, runtimes, logs, verbose, outages, groups }
 }
 
 /** Keeps all evidence, and prints how to repeat the round. */
@@ -88,13 +91,28 @@ async function keepFailure(
   console.log(`kept in ${kept}; again: npm run ${script} -- --seed ${history.seed} --rounds 1`)
 }
 
+async function playGroups({ minutes, seed: first, rounds, runtimes, verbose }: Options): Promise<number> {
+  const until = performance.now() + minutes * 60_000
+  for (let seed = first; seed < first + rounds && performance.now() < until; seed += 1) {
+    const began = performance.now()
+    const { broken, meetings, timeline } = await playGroupRound(seed, runtimes)
+    if (verbose || broken.length > 0) console.log(timeline.join('\n'))
+    console.log(`${seed}  a group: ${meetings} meetings; ${((performance.now() - began) / 1000).toFixed(1)} s`)
+    if (broken.length === 0) continue
+    console.log(`BROKEN: ${broken.join('; ')}\nagain: npm run chaos:groups -- --seed ${seed} --rounds 1`)
+    return 1
+  }
+  return 0
+}
+
 async function main(): Promise<number> {
   const options = readOptions()
   const reason = whyNoNamespaces()
-  if (reason !== null && options.outages) {
+  if (reason !== null && (options.outages || options.groups)) {
     console.log(`skipped: ${reason}`)
     return 0
   }
+  if (options.groups) return await playGroups(options)
   if (reason !== null) console.log(`without cuts, splits and disturbed networks: ${reason}`)
   const limits = { runtimes: options.runtimes, hosts: reason === null }
   const until = performance.now() + options.minutes * 60_000

@@ -92,7 +92,7 @@ export class Program {
 }
 
 /** Starts the runtimes directly, because a wrapper would catch their signals. */
-function runtimeCommand({ runtime = 'node', denoFlags = ['-A'], script }: PeerOptions): string[] {
+export function runtimeCommand({ runtime = 'node', denoFlags = ['-A'], script }: PeerOptions): string[] {
   if (runtime === 'node') return [process.execPath, script ?? launcher]
   return [path.join(root, 'node_modules/deno/deno'), 'run', ...denoFlags, script ?? main]
 }

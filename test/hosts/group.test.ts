@@ -4,7 +4,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { Cluster } from '../e2e/cluster.ts'
-import { HostNetwork, whyNoNamespaces } from './netns.ts'
+import { type Host, HostNetwork, whyNoNamespaces } from './netns.ts'
 
 const MEMBER = `
 import { readFileSync } from 'node:fs'
@@ -37,6 +37,39 @@ it.skipIf(whyNoNamespaces() !== null)(
       expect((await member.ended).code, member.stderr).toBe(0)
       expect(JSON.parse(member.stdout)).toEqual({ data: { b: 'B', c: 'C' }, lost: [{ name: 'a', reason: 'lost' }] })
     }
+  },
+  180_000,
+)
+
+it.skipIf(whyNoNamespaces() !== null)(
+  'all hosts run the same `paceline meet` twice, and the one that it names listens',
+  async () => {
+    await using network = HostNetwork.create({ hosts: 3 })
+    await using cluster = await Cluster.create()
+    await cluster.command(['keygen', 'key']).ended
+    const script = async ({ name, namespace }: Host): Promise<void> => {
+      const env = { TMPDIR: path.join(cluster.folder, name) }
+      await mkdir(env.TMPDIR)
+      for (const step of ['one', 'two']) {
+        const args = [
+          'meet',
+          'nightly',
+          '--size',
+          '3',
+          '--peer',
+          'host1:4001',
+          '--secret-file',
+          'key',
+          '--name',
+          name,
+          step,
+        ]
+        const call = cluster.command(args, { prefix: ['ip', 'netns', 'exec', namespace], env })
+        expect((await call.ended).code, call.stderr).toBe(0)
+        expect(JSON.parse(call.stdout)).toEqual({ h1: step, h2: step, h3: step })
+      }
+    }
+    await Promise.all(network.hosts.map(script))
   },
   180_000,
 )

@@ -38,7 +38,7 @@ export async function hunt(mutation: Mutation | null, runs: number, workers: num
       const { code, text } = await runTest(folder, file, story ?? test?.name ?? '')
       return { by: code === 0 ? null : (story ?? path.basename(file)), text, ms: performance.now() - started }
     }
-    const { code, text } = await simulate(folder, mutation?.from ?? 1, runs, workers)
+    const { code, text } = await simulate(folder, mutation, runs, workers)
     const ms = performance.now() - started
     const seed = /FAILED \w+ seed=(\d+)/.exec(text)?.[1]
     if ((code === 0) !== (seed === undefined)) throw new Error(`The simulator itself failed (exit ${code}):\n${text}`)
@@ -73,15 +73,16 @@ function runTest(folder: string, file: string, name: string): Promise<Played> {
   return run([vitest, 'run', file, '--bail=1', '--testTimeout=120000', '-t', name], folder)
 }
 
-function simulate(folder: string, from: number, runs: number, workers: number): Promise<Played> {
+function simulate(folder: string, mutation: Mutation | null, runs: number, workers: number): Promise<Played> {
   const args = [
     path.join(folder, 'test/sim/main.ts'),
     '--from',
-    `${from}`,
+    `${mutation?.from ?? 1}`,
     '--runs',
     `${runs}`,
     '--workers',
     `${workers}`,
+    ...(mutation?.inGroups === true ? ['--groups'] : []),
   ]
   return run(args, folder)
 }

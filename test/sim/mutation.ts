@@ -15,6 +15,8 @@ export interface Mutation {
   readonly edits: readonly Edit[]
   /** First seed, for a bug that shows only once in thousands of histories: shortly before one that found it. Default: 1. */
   readonly from?: number
+  /** Histories of groups find it, instead of histories of plans. */
+  readonly inGroups?: boolean
   /** The scenario in test/barrier/scenarios that finds it, if no history does. */
   readonly story?: string
   /** The test in test/sim that finds it. */

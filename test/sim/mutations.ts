@@ -1,6 +1,7 @@
 /** All mutations. */
 
 import { liesOfAgreement } from './lies-of-agreement.ts'
+import { liesOfGroups } from './lies-of-groups.ts'
 import { liesOfLiveness } from './lies-of-liveness.ts'
 import { liesOfPlans } from './lies-of-plans.ts'
 import { liesOfSpreading } from './lies-of-spreading.ts'
@@ -11,4 +12,5 @@ export const mutations: readonly Mutation[] = [
   ...liesOfPlans,
   ...liesOfLiveness,
   ...liesOfSpreading,
+  ...liesOfGroups,
 ]

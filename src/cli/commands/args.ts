@@ -82,7 +82,7 @@ function isBroken(rule: Rule, values: Values): boolean {
 
 /** Splits argv into the operand and flags, by option. Throws on unknown ones. */
 function tokenize(spec: CommandSpec, argv: readonly string[], env: Environment): Values {
-  const { name: command, flags, operand } = spec
+  const { name: command, flags, operand, operands } = spec
   const options: Record<string, { type: 'string' | 'boolean' }> = {}
   for (const { name, value } of flags) options[name] = { type: value === null ? 'boolean' : 'string' }
   const { tokens } = parseArgs({ args: [...argv], options, strict: false, allowPositionals: true, tokens: true })
@@ -91,10 +91,11 @@ function tokenize(spec: CommandSpec, argv: readonly string[], env: Environment):
     if (token.kind === 'option-terminator') continue
     if (token.kind === 'positional') {
       if (operand === null) throw usageError(`paceline ${command} takes no operand: got "${token.value}"`)
-      if (values[operand.key] !== undefined) {
-        throw usageError(`paceline ${command} takes one ${operand.value}: got "${token.value}" as well`)
+      const next = operands.find(({ key }) => values[key] === undefined)
+      if (next === undefined) {
+        throw usageError(`paceline ${command} takes one ${operands.at(-1)?.value}: got "${token.value}" as well`)
       }
-      values[operand.key] = token.value
+      values[next.key] = token.value
       continue
     }
     const flag = flags.find(({ name }) => token.rawName === `--${name}`)

@@ -299,6 +299,35 @@ const report = command({
   ],
 })
 
+const meet = command({
+  name: 'meet',
+  summary: 'wait for other processes, and print the data of all',
+  options: {
+    group: flag('GROUP', peerName),
+    data: optional('DATA', z.string()),
+    size: flag('N', count(4096), 'how many processes meet; give all of them the same number'),
+    name: optional('NAME', peerName, 'name of this process in the output (default: <hostname>-<pid>)'),
+    peer: repeatable('ADDRESS', address, 'HOST:PORT of a process on another host; may be repeated'),
+    listen: optional(
+      'ADDRESS',
+      address,
+      'HOST:PORT to listen on (default: the port of a --peer that names this host, else any free port)',
+    ),
+    secretFile,
+    timeout: optional(
+      'SECONDS',
+      seconds.refine((ms) => ms > 0, 'must be more than 0'),
+      'how long to wait for the others (default: no limit)',
+    ),
+  },
+  notes: [
+    'A barrier for shell scripts. It prints one JSON object with the DATA of each process by name. DATA is text; - reads it ' +
+      'from standard input. The same GROUP works again for the next barrier. Between hosts, all need the same --secret-file.',
+    'Exit codes: 0 all have met; 2 bad usage, DATA too large, or name taken; 3 a process was lost; 4 too few came within ' +
+      '--timeout; 5 the others continued without this process; 130 interrupted.',
+  ],
+})
+
 const keygen = command({
   name: 'keygen',
   summary: 'make a key for a private mesh',
@@ -316,7 +345,7 @@ const completion = command({
   ],
 })
 
-export const COMMANDS = [run, replay, node, submit, status, abort, validate, report, keygen, completion] as const
+export const COMMANDS = [run, replay, node, submit, status, abort, validate, report, meet, keygen, completion] as const
 
 export type CommandSpec = (typeof COMMANDS)[number]
 export type FlagSpec = CommandSpec['flags'][number]

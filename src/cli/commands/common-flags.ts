@@ -29,7 +29,7 @@ export interface Rule<K extends string = string> {
 export function command<const N extends string, S extends Readonly<Record<string, z.ZodType>>>(spec: {
   readonly name: N
   readonly summary: string
-  /** By name, in camel case. The operand is the one without help. */
+  /** By name, in camel case. The operands are those without help. */
   readonly options: S
   readonly rules?: readonly Rule<NoInfer<keyof S & string>>[]
   /** Paragraphs after the flags. */
@@ -44,6 +44,7 @@ export function command<const N extends string, S extends Readonly<Record<string
     notes,
     rules,
     operand: all.find(({ help }) => help === '') ?? null,
+    operands: all.filter(({ help }) => help === ''),
     flags: all.filter(({ help }) => help !== ''),
     schema: z.object(spec.options).transform((options) => ({ name, options })),
   }

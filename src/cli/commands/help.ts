@@ -44,9 +44,8 @@ function flagLines(flag: FlagSpec): string[] {
   return text.map((line, index) => (index === 0 ? head.padEnd(FLAG_COLUMN) : indent) + line)
 }
 
-export function usageOf({ name, operand }: CommandSpec): string {
-  if (operand === null) return name
-  return `${name} ${operand.required ? operand.value : `[${operand.value}]`}`
+export function usageOf({ name, operands }: CommandSpec): string {
+  return [name, ...operands.map(({ required, value }) => (required ? value : `[${value}]`))].join(' ')
 }
 
 export function sentence(text: string): string {

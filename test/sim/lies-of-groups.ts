@@ -1,0 +1,54 @@
+/** Bugs in joining, leaving and catching up in groups. */
+
+import { edit, type Mutation } from './mutation.ts'
+
+const lies: readonly Mutation[] = [
+  {
+    name: "a newcomer's accept counts",
+    edits: [
+      edit('consensus.ts', ': hasMajority(members, lead.accepts)', ': lead.accepts.size >= majorityOf(members.length)'),
+    ],
+  },
+  {
+    name: 'a newcomer votes before its first meeting',
+    edits: [
+      edit(
+        'course.ts',
+        'plan.roster = rosterOf(decision)\n',
+        'plan.roster = rosterOf(decision)\n  plan.members = plan.roster\n',
+      ),
+    ],
+  },
+  {
+    name: 'lost members are dropped between two meetings',
+    edits: [
+      edit(
+        'meeting.ts',
+        '...round.members.filter(({ peer }) => leavers.has(peer))',
+        '...round.members.filter((one) => !isHere(one))',
+      ),
+    ],
+  },
+  {
+    name: 'a member that is behind skips a meeting that it took part in',
+    edits: [edit('proposals.ts', 'missed > 0 &&', 'missed > 1 &&'), edit('catchup.ts', 'group.lastMeeting, ', '')],
+  },
+  {
+    name: 'a ready of the last meeting counts for the next one',
+    edits: [edit('membership.ts', 'sequence >= since &&', '')],
+  },
+  {
+    name: 'a leaver goes before the others have agreed',
+    edits: [edit('core.ts', 'step.state.plan?.group != null', 'step.state.left')],
+  },
+  {
+    name: "a group is founded although a connected peer hasn't answered",
+    edits: [edit('admission.ts', '  if (volunteers.length < connected.length) return null\n', '')],
+  },
+  {
+    name: 'two groups of one name go on side by side',
+    edits: [edit('joining.ts', 'own === undefined || own < message.foundedAt', 'own !== message.foundedAt')],
+  },
+]
+
+export const liesOfGroups: readonly Mutation[] = lies.map((lie) => ({ ...lie, inGroups: true }))
