@@ -67,7 +67,7 @@ class Round {
     await this.#allMeet('at the start')
     for (let left = TROUBLES; left > 0 && this.#broken.length === 0; left -= 1) {
       await this.#trouble(this.#prng.pick(this.#network.hosts))
-      await sleep(this.#prng.between(0, this.#prng.pick([200, 2000, 6500])))
+      await sleep(this.#prng.between(0, this.#prng.pick([200, 4000, 10_000])))
     }
     this.#note('everything is repaired')
     this.#network.heal()
