@@ -284,6 +284,9 @@ function giveUpStart(step: Step, plan: PlanState, lead: LeaderState): boolean {
     return plan.refusals.has(peer) || plan.gone.has(peer) || (known !== undefined && known.verdict !== 'alive')
   })
   const late = lead.gathering !== null && step.now >= lead.gathering.deadlineAt
+  // A group is founded without a gathering, so the time counts from the proposal.
+  const isStuck = plan.group !== null && step.now >= lead.proposedAt + plan.spec.agentReadyTimeoutMs
+  if (isStuck) return callVote(step)
   if (!lost && !late && plan.abortReason === null) return false
   return callVote(step)
 }

@@ -77,6 +77,10 @@ it('random histories keep all rules', () => {
   for (let seed = 1; seed <= 100; seed += 1) runGroupHistory(seed)
 })
 
+it.each([2521, 5239, 8239])('a start is given up if a founder restarts with its old peer ID (seed %i)', (seed) => {
+  runGroupHistory(seed)
+})
+
 it.each([1, 2, 3, 4, 5])('a split that moves while a meeting is decided gives one meeting (seed %i)', (seed) => {
   const world = new World('abcde', { seed })
   world.join('abcde')
