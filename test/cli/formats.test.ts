@@ -116,7 +116,7 @@ describe.each([
     const ofGets = results.perf.filter(({ stage }) => stage === measured).reduce((sum, { get }) => sum + get.ops, 0)
     expect(ofGets).toBe(gets)
     expect(reportOf(results, { madeBy: 'a test' }).stages.map((stage) => stage.name)).toEqual(stages)
-    expect(renderTable(results.summary)).toContain(` ${gets} `)
+    expect(renderTable(results.summary)).toContain(` ${gets.toLocaleString('en-US')} `)
   })
 })
 

@@ -3,7 +3,9 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { openResults, type ResultFolder, readResults } from '../../src/cli/results/mod.ts'
+import { parsePlan } from '../../src/cli/plan/mod.ts'
+import { openResults, type ResultFolder, ResultsSoFar, readResults } from '../../src/cli/results/mod.ts'
+import { diagnostic } from '../../src/io/shared/diagnostics.ts'
 import { type Load, resultOfLoads } from './loads.ts'
 import { madeUpRun, type RunSketch, STARTED_AT, type StageSketch, type Work } from './samples.ts'
 
@@ -112,7 +114,12 @@ export const slowHostRun = () =>
     speeds: [1, 1, 1, 1, 0.64],
     work: (stage, at) =>
       stage === 'read' && at > 0
-        ? { warnings: [`This agent was stalled for ${(2.2 + at * 0.1).toFixed(1)} s (suspended or starved of CPU)`] }
+        ? {
+            result: {
+              ...resultOfLoads(20, [{ ...READ, perSecond: READ.perSecond * (at === 4 ? 0.64 : 1) }]),
+              diagnostics: [diagnostic('STALLED', { seconds: Number((2.2 + at * 0.1).toFixed(1)) })],
+            },
+          }
         : {},
   })
 
@@ -174,3 +181,47 @@ export const abortedRun = () => {
 
 /** When the first stage of all of them started. */
 export const startedAt = STARTED_AT
+
+export interface Iteration {
+  /** Of each agent. */
+  readonly perSecond: number
+  readonly medianUs?: number
+  readonly bytes?: number
+  readonly agents?: readonly string[]
+  readonly result?: Work['result']
+}
+
+/** A plan with one stage of gets that has these keys, and what its first iterations measured. */
+export function stagedRun(
+  keys: string,
+  iterations: readonly Iteration[],
+  agents: readonly string[] = ['a'],
+): ResultFolder {
+  const yaml = `name: Disk check
+target: null://x/
+workload: [{ op: get, path: 'd/*' }]
+distributed: { stages: [{ name: read, order: 1, type: execute, ${keys} }] }`
+  const planned = parsePlan(yaml).stages
+  const stages = iterations.map(
+    ({ perSecond, medianUs = 100, bytes = 4 * KIB, agents: left = agents, result }, at): StageSketch => {
+      const work = {
+        seconds: 10,
+        result: { ...resultOfLoads(10, [{ op: 'get', perSecond, medianUs, bytes }]), ...result },
+      }
+      const lost = (iterations[at - 1]?.agents ?? agents).filter((name) => !left.includes(name))
+      const excluded = lost.map((name) => ({ name, reason: 'dead' as const }))
+      return {
+        name: planned[at]?.name ?? '',
+        leader: 'a',
+        term: 1,
+        works: Object.fromEntries(left.map((name) => [name, work])),
+        excluded,
+      }
+    },
+  )
+  const { start, decisions } = madeUpRun({ agents, stages, yaml })
+  const results = new ResultsSoFar('staged', start)
+  for (const decision of decisions) results.add(decision, false, 1)
+  const status = iterations.length < planned.length ? 'running' : 'completed'
+  return results.folder({ status, reason: '', unilateral: false }, [])
+}

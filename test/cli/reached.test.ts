@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { describePlan, parsePlan } from '../../src/cli/plan/mod.ts'
 import { renderTable, reportOf } from '../../src/cli/report/mod.ts'
+import { conclude } from '../../src/cli/results/answers.ts'
 import { deviceShares } from '../../src/cli/results/device-shares.ts'
 import type { DeviceTraffic, OpStats } from '../../src/io/mod.ts'
 import { notices, refusal } from './helpers.ts'
@@ -48,23 +49,21 @@ describe('shares of the storage', () => {
 
 describe('the terminal and the report', () => {
   it.each([
-    [
-      0.012,
-      null,
-      /^ +! .*\(read\): 1 % of the data read came from the storage, the rest from the memory of the hosts$/m,
-    ],
-    [0.0001, null, /: Under 1 % of the data read came from the storage/],
-    [null, 0.25, /: At most 25 % of the data written had reached the storage when the stage ended/],
-    [0.99, 1, /^Stage 3 \(read\): the storage delivered as much data as was read$/m],
-    [0.95, 1, /^Stage 3 \(read\): the storage delivered 95 % of the data read$/m],
+    [0.012, null, /^ +! 1 % of the data read came from the storage, the rest from the page cache \(stage read\)/m],
+    [null, 0.25, /! At most 25 % of the data written had reached the storage when the stage ended/],
+    [0.99, 1, /^The storage delivered as much data as was read \(stage read\)$/m],
+    [0.95, 1, /^The storage delivered at least 95 % of the data read \(stage read\)$/m],
   ])('say what reached the storage: %s, %s', async (fromDevice, toDevice, words) => {
     const folder = await cleanRun()
     const stages = folder.summary.stages.map((stage) =>
       stage.name === 'read' ? { ...stage, fromDevice, toDevice } : stage,
     )
-    const summary = { ...folder.summary, stages }
+    const summary = conclude({ ...folder.summary, stages })
     expect(renderTable(summary)).toMatch(words)
-    const { warnings, notes } = reportOf({ ...folder, summary }, { madeBy: 'a test' })
+    const {
+      overview: { warnings },
+      notes,
+    } = reportOf({ ...folder, summary }, { madeBy: 'a test' })
     expect(
       [...warnings.map((text) => `   ! ${text}`), ...notes.map((text) => text.replace(/\.$/, ''))].join('\n'),
     ).toMatch(words)

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { diagnose } from '../../src/cli/model/mod.ts'
+import { diagnose, readingsOf } from '../../src/cli/model/mod.ts'
 import { type ReportData, renderTable, reportOf, reportPage } from '../../src/cli/report/mod.ts'
 import { observationOf, openResults, type ResultFolder, readResults } from '../../src/cli/results/mod.ts'
 import { madeUpRun, type RunSketch, STARTED_AT } from './samples.ts'
@@ -112,9 +112,9 @@ describe('the report of a run whose leader was lost', () => {
   })
 
   it('is marked as degraded, with warnings', () => {
-    expect(data.verdict).toBe('degraded')
+    expect(data.overview.verdict.text).toBe('completed with problems')
     expect(data.stages.map(({ outcome }) => outcome)).toEqual(['complete', 'degraded', 'degraded'])
-    expect(data.warnings.join('\n')).toMatch(/read: .*alpha/)
+    expect(data.overview.warnings.join('\n')).toMatch(/alpha.*\(stage read\)/)
     expect(data.events.map(({ text }) => text).join('\n')).toMatch(
       /Leader: alpha\n[\s\S]*beta became leader \(term 2\)/,
     )
@@ -208,10 +208,10 @@ describe('the report of an aborted plan', () => {
   })
 
   it('contains each warning once', () => {
-    expect(data.warnings).toEqual([
-      "The plan didn't complete (aborted): all_or_nothing: agent-2 failed",
-      "Stage fill: Results don't include agent-1, agent-10",
-      'Stage fill: agent-2 failed: no luck',
+    expect(data.reason).toBe('all_or_nothing: agent-2 failed')
+    expect(data.overview.warnings).toEqual([
+      "Results don't include agent-1, agent-10 (stage fill)",
+      'agent-2 failed: no luck (stage fill)',
     ])
   })
 })
@@ -237,11 +237,13 @@ describe('hostile or unusual texts and numbers', () => {
     const { summary } = await folderOf(out)
     await rm(out, { recursive: true, force: true })
     const nothing = { count: 0, errors: 7, bytes: 0, opsPerSecond: 0, mibPerSecond: 0, meanUs: 0, p50Us: 0, maxUs: 0 }
-    const stages = summary.stages.map((stage) => ({
-      ...stage,
-      ops: stage.ops.map((figures) => ({ ...figures, ...nothing, p99Us: 0 })),
-    }))
-    expect(renderTable({ ...summary, stages })).toMatch(/ s +get +0 +7 +0\.0 +- +- +- +- +-$/m)
+    const stages = summary.stages
+      .map((stage) => ({
+        ...stage,
+        ops: stage.ops.map((figures) => ({ ...figures, ...nothing, p99Us: 0 })),
+      }))
+      .map((stage) => ({ ...stage, metrics: readingsOf(stage, null) }))
+    expect(renderTable({ ...summary, stages })).toMatch(/ s +get +0 +7 \(100 %\) +0 +- +- +- +- +-( |$)/m)
   })
 
   it('a plan with several endpoints has a line for each', async () => {
@@ -250,7 +252,7 @@ describe('hostile or unusual texts and numbers', () => {
     await rm(out, { recursive: true, force: true })
     const endpoints = [{ uri: 'file:///m1/', ops: 300, bytes: 300 << 20, errors: 2 }]
     const stages = summary.stages.map((stage) => ({ ...stage, seconds: 3, endpoints }))
-    expect(renderTable({ ...summary, stages })).toContain('   file:///m1/: 300 ops, 2 errors, 100 ops/s, 100 MiB/s\n')
+    expect(renderTable({ ...summary, stages })).toMatch(/ file:\/\/\/m1\/ +300 +2 \(0.7 %\) +100 +100 MiB\/s /)
   })
 
   it('escape sequences in notes are shown as text', async () => {
@@ -261,6 +263,6 @@ describe('hostile or unusual texts and numbers', () => {
       ...stage,
       diagnostics: ['cannot read a\u001b[2J\u009b2Jb\nc'].map((text) => diagnose('OTHER_NOTE', { text })),
     }))
-    expect(renderTable({ ...summary, stages })).toContain('clean: cannot read a\\x1b[2J\\u009b2Jb\\nc\n')
+    expect(renderTable({ ...summary, stages })).toContain('! cannot read a\\x1b[2J\\u009b2Jb\\nc (stages ')
   })
 })

@@ -131,8 +131,10 @@ describe('a last stage that best_effort released without a late agent', () => {
       notes: ["Results don't include gamma: too late for the barrier"],
       ops: ['200 get'],
     })
-    const { warnings } = reportOf(await readResults(results.dir), { madeBy: '0.0.0' })
-    expect(warnings).toEqual(["Stage read: Results don't include gamma: too late for the barrier"])
+    const {
+      overview: { warnings },
+    } = reportOf(await readResults(results.dir), { madeBy: '0.0.0' })
+    expect(warnings).toEqual(["Results don't include gamma: too late for the barrier (stage read)"])
   })
 })
 

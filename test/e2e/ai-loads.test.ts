@@ -42,7 +42,7 @@ it('the others continue if the leader is killed during a checkpoint, which is th
   const { status, stages } = await readSummary(await cluster.results())
   expect([status, ...stages.map(({ checkpoint }) => checkpoint?.parts)]).toEqual(['completed', 4, 6, 4, 6])
   expect(stages[0]?.notes).toContain('The checkpoint is incomplete: only 4 of 6 parts were saved')
-  expect(submit.stdout).toMatch(/save \| 6 B saved by 6 ranks: .* 1 of 2 checkpoints incomplete/)
+  expect(submit.stdout).toMatch(/save \| .*\n +6 B saved by 6 ranks\n +1 of 2 checkpoints incomplete/)
 })
 
 it.skipIf(!existsSync('/usr/bin/strace'))(
@@ -60,10 +60,10 @@ it.skipIf(!existsSync('/usr/bin/strace'))(
 )
 
 it.each([
-  ['training', /train \| accelerators busy [\d.]+ % \(needed: 90 %\)/],
+  ['training', /train \| accelerators busy [\d.]+ %[\s\S]*must be busy 90 % of the time/],
   [
     'kv-cache',
-    /200 requests, 1,486 blocks: 41.7 % hits in memory, 44.8 % from the storage, 86.5 % in all. Time to load/,
+    /time to load a prefix .*cache hits 86\.\d %[\s\S]*200 requests, 1,486 blocks: 41.7 % hits in memory, 44.8 % from the storage/,
   ],
 ])('examples/%s.yaml shows its result', async (name, result) => {
   await using cluster = await Cluster.create()
@@ -80,7 +80,7 @@ epochs: 1
 steps: { accelerators: auto }`
   const printed = await run(cluster, plan, 2)
   expect(printed).toContain("the storage can't feed 2 accelerators")
-  expect(printed.match(/^ +execute-\d+-epoch-1 /gm)).toHaveLength(1)
+  expect(printed.match(/^ +\d+ +1 epoch /gm)).toHaveLength(1)
 })
 
 it('paceline replay repeats a trace and deletes its blocks', async () => {

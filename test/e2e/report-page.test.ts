@@ -77,7 +77,7 @@ describe.skipIf(!hasChromium)('report.html of a run in which the leader was kill
     expect((await report.ended).code).toBe(0)
     const page = await openPage(browser, pathToFileURL(compared).href, { ...SCREENS[0], offline: true })
     for (const screen of SCREENS) await expectFitAndAccessible(page, 'compare', screen)
-    const changes = await page.locator('.change').allTextContents()
+    const changes = await page.locator('.compared tbody td:nth-child(5)').allTextContents()
     expect(changes.length).toBeGreaterThan(0)
     expect(changes.filter((change) => change !== '0 %')).toEqual([])
     await page.close()

@@ -6,9 +6,10 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { diagnose } from '../../src/cli/model/mod.ts'
 import { reportPage } from '../../src/cli/report/mod.ts'
 import { type ResultFolder, ResultsSoFar } from '../../src/cli/results/mod.ts'
-import { abortedRun, cleanRun, madeUpFolder, slowHostRun, troubledRun } from '../cli/made-up-reports.ts'
+import { abortedRun, cleanRun, madeUpFolder, slowHostRun, stagedRun, troubledRun } from '../cli/made-up-reports.ts'
 import { madeUpRun } from '../cli/samples.ts'
 import { type BrowserScreen, expectFitAndAccessible, hasChromium, launch, openPage, SCREENS } from './browser.ts'
 
@@ -45,17 +46,21 @@ describe.skipIf(!hasChromium)(
 
     it('shows what was tested and the results of each measured stage without scrolling', async () => {
       const page = await open(await cleanRun())
-      expect(await page.locator('.tested').textContent()).toBe(
-        'file:///mnt/bench/60,000 × 64 KiB3 hosts × 16 lanesread 20 s, mixed 20 s',
-      )
+      expect(await page.locator('.tested span').allTextContents()).toEqual(['file:///mnt/bench/', '3 hosts'])
+      expect(await page.locator('.headline').allTextContents()).toEqual(['51.9k ops/s', '39.0k ops/s'])
+      expect(await page.locator('.answer').first().textContent()).toContain('16 lanes per agent')
+      const largest = `[...document.querySelectorAll('main *')]
+        .reduce((a, b) => (parseFloat(getComputedStyle(b).fontSize) > parseFloat(getComputedStyle(a).fontSize) ? b : a)).textContent`
+      expect(await page.evaluate(largest)).toBe('51.9k')
       const cells = async (row: number) =>
         await page.locator(`.results tbody tr:nth-child(${row}) > *`).allTextContents()
       // 3 hosts, each with 17,300 gets of 64 KiB per second, 820 µs median.
-      expect(await cells(1)).toEqual(['read get', '51.9k', '3.17 GiB/s', '820 µs', '2.96 ms', '0', '3 of 3'])
-      expect((await cells(2))[0]).toBe('mixed ')
-      expect([(await cells(3))[0], (await cells(4))[0]]).toEqual(['get', 'put'])
-      expect(await page.locator('.set-up summary').textContent()).toContain(
-        '3 set-up stages: preflight, prepare, cleanup',
+      expect((await cells(1)).join('|')).toMatch(
+        /^3 read\|20.0 s\|get\|[\d,]+\|0\|51.9k\|3.17 GiB\/s\|.*\|820 µs\|2.96 ms\|[^|]*$/,
+      )
+      expect([(await cells(2))[2], (await cells(3))[2], (await cells(4))[2]]).toEqual(['all', 'get', 'put'])
+      expect(await page.locator('.set-up').textContent()).toMatch(
+        /^3 set-up stages.*preflight.*prepare.*60,?000 objects.*cleanup/,
       )
       expect(await bottomOf(page, '.results')).toBeLessThan(900)
       expect(await page.locator('#warnings').isVisible()).toBe(false)
@@ -70,26 +75,34 @@ describe.skipIf(!hasChromium)(
       expect(await read?.locator('.host.slow').count()).toBe(1)
       const warnings = await page.locator('#warnings li').allTextContents()
       expect(warnings).toEqual([
-        'Stage 3 (read): 15 of 16 agents (all but host-1) were stalled for 2.3 to 3.7 s (suspended or starved of CPU)',
-        expect.stringMatching(/^Stages 3 \(read\), 4 \(mixed\): host-5 was 3\d % slower than the median agent$/),
+        '15 of 16 agents (all but host-1) were stalled for 2.3 to 3.7 s (suspended or starved of CPU) (stage read)',
+        expect.stringMatching(/^host-5 was 3\d % slower than the median agent \(stages read, mixed\)$/),
       ])
       await page.close()
     })
 
-    it.each([
-      { seconds: 0.001, marked: 0 },
-      { seconds: 20, marked: 1 },
-    ])('at a fixed rate, marks a host as slow only if chance is ruled out: $seconds s', async ({ seconds, marked }) => {
+    it('marks only the agents as slow that a warning names', async () => {
       const results = await slowHostRun()
-      const stages = results.summary.stages.map((stage) => ({
-        ...stage,
-        seconds,
-        agents: stage.agents.map((agent) => ({ ...agent, latencyFrom: 'intended_start' as const })),
-      }))
+      const stages = results.summary.stages.map((stage) => ({ ...stage, diagnostics: [] }))
       const page = await open({ ...results, summary: { ...results.summary, stages } })
       const hosts = page.locator('.hosts').first()
       expect(await hosts.locator('.host').first().textContent()).toMatch(/^host-5/)
-      expect(await hosts.locator('.host.slow').count()).toBe(marked)
+      expect(await hosts.locator('.host.slow').count()).toBe(0)
+      await page.close()
+    })
+
+    it('says in its title and badge that an expectation is not met, and draws steady state with its band', async () => {
+      const stage = 'until_steady: { window: 3, at_most: 4 }, expect: { ops_above: 1000 }'
+      const page = await open(
+        stagedRun(
+          stage,
+          [300, 200, 204, 196].map((perSecond) => ({ perSecond })),
+        ),
+      )
+      expect(await page.title()).toBe("Disk check: completed, but an expectation isn't met")
+      expect(await page.locator('#verdict').textContent()).toBe("✗ completed, but an expectation isn't met")
+      expect(await page.locator('.curve rect.band').count()).toBe(1)
+      for (const screen of SCREENS) await expectFitAndAccessible(page, 'report-steady', screen)
       await page.close()
     })
 
@@ -115,9 +128,10 @@ describe.skipIf(!hasChromium)(
       await page.getByRole('button', { name: 'Copy summary' }).click()
       await page.getByRole('button', { name: 'Copied' }).waitFor()
       const text = String(await page.evaluate('navigator.clipboard.readText()'))
-      expect(text).toContain('**nightly-42 plan 1**: completed, 2027-01-15 08:00 UTC, Paceline 0.1.0')
-      expect(text).toContain('| read (get) | 51.9k | 3.17 GiB/s | 820 µs | 2.96 ms | 0 | 3 of 3 |')
-      expect(text).toContain('file:///mnt/bench/ · 60,000 × 64 KiB · 3 hosts × 16 lanes')
+      expect(text).toContain(
+        '**nightly-42 plan 1**: completed\n\nfile:///mnt/bench/ · 3 hosts · 2027-01-15 08:00 UTC · Paceline 0.1.0',
+      )
+      expect(text).toMatch(/\| `3 read` \| 20.0 s \| `get` \| [\d,]+ \| 0 \| 51.9k \| 3.17 GiB\/s \|/)
 
       const saved = async (name: string) => {
         const [file] = await Promise.all([
@@ -156,7 +170,8 @@ describe.skipIf(!hasChromium)(
       const stages = folder.summary.stages.map((stage) => ({
         ...stage,
         name: stage.name === 'read' ? 'ab\u202ecd' : stage.name,
-        notes: stage.name === 'read' ? ['x \u200fname\u200f: 7 of 9'] : [],
+        diagnostics:
+          stage.name === 'read' ? [diagnose('OTHER_NOTE', { text: 'x \u200fname\u200f: 7 of 9 and so on' })] : [],
       }))
       const page = await open({ ...folder, summary: { ...folder.summary, run: 'turned', stages } })
       const places: number[] = await page.evaluate(`(() => {
@@ -190,7 +205,7 @@ describe.skipIf(!hasChromium)(
       for (const decision of decisions) results.add(decision, false, 1)
       const page = await open(results.folder({ status: 'completed', reason: '', unilateral: false }, []))
       expect(await page.locator('*').count()).toBeLessThan(10_000)
-      await page.getByRole('button', { name: 'Show all 1,000 stages' }).click()
+      await page.getByRole('button', { name: 'Show all 1,000 rows' }).click()
       expect(await page.locator('.results tbody tr').count()).toBe(1000)
       // Nobody understands 50:00, so a run of 54 minutes has marks in minutes.
       expect(await page.locator('.axis span').allTextContents()).toEqual([

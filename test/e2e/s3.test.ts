@@ -7,7 +7,7 @@ import path from 'node:path'
 import { zstdDecompressSync } from 'node:zlib'
 import { startFauxqs } from 'fauxqs'
 import { afterAll, describe, expect, it } from 'vitest'
-import { renderTable } from '../../src/cli/report/table.ts'
+import { renderTable } from '../../src/cli/report/mod.ts'
 import { hasDeno } from './cluster.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/e2e', '../..')
@@ -90,7 +90,7 @@ describe.each(RUNTIMES)('paceline run on %s, on s3://', (name, command) => {
     expect(summary.stages[2].firstByte).toContainEqual(
       expect.objectContaining({ op: 'get', p99Us: expect.any(Number) }),
     )
-    expect(renderTable(summary)).toMatch(/time to first byte\n +get: mean \d/)
+    expect(renderTable(summary)).toMatch(/Time to first byte\n +stage +op +mean .*\n +\S+ +get +\d/)
     const opLog = await readFile(path.join(out, dir, 'agents/agent-1/op_log.tsv.zst'))
     expect(zstdDecompressSync(opLog).toString()).toMatch(
       `\tGET\tagent-1\t1\t4096\ts3://${BUCKET}\t${BUCKET}/data/prepared-`,

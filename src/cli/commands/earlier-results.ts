@@ -3,7 +3,8 @@
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { exitOf } from '../model/mod.ts'
-import { readablePlan, writeReport } from '../report/mod.ts'
+import { readablePlan } from '../plan/mod.ts'
+import { writeReport } from '../report/mod.ts'
 import { readDecisions, rebuildResults } from '../results/mod.ts'
 import { EXIT_OF_STATUS } from '../shared/exit-codes.ts'
 import type { SessionEnd } from './session.ts'
@@ -20,7 +21,6 @@ export async function endOfFolder(dir: string): Promise<SessionEnd> {
     results: { dir },
     isWhole: true,
     summary,
-    planned: source?.stages ?? [],
     ...(source === null ? {} : { source }),
   }
   // Peers stop, or leave the plan, if the machine that started them is gone.

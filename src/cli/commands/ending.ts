@@ -39,7 +39,7 @@ export function tellEnd(end: SessionEnd, runId: string, command: Started): void 
 /** The result tables and the folder; '' if there are none. */
 function describeResults(end: SessionEnd): string {
   const isTerminal = process.stdout.isTTY === true
-  const shown = { stages: end.planned ?? [], color: wantsColor(isTerminal, process.env) }
+  const shown = { color: wantsColor(isTerminal, process.env) }
   const width = isTerminal ? { width: process.stdout.columns } : {}
   const table = end.summary === null ? '' : `${renderTable(end.summary, { ...shown, ...width })}\n\n`
   const killed = end.killed === undefined ? '' : `${describeKilled(end.killed)}\n`

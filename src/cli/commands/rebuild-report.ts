@@ -2,7 +2,7 @@
 
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { VERDICTS } from '../model/mod.ts'
+import { VERDICTS, verdictWords } from '../model/mod.ts'
 import {
   type Comparison,
   compareRuns,
@@ -10,10 +10,10 @@ import {
   type Judgement,
   judge,
   judgementLines,
-  readablePlan,
   renderComparison,
   renderTable,
   startOf,
+  textLines,
   verdictOfJudgement,
   writeComparison,
   writeReport,
@@ -30,9 +30,11 @@ export async function rebuildReport(command: Options<'report'>): Promise<number>
   const summary = await rebuild(command.dir)
   if (command.json) printJson(summary)
   else {
-    const stages = readablePlan(await planIn(command.dir))?.stages ?? []
-    const table = renderTable(summary, { stages, ...terminal() })
+    const table = renderTable(summary, terminal())
     process.stdout.write(`${table}\n\nreport: ${path.resolve(command.dir, 'report.html')}\n`)
+    const { plan, reason, verdict } = summary
+    const text = `plan ${plan} ${verdictWords(summary)}${reason === '' ? '' : `: ${reason}`}`
+    process.stdout.write(`${textLines({ text, tone: VERDICTS[verdict].tone }, terminal()).join('\n')}\n`)
   }
   return 0
 }
@@ -83,8 +85,8 @@ async function compare(dirs: readonly string[], options: Options<'report'>): Pro
     logs: [await logIn(first), await logIn(last)],
   })
   const file = path.resolve(options.out ?? 'compare.html')
-  await writeComparison(file, comparison)
   const judgement = options.failAbove === null ? null : judge(comparison, options.failAbove)
+  await writeComparison(file, comparison, judgement)
   const exit = judgement === null ? 0 : VERDICTS[verdictOfJudgement(judgement)].exit
   if (options.json) printJson({ ...comparison, ...(judgement === null ? {} : { judgement }), exit })
   else process.stdout.write(`${comparisonText(comparison, judgement, options)}\n`)
@@ -94,8 +96,9 @@ async function compare(dirs: readonly string[], options: Options<'report'>): Pro
 
 function comparisonText(comparison: Comparison, judgement: Judgement | null, { markdown }: Options<'report'>): string {
   if (markdown) return comparisonInMarkdown(comparison, judgement)
-  const verdict = judgement === null ? [] : ['', ...judgementLines(judgement)]
-  return [renderComparison(comparison, terminal().color), ...verdict].join('\n')
+  const { color, width } = terminal()
+  const verdict = judgement === null ? [] : ['', ...judgementLines(judgement, width)]
+  return [renderComparison(comparison, color, width), ...verdict].join('\n')
 }
 
 /** Without its log, a run can be compared all the same, but not judged. */

@@ -10,6 +10,7 @@ import { describeGathering, type Gathering } from '../control/gathering.ts'
 import {
   newPlanView,
   type PlanView,
+  stageViews,
   withDecision,
   withDigest,
   withEnd,
@@ -80,8 +81,6 @@ export interface SessionEnd {
   /** They contain all that is known of the plan, up to its end. */
   readonly isWhole: boolean
   readonly summary: RunSummary | null
-  /** Stages of the plan, to tell measurements from preparations. */
-  readonly planned?: readonly { readonly type: string }[]
   readonly source?: Plan
   /** Only with `--kill`. Null if nobody was killed. */
   readonly killed?: Killed | null
@@ -112,7 +111,7 @@ function longestRunMs({ stages }: Plan): number {
 
 export async function followSession(options: SessionOptions): Promise<SessionEnd> {
   const session = new Session(options)
-  return { ...(await session.run()), planned: options.plan.stages, source: options.plan }
+  return { ...(await session.run()), source: options.plan }
 }
 
 class Session {
@@ -138,8 +137,7 @@ class Session {
     this.#options = options
     this.#submission = options.attachedTo ?? newSubmission(process.env)
     this.#collector = new Collector(options.mesh, this.#submission, (report) => this.#keep(report))
-    const stages = options.plan.stages.map(({ name, type, expectedSeconds }) => ({ name, type, expectedSeconds }))
-    this.#view = newPlanView(options.runId, stages, Date.now())
+    this.#view = newPlanView(options.runId, stageViews(options.plan.outline), Date.now())
     const isTerminal = process.stderr.isTTY === true && process.env.TERM !== 'dumb'
     const mode = options.quiet ? 'silent' : isTerminal ? 'live' : 'plain'
     this.#display = showProgress(process.stderr, this.#view, { mode, color: wantsColor(isTerminal, process.env) })

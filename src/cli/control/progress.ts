@@ -2,6 +2,7 @@
 
 import type { Decision, Leaderless, PlanStatus, ReadinessDigest } from '../../barrier/mod.ts'
 import type { StageProgress } from '../../io/mod.ts'
+import type { Outline } from '../model/mod.ts'
 import { skippedIn } from '../results/mod.ts'
 import { formatCount, formatShare } from '../shared/format.ts'
 import { printable } from '../shared/width.ts'
@@ -21,6 +22,14 @@ export interface StageView {
   readonly type: string
   /** Null if the plan doesn't say. */
   readonly expectedSeconds: number | null
+  /** Agents get different amounts of work, so their rates can't be compared. */
+  readonly isUneven?: boolean
+}
+
+export function stageViews({ stages }: Outline): StageView[] {
+  return stages.flatMap(({ type, iterations }) =>
+    iterations.map(({ name, expectedSeconds, isUneven }) => ({ name, type, expectedSeconds, isUneven })),
+  )
 }
 
 export interface PlanView {

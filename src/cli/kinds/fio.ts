@@ -1,6 +1,6 @@
 /** fio stages run a job on all agents at once. Each group of the job is a part, whose files are laid out first. */
 
-import { type FioWork, IoError, jobGroups, jobNames, jobVariables, jobWrites } from '../../io/mod.ts'
+import { describeJobs, type FioWork, IoError, jobGroups, jobNames, jobVariables, jobWrites } from '../../io/mod.ts'
 import { scalarOf } from '../language/job-files.ts'
 import { argument, text } from '../language/schema-values.ts'
 import { cache, environment, expectOf, nameFrom, programOps, repeat, stepped, untilSteady } from './keys.ts'
@@ -52,8 +52,10 @@ export const fio = stageKind({
     )
     return { metrics: ['ops', 'throughput', 'p99'], parts }
   },
-  describe: ({ phase, job }) =>
-    phase === 'layout' ? 'creates the files of the next stage' : `fio ${jobNames(job).join(', ')}`,
+  describe: ({ phase, job, env }) =>
+    phase === 'layout'
+      ? 'creates the files of the next stage'
+      : `fio ${jobNames(job).join(', ')}: ${[...new Set(describeJobs(job, env))].join('; ')}`,
   needs: (work) => (work.phase === 'layout' ? { jobs: [work] } : {}),
   effects({ iterations, isCleaned }) {
     const places = iterations.flat().flatMap(({ work }) => jobWrites(work.job, work.env))

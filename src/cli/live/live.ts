@@ -56,7 +56,7 @@ export class LiveDocuments {
     const { revision } = watched
     if (this.#report === null || this.#isStale()) {
       const folder = watched.results().folder(watched.end(), watched.observed)
-      this.#report = { watched, revision, data: reportOf(folder, { madeBy: version }) }
+      this.#report = { watched, revision, data: reportOf(folder, { madeBy: version, isLive: true }) }
     }
     return this.#report.data
   }

@@ -7,13 +7,13 @@ import type { AgentProgress } from '../control/feed.ts'
 import {
   newPlanView,
   type PlanView,
+  stageViews,
   withDecision,
   withDigest,
   withEnd,
   withLeader,
   withProgress,
 } from '../control/progress.ts'
-import { readablePlan } from '../report/mod.ts'
 import { OBSERVATIONS_MAX, type Observation, observationOf, type ResultsEnd, ResultsSoFar } from '../results/mod.ts'
 import { StageSamples } from './samples.ts'
 
@@ -88,7 +88,7 @@ export class RunWatch {
   }
 }
 
-/** Parsing the plan waits until its first stage has started. */
+/** Making the outline takes time, so it waits until its first stage has started. */
 const READ_PLAN_MS = 200
 
 type StartDecision = Extract<Decision, { kind: 'start' }>
@@ -111,10 +111,8 @@ class WatchedPlan implements Watched {
     const named = start.spec.stages.map(({ name }) => ({ name, type: '', expectedSeconds: null }))
     this.view = newPlanView(runId, named, now)
     setTimeout(() => {
-      const stages = readablePlan(start.spec.yaml)?.stages
-      if (stages === undefined) return
-      const known = stages.map(({ name, type, expectedSeconds }) => ({ name, type, expectedSeconds }))
-      this.view = { ...this.view, stages: known }
+      const stages = stageViews(this.#results.outline)
+      if (stages.length > 0) this.view = { ...this.view, stages }
     }, READ_PLAN_MS).unref()
     this.#results = new ResultsSoFar(runId, start)
   }

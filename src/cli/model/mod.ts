@@ -2,6 +2,7 @@
 
 export * from './advice.ts'
 export * from './answer-schema.ts'
+export * from './details.ts'
 export * from './diagnostics.ts'
 export * from './metrics.ts'
 export * from './outline.ts'

@@ -30,12 +30,17 @@ const iterationSchema = z.object({
   repeat: z.object({ word: text, number }).nullable(),
   /** `setup` isn't measured. `measured` is shown and compared, but isn't part of the answer: rounds before runs. */
   role: z.enum(['setup', 'measured', 'answer']),
+  /** With the warm-up; null if no duration ends it. */
+  expectedSeconds: number.nullable().default(null),
+  /** Agents get different amounts of work, so their rates can't be compared. */
+  isUneven: z.boolean().default(false),
+  /** What the agents do, as `paceline validate` says it. */
+  description: text.default(''),
 })
 
 const stageOutlineSchema = z.object({
   name: text,
   type: text,
-  description: text.default(''),
   /** The metrics by which this kind of stage is judged, its headline first. Empty for stages that set up or clean up. */
   metrics: z.array(text),
   /** The last `window` rounds are steady if they differ by at most `range` and drift by at most `slope` of their mean. */
@@ -47,6 +52,8 @@ const stageOutlineSchema = z.object({
 export const outlineSchema = z.object({
   /** Of the plan; empty if it has none. */
   name: text,
+  /** URIs of the storage under test. */
+  targets: z.array(text).optional(),
   stages: z.array(stageOutlineSchema),
 })
 

@@ -4,6 +4,7 @@ import type { BarrierSpec, Wanted } from '../../barrier/mod.ts'
 import { cacheNote, storeNeeds } from '../../io/mod.ts'
 import { type Amount, type Effects, isStored, kinds, placesText, type Shares, type StageType } from '../kinds/mod.ts'
 import { nowhere } from '../language/storage.ts'
+import type { Outline } from '../model/mod.ts'
 import { formatBytes, formatNanoseconds, formatShare, plural } from '../shared/format.ts'
 import { printable } from '../shared/width.ts'
 import { isRepeat } from './iterations.ts'
@@ -86,6 +87,30 @@ function sharesOf(plan: Plan, names: readonly string[]): Shares[] {
     const groups = agents === 0 ? all : agents > names.length ? [] : plan.alike(names.slice(0, agents))
     return groups.map(([name = '', ...others]) => ({ work: workFor(name, names), agents: 1 + others.length }))
   })
+}
+
+/** The outline, with the targets of these members and what they do in each iteration. */
+export function describedOutline(plan: Plan, members: readonly string[]): Outline {
+  const groups = plan.alike(members)
+  const describe = (stage: PlanStage | undefined): string => {
+    if (stage === undefined) return ''
+    const shares = groups.map((names) => ({ work: stage.workFor(names[0] ?? '', members), agents: names.length }))
+    return shares[0] === undefined ? '' : kinds[stage.type].describe(shares[0].work, shares)
+  }
+  const stages = plan.outline.stages.map((stage) => {
+    // Runs and rounds repeat the same work.
+    const alike = Map.groupBy(stage.iterations, ({ part, steps, role }) => JSON.stringify([part, steps, role]))
+    const iterations = [...alike.values()].flatMap((own) => {
+      const description = describe(plan.stages[(own[0]?.sequence ?? 0) - 1])
+      return own.map((one) => ({ ...one, description }))
+    })
+    return { ...stage, iterations: iterations.sort((a, b) => a.sequence - b.sequence) }
+  })
+  const targets = groups.flatMap(([name = '']) => {
+    const own = plan.targetsFor(name)
+    return own.length > 0 ? own : plan.placesFor(name).map(({ uri }) => uri)
+  })
+  return { ...plan.outline, targets: [...new Set(targets)], stages }
 }
 
 function describeIteration(plan: Plan, stage: PlanStage, shares: Shares): StageDescription {

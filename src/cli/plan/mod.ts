@@ -2,7 +2,7 @@
 
 export { isNamedLikeTrace } from '../kinds/mod.ts'
 export { PlanError, type PlanErrorCode, type PlanProblem } from '../language/errors.ts'
-export { describePlan, type PlanDescription, renderPlanDescription } from './describe.ts'
+export { describedOutline, describePlan, type PlanDescription, renderPlanDescription } from './describe.ts'
 export { isRepeat } from './iterations.ts'
 export { planOfLog } from './one-stage.ts'
 export { parsePlan, readablePlan, toPlanSpec } from './parse.ts'

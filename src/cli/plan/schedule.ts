@@ -77,7 +77,7 @@ export class Schedule {
 
   iterations(sync: Sync): PlanStage[] {
     return this.#all.map((one) => {
-      const { stage, of, sequence, name, role, durationMs } = one
+      const { stage, of, sequence, name, role } = one
       return {
         position: sequence,
         type: stage.type,
@@ -93,7 +93,7 @@ export class Schedule {
         dropsCache: role !== 'setup' && of.dropsCache === true,
         validates: stage.validates === true,
         cleans: stage.cleans === true,
-        expectedSeconds: durationMs === null ? null : (durationMs + (of.time?.warmupMs ?? 0)) / 1000,
+        expectedSeconds: secondsOf(one),
         ...agentsOf(one),
         step: one.step,
         expect: releasedExpectations(one),
@@ -105,14 +105,14 @@ export class Schedule {
     const stages = [...Map.groupBy(this.#all, ({ stage }) => stage)].map(([stage, own]) => ({
       name: stage.name,
       type: stage.type,
-      description: '',
       metrics: [...stage.metrics],
       steady: stage.repeats.rounds?.steady ?? null,
       expect: [...stage.expect],
       iterations: own.map((one) => {
         const { sequence, name, part, steps, repeat, role } = one
         const { policy } = barrierOf(one, sync)
-        return { sequence, name, optional: stage.common.optional, policy, part, steps, repeat, role }
+        const shown = { expectedSeconds: secondsOf(one), isUneven: one.of.isUneven === true, description: '' }
+        return { sequence, name, optional: stage.common.optional, policy, part, steps, repeat, role, ...shown }
       }),
     }))
     return { name, stages }
@@ -122,6 +122,10 @@ export class Schedule {
 function agentsOf({ steps }: Iteration): Pick<PlanStage, 'agents'> {
   const value = steps.find(({ setting }) => setting === 'agents')?.value
   return value === undefined ? {} : { agents: Number(value) }
+}
+
+function secondsOf({ of, durationMs }: Scheduled): number | null {
+  return durationMs === null ? null : (durationMs + (of.time?.warmupMs ?? 0)) / 1000
 }
 
 function barrierOf({ stage, of, role }: Scheduled, sync: Sync): BarrierSpec {

@@ -1,57 +1,145 @@
-/** What several runs of a stage show together, and what was expected of a stage. Pure. */
+/** Turns the answers of the model into figures, sentences, tables and charts. It knows metrics, not kinds of stages. Pure. */
 
-import { isRepeat, type PlanStage } from '../plan/mod.ts'
-import type { StageSummary } from '../results/mod.ts'
-import { formatNanoseconds, formatRate, plural } from '../shared/format.ts'
-import type { Expected, RepeatReport } from './types.ts'
+import {
+  type AnswerPoint,
+  detailsOf,
+  metricOf,
+  type Reading,
+  type RunSummary,
+  readingIn,
+  type StageSummary,
+  VERDICTS,
+  verdictOfStage,
+  worstOf,
+} from '../model/mod.ts'
+import { formatShare, formatValue, plural } from '../shared/format.ts'
+import { chartOf, type Part } from './charts.ts'
+import type { Figure, Line, ShownAnswer, Table } from './shown.ts'
+import { isNothing, isUsual, type Measurement, resultsTable } from './tables.ts'
 
-type Planned = readonly Partial<Pick<PlanStage, 'step'>>[]
-
-/** `planned`: all stages of the plan, in order. */
-export function repeatsOf(stages: readonly StageSummary[], planned: Planned): RepeatReport[] {
-  const runs = stages.flatMap((stage) => {
-    const step = planned[stage.sequence - 1]?.step ?? null
-    // Checkpoints and epochs with a pace have tables of their own.
-    if (stage.checkpoint !== undefined || (stage.accelerators !== undefined && step?.curve.setting === 'epoch'))
-      return []
-    return step === null || !isRepeat(step.curve) || stage.ops.length === 0 ? [] : [{ stage, step }]
-  })
-  return [...Map.groupBy(runs, ({ step }) => step.curve)].map(([{ name, setting }, own]) => {
-    const last = own.findLast(({ stage }) => stage.repeated !== null)?.stage
-    return {
-      name,
-      setting,
-      runs: own.map(({ stage: { sequence, counted, partial }, step }) => ({
-        sequence,
-        value: step.value,
-        agents: counted.length + partial.length,
-      })),
-      result: last === undefined ? '' : resultOf(last, setting),
-      spreads: last === undefined ? [] : spreadsOf(last),
-    }
-  })
-}
-
-function resultOf({ steady, repeated }: StageSummary, setting: string): string {
-  if (steady === null) return plural(repeated?.runs ?? 0, setting)
-  return `${steady.isSteady ? 'steady' : 'not steady'} after ${steady.rounds} rounds`
-}
-
-/** "get: median of the last 5 rounds 4.25k ops/s (4.21k to 4.33k), p99 1.20 ms (1.10 ms to 1.31 ms)". */
-function spreadsOf({ steady, repeated }: StageSummary): string[] {
-  if (repeated === null) return []
-  const of = steady === null ? '' : ` of the last ${repeated.runs} rounds`
-  return repeated.ops.map(({ op, opsPerSecond, p99Us }) => {
-    const rate = `${formatRate(opsPerSecond.median)} ops/s (${formatRate(opsPerSecond.lowest)} to ${formatRate(opsPerSecond.highest)})`
-    const [median, lowest, highest] = [p99Us.median, p99Us.lowest, p99Us.highest].map((us) =>
-      formatNanoseconds(us * 1000),
-    )
-    return `${op}: median${of} ${rate}, p99 ${median} (${lowest} to ${highest})`
-  })
-}
-
-export function expectedOf(stages: readonly StageSummary[], planned: Planned): Expected[] {
-  return stages.flatMap(({ sequence, name, expectations }) =>
-    expectations.map((one) => ({ stage: planned[sequence - 1]?.step?.curve.name ?? name, ...one })),
+/** A stage has several parts if it measures several things: saving and reading a checkpoint, the groups of a fio job. */
+export function partsOf({ answers, stages, outline }: RunSummary): Part[] {
+  const bySequence = new Map(stages.map((stage) => [stage.sequence, stage]))
+  const planned = new Map(
+    outline.stages.flatMap((stage) =>
+      stage.iterations.map(({ sequence, description }) => [sequence, { description, metrics: stage.metrics }]),
+    ),
   )
+  const stagesOf = (sequences: readonly number[]): StageSummary[] =>
+    sequences.flatMap((one) => bySequence.get(one) ?? [])
+  return answers.flatMap((answer) =>
+    [...Map.groupBy(answer.points, ({ part }) => part)].flatMap(([name, own]) => {
+      const points = own.map((point) => ({
+        ...point,
+        all: stagesOf(point.sequences),
+        results: stagesOf(point.counted),
+      }))
+      const chosen = points.find(({ isChosen }) => isChosen) ?? points.at(-1)
+      if (chosen === undefined || points.every(({ metrics }) => metrics.length === 0)) return []
+      const { description = '', metrics = [] } = planned.get(chosen.sequences[0] ?? 0) ?? {}
+      // Details may explain why a metric has no value, so they are also asked for those that the stage only plans.
+      return [
+        { name, description, main: answer.main, explained: [...new Set([...answer.main, ...metrics])], points, chosen },
+      ]
+    }),
+  )
+}
+
+export function ranOnce({ points, chosen }: Part): boolean {
+  return points.length === 1 && chosen.steps.length === 0 && chosen.repeat === null
+}
+
+export function shownAnswer(part: Part): ShownAnswer {
+  const { name, description, points, chosen } = part
+  const all = points.flatMap((point) => point.all)
+  const readings = mainReadings(part.main, chosen)
+  const details = part.explained.flatMap((metric) => detailsOf(metric).sentences?.(chosen.results, all) ?? [])
+  const sentences = [...details.map((text) => ({ text })), ...stepLines(part), ...repeatLines(part, readings[0])]
+  return {
+    name,
+    description,
+    tone: VERDICTS[worstOf(all.map(verdictOfStage))].tone,
+    figures: readings.map(figureOf),
+    sentences,
+    table: ranOnce(part) ? null : tableOf(part),
+    chart: readings[0] === undefined ? null : chartOf(part, readings[0]),
+    isPlain: ranOnce(part) && sentences.length === 0 && readings.every((one) => isUsual(one.name)),
+  }
+}
+
+function mainReadings(main: readonly string[], { metrics }: AnswerPoint): Reading[] {
+  return main.flatMap((name) => readingIn(metrics, name) ?? []).filter((one, at) => at === 0 || !isNothing(one))
+}
+
+function figureOf({ name, value, unit }: Reading): Figure {
+  const label = metricOf(name)?.title ?? name
+  const shown = formatValue(value, unit)
+  const text = label === unit ? `${shown} ${unit}` : name === 'throughput' ? shown : `${label} ${shown}`
+  return { value: shown, label, text }
+}
+
+/** A row for each step, or without steps for each iteration. */
+function tableOf({ name, main, points, chosen }: Part): Table {
+  const settings = chosen.steps.map(({ setting }) => setting)
+  const words = new Set(points.flatMap(({ repeat }) => repeat ?? []))
+  if (settings.length > 0) {
+    const rows = points.map((point): Measurement => {
+      const repeats = words.size === 0 ? [] : [plural(point.results.length, point.repeat ?? 'run')]
+      const note = point.isKnee ? '<- knee' : point.isChosen && points.length > 1 ? '<- best' : ''
+      return {
+        labels: [...point.steps.map(({ value }) => value), ...repeats],
+        stages: point.results,
+        metrics: point.metrics,
+        note,
+      }
+    })
+    return resultsTable(name, words.size === 0 ? settings : [...settings, 'median of'], rows, main)
+  }
+  const rows = points.flatMap(({ all, repeat }) =>
+    all.map((stage, at): Measurement => {
+      const label = repeat === null ? stage.name : words.size === 1 ? `${at + 1}` : `${repeat} ${at + 1}`
+      return { labels: [label], stages: [stage], metrics: stage.metrics }
+    }),
+  )
+  return resultsTable(name, [words.size === 1 ? [...words].join() : 'iteration'], rows, main)
+}
+
+function stepLines({ points, chosen }: Part): Line[] {
+  const last = points.at(-1)
+  if (chosen.steps.length === 0 || last === undefined) return []
+  const where = chosen.steps.map(({ setting, value }) => `${setting} ${value}`).join(', ')
+  const isOpen = chosen.steps[0]?.value === last.steps[0]?.value && last.ended === ''
+  const best = isOpen ? `best at ${where}, the last step: further steps may reach more` : `best at ${where}`
+  const text =
+    points.length === 1 ? `at ${where}` : chosen.isKnee ? `knee at ${where}: more load mostly raises the latency` : best
+  const ended = new Set(points.flatMap((point) => (point.ended === '' || point.steady?.isSteady ? [] : point.ended)))
+  return [{ text }, ...[...ended].map((why) => ({ text: `further steps left out: ${why}` }))]
+}
+
+function repeatLines({ points, chosen }: Part, headline: Reading | undefined): Line[] {
+  const lines: Line[] = []
+  const { steady = null } = points.find((point) => point.steady !== null && isSameStep(point, chosen)) ?? {}
+  if (steady !== null) lines.push(steadyLine(steady))
+  if (headline?.lowest === undefined || headline.highest === undefined) return lines
+  const { lowest, highest, unit, name } = headline
+  const which = metricOf(name)?.takesWorst ? 'worst' : 'median'
+  const last = chosen.counted.length < chosen.sequences.length && chosen.steady !== null ? 'the last ' : ''
+  const range = `${formatValue(lowest, unit)} to ${formatValue(highest, unit)}${unit === 'ops/s' ? ' ops/s' : ''}`
+  return [
+    ...lines,
+    { text: `${which} of ${last}${plural(chosen.counted.length, chosen.repeat ?? 'run')}, from ${range}` },
+  ]
+}
+
+function isSameStep(a: AnswerPoint, b: AnswerPoint): boolean {
+  return a.steps.every(({ value }, at) => value === b.steps[at]?.value)
+}
+
+function steadyLine(steady: NonNullable<AnswerPoint['steady']>): Line {
+  const { rounds, window, isSteady, range, slope, allowedRange, allowedSlope } = steady
+  const after = `${isSteady ? 'steady' : 'not steady'} after ${plural(rounds, 'round')}`
+  const ranged = `range ${formatShare(range)}, allowed ${formatShare(allowedRange)}`
+  const sloped = `slope ${formatShare(Math.abs(slope))}, allowed ${formatShare(allowedSlope)}`
+  const why = rounds < window ? `it takes ${window} to tell` : `${ranged}; ${sloped}`
+  return { text: `${after}: ${why}`, tone: isSteady ? undefined : 'warning' }
 }

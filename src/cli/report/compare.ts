@@ -296,7 +296,7 @@ function noiseBetween(base: Subject, other: Subject, metric: string, op: string 
   return noiseOfIterations(valuesIn(base), valuesIn(other), change) ?? ofLogs()
 }
 
-function curvesOf({ answers, stages }: RunSummary): Curve[] {
+export function curvesOf({ answers, stages }: RunSummary): Curve[] {
   const points = answers.flatMap((answer) => answer.points).filter(({ steps }) => steps.length > 0)
   const curves = Map.groupBy(points, ({ part, steps }) => [part, ...steps.slice(1).map(({ value }) => value)].join('-'))
   return [...curves].map(([name, own]) => ({

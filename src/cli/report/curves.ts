@@ -1,6 +1,6 @@
 /** Latency by percentile for each stage and operation: all agents together, and each agent. Pure. */
 
-import { decodeHistogram, highestAt, valueAtPercentile } from '../../io/mod.ts'
+import { decodeHistogram, highestAt } from '../../io/mod.ts'
 import { sumOfCounts } from '../results/by-op.ts'
 import type { Latency } from '../results/mod.ts'
 import { CURVE_STEPS, type LatencyCurve } from './types.ts'
@@ -8,20 +8,11 @@ import { CURVE_STEPS, type LatencyCurve } from './types.ts'
 /** Above this many, the page shows no curves of single agents, so that it stays small. */
 export const AGENT_CURVES_MAX = 2000
 
-export interface Curves {
-  readonly curves: readonly LatencyCurve[]
-  /** Over all operations of a stage with several kinds of them, by its sequence. */
-  readonly percentiles: ReadonlyMap<number, StagePercentiles>
-}
-
-export interface StagePercentiles {
-  readonly p50Us: number
-  readonly p99Us: number
-}
-
 /** `isSummed`: whether the stage's totals include this agent. */
-export function curvesOf(latencies: readonly Latency[], isSummed: (latency: Latency) => boolean = () => true): Curves {
-  const percentiles = new Map<number, StagePercentiles>()
+export function curvesOf(
+  latencies: readonly Latency[],
+  isSummed: (latency: Latency) => boolean = () => true,
+): LatencyCurve[] {
   const curves: LatencyCurve[] = []
   const stages = Map.groupBy(latencies, (latency) => latency.sequence)
   const groups = [...stages].map(([sequence, ofStage]) => ({
@@ -33,19 +24,16 @@ export function curvesOf(latencies: readonly Latency[], isSummed: (latency: Late
   const singles = groups.flatMap(({ ops }) => ops.map(([, group]) => (hasSingles(group) ? group.length : 0)))
   const isSmall = singles.reduce((sum, number) => sum + number, 0) <= AGENT_CURVES_MAX
   for (const { sequence, ops } of groups) {
-    const everything: Float64Array[] = []
     for (const [op, group] of ops) {
       const decoded = group.map((latency) => ({ latency, counts: trimmed(decodeHistogram(latency.histogram)) }))
       const summed = decoded.filter(({ latency }) => isSummed(latency)).map(({ counts }) => counts)
       const all = sumOfCounts(summed)
-      everything.push(all)
       if (summed.length > 0) curves.push({ sequence, op, agent: null, ...curve(all) })
       if (!isSmall || !hasSingles(group)) continue
       curves.push(...decoded.map(({ latency, counts }) => ({ sequence, op, agent: latency.agent, ...curve(counts) })))
     }
-    if (everything.length > 1) percentiles.set(sequence, percentilesOf(sumOfCounts(everything)))
   }
-  return { curves, percentiles }
+  return curves
 }
 
 /** Without the zeros at the end, which are most of a histogram. */
@@ -53,12 +41,6 @@ function trimmed(counts: Float64Array): Float64Array {
   let end = counts.length
   while (end > 0 && counts[end - 1] === 0) end -= 1
   return counts.slice(0, end)
-}
-
-function percentilesOf(counts: Float64Array): StagePercentiles {
-  const total = counts.reduce((sum, count) => sum + count, 0)
-  const at = (percent: number) => (total === 0 ? 0 : short(valueAtPercentile(counts, percent, total) / 1000))
-  return { p50Us: at(50), p99Us: at(99) }
 }
 
 function curve(counts: Float64Array): { count: number; us: number[] } {

@@ -1,54 +1,46 @@
 /** Turns the results of a plan, finished or running, into what a report shows. Pure. */
 
 import { someOf } from '../../barrier/mod.ts'
-import { readablePlan } from '../plan/mod.ts'
 import type { ResultFolder, RunSummary, StageSummary } from '../results/mod.ts'
 import { medianRate } from '../results/slow-agents.ts'
-import { expectedOf, repeatsOf } from './answers.ts'
+import { formatDate, listed, plural } from '../shared/format.ts'
 import { AGENT_CURVES_MAX, curvesOf } from './curves.ts'
-import { eventsOf, reachedLines, warningsOf } from './events.ts'
-import { findingsOf } from './findings.ts'
+import { eventsOf } from './events.ts'
 import { agentsOf } from './lanes.ts'
 import { leadersOf } from './leaders.ts'
-import { loadCurvesOf } from './load-curves.ts'
+import { overviewInMarkdown } from './markdown.ts'
 import { type Moments, momentsOf } from './moments.ts'
+import { barrierWaitMs, overviewOf } from './overview.ts'
 import { samplesOf } from './samples.ts'
 import { seriesOf } from './series.ts'
-import { barrierWaitMs, measuredStages, totalOf } from './stage.ts'
-import { testedOf } from './tested.ts'
-import { threadsNote } from './threads.ts'
 import type { ReportAgent, ReportData, ReportStage, StageSeries } from './types.ts'
-
-export { readablePlan }
 
 export interface ReportOptions {
   /** Version of this program. */
   readonly madeBy: string
   /** Names of the files beside the page. */
   readonly files?: readonly string[]
+  /** The report is for the live page, so a run without an end is still running. */
+  readonly isLive?: boolean
 }
 
-export function reportOf(folder: ResultFolder, { madeBy, files = [] }: ReportOptions): ReportData {
+export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = false }: ReportOptions): ReportData {
   const { summary, decisions, perf, latencies, plan } = folder
   const moments = momentsOf(folder)
-  const parsed = readablePlan(plan)
-  const planned = parsed?.stages ?? []
   const lacking = new Set(
     summary.stages.flatMap(({ sequence, missing }) => missing.map((name) => `${sequence} ${name}`)),
   )
-  const { curves, percentiles } = curvesOf(latencies, ({ sequence, agent }) => !lacking.has(`${sequence} ${agent}`))
-  const measured = measuredStages(summary, planned)
-  const stages = summary.stages.map((stage) => ({
-    ...stageOf(stage, moments, planned),
-    isMeasured: measured.has(stage.sequence),
-    total: totalOf(stage, percentiles.get(stage.sequence)),
-    barrierWaitMs: barrierWaitMs(stage),
-    medianRate: medianRate(stage),
-  }))
+  const curves = curvesOf(latencies, ({ sequence, agent }) => !lacking.has(`${sequence} ${agent}`))
+  const measured = new Set(summary.answers.flatMap(({ points }) => points.flatMap(({ sequences }) => sequences)))
+  const stages = summary.stages.map((stage) => stageOf(stage, moments, measured.has(stage.sequence)))
   const agents = agentsOf(folder, moments)
   const leaders = leadersOf(decisions, moments)
   const series = seriesOf(stages, samplesOf(summary.stages, perf))
-  const hosts = new Set(summary.machines.map(({ host }) => host)).size
+  const overview = overviewOf(summary, isLive)
+  const tested = testedOf(summary)
+  const versions = [...new Set(summary.machines.map(({ version }) => version))].join(', ') || madeBy
+  const named = summary.outline.name === '' ? [] : [`${summary.run} plan ${summary.plan}`]
+  const about = [...named, ...tested, formatDate(moments.origin), `Paceline ${versions}`].join(' · ')
   return {
     format: 1,
     madeBy,
@@ -59,42 +51,36 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [] }: ReportOpt
     status: summary.status,
     reason: summary.reason,
     unilateral: summary.unilateral,
-    verdict: verdictOf(summary),
+    overview,
+    markdown: `${overviewInMarkdown(overview, about)}\nPlan SHA-256: ${summary.hash}\n`,
     origin: moments.origin,
     seconds: lastMoment(stages, agents),
     agents,
     storage: summary.storage,
     stages,
-    planned: planned.map(({ name }) => name),
-    tested: parsed === null ? [] : testedOf(parsed, { agents: summary.agents, hosts, storage: summary.storage }),
+    planned: summary.outline.stages.flatMap(({ iterations }) => iterations.map(({ name }) => name)),
+    tested,
     open: null,
     leaders,
     events: eventsOf({ folder, moments, stages, agents, leaders }),
-    loadCurves: loadCurvesOf(stages, planned),
-    repeats: repeatsOf(summary.stages, planned),
-    findings: findingsOf(summary.stages, planned),
-    expected: expectedOf(summary.stages, planned),
     series,
     curves,
     yaml: plan,
-    warnings: warningsOf(folder),
-    notes: [
-      ...notesOf(
-        moments,
-        series,
-        latencies.length,
-        threadsNote(summary.stages.filter(({ sequence }) => measured.has(sequence))),
-      ),
-      ...reachedLines(summary, measured).map((line) => `${line}.`),
-    ],
+    notes: [...notesOf(moments, series, latencies.length), ...overview.facts.map((line) => `${line}.`)],
   }
 }
 
-function stageOf(
-  stage: StageSummary,
-  moments: Moments,
-  planned: readonly { readonly type: string }[],
-): Omit<ReportStage, 'isMeasured' | 'total' | 'barrierWaitMs' | 'medianRate'> {
+/** "file:///mnt/bench/ on ext4", "3 agents on 1 host". */
+function testedOf({ outline, storage, agents, machines }: RunSummary): string[] {
+  const targets = listed(outline.targets ?? storage.map(({ uri }) => uri))
+  const systems = [...new Set(storage.map(({ fileSystem }) => fileSystem))].filter((name) => name !== '')
+  const hosts = new Set(machines.map(({ host }) => host)).size
+  const where = hosts === 0 ? '' : ` on ${plural(hosts, 'host')}`
+  const who = hosts === agents.length ? plural(hosts, 'host') : `${plural(agents.length, 'agent')}${where}`
+  return targets === '' ? [who] : [systems.length === 0 ? targets : `${targets} on ${listed(systems)}`, who]
+}
+
+function stageOf(stage: StageSummary, moments: Moments, isMeasured: boolean): ReportStage {
   const { sequence } = stage
   const agents = stage.agents.map(({ startedAt: _, endedAt: __, offsetMs: ___, ...agent }) => {
     const { from, to } = moments.workOf(sequence, agent.name) ?? { from: 0, to: 0 }
@@ -102,17 +88,13 @@ function stageOf(
   })
   return {
     ...stage,
-    type: planned[sequence - 1]?.type ?? '',
+    isMeasured,
+    barrierWaitMs: barrierWaitMs(stage),
+    medianRate: medianRate(stage),
     from: moments.startOf(sequence),
     to: moments.endOf(sequence),
     agents,
   }
-}
-
-function verdictOf({ status, stages, unilateral }: RunSummary): ReportData['verdict'] {
-  if (status === 'running') return 'running'
-  if (status !== 'completed') return 'failed'
-  return unilateral || stages.some(({ outcome }) => outcome !== 'complete') ? 'degraded' : 'clean'
 }
 
 function lastMoment(stages: readonly ReportStage[], agents: readonly ReportAgent[]): number {
@@ -120,7 +102,7 @@ function lastMoment(stages: readonly ReportStage[], agents: readonly ReportAgent
   return ends.reduce((last, to) => Math.max(last, to), 0)
 }
 
-function notesOf({ clock }: Moments, series: readonly StageSeries[], histograms: number, threads: string): string[] {
+function notesOf({ clock }: Moments, series: readonly StageSeries[], histograms: number): string[] {
   const step = series[0]?.step
   const notes = [
     `All times use ${clock.reference}'s clock; the other hosts' clock offsets are corrected.`,
@@ -136,6 +118,5 @@ function notesOf({ clock }: Moments, series: readonly StageSeries[], histograms:
   }
   if (histograms > AGENT_CURVES_MAX)
     notes.push('With this many agents, latency percentiles are shown for all together.')
-  if (threads !== '') notes.push(threads)
   return notes
 }

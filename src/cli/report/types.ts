@@ -5,6 +5,7 @@
 
 import type { Figures, RunSummary, StageSummary } from '../model/summary-schema.ts'
 import type { About } from '../shared/about.ts'
+import type { Overview } from './shown.ts'
 
 type Summary = Pick<RunSummary, 'run' | 'plan' | 'hash' | 'status' | 'reason' | 'unilateral' | 'storage'>
 
@@ -12,8 +13,10 @@ export interface ReportData extends Readonly<Summary> {
   readonly format: 1
   /** Version of the program that made the report. */
   readonly madeBy: string
-  /** `clean` only if the results contain all the work of every agent. */
-  readonly verdict: 'running' | 'clean' | 'degraded' | 'failed'
+  /** The verdict, the answers, their tables and the warnings. */
+  readonly overview: Overview
+  /** The same as Markdown. */
+  readonly markdown: string
   /** Start of the first stage: UTC, ms, on the first leader's clock. */
   readonly origin: number
   /** Until the last known event. */
@@ -23,67 +26,21 @@ export interface ReportData extends Readonly<Summary> {
   readonly stages: readonly ReportStage[]
   /** Names of all stages of the plan, in order; empty if this version can't parse the plan. */
   readonly planned: readonly string[]
-  /** What the plan tested, in a few words; empty if this version can't parse the plan. */
+  /** Targets, file systems and hosts, in a few words. */
   readonly tested: readonly string[]
   /** The running stage, added by the live page; null in a result folder. */
   readonly open: OpenStage | null
   readonly leaders: readonly LeaderPeriod[]
   /** In order of time. */
   readonly events: readonly ReportEvent[]
-  readonly loadCurves: readonly CurveReport[]
-  readonly repeats: readonly RepeatReport[]
-  readonly findings: readonly Finding[]
-  readonly expected: readonly Expected[]
   readonly series: readonly StageSeries[]
   readonly curves: readonly LatencyCurve[]
   /** As submitted. */
   readonly yaml: string
   /** Names of the files beside the page; empty for pages without a folder. */
   readonly files: readonly string[]
-  /** What a reader should know before trusting the numbers, most important first. */
-  readonly warnings: readonly string[]
   /** How the numbers were calculated: clocks, resolution, limits. */
   readonly notes: readonly string[]
-}
-
-/** A stage that ran with several values of one setting. */
-export interface CurveReport {
-  /** Name of the stage in the plan. */
-  readonly name: string
-  /** `concurrency`, `io_rate` or `env.NAME`. */
-  readonly setting: string
-  readonly points: readonly CurvePoint[]
-  /** Sequence of the step from which on more load mostly raises the latency; null if no step shows it. */
-  readonly knee: number | null
-  /** Why the last steps were left out; empty if all ran. */
-  readonly ended: string
-}
-
-/** A stage that ran several times with the same settings. */
-export interface RepeatReport {
-  /** Name of the stage in the plan. */
-  readonly name: string
-  readonly setting: string
-  /** Those with results. */
-  readonly runs: readonly Pick<CurvePoint, 'sequence' | 'value' | 'agents'>[]
-  /** "steady after 7 rounds", "5 runs"; empty before the first one has ended. */
-  readonly result: string
-  /** A sentence with the median and the range of each operation. */
-  readonly spreads: readonly string[]
-}
-
-/** What a plan expects of a stage. */
-export interface Expected extends Readonly<StageSummary['expectations'][number]> {
-  /** Its name in the plan. */
-  readonly stage: string
-}
-
-export interface CurvePoint extends StageTotal {
-  readonly sequence: number
-  readonly value: string
-  /** How many agents the results are from. */
-  readonly agents: number
-  readonly meanUs: number
 }
 
 /** `took_part`: finished; `stopped`: still running when the plan was aborted; `unknown`: no report of its last stage. */
@@ -123,25 +80,17 @@ export interface Mark {
 }
 
 export interface ReportStage extends Readonly<Omit<StageSummary, 'agents'>> {
-  readonly type: string
   /** From the agreed start to the release of its barrier. */
   readonly from: number
   readonly to: number
   readonly agents: readonly AgentFigures[]
   /** False for stages that only prepare or clean up. */
   readonly isMeasured: boolean
-  /** All operations together; null without any. */
-  readonly total: StageTotal | null
   /** Longest time that an agent waited for the others after this stage, ms. */
   readonly barrierWaitMs: number
   /** IOPS of the median agent; null for fewer than two. */
   readonly medianRate: number | null
 }
-
-export type StageTotal = Pick<
-  OpFigures,
-  'count' | 'bytes' | 'errors' | 'opsPerSecond' | 'mibPerSecond' | 'p50Us' | 'p99Us'
->
 
 export type OpFigures = Readonly<Figures>
 
@@ -158,6 +107,7 @@ export interface OpenStage {
   readonly type: string
   readonly from: number
   readonly expectedSeconds: number | null
+  readonly isUneven?: boolean
   readonly agents: readonly OpenAgent[]
 }
 
@@ -229,13 +179,3 @@ export interface LatencyCurve {
 
 /** Points of a curve per nine: 10 from 90 % to 99 %, 10 more to 99.9 %. */
 export const CURVE_STEPS = 10
-
-/** The main result of checkpoints, a training or a KV cache. */
-export interface Finding {
-  readonly name: string
-  readonly sequences: readonly number[]
-  readonly result: string
-  readonly isBad: boolean
-  /** The heads of the columns, then a row for each stage. Empty for a stage that runs once. */
-  readonly table: readonly (readonly string[])[]
-}

@@ -5,10 +5,11 @@ import path from 'node:path'
 import { type ResultFolder, readForReport, writeWhole } from '../results/mod.ts'
 import { ownVersion } from '../shared/version.ts'
 import type { Comparison } from './compare.ts'
-import { renderComparison } from './compare-text.ts'
+import { judgementLines, renderComparison, shownComparison } from './comparison.ts'
 import { reportOf } from './data.ts'
+import type { Judgement } from './judge.ts'
 import { renderPage } from './page.ts'
-import { renderTable } from './table.ts'
+import { renderTable } from './text.ts'
 
 /** Writes `report.html` from the other files of the folder. Throws ResultsError. */
 export async function writeReport(dir: string): Promise<void> {
@@ -18,17 +19,19 @@ export async function writeReport(dir: string): Promise<void> {
 
 /** `files`: names of those beside the page, which it links to. */
 export function reportPage(folder: ResultFolder, files: readonly string[] = []): string {
-  const { summary } = folder
-  return renderPage({
-    title: `${summary.run} plan ${summary.plan}`,
-    main: 'main',
-    data: reportOf(folder, { madeBy: ownVersion(), files }),
-    text: renderTable(summary),
-  })
+  const data = reportOf(folder, { madeBy: ownVersion(), files })
+  const { title, verdict } = data.overview
+  return renderPage({ title: `${title}: ${verdict.text}`, main: 'main', data, text: renderTable(folder.summary) })
 }
 
-export async function writeComparison(file: string, comparison: Comparison): Promise<void> {
-  const title = `Run comparison: ${comparison.base.name}, ${comparison.other.name}`
-  const text = renderComparison(comparison)
-  await writeWhole(file, renderPage({ title, main: 'compare', styles: ['compare'], data: comparison, text }))
+/** `judgement`: null if nothing was to be judged. */
+export async function writeComparison(
+  file: string,
+  comparison: Comparison,
+  judgement: Judgement | null = null,
+): Promise<void> {
+  const data = shownComparison(comparison, judgement)
+  const title = `Run comparison: ${comparison.base.name}, ${comparison.other.name}${data.verdict === null ? '' : `: ${data.verdict.text}`}`
+  const text = [renderComparison(comparison), ...(judgement === null ? [] : judgementLines(judgement))].join('\n')
+  await writeWhole(file, renderPage({ title, main: 'compare', styles: ['compare'], data, text }))
 }

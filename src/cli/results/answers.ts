@@ -57,8 +57,10 @@ export function conclude(run: Omit<RunSummary, 'answers' | 'verdict'>): RunSumma
 
 function outlineOf({ sequence, name, policy }: StageSummary): StageOutline {
   const iteration = { sequence, name, optional: false, policy, part: name, steps: [], repeat: null }
-  const iterations = [{ ...iteration, role: 'answer' as const }]
-  return { name, type: '', description: '', metrics: USUAL_METRICS, steady: null, expect: [], iterations }
+  const iterations = [
+    { ...iteration, role: 'answer' as const, expectedSeconds: null, isUneven: false, description: '' },
+  ]
+  return { name, type: '', metrics: USUAL_METRICS, steady: null, expect: [], iterations }
 }
 
 /** None if nothing was measured and nothing is expected. */

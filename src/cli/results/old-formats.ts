@@ -2,13 +2,14 @@
 
 import { z } from 'zod'
 import { diagnose, type Figures, type Outline, type RunSummary, readingsOf, type StageSummary } from '../model/mod.ts'
-import { readablePlan } from '../plan/mod.ts'
+import { describedOutline, readablePlan } from '../plan/mod.ts'
 import { conclude } from './answers.ts'
 
 /** Without stages if this version can't parse the plan. Its results still open. */
-export function outlineIn(yaml: string): Outline {
+export function outlineIn(yaml: string, members: readonly { readonly name: string }[] = []): Outline {
   const plan = readablePlan(yaml)
-  return plan === null ? { name: '', stages: [] } : plan.outline
+  const names = members.map(({ name }) => name)
+  return plan === null ? { name: '', stages: [] } : describedOutline(plan, names)
 }
 
 /** Releases whose stages have no `expectations` took fio's completion latency. */
@@ -16,7 +17,10 @@ const laterRelease = z.object({ stages: z.array(z.object({ expectations: z.array
 
 /** `text`: summary.json as it was written. */
 export function upgraded(summary: RunSummary, text: string, yaml: string): RunSummary {
-  const outline = outlineIn(yaml)
+  const outline = outlineIn(
+    yaml,
+    summary.agents.map((name) => ({ name })),
+  )
   const stages = summary.stages.map(upgradedStage)
   if (!laterRelease.safeParse(JSON.parse(text)).success) {
     for (const { jobs, diagnostics } of stages)

@@ -39,7 +39,7 @@ export async function openResults(init: ResultsInit): Promise<PlanResults> {
   const name = `${safeName(init.runId)}-${init.start.plan.number}-${time}`
   const dir = await newFolder(path.resolve(init.out, name))
   await writeWhole(path.join(dir, 'plan.yaml'), init.start.spec.yaml)
-  const outline = init.outline ?? outlineIn(init.start.spec.yaml)
+  const outline = init.outline ?? outlineIn(init.start.spec.yaml, init.start.members)
   await writeOutline(dir, outline)
   return new ResultsFolder(dir, { ...init, outline }, true)
 }

@@ -101,7 +101,7 @@ export class PlanRecord {
 
   /** Callers that were written for formats 1 and 2 give no outline. */
   get outline(): Outline {
-    this.#outline ??= outlineIn(this.start.spec.yaml)
+    this.#outline ??= outlineIn(this.start.spec.yaml, this.start.members)
     return this.#outline
   }
 

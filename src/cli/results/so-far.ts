@@ -32,6 +32,10 @@ export class ResultsSoFar {
     this.#record.addUndelivered(report)
   }
 
+  get outline(): Outline {
+    return this.#record.outline
+  }
+
   get stages(): readonly StageRecord[] {
     return this.#record.stages
   }

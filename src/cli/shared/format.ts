@@ -80,6 +80,21 @@ export function formatRate(perSecond: number): string {
   return `${threeDigits(perSecond / 1e6)}M`
 }
 
+const FORMATS = {
+  'ops/s': formatRate,
+  'MiB/s': formatThroughput,
+  us: (us: number) => (us === 0 ? '0 s' : formatMicroseconds(us)),
+  s: (seconds: number): string => (seconds < 60 ? formatValue(seconds * 1e6, 'us') : formatSeconds(seconds)),
+  // Rounded down, so that 89.99 % never looks like 90 %.
+  '%': (percent: number) => formatShare(percent < 0.1 ? percent / 100 : Math.floor(percent * 10 + 1e-6) / 1000),
+  count: formatCount,
+}
+
+/** The value of a metric. Rates and counts have no unit here, because the title of the metric says it. */
+export function formatValue(value: number, unit: keyof typeof FORMATS): string {
+  return FORMATS[unit](value)
+}
+
 /** A time after the start: "12.3 s", "4:05", "1:04:05". */
 export function formatMoment(seconds: number): string {
   if (seconds < 120) return `${seconds.toFixed(seconds < 10 ? 2 : 1)} s`

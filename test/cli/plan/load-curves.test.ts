@@ -4,7 +4,6 @@ import { describe, expect, it } from 'vitest'
 import type { ReleaseDecision } from '../../../src/barrier/mod.ts'
 import { StepWatch } from '../../../src/cli/agent/step-watch.ts'
 import { describePlan, type Plan, PlanError, parsePlan } from '../../../src/cli/plan/mod.ts'
-import { loadCurvesOf } from '../../../src/cli/report/load-curves.ts'
 import { reasonToStop, stepLoadOf, stepRateOf } from '../../../src/cli/results/mod.ts'
 import { encodeReport } from '../../../src/cli/results/stage-report.ts'
 import { plainResult } from '../../../src/io/mod.ts'
@@ -141,44 +140,5 @@ describe('the rule that ends a curve', () => {
       ...[undefined, undefined, reason, reason],
       ...[undefined, undefined],
     ])
-  })
-})
-
-// Checked with the page, for which it is written.
-const { meaningOf } = await import(new URL('../../../src/cli/report/page/curve-text.ts', import.meta.url).href)
-
-describe('the knee', () => {
-  /** Rate and mean latency of each step. */
-  type Step = readonly [perSecond: number, us: number, agents?: number]
-  const curveOf = (...steps: readonly Step[]) => {
-    const { stages } = planWith(`type: execute, steps: { concurrency: [${steps.map((_, at) => at + 1).join(', ')}] }`)
-    const figures = steps.map(([opsPerSecond, us, agents = 2], at) => {
-      const common = { count: 10, bytes: 0, errors: 0, opsPerSecond, mibPerSecond: 0, p50Us: us, p99Us: us }
-      const op = { ...common, op: 'get', meanUs: us, minUs: us, p90Us: us, p95Us: us, p999Us: us, maxUs: us }
-      const counted = Array.from({ length: agents }, (_, agent) => `agent${agent}`)
-      return { sequence: at + 1, skipped: '', ops: [op], total: common, counted, partial: [] }
-    })
-    const [curve] = loadCurvesOf(figures, stages)
-    if (curve === undefined) throw new Error('no curve')
-    return curve
-  }
-  const kneeOf = (...steps: readonly Step[]) => curveOf(...steps).knee
-
-  it('is where the rate is nearly at its highest, and the latency has hardly risen', () => {
-    expect(kneeOf([100, 10], [200, 10], [390, 11], [400, 20], [400, 40])).toBe(3)
-  })
-
-  it('is unknown while the latency stays the same, or the last step is the best', () => {
-    expect(kneeOf([100, 10], [200, 11], [400, 10])).toBeNull()
-    expect(kneeOf([100, 10], [110, 15], [400, 16])).toBeNull()
-  })
-  it('is not where an agent was lost', () => {
-    expect(kneeOf([100, 10], [200, 10], [200, 10, 1], [400, 10, 1])).toBeNull()
-  })
-
-  it('is explained, and so is a curve without one', () => {
-    expect(meaningOf(curveOf([100, 10], [390, 11], [400, 40]))).toContain('Knee at concurrency 2: 390 operations')
-    expect(meaningOf(curveOf([100, 10], [200, 10]))).toBe('No knee: a higher load may reach more.')
-    expect(meaningOf(curveOf([200, 10], [100, 20]))).toBe('No knee: concurrency 2 reached less than concurrency 1.')
   })
 })

@@ -6,9 +6,8 @@ import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ReleaseDecision } from '../../../src/barrier/mod.ts'
 import { StepWatch } from '../../../src/cli/agent/step-watch.ts'
+import { renderTable, reportOf } from '../../../src/cli/mod.ts'
 import { type Plan, PlanError, parsePlan } from '../../../src/cli/plan/mod.ts'
-import { loadCurvesOf } from '../../../src/cli/report/load-curves.ts'
-import { renderTable, reportOf } from '../../../src/cli/report/mod.ts'
 import { openResults, type RunSummary, readResults, stepLoadOf } from '../../../src/cli/results/mod.ts'
 import { decodeReport, encodeReport } from '../../../src/cli/results/stage-report.ts'
 
@@ -149,14 +148,14 @@ describe('the results of all rounds', () => {
   })
 
   it('are in the table and the report, and are no load curve', async () => {
-    const { stages } = parsePlan(STEADY)
-    const table = renderTable(summary, { stages })
-    expect(table).toContain('read | steady after 4 rounds\n')
-    expect(table).toContain('get: median of the last 3 rounds 200 ops/s (196 to 204), p99 1.00 ms (1.00 ms to 9.00 ms)')
-    expect(table).toMatch(/expected\n +read: ops\/s above 195 +200 +met\n/)
+    const table = renderTable(summary)
+    expect(table).toContain('read | 200 ops/s')
+    expect(table).toContain('   steady after 4 rounds: range 4 %, allowed 20 %')
+    expect(table).toContain('   median of the last 3 rounds, from 196 to 204 ops/s\n')
+    expect(table).toMatch(/ +read +ops\/s above 195 +200 +met\n/)
     const report = reportOf(await readResults(dir), { madeBy: '0.0.0' })
-    expect(report.repeats).toMatchObject([{ name: 'read', result: 'steady after 4 rounds', runs: { length: 4 } }])
+    expect(report.repeats).toMatchObject([{ name: 'read', setting: 'round', runs: { length: 4 } }])
     expect(report.expected).toHaveLength(2)
-    expect(loadCurvesOf(report.stages, stages)).toEqual([])
+    expect(report.loadCurves).toEqual([])
   })
 })

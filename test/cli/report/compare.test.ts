@@ -23,7 +23,7 @@ it('compares two runs, and says what keeps them from being comparable', () => {
     /mixed is only in A \(made-up plan 1\)\n.*other is only in B \(made-up plan 1\)/,
   )
   const text = renderComparison(comparison)
-  expect(text).toMatch(/^read, get\n {3}IOPS +500 → 250 +-50 % ▼$/m)
+  expect(text).toMatch(/^ +read +get +IOPS +500 → 250 +-50 % ▼$/m)
   // Rows of zeros are omitted.
   expect(text).not.toContain('Errors')
 })

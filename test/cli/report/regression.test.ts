@@ -71,7 +71,7 @@ const slower = (gets: readonly number[]) => gets.map((ops) => ops * 0.8)
 it('fails if a rate is worse by more than the limit and the noise', async () => {
   const [base, other] = [await resultsOf(STEADY), await resultsOf(slower(STEADY))]
   const { code, text } = await compare(base, other, '--fail-above', '10%')
-  expect(text).toMatch(/^ {3}IOPS +1.00k → 800 +-20 % ▼; equal runs vary by 1 %$/m)
+  expect(text).toMatch(/^ +read +get +IOPS +1.00k → 800 +-20 % ▼ +1 %$/m)
   expect(text).toMatch(/^Worse by more than 10 %, and by more than equal runs vary:\n {3}read, get: IOPS -20 % ▼$/m)
   expect(code).toBe(7)
   expect((await compare(base, other, '--fail-above', '25%')).code).toBe(0)

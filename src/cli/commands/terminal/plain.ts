@@ -62,8 +62,7 @@ function agentChanges(before: PlanView, after: PlanView): string[] {
 
 /** "a (-41%)" for each running agent that is far below the median, the slowest first. */
 export function slowIn({ agents, stages, sequence }: PlanView): string[] {
-  // Some agents write larger parts than others.
-  if (stages[sequence - 1]?.type === 'checkpoint') return []
+  if (stages[sequence - 1]?.isUneven) return []
   const rates = agents.flatMap(({ name, state, progress }) =>
     state === 'working' && progress !== null ? { name, rate: progress.opsPerSecond } : [],
   )

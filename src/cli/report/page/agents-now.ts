@@ -4,11 +4,14 @@ import { formatChange, formatCount, formatMicroseconds, formatRate, formatThroug
 import type { PeerNow, RunNow } from '../now.ts'
 import type { OpenAgent } from '../types.ts'
 import { fill, h } from './dom.ts'
-import { NOISE, NOTABLE } from './hosts.ts'
 
 type Compared = OpenAgent & { readonly difference: number }
 
 const SHOWN = 16
+/** An agent that is below the median by this share is marked. */
+const NOTABLE = 0.2
+/** The operations of one second vary by chance: by up to this many standard deviations. */
+const NOISE = 4
 /** Fewer agents are easy to compare, and their median varies too much from second to second. */
 const COMPARED_MIN = 9
 
@@ -35,7 +38,7 @@ export function agentsNow(): {
     if (shown !== null) draw(shown)
   }
   const draw = (now: RunNow) => {
-    const all = compared(now.plan?.open.agents ?? [], now.plan?.open.type ?? '')
+    const all = compared(now.plan?.open.agents ?? [], now.plan?.open.isUneven === true)
     counts.hidden = all.length <= SHOWN
     counts.textContent = countsOf(all)
     fill(agents, (isWhole ? all : notableAgents(all)).map(agentRow))
@@ -58,14 +61,11 @@ export function agentsNow(): {
   }
 }
 
-/**
- * Adds how far each running agent is below the median, as a negative share of it.
- * `type`: of the stage; in a checkpoint some agents get more work than others.
- */
-function compared(agents: readonly OpenAgent[], type: string): Compared[] {
+/** Adds how far each running agent is below the median, as a negative share of it. */
+function compared(agents: readonly OpenAgent[], isUneven: boolean): Compared[] {
   const rateOf = ({ state, progress }: OpenAgent) => (state === 'working' ? progress?.opsPerSecond : undefined)
   const rates = agents.flatMap((agent) => rateOf(agent) ?? []).sort((a, b) => a - b)
-  const median = rates.length < COMPARED_MIN || type === 'checkpoint' ? 0 : (rates[Math.floor(rates.length / 2)] ?? 0)
+  const median = rates.length < COMPARED_MIN || isUneven ? 0 : (rates[Math.floor(rates.length / 2)] ?? 0)
   return agents.map((agent) => {
     const lag = median - (rateOf(agent) ?? median)
     return { ...agent, difference: lag > NOISE * Math.sqrt(median) ? -lag / median : 0 }

@@ -168,7 +168,7 @@ export function lineChart(label: string): Part<ChartSpec> {
     context.fillRect(0, 0, canvas.width, canvas.height)
     context.fillStyle = colour('text')
     context.font = `600 ${14 * unit}px system-ui, sans-serif`
-    context.fillText(`${document.title.replace(/:.*$/, '')}: ${current.title}`, 10 * unit, 21 * unit)
+    context.fillText(`${document.documentElement.dataset.name}: ${current.title}`, 10 * unit, 21 * unit)
     context.drawImage(source, 0, top)
     context.font = font
     for (const { line, x, row: at } of places) {

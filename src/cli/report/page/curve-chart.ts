@@ -1,90 +1,104 @@
-/** Latency against the rate that was reached, with a line through the steps of each load curve. */
+/** Draws the chart of an answer: lines through a few points, with their names. A table with the same numbers follows it. */
 
-import { formatMicroseconds, formatRate, withoutZeros } from '../../shared/format.ts'
-import { fill, h, isolated, type Part } from './dom.ts'
+import { formatValue, withoutZeros } from '../../shared/format.ts'
+import type { Chart } from '../shown.ts'
+import { fill, h, isolated } from './dom.ts'
 import { dashOf, lineName, swatch } from './theme.ts'
 
-/** `text` names the step. A `strong` point is the knee. */
-export interface Point {
-  readonly x: number
-  readonly y: number
-  readonly text: string
-  readonly strong: boolean
-}
-
-export interface CurveLine {
-  readonly label: string
-  readonly index: number
-  readonly points: readonly Point[]
-}
-
 const HEIGHT = 300
-const MARGIN = { top: 24, right: 36, bottom: 40, left: 64 }
+const MARGIN = { top: 24, right: 36, bottom: 40, left: 76 }
 /** Room for the text of a mark on the x axis, CSS pixels. */
-const TICK_WIDTH = 90
+const TICK_WIDTH = 70
 
-export function curveChart(label: string): Part<readonly CurveLine[]> {
-  const plot = h('div', { class: 'plot' })
-  const legend = h('div', { class: 'legend lines' })
-  const element = h('div', { class: 'frame curve', role: 'img', 'aria-label': label }, plot, legend)
-  let lines: readonly CurveLine[] = []
-  const draw = () => fill(plot, picture(lines, Math.max(280, plot.clientWidth || 600)))
-  let width = 0
-  new ResizeObserver(() => {
-    if (plot.clientWidth === width) return
-    width = plot.clientWidth
-    draw()
-  }).observe(plot)
-  return {
-    element,
-    update(fresh: readonly CurveLine[]) {
-      lines = fresh
-      draw()
-      fill(
-        legend,
-        lines.map((line) => h('span', {}, swatch(line.index), line.label)),
-      )
-    },
-  }
+/** `share`: where a value is on the axis, from 0 to 1. */
+interface Axis {
+  share(value: number): number
+  readonly marks: readonly (readonly [value: number, text: string])[]
 }
 
-function picture(lines: readonly CurveLine[], width: number): SVGElement {
-  const points = lines.flatMap((line) => line.points)
-  const xMax = Math.max(1e-9, ...points.map(({ x }) => x)) * 1.04
-  const decades = [Math.min(...points.map(({ y }) => y)), Math.max(...points.map(({ y }) => y))].map(Math.log10)
-  const [low, high] = [Math.floor((decades[0] ?? 0) - 0.01), Math.ceil((decades[1] ?? 1) + 0.01)]
+export function curveChart(chart: Chart): HTMLElement {
+  const plot = h('div', { class: 'plot' })
+  let width = 0
+  const draw = (): void => {
+    if (plot.clientWidth === width && width > 0) return
+    width = plot.clientWidth
+    fill(plot, picture(chart, Math.max(280, width || 600)))
+  }
+  draw()
+  new ResizeObserver(draw).observe(plot)
+  const legend = h(
+    'div',
+    { class: 'legend lines' },
+    chart.lines.map(({ label }, index) => h('span', {}, swatch(index), label)),
+    chart.band !== undefined && h('span', {}, h('i', { class: 'shade band' }), chart.band.label),
+  )
+  const frame = h('div', { class: 'frame curve', role: 'img', 'aria-label': chart.title }, plot, legend)
+  return h('div', { class: 'chart' }, h('div', { class: 'chart-head' }, h('h3', {}, chart.title)), frame)
+}
+
+function picture(chart: Chart, width: number): SVGElement {
   const inner = { width: width - MARGIN.left - MARGIN.right, height: HEIGHT - MARGIN.top - MARGIN.bottom }
-  const left = (x: number) => MARGIN.left + (inner.width * x) / xMax
-  const top = (y: number) => MARGIN.top + inner.height * (1 - (Math.log10(y) - low) / (high - low))
-  const powers = Array.from({ length: high - low + 1 }, (_, at) => 10 ** (low + at))
-  const floor = MARGIN.top + inner.height
+  const [across, up] = [xAxis(chart, inner.width / TICK_WIDTH), yAxis(chart)]
+  const left = (x: number): number => MARGIN.left + inner.width * across.share(x)
+  const top = (y: number): number => MARGIN.top + inner.height * (1 - up.share(y))
+  const bands = (chart.band === undefined ? [] : [chart.band]).map(({ from, to, low, high }) =>
+    svg('rect', {
+      class: 'band',
+      x: left(from - 0.25),
+      y: top(high),
+      width: left(to + 0.25) - left(from - 0.25),
+      height: top(low) - top(high),
+    }),
+  )
   return svg(
     'svg',
     { width, height: HEIGHT, 'aria-hidden': 'true' },
-    ...powers.map((y) => svg('path', { class: 'grid', d: `M${MARGIN.left} ${top(y)}h${inner.width}` })),
-    ...powers.map((y) => text(withoutZeros(formatMicroseconds(y)), MARGIN.left - 8, top(y) + 4, 'end')),
-    ...marksTo(xMax, inner.width / TICK_WIDTH).map((x) =>
-      text(withoutZeros(formatRate(x)), left(x), floor + 18, 'middle'),
-    ),
-    text('operations per second', MARGIN.left + inner.width / 2, HEIGHT - 4, 'middle'),
-    ...lines.flatMap((line) => drawn(line, left, top)),
+    ...bands,
+    ...up.marks.map(([y]) => svg('path', { class: 'grid', d: `M${MARGIN.left} ${top(y)}h${inner.width}` })),
+    ...up.marks.map(([y, label]) => text(label, MARGIN.left - 8, top(y) + 4, 'end')),
+    ...across.marks.map(([x, label]) => text(label, left(x), HEIGHT - MARGIN.bottom + 18, 'middle')),
+    text(chart.x.title, MARGIN.left + inner.width / 2, HEIGHT - 4, 'middle'),
+    ...chart.lines.flatMap(({ points }, index) => {
+      const colour = `var(--${lineName(index)})`
+      const way = points.map(({ x, y }, at) => `${at === 0 ? 'M' : 'L'}${left(x).toFixed(1)} ${top(y).toFixed(1)}`)
+      const path = svg('path', { class: 'line', d: way.join(''), 'stroke-dasharray': dashOf(index).join(' ') })
+      path.style.setProperty('stroke', colour)
+      const dots = points.flatMap(({ x, y, text: name, isStrong }) => {
+        const dot = svg('circle', { cx: left(x), cy: top(y), r: isStrong ? 5 : 3 })
+        dot.style.setProperty('fill', colour)
+        const mark = text(name, left(x), top(y) - 11, 'middle')
+        mark.classList.toggle('strong', isStrong)
+        return [dot, mark]
+      })
+      return [path, ...dots]
+    }),
   )
 }
 
-function drawn({ points, index }: CurveLine, left: (x: number) => number, top: (y: number) => number): SVGElement[] {
-  const way = points.map(({ x, y }, at) => `${at === 0 ? 'M' : 'L'}${left(x).toFixed(1)} ${top(y).toFixed(1)}`)
-  const path = svg('path', { class: 'line', d: way.join(''), 'stroke-dasharray': dashOf(index).join(' ') })
-  path.style.setProperty('stroke', `var(--${lineName(index)})`)
-  return [
-    path,
-    ...points.flatMap(({ x, y, text: name, strong }) => {
-      const dot = svg('circle', { cx: left(x), cy: top(y), r: strong ? 6 : 3 })
-      dot.style.setProperty('fill', `var(--${lineName(index)})`)
-      const mark = text(strong ? `${name} (knee)` : name, left(x), top(y) - 11, 'middle')
-      if (strong) mark.classList.add('strong')
-      return [dot, mark]
-    }),
-  ]
+/** `most`: how many marks have room. */
+function xAxis({ x: { labels }, lines }: Chart, most: number): Axis {
+  if (labels === undefined) {
+    const end = Math.max(1e-9, ...lines.flatMap(({ points }) => points.map(({ x }) => x))) * 1.04
+    return { share: (x) => x / end, marks: marksTo(end, most).map((x) => [x, withoutZeros(formatValue(x, 'ops/s'))]) }
+  }
+  const each = Math.ceil(labels.length / Math.max(1, most))
+  return { share: (x) => (x + 0.5) / labels.length, marks: [...labels.entries()].filter(([at]) => at % each === 0) }
+}
+
+function yAxis({ y: { unit, isLogarithmic }, lines, band }: Chart): Axis {
+  const values = lines.flatMap(({ points }) => points.map(({ y }) => y))
+  const mark = (y: number): Axis['marks'][number] => [y, y === 0 ? '0' : withoutZeros(formatValue(y, unit))]
+  if (isLogarithmic && values.length > 0) {
+    const low = Math.floor(Math.log10(Math.min(...values)) - 0.01)
+    const high = Math.ceil(Math.log10(Math.max(...values)) + 0.01)
+    const marks = Array.from({ length: high - low + 1 }, (_, at) => mark(10 ** (low + at)))
+    return { share: (y) => (Math.log10(y) - low) / (high - low), marks }
+  }
+  const end = Math.max(band?.high ?? 0, ...values) * 1.08 || 1
+  // Throughput has binary units, so its marks are round in the unit that they are written in.
+  const scale = unit === 'MiB/s' ? 1024 ** Math.floor(Math.log2(end) / 10) : 1
+  const marks = marksTo(end / scale, unit === 'count' ? Math.min(6, end) : 6)
+  return { share: (y) => y / end, marks: marks.map((y) => mark(y * scale)) }
 }
 
 /** Round numbers from 0 to `max`, at most `most` steps. */

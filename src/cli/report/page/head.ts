@@ -1,38 +1,29 @@
 /** The top of the page: which run it was, how it ended, and what it tested. */
 
-import { formatSeconds, plural } from '../../shared/format.ts'
+import { formatDate, formatSeconds, plural } from '../../shared/format.ts'
 import type { ReportData } from '../types.ts'
 import { fill, h, type Part, section } from './dom.ts'
+import { badge, lineList } from './results.ts'
 import { copyButton } from './share.ts'
-import { markdownOf } from './summary.ts'
-
-const VERDICTS = {
-  running: ['●', 'running'],
-  clean: ['✓', 'completed'],
-  degraded: ['!', 'completed with problems'],
-  failed: ['✕', 'failed'],
-}
 
 const TITLES = {
   running: 'Problems so far',
-  clean: 'Before you trust these numbers',
-  degraded: 'Problems',
-  failed: 'This run failed',
+  good: 'Before you trust these numbers',
+  warning: 'Problems',
+  bad: 'Problems',
 }
-
-/** Further warnings are folded. */
-const WARNINGS_SHOWN = 5
 
 export function headSection(): Part<ReportData> {
   const element = h('header', { class: 'head' })
   let shown: ReportData | null = null
-  const copy = copyButton('Copy summary', () => (shown === null ? '' : markdownOf(shown)))
+  const copy = copyButton('Copy summary', () => shown?.markdown ?? '')
   return {
     element,
     update(data: ReportData) {
       shown = data
-      const { run, plan, tested, verdict, reason } = data
-      const title = h('div', { class: 'title' }, h('h1', {}, run, h('small', {}, `plan ${plan}`)), badge(data), copy)
+      const { run, plan, tested, reason, overview } = data
+      const which = overview.title !== `${run} plan ${plan}` && h('small', {}, `${run} plan ${plan}`)
+      const title = h('div', { class: 'title' }, h('h1', {}, overview.title, which), badge(overview.verdict), copy)
       fill(
         element,
         title,
@@ -43,16 +34,10 @@ export function headSection(): Part<ReportData> {
             tested.map((part) => h('span', {}, part)),
           ),
         h('p', { class: 'facts' }, facts(data)),
-        verdict === 'failed' && reason !== '' && h('p', { class: 'reason' }, reason),
+        reason !== '' && h('p', { class: 'reason' }, reason),
       )
     },
   }
-}
-
-function badge({ verdict, status }: ReportData): HTMLElement {
-  const [sign = '', word = ''] = VERDICTS[verdict]
-  const text = verdict === 'failed' ? status.replace('_', ' ') : word
-  return h('span', { class: `badge ${verdict}`, id: 'verdict' }, h('span', { 'aria-hidden': 'true' }, sign), ` ${text}`)
 }
 
 function facts(data: ReportData): HTMLElement[] {
@@ -60,8 +45,10 @@ function facts(data: ReportData): HTMLElement[] {
   const planned = Math.max(done, data.planned.length)
   const started = new Date(data.origin)
   return [
-    h('time', { datetime: started.toISOString() }, `${started.toISOString().slice(0, 19).replace('T', ' ')} UTC`),
-    data.status === 'running' ? `${formatSeconds(data.seconds)} so far` : `took ${formatSeconds(data.seconds)}`,
+    h('time', { datetime: started.toISOString() }, formatDate(data.origin)),
+    data.overview.verdict.tone === 'running'
+      ? `${formatSeconds(data.seconds)} so far`
+      : `took ${formatSeconds(data.seconds)}`,
     done === planned ? plural(planned, 'stage') : `${done} of ${plural(planned, 'stage')}`,
     ...losses(data),
     data.leaders.length > 1 && `${data.leaders.length} leaders`,
@@ -83,17 +70,11 @@ export function warningsSection(): Part<ReportData> {
   const title = element.firstElementChild
   return {
     element,
-    update({ warnings, verdict }: ReportData) {
+    update({ overview: { warnings, verdict } }) {
       element.hidden = warnings.length === 0
-      element.className = `warnings ${verdict}`
-      if (title !== null) title.textContent = TITLES[verdict]
-      const items = warnings.map((text) => h('li', {}, text))
-      const more = items.slice(WARNINGS_SHOWN)
-      fill(
-        list,
-        h('ul', {}, items.slice(0, WARNINGS_SHOWN)),
-        more.length > 0 && h('details', {}, h('summary', {}, `${more.length} more`), h('ul', {}, more)),
-      )
+      element.className = `warnings ${verdict.tone}`
+      if (title !== null) title.textContent = TITLES[verdict.tone]
+      fill(list, lineList(warnings.map((text) => ({ text }))))
     },
   }
 }

@@ -1,14 +1,10 @@
-/** A bar for each host and measured stage, the slowest first, to find the one that holds the others back. */
+/** A bar for each agent and measured stage, the slowest first, to find the one that holds the others back. */
 
 import { formatChange, formatMicroseconds, formatRate, formatThroughput, plural } from '../../shared/format.ts'
 import type { ReportData, ReportStage } from '../types.ts'
 import { choiceOf, fill, h, type Part, section } from './dom.ts'
 import { compare } from './table.ts'
 
-/** A host that differs from the median by this share is marked. */
-export const NOTABLE = 0.2
-/** Numbers of operations vary by chance: by up to this many standard deviations. */
-export const NOISE = 4
 /** The slowest ones are always shown. */
 const HOSTS_SHOWN = 16
 const STAGES_SHOWN = 6
@@ -25,7 +21,7 @@ interface Host {
 export function hostsSection(): Part<ReportData> {
   const stages = h('div', { class: 'host-stages' })
   const controls = h('div', { class: 'controls' })
-  const element = section('hosts', 'Hosts', controls, stages)
+  const element = section('hosts', 'Rate by agent', controls, stages)
   let shown: ReportData | null = null
   let isWhole = false
   const draw = () => {
@@ -36,14 +32,14 @@ export function hostsSection(): Part<ReportData> {
     if (!isLong) fill(controls)
     else if (controls.childElementCount === 0) {
       const choices: [string, string][] = [
-        ['slowest', 'Slowest hosts'],
-        ['all', 'All hosts and stages'],
+        ['slowest', 'Slowest agents'],
+        ['all', 'All agents and stages'],
       ]
       const choose = (choice: string) => {
         isWhole = choice === 'all'
         draw()
       }
-      fill(controls, choiceOf('Hosts to show', choices, 'slowest', choose))
+      fill(controls, choiceOf('Agents to show', choices, 'slowest', choose))
     }
     fill(
       stages,
@@ -77,18 +73,17 @@ function worstStages(stages: readonly ReportStage[]): readonly ReportStage[] {
 }
 
 /** The slowest first. */
-function hostsOf({ agents, counted, medianRate, seconds }: ReportStage): Host[] {
+function hostsOf({ agents, counted, medianRate, diagnostics }: ReportStage): Host[] {
+  const slow = new Set(diagnostics.flatMap(({ code, agents: names }) => (code === 'SLOW_AGENT' ? names : [])))
   const included = new Set(counted)
-  const hosts = agents.flatMap(({ name, ops, latencyFrom }) => {
+  const hosts = agents.flatMap(({ name, ops }) => {
     if (!included.has(name) || ops.length === 0) return []
     const own = ops.reduce((sum, { opsPerSecond }) => sum + opsPerSecond, 0)
     const mibPerSecond = ops.reduce((sum, one) => sum + one.mibPerSecond, 0)
     const p99Us = Math.max(...ops.map((one) => one.p99Us))
     const median = medianRate ?? 0
     const difference = median === 0 ? 0 : own / median - 1
-    // At a fixed rate, random gaps decide how much an agent does.
-    const chance = latencyFrom === 'intended_start' ? NOISE / Math.sqrt(median * seconds) : 0
-    const kind = Math.abs(difference) < Math.max(NOTABLE, chance) ? '' : difference < 0 ? 'slow' : 'fast'
+    const kind = slow.has(name) ? 'slow' : ''
     return [{ name, rate: own, mibPerSecond, p99Us, difference, kind }]
   })
   return hosts.sort((a, b) => a.rate - b.rate || compare(a.name, b.name))
@@ -106,10 +101,10 @@ function stageBlock(stage: ReportStage, isWhole: boolean): HTMLElement {
     h('h3', {}, stage.name, h('small', {}, ` median ${formatRate(stage.medianRate ?? 0)} IOPS`)),
     h(
       'ol',
-      { class: 'hosts', 'aria-label': `Hosts in ${stage.name}, the slowest first`, style: { '--median': median } },
+      { class: 'hosts', 'aria-label': `Agents in ${stage.name}, the slowest first`, style: { '--median': median } },
       shown.map((host) => hostRow(host, highest)),
     ),
-    rest > 0 && h('p', { class: 'muted' }, `and ${plural(rest, 'faster host')}`),
+    rest > 0 && h('p', { class: 'muted' }, `and ${plural(rest, 'faster agent')}`),
   )
 }
 

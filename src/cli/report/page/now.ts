@@ -56,7 +56,7 @@ export function nowSection(): {
   const drawConnection = () => {
     // After the end, the page has all results, so a missing node doesn't matter.
     badge.hidden = hasEnded && isLive
-    badge.className = `badge ${isLive ? 'clean' : hasEnded || !wasLive ? '' : 'failed'}`
+    badge.className = `badge ${isLive ? 'good' : hasEnded || !wasLive ? '' : 'bad'}`
     const lost = hasEnded ? 'The node has ended' : '○ connection lost, reconnecting'
     setText(badge, isLive ? '● live' : wasLive ? lost : 'Connecting…')
     save.hidden = !hasEnded || !isLive

@@ -9,12 +9,13 @@ import { headSection, warningsSection } from './head.ts'
 import { hostsSection } from './hosts.ts'
 import { overTimeSection } from './over-time.ts'
 import { planSection } from './plan.ts'
+import { iterationsSection } from './results.ts'
 import { stagesSection } from './stages.ts'
 import { timelineSection } from './timeline.ts'
 
 const LINKS = [
   ['results', 'Results'],
-  ['hosts', 'Hosts'],
+  ['hosts', 'By agent'],
   ['timeline', 'Timeline'],
   ['over-time', 'Over time'],
   ['distribution', 'Latency'],
@@ -31,6 +32,7 @@ export function createPage(root: HTMLElement): { render(data: ReportData): void 
     head,
     stagesSection(),
     warningsSection(),
+    iterationsSection(),
     hostsSection(),
     timelineSection(),
     overTimeSection(),
@@ -46,8 +48,11 @@ export function createPage(root: HTMLElement): { render(data: ReportData): void 
   openForPrint(root)
   return {
     render(data) {
-      document.title = `${data.run} plan ${data.plan}: ${data.status.replace('_', ' ')}`
+      document.title = `${data.overview.title}: ${data.overview.verdict.text}`
+      document.documentElement.dataset.name = data.overview.title
       for (const section of sections) section.update(data)
+      for (const [at, [id]] of LINKS.entries())
+        links[at]?.toggleAttribute('hidden', document.getElementById(id)?.hidden === true)
     },
   }
 }

@@ -1,120 +1,158 @@
-/** The first thing on the page: the main results of each measured stage. */
+/** The first thing on the page: the answer of each measured stage, then its tables and charts. */
 
-import { formatCount, formatSeconds, plural } from '../../shared/format.ts'
-import type { OpFigures, ReportData, ReportStage, StageTotal } from '../types.ts'
-import { type Child, fill, folded, h, type Part, withUnit } from './dom.ts'
-import { figuresOf, HEADS } from './summary.ts'
+import { formatCount, plural } from '../../shared/format.ts'
+import type { Badge, Line, Overview, ShownAnswer, Table } from '../shown.ts'
+import type { ReportData } from '../types.ts'
+import { curveChart } from './curve-chart.ts'
+import { type Child, fill, folded, h, type Part, section, withUnit } from './dom.ts'
+import { csvButton } from './share.ts'
 
-const OUTCOMES = {
-  complete: ['✓', 'complete'],
-  degraded: ['!', 'degraded'],
-  failed: ['✕', 'failed'],
-  aborted: ['✕', 'aborted'],
+/** Further answers and rows are shown on request, so that the page stays quick. */
+const ANSWERS_SHOWN = 12
+const ROWS_SHOWN = 40
+/** Longer lists are folded. */
+const LINES_SHOWN = 5
+
+/** The answers, the stages that ran once, and what was expected. */
+export function resultsPart(): Part<Overview> {
+  return limitedPart(({ stages, tables, incomplete, setUp }, answers, more) => [
+    h('div', { class: 'answers' }, answers.map(answerCard)),
+    more,
+    lineList(incomplete),
+    ...[stages, ...tables].map((table) => tableBlock(table)),
+    setUp.length > 0 && h('div', { class: 'set-up' }, setUpList(setUp)),
+  ])
 }
 
-/** Further stages are shown on request. */
-const STAGES_SHOWN = 12
-
-export function resultsTable(): Part<ReportData> {
-  const body = h('tbody', { role: 'rowgroup' })
-  const heads = HEADS.map((text) => h('th', { scope: 'col', role: 'columnheader' }, text))
-  const head = h('thead', { role: 'rowgroup' }, h('tr', { role: 'row' }, heads))
-  // On narrow screens rows become blocks, which takes the roles of a table away unless they are set.
-  const table = h('table', { class: 'results', role: 'table', 'aria-label': 'Results' }, head, body)
-  const more = h('button', { type: 'button', onclick: () => showAll() })
-  const setUp = h('div', { class: 'set-up' })
-  let isWhole = false
-  let measured: readonly ReportStage[] = []
-  const draw = () => {
-    const shown = isWhole ? measured : measured.slice(0, STAGES_SHOWN)
-    fill(body, shown.flatMap(rowsOf))
-    more.hidden = shown.length === measured.length
-    more.textContent = `Show all ${formatCount(measured.length)} stages`
-  }
-  const showAll = () => {
-    isWhole = true
-    draw()
-  }
+/** The chart and the table of each stage that ran several times. */
+export function iterationsSection(): Part<ReportData> {
+  const part = limitedPart((_, answers, more) => [
+    ...answers.flatMap(({ chart, table }) => [chart && curveChart(chart), table && tableBlock(table)]),
+    more,
+  ])
+  const element = section('iterations', 'Steps and repeats', part.element)
   return {
-    element: h('div', {}, table, more, setUp),
-    update({ stages }: ReportData) {
-      measured = stages.filter(({ isMeasured }) => isMeasured)
-      table.hidden = measured.length === 0
-      draw()
-      fill(setUp, setUpLine(stages.filter(({ isMeasured, skipped }) => !isMeasured && skipped === '')))
+    element,
+    update({ overview }) {
+      const answers = overview.answers.filter(({ table }) => table !== null)
+      element.hidden = answers.length === 0
+      part.update({ ...overview, answers })
     },
   }
 }
 
-function rowsOf(stage: ReportStage): HTMLElement[] {
-  const { total, ops, counted, partial, members, outcome, name, sequence } = stage
-  if (total === null) return []
-  const isMixed = ops.length > 1
-  const only = isMixed ? '' : (ops[0]?.op ?? '')
-  const title = [h('b', {}, name), ' ', h('small', {}, only), outcome === 'complete' ? null : outcomeBadge(outcome)]
-  const began = members.length + stage.absent.length
-  const hosts = `${counted.length + partial.length} of ${began}`
-  const hasAll = counted.length === began
-  const first = h(
-    'tr',
-    { role: 'row', class: `stage ${outcome}` },
-    h('th', { scope: 'row', role: 'rowheader', title: `Stage ${sequence}` }, title),
-    ...cellsOf(total),
-    cell('Hosts', hasAll ? hosts : h('strong', { class: 'warning' }, hosts)),
-  )
-  const each = isMixed ? ops.map((figures) => opRow(figures.op, figures)) : []
-  // A fio job with one section has the same results as its stage.
-  const jobs = stage.jobs.length < 2 ? [] : stage.jobs
-  const byJob = jobs.flatMap((job) => job.ops.map((figures) => opRow(`${job.name}: ${figures.op}`, figures)))
-  return [first, ...each, ...byJob]
+/** `draw` gets the first answers, and a button that draws all of them. */
+function limitedPart(
+  draw: (overview: Overview, answers: readonly ShownAnswer[], more: Child) => Child[],
+): Part<Overview> {
+  const element = h('div', { class: 'overview' })
+  let [drawn, most] = ['', ANSWERS_SHOWN]
+  const show = (overview: Overview): void => {
+    const { answers } = overview
+    const onclick = (): void => {
+      most = Number.POSITIVE_INFINITY
+      show(overview)
+    }
+    const more =
+      answers.length > most && h('button', { type: 'button', onclick }, `Show all ${plural(answers.length, 'answer')}`)
+    fill(element, draw(overview, answers.slice(0, most), more))
+  }
+  return {
+    element,
+    update(overview) {
+      // The live page updates every second. Drawing the same again would close what the reader has opened.
+      const fresh = JSON.stringify(overview)
+      if (fresh !== drawn) show(overview)
+      drawn = fresh
+    },
+  }
 }
 
-function opRow(title: string, figures: OpFigures): HTMLElement {
+function answerCard({ name, description, tone, figures: [headline, ...others], sentences }: ShownAnswer): HTMLElement {
+  const mark = { good: '', warning: '! ', bad: '✗ ' }[tone]
   return h(
-    'tr',
-    { role: 'row', class: 'op' },
-    h('th', { scope: 'row', role: 'rowheader' }, title),
-    ...cellsOf(figures),
-    cell('Hosts', ''),
+    'div',
+    { class: `answer ${tone}` },
+    h('h3', {}, mark, name),
+    h('p', { class: 'headline' }, h('b', {}, withUnit(headline?.value ?? '-')), ' ', headline?.label ?? 'no result'),
+    h('p', { class: 'others' }, others.map(({ text }) => text).join(' · ')),
+    lineList(sentences),
+    description !== '' && h('p', { class: 'muted' }, description),
   )
 }
 
-function cellsOf(figures: StageTotal): HTMLElement[] {
-  const texts = figuresOf(figures)
-  const errors = texts.pop() ?? ''
-  return [
-    ...texts.map((text, at) => cell(HEADS[at + 1] ?? '', withUnit(text))),
-    figures.errors === 0 ? cell('Errors', errors, 'none') : cell('Errors', h('strong', { class: 'bad' }, errors)),
-  ]
-}
-
-/** `label`: shown beside the value on narrow screens. */
-function cell(label: string, content: Child | Child[], kind: string | null = null): HTMLElement {
-  return h('td', { role: 'cell', 'data-label': label, class: kind }, ...[content].flat())
-}
-
-export function outcomeBadge(outcome: ReportStage['outcome']): HTMLElement {
-  const [sign = '', word = ''] = OUTCOMES[outcome]
-  return h('span', { class: `badge ${outcome}` }, h('span', { 'aria-hidden': 'true' }, sign), ` ${word}`)
-}
-
-/** Stages that only prepare or clean up, in one folded line. */
-function setUpLine(stages: readonly ReportStage[]): HTMLElement | null {
-  if (stages.length === 0) return null
-  const length = stages.reduce((sum, stage) => sum + stage.seconds, 0)
-  const troubled = stages.filter(({ outcome }) => outcome !== 'complete')
-  const names = stages.length > 6 ? '' : `: ${stages.map(({ name }) => name).join(', ')}`
-  const problems = troubled.length === 0 ? '' : `, ${plural(troubled.length, 'problem')}`
-  const items = stages.map((stage) => {
-    const made =
-      stage.total === null
-        ? ''
-        : `, ${formatCount(stage.total.count)} ${stage.ops.map(({ op }) => `${op}s`).join(', ')}`
-    const failed = stage.outcome === 'complete' ? null : outcomeBadge(stage.outcome)
-    return h('li', {}, h('b', {}, stage.name), ` ${formatSeconds(stage.seconds)}${made} `, failed)
-  })
-  return folded(
-    `${plural(stages.length, 'set-up stage')}${names} (${formatSeconds(length)}${problems})`,
-    h('ul', { class: 'notes plain' }, items),
+export function lineList(lines: readonly Line[]): HTMLElement | null {
+  if (lines.length === 0) return null
+  const list = (some: readonly Line[]): HTMLElement =>
+    h(
+      'ul',
+      { class: 'notes' },
+      some.map((line) => h('li', {}, toned(line))),
+    )
+  const more = lines.slice(LINES_SHOWN)
+  return h(
+    'div',
+    {},
+    list(lines.slice(0, LINES_SHOWN)),
+    more.length > 0 && folded(`${formatCount(more.length)} more`, list(more)),
   )
+}
+
+function toned({ text, tone }: Line): HTMLElement | string {
+  return tone === undefined ? text : h('strong', { class: tone }, text)
+}
+
+export function tableBlock({ title, columns, rows }: Table, most = ROWS_SHOWN): HTMLElement | null {
+  if (rows.length === 0) return null
+  const align = (at: number): string | null => (columns[at]?.isText ? null : 'number')
+  const rowsOf = (some: Table['rows']): HTMLElement[] =>
+    some.map(({ cells, isPart }) =>
+      h(
+        'tr',
+        { class: isPart ? 'part' : null },
+        cells.map((cell, at) =>
+          h('td', { class: align(at) }, toned(cell), cell.trend !== undefined && trend(cell.trend)),
+        ),
+      ),
+    )
+  const body = h('tbody', {}, rowsOf(rows.slice(0, most)))
+  const showAll = (): void => {
+    fill(body, rowsOf(rows))
+    more.hidden = true
+  }
+  const more = h(
+    'button',
+    { type: 'button', hidden: rows.length <= most, onclick: showAll },
+    `Show all ${plural(rows.length, 'row')}`,
+  )
+  const heads = columns.map((column, at) =>
+    column.title === '' ? h('td') : h('th', { scope: 'col', class: align(at) }, column.title),
+  )
+  const csv = csvButton(title, () => [
+    columns.map(({ title: head, unit }) => (unit === undefined || unit === head ? head : `${head} (${unit})`)),
+    ...rows.map(({ cells }) => cells.map(({ text, value }) => value ?? (text === '-' ? null : text))),
+  ])
+  const table = h('table', { class: 'results' }, h('caption', {}, title, csv), h('thead', {}, h('tr', {}, heads)), body)
+  // Focusable, so that the keyboard can scroll wide tables.
+  return h('div', { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': title }, table, more)
+}
+
+function setUpList(stages: Overview['setUp']): HTMLElement {
+  const items = stages.map(({ name, time, description }) =>
+    h('li', {}, h('b', {}, name), ` ${time}`, description !== '' && `: ${description}`),
+  )
+  const list = folded(plural(stages.length, 'set-up stage'), h('ul', { class: 'notes plain' }, items))
+  list.toggleAttribute('open', stages.length <= LINES_SHOWN)
+  return list
+}
+
+/** A small bar for each run. */
+function trend(values: readonly (number | null)[]): HTMLElement {
+  const highest = Math.max(1e-9, ...values.map((value) => value ?? 0))
+  const bars = values.map((value) => h('i', { style: { height: `${((100 * (value ?? 0)) / highest).toFixed(1)}%` } }))
+  return h('span', { class: 'trend', 'aria-hidden': 'true' }, bars)
+}
+
+export function badge({ text, mark, tone }: Badge): HTMLElement {
+  return h('span', { class: `badge ${tone}`, id: 'verdict' }, h('span', { 'aria-hidden': 'true' }, mark), ` ${text}`)
 }

@@ -41,12 +41,17 @@ export function download(name: string, content: Blob): void {
 
 /** "Results by agent" becomes "nightly-42-plan-1-results-by-agent.csv". */
 export function fileName(title: string, extension: string): string {
-  const run = document.title.replace(/:.*$/, '')
+  const run = document.documentElement.dataset.name ?? ''
   const words = `${run} ${title}`.toLowerCase().match(/[a-z0-9]+/g) ?? []
   return `${words.join('-')}.${extension}`
 }
 
-export function csvOf(rows: readonly (readonly (string | number | null)[])[]): string {
+export function csvButton(title: string, rowsOf: () => Parameters<typeof csvOf>[0]): HTMLElement {
+  const save = (): void => download(fileName(title, 'csv'), new Blob([csvOf(rowsOf())], { type: 'text/csv' }))
+  return h('button', { type: 'button', class: 'save', 'aria-label': `Save as CSV: ${title}`, onclick: save }, 'CSV')
+}
+
+function csvOf(rows: readonly (readonly (string | number | null)[])[]): string {
   return `${rows.map((row) => row.map(cell).join(',')).join('\r\n')}\r\n`
 }
 

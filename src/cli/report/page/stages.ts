@@ -10,18 +10,12 @@ import {
   formatSeconds,
 } from '../../shared/format.ts'
 import type { AgentFigures, OpFigures, ReportData, ReportStage } from '../types.ts'
-import { answers } from './answers.ts'
 import { folded, h, type Part, section } from './dom.ts'
-import { loadCurves } from './load-curves.ts'
-import { requestTables } from './requests.ts'
-import { outcomeBadge, resultsTable } from './results.ts'
+import { resultsPart } from './results.ts'
 import { type Column, sortableTable } from './table.ts'
 
 export function stagesSection(): Part<ReportData> {
-  const summary = answers()
-  const results = resultsTable()
-  const curves = loadCurves()
-  const requests = requestTables()
+  const results = resultsPart()
   const byOp = sortableTable('Results by stage and operation, all agents', OP_COLUMNS)
   const byAgent = sortableTable('Results by stage, agent and operation', AGENT_COLUMNS)
   const stages = sortableTable('Stages', STAGE_COLUMNS)
@@ -33,25 +27,13 @@ export function stagesSection(): Part<ReportData> {
     folded('Run times, waits and policies', stages.element),
   )
   const waiting = h('p', { class: 'muted' }, 'No stage has finished yet.')
-  const element = section(
-    'results',
-    'Results',
-    waiting,
-    summary.element,
-    results.element,
-    curves.element,
-    requests.element,
-    details,
-  )
+  const element = section('results', 'Results', waiting, results.element, details)
   return {
     element,
     update(data: ReportData) {
       waiting.hidden = data.stages.length > 0
       details.hidden = data.stages.length === 0
-      summary.update(data)
-      results.update(data)
-      curves.update(data)
-      requests.update(data)
+      results.update(data.overview)
       byOp.update(data.stages.flatMap((stage) => stage.ops.map((figures) => ({ stage, figures }))))
       byAgent.update(data.stages.flatMap((stage) => stage.agents.flatMap((agent) => agentRows(stage, agent))))
       stages.update(data.stages)
@@ -155,7 +137,7 @@ const STAGE_COLUMNS: readonly Column<ReportStage>[] = [
   },
   { title: 'Type', value: ({ type }) => type },
   { title: 'Policy', value: ({ policy }) => policy },
-  { title: 'Outcome', value: ({ outcome }) => outcome, show: ({ outcome }) => outcomeBadge(outcome) },
+  { title: 'Outcome', value: ({ outcome }) => outcome },
   {
     title: 'Agents',
     left: true,
@@ -181,8 +163,12 @@ const STAGE_COLUMNS: readonly Column<ReportStage>[] = [
   {
     title: 'Transferred',
     unit: 'bytes',
-    value: ({ total }) => total?.bytes ?? 0,
-    show: ({ total }) => (total === null || total.bytes === 0 ? '–' : formatBytes(total.bytes)),
+    value: bytesOf,
+    show: (stage) => (bytesOf(stage) === 0 ? '–' : formatBytes(bytesOf(stage))),
   },
   { title: 'Leader', value: ({ leader }) => leader },
 ]
+
+function bytesOf({ ops }: ReportStage): number {
+  return ops.reduce((sum, { bytes }) => sum + bytes, 0)
+}

@@ -2,7 +2,7 @@
 
 import { formatCount } from '../../shared/format.ts'
 import { type Child, fill, h, onUnfold } from './dom.ts'
-import { csvOf, download, fileName } from './share.ts'
+import { csvButton } from './share.ts'
 
 /**
  * `value` is used for sorting, and shown unless there is a `show`. CSV files have the value, with `unit` in the head of its
@@ -67,16 +67,11 @@ export function sortableTable<R>(
     order = order?.at === at ? { at, down: !order.down } : { at, down: first }
     render()
   }
-  const save = () => {
+  const csv = csvButton(caption, () => {
     const heads = columns.map(({ title, unit }) => (unit === undefined ? title : `${title} (${unit})`))
     const cells = sorted(rows, order, columns).map((row) => columns.map(({ text, value }) => text?.(row) ?? value(row)))
-    download(fileName(caption, 'csv'), new Blob([csvOf([heads, ...cells])], { type: 'text/csv' }))
-  }
-  const csv = h(
-    'button',
-    { type: 'button', class: 'save', 'aria-label': `Save as CSV: ${caption}`, onclick: save },
-    'CSV',
-  )
+    return [heads, ...cells]
+  })
   const table = h('table', {}, h('caption', {}, caption, csv), h('thead', {}, h('tr', {}, heads)), body)
   // Focusable, so that the keyboard can scroll wide tables.
   const element = h('div', { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': caption }, table, more)

@@ -1,0 +1,76 @@
+/** What some metrics say beyond their value. Reports add it to the answers that have the metric; most metrics need none. Pure. */
+
+import { formatGibibytes, formatMicroseconds, formatShare, plural } from '../shared/format.ts'
+import type { MetricName } from './metrics.ts'
+import type { StageSummary } from './summary-schema.ts'
+
+export interface Details {
+  /** `counted`: the iterations that the answer is made from. `all`: every iteration of that part of the stage. */
+  sentences?(counted: readonly StageSummary[], all: readonly StageSummary[]): string[]
+  /** More cells for an iteration's row, by the title of their column. */
+  cells?(stage: StageSummary): Record<string, string>
+}
+
+const DETAILS: Partial<Record<MetricName, Details>> = {
+  checkpoint: { sentences: ofCheckpoints, cells: checkpointCells },
+  accelerators: { sentences: ofAccelerators },
+  busy: {
+    sentences: ([first]) => {
+      const all = first?.accelerators
+      return all === undefined
+        ? []
+        : [`${plural(all.count, 'accelerator')}, which must be busy ${formatShare(all.needed)} of the time`]
+    },
+  },
+  hits: { sentences: ofHits },
+  prefix_load: { sentences: ofPrefixes },
+}
+
+export function detailsOf(metric: string): Details {
+  return (Object.hasOwn(DETAILS, metric) ? DETAILS[metric as MetricName] : undefined) ?? {}
+}
+
+function ofCheckpoints(_: readonly StageSummary[], stages: readonly StageSummary[]): string[] {
+  const all = stages.flatMap(({ checkpoint }) => checkpoint ?? [])
+  const whole = all.filter(({ isComplete }) => isComplete)
+  const what = whole
+    .slice(0, 1)
+    .map(
+      ({ op, bytes, ranks }) =>
+        `${formatGibibytes(bytes)} ${op === 'put' ? 'saved' : 'read'} by ${plural(ranks, 'rank')}`,
+    )
+  const lacking = all.length - whole.length
+  return lacking === 0 ? what : [...what, `${lacking} of ${plural(all.length, 'checkpoint')} incomplete`]
+}
+
+function checkpointCells({ checkpoint }: StageSummary): Record<string, string> {
+  const slowest = checkpoint?.slowest ?? null
+  return slowest === null ? {} : { 'slowest rank': `${slowest.rank} on ${slowest.agent}` }
+}
+
+function ofAccelerators(_: readonly StageSummary[], stages: readonly StageSummary[]): string[] {
+  const known = stages.flatMap(({ accelerators }) => (accelerators?.busy == null ? [] : accelerators))
+  if (new Set(known.map(({ count }) => count)).size < 2 && known.every(({ isFed }) => isFed)) return []
+  const starved = Math.min(...known.filter(({ isFed }) => !isFed).map(({ count }) => count))
+  const fed = Math.max(0, ...known.map(({ count }) => count).filter((count) => count < starved))
+  if (fed === 0) return [`the storage can't feed ${plural(starved, 'accelerator')}`]
+  return [
+    `the storage feeds ${plural(fed, 'accelerator')}, ${Number.isFinite(starved) ? `but not ${starved}` : 'and maybe more'}`,
+  ]
+}
+
+function ofHits([first]: readonly StageSummary[]): string[] {
+  if (first?.kvCache === undefined) return []
+  const { requests, blocks, memoryHitShare, storageHitShare } = first.kvCache
+  const hits = `${formatShare(memoryHitShare)} hits in memory, ${formatShare(storageHitShare)} from the storage`
+  return [`${plural(requests, 'request')}, ${plural(blocks, 'block')}: ${hits}`]
+}
+
+function ofPrefixes([first]: readonly StageSummary[]): string[] {
+  if (first?.kvCache === undefined || first.kvCache.prefixes.count === 0) return []
+  const { count, p50Us, p99Us } = first.kvCache.prefixes
+  const mean = formatGibibytes((first.ops.find(({ op }) => op === 'get')?.bytes ?? 0) / count)
+  return [
+    `a prefix of ${mean} on average loads in ${formatMicroseconds(p50Us)} (p50), ${formatMicroseconds(p99Us)} (p99)`,
+  ]
+}

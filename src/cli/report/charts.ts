@@ -1,0 +1,119 @@
+/** The chart of an answer: its steps, or its rounds and runs. Pure. */
+
+import { type AnswerPoint, metricOf, type Reading, readingIn, type StageSummary } from '../model/mod.ts'
+import { formatShare } from '../shared/format.ts'
+import type { Chart, ChartPoint } from './shown.ts'
+
+/** What a stage, or one part of it, measured. */
+export interface Part {
+  readonly name: string
+  readonly description: string
+  /** Names of the metrics that matter for it, its headline first. */
+  readonly main: readonly string[]
+  /** Names of the metrics whose details are shown. */
+  readonly explained: readonly string[]
+  readonly points: readonly Point[]
+  /** The point that the answer comes from. */
+  readonly chosen: Point
+}
+
+interface Point extends AnswerPoint {
+  /** The iterations in `sequences`, and those in `counted`. */
+  readonly all: readonly StageSummary[]
+  readonly results: readonly StageSummary[]
+}
+
+/** Settings that only add load. Their steps show best as latency against the rate that they reached. */
+const LOADS = ['concurrency', 'io_rate']
+/** Fewer iterations have no shape. */
+const ITERATIONS_MIN = 3
+
+export function chartOf(part: Part, headline: Reading): Chart | null {
+  const [first, second] = part.chosen.steps
+  if (first === undefined) return byIteration(part, headline)
+  const points = part.points.filter(({ repeat }) => repeat === part.chosen.repeat)
+  if (points.length < 2) return null
+  const isLoad = second === undefined && LOADS.includes(first.setting) && metricOf(headline.name)?.ofOp !== undefined
+  if (!isLoad) return bySetting({ ...part, points }, headline)
+  const lines = ['p99', 'p50'].map((name, at) => ({ label: name, points: latencyByRate(points, name, at === 0) }))
+  // Old results have no percentiles of several operations together.
+  const drawn = lines[0]?.points.length ? lines : [{ label: 'mean', points: latencyByRate(points, 'mean', true) }]
+  return latencyChart(`${part.name}: latency by rate, one point for each ${first.setting}`, drawn)
+}
+
+export function latencyChart(title: string, lines: Chart['lines']): Chart {
+  return { title, x: { title: 'operations per second' }, y: { unit: 'us', isLogarithmic: true }, lines }
+}
+
+function latencyByRate(points: readonly Point[], latency: string, isNamed: boolean): ChartPoint[] {
+  return points.flatMap(({ metrics, steps, isKnee }) => {
+    const [x, y] = ['ops', latency].map((name) => readingIn(metrics, name)?.value)
+    const text = isNamed ? `${steps[0]?.value}${isKnee ? ' (knee)' : ''}` : ''
+    return x === undefined || !y ? [] : [{ x, y, text, isStrong: isNamed && isKnee }]
+  })
+}
+
+/** The first setting is the x axis, and each value of the second has a line. */
+function bySetting({ name, points, chosen }: Part, headline: Reading): Chart {
+  const [first, second] = chosen.steps
+  const shown =
+    (hasSeveralSizes(points) && headline.name === 'ops' && readingIn(chosen.metrics, 'throughput')) || headline
+  const title = metricOf(shown.name)?.title ?? shown.name
+  const labels = [...new Set(points.map(({ steps }) => steps[0]?.value ?? ''))]
+  const lines = [...Map.groupBy(points, ({ steps }) => steps[1]?.value)].map(([value, own]) => ({
+    label: second === undefined ? title : `${second.setting} ${value}`,
+    points: own.flatMap(({ steps, metrics, isKnee }) => {
+      const y = readingIn(metrics, shown.name)?.value
+      return y === undefined
+        ? []
+        : [{ x: labels.indexOf(steps[0]?.value ?? ''), y, text: isKnee ? 'knee' : '', isStrong: isKnee }]
+    }),
+  }))
+  return {
+    title: `${name}: ${title} by ${first?.setting}`,
+    x: { title: first?.setting ?? '', labels },
+    y: { unit: shown.unit },
+    lines,
+  }
+}
+
+/** Operations of different sizes are compared by their throughput, not by their number. */
+function hasSeveralSizes(points: readonly Point[]): boolean {
+  const sizes = points.map(
+    ({ metrics }) => (readingIn(metrics, 'throughput')?.value ?? 0) / (readingIn(metrics, 'ops')?.value || 1),
+  )
+  return Math.max(...sizes) > 1.5 * Math.min(...sizes)
+}
+
+function byIteration({ name, points, chosen }: Part, headline: Reading): Chart | null {
+  const { repeat, all, counted, steady } = points.find((point) => point.steady !== null) ?? chosen
+  if (repeat === null || all.length < (steady === null ? ITERATIONS_MIN : 2)) return null
+  // Steadiness is judged by the rate, whatever the headline is.
+  const shown = (steady !== null && readingIn(chosen.metrics, 'ops')) || headline
+  const title = metricOf(shown.name)?.title ?? shown.name
+  const values = all.flatMap(({ metrics, sequence }, x): ChartPoint[] => {
+    const y = readingIn(metrics, shown.name)?.value
+    return y === undefined ? [] : [{ x, y, text: '', isStrong: steady !== null && counted.includes(sequence) }]
+  })
+  const chart: Chart = {
+    title: title.includes(repeat) ? `${name}: ${title}` : `${name}: ${title} by ${repeat}`,
+    x: { title: repeat, labels: all.map((_, at) => `${at + 1}`) },
+    y: { unit: shown.unit },
+    lines: [{ label: title, points: values }],
+  }
+  const window = values.filter(({ isStrong }) => isStrong)
+  if (steady === null || window.length === 0) return chart
+  const mean = window.reduce((sum, { y }) => sum + y, 0) / window.length
+  const half = (mean * steady.allowedRange) / 2
+  const label = `allowed range: ${formatShare(steady.allowedRange)} of the mean of the last ${window.length} rounds`
+  return {
+    ...chart,
+    band: {
+      from: window[0]?.x ?? 0,
+      to: window.at(-1)?.x ?? 0,
+      low: Math.max(0, mean - half),
+      high: mean + half,
+      label,
+    },
+  }
+}

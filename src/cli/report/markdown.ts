@@ -1,0 +1,51 @@
+/** Lays out tables and sentences as Markdown, for a chat, an issue or a pull request. Pure. */
+
+import { codeInCell } from '../shared/markdown.ts'
+import { printable } from '../shared/width.ts'
+import type { Overview, Table } from './shown.ts'
+
+/** Longer lists end with their number. */
+const LINES_MAX = 10
+
+/** `about`: a line about the run, below the title. */
+export function overviewInMarkdown(overview: Overview, about: string): string {
+  const { title, verdict, stages, answers, tables, incomplete, warnings } = overview
+  const blocks = [
+    `**${escaped(title)}**: ${verdict.text}`,
+    escaped(about),
+    tableInMarkdown(stages),
+    ...answers
+      .filter(({ isPlain }) => !isPlain)
+      .flatMap(({ name, figures, sentences, table }) => [
+        `**${escaped(`${name}: ${figures.map(({ text }) => text).join(', ') || 'no result'}`)}**`,
+        listOf(sentences.map(({ text }) => text)),
+        table === null ? '' : tableInMarkdown(table),
+      ]),
+    ...tables.flatMap((table) => [`**${table.title}**`, tableInMarkdown(table)]),
+    listOf(incomplete.map(({ text }) => text)),
+    listOf(warnings),
+  ]
+  return `${blocks.filter((block) => block !== '').join('\n\n')}\n`
+}
+
+/** Names are set as code, so that they never become links, mentions or markup. Empty for a table without rows. */
+export function tableInMarkdown({ columns, rows }: Table): string {
+  if (rows.length === 0) return ''
+  const body = rows.map(({ cells }) =>
+    cells.map(({ text, tone }, at) => {
+      const shown = text !== '' && columns[at]?.isText && !columns[at].isFixed ? codeInCell(text) : escaped(text)
+      return tone === 'bad' ? `**${shown}**` : shown
+    }),
+  )
+  const head = [columns.map(({ title }) => escaped(title)), columns.map(({ isText }) => (isText ? '---' : '---:'))]
+  return [...head, ...body].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
+}
+
+function listOf(lines: readonly string[]): string {
+  const more = lines.length > LINES_MAX ? [`and ${lines.length - LINES_MAX} more`] : []
+  return [...lines.slice(0, LINES_MAX), ...more].map((text) => `- ${escaped(text)}`).join('\n')
+}
+
+function escaped(text: string): string {
+  return printable(text).replace(/[\\`*_[\]<>|]/g, '\\$&')
+}

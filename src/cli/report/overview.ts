@@ -1,0 +1,138 @@
+/** Makes the tables and sentences of a run once, from its summary. The terminal, the page and Markdown show them. Pure. */
+
+import { someOf } from '../../barrier/mod.ts'
+import { type RunSummary, type StageSummary, VERDICTS, verdictWords } from '../model/mod.ts'
+import { describeStorage } from '../results/mod.ts'
+import { formatMilliseconds, formatPercent, formatSeconds, listed, plural } from '../shared/format.ts'
+import { partsOf, ranOnce, shownAnswer } from './answers.ts'
+import type { Part } from './charts.ts'
+import { warningsOf } from './notes.ts'
+import type { Line, Overview } from './shown.ts'
+import { endpointsTable, expectationsTable, firstByteTable, resultsTable } from './tables.ts'
+
+/** If less of the data came from the storage, a warning says so. */
+const REACHED_MIN = 0.9
+/** That share is measured to 2 %. */
+const REACHED_ALL = 0.98
+
+/** `isLive`: the run goes on. Otherwise a run without an end was killed, as far as anyone knows. */
+export function overviewOf(summary: RunSummary, isLive = false): Overview {
+  const isRunning = isLive && summary.status === 'running'
+  const parts = partsOf(summary)
+  const measured = parts.flatMap(({ points }) => points.flatMap(({ all }) => all))
+  const chosen = parts.flatMap((part) => part.chosen.results)
+  const once = parts.filter(ranOnce).flatMap((part) => part.chosen.all)
+  const isMeasured = new Set(measured)
+  const ran = summary.stages.filter(({ skipped }) => skipped === '')
+  const troubled = ran.filter(({ outcome }) => outcome !== 'complete')
+  // A set-up stage with failures gets a row too, which shows how many there were.
+  const rows = [...once, ...troubled.filter((stage) => !isMeasured.has(stage))]
+    .sort((a, b) => a.sequence - b.sequence)
+    .map((stage) => ({ labels: [`${stage.sequence} ${stage.name}`], stages: [stage], metrics: stage.metrics }))
+  const { mark, tone } = VERDICTS[summary.verdict]
+  return {
+    title: summary.outline.name || `${summary.run} plan ${summary.plan}`,
+    verdict: isRunning ? { text: 'running', mark: '●', tone: 'running' } : { text: verdictWords(summary), mark, tone },
+    answers: parts.map(shownAnswer),
+    stages: resultsTable('Stages', ['stage'], rows),
+    tables: [expectationsTable(summary.answers), endpointsTable(chosen), firstByteTable(chosen)].filter(
+      ({ rows }) => rows.length > 0,
+    ),
+    incomplete: troubled.map((stage) => incompleteLine(stage, summary.agents.length)),
+    setUp: setUpOf(
+      ran.filter((stage) => !isMeasured.has(stage) && stage.outcome === 'complete'),
+      summary,
+    ),
+    facts: [...storageLines(summary), ...reachedLines(parts), ...threadLines(measured)],
+    warnings: [
+      ...(isRunning ? [] : endWarnings(summary)),
+      ...warningsOf(summary).map(
+        ({ text, advice, stages }) => `${text} ${inStages(stages)}${advice === '' ? '' : `. ${advice}`}`,
+      ),
+    ],
+  }
+}
+
+/** "(stages read, mixed)". */
+function inStages(names: readonly string[]): string {
+  return `(stage${names.length > 1 ? 's' : ''} ${listed(names)})`
+}
+
+function endWarnings({ status, unilateral, notReached }: RunSummary): string[] {
+  const lacking = notReached.length === 0 ? '' : `. There are no results of ${listed(notReached)}`
+  return [
+    ...(status === 'running' ? [`The run didn't end: it was killed, or is still running${lacking}`] : []),
+    ...(unilateral
+      ? ['This agent lost the others and continued alone: from then on, results contain only its own work']
+      : []),
+  ]
+}
+
+function setUpOf(stages: readonly StageSummary[], { outline }: RunSummary): Overview['setUp'] {
+  const descriptions = new Map(
+    outline.stages.flatMap(({ iterations }) => iterations.map((one) => [one.sequence, one.description])),
+  )
+  return stages.map(({ sequence, name, seconds }) => ({
+    name,
+    time: formatSeconds(seconds),
+    description: descriptions.get(sequence) ?? '',
+  }))
+}
+
+/** "3 read | degraded | 3 of 4 agents | 20.0 s". `began`: how many agents began the run. */
+function incompleteLine(stage: StageSummary, began: number): Line {
+  const { sequence, name, outcome, counted, partial, seconds } = stage
+  const of = (count: number): string =>
+    count === began ? plural(count, 'agent') : `${count} of ${plural(began, 'agent')}`
+  const stopped =
+    counted.length === 0
+      ? `${of(partial.length)}, stopped early`
+      : `${of(counted.length)}, ${partial.length} stopped early`
+  const parts = [
+    `${sequence} ${name}`,
+    outcome,
+    partial.length === 0 ? of(counted.length) : stopped,
+    formatSeconds(seconds),
+  ]
+  const waitMs = barrierWaitMs(stage)
+  if (waitMs > 0) parts.push(`barrier wait ${formatMilliseconds(waitMs)}`)
+  return { text: parts.join(' | '), tone: outcome === 'degraded' ? 'warning' : 'bad' }
+}
+
+/** Longest time from an agent's end of the stage to the start of the next one, ms. Older folders only have that of the leader. */
+export function barrierWaitMs({ agents, waitedMs }: Pick<StageSummary, 'agents' | 'waitedMs'>): number {
+  const waits = agents.flatMap((agent) => agent.waitedMs ?? [])
+  return waits.length === 0 ? waitedMs : Math.max(...waits)
+}
+
+/** "file:///mnt/bench/ is on /dev/sda1 (ext4, mounted at /mnt)". */
+function storageLines({ storage, agents }: RunSummary): string[] {
+  return storage.map((target) => {
+    const who = target.agents.length === agents.length ? '' : `${someOf(target.agents)}: `
+    return `${who}${target.uri} is on ${describeStorage(target)}`
+  })
+}
+
+/** Storage may read more than it is asked for, so a high share doesn't prove that all data came from there. */
+function reachedLines(parts: readonly Part[]): string[] {
+  const shares = parts.map(({ name, points }) => {
+    const least = Math.min(...points.flatMap(({ all }) => all.map(({ fromDevice }) => fromDevice ?? 0)))
+    return { name, least }
+  })
+  const reached = shares.filter(({ least }) => least >= REACHED_MIN)
+  if (reached.length === 0) return []
+  const least = Math.min(...reached.map((one) => one.least))
+  const part = least > REACHED_ALL ? 'as much data as was read' : `at least ${formatPercent(least)} of the data read`
+  return [`The storage delivered ${part} ${inStages(reached.map(({ name }) => name))}`]
+}
+
+/** Whether lanes had their own threads only matters if stages that differ in this are compared. */
+function threadLines(stages: readonly StageSummary[]): string[] {
+  const [own = [], shared = []] = ['own', 'shared'].map((wanted) =>
+    stages
+      .filter(({ agents }) => agents.some(({ threads, ops }) => threads === wanted && ops.length > 0))
+      .map(({ name }) => name),
+  )
+  if (own.length === 0 || shared.length === 0) return []
+  return [`Each lane had its own thread in ${listed(own)}; lanes shared threads in ${listed(shared)}`]
+}

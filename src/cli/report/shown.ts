@@ -1,0 +1,130 @@
+/** Tables, sentences and charts, ready to show. The terminal, the page and Markdown only lay them out. Data only. */
+
+import type { Unit } from '../model/answer-schema.ts'
+
+export type Tone = 'good' | 'warning' | 'bad'
+
+export interface Line {
+  readonly text: string
+  readonly tone?: Tone | undefined
+}
+
+export interface Cell extends Line {
+  /** The exact number, for CSV files. */
+  readonly value?: number
+  /** Values over several runs, which the page draws as small bars. */
+  readonly trend?: readonly (number | null)[]
+}
+
+export interface Column {
+  readonly title: string
+  /** Of the values in its cells. */
+  readonly unit?: string
+  /** Names and other words, aligned to the left. */
+  readonly isText?: boolean
+  /** Its words are Paceline's own, so Markdown needn't set them as code. */
+  readonly isFixed?: boolean
+  /** A narrow terminal leaves out the column with the highest number first, and never one without a number. */
+  readonly spare?: number | undefined
+}
+
+export interface Row {
+  readonly cells: readonly Cell[]
+  /** A part of the row above, such as one operation of a mix. */
+  readonly isPart?: boolean
+}
+
+export interface Table {
+  readonly title: string
+  readonly columns: readonly Column[]
+  readonly rows: readonly Row[]
+}
+
+export interface Chart {
+  readonly title: string
+  /** With `labels`, the x of a point is the index of its label. */
+  readonly x: { readonly title: string; readonly labels?: readonly string[] }
+  readonly y: { readonly unit: Unit; readonly isLogarithmic?: boolean }
+  readonly lines: readonly { readonly label: string; readonly points: readonly ChartPoint[] }[]
+  /** A shaded area. */
+  readonly band?: {
+    readonly from: number
+    readonly to: number
+    readonly low: number
+    readonly high: number
+    readonly label: string
+  }
+}
+
+export interface ChartPoint {
+  readonly x: number
+  readonly y: number
+  /** Written above the point. */
+  readonly text: string
+  readonly isStrong: boolean
+}
+
+/** A value with its meaning: "2.06 s", "time per checkpoint". */
+export interface Figure {
+  readonly value: string
+  readonly label: string
+  /** Both, as part of a sentence. */
+  readonly text: string
+}
+
+/** What a stage, or one of its parts, found. */
+export interface ShownAnswer {
+  readonly name: string
+  /** What the stage did. */
+  readonly description: string
+  readonly tone: Tone
+  /** The headline first. */
+  readonly figures: readonly Figure[]
+  /** How the answer came about: the median, the steady rounds, the knee. */
+  readonly sentences: readonly Line[]
+  /** Its iterations or steps. Null if it ran once, and is a row of `Overview.stages`. */
+  readonly table: Table | null
+  readonly chart: Chart | null
+  /** Whether that row says everything. */
+  readonly isPlain: boolean
+}
+
+export interface Badge {
+  readonly text: string
+  readonly mark: string
+  readonly tone: Tone | 'running'
+}
+
+/** The results of a run, as all outputs show them. */
+export interface Overview {
+  /** The plan's name, or else that of the run. */
+  readonly title: string
+  readonly verdict: Badge
+  readonly answers: readonly ShownAnswer[]
+  /** Measured stages that ran once. */
+  readonly stages: Table
+  /** Expectations, endpoints, times to first byte, and so on. None is empty. */
+  readonly tables: readonly Table[]
+  /** Iterations that weren't a plain success, and whose work they contain. */
+  readonly incomplete: readonly Line[]
+  /** Stages that only set up or clean up. */
+  readonly setUp: readonly { readonly name: string; readonly time: string; readonly description: string }[]
+  /** What the storage is, and how much of the load reached it. */
+  readonly facts: readonly string[]
+  /** What to know before trusting the numbers, the most important first. */
+  readonly warnings: readonly string[]
+}
+
+export interface ShownComparison {
+  /** Null if nothing was to be judged. */
+  readonly verdict: Badge | null
+  /** The reasons for the verdict. */
+  readonly judged: readonly { readonly title: string; readonly items: readonly string[] }[]
+  readonly runs: readonly string[]
+  /** Why the runs may not be comparable. */
+  readonly warnings: readonly string[]
+  /** What changed in the plan. */
+  readonly changes: readonly string[]
+  readonly table: Table
+  readonly charts: readonly Chart[]
+}

@@ -1,0 +1,127 @@
+/** The tables, sentences and charts that the terminal, the page and Markdown share. */
+
+import { describe, expect, it } from 'vitest'
+import type { RunSummary, StageSummary } from '../../../src/cli/model/mod.ts'
+import { renderTable, reportOf } from '../../../src/cli/report/mod.ts'
+import { overviewOf } from '../../../src/cli/report/overview.ts'
+import type { ShownAnswer } from '../../../src/cli/report/shown.ts'
+import { cleanRun, type Iteration, stagedRun, troubledRun } from '../made-up-reports.ts'
+
+const rates = (...all: readonly number[]): Iteration[] => all.map((perSecond) => ({ perSecond }))
+
+function answerOf(...run: Parameters<typeof stagedRun>): ShownAnswer {
+  const [answer] = overviewOf(stagedRun(...run).summary).answers
+  if (answer === undefined) throw new Error('no answer')
+  return answer
+}
+
+function changed(summary: RunSummary, change: (stage: StageSummary) => Partial<StageSummary>): RunSummary {
+  return { ...summary, stages: summary.stages.map((stage) => ({ ...stage, ...change(stage) })) }
+}
+
+describe('a load curve', () => {
+  type Step = readonly [perSecond: number, medianUs: number, ...agents: string[]]
+  const meaningOf = (...steps: readonly Step[]): string | undefined => {
+    const iterations = steps.map(([perSecond, medianUs, ...left]) => ({
+      perSecond,
+      medianUs,
+      agents: left.length > 0 ? left : ['a', 'b', 'c'],
+    }))
+    return answerOf(`steps: { concurrency: [${steps.map((_, at) => at + 1)}] }`, iterations, ['a', 'b', 'c'])
+      .sentences[0]?.text
+  }
+
+  it('has its knee where the rate is nearly at its highest, and the latency has hardly risen', () => {
+    expect(meaningOf([100, 10], [200, 10], [390, 11], [400, 20], [400, 40])).toMatch(/^knee at concurrency 3/)
+  })
+
+  it('has none while the last step is the best, or only because an agent was lost', () => {
+    const open = /^best at concurrency \d, the last step/
+    expect(meaningOf([100, 10], [200, 11], [400, 10])).toMatch(open)
+    expect(meaningOf([100, 10], [110, 15], [400, 16])).toMatch(open)
+    expect(meaningOf([100, 10], [200, 10], [250, 10, 'a', 'b'], [400, 10, 'a', 'b'])).toMatch(open)
+    expect(meaningOf([200, 10], [100, 20])).toBe('best at concurrency 1')
+  })
+})
+
+describe('steady state', () => {
+  it('has a band around the mean of the last rounds', () => {
+    const { chart, figures } = answerOf('until_steady: { window: 3, at_most: 4 }', rates(300, 200, 204, 196))
+    expect(figures[0]?.text).toBe('200 ops/s')
+    expect(chart?.lines[0]?.points.map(({ y }) => y)).toEqual([300, 200, 204, 196])
+    expect(chart?.band).toMatchObject({ from: 1, to: 3, low: 180, high: 220 })
+  })
+
+  it('says why it was not reached', () => {
+    const { sentences, tone } = answerOf('until_steady: { window: 3, at_most: 3 }', rates(88, 112, 100))
+    expect(sentences[0]?.text).toContain('not steady after 3 rounds: range 24 %, allowed 20 %')
+    expect(tone).toBe('warning')
+  })
+})
+
+it('a metric that no report knows shows in the terminal, on the page and in Markdown', () => {
+  const folder = stagedRun('repeat: 2', rates(100, 100))
+  const reading = { name: 'warmth', op: null, value: 42, unit: '%' as const }
+  const answers = folder.summary.answers.map((answer) => ({
+    ...answer,
+    main: ['warmth', ...answer.main],
+    points: answer.points.map((point) => ({ ...point, metrics: [...point.metrics, reading] })),
+  }))
+  const summary = { ...changed(folder.summary, ({ metrics }) => ({ metrics: [...metrics, reading] })), answers }
+  expect(renderTable(summary)).toMatch(/read \| warmth 42 %[\s\S]* warmth .*\n +1 .* 42 % /)
+  const { overview, markdown } = reportOf({ ...folder, summary }, { madeBy: '' })
+  expect(overview.answers[0]?.figures[0]).toMatchObject({ value: '42 %', label: 'warmth' })
+  expect(markdown).toContain('**read: warmth 42 %')
+})
+
+it('a run that was killed says so, and a live one does not', () => {
+  const { summary } = stagedRun('repeat: 3', rates(100))
+  expect(renderTable(summary)).toContain("The run didn't end")
+  expect(overviewOf(summary).verdict.text).toBe('unfinished')
+  expect(overviewOf(summary, true)).toMatchObject({ verdict: { text: 'running' }, warnings: [] })
+})
+
+it('a run of one agent never counts its agents in the plural, or as a share', () => {
+  const folder = stagedRun('duration: 10s', [{ perSecond: 5, result: { warmup: { ops: 0, bytes: 0, errors: 1 } } }])
+  expect(renderTable(folder.summary)).toContain('degraded | 1 agent |')
+  expect(JSON.stringify(reportOf(folder, { madeBy: '' }))).not.toMatch(/1 agents|1 of 1|1 hosts/)
+})
+
+it('nothing is wider than 80 columns', async () => {
+  const curve = stagedRun(
+    'steps: { concurrency: [1, 2, 4] }, expect: { p99_below: 1ms }',
+    [100_000, 390_000, 400_000].map((perSecond, at) => ({ perSecond, medianUs: 500 * 4 ** at })),
+  )
+  const troubled = changed((await troubledRun()).summary, ({ name }) => ({
+    name: `${name}-with-a-very-long-name-indeed`,
+  }))
+  for (const summary of [curve.summary, troubled]) {
+    expect(
+      renderTable(summary, { width: 80 })
+        .split('\n')
+        .filter(({ length }) => length > 80),
+    ).toEqual([])
+    // Terminals of containers and CI systems often say that they have no columns.
+    expect(renderTable(summary, { width: 0 })).toBe(renderTable(summary))
+  }
+})
+
+it('named parts of a workload have their own rows, unless one did all the work', async () => {
+  const { summary } = await cleanRun()
+  const tableOf = (...names: readonly string[]): string =>
+    renderTable(changed(summary, ({ ops }) => ({ jobs: names.map((name) => ({ name, seconds: 1, ops })) })))
+  expect(tableOf('data', 'log')).toMatch(/^ +log: get +[\d,]+ +0 +51.9k/m)
+  expect(tableOf('data')).toBe(renderTable(summary))
+})
+
+it('a note says in which stages lanes shared threads, if others had their own', async () => {
+  const { summary } = await cleanRun()
+  const factsWith = (shared: string): readonly string[] =>
+    overviewOf(
+      changed(summary, ({ name, agents }) => ({
+        agents: agents.map((agent) => ({ ...agent, threads: name === shared ? 'shared' : 'own' })),
+      })),
+    ).facts
+  expect(factsWith('mixed')).toEqual(['Each lane had its own thread in read; lanes shared threads in mixed'])
+  expect(factsWith('prepare')).toEqual([])
+})
