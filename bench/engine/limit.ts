@@ -10,7 +10,10 @@ import { touchPages } from './pages.ts'
 
 /** Whether the system permits io_uring. */
 export function hasRing(): boolean {
-  return native()?.hasRing() === 1
+  const library = native()
+  const lanes = library?.open(2, 16, 1, 8192, 0).length
+  library?.close()
+  return lanes === 2
 }
 
 /** Puts the program into `folder`. Returns its path, or null without gcc. */

@@ -1,14 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import { agentFolder, FlatSet, fillMask, laneTag, putNames, Tree } from '../../src/io/shared/collections.ts'
 import { compileGlob, parsePattern } from '../../src/io/shared/glob.ts'
+import { Permutation } from '../../src/io/shared/permutation.ts'
 import { Random } from '../../src/io/shared/random.ts'
 import {
   creationShares,
   deletionShares,
+  partitionOf,
   rangeFor,
-  Selector,
   type Share,
-  Shuffle,
+  selectIn,
   takenAtOnce,
 } from '../../src/io/shared/shares.ts'
 import { bucketOf, drawSize, sizeOf } from '../../src/io/shared/sizes.ts'
@@ -219,7 +220,7 @@ describe('shares', () => {
 
   it('can be visited in a mixed order', () => {
     for (const total of [1, 2, 3, 10, 1000, 1024]) {
-      const shuffle = new Shuffle(total)
+      const shuffle = new Permutation(total, 7)
       const order = Array.from({ length: total }, (_, i) => shuffle.at(i))
       expect(new Set(order).size).toBe(total)
       expect(Math.max(...order)).toBe(total - 1)
@@ -279,8 +280,8 @@ describe('a cleanup of a tree', () => {
 describe('path selection', () => {
   function chosen(selection: 'random' | 'exclusive' | 'partitioned', run: number, agentIndex: number): Set<number> {
     const rule = { selection, overlap: 0.3, agentIndex, agents: 3 }
-    const selector = new Selector({ run }, { first: 0, end: 60 }, rule, new Random(3))
-    return new Set(Array.from({ length: 3000 }, () => selector.next()))
+    const [partition, random] = [partitionOf(run, { first: 0, end: 60 }, rule), new Random(3)]
+    return new Set(Array.from({ length: 3000 }, () => selectIn(partition, random)))
   }
 
   it('random uses all objects', () => {
@@ -295,8 +296,10 @@ describe('path selection', () => {
 
   it('partitioned sometimes leaves its own partition', () => {
     const rule = { selection: 'partitioned', overlap: 0.3, agentIndex: 0, agents: 3 } as const
-    const selector = new Selector({ run: 1 }, { first: 0, end: 60 }, rule, new Random(3))
-    const foreign = Array.from({ length: 10_000 }, () => selector.next()).filter((number) => number % 3 !== 0).length
+    const [partition, random] = [partitionOf(1, { first: 0, end: 60 }, rule), new Random(3)]
+    const foreign = Array.from({ length: 10_000 }, () => selectIn(partition, random)).filter(
+      (number) => number % 3 !== 0,
+    ).length
     // 30 % choose from all objects, and two thirds of those belong to others.
     expect(foreign / 10_000).toBeGreaterThan(0.17)
     expect(foreign / 10_000).toBeLessThan(0.23)

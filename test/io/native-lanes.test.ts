@@ -10,14 +10,14 @@ import { tempFolder } from './helpers.ts'
 const root = path.resolve(import.meta.dirname ?? 'test/io', '../..')
 const native = path.join(root, 'src/io/native')
 const sources = readdirSync(native).filter((name) => name.endsWith('.c') && name !== 'module.c')
-const replaced = ['pread', 'pwrite', 'end_range', 'syscall'].map((name) => `-Wl,--wrap=${name}`)
+const replaced = ['pread', 'pwrite', 'end_block', 'syscall'].map((name) => `-Wl,--wrap=${name}`)
 const flags = ['-std=gnu11', '-g', '-O1', '-Wall', '-Wextra', '-Werror', '-DTESTS', '-I', native, ...replaced]
 const TIMEOUT_MS = 50_000
 /** This version of the sanitizer doesn't know where the system puts memory. */
 const TOO_OLD = 'unexpected memory mapping'
 
 describe.skipIf(!hasCompiler).each(['address,undefined', 'thread'])('lanes with -fsanitize=%s', (sanitizer) => {
-  it('perform all kinds of rows, stop, halt and hang without an error', (context) => {
+  it('perform loads and all kinds of rows, stop, halt and hang without an error', (context) => {
     const [program, folder] = [path.join(tempFolder(), 'lanes'), path.join(tempFolder(), 'files')]
     const files = [path.join(root, 'test/native/lanes.c'), ...sources.map((name) => path.join(native, name))]
     const checks = [`-fsanitize=${sanitizer}`, '-fno-sanitize-recover=all']

@@ -12,10 +12,10 @@ import { Operation, type Step } from '../../src/io/stores/operation.ts'
 import { native, openLanes } from '../../src/io/system/native.ts'
 import type { LaneThreads } from '../../src/io/system/queue.ts'
 import { openWorkers } from '../../src/io/system/row-workers.ts'
-import { HALT, RESULT, ROW, ROW_WORD } from '../../src/io/system/rows.ts'
+import { HALT, RESULT, ROW } from '../../src/io/system/rows.ts'
 import { allowing, onCleanup, RANDOM, tempFolder } from './helpers.ts'
 
-const SIZES = { lanes: 1, rows: 16, files: 8, shared: 0 } as const
+const SIZES = { lanes: 1, rows: 16, files: 8, shared: 0, transferBytes: 1 << 20 } as const
 const WAYS = [['the C module', openLanes] as const, ['workers', openWorkers] as const]
 
 type Asked = Partial<Pick<Operation, 'size' | 'range' | 'pick' | 'keeps' | 'verifies'>> & { readonly known?: number }
@@ -25,7 +25,7 @@ function worker(open: typeof openLanes, scheme = 'file') {
   const folder = tempFolder()
   const threads: LaneThreads = open(SIZES)
   const folders = new Folders(allowing(folder), 8)
-  const store = new FileStore(`${scheme}://${folder}/`, folders, 0)
+  const store = new FileStore(`${scheme}://${folder}/`, folders)
   const [queue] = threads.queues
   if (queue === undefined) throw new Error('There is no queue')
   onCleanup(() => {
@@ -33,7 +33,7 @@ function worker(open: typeof openLanes, scheme = 'file') {
     folders.close()
   })
   let written = 0
-  queue.begin(performance.now(), Number.POSITIVE_INFINITY)
+  queue.begin(performance.now(), { measuredFrom: 0, deadline: Number.POSITIVE_INFINITY })
   const ask = (step: Step, name: string, asked: Asked = {}): number | string => {
     const op = new Operation()
     const cut = name.lastIndexOf('/') + 1
@@ -42,7 +42,8 @@ function worker(open: typeof openLanes, scheme = 'file') {
     Object.assign(op, { store, step, data: RANDOM, ...asked })
     const slot = written & queue.mask
     try {
-      store.write(op, queue, slot, false)
+      queue.clear(slot, 0, -1)
+      store.write(op, queue, slot)
       queue.offer(++written)
       while (queue.finished !== written) threads.turn(1)
       const at = queue.at(slot)
@@ -144,28 +145,3 @@ describe.skipIf(native() === null).each(WAYS)('%s', (_name, open) => {
     }
   })
 })
-
-it.skipIf(native() === null).each([16, 64, 256])(
-  'the latencies of a queue with %i rows wrap at the end of their ring',
-  (rows) => {
-    const threads = openLanes({ ...SIZES, rows })
-    onCleanup(() => threads.close())
-    const [queue] = threads.queues
-    if (queue?.latencies == null) throw new Error('There are no latencies')
-    const { latencies, mask, words } = queue
-    const unwritten = 2 ** 32 - 1
-    let written = 0
-    queue.begin(performance.now(), Number.POSITIVE_INFINITY)
-    for (const _round of [1, 2]) {
-      latencies.fill(unwritten)
-      for (let left = latencies.length; left > 0; ) {
-        const slot = written & mask
-        queue.repeat(slot, { count: left, first: 0, stride: 1, choices: 0, digits: { at: 0, length: 1 } }, 1)
-        queue.offer(++written)
-        while (queue.finished !== written) threads.turn(1)
-        left -= words[2 * queue.at(slot) + ROW_WORD.DONE] ?? 0
-      }
-      expect(latencies.indexOf(unwritten)).toBe(-1)
-    }
-  },
-)

@@ -7,6 +7,7 @@ import { ExecuteLane } from '../../src/io/lanes/execute.ts'
 import type { Job } from '../../src/io/lanes/jobs.ts'
 import { type LaneContext, startLane } from '../../src/io/lanes/lane.ts'
 import { SharedWalks } from '../../src/io/lanes/shared-walk.ts'
+import { describeWorkload } from '../../src/io/lanes/workload-load.ts'
 import type { ExecuteWork, OpStats } from '../../src/io/mod.ts'
 import { ContentPools } from '../../src/io/shared/content.ts'
 import { Random } from '../../src/io/shared/random.ts'
@@ -22,7 +23,14 @@ const START = 1_000_000
 
 function laneFor(work: ExecuteWork): LaneContext {
   const control = new Int32Array(new SharedArrayBuffer(4 * CONTROL.LENGTH))
-  const seat = { index: 0, ops: [0], board: newBoard(BUCKETS), counts: newCounts(BUCKETS) }
+  const seat = {
+    index: 0,
+    ops: [0],
+    peers: { index: 0, count: 1 },
+    rate: work.rate,
+    board: newBoard(BUCKETS),
+    counts: newCounts(BUCKETS),
+  }
   const board = openBoard(seat, BUCKETS)
   const store = new NullStore(BASE)
   const job: Job = {
@@ -46,13 +54,14 @@ function laneFor(work: ExecuteWork): LaneContext {
     accelerators: null,
     consumed: {},
     unmade: [],
-    kept: { rows: 16, files: 8, folders: 8, shared: 0 },
+    kept: { rows: 16, files: 8, folders: 8, laneFolders: 8, transferBytes: 4096, shared: 0 },
     opLog: null,
     sentAt: 0,
   }
   return {
     job,
     seat,
+    entries: describeWorkload(job, work),
     board,
     recorder: new Recorder(board, BUCKETS),
     control,
@@ -84,10 +93,12 @@ function run(work: ExecuteWork): { readonly lane: LaneContext; readonly stats: O
   startLane(lane, START, script.measuredFrom)
   const operation = new Operation()
   let at = START
-  while (script.next(operation, true) === 'ready') {
+  for (let next = script.next(operation, true); next !== 'over'; next = script.next(operation, true)) {
+    // The lane has no more starts before the deadline.
+    if (next === 'later') operation.startAt = script.deadline
     operation.begunAt = Math.max(at, Math.min(operation.startAt, script.deadline))
     if (operation.begunAt >= script.deadline) {
-      script.drop(operation)
+      if (next === 'ready') script.drop(operation)
       at = operation.begunAt
       break
     }

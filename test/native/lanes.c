@@ -1,7 +1,8 @@
 // Tests lanes without JavaScript, so that sanitizers see everything. test/io/native-lanes.test.ts builds this program and runs it in an
 // empty folder. The linker replaces some functions by those below: transfers are cut short, or fail for a moment.
 #define _GNU_SOURCE
-#include "lanes.h"
+#include "contents.h"
+#include "threads.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <math.h>
@@ -12,7 +13,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-enum { LANES = 64, ROWS = 16, BUFFER = 64 << 10, HANGS_AT = 12345, SLOW_AT = 15 * BUFFER, SLOW_MS = 20 };
+enum { LANES = 64, ROWS = 16, BUFFER = 64 << 10, HANGS_AT = 12345, SLOW_AT = 15 * BUFFER, SLOW_MS = 20, FORM = 1 | 2048 << 16 };
 static const double ENDLESS = (double)((int64_t)1 << 40);
 
 #define CHECK(what) \
@@ -27,7 +28,7 @@ static _Atomic bool hangs;
 
 ssize_t __real_pread(int fd, void *into, size_t length, off_t offset);
 ssize_t __real_pwrite(int fd, const void *from, size_t length, off_t offset);
-double __real_end_range(Queue *q, Row *r, File *f, int64_t got);
+double __real_end_block(Files *io, Row *r, int64_t got);
 long __real_syscall(long number, ...);
 
 static bool refuses_ring;
@@ -76,35 +77,44 @@ ssize_t __wrap_pwrite(int fd, const void *from, size_t length, off_t offset) {
   return part > 0 ? __real_pwrite(fd, from, part, offset) : -1;
 }
 
-/** Gets what io_uring has read. */
-double __wrap_end_range(Queue *q, Row *r, File *f, int64_t got) {
+/** Gets what the first call has transferred, also through io_uring. */
+double __wrap_end_block(Files *io, Row *r, int64_t got) {
   size_t part = got > 0 ? part_of(got) : 0;
-  return __real_end_range(q, r, f, got <= 0 ? got : part > 0 ? (int64_t)part : -errno);
+  return __real_end_block(io, r, got <= 0 ? got : part > 0 ? (int64_t)part : -errno);
 }
 
-typedef struct { Lanes *threads[LANES]; Queue *queues[LANES]; uint32_t thread_count, lane_count, seen; } Group;
+typedef struct { Thread *threads[LANES]; Lane *queues[LANES]; uint32_t thread_count, lane_count, seen; } Group;
 
-static Group open_group(uint32_t threads, uint32_t lanes_each) {
+static Group open_with(uint32_t threads, uint32_t lanes_each, Load *load) {
   Group g = {.thread_count = threads};
-  Sizes sizes = {.rows = ROWS, .files = 4, .buffer_bytes = BUFFER, .origin = now_ns()};
+  Sizes sizes = {.rows = ROWS, .files = 4, .buffer_bytes = BUFFER + PAGE, .origin = now_ns() - 1e9};
   for (uint32_t i = 0; i < threads; i++) {
-    g.threads[i] = open_lanes(lanes_each, sizes);
+    g.threads[i] = open_thread(lanes_each, sizes, load, g.lane_count);
     CHECK(g.threads[i]);
-    for (uint32_t n = 0; n < lanes_each; n++) g.queues[g.lane_count++] = g.threads[i]->queues[n];
+    for (uint32_t n = 0; n < lanes_each; n++) g.queues[g.lane_count++] = g.threads[i]->lanes[n];
   }
-  for (uint32_t n = 0; n < g.lane_count; n++) g.queues[n]->marks->deadline = INFINITY;
+  for (uint32_t n = 0; n < g.lane_count; n++) g.queues[n]->marks->deadline = INFINITY, g.queues[n]->marks->start = 1;
   return g;
 }
 
+static Group open_group(uint32_t threads, uint32_t lanes_each) { return open_with(threads, lanes_each, 0); }
+
+static bool has_ring(void) {
+  Thread *thread = open_thread(2, (Sizes){.rows = ROWS, .files = 1, .buffer_bytes = BUFFER}, 0, 0);
+  if (thread) close_thread(thread);
+  CHECK(thread || errno == ENOSYS);
+  return thread;
+}
+
 static void close_group(Group *g) {
-  for (uint32_t i = 0; i < g->thread_count; i++) close_lanes(g->threads[i]);
+  for (uint32_t i = 0; i < g->thread_count; i++) close_thread(g->threads[i]);
 }
 
 static void turn(Group *g) { g->seen = take_turns(g->threads, g->thread_count, g->seen, 10); }
 
 static Row row(enum Kind kind, double size, int flags) {
-  return (Row){.kind = kind, .size = size, .flags = flags | FILL, .file = -1, .folder = folder,
-    .name = 1, .place = 2, .copies = 1, .filled = 2048};
+  return (Row){.kind = kind, .size = size, .flags = flags, .folder = folder,
+    .name = 1, .place = 2, .form = FORM};
 }
 
 static Row range(double offset, double length, int flags) {
@@ -113,38 +123,38 @@ static Row range(double offset, double length, int flags) {
   return r;
 }
 
-static Row *put_at(Queue *q, uint32_t slot, Row r, const char *name) {
+static Row *put_at(Lane *q, uint32_t slot, Row r, const char *name) {
   snprintf(q->names[slot], NAME, "%s", name);
   q->rows[slot] = r;
   return &q->rows[slot];
 }
 
-static Row *add(Queue *q, Row r, const char *name) {
+static Row *add(Lane *q, Row r, const char *name) {
   uint32_t head = atomic_load(&q->marks->head);
   Row *added = put_at(q, head & q->mask, r, name);
   atomic_store(&q->marks->head, head + 1);
   return added;
 }
 
-static void resume(Queue *q, enum Halt how) { atomic_store(&q->marks->halt, how); }
-static uint32_t done(Queue *q) { return atomic_load(&q->marks->tail); }
+static void resume(Lane *q, enum Halt how) { atomic_store(&q->marks->halt, how); }
+static uint32_t done(Lane *q) { return atomic_load(&q->marks->tail); }
 
 /** Waits until `count` rows have ended since the beginning. */
-static void await_done(Group *g, Queue *q, uint32_t count) { while (done(q) < count) turn(g); }
+static void await_done(Group *g, Lane *q, uint32_t count) { while (done(q) < count) turn(g); }
 
-static void finish(Group *g, Queue *q) {
+static void finish(Group *g, Lane *q) {
   resume(q, RUNS);
   await_done(g, q, atomic_load(&q->marks->head));
 }
 
-static double result_of(Group *g, Queue *q, Row r, const char *name) {
+static double result_of(Group *g, Lane *q, Row r, const char *name) {
   Row *added = add(q, r, name);
   finish(g, q);
   return added->result;
 }
 
 /** Performs the extra row of a lane that has halted. */
-static Row *repeat(Group *g, Queue *q, Row r, const char *name) {
+static Row *repeat(Group *g, Lane *q, Row r, const char *name) {
   Row *extra = put_at(q, ROWS, r, name);
   resume(q, AGAIN);
   while (atomic_load(&q->marks->halt) != HALTED) turn(g);
@@ -166,7 +176,7 @@ static void test_files(int direct) {
     double size = sizes[i];
     Row *first[LANES];
     for (int n = 0; n < LANES; n++) {
-      Queue *q = g.queues[n];
+      Lane *q = g.queues[n];
       char name[NAME];
       snprintf(name, sizeof name, "file-%d", n);
       // Each round has eight rows, so they are side by side.
@@ -192,70 +202,107 @@ static void test_files(int direct) {
   close_group(&g);
 }
 
-/** A row for the files item-00 to item-49. */
-static Row series(enum Kind kind, double size, int flags, uint32_t count, uint32_t choices) {
-  Row r = row(kind, size, flags);
-  r.count = count, r.stride = 1, r.choices = choices, r.seed = 7, r.digits_at = 5, r.digits = 2;
-  return r;
-}
+/** A load with one part of 50 files called item-00 to item-49, and one entry for each kind. */
+typedef struct {
+  Load load;
+  Entry entries[3];
+  Part part;
+  Base base;
+  Seat seats[LANES];
+  Progress progress[LANES][3];
+  Int form, root;
+  char prefix[8], nothing[1], slash[2], here[3];
+} Example;
 
-/** One row does the same with many files, until something is special. If it took its time, another one goes on. Returns the last one. */
-static Row finish_series(Group *g, Queue *q, Row r) {
-  Row last;
-  for (uint32_t done = 0, kept = 0;; r.first += r.choices ? 0 : r.stride * (last.done + last.kept)) {
-    uint32_t slot = atomic_load(&q->marks->head) & q->mask;
-    result_of(g, q, r, "item-00");
-    last = q->rows[slot];
-    done += last.done, kept += last.kept, r.count -= last.done + last.kept;
-    if (last.result == REST) continue;
-    last.done = done, last.kept = kept;
-    return last;
+enum { FILES = 50, BLOCKS = 8 };
+#define PLACE(field) ((At)offsetof(Example, field))
+
+static Example *new_load(uint32_t lanes, int direct, Int ops_max, Int entry_count, const Entry *entries) {
+  Example *x = calloc(1, sizeof *x);
+  *x = (Example){
+    .load = {.owners = 1, .entries = PLACE(entries), .entry_count = entry_count, .parts = PLACE(part), .seats = PLACE(seats), .lanes = lanes,
+      .allowed = PLACE(root), .allowed_count = 1, .ops_max = ops_max, .endpoints = 1, .held_folders = 2, .slow_ms = INFINITY},
+    .part = {.bases = PLACE(base), .base_count = 1, .suffix = PLACE(nothing), .digits = 2, .padding = '0', .size = BLOCKS * PAGE,
+      .forms = PLACE(form), .form_count = 1, .turns = FILES, .step = 1, .count = FILES, .end = FILES, .run = 1, .foreign = 1, .shuffle = -1},
+    .base = {PLACE(here), PLACE(here), PLACE(prefix), direct, 0},
+    .form = FORM, .root = PLACE(slash), .prefix = "item-", .slash = "/", .here = "./"};
+  for (Int i = 0; i < entry_count; i++) {
+    Entry *e = memcpy(&x->entries[i], &entries[i], sizeof(Entry));
+    e->part_count = 1, e->turns = FILES, e->batch = 4, e->least = -1, e->tag = PLACE(prefix);
   }
+  for (uint32_t n = 0; n < lanes; n++) {
+    x->seats[n] = (Seat){.seed = n, .progress = PLACE(progress) + n * sizeof x->progress[0]};
+    for (int i = 0; i < 3; i++) x->progress[n][i] = (Progress){.weight = 1, .first = n, .step = lanes};
+  }
+  return x;
 }
 
-static void test_series(int direct) {
-  enum { FILES = 50, SIZE = 5000 };
-  Group g = open_group(1, 1);
-  Queue *q = g.queues[0];
-  Row last = finish_series(&g, q, series(PUT, SIZE, direct, FILES, 0));
-  CHECK(last.done == FILES && last.ended >= last.begun && last.begun >= last.start && exists("item-00") && exists("item-49"));
-  last = finish_series(&g, q, series(PUT, SIZE, direct | KEEP, FILES, 0));
-  CHECK(last.done == 0 && last.kept == FILES);
-  CHECK(finish_series(&g, q, series(GET, SIZE, direct | VERIFY, 200, FILES)).done == 200);
-  Row part = series(RANGE, SIZE, direct | VERIFY, 200, FILES);
-  part.length = 4096;
-  last = finish_series(&g, q, part);
-  CHECK(last.done == 200 && last.result == 4096);
-  Row odd = series(STAT, 0, 0, FILES / 2, 0);
-  odd.first = 1, odd.stride = 2;
+typedef struct { double counted, bytes, in_histograms, told; } Outcome;
+
+/** Runs a load to its end, and collects its counters meanwhile. Rows that the lanes tell of must have the result `failure`. */
+static Outcome run_load(Example *x, uint32_t lanes_each, double failure) {
+  static double news[COLLECTED_HEAD + 2 * COUNTERS];
+  Group g = open_with(x->load.lanes / lanes_each, lanes_each, &x->load);
+  leave_load(&x->load);
+  Outcome o = {0};
+  for (uint32_t n = 0; n < g.lane_count; n++) resume(g.queues[n], RUNS);
+  for (bool is_loading = true; is_loading; turn(&g)) {
+    is_loading = false;
+    for (uint32_t n = 0; n < g.lane_count; n++) {
+      Lane *q = g.queues[n];
+      is_loading |= atomic_load(&q->marks->loading);
+      for (int64_t length, at = 0; (length = collect(&q->tallies, at, news)) >= 0; at++) {
+        if (length > 0) o.counted += news[1], o.bytes += news[2];
+        for (int64_t i = COLLECTED_HEAD; i < length; i += 2) o.in_histograms += news[i + 1];
+      }
+      for (uint32_t heard; (heard = atomic_load(&q->marks->heard)) != atomic_load(&q->marks->told); o.told++) {
+        CHECK(q->rows[heard & q->mask].result == failure);
+        atomic_store(&q->marks->heard, heard + 1);
+        if (failure < 0) resume(q, RUNS);
+      }
+    }
+  }
+  close_group(&g);
+  CHECK(o.counted == o.in_histograms);
+  return o;
+}
+
+static void test_loads(int direct, uint32_t lanes_each) {
+  enum { ALL = 8, OPS = 2000 };
+  Entry put = {.kind = PUT, .flags = HOLLOW, .order = ONCE, .shuffle = 7};
+  Outcome o = run_load(new_load(ALL, direct, -1, 1, &put), 1, 0);
+  CHECK(o.counted == FILES && o.bytes == 0 && o.told == 0 && exists("item-00") && exists("item-49"));
+
+  Example *x = new_load(ALL, direct, -1, 1, &(Entry){.kind = WRITE, .order = STRETCH, .is_epoch = 1, .block = PAGE, .shuffle = 3});
+  x->part.blocks = BLOCKS, x->part.turns = FILES * BLOCKS;
+  for (int n = 0; n < ALL; n++) x->progress[n][0].count = FILES * BLOCKS / ALL;
+  o = run_load(x, lanes_each, 0);
+  CHECK(o.counted == FILES * BLOCKS && o.bytes == o.counted * PAGE && o.told == 0);
+
+  // Reads find the right contents only if the epoch has written every block.
+  Entry mix[] = {{.kind = RANGE, .flags = VERIFY, .block = PAGE}, {.kind = WRITE, .block = PAGE}, {.kind = GET, .flags = VERIFY, .limit = 2}};
+  o = run_load(new_load(ALL, direct, OPS, lanes_each > 1 ? 2 : 3, mix), lanes_each, 0);
+  CHECK(o.counted == OPS && o.told == 0);
+
+  // With an operation log, JavaScript hears of every row, and the lanes wait for it.
+  x = new_load(ALL, direct, OPS, 1, mix);
+  x->load.tells_all = 1;
+  o = run_load(x, lanes_each, PAGE);
+  CHECK(o.counted == 0 && o.told == OPS);
+
+  x = new_load(1, 0, 10, 1, &(Entry){.kind = RENAME, .order = STRETCH, .shuffle = -1});
+  x->progress[0][0].count = 3, x->seats[0].interval = 0.1, x->seats[0].arrivals = EXPONENTIAL;
+  o = run_load(x, 1, 0);
+  CHECK(o.counted + o.told == 10 && exists("item-00") && exists("item-01") && exists("item-02"));
+
   CHECK(unlinkat(folder, "item-17", 0) == 0);
-  last = finish_series(&g, q, odd);
-  CHECK(last.result == -ENOENT && last.done == 8 && last.number == 17);
-  int fd = openat(folder, "item-03", O_RDWR);
-  CHECK(ftruncate(fd, SIZE - 1) == 0 && close(fd) == 0);
-  last = finish_series(&g, q, series(GET, SIZE, 0, FILES, 0));
-  CHECK(last.result == TRUNCATED && last.done == 3 && last.number == 3);
-  last = finish_series(&g, q, series(REMOVE, 0, 0, FILES, 0));
-  CHECK(last.result == -ENOENT && last.done == 17);
-  Row rest = series(REMOVE, 0, 0, FILES - 18, 0);
-  rest.first = 18;
-  CHECK(finish_series(&g, q, rest).done == FILES - 18 && result_of(&g, q, row(LIST, 0, 0), "") == 0);
-  close_group(&g);
-}
-
-/** A series doesn't take long, so that its progress is known. */
-static void test_slow_series(void) {
-  Group g = open_group(1, 1);
-  Row slow = series(RANGE, 1 << 20, 0, 1000, 1);
-  slow.length = 1 << 20, slow.digits = 0;
-  CHECK(result_of(&g, g.queues[0], slow, "there") == REST);
-  CHECK(g.queues[0]->rows[0].done == 1);
-  close_group(&g);
+  o = run_load(new_load(ALL, 0, -1, 1, &(Entry){.kind = REMOVE, .order = ONCE, .shuffle = -1}), 1, -ENOENT);
+  CHECK(o.counted == FILES - 1 && o.told == 1 && !exists("item-49"));
 }
 
 static void test_damage(void) {
   Group g = open_group(1, 1);
-  Queue *q = g.queues[0];
+  Lane *q = g.queues[0];
   CHECK(result_of(&g, q, row(PUT, 200000, 0), "damaged") == 200000);
   int fd = openat(folder, "damaged", O_RDWR);
   CHECK(__real_pwrite(fd, "?", 1, 123456) == 1);
@@ -273,7 +320,7 @@ static void test_damage(void) {
 
 /** After a failure, a lane waits until it is told to repeat the row or to go on, and when. */
 static void test_failures(Group g, Row bad, Row good) {
-  Queue *q = g.queues[0];
+  Lane *q = g.queues[0];
   Row *failed = add(q, bad, "missing"), *next = add(q, good, "there");
   resume(q, RUNS);
   await_done(&g, q, 1);
@@ -308,7 +355,7 @@ static void test_stream(Group g, Row r) {
   for (uint32_t n = 0; n < g.lane_count; n++) resume(g.queues[n], RUNS);
   for (; left > 0; turn(&g)) {
     for (uint32_t n = 0; n < g.lane_count; n++) {
-      Queue *q = g.queues[n];
+      Lane *q = g.queues[n];
       for (uint32_t to = done(q); seen[n] != to; seen[n]++, left--) {
         const Row *ended = &q->rows[seen[n] & q->mask];
         CHECK(ended->result == 4096 && ended->begun >= last[n] && ended->ended >= ended->begun);
@@ -415,8 +462,8 @@ int main(void) {
 
   test_files(0);
   test_files(direct);
-  test_series(0);
-  test_series(direct);
+  test_loads(0, 1);
+  test_loads(direct, has_ring() ? 4 : 1);
   test_damage();
   test_pace();
   test_stop(PUT);
@@ -426,7 +473,6 @@ int main(void) {
   Group g = open_group(1, 1);
   CHECK(result_of(&g, g.queues[0], row(PUT, 1 << 20, 0), "there") == 1 << 20);
   close_group(&g);
-  test_slow_series();
   test_failures(open_group(1, 1), row(GET, -1, 0), range(0, 4096, VERIFY));
   test_stream(open_group(LANES, 1), range(8192, 4096, VERIFY));
   if (has_ring()) {
@@ -436,7 +482,6 @@ int main(void) {
   } else puts("This system doesn't permit io_uring.");
   refuses_ring = true;
   CHECK(!has_ring());
-  test_stream(open_group(4, LANES / 4), range(8192, 4096, direct));
   test_hang();
   return 0;
 }

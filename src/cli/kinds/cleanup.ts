@@ -65,6 +65,7 @@ function workOf(on: Scene, ownLanes: number | undefined): CleanupWork {
     ...(putSharers === undefined ? {} : { putSharers }),
     sharing: plan.settings.sharing,
     concurrency: lanesOf(on, ownLanes),
+    opTimeoutMs: on.plan.settings.opTimeoutMs,
     mode: modes.find((mode) => mode !== 'tolerant') ?? 'tolerant',
   }
 }

@@ -34,7 +34,7 @@ const keys = {
     .describe('Read at the pace of accelerators that train a model; see ai.md.'),
   epochs: count(1, 100)
     .optional()
-    .describe('Instead of a duration: read all objects this many times, each time in a new order, up to a barrier.'),
+    .describe('Instead of a duration: go through all objects or blocks this many times, each time up to a barrier.'),
   expected_objects: uncounted,
 }
 
@@ -91,7 +91,7 @@ function pacedLoad(
   return { ...loadOf(on, written, ops, lanes), pace }
 }
 
-/** Why a training can't run this workload; null if it can. */
+/** Why a training or an epoch can't run this workload; null if it can. */
 function trainingFault(
   { pace, epochs, io_rate }: WrittenExecute,
   ops: readonly OpTemplate[],
@@ -101,10 +101,18 @@ function trainingFault(
   const hasRate =
     at.varied.includes('io_rate') ||
     (io_rate === undefined ? at.plan.settings.rate.opsPerSecond : io_rate.iops) !== null
-  if (pace !== undefined && hasRate) return "pace can't be combined with io_rate"
-  if (ops.some(({ op }) => op.op !== 'get')) return 'with pace or epochs, the workload can only have gets'
-  const isPlain = ops.length <= 1 && ops.every(({ op }) => op.rangeBytes === null)
-  return epochs !== undefined && !isPlain ? 'with epochs, the workload must be one get of whole objects' : null
+  if (pace !== undefined && (hasRate || ops.some(({ op }) => op.rate !== undefined))) {
+    return "pace can't be combined with io_rate"
+  }
+  if (pace !== undefined && ops.some(({ op }) => op.op !== 'get')) return 'with pace, the workload can only have gets'
+  if (epochs === undefined) return null
+  const endless = ops.find(({ op }) => /^(put|mkdir|list|versions)$/.test(op.op))?.op.op
+  if (endless !== undefined) {
+    return `an epoch goes through existing objects, so it can't have ${endless}. Use type: hybrid with expected_tasks`
+  }
+  return ops.some(({ op }) => op.rangeBytes !== null)
+    ? 'with epochs, a get reads whole objects. For blocks, use read'
+    : null
 }
 
 function checkEpochs(written: WrittenExecute, { source, keys }: Reading): void {
@@ -112,6 +120,7 @@ function checkEpochs(written: WrittenExecute, { source, keys }: Reading): void {
     if (written[key] !== undefined) source.problem([...keys, key], "can't be combined with epochs")
   }
   for (const key of ['duration', 'warmup_period']) {
-    if (source.has([...keys, key])) source.notice([...keys, key], 'has no effect: an epoch reads each object once')
+    if (source.has([...keys, key]))
+      source.notice([...keys, key], 'has no effect: an epoch uses each object or block once')
   }
 }

@@ -60,6 +60,7 @@ function workOf(on: Scene, template: PrepareTemplate, ownLanes: number | undefin
     ...setsOf([template], on.place),
     sharing,
     concurrency: lanesOf(on, ownLanes),
+    opTimeoutMs: on.plan.settings.opTimeoutMs,
     skipVerification,
     forceOverwrite,
     strategy,

@@ -60,7 +60,8 @@ function targetsOf(whole: Whole, place: AgentPlace): ValidationWork['targets'] {
     const folders = patternsOf(op).map(({ folder }) => folder)
     // A folder that prepare creates through one endpoint doesn't exist yet on the others either.
     const isMade = folders.some((folder) => targets.get(folder)?.writes === true)
-    for (const folder of folders) add(folder, isMade || opEffects[op.op].does !== 'read', op.rangeBytes)
+    for (const folder of folders)
+      add(folder, isMade || opEffects[op.op].does !== 'read', op.blockBytes ?? op.rangeBytes)
   }
   if (whole.cleans) for (const uri of putUrisOf(whole, place)) add(uri.slice(0, uri.lastIndexOf('/') + 1), true)
   return [...targets].map(([uri, { writes, ranges }]) => ({

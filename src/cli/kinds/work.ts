@@ -1,6 +1,14 @@
 /** Pieces that several kinds build their work and their sentences from. */
 
-import { type ExecuteWork, kindOf, type ObjectSet, patternsOf, type SizeSpec, type TreeSpec } from '../../io/mod.ts'
+import {
+  type ExecuteWork,
+  kindOf,
+  type ObjectSet,
+  patternsOf,
+  type SizeSpec,
+  type TreeSpec,
+  type WorkloadOp,
+} from '../../io/mod.ts'
 import type { AgentPlace, Place } from '../language/places.ts'
 import {
   asFolder,
@@ -43,13 +51,22 @@ export function setsOf(
   }
 }
 
+function opsOf({ place }: Scene, templates: readonly OpTemplate[]): WorkloadOp[] {
+  const nameOf = (agent: string | number): string =>
+    typeof agent === 'string' ? agent : (place.members.names[agent - 1] ?? `number ${agent}`)
+  return expandOps(templates, place).map((op, at) => {
+    const agents = templates[at]?.agents?.map(nameOf)
+    return agents === undefined ? op : { ...op, agents }
+  })
+}
+
 /** Operations on the plan's objects with the plan's settings, but without a rate or an end. */
 export function workloadOf(on: Scene, ops: readonly OpTemplate[], concurrency: number): ExecuteWork {
   const { place } = on
   const { objects, trees } = setsOf(on.whole.prepared, place)
   return {
     type: 'execute',
-    ops: expandOps(ops, place),
+    ops: opsOf(on, ops),
     concurrency,
     durationMs: null,
     warmupMs: 0,

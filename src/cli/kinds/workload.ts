@@ -1,9 +1,9 @@
 /** What execute and hybrid stages have in common: a weighted mix of operations. */
 
-import { type ExecuteWork, meanBytes, opEffects, patternsOf, type WorkloadOp } from '../../io/mod.ts'
+import { type ExecuteWork, isRemote, meanBytes, opEffects, patternsOf, type WorkloadOp } from '../../io/mod.ts'
 import { ioRate, workload } from '../language/schema-storage.ts'
-import { duration } from '../language/schema-values.ts'
-import { type OpTemplate, readWorkload } from '../language/storage.ts'
+import { count, duration } from '../language/schema-values.ts'
+import { asFolder, isRelative, type OpTemplate, readWorkload } from '../language/storage.ts'
 import { formatBytes, formatCount, formatSeconds, plural } from '../shared/format.ts'
 import { cache, expectationsIn, expectOf, lanes, repeat, stepped, workloadOps } from './keys.ts'
 import type { Effects, Reading, Scene, Shares, StageWorks, Written } from './kind.ts'
@@ -16,6 +16,11 @@ export const workloadKeys = {
     .describe('Run this long before the measurement starts. Default: that of the plan.'),
   workload: workload.optional().describe('Operations of this stage. Default: those of the plan.'),
   io_rate: ioRate.optional().describe('Run at a fixed rate. Default: that of the plan.'),
+  shift: count(0, 100_000)
+    .optional()
+    .describe(
+      'Each agent works on the share of the agent this many places after it, so that no host reads its own cache.',
+    ),
   cache,
   ...stepped,
   ...repeat,
@@ -43,12 +48,29 @@ export function readOps(written: WrittenLoad, at: Reading): readonly OpTemplate[
     'relative paths',
     ops.map(({ path }) => path),
   )
+  for (const op of ops) {
+    const fault = placeFault(op, plan.target)
+    if (fault !== null) source.problem(path, `: stage "${name}": ${fault}`)
+  }
   const never = expectationsIn(written).find((one) => one.op !== null && !ops.some(({ op }) => op.op === one.op))
   if (never !== undefined) source.problem(path, `: stage "${name}" expects ${never.op}s, but its workload has none`)
   if (at.varied.includes('concurrency') && written.concurrency !== undefined) {
     source.notice([...keys, 'concurrency'], 'has no effect: steps sets it')
   }
   return ops
+}
+
+/** Why an op can't work on its target; null if it can. */
+function placeFault({ op: { op }, path }: OpTemplate, target: string | null): string | null {
+  const uri = isRelative(path) ? asFolder(target ?? '') + path : path
+  if (opEffects[op].needsFiles === true && isRemote(uri)) {
+    if (op === 'write') return 'write needs files, because an object can only be replaced as a whole. Use put'
+    return `${op} needs files: file:// or direct://`
+  }
+  const isDevice = /^(file|direct):\/\/\/dev\/(?!shm\/)/.test(uri)
+  return isDevice && (op === 'read' || op === 'write')
+    ? `${op} works on files. For a raw device, use a fio stage`
+    : null
 }
 
 /** `ownLanes`: instead of the plan's, if the stage has no `concurrency`. */
@@ -61,26 +83,38 @@ export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate
     durationMs: on.durationMs,
     warmupMs: written.warmup_period ?? on.plan.warmupMs,
     rate: on.steps.io_rate === undefined ? rate : { ...rate, opsPerSecond: Number(on.steps.io_rate) },
+    ...(written.shift === undefined ? {} : { shift: written.shift }),
     ...(written.cache === 'drop' ? { dropsCache: true } : {}),
   }
 }
 
 export function describeLoad(work: ExecuteWork, shares: Shares<ExecuteWork>): string {
-  const ops = work.ops.map(
-    (op) => `${op.op} ${Math.round(100 * shareOf(op, work))}%${sizesText(op.size === null ? [] : [op.size])}`,
-  )
+  const ops = work.ops.map((op) => opText(op, work))
   const rate = work.rate.opsPerSecond === null ? '' : `, ${rateText(work.rate.opsPerSecond, agentsIn(shares))}`
   return `${ops.join(', ')}, ${plural(work.concurrency, 'lane')} per agent${rate}`
 }
 
-function shareOf({ weight }: WorkloadOp, { ops }: ExecuteWork): number {
-  return (
-    weight /
-    Math.max(
-      1,
-      ops.reduce((sum, op) => sum + op.weight, 0),
-    )
-  )
+/** "logs: write 30% of 4 KiB (sequential, on agent-1)". */
+function opText(op: WorkloadOp, work: ExecuteWork): string {
+  const { name, blockBytes, order, agents, rate } = op
+  const size = blockBytes === undefined ? op.size : ({ kind: 'fixed', bytes: blockBytes } as const)
+  const share = rate === undefined ? ` ${Math.round(100 * shareOf(op, work))}%` : ''
+  const more = [
+    ...(order === undefined ? [] : [order]),
+    ...(agents === undefined ? [] : [`on ${agents.join(', ')}`]),
+    ...(rate?.opsPerSecond == null ? [] : [`${formatCount(rate.opsPerSecond)} ops/s`]),
+  ]
+  const what = `${name === undefined ? '' : `${name}: `}${op.op}${share}${sizesText(size === null ? [] : [size])}`
+  return more.length === 0 ? what : `${what} (${more.join(', ')})`
+}
+
+/** Among the ops that share its lanes on some agent. */
+function shareOf(op: WorkloadOp, { ops }: ExecuteWork): number {
+  const meets = ({ agents }: WorkloadOp): boolean =>
+    agents === undefined || (op.agents?.some((agent) => agents.includes(agent)) ?? false)
+  const rivals = op.rate === undefined ? ops.filter((other) => other.rate === undefined && meets(other)) : [op]
+  const weights = rivals.reduce((sum, { weight }) => sum + weight, 0)
+  return op.weight / Math.max(1, weights)
 }
 
 /** "3 agents × 500 = 1,500 ops/s". */
@@ -120,13 +154,14 @@ function createdText({ iterations, mayEndEarly }: StageWorks<ExecuteWork>): stri
   for (const shares of iterations) {
     for (const [at, { work, agents }] of shares.entries()) {
       const own = work.durationMs === null ? Number.POSITIVE_INFINITY : (work.durationMs + work.warmupMs) / 1000
-      const { opsPerSecond } = work.rate
       // `opsMax` doesn't limit the warm-up.
       const counted = work.warmupMs > 0 ? null : work.opsMax
-      const most = Math.min(counted ?? Number.POSITIVE_INFINITY, own * (opsPerSecond ?? Number.POSITIVE_INFINITY))
       if (at === 0) seconds += own
       for (const op of work.ops.filter(creates)) {
-        const count = agents * most * shareOf(op, work)
+        const { opsPerSecond } = op.rate ?? work.rate
+        const most = Math.min(counted ?? Number.POSITIVE_INFINITY, own * (opsPerSecond ?? Number.POSITIVE_INFINITY))
+        const performers = Math.min(agentsIn(shares), op.agents?.length ?? Number.POSITIVE_INFINITY)
+        const count = ((agents * performers) / agentsIn(shares)) * most * shareOf(op, work)
         objects += count
         bytes += op.size === null ? 0 : count * meanBytes({ size: op.size })
       }

@@ -36,6 +36,7 @@ export interface AgentPlace extends Place, Pick<PlacesContext, 'endpointStrategy
 /** The places of all members. Made once for all of them: a plan may have a thousand agents. */
 export class Places {
   readonly count: number
+  readonly names: readonly string[]
   readonly #context: PlacesContext
   readonly #overrides: ReadonlyMap<string, AgentOverride>
   /** Agents that see the same target and endpoints. */
@@ -45,6 +46,7 @@ export class Places {
 
   constructor(context: PlacesContext, members: readonly string[]) {
     this.count = members.length
+    this.names = members
     this.#context = context
     this.#overrides = new Map(context.agents.map((override) => [override.name, override]))
     this.#groups = [...Map.groupBy(members, (name) => JSON.stringify(this.#sharedPlaceOf(name))).values()]

@@ -26,6 +26,7 @@ const weightMax = 1_000_000_000
 export const lanesMax = 65_536
 const endpointsMax = 256
 const entriesMax = 1000
+const blockBytesMax = 2 ** 30
 
 const uniformRange = {
   min: size().prefault('1 KiB').describe('Smallest size.'),
@@ -115,6 +116,12 @@ const objects = z.strictObject({
   count: count(0, objectsMax).describe('Number of objects. With a directory_structure: 0, or its number of files.'),
   ...sizes,
   ...content,
+  fill: oneOf(['random', 'prand', 'zero', 'none'])
+    .transform((kind) => (kind === 'prand' ? 'random' : kind))
+    .prefault('random')
+    .describe(
+      'Content of the objects: random bytes, which cannot be compressed, or zeros. prand is the same as random. none: files get their size without being written.',
+    ),
   use_multi_endpoint: flag().optional().describe(useMultiEndpoint),
 })
 
@@ -178,20 +185,37 @@ export const prepareSection = z.strictObject({
   compress_factor: factor.optional().describe('compress_factor of those files.'),
 })
 
+const rateKeys = z.strictObject({
+  iops: rate().prefault('max').describe('Operations per second and agent, over all its lanes. max or 0: no limit.'),
+  distribution: oneOf(['exponential', 'uniform', 'deterministic', 'fixed'])
+    .transform((kind) => (kind === 'exponential' ? kind : 'fixed'))
+    .prefault('exponential')
+    .describe('exponential: random gaps between operations, as from independent clients. Others: equal gaps.'),
+})
+
+/** `io_rate: 500` is short for `io_rate: { iops: 500 }`. */
+export const ioRate = z.union([rateKeys, rate().transform((iops) => ({ ...rateKeys.parse({}), iops }))], {
+  error: ({ input }) => notThis('operations per second, or a mapping with iops', input),
+})
+
 /** Keys that only some operations use. With others, validation says that they have no effect. */
 export const opsOfKey: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(
-    [...Object.keys(sizes), ...Object.keys(content), 'part_size', 'part_concurrency', 'versions', 'sync'].map((key) => [
-      key,
-      ['put'],
-    ]),
+    [...Object.keys(sizes), 'part_size', 'part_concurrency', 'versions'].map((key) => [key, ['put']]),
   ),
+  ...Object.fromEntries(Object.keys(content).map((key) => [key, ['put', 'write', 'get', 'read']])),
+  sync: ['put', 'write'],
+  block_size: ['read', 'write'],
+  pattern: ['read', 'write'],
+  folder: ['put', 'mkdir'],
   storage_class: ['put', 'copy'],
   tags: ['put', 'copy', 'tag'],
   batch_size: ['multi_delete'],
   range_size: ['get'],
   recursive: ['rmdir'],
 }
+
+const agent = z.union([z.number().int().min(1), text('the name of an agent', 200)])
 
 export const workload = z
   .array(
@@ -208,14 +232,16 @@ export const workload = z
         'versions',
         'mkdir',
         'rmdir',
+        'read',
+        'write',
+        'rename',
+        'setattr',
       ]).describe(
-        'The operation. copy, multi_delete, tag and versions need object storage. mkdir and rmdir are skipped: folders are created and removed with their objects.',
+        'The operation. read and write work on one block of a file. copy, multi_delete, tag and versions need object storage; write, mkdir, rmdir, rename and setattr need files. See blocks.md.',
       ),
       path: path()
         .prefault('')
-        .describe(
-          'Objects to get, stat, copy, tag or delete, with * and ? as wildcards. For put, list and versions: the folder.',
-        ),
+        .describe('The objects, with * and ? as wildcards. For put, list, versions, mkdir and rmdir: the folder.'),
       weight: count(0, weightMax)
         .prefault(1)
         .describe('How often this operation is chosen, relative to the weights of the others.'),
@@ -227,13 +253,38 @@ export const workload = z
       range_size: size(1)
         .optional()
         .describe('Read only this many bytes, at a random multiple of it. Default: the whole object.'),
-      sync: flag()
+      block_size: size(1)
+        .refine((bytes) => bytes <= blockBytesMax, 'must be at most 1 GiB')
+        .prefault('4 KiB')
+        .describe('Bytes of one read or write: any size that the storage allows.'),
+      pattern: oneOf(['random', 'sequential', 'interleaved'])
+        .prefault('random')
+        .describe(
+          'Order of the blocks. sequential: each lane has a stretch of its own. interleaved: lane i of n takes blocks i, i + n, ...',
+        ),
+      sync: z
+        .union([z.literal('end'), flag()], { error: ({ input }) => notThis('true, false or end', input) })
         .prefault(false)
-        .describe('Files: each put ends when the device has the data (fsync before the file is closed).'),
+        .describe(
+          "Files: each put or write ends when the device has the data. end: each lane waits for its writes once, within the stage's time.",
+        ),
+      folder: oneOf(['shared', 'per_lane'])
+        .prefault('shared')
+        .describe('Where new files and folders go: into path, or into a folder of each lane below it.'),
+      name: text('a name', 100).optional().describe('Gives this entry a row of its own in all results.'),
+      agents: z
+        .union([agent.transform((one) => [one]), z.array(agent).min(1).max(entriesMax)], {
+          error: ({ input }) => notThis('a list of names of agents, or of their numbers from 1', input),
+        })
+        .optional()
+        .describe('Only these agents perform it: their names, or their numbers from 1. Default: all.'),
+      io_rate: ioRate
+        .optional()
+        .describe('Its own rate. The entry then has lanes of its own: its concurrency, or as many as the stage.'),
       ...requestKeys,
       batch_size: count(1, 1000).prefault(100).describe('Objects that one multi_delete deletes.'),
       versions: count(1, factorMax).prefault(1).describe('Object storage: put each object this many times.'),
-      recursive: flag().prefault(false).describe('For rmdir, which is skipped.'),
+      recursive: flag().prefault(false).describe('Has no effect: rmdir removes empty folders.'),
       use_multi_endpoint: flag().optional().describe(useMultiEndpoint),
     }),
   )
@@ -250,19 +301,6 @@ export const multiEndpoint = z.strictObject({
     .min(1)
     .max(endpointsMax)
     .describe('URIs of the same storage: mount points, or addresses of an S3 server.'),
-})
-
-const rateKeys = z.strictObject({
-  iops: rate().prefault('max').describe('Operations per second and agent, over all its lanes. max or 0: no limit.'),
-  distribution: oneOf(['exponential', 'uniform', 'deterministic', 'fixed'])
-    .transform((kind) => (kind === 'exponential' ? kind : 'fixed'))
-    .prefault('exponential')
-    .describe('exponential: random gaps between operations, as from independent clients. Others: equal gaps.'),
-})
-
-/** `io_rate: 500` is short for `io_rate: { iops: 500 }`. */
-export const ioRate = z.union([rateKeys, rate().transform((iops) => ({ ...rateKeys.parse({}), iops }))], {
-  error: ({ input }) => notThis('operations per second, or a mapping with iops', input),
 })
 
 export type WrittenObjects = z.output<typeof objects>

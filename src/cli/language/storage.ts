@@ -2,6 +2,7 @@
 
 import {
   type DataSpec,
+  isRemote,
   listSchemes,
   type ObjectSet,
   type OpName,
@@ -45,6 +46,8 @@ export interface PrepareTemplate {
 export interface OpTemplate {
   readonly path: string
   readonly spread: boolean | null
+  /** Names, or numbers from 1. */
+  readonly agents?: readonly (string | number)[]
   readonly op: Omit<WorkloadOp, 'uris' | 'pattern'>
 }
 
@@ -107,19 +110,27 @@ function readTree(
       dedupFactor: dedup_factor ?? first?.set.data.dedupFactor ?? 1,
       compressFactor: compress_factor ?? first?.set.data.compressFactor ?? 1,
     },
+    ...(fill === undefined && first?.set.isHollow === true ? { isHollow: true } : {}),
     baseUri: first?.baseUri ?? null,
     spread: first?.spread ?? null,
   }
 }
 
 function readObjects(source: PlanSource, written: WrittenObjects, path: Path, prefixShards: number): ObjectsTemplate {
+  if (
+    written.fill === 'none' &&
+    (isRemote(written.base_uri ?? '') || (servicesIn(source).length > 0 && !hasFiles(source)))
+  ) {
+    source.problem([...path, 'fill'], ": none needs files: an object can't have a size without being written")
+  }
   return {
     baseUri: written.base_uri ?? null,
     spread: written.use_multi_endpoint ?? null,
     set: {
       count: written.count,
       size: sizeOf(source, written, path) ?? sizeDefault,
-      data: dataOf(written),
+      data: dataOf({ ...written, fill: written.fill === 'zero' ? 'zero' : 'random' }),
+      ...(written.fill === 'none' ? { isHollow: true } : {}),
       prefixShards,
     },
   }
@@ -134,11 +145,29 @@ export function readWorkload(
   return written.flatMap((op, at) => readOp(source, op, [...path, at], prefixShards))
 }
 
+function hasMkdir(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return false
+  return ('op' in value && String(value.op).toLowerCase() === 'mkdir') || Object.values(value).some(hasMkdir)
+}
+
+function hasFiles(source: PlanSource): boolean {
+  return ['file://', 'direct://'].some((scheme) => source.mentions(scheme))
+}
+
 function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards: number): OpTemplate[] {
   const { op } = written
-  if (op === 'mkdir' || op === 'rmdir') {
-    source.notice([...path, 'op'], `: ${op} is skipped: folders are created and removed with their objects`)
+  // Plans from sai3-bench have these two on any storage.
+  const hasNoFolders = isRemote(written.path) || (servicesIn(source).length > 0 && !hasFiles(source))
+  if ((op === 'mkdir' || op === 'rmdir') && (hasNoFolders || (op === 'rmdir' && !hasMkdir(source.value)))) {
+    const why = hasNoFolders
+      ? 'object storage has no folders'
+      : 'it removes the folders of a mkdir, but the plan has none'
+    source.notice([...path, 'op'], `: ${op} is skipped: ${why}`)
     return []
+  }
+  if (op === 'put' && written.sync === 'end') source.problem([...path, 'sync'], 'must be true or false for a put')
+  if (written.folder === 'per_lane' && op === 'put' && prefixShards > 1) {
+    source.problem([...path, 'folder'], "can't be combined with key_prefix_shards")
   }
   for (const [key, ops] of Object.entries(opsOfKey)) {
     if (ops.includes(op) || !source.has([...path, key])) continue
@@ -149,11 +178,13 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
     source.problem([...path, 'op'], `: ${op} needs object storage: ${listSchemes('objects')}`)
   }
   if (op === 'put' && written.versions > 1) noteCaveat(source, [...path, 'versions'], 'rewrites')
+  const { io_rate: rate, agents } = written
   const size = op === 'put' ? sizeOf(source, written, path) : null
   if (op === 'put' && size === null) source.problem(path, 'is a put and needs object_size or size_spec')
   return [
     {
       path: written.path,
+      ...(agents === undefined ? {} : { agents }),
       spread: written.use_multi_endpoint ?? null,
       op: {
         op: op === 'multi_delete' ? 'delete' : (op satisfies OpName),
@@ -164,9 +195,13 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
         size,
         data: dataOf(written),
         concurrency: written.concurrency ?? null,
-        rangeBytes: written.range_size ?? null,
+        rangeBytes: op === 'get' ? (written.range_size ?? null) : null,
         partBytes: written.part_size ?? null,
-        ...(written.sync ? { syncs: true } : {}),
+        ...(written.sync === false ? {} : { syncs: written.sync }),
+        ...(op === 'read' || op === 'write' ? { blockBytes: written.block_size, order: written.pattern } : {}),
+        ...(written.folder === 'per_lane' ? { hasLaneFolders: true } : {}),
+        ...(written.name === undefined ? {} : { name: written.name }),
+        ...(rate === undefined ? {} : { rate: { opsPerSecond: rate.iops, arrivals: rate.distribution } }),
         prefixShards: op === 'put' ? prefixShards : 1,
       },
     },

@@ -23,7 +23,11 @@ const resultColumns = [
 
 /** sai3-bench gives its aggregate rows these numbers, which sort them after the buckets. */
 const aggregates = [
-  { operation: 'META', index: 97, ops: ['stat', 'list', 'delete', 'copy', 'tag', 'versions'] },
+  {
+    operation: 'META',
+    index: 97,
+    ops: ['stat', 'list', 'delete', 'copy', 'tag', 'versions', 'mkdir', 'rmdir', 'rename', 'setattr'],
+  },
   { operation: 'GET', index: 98, ops: ['get'] },
   { operation: 'PUT', index: 99, ops: ['put'] },
 ]

@@ -5,13 +5,35 @@
 
 import { COARSE_LENGTH, HISTOGRAM_LENGTH, HISTOGRAM_MAX_NS, histogramIndex } from '../shared/histogram.ts'
 import { BUCKETS, bucketOf } from '../shared/sizes.ts'
-import type { OpName } from '../shared/types.ts'
+import type { OpName, WorkloadOp } from '../shared/types.ts'
 
-export const OPS: readonly OpName[] = ['get', 'put', 'stat', 'list', 'delete', 'copy', 'tag', 'versions']
+export const OPS: readonly OpName[] = [
+  ...(['get', 'put', 'stat', 'list', 'delete', 'copy', 'tag', 'versions'] as const),
+  ...(['read', 'write', 'mkdir', 'rmdir', 'rename', 'setattr'] as const),
+]
 
-/** Samples are kept for gets, for puts, and for all other ops together. */
+export function movesData(op: OpName): boolean {
+  return op === 'get' || op === 'put' || op === 'read' || op === 'write'
+}
+
+/** Samples are kept for gets and reads, for puts and writes, and for all other ops together. */
 export const GROUPS = ['get', 'put', 'meta'] as const
-export const GROUP_META = 2
+/** The position in GROUPS of each of OPS. */
+export const GROUP_OF: readonly number[] = OPS.map((op) => (!movesData(op) ? 2 : op === 'get' || op === 'read' ? 0 : 1))
+
+/** A row of the results. `op`: its position in OPS. */
+export interface ResultRow {
+  readonly op: number
+  readonly name?: string | undefined
+}
+
+const PLAIN_ROWS: readonly ResultRow[] = OPS.map((_, op) => ({ op }))
+
+/** One for each of OPS, then those of the named entries of a workload. */
+export function rowsOf({ ops = [] }: { readonly ops?: readonly WorkloadOp[] }): readonly ResultRow[] {
+  const named = ops.flatMap(({ op, name }) => (name === undefined ? [] : { op: OPS.indexOf(op), name }))
+  return [...PLAIN_ROWS, ...new Map(named.map((row) => [`${row.op} ${row.name}`, row])).values()]
+}
 
 /** Positions in `warm`, which has one row per group. */
 export const WARM = { OPS: 0, BYTES: 1, NS: 2, LENGTH: 3 } as const
@@ -30,6 +52,8 @@ export const CONTROL = {
   ERRORS: 4,
   WINDOW_ERRORS: 5,
   ERROR_WINDOW: 6,
+  /** Changes while the thread that looks after lanes on files is alive. It may hang in the storage too. */
+  BEAT: 7,
   LENGTH: 16,
 } as const
 
@@ -72,31 +96,40 @@ export const HEAD = {
   /** Measured reads whose data was compared and right, and their bytes. */
   VERIFIED: 23,
   VERIFIED_BYTES: 24,
+  /** On files: changes whenever the operation in progress moves on; 0 if there is none. */
+  MOVED_AT: 25,
+  /** Time in which the lane waited for its writes at its end, ms. */
+  SYNC_MS: 26,
+  /** 1 if the lane shares its thread through io_uring. */
+  IN_RING: 27,
   /** From here on, for each of OPS: successes, failures and bytes. All include the warm-up. */
-  SUCCEEDED: 25,
-  FAILED: 25 + OPS.length,
-  BYTES: 25 + 2 * OPS.length,
-  LENGTH: 25 + 3 * OPS.length,
+  SUCCEEDED: 28,
+  FAILED: 28 + OPS.length,
+  BYTES: 28 + 2 * OPS.length,
+  LENGTH: 28 + 3 * OPS.length,
 } as const
 
 /** Positions in a slot of `sums`. */
 export const SUM = { COUNT: 0, BYTES: 1, ERRORS: 2, NS: 3, LENGTH: 4 } as const
 
-const KEYS = OPS.length * BUCKETS
+const WARM_SLOT = -1
 
 /** Memory of a lane, and what all lanes of its thread count together: histograms are too large for one per lane. */
 export interface BoardMemory {
   readonly board: SharedArrayBuffer
   readonly counts: SharedArrayBuffer
+  /** Default: one for each of OPS. */
+  readonly rows?: readonly ResultRow[]
 }
 
-/** A slot belongs to one op and size bucket. The last three arrays belong to all lanes of the thread. */
+/** A slot belongs to one row and size bucket. The last three arrays belong to all lanes of the thread. */
 export interface Board {
+  readonly rows: readonly ResultRow[]
   readonly head: Float64Array
   readonly sums: Float64Array
   /** Sums of the warm-up by group. They aren't in any slot. */
   readonly warm: Float64Array
-  /** Slot + 1 of each op and bucket; 0 if it has none yet. */
+  /** Slot + 1 of each row and bucket; 0 if it has none yet. */
   readonly slotOf: Int32Array
   /** Coarse histograms by group, including the warm-up. */
   readonly coarse: Uint32Array
@@ -107,17 +140,25 @@ export function newBoard(slots: number): SharedArrayBuffer {
   return new SharedArrayBuffer(8 * (HEAD.LENGTH + SUM.LENGTH * slots + WARM.LENGTH * GROUPS.length))
 }
 
-export function newCounts(slots: number): SharedArrayBuffer {
-  return new SharedArrayBuffer(4 * (KEYS + COARSE_LENGTH * GROUPS.length + HISTOGRAM_LENGTH * slots))
+export function newCounts(slots: number, rows = OPS.length): SharedArrayBuffer {
+  return new SharedArrayBuffer(4 * (rows * BUCKETS + COARSE_LENGTH * GROUPS.length + HISTOGRAM_LENGTH * slots))
 }
 
-export function openBoard({ board, counts }: BoardMemory, slots: number): Board {
+export function openBoard({ board, counts, rows = PLAIN_ROWS }: BoardMemory, slots: number): Board {
   const head = new Float64Array(board, 0, HEAD.LENGTH)
   const sums = new Float64Array(board, head.byteLength, SUM.LENGTH * slots)
   const warm = new Float64Array(board, head.byteLength + sums.byteLength)
-  const slotOf = new Int32Array(counts, 0, KEYS)
+  const slotOf = new Int32Array(counts, 0, rows.length * BUCKETS)
   const coarse = new Uint32Array(counts, slotOf.byteLength, COARSE_LENGTH * GROUPS.length)
-  return { head, sums, warm, slotOf, coarse, fine: new Uint32Array(counts, slotOf.byteLength + coarse.byteLength) }
+  return {
+    rows,
+    head,
+    sums,
+    warm,
+    slotOf,
+    coarse,
+    fine: new Uint32Array(counts, slotOf.byteLength + coarse.byteLength),
+  }
 }
 
 /** One board of each thread, for what its lanes count together. */
@@ -125,14 +166,13 @@ export function onePerThread(boards: readonly Board[]): Iterable<Board> {
   return new Map(boards.map((board) => [board.fine.buffer, board])).values()
 }
 
-/** What a series has done so far. */
-export interface Ended {
-  /** A ring, ns; the first one is at `from`. */
-  readonly latencies: Uint32Array
-  readonly from: number
+/** Successes that a lane of the C module has counted. */
+export interface Counted {
   readonly count: number
-  /** Objects that were there already, see `keeps`. */
-  readonly kept: number
+  readonly bytes: number
+  readonly ns: number
+  /** Pairs: a counter of the histogram, and its increase. */
+  readonly counters: Float64Array
 }
 
 /**
@@ -148,79 +188,64 @@ export class Recorder {
     this.#slots = slots
   }
 
-  success(op: number, bytes: number, ns: number): void {
-    const { sums, fine, coarse } = this.#board
-    this.add(HEAD.SUCCEEDED + op, 1)
-    this.add(HEAD.BYTES + op, bytes)
-    const slot = this.#slot(op * BUCKETS + bucketOf(bytes))
-    const index = histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS))
-    const counter = slot * HISTOGRAM_LENGTH + index
-    fine[counter] = (fine[counter] as number) + 1
-    const step = Math.min(op, GROUP_META) * COARSE_LENGTH + (index >> 3)
-    coarse[step] = (coarse[step] as number) + 1
-    const at = slot * SUM.LENGTH
-    sums[at] = (sums[at] as number) + 1
-    sums[at + SUM.BYTES] = (sums[at + SUM.BYTES] as number) + bytes
-    sums[at + SUM.NS] = (sums[at + SUM.NS] as number) + ns
-  }
-
-  /** Counts operations of a series, each of which transferred `bytes`. */
-  successes(op: number, bytes: number, ended: Ended): void {
-    this.add(HEAD.BYTES + op, ended.count * bytes)
-    const { sums } = this.#board
-    const slot = this.#slot(op * BUCKETS + bucketOf(bytes))
-    const at = slot * SUM.LENGTH
-    sums[at + SUM.NS] = (sums[at + SUM.NS] as number) + this.#countLatencies(op, slot, 1, ended)
-    sums[at] = (sums[at] as number) + ended.count
-    sums[at + SUM.BYTES] = (sums[at + SUM.BYTES] as number) + ended.count * bytes
-  }
-
-  /** Returns their sum. The warm-up has the `weight` 0 in its slot: it runs the same code, which is then compiled when measuring begins. */
-  #countLatencies(op: number, slot: number, weight: 0 | 1, { latencies, from, count }: Ended): number {
-    const { fine, coarse } = this.#board
-    const first = slot * HISTOGRAM_LENGTH
-    const firstStep = Math.min(op, GROUP_META) * COARSE_LENGTH
-    const mask = latencies.length - 1
-    let sum = 0
-    this.add(HEAD.SUCCEEDED + op, count)
-    for (let i = from; i < from + count; i++) {
-      const ns = latencies[i & mask] as number
-      const index = histogramIndex(ns)
-      fine[first + index] = (fine[first + index] as number) + weight
-      const step = firstStep + (index >> 3)
-      coarse[step] = (coarse[step] as number) + 1
-      sum += ns
-    }
-    return sum
+  /** `row`: a position in the board's rows, which begin with OPS. */
+  success(row: number, bytes: number, ns: number): void {
+    const slot = this.#slot(row * BUCKETS + bucketOf(bytes))
+    this.#addLatencies(row, slot, histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS)), 1)
+    this.#addSums(row, slot, 1, bytes, ns)
   }
 
   /** Counts an operation of the warm-up. */
-  warm(op: number, bytes: number, ns: number): void {
-    const { warm, coarse } = this.#board
-    this.add(HEAD.SUCCEEDED + op, 1)
-    this.add(HEAD.BYTES + op, bytes)
-    const group = Math.min(op, GROUP_META)
-    const step = group * COARSE_LENGTH + (histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS)) >> 3)
-    coarse[step] = (coarse[step] as number) + 1
-    const at = group * WARM.LENGTH
-    warm[at] = (warm[at] as number) + 1
-    warm[at + WARM.BYTES] = (warm[at + WARM.BYTES] as number) + bytes
-    warm[at + WARM.NS] = (warm[at + WARM.NS] as number) + ns
+  warm(row: number, bytes: number, ns: number): void {
+    this.#addLatencies(row, WARM_SLOT, histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS)), 1)
+    this.#addSums(row, WARM_SLOT, 1, bytes, ns)
   }
 
-  warmSeries(op: number, bytes: number, ended: Ended): void {
-    this.add(HEAD.BYTES + op, ended.count * bytes)
-    const { warm } = this.#board
-    const at = Math.min(op, GROUP_META) * WARM.LENGTH
-    warm[at + WARM.NS] = (warm[at + WARM.NS] as number) + this.#countLatencies(op, 0, 0, ended)
-    warm[at] = (warm[at] as number) + ended.count
-    warm[at + WARM.BYTES] = (warm[at + WARM.BYTES] as number) + ended.count * bytes
+  /** `bucket`: of their sizes; null for the warm-up. */
+  addCounted(row: number, bucket: number | null, { count, bytes, ns, counters }: Counted): void {
+    const slot = bucket === null ? WARM_SLOT : this.#slot(row * BUCKETS + bucket)
+    for (let at = 0; at < counters.length; at += 2) {
+      this.#addLatencies(row, slot, (counters[at] as number) | 0, counters[at + 1] as number)
+    }
+    this.#addSums(row, slot, count, bytes, ns)
+  }
+
+  #opOf(row: number): number {
+    return (this.#board.rows[row] as ResultRow).op
+  }
+
+  #addLatencies(row: number, slot: number, index: number, count: number): void {
+    const { fine, coarse } = this.#board
+    const step = (GROUP_OF[this.#opOf(row)] as number) * COARSE_LENGTH + (index >> 3)
+    coarse[step] = (coarse[step] as number) + count
+    const counter = slot * HISTOGRAM_LENGTH + index
+    if (slot !== WARM_SLOT) fine[counter] = (fine[counter] as number) + count
+  }
+
+  #addSums(row: number, slot: number, count: number, bytes: number, ns: number): void {
+    const op = this.#opOf(row)
+    this.add(HEAD.SUCCEEDED + op, count)
+    this.add(HEAD.BYTES + op, bytes)
+    const isWarm = slot === WARM_SLOT
+    const sums = isWarm ? this.#board.warm : this.#board.sums
+    const at = isWarm ? (GROUP_OF[op] as number) * WARM.LENGTH : slot * SUM.LENGTH
+    const nsAt = at + (isWarm ? WARM.NS : SUM.NS)
+    // Both kinds of sums begin with operations and bytes.
+    sums[at] = (sums[at] as number) + count
+    sums[at + SUM.BYTES] = (sums[at + SUM.BYTES] as number) + bytes
+    sums[nsAt] = (sums[nsAt] as number) + ns
   }
 
   /** `bytes`: what the operation would have transferred, or 0. It only selects the size bucket. */
-  failure(op: number, bytes: number): void {
-    const at = this.#slot(op * BUCKETS + bucketOf(bytes)) * SUM.LENGTH + SUM.ERRORS
+  failure(row: number, bytes: number): void {
+    const at = this.#slot(row * BUCKETS + bucketOf(bytes)) * SUM.LENGTH + SUM.ERRORS
     this.#board.sums[at] = (this.#board.sums[at] as number) + 1
+    this.add(HEAD.FAILED + this.#opOf(row), 1)
+  }
+
+  warmFailure(row: number): void {
+    this.add(HEAD.WARM_ERRORS, 1)
+    this.add(HEAD.FAILED + this.#opOf(row), 1)
   }
 
   /** Notes the operation in progress. `since`: by the engine's clock, ms; 0 if there is none. */

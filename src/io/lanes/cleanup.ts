@@ -14,8 +14,8 @@ import { isRemote } from '../shared/uri.ts'
 import { Operation } from '../stores/operation.ts'
 import type { Store } from '../stores/types.ts'
 import { sleep } from '../system/clock.ts'
-import { type Ended, HEAD, OPS } from './board.ts'
-import { type CollectionStores, type OwnPart, ownParts, pointIn } from './choosers.ts'
+import { HEAD, OPS } from './board.ts'
+import type { Job } from './jobs.ts'
 import {
   endLane,
   forEachDeleted,
@@ -30,9 +30,12 @@ import {
   takeNext,
 } from './lane.ts'
 import { urisOf } from './lane-plan.ts'
+import { type Entry, newEntry } from './load.ts'
 import { OwnPuts } from './own-puts.ts'
+import { type CollectionStores, loadParts, type OwnPart, ownParts, pointIn, TAKEN_AT_ONCE } from './parts.ts'
 
-const TAKEN_AT_ONCE = 64
+/** Objects that a lane takes at once if JavaScript chooses them. */
+const CHOSEN_AT_ONCE = 64
 /** Objects that one request deletes. */
 const BATCH = 1000
 /** Names of leftover objects in one warning. */
@@ -45,13 +48,20 @@ const MEET_MS = 5
 const DELETE = OPS.indexOf('delete')
 const LIST = OPS.indexOf('list')
 
+/** The prepared objects, except for subtrees. Those are scripted like the run's puts, because their folders must follow their files. */
+export function describeCleanup({ context }: Job, work: CleanupWork): Entry[] {
+  const collections = collectionsIn(work, context)
+  const parts = loadParts(collections, deletionOf(work.sharing, collections, context).shares, false)
+  return [newEntry({ name: 'delete', op: DELETE, step: 'delete', order: 'once', batch: TAKEN_AT_ONCE, parts })]
+}
+
 export class CleanupLane implements Script {
   readonly #lane: LaneContext
   readonly #work: CleanupWork
   readonly #stores: readonly CollectionStores[]
   readonly #parts: readonly OwnPart[]
-  /** Number of objects in `#parts`. */
-  readonly #count: number
+  /** Number of objects that JavaScript has to choose from `#parts`. */
+  #count: number
   readonly #trees: readonly TreeShare[]
   readonly #puts: OwnPuts
   /** Number of collections that belong to this agent or are shared. The ones after them belonged to lost agents. */
@@ -142,27 +152,14 @@ export class CleanupLane implements Script {
 
   *#removePrepared(): Generator<Next> {
     for (;;) {
-      const most = this.#batches === null ? Math.max(TAKEN_AT_ONCE, this.#op.seriesMax) : BATCH
-      const taken = takeNext(this.#lane, this.#count, most)
+      const taken = takeNext(this.#lane, this.#count, this.#batches === null ? CHOSEN_AT_ONCE : BATCH)
       if (taken === null) break
-      for (let turn = taken.first; turn < taken.end; ) {
+      for (let turn = taken.first; turn < taken.end; turn++) {
         this.#op.store = pointIn(this.#parts, turn, this.#op.ref)
-        turn += this.#extend(taken.end - turn)
         yield* this.#remove()
       }
     }
     yield* this.#flush()
-  }
-
-  /** Makes a series of the next objects if they differ only in their numbers. Returns its length. */
-  #extend(left: number): number {
-    const { seriesMax, ref } = this.#op
-    const [part] = this.#parts
-    const digits = ref.collection?.digits ?? null
-    const count = Math.min(seriesMax, left)
-    if (count <= 1 || part === undefined || digits === null || this.#parts.length > 1) return 1
-    this.#op.series = { count, first: ref.number, stride: part.step, choices: 0, digits }
-    return count
   }
 
   /** Deletes one subtree after another, each with its folders. */
@@ -253,10 +250,8 @@ export class CleanupLane implements Script {
 
   drop(): void {}
 
-  endSeries(_op: Operation, ended: Ended): void {
-    const { recorder } = this.#lane
-    recorder.successes(DELETE, 0, ended)
-    recorder.add(HEAD.DELETED, ended.count)
+  endLoad(): void {
+    this.#count = 0
   }
 
   end(op: Operation): number {

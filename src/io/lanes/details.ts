@@ -5,6 +5,7 @@ import type { EndpointTotals, FirstByte, Times } from '../shared/types.ts'
 import { asFolder } from '../shared/uri.ts'
 import type { Operation } from '../stores/operation.ts'
 import type { Store } from '../stores/types.ts'
+import type { Counted } from './board.ts'
 
 class Tally {
   ops = 0
@@ -21,6 +22,17 @@ class Tally {
     this.#counts[index] = (this.#counts[index] as number) + 1
     this.#totalNs += ns
     this.ops++
+  }
+
+  addCounted({ count, bytes, ns, counters }: Counted): void {
+    this.#counts ??= new Uint32Array(HISTOGRAM_LENGTH)
+    for (let at = 0; at < counters.length; at += 2) {
+      const index = (counters[at] as number) & ~7
+      this.#counts[index] = (this.#counts[index] as number) + (counters[at + 1] as number)
+    }
+    this.#totalNs += ns
+    this.ops += count
+    this.bytes += bytes
   }
 
   get times(): Times {
@@ -41,6 +53,11 @@ export class EndpointCounts {
     if (tally === undefined) return
     tally.add(ms)
     tally.bytes += bytes
+  }
+
+  /** `endpoint`: its position in the list. */
+  addCounted(endpoint: number, counted: Counted): void {
+    this.#tallies[endpoint]?.[1].addCounted(counted)
   }
 
   failure(store: Store): void {

@@ -1,6 +1,6 @@
 /** Removes the folders that prepares and puts created, after a cleanup has deleted their files. */
 
-import { shardFolders } from '../shared/collections.ts'
+import { putNames, shardFolders } from '../shared/collections.ts'
 import { diagnostic } from '../shared/diagnostics.ts'
 import { messageOf } from '../shared/errors.ts'
 import { putPatternsOf } from '../shared/glob.ts'
@@ -8,7 +8,7 @@ import { deletionOf } from '../shared/subtrees.ts'
 import type { CleanupWork } from '../shared/types.ts'
 import { FileStore } from '../stores/file.ts'
 import type { Store } from '../stores/types.ts'
-import { type LaneContext, storesOf } from './lane.ts'
+import { beat, isMissing, type LaneContext, storesOf } from './lane.ts'
 
 /**
  * Removes the folders in which all agents have deleted files. Each agent tries all of them, and the last one succeeds. Lanes have
@@ -25,6 +25,7 @@ export function removeFolders(lane: LaneContext, work: CleanupWork): void {
     all.map(({ collection }) => collection),
     lane.job.context,
   )
+  removeNewFolders(lane, work)
   for (const [at, { collection, stores }] of all.entries()) {
     const below = trees.find((tree) => tree.collection === at)?.subtrees.level ?? Number.POSITIVE_INFINITY
     for (const dir of collection.folders(below - 1)) for (const store of stores) removeFolder(lane, store, dir)
@@ -36,8 +37,23 @@ export function removeFolders(lane: LaneContext, work: CleanupWork): void {
   }
 }
 
+/** Folders of mkdir and of single lanes have names like the run's puts. Each agent tries all, and the last one succeeds. */
+function removeNewFolders(lane: LaneContext, work: CleanupWork): void {
+  const { runTag } = putNames(lane.job.context, lane.job.context.agent)
+  for (const { folder, prefix } of putPatternsOf(work)) {
+    const store = lane.openStore(folder)
+    if (!(store instanceof FileStore)) continue
+    try {
+      for (const dir of store.foldersCalled(prefix + runTag)) removeFolder(lane, store, dir)
+    } catch (error) {
+      if (!isMissing(error)) lane.warn(diagnostic('FOLDER_NOT_REMOVED', { folder, reason: messageOf(error) }))
+    }
+  }
+}
+
 function removeFolder(lane: LaneContext, store: Store, dir: string): void {
   if (!(store instanceof FileStore)) return
+  beat(lane)
   try {
     store.removeFolder(dir)
   } catch (error) {

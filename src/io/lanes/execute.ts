@@ -1,33 +1,43 @@
-/** One lane of a workload. Until the time is up, it chooses an op by weight and an object, and records what came of it. */
+/** One lane of a workload. It decides what becomes of single operations, and chooses them unless the C module runs the load. */
 
 import { diagnostic } from '../shared/diagnostics.ts'
 import { codeOf, describeOpError, IoError } from '../shared/errors.ts'
 import type { ExecuteWork } from '../shared/types.ts'
-import type { Operation, Purpose } from '../stores/operation.ts'
+import { FileStore } from '../stores/file.ts'
+import { Operation, type Purpose } from '../stores/operation.ts'
+import { sleep } from '../system/clock.ts'
 import { Accelerators } from './accelerators.ts'
 import { buildActions, type LaneAction } from './actions.ts'
-import { CONTROL, type Ended, HEAD, OPS } from './board.ts'
+import { CONTROL, HEAD, movesData, OPS } from './board.ts'
 import { ErrorLimits } from './error-limits.ts'
 import {
+  beat,
   endLane,
   forEachDeleted,
   isStopped,
   type LaneContext,
+  type LoadEnd,
   logOperation,
   type Next,
   recordFailure,
   type Script,
 } from './lane.ts'
+import { basesOf } from './load.ts'
 import { Pacer } from './pacer.ts'
+import { Picker } from './picker.ts'
 import { ReplayScript } from './replay.ts'
 import { retryPause } from './retries.ts'
 
-const GET = OPS.indexOf('get')
-const PUT = OPS.indexOf('put')
 const DELETE = OPS.indexOf('delete')
 
-/** No operation of a series takes longer, see native/lanes.c. */
-const SERIES_LATENCY_MAX_MS = 2000
+/**
+ * An operation that was planned for the warm-up belongs to it, even if it begins a little late: by up to this many ms, and this share of
+ * the stage's time. Otherwise a lane that lags more and more would measure nothing.
+ */
+const WARM_LATE_MS_MAX = 250
+const WARM_LATE_SHARE_MAX = 0.1
+/** A lane that has no more starts before the deadline notices a stop within this time, ms. */
+const IDLE_MS = 100
 
 /** An operation that ends this long after the stage's time is worth a note: ms, and a share of that time. */
 const LATE_MS_MIN = 1000
@@ -40,25 +50,27 @@ export class ExecuteLane implements Script {
   /** Null if operations are chosen by weight. */
   readonly #replay: ReplayScript | null
   readonly #accelerators: Accelerators | null
-  /** Something waits for several operations together, so a lane must not take one that another lane could begin sooner. */
+  /** A step or a checkpoint waits for several operations, so a lane takes only one at a time: another lane may be free sooner. */
   readonly #takesOne: boolean
+  readonly #picker: Picker
   #weights = 0
   /** An operation that was chosen and waits for other lanes. */
   #held: LaneAction | null = null
-  #pacer: { next(op: Operation): number } | null = null
+  #pacer: Pacer | null = null
   #limits: ErrorLimits | null = null
-  #measuredFrom = Number.NaN
-  #deadline = Number.NaN
+  measuredFrom = Number.NaN
+  warmUntil = Number.NaN
+  deadline = Number.NaN
   #isMeasuring = false
-  /** Whether there is only one kind of operation, without anything that has to be decided or noted for each of them. */
-  #isEven = false
-  /** When the last chosen operation should start, and when the last finished one ended. */
+  /** When the last chosen operation of a replay should start, and when the last finished one ended. */
   #lastStart = 0
   #lastEnd = 0
+  /** Whether the files that the lane writes to are closed, and when their sync ended. */
+  #isClosed = false
+  #syncedAt = 0
   /** The part (0..1) of the last operation that was after the stage's time. */
   #lateShare = 0
   resumeAt = 0
-  readonly wait = null
 
   constructor(lane: LaneContext, work: ExecuteWork) {
     this.#lane = lane
@@ -68,33 +80,40 @@ export class ExecuteLane implements Script {
     this.#accelerators = accelerators === null || pace === undefined ? null : new Accelerators(accelerators, pace, work)
     this.#replay = replay === null ? null : new ReplayScript(lane, replay, work)
     this.#takesOne = this.#accelerators !== null || this.#replay?.isScripted === true
-    this.#actions = this.#replay === null ? buildActions(lane, work) : [...this.#replay.actions]
+    this.#picker = new Picker(lane)
+    this.#actions = this.#replay === null ? buildActions(lane, work, this.#picker) : [...this.#replay.actions]
     this.#weigh()
   }
 
   begin(): void {
-    const { timing, control } = this.#lane
+    const { timing, control, seat, random } = this.#lane
     const { warmupMs, durationMs, errorLimits } = this.#work
-    this.#measuredFrom = timing.startAt + warmupMs
-    this.#deadline = durationMs === null ? Number.POSITIVE_INFINITY : this.#measuredFrom + durationMs
-    this.#pacer = this.#createPacer()
-    this.#isEven =
-      this.#actions.length === 1 &&
-      this.#replay === null &&
-      this.#accelerators === null &&
-      this.#pacer === null &&
-      this.#work.opsMax === null &&
-      this.#lane.endpoints === null &&
-      this.#work.opTimeoutMs >= SERIES_LATENCY_MAX_MS
+    this.measuredFrom = timing.startAt + warmupMs
+    this.deadline = this.measuredFrom + (durationMs ?? Number.POSITIVE_INFINITY)
+    this.warmUntil = this.measuredFrom + Math.min(WARM_LATE_MS_MAX, WARM_LATE_SHARE_MAX * (durationMs ?? 0))
+    const { opsPerSecond, arrivals } = seat.rate
+    if (opsPerSecond !== null && this.#replay === null) {
+      const { index, count } = seat.peers
+      this.#pacer = new Pacer({ opsPerSecond, arrivals }, count, index / count, timing.startAt, random)
+    }
     this.#limits = errorLimits == null ? null : new ErrorLimits(errorLimits, control, timing.startAt)
   }
 
-  #createPacer(): { next(op: Operation): number } | null {
-    const { job, seat, timing, random } = this.#lane
-    const { opsPerSecond, arrivals } = this.#work.rate
-    if (opsPerSecond === null) return null
-    if (this.#replay !== null) return this.#replay
-    return new Pacer({ opsPerSecond, arrivals }, job.lanes, seat.index / job.lanes, timing.startAt, random)
+  get #isPaced(): boolean {
+    return this.#lane.seat.rate.opsPerSecond !== null
+  }
+
+  /** Whether the next start is after the deadline. Then the lane takes no object, which another lane or stage may need. */
+  get #isIdle(): boolean {
+    return this.#held === null && (this.#pacer?.nextStart ?? 0) >= this.deadline
+  }
+
+  get wait(): Promise<void> | null {
+    return this.#isIdle ? sleep(Math.min(IDLE_MS, this.deadline - performance.now())) : null
+  }
+
+  #isWarm({ begunAt, startAt }: Operation): boolean {
+    return begunAt < this.measuredFrom || (this.#isPaced && startAt < this.measuredFrom && begunAt < this.warmUntil)
   }
 
   #weigh(): void {
@@ -114,7 +133,8 @@ export class ExecuteLane implements Script {
   }
 
   next(op: Operation, isAlone: boolean): Next {
-    if (this.#takesOne && !isAlone) return 'later'
+    if (this.#actions.length === 0) return 'over'
+    if ((this.#takesOne && !isAlone) || this.#isIdle) return 'later'
     const action = this.#held ?? this.#choose(op)
     if (action === null) return 'over'
     const { gate } = action
@@ -143,21 +163,19 @@ export class ExecuteLane implements Script {
     const { opsMax } = this.#work
     const { control } = this.#lane
     for (;;) {
-      if (opsMax !== null && Atomics.add(control, CONTROL.TAKEN, 1) >= opsMax) break
+      if (this.#actions.length === 0 || (opsMax !== null && Atomics.add(control, CONTROL.TAKEN, 1) >= opsMax)) break
       const action = this.#chooseAction(op)
       if (action === undefined) break
       op.renew()
-      if (!this.#isEven) op.seriesMax = 0
       if (action.next(op)) {
-        if (this.#pacer !== null) {
-          op.startAt = this.#pacer.next(op)
+        if (this.#isPaced) {
+          op.startAt = this.#pacer?.next() ?? this.#replay?.next(op) ?? 0
           this.#lastStart = op.startAt
-          if (op.startAt >= this.#measuredFrom && op.startAt < this.#deadline) this.#lane.recorder.add(HEAD.PLANNED, 1)
+          if (op.startAt >= this.measuredFrom && op.startAt < this.deadline) this.#lane.recorder.add(HEAD.PLANNED, 1)
         }
         return action
       }
       if (opsMax !== null) Atomics.sub(control, CONTROL.TAKEN, 1)
-      if (this.#work.isEpoch === true) break
       if (!action.refills) this.#exhaust(action)
       else if (isStopped(this.#lane)) break
     }
@@ -169,28 +187,57 @@ export class ExecuteLane implements Script {
     if (this.#work.opsMax !== null) Atomics.sub(this.#lane.control, CONTROL.TAKEN, 1)
   }
 
-  endSeries(op: Operation, ended: Ended): void {
+  endLoad({ lagMs, planned, nextStart, made, ranOut }: LoadEnd): void {
     const { recorder } = this.#lane
-    const { action, begunAt, endedAt, ref, range, size } = op
-    if (action === null) throw new TypeError('An operation without an action has ended')
-    this.#lastEnd = endedAt
-    const got = range > 0 ? Math.min(range, ref.size) : ref.size
-    const bytes = action.op === GET ? got : action.op === PUT ? size : 0
-    if (begunAt >= this.#measuredFrom) {
-      recorder.successes(action.op, bytes, ended)
-      if (op.verifies) recorder.verified(ended.count, ended.count * bytes)
-    } else {
-      recorder.warmSeries(action.op, bytes, ended)
-      this.#delayMeasuring(op)
+    recorder.raise(HEAD.LAG_MS, lagMs)
+    recorder.add(HEAD.PLANNED, planned)
+    if (this.#pacer !== null) this.#pacer.nextStart = nextStart
+    this.#picker.noteMade(made)
+    for (const entry of ranOut) this.#warnRanOut(entry)
+    this.#actions.length = 0
+  }
+
+  /** Closes the files that the lane has written to. On network file systems, only then do other hosts see the data. */
+  last(op: Operation): boolean {
+    const { entries, seat } = this.#lane
+    const writes = entries.filter(({ step }, position) => step === 'write' && seat.ops.includes(position))
+    const entry = writes.find(({ spec }) => spec?.syncs === 'end') ?? writes[0]
+    const [base] = entry?.parts.flatMap(({ naming }) => basesOf(naming)) ?? []
+    if (this.#isClosed || entry === undefined || base === undefined) return false
+    this.#isClosed = true
+    op.renew()
+    op.ref.name('', '')
+    Object.assign(op, { step: 'close', action: entry, store: this.#lane.openStore(base), syncs: entry.spec?.syncs })
+    return true
+  }
+
+  #endClose(op: Operation, action: Purpose): number {
+    if (op.error !== undefined) this.#fail(op, action)
+    if (op.syncs !== 'end') return 0
+    this.#syncedAt = op.endedAt
+    this.#lane.recorder.set(HEAD.SYNC_MS, op.endedAt - op.begunAt)
+    return 0
+  }
+
+  /** Gives renamed files their names back. */
+  tidy(): void {
+    for (const op of this.#picker.renamed(new Operation())) {
+      beat(this.#lane)
+      try {
+        if (op.store instanceof FileStore) op.store.renameBack(op)
+      } catch (error) {
+        const reason = describeOpError('rename', op.at.describe(op.ref), error)
+        this.#lane.fail('FAILED', `A file could not get its name back after the stage: ${reason}`, false)
+      }
     }
-    if (action.op === DELETE) recorder.add(HEAD.DELETED, ended.count)
   }
 
   end(op: Operation): number {
     const { recorder } = this.#lane
     const { action, begunAt, endedAt } = op
     if (action === null) throw new TypeError('An operation without an action has ended')
-    const isPaced = this.#pacer !== null
+    if (op.step === 'close') return this.#endClose(op, action)
+    const isPaced = this.#isPaced
     if (op.attempt > 1 && !op.isCalledOff) recorder.add(HEAD.REPEATED, 1)
     else if (isPaced && !op.isCalledOff) this.#noteDelay(op)
     this.#lastEnd = endedAt
@@ -200,7 +247,7 @@ export class ExecuteLane implements Script {
     }
     const again = op.error === undefined ? 0 : this.#repeatAt(op)
     if (again > 0) return again
-    if (endedAt > this.#deadline && begunAt >= this.#measuredFrom && !isStopped(this.#lane)) this.#noteLate(op, action)
+    if (endedAt > this.deadline && begunAt >= this.measuredFrom && !isStopped(this.#lane)) this.#noteLate(op, action)
     if (op.step === 'bulk') this.#recordEach(op, action, from)
     else this.#record(op, action, from)
     this.#accelerators?.arrive(op.turn, endedAt - this.#lane.timing.startAt)
@@ -215,57 +262,59 @@ export class ExecuteLane implements Script {
   /** `from`: when its latency begins. */
   #record(op: Operation, action: Purpose, from: number): void {
     const { recorder, endpoints, firstBytes } = this.#lane
-    const { begunAt, endedAt } = op
+    const { endedAt } = op
+    const isWarm = this.#isWarm(op)
     if (op.error !== undefined) this.#fail(op, action)
     else {
-      const bytes = action.op === GET || action.op === PUT ? op.answer : 0
-      if (begunAt >= this.#measuredFrom) {
-        recorder.success(action.op, bytes, (endedAt - from) * 1e6)
+      const bytes = movesData(action.name) ? op.answer : 0
+      if (!isWarm) {
+        recorder.success(action.row, bytes, (endedAt - from) * 1e6)
         if (op.verifies) recorder.verified(1, bytes)
         endpoints?.success(op.at, bytes, endedAt - from)
         firstBytes?.add(op)
       } else {
-        recorder.warm(action.op, bytes, (endedAt - from) * 1e6)
+        recorder.warm(action.row, bytes, (endedAt - from) * 1e6)
         this.#delayMeasuring(op)
       }
       if (action.op === DELETE) recorder.add(HEAD.DELETED, 1)
       this.#replay?.noteSuccess(op)
     }
-    logOperation(this.#lane, op, action.name, from, begunAt < this.#measuredFrom)
+    logOperation(this.#lane, op, action.name, from, isWarm)
     if (this.#limits !== null && op.error !== undefined && !isStopped(this.#lane)) this.#heed(this.#limits, op, action)
   }
 
   /** At a fixed rate: how late the operation has begun, and when the lane began to measure. */
-  #noteDelay({ startAt, begunAt }: Operation): void {
+  #noteDelay(op: Operation): void {
+    const { startAt, begunAt } = op
     const { recorder, timing } = this.#lane
     recorder.raise(HEAD.LAG_MS, begunAt - startAt)
-    if (this.#isMeasuring || begunAt < this.#measuredFrom) return
+    if (this.#isMeasuring || this.#isWarm(op)) return
     this.#isMeasuring = true
     // If the lane has waited for this start, an operation of the warm-up hasn't delayed it.
-    if (startAt >= this.#lastEnd) recorder.set(HEAD.MEASURED_AT, this.#measuredFrom + timing.toEngineClock)
+    if (startAt >= this.#lastEnd) recorder.set(HEAD.MEASURED_AT, this.measuredFrom + timing.toEngineClock)
   }
 
   /** After an operation of the warm-up: it isn't counted, so the lane's measured time can't begin before its end. */
   #delayMeasuring({ endedAt }: Operation): void {
     const { recorder, timing } = this.#lane
-    recorder.set(HEAD.MEASURED_AT, Math.max(endedAt, this.#measuredFrom) + timing.toEngineClock)
+    recorder.set(HEAD.MEASURED_AT, Math.max(endedAt, this.measuredFrom) + timing.toEngineClock)
   }
 
   #noteLate({ begunAt, endedAt }: Operation, { op }: Purpose): void {
     const { recorder } = this.#lane
-    this.#lateShare = (endedAt - this.#deadline) / (endedAt - begunAt)
-    const stageMs = this.#deadline - this.#measuredFrom
-    if (endedAt - this.#deadline < Math.max(LATE_MS_MIN, LATE_SHARE_MIN * stageMs)) return
+    this.#lateShare = (endedAt - this.deadline) / (endedAt - begunAt)
+    const stageMs = this.deadline - this.measuredFrom
+    if (endedAt - this.deadline < Math.max(LATE_MS_MIN, LATE_SHARE_MIN * stageMs)) return
     recorder.set(HEAD.LATE_MS, endedAt - begunAt)
     recorder.set(HEAD.LATE_OP, op)
   }
 
-  #fail(op: Operation, { op: index, name }: Purpose): void {
+  #fail(op: Operation, { row, name }: Purpose): void {
     op.answer = 0
-    const measured = op.begunAt >= this.#measuredFrom
+    const measured = !this.#isWarm(op)
     if (!measured) this.#delayMeasuring(op)
     else if (codeOf(op.error) !== 'CANCELLED') this.#lane.endpoints?.failure(op.at)
-    const failed = { op: index, name, bytes: index === GET ? op.ref.size : 0, measured }
+    const failed = { op: row, name, bytes: name === 'get' ? op.ref.size : op.range, measured }
     recordFailure(this.#lane, failed, op.error, op.at, op.ref)
   }
 
@@ -287,40 +336,38 @@ export class ExecuteLane implements Script {
     if (retries == null || op.isCalledOff || isStopped(this.#lane)) return 0
     const pause = retryPause(retries, op.attempt, this.#lane.random)
     const at = op.endedAt + (pause ?? 0)
-    if (pause === null || at >= Math.min(this.#deadline, op.begunAt + opTimeoutMs)) return 0
+    if (pause === null || at >= Math.min(this.deadline, op.begunAt + opTimeoutMs)) return 0
     return at
   }
 
   #exhaust(action: LaneAction): void {
     this.#actions.splice(this.#actions.indexOf(action), 1)
     this.#weigh()
-    this.#lane.warn(diagnostic('OBJECTS_RAN_OUT', { op: action.name }))
+    this.#warnRanOut(action)
   }
 
-  finish(at: number): void {
+  #warnRanOut({ name }: Purpose): void {
+    if (this.#work.isEpoch !== true) this.#lane.warn(diagnostic('OBJECTS_RAN_OUT', { op: name }))
+  }
+
+  finish(lastEnd: number): void {
     const { recorder, timing } = this.#lane
+    const at = Math.max(lastEnd, this.#syncedAt)
     // Such a lane may have waited long for its first operation.
-    if (this.#takesOne) recorder.set(HEAD.MEASURED_AT, this.#measuredFrom + timing.toEngineClock)
+    if (this.#takesOne) recorder.set(HEAD.MEASURED_AT, this.measuredFrom + timing.toEngineClock)
     // A lane that was too slow has never chosen its last operations.
-    if (this.#pacer instanceof Pacer && at >= this.#deadline) {
-      recorder.add(HEAD.PLANNED, this.#pacer.countUntil(this.#deadline))
-    }
-    if (at >= this.#deadline || isStopped(this.#lane)) {
+    if (this.#pacer !== null && lastEnd >= this.deadline)
+      recorder.add(HEAD.PLANNED, this.#pacer.countUntil(this.deadline))
+    if (lastEnd >= this.deadline || isStopped(this.#lane)) {
       // At a fixed rate, the lane may have waited for its next start, which would be after the end.
-      const isWaiting = this.#pacer !== null && !isStopped(this.#lane) && this.#lastStart >= this.#deadline
-      const isCut = this.#lateShare > 0 && !isWaiting
+      const isWaiting = !isStopped(this.#lane) && (this.#pacer?.nextStart ?? this.#lastStart) >= this.deadline
+      const hasSynced = this.#syncedAt > 0
+      const isCut = this.#lateShare > 0 && !isWaiting && !hasSynced
       if (isCut) recorder.set(HEAD.LATE_SHARE, this.#lateShare)
-      recorder.set(HEAD.MEASURED_UNTIL, (isWaiting || isCut ? this.#deadline : at) + timing.toEngineClock)
+      const until = (isWaiting && !hasSynced) || isCut ? this.deadline : at
+      recorder.set(HEAD.MEASURED_UNTIL, until + timing.toEngineClock)
     }
     endLane(this.#lane, at)
-  }
-
-  get deadline(): number {
-    return this.#deadline
-  }
-
-  get measuredFrom(): number {
-    return this.#measuredFrom
   }
 }
 

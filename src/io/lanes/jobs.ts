@@ -10,6 +10,7 @@ import type {
   ExecuteWork,
   FirstByte,
   PrepareWork,
+  RateSpec,
   StageContext,
 } from '../shared/types.ts'
 import type { RemoteSettings } from '../stores/remote.ts'
@@ -24,6 +25,8 @@ export interface SourcePart {
   readonly numbers: Uint32Array | null
   /** Shares that may not exist. Only for collections that are too large for a list of numbers. */
   readonly unmade?: readonly Share[]
+  /** The number that the first agent has created: the others follow in turn. */
+  readonly rotation?: number
 }
 
 /** Where an op takes its objects from. The engine decides this for all lanes. */
@@ -35,6 +38,8 @@ export type Source =
       readonly mixed: boolean
       /** True if the objects have the sizes in the plan, because no put replaces them. */
       readonly sized: boolean
+      /** Set if parts of the files may never have been written, so that reads can't be verified. */
+      readonly isHollow?: true
     }
   | { readonly kind: 'listing'; readonly listing: number }
   | { readonly kind: 'fresh' }
@@ -49,6 +54,8 @@ export interface Listing {
   readonly offsets: SharedArrayBuffer
   /** Index into `bases` of each name. */
   readonly baseOf: SharedArrayBuffer
+  /** Float64: bytes of each object. Only if blocks are counted through all of them. */
+  readonly sizes?: SharedArrayBuffer
 }
 
 /** The operations of a log in order of time, in shared memory. */
@@ -89,6 +96,9 @@ export interface LaneSeat extends BoardMemory {
   readonly index: number
   /** Positions of the ops that this lane performs in a workload. */
   readonly ops: readonly number[]
+  /** Its position among the lanes that perform the same ops, and their number. They share the rate. */
+  readonly peers: { readonly index: number; readonly count: number }
+  readonly rate: RateSpec
 }
 
 /** Memory that the operation log shares with a thread. */
@@ -104,7 +114,11 @@ export interface KeptFiles {
   /** Operations that are written ahead, and files that stay open, for each lane: powers of two. */
   readonly rows: number
   readonly files: number
-  /** Folders that stay open, for all lanes together. */
+  /** Folders that each lane keeps open while it runs its load: a power of two. */
+  readonly laneFolders: number
+  /** The most that one system call transfers. */
+  readonly transferBytes: number
+  /** Folders that JavaScript keeps open, for all lanes together. */
   readonly folders: number
   /** Threads that lanes share through io_uring; 0: each lane has its own. */
   readonly shared: number

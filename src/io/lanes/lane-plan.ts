@@ -2,16 +2,16 @@
 
 import os from 'node:os'
 import { patternsOf, putPatternsOf } from '../shared/glob.ts'
-import { ASYNC_LANES_MIN, ASYNC_THREADS_MAX, CHUNK_BYTES, LANES_MAX } from '../shared/limits.ts'
+import { ASYNC_LANES_MIN, ASYNC_THREADS_MAX, CHUNK_BYTES, LANES_MAX, PAGE_BYTES } from '../shared/limits.ts'
 import { supports } from '../shared/schemes.ts'
 import { BUCKETS, bucketOf, largestOf, smallestOf } from '../shared/sizes.ts'
-import type { ExecuteWork } from '../shared/types.ts'
+import type { ExecuteWork, RateSpec, WorkloadOp } from '../shared/types.ts'
 import { isRemote, parseUri } from '../shared/uri.ts'
 import { HELD_FOLDERS_MAX } from '../stores/mod.ts'
 import { isOnDevice } from '../stores/mounts.ts'
 import { openFilesMax } from '../system/open-files.ts'
-import { OPS } from './board.ts'
-import type { KeptFiles, LaneWork } from './jobs.ts'
+import { movesData, OPS } from './board.ts'
+import type { KeptFiles, LaneSeat, LaneWork } from './jobs.ts'
 
 export function needsRequests(work: LaneWork): boolean {
   return urisOf(work).some(isRemote)
@@ -48,22 +48,51 @@ export function urisOf(work: LaneWork): string[] {
   return [...sets, ...trees, ...puts]
 }
 
-/** The ops of each lane that the stage asks for. */
-export function laneGroups(work: LaneWork): number[][] {
-  const ops = isWorkload(work) ? [...work.ops.keys()] : []
-  return Array.from({ length: Math.max(1, work.concurrency) }, () => ops)
+/** Whether an agent performs an op. */
+export function isOwnOp({ agents }: WorkloadOp, { agent }: { readonly agent: string }): boolean {
+  return agents === undefined || agents.includes(agent)
 }
 
-/** Number of combinations of op and size bucket that a lane may count. */
+const NO_RATE: RateSpec = { opsPerSecond: null, arrivals: 'fixed' }
+
+/** Lanes that perform the same ops. */
+export interface LaneGroup extends Pick<LaneSeat, 'ops' | 'rate'> {
+  readonly lanes: number
+}
+
+/** An op with its own rate has its own lanes, so that it never waits for other ops. None if the agent has nothing to do. */
+export function laneGroups(work: LaneWork, context: { readonly agent: string }): LaneGroup[] {
+  const lanes = Math.max(1, work.concurrency)
+  if (!isWorkload(work)) return [{ ops: [], rate: NO_RATE, lanes }]
+  const own = [...work.ops.entries()].filter(([, op]) => isOwnOp(op, context) && op.weight > 0)
+  const common = own.filter(([, { rate }]) => rate === undefined).map(([position]) => position)
+  const apart = own.flatMap(([position, { rate, concurrency }]) =>
+    rate === undefined ? [] : { ops: [position], rate, lanes: concurrency ?? lanes },
+  )
+  return common.length === 0 ? apart : [{ ops: common, rate: work.rate, lanes }, ...apart]
+}
+
+/** The lanes of all groups. If they are more than `possible`, each group gives up the same share. */
+export function lanesOf(groups: readonly LaneGroup[], possible: number): Pick<LaneSeat, 'ops' | 'rate' | 'peers'>[] {
+  const wanted = groups.reduce((sum, { lanes }) => sum + lanes, 0)
+  return groups.flatMap(({ ops, rate, lanes }) => {
+    const count = Math.max(1, Math.min(lanes, Math.floor((lanes * possible) / wanted)))
+    return Array.from({ length: count }, (_, index) => ({ ops, rate, peers: { index, count } }))
+  })
+}
+
+/** Whether any lane of the stage has a fixed rate. */
+export function isPaced(work: LaneWork): boolean {
+  return isWorkload(work) && work.ops.some(({ rate = work.rate }) => rate.opsPerSecond !== null)
+}
+
+/** Number of combinations of result row and size bucket that a lane may count. */
 export function slotsFor(work: LaneWork): number {
   if (work.type === 'prepare') return 1 + BUCKETS
   if (work.type === 'cleanup') return OPS.length
+  const rows = new Map(work.ops.map(({ op, name }) => [`${op} ${name}`, op]))
   let slots = 0
-  for (const op of new Set(work.ops.map(({ op }) => op))) {
-    if (op === 'get') slots += BUCKETS
-    else if (op === 'put') slots += bucketsOfPuts(work)
-    else slots += 1
-  }
+  for (const op of rows.values()) slots += op === 'put' ? bucketsOfPuts(work) : movesData(op) ? BUCKETS : 1
   return slots
 }
 
@@ -78,10 +107,11 @@ function bucketsOfPuts(work: ExecuteWork): number {
 
 /** Open files of the rest of the process (libraries, connections to other agents, logs), with a reserve. */
 const OTHER_FILES = 64
-/** Of each lane: a connection, or the file it works on and one that stays open. */
-const LANE_FILES = 2
+/** Of each lane: a connection, or its folder, the file it works on and one that stays open. */
+const LANE_FILES = 3
 /** Kept open for ranged reads, by all lanes together. */
 const KEPT_MAX = 8192
+const LANE_FOLDERS_MAX = 1024
 /** Operations that one lane can have written ahead. With more, they leave the CPU's caches before their turn. */
 const ROWS_MAX = 256
 const ROWS_MIN = 64
@@ -97,6 +127,8 @@ export function keptFiles(work: LaneWork, lanes: number, threads: number, openMa
   return {
     rows: Math.max(ROWS_MIN, Math.min(ROWS_MAX, powerBelow(ROWS_OF_ALL / lanes))),
     files: powerBelow(Math.min(KEPT_MAX, left / 2) / lanes),
+    laneFolders: powerBelow(Math.min(LANE_FOLDERS_MAX, left / 8 / lanes)),
+    transferBytes: transferBytes(work),
     folders,
     shared: sharesRing(work) && lanes > 1 ? os.availableParallelism() : 0,
   }
@@ -105,14 +137,21 @@ export function keptFiles(work: LaneWork, lanes: number, threads: number, openMa
 const isLocalDisk = (uri: string): boolean => supports(uri, 'direct') && isOnDevice(parseUri(uri).path)
 
 /**
- * Whether lanes should share threads through io_uring: for direct I/O on local disks, waking a thread for each operation takes more CPU time than the
- * operation. Other operations may block, and would delay the lanes of the same thread.
+ * Whether lanes should share threads through io_uring: for direct I/O on local disks, waking a thread for each operation takes more CPU time
+ * than the operation. Other operations may block, and would delay the lanes of the same thread.
  */
 function sharesRing(work: LaneWork): boolean {
-  if (!isWorkload(work) || work.rate.opsPerSecond !== null || work.replay != null || work.pace !== undefined)
-    return false
-  return work.ops.every(({ op, rangeBytes, uris }) => {
-    const isSmall = rangeBytes !== null && rangeBytes <= CHUNK_BYTES
-    return op === 'get' && isSmall && uris.every(isLocalDisk)
+  if (!isWorkload(work) || isPaced(work) || work.replay != null || work.pace !== undefined) return false
+  return work.ops.every(({ op, rangeBytes, uris, syncs = false, concurrency }) => {
+    const isBlock = op === 'read' || (op === 'write' && syncs !== true) || (op === 'get' && rangeBytes !== null)
+    return isBlock && concurrency === null && transferBytes(work) === CHUNK_BYTES && uris.every(isLocalDisk)
   })
+}
+
+/** A block is transferred in one system call, up to this size. */
+const TRANSFER_BYTES_MAX = 64 * CHUNK_BYTES
+
+function transferBytes(work: LaneWork): number {
+  const blocks = isWorkload(work) ? work.ops.map(({ blockBytes, rangeBytes }) => blockBytes ?? rangeBytes ?? 0) : []
+  return Math.ceil(Math.min(TRANSFER_BYTES_MAX, Math.max(CHUNK_BYTES, ...blocks)) / PAGE_BYTES) * PAGE_BYTES
 }

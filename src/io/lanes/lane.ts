@@ -10,17 +10,29 @@ import type { OpName } from '../shared/types.ts'
 import { isRemote } from '../shared/uri.ts'
 import type { Operation } from '../stores/operation.ts'
 import type { ObjectRef, Store } from '../stores/types.ts'
-import { type Board, CONTROL, type Ended, HEAD, type Recorder } from './board.ts'
-import type { CollectionStores } from './choosers.ts'
+import { type Board, CONTROL, HEAD, type Recorder } from './board.ts'
 import type { EndpointCounts, FirstBytes } from './details.ts'
 import type { ErrorCounter } from './errors.ts'
 import type { Job, LaneSeat } from './jobs.ts'
+import type { Entry } from './load.ts'
 import type { OpRows } from './op-rows.ts'
+import type { CollectionStores } from './parts.ts'
 import type { SharedWalks } from './shared-walk.ts'
 import type { Timing } from './timing.ts'
 
 /** Whether a lane has another operation: one is `ready`, others must end before (`later`), or there are no more (`over`). */
 export type Next = 'ready' | 'later' | 'over'
+
+/** What the C module knows about a lane when its load has ended. */
+export interface LoadEnd {
+  /** At a fixed rate: the longest delay, the operations planned for the measured time, and the start of the one after them. */
+  readonly lagMs: number
+  readonly planned: number
+  readonly nextStart: number
+  /** Turns of each entry's stretch. */
+  readonly made: readonly number[]
+  readonly ranOut: readonly Entry[]
+}
 
 /**
  * What a lane does. It decides ahead of time, and learns later what came of it, so that nothing of it stands between two
@@ -33,8 +45,12 @@ export interface Script {
   next(op: Operation, isAlone: boolean): Next
   /** Records an operation. Returns when to do it again, ms; 0 if that isn't wanted. */
   end(op: Operation): number
-  /** Records operations of a series that have succeeded. `op` has the times of the whole series. */
-  endSeries(op: Operation, ended: Ended): void
+  /** The C module has run the lane's load, so that `next` only has to give what the load doesn't describe. */
+  endLoad(ended: LoadEnd): void
+  /** Fills in an operation that follows all others, even after the deadline. False if there is none, or none any more. */
+  last?(op: Operation): boolean
+  /** Puts things in order after all lanes of the thread have ended. Not measured. */
+  tidy?(): void
   /** The time was up before this operation could begin. */
   drop(op: Operation): void
   /** `at`: when the last operation ended, by the thread's clock, ms. */
@@ -45,6 +61,8 @@ export interface Script {
   readonly deadline: number
   /** The measurement begins at this time, after the warm-up, ms. */
   readonly measuredFrom: number
+  /** Operations that were planned for the warm-up belong to it if they begin before this time, ms. Default: `measuredFrom`. */
+  readonly warmUntil?: number
   /** What to wait for after `later`; null: operations of other lanes. */
   readonly wait: Promise<unknown> | null
 }
@@ -52,6 +70,8 @@ export interface Script {
 export interface LaneContext {
   readonly job: Job
   readonly seat: LaneSeat
+  /** The load of the stage on this agent. */
+  readonly entries: readonly Entry[]
   readonly board: Board
   readonly recorder: Recorder
   readonly control: Int32Array
@@ -69,7 +89,7 @@ export interface LaneContext {
   readonly firstBytes: FirstBytes | null
   readonly timing: Timing
   openStore(base: string): Store
-  /** Stores that show the same objects through other hosts, and the store itself. Complete when all choosers exist. */
+  /** Stores that show the same objects through other hosts, and the store itself. Complete when the lane is set up. */
   alternativesTo(store: Store): readonly Store[]
   warn(found: Diagnostic): void
   /** Makes the stage fail, with the first reason given. `stop` also ends the work of all lanes. */
@@ -88,6 +108,11 @@ export function takeNext(
   const wanted = takenAtOnce(total - Atomics.load(cursors, 0), job.lanes, most)
   const first = Atomics.add(cursors, 0, wanted)
   return first < total ? { first, end: Math.min(total, first + wanted) } : null
+}
+
+/** Tells the engine that this thread doesn't hang. */
+export function beat({ control }: Pick<LaneContext, 'control'>): void {
+  Atomics.add(control, CONTROL.BEAT, 1)
 }
 
 export function isStopped(lane: LaneContext): boolean {
@@ -154,9 +179,8 @@ export function recordFailure(
 ): void {
   // The stage was stopped; the storage didn't fail.
   if (codeOf(error) === 'CANCELLED') return
-  lane.recorder.add(HEAD.FAILED + failed.op, 1)
   if (failed.measured) lane.recorder.failure(failed.op, Math.max(0, failed.bytes))
-  else lane.recorder.add(HEAD.WARM_ERRORS, 1)
+  else lane.recorder.warmFailure(failed.op)
   if (isMissing(error)) lane.recorder.add(HEAD.MISSING, 1)
   if (failed.measured && codeOf(error) === 'TIMED_OUT') lane.recorder.add(HEAD.TIMED_OUT, 1)
   lane.errors.add(failed.name, error, store, ref)

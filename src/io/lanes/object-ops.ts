@@ -6,8 +6,14 @@ import { patternsOf } from '../shared/glob.ts'
 import type { WorkloadOp } from '../shared/types.ts'
 import type { Operation } from '../stores/operation.ts'
 import { ObjectRef, type Store } from '../stores/types.ts'
-import type { Chooser } from './choosers.ts'
 import type { LaneContext } from './lane.ts'
+
+export interface Chooser {
+  /** True if there may be more objects later, even if none is left now. */
+  readonly refills: boolean
+  /** Points `ref` to the next object and returns its store, or null if none is left. */
+  next(ref: ObjectRef): Store | null
+}
 
 /** Fills in the objects of an operation, and returns their store. Null if there are none. */
 export type Choose = (op: Operation) => Store | null
@@ -55,7 +61,7 @@ function batches(size: number, chooser: Chooser): Choose {
       if (paths.push(op.ref.dir + op.ref.file) === size) return take(op, store)
     }
     const [rest] = waiting.keys()
-    return rest === undefined || chooser.refills === true ? null : take(op, rest)
+    return rest === undefined || chooser.refills ? null : take(op, rest)
   }
 }
 

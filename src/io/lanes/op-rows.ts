@@ -4,6 +4,7 @@ import { codeOf, describeReason } from '../shared/errors.ts'
 import { kindOf } from '../shared/schemes.ts'
 import type { OpName } from '../shared/types.ts'
 import type { ObjectRef, Store } from '../stores/types.ts'
+import { movesData } from './board.ts'
 import type { Job } from './jobs.ts'
 import type { Timing } from './timing.ts'
 
@@ -28,6 +29,12 @@ const NAMES: Readonly<Record<OpName, string>> = {
   copy: 'COPY',
   tag: 'TAG',
   versions: 'VERSIONS',
+  read: 'READ',
+  write: 'WRITE',
+  mkdir: 'MKDIR',
+  rmdir: 'RMDIR',
+  rename: 'RENAME',
+  setattr: 'SETATTR',
 }
 
 export interface DoneOp {
@@ -73,7 +80,7 @@ export class OpRows {
     // The stage was stopped. The results don't count it either.
     if (codeOf(error) === 'CANCELLED') return
     const index = Atomics.add(this.#counter, 0, 1n)
-    const bytes = error === undefined && (op === 'get' || op === 'put') ? answer : 0
+    const bytes = error === undefined && movesData(op) ? answer : 0
     const objects = op === 'list' || op === 'versions' ? answer : 1
     const uri = store.describe(ref)
     const path = uri.indexOf('://') + 3

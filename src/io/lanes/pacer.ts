@@ -8,7 +8,8 @@ export class Pacer {
   readonly #intervalMs: number
   readonly #arrivals: RateSpec['arrivals']
   readonly #random: Random
-  #next: number
+  /** When the next operation should start, by the lane's clock, ms. */
+  nextStart: number
 
   /** Each of `lanes` gets the same share of the rate. `phase` (0..1) spreads them over the first interval. */
   constructor(
@@ -21,18 +22,18 @@ export class Pacer {
     this.#intervalMs = (1000 * lanes) / rate.opsPerSecond
     this.#arrivals = rate.arrivals
     this.#random = random
-    this.#next = startAt + (rate.arrivals === 'fixed' ? this.#intervalMs * phase : this.#gap())
+    this.nextStart = startAt + (rate.arrivals === 'fixed' ? this.#intervalMs * phase : this.#gap())
   }
 
   /** How many operations should start from now on, until `end`, on average. */
   countUntil(end: number): number {
-    return Math.max(0, (end - this.#next) / this.#intervalMs)
+    return Math.max(0, (end - this.nextStart) / this.#intervalMs)
   }
 
-  /** When the next operation should start, by the lane's clock, ms. */
+  /** Takes the next start. */
   next(): number {
-    const at = this.#next
-    this.#next += this.#arrivals === 'fixed' ? this.#intervalMs : this.#gap()
+    const at = this.nextStart
+    this.nextStart += this.#arrivals === 'fixed' ? this.#intervalMs : this.#gap()
     return at
   }
 

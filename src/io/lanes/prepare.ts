@@ -1,11 +1,14 @@
 /** One lane of a prepare. It takes objects from the agent's share and creates those that don't exist. */
 
+import { type Collection, collectionsIn } from '../shared/collections.ts'
 import { codeOf, describeOpError } from '../shared/errors.ts'
-import { creationShares, objectsIn, Shuffle } from '../shared/shares.ts'
+import { Permutation } from '../shared/permutation.ts'
+import { creationShares, objectsIn, type Share } from '../shared/shares.ts'
 import type { PrepareWork } from '../shared/types.ts'
+import { FileStore } from '../stores/file.ts'
 import type { Operation } from '../stores/operation.ts'
-import { type Ended, HEAD, OPS } from './board.ts'
-import { type OwnPart, ownParts, pointIn } from './choosers.ts'
+import { HEAD, OPS } from './board.ts'
+import type { Job } from './jobs.ts'
 import {
   endLane,
   isStopped,
@@ -17,9 +20,12 @@ import {
   storesOf,
   takeNext,
 } from './lane.ts'
+import { isLarge, LargeFiles } from './large-files.ts'
+import { type Entry, newEntry } from './load.ts'
+import { loadParts, type OwnPart, ownParts, pointIn, TAKEN_AT_ONCE } from './parts.ts'
 
-/** Maximum number of objects that a lane takes at once. */
-const TAKEN_AT_ONCE = 16
+/** Objects that a lane takes at once if JavaScript chooses them. */
+const CHOSEN_AT_ONCE = 16
 /** Attempts for one object, because some errors are temporary. */
 const ATTEMPTS = 3
 /** Errors that won't go away: the stage ends at once. */
@@ -44,16 +50,46 @@ const FAILURES_MAX = 50
 const PUT = OPS.indexOf('put')
 const STAT = OPS.indexOf('stat')
 
+/** The shares that lanes take whole objects from, and those whose files all lanes write together. */
+function sharesOf(job: Job, work: PrepareWork): { collections: Collection[]; whole: Share[]; large: Share[] } {
+  const collections = collectionsIn(work, job.context)
+  const shares = creationShares(work.sharing, collections, job.context)
+  const isSplit = (share: Share, index: number): boolean => {
+    const collection = collections[index]
+    const writesFiles = job.remote === null && (work.forceOverwrite || !work.skipVerification)
+    return writesFiles && collection !== undefined && isLarge({ ...share, collection, index }, job.lanes)
+  }
+  const only = (split: boolean): Share[] =>
+    shares.map((share, index) => (isSplit(share, index) === split ? share : { ...share, count: 0 }))
+  return { collections, whole: only(false), large: only(true) }
+}
+
+const SHUFFLE_SEED = 0
+
+/** None if the objects are assumed to exist. */
+export function describePrepare(job: Job, work: PrepareWork): Entry[] {
+  if (work.skipVerification && !work.forceOverwrite) return []
+  const { collections, whole } = sharesOf(job, work)
+  const parts = loadParts(collections, whole, true)
+  const order = {
+    order: 'once',
+    batch: TAKEN_AT_ONCE,
+    shuffle: work.strategy === 'parallel' ? SHUFFLE_SEED : -1,
+  } as const
+  return [newEntry({ name: 'put', op: PUT, step: 'put', parts, keeps: !work.forceOverwrite, ...order })]
+}
+
+const largeFilesOf = new WeakMap<Job, LargeFiles>()
+
 export class PrepareLane implements Script {
   readonly #lane: LaneContext
   readonly #work: PrepareWork
   readonly #parts: readonly OwnPart[]
-  /** Number of objects in `#parts`, and how many the lane takes at once. */
-  readonly #count: number
+  /** Number of objects that JavaScript has to choose from `#parts`, and how many the lane takes at once. */
+  #count: number
   readonly #taken: number
-  /** Whether the objects differ only in their numbers. */
-  readonly #isEven: boolean
-  readonly #shuffle: Shuffle | null
+  readonly #shuffle: Permutation | null
+  readonly #large: LargeFiles
   /** The objects that the lane has taken and not yet chosen. */
   #turn = 0
   #end = 0
@@ -61,6 +97,8 @@ export class PrepareLane implements Script {
   readonly #missing: number[] = []
   #isLooking: boolean
   #failuresInARow = 0
+  /** Objects that the lane had created at its last failure. */
+  #createdBefore = 0
   readonly resumeAt = 0
   readonly deadline = Number.POSITIVE_INFINITY
   readonly wait = null
@@ -68,18 +106,19 @@ export class PrepareLane implements Script {
   constructor(lane: LaneContext, work: PrepareWork) {
     this.#lane = lane
     this.#work = work
+    const { job } = lane
     const stores = storesOf(lane)
-    const collections = stores.map(({ collection }) => collection)
-    const shares = creationShares(work.sharing, collections, lane.job.context)
-    this.#parts = ownParts(stores, shares)
-    this.#count = objectsIn(shares)
+    const { whole, large } = sharesOf(job, work)
+    this.#parts = ownParts(stores, whole)
+    this.#count = objectsIn(whole)
+    this.#large = largeFilesOf.get(job) ?? new LargeFiles(ownParts(stores, large), !work.forceOverwrite)
+    largeFilesOf.set(job, this.#large)
     const isRemote = lane.job.remote !== null
     // Requests take long: with several objects at once, some lanes would end long before others.
-    this.#taken = isRemote ? 1 : TAKEN_AT_ONCE
+    this.#taken = isRemote ? 1 : CHOSEN_AT_ONCE
     // There, looking for an object takes about as long as a small put, so it mustn't be part of the rate of puts.
     this.#isLooking = isRemote && !work.forceOverwrite && !work.skipVerification
-    this.#shuffle = work.strategy === 'parallel' ? new Shuffle(this.#count) : null
-    this.#isEven = this.#parts.length === 1 && this.#shuffle === null
+    this.#shuffle = work.strategy === 'parallel' ? new Permutation(this.#count, SHUFFLE_SEED) : null
   }
 
   get measuredFrom(): number {
@@ -90,8 +129,8 @@ export class PrepareLane implements Script {
 
   next(op: Operation): Next {
     while (!isStopped(this.#lane)) {
-      const turn = this.#nextTurn(Math.max(this.#taken, op.seriesMax))
-      if (turn === null) return 'over'
+      const turn = this.#nextTurn()
+      if (turn === null) return this.#large.next(op)
       op.renew()
       // The turn decides about the object, in order or shuffled.
       op.store = pointIn(this.#parts, this.#shuffle === null ? turn : this.#shuffle.at(turn), op.ref)
@@ -105,27 +144,17 @@ export class PrepareLane implements Script {
       op.data = op.ref.collection?.data ?? null
       op.keeps = !this.#work.forceOverwrite
       op.turn = turn
-      if (this.#isEven && op.seriesMax > 1) this.#extend(op)
+      op.range = 0
+      if (op.ref.collection?.isHollow === true) op.hollow = op.size
       return 'ready'
     }
     return 'over'
   }
 
-  /** Makes a series of the objects that the lane has taken. */
-  #extend(op: Operation): void {
-    const { ref, seriesMax } = op
-    const [part] = this.#parts
-    const digits = ref.collection?.digits ?? null
-    const count = Math.min(seriesMax, this.#end - this.#turn + 1)
-    if (part === undefined || digits === null || count === 1) return
-    op.series = { count, first: ref.number, stride: part.step, choices: 0, digits }
-    this.#turn += count - 1
-  }
-
-  #nextTurn(most: number): number | null {
+  #nextTurn(): number | null {
     if (this.#turn < this.#end) return this.#turn++
     const { recorder, timing } = this.#lane
-    const taken = takeNext(this.#lane, this.#count, most)
+    const taken = takeNext(this.#lane, this.#count, this.#taken)
     if (taken !== null) {
       this.#turn = taken.first + 1
       this.#end = taken.end
@@ -140,12 +169,14 @@ export class PrepareLane implements Script {
 
   drop(): void {}
 
-  endSeries({ size }: Operation, ended: Ended): void {
-    const { recorder } = this.#lane
-    recorder.successes(PUT, size, ended)
-    recorder.add(HEAD.CREATED, ended.count)
-    recorder.add(HEAD.EXISTED, ended.kept)
-    if (ended.count > 0) this.#failuresInARow = 0
+  endLoad(): void {
+    this.#count = 0
+  }
+
+  /** An incomplete file would be read as a good one later. */
+  tidy(): void {
+    if (this.#lane.seat.index > 0) return
+    for (const { store, ref } of this.#large.incomplete) if (store instanceof FileStore) store.discard(ref)
   }
 
   end(op: Operation): number {
@@ -157,28 +188,34 @@ export class PrepareLane implements Script {
       else this.#missing.push(op.turn)
       return 0
     }
+    const isHopeless = HOPELESS.has(codeOf(op.error))
+    if (op.error !== undefined && !isHopeless && op.attempt < ATTEMPTS && !isStopped(this.#lane)) return op.endedAt
+    const put = op.isPiece ? this.#large.end(op) : op
+    if (put !== null) this.#record(put, isHopeless)
+    return 0
+  }
+
+  #record(op: Operation, isHopeless: boolean): void {
+    const { recorder } = this.#lane
     if (op.isKept) {
       recorder.add(HEAD.EXISTED, 1)
-      return 0
+      return
     }
     if (op.error === undefined) {
       recorder.success(PUT, op.answer, (op.endedAt - op.begunAt) * 1e6)
       this.#lane.firstBytes?.add(op)
       recorder.add(HEAD.CREATED, 1)
-      this.#failuresInARow = 0
-    } else {
-      const isHopeless = HOPELESS.has(codeOf(op.error))
-      if (!isHopeless && op.attempt < ATTEMPTS && !isStopped(this.#lane)) return op.endedAt
-      this.#giveUp(op, isHopeless)
-    }
+    } else this.#giveUp(op, isHopeless)
     logOperation(this.#lane, op, 'put', op.begunAt, false)
-    return 0
   }
 
   #giveUp(op: Operation, isHopeless: boolean): void {
     const failed = { op: PUT, name: 'put', bytes: op.size, measured: true }
     recordFailure(this.#lane, failed, op.error, op.at, op.ref)
-    if (isHopeless || ++this.#failuresInARow >= FAILURES_MAX) {
+    const created = this.#lane.board.head[HEAD.CREATED] ?? 0
+    this.#failuresInARow = created === this.#createdBefore ? this.#failuresInARow + 1 : 1
+    this.#createdBefore = created
+    if (isHopeless || this.#failuresInARow >= FAILURES_MAX) {
       const code = codeOf(op.error) === 'NOT_ALLOWED' ? 'NOT_ALLOWED' : 'PREPARE_INCOMPLETE'
       this.#lane.fail(code, describeOpError('put', op.at.describe(op.ref), op.error), true)
     }

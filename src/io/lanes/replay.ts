@@ -8,9 +8,9 @@ import type { Operation } from '../stores/operation.ts'
 import type { Store } from '../stores/types.ts'
 import type { LaneAction } from './actions.ts'
 import { OPS } from './board.ts'
-import { ListedNames } from './choosers.ts'
 import type { ReplayPart } from './jobs.ts'
 import type { LaneContext } from './lane.ts'
+import { ListedNames } from './parts.ts'
 
 /** Whether an operation (an index in OPS) changes its object. */
 export function isWriting(op: number): boolean {
@@ -19,7 +19,7 @@ export function isWriting(op: number): boolean {
 
 /** The operations of one lane. Their positions in the log are in `Operation.turn`. */
 export class ReplayScript {
-  /** An operation that has entered waits for no other one. */
+  /** Rows may be written ahead: once the earlier operations on its object have ended, nothing delays an operation. */
   readonly isAhead = true
   /** One for each kind of operation, as in OPS. */
   readonly actions: readonly ReplayAction[]
@@ -126,6 +126,7 @@ export class ReplayScript {
 export class ReplayAction implements LaneAction {
   readonly name: OpName
   readonly op: number
+  readonly row: number
   readonly weight = 1
   readonly gate: ReplayScript
   readonly refills = false
@@ -137,6 +138,7 @@ export class ReplayAction implements LaneAction {
     this.#work = work
     this.name = name
     this.op = OPS.indexOf(name)
+    this.row = this.op
     this.#script = script
     this.gate = script
     this.#data = data

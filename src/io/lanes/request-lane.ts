@@ -2,11 +2,12 @@
 
 import { contentKey } from '../shared/content.ts'
 import { IoError } from '../shared/errors.ts'
+import { FileStore } from '../stores/file.ts'
 import { Operation, type RowStore } from '../stores/operation.ts'
 import type { ObjectStore, Verify } from '../stores/types.ts'
 import type { RowQueue } from '../system/queue.ts'
 import { HALT, MARK_TIME, RESULT, ROW } from '../system/rows.ts'
-import { CONTROL } from './board.ts'
+import { CONTROL, HEAD } from './board.ts'
 import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
 import { errorOf } from './row-errors.ts'
 import { Comparison, tooLong } from './verify.ts'
@@ -21,8 +22,8 @@ const PAUSE_MS_MAX = 100
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
 
-/** `queue`: for operations on files, which a stage with S3 may have too. */
-export async function runRequests(lane: LaneContext, script: Script, queue: RowQueue | null): Promise<void> {
+/** `thread`: for operations on files, which a stage with S3 may have too. */
+export async function runRequests(lane: LaneContext, script: Script, thread: FileThread | null): Promise<void> {
   const op = new Operation()
   let last = performance.now()
   startLane(lane, last, script.measuredFrom)
@@ -52,7 +53,9 @@ export async function runRequests(lane: LaneContext, script: Script, queue: RowQ
       const check = op.verifies ? new Comparison(op, lane.pools) : null
       lane.recorder.begin(op.action?.op ?? -1, performance.now() + lane.timing.toEngineClock)
       try {
-        op.answer = await (store === null ? performRow(op, queue) : request(op, store, lane, check?.verify ?? null))
+        op.answer = await (store === null
+          ? performRow(op, thread, lane)
+          : request(op, store, lane, check?.verify ?? null))
         if (check !== null && op.ref.size >= 0 && op.answer > op.ref.size) throw tooLong(op.answer, op.ref.size)
       } catch (error) {
         op.error = error
@@ -70,6 +73,13 @@ export async function runRequests(lane: LaneContext, script: Script, queue: RowQ
       op.attempt++
     }
     last = op.endedAt
+  }
+  if (script.last?.(op) === true) {
+    op.error = await performRow(op, thread, lane).then(
+      () => undefined,
+      (error: unknown) => error,
+    )
+    script.end(op)
   }
   script.finish(last)
 }
@@ -109,6 +119,8 @@ function request(op: Operation, store: ObjectStore, lane: LaneContext, verify: V
       return op.looksFirst ? removeExisting(op, store) : store.remove(ref, op)
     case 'rmdir':
       return Promise.resolve(0)
+    default:
+      throw new IoError('BAD_WORK', `${step} isn't possible on object storage`)
   }
 }
 
@@ -117,9 +129,7 @@ async function getRange(op: Operation, store: ObjectStore, verify: Verify | null
   const size = op.size >= 0 ? op.size : await store.findSize(ref)
   // Reading nothing would count as a very fast read.
   if (size === 0 && ref.size !== 0) throw new IoError('TRUNCATED', 'is empty: it has no range to read')
-  const places = Math.floor(size / op.range)
-  const offset = places > 1 ? Math.floor(op.pick * places) * op.range : 0
-  return await store.getRange(ref, offset, Math.min(op.range, size), verify, op)
+  return await store.getRange(ref, op.offsetIn(size), Math.min(op.range, size), verify, op)
 }
 
 async function removeMany(op: Operation, store: ObjectStore): Promise<number> {
@@ -134,23 +144,37 @@ async function removeExisting(op: Operation, store: ObjectStore): Promise<number
   return await store.remove(op.ref, op)
 }
 
+/** The lane's thread for operations on files. */
+export interface FileThread {
+  readonly queue: RowQueue
+  wake(): void
+}
+
 /** Performs an operation on a file. A thread of its own does it, while the others of this one continue. */
-async function performRow(op: Operation, queue: RowQueue | null): Promise<number> {
-  if (queue === null) throw new TypeError('A lane on S3 has no queue for files')
+async function performRow(op: Operation, thread: FileThread | null, { recorder }: LaneContext): Promise<number> {
+  if (thread === null) throw new TypeError('A lane on S3 has no queue for files')
+  const { queue } = thread
   const store = op.at as RowStore
   const at = queue.at(queue.extra)
-  queue.times[at + ROW.START] = 0
+  queue.clear(queue.extra, 0, -1)
   queue.times[MARK_TIME.DEADLINE] = Number.POSITIVE_INFINITY
-  store.write(op, queue, queue.extra, true)
+  store.write(op, queue, queue.extra)
   queue.resume(HALT.AGAIN, 0)
-  for (let looks = 0; !queue.isHalted; looks++) await (looks < LOOKS_MAX ? nextTurn() : pause(LOOK_MS))
+  thread.wake()
+  for (let looks = 0; !queue.isHalted; looks++) {
+    recorder.set(HEAD.MOVED_AT, Math.max(queue.time(MARK_TIME.BUSY), queue.time(MARK_TIME.MOVED)))
+    await (looks < LOOKS_MAX ? nextTurn() : pause(LOOK_MS))
+  }
+  recorder.set(HEAD.MOVED_AT, 0)
   store.end?.(op)
   op.begunAt = queue.times[at + ROW.BEGUN] as number
   op.endedAt = queue.times[at + ROW.ENDED] as number
   const result = queue.times[at + ROW.RESULT] as number
   op.isKept = result === RESULT.KEPT
-  if (result < 0 && !op.isKept) throw errorOf(op, result, queue.times[at + ROW.DETAIL] as number)
-  return Math.max(0, result)
+  if (result >= 0 || op.isKept) return Math.max(0, result)
+  op.error = errorOf(op, result, queue.times[at + ROW.DETAIL] as number)
+  if (store instanceof FileStore) store.forgetFolders(op)
+  throw op.error
 }
 
 /** Turns of the event loop in which a lane looks for its file, before it sleeps in between. */

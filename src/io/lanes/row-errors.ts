@@ -18,10 +18,10 @@ export function errorOf(op: Operation, result: number, detail: number): unknown 
     case RESULT.MISALIGNED:
       return new IoError(
         'BAD_WORK',
-        `can't be read from there: direct I/O needs multiples of ${detail} bytes here. Use such a range_size, or file://`,
+        `can't be ${op.step === 'write' ? 'written' : 'read from'} there: direct I/O needs multiples of ${detail} bytes here. Use such a ${op.action?.name === 'get' ? 'range_size' : 'block_size'}, or file://`,
       )
     case RESULT.EMPTY:
-      return new IoError('TRUNCATED', 'is empty: it has no range to read')
+      return new IoError('TRUNCATED', `is empty: it has no ${op.step === 'write' ? 'block to write' : 'range to read'}`)
     case RESULT.NOT_A_FILE:
       return new IoError('NOT_ALLOWED', 'is not a regular file: devices and pipes are never written to')
     case RESULT.OTHER_LINKS:

@@ -1,33 +1,31 @@
 /**
- * Lets a thread of native/lanes.c perform the operations of one lane. JavaScript writes them some milliseconds ahead, and records them
- * afterwards.
+ * Looks after one lane on files. A thread of native/lane.c first runs the lane's load alone, if it has one. Then it performs the rows of
+ * its script, which JavaScript writes some milliseconds ahead. After a failure it waits until JavaScript has decided what to do.
  */
 
 import { codeOf } from '../shared/errors.ts'
 import { FileStore } from '../stores/file.ts'
-import { Operation, type RowStore, type Series } from '../stores/operation.ts'
-import type { Store } from '../stores/types.ts'
+import { Operation, type RowStore } from '../stores/operation.ts'
 import type { RowQueue } from '../system/queue.ts'
-import { HALT, RESULT, ROW, ROW_WORD } from '../system/rows.ts'
+import { HALT, MARK, MARK_TIME, RESULT, ROW } from '../system/rows.ts'
 import { CONTROL, HEAD } from './board.ts'
 import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
+import { LoadReader, type RunningLoad } from './load-reader.ts'
 import { errorOf } from './row-errors.ts'
 import { hasOtherContents } from './verify.ts'
 
-/** How far ahead operations are chosen, ms: enough for a busy host to give this thread its turn. */
+/** How far ahead rows are written, ms: enough for a busy host to give this thread its turn. */
 const AHEAD_MS = 8
 const AHEAD_MIN = 2
-/** The same for series. They need no decisions, and each turn of this thread takes CPU time from the lanes. */
-const SERIES_AHEAD_MS = 48
-/** Longest time between two turns for single operations, ms. */
+/** Longest time between two turns for scripted rows, ms. */
 const TURN_MS_MAX = 5
-/** Parts in which a lane gets the operations of series: while it does one, the others wait. */
-const SERIES_AHEAD = 6
 
 export class RowLane {
   readonly lane: LaneContext
   readonly #script: Script
   readonly #queue: RowQueue
+  /** Null without a load, and after its end. */
+  #reader: LoadReader | null
   /** By their rows. */
   readonly #ops: Operation[] = []
   /** Those that have ended are used again: creating one for each row would delay the start of many lanes. */
@@ -37,175 +35,163 @@ export class RowLane {
   // Numbers of rows: they wrap at 2 ** 32 like those of the queue.
   #written = 0
   #read = 0
-  /** Operations under way, and how many there should be. */
-  #underWay = 0
+  #heard = 0
+  /** How many rows should be waiting or in progress. */
   #ahead = AHEAD_MIN
-  readonly #aheadMax: number
-  /** What series have left, because they took long or one of their operations was special. */
-  readonly #rests: Operation[] = []
-  /** Latencies of series that were read. */
-  #noted = 0
-  readonly #hasSeries: boolean
-  /** The operation that is being repeated. */
+  /** The operation that is being repeated, and its last error. */
   #again: Operation | null = null
-  /** Why it is being repeated. */
   #cause: unknown
   #hasBegun = false
   #isOver = false
   /** The next operation waits for one of another lane. */
   isHeld = false
   #lastEnd = 0
-  /** Time in which the lane does half of what was written ahead, ms. */
-  halfMs = 1
+  /** How soon the lane needs its next turn, ms: when it has done half of what was written ahead. */
+  halfMs: number
 
-  constructor(lane: LaneContext, script: Script, queue: RowQueue) {
+  constructor(lane: LaneContext, script: Script, queue: RowQueue, load: RunningLoad | null) {
     this.lane = lane
     this.#script = script
     this.#queue = queue
-    // Each operation has its own line in a log.
-    this.#hasSeries = queue.latencies !== null && lane.rows === null && lane.job.kept.shared === 0
-    // One more part than wanted may be under way, and all their latencies must fit.
-    const partMax = Math.floor((queue.latencies?.length ?? 0) / (SERIES_AHEAD + 1))
-    this.#aheadMax = this.#hasSeries ? SERIES_AHEAD * partMax : queue.extra
+    this.#reader = load === null ? null : new LoadReader(lane, queue, load)
+    this.halfMs = load === null ? 1 : Number.POSITIVE_INFINITY
   }
 
   begin(): void {
-    this.#script.begin()
-    this.#write()
-    this.#queue.begin(this.lane.timing.startAt, this.#script.deadline)
+    const script = this.#script
+    script.begin()
+    if (this.#reader === null) this.#write()
+    this.#queue.begin(this.lane.timing.startAt, script)
   }
 
   /** Records what has ended and writes more. False once the lane is done. */
   serve(): boolean {
     if (!this.#hasBegun) this.#noteBegin()
+    if (this.#reader !== null) this.#readLoad(this.#reader)
     this.#recordAll()
     this.#noteActivity()
     if (Atomics.load(this.lane.control, CONTROL.DONE) !== 0) this.lane.recorder.noteFirstDone()
     if (isStopped(this.lane)) this.#queue.stop()
-    if (!this.#isOver || this.#rests.length > 0) this.#write()
-    if (!this.#isOver || this.#read !== this.#written || this.#again !== null) return true
+    if (this.#reader !== null) return true
+    if (!this.#isOver) this.#write()
+    if (!this.#isOver || this.#read !== this.#written || this.#again !== null || this.#writeLast()) return true
     if (!this.#hasBegun) this.#noteBegin()
-    this.lane.recorder.set(HEAD.TURN_MS, this.#queue.waitedMs)
-    this.#script.finish(Math.max(this.#lastEnd, this.#queue.begun))
+    this.lane.recorder.set(HEAD.TURN_MS, this.#queue.time(MARK_TIME.WAITED))
+    this.lane.recorder.begin(-1, 0)
+    this.lane.recorder.set(HEAD.MOVED_AT, 0)
+    this.#script.finish(Math.max(this.#lastEnd, this.#queue.time(MARK_TIME.BEGUN)))
     return false
   }
 
   #noteBegin(): void {
-    const at = this.#queue.begun
+    const at = this.#queue.time(MARK_TIME.BEGUN)
     if (at === 0) return
     this.#hasBegun = true
     startLane(this.lane, at, this.#script.measuredFrom)
   }
 
+  #readLoad(reader: LoadReader): void {
+    const queue = this.#queue
+    const hasEnded = queue.mark(MARK.LOADING) === 0
+    const told = queue.mark(MARK.TOLD)
+    // The lane may have begun only just now, and its first operations may change when it began to measure.
+    if (!this.#hasBegun) this.#noteBegin()
+    reader.collect()
+    for (; this.#heard !== told; this.#heard = (this.#heard + 1) | 0) {
+      const op = this.#idle.pop() ?? new Operation()
+      const at = queue.at(this.#heard & queue.mask)
+      reader.recall(op, at)
+      this.#record(op, at, false)
+    }
+    queue.hear(told)
+    if (!hasEnded) return
+    this.#reader = null
+    this.halfMs = 1
+    this.#lastEnd = queue.time(MARK_TIME.ENDED)
+    this.#script.endLoad(reader.end())
+  }
+
   #recordAll(): void {
-    const { times, mask } = this.#queue
-    const finished = this.#queue.finished
-    const from = this.#queue.at(this.#read & mask)
-    const before = this.#underWay
-    let began = 0
-    let ended = 0
-    let areSeries = true
-    while (this.#read !== finished) {
-      const slot = this.#read & mask
-      const op = this.#ops[slot] as Operation
-      const at = this.#queue.at(slot)
-      // A series that can't be done has no start.
-      op.begunAt = (op.series === null ? 0 : (times[at + ROW.START] as number)) || (times[at + ROW.BEGUN] as number)
-      if (at === from) began = op.begunAt
-      ended = times[at + ROW.ENDED] as number
-      this.#read = (this.#read + 1) | 0
-      this.#underWay -= op.series?.count ?? 1
-      areSeries &&= op.series !== null
-      if (op.series === null) this.#record(op, at)
-      else this.#recordSeries(op, op.series, at)
-      if (this.#again !== op) this.#idle.push(op)
+    const queue = this.#queue
+    const { times, mask, finished } = queue
+    const count = (finished - this.#read) | 0
+    const began = times[queue.at(this.#read & mask) + ROW.BEGUN] as number
+    for (; this.#read !== finished; this.#read = (this.#read + 1) | 0) {
+      const op = this.#ops[this.#read & mask] as Operation
+      const at = queue.at(this.#read & mask)
+      op.begunAt = times[at + ROW.BEGUN] as number
+      this.#record(op, at, false)
     }
-    if (before > this.#underWay) this.#adapt(before - this.#underWay, ended - began, areSeries)
-    if (this.#again !== null && this.#queue.isHalted) {
-      const op = this.#again
-      this.#again = null
-      this.#record(op, this.#queue.at(this.#queue.extra))
-      if (this.#again !== op) this.#idle.push(op)
-    }
+    if (count > 0) this.#adapt(((times[queue.at((finished - 1) & mask) + ROW.ENDED] as number) - began) / count)
+    const op = this.#again
+    if (op === null || !queue.isHalted) return
+    this.#again = null
+    const at = queue.at(queue.extra)
+    if (op.attempt === 1) op.begunAt = times[at + ROW.BEGUN] as number
+    this.#record(op, at, true)
   }
 
-  /** Chooses how many operations to write ahead, from the time that the last ones took. */
-  #adapt(count: number, tookMs: number, areSeries: boolean): void {
-    const ms = tookMs / count
+  /** Chooses how many rows to write ahead. `ms`: the time that each of the last ones took. */
+  #adapt(ms: number): void {
     // A lane that had to wait seems slower than it is.
-    const isDry = this.#read === this.#written
-    const wanted = isDry
-      ? 2 * this.#ahead
-      : Math.ceil((areSeries ? SERIES_AHEAD_MS : AHEAD_MS) / Math.max(ms, Number.EPSILON))
-    this.#ahead = Math.max(AHEAD_MIN, Math.min(this.#aheadMax, wanted))
-    this.halfMs = Math.min(areSeries ? SERIES_AHEAD_MS : TURN_MS_MAX, (this.#ahead * ms) / 2)
+    const wanted = this.#read === this.#written ? 2 * this.#ahead : Math.ceil(AHEAD_MS / Math.max(ms, Number.EPSILON))
+    this.#ahead = Math.max(AHEAD_MIN, Math.min(this.#queue.extra, wanted))
+    this.halfMs = Math.min(TURN_MS_MAX, (this.#ahead * ms) / 2)
   }
 
-  #record(op: Operation, at: number): void {
+  /** `wasAgain`: it is the extra row, after which the lane waits as it does after a failure. */
+  #record(op: Operation, at: number, wasAgain: boolean): void {
     const { times } = this.#queue
     const result = times[at + ROW.RESULT] as number
+    const hasFailed = result < 0 && result > RESULT.NOT_DONE
     op.endedAt = times[at + ROW.ENDED] as number
-    if (result >= 0) {
-      op.answer = result
-      op.error = undefined
-      this.#lastEnd = op.endedAt
+    if (op.step !== 'close') this.#lastEnd = Math.max(this.#lastEnd, op.endedAt)
+    if (op.folder !== null) (op.store as RowStore).end?.(op)
+    let again = 0
+    if (result === RESULT.NOT_DONE) this.#callOff(op)
+    else if (result === RESULT.NO_FOLDER) again = op.endedAt
+    else if (hasFailed) again = this.#decide(op, at, result)
+    else {
+      op.isKept = result === RESULT.KEPT
+      op.answer = Math.max(0, result)
       this.#script.end(op)
-      this.#release(op)
-    } else if (result === RESULT.NOT_DONE && op.attempt > 1) {
-      // It has failed, and there was no time to repeat it.
-      op.attempt--
-      op.isCalledOff = true
-      op.error = this.#cause
-      this.#script.end(op)
-      this.#release(op)
-      this.#queue.resume(HALT.RUNS, 0)
-    } else if (result === RESULT.NOT_DONE) {
-      this.#isOver = true
-      this.#lastEnd = Math.max(this.#lastEnd, op.endedAt)
-      this.#script.drop(op)
-      this.#release(op)
-    } else if (result === RESULT.KEPT) {
-      op.isKept = true
-      this.#script.end(op)
-      this.#release(op)
-    } else if (result === RESULT.CORRUPT && this.#hasOtherContents(op, at)) {
-      op.answer = op.range > 0 ? (times[at + ROW.LENGTH] as number) : Math.max(op.ref.size, 0)
-      this.#lastEnd = op.endedAt
-      this.#script.end(op)
-      this.#release(op)
-      this.#queue.resume(HALT.RUNS, 0)
-    } else this.#decide(op, at, result)
-  }
-
-  /** Records what was done of a series. Its last operation may be special, and others may be left. */
-  #recordSeries(op: Operation, series: Series, at: number): void {
-    const { times, words, latencies } = this.#queue
-    const word = 2 * at
-    const count = words[word + ROW_WORD.DONE] as number
-    const kept = (words[word + ROW_WORD.KEPT] as number) & 0xffff
-    op.endedAt = times[at + ROW.ENDED] as number
-    this.#lastEnd = op.endedAt
-    if (latencies !== null && count + kept > 0)
-      this.#script.endSeries(op, { latencies, from: this.#noted, count, kept })
-    this.#noted = (this.#noted + count) | 0
-    const result = times[at + ROW.RESULT] as number
-    const isSpecial = count + kept < series.count && result !== RESULT.REST && result !== RESULT.NOT_DONE
-    const done = count + kept + (isSpecial ? 1 : 0)
-    if (done < series.count && result !== RESULT.NOT_DONE) this.#keepRest(op, series, done)
-    op.series = null
-    if (isSpecial) {
-      op.ref.renumber(words[word + ROW_WORD.NUMBER] as number, series.digits)
-      op.begunAt = times[at + ROW.BEGUN] as number
     }
-    if (isSpecial || result === RESULT.NOT_DONE) this.#record(op, at)
-    else this.#release(op)
+    if (again > 0) this.#repeat(op, again)
+    else this.#idle.push(op)
+    if (hasFailed || wasAgain) this.#queue.resume(again > 0 ? HALT.AGAIN : HALT.RUNS, this.#script.resumeAt)
   }
 
-  #keepRest(op: Operation, series: Series, done: number): void {
-    const rest = this.#idle.pop() ?? new Operation()
-    const first = series.choices > 0 ? series.first : series.first + done * series.stride
-    rest.continue(op, { ...series, first, count: series.count - done })
-    this.#rests.push(rest)
+  /** The time was up before the operation, or its next attempt, could begin. */
+  #callOff(op: Operation): void {
+    if (op.attempt === 1) {
+      this.#isOver = true
+      this.#script.drop(op)
+      return
+    }
+    op.attempt--
+    op.isCalledOff = true
+    op.error = this.#cause
+    this.#script.end(op)
+  }
+
+  /** Returns when to repeat a failed operation; 0 if that isn't wanted. */
+  #decide(op: Operation, at: number, result: number): number {
+    const { times } = this.#queue
+    if (result === RESULT.CORRUPT && this.#hasOtherContents(op, at)) {
+      op.answer = op.range > 0 ? (times[at + ROW.LENGTH] as number) : Math.max(op.ref.size, 0)
+      return this.#script.end(op)
+    }
+    // Rows that JavaScript has refused have their error already.
+    op.error ??= errorOf(op, result, times[at + ROW.DETAIL] as number)
+    if (op.store instanceof FileStore) op.store.forgetFolders(op)
+    // Somebody has removed the folder that was held open. It is created again.
+    if ((op.step === 'put' || op.step === 'mkdir') && !op.hasNewFolder && codeOf(op.error) === 'ENOENT') {
+      op.hasNewFolder = true
+      return op.endedAt
+    }
+    const again = this.#script.end(op)
+    if (again > 0) op.attempt++
+    return again
   }
 
   #hasOtherContents(op: Operation, at: number): boolean {
@@ -217,63 +203,51 @@ export class RowLane {
     return hasOtherContents(op, this.lane.pools, from, store.read(ref, from, length))
   }
 
-  /** The oldest row that hasn't ended is in progress, unless it waits for its start. */
+  #repeat(op: Operation, at: number): void {
+    this.#cause = op.error
+    op.error = undefined
+    this.#again = op
+    this.#writeOne(op, this.#queue.extra, at)
+  }
+
   #noteActivity(): void {
     const { recorder, timing } = this.lane
-    const op = this.#again ?? (this.#read === this.#written ? undefined : this.#ops[this.#read & this.#queue.mask])
-    const since = Math.max(op?.startAt ?? 0, this.#lastEnd, this.#script.resumeAt, timing.startAt)
-    const isBusy = op !== undefined && since <= performance.now()
-    recorder.begin(op?.action?.op ?? -1, isBusy ? since + timing.toEngineClock : 0)
-  }
-
-  #release(op: Operation): void {
-    if (op.folder !== null) (op.store as RowStore).end?.(op)
-  }
-
-  /** After a failure the lane waits until it knows whether to repeat the operation. */
-  #decide(op: Operation, at: number, result: number): void {
     const queue = this.#queue
-    // Rows that JavaScript has refused have their error already.
-    op.error ??= errorOf(op, result, queue.times[at + ROW.DETAIL] as number)
-    this.#lastEnd = op.endedAt
-    if (op.range > 0) queue.forgetFile(queue.words[2 * at + ROW_WORD.FILE] as number)
-    const isMissingFolder = op.step === 'put' && op.attempt === 1 && codeOf(op.error) === 'ENOENT'
-    this.#release(op)
-    if (isMissingFolder && op.store instanceof FileStore) op.store.forgetFolder(op)
-    const again = isMissingFolder ? op.endedAt : this.#script.end(op)
-    if (again > 0) {
-      op.attempt++
-      this.#cause = op.error
-      op.error = undefined
-      this.#again = op
-      this.#writeOne(op, queue.extra, true)
-      queue.times[queue.at(queue.extra) + ROW.START] = again
-      queue.resume(HALT.AGAIN, this.#script.resumeAt)
-    } else queue.resume(HALT.RUNS, this.#script.resumeAt)
+    const busy = queue.time(MARK_TIME.BUSY)
+    const since = this.#again?.begunAt ?? busy
+    recorder.begin(this.#again?.action?.op ?? queue.mark(MARK.BUSY_OP), since > 0 ? since + timing.toEngineClock : 0)
+    recorder.set(HEAD.MOVED_AT, busy > 0 ? Math.max(busy, queue.time(MARK_TIME.MOVED)) : 0)
   }
 
   #write(): void {
-    const { mask } = this.#queue
-    let isOpen = true
     this.isHeld = false
-    while (isOpen && this.#underWay < this.#ahead && ((this.#written - this.#read) | 0) <= mask) {
-      const rest = this.#rests.pop()
-      if (rest === undefined && this.#isOver) break
-      const op = rest ?? this.#next
-      op.seriesMax = this.#hasSeries ? Math.ceil(this.#ahead / SERIES_AHEAD) : 0
-      const isAlone = this.#written === this.#read && this.#again === null
-      const next = rest === undefined ? this.#script.next(op, isAlone) : 'ready'
-      if (next === 'ready') {
-        if (rest === undefined) this.#next = this.#idle.pop() ?? new Operation()
-        this.#writeOne(op, this.#written & mask, false)
-        this.#written = (this.#written + 1) | 0
-      } else {
-        isOpen = false
+    while (((this.#written - this.#read) | 0) < this.#ahead) {
+      const next = this.#script.next(this.#next, this.#written === this.#read && this.#again === null)
+      if (next !== 'ready') {
         this.isHeld = next === 'later'
         if (next === 'over' || this.#isLate()) this.#isOver = true
+        break
       }
+      this.#writeNext()
     }
     this.#queue.offer(this.#written)
+  }
+
+  /** False if the script has no operation for after its end. */
+  #writeLast(): boolean {
+    if (this.#script.last?.(this.#next) !== true) return false
+    this.#writeNext()
+    this.#queue.offer(this.#written)
+    return true
+  }
+
+  #writeNext(): void {
+    const op = this.#next
+    const slot = this.#written & this.#queue.mask
+    this.#next = this.#idle.pop() ?? new Operation()
+    this.#ops[slot] = op
+    this.#writeOne(op, slot, op.startAt)
+    this.#written = (this.#written + 1) | 0
   }
 
   /** Whether an operation that waits for others can't begin any more. */
@@ -284,20 +258,14 @@ export class RowLane {
     return true
   }
 
-  #writeOne(op: Operation, slot: number, isAgain: boolean): void {
+  #writeOne(op: Operation, slot: number, startAt: number): void {
     const queue = this.#queue
-    queue.times[queue.at(slot) + ROW.START] = op.startAt
-    queue.words[2 * queue.at(slot) + ROW_WORD.COUNT] = 0
-    if (!isAgain) {
-      this.#ops[slot] = op
-      this.#underWay += op.series?.count ?? 1
-    }
+    queue.clear(slot, startAt, op.action?.op ?? -1)
     try {
-      ;(op.store as Store & RowStore).write(op, queue, slot, isAgain)
-      if (op.series !== null) queue.repeat(slot, op.series, this.lane.random.next())
+      ;(op.store as RowStore).write(op, queue, slot)
     } catch (error) {
       op.error = error
-      queue.refuse(slot, op.series?.first)
+      queue.refuse(slot)
     }
   }
 }

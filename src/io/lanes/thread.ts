@@ -1,4 +1,4 @@
-/** Entry point of a thread that plans the work of lanes and records it. It runs the jobs of one stage after another. */
+/** Entry point of a thread that sets up lanes and records their work. It runs the jobs of one stage after another. */
 
 import module from 'node:module'
 import { performance as eventLoop } from 'node:perf_hooks'
@@ -13,23 +13,28 @@ import { openRemote, type Remote } from '../stores/remote.ts'
 import { now } from '../system/clock.ts'
 import { native, nativeFill, openLanes } from '../system/native.ts'
 import type { LaneThreads } from '../system/queue.ts'
+import { COLLECTED_MAX } from '../system/rows.ts'
 import { CONTROL, GIVE_UP, HEAD, openBoard, Recorder, SUM, WARM } from './board.ts'
-import { laneSeed } from './choosers.ts'
-import { CleanupLane } from './cleanup.ts'
+import { CleanupLane, describeCleanup } from './cleanup.ts'
 import { EndpointCounts, FirstBytes } from './details.ts'
 import { removeFolders } from './empty-folders.ts'
 import { ErrorCounter } from './errors.ts'
 import { ExecuteLane } from './execute.ts'
 import type { FromThread, Job, LaneSeat, ToThread } from './jobs.ts'
-import type { LaneContext, Script } from './lane.ts'
-import { isWorkload } from './lane-plan.ts'
+import { beat, type LaneContext, type Script } from './lane.ts'
+import { isPaced, isWorkload } from './lane-plan.ts'
 import { leftovers } from './leftovers.ts'
+import type { Entry } from './load.ts'
+import { fitsInMemory, LoadMemory } from './load-memory.ts'
+import type { RunningLoad } from './load-reader.ts'
 import { OpRows } from './op-rows.ts'
-import { PrepareLane } from './prepare.ts'
+import { laneSeed } from './parts.ts'
+import { describePrepare, PrepareLane } from './prepare.ts'
 import { runRequests } from './request-lane.ts'
 import { RowLane } from './row-lane.ts'
 import { SharedWalks } from './shared-walk.ts'
 import type { Timing } from './timing.ts'
+import { describeWorkload } from './workload-load.ts'
 
 if (parentPort === null) throw new Error('This file is the entry of a worker thread')
 const port = parentPort
@@ -66,6 +71,8 @@ interface Outcome {
 /** What the lanes of a job share on this thread. */
 interface JobState {
   readonly job: Job
+  entries: readonly Entry[]
+  load: RunningLoad | null
   readonly control: Int32Array
   readonly outcome: Outcome
   readonly stores: Stores
@@ -90,8 +97,12 @@ async function runJob(job: Job): Promise<void> {
   let threads: LaneThreads | null = null
   running = state
   try {
+    state.entries = describe(job)
     const lanes = job.seats.map((seat) => createLane(state, seat))
-    if (job.usesRows) threads = openLanes({ lanes: lanes.length, ...job.kept })
+    if (job.usesRows) {
+      state.load = startLoad(state)
+      threads = openLanes({ lanes: lanes.length, ...job.kept, shared: state.load === null ? 0 : job.kept.shared })
+    }
     send({ kind: 'ready', id: job.id, at: now(), receivedAt })
     Atomics.wait(control, CONTROL.GO, 0)
     if (Atomics.load(control, CONTROL.GO) === 1) await runLanes(state, lanes, threads)
@@ -100,7 +111,8 @@ async function runJob(job: Job): Promise<void> {
     outcome.failure ??= { code: failureCode(error), message: messageOf(error) }
   } finally {
     running = null
-    threads?.close()
+    // The C module may have a load even if its lanes could not be started.
+    ;(threads ?? native())?.close()
     state.walks.close()
     state.stores.close()
     state.rows?.flush()
@@ -124,6 +136,8 @@ function openJob(job: Job, stores: Stores): JobState {
   const sendRows = (text: string): void => send({ kind: 'rows', id: job.id, text })
   return {
     job,
+    entries: [],
+    load: null,
     control: new Int32Array(job.control),
     outcome: { failure: null, diagnostics: [] },
     stores,
@@ -144,7 +158,7 @@ async function remoteFor(job: Job): Promise<Remote | null> {
   if (remote === null || first === undefined) return null
   const recorder = new Recorder(openBoard(first, slots), slots)
   return await openRemote(remote, {
-    timeoutMs: 'opTimeoutMs' in work ? work.opTimeoutMs : null,
+    timeoutMs: isWorkload(work) ? work.opTimeoutMs : null,
     onRepeat: (isThrottle) => {
       recorder.add(HEAD.REPEATED, 1)
       if (isThrottle) recorder.add(HEAD.THROTTLED, 1)
@@ -161,27 +175,60 @@ async function runLanes(state: JobState, lanes: readonly Seated[], threads: Lane
   if (first === undefined) return
   if (job.remote === null && threads !== null) runRows(state, lanes, threads)
   else await runTogether(state, lanes, threads)
+  if (Atomics.load(state.control, CONTROL.STOP) === GIVE_UP) return
+  for (const { script } of lanes) script.tidy?.()
   if (job.work.type === 'cleanup') await endCleanup(first.lane, job.work, lanes.length, state.outcome.diagnostics)
 }
 
-/** Serves the threads that work on files until all lanes are done. */
-function runRows({ control, timing }: JobState, seated: readonly Seated[], threads: LaneThreads): void {
+/** Looks after the threads that work on files until all lanes are done. */
+function runRows(state: JobState, seated: readonly Seated[], threads: LaneThreads): void {
+  const { control, timing, job, load } = state
   let open = seated.flatMap(({ lane, script }, at) => {
     const queue = threads.queues[at]
-    return queue === undefined ? [] : [new RowLane(lane, script, queue)]
+    lane.recorder.set(HEAD.IN_RING, Number(queue?.isInRing === true))
+    return queue === undefined ? [] : [new RowLane(lane, script, queue, load)]
   })
   for (const lane of open) lane.begin()
   // On a busy host, lanes would run out of operations while this thread waits for its turn.
   native()?.urgency(2)
   native()?.urgency(1)
+  const cursors = new Int32Array(job.cursors)
   while (open.length > 0 && Atomics.load(control, CONTROL.STOP) !== GIVE_UP) {
-    const beatMs = BEAT_MS - (Math.max(0, performance.now() + BEAT_LEAD_MS - timing.startAt) % BEAT_MS)
-    threads.turn(Math.min(beatMs, ...open.map(({ halfMs }) => halfMs)))
+    let ms = BEAT_MS - (Math.max(0, performance.now() + BEAT_LEAD_MS - timing.startAt) % BEAT_MS)
+    for (const { halfMs } of open) ms = Math.min(ms, halfMs)
+    threads.turn(ms)
+    beat(state)
     open = open.filter((lane) => lane.serve())
     // They may have waited for operations that have just been recorded.
     open = open.filter((lane) => !lane.isHeld || lane.serve())
+    if (load === null || !isWorkload(job.work)) continue
+    Atomics.store(control, CONTROL.TAKEN, load.memory.taken)
+    for (const position of state.entries.keys()) cursors[position] = load.memory.cursorOf(position)
   }
   native()?.urgency(0)
+}
+
+/** Replays have no load: their log says what to do. */
+function describe(job: Job): Entry[] {
+  const { work } = job
+  if (work.type === 'prepare') return describePrepare(job, work)
+  if (work.type === 'cleanup') return describeCleanup(job, work)
+  return job.replay === null ? describeWorkload(job, work) : []
+}
+
+/** Hands the load to the C module. Null if JavaScript has to choose each operation. */
+function startLoad({ job, entries }: JobState): RunningLoad | null {
+  const library = native()
+  if (library === null || job.remote !== null || job.accelerators !== null) return null
+  if (entries.length === 0 || !fitsInMemory(entries)) return null
+  const news = new Float64Array(COLLECTED_MAX)
+  return {
+    memory: new LoadMemory(job, entries, (bytes) => library.newLoad(bytes)),
+    collect(lane, position) {
+      const length = library.collect(lane, position, news)
+      return length < 0 ? null : news.subarray(0, length)
+    },
+  }
 }
 
 async function runTogether(state: JobState, lanes: readonly Seated[], threads: LaneThreads | null): Promise<void> {
@@ -192,12 +239,12 @@ async function runTogether(state: JobState, lanes: readonly Seated[], threads: L
   await Promise.all(
     lanes.map(({ lane, script }, at) => {
       script.begin()
-      const queue = threads?.queues[at] ?? null
-      return runRequests(lane, script, queue)
+      const queue = threads?.queues[at]
+      return runRequests(lane, script, queue === undefined ? null : { queue, wake: () => threads?.turn(0) })
     }),
   )
   // Lanes wait for their next start by running the event loop, which would look like work.
-  if ('rate' in job.work && (job.work.rate.opsPerSecond !== null || job.accelerators !== null)) return
+  if (isPaced(job.work) || job.accelerators !== null) return
   // Deno doesn't measure this and returns 0.
   const { active, idle, utilization } = eventLoop.eventLoopUtilization(before)
   // If operations ran one after another, they didn't have to wait for the thread.
@@ -235,12 +282,13 @@ function createLane(state: JobState, seat: LaneSeat): Seated {
   const lane: LaneContext = {
     job,
     seat,
+    entries: state.entries,
     board,
     recorder: new Recorder(board, slots),
     control,
     cursors: new Int32Array(job.cursors),
     errors: counter,
-    random: new Random(laneSeed(context.seed, context.sequence, context.agentIndex, seat.index)),
+    random: new Random(laneSeed(context, seat.index)),
     pools: state.pools,
     walks: state.walks,
     rows: state.rows,

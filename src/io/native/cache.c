@@ -2,21 +2,12 @@
 // take minutes, so a thread of its own does it.
 #define _GNU_SOURCE
 #include "cache.h"
+#include "system.h"
 #include <fcntl.h>
-#include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#ifndef TESTS
-// As in lanes.c: a version that glibc 2.28 has too.
-#ifdef __x86_64__
-__asm__(".symver pthread_create,pthread_create@GLIBC_2.2.5");
-#else
-__asm__(".symver pthread_create,pthread_create@GLIBC_2.17");
-#endif
-#endif
 
 /** Lists that aren't finished. */
 static _Atomic uint32_t lists;
@@ -28,9 +19,8 @@ static void *drop(void *list) {
     for (const char *path = list; *path; path += strlen(path) + 1) {
       int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
       if (fd < 0) continue;
-      if (waits) {
-        sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
-      }
+      // sync_file_range would be cheaper, but does nothing on an overlay.
+      if (waits) fdatasync(fd);
       posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
       close(fd);
     }
@@ -44,12 +34,8 @@ bool drop_cached(const char *paths, size_t length) {
   char *list = calloc(length + 1, 1);
   if (!list) return false;
   memcpy(list, paths, length);
-  pthread_t thread;
-  pthread_attr_t attributes;
-  pthread_attr_init(&attributes);
-  pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
   atomic_fetch_add(&lists, 1);
-  if (pthread_create(&thread, &attributes, drop, list) == 0) return true;
+  if (start_thread(drop, list) == 0) return true;
   atomic_fetch_sub(&lists, 1);
   free(list);
   return false;

@@ -1,5 +1,5 @@
 // The contents of files. Every page is the same random page, XORed with a key of 16 bytes that no other page of any file has.
-#include "lanes.h"
+#include "contents.h"
 #include <string.h>
 
 enum { BLOCK_PAGES = 256 };
@@ -10,6 +10,46 @@ uint32_t mix(uint32_t h) {
   h = (h ^ (h >> 16)) * 0x85ebca6b;
   h = (h ^ (h >> 13)) * 0xc2b2ae35;
   return h ^ (h >> 16);
+}
+
+static uint32_t hash_unit(uint32_t h, uint32_t unit) { return (h ^ unit) * 0x01000193; }
+
+/** Reads one character that isn't ASCII. A byte that isn't valid UTF-8 becomes a lone surrogate, as in system/names.ts. */
+static uint32_t decode(const uint8_t **text) {
+  static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
+  const uint8_t *at = *text;
+  uint32_t length = *at < 0xc0 || *at > 0xf4 ? 0 : *at < 0xe0 ? 2 : *at < 0xf0 ? 3 : 4, point = *at & 0x7f >> length, read = 1;
+  for (; read < length && (at[read] & 0xc0) == 0x80; read++) point = point << 6 | (at[read] & 0x3f);
+  bool is_valid = read == length && point >= least[length] && point <= 0x10ffff && (point < 0xd800 || point > 0xdfff);
+  *text += is_valid ? length : 1;
+  return is_valid ? point : 0xdc00u + *at;
+}
+
+uint32_t hash_more(uint32_t h, const char *text) {
+  for (const uint8_t *at = (const uint8_t *)text; *at;) {
+    uint32_t point = *at < 0x80 ? *at++ : decode(&at);
+    if (point > 0xffff) h = hash_unit(h, 0xd7c0 + (point >> 10)), point = 0xdc00 + (point & 0x3ff);
+    h = hash_unit(h, point);
+  }
+  return h;
+}
+
+/** The name of a copy ends with "_of" and the two hashes of its source. */
+static bool name_copy(Row *r, const char *name) {
+  enum { DIGITS = 16, SUFFIX = DIGITS + 3 };
+  size_t length = strlen(name);
+  const char *digits = name + length - (length < DIGITS ? length : DIGITS);
+  if (length < SUFFIX || memcmp(digits - 3, "_of", 3) != 0 || strspn(digits, "0123456789abcdef") != DIGITS) return false;
+  uint64_t both = 0;
+  for (; *digits; digits++) both = both << 4 | (*digits <= '9' ? *digits - '0' : *digits - 'a' + 10);
+  r->name = both >> 32, r->place = both;
+  return true;
+}
+
+void name_contents(Row *r, const char *name, uint32_t folder_hash) {
+  if (name_copy(r, name)) return;
+  r->name = mix(hash_more(0x811c9dc5, name));
+  r->place = mix(r->name ^ folder_hash);
 }
 
 static uint32_t salt_of(uint32_t page) { return mix(page + 0x6a09e667); }

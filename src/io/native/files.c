@@ -1,42 +1,23 @@
-// Performs single rows by system calls. Most are made by number: glibc 2.28 lacks some wrappers, and others prepare for the end of
-// the thread each time.
 #define _GNU_SOURCE
-#include "lanes.h"
+#include "files.h"
+#include "contents.h"
+#include "system.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/stat.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
 /** Never follow links, and never block on a pipe that somebody put there. */
-enum { SAFE = O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, MODE = 0666, SECTOR = 512 };
+enum { SAFE = O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, MODE = 0666, SECTOR = 512, LARGE_PAGE = 2 << 20 };
 
 #define LAST_ERROR (-(int64_t)errno)
-
-/** Returns -errno if it fails. Tests replace `syscall`. */
-static inline int64_t call_once(long number, long a, long b, long c, long d, long e) {
-#if defined(__x86_64__) && !defined(TESTS)
-  register long fourth __asm__("r10") = d, fifth __asm__("r8") = e;
-  __asm__ volatile("syscall" : "+a"(number) : "D"(a), "S"(b), "d"(c), "r"(fourth), "r"(fifth) : "rcx", "r11", "memory");
-  return number;
-#else
-  int64_t result = syscall(number, a, b, c, d, e);
-  return result < 0 ? LAST_ERROR : result;
-#endif
-}
-
-/** Repeats a call that was only interrupted. */
-static inline int64_t call(long number, long a, long b, long c, long d, long e) {
-  for (int tries = 0;;) {
-    int64_t result = call_once(number, a, b, c, d, e);
-    if (result != -EINTR && (result != -EAGAIN || ++tries > PATIENCE)) return result;
-  }
-}
 
 static int open_in(int folder, const char *name, int flags) { return call(SYS_openat, folder, (long)name, flags | SAFE, MODE, 0); }
 
@@ -48,7 +29,13 @@ static int64_t close_file(int fd) {
 
 static uint64_t up(uint64_t bytes, uint64_t unit) { return (bytes + unit - 1) / unit * unit; }
 
-static bool is_stopped(const Queue *q) { return atomic_load_explicit(&q->marks->stop, memory_order_relaxed) != 0; }
+static double clock_of(const Files *io) { return ms_since(io->origin); }
+
+/** Between the chunks of a long row. Also tells JavaScript that the storage still answers. */
+static bool is_stopped(const Files *io) {
+  SET(io->marks->moved, clock_of(io));
+  return GET_NOW(io->marks->stop) != 0;
+}
 
 /** `name` null: the open file `fd` itself. */
 static int64_t look(int fd, const char *name, unsigned mask, struct statx *into) {
@@ -91,63 +78,76 @@ static int unit_of(int fd) {
   return unit > 0 ? unit : PAGE;
 }
 
-static int open_to_read(Queue *q, const Row *r) {
-  return open_in(r->folder, q->names[r - q->rows], O_RDONLY | (r->flags & DIRECT ? O_DIRECT : 0));
+static int open_as(const Row *r, const char *name, int flags) { return open_in(r->folder, name, flags | (r->flags & DIRECT ? O_DIRECT : 0)); }
+
+/** Compares what was read at `offset` with each form that the file may still have. The time for this isn't part of the row's. */
+__attribute__((noinline)) static bool compare(Files *io, Row *r, int64_t length, uint64_t offset) {
+  double from = clock_of(io);
+  bool is_right = false;
+  r->detail = offset;
+  for (uint32_t i = 0; i < (io->forms ? io->form_count : 1); i++) {
+    if (io->refuted >> i & 1) continue;
+    int64_t wrong = find_wrong(io->buffer, length, offset, contents_of(r, io->forms ? io->forms[i] : r->form));
+    if (wrong < 0) is_right = true;
+    else io->refuted |= (uint64_t)1 << i;
+    if (wrong > r->detail) r->detail = wrong;
+  }
+  io->apart += clock_of(io) - from;
+  return is_right;
 }
 
-static Contents contents_of(const Row *r) {
-  return (Contents){r->name, r->place, r->copies, r->flags & FILL ? r->filled : 0};
-}
-
-/** Compares what was read at `offset`. The time that this takes isn't part of the row's. */
-static bool is_right(Queue *q, Row *r, int64_t length, uint64_t offset) {
-  if (!(r->flags & VERIFY) || length <= 0) return true;
-  double from = clock_of(q);
-  int64_t wrong = find_wrong(q->buffer, length, offset, contents_of(r));
-  if (wrong >= 0) r->detail = wrong;
-  q->apart += clock_of(q) - from;
-  return wrong < 0;
+static bool is_right(Files *io, Row *r, int64_t length, uint64_t offset) {
+  return !(r->flags & VERIFY) || length <= 0 || compare(io, r, length, offset);
 }
 
 /** Reads stop at the planned size, so only this finds a file that has grown. Returns 0 or the failure. */
-static int64_t check_size(Queue *q, Row *r, int fd) {
+static int64_t check_size(Files *io, Row *r, int fd) {
   if (!(r->flags & VERIFY) || r->size < 0) return 0;
-  double from = clock_of(q);
+  double from = clock_of(io);
   int64_t size = size_of(fd, 0);
-  q->apart += clock_of(q) - from;
+  io->apart += clock_of(io) - from;
   if (size <= r->size) return size < 0 ? size : 0;
   r->detail = size;
   return TOO_LONG;
 }
 
+/** The most that one call transfers: a whole block if the buffer holds it, with the rest of its first and last page. */
+static uint64_t chunk_of(const Files *io, const Row *r) {
+  uint64_t room = io->buffer_bytes - PAGE;
+  return r->kind == RANGE || r->kind == WRITE || room < CHUNK ? room : CHUNK;
+}
+
 /** How much to ask for in one call. */
-static uint64_t wanted(const Queue *q, uint64_t left, int unit) { return left > q->buffer_bytes ? q->buffer_bytes : unit ? up(left, unit) : left; }
+static uint64_t wanted(const Files *io, const Row *r, uint64_t left, int unit) {
+  uint64_t most = chunk_of(io, r);
+  return left > most ? most : unit ? up(left, unit) : left;
+}
 
 /** Reads `length` bytes at `offset`, or up to the end of the file. read(2) may return less than there is at any time. */
-static int64_t read_all(Queue *q, Row *r, int fd, int unit, uint64_t offset, uint64_t length) {
+static int64_t read_all(Files *io, Row *r, int fd, int unit, uint64_t offset, uint64_t length) {
   uint64_t total = 0;
   while (total < length) {
-    if (total > 0 && is_stopped(q)) return CANCELLED;
+    if (total > 0 && is_stopped(io)) return CANCELLED;
     uint64_t left = length - total;
-    int64_t got = call(SYS_pread64, fd, (long)q->buffer, wanted(q, left, unit), offset + total, 0);
+    int64_t got = call(SYS_pread64, fd, (long)io->buffer, wanted(io, r, left, unit), offset + total, 0);
     if (got < 0) return got;
     if ((uint64_t)got > left) got = left;
-    if (!is_right(q, r, got, offset + total)) return CORRUPT;
+    if (!is_right(io, r, got, offset + total)) return CORRUPT;
     total += got;
     if (got == 0 || (unit && total % unit != 0)) break;
   }
   return total;
 }
 
-static int64_t get(Queue *q, Row *r) {
-  int fd = open_to_read(q, r);
+static int64_t get(Files *io, Row *r, const char *name) {
+  int fd = open_as(r, name, O_RDONLY);
   if (fd < 0) return fd;
   bool direct = r->flags & DIRECT;
   int64_t size = r->size, done = 0;
   // After the end of a file, direct reads may fail instead of returning nothing.
   if (direct && size < 0 && (size = size_of(fd, 0)) < 0) done = size;
-  else done = read_all(q, r, fd, direct ? unit_of(fd) : 0, 0, size < 0 ? UINT64_MAX : (uint64_t)size);
-  int64_t wrong = done < 0 ? 0 : check_size(q, r, fd);
+  else done = read_all(io, r, fd, direct ? unit_of(fd) : 0, 0, size < 0 ? UINT64_MAX : (uint64_t)size);
+  int64_t wrong = done < 0 ? 0 : check_size(io, r, fd);
   close_file(fd);
   if (wrong) return wrong;
   if (done < 0 || size < 0 || done >= size) return done;
@@ -155,128 +155,168 @@ static int64_t get(Queue *q, Row *r) {
   return TRUNCATED;
 }
 
-static int choose_range(Row *r, File *f) {
-  if (r->size < 0) {
-    if (f->size < 0) f->size = size_of(f->fd, 0);
-    if (f->size <= 0) return f->size < 0 ? f->size : EMPTY;
-    double places = (uint64_t)f->size / (uint64_t)r->length;
-    r->offset = places > 1 ? (uint64_t)(r->pick * places) * r->length : 0;
-    if (r->length > f->size) r->length = f->size;
-  }
-  if (f->unit == 0 || (uint64_t)r->offset % f->unit == 0) return 0;
-  // Some file systems would quietly go through the page cache instead.
-  r->detail = f->unit;
-  return MISALIGNED;
-}
-
-static void close_own(const Row *r, File *f) {
-  if (r->file >= 0 || f->fd < 0) return;
-  close(f->fd);
-  f->fd = -1;
-}
-
-File *open_range(Queue *q, Row *r) {
-  File *f = &q->files[r->file < 0 ? (int32_t)q->file_count : r->file];
-  if (r->file < 0 || r->flags & OPEN) {
-    if (f->fd >= 0) close(f->fd);
-    *f = (File){.fd = open_to_read(q, r), .size = -1, .number = r->count ? r->number : (uint32_t)NO_NUMBER};
-    if (r->flags & DIRECT && f->fd >= 0) f->unit = unit_of(f->fd);
-  }
-  // A file that couldn't be opened keeps its error for the rows that follow.
-  int64_t failed = f->fd < 0 ? f->fd : choose_range(r, f);
-  if (!failed) return f;
-  r->result = failed;
-  return close_own(r, f), (File *)0;
-}
-
-/** The first call that reads the range. */
-static int64_t read_first(const Queue *q, const Row *r, const File *f) {
-  return call(SYS_pread64, f->fd, (long)q->buffer, wanted(q, r->length, f->unit), r->offset, 0);
-}
-
-double end_range(Queue *q, Row *r, File *f, int64_t got) {
-  if (got == -EAGAIN || got == -EINTR) got = read_first(q, r, f);
-  int64_t done = got > r->length ? r->length : got;
-  if (!is_right(q, r, done, r->offset)) done = CORRUPT;
-  if (done > 0 && done < r->length) {
-    int64_t rest = f->unit && done % f->unit ? 0 : read_all(q, r, f->fd, f->unit, r->offset + done, r->length - done);
-    done = rest < 0 ? rest : done + rest;
-  }
-  if (done >= 0 && done < r->length && r->size >= 0) {
-    r->detail = r->offset + done;
-    done = TRUNCATED;
-  }
-  int64_t wrong = done < 0 ? 0 : check_size(q, r, f->fd);
-  if (wrong) done = wrong;
-  close_own(r, f);
-  return done;
-}
-
-static double range(Queue *q, Row *r) {
-  File *f = open_range(q, r);
-  return f ? end_range(q, r, f, read_first(q, r, f)) : r->result;
-}
-
-/** Empties a file. Refuses files with several hard links, and anything that isn't a file, such as a disk. */
-static int64_t empty(Queue *q, int fd) {
+/** The size of a file that may be written. Refuses files with several hard links, and anything that isn't a file, such as a disk. */
+static int64_t writable_size(int fd) {
   struct statx s;
-  int64_t done = look(fd, 0, STATX_TYPE | STATX_NLINK | STATX_SIZE, &s);
-  if (done) return done;
-  if (!S_ISREG(s.stx_mode)) return NOT_A_FILE;
-  if (s.stx_nlink > 1) return OTHER_LINKS;
-  q->expects_new = s.stx_size == 0;
-  return s.stx_size > 0 ? call(SYS_ftruncate, fd, 0, 0, 0, 0) : 0;
+  int64_t failed = look(fd, 0, STATX_TYPE | STATX_NLINK | STATX_SIZE, &s);
+  return failed ? failed : !S_ISREG(s.stx_mode) ? NOT_A_FILE : s.stx_nlink > 1 ? OTHER_LINKS : (int64_t)s.stx_size;
 }
 
-/** Creates the file, or empties the one that is there. Tries first what was right for the last file. */
-static int64_t open_to_write(Queue *q, const Row *r) {
-  const char *name = q->names[r - q->rows];
-  int fd, flags = O_WRONLY | O_CREAT | (r->flags & DIRECT ? O_DIRECT : 0);
-  if (q->expects_new && (fd = open_in(r->folder, name, flags | O_EXCL)) != -EEXIST) return fd;
-  if ((fd = open_in(r->folder, name, flags)) < 0) return fd;
-  int64_t failed = empty(q, fd);
-  if (failed) close(fd);
-  return failed ? failed : fd;
+/** Makes the contents of up to one chunk at `offset`. They begin at `offset` % PAGE in the buffer. */
+static void fill(Files *io, const Row *r, uint64_t offset, uint64_t left) {
+  uint64_t length = wanted(io, r, left, 0);
+  if (length > 0) fill_pages(io->buffer, contents_of(r, r->form), offset / PAGE, up(offset % PAGE + length, PAGE) / PAGE);
 }
 
-static int64_t write_all(int fd, const char *data, uint64_t length, uint64_t offset) {
-  for (uint64_t done = 0; done < length;) {
-    int64_t wrote = call(SYS_pwrite64, fd, (long)(data + done), length - done, offset + done, 0);
-    if (wrote < 0) return wrote;
-    done += wrote;
+/** The contents of the first chunk are in the buffer, and `done` bytes of it are written. */
+static int64_t write_all(Files *io, const Row *r, int fd, uint64_t offset, uint64_t length, uint64_t done) {
+  for (uint64_t chunk = chunk_of(io, r), at = 0; at < length; at += chunk) {
+    if (at > 0) {
+      double from = clock_of(io);
+      if (is_stopped(io)) return CANCELLED;
+      fill(io, r, offset + at, length - at);
+      io->apart += clock_of(io) - from;
+    }
+    for (uint64_t end = length - at < chunk ? length : at + chunk; done < end;) {
+      int64_t wrote = call(SYS_pwrite64, fd, (long)(io->buffer + offset % PAGE + done - at), end - done, offset + done, 0);
+      if (wrote < 0) return wrote;
+      done += wrote;
+    }
   }
   return 0;
 }
 
-/** Direct I/O writes whole pages only. The contents of the first chunk are in the buffer. */
-static int64_t write_file(Queue *q, const Row *r, int fd) {
-  uint64_t size = r->size;
-  int64_t failed = 0;
-  for (uint64_t at = 0; at < size && !failed; at += q->buffer_bytes) {
-    uint64_t left = size - at, length = left < q->buffer_bytes ? left : q->buffer_bytes;
-    if (at > 0) {
-      if (is_stopped(q)) return CANCELLED;
-      double from = clock_of(q);
-      fill_pages(q->buffer, contents_of(r), at / PAGE, up(length, PAGE) / PAGE);
-      q->apart += clock_of(q) - from;
-    }
-    failed = write_all(fd, q->buffer, r->flags & DIRECT ? up(length, PAGE) : length, at);
-  }
-  if (!failed && r->flags & DIRECT && size % PAGE != 0) failed = call(SYS_ftruncate, fd, size, 0, 0, 0);
-  if (!failed && r->flags & SYNC && fsync(fd) != 0) return LAST_ERROR;
-  return failed;
+/** Network file systems may report write errors only now. */
+static int64_t release(File *f) {
+  if (f->fd < 0) return 0;
+  int64_t failed = f->needs_sync ? call(SYS_fdatasync, f->fd, 0, 0, 0, 0) : 0, closed = close_file(f->fd);
+  f->fd = -1;
+  return failed ? failed : closed;
 }
 
-static int64_t put(Queue *q, Row *r) {
-  int64_t fd = open_to_write(q, r);
+int64_t close_held(Files *io) {
+  int64_t first = 0;
+  for (uint32_t i = 0; i <= io->held_count; i++) {
+    if (io->held[i].fd < 0) continue;
+    int64_t failed = release(&io->held[i]);
+    if (!first) first = failed;
+    SET(io->marks->moved, clock_of(io));
+  }
+  return first;
+}
+
+/** Files of different owners begin at different places, so that a few of each don't replace one another. */
+static File *place_of(Files *io, const Row *r) {
+  return &io->held[r->owner == 0 ? io->held_count : ((uint64_t)r->number + (uint32_t)r->owner * 0x9e3779b1) & (io->held_count - 1)];
+}
+
+File *held_file(Files *io, const Row *r) {
+  File *f = place_of(io, r);
+  return f->fd >= 0 && f->owner == r->owner && f->number == r->number ? f : 0;
+}
+
+__attribute__((noinline)) static int64_t hold(File *f, const Row *r, const char *name) {
+  int64_t failed = release(f), fd = failed ? failed : open_as(r, name, r->kind == WRITE ? O_WRONLY : O_RDONLY);
   if (fd < 0) return fd;
-  int64_t failed = write_file(q, r, fd);
+  int64_t size = r->kind == WRITE ? writable_size(fd) : r->size < 0 ? size_of(fd, 0) : 0;
+  if (size < 0) return close_file(fd), size;
+  *f = (File){fd, r->flags & DIRECT ? unit_of(fd) : 0, r->owner, false, r->number, size, r->name, r->place};
+  return 0;
+}
+
+/** Opens the file of a RANGE or WRITE row unless it is open, and chooses the range if the row doesn't know the size. */
+static int64_t open_block(Files *io, Row *r, const char *name) {
+  File *f = place_of(io, r);
+  int64_t failed = held_file(io, r) ? 0 : hold(f, r, name);
+  if (failed) return failed;
+  if (r->size < 0) {
+    if (f->size == 0) return release(f), EMPTY;
+    if (r->length > f->size) r->length = f->size;
+    r->offset = (uint64_t)(r->pick * (uint64_t)(f->size / r->length)) * r->length;
+  }
+  uint64_t ends = (uint64_t)r->offset | (r->kind == WRITE ? (uint64_t)r->length : 0);
+  if (f->unit == 0 || (ends & (f->unit - 1)) == 0) return 0;
+  // Some file systems would quietly go through the page cache instead.
+  r->detail = f->unit;
+  return release(f), MISALIGNED;
+}
+
+int64_t begin_block(Files *io, Row *r, const char *name, Transfer *first) {
+  // A write has opened its file to make its contents.
+  int64_t failed = r->kind == RANGE ? open_block(io, r, name) : 0;
+  if (failed) return failed;
+  const File *f = place_of(io, r);
+  *first = (Transfer){f->fd, io->buffer + (r->kind == WRITE ? (uint64_t)r->offset % PAGE : 0), wanted(io, r, r->length, f->unit)};
+  return 0;
+}
+
+static int64_t end_read(Files *io, Row *r, const File *f, int64_t got) {
+  int64_t done = got > r->length ? r->length : got;
+  if (!is_right(io, r, done, r->offset)) return CORRUPT;
+  if (done > 0 && done < r->length) {
+    int64_t rest = f->unit && done % f->unit ? 0 : read_all(io, r, f->fd, f->unit, r->offset + done, r->length - done);
+    done = rest < 0 ? rest : done + rest;
+  }
+  if (done >= 0 && done < r->length && r->size >= 0) return r->detail = r->offset + done, TRUNCATED;
+  int64_t wrong = done < 0 ? 0 : check_size(io, r, f->fd);
+  return wrong ? wrong : done;
+}
+
+static int64_t end_write(Files *io, Row *r, File *f, int64_t got) {
+  int64_t failed = got < 0 ? got : got < r->length ? write_all(io, r, f->fd, r->offset, r->length, got) : 0;
+  if (!failed && r->flags & SYNC) failed = call(SYS_fdatasync, f->fd, 0, 0, 0, 0);
+  if (r->flags & SYNC_END) f->needs_sync = true;
+  return failed ? failed : (int64_t)r->length;
+}
+
+double end_block(Files *io, Row *r, int64_t got) {
+  File *f = place_of(io, r);
+  bool is_repeated = got == -EAGAIN || got == -EINTR;
+  if (is_repeated && r->kind == RANGE) got = call(SYS_pread64, f->fd, (long)io->buffer, wanted(io, r, r->length, f->unit), r->offset, 0);
+  int64_t done = r->kind == RANGE ? end_read(io, r, f, got) : end_write(io, r, f, is_repeated ? 0 : got);
+  int64_t closed = r->owner == 0 || done < 0 ? release(f) : 0;
+  return done >= 0 && closed ? closed : done;
+}
+
+static double transfer_block(Files *io, Row *r, const char *name) {
+  Transfer first;
+  int64_t failed = begin_block(io, r, name, &first);
+  if (failed) return failed;
+  return end_block(io, r, call_once(r->kind == WRITE ? SYS_pwrite64 : SYS_pread64, first.fd, (long)first.data, first.length, r->offset, 0));
+}
+
+/** Creates the file, or empties the one that is there. Tries first what was right for the last file. */
+static int64_t open_to_put(Files *io, const Row *r, const char *name) {
+  int fd;
+  if (io->expects_new && (fd = open_as(r, name, O_WRONLY | O_CREAT | O_EXCL)) != -EEXIST) return fd;
+  if ((fd = open_as(r, name, O_WRONLY | O_CREAT)) < 0) return fd;
+  int64_t size = writable_size(fd), failed = size > 0 ? call(SYS_ftruncate, fd, 0, 0, 0, 0) : size;
+  io->expects_new = size == 0;
+  return failed ? (close_file(fd), failed) : fd;
+}
+
+static int64_t write_file(Files *io, const Row *r, int fd) {
+  if (r->flags & HOLLOW) {
+    if (r->flags & RESERVE && call(SYS_fallocate, fd, 0, 0, r->length, 0) == 0) return 0;
+    return call(SYS_ftruncate, fd, r->length, 0, 0, 0);
+  }
+  // Direct I/O writes whole pages only.
+  uint64_t size = r->size, length = r->flags & DIRECT ? up(size, PAGE) : size;
+  int64_t failed = write_all(io, r, fd, 0, length, 0);
+  return !failed && length != size ? call(SYS_ftruncate, fd, size, 0, 0, 0) : failed;
+}
+
+static int64_t put(Files *io, Row *r, const char *name) {
+  int64_t fd = open_to_put(io, r, name);
+  if (fd < 0) return fd;
+  int64_t failed = write_file(io, r, fd);
+  if (!failed && r->flags & SYNC) failed = call(SYS_fsync, fd, 0, 0, 0, 0);
   // Network file systems may report write errors only now.
   int64_t closed = close_file(fd);
   if (!failed) failed = closed;
   // An incomplete file would be read as a good one later.
-  if (failed) unlinkat(r->folder, q->names[r - q->rows], 0);
-  return failed ? failed : (int64_t)r->size;
+  if (failed) unlinkat(r->folder, name, 0);
+  return failed ? failed : r->flags & HOLLOW ? 0 : (int64_t)r->size;
 }
 
 __attribute__((noinline)) static int64_t count_files(int parent, const char *name) {
@@ -302,37 +342,56 @@ __attribute__((noinline)) static int64_t count_files(int parent, const char *nam
   return failed ? failed : files;
 }
 
-static int64_t remove_entry(Queue *q, const Row *r, int flags) {
-  return call(SYS_unlinkat, r->folder, (long)q->names[r - q->rows], flags, 0, 0);
+/**
+ * A device reads and writes the buffer in one piece if it is in one large page. That doubles the rate of direct I/O. Other rows gain
+ * nothing, and would take 2 MiB for each lane.
+ */
+static void prefer_large_pages(Files *io, const Row *r) {
+  double bytes = r->kind == RANGE || r->kind == WRITE ? r->length : r->kind == GET || r->kind == PUT ? r->size : 0;
+  if (bytes >= 0 && bytes <= PAGE) return;
+  io->has_large_pages = true;
+  // The page after a block is only used by unaligned writes.
+  madvise(io->buffer, up(io->buffer_bytes - PAGE, LARGE_PAGE), MADV_HUGEPAGE);
 }
 
-bool make_ready(Queue *q, Row *r) {
-  if (r->flags & KEEP && size_of(r->folder, q->names[r - q->rows]) == r->size) return false;
-  uint64_t length = r->size < q->buffer_bytes ? r->size : q->buffer_bytes;
-  if (length > 0) fill_pages(q->buffer, contents_of(r), 0, up(length, PAGE) / PAGE);
-  return true;
+int64_t make_ready(Files *io, Row *r, const char *name) {
+  io->refuted = 0;
+  if (r->flags & DIRECT && !io->has_large_pages) prefer_large_pages(io, r);
+  if (r->kind == WRITE) {
+    int64_t failed = open_block(io, r, name);
+    if (failed) return failed;
+    fill(io, r, r->offset, r->length);
+  } else if (r->kind == PUT) {
+    if (r->flags & KEEP && size_of(r->folder, name) == r->size) return KEPT;
+    if (!(r->flags & HOLLOW)) fill(io, r, 0, r->size);
+  } else return 0;
+  return 1;
 }
 
-/** `null:` only makes the contents, which is all that its latencies show. */
-static int64_t make_all(Queue *q, const Row *r) {
-  for (uint64_t at = 0; at < r->size; at += q->buffer_bytes) {
-    uint64_t left = r->size - at;
-    if (is_stopped(q)) return CANCELLED;
-    fill_pages(q->buffer, contents_of(r), at / PAGE, up(left < q->buffer_bytes ? left : q->buffer_bytes, PAGE) / PAGE);
+/** null:// only makes the contents, which is all that its latencies show. */
+static int64_t make_all(Files *io, const Row *r) {
+  for (uint64_t at = 0; at < r->size; at += chunk_of(io, r)) {
+    if (at > 0 && is_stopped(io)) return CANCELLED;
+    fill(io, r, at, r->size - at);
   }
   return r->length;
 }
 
-double perform(Queue *q, Row *r) {
+double perform(Files *io, Row *r, const char *name) {
   switch ((enum Kind)r->kind) {
-    case NOTHING: return make_all(q, r);
-    case RANGE: return range(q, r);
-    case GET: return get(q, r);
-    case PUT: return put(q, r);
-    case STAT: return size_of(r->folder, q->names[r - q->rows]);
-    case REMOVE: return remove_entry(q, r, 0);
+    case NOTHING: return make_all(io, r);
+    case RANGE:
+    case WRITE: return transfer_block(io, r, name);
+    case GET: return get(io, r, name);
+    case PUT: return put(io, r, name);
+    case STAT: return size_of(r->folder, name);
+    case REMOVE: return call(SYS_unlinkat, r->folder, (long)name, 0, 0, 0);
     case LIST: return count_files(r->folder, ".");
-    case RMDIR: return remove_entry(q, r, AT_REMOVEDIR);
+    case MKDIR: return call(SYS_mkdirat, r->folder, (long)name, 0777, 0, 0);
+    case RMDIR: return call(SYS_unlinkat, r->folder, (long)name, AT_REMOVEDIR, 0, 0);
+    case RENAME: return call(SYS_renameat2, r->folder, (long)name, r->folder, (long)(name + strlen(name) + 1), 0);
+    case SETATTR: return call(SYS_utimensat, r->folder, (long)name, 0, AT_SYMLINK_NOFOLLOW, 0);
+    case CLOSE: return close_held(io);
     case REFUSED: break;
   }
   return -EINVAL;

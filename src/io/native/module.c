@@ -1,6 +1,8 @@
 // What JavaScript calls. Node and Deno load this module alike. Each JavaScript thread has its own lanes.
 #include "cache.h"
-#include "lanes.h"
+#include "contents.h"
+#include "threads.h"
+#include "urgency.h"
 #include <errno.h>
 #include <malloc.h>
 #include <node_api.h>
@@ -8,12 +10,15 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/syscall.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 enum { ARGUMENTS = 8 };
 
-static _Thread_local Lanes **lanes;
-static _Thread_local uint32_t lane_count;
+static _Thread_local Thread **threads;
+static _Thread_local Lane **lanes;
+static _Thread_local uint32_t thread_count, lane_count;
+static _Thread_local Load *load;
 
 typedef struct { double number[ARGUMENTS]; char *data; size_t length; } Arguments;
 
@@ -36,36 +41,64 @@ static napi_value number(napi_env env, double value) {
   return result;
 }
 
-/** open(count, rows, files, bufferBytes, origin): lanes that share a thread. Returns the memory of each queue. */
+static napi_value fail(napi_env env, int error) {
+  char message[100];
+  snprintf(message, sizeof message, "Could not start a lane: %s", strerror(error));
+  napi_throw_error(env, "LANE_LOST", message);
+  return 0;
+}
+
+static napi_value view(napi_env env, void *memory, size_t bytes) {
+  napi_value result;
+  napi_create_external_arraybuffer(env, memory, bytes, 0, 0, &result);
+  return result;
+}
+
+/** newLoad(bytes): empty memory for the load of the lanes that are opened next. */
+static napi_value new_load(napi_env env, napi_callback_info info) {
+  enum { CACHE_LINE = 64 };
+  size_t bytes = read_arguments(env, info).number[0];
+  void *memory;
+  if (load || posix_memalign(&memory, CACHE_LINE, bytes) != 0) return fail(env, ENOMEM);
+  load = memset(memory, 0, bytes);
+  load->owners = 1;
+  return view(env, load, bytes);
+}
+
+/** open(count, rows, files, bufferBytes, origin): lanes that share a thread. Returns the memory of each; none if there is no io_uring. */
 static napi_value open_some(napi_env env, napi_callback_info info) {
   Arguments a = read_arguments(env, info);
   uint32_t count = a.number[0];
   Sizes sizes = {a.number[1], a.number[2], a.number[3], a.number[4]};
-  Lanes **all = realloc(lanes, (lane_count + 1) * sizeof *all);
-  if (all) lanes = all;
-  Lanes *opened = all ? open_lanes(count, sizes) : 0;
-  if (!opened) {
-    char message[100];
-    snprintf(message, sizeof message, "Could not start a lane: %s", strerror(errno));
-    napi_throw_error(env, "LANE_LOST", message);
-    return 0;
-  }
-  lanes[lane_count++] = opened;
+  Thread **more_threads = realloc(threads, (thread_count + 1) * sizeof *threads);
+  if (more_threads) threads = more_threads;
+  Lane **more_lanes = realloc(lanes, (lane_count + count) * sizeof *lanes);
+  if (more_lanes) lanes = more_lanes;
+  Thread *opened = more_threads && more_lanes ? open_thread(count, sizes, load, lane_count) : 0;
+  if (!opened && errno != ENOSYS) return fail(env, errno);
   napi_value result;
-  napi_create_array_with_length(env, count, &result);
-  for (uint32_t i = 0; i < count; i++) {
-    napi_value memory;
-    napi_create_external_arraybuffer(env, opened->queues[i]->marks, opened->queues[i]->bytes, 0, 0, &memory);
-    napi_set_element(env, result, i, memory);
+  napi_create_array(env, &result);
+  if (opened) threads[thread_count++] = opened;
+  for (uint32_t i = 0; opened && i < count; i++) {
+    Lane *l = lanes[lane_count++] = opened->lanes[i];
+    napi_set_element(env, result, i, view(env, l->marks, l->shared_bytes));
   }
   return result;
 }
 
 static void end_all(void *unused) {
   (void)unused;
-  while (lane_count > 0) close_lanes(lanes[--lane_count]);
-  free(lanes);
-  lanes = 0;
+  while (thread_count > 0) close_thread(threads[--thread_count]);
+  if (load) leave_load(load);
+  free(threads), free(lanes);
+  threads = 0, lanes = 0, lane_count = 0, load = 0;
+}
+
+/** collect(lane, position, into): see tally.h. */
+static napi_value collect_one(napi_env env, napi_callback_info info) {
+  Arguments a = read_arguments(env, info);
+  if (a.number[0] >= lane_count || a.length < COLLECTED_HEAD + 2 * COUNTERS) return number(env, -1);
+  return number(env, collect(&lanes[(uint32_t)a.number[0]]->tallies, a.number[1], (double *)a.data));
 }
 
 /** close(): ends all lanes of this JavaScript thread. Their memory must not be touched any more. */
@@ -78,7 +111,7 @@ static napi_value close_all(napi_env env, napi_callback_info info) {
 /** turn(seen, ms): see take_turns. */
 static napi_value turn(napi_env env, napi_callback_info info) {
   Arguments a = read_arguments(env, info);
-  return number(env, take_turns(lanes, lane_count, a.number[0], a.number[1]));
+  return number(env, take_turns(threads, thread_count, a.number[0], a.number[1]));
 }
 
 /** clock(): ns of the clock that lanes use. */
@@ -136,6 +169,12 @@ static napi_value direct_unit(napi_env env, napi_callback_info info) {
   return number(env, known_unit(a.number[0]));
 }
 
+/** blockUnit(fd): the bytes of the blocks in which its file system counts space, or -errno. */
+static napi_value block_unit(napi_env env, napi_callback_info info) {
+  struct statfs s;
+  return number(env, fstatfs(read_arguments(env, info).number[0], &s) == 0 ? s.f_frsize : -errno);
+}
+
 /** urgency(level) of this thread: 2 before it waits for a start, 1 before its first operation, 0 afterwards. */
 static napi_value set_urgency(napi_env env, napi_callback_info info) {
   Arguments a = read_arguments(env, info);
@@ -143,12 +182,6 @@ static napi_value set_urgency(napi_env env, napi_callback_info info) {
   else if (a.number[0] == 1) take_short_turns();
   else be_urgent();
   return 0;
-}
-
-/** hasRing(): 1 if lanes can share a thread. */
-static napi_value ask_ring(napi_env env, napi_callback_info info) {
-  (void)info;
-  return number(env, has_ring());
 }
 
 /** drop(paths): see drop_cached; 1 if it has begun. */
@@ -170,7 +203,8 @@ NAPI_MODULE_INIT() {
     {"clockCost", 0, clock_cost, 0, 0, 0, napi_enumerable, 0},
     {"setBase", 0, set_base, 0, 0, 0, napi_enumerable, 0},     {"fill", 0, fill, 0, 0, 0, napi_enumerable, 0},
     {"placeOf", 0, place_of, 0, 0, 0, napi_enumerable, 0},     {"entries", 0, read_entries, 0, 0, 0, napi_enumerable, 0}, {"directUnit", 0, direct_unit, 0, 0, 0, napi_enumerable, 0}, {"urgency", 0, set_urgency, 0, 0, 0, napi_enumerable, 0},
-    {"hasRing", 0, ask_ring, 0, 0, 0, napi_enumerable, 0},
+    {"newLoad", 0, new_load, 0, 0, 0, napi_enumerable, 0},     {"collect", 0, collect_one, 0, 0, 0, napi_enumerable, 0},
+    {"blockUnit", 0, block_unit, 0, 0, 0, napi_enumerable, 0},
     {"drop", 0, drop, 0, 0, 0, napi_enumerable, 0},            {"toDrop", 0, ask_to_drop, 0, 0, 0, napi_enumerable, 0},
   };
   // Otherwise glibc raises this limit by itself, and the heap keeps growing with each stage.

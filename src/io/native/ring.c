@@ -1,29 +1,31 @@
-// Serves many queues with one thread, through io_uring: for direct I/O, where waking a thread for each operation takes more CPU time than
-// the operation. Only for rows of RANGE without a start time, of which each queue has one under way.
 #define _GNU_SOURCE
-#include "lanes.h"
-#include <errno.h>
+#include "ring.h"
 #include <linux/io_uring.h>
-#include <string.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 enum { PAUSE_MS = 100 };
 
-typedef struct {
+/** What a lane has in progress. A row that pauses hasn't begun yet. */
+typedef struct { Row *row; bool pauses, is_queued; struct __kernel_timespec pause; } Running;
+
+struct Ring {
   int fd;
-  uint32_t mask, cq_mask;
+  uint32_t lanes, mask, cq_mask;
   _Atomic uint32_t *sq_tail, *cq_head, *cq_tail;
   struct io_uring_sqe *sqes;
   struct io_uring_cqe *cqes;
   char *memory; size_t bytes, sqe_bytes;
-} Ring;
+  Running running[];
+};
 
-static void close_ring(Ring *ring) {
+void close_ring(Ring *ring) {
   if (ring->memory) munmap(ring->memory, ring->bytes);
   if (ring->sqes) munmap(ring->sqes, ring->sqe_bytes);
-  close(ring->fd);
+  if (ring->fd >= 0) close(ring->fd);
+  free(ring);
 }
 
 static void *map(int fd, size_t bytes, off_t at) {
@@ -31,126 +33,103 @@ static void *map(int fd, size_t bytes, off_t at) {
   return memory == MAP_FAILED ? 0 : memory;
 }
 
-/** False if the system has no io_uring, or doesn't permit it. */
-static bool open_ring(Ring *ring, uint32_t entries) {
+Ring *open_ring(uint32_t lanes) {
+  Ring *ring = calloc(1, sizeof *ring + lanes * sizeof(Running));
+  if (!ring) return 0;
+  ring->lanes = lanes;
   // These flags need Linux 6.1. Without them, completions interrupt the thread.
   struct io_uring_params p = {.flags = IORING_SETUP_SINGLE_ISSUER | IORING_SETUP_DEFER_TASKRUN};
-  *ring = (Ring){.fd = syscall(SYS_io_uring_setup, entries, &p)};
-  if (ring->fd < 0) {
+  if ((ring->fd = syscall(SYS_io_uring_setup, lanes, &p)) < 0) {
     p = (struct io_uring_params){0};
-    if ((ring->fd = syscall(SYS_io_uring_setup, entries, &p)) < 0) return false;
+    ring->fd = syscall(SYS_io_uring_setup, lanes, &p);
   }
+  // This feature came with Linux 5.6, as did IORING_OP_READ and IORING_OP_WRITE.
+  if (ring->fd < 0 || !(p.features & IORING_FEAT_RW_CUR_POS)) return close_ring(ring), (Ring *)0;
   size_t cqes = p.cq_off.cqes + p.cq_entries * sizeof *ring->cqes, sqs = p.sq_off.array + p.sq_entries * sizeof(uint32_t);
   ring->bytes = cqes > sqs ? cqes : sqs;
   ring->sqe_bytes = p.sq_entries * sizeof *ring->sqes;
-  char *m = ring->memory = p.features & IORING_FEAT_SINGLE_MMAP ? map(ring->fd, ring->bytes, IORING_OFF_SQ_RING) : 0;
+  char *m = ring->memory = map(ring->fd, ring->bytes, IORING_OFF_SQ_RING);
   ring->sqes = map(ring->fd, ring->sqe_bytes, IORING_OFF_SQES);
-  if (!m || !ring->sqes) return close_ring(ring), false;
+  if (!m || !ring->sqes) return close_ring(ring), (Ring *)0;
   ring->sq_tail = (void *)(m + p.sq_off.tail);
   ring->cq_head = (void *)(m + p.cq_off.head), ring->cq_tail = (void *)(m + p.cq_off.tail);
   ring->cqes = (void *)(m + p.cq_off.cqes);
   ring->mask = p.sq_entries - 1, ring->cq_mask = p.cq_entries - 1;
   uint32_t *array = (void *)(m + p.sq_off.array);
   for (uint32_t i = 0; i < p.sq_entries; i++) array[i] = i;
-  return true;
+  return ring;
 }
 
-bool has_ring(void) {
-  Ring ring;
-  return open_ring(&ring, 1) && (close_ring(&ring), true);
-}
-
-static void submit(Ring *ring, const Queue *q, const Row *r, const File *f, uint32_t lane) {
-  uint32_t at = atomic_load_explicit(ring->sq_tail, memory_order_relaxed);
-  uint64_t length = f->unit ? ((uint64_t)r->length + f->unit - 1) / f->unit * f->unit : (uint64_t)r->length;
-  ring->sqes[at & ring->mask] = (struct io_uring_sqe){.opcode = IORING_OP_READ, .fd = f->fd, .off = r->offset,
-    .len = length > q->buffer_bytes ? q->buffer_bytes : length, .addr = (uintptr_t)q->buffer, .user_data = lane};
+static void submit(Ring *ring, struct io_uring_sqe request) {
+  uint32_t at = GET_NOW(*ring->sq_tail);
+  ring->sqes[at & ring->mask] = request;
   atomic_store_explicit(ring->sq_tail, at + 1, memory_order_release);
 }
-
-/** What a lane has under way. Without a file, it only waits for a while. */
-typedef struct { Row *row; File *file; struct __kernel_timespec pause; } Running;
 
 /** After a failure a lane may have to pause. Short pauses let it notice a stop. */
-static void submit_pause(Ring *ring, Running *lane, uint32_t number, double ms) {
-  uint32_t at = atomic_load_explicit(ring->sq_tail, memory_order_relaxed);
+static void submit_pause(Ring *ring, uint32_t number, double ms) {
+  Running *lane = &ring->running[number];
   lane->pause = (struct __kernel_timespec){.tv_nsec = ms < PAUSE_MS ? ms * 1e6 : PAUSE_MS * 1e6};
-  ring->sqes[at & ring->mask] = (struct io_uring_sqe){.opcode = IORING_OP_TIMEOUT, .addr = (uintptr_t)&lane->pause, .len = 1, .user_data = number};
-  atomic_store_explicit(ring->sq_tail, at + 1, memory_order_release);
+  submit(ring, (struct io_uring_sqe){.opcode = IORING_OP_TIMEOUT, .addr = (uintptr_t)&lane->pause, .len = 1, .user_data = number});
 }
 
-/** Begins the next row of a lane. Returns 1 if it has to be waited for. */
-static uint32_t begin_row(Ring *ring, Queue *q, Running *lane, uint32_t number, double t) {
-  for (Row *r; (r = next_row(q)) != 0; end_row(q, r)) {
-    q->apart = 0;
-    prefer_large_pages(q, r);
-    r->begun = r->ended = t;
-    r->result = NOT_DONE;
-    if (is_over(q, t)) continue;
-    double start = r->start > q->marks->resume ? r->start : q->marks->resume;
-    if (start > t) {
-      *lane = (Running){.row = r};
-      submit_pause(ring, lane, number, (start < q->marks->deadline ? start : q->marks->deadline) - t);
-      return 1;
+/** Submits the next row of a lane, or a pause. False if it has none. */
+static bool submit_next(Ring *ring, Lane *l, uint32_t number, double *t) {
+  Running *lane = &ring->running[number];
+  for (Row *r = lane->row; r || (r = next_row(l, t)) != 0; end_row(l, r), r = 0) {
+    double start = start_of(l, r);
+    lane->row = r;
+    if ((lane->pauses = start > *t && !GET_NOW(l->marks->stop))) return SET(l->marks->busy, 0), submit_pause(ring, number, start - *t), true;
+    lane->row = 0;
+    if (!begin_row(l, r, *t)) continue;
+    Transfer first;
+    if (r->kind != RANGE && r->kind != WRITE) r->result = perform(&l->io, r, name_of(l, r));
+    else if ((r->result = begin_block(&l->io, r, name_of(l, r), &first)) == 0) {
+      submit(ring, (struct io_uring_sqe){.opcode = r->kind == WRITE ? IORING_OP_WRITE : IORING_OP_READ, .fd = first.fd, .off = r->offset,
+        .len = first.length, .addr = (uintptr_t)first.data, .user_data = number});
+      lane->row = r;
+      return true;
     }
-    File *f = open_range(q, r);
-    if (f) {
-      *lane = (Running){.row = r, .file = f};
-      submit(ring, q, r, f, number);
-      return 1;
-    }
-    r->ended = clock_of(q);
+    r->ended = *t = clock_of(l);
   }
-  return 0;
+  return false;
 }
 
-bool work_together(Lanes *all) {
-  Ring ring;
-  Queue **queues = all->queues;
-  uint32_t count = all->count, under_way = 0, waiting = 0;
-  Running lanes[count];
-  if (!open_ring(&ring, count)) return false;
-  memset(lanes, 0, sizeof lanes);
-  bool is_open = true;
-  while (is_open && !has_rows(all)) is_open = await_rows(all);
-  double t = begin(queues[0]);
-  be_usual();
-  for (uint32_t i = 0; i < count; i++) queues[i]->marks->begun = t;
-  while (is_open || under_way > 0) {
-    uint32_t begun = 0;
-    for (uint32_t i = 0; i < count; i++) if (!lanes[i].row) begun += begin_row(&ring, queues[i], &lanes[i], i, t);
-    under_way += begun;
-    waiting += begun;
-    if (under_way == 0) {
-      is_open = await_rows(all);
-      t = clock_of(queues[0]);
-      continue;
+/** `t`: when the kernel reported the result. `now`: the time, which is read again after anything slow. */
+static void complete(Lane *l, Row *r, int32_t got, double t, double *now) {
+  r->ended = t;
+  r->result = end_block(&l->io, r, got);
+  if (got < r->length || r->flags & VERIFY) {
+    // It has transferred more, or compared contents. The rows of other lanes contain neither.
+    double before = *now;
+    *now = clock_of(l);
+    r->ended += *now - before - l->io.apart;
+  }
+  end_row(l, r);
+}
+
+void perform_together(Ring *ring, Lane **lanes) {
+  uint32_t queued = 0, unsent = 0;
+  for (double now = clock_of(lanes[0]);;) {
+    for (uint32_t i = 0; i < ring->lanes; i++) {
+      if (ring->running[i].is_queued || !submit_next(ring, lanes[i], i, &now)) continue;
+      ring->running[i].is_queued = true;
+      queued++, unsent++;
     }
+    if (queued == 0) return;
     // A signal may interrupt it before the kernel has taken them.
-    int64_t taken = syscall(SYS_io_uring_enter, ring.fd, waiting, 1, IORING_ENTER_GETEVENTS, 0, 0);
-    if (taken > 0) waiting -= taken;
-    double now = t = clock_of(queues[0]);
-    uint32_t from = atomic_load_explicit(ring.cq_head, memory_order_relaxed), to = atomic_load_explicit(ring.cq_tail, memory_order_acquire);
-    for (; from != to; from++, under_way--) {
-      const struct io_uring_cqe *c = &ring.cqes[from & ring.cq_mask];
-      Running *lane = &lanes[c->user_data];
-      Queue *q = queues[c->user_data];
-      Row *r = lane->row;
+    int64_t taken = syscall(SYS_io_uring_enter, ring->fd, unsent, 1, IORING_ENTER_GETEVENTS, 0, 0);
+    if (taken > 0) unsent -= taken;
+    double t = now = clock_of(lanes[0]);
+    uint32_t from = GET_NOW(*ring->cq_head), to = atomic_load_explicit(ring->cq_tail, memory_order_acquire);
+    for (; from != to; from++, queued--) {
+      const struct io_uring_cqe *c = &ring->cqes[from & ring->cq_mask];
+      Running *lane = &ring->running[c->user_data];
+      lane->is_queued = false;
+      if (lane->pauses) continue;
+      complete(lanes[c->user_data], lane->row, c->res, t, &now);
       lane->row = 0;
-      if (!lane->file) continue;
-      r->ended = t;
-      r->result = end_range(q, r, lane->file, c->res);
-      if (c->res < r->length || r->flags & VERIFY) {
-        // It has read more, or compared contents. Other lanes' rows contain neither.
-        double before = now;
-        now = clock_of(q);
-        r->ended += now - before - q->apart;
-      }
-      end_row(q, r);
     }
-    atomic_store_explicit(ring.cq_head, from, memory_order_release);
-    t = now;
+    atomic_store_explicit(ring->cq_head, from, memory_order_release);
   }
-  close_ring(&ring);
-  return true;
 }

@@ -2,8 +2,10 @@
 // real-time priority. Otherwise it asks for short time slices (Linux 6.12), which are scheduled sooner without taking more time in
 // total: see SCHED_FIFO in sched(7), and `sched_runtime` of SCHED_OTHER in sched_setattr(2).
 #define _GNU_SOURCE
-#include "lanes.h"
+#include "urgency.h"
 #include <sched.h>
+#include <stdbool.h>
+#include <stdint.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 

@@ -36,7 +36,9 @@ export function cacheNote(work: StageWork, hostBytes: number | null): string | n
 /** Bytes of the prepared objects that a workload reads through the page cache, which nothing empties before. */
 function cachedBytes(work: StageWork): number {
   if (!('ops' in work) || work.dropsCache === true) return 0
-  const folders = work.ops.filter(({ op }) => op === 'get').flatMap((op) => patternsOf(op).map(({ folder }) => folder))
+  const folders = work.ops
+    .filter(({ op }) => op === 'get' || op === 'read')
+    .flatMap((op) => patternsOf(op).map(({ folder }) => folder))
   const cached = folders.filter((uri) => supports(uri, 'pageCache')).map(placeOf)
   const isCached = ({ baseUris }: Pick<ObjectSet, 'baseUris'>): boolean =>
     baseUris.map(placeOf).some((base) => cached.some((folder) => base.startsWith(folder) || folder.startsWith(base)))

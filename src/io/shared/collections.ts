@@ -43,21 +43,40 @@ export interface Collection {
   /** Which of `bases`. */
   baseOf(number: number): number
   locate(number: number, into: Place): void
-  /** Where the number is in the names, if the objects differ in nothing else but their contents; else null. */
-  readonly digits: Digits | null
+  readonly size: SizeSpec
+  /** A prepare gives the files their size without writing them. */
+  readonly isHollow: boolean
+  readonly layout: NameLayout
   /** Paths of the folders down to a level (1 is the top), the deepest first. */
   folders(levels: number): Iterable<string>
 }
 
-/** A number in a name, with zeros before it if it is short. */
-export interface Digits {
-  readonly at: number
-  readonly length: number
+/** How `locate` makes a path of a number, in a form that native/names.c can follow. */
+export interface NameLayout {
+  /** A name is the prefix, the number with at least `digits` characters, and the suffix. */
+  readonly prefix: string
+  readonly suffix: string
+  readonly digits: number
+  readonly padding: string
+  /** Folders with files, from the level `topLevel` down to `depth`. Each has `perFolder` numbers in a row, round after round. */
+  readonly folders: number
+  readonly perFolder: number
+  readonly width: number
+  readonly depth: number
+  readonly topLevel: number
+  /** `width` names for each level, with a slash at their end. */
+  folderNames(): string[]
 }
 
-/** Whether a lane can write numbers into names that begin like this. Longer ones are no file names anyway. */
-export function isPlainText(start: string): boolean {
-  return /^[ -~]{0,230}$/.test(start)
+export function shardFolder(number: number, shards: number): string {
+  return shards > 1 ? `${(number % shards).toString(16).padStart(2, '0')}/` : ''
+}
+
+export function flatLayout(prefix: string, suffix: string, digits: number, shards: number): NameLayout {
+  const depth = shards > 1 ? 1 : 0
+  const folderNames = (): string[] => shardFolders(shards)
+  const folders = { folders: shards, perFolder: 1, width: shards, depth, topLevel: 1, folderNames }
+  return { prefix, suffix, digits, padding: '0', ...folders }
 }
 
 /** In isolated mode, each agent has its own objects in a folder with its name. Otherwise all agents share one set. */
@@ -67,11 +86,9 @@ export function agentFolder(sharing: SharingMode, agent: string): string {
   return plain ? `${agent}/` : `${agent.replace(/[^A-Za-z0-9_-]/g, '_').slice(0, 60)}-${hashHex(agent)}/`
 }
 
-const shardFolder = (shard: number): string => `${shard.toString(16).padStart(2, '0')}/`
-
 /** The folders that `key_prefix_shards` spreads puts over. */
 export function shardFolders(shards = 1): string[] {
-  return shards > 1 ? Array.from({ length: shards }, (_, shard) => shardFolder(shard)) : []
+  return shards > 1 ? Array.from({ length: shards }, (_, shard) => shardFolder(shard, shards)) : []
 }
 
 /** Of the numbers in the names of flat sets. Larger numbers have more. */
@@ -85,8 +102,9 @@ export class FlatSet implements Collection {
   readonly run = 1
   readonly sharers: readonly string[] | undefined
   readonly id: string
-  readonly digits: Digits | null
-  readonly #size: SizeSpec
+  readonly size: SizeSpec
+  readonly isHollow: boolean
+  readonly layout: NameLayout
   readonly #shards: number
   readonly #prefix: string
   readonly #seed: number
@@ -97,18 +115,17 @@ export class FlatSet implements Collection {
     this.count = set.count
     this.sharers = set.sharers
     this.data = set.data
-    this.#size = set.size
+    this.size = set.size
     this.#shards = set.prefixShards
     this.#prefix = `${set.namePrefix ?? 'prepared'}-`
     this.id = `${this.logicalBases.join(' ')} ${this.#prefix}`
     this.#seed = hashText(this.#prefix)
-    const isOneFolder = this.bases.length === 1 && set.prefixShards <= 1
-    const isEven = isOneFolder && set.size.kind === 'fixed' && set.count <= 10 ** DIGITS && isPlainText(this.#prefix)
-    this.digits = isEven ? { at: this.#prefix.length, length: DIGITS } : null
+    this.isHollow = set.isHollow === true
+    this.layout = flatLayout(this.#prefix, '.dat', DIGITS, set.prefixShards)
   }
 
   sizeOf(number: number): number {
-    return sizeOf(this.#size, this.#seed, number)
+    return sizeOf(this.size, this.#seed, number)
   }
 
   baseOf(number: number): number {
@@ -116,17 +133,13 @@ export class FlatSet implements Collection {
   }
 
   locate(number: number, into: Place): void {
-    into.dir = this.#shard(number)
+    into.dir = shardFolder(number, this.#shards)
     into.name = `${this.#prefix}${padded(number)}.dat`
-  }
-
-  #shard(number: number): string {
-    return this.#shards > 1 ? shardFolder(number % this.#shards) : ''
   }
 
   *folders(): Iterable<string> {
     if (this.#shards > 1)
-      for (let shard = 0; shard < Math.min(this.#shards, this.count); shard++) yield this.#shard(shard)
+      for (let shard = 0; shard < Math.min(this.#shards, this.count); shard++) yield shardFolder(shard, this.#shards)
   }
 }
 
@@ -139,7 +152,8 @@ export class Tree implements Collection {
   readonly run: number
   readonly sharers: readonly string[] | undefined
   readonly id: string
-  readonly digits = null
+  readonly size: SizeSpec
+  readonly isHollow: boolean
   readonly width: number
   readonly depth: number
   /** True if all folders have files, not only the lowest ones. */
@@ -160,6 +174,20 @@ export class Tree implements Collection {
     this.data = spec.data
     this.id = `${this.logicalBases.join(' ')} tree ${spec.dirMask} ${spec.fileMask}`
     this.#seed = hashText(spec.fileMask)
+    this.size = spec.size
+    this.isHollow = spec.isHollow === true
+  }
+
+  get layout(): NameLayout {
+    const { width, depth, run } = this
+    const { fileMask, dirMask } = this.#spec
+    const [, prefix = '', zero = '', digits = '', rest = ''] = /^(.*?)%(0?)(\d{0,2})d(.*)$/s.exec(fileMask) ?? []
+    const nameAt = (at: number): string => `${fillMask(dirMask, [Math.floor(at / width) + 1, (at % width) + 1])}/`
+    return {
+      ...{ prefix, suffix: fillMask(rest, []), digits: Number(digits), padding: zero || ' ' },
+      ...{ folders: this.foldersWithFiles(depth), perFolder: run, width, depth, topLevel: this.isFilled ? 1 : depth },
+      folderNames: () => Array.from({ length: width * depth }, (_, at) => nameAt(at)),
+    }
   }
 
   sizeOf(number: number): number {
@@ -240,9 +268,14 @@ export function putNames({ run }: Pick<StageContext, 'run'>, agent: string): Put
   return { runTag, agentTag: `${runTag}${hashHex(agent)}_` }
 }
 
+/** Starts the names of the objects that one agent puts in one stage of one plan. */
+export function stageTag(context: Pick<StageContext, 'run' | 'plan' | 'sequence' | 'agent'>): string {
+  return `${putNames(context, context.agent).agentTag}${context.plan}_${context.sequence}_`
+}
+
 /** Starts the names of the objects that one lane puts in one stage of one plan. A number follows. */
 export function laneTag(context: Pick<StageContext, 'run' | 'plan' | 'sequence' | 'agent'>, lane: number): string {
-  return `${putNames(context, context.agent).agentTag}${context.plan}_${context.sequence}_${lane}_`
+  return `${stageTag(context)}${lane}_`
 }
 
 /** The sets and trees of a stage as collections. Lanes and engine refer to them by their position in this list. */

@@ -36,6 +36,15 @@ export const IO_DIAGNOSTICS = {
     text: '{op} ran out of objects before the stage ended',
     advice: 'Prepare more, or reduce the weight of {op}',
   },
+  ENTRY_WITHOUT_AGENTS: {
+    ...missing,
+    text: 'Nobody performed {entry}: none of its agents ({agents}) takes part in this stage',
+  },
+  HOLLOW_NOT_VERIFIED: {
+    severity: 'warning',
+    text: 'Reads of files with fill: none were not verified, because their blocks may never have been written',
+    advice: 'Write them first in a stage with epochs: 1, with a block_size that divides their size',
+  },
   LOG_ENDS_EARLY: { ...missing, text: 'The log ends early, in {where}: only {count:operation} can be repeated' },
   TRACE_ENDS_EARLY: { ...missing, text: 'The trace ends early: only {count:request} can be repeated' },
   LOG_WITHOUT_SIZES: { ...missing, text: 'The log has no column "bytes", so {count:put} wrote 0 bytes' },

@@ -7,6 +7,8 @@ interface OpEffect {
   readonly does: 'read' | 'create' | 'change'
   /** What it does to an existing object that can't be undone, as in "The workload deletes objects in …". */
   readonly destroys?: string
+  /** Object storage can't do it. */
+  readonly needsFiles?: boolean
 }
 
 export const opEffects: Readonly<Record<OpName, OpEffect>> = {
@@ -14,6 +16,13 @@ export const opEffects: Readonly<Record<OpName, OpEffect>> = {
   stat: { does: 'read' },
   list: { does: 'read' },
   versions: { does: 'read' },
+  read: { does: 'read' },
+  mkdir: { does: 'create', needsFiles: true },
+  // It only removes empty folders that a mkdir of the same run has made.
+  rmdir: { does: 'change', needsFiles: true },
+  write: { does: 'change', destroys: 'overwrites blocks of', needsFiles: true },
+  rename: { does: 'change', destroys: 'renames', needsFiles: true },
+  setattr: { does: 'change', destroys: 'changes the times of', needsFiles: true },
   put: { does: 'create' },
   copy: { does: 'create' },
   delete: { does: 'change', destroys: 'deletes' },

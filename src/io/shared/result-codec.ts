@@ -32,7 +32,24 @@ const times = { totalNs: z.number().min(0), histogram: text(1_000_000) }
 
 const opStats = z
   .object({
-    op: z.enum(['get', 'put', 'stat', 'list', 'delete', 'copy', 'tag', 'versions', 'read', 'write', 'trim', 'sync']),
+    op: z.enum([
+      'get',
+      'put',
+      'stat',
+      'list',
+      'delete',
+      'copy',
+      'tag',
+      'versions',
+      'read',
+      'write',
+      'trim',
+      'sync',
+      'mkdir',
+      'rmdir',
+      'rename',
+      'setattr',
+    ]),
     job: text(1000).exactOptional(),
     bucket: text(32),
     bucketIndex: z

@@ -44,12 +44,27 @@ export function deletionShares(sharing: SharingMode, collections: readonly Share
   let before = 0
   return collections.map(({ count, sharers }) => {
     if (sharing === 'isolated') return { first: 0, step: 1, count }
-    const { agentIndex, agents } = seatAmong(sharers, context)
     // Continues where the previous collection ended; otherwise the first agent would get all objects of many small ones.
-    const first = (agentIndex + agents - (before % agents)) % agents
+    const share = shareOf(seatAmong(sharers, context), -before, 0, count)
     before += count
-    return { first, step: agents, count: Math.max(0, Math.ceil((count - first) / agents)) }
+    return share
   })
+}
+
+const modulo = (value: number, by: number): number => ((value % by) + by) % by
+
+/** An agent's share of the numbers from `low` to before `end`. The first agent has the number `rotation`, the next one the next. */
+export function shareOf({ agentIndex, agents }: Seat, rotation: number, low: number, end: number): Share {
+  const first = low + modulo(agentIndex + rotation - low, agents)
+  return { first, step: agents, count: Math.max(0, Math.ceil((end - first) / agents)) }
+}
+
+/** Piece `index` of a share that is cut into `pieces`: in one stretch, or every `pieces`-th number. */
+export function stretchOf({ first, step, count }: Share, index: number, pieces: number, isInterleaved: boolean): Share {
+  const [each, rest] = [Math.floor(count / pieces), count % pieces]
+  const own = each + (index < rest ? 1 : 0)
+  if (isInterleaved) return { first: first + index * step, step: step * pieces, count: own }
+  return { first: first + (index * each + Math.min(index, rest)) * step, step, count: own }
 }
 
 export function isIn({ first, step, count }: Share, number: number): boolean {
@@ -66,30 +81,6 @@ const PARTS_PER_LANE = 4
 /** How many objects of a share of `count` a lane takes at once: `most`, or fewer if there isn't enough for all lanes. */
 export function takenAtOnce(count: number, lanes: number, most: number): number {
   return Math.max(1, Math.min(most, Math.floor(count / (lanes * PARTS_PER_LANE))))
-}
-
-/** Visits 0..total-1 in a mixed order without keeping a list. */
-export class Shuffle {
-  readonly #total: number
-  readonly #stride: number
-
-  constructor(total: number) {
-    this.#total = total
-    // `index * stride` must stay exact.
-    let stride = Math.max(1, Math.floor(Math.min(total * 0.6180339887, Number.MAX_SAFE_INTEGER / Math.max(1, total))))
-    while (greatestCommonDivisor(stride, total) > 1) stride--
-    this.#stride = stride
-  }
-
-  at(index: number): number {
-    return (index * this.#stride) % this.#total
-  }
-}
-
-function greatestCommonDivisor(a: number, b: number): number {
-  let [x, y] = [a, b]
-  while (y > 0) [x, y] = [y, x % y]
-  return x
 }
 
 /** Consecutive object numbers of one collection: `first` <= number < `end`. */
@@ -113,52 +104,27 @@ export interface SelectionRule extends Seat {
   readonly overlap: number
 }
 
-/** Chooses object numbers from a range according to `path_selection`. Objects of one folder belong to one partition. */
-export class Selector {
-  readonly #range: NumberRange
-  readonly #run: number
-  readonly #random: Random
-  readonly #ownUnits: number
-  readonly #firstUnit: number
-  readonly #step: number
-  readonly #foreign: number
+/** How an agent chooses from the numbers `low` to before `end`. They come in units of `run`, and the share lists its own units. */
+export interface Partition extends Share {
+  readonly low: number
+  readonly end: number
+  readonly run: number
+  /** Share of choices among all numbers. */
+  readonly foreign: number
+}
 
-  constructor(collection: Pick<Collection, 'run'>, range: NumberRange, rule: SelectionRule, random: Random) {
-    this.#range = range
-    this.#run = collection.run
-    this.#random = random
-    this.#step = rule.agents
-    const units = Math.ceil(range.end / this.#run)
-    const lowest = Math.floor(range.first / this.#run)
-    this.#firstUnit = lowest + ((((rule.agentIndex - lowest) % rule.agents) + rule.agents) % rule.agents)
-    this.#ownUnits = Math.max(0, Math.ceil((units - this.#firstUnit) / rule.agents))
-    const all = rule.selection === 'random' || rule.agents === 1 || this.#ownUnits === 0
-    this.#foreign = all ? 1 : rule.selection === 'exclusive' ? 0 : rule.overlap
-  }
+/** According to `path_selection`. `run`: the objects of one folder, which belong to one partition. */
+export function partitionOf(run: number, { first: low, end }: NumberRange, rule: SelectionRule): Partition {
+  const units = shareOf(rule, 0, Math.floor(low / run), Math.ceil(end / run))
+  const all = rule.selection === 'random' || rule.agents === 1 || units.count === 0
+  return { ...units, low, end, run, foreign: all ? 1 : rule.selection === 'exclusive' ? 0 : rule.overlap }
+}
 
-  /** The numbers `first`, `first + stride` …, if each of them is as likely as the others; else null. */
-  get choices(): { readonly first: number; readonly stride: number; readonly count: number } | null {
-    const { first, end } = this.#range
-    if (this.#foreign === 1) return { first, stride: 1, count: end - first }
-    if (this.#foreign > 0 || this.#run > 1) return null
-    return { first: this.#firstUnit, stride: this.#step, count: this.#ownUnits }
-  }
-
-  /** True if the agent has no partition of its own, because there are fewer folders or objects than agents. */
-  get isShared(): boolean {
-    return this.#ownUnits === 0
-  }
-
-  next(): number {
-    const { first, end } = this.#range
-    const foreign = this.#foreign
-    if (foreign === 1 || (foreign > 0 && this.#random.fraction() < foreign)) {
-      return first + this.#random.below(end - first)
-    }
-    const unit = this.#firstUnit + this.#random.below(this.#ownUnits) * this.#step
-    if (this.#run === 1) return unit
-    const number = unit * this.#run + this.#random.below(this.#run)
-    // The range may begin or end within a folder.
-    return Math.min(end - 1, Math.max(first, number))
-  }
+/** `prefersOwn` false: all numbers are equally likely. */
+export function selectIn(partition: Partition, random: Random, prefersOwn = true): number {
+  const { first, step, count, low, end, run, foreign } = partition
+  if (!prefersOwn || foreign === 1 || (foreign > 0 && random.fraction() < foreign)) return low + random.below(end - low)
+  const number = (first + random.below(count) * step) * run + (run === 1 ? 0 : random.below(run))
+  // The range may begin or end within a folder.
+  return Math.min(end - 1, Math.max(low, number))
 }

@@ -67,6 +67,10 @@ const OP_ORDER: readonly string[] = [
   'write',
   'trim',
   'sync',
+  'mkdir',
+  'rmdir',
+  'rename',
+  'setattr',
 ]
 
 export function byOpAndBucket(a: OpStats, b: OpStats): number {

@@ -10,10 +10,12 @@ export type * from './details.ts'
 export type * from './measuring.ts'
 export type * from './store-options.ts'
 
-export type OpName = 'get' | 'put' | 'stat' | 'list' | 'delete' | 'copy' | 'tag' | 'versions'
+export type OpName =
+  | ('get' | 'put' | 'stat' | 'list' | 'delete' | 'copy' | 'tag' | 'versions')
+  | ('read' | 'write' | 'mkdir' | 'rmdir' | 'rename' | 'setattr')
 
 /** Operations in results: those of the engine, and those of programs such as fio. */
-export type MeasuredOp = OpName | 'read' | 'write' | 'trim' | 'sync'
+export type MeasuredOp = OpName | 'trim' | 'sync'
 
 /** Object sizes in bytes. */
 export type SizeSpec =
@@ -49,6 +51,8 @@ export interface ObjectSet {
   readonly data: DataSpec
   /** `key_prefix_shards`: objects are spread over this many folders. 1: none. */
   readonly prefixShards: number
+  /** Files get their size without being written. Default: no. */
+  readonly isHollow?: boolean
   /** First part of the names. Default: `prepared`. */
   readonly namePrefix?: string
   /** Agents that see the same objects there, including this one. Default: all. */
@@ -64,6 +68,8 @@ export interface TreeSpec {
   readonly distribution: 'bottom' | 'all'
   readonly dirMask: string
   readonly fileMask: string
+  /** Files get their size without being written. Default: no. */
+  readonly isHollow?: boolean
   readonly size: SizeSpec
   readonly data: DataSpec
   /** Agents that see the same objects there, including this one. Default: all. */
@@ -91,8 +97,20 @@ export interface WorkloadOp {
   readonly batch?: number
   /** A put writes each object this many times. */
   readonly versions?: number
-  /** A put to a file ends when the device has its data. Default: no. */
-  readonly syncs?: boolean
+  /** A put or write ends when the device has its data. `end`: each lane waits for that once, after its last write. Default: no. */
+  readonly syncs?: boolean | 'end'
+  /** Bytes of a read or write. Default: 4 KiB. */
+  readonly blockBytes?: number
+  /** Of the blocks. Default: random. */
+  readonly order?: 'random' | 'sequential' | 'interleaved'
+  /** Each lane creates its objects or folders in a folder of its own. Default: no. */
+  readonly hasLaneFolders?: boolean
+  /** Results have a row with this name. Default: one row for all ops of a kind. */
+  readonly name?: string
+  /** The agents that perform it. Default: all. */
+  readonly agents?: readonly string[]
+  /** It has lanes of its own, which keep this rate. Default: it shares the lanes and the rate of the stage. */
+  readonly rate?: RateSpec
   /** Objects of a put are spread over this many folders. Default: 1, none. */
   readonly prefixShards?: number
 }
@@ -156,6 +174,8 @@ export interface PrepareWork extends OnStores {
   readonly skipVerification: boolean
   readonly forceOverwrite: boolean
   readonly strategy: 'sequential' | 'parallel'
+  /** The stage fails if a file operation makes no progress for this long, ms. Default: it waits. */
+  readonly opTimeoutMs?: number
   /** Pause after the work, ms. Not included in the results. */
   readonly postDelayMs: number
   /** What S3 puts are sent with. If omitted: as the environment says. */
@@ -184,6 +204,8 @@ export interface ExecuteWork extends AiWork, OnStores {
   readonly opsMax: number | null
   readonly warmupMs: number
   readonly rate: RateSpec
+  /** Each agent works on the share of the agent this many places after it. Default: shares don't matter. */
+  readonly shift?: number
   readonly pathSelection: PathSelection
   /** Share of operations outside the agent's own partition, for `partitioned` and `weighted`. Default: 0.3. */
   readonly partitionOverlap?: number
@@ -231,6 +253,8 @@ export interface CleanupWork extends OnStores {
   readonly sharing: SharingMode
   readonly concurrency: number
   readonly mode: 'strict' | 'tolerant' | 'best_effort'
+  /** See PrepareWork. */
+  readonly opTimeoutMs?: number
 }
 
 export interface CustomWork {
@@ -290,7 +314,7 @@ export interface StageContext {
 /** Statistics of one op in one size bucket, of one agent or several. Latencies are in nanoseconds. */
 export interface OpStats {
   readonly op: MeasuredOp
-  /** Section of a fio job. */
+  /** Section of a fio job, or the name of a workload entry. */
   readonly job?: string
   /** Label as sai3-bench prints it: "zero", "1B-8KiB", "8KiB-64KiB", ... */
   readonly bucket: string

@@ -55,7 +55,7 @@ export function* filesToRead(
 ): Iterable<string> {
   const place = { dir: '', name: '' }
   for (const [position, source] of sources.entries()) {
-    if (source.kind !== 'collections' || ops[position]?.op !== 'get') continue
+    if (source.kind !== 'collections' || !isRead(ops[position])) continue
     for (const { collection, numbers } of source.parts) {
       const all = collections[collection]
       const bases = all?.bases.map((base) => (supports(base, 'pageCache') ? parseUri(base).path : null)) ?? []
@@ -71,11 +71,11 @@ export function* filesToRead(
   }
   const folders = new Folders(containment, HELD_MAX)
   try {
-    for (const { folder, prefix, rest, single } of toList.filter(({ op }) => op === 'get').flatMap(patternsOf)) {
+    for (const { folder, prefix, rest, single } of toList.filter(isRead).flatMap(patternsOf)) {
       if (!supports(folder, 'pageCache')) continue
       const root = parseUri(folder).path
       if (single) yield root + prefix
-      else yield* listed(new FileStore(folder, folders, 0), (name) => rest.test(name), root, containment)
+      else yield* listed(new FileStore(folder, folders), (name) => rest.test(name), root, containment)
     }
   } finally {
     folders.close()
@@ -95,4 +95,8 @@ function* listed(
   } catch {
     // The stage lists them too, and reports what is wrong.
   }
+}
+
+export function isRead(entry: { readonly op: string } | undefined): boolean {
+  return entry?.op === 'get' || entry?.op === 'read'
 }

@@ -46,6 +46,7 @@ class PlanEngine implements Engine {
       memory: {
         consumed: new Map(),
         overwritten: new Set(),
+        filled: new Set(),
         written: [],
         places: new Map(),
         gaps: new Gaps(),

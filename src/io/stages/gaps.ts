@@ -4,7 +4,7 @@
  */
 
 import { type Collection, collectionsOf } from '../shared/collections.ts'
-import { creationShares, type Share } from '../shared/shares.ts'
+import { creationShares, type Share, seatAmong } from '../shared/shares.ts'
 import type { PrepareWork, StageContext } from '../shared/types.ts'
 
 export interface Gap {
@@ -16,6 +16,8 @@ export interface Gap {
 interface Making {
   readonly sequence: number
   readonly shares: readonly Gap[]
+  /** The first object of the first agent. */
+  readonly rotation: number
 }
 
 export class Gaps {
@@ -53,8 +55,14 @@ export class Gaps {
         const share = sharers === undefined || sharers.includes(agent) ? made[index]?.[at] : undefined
         return share === undefined || share.count === 0 ? [] : [{ agent, share }]
       })
-      this.#makings.set(id, { sequence, shares })
+      const rotation = (made[context.agentIndex]?.[at]?.first ?? 0) - seatAmong(sharers, context).agentIndex
+      this.#makings.set(id, { sequence, shares, rotation })
     }
+  }
+
+  /** See `shareOf` in shares.ts: it gives the objects that each agent has created. */
+  rotationOf({ id }: Pick<Collection, 'id'>): number {
+    return this.#makings.get(id)?.rotation ?? 0
   }
 
   /** Shares of agents that hadn't finished the prepare when the next stage began. */

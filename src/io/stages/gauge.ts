@@ -88,7 +88,7 @@ export function loadOf(
   })
   return {
     lanes: boards.length,
-    busyShare: total > 0 ? Math.min(1, busyNs(boards) / 1e9 / total) : 0,
+    busyShare: total > 0 ? Math.min(1, (busyNs(boards) / 1e9 + headSum(boards, HEAD.SYNC_MS) / 1000) / total) : 0,
     turnShare: total > 0 ? turns / total : 0,
     laneOpsMin: Math.min(...ops),
     laneOpsMax: Math.max(...ops),
@@ -104,13 +104,13 @@ export function loadOf(
 /** Latencies so far, without the warm-up. */
 export function latenciesOf(boards: readonly Board[]): LatencyBins[] {
   const threads = Map.groupBy(boards, ({ fine }) => fine.buffer)
-  const histograms = [...onePerThread(boards)].flatMap(({ slotOf, fine }) =>
+  const histograms = [...onePerThread(boards)].flatMap(({ slotOf, fine, rows }) =>
     [...slotOf].flatMap((slot, key) => {
       if (slot === 0) return []
       const lanes = threads.get(fine.buffer) ?? []
       const totalNs = lanes.reduce((sum, { sums }) => sum + (sums[(slot - 1) * SUM.LENGTH + SUM.NS] ?? 0), 0)
       const counts = fine.subarray((slot - 1) * HISTOGRAM_LENGTH, slot * HISTOGRAM_LENGTH)
-      return [{ op: OPS[Math.floor(key / BUCKETS)] ?? '', totalNs, counts }]
+      return [{ op: OPS[rows[Math.floor(key / BUCKETS)]?.op ?? 0] ?? '', totalNs, counts }]
     }),
   )
   return binsByOp(histograms)
@@ -119,13 +119,14 @@ export function latenciesOf(boards: readonly Board[]): LatencyBins[] {
 /** Exact sums over all lanes, by op and size bucket. */
 export function collectStats(boards: readonly Board[]): OpStats[] {
   const stats: OpStats[] = []
-  for (const [op, name] of OPS.entries()) {
+  for (const [row, { op, name }] of (boards[0]?.rows ?? []).entries()) {
+    const named = { op: OPS[op] ?? 'get', ...(name === undefined ? {} : { job: name }) }
     for (let bucket = 0; bucket < BUCKETS; bucket++) {
-      const collected = collectOne(boards, op * BUCKETS + bucket)
+      const collected = collectOne(boards, row * BUCKETS + bucket)
       if (collected === null) continue
       const { counts, ...sums } = collected
       const histogram = encodeHistogram(counts)
-      stats.push({ op: name, bucket: BUCKET_LABELS[bucket] ?? '', bucketIndex: bucket, ...sums, histogram })
+      stats.push({ ...named, bucket: BUCKET_LABELS[bucket] ?? '', bucketIndex: bucket, ...sums, histogram })
     }
   }
   return stats.sort(byOpAndBucket)

@@ -1,13 +1,15 @@
 /** Runs one prepare, workload or cleanup: sets up its lanes, starts them together, and collects their results. */
 
 import { Accelerators, acceleratorMemory } from '../lanes/accelerators.ts'
-import { CONTROL, newBoard, newCounts } from '../lanes/board.ts'
+import { CONTROL, newBoard, newCounts, rowsOf } from '../lanes/board.ts'
 import type { LaneSeat, LaneWork, Listing, ReplayPart } from '../lanes/jobs.ts'
 import {
+  isOwnOp,
   isWorkload,
   keptFiles,
   laneGroups,
   lanesMax,
+  lanesOf,
   needsRequests,
   needsRows,
   planningThreads,
@@ -20,48 +22,30 @@ import { allowReads, checkAllowed, narrowed, resolveUri } from '../shared/contai
 import { type Diagnostic, diagnostic, withDiagnostics } from '../shared/diagnostics.ts'
 import { opEffects } from '../shared/effects.ts'
 import { IoError } from '../shared/errors.ts'
-import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../shared/limits.ts'
-import { hashNumbers, Random } from '../shared/random.ts'
 import { failResult, plainResult } from '../shared/result.ts'
 import { kindOf } from '../shared/schemes.ts'
 import type { Share } from '../shared/shares.ts'
-import type { Containment, RunOptions, StageContext, StageResult, WorkloadOp } from '../shared/types.ts'
+import type { Containment, RunOptions, StageContext, StageResult } from '../shared/types.ts'
 import { isLocal, isRemote, parseUri } from '../shared/uri.ts'
 import { Stores } from '../stores/mod.ts'
 import { openRemote, RemoteProbe, type RemoteSettings, readSettings } from '../stores/remote.ts'
+import type { Store } from '../stores/types.ts'
 import { beginAt } from '../system/begin.ts'
 import { now, sleep } from '../system/clock.ts'
 import { measureCpu } from '../system/cpu.ts'
 import { moduleAdvice, native } from '../system/native.ts'
 import { scriptOfCheckpoint } from './checkpoints.ts'
 import { type Device, devicesOf } from './devices.ts'
-import { dropCache, filesToRead } from './drop-cache.ts'
-import type { Gaps } from './gaps.ts'
+import { dropCache, filesToRead, isRead } from './drop-cache.ts'
 import { scriptOfTrace } from './kv-cache.ts'
 import { LaneWatch } from './lane-watch.ts'
 import { Launched, type LaunchedJob } from './launched.ts'
-import { listObjects } from './listing.ts'
+import { listFor } from './op-listing.ts'
 import type { OpLog } from './op-log.ts'
-import { partOf, type ReplayLogs, type Scripted, timedPartOf, workOfLog } from './replay-logs.ts'
-import { failEmpty, formsOf, planSources, putsOf, type SourcePlan } from './sources.ts'
+import { type PlanMemory, remember } from './plan-memory.ts'
+import { partOf, type Scripted, timedPartOf, workOfLog } from './replay-logs.ts'
+import { formsOf, planSources, type SourcePlan } from './sources.ts'
 import { cpuLimits, engineLimits } from './warnings.ts'
-
-/** What earlier stages of the plan have done on this agent. */
-export interface PlanMemory {
-  /** Number of objects that deletes have removed, by the collections' IDs. */
-  readonly consumed: Map<string, number>
-  /** Collections in which puts may have replaced objects. */
-  readonly overwritten: Set<string>
-  /** The puts of earlier stages. */
-  readonly written: WorkloadOp[]
-  /** Where each folder of the plan was, links resolved, when a stage first used it. */
-  readonly places: Map<string, string>
-  /** Objects that lost, late or failed agents haven't created. */
-  readonly gaps: Gaps
-  readonly logs: ReplayLogs
-  /** When the previous stage was to start, by the engine's clock, ms. */
-  lastStart: number
-}
 
 /** After a pause, lanes learn of their start this long before it, ms. */
 const START_AHEAD_MS = 50
@@ -125,10 +109,18 @@ export class LaneStage {
         // Links in a data set may point to other folders of the plan's target.
         const onlyReads = work.ops.every(({ op }) => opEffects[op].does === 'read')
         if (onlyReads) this.#containment = allowReads(this.#containment, this.#context.targets ?? [])
+        for (const op of work.ops.filter((one) => !this.#context.agents.some((agent) => isOwnOp(one, { agent })))) {
+          const values = { entry: op.name ?? op.op, agents: op.agents?.join(', ') ?? '' }
+          this.#warnings.push(diagnostic('ENTRY_WITHOUT_AGENTS', values))
+        }
+        if (work.verify && this.#plan?.sources.some((one, at) => 'isHollow' in one && isRead(work.ops[at]))) {
+          this.#warnings.push(diagnostic('HOLLOW_NOT_VERIFIED', {}))
+        }
         for (const agent of this.#plan?.lost ?? []) {
           this.#warnings.push(diagnostic('SHARE_UNFINISHED', { agent }))
         }
       }
+      if (this.#isIdle) return
       this.#devices = devicesIn(work)
       if (isWorkload(work) && work.dropsCache === true && (this.#plan !== null || this.#cached.length > 0)) {
         const files = this.#plan === null ? this.#cached : filesToRead(work, this.#plan, this.#containment)
@@ -183,6 +175,11 @@ export class LaneStage {
     for (const uri of uris) checkAllowed(uri, this.#containment)
   }
 
+  /** Whether all ops of the workload are for other agents. */
+  get #isIdle(): boolean {
+    return laneGroups(this.#work, this.#context).length === 0
+  }
+
   /** Releases armed lanes that aren't needed. */
   async disarm(): Promise<void> {
     await this.#launched?.cancel()
@@ -203,6 +200,7 @@ export class LaneStage {
     try {
       if (this.#refused !== null) throw this.#refused
       options.signal.throwIfAborted()
+      if (this.#isIdle) return await this.#idle(options)
       const { launched, startAt, announced } = await this.#ready(options)
       const watch = new LaneWatch({
         work: this.#work,
@@ -213,7 +211,7 @@ export class LaneStage {
       })
       result = await watch.run(announced ? { ...options, startAt, onStarted: () => {} } : { ...options, startAt })
       result = await withAccelerators(this.#measure(result), launched.job, options.signal)
-      this.#remember(launched.job)
+      remember(this.#memory, launched.job, result.status === 'ok')
     } catch (error) {
       await this.disarm()
       const cancelled = options.signal.aborted
@@ -229,6 +227,14 @@ export class LaneStage {
     return withDiagnostics(result, [unlogged, ...limits])
   }
 
+  async #idle({ startAt, signal, onStarted }: RunOptions): Promise<StageResult> {
+    const startedAt = await beginAt(startAt, signal)
+    onStarted?.(startedAt)
+    const { work, context } = { work: this.#work, context: this.#context }
+    remember(this.#memory, { work, context, sources: this.#plan?.sources ?? [], replay: null, cursors: null }, true)
+    return withDiagnostics(plainResult({ startedAt, endedAt: startedAt }), this.#warnings)
+  }
+
   /** Lists objects if necessary. In that case, lanes start after the listing instead of at the common start. */
   async #ready(options: RunOptions): Promise<{ launched: Launched; startAt: number; announced: boolean }> {
     if (this.#launched !== null) return { launched: this.#launched, startAt: options.startAt, announced: false }
@@ -241,27 +247,17 @@ export class LaneStage {
   async #list(signal: AbortSignal): Promise<Listing[]> {
     const toList = this.#plan?.toList ?? []
     const work = this.#work
-    const random = new Random(hashNumbers(this.#context.seed, this.#context.sequence))
+    if (!isWorkload(work)) return []
     const remote = this.#remote === null ? null : await openRemote(this.#remote)
     const stores = new Stores(this.#containment, remote)
     const onAbort = (): void => stores.cancel()
     signal.addEventListener('abort', onAbort, { once: true })
     try {
       const listings: Listing[] = []
-      const isEpoch = isWorkload(work) && work.isEpoch === true
-      const keepMax = isEpoch ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX
-      for (const op of toList) {
-        const linksTo = opEffects[op.op].does === 'read' ? this.#containment : null
-        const open = (base: string) => stores.open(base)
-        const { listing, found, warnings } = await listObjects(op, open, random, signal, keepMax, isEpoch, linksTo)
-        this.#warnings.push(...warnings)
-        const fed = op.op === 'delete' && isWorkload(work) && work.ops.some((other) => other.op === 'put')
-        if (listing.count === 0 && !fed) failEmpty(op, warnings)
-        if (found > listing.count) {
-          this.#warnings.push(diagnostic('LISTING_SAMPLED', { uri: op.uris.join(', '), found, used: listing.count }))
-        }
-        listings.push(listing)
-      }
+      const open = (base: string): Store => stores.open(base)
+      const warn = (found: Diagnostic): void => void this.#warnings.push(found)
+      const lister = { work, context: this.#context, containment: this.#containment, signal, open, warn }
+      for (const op of toList) listings.push(await listFor(op, lister))
       return listings
     } finally {
       signal.removeEventListener('abort', onAbort)
@@ -270,16 +266,23 @@ export class LaneStage {
   }
 
   async #launch(listings: readonly Listing[]): Promise<Launched> {
-    const groups = laneGroups(this.#work)
-    const wanted = groups.length
+    const groups = laneGroups(this.#work, this.#context)
+    const wanted = groups.reduce((sum, { lanes }) => sum + lanes, 0)
     const possible = lanesMax(this.#work)
     if (wanted > possible) this.#warnings.push(diagnostic('FEWER_LANES', { wanted, possible }))
-    const lanes = groups.slice(0, possible)
+    const lanes = lanesOf(groups, possible)
     const slots = slotsFor(this.#work)
+    const rows = rowsOf(isWorkload(this.#work) ? this.#work : {})
     const threads = await this.#pool.take(planningThreads(this.#work, lanes.length))
-    const counts = threads.map(() => newCounts(slots))
-    const seats = lanes.map((ops, index): LaneSeat => {
-      return { index, ops, board: newBoard(slots), counts: counts[index % threads.length] as SharedArrayBuffer }
+    const counts = threads.map(() => newCounts(slots, rows.length))
+    const seats = lanes.map((lane, index): LaneSeat => {
+      return {
+        ...lane,
+        index,
+        rows,
+        board: newBoard(slots),
+        counts: counts[index % threads.length] as SharedArrayBuffer,
+      }
     })
     const pace = isWorkload(this.#work) ? this.#work.pace : undefined
     const shared = {
@@ -314,33 +317,6 @@ export class LaneStage {
     if (this.#work.type !== 'cleanup') return []
     const collections = collectionsIn(this.#work, this.#context)
     return collections.map((collection) => this.#memory.gaps.of(collection).map(({ share }) => share))
-  }
-
-  /** Stores what later stages must know. */
-  #remember(job: LaunchedJob): void {
-    const { consumed, overwritten } = this.#memory
-    if (!isWorkload(this.#work)) {
-      // All objects exist again, or all are gone.
-      consumed.clear()
-      if (this.#work.type === 'prepare') this.#memory.gaps.note(this.#work, this.#context)
-      if (this.#work.type === 'prepare' && this.#work.forceOverwrite) overwritten.clear()
-      return
-    }
-    this.#memory.written.splice(0, Number.POSITIVE_INFINITY, ...putsOf([...this.#memory.written, ...this.#work.ops]))
-    if (this.#replay?.times === null && this.#work.ops.some(({ op }) => op === 'put')) {
-      for (const { id } of collectionsIn(this.#work, this.#context)) overwritten.add(id)
-    }
-    const collections = this.#plan?.collections ?? []
-    const cursors = new Int32Array(job.cursors)
-    for (const [position, source] of job.sources.entries()) {
-      if (source.kind !== 'collections') continue
-      const ids = source.parts.map(({ collection }) => collections[collection]?.id ?? '')
-      const op = this.#work.ops[position]?.op
-      if (op === 'put') for (const id of ids) overwritten.add(id)
-      if (op !== 'delete') continue
-      const key = ids.join('\n')
-      consumed.set(key, (consumed.get(key) ?? 0) + (cursors[position] ?? 0))
-    }
   }
 }
 

@@ -1,9 +1,10 @@
 /** Watches the lanes of a running stage (start, progress, cancellation, lanes that hang) and builds the result. */
 
 import { type Board, CONTROL, GIVE_UP, HEAD } from '../lanes/board.ts'
-import { epochShares } from '../lanes/epoch.ts'
 import { joinErrors, joinFailures } from '../lanes/errors.ts'
 import type { ErrorCount, LaneWork } from '../lanes/jobs.ts'
+import { isPaced, isWorkload, urisOf } from '../lanes/lane-plan.ts'
+import { epochLength } from '../lanes/workload-load.ts'
 import { collectionsIn } from '../shared/collections.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../shared/diagnostics.ts'
 import { codeOf, IoError, type IoErrorCode, messageOf } from '../shared/errors.ts'
@@ -17,6 +18,7 @@ import { now, sleep } from '../system/clock.ts'
 import { clockReadNs } from '../system/clock-cost.ts'
 import type { Device } from './devices.ts'
 import { collectStats, headSum, latenciesOf, loadOf, measuredSeconds, totalsOf, warmupOf } from './gauge.ts'
+import { untilHanging } from './hang-watch.ts'
 import { describeLate } from './late-ops.ts'
 import type { Launched } from './launched.ts'
 import { IntervalGauge, PerfLog } from './samples.ts'
@@ -29,6 +31,7 @@ const LATE_GRACE_MS = 1000
 
 /** How long a thread may take to give up lanes that hang, ms. */
 const GIVE_UP_MS = 200
+const PLACES_NAMED_MAX = 3
 
 interface LaneFailure {
   readonly code: string
@@ -49,6 +52,8 @@ export class LaneWatch {
   readonly #perf: PerfLog
   #failure: LaneFailure | null = null
   #given = 0
+  /** Operations of an epoch or a replay. */
+  #length: number | null = null
   #startSeen = false
   #startTold = false
   #stalls = new StallMeter(0)
@@ -191,8 +196,8 @@ export class LaneWatch {
     const { job } = this.#launched
     if (job.replay !== null || work.isEpoch === true) {
       const { ops, errors } = totalsOf(this.#boards)
-      const count = job.replay === null ? objectsIn(epochShares(job)) : job.replay.own.byteLength / 4
-      return count === 0 ? 1 : Math.min(1, (ops + errors) / count)
+      this.#length ??= job.replay === null ? epochLength(job, work) : job.replay.own.byteLength / 4
+      return this.#length === 0 ? 1 : Math.min(1, (ops + errors) / this.#length)
     }
     const { durationMs, warmupMs, opsMax } = work
     const byTime = durationMs === null ? 0 : (seconds * 1000) / (durationMs + warmupMs)
@@ -240,9 +245,13 @@ export class LaneWatch {
     })
     const candidates = [aborted.then((at) => sleep(at - now(), patience))]
     const work = this.#work
-    if ('durationMs' in work && work.durationMs !== null) {
+    const { job, control } = this.#launched
+    if (isWorkload(work) && work.durationMs !== null) {
       const last = startAt + work.warmupMs + work.durationMs + work.opTimeoutMs + LATE_GRACE_MS
       candidates.push(sleep(last - now(), patience))
+    } else if (job.usesRows && work.opTimeoutMs !== undefined) {
+      const [beats, ms] = [job.remote === null ? control : null, work.opTimeoutMs + LATE_GRACE_MS]
+      candidates.push(sleep(startAt - now(), patience).then(() => untilHanging(this.#boards, beats, ms, patience)))
     }
     await Promise.race(candidates)
     return 'late'
@@ -258,11 +267,15 @@ export class LaneWatch {
     }
     if (this.#given > 0) {
       this.#diagnostics.push(diagnostic('LANES_ABANDONED', { count: this.#given }))
-      this.#failure ??= { code: 'LANE_LOST', message: 'A lane hangs in an operation: the storage does not answer' }
     }
+    const places = [...new Set(urisOf(this.#work))].slice(0, PLACES_NAMED_MAX).join(', ')
+    const lost = { code: 'LANE_LOST', message: `A lane hangs in an operation: the storage does not answer (${places})` }
+    if (this.#given > 0) this.#failure ??= lost
     Atomics.store(control, CONTROL.STOP, GIVE_UP)
     const isOver = await Promise.race([all.then(() => true), sleep(GIVE_UP_MS).then(() => false)])
-    if (!isOver) for (const thread of threads) thread.abandon()
+    if (isOver) return
+    this.#failure ??= lost
+    for (const thread of threads) thread.abandon()
   }
 
   #result(startAt: number, signal: AbortSignal): StageResult {
@@ -290,7 +303,7 @@ export class LaneWatch {
       repeated: sum(HEAD.REPEATED),
       measuring: {
         latencyFrom: isPaced(this.#work) ? 'intended_start' : 'start',
-        threads: this.#launched.job.remote !== null || this.#launched.job.kept.shared > 0 ? 'shared' : 'own',
+        threads: this.#launched.job.remote !== null || sum(HEAD.IN_RING) > 0 ? 'shared' : 'own',
         clockReadNs: clockReadNs(),
         stalledMs: this.#stalls.totalMs,
         ...loadOf(boards, seconds),
@@ -307,7 +320,8 @@ export class LaneWatch {
     }
     // Lanes plan ahead, so a stage that was cancelled has planned operations that were never due.
     const [throttled, planned] = [sum(HEAD.THROTTLED), signal.aborted ? 0 : sum(HEAD.PLANNED)]
-    const found = engineWarnings(this.#work, result, throttled, planned, describeLate(boards))
+    const paced = totalsOf(boards.filter((_, lane) => this.#launched.seats[lane]?.rate.opsPerSecond !== null))
+    const found = engineWarnings(this.#work, result, throttled, planned, describeLate(boards), paced.ops + paced.errors)
     return this.#judge(withDiagnostics(result, [...this.#diagnostics, ...found]), signal)
   }
 
@@ -332,10 +346,6 @@ export class LaneWatch {
     if (work.type !== 'prepare' || result.status === 'failed' || result.objects.created === 0) return
     await sleep(work.postDelayMs, signal).catch(() => {})
   }
-}
-
-function isPaced(work: LaneWork): boolean {
-  return 'rate' in work && work.rate.opsPerSecond !== null
 }
 
 function reasonOf(signal: AbortSignal): string {

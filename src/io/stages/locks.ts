@@ -209,8 +209,8 @@ function wantedBy(works: readonly StageWork[], context: StageContext): Wanted[] 
     (work) =>
       'ops' in work &&
       work.checkpoint === undefined &&
-      (work.pathSelection !== 'exclusive' || work.isEpoch === true) &&
-      work.ops.some(({ op }) => op !== 'put'),
+      (work.pathSelection !== 'exclusive' || work.isEpoch === true || work.shift !== undefined) &&
+      work.ops.some(({ op }) => op !== 'put' && op !== 'mkdir' && op !== 'rmdir'),
   )
   const all = works.flatMap((work): Wanted[] => {
     if (!('sharing' in work)) return []

@@ -2,9 +2,9 @@
 
 import { lstat } from 'node:fs/promises'
 import { OPS } from '../lanes/board.ts'
-import { ListedNames } from '../lanes/choosers.ts'
 import type { ReplayLog } from '../lanes/jobs.ts'
 import { isMark } from '../lanes/leftovers.ts'
+import { ListedNames } from '../lanes/parts.ts'
 import { isWriting } from '../lanes/replay.ts'
 import { type Collection, collectionsOf, putNames } from '../shared/collections.ts'
 import { isAllowed, type Loss } from '../shared/containment.ts'

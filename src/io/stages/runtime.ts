@@ -4,9 +4,9 @@ import type { FioStages } from '../fio/stage.ts'
 import type { LanePool } from '../lanes/pool.ts'
 import type { Loss } from '../shared/containment.ts'
 import type { ArmedStage, Containment, StageContext, StageWork } from '../shared/types.ts'
-import type { PlanMemory } from './lane-stage.ts'
 import type { Locks } from './locks.ts'
 import type { OpLog } from './op-log.ts'
+import type { PlanMemory } from './plan-memory.ts'
 
 export interface PlanRuntime {
   readonly containment: Containment

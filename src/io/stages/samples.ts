@@ -1,6 +1,6 @@
 /** Samples of a running stage, one per second: all operations including the warm-up, by gets, puts and others. */
 
-import { type Board, GROUP_META, GROUPS, onePerThread, SUM, WARM } from '../lanes/board.ts'
+import { type Board, GROUP_OF, GROUPS, onePerThread, SUM, WARM } from '../lanes/board.ts'
 import { COARSE_LENGTH, totalOf, valueAtPercentile } from '../shared/histogram.ts'
 import { PERF_SAMPLES_ALL_MAX, PERF_SAMPLES_MAX } from '../shared/limits.ts'
 import { BUCKETS } from '../shared/sizes.ts'
@@ -30,7 +30,7 @@ function read(boards: readonly Board[]): Reading {
   for (const board of boards) {
     for (const key of keys) {
       const slot = board.slotOf[key] ?? 0
-      const group = slot === 0 ? undefined : groups[Math.min(Math.floor(key / BUCKETS), GROUP_META)]
+      const group = slot === 0 ? undefined : groups[GROUP_OF[board.rows[Math.floor(key / BUCKETS)]?.op ?? 0] ?? 0]
       if (group === undefined) continue
       const at = (slot - 1) * SUM.LENGTH
       group[0] += board.sums[at + SUM.COUNT] ?? 0

@@ -4,6 +4,7 @@ import type { Source, SourcePart } from '../lanes/jobs.ts'
 import { type Collection, collectionsOf, FlatSet } from '../shared/collections.ts'
 import { formOf } from '../shared/content.ts'
 import { type Diagnostic, describeDiagnostic } from '../shared/diagnostics.ts'
+import { opEffects } from '../shared/effects.ts'
 import { IoError } from '../shared/errors.ts'
 import { type Pattern, patternsOf } from '../shared/glob.ts'
 import { kindOf, listSchemes, supports } from '../shared/schemes.ts'
@@ -30,6 +31,8 @@ export interface SourcePlan {
 interface Past {
   /** IDs of collections in which objects may have been replaced by others of any size. */
   readonly overwritten: ReadonlySet<string>
+  /** IDs of collections that were prepared without contents, and whose every block has been written since. */
+  readonly filled?: ReadonlySet<string>
   readonly gaps: Gaps
 }
 
@@ -49,27 +52,48 @@ function checkPossible({ op, batch, uris }: WorkloadOp): void {
   )
 }
 
-export function planSources(work: ExecuteWork, context: StageContext, { overwritten, gaps }: Past): SourcePlan {
+/** Throws IoError BAD_WORK if the op needs files, but its target is object storage. */
+function checkOnFiles({ op, uris }: WorkloadOp): void {
+  const wrong = opEffects[op].needsFiles === true ? uris.find(isRemote) : undefined
+  if (wrong === undefined) return
+  const advice = op === 'write' ? 'an object can only be replaced as a whole. Use put' : 'it needs file:// or direct://'
+  throw new IoError('BAD_WORK', `${op} isn't possible on ${wrong}: ${advice}`)
+}
+
+/** Ops that work on folders, so that prepared objects mean nothing to them. */
+const ON_FOLDERS: ReadonlySet<string> = new Set(['list', 'versions', 'mkdir', 'rmdir'])
+
+export function planSources(work: ExecuteWork, context: StageContext, past: Past): SourcePlan {
+  const { overwritten, filled, gaps } = past
+  for (const op of work.ops) checkOnFiles(op)
   const collections = collectionsOf(work.prepared, work.trees, work.sharing, context)
   for (const op of work.ops.filter(isSpecial)) checkPossible(op)
   const lost = new Set<string>()
   const matched = work.ops.map((op) => {
-    const parts = op.op === 'list' || op.op === 'versions' ? [] : matchOp(op, collections)
+    const parts = ON_FOLDERS.has(op.op) ? [] : matchOp(op, collections)
     // A put creates missing objects.
     if (op.op === 'put') return parts
     return parts.flatMap((part) => {
       const collection = collections[part.collection]
       const missing = collection === undefined ? [] : gaps.of(collection)
       for (const { agent } of missing) lost.add(agent)
-      return withoutGaps(part, collection?.count ?? 0, missing)
+      const rotation = collection === undefined ? 0 : gaps.rotationOf(collection)
+      return withoutGaps({ ...part, rotation }, collection?.count ?? 0, missing)
     })
   })
   const readSomewhere = new Set<number>()
   const deletedSomewhere = new Set<number>()
+  const renamed = new Set<number>()
   const replaced = new Set<number>()
   for (const [position, op] of work.ops.entries()) {
     for (const { collection } of matched[position] ?? []) {
-      if (op.op === 'delete') deletedSomewhere.add(collection)
+      const takesAway = op.op === 'delete' || op.op === 'rename'
+      if (takesAway && deletedSomewhere.has(collection) && (op.op === 'rename' || renamed.has(collection))) {
+        const advice = 'Give each of them its own objects, or its own stage'
+        throw new IoError('BAD_WORK', `A rename can't share ${op.uris[0]} with a delete or another rename. ${advice}`)
+      }
+      if (op.op === 'rename') renamed.add(collection)
+      if (takesAway) deletedSomewhere.add(collection)
       else readSomewhere.add(collection)
       if (op.op === 'put') replaced.add(collection)
     }
@@ -81,9 +105,10 @@ export function planSources(work: ExecuteWork, context: StageContext, { overwrit
     if (parts.length > 0) {
       const mixed = parts.some(({ collection: c }) => readSomewhere.has(c) && deletedSomewhere.has(c))
       const sized = parts.every(({ collection: c }) => !replaced.has(c) && !overwritten.has(collections[c]?.id ?? ''))
-      return { kind: 'collections', parts, mixed, sized }
+      const isHollow = parts.some(({ collection: c }) => collections[c]?.isHollow && !filled?.has(collections[c].id))
+      return { kind: 'collections', parts, mixed, sized, ...(isHollow ? { isHollow } : {}) }
     }
-    if (op.op === 'put') return { kind: 'fresh' }
+    if (op.op === 'put' || op.op === 'mkdir') return { kind: 'fresh' }
     if (work.isEpoch !== true && op.uris.every((uri) => kindOf(uri) === 'nothing')) return { kind: 'fresh' }
     toList.push(op)
     return { kind: 'listing', listing: toList.length - 1 }
@@ -156,13 +181,14 @@ function matcherOf(collection: Collection, patterns: readonly Pattern[]): (numbe
 /** Throws IoError NO_OBJECTS, because the stage could only measure errors. */
 export function failEmpty(op: WorkloadOp, causes: readonly Diagnostic[] = []): never {
   const where = op.uris.join(', ')
-  const hint = causes.map(describeDiagnostic).join('. ') || 'Add a prepare stage that creates them, or correct the path'
+  const maker = op.op === 'rmdir' ? 'a mkdir' : 'a prepare stage'
+  const hint = causes.map(describeDiagnostic).join('. ') || `Add ${maker} that creates them, or correct the path`
   throw new IoError('NO_OBJECTS', `${op.op} has no objects: nothing matches ${where}. ${hint}`)
 }
 
-/** The puts among `ops`, without those that write the same contents to the same place. */
+/** The puts and writes among `ops`, without those that write the same contents to the same place. */
 export function putsOf(ops: readonly WorkloadOp[]): WorkloadOp[] {
-  const puts = ops.filter(({ op }) => op === 'put')
+  const puts = ops.filter(({ op }) => op === 'put' || op === 'write')
   return [...new Map(puts.map((put) => [JSON.stringify([put.uris, put.data]), put])).values()]
 }
 

@@ -3,8 +3,8 @@
 import { meanBytes } from '../shared/amounts.ts'
 import { type Collection, collectionsOf } from '../shared/collections.ts'
 import type { Diagnostic } from '../shared/diagnostics.ts'
+import { Permutation } from '../shared/permutation.ts'
 import { kindOf } from '../shared/schemes.ts'
-import { Shuffle } from '../shared/shares.ts'
 import type { StageContext, ValidationWork } from '../shared/types.ts'
 import { parseUri } from '../shared/uri.ts'
 import { checkFreeSpace, type SpaceNeed, sizeOfFile } from '../system/free-space.ts'
@@ -50,7 +50,7 @@ function spread(uris: readonly string[], total: number, shareIn?: (base: number)
 /** The share of the bytes below one of the collection's bases that are there already, 0..1. */
 function existingShare(collection: Collection, base: number): number {
   const folder = parseUri(collection.bases[base] ?? '').path
-  const order = new Shuffle(collection.count)
+  const order = new Permutation(collection.count, 0)
   const place = { dir: '', name: '' }
   let [wanted, found] = [0, 0]
   for (let at = 0; at < Math.min(collection.count, SAMPLES * collection.bases.length); at++) {

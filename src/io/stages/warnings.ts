@@ -1,6 +1,7 @@
 /** Warnings for results that don't show what the plan asked for, or that show the engine instead of the storage. Pure. */
 
 import type { LaneWork } from '../lanes/jobs.ts'
+import { isPaced } from '../lanes/lane-plan.ts'
 import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
 import type { StageResult } from '../shared/types.ts'
 
@@ -18,6 +19,7 @@ const CPU_FULL = 0.95
 /**
  * Problems that readers of the result must know. `throttled`: attempts repeated because the storage was too busy. `planned`: with a
  * fixed rate, how many operations should have started. `late`: operations that ended long after the stage's time.
+ * `paced`: operations of the lanes that have a fixed rate.
  */
 export function engineWarnings(
   work: LaneWork,
@@ -25,10 +27,9 @@ export function engineWarnings(
   throttled: number,
   planned = 0,
   late: string | null = null,
+  paced = result.stats.reduce((sum, { count, errors }) => sum + count + errors, 0),
 ): Diagnostic[] {
-  const { stats, objects, measuring, repeated } = result
-  const ops = stats.reduce((sum, { count }) => sum + count, 0)
-  const errors = stats.reduce((sum, one) => sum + one.errors, 0)
+  const { objects, measuring, repeated } = result
   const found: Diagnostic[] = []
   if (measuring.stalledMs > 0)
     found.push(diagnostic('STALLED', { seconds: Math.round(measuring.stalledMs / 100) / 10 }))
@@ -39,8 +40,8 @@ export function engineWarnings(
   }
   if (work.type === 'prepare' || work.type === 'cleanup') return found
   if (late !== null) found.push(diagnostic('SLOW_OPERATIONS', { operations: late }))
-  if (work.rate.opsPerSecond === null) return found
-  return [...found, ...rateWarnings(planned, ops + errors, result, late !== null)]
+  if (!isPaced(work)) return found
+  return [...found, ...rateWarnings(planned, paced, result, late !== null)]
 }
 
 /** What to say if more than `max` (0..1) of all operations failed; null otherwise. */
@@ -72,7 +73,7 @@ function rateWarnings(planned: number, ops: number, result: StageResult, isExpla
 /** Reasons other than the storage that limited the speed. */
 export function engineLimits(work: LaneWork, result: StageResult): Diagnostic[] {
   const { seconds, stats, measuring } = result
-  if (work.type === 'prepare' || work.type === 'cleanup' || work.rate.opsPerSecond !== null) return []
+  if (work.type === 'prepare' || work.type === 'cleanup' || isPaced(work)) return []
   // These lanes wait on purpose.
   if (work.pace !== undefined || work.checkpoint !== undefined) return []
   const { busyShare, lanes, laneOpsMin } = measuring

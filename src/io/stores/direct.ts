@@ -32,7 +32,7 @@ export function checkDirect(
   if (wrong.length === 0) return
   throw new IoError(
     'BAD_WORK',
-    `direct://${folder} can only be read in multiples of ${unit} bytes: range_size ${wrong.join(', ')} does not fit. ` +
+    `direct://${folder} can only be read in multiples of ${unit} bytes: block_size or range_size ${wrong.join(', ')} does not fit. ` +
       `Use a multiple of ${unit}, or file://`,
   )
 }

@@ -1,8 +1,8 @@
 /** Files. `direct:` bypasses the page cache (O_DIRECT). */
 
-import { closeSync, constants, openSync, readSync, rmdirSync } from 'node:fs'
+import { closeSync, constants, lstatSync, openSync, readSync, renameSync, rmdirSync, unlinkSync } from 'node:fs'
 import { codeOf, IoError } from '../shared/errors.ts'
-import { CHUNK_BYTES } from '../shared/limits.ts'
+import { CHUNK_BYTES, PAGE_BYTES } from '../shared/limits.ts'
 import { supports } from '../shared/schemes.ts'
 import { asFolder, parseUri } from '../shared/uri.ts'
 import { fsPath, showName } from '../system/names.ts'
@@ -25,100 +25,100 @@ const KINDS: Readonly<Partial<Record<Step, number>>> = {
   list: KIND.LIST,
   delete: KIND.REMOVE,
   rmdir: KIND.RMDIR,
+  write: KIND.WRITE,
+  mkdir: KIND.MKDIR,
+  rename: KIND.RENAME,
+  setattr: KIND.SETATTR,
+  close: KIND.CLOSE,
 }
+
+/** `range`: bytes of a block, or 0. */
+export function kindOf(step: Step, range: number): number {
+  return step === 'get' && range > 0 ? KIND.RANGE : (KINDS[step] ?? KIND.REFUSED)
+}
+
+export function flagsOf({ verifies, keeps, syncs }: Pick<Operation, 'verifies' | 'keeps' | 'syncs'>): number {
+  const sync = syncs === 'end' ? FLAG.SYNC_END : syncs ? FLAG.SYNC : 0
+  return sync | (verifies ? FLAG.VERIFY : 0) | (keeps ? FLAG.KEEP : 0)
+}
+
+/** Counts the kinds of files that lanes of this thread keep open. */
+let owners = 0
 
 export class FileStore implements RowStore {
   readonly base: string
   readonly hasFolders = true
   readonly #root: string
   readonly #folders: Folders
-  readonly #number: number
+  /** By collection, for reading and for writing. */
+  readonly #owners = new Map<number, number>()
   readonly #flags: number
 
-  /** `number`: different for all stores of a thread. */
-  constructor(base: string, folders: Folders, number: number) {
+  constructor(base: string, folders: Folders) {
     const { path } = parseUri(base)
     this.base = asFolder(base)
     this.#root = asFolder(path)
     this.#folders = folders
-    this.#number = number
     this.#flags = supports(base, 'direct') ? FLAG.DIRECT : 0
     if (this.#flags !== 0 && constants.O_DIRECT === undefined)
       throw new IoError('BAD_URI', `Cannot use ${base}: this system has no O_DIRECT`)
   }
 
-  write(op: Operation, queue: RowQueue, slot: number, isAgain: boolean): void {
+  write(op: Operation, queue: RowQueue, slot: number): void {
     const { words, times } = queue
-    const { ref, step } = op
+    const { ref, step, range, renaming } = op
     const at = queue.at(slot)
     const word = 2 * at
-    let flags = this.#flags
-    let kind: number = KIND.RANGE
-    if (step === 'get' && op.range > 0) {
-      const isOpen = this.#writeRange(op, queue, at, isAgain)
-      if (!isOpen) {
-        flags |= FLAG.OPEN
-        this.#writeName(op, queue, slot, word, ref.dir, ref.file, false)
-      }
-    } else {
-      kind = KINDS[step] ?? KIND.REFUSED
-      times[at + ROW.SIZE] = step === 'put' ? op.size : ref.size
-      if (step === 'rmdir') this.#writeFolder(op, queue, slot, word, ref.dir)
-      else this.#writeName(op, queue, slot, word, ref.dir, ref.file, step === 'put')
-      if (step === 'put' && op.keeps) flags |= FLAG.KEEP
-      if (step === 'put' && op.syncs) flags |= FLAG.SYNC
+    const kind = kindOf(step, range)
+    let flags = this.#flags | flagsOf(op)
+    times[at + ROW.SIZE] = step === 'put' ? op.size : ref.size
+    if (kind === KIND.RANGE || kind === KIND.WRITE) {
+      this.#writeBlock(op, queue, at)
+      // Direct I/O can't write the end of a file that isn't a whole page.
+      if (op.isPiece && range % PAGE_BYTES !== 0) flags &= ~FLAG.DIRECT
+    } else if (step === 'put' && op.hollow >= 0) {
+      times[at + ROW.LENGTH] = op.hollow
+      flags |= FLAG.HOLLOW | (op.isPiece ? FLAG.RESERVE : 0)
     }
-    if (op.verifies) flags |= FLAG.VERIFY
-    if (op.verifies || step === 'put') flags |= writeContents(op, this.base, words, word)
+    if (op.verifies || step === 'put' || step === 'write') writeContents(op, this.base, words, word)
     words[word + ROW_WORD.KIND] = kind | (flags << UPPER_HALF)
+    if (step === 'close') return
+    // A cleanup names a folder by its path.
+    if (step === 'rmdir' && ref.file === '') this.#writeFolder(op, queue, slot, ref.dir)
+    else if (step !== 'rename' || renaming === null) this.#writeName(op, queue, slot, ref.dir, ref.file)
+    else if (renaming.isBack) this.#writeName(op, queue, slot, ref.dir, renaming.other, ref.file)
+    else this.#writeName(op, queue, slot, ref.dir, ref.file, renaming.other)
   }
 
-  /** Returns whether the file is already open. */
-  #writeRange(
-    { ref, range, pick, series, seriesMax }: Operation,
-    queue: RowQueue,
-    at: number,
-    isAgain: boolean,
-  ): boolean {
-    const { words, times } = queue
-    const { size } = ref
-    const places = size < 0 ? 1 : Math.floor(size / range)
-    times[at + ROW.OFFSET] = places > 1 ? Math.floor(pick * places) * range : 0
-    times[at + ROW.LENGTH] = size < 0 ? range : Math.min(range, size)
-    times[at + ROW.SIZE] = size
-    times[at + ROW.PICK] = pick
-    // The lane itself finds out which files of a series are open.
-    if (series !== null) return false
-    const mayStay = ref.number >= 0 && seriesMax === 0
-    const file = mayStay ? queue.findFile(this.#number, ref) : -1
-    const kept = mayStay && file < 0 ? ~file : file
-    words[2 * at + ROW_WORD.FILE] = kept
-    if (kept === file && file >= 0 && !isAgain) return true
-    if (kept >= 0) queue.keepFile(kept, this.#number, ref)
-    return false
+  #writeBlock(op: Operation, { words, times }: RowQueue, at: number): void {
+    const { size, number, collectionIndex } = op.ref
+    times[at + ROW.OFFSET] = op.offsetIn(size)
+    times[at + ROW.LENGTH] = size < 0 ? op.range : Math.min(op.range, size)
+    times[at + ROW.PICK] = op.pick
+    if (number < 0 || op.isPiece) return
+    // The file stays open. Owners below 0 are those of the lane's load.
+    const key = 2 * collectionIndex + (op.step === 'write' ? 1 : 0)
+    if (!this.#owners.has(key)) this.#owners.set(key, ++owners)
+    words[2 * at + ROW_WORD.OWNER] = this.#owners.get(key) ?? 0
+    times[at + ROW.NUMBER] = number
   }
 
-  #writeName(
-    op: Operation,
-    queue: RowQueue,
-    slot: number,
-    word: number,
-    dir: string,
-    name: string,
-    create: boolean,
-  ): void {
-    const held = this.#folders.hold(dir === '' ? this.#root : this.#root + dir, create)
+  #writeName(op: Operation, queue: RowQueue, slot: number, dir: string, name: string, newName?: string): void {
+    const held = this.#folders.hold(
+      dir === '' ? this.#root : this.#root + dir,
+      op.step === 'put' || op.step === 'mkdir',
+    )
     // It stays open until the operation has ended.
     held.users++
     op.folder = held
-    queue.words[word + ROW_WORD.FOLDER] = held.fd
-    queue.writeName(slot, held.prefix, name)
+    queue.words[2 * queue.at(slot) + ROW_WORD.FOLDER] = held.fd
+    queue.writeName(slot, held.prefix, name, newName)
   }
 
-  #writeFolder(op: Operation, queue: RowQueue, slot: number, word: number, dir: string): void {
+  #writeFolder(op: Operation, queue: RowQueue, slot: number, dir: string): void {
     const cut = dir.lastIndexOf('/', dir.length - 2) + 1
     this.#folders.forget(this.#root + dir)
-    this.#writeName(op, queue, slot, word, dir.slice(0, cut), dir.slice(cut, -1), false)
+    this.#writeName(op, queue, slot, dir.slice(0, cut), dir.slice(cut, -1))
   }
 
   end(op: Operation): void {
@@ -128,15 +128,54 @@ export class FileStore implements RowStore {
     this.#folders.leave(held)
   }
 
-  /** After a put found its folder missing: somebody has removed the one that is held open. It will be created again. */
-  forgetFolder({ ref }: Operation): void {
-    this.#folders.forget(ref.dir === '' ? this.#root : this.#root + ref.dir)
+  /** After an error: the folder that is held open may have been removed, or belong to a mount that was replaced. */
+  forgetFolders({ ref, error }: Operation): void {
+    if (error instanceof IoError) return
+    if (isUsed(error)) this.#folders.forget(this.#root + ref.dir)
+    else this.#folders.close()
+  }
+
+  /** The path by which this thread reaches a file beside the object. */
+  #pathOf(ref: ObjectRef, name = ref.file): string | Buffer {
+    return fsPath(this.#folders.hold(this.#root + ref.dir, false).prefix + name)
+  }
+
+  sizeOf(ref: ObjectRef): number {
+    return lstatSync(this.#pathOf(ref)).size
+  }
+
+  /** Does nothing if the file has its own name. */
+  renameBack({ ref, renaming }: Operation): void {
+    try {
+      if (renaming !== null) renameSync(this.#pathOf(ref, renaming.other), this.#pathOf(ref))
+    } catch (error) {
+      if (codeOf(error) !== 'ENOENT') throw error
+    }
+  }
+
+  /** Removes a file if it can: the error that left it incomplete has been reported. */
+  discard(ref: ObjectRef): void {
+    try {
+      unlinkSync(this.#pathOf(ref))
+    } catch {}
+  }
+
+  /** Folders whose names begin with `start`, as paths below the base. Their subfolders come before them. */
+  *foldersCalled(start: string, dir = ''): Iterable<string> {
+    const names: string[] = []
+    for (const { kind, name } of entriesOf(this.#folders.hold(this.#root + dir, false))) {
+      if (kind === 'folder' && (dir !== '' || name.startsWith(start))) names.push(name)
+    }
+    for (const name of names) {
+      // Only the folders of lanes, which end with a d, have subfolders.
+      if (dir === '' && name.endsWith('d')) yield* this.foldersCalled(start, `${name}/`)
+      yield `${dir}${name}/`
+    }
   }
 
   /** Reads `length` bytes at `offset` on this thread, in parts; an infinite length is the whole object. */
   *read(ref: ObjectRef, offset: number, length: number): Iterable<Buffer> {
-    const folder = this.#folders.hold(ref.dir === '' ? this.#root : this.#root + ref.dir, false)
-    const fd = openSync(fsPath(folder.prefix + ref.file), constants.O_RDONLY | constants.O_NOFOLLOW)
+    const fd = openSync(this.#pathOf(ref), constants.O_RDONLY | constants.O_NOFOLLOW)
     const buffer = Buffer.alloc(CHUNK_BYTES)
     try {
       for (let at = 0; at < length; ) {

@@ -45,7 +45,7 @@ export class Stores {
   #create(base: string, tenant: number): Store {
     const { scheme } = parseUri(base)
     if (scheme === 'null') return new NullStore(base)
-    if (!isRemote(base)) return new FileStore(base, this.#folders, this.#stores.size)
+    if (!isRemote(base)) return new FileStore(base, this.#folders)
     if (this.#remote === null) throw new IoError('BAD_WORK', `${base} was not expected: there is no client for it`)
     return this.#remote.open(base, tenant)
   }

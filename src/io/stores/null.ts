@@ -1,7 +1,7 @@
 /** `null:` stores nothing and finds every object, to measure the engine itself. Contents are made, and thrown away. */
 
 import type { RowQueue } from '../system/queue.ts'
-import { KIND, ROW, ROW_WORD, UPPER_HALF } from '../system/rows.ts'
+import { KIND, ROW, ROW_WORD } from '../system/rows.ts'
 import { writeContents } from './contents.ts'
 import type { Operation, RowStore } from './operation.ts'
 import type { ObjectRef } from './types.ts'
@@ -16,13 +16,15 @@ export class NullStore implements RowStore {
   write(op: Operation, queue: RowQueue, slot: number): void {
     const { words, times } = queue
     const at = queue.at(slot)
-    const isPut = op.step === 'put'
-    const size = Math.max(0, isPut ? op.size : op.ref.size)
-    const answers = op.step === 'get' || op.step === 'stat' || isPut
-    times[at + ROW.SIZE] = isPut ? size : 0
-    times[at + ROW.LENGTH] = !answers ? 0 : op.range > 0 && size > 0 ? Math.min(op.range, size) : size
-    const flags = isPut ? writeContents(op, this.base, words, 2 * at) : 0
-    words[2 * at + ROW_WORD.KIND] = KIND.NOTHING | (flags << UPPER_HALF)
+    const { step, range, ref } = op
+    const size = step === 'put' ? op.size : ref.size
+    const hasAnswer = step === 'get' || step === 'stat' || step === 'put' || step === 'write'
+    const length = !hasAnswer ? 0 : range > 0 && (size < 0 || size > range) ? range : Math.max(0, size)
+    const isWritten = (step === 'put' && op.hollow < 0) || step === 'write'
+    times[at + ROW.SIZE] = isWritten ? length : 0
+    times[at + ROW.LENGTH] = length
+    if (isWritten) writeContents(op, this.base, words, 2 * at)
+    words[2 * at + ROW_WORD.KIND] = step === 'close' ? KIND.CLOSE : KIND.NOTHING
   }
 
   *walk(): Iterable<readonly string[]> {}

@@ -1,34 +1,19 @@
 /** One operation of a lane: what to do, then what came of it. A lane uses its operations again and again. */
 
-import type { Digits } from '../shared/collections.ts'
 import type { DataSpec, OpName, OpOptions } from '../shared/types.ts'
 import type { RowQueue } from '../system/queue.ts'
 import { ObjectRef, type Store } from './types.ts'
 
-/** `look`: whether the object exists. `rmdir`: removes an empty folder. `bulk`: deletes many objects of a store. */
-export type Step = OpName | 'look' | 'rmdir' | 'bulk'
-
-/**
- * One operation after another on objects whose names differ in a number. A lane of the C module needs JavaScript only after the last one,
- * or if one is special: it failed, took long, or had another result than the others.
- */
-export interface Series {
-  /** Operations. */
-  readonly count: number
-  /** Numbers of the objects: `first`, `first + stride` … */
-  readonly first: number
-  readonly stride: number
-  /** 0: in this order. Otherwise each one is chosen from so many of them. */
-  readonly choices: number
-  /** Where the number is in the name. */
-  readonly digits: Digits
-}
+/** `look`: whether the object exists. `bulk`: deletes many objects of a store. `close`: closes the files that the lane holds. */
+export type Step = OpName | 'look' | 'bulk' | 'close'
 
 /** What an operation of a workload counts as. */
 export interface Purpose {
   readonly name: OpName
   /** Index in OPS. */
   readonly op: number
+  /** Its row in the results: see `rowsOf`. */
+  readonly row: number
   /** Told when the operation has ended; null if other lanes needn't know. */
   readonly gate: { leave(op: Operation): void } | null
 }
@@ -41,9 +26,10 @@ export class Operation {
   action: Purpose | null = null
   /** Bytes to put. */
   size = 0
-  /** Bytes to read from some place in the object; 0 reads all of it. */
+  /** Bytes to read or write at some place in the object; 0 reads all of it. */
   range = 0
-  /** Chooses that place, 0 to 1. */
+  /** That place; -1 if `pick` chooses it, from 0 to 1. */
+  offset = -1
   pick = 0
   /** Contents to write, or to compare with. */
   data: DataSpec | null = null
@@ -56,8 +42,16 @@ export class Operation {
   options: OpOptions | undefined
   /** `copy`: the new object. */
   copy: { readonly store: Store; readonly name: string } | null = null
-  /** Puts of files end with fsync. */
-  syncs = false
+  /** See WorkloadOp. */
+  syncs: boolean | 'end' = false
+  /** A put gives the file this size without writing it; -1: it writes. */
+  hollow = -1
+  /** It is one of several operations that put a large file. */
+  isPiece = false
+  /** `rename`: the file's other name, and whether it has that name now. */
+  renaming: { readonly other: string; readonly isBack: boolean } | null = null
+  /** Its folder was missing, and it is being repeated in a new one. */
+  hasNewFolder = false
   /** Deletes an object only if it exists. */
   looksFirst = false
   /** `bulk`: paths relative to the store's base, and afterwards those that couldn't be deleted. */
@@ -67,11 +61,6 @@ export class Operation {
   folder: object | null = null
   /** Position of the object in the agent's share of a prepare, of the operation in a log, or of its step in a training. */
   turn = 0
-
-  /** How many operations a series may have. 0: the lane can't do series. */
-  seriesMax = 0
-  /** `ref` is its first object. */
-  series: Series | null = null
 
   // By the thread's clock, ms.
   /** Not before this time. 0: at once. */
@@ -101,27 +90,17 @@ export class Operation {
     this.startAt = 0
     this.isKept = false
     this.error = undefined
-    this.series = null
+    this.offset = -1
+    this.hollow = -1
+    this.isPiece = false
+    this.hasNewFolder = false
   }
 
-  /** Does the same as another one, with what is left of its series. */
-  continue(from: Operation, series: Series): void {
-    this.renew()
-    this.step = from.step
-    this.store = from.store
-    this.action = from.action
-    this.size = from.size
-    this.range = from.range
-    this.data = from.data
-    this.verifies = from.verifies
-    this.forms = from.forms
-    this.keeps = from.keeps
-    this.partBytes = from.partBytes
-    this.syncs = from.syncs
-    this.looksFirst = from.looksFirst
-    this.ref.copy(from.ref)
-    this.series = series
-    this.ref.renumber(series.first, series.digits)
+  /** Where its range begins in an object of this size. */
+  offsetIn(size: number): number {
+    return this.offset >= 0
+      ? this.offset
+      : Math.floor(this.pick * Math.max(0, Math.floor(size / this.range))) * this.range
   }
 
   get at(): Store {
@@ -130,10 +109,10 @@ export class Operation {
   }
 }
 
-/** Objects that the threads of native/lanes.c reach, or that need no storage. */
+/** Objects that the threads of native/lane.c reach, or that need no storage. */
 export interface RowStore extends Store {
-  /** Writes what the operation has to do. Throws if it can't be done. `isAgain`: it has failed before. */
-  write(op: Operation, queue: RowQueue, slot: number, isAgain: boolean): void
+  /** Writes what the operation has to do. Throws if it can't be done. */
+  write(op: Operation, queue: RowQueue, slot: number): void
   /** Call it when the operation has ended. */
   end?(op: Operation): void
 }

@@ -1,6 +1,6 @@
 /** What lanes expect from a storage backend. A store is one lane's view of one base URI. */
 
-import type { Collection, Digits, Place } from '../shared/collections.ts'
+import type { Collection, Place } from '../shared/collections.ts'
 import type { Content } from '../shared/content.ts'
 import type { OpOptions } from '../shared/types.ts'
 
@@ -67,14 +67,6 @@ export class ObjectRef {
     this.#dir = from.#dir
     this.#name = from.#name
     this.#located = from.#located
-  }
-
-  /** Another object of the same series. */
-  renumber(number: number, { at, length }: Digits): void {
-    if (this.collection !== null) {
-      this.number = number
-      this.#located = false
-    } else this.#name = this.#name.slice(0, at) + String(number).padStart(length, '0') + this.#name.slice(at + length)
   }
 
   /** Relative to the store's base: '' or with a slash at its end. */

@@ -4,9 +4,10 @@ import { createRequire } from 'node:module'
 import process from 'node:process'
 import { fileURLToPath } from 'node:url'
 import { basePage, type Fill } from '../shared/content.ts'
-import { CHUNK_BYTES } from '../shared/limits.ts'
+import { PAGE_BYTES } from '../shared/limits.ts'
 import { type LaneSizes, type LaneThreads, RowQueue } from './queue.ts'
 import { openWorkers } from './row-workers.ts'
+import { NAME_BYTES } from './rows.ts'
 
 /** See native/module.c. A queue's memory isn't shared for JavaScript, but threads of the module use it too. */
 export interface Native {
@@ -20,8 +21,10 @@ export interface Native {
   placeOf(fd: number, into: Uint8Array): number
   entries(fd: number, into: Uint8Array): number
   directUnit(fd: number): number
+  blockUnit(fd: number): number
   urgency(level: number): void
-  hasRing(): number
+  newLoad(bytes: number): ArrayBuffer
+  collect(lane: number, position: number, into: Float64Array): number
   drop(paths: Uint8Array): number
   toDrop(): number
 }
@@ -57,17 +60,23 @@ const NS_PER_MS = 1e6
 export function openLanes(sizes: LaneSizes): LaneThreads {
   const library = native()
   if (library === null) return openWorkers(sizes)
-  const { lanes, rows, files, shared } = sizes
+  const { lanes, rows, files, shared, transferBytes } = sizes
   const origin = library.clock() - performance.now() * NS_PER_MS
-  const groups = shared === 0 || library.hasRing() === 0 ? lanes : Math.min(lanes, shared)
-  const memories: ArrayBuffer[] = []
-  for (let group = 0; group < groups; group++) {
-    const count = Math.floor((lanes + group) / groups)
-    memories.push(...library.open(count, rows, files, CHUNK_BYTES, origin))
+  const open = (count: number): RowQueue[] =>
+    library
+      .open(count, rows, files, transferBytes + PAGE_BYTES, origin)
+      .map((memory) => new RowQueue(memory, rows, NAME_BYTES, count > 1))
+  const queues: RowQueue[] = []
+  // If a ring can't be opened, the remaining lanes get threads of their own.
+  for (let left = Math.min(lanes, shared); left > 0; left--) {
+    const opened = open(Math.floor((lanes - queues.length) / left))
+    if (opened.length === 0) break
+    queues.push(...opened)
   }
+  while (queues.length < lanes) queues.push(...open(1))
   let seen = 0
   return {
-    queues: memories.map((memory) => new RowQueue(memory, rows, files)),
+    queues,
     turn: (ms) => {
       seen = library.turn(seen, ms)
     },

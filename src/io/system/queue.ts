@@ -1,49 +1,23 @@
-/** The JavaScript side of a lane's queue: see native/lanes.h. */
+/** The JavaScript side of a lane's queue: see native/row.h. */
 
 import { encodeName } from './names.ts'
-import {
-  HALT,
-  KIND,
-  MARK,
-  MARK_TIME,
-  MARKS_BYTES,
-  NAME_BYTES,
-  queueBytes,
-  ROW,
-  ROW_BYTES,
-  ROW_WORD,
-  UPPER_HALF,
-} from './rows.ts'
+import { HALT, KIND, MARK, MARK_TIME, MARKS_BYTES, NAME_BYTES, ROW, ROW_BYTES, ROW_WORD } from './rows.ts'
 import { systemError } from './system-error.ts'
 
+const PLAIN = /^[ -~]*$/
 const SLASH = 47
 const EINVAL = 22
 const ENAMETOOLONG = 36
 
-/** Numbers of an object: see ObjectRef. */
-interface Numbered {
-  readonly collectionIndex: number
-  readonly number: number
-}
+/** Linux allows no longer names. */
+const NAME_BYTES_MAX = 255
 
-/** See Series in operation.ts. */
-interface Repetition {
-  readonly count: number
-  readonly first: number
-  readonly stride: number
-  readonly choices: number
-  readonly digits: { readonly at: number; readonly length: number }
+/** When a lane measures, ms: see Script in lanes/lane.ts. */
+interface Times {
+  readonly deadline: number
+  readonly measuredFrom: number
+  readonly warmUntil?: number
 }
-
-/** Which file is at which position of those that the lane keeps open. */
-interface KeptFiles {
-  readonly mask: number
-  readonly owners: Float64Array
-  readonly numbers: Float64Array
-}
-
-/** Listings have negative indexes, collections count from 0. */
-const COLLECTIONS_MAX = 2 ** 20
 
 export class RowQueue {
   /** The whole memory, as words of 4 bytes, and of 8 bytes. */
@@ -52,24 +26,21 @@ export class RowQueue {
   /** A row after the ring, for repeating another one. */
   readonly extra: number
   readonly mask: number
-  /** Of the operations in series, ns: a ring. Null if the lane can't do series. */
-  readonly latencies: Uint32Array | null
+  /** Whether the lane shares its thread through io_uring. */
+  readonly isInRing: boolean
   readonly #bytes: Uint8Array
-  readonly #kept: KeptFiles
   /** Bytes for each name. */
   readonly #nameBytes: number
 
-  /** `rows` and `files`: powers of two. `nameBytes`: with more than NAME_BYTES, whole paths are written instead of names. */
-  constructor(memory: ArrayBuffer | SharedArrayBuffer, rows: number, files: number, nameBytes = NAME_BYTES) {
+  /** `rows`: a power of two. `nameBytes`: with more than NAME_BYTES, whole paths are written instead of names. */
+  constructor(memory: ArrayBuffer | SharedArrayBuffer, rows: number, nameBytes = NAME_BYTES, isInRing = false) {
     this.#nameBytes = nameBytes
     this.words = new Int32Array(memory)
     this.times = new Float64Array(memory)
     this.#bytes = new Uint8Array(memory)
     this.extra = rows
     this.mask = rows - 1
-    const end = queueBytes(rows, nameBytes)
-    this.latencies = memory.byteLength > end ? new Uint32Array(memory, end) : null
-    this.#kept = { mask: files - 1, owners: new Float64Array(files).fill(-1), numbers: new Float64Array(files) }
+    this.isInRing = isInRing
   }
 
   /** Where a row begins in `times`; twice that in `words`. */
@@ -78,7 +49,9 @@ export class RowQueue {
   }
 
   /** Lets the lane begin. Times are ms. */
-  begin(start: number, deadline: number): void {
+  begin(start: number, { deadline, measuredFrom, warmUntil = measuredFrom }: Times): void {
+    this.times[MARK_TIME.MEASURED_FROM] = measuredFrom
+    this.times[MARK_TIME.WARM_UNTIL] = warmUntil
     this.times[MARK_TIME.START] = start
     this.times[MARK_TIME.DEADLINE] = deadline
     this.resume(HALT.RUNS, 0)
@@ -92,9 +65,19 @@ export class RowQueue {
     return Atomics.load(this.words, MARK.HALT) === HALT.HALTED
   }
 
-  /** How long the lane had no operation to do, ms. */
-  get waitedMs(): number {
-    return this.times[MARK_TIME.WAITED] as number
+  /** One of MARK. */
+  mark(position: number): number {
+    return Atomics.load(this.words, position)
+  }
+
+  /** One of MARK_TIME. */
+  time(position: number): number {
+    return this.times[position] as number
+  }
+
+  /** Gives the rows of the load up to `told` back to the lane. */
+  hear(told: number): void {
+    Atomics.store(this.words, MARK.HEARD, told)
   }
 
   resume(halt: number, at: number): void {
@@ -106,100 +89,63 @@ export class RowQueue {
     Atomics.store(this.words, MARK.STOP, 1)
   }
 
-  /** When the lane began, ms; 0 if it hasn't. */
-  get begun(): number {
-    return this.times[MARK_TIME.BEGUN] as number
-  }
-
   /** Hands over all rows up to `written`. */
   offer(written: number): void {
     Atomics.store(this.words, MARK.HEAD, written)
   }
 
-  /**
-   * Position of the object's file among those that stay open. Negative if another one is there: `~position` is the one to replace.
-   * `store`: its number.
-   */
-  findFile(store: number, { collectionIndex, number }: Numbered): number {
-    const { mask, owners, numbers } = this.#kept
-    const at = number & mask
-    const isThere = owners[at] === ownerOf(store, collectionIndex) && numbers[at] === number
-    return isThere ? at : ~at
+  /** Begins a row. `start`: not before this time, ms. `op`: what it counts as while it is in progress. */
+  clear(slot: number, start: number, op: number): void {
+    const at = this.at(slot)
+    this.times[at + ROW.START] = start
+    this.words[2 * at + ROW_WORD.OWNER] = 0
+    this.words[2 * at + ROW_WORD.OP] = op
   }
 
-  keepFile(at: number, store: number, { collectionIndex, number }: Numbered): void {
-    this.#kept.owners[at] = ownerOf(store, collectionIndex)
-    this.#kept.numbers[at] = number
+  #nameStart(slot: number): number {
+    return MARKS_BYTES + (this.extra + 1) * ROW_BYTES + slot * this.#nameBytes
   }
 
-  forgetFile(at: number): void {
-    if (at >= 0) this.#kept.owners[at] = -1
-  }
-
-  /** Writes a file name. Throws a system error if it can't be one: slashes could lead out of the folder. */
-  writeName(slot: number, folder: string, name: string): void {
-    const bytes = this.#bytes
-    let start = MARKS_BYTES + (this.extra + 1) * ROW_BYTES + slot * this.#nameBytes
+  /** Writes a file name, and the new one of a rename. Throws a system error if it can't be one: slashes could lead out of the folder. */
+  writeName(slot: number, folder: string, name: string, newName?: string): void {
+    let start = this.#nameStart(slot)
     if (this.#nameBytes > NAME_BYTES) {
       const before = encodeName(folder)
       if (before.length + NAME_BYTES > this.#nameBytes) throw systemError(ENAMETOOLONG, 'open', folder)
-      bytes.set(before, start)
+      this.#bytes.set(before, start)
       start += before.length
     }
-    const { length } = name
-    if (length >= NAME_BYTES) throw systemError(ENAMETOOLONG, 'open', name)
+    start = this.#writeOne(start, name)
+    // One of the two names is a short one of our own, so both fit.
+    if (newName !== undefined) this.#writeOne(start, newName)
+  }
+
+  /** Returns where the next name may begin. */
+  #writeOne(start: number, name: string): number {
+    const bytes = this.#bytes
+    const encoded = PLAIN.test(name) ? null : encodeName(name)
+    const { length } = encoded ?? name
+    if (length > NAME_BYTES_MAX) throw systemError(ENAMETOOLONG, 'open', name)
     for (let i = 0; i < length; i++) {
-      const unit = name.charCodeAt(i)
-      if (unit === 0 || unit === SLASH) throw systemError(EINVAL, 'open', name)
-      if (unit > 0x7f) {
-        this.#writeOther(start, name)
-        return
-      }
-      bytes[start + i] = unit
+      const byte = encoded?.[i] ?? name.charCodeAt(i)
+      if (byte === 0 || byte === SLASH) throw systemError(EINVAL, 'open', name)
+      bytes[start + i] = byte
     }
     bytes[start + length] = 0
+    return start + length + 1
   }
 
-  #writeOther(start: number, name: string): void {
-    const encoded = encodeName(name)
-    if (encoded.length >= NAME_BYTES) throw systemError(ENAMETOOLONG, 'open', name)
-    if (encoded.includes(0) || encoded.includes(SLASH)) throw systemError(EINVAL, 'open', name)
-    this.#bytes.set(encoded, start)
-    this.#bytes[start + encoded.length] = 0
+  /** What `writeName` has written: the first name, or the second one. */
+  nameAt(slot: number, isSecond = false): Buffer {
+    const first = this.#nameStart(slot)
+    const start = isSecond ? this.#bytes.indexOf(0, first) + 1 : first
+    return Buffer.from(this.#bytes.slice(start, this.#bytes.indexOf(0, start)))
   }
 
-  /** What `writeName` has written. */
-  nameAt(slot: number): Buffer {
-    const start = MARKS_BYTES + (this.extra + 1) * ROW_BYTES + slot * this.#nameBytes
-    const end = this.#bytes.indexOf(0, start)
-    return Buffer.from(this.#bytes.slice(start, end))
+  /** Makes a row fail in its turn, because its operation can't be done. */
+  refuse(slot: number): void {
+    this.words[2 * this.at(slot) + ROW_WORD.KIND] = KIND.REFUSED
   }
-
-  /** Makes a row do what it does for many files. `seed`: for choosing them. */
-  repeat(slot: number, { count, first, stride, choices, digits }: Repetition, seed: number): void {
-    const { words } = this
-    const word = 2 * this.at(slot)
-    words[word + ROW_WORD.COUNT] = count
-    words[word + ROW_WORD.FIRST] = first
-    words[word + ROW_WORD.STRIDE] = stride
-    words[word + ROW_WORD.CHOICES] = choices
-    words[word + ROW_WORD.SEED] = seed
-    words[word + ROW_WORD.KEPT] = (digits.at | (digits.length << 8)) << UPPER_HALF
-  }
-
-  /** Writes a row for an operation that can't be done, so that it fails in its turn. `number`: that of the object, in a series. */
-  refuse(slot: number, number = 0): void {
-    const word = 2 * this.at(slot)
-    this.words[word + ROW_WORD.KIND] = KIND.REFUSED
-    this.words[word + ROW_WORD.DONE] = 0
-    this.words[word + ROW_WORD.KEPT] = 0
-    this.words[word + ROW_WORD.NUMBER] = number
-    this.times[this.at(slot) + ROW.START] = 0
-  }
-}
-
-function ownerOf(store: number, collectionIndex: number): number {
-  return store * 2 * COLLECTIONS_MAX + COLLECTIONS_MAX + collectionIndex
 }
 
 export interface LaneThreads {
@@ -215,6 +161,8 @@ export interface LaneSizes {
   /** Rows of each queue, and files that each lane keeps open: powers of two. */
   readonly rows: number
   readonly files: number
+  /** The most that one system call transfers: a multiple of the page size. */
+  readonly transferBytes: number
   /** Threads that lanes share through io_uring; 0: each lane has its own. */
   readonly shared: number
 }

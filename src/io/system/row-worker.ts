@@ -1,15 +1,19 @@
-/** Entry point of a worker that performs the rows of one lane, like native/lanes.c and native/files.c. */
+/** Entry point of a worker that performs the rows of one lane, like native/lane.c and native/files.c. */
 
 import {
   closeSync,
   constants,
+  fdatasyncSync,
   fstatSync,
   fsyncSync,
   ftruncateSync,
   lstatSync,
+  lutimesSync,
+  mkdirSync,
   openSync,
   readdirSync,
   readSync,
+  renameSync,
   rmdirSync,
   unlinkSync,
   writeSync,
@@ -34,14 +38,23 @@ const NAP_MS = 100
 const TRIES_MAX = 100
 
 const { memory, rows, files, bell, timeOrigin }: RowWorkerData = workerData
-const queue = new RowQueue(memory, rows, files, PATH_BYTES)
+const queue = new RowQueue(memory, rows, PATH_BYTES)
 const { words, times } = queue
 const rings = new Int32Array(bell)
 const toPlanner = performance.timeOrigin - timeOrigin
 const clock = (): number => performance.now() + toPlanner
 const buffer = pageAligned(CHUNK_BYTES)
 const pools = new ContentPools()
-const kept = new Map<number, number>()
+
+interface HeldFile {
+  readonly key: string
+  readonly fd: number
+  readonly size: number
+  needsSync: boolean
+}
+
+/** By their place among the files that stay open. */
+const held = new Map<number, HeldFile>()
 /** Time that the current row has spent on contents, ms. */
 let apart = 0
 
@@ -76,7 +89,11 @@ function persist<T>(call: () => T): T {
   }
 }
 
-const isStopped = (): boolean => Atomics.load(words, MARK.STOP) !== 0
+/** Also tells the other thread that the storage still answers. */
+function isStopped(): boolean {
+  times[MARK_TIME.MOVED] = clock()
+  return Atomics.load(words, MARK.STOP) !== 0
+}
 
 /** One row, with names for its parts. */
 class Row {
@@ -86,7 +103,10 @@ class Row {
   readonly size: number
   readonly path: Buffer
 
+  readonly slot: number
+
   constructor(slot: number) {
+    this.slot = slot
     this.at = queue.at(slot)
     const word = words[2 * this.at + ROW_WORD.KIND] ?? KIND.REFUSED
     this.kind = word & LOWER_HALF
@@ -97,6 +117,19 @@ class Row {
 
   has(flag: number): boolean {
     return (this.flags & flag) !== 0
+  }
+
+  get openFlags(): number {
+    return SAFE | (this.has(FLAG.DIRECT) ? O_DIRECT : 0)
+  }
+
+  /** Of a rename. */
+  get newPath(): Buffer {
+    return Buffer.concat([this.path.subarray(0, this.path.lastIndexOf('/') + 1), queue.nameAt(this.slot, true)])
+  }
+
+  time(position: number): number {
+    return times[this.at + position] ?? 0
   }
 
   word(position: number): number {
@@ -123,8 +156,8 @@ class Row {
   }
 
   get form(): Form {
-    const word = this.word(ROW_WORD.COPIES)
-    return { copies: word & LOWER_HALF, filled: this.has(FLAG.FILL) ? word >>> UPPER_HALF : 0 }
+    const word = this.word(ROW_WORD.FORM)
+    return { copies: word & LOWER_HALF, filled: word >>> UPPER_HALF }
   }
 
   get spec(): DataSpec {
@@ -135,7 +168,7 @@ class Row {
 }
 
 function openToRead(row: Row): number {
-  return persist(() => openSync(row.path, O_RDONLY | SAFE | (row.has(FLAG.DIRECT) ? O_DIRECT : 0)))
+  return persist(() => openSync(row.path, O_RDONLY | row.openFlags))
 }
 
 /** Reads up to `length` bytes at `offset`, or up to the end of the file. */
@@ -170,57 +203,88 @@ function get(row: Row): number {
   }
 }
 
-function range(row: Row): number {
-  const file = row.word(ROW_WORD.FILE)
-  let fd = kept.get(file) ?? -1
-  if (file < 0 || fd < 0 || row.has(FLAG.OPEN)) {
-    if (fd >= 0) closeSync(fd)
-    kept.delete(file)
-    fd = openToRead(row)
-    if (file >= 0) kept.set(file, fd)
-  }
+/** Returns the size of a file that may be written. */
+function writableSize(fd: number): number {
+  const stats = fstatSync(fd)
+  if (stats.isFile() && stats.nlink === 1) return stats.size
+  closeSync(fd)
+  throw new Refusal(stats.isFile() ? RESULT.OTHER_LINKS : RESULT.NOT_A_FILE)
+}
+
+function release(place: number): void {
+  const file = held.get(place)
+  if (file === undefined) return
+  held.delete(place)
   try {
-    let [offset, length] = [times[row.at + ROW.OFFSET] ?? 0, times[row.at + ROW.LENGTH] ?? 0]
-    if (row.size < 0) {
-      const { size } = fstatSync(fd)
-      if (size === 0) throw new Refusal(RESULT.EMPTY)
-      const places = Math.floor(size / length)
-      offset = places > 1 ? Math.floor((times[row.at + ROW.PICK] ?? 0) * places) * length : 0
-      length = Math.min(length, size)
+    if (file.needsSync) fdatasyncSync(file.fd)
+  } finally {
+    closeSync(file.fd)
+  }
+}
+
+function closeHeld(): number {
+  for (const place of [...held.keys()]) release(place)
+  return 0
+}
+
+function hold(row: Row, place: number, key: string): HeldFile {
+  release(place)
+  const isWrite = row.kind === KIND.WRITE
+  const fd = isWrite ? persist(() => openSync(row.path, O_WRONLY | row.openFlags)) : openToRead(row)
+  const file = { key, fd, size: isWrite ? writableSize(fd) : fstatSync(fd).size, needsSync: false }
+  held.set(place, file)
+  return file
+}
+
+/** Reads or writes a range. */
+function block(row: Row): number {
+  const [owner, number] = [row.word(ROW_WORD.OWNER), row.time(ROW.NUMBER)]
+  const [place, key] = [owner === 0 ? -1 : (number + 7 * owner) % files, `${owner} ${number}`]
+  const known = held.get(place)
+  const file = known?.key === key ? known : hold(row, place, key)
+  try {
+    if (row.size < 0 && file.size === 0) throw new Refusal(RESULT.EMPTY)
+    const length = Math.min(row.time(ROW.LENGTH), row.size < 0 ? file.size : row.size)
+    const offset =
+      row.size < 0 ? Math.floor(row.time(ROW.PICK) * Math.floor(file.size / length)) * length : row.time(ROW.OFFSET)
+    const isAligned = offset % PAGE_BYTES === 0 && (row.kind === KIND.RANGE || length % PAGE_BYTES === 0)
+    if (row.has(FLAG.DIRECT) && !isAligned) throw new Refusal(RESULT.MISALIGNED, PAGE_BYTES)
+    if (row.kind === KIND.WRITE) {
+      writeAll(row, file.fd, offset, length)
+      if (row.has(FLAG.SYNC)) fdatasyncSync(file.fd)
+      file.needsSync = row.has(FLAG.SYNC_END)
+      return length
     }
-    if (row.has(FLAG.DIRECT) && offset % PAGE_BYTES !== 0) throw new Refusal(RESULT.MISALIGNED, PAGE_BYTES)
-    const total = readAll(row, fd, offset, length)
+    const total = readAll(row, file.fd, offset, length)
     if (total < length && row.size >= 0) throw new Refusal(RESULT.TRUNCATED, offset + total)
-    row.checkSize(fd)
+    row.checkSize(file.fd)
     return total
   } finally {
-    if (file < 0) closeSync(fd)
+    if (owner === 0) release(place)
   }
 }
 
 /** Creates the file, or empties the one that is there. */
 function openToWrite(row: Row): number {
-  const flags = O_WRONLY | O_CREAT | SAFE | (row.has(FLAG.DIRECT) ? O_DIRECT : 0)
+  const flags = O_WRONLY | O_CREAT | row.openFlags
   try {
     return persist(() => openSync(row.path, flags | O_EXCL, MODE))
   } catch (error) {
     if (codeOf(error) !== 'EEXIST') throw error
   }
   const fd = persist(() => openSync(row.path, flags, MODE))
-  const stats = fstatSync(fd)
-  if (stats.isFile() && stats.nlink === 1) {
-    ftruncateSync(fd, 0)
-    return fd
-  }
-  closeSync(fd)
-  throw new Refusal(stats.isFile() ? RESULT.OTHER_LINKS : RESULT.NOT_A_FILE)
+  if (writableSize(fd) > 0) ftruncateSync(fd, 0)
+  return fd
 }
 
 function put(row: Row): number {
   const fd = openToWrite(row)
   try {
-    for (let at = 0; at < row.size; at += CHUNK_BYTES) writeChunk(row, fd, at)
-    if (row.has(FLAG.DIRECT) && row.size % PAGE_BYTES !== 0) ftruncateSync(fd, row.size)
+    // Direct I/O writes whole pages only.
+    const length = row.has(FLAG.DIRECT) ? Math.ceil(row.size / PAGE_BYTES) * PAGE_BYTES : row.size
+    if (row.has(FLAG.HOLLOW)) ftruncateSync(fd, row.time(ROW.LENGTH))
+    else writeAll(row, fd, 0, length)
+    if (!row.has(FLAG.HOLLOW) && length > row.size) ftruncateSync(fd, row.size)
     if (row.has(FLAG.SYNC)) fsyncSync(fd)
   } catch (error) {
     closeSync(fd)
@@ -228,23 +292,33 @@ function put(row: Row): number {
     throw error
   }
   closeSync(fd)
-  return row.size
+  return row.has(FLAG.HOLLOW) ? 0 : row.size
 }
 
-/** Makes the contents from `at` on. Returns their length in whole pages. */
-function makeChunk(row: Row, at: number): number {
-  if (at > 0 && isStopped()) throw new Refusal(RESULT.CANCELLED)
-  const pages = Math.ceil(Math.min(CHUNK_BYTES, row.size - at) / PAGE_BYTES) * PAGE_BYTES
-  fillPages(buffer.subarray(0, pages), row.key, row.form, at / PAGE_BYTES)
-  return pages
+/** Makes the contents of up to one chunk at `offset`, and returns them. */
+function makeChunk(row: Row, offset: number, left: number): Buffer {
+  const skip = offset % PAGE_BYTES
+  const end = Math.min(CHUNK_BYTES, skip + left)
+  fillPages(
+    buffer.subarray(0, Math.ceil(end / PAGE_BYTES) * PAGE_BYTES),
+    row.key,
+    row.form,
+    (offset - skip) / PAGE_BYTES,
+  )
+  return buffer.subarray(skip, end)
 }
 
-function writeChunk(row: Row, fd: number, at: number): void {
-  const from = clock()
-  const pages = makeChunk(row, at)
-  apart += clock() - from
-  const end = row.has(FLAG.DIRECT) ? pages : Math.min(CHUNK_BYTES, row.size - at)
-  for (let done = 0; done < end; ) done += persist(() => writeSync(fd, buffer, done, end - done, at + done))
+function writeAll(row: Row, fd: number, offset: number, length: number): void {
+  for (let at = 0; at < length; ) {
+    if (at > 0 && isStopped()) throw new Refusal(RESULT.CANCELLED)
+    const from = clock()
+    const data = makeChunk(row, offset + at, length - at)
+    apart += clock() - from
+    for (let done = 0; done < data.length; ) {
+      done += persist(() => writeSync(fd, data, done, data.length - done, offset + at + done))
+    }
+    at += data.length
+  }
 }
 
 function countFiles(folder: Buffer): number {
@@ -259,10 +333,14 @@ function countFiles(folder: Buffer): number {
 function perform(row: Row): number {
   switch (row.kind) {
     case KIND.NOTHING:
-      for (let at = 0; at < row.size; at += CHUNK_BYTES) makeChunk(row, at)
+      for (let at = 0; at < row.size; at += CHUNK_BYTES) {
+        if (at > 0 && isStopped()) throw new Refusal(RESULT.CANCELLED)
+        makeChunk(row, at, row.size - at)
+      }
       return times[row.at + ROW.LENGTH] ?? 0
     case KIND.RANGE:
-      return range(row)
+    case KIND.WRITE:
+      return block(row)
     case KIND.GET:
       return get(row)
     case KIND.PUT:
@@ -277,8 +355,27 @@ function perform(row: Row): number {
     case KIND.RMDIR:
       rmdirSync(row.path)
       return 0
+    case KIND.MKDIR:
+      mkdirSync(row.path)
+      return 0
+    case KIND.RENAME:
+      renameSync(row.path, row.newPath)
+      return 0
+    case KIND.SETATTR:
+      lutimesSync(row.path, new Date(), new Date())
+      return 0
+    case KIND.CLOSE:
+      return closeHeld()
     default:
       return -os.constants.errno.EINVAL
+  }
+}
+
+function forgetHeld(): void {
+  while (held.size > 0) {
+    try {
+      closeHeld()
+    } catch {}
   }
 }
 
@@ -286,6 +383,8 @@ function resultOf(row: Row): number {
   try {
     return perform(row)
   } catch (error) {
+    // The storage may come back as another mount, which the open files don't belong to.
+    if (codeOf(error) !== 'ENOENT') forgetHeld()
     if (!(error instanceof Refusal)) return -(errnoOf(codeOf(error)) ?? os.constants.errno.EIO)
     times[row.at + ROW.DETAIL] = error.detail
     return error.result
@@ -313,9 +412,12 @@ function runRow(slot: number): void {
   const start = Math.max(times[row.at + ROW.START] ?? 0, times[MARK_TIME.RESUME] ?? 0)
   apart = 0
   const isKept = row.kind === KIND.PUT && row.has(FLAG.KEEP) && isThere(row)
-  const begun = waitUntil(Math.min(start, deadline))
-  const isOver = begun >= deadline || isStopped()
+  const begun = row.kind === KIND.CLOSE ? clock() : waitUntil(Math.min(start, deadline))
+  const isOver = row.kind !== KIND.CLOSE && (begun >= deadline || isStopped())
+  words[MARK.BUSY_OP] = row.word(ROW_WORD.OP)
+  times[MARK_TIME.BUSY] = begun
   const result = isKept ? RESULT.KEPT : isOver ? RESULT.NOT_DONE : resultOf(row)
+  times[MARK_TIME.BUSY] = 0
   times[row.at + ROW.BEGUN] = begun
   times[row.at + ROW.ENDED] = isKept || isOver ? begun : clock() - apart
   times[row.at + ROW.RESULT] = result
@@ -345,4 +447,4 @@ for (let hasBegun = false; ; ) {
   hasBegun = true
   runRow(Atomics.load(words, MARK.HALT) === HALT.AGAIN ? queue.extra : Atomics.load(words, MARK.TAIL) & queue.mask)
 }
-for (const fd of kept.values()) closeSync(fd)
+forgetHeld()

@@ -2,7 +2,7 @@
 
 import { Worker } from 'node:worker_threads'
 import { type LaneSizes, type LaneThreads, RowQueue } from './queue.ts'
-import { HALT, MARK, queueBytes } from './rows.ts'
+import { HALT, MARK, NAME_BYTES, queueBytes } from './rows.ts'
 
 /** What a worker gets. */
 export interface RowWorkerData {
@@ -19,7 +19,7 @@ export interface RowWorkerData {
 const ENTRY = new URL(import.meta.url.endsWith('.ts') ? './row-worker.ts' : './row-worker.js', import.meta.url)
 /** Rows hold whole paths, so there are fewer of them. */
 const ROWS_MAX = 64
-export const PATH_BYTES = 4096 + 256
+export const PATH_BYTES = 4096 + NAME_BYTES
 const START_WITHIN_MS = 10_000
 /** Values of MARK.CLOSED: the worker runs, or has to end. */
 export const UP = 1
@@ -30,7 +30,7 @@ export function openWorkers({ lanes, rows, files }: LaneSizes): LaneThreads {
   const rings = new Int32Array(bell)
   const length = Math.min(rows, ROWS_MAX)
   const memories = Array.from({ length: lanes }, () => new SharedArrayBuffer(queueBytes(length, PATH_BYTES)))
-  const queues = memories.map((memory) => new RowQueue(memory, length, files, PATH_BYTES))
+  const queues = memories.map((memory) => new RowQueue(memory, length, PATH_BYTES))
   const workers = memories.map((memory) => {
     const workerData: RowWorkerData = { memory, rows: length, files, bell, timeOrigin: performance.timeOrigin }
     return new Worker(ENTRY, { workerData })

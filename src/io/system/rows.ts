@@ -1,4 +1,6 @@
-/** The layout of a lane's queue, as in native/lanes.h. */
+/** The layout of a lane's queue, as in native/row.h. */
+
+import { HISTOGRAM_LENGTH } from '../shared/histogram.ts'
 
 /** What a row does. */
 export const KIND = {
@@ -11,12 +13,18 @@ export const KIND = {
   LIST: 6,
   RMDIR: 7,
   REFUSED: 8,
+  WRITE: 9,
+  MKDIR: 10,
+  RENAME: 11,
+  SETATTR: 12,
+  CLOSE: 13,
 } as const
 
-export const FLAG = { DIRECT: 1, VERIFY: 2, OPEN: 4, FILL: 8, KEEP: 16, SYNC: 32 } as const
+export const FLAG = { DIRECT: 1, VERIFY: 2, HOLLOW: 4, RESERVE: 8, KEEP: 16, SYNC: 32, SYNC_END: 64 } as const
 
 /** Results below 0 are -errno, or one of these. */
 export const RESULT = {
+  NO_FOLDER: -999,
   TOO_LONG: -1000,
   TRUNCATED: -1001,
   CORRUPT: -1002,
@@ -27,51 +35,46 @@ export const RESULT = {
   CANCELLED: -1007,
   NOT_DONE: -1008,
   KEPT: -1009,
-  REST: -1010,
 } as const
 
 export const HALT = { HALTED: 0, RUNS: 1, AGAIN: 2 } as const
 
-/** Positions of what both sides change, in words of 4 bytes. The last two are only for workers. */
-export const MARK = { HEAD: 0, TAIL: 16, HALT: 32, STOP: 33, CALLS: 34, CLOSED: 35 } as const
+/** Positions of what both sides change, in words of 4 bytes. CALLS and CLOSED are only for workers. */
+export const MARK = {
+  ...{ HEAD: 0, TAIL: 16, HALT: 32, STOP: 33, CALLS: 34, CLOSED: 35 },
+  ...{ TOLD: 64, HEARD: 65, LOADING: 66, BUSY_OP: 67 },
+} as const
 /** The same in words of 8 bytes. */
-export const MARK_TIME = { START: 18, DEADLINE: 19, RESUME: 20, WAITED: 21, BEGUN: 22 } as const
-export const MARKS_BYTES = 192
+export const MARK_TIME = {
+  ...{ START: 18, DEADLINE: 19, RESUME: 20, WAITED: 21, BEGUN: 22, MEASURED_FROM: 23, WARM_UNTIL: 24 },
+  ...{ BUSY: 25, MOVED: 26, KEPT: 27, LAG: 28, PLANNED: 29, NEXT_START: 30, ENDED: 31 },
+} as const
+export const MARKS_BYTES = 320
 
 /** Positions in a row, in words of 8 bytes. */
 export const ROW = {
-  START: 0,
-  OFFSET: 1,
-  LENGTH: 2,
-  SIZE: 3,
-  PICK: 4,
-  BEGUN: 8,
-  ENDED: 9,
-  RESULT: 10,
-  DETAIL: 11,
+  ...{ START: 0, OFFSET: 1, LENGTH: 2, SIZE: 3, PICK: 4 },
+  ...{ BEGUN: 8, ENDED: 9, RESULT: 10, DETAIL: 11, NUMBER: 12 },
 } as const
-/** The same in words of 4 bytes. The upper half of KIND is for flags, that of COPIES for `filled`, that of KEPT for digits. */
+/** The same in words of 4 bytes. The upper half of KIND is for flags, that of FORM for `filled`. */
 export const ROW_WORD = {
   KIND: 10,
-  FILE: 11,
+  OWNER: 11,
   FOLDER: 12,
   NAME: 13,
   PLACE: 14,
-  COPIES: 15,
-  COUNT: 24,
-  FIRST: 25,
-  STRIDE: 26,
-  CHOICES: 27,
-  SEED: 28,
-  DONE: 29,
-  NUMBER: 30,
-  KEPT: 31,
+  FORM: 15,
+  ENTRY: 26,
+  PART: 27,
+  OP: 28,
 } as const
 export const UPPER_HALF = 16
 export const ROW_BYTES = 128
-export const NAME_BYTES = 256
+export const NAME_BYTES = 384
 
-/** Without the latencies of series, which follow the names in words of 4 bytes. */
+/** The most numbers that `collect` of native/tally.h writes. */
+export const COLLECTED_MAX = 4 + 2 * HISTOGRAM_LENGTH
+
 export function queueBytes(rows: number, nameBytes: number): number {
   return MARKS_BYTES + (rows + 1) * (ROW_BYTES + nameBytes)
 }

@@ -1,0 +1,86 @@
+/** The structures of native/load.h, and how to write them. Each field has 8 bytes; `_` is padding. */
+
+const words = <const Text extends string>(text: Text): Words<Text>[] => text.split(' ') as Words<Text>[]
+type Words<Text> = Text extends `${infer First} ${infer Rest}` ? First | Words<Rest> : Text
+
+export const LAYOUT = {
+  Base: words('path uri prefix flags endpoint'),
+  Part: [
+    ...words('naming bases base_count suffix digits padding per_folder width depth top_level folder_count dirs'),
+    ...words('maker has_lane_folders text offsets base_of size sizes forms form_count flags'),
+    ...words('turns first step count low end run foreign shuffle all blocks starts numbers unmade unmade_count'),
+  ],
+  Entry: [
+    ...words('cursor in_use _ _ _ _ _ _ kind flags op order is_epoch first_part part_count turns'),
+    ...words('skip batch shuffle limit block own own_count least most sizes size_count tag _ _ _ _'),
+  ],
+  Progress: words('weight first step count made removed ran_out _'),
+  Seat: words('interval phase arrivals seed progress'),
+  Load: [
+    ...words('owners taken _ _ _ _ _ _ entries entry_count parts seats lanes allowed allowed_count'),
+    ...words('ops_max endpoints tells_all held_folders slow_ms'),
+  ],
+} as const
+
+export const ORDERS = ['random', 'once', 'stretch', 'fresh'] as const
+export const NAMINGS = ['numbered', 'listed', 'new', 'folders'] as const
+
+/** The other fields are integers. */
+const DOUBLES: ReadonlySet<string> = new Set(['foreign', 'interval', 'phase', 'slow_ms'])
+/** Structures that lanes change begin at a cache line. */
+const CACHE_LINE = 64
+
+type Name = keyof typeof LAYOUT
+/** Fields that are left out are 0. */
+export type Values<N extends Name> = { readonly [Field in (typeof LAYOUT)[N][number]]?: number }
+
+export function offsetOf<N extends Name>(name: N, field: (typeof LAYOUT)[N][number]): number {
+  return 8 * (LAYOUT[name] as readonly string[]).indexOf(field)
+}
+
+function pack<N extends Name>(name: N, records: readonly Values<N>[]): ArrayBuffer {
+  const fields: readonly (keyof Values<N> & string)[] = LAYOUT[name]
+  const memory = new ArrayBuffer(8 * fields.length * records.length)
+  const [integers, doubles] = [new BigInt64Array(memory), new Float64Array(memory)]
+  let at = 0
+  for (const record of records) {
+    for (const field of fields) {
+      if (DOUBLES.has(field)) doubles[at++] = record[field] ?? 0
+      else integers[at++] = BigInt(Math.floor(record[field] ?? 0))
+    }
+  }
+  return memory
+}
+
+/** Collects tables. Each method returns where its table will be, in bytes from the start of the load. */
+export class LoadWriter {
+  readonly #tables: (readonly [number, Uint8Array])[] = []
+  #end = 8 * LAYOUT.Load.length
+
+  table(data: ArrayBufferLike | ArrayBufferView | null, alignment = 8): number {
+    if (data === null) return 0
+    const bytes = ArrayBuffer.isView(data)
+      ? new Uint8Array(data.buffer, data.byteOffset, data.byteLength)
+      : new Uint8Array(data)
+    const at = Math.ceil(this.#end / alignment) * alignment
+    this.#tables.push([at, bytes])
+    this.#end = at + bytes.length
+    return at
+  }
+
+  integers(values: readonly number[]): number {
+    return this.table(BigInt64Array.from(values, (value) => BigInt(value)))
+  }
+
+  records<N extends Name>(name: N, records: readonly Values<N>[]): number {
+    return this.table(pack(name, records), CACHE_LINE)
+  }
+
+  finish(allocate: (bytes: number) => ArrayBuffer, load: Values<'Load'>): ArrayBuffer {
+    const memory = allocate(Math.ceil(this.#end / 8) * 8)
+    const bytes = new Uint8Array(memory)
+    bytes.set(new Uint8Array(pack('Load', [load])))
+    for (const [at, table] of this.#tables) bytes.set(table, at)
+    return memory
+  }
+}

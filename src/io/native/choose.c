@@ -1,0 +1,200 @@
+#include "choose.h"
+#include "contents.h"
+
+enum {
+  OWN_CHOICES_MAX = 32, // an agent's own partition may have only missing files: after this many choices, it uses all
+  PARTS_PER_LANE = 4,   // lanes take less at once towards the end, so that they finish together
+  ROUNDS = 6,
+};
+
+/** SplitMix64. */
+static uint64_t random_of(Chooser *c) {
+  uint64_t z = c->random += 0x9e3779b97f4a7c15;
+  z = (z ^ z >> 30) * 0xbf58476d1ce4e5b9;
+  z = (z ^ z >> 27) * 0x94d049bb133111eb;
+  return z ^ z >> 31;
+}
+
+static Int below(Chooser *c, Int n) { return n == 1 ? 0 : (Int)((unsigned __int128)random_of(c) * (uint64_t)n >> 64); }
+static double fraction(Chooser *c) { return (random_of(c) >> 11) * 0x1p-53; }
+
+/** For 0 < x <= 1, to 7 digits. The C library's would need glibc 2.29. */
+static double logarithm(double x) {
+  int halvings = 0;
+  for (; x < 0.7; x *= 2) halvings++;
+  double y = (x - 1) / (x + 1), y2 = y * y;
+  return 2 * y * (1 + y2 * (1. / 3 + y2 * (1. / 5 + y2 / 7))) - halvings * 0.6931471805599453;
+}
+
+double next_gap(Chooser *c) {
+  const Seat *s = c->seat;
+  return s->interval * (s->arrivals == FIXED ? 1 : s->arrivals == UNIFORM ? 2 * fraction(c) : -logarithm(1 - fraction(c)));
+}
+
+/** The same order as Permutation in shared/permutation.ts, because agents with and without this module share an epoch. */
+static Int shuffled(Int index, Int count, Int seed) {
+  if (seed < 0) return index;
+  uint64_t side = 0, value = index;
+  for (uint64_t bit = (uint64_t)1 << (64 - __builtin_clzll(count)) / 2; bit > 0; bit >>= 1) {
+    if ((side + bit) * (side + bit) < (uint64_t)count) side += bit;
+  }
+  side++;
+  do {
+    uint64_t left = value / side, right = value % side;
+    for (uint32_t round = 0; round < ROUNDS; round++) {
+      uint64_t next = (left + mix(right ^ mix(seed + round))) % side;
+      left = right, right = next;
+    }
+    value = left * side + right;
+  } while (value >= (uint64_t)count);
+  return value;
+}
+
+Chooser new_chooser(Load *load, Int lane) {
+  const Seat *seat = AT(Seat, load, load->seats) + lane;
+  Chooser c = {load, seat, AT(Progress, load, seat->progress), 0, seat->seed};
+  c.random = random_of(&c);
+  for (Int i = 0; i < load->entry_count; i++) c.weights += c.progress[i].weight;
+  return c;
+}
+
+static const Part *part_at(const Chooser *c, Int index) { return AT(Part, c->load, c->load->parts) + index; }
+static Entry *entry_at(const Chooser *c, Int index) { return AT(Entry, c->load, c->load->entries) + index; }
+
+/** Points the row to a file. False if a lost agent hasn't created it. */
+static bool point(const Chooser *c, Row *r, Int part, Int position) {
+  const Part *p = part_at(c, part);
+  Int number = p->numbers ? AT(uint32_t, c->load, p->numbers)[position] : position;
+  r->part = part, r->number = number;
+  r->size = p->sizes ? AT(double, c->load, p->sizes)[number] : p->size;
+  // Three numbers for each share: first, step and count.
+  for (const double *s = AT(double, c->load, p->unmade), *end = s + 3 * p->unmade_count; s < end; s += 3) {
+    if (number >= s[0] && number < s[0] + s[1] * s[2] && (number - (Int)s[0]) % (Int)s[1] == 0) return false;
+  }
+  return true;
+}
+
+/** Finds the part of a turn, and makes `turn` count from its start. */
+static Int part_of(const Chooser *c, const Entry *e, Int *turn) {
+  Int part = e->first_part;
+  for (; *turn >= part_at(c, part)->turns; part++) *turn -= part_at(c, part)->turns;
+  return part;
+}
+
+static bool point_to_turn(const Chooser *c, const Entry *e, Row *r, Int turn) {
+  Int part = part_of(c, e, &turn), index = turn;
+  const Part *p = part_at(c, part);
+  if (p->starts) {
+    const double *starts = AT(double, c->load, p->starts);
+    index = 0;
+    for (Int end = p->count; end - index > 1;) {
+      Int middle = (index + end) / 2;
+      if (starts[middle] <= turn) index = middle;
+      else end = middle;
+    }
+    r->offset = (turn - starts[index]) * e->block;
+  } else if (p->blocks > 0) {
+    index = turn / p->blocks;
+    r->offset = turn % p->blocks * e->block;
+  }
+  return point(c, r, part, shuffled(p->first + index * p->step, p->all, p->shuffle));
+}
+
+/** Files of one folder belong to one partition. The range may begin or end within a folder. */
+static Int select_in(Chooser *c, const Part *p, bool is_own) {
+  if (!is_own || p->foreign == 1 || (p->foreign > 0 && fraction(c) < p->foreign)) return p->low + below(c, p->end - p->low);
+  Int position = (p->first + below(c, p->count) * p->step) * p->run + below(c, p->run);
+  return position < p->low ? p->low : position >= p->end ? p->end - 1 : position;
+}
+
+static Int unremoved(const Progress *p) { return p->made - p->removed; }
+
+static bool choose_any(Chooser *c, const Entry *e, Row *r) {
+  const Int *own = AT(Int, c->load, e->own);
+  Int all = e->turns;
+  for (Int i = 0; i < e->own_count; i++) all += unremoved(&c->progress[own[i]]);
+  if (all == 0) return false;
+  Int turn = e->part_count == 1 && e->own_count == 0 ? 0 : below(c, all);
+  for (Int i = 0; i < e->own_count; turn -= unremoved(&c->progress[own[i++]])) {
+    const Progress *made = &c->progress[own[i]];
+    if (turn < unremoved(made)) return point(c, r, entry_at(c, own[i])->first_part, made->removed + turn);
+  }
+  Int part = part_of(c, e, &turn);
+  for (int choice = 1; !point(c, r, part, select_in(c, part_at(c, part), choice < OWN_CHOICES_MAX));) choice++;
+  return true;
+}
+
+/** Takes the next turns of the cursor that all lanes share. */
+static bool take(Chooser *c, Entry *e, Progress *own) {
+  Int left = e->turns - e->skip - GET_NOW(e->cursor), wanted = left / (c->load->lanes * PARTS_PER_LANE);
+  if (left <= 0) return false;
+  wanted = wanted > e->batch ? e->batch : wanted < 1 ? 1 : wanted;
+  own->first = atomic_fetch_add(&e->cursor, wanted) + e->skip;
+  own->count = e->turns - own->first < wanted ? e->turns - own->first : wanted;
+  return own->count > 0;
+}
+
+static bool choose_once(Chooser *c, Entry *e, Progress *own, Row *r) {
+  while (own->count > 0 || take(c, e, own)) {
+    own->count--;
+    if (point_to_turn(c, e, r, shuffled(own->first++, e->turns, e->shuffle))) return true;
+  }
+  for (const Int *maker = AT(Int, c->load, e->own), *end = maker + e->own_count; maker < end; maker++) {
+    Progress *made = &c->progress[*maker];
+    if (unremoved(made) > 0) return point(c, r, entry_at(c, *maker)->first_part, made->removed++);
+  }
+  return false;
+}
+
+static bool choose_in_stretch(Chooser *c, const Entry *e, Progress *own, Row *r) {
+  // Outside of epochs, each file is renamed and at once renamed back.
+  Int visits = e->kind == RENAME && !e->is_epoch ? 2 : 1;
+  for (Int tries = 0; tries < own->count * visits && !(e->is_epoch && own->made == own->count); tries++) {
+    Int made = own->made++, turn = own->first + own->step * shuffled(made / visits % own->count, own->count, e->shuffle);
+    if (e->kind == RENAME) r->offset = turn, r->pick = made % visits;
+    if (point_to_turn(c, e, r, turn)) return true;
+  }
+  return false;
+}
+
+static bool choose_file(Chooser *c, Entry *e, Progress *own, Row *r) {
+  switch ((enum Order)e->order) {
+    case RANDOM: return choose_any(c, e, r);
+    case ONCE: return choose_once(c, e, own, r);
+    case STRETCH: return choose_in_stretch(c, e, own, r);
+    case FRESH: break;
+  }
+  return point(c, r, e->first_part, own->made++);
+}
+
+/** Whether this lane creates more files for the entry. */
+static bool refills(const Chooser *c, const Entry *e) {
+  for (Int i = 0; i < e->own_count; i++) if (c->progress[AT(Int, c->load, e->own)[i]].weight > 0) return true;
+  return false;
+}
+
+static void choose_bytes(Chooser *c, const Entry *e, Row *r) {
+  if (e->kind == PUT && e->least >= 0) {
+    r->size = e->sizes ? AT(double, c->load, e->sizes)[below(c, e->size_count)] : e->least + below(c, e->most - e->least + 1);
+  }
+  if (e->block == 0 || e->order == STRETCH) return;
+  if (r->size < 0) r->pick = fraction(c);
+  else if (r->size >= 2 * e->block) r->offset = below(c, r->size / e->block) * e->block;
+}
+
+bool choose(Chooser *c, Row *r) {
+  while (c->weights > 0) {
+    Int index = 0;
+    if (c->load->entry_count > 1) {
+      for (Int left = below(c, c->weights); left >= c->progress[index].weight; index++) left -= c->progress[index].weight;
+    }
+    Entry *e = entry_at(c, index);
+    Progress *own = &c->progress[index];
+    r->entry = index, r->offset = r->pick = 0;
+    if (choose_file(c, e, own, r)) return choose_bytes(c, e, r), true;
+    if (refills(c, e)) continue;
+    c->weights -= own->weight;
+    own->weight = 0, own->ran_out = 1;
+  }
+  return false;
+}

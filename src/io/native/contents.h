@@ -1,0 +1,26 @@
+// The contents of files, as in shared/content.ts.
+#ifndef CONTENTS_H
+#define CONTENTS_H
+
+#include "row.h"
+
+/** `copies`: how often each MiB is written. `filled`: bytes of each page that aren't zero, a multiple of 64. */
+typedef struct { uint32_t name, place, copies, filled; } Contents;
+
+/** A form is `copies` with `filled` in its upper half. */
+static inline Contents contents_of(const Row *r, uint32_t form) { return (Contents){r->name, r->place, form & 0xffff, form >> 16}; }
+
+uint32_t mix(uint32_t h);
+/** Continues the hash of `hashText` in shared/random.ts, without its final mix. */
+uint32_t hash_more(uint32_t h, const char *text);
+/** Sets `name` and `place` as `contentKey` does. */
+void name_contents(Row *r, const char *name, uint32_t folder_hash);
+
+/** The page from which all contents are made. */
+extern uint32_t base_page[PAGE / 4];
+/** Writes `pages` pages of contents, from page `first` of the object. */
+void fill_pages(char *out, Contents c, uint32_t first, uint32_t pages);
+/** The position of the first wrong byte of `data`, which was read at `offset`; -1 if there is none. */
+int64_t find_wrong(const char *data, size_t length, uint64_t offset, Contents c);
+
+#endif

@@ -1,0 +1,43 @@
+// Performs single rows by system calls.
+#ifndef FILES_H
+#define FILES_H
+
+#include "row.h"
+
+/** An open file. `unit`: what direct I/O must be aligned to, or 0. `name`, `place`: see Row. */
+typedef struct { int fd, unit; int32_t owner; bool needs_sync; double number, size; uint32_t name, place; } File;
+
+/** What one lane needs for its system calls. */
+typedef struct {
+  Marks *marks;
+  double origin; // see ms_since
+  char *buffer; size_t buffer_bytes; // aligned to a large page
+  File *held; uint32_t held_count;   // a power of two; one more is for files that don't stay open
+  /** The forms that the current row may find when it verifies; null: only its own. */
+  const int64_t *forms; uint32_t form_count;
+  uint64_t refuted; // a bit for each of them that the data doesn't have
+  bool has_large_pages;
+  bool expects_new; // whether the last file that was put was new
+  double apart;     // time that the current row has spent on contents, ms
+} Files;
+
+/** What offsets of direct I/O must be multiples of; 0 if it isn't supported, -1 if the system doesn't say. */
+int known_unit(int fd);
+/** The open file of a RANGE or WRITE row; null if it isn't open. */
+File *held_file(Files *io, const Row *r);
+/** Does what isn't part of a row's latency, such as making contents. Returns 0, 1 if that took time, KEPT, or a failure. */
+int64_t make_ready(Files *io, Row *r, const char *name);
+/** Performs a row that is ready, and blocks the thread meanwhile. */
+double perform(Files *io, Row *r, const char *name);
+
+/** The first system call of a RANGE or WRITE row, for io_uring. */
+typedef struct { int fd; char *data; uint64_t length; } Transfer;
+/** Opens the file of a row that is ready. Returns 0 or the failure. */
+int64_t begin_block(Files *io, Row *r, const char *name, Transfer *first);
+/** Ends the row after its first call has transferred `got` bytes, or has failed. */
+double end_block(Files *io, Row *r, int64_t got);
+
+/** Closes the files that are held. Returns 0 or the first failure. */
+int64_t close_held(Files *io);
+
+#endif

@@ -1,0 +1,284 @@
+#define _GNU_SOURCE
+#include "lane.h"
+#include "urgency.h"
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+
+enum {
+  LARGE_PAGE = 2 << 20,
+  SPIN_NS = 60000, // timers are about this late, so the last part of a wait is spent reading the clock
+};
+
+_Atomic uint32_t bell;
+
+void ring_bell(void) {
+  atomic_fetch_add(&bell, 1);
+  futex_wake(&bell, INT32_MAX);
+}
+
+static bool join_load(Lane *l, Load *load, Int index) {
+  atomic_fetch_add(&load->owners, 1);
+  l->load = load;
+  l->marks->loading = 1;
+  l->chooser = new_chooser(load, index);
+  l->folders = (Folders){load, index, calloc(load->held_folders, sizeof(Folder)), 0};
+  return l->folders.held && open_tallies(&l->tallies, load->entry_count * load->endpoints * (SIZE_BUCKETS + 1));
+}
+
+Lane *new_lane(Sizes s, Load *load, Int index) {
+  size_t shared = sizeof(Marks) + (s.rows + 1) * (sizeof(Row) + NAME), mapped = shared + s.buffer_bytes + 2 * LARGE_PAGE;
+  Lane *l = calloc(1, sizeof(Lane) + (s.files + 1) * sizeof(File));
+  if (!l) return 0;
+  // One mapping for the rows and the buffer, which is aligned to a large page: lanes start sooner than with two.
+  char *m = mmap(0, mapped, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  if (m == MAP_FAILED) return free(l), (Lane *)0;
+  // If large pages are the default, each lane would take 2 MiB for its first byte.
+  madvise(m, mapped, MADV_NOHUGEPAGE);
+  l->marks = (Marks *)m;
+  l->rows = (Row *)(l->marks + 1);
+  l->names = (void *)(l->rows + s.rows + 1);
+  l->shared_bytes = shared, l->mapped_bytes = mapped, l->mask = s.rows - 1;
+  l->io = (Files){.marks = l->marks, .origin = s.origin, .buffer = m + shared + -(uintptr_t)(m + shared) % LARGE_PAGE,
+    .buffer_bytes = s.buffer_bytes, .held = (File *)(l + 1), .held_count = s.files, .expects_new = true};
+  for (uint32_t i = 0; i <= s.files; i++) l->io.held[i].fd = -1;
+  if (load && !join_load(l, load, index)) return free_lane(l), (Lane *)0;
+  return l;
+}
+
+void free_lane(Lane *l) {
+  close_held(&l->io);
+  close_folders(&l->folders, true);
+  close_tallies(&l->tallies);
+  free(l->folders.held);
+  if (l->load) leave_load(l->load);
+  munmap(l->marks, l->mapped_bytes);
+  free(l);
+}
+
+static bool is_over(const Lane *l, double at) { return at >= l->marks->deadline || GET_NOW(l->marks->stop) != 0; }
+
+/** Sleeps most of the way. A stop ends the wait. Returns the time. */
+__attribute__((noinline)) static double wait_until(const Lane *l, double start) {
+  SET(l->marks->busy, 0);
+  double t = clock_of(l);
+  for (double left; (left = (start - t) * 1e6) > 0 && !atomic_load(&l->marks->stop); t = clock_of(l)) {
+    if (left > SPIN_NS) sleep_ns(left - SPIN_NS < NAP_NS ? left - SPIN_NS : NAP_NS);
+  }
+  return t;
+}
+
+double await_start(Lane *l) {
+  be_urgent();
+  double t = wait_until(l, l->marks->start);
+  take_short_turns();
+  return l->marks->begun = t;
+}
+
+double start_of(const Lane *l, const Row *r) {
+  const Marks *m = l->marks;
+  double start = r->start > m->resume ? r->start : m->resume;
+  return r->kind == CLOSE || r->result == KEPT ? 0 : start < m->deadline ? start : m->deadline;
+}
+
+static bool has_room(const Lane *l) { return GET_NOW(l->marks->told) - atomic_load(&l->marks->heard) <= l->mask; }
+
+bool has_work(const Lane *l) {
+  const Marks *m = l->marks;
+  uint32_t halt = atomic_load(&m->halt);
+  if (halt != RUNS) return halt == AGAIN;
+  return atomic_load(&m->loading) ? has_room(l) : atomic_load(&m->head) != GET_NOW(m->tail);
+}
+
+static void leave_entry(Lane *l) {
+  if (!l->entered) return;
+  atomic_fetch_sub(&l->entered->in_use, 1);
+  futex_wake(&l->entered->in_use, 1);
+  l->entered = 0;
+}
+
+/** Waits until fewer lanes than its limit perform the entry, or the time is up. Returns the time. */
+__attribute__((noinline)) static double enter(Lane *l, Entry *e, double t) {
+  SET(l->marks->busy, 0);
+  for (; !l->entered && !is_over(l, t); t = clock_of(l)) {
+    uint32_t used = atomic_load(&e->in_use);
+    if (used >= e->limit) futex_wait(&e->in_use, used, NAP_NS / 10);
+    else if (atomic_compare_exchange_strong(&e->in_use, &used, used + 1)) l->entered = e;
+  }
+  return t;
+}
+
+__attribute__((noinline)) static Row *end_load(Lane *l, double t) {
+  leave_entry(l);
+  close_folders(&l->folders, true);
+  l->io.forms = 0;
+  l->marks->ended = t;
+  SET(l->marks->busy, 0);
+  atomic_store(&l->marks->loading, 0);
+  ring_bell();
+  return 0;
+}
+
+/** null:// only makes the contents, and answers as a file would. */
+static void pretend(Row *r) {
+  bool is_block = r->kind == RANGE || r->kind == WRITE, has_answer = r->kind == GET || r->kind == STAT || r->kind == PUT;
+  if (!is_block) r->length = has_answer && r->size > 0 ? r->size : 0;
+  if (r->kind == PUT || r->kind == WRITE) r->size = r->flags & HOLLOW ? 0 : r->length;
+  else r->size = 0;
+  r->kind = NOTHING;
+}
+
+/** Completes the row that was chosen. Returns 0, 1 if that took time, or a failure. */
+static int64_t aim(Lane *l, const Entry *e, Row *r) {
+  const Part *p = AT(Part, l->load, l->load->parts) + r->part;
+  const Base *b = base_of(&l->folders, p, r->number);
+  r->kind = e->kind, r->flags = e->flags | b->flags | p->flags, r->op = e->op, r->owner = -1 - 2 * r->part - (e->kind == WRITE);
+  r->length = e->kind == PUT || (r->size >= 0 && r->size < e->block) ? r->size : e->block;
+  l->endpoint = b->endpoint;
+  l->io.forms = AT(Int, l->load, p->forms), l->io.form_count = p->form_count;
+  r->form = l->io.forms[0];
+  if (!b->path) {
+    pretend(r);
+    if (r->size == 0) return 0;
+  }
+  const File *f = r->kind == RANGE || r->kind == WRITE ? held_file(&l->io, r) : 0;
+  if (f) return r->name = f->name, r->place = f->place, 0;
+  int64_t found = locate(&l->folders, p, r, l->own_name);
+  if (found >= 0 && r->kind == RENAME) name_rename(&l->folders, AT(char, l->load, e->tag), r, r->offset, r->pick, l->own_name);
+  return found;
+}
+
+/** Chooses nothing that would start too late: another lane or stage may need the file. */
+static Row *next_of_load(Lane *l, double *t, int64_t *state) {
+  Marks *m = l->marks;
+  Load *load = l->load;
+  const Seat *seat = l->chooser.seat;
+  Row *r = &l->own;
+  leave_entry(l);
+  if (!has_room(l)) return 0;
+  if (seat->interval > 0 && m->next_start == 0) {
+    m->next_start = m->start + (seat->arrivals == FIXED ? seat->interval * seat->phase : next_gap(&l->chooser));
+  }
+  if (m->next_start >= m->deadline || m->resume >= m->deadline) *t = wait_until(l, m->deadline);
+  if (is_over(l, *t)) return end_load(l, *t);
+  bool is_allowed = load->ops_max < 0 || atomic_fetch_add(&load->taken, 1) < load->ops_max;
+  if (!is_allowed || !choose(&l->chooser, r)) {
+    if (load->ops_max >= 0) atomic_fetch_sub(&load->taken, 1);
+    return end_load(l, *t);
+  }
+  if ((r->start = m->next_start) > 0) {
+    m->planned += r->start >= m->measured_from;
+    m->next_start += next_gap(&l->chooser);
+  }
+  Entry *e = AT(Entry, load, load->entries) + r->entry;
+  if (e->limit > 0) *t = enter(l, e, wait_until(l, r->start));
+  // Opening a folder may hang too.
+  SET(m->busy_op, e->op), SET(m->busy, *t);
+  *state = aim(l, e, r);
+  return r;
+}
+
+Row *next_row(Lane *l, double *t) {
+  Marks *m = l->marks;
+  uint32_t halt = atomic_load_explicit(&m->halt, memory_order_acquire), tail = GET_NOW(m->tail);
+  int64_t state = 0;
+  Row *r = 0;
+  if (halt == AGAIN) r = &l->rows[l->mask + 1], l->io.forms = 0;
+  else if (halt == RUNS && GET_NOW(m->loading)) r = next_of_load(l, t, &state);
+  else if (halt == RUNS && atomic_load(&m->head) != tail) r = &l->rows[tail & l->mask];
+  if (!r) return SET(m->busy, 0), r;
+  if (r != &l->own) SET(m->busy_op, r->op), SET(m->busy, *t);
+  if (state >= 0 && !is_over(l, *t)) {
+    int64_t ready = make_ready(&l->io, r, name_of(l, r));
+    if (ready != 0) state = ready;
+  }
+  if (state != 0) *t = clock_of(l);
+  r->result = state < 0 ? state : 0;
+  return r;
+}
+
+bool begin_row(Lane *l, Row *r, double t) {
+  r->begun = r->ended = t;
+  l->io.apart = 0;
+  if (r->result != KEPT && r->kind != CLOSE && is_over(l, t)) r->result = NOT_DONE;
+  SET(l->marks->busy, t);
+  return r->result == 0;
+}
+
+/** The storage may come back as another mount, which the open files and folders don't belong to. */
+__attribute__((noinline)) static void forget_handles(Lane *l, double failure) {
+  if (failure <= NO_FOLDER) return;
+  bool is_about_one_name = failure == -ENOENT || failure == -EEXIST || failure == -ENOTEMPTY;
+  if (l->load) close_folders(&l->folders, !is_about_one_name);
+  if (!is_about_one_name) close_held(&l->io);
+}
+
+/** Counts a success of the load. False if JavaScript must look at it. */
+static bool count_plain(Lane *l, const Row *r) {
+  Marks *m = l->marks;
+  bool is_paced = r->start > 0;
+  if (r->result < 0 || l->load->tells_all || r->ended - r->begun > l->load->slow_ms || r->ended > m->deadline) return false;
+  bool is_warm = r->begun < m->measured_from || (is_paced && r->start < m->measured_from && r->begun < m->warm_until);
+  // These two decide when the lane's measured time begins.
+  if (is_warm && r->ended >= m->measured_from) return false;
+  if (is_paced && !is_warm && !l->has_measured) return l->has_measured = true, false;
+  if (is_paced && r->begun - r->start > m->lag) m->lag = r->begun - r->start;
+  enum Kind kind = AT(Entry, l->load, l->load->entries)[r->entry].kind;
+  uint64_t bytes = kind == RANGE || kind == GET || kind == PUT || kind == WRITE ? r->result : 0;
+  uint32_t key = (r->entry * l->load->endpoints + l->endpoint) * (SIZE_BUCKETS + 1) + (is_warm ? WARM_BUCKET : bucket_of(bytes));
+  double ns = (r->ended - (is_paced ? r->start : r->begun)) * 1e6;
+  return count(&l->tallies, key, bytes, ns > 0 ? ns : 0);
+}
+
+__attribute__((noinline)) static void tell(Lane *l, const Row *r) {
+  Marks *m = l->marks;
+  uint32_t told = GET_NOW(m->told);
+  bool failed = has_failed(r->result);
+  l->rows[told & l->mask] = *r;
+  if (failed) atomic_store(&m->halt, HALTED);
+  atomic_store(&m->told, ++told);
+  if (failed || told - atomic_load(&m->heard) == (l->mask + 1) / 2) ring_bell();
+}
+
+void end_row(Lane *l, Row *r) {
+  Marks *m = l->marks;
+  if (r == &l->own && count_plain(l, r)) return;
+  bool is_again = r == &l->rows[l->mask + 1], failed = has_failed(r->result);
+  if (failed) forget_handles(l, r->result);
+  if (r != &l->own) {
+    if (failed || is_again) atomic_store(&m->halt, HALTED);
+    if (!is_again) atomic_fetch_add(&m->tail, 1);
+    if (failed || is_again) ring_bell();
+  } else if (r->result == KEPT) SET(m->kept, GET_NOW(m->kept) + 1);
+  else if (r->result != NOT_DONE) tell(l, r);
+  else if (l->load->ops_max >= 0) atomic_fetch_sub(&l->load->taken, 1);
+}
+
+/**
+ * The lane's own handles may be from before a remount, while the storage works again: tries once more with new ones. A write isn't
+ * repeated, because earlier writes through that handle may be lost.
+ */
+__attribute__((noinline)) static double perform_anew(Lane *l, Row *r) {
+  if (r != &l->own || r->kind == WRITE) return r->result;
+  forget_handles(l, r->result);
+  if (aim(l, AT(Entry, l->load, l->load->entries) + r->entry, r) < 0) return r->result;
+  int64_t ready = make_ready(&l->io, r, l->own_name);
+  return ready < 0 ? ready : perform(&l->io, r, l->own_name);
+}
+
+/** All calls are inlined, because the CPU mispredicts each return after a system call. */
+__attribute__((flatten)) double perform_rows(Lane *l, double t, bool only_one) {
+  for (Row *r; (r = next_row(l, &t)) != 0;) {
+    double start = start_of(l, r);
+    if (start > t) t = wait_until(l, start);
+    if (begin_row(l, r, t)) {
+      r->result = perform(&l->io, r, name_of(l, r));
+      if (r->result == -ESTALE || r->result == -ENOTCONN) r->result = perform_anew(l, r);
+      t = clock_of(l);
+      r->ended = t - l->io.apart;
+    }
+    end_row(l, r);
+    if (only_one) break;
+  }
+  return t;
+}

@@ -1,0 +1,69 @@
+// One lane: where its next row comes from, and what becomes of a finished one.
+#ifndef LANE_H
+#define LANE_H
+
+#include "choose.h"
+#include "files.h"
+#include "names.h"
+#include "system.h"
+#include "tally.h"
+
+enum { NAP_NS = 100000000 }; // a lane that waits notices a stop within this time
+
+typedef struct {
+  uint32_t rows;         // a power of two
+  uint32_t files;        // that stay open, a power of two
+  uint32_t buffer_bytes; // a multiple of the page size: the largest transfer, and one more page
+  double origin;         // see ms_since
+} Sizes;
+
+typedef struct {
+  /** What JavaScript sees, in this order: Marks, `rows` + 1 rows, and as many names. */
+  Marks *marks;
+  Row *rows;
+  char (*names)[NAME];
+  size_t shared_bytes, mapped_bytes;
+  uint32_t mask;
+  Files io;
+
+  /** Null for a lane that only gets scripted rows. */
+  Load *load;
+  Chooser chooser;
+  Folders folders;
+  Tallies tallies;
+  Row own; char own_name[NAME]; // the current row of the load
+  Int endpoint;
+  bool has_measured;
+  Entry *entered;     // whose limit of concurrency this lane counts against
+} Lane;
+
+/** `index`: among the lanes of the load. Null if there is no memory. */
+Lane *new_lane(Sizes sizes, Load *load, Int index);
+void free_lane(Lane *l);
+
+static inline double clock_of(const Lane *l) { return ms_since(l->io.origin); }
+static inline const char *name_of(const Lane *l, const Row *r) { return r == &l->own ? l->own_name : l->names[r - l->rows]; }
+
+/** Whether `next_row` has something to do. Any thread may ask. */
+bool has_work(const Lane *l);
+/** Waits for the common start. Returns the time. */
+double await_start(Lane *l);
+/**
+ * The next row, ready to be performed; null if there is none at the moment. Its `result` is 0, or it is already known. `t`: the time,
+ * which is read again after anything slow.
+ */
+Row *next_row(Lane *l, double *t);
+/** When the row may begin, or when the time is up. */
+double start_of(const Lane *l, const Row *r);
+/** Begins a row at `t`. False if its result is known without performing it. */
+bool begin_row(Lane *l, Row *r, double t);
+/** Counts a row, or leaves it to JavaScript. */
+void end_row(Lane *l, Row *r);
+/** Performs rows by blocking system calls until there are none, or only one. `t`: the time. Returns it again. */
+double perform_rows(Lane *l, double t, bool only_one);
+
+/** Changes whenever a lane needs JavaScript. */
+extern _Atomic uint32_t bell;
+void ring_bell(void);
+
+#endif

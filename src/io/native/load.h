@@ -1,0 +1,77 @@
+// The description of a load, from which each lane chooses its operations alone. lanes/load.ts explains the fields and lanes/picker.ts
+// chooses in the same way; lanes/load-memory.ts writes this layout, and a test compares the two.
+#ifndef LOAD_H
+#define LOAD_H
+
+#include <stdatomic.h>
+#include <stdint.h>
+#include <stdlib.h>
+
+typedef int64_t Int;
+/** Where a table or a text begins, in bytes from the start of the load; 0: there is none. */
+typedef int64_t At;
+
+#define AT(type, load, at) ((type *)((char *)(load) + (at)))
+
+enum Order { RANDOM, ONCE, STRETCH, FRESH };
+enum Naming { NUMBERED, LISTED, NEW, FOLDERS };
+
+/** A folder URI. `path` is 0 for null://. `prefix`: the start of the names. */
+typedef struct { At path, uri, prefix; Int flags, endpoint; } Base;
+
+typedef struct {
+  Int naming;
+  At bases; Int base_count;
+  At suffix; Int digits, padding;
+  /** Folders have `per_folder` numbers in a row. `dirs`: At of `width` names for each of `depth` levels. */
+  Int per_folder, width, depth, top_level, folder_count; At dirs;
+  /** NEW: the entry that creates the names, and whether each lane has a folder. */
+  Int maker, has_lane_folders;
+  /** LISTED: see Listing in lanes/jobs.ts. */
+  At text, offsets, base_of;
+  Int size; At sizes;
+  At forms; Int form_count, flags;
+
+  Int turns, first, step, count;
+  Int low, end, run; double foreign;
+  Int shuffle, all;
+  Int blocks; At starts;
+  At numbers, unmade; Int unmade_count;
+} Part;
+
+typedef struct {
+  _Atomic Int cursor;
+  _Atomic uint32_t in_use; char pad[52];
+  Int kind, flags, op, order, is_epoch;
+  Int first_part, part_count, turns;
+  Int skip, batch, shuffle, limit, block;
+  At own; Int own_count;
+  /** Of puts: `least` to `most`, or one of `size_count` in `sizes`. Below 0: the part knows them. */
+  Int least, most; At sizes; Int size_count;
+  At tag;
+  Int pad2[4];
+} Entry;
+
+/** One entry in one lane. `first`, `step`, `count`: its stretch, or the turns that it has taken of a cursor. */
+typedef struct { Int weight, first, step, count, made, removed, ran_out, pad; } Progress;
+
+/** `interval`: between starts, ms; 0: no fixed rate. `phase`: the first start, as a share of it, if `arrivals` are FIXED. */
+typedef struct { double interval, phase; Int arrivals, seed; At progress; } Seat;
+enum Arrivals { FIXED, UNIFORM, EXPONENTIAL };
+
+typedef struct {
+  _Atomic Int owners, taken; Int pad[6];
+  At entries; Int entry_count;
+  At parts;
+  At seats; Int lanes;
+  At allowed; Int allowed_count;
+  Int ops_max, endpoints, tells_all, held_folders;
+  double slow_ms;
+} Load;
+
+/** JavaScript and each lane own the load. A lane that hangs may outlive all others. */
+static inline void leave_load(Load *load) {
+  if (atomic_fetch_sub(&load->owners, 1) == 1) free(load);
+}
+
+#endif

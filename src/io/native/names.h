@@ -1,0 +1,22 @@
+// Turns the number of a file into its name and its open folder.
+#ifndef NAMES_H
+#define NAMES_H
+
+#include "load.h"
+#include "row.h"
+
+/** `hash`: of its URI, for contents. */
+typedef struct { uint64_t key; int fd; uint32_t hash; } Folder;
+
+/** The folders that one lane holds: no lane shares them, so any lane may close its own after an error. */
+typedef struct { const Load *load; Int lane; Folder *held, *last; } Folders;
+
+const Base *base_of(const Folders *f, const Part *p, Int number);
+/** Writes the name, and sets `folder` and the hashes of the row. Returns 0, 1 if it had to open the folder, or a failure. */
+int64_t locate(Folders *f, const Part *p, Row *r, char *name);
+/** Adds the other name of a rename: `tag`, the lane and `turn`. `is_back`: it comes first. */
+void name_rename(const Folders *f, const char *tag, const Row *r, Int turn, bool is_back, char *name);
+/** Closes the folder of the last row, or all. */
+void close_folders(Folders *f, bool all);
+
+#endif

@@ -1,0 +1,127 @@
+// What JavaScript and C share about one lane. system/rows.ts has the same layout, and a test compares the two.
+//
+// A row is one operation. Each lane has a ring of rows, which works in two directions, one after the other. While the lane runs its
+// load (load.h), it writes the rows that JavaScript must hear of. Afterwards JavaScript writes scripted rows, and the lane performs them.
+#ifndef ROW_H
+#define ROW_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum {
+  PAGE = 4096,
+  /** The most that one system call of a get or put transfers. */
+  CHUNK = 1 << 20,
+  /** Room for a name of 255 bytes, and for the new name of a rename. Each ends with a zero. */
+  NAME = 384,
+};
+
+enum Kind {
+  NOTHING,  // makes contents of `size` bytes, and answers with `length`
+  RANGE,    // reads `length` bytes at `offset`
+  GET,      // reads a whole file
+  PUT,      // creates or replaces a file
+  STAT,     // answers with the size
+  REMOVE,
+  LIST,     // counts the files in `folder` and below
+  RMDIR,    // removes an empty folder
+  REFUSED,  // JavaScript found out that the operation can't be done
+  WRITE,    // writes `length` bytes at `offset` of a file that exists
+  MKDIR,
+  RENAME,
+  SETATTR,  // sets the times of a file to now
+  CLOSE,    // closes the files that the lane holds, even after the deadline
+};
+
+enum Flag {
+  DIRECT = 1,    // O_DIRECT
+  VERIFY = 2,    // compares the data with what it should be
+  HOLLOW = 4,    // PUT: gives the file `length` bytes without writing them
+  RESERVE = 8,   // HOLLOW: allocates these bytes if the file system can
+  KEEP = 16,     // PUT: leaves a file that has the right size
+  SYNC = 32,     // PUT: fsync before the file is closed. WRITE: fdatasync afterwards
+  SYNC_END = 64, // WRITE: fdatasync before the file is closed
+};
+
+/** Results below 0 are -errno, or one of these. */
+enum Result {
+  NO_FOLDER = -999,     // the lane can't open the folder: JavaScript creates it, or says what is wrong
+  TOO_LONG = -1000,     // `detail`: the size of the file
+  TRUNCATED = -1001,    // `detail`: bytes found
+  CORRUPT = -1002,      // `detail`: the first wrong byte
+  MISALIGNED = -1003,   // `detail`: what offsets must be multiples of
+  EMPTY = -1004,        // the file has no block to read or write
+  NOT_A_FILE = -1005,
+  OTHER_LINKS = -1006,  // a hard link, maybe in a place that must not change
+  CANCELLED = -1007,
+  // These aren't failures.
+  NOT_DONE = -1008,     // the time was up before this row's turn
+  KEPT = -1009,         // the file had the right size already
+};
+
+/** Times are ms by the clock of the JavaScript thread that opened the lane. */
+typedef struct {
+  double start;           // not before this time; 0: at once
+  double offset, length;
+  double size;            // of the whole file; -1: unknown
+  double pick;            // chooses the range of a file whose size is unknown: 0 to 1
+  uint16_t kind, flags;
+  int32_t owner;          // with `number`, identifies a file that stays open; 0: it is opened for this row only
+  int32_t folder;
+  uint32_t name, place;   // hashes of the file's name and folder, for its contents
+  uint32_t form;          // see contents.h
+
+  double begun, ended;    // without the time for making and comparing contents
+  double result;          // bytes, a size, or a number of files
+  double detail;
+
+  double number;
+  int32_t entry, part;    // where in the load the row comes from
+  int32_t op;             // what JavaScript counts it as
+  char pad[12];
+} Row;
+
+/** Whether a row has failed, so that JavaScript decides what to do. */
+static inline bool has_failed(double result) { return result < 0 && result > NOT_DONE; }
+
+/** Whether a lane takes the next row. */
+enum Halt {
+  HALTED, // not before JavaScript has decided what to do: before the start, and after a row that failed
+  RUNS,
+  AGAIN,  // first comes the extra row after the ring, which repeats one
+};
+
+typedef struct {
+  _Atomic uint32_t head; char pad1[60]; // scripted rows written
+  _Atomic uint32_t tail; char pad2[60]; // scripted rows finished
+  _Atomic uint32_t halt;
+  _Atomic uint32_t stop;    // 1: no further row begins, and long ones end early
+  uint32_t calls, closed;   // only for workers in place of these threads, see row-workers.ts
+  double start;             // of the stage
+  double deadline;          // no row begins later
+  double resume;            // after a failure: not before this time
+  _Atomic double waited;    // time without rows, ms
+  _Atomic double begun;     // when the lane began
+  double measured_from;     // end of the warm-up
+  double warm_until;        // rows that were planned for the warm-up belong to it if they begin before this time
+  _Atomic double busy;      // when the row in progress began; 0: there is none
+  _Atomic double moved;     // when a long row last transferred a chunk
+  _Atomic double kept;      // files that the load found with the right size
+  // Known when the load has ended.
+  double lag;               // longest delay after a planned start
+  double planned;           // rows that were planned for the measured time
+  double next_start;        // of the first row that wasn't chosen any more
+  double ended;
+  _Atomic uint32_t told;    // rows of the load that the lane has written
+  _Atomic uint32_t heard;   // those that JavaScript has read
+  _Atomic uint32_t loading; // 1 until the load has ended
+  _Atomic int32_t busy_op;  // `op` of the row in progress
+  char pad3[48];
+} Marks;
+
+#define SET(place, value) atomic_store_explicit(&(place), value, memory_order_relaxed)
+#define GET_NOW(place) atomic_load_explicit(&(place), memory_order_relaxed)
+
+#endif

@@ -1,0 +1,110 @@
+#define _GNU_SOURCE
+#include "threads.h"
+#include "ring.h"
+#include "urgency.h"
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+
+enum { OTHERS_BEGIN_NS = 500000 }; // after its first operation, a lane lets the other lanes and agents of its host begin
+enum { RING_UNKNOWN, RING_OPEN, RING_MISSING };
+
+static void wake(Thread *thread) {
+  atomic_fetch_add(&thread->calls, 1);
+  futex_wake(&thread->calls, 1);
+}
+
+static bool any_has_work(const Thread *thread) {
+  for (uint32_t i = 0; i < thread->count; i++) if (has_work(thread->lanes[i])) return true;
+  return false;
+}
+
+/** Sleeps until a lane has something to do. False if the thread was closed. */
+static bool await_work(Thread *thread) {
+  for (;;) {
+    uint32_t seen = atomic_load(&thread->calls);
+    if (atomic_load(&thread->closed)) return false;
+    if (any_has_work(thread)) return true;
+    atomic_store(&thread->sleeps, 1);
+    ring_bell();
+    if (!any_has_work(thread)) futex_wait(&thread->calls, seen, 10. * NAP_NS);
+    atomic_store(&thread->sleeps, 0);
+  }
+}
+
+uint32_t take_turns(Thread **all, uint32_t count, uint32_t seen, double ms) {
+  for (uint32_t i = 0; i < count; i++) if (atomic_load(&all[i]->sleeps) && any_has_work(all[i])) wake(all[i]);
+  if (atomic_load(&bell) == seen && ms > 0) futex_wait(&bell, seen, ms * 1e6);
+  return atomic_load(&bell);
+}
+
+static void work_alone(Thread *thread) {
+  Lane *l = thread->lanes[0];
+  if (!await_work(thread)) return;
+  bool is_paced = l->load ? l->chooser.seat->interval > 0 : atomic_load(&l->marks->halt) == RUNS && l->rows[0].start > 0;
+  perform_rows(l, await_start(l), true);
+  SET(l->marks->busy, 0);
+  if (!is_paced) sleep_ns(OTHERS_BEGIN_NS);
+  be_usual();
+  for (double last = clock_of(l); await_work(thread);) {
+    double t = clock_of(l);
+    SET(l->marks->waited, GET_NOW(l->marks->waited) + t - last);
+    last = perform_rows(l, t, false);
+  }
+}
+
+static void work_together(Thread *thread) {
+  Ring *ring = open_ring(thread->count);
+  atomic_store(&thread->ring, ring ? RING_OPEN : RING_MISSING);
+  futex_wake(&thread->ring, 1);
+  if (!ring) return;
+  if (await_work(thread)) {
+    // JavaScript lets the lanes begin one after the other.
+    uint32_t first = 0;
+    while (!has_work(thread->lanes[first])) first++;
+    double t = await_start(thread->lanes[first]);
+    be_usual();
+    for (uint32_t i = 0; i < thread->count; i++) SET(thread->lanes[i]->marks->begun, t);
+    while (await_work(thread)) perform_together(ring, thread->lanes);
+  }
+  close_ring(ring);
+}
+
+static void leave(Thread *thread) {
+  if (atomic_fetch_sub(&thread->owners, 1) == 1) free(thread);
+}
+
+static void *work(void *arg) {
+  Thread *thread = arg;
+  // Changes nothing, but gives the thread its own copy of the credentials. Each open and close counts their users.
+  prctl(PR_SET_KEEPCAPS, prctl(PR_GET_KEEPCAPS, 0, 0, 0, 0), 0, 0, 0);
+  if (thread->count == 1) work_alone(thread);
+  else work_together(thread);
+  for (uint32_t i = 0; i < thread->count; i++) free_lane(thread->lanes[i]);
+  leave(thread);
+  return 0;
+}
+
+Thread *open_thread(uint32_t count, Sizes sizes, Load *load, Int first) {
+  Thread *thread = calloc(1, sizeof *thread + count * sizeof(Lane *));
+  if (!thread) return 0;
+  atomic_store(&thread->owners, 2);
+  while (thread->count < count && (thread->lanes[thread->count] = new_lane(sizes, load, first + thread->count)) != 0) thread->count++;
+  int failed = thread->count < count ? ENOMEM : start_thread(work, thread);
+  if (failed) {
+    while (thread->count > 0) free_lane(thread->lanes[--thread->count]);
+    free(thread);
+    return errno = failed, (Thread *)0;
+  }
+  while (count > 1 && atomic_load(&thread->ring) == RING_UNKNOWN) futex_wait(&thread->ring, RING_UNKNOWN, NAP_NS);
+  if (atomic_load(&thread->ring) != RING_MISSING) return thread;
+  leave(thread);
+  return errno = ENOSYS, (Thread *)0;
+}
+
+void close_thread(Thread *thread) {
+  for (uint32_t i = 0; i < thread->count; i++) atomic_store(&thread->lanes[i]->marks->stop, 1);
+  atomic_store(&thread->closed, 1);
+  wake(thread);
+  leave(thread);
+}

@@ -1,0 +1,28 @@
+// The threads of the lanes.
+#ifndef THREADS_H
+#define THREADS_H
+
+#include "lane.h"
+
+/** The lanes of one thread. The last of its two owners, the thread and JavaScript, frees it. */
+typedef struct {
+  _Atomic uint32_t owners;
+  _Atomic uint32_t calls;  // the thread sleeps until this changes
+  _Atomic uint32_t sleeps;
+  _Atomic uint32_t closed;
+  _Atomic uint32_t ring;   // whether the thread could open its ring
+  uint32_t count;
+  Lane *lanes[];
+} Thread;
+
+/**
+ * Starts a thread for the lanes `first` and following of a load, which may be null. Several lanes share it through io_uring. Null with
+ * `errno` if it can't, which is ENOSYS if only the ring is missing.
+ */
+Thread *open_thread(uint32_t count, Sizes sizes, Load *load, Int first);
+/** Ends the thread as soon as its operation ends. Don't touch its lanes any more. */
+void close_thread(Thread *thread);
+/** Wakes threads that have something to do, then waits until one needs JavaScript, at most `ms`. Returns what to pass next time. */
+uint32_t take_turns(Thread **all, uint32_t count, uint32_t seen, double ms);
+
+#endif
