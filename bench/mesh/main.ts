@@ -1,7 +1,7 @@
 /**
  * Starts many peers on this machine. They meet, run ten stages, and lose some peers at once. Measures the time and CPU time of each part.
  *
- *   npm run bench:mesh -- [--peers 128] [--lose 20] [--seconds 1] [--runtime node] [--events FILE]
+ *   npm run bench:mesh -- [--peers 128] [--lose 20] [--seconds 1] [--runtime node] [--results reports] [--events FILE]
  */
 
 import { execFileSync } from 'node:child_process'
@@ -20,6 +20,7 @@ const { values } = parseArgs({
     lose: { type: 'string' },
     seconds: { type: 'string', default: '1' },
     runtime: { type: 'string', default: 'node' },
+    results: { type: 'string', default: 'reports' },
     events: { type: 'string' },
   },
 })
@@ -64,7 +65,9 @@ process.on('exit', () => {
 })
 let lap = { at: performance.now(), cpuMs: 0 }
 const names = Array.from({ length: peers }, (_, at) => `p${at + 1}`)
-const alive = new Map(names.map((name) => [name, cluster.start(name, options)]))
+const alive = new Map(
+  names.map((name) => [name, cluster.start(name, { ...options, args: ['--results', values.results] })]),
+)
 const cpuMs = new Map<string, number>()
 
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(2)} s`

@@ -30,7 +30,7 @@ it('after an abort during a stage, each agent keeps its results, and submit has 
     ['a', 'b'].every((name) => cluster.of('stage.started', name).some(({ sequence }) => sequence === RUNNING)),
   )
   const abort = cluster.command(['abort', '--run-id', cluster.runId, '--no-mdns', '--reason', 'enough'])
-  expect((await abort.ended).code).toBe(0)
+  expect((await abort.ended).code, abort.stderr).toBe(0)
   expect((await submit.ended).code).toBe(1)
   expect(submit.stdout).toMatch(/^2 execute \| aborted \| 2 agents, stopped early \| /m)
   const dir = await cluster.results()

@@ -1,18 +1,18 @@
 /**
  * One agent's part in a plan. When a plan is proposed, it reads the plan, starts the engine and arms stage 1 before it
- * accepts. When the plan starts, it opens the results. It runs each stage that is released, reports ready, and arms the next
+ * accepts. When the plan starts, it opens its journal. It runs each stage that is released, reports ready, and arms the next
  * one while it waits. When the plan ends, it completes the results. The agreement itself is in src/barrier.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Member, Output, PeerId, PlanStatus, StageReport, StartDecision } from '../../barrier/mod.ts'
-import { type Containment, now, QUIET_AFTER_START_MS, type StageProgress, type StageResult } from '../../io/mod.ts'
+import { type Containment, now, type StageProgress, type StageResult } from '../../io/mod.ts'
 import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
 import { PROGRESS_INTERVAL_SECONDS } from '../control/feed.ts'
 import type { HandedPlan, HandIn } from '../control/hand-in.ts'
-import { exitOf } from '../model/mod.ts'
+import { exitOf, type Verdict } from '../model/mod.ts'
 import { writeReport } from '../report/mod.ts'
-import { type Observation, observationOf, openResults, type PlanResults, stepLoadOf } from '../results/mod.ts'
+import { Journal, type Observation, observationOf, readSummary, stepLoadOf, unpackJournal } from '../results/mod.ts'
 import { toldReport } from '../results/stage-report.ts'
 import { failedStage, sumOf } from '../results/stage-result.ts'
 import { atMost } from '../shared/at-most.ts'
@@ -34,6 +34,11 @@ export interface AgentOptions {
   readonly endpoint: string | null
   /** Parent of the result folders. */
   readonly out: string
+  /**
+   * What follows when a plan ends. `all`: the tables, the logs and the page. `verdict`: no files, but the exit code needs the
+   * results. `nothing`: the exit code only says how the plan ended.
+   */
+  readonly atEnd: 'all' | 'verdict' | 'nothing'
   readonly handIn: HandIn
   readonly observers: Required<Observer>
 }
@@ -124,15 +129,13 @@ class PlanWork {
   readonly #start: StartDecision
   readonly #handed: HandedPlan
   readonly #rig: Rig
-  readonly #results: Promise<PlanResults | null>
+  readonly #results: Promise<Journal | null>
   readonly #outages = new Outages(now)
   #running: { readonly cancel: AbortController; readonly done: Promise<void> } | null = null
   /** Our report of the last stage, until a decision contains it. */
   #own: StageReport | null = null
   /** Resolves to the exit code. */
   #finished: Promise<number> | null = null
-  /** No writing until then, to leave the machine to the start of the stage; own clock, ms. */
-  #quietUntil = 0
   /** Resolves when all decisions so far are written. They are written one after another. */
   #recorded: Promise<void> = Promise.resolve()
 
@@ -149,17 +152,17 @@ class PlanWork {
   /** Null if results aren't written here. */
   async #opLogFile(name: string): Promise<string | null> {
     try {
-      return (await (await this.#results)?.opLogFile(this.agent, name)) ?? null
+      return (await (await this.#results)?.folder.opLogFile(this.agent, name)) ?? null
     } catch (error) {
       this.#warn('Cannot write the operation log', error)
       return null
     }
   }
 
-  async #open(): Promise<PlanResults | null> {
+  async #open(): Promise<Journal | null> {
     try {
       const { out, runId } = this.#options
-      return await openResults({ out, runId, start: this.#start, outline: await this.#rig.outline() })
+      return await Journal.open({ out, runId, start: this.#start, outline: await this.#rig.outline() })
     } catch (error) {
       this.#warn('Cannot write results', error)
       return null
@@ -170,7 +173,6 @@ class PlanWork {
     const { mesh } = this.#options
     const { log } = this.#options.observers
     const stage = this.#stageName(sequence)
-    this.#quietUntil = startAt + QUIET_AFTER_START_MS
     const cancel = new AbortController()
     const run = async (): Promise<void> => {
       const start = await this.#refined({ startAt, offsetMs }, cancel.signal)
@@ -217,7 +219,7 @@ class PlanWork {
 
   async #keepWhole(sequence: number, report: string): Promise<void> {
     try {
-      await (await this.#results)?.keepWhole(this.agent, sequence, report)
+      await (await this.#results)?.folder.keepWhole(this.agent, sequence, report)
     } catch (error) {
       this.#warn('Could not write a result that is too large to send', error)
     }
@@ -273,17 +275,15 @@ class PlanWork {
     this.#running?.cancel.abort(new Error(reason))
   }
 
-  record({ decision, unilateral, waitedMs }: Event<'decided'>): void {
+  record({ decision, unilateral }: Event<'decided'>): void {
     if (decision.plan.uid !== this.#start.plan.uid) return
     this.#rig.note(decision)
     const { peerId } = this.#options.mesh
     const isOwn = ({ peer, sequence }: StageReport) => peer === peerId && sequence === this.#own?.sequence
     if (decision.kind !== 'start' && decision.reports.some(isOwn)) this.#own = null
     this.#recorded = this.#recorded.then(async () => {
-      // The next stage is released right after the decision.
-      await sleep(Math.max(0, this.#quietUntil - now()))
       try {
-        await (await this.#results)?.recordDecision(decision, { unilateral, waitedMs })
+        await (await this.#results)?.record(decision, unilateral)
       } catch (error) {
         this.#warn(`Could not write decision ${decision.sequence}`, error)
       }
@@ -326,10 +326,13 @@ class PlanWork {
     await this.#recorded
     const results = await this.#results
     try {
-      for (const report of undelivered) results?.addUndelivered(report)
-      const summary = await results?.finish({ status, reason, unilateral })
-      if (exit === 0) exit = exitOf(status, summary?.verdict)
-      if (results !== null) await writeReport(results.dir)
+      if (results !== null) {
+        const { dir } = results.folder
+        await results.end({ status, reason, unilateral }, undelivered, this.agent)
+        const verdict = await this.#verdictIn(dir)
+        if (exit === 0) exit = exitOf(status, verdict)
+        if (this.#options.atEnd === 'all') await writeReport(dir)
+      }
     } catch (error) {
       this.#warn('Could not complete the results', error)
     }
@@ -337,9 +340,15 @@ class PlanWork {
     await this.#rig.close().catch((error) => this.#warn('Could not stop the engine', error))
     const plan = this.#start.plan.number
     const { log, planFinished } = this.#options.observers
-    log({ event: 'run.finished', plan, status, exit, reason, unilateral, results: results?.dir ?? '' })
+    log({ event: 'run.finished', plan, status, exit, reason, unilateral, results: results?.folder.dir ?? '' })
     planFinished(exit)
     return exit
+  }
+
+  async #verdictIn(dir: string): Promise<Verdict | undefined> {
+    const { atEnd } = this.#options
+    if (atEnd !== 'all') return atEnd === 'verdict' ? (await readSummary(dir)).verdict : undefined
+    return (await unpackJournal(dir))?.verdict
   }
 
   /** `held`: reports that the core has. It doesn't have ours if it cancelled the stage. */

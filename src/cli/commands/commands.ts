@@ -168,6 +168,11 @@ export const node = command({
     endpoint,
     out,
     ...pages,
+    results: optional(
+      'all|reports',
+      z.enum(['all', 'reports'], 'must be all or reports'),
+      'reports: only keep what the agents reported, from which "paceline report" makes the rest (default: all)',
+    ),
     linger: optional('SECONDS', seconds, `with --once: ${lingering}`),
     metrics: optional(
       'own|all',

@@ -193,6 +193,7 @@ export class LocalPeers {
     const args = nodeArguments({
       ...{ runId, name, once: true, out: this.#outOf(name), secretFile, allow, allowPlan: plan.hash, endpoint },
       kill: command.kill,
+      results: 'reports',
       ...(task === undefined ? {} : { listen: task.listen, join: task.join }),
       ...(isShown ? { http, httpTokenFile, metrics: 'all', linger: String((linger ?? 0) / 1000) } : {}),
     })

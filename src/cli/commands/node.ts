@@ -137,6 +137,8 @@ async function takePart({ command, mesh, observers, containment, signals, look }
     ownPlan: command.allowPlan,
     endpoint: command.endpoint,
     out: command.out,
+    // A parent that holds our standard input follows the plan itself.
+    atEnd: command.results !== 'reports' ? 'all' : command.once && !command.stopOnEof ? 'verdict' : 'nothing',
     handIn,
     observers,
   })

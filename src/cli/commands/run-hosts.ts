@@ -135,6 +135,7 @@ class HostRun {
       runId: this.runId,
       name,
       out: 'results',
+      results: 'reports',
       listen: [`/ip4/0.0.0.0/tcp/${port}`],
       // A peer learns the remaining addresses from these.
       join: others.slice(0, REPEATS_MAX).map((ip) => `/${ip.includes(':') ? 'ip6' : 'ip4'}/${ip}/tcp/${port}`),

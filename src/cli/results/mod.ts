@@ -8,11 +8,12 @@ export {
   type TargetOnStorage,
 } from '../model/mod.ts'
 export { agentFolder, checkWritable, makeFolder, newFolder, safeName, writeWhole } from './files.ts'
+export { Journal, readAnyResults as readResults, readAnySummary as readSummary, unpackJournal } from './journal.ts'
 export type { Latency } from './latency-log.ts'
 export { OBSERVATIONS_MAX, type Observation, observationOf, observationSchema } from './observed.ts'
 export { openResults } from './open.ts'
 export type { PerfRow } from './perf-log.ts'
-export { type ResultFolder, readDecisions, readResults, readSummary } from './read.ts'
+export { type ResultFolder, readDecisions } from './read.ts'
 export { readForReport, readPerf } from './read-thinned.ts'
 export { rebuildResults, rewindResults } from './rebuild.ts'
 export { type DecisionLine, PlanRecord } from './record.ts'

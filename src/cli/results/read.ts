@@ -79,7 +79,7 @@ export async function* latenciesIn(dir: string): AsyncGenerator<Latency[]> {
 }
 
 /** About 1 MiB of lines at a time, without an incomplete last line. */
-async function* linesIn(dir: string, name: string): AsyncGenerator<string[]> {
+export async function* linesIn(dir: string, name: string): AsyncGenerator<string[]> {
   const file = path.join(dir, name)
   let rest = ''
   try {

@@ -1,20 +1,19 @@
 /** Rebuilds the files of a result folder from its decisions and the agents' reports. */
 
-import { createHash } from 'node:crypto'
 import { readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
-import type { Decision, Member, StageReport, StartDecision } from '../../barrier/mod.ts'
-import type { Outline, RunSummary, StageSummary } from '../model/mod.ts'
+import type { Decision, StartDecision } from '../../barrier/mod.ts'
+import type { RunSummary, StageSummary } from '../model/mod.ts'
 import type { AgentReport } from './agent-report.ts'
 import { ResultsError } from './errors.ts'
 import { agentFolder, stagePrefix } from './files.ts'
+import { unpackJournal } from './journal.ts'
 import { type ResultsFolder, resumeResults, writeOutline } from './open.ts'
 import { readDecisions, readObserved, readOutline, readSummary, readText } from './read.ts'
 import { readReports, reportFilesIn } from './read-reports.ts'
 import type { DecisionLine } from './record.ts'
+import { decisionOf, endOf, specOf, stageReport, startOf } from './restored.ts'
 import type { PlanResults, ResultsInit } from './types.ts'
-
-type End = Pick<RunSummary, 'run' | 'status' | 'reason' | 'unilateral'>
 
 /**
  * Rebuilds a result folder from its decisions and reports, if other files are old, damaged or missing. Decisions and
@@ -25,6 +24,7 @@ export async function rebuildResults(
   dir: string,
   onMissing: (files: readonly string[]) => void = () => {},
 ): Promise<RunSummary> {
+  await unpackJournal(dir)
   const reports = await reportFilesIn(dir)
   const lines = await readDecisions(dir)
   const yaml = await readText(path.join(dir, 'plan.yaml'), '')
@@ -111,7 +111,9 @@ async function restore(
     const isHeld = (report: AgentReport) => report.late && line.sequence < last
     const here = [...late, ...delivered.filter((report) => !isHeld(report))]
     late = delivered.filter(isHeld)
-    const decision = line.sequence === 0 ? start : decisionOf(line, here)
+    // An agent that sends a late report may be late for this barrier too.
+    const ready = here.filter((report) => !report.late).map(({ agent }) => agent)
+    const decision = line.sequence === 0 ? start : decisionOf(line, here, ready)
     await results.restoreDecision(decision, { unilateral: line.unilateral === true, waitedMs: line.waitedMs ?? 0 })
     for (const report of own) if (report.undelivered) results.addUndelivered(stageReport(report))
   }
@@ -138,83 +140,4 @@ export async function rewindResults(
   )
   await Promise.all(names.map((name) => rm(path.join(dir, name), { force: true })))
   return results
-}
-
-/** Peers are known by name here. */
-function membersOf(names: readonly string[]): Member[] {
-  return names.map((name) => ({ peer: name, name, incarnation: '' }))
-}
-
-function startOf(line: DecisionLine, spec: StartDecision['spec']): StartDecision {
-  if (line.sequence !== 0) throw new ResultsError('RESULTS_DAMAGED', 'decisions.jsonl does not begin with the start')
-  return { ...baseOf(line), kind: 'start', sequence: 0, spec, startAt: line.startAt ?? 0, armMs: 0 }
-}
-
-/** If this version couldn't read the plan of an old folder, the decisions still name its stages. */
-function specOf(lines: readonly DecisionLine[], yaml: string, outline: Outline): StartDecision['spec'] {
-  const outlined = outline.stages.flatMap(({ iterations }) => iterations).sort((a, b) => a.sequence - b.sequence)
-  const decided = lines.flatMap(({ sequence, stage, policy }) =>
-    sequence === 0 || policy === null ? [] : [{ name: stage ?? `stage-${sequence}`, optional: false, policy }],
-  )
-  const stages = (outlined.length > 0 ? outlined : decided).map(({ name, optional, policy }) => ({
-    name,
-    optional,
-    barrierName: name,
-    barrier: { ...NO_TIMES, policy },
-  }))
-  return {
-    submission: '',
-    wanted: { kind: 'all' },
-    agentReadyTimeoutMs: 0,
-    yaml,
-    hash: createHash('sha256').update(yaml).digest('hex'),
-    stages,
-  }
-}
-
-/** Results don't depend on these. */
-const NO_TIMES = {
-  heartbeatIntervalMs: 0,
-  missedThreshold: 0,
-  queryTimeoutMs: 0,
-  queryRetries: 0,
-  barrierTimeoutMs: 0,
-  stragglerGraceMs: 0,
-}
-
-function baseOf(line: DecisionLine) {
-  return {
-    plan: { number: line.plan, uid: '' },
-    sequence: line.sequence,
-    ballot: { term: line.term, peer: line.leader },
-    leader: line.leader,
-    members: membersOf(line.members),
-  }
-}
-
-function decisionOf(line: DecisionLine, here: readonly AgentReport[]): Decision {
-  const common = {
-    ...baseOf(line),
-    policy: line.policy ?? 'all_or_nothing',
-    excluded: line.excluded.map(({ name, reason }) => ({ peer: name, name, reason })),
-    reports: here.map(stageReport),
-  }
-  if (line.kind === 'abort') return { ...common, kind: 'abort', reason: line.reason ?? '' }
-  // An agent that sends a late report may be late for this barrier too.
-  const ready = here.filter(({ late }) => !late).map(({ agent }) => agent)
-  return { ...common, kind: 'release', ready, waitedMs: line.waitedMs ?? 0, startAt: line.startAt ?? 0 }
-}
-
-function stageReport({ agent, sequence, payload }: AgentReport): StageReport {
-  return { peer: agent, name: agent, sequence, status: 'ok', payload }
-}
-
-/** Taken from the summary. A peer that was killed couldn't write the end, but its decisions may show it. */
-function endOf(dir: string, told: RunSummary | null, lines: readonly DecisionLine[], start: StartDecision): End {
-  if (told !== null && told.status !== 'running') return told
-  const last = lines.at(-1)
-  const run = told?.run ?? path.basename(path.resolve(dir)).replace(/-\d+-\d{8}T\d{6}Z(-\d+)?$/, '')
-  const unilateral = lines.some((line) => line.unilateral === true)
-  if (last?.kind === 'abort') return { run, status: 'aborted', reason: last.reason ?? '', unilateral }
-  return { run, status: last?.sequence === start.spec.stages.length ? 'completed' : 'running', reason: '', unilateral }
 }

@@ -217,7 +217,7 @@ export function figuredAgents({ agents, decision }: StageRecord): AgentStage[] {
 }
 
 /** One line of decisions.jsonl. It only depends on the decision, so that every peer writes the same line. */
-function decisionLine(start: StartDecision, decision: Decision, unilateral: boolean): DecisionLine {
+export function decisionLine(start: StartDecision, decision: Decision, unilateral: boolean): DecisionLine {
   const spec = start.spec.stages[decision.sequence - 1]
   return {
     plan: decision.plan.number,
