@@ -318,6 +318,7 @@ runtime=1h
       const { clat_ns } = JSON.parse(result?.fioJson ?? '').jobs[0].read
       expect(clat_ns.min).toBeGreaterThan(0)
       expect(result?.stats).toMatchObject([{ count: 20, minNs: clat_ns.min, maxNs: clat_ns.max }])
+      expect(result?.traffic).toBeUndefined()
       expect(result?.storage).toMatchObject([{ uri: `file://${folder}/`, fileSystem: expect.stringMatching(/\w/) }])
     })
 

@@ -43,7 +43,11 @@ export class FioStages {
   /** Devices and folders that the job uses. Null if only fio knows its files, or leaves a part of the time out of its results. */
   get places(): readonly string[] | null {
     const isKnown = this.#job?.sections.every((one) => one.files.length > 0 && optionOf(one, 'ramp_time') === null)
-    if (isKnown !== true) return null
+    // These engines report bytes that they never transfer.
+    const isMetadata = this.#job?.sections.some((one) =>
+      /^(file|dir)(create|stat|delete)$/.test(optionOf(one, 'ioengine') ?? ''),
+    )
+    if (isKnown !== true || isMetadata === true) return null
     return [...new Set(this.files.map((file) => (namesDevice(file) ? file : path.dirname(file))))]
   }
 
