@@ -31,7 +31,7 @@ function fioFilesLeft({ stages }: Plan, { status, summary }: SessionEnd): string
   if (status === 'completed' || summary === null) return []
   const reached = stages.slice(0, summary.stages.length)
   const works = reached
-    .slice(reached.findLastIndex(({ type }) => type === 'cleanup') + 1)
+    .slice(reached.findLastIndex(({ cleans }) => cleans) + 1)
     .flatMap((stage) => summary.agents.map((agent) => stage.workFor(agent, summary.agents)))
   const places = new Set(works.flatMap((work) => (work.type === 'fio' ? jobWrites(work.job, work.env) : [])))
   return places.size === 0
@@ -57,11 +57,13 @@ function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): stri
   const typeOf = ({ sequence }: StageSummary) => plan.stages[sequence - 1]?.type
   // No cleanup deletes what the replay of a log has written; the plan has announced that.
   const isOfLog = (stage: StageSummary) => typeOf(stage) === 'replay' && stage.kvCache == null
-  const cleanupAt = summary.stages.findLastIndex((stage) => typeOf(stage) === 'cleanup' && hasCleaned(stage))
+  const cleanupAt = summary.stages.findLastIndex(
+    (stage) => plan.stages[stage.sequence - 1]?.cleans && hasCleaned(stage),
+  )
   const sinceCleanup = summary.stages.slice(cleanupAt + 1).filter((stage) => !isOfLog(stage))
-  const cleans = plan.stages.slice(cleanupAt + 1).some(({ type }) => type === 'cleanup')
+  const cleans = plan.stages.slice(cleanupAt + 1).some(({ cleans }) => cleans)
   if (!isCompleted || cleans) {
-    const hasWorked = sinceCleanup.some((stage) => typeOf(stage) !== 'validation')
+    const hasWorked = sinceCleanup.some((stage) => !plan.stages[stage.sequence - 1]?.validates)
     // Without a quorum, the stage that was running may be missing from the results.
     const mayHaveWorked = summary.status === 'quorum_lost' && summary.stages.length > 0
     if (hasWorked || mayHaveWorked) return amountOf(sinceCleanup, summary.agents, summary.status === 'quorum_lost')

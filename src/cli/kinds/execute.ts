@@ -7,7 +7,15 @@ import type { OpTemplate } from '../language/storage.ts'
 import { formatNanoseconds, plural } from '../shared/format.ts'
 import { acceleratorsMax, length, uncounted, untilSteady } from './keys.ts'
 import { type Part, type Reading, type Scene, stageKind, type Written } from './kind.ts'
-import { describeLoad, loadEffects, loadOf, readOps, workloadKeys, workloadSettings } from './workload.ts'
+import {
+  describeLoad,
+  loadEffects,
+  loadOf,
+  opsOfAllSteps,
+  readOps,
+  workloadKeys,
+  workloadSettings,
+} from './workload.ts'
 
 /** Lanes of a training whose plan names none. */
 const lanesPerAccelerator = 4
@@ -66,7 +74,11 @@ export const execute = stageKind({
       }),
     }
     const training = at.varied.includes('accelerators') ? (['accelerators', 'busy'] as const) : (['busy'] as const)
-    return { metrics: [...(pace === undefined ? [] : training), 'ops', 'throughput', 'p99'], parts: [part], ops }
+    return {
+      metrics: [...(pace === undefined ? [] : training), 'ops', 'throughput', 'p99'],
+      parts: [part],
+      ops: opsOfAllSteps(written, ops),
+    }
   },
   describe(work, shares) {
     if (work.pace === undefined) return describeLoad(work, shares)

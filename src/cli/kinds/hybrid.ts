@@ -5,7 +5,15 @@ import { objectsMax } from '../language/schema-storage.ts'
 import { count } from '../language/schema-values.ts'
 import { length } from './keys.ts'
 import { type Part, stageKind } from './kind.ts'
-import { describeLoad, loadEffects, loadOf, readOps, workloadKeys, workloadSettings } from './workload.ts'
+import {
+  describeLoad,
+  loadEffects,
+  loadOf,
+  opsOfAllSteps,
+  readOps,
+  workloadKeys,
+  workloadSettings,
+} from './workload.ts'
 
 export const hybrid = stageKind({
   about: 'Runs the workload for a given time or number of operations, whichever ends first.',
@@ -29,7 +37,7 @@ export const hybrid = stageKind({
       dropsCache: written.cache === 'drop',
       work: (on) => ({ ...loadOf(on, written, ops), type: 'hybrid', opsMax }),
     }
-    return { metrics: ['ops', 'throughput', 'p99'], parts: [part], ops }
+    return { metrics: ['ops', 'throughput', 'p99'], parts: [part], ops: opsOfAllSteps(written, ops) }
   },
   describe: describeLoad,
   effects: loadEffects,

@@ -1,6 +1,7 @@
 /** What execute and hybrid stages have in common: a weighted mix of operations. */
 
 import { type ExecuteWork, isRemote, meanBytes, opEffects, patternsOf, type WorkloadOp } from '../../io/mod.ts'
+import { parseSize } from '../language/quantities.ts'
 import { ioRate, workload } from '../language/schema-storage.ts'
 import { count, duration } from '../language/schema-values.ts'
 import { asFolder, isRelative, type OpTemplate, readWorkload } from '../language/storage.ts'
@@ -29,7 +30,7 @@ export const workloadKeys = {
 
 type WrittenLoad = Written<typeof workloadKeys>
 
-export const workloadSettings = ['concurrency', 'io_rate', 'agents']
+export const workloadSettings = ['concurrency', 'io_rate', 'block_size', 'agents']
 
 /** The stage's own operations, or those of the plan. */
 export function readOps(written: WrittenLoad, at: Reading): readonly OpTemplate[] {
@@ -57,7 +58,22 @@ export function readOps(written: WrittenLoad, at: Reading): readonly OpTemplate[
   if (at.varied.includes('concurrency') && written.concurrency !== undefined) {
     source.notice([...keys, 'concurrency'], 'has no effect: steps sets it')
   }
+  if (at.varied.includes('block_size') && ops.every(({ op }) => op.blockBytes === undefined)) {
+    source.problem([...keys, 'steps', 'block_size'], 'needs a workload with op: read or write')
+  }
   return ops
+}
+
+/** The operations with every block size of the steps, so that a validation stage checks each size. */
+export function opsOfAllSteps({ steps }: WrittenLoad, ops: readonly OpTemplate[]): OpTemplate[] {
+  const sizes = Array.isArray(steps?.block_size) ? steps.block_size : []
+  return [...new Set([...ops, ...sizes.flatMap((size) => withBlocks(ops, size))])]
+}
+
+function withBlocks(ops: readonly OpTemplate[], size: string | undefined): readonly OpTemplate[] {
+  const blockBytes = size === undefined ? undefined : parseSize(size)
+  if (blockBytes === undefined) return ops
+  return ops.map((one) => (one.op.blockBytes === undefined ? one : { ...one, op: { ...one.op, blockBytes } }))
 }
 
 /** Why an op can't work on its target; null if it can. */
@@ -79,7 +95,7 @@ export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate
   const rate: ExecuteWork['rate'] =
     own === undefined ? on.plan.settings.rate : { opsPerSecond: own.iops, arrivals: own.distribution }
   return {
-    ...workloadOf(on, ops, lanesOf(on, written.concurrency ?? ownLanes)),
+    ...workloadOf(on, withBlocks(ops, on.steps.block_size), lanesOf(on, written.concurrency ?? ownLanes)),
     durationMs: on.durationMs,
     warmupMs: written.warmup_period ?? on.plan.warmupMs,
     rate: on.steps.io_rate === undefined ? rate : { ...rate, opsPerSecond: Number(on.steps.io_rate) },
@@ -125,10 +141,15 @@ function rateText(each: number, agents: number): string {
 export function loadEffects(stage: StageWorks<ExecuteWork>): Effects {
   const ops = stage.iterations.flat().flatMap(({ work }) => work.ops.filter(({ weight }) => weight > 0))
   const places = ops.filter(creates).flatMap((op) => patternsOf(op).map(({ folder }) => folder))
-  const changing = Map.groupBy(ops, ({ op }) => opEffects[op].destroys)
-  const sentences = [...changing].flatMap(([verb, own]) => {
+  const changing = Map.groupBy(
+    ops.filter(({ op }) => opEffects[op].does === 'change'),
+    ({ op }) => op,
+  )
+  const sentences = [...changing].flatMap(([op, own]) => {
     const uris = own.flatMap(({ uris }) => uris).filter(isStored)
-    return verb === undefined || uris.length === 0 ? [] : [`The workload ${verb} objects in ${placesText(uris)}.`]
+    const { destroys } = opEffects[op]
+    const does = destroys === undefined ? `uses ${op} on what this run has made` : `${destroys} objects`
+    return uris.length === 0 ? [] : [`The workload ${does} in ${placesText(uris)}.`]
   })
   return {
     writes: places.length === 0 ? [] : [{ amount: createdText(stage), places }],
@@ -136,12 +157,24 @@ export function loadEffects(stage: StageWorks<ExecuteWork>): Effects {
   }
 }
 
-/** The highest fixed rate of a stage; nothing if it has none. */
+/** The highest fixed rate of the stage, and of each entry that has its own. */
 function ratesText({ iterations }: StageWorks<ExecuteWork>): string[] {
-  const rates = iterations.map((shares) => ({ each: shares[0]?.work.rate.opsPerSecond ?? 0, agents: agentsIn(shares) }))
-  const fixed = rates.filter(({ each }) => each > 0).sort((a, b) => b.each * b.agents - a.each * a.agents)
-  const [highest, lowest] = [fixed[0], fixed.at(-1)].map((one) => one && rateText(one.each, one.agents))
-  return highest === undefined ? [] : [`The workload runs at ${highest === lowest ? '' : 'up to '}${highest}.`]
+  const rates = iterations.flatMap((shares) =>
+    (shares[0]?.work.ops ?? []).flatMap(({ op, name, rate, agents: only }) => {
+      const each = (rate ?? shares[0]?.work.rate)?.opsPerSecond ?? null
+      const agents = Math.min(
+        agentsIn(shares),
+        (rate === undefined ? undefined : only?.length) ?? Number.POSITIVE_INFINITY,
+      )
+      return each === null
+        ? []
+        : { who: rate === undefined ? 'The workload' : `The entry "${name ?? op}"`, each, agents }
+    }),
+  )
+  return [...Map.groupBy(rates, ({ who }) => who)].map(([who, own]) => {
+    const texts = own.sort((a, b) => b.each * b.agents - a.each * a.agents).map((one) => rateText(one.each, one.agents))
+    return `${who} runs at ${new Set(texts).size > 1 ? 'up to ' : ''}${texts[0]}.`
+  })
 }
 
 function creates({ op, weight }: WorkloadOp): boolean {

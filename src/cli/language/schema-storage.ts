@@ -26,7 +26,7 @@ const weightMax = 1_000_000_000
 export const lanesMax = 65_536
 const endpointsMax = 256
 const entriesMax = 1000
-const blockBytesMax = 2 ** 30
+export const blockSize = size(1).refine((bytes) => bytes <= 2 ** 30, 'must be at most 1 GiB')
 
 const uniformRange = {
   min: size().prefault('1 KiB').describe('Smallest size.'),
@@ -253,10 +253,7 @@ export const workload = z
       range_size: size(1)
         .optional()
         .describe('Read only this many bytes, at a random multiple of it. Default: the whole object.'),
-      block_size: size(1)
-        .refine((bytes) => bytes <= blockBytesMax, 'must be at most 1 GiB')
-        .prefault('4 KiB')
-        .describe('Bytes of one read or write: any size that the storage allows.'),
+      block_size: blockSize.prefault('4 KiB').describe('Bytes of one read or write: any size that the storage allows.'),
       pattern: oneOf(['random', 'sequential', 'interleaved'])
         .prefault('random')
         .describe(

@@ -8,7 +8,7 @@ import { type PlanSource, pathText } from '../language/source.ts'
 import { isRelative } from '../language/storage.ts'
 import { nearestWord } from '../shared/nearest.ts'
 import { hintForStageKey, hintForWord } from './other-words.ts'
-import { noteDecimalSizes, noteDoubtfulNumbers, notePastedCharacters } from './pitfalls.ts'
+import { noteDecimalSizes, noteDoubtfulNumbers, noteEmptyLimits, notePastedCharacters } from './pitfalls.ts'
 import { planSchema, type WrittenPlan } from './schema.ts'
 
 /** Storage that sai3-bench or other tools support and Paceline doesn't. */
@@ -33,6 +33,7 @@ export function checkPlan(source: PlanSource): WrittenPlan {
   notePastedCharacters(source, value)
   noteDecimalSizes(source, known)
   noteDoubtfulNumbers(source, known)
+  noteEmptyLimits(source, known)
   if (!checked.success) throw new TypeError('A plan with problems got past the check')
   return checked.data
 }

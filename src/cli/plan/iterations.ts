@@ -10,8 +10,8 @@ import {
   type WrittenRepeats,
 } from '../kinds/mod.ts'
 import { durationText, sizeText } from '../language/quantities.ts'
-import { lanesMax } from '../language/schema-storage.ts'
-import { count, rateMax, size } from '../language/schema-values.ts'
+import { blockSize, lanesMax } from '../language/schema-storage.ts'
+import { count, rateMax } from '../language/schema-values.ts'
 import type { Path } from '../language/schema-walk.ts'
 import type { PlanSource } from '../language/source.ts'
 import type { IterationOutline } from '../model/mod.ts'
@@ -130,7 +130,7 @@ function readValue(source: PlanSource, setting: string, text: string, path: Path
   if (setting.startsWith('env.')) return text
   const max = { concurrency: lanesMax, accelerators: acceleratorsMax, agents: agentsMax }[setting] ?? rateMax
   const { data, error } = (
-    setting === 'block_size' ? size(1).transform(sizeText) : count(1, max).transform(String)
+    setting === 'block_size' ? blockSize.transform(sizeText) : count(1, max).transform(String)
   ).safeParse(text)
   for (const { message } of error?.issues ?? []) source.problem(path, message)
   return data ?? text

@@ -19,6 +19,15 @@ export function noteDoubtfulNumbers(source: PlanSource, values: readonly KnownKe
   }
 }
 
+/** A limit without a value would never fail. */
+export function noteEmptyLimits(source: PlanSource, values: readonly KnownKey[]): void {
+  for (const { path, value } of values.filter(({ path }) => path.includes('expect'))) {
+    for (const [key, limit] of Object.entries(typeof value === 'object' ? (value ?? {}) : {})) {
+      if (limit === undefined) source.notice([...path, key], 'has no value, so nothing is expected')
+    }
+  }
+}
+
 /** Curly quotes at an end of a text, a long dash where an option begins, and spaces that only look like ordinary ones. */
 const pasted = /^[“”„«»‘’‚‹›]|[“”„«»‘’‚‹›]$|(?<=^|\s)[–—]|[\u00a0\u00ad\u2007\u200b\u202f\u2060\ufeff]/gu
 

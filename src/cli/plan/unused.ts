@@ -44,7 +44,7 @@ function noteSections(source: PlanSource, { prepare, workload }: PlanContext, st
   for (const { prepares, path } of stages) {
     if (!cleans && prepares !== prepare && prepares?.cleanup === true) source.notice([...path, 'cleanup'], noCleanup)
   }
-  const isRun = stages.some(({ ops }) => ops === workload)
+  const isRun = stages.some(({ ops }) => ops?.some((op) => workload.includes(op)))
   // A cleanup stage deletes what an earlier plan has put there.
   if (workload.length > 0 && !isRun && !cleans) source.notice(['workload'], 'has no effect: no stage runs it')
 }

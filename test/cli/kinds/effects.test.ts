@@ -38,6 +38,12 @@ it('names a fixed rate as that of all agents', () => {
   )
 })
 
+it('names the rate of an entry, and what it overwrites', () => {
+  expect(
+    effectsOf(['type: execute, workload: [{ op: write, path: "d/*", name: log, agents: [1, 2], io_rate: 5 }]']),
+  ).toBe(`The entry "log" runs at 2 agents × 5 = 10 ops/s. The workload overwrites blocks of objects in ${X}d/*.`)
+})
+
 it('says that a cleanup deletes prepared objects that were there before, with all versions', () => {
   expect(effectsOf([`type: execute, duration: 1s, ${MIX}`, 'type: cleanup'], '', 3, 's3://b/')).toBe(
     'This plan writes as much as it can in 1 s to s3://b/new/. The cleanup deletes what this run puts into s3://b/new/, ' +

@@ -124,6 +124,27 @@ describe('a replay', () => {
   })
 })
 
+describe('a workload', () => {
+  const doing = (op: string, path: string) => ({
+    type: 'hybrid',
+    expected_tasks: 2,
+    workload: [{ op, path, size: 8, block_size: 4 }],
+  })
+
+  it.each(['delete', 'write', 'rename', 'setattr'])('may only %s its own objects', async (op) => {
+    const keys = { target, prepare: { ensure_objects: [{ base_uri: 'own/', count: 2, size: 8 }] } }
+    for (const path of ['*.txt', 'notes.txt']) expectRefusal(await run([doing(op, path)], { keys }), "doesn't create")
+    expectRefusal(await run([validation, doing('put', ''), doing(op, '*')], { keys: { target } }), "doesn't create")
+    expect(await run([validation, { type: 'prepare' }, doing(op, 'own/*')], { keys })).toMatchObject(OK)
+  })
+
+  it('removes no foreign folder', async () => {
+    mkdirSync(`${folder}/data/empty`)
+    await run([doing('mkdir', ''), doing('rmdir', ''), doing('rmdir', ''), { type: 'cleanup' }], { keys: { target } })
+    expect(readdirSync(`${folder}/data`).sort()).toEqual(['empty', 'notes.txt'])
+  })
+})
+
 it('checkpoints, KV caches and puts need no --allow, and their cleanup leaves foreign files', async () => {
   const log = `${folder}/trace.jsonl`
   writeFileSync(log, '{"timestamp":0,"input_length":512,"output_length":1,"hash_ids":[0,1]}\n')

@@ -42,6 +42,12 @@ it('a limit of a latency without a unit gets a note', () => {
   ])
 })
 
+it('a limit without a value gets a note', () => {
+  expect(notices(parsePlan(`${PLAN}expect:\n  p99_below:\n`))).toEqual([
+    expect.stringContaining('p99_below has no value'),
+  ])
+})
+
 it('a comment or a label that names object storage changes nothing', () => {
   const copy = 'target: file:///x/\nworkload: [{ op: copy, path: "*" }]\n'
   for (const more of ['# s3://bucket/', 'name: s3://bucket/'])

@@ -51,6 +51,19 @@ it.each(['agents: [1, 2], concurrency: [4, 8]', 'concurrency: [4, 8], agents: [1
   },
 )
 
+it('block sizes change reads and writes only, and a validation stage checks each of them', () => {
+  const load = 'workload: [{ op: read, path: "d/*" }, { op: get, path: "d/*" }]'
+  const stages = ['type: validation', 'name: s, type: execute, steps: { block_size: [8192, 47008], concurrency: [2] }']
+  const plan = parsePlan(planOf('direct:///x/', stages, load))
+  expect(plan.stages.map(({ name, workFor }) => ({ name, ...workFor('a') }))).toMatchObject([
+    { targets: [{ ranges: [4096, 8192, 47008] }] },
+    { name: 's-8KiB-2', ops: [{ blockBytes: 8192 }, { rangeBytes: null }] },
+    { name: 's-47008B-2', ops: [{ blockBytes: 47008 }, { rangeBytes: null }] },
+  ])
+  expect(plan.notices).toEqual([])
+  expect(() => planWith('steps: { block_size: [4KiB] }')).toThrow('needs a workload with op: read or write')
+})
+
 it('stop_when ends each curve by itself', () => {
   const plan = planWith('steps: { concurrency: [1, 2, 3], agents: [1, 2] }, stop_when: { gain_below: 5% }')
   const ops = { 's-1-1': [10], 's-1-2': [10], 's-2-1': [5, 5], 's-2-2': [9, 9], 's-2-3': [9, 9] }
