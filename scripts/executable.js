@@ -58,6 +58,12 @@ async function makeExecutable(platform, work) {
     path.join(home, 'dist/io/lanes/thread.js'),
     "globalThis.pacelineHome = require('node:path').resolve(__dirname, '../../..')\nrequire('./thread.cjs')\n",
   )
+  // src/io/integrity/access.ts starts its threads from this name.
+  await bundle('io/integrity/file-worker.ts', path.join(home, 'dist/io/integrity/file-worker.cjs'))
+  writeFileSync(
+    path.join(home, 'dist/io/integrity/file-worker.js'),
+    "globalThis.pacelineHome = require('node:path').resolve(__dirname, '../../..')\nrequire('./file-worker.cjs')\n",
+  )
   writeFileSync(path.join(home, 'dist/package.json'), '{ "type": "commonjs" }')
   const { name, version } = manifest
   writeFileSync(path.join(home, 'package.json'), JSON.stringify({ name, version, commit: commitOf(root) }))

@@ -75,7 +75,8 @@ const rooms: Record<string, Record<string, readonly string[]>> = {
     stores: ['system', 'shared'],
     lanes: ['stores', 'system', 'shared'],
     fio: ['system', 'shared'],
-    stages: ['fio', 'lanes', 'stores', 'system', 'shared'],
+    integrity: ['stores', 'system', 'shared'],
+    stages: ['fio', 'integrity', 'lanes', 'stores', 'system', 'shared'],
   },
 }
 

@@ -35,6 +35,7 @@ function small(plan: string): string {
     .replace('direct://', 'file://')
     .replace('/mnt/bench', path.join(cluster.folder, 'bench'))
     .replace(/duration: \d+s/g, 'duration: 500ms')
+    .replace(/at: \d+s/g, 'at: 0s')
     .replace(/count: \d+/g, 'count: 20')
     .replace(/size: \d+[GM]iB/g, 'size: 256KiB')
     .replace(/p99_below: \d+ms/, 'p99_below: 1h')

@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { decodeResult, encodeResult, plainResult, type StageResult } from '../../src/io/mod.ts'
 import { describeDiagnostic } from '../../src/io/shared/diagnostics.ts'
-import { StallMeter } from '../../src/io/stages/stalls.ts'
+import { StallMeter } from '../../src/io/shared/stalls.ts'
 import { cpuLimits, engineLimits, engineWarnings } from '../../src/io/stages/warnings.ts'
 import { clockReadNs } from '../../src/io/system/clock-cost.ts'
 import {

@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Member, Output, PeerId, PlanStatus, StageReport, StartDecision } from '../../barrier/mod.ts'
 import { type Containment, now, type StageProgress, type StageResult } from '../../io/mod.ts'
 import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
+import type { AgentLedger } from '../control/feed.ts'
 import { PROGRESS_INTERVAL_SECONDS } from '../control/feed.ts'
 import type { HandedPlan, HandIn } from '../control/hand-in.ts'
 import { exitOf, type Verdict } from '../model/mod.ts'
@@ -65,11 +66,16 @@ export function startAgent(options: AgentOptions): Agent {
   const { mesh } = options
   let proposed: Rig | null = null
   let work: PlanWork | null = null
+  const publish = (data: AgentLedger): void => {
+    mesh.publishProgress(data, true)
+    // The mesh doesn't deliver a peer's own messages, and the submitter may follow this peer.
+    options.observers.meshEvent({ type: 'agent_progress', from: mesh.peerId, name: mesh.name, data })
+  }
   const rigFor = (start: StartDecision): Rig => {
     const { runId, containment, ownPlan, endpoint } = options
     const self = { peer: mesh.peerId, name: mesh.name }
     const versionOf = (peer: PeerId) => mesh.peers().find(({ peerId }) => peerId === peer)?.version
-    return new Rig({ self, runId, containment, ownPlan, endpoint, start, versionOf })
+    return new Rig({ self, runId, containment, ownPlan, endpoint, start, publish, versionOf })
   }
   /** The rig that was prepared for the proposed plan, if any. */
   const takeProposed = (): Rig | null => {
@@ -91,6 +97,7 @@ export function startAgent(options: AgentOptions): Agent {
     if (event.type === 'plan_started') work = new PlanWork(options, takeProposed() ?? rigFor(event.decision))
     if (work === null) return
     work.noteOutage(event)
+    if (event.type === 'agent_progress') work.hear(event)
     if (event.type === 'run_stage') work.runStage(event)
     if (event.type === 'cancel_stage') work.cancelStage(event.reason)
     if (event.type === 'decided') work.record(event)
@@ -146,6 +153,7 @@ class PlanWork {
     this.agent = rig.agent
     this.#handed = options.handIn.begin(rig.start.spec.submission)
     this.#results = this.#open()
+    rig.ledgers.onLedger = (ledger) => void this.#results.then((results) => results?.folder.addLedger(ledger))
     void rig.logOperations((name) => this.#opLogFile(name))
   }
 
@@ -288,6 +296,10 @@ class PlanWork {
         this.#warn(`Could not write decision ${decision.sequence}`, error)
       }
     })
+  }
+
+  hear({ from, data }: Extract<MeshEvent, { type: 'agent_progress' }>): void {
+    if (this.#finished === null) this.#rig.ledgers.receive(from, data)
   }
 
   noteOutage(event: MeshEvent): void {

@@ -5,7 +5,9 @@
 
 import type { Decision, Member, PeerId, ReleaseDecision, StartDecision } from '../../barrier/mod.ts'
 import { type ArmedStage, allowPlan, type Containment, createEngine, type Engine, uriFault } from '../../io/mod.ts'
+import type { AgentLedger } from '../control/feed.ts'
 import { type Plan, parsePlan } from '../plan/mod.ts'
+import { Ledgers, withCommands } from './failover.ts'
 import { withSameVersion } from './same-version.ts'
 import { StepWatch, skippedStage } from './step-watch.ts'
 import { withTimeLimit } from './time-limit.ts'
@@ -21,15 +23,24 @@ export interface RigOptions {
   readonly start: StartDecision
   /** Paceline's version on a peer; undefined if unknown. */
   readonly versionOf: (peer: PeerId) => string | undefined
+  /** Sends a ledger to the other agents and to the submitter. */
+  readonly publish?: (message: AgentLedger) => void
+}
+
+interface Prepared {
+  readonly plan: Plan
+  readonly engine: Engine
+  readonly containment: Containment
 }
 
 export class Rig {
   readonly start: StartDecision
   /** Name on the roster, which differs from the peer's own if another peer has the same. */
   readonly agent: string
+  readonly ledgers: Ledgers
   readonly #options: RigOptions
   readonly #opLog = Promise.withResolvers<string | null>()
-  readonly #prepared: Promise<{ plan: Plan; engine: Engine }>
+  readonly #prepared: Promise<Prepared>
   /** The next stage, armed. If its members or those that finished the last one change, it is armed again. */
   #armed: { readonly sequence: number; readonly members: string; readonly stage: Promise<ArmedStage> } | null = null
   /** Until the plan is read, there are no steps. */
@@ -42,11 +53,12 @@ export class Rig {
     this.#options = options
     this.start = start
     this.agent = start.members.find(({ peer }) => peer === self.peer)?.name ?? self.name
+    this.ledgers = new Ledgers(start, options.publish ?? (() => {}))
     this.#prepared = this.#prepare()
     this.arm(1, start.members)
   }
 
-  async #prepare(): Promise<{ plan: Plan; engine: Engine }> {
+  async #prepare(): Promise<Prepared> {
     const plan = parsePlan(this.start.spec.yaml, 'the plan')
     this.#steps = new StepWatch(plan.stages)
     // Steps that may be left out get their threads when they are armed.
@@ -56,7 +68,7 @@ export class Rig {
     const named = plan.placesFor(this.agent).flatMap(({ uri }) => (uriFault(uri) === null ? uri : []))
     const containment = plan.hash === ownPlan ? allowPlan(general, named) : general
     const opLog = plan.opLog === null ? null : this.#opLog.promise
-    return { plan, engine: createEngine(containment, { endpoint, works, opLog }) }
+    return { plan, containment, engine: createEngine(containment, { endpoint, ledgers: this.ledgers, works, opLog }) }
   }
 
   /** Resolves when the first stage is armed. If that failed, the stage reports why when it runs. */
@@ -77,6 +89,7 @@ export class Rig {
 
   /** Call for each decision, before the next stage runs. */
   note(decision: Decision): void {
+    this.ledgers.note(decision)
     if (decision.kind !== 'release') return
     this.#unfinished.set(decision.sequence, unfinishedIn(decision))
     this.#steps.note(decision)
@@ -106,7 +119,7 @@ export class Rig {
     const unfinished = this.#unfinished.get(sequence - 1) ?? []
     const key = [...names, '', ...unfinished].join('\n')
     if (this.#armed?.sequence === sequence && this.#armed.members === key) return this.#armed.stage
-    const stage = this.#prepared.then(async ({ plan, engine }) => {
+    const stage = this.#prepared.then(async ({ plan, engine, containment }) => {
       const { self, runId, start } = this.#options
       const agentIndex = members.findIndex((member) => member.peer === self.peer)
       const { agent } = this
@@ -117,25 +130,24 @@ export class Rig {
       // A best effort doesn't depend on other agents, so it doesn't look for them.
       const isAlone = planned.spec.barrier.policy === 'best_effort'
       const works = planned.validates && !isAlone ? plan.stages.map((one) => one.workFor(agent, names)) : []
-      const armed = await engine.arm(
-        { ...own, ...(planned.validates ? { works } : {}) },
-        {
-          run: plan.cleanupRun ?? runId,
-          plan: start.plan.number,
-          stage: planned.name,
-          sequence,
-          agent,
-          agentIndex,
-          agents: names,
-          ...(planned.agents === undefined ? {} : { working: planned.agents }),
-          heirOf: gone.filter((_, at) => at % names.length === agentIndex),
-          unfinished,
-          // Depends only on the plan, so that a repeated run makes the same random choices.
-          seed: Number.parseInt(plan.hash.slice(0, 8), 16),
-          targets: plan.targetsFor(agent),
-        },
-      )
-      const limited = withTimeLimit(armed, planned.timeoutMs)
+      const context = {
+        run: plan.cleanupRun ?? runId,
+        plan: start.plan.number,
+        stage: planned.name,
+        sequence,
+        agent,
+        agentIndex,
+        agents: names,
+        ...(planned.agents === undefined ? {} : { working: planned.agents }),
+        heirOf: gone.filter((_, at) => at % names.length === agentIndex),
+        unfinished,
+        // Depends only on the plan, so that a repeated run makes the same random choices.
+        seed: Number.parseInt(plan.hash.slice(0, 8), 16),
+        targets: plan.targetsFor(agent),
+      }
+      const armed = await engine.arm({ ...own, ...(planned.validates ? { works } : {}) }, context)
+      const commands = planned.during?.filter(({ on }) => on === agent) ?? []
+      const limited = withTimeLimit(withCommands(armed, commands, { context, containment }), planned.timeoutMs)
       if (!planned.validates) return limited
       const { leader, ballot } = start
       return withSameVersion(limited, { name: leader, version: () => this.#options.versionOf(ballot.peer) })

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { barrierLimits, type PeerId, type PlanStatus, type StageReport } from '../../barrier/mod.ts'
+import type { Action } from '../../io/mod.ts'
 import type { Mesh } from '../../mesh/mod.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'
 import { Collector, stoppedBy } from '../control/collect.ts'
@@ -18,10 +19,12 @@ import {
   withLeaderless,
   withProgress,
 } from '../control/progress.ts'
+import { TimedCommands } from '../control/timed-commands.ts'
 import { newSubmission } from '../control/trace-parent.ts'
 import { exitOf } from '../model/mod.ts'
 import type { Plan } from '../plan/mod.ts'
 import { writeReport } from '../report/mod.ts'
+import type { FailoverFolder } from '../results/mod.ts'
 import {
   openResults,
   type PlanEnd,
@@ -118,7 +121,10 @@ class Session {
   readonly #options: SessionOptions
   readonly #display: ProgressDisplay
   #view: PlanView
-  #results: PlanResults | null = null
+  #results: FailoverFolder | null = null
+  readonly #commands: TimedCommands
+  /** What they did, by the sequence of their stage. */
+  readonly #actions: (readonly [number, Action])[] = []
   #decisions: DecisionDocument[] = []
   readonly #submission: string
   readonly #collector: Collector
@@ -136,6 +142,7 @@ class Session {
   constructor(options: SessionOptions) {
     this.#options = options
     this.#submission = options.attachedTo ?? newSubmission(process.env)
+    this.#commands = new TimedCommands(options.plan, options.runId, (...done) => this.#keepAction(...done))
     this.#collector = new Collector(options.mesh, this.#submission, (report) => this.#keep(report))
     this.#view = newPlanView(options.runId, stageViews(options.plan.outline), Date.now())
     const isTerminal = process.stderr.isTTY === true && process.env.TERM !== 'dumb'
@@ -150,6 +157,7 @@ class Session {
     void signals.first.then(() => {
       if (attachedTo !== null || hasEnded) return
       this.#display.print('aborting the plan; press Ctrl-C again to quit at once')
+      this.#commands.cancel()
       abort.abort(this.#options.stopReason ?? QUIT_BY_HAND.reason)
     })
     const following = followPlan({
@@ -172,6 +180,7 @@ class Session {
       const ended = following.then((end) => this.#collector.done().then(() => end))
       const end = await Promise.race([ended, signals.second, this.#earlyQuit(), this.#cutOffEnd()])
       if (typeof end === 'string') return { ...QUIT_BY_HAND, plan: this.#accepted, results: this.#results }
+      await this.#commands.finish()
       await this.#written
       this.#askMembers()
       const closed = await this.#close(end)
@@ -179,6 +188,7 @@ class Session {
       return abort.signal.aborted && closed.exit !== 0 ? { ...closed, exit: EXIT_INTERRUPTED } : closed
     } finally {
       hasEnded = true
+      this.#commands.cancel()
       this.#display.close()
     }
   }
@@ -220,6 +230,8 @@ class Session {
       case 'decision':
         this.#accepted = document.decision.plan.number
         this.#decisions.push(document)
+        // The process that submitted the plan may have run some of them already.
+        if (this.#options.attachedTo === null) this.#commands.decided(document.decision)
         for (const peer of stoppedBy(document.decision)) this.#collector.ask(peer)
         this.#show(withDecision(this.#view, document.decision, document.unilateral, now))
         this.#write(document)
@@ -227,6 +239,7 @@ class Session {
       case 'digest':
         return this.#show(withDigest(this.#view, document.digest))
       case 'progress':
+        this.#commands.progressed(document.sequence, document.progress.seconds)
         return this.#show(withProgress(this.#view, document.peer, document.sequence, document.progress))
       case 'leader':
         return this.#show(withLeader(this.#view, document.name))
@@ -236,6 +249,9 @@ class Session {
       case 'finished':
         // Ask now: it may be gone by the time the others have reported how the plan ended.
         if (document.status === 'quorum_lost') this.#collector.ask(from)
+        return
+      case 'ledger':
+        this.#written = this.#written.then(() => this.#results?.addLedger(document.ledger))
         return
       case 'observed':
         this.#written = this.#written.then(() => this.#results?.observe(document.observation))
@@ -250,6 +266,13 @@ class Session {
     const text = gathering === undefined ? null : describeGathering(gathering, this.#options.names)
     if (text !== null && text !== this.#gathering) this.#display.print(text)
     this.#gathering = text ?? this.#gathering
+  }
+
+  #keepAction(sequence: number, action: Action): void {
+    this.#written = this.#written.then(() => {
+      this.#actions.push([sequence, action])
+      this.#results?.addAction(sequence, action)
+    })
   }
 
   #keep(report: StageReport): void {
@@ -311,6 +334,7 @@ class Session {
     if (start?.kind !== 'start') return
     const results = await openResults({ out, runId, start, outline: plan.outline })
     this.#results = results
+    for (const done of this.#actions) results.addAction(...done)
     let failure: unknown = null
     for (const document of documents) {
       // Results that can't be written now are written with the next decision.
@@ -327,6 +351,7 @@ class Session {
     if (start?.kind !== 'start') return null
     const results = new ResultsSoFar(this.#options.runId, start, this.#options.plan.outline)
     for (const { decision, unilateral, waitedMs } of this.#decisions) results.add(decision, unilateral, waitedMs)
+    for (const done of this.#actions) results.addAction(...done)
     for (const report of this.#undelivered) results.addUndelivered(report)
     return results.summary(end)
   }

@@ -1,8 +1,10 @@
 /** `paceline submit`: submits a plan and follows it to its end, or follows one that was submitted before. */
 
 import type { Mesh } from '../../mesh/mod.ts'
+import { hasOwnCommands } from '../control/timed-commands.ts'
 import { readPlanFile, skippedTypes } from '../plan/mod.ts'
 import { checkWritable } from '../results/mod.ts'
+import { PacelineError } from '../shared/errors.ts'
 import { findPlan } from './attach.ts'
 import { type Options, OUT_DEFAULT } from './commands.ts'
 import { tellEnd } from './ending.ts'
@@ -51,6 +53,10 @@ export async function submitPlan(command: Options<'submit'>): Promise<number> {
 
 async function readTask(file: string, command: Options<'submit'>): Promise<Task> {
   const plan = await readPlanFile(file, skippedTypes(command), command.cleanupRun)
+  if (command.detach && hasOwnCommands(plan)) {
+    const advice = 'leave out --detach, or name an agent for each with "on"'
+    throw new PacelineError('USAGE', `--detach: nobody would run the commands in "during": ${advice}`, { exitCode: 2 })
+  }
   tellNotices(plan, command.agents)
   return { plan, agents: command.agents, attachedTo: null }
 }

@@ -17,6 +17,7 @@ import {
   schemas,
 } from '../../barrier/mod.ts'
 import type { StageProgress } from '../../io/mod.ts'
+import { type Ledger, ledgerSchema, waitingSchema } from '../../io/mod.ts'
 import type { PeerInfo } from '../../mesh/mod.ts'
 import { type Observation, observationSchema } from '../results/mod.ts'
 import { type Gathering, gatheringSchema } from './gathering.ts'
@@ -99,6 +100,7 @@ export type NodeDocument =
       readonly sequence: number
       readonly progress: StageProgress
     }
+  | { readonly type: 'ledger'; readonly ledger: Ledger }
   | { readonly type: 'leader'; readonly name: string }
   | { readonly type: 'observed'; readonly observation: Observation }
   /** `leaderless`: null if the node has a leader, or lost it only a moment ago. */
@@ -135,6 +137,7 @@ export const progressSchema = z.object({
   p99Ns: z.number(),
   done: z.number().nullable(),
   failure: z.string().max(1000).optional(),
+  waiting: waitingSchema.optional(),
 })
 
 const peerInfo = z.object({
@@ -171,6 +174,7 @@ const documentSchema: z.ZodType<NodeDocument> = z.discriminatedUnion('type', [
   z.object({ type: z.literal('decision'), decision: schemas.decision, unilateral: z.boolean(), waitedMs: z.number() }),
   z.object({ type: z.literal('digest'), digest: schemas.digest }),
   z.object({ type: z.literal('progress'), peer: z.string(), sequence, progress: progressSchema }),
+  z.object({ type: z.literal('ledger'), ledger: ledgerSchema }),
   z.object({ type: z.literal('leader'), name }),
   z.object({ type: z.literal('observed'), observation: observationSchema }),
   z.object({
@@ -195,7 +199,7 @@ const documentSchema: z.ZodType<NodeDocument> = z.discriminatedUnion('type', [
 
 /** Whether the next document of the same type replaces this one. */
 export function isPassing({ type }: NodeDocument): boolean {
-  return type === 'progress' || type === 'alive' || type === 'digest'
+  return type === 'progress' || type === 'ledger' || type === 'alive' || type === 'digest'
 }
 
 /** Null for a document that this version doesn't know; clients ignore those. */

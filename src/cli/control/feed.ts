@@ -5,6 +5,7 @@
 
 import { z } from 'zod'
 import type { Leaderless, PlanRef, StartDecision } from '../../barrier/mod.ts'
+import { ledgerSchema } from '../../io/mod.ts'
 import { type ClientChannel, type MeshEvent, now } from '../../mesh/mod.ts'
 import { OBSERVATIONS_MAX, observationOf } from '../results/mod.ts'
 import { atMost } from '../shared/at-most.ts'
@@ -48,6 +49,10 @@ export const agentProgressSchema = z.object({
   latencies: z.array(bins).max(OPS_MAX).readonly().optional(),
 })
 export type AgentProgress = z.infer<typeof agentProgressSchema>
+
+/** Sent in the same way by the writers of an integrity stage, to every agent. */
+export const agentLedgerSchema = z.object({ uid: z.string().max(256), ledger: ledgerSchema })
+export type AgentLedger = z.infer<typeof agentLedgerSchema>
 
 export class PlanFeed {
   readonly #name: string
@@ -127,6 +132,7 @@ export class PlanFeed {
       case 'agent_progress': {
         const parsed = agentProgressSchema.safeParse(event.data)
         if (parsed.success) this.onProgress(event.from, parsed.data)
+        else if (this.#followers.size > 0) this.#onLedger(agentLedgerSchema.safeParse(event.data).data)
         return
       }
       default:
@@ -140,6 +146,11 @@ export class PlanFeed {
     for (const follower of this.#followers) {
       if (follower.plan?.uid === uid) follower.push({ type: 'progress', peer, sequence, progress })
     }
+  }
+
+  #onLedger(message: AgentLedger | undefined): void {
+    const plan = this.latest?.plan
+    if (plan !== undefined && message?.uid === plan.uid) this.#tell(plan, { type: 'ledger', ledger: message.ledger })
   }
 
   /** Sends all decisions after sequence `after`, then everything new, until the plan ends or the client disconnects. */

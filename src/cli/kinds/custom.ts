@@ -8,19 +8,24 @@ import { environment, expectOf, length, programOps, repeat, stepped, workloadOps
 import { type Scene, stageKind } from './kind.ts'
 import { environmentOf } from './work.ts'
 
+/** Also those of a command in `during`. */
+export const commandKeys = {
+  command: argument()
+    .refine((value) => value !== '', 'must be a command, not an empty text')
+    .describe('The program.'),
+  args: z
+    .array(argument())
+    .max(1000)
+    .prefault([])
+    .describe('Its arguments. There is no shell, so nothing in them is expanded.'),
+  env: environment.describe('Environment variables, in addition to PATH, HOME, TMPDIR and PACELINE_...'),
+  timeout: length.optional().describe('Stop the command after this time and fail the stage.'),
+}
+
 export const custom = stageKind({
   about: 'Runs a command on every agent. Nodes that you start yourself need --allow-exec.',
   keys: {
-    command: argument()
-      .refine((value) => value !== '', 'must be a command, not an empty text')
-      .describe('The program.'),
-    args: z
-      .array(argument())
-      .max(1000)
-      .prefault([])
-      .describe('Its arguments. There is no shell, so nothing in them is expanded.'),
-    env: environment.describe('Environment variables, in addition to PATH, HOME, TMPDIR and PACELINE_...'),
-    timeout: length.optional().describe('Stop the command after this time and fail the stage.'),
+    ...commandKeys,
     ...stepped,
     ...repeat,
     ...expectOf([...workloadOps, ...programOps]),

@@ -1,5 +1,6 @@
 /** The kinds of stages: their keys, the work of an agent, what they write and delete, and their metrics. */
 
+export { commandKeys } from './custom.ts'
 export { execute } from './execute.ts'
 export { variablesOf } from './fio.ts'
 export { hybrid } from './hybrid.ts'

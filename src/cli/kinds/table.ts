@@ -6,12 +6,13 @@ import { custom } from './custom.ts'
 import { execute } from './execute.ts'
 import { fio } from './fio.ts'
 import { hybrid } from './hybrid.ts'
+import { integrity } from './integrity.ts'
 import type { StageKind } from './kind.ts'
 import { prepare } from './prepare.ts'
 import { replay } from './replay.ts'
 import { validation } from './validation.ts'
 
-const table = { validation, prepare, execute, hybrid, cleanup, custom, fio, replay, checkpoint }
+const table = { validation, prepare, execute, hybrid, cleanup, custom, fio, replay, checkpoint, integrity }
 
 export type StageType = keyof typeof table
 export const kinds: Readonly<Record<StageType, StageKind>> = table

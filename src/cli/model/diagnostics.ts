@@ -13,6 +13,7 @@ export interface Rule extends DiagnosticRule {
 }
 
 const failure = { severity: 'error', effect: 'degraded', isExact: true } as const
+const finding = { ...failure, effect: 'data_lost' } as const
 const pageCache = { cause: 'page cache' } as const
 
 /** A text may begin with `{agents}`, and `{was}` agrees with them. Other texts about agents follow their names and a colon. */
@@ -51,6 +52,44 @@ export const DIAGNOSTICS = {
     text: '{agents} finished after the barrier was released; its work is listed separately and not included in the totals',
   },
   REPORT_UNREADABLE: { ...failure, text: 'Cannot read the report of {reason}' },
+
+  DATA_LOST: { ...finding, text: '{count:object} lost what the storage had acknowledged{example}' },
+  DATA_CORRUPT: { ...finding, text: '{count:object} returned corrupt data{example}' },
+  UNCHECKED: {
+    ...failure,
+    effect: 'failed',
+    text: 'The audit could not check {count:object}: {reason}',
+    advice: 'When the storage is back, run "paceline verify" on the result folder',
+  },
+  NOT_AUDITED: {
+    ...failure,
+    text: 'The run ended before the audit',
+    advice: 'Run "paceline verify" on the result folder',
+  },
+  ACTION_FAILED: {
+    ...failure,
+    effect: 'failed',
+    text: 'The test did not take place, because "{name}" failed: {reason}',
+  },
+  ACTION_ELSEWHERE: {
+    severity: 'warning',
+    effect: 'doubtful',
+    text: 'Only the results of the process that submitted the plan say whether "{name}" ran',
+  },
+  WRITER_UNFINISHED: { ...failure, text: '{agents} did not finish: its writes up to {until} were audited' },
+  WRITER_UNHEARD: { ...failure, text: 'Nothing was heard of {agents}, so its writes were not audited' },
+  PAUSED: {
+    severity: 'warning',
+    effect: 'doubtful',
+    isExact: true,
+    text: 'No {ops} succeeded on {agents} for {seconds} s, from second {from} ({time} UTC){rest}',
+  },
+  MORE_PAUSES: { severity: 'warning', text: 'summary.json lists {count:shorter pause} too' },
+  STALE_READS: {
+    severity: 'warning',
+    isExact: true,
+    text: '{count:read} returned old data, up to {seconds} s after the reader had heard of a newer version',
+  },
 
   NOT_STEADY: {
     severity: 'warning',

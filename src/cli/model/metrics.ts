@@ -21,6 +21,8 @@ export interface Metric {
   readonly agents?: 'sum' | 'mean' | 'max'
   /** Of several iterations, the worst one counts instead of the median. */
   readonly takesWorst?: true
+  /** Although a stage has a value, it is only judged by it if its kind says so. */
+  readonly isSecondary?: true
 }
 
 function latency(title: string, description: string, key: keyof Figures & `${string}Us`): Metric {
@@ -106,6 +108,35 @@ export const METRICS = {
     unit: '%',
     better: 'higher',
     ofStage: whole(({ kvCache }) => percent(kvCache?.hitShare)),
+  },
+  pause: {
+    title: 'longest pause',
+    description:
+      'longest time in which operations waited or failed and none succeeded; unknown if the stage ends in a pause',
+    unit: 's',
+    better: 'lower',
+    takesWorst: true,
+    isSecondary: true,
+    ofStage: ({ watchesPauses, pauses }, op) => {
+      const own = pauses.filter((pause) => op === null || pause.op === op)
+      return watchesPauses && !own.some(({ isOpen }) => isOpen) ? Math.max(0, ...own.map(({ ms }) => ms)) / 1000 : null
+    },
+  },
+  stale: {
+    title: 'stale data',
+    description: 'longest time for which a read returned old data after its reader had heard of a newer version',
+    unit: 's',
+    better: 'lower',
+    takesWorst: true,
+    ofStage: whole(({ integrity }) => integrity && integrity.staleMsMax / 1000),
+  },
+  lost: {
+    title: 'objects lost or corrupt',
+    description: 'number of objects that the audit of an integrity stage found lost or corrupt',
+    unit: 'count',
+    better: 'lower',
+    takesWorst: true,
+    ofStage: whole(({ integrity }) => (integrity?.unchecked === 0 ? integrity.lost + integrity.corrupt : null)),
   },
 } as const satisfies Readonly<Record<string, Metric>>
 

@@ -30,6 +30,8 @@ const iterationSchema = z.object({
   repeat: z.object({ word: text, number }).nullable(),
   /** `setup` isn't measured. `measured` is shown and compared, but isn't part of the answer: rounds before runs. */
   role: z.enum(['setup', 'measured', 'answer']),
+  /** The commands of `during`. `on`: an agent; null: where the plan was submitted. */
+  actions: z.array(z.object({ name: text, on: text.nullable(), atMs: number })).optional(),
   /** With the warm-up; null if no duration ends it. */
   expectedSeconds: number.nullable().default(null),
   /** Agents get different amounts of work, so their rates can't be compared. */

@@ -9,6 +9,7 @@ import {
   readingSchema,
   verdictSchema,
 } from './answer-schema.ts'
+import { failoverFields } from './failover.ts'
 import { outlineSchema } from './outline.ts'
 
 /**
@@ -243,6 +244,7 @@ export const stageSchema = z.object({
     .object({ reads: number, bytes: number })
     .optional()
     .describe('with `verify`: the reads whose data was compared'),
+  ...failoverFields,
   ...aiFields,
   agents: z.array(agentSchema).describe('results by agent'),
   metrics: z.array(readingSchema).default([]).describe('all metrics that this iteration measured'),

@@ -7,6 +7,7 @@ import { nowhere } from '../language/storage.ts'
 import type { Outline } from '../model/mod.ts'
 import { formatBytes, formatNanoseconds, formatShare, plural } from '../shared/format.ts'
 import { printable } from '../shared/width.ts'
+import { describeCommand } from './during.ts'
 import { isRepeat } from './iterations.ts'
 import { memoryOf } from './memory.ts'
 import type { Plan, PlanStage } from './types.ts'
@@ -157,12 +158,13 @@ function effectsOf({ outline, stages }: Plan, shares: readonly Shares[]): string
     const writes = (effects.writes ?? []).map((one) => ({ ...one, places: one.places.filter(isStored) }))
     return { ...effects, isCleaned, writes: writes.filter(({ places }) => places.length > 0) }
   })
+  const commands = stages.flatMap(({ name, during = [] }) => during.map((one) => describeCommand(name, one)))
   const stays = all.some(({ writes, isCleaned }) => writes.length > 0 && !isCleaned)
   const why =
     lastCleanup === 0 ? 'It has no cleanup stage, so they stay there.' : 'What it writes after its cleanup stays there.'
   const written = writesText(all.flatMap(({ writes }) => writes))
   const first = written === '' ? [] : [`This plan writes ${written}.${stays ? ` ${why}` : ''}`]
-  return [...first, ...new Set(all.flatMap(({ sentences }) => sentences ?? []))]
+  return [...first, ...new Set(all.flatMap(({ sentences }) => sentences ?? [])), ...commands]
 }
 
 /** "600 objects (37.5 MiB) to A, and as much as it can in 5 s to B". */

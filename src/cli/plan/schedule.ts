@@ -92,6 +92,7 @@ export class Schedule {
         workFor: (agent, members) => this.#workOf(one, this.placeOf(agent, members)),
         dropsCache: role !== 'setup' && of.dropsCache === true,
         validates: stage.validates === true,
+        during: commandsOf(one),
         cleans: stage.cleans === true,
         expectedSeconds: secondsOf(one),
         ...agentsOf(one),
@@ -111,8 +112,9 @@ export class Schedule {
       iterations: own.map((one) => {
         const { sequence, name, part, steps, repeat, role } = one
         const { policy } = barrierOf(one, sync)
+        const actions = commandsOf(one).map(({ name, on, atMs }) => ({ name, on, atMs }))
         const shown = { expectedSeconds: secondsOf(one), isUneven: one.of.isUneven === true, description: '' }
-        return { sequence, name, optional: stage.common.optional, policy, part, steps, repeat, role, ...shown }
+        return { sequence, name, optional: stage.common.optional, policy, part, steps, repeat, role, actions, ...shown }
       }),
     }))
     return { name, stages }
@@ -126,6 +128,12 @@ function agentsOf({ steps }: Iteration): Pick<PlanStage, 'agents'> {
 
 function secondsOf({ of, durationMs }: Scheduled): number | null {
   return durationMs === null ? null : (durationMs + (of.time?.warmupMs ?? 0)) / 1000
+}
+
+/** Commands run once in each step and each run of a stage: in its first part, and in the first of its rounds or epochs. */
+function commandsOf({ stage, of, role, repeat }: Scheduled): Stage['during'] {
+  const isFirst = of === stage.parts[0] && (repeat === null || repeat.word === 'run' || repeat.number === 1)
+  return isFirst && role !== 'setup' ? stage.during : []
 }
 
 function barrierOf({ stage, of, role }: Scheduled, sync: Sync): BarrierSpec {

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { kinds, type StageType, stageTypes, timeoutSecs, type WrittenRepeats } from '../kinds/mod.ts'
 import { count, duration, flag, name, notThis, oneOf, text, typeIn } from '../language/schema-values.ts'
+import { during } from './during.ts'
 
 /** Defaults. */
 const builtIn = {
@@ -68,6 +69,7 @@ export const commonKeys = {
   barrier: ownBarrier.describe('Barrier settings of the stage. Default: those in barrier_sync.'),
   optional: flag().prefault(false).describe('If the stage fails, continue and mark its results as degraded.'),
   timeout_secs: timeoutSecs,
+  during,
 }
 
 const listedKeys = {

@@ -14,15 +14,18 @@ import type { JobFiles } from '../language/job-files.ts'
 import type { Path } from '../language/schema-walk.ts'
 import type { PlanSource } from '../language/source.ts'
 import type { MetricExpectation } from '../model/mod.ts'
+import { readDuring } from './during.ts'
 import { type Repeats, readRepeats } from './iterations.ts'
 import type { WrittenPlan } from './schema.ts'
 import { defaultsOf, type WrittenCommon, type WrittenConfig, type WrittenStage } from './schema-stages.ts'
+import type { PlannedCommand } from './types.ts'
 
 /** What the user wrote as one stage. */
 export interface Stage extends StageDraft, Pick<Reading, 'name' | 'path' | 'keys' | 'timeoutMs'> {
   readonly type: StageType
   readonly common: WrittenCommon
   readonly repeats: Repeats
+  readonly during: readonly PlannedCommand[]
   readonly expect: readonly MetricExpectation[]
 }
 
@@ -113,12 +116,16 @@ function readStage(
   const own = { name: common.name ?? type, path, keys, timeoutMs: common.timeout_secs ?? null }
   const at: Reading = { ...around, ...own, varied: Object.keys(config.steps ?? {}) }
   const draft = kind.read({ ...config }, at)
+  const repeats = readRepeats(config, type, kind, at)
+  const time = draft.parts[0]?.time
+  const lengthMs = time === undefined ? null : (repeats.rounds?.ms ?? time.durationMs) + time.warmupMs
   return {
     ...draft,
     ...own,
     type,
     common,
-    repeats: readRepeats(config, type, kind, at),
+    repeats,
+    during: readDuring(around.source, common.during, [...path, 'during'], lengthMs),
     expect: expectationsIn(config),
   }
 }

@@ -1,7 +1,7 @@
 /** A validated plan. */
 
 import type { StageSpec, Wanted } from '../../barrier/mod.ts'
-import type { MeasuredOp, StageWork, StoreOptions, ValidationWork } from '../../io/mod.ts'
+import type { MeasuredOp, StageWork, StoreOptions, TimedCommand, ValidationWork } from '../../io/mod.ts'
 import type { StageType } from '../kinds/mod.ts'
 import type { Outline } from '../model/mod.ts'
 
@@ -52,6 +52,11 @@ export interface CurveStep {
   readonly value: string
 }
 
+export interface PlannedCommand extends TimedCommand {
+  /** The agent that runs it; null: the process that submitted the plan. */
+  readonly on: string | null
+}
+
 /** One iteration of a stage: what the agents do between two barriers. */
 export interface PlanStage {
   /** Counts from 1; also the sequence of the barrier at its end. */
@@ -68,6 +73,7 @@ export interface PlanStage {
   readonly dropsCache: boolean
   /** It checks the other stages, and that all agents run the same version. */
   readonly validates?: boolean
+  readonly during?: readonly PlannedCommand[]
   /** It deletes what the other stages create. */
   readonly cleans?: boolean
   /** Only this many members work, the first ones. The others wait at the barrier. Default: all. */

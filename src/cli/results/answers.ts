@@ -5,6 +5,7 @@ import {
   type AnswerPoint,
   diagnose,
   type IterationOutline,
+  integrityLine,
   metricOf,
   type Reading,
   type RunSummary,
@@ -79,7 +80,7 @@ function answerOf(stage: StageOutline, iterations: readonly Iteration[]): Answer
   const readings = chosen.flatMap(({ metrics }) => metrics)
   if (points.every(({ metrics }) => metrics.length === 0) && expectations.length === 0) return []
   const names = new Set(points.flatMap(({ metrics }) => metrics.map(({ name }) => name)))
-  const special = [...names].filter((name) => metricOf(name)?.ofOp === undefined)
+  const special = [...names].filter((name) => metricOf(name)?.ofOp === undefined && !metricOf(name)?.isSecondary)
   const main = [...new Set([...stage.metrics.filter((name) => names.has(name)), ...special])]
   const rank = ({ name }: Reading): number => (main.includes(name) ? main.indexOf(name) : main.length)
   const answer: Answer = {
@@ -88,6 +89,7 @@ function answerOf(stage: StageOutline, iterations: readonly Iteration[]): Answer
     sequences: ran.map(({ sequence }) => sequence),
     verdict: worstOf(ran.map(verdictOfStage)),
     metrics: readings.toSorted((a, b) => rank(a) - rank(b)),
+    text: integrityLine(ran),
     main,
     expectations,
     points: points.map(({ role: _, results: __, ...point }) => point),

@@ -26,7 +26,7 @@ import {
 import { type DecisionLine, decisionLine, decisionLineSchema } from './record.ts'
 import { decisionOf, endOf, type Report, specOf, stageReport, startOf } from './restored.ts'
 import { ResultsSoFar } from './so-far.ts'
-import type { PlanResults, ResultsEnd, ResultsInit } from './types.ts'
+import type { FailoverFolder, ResultsEnd, ResultsInit } from './types.ts'
 
 const JOURNAL = 'journal.jsonl'
 
@@ -48,7 +48,7 @@ type Entry = z.infer<typeof entrySchema>
 
 export class Journal {
   /** For the files that only this agent has. */
-  readonly folder: Pick<PlanResults, 'dir' | 'opLogFile' | 'keepWhole'>
+  readonly folder: Pick<FailoverFolder, 'dir' | 'opLogFile' | 'keepWhole' | 'addLedger' | 'saveFailover'>
   readonly #start: StartDecision
   readonly #names: ReadonlyMap<PeerId, string>
   readonly #journal: GrowingFile
@@ -64,7 +64,7 @@ export class Journal {
     return new Journal(await openResults(init), init)
   }
 
-  private constructor(folder: PlanResults, { runId, start }: ResultsInit) {
+  private constructor(folder: FailoverFolder, { runId, start }: ResultsInit) {
     this.folder = folder
     this.#start = start
     this.#names = new Map(start.members.map(({ peer, name }) => [peer, name]))
@@ -95,6 +95,7 @@ export class Journal {
     const reports = undelivered.filter(({ peer }) => this.#names.has(peer)).map((one) => this.#reportOf(one))
     this.#entries.push(...reports.map((one) => ({ undelivered: one })), { end })
     await this.#save()
+    await this.folder.saveFailover()
     // No other journal may have this report. As a file, it can be copied into the folder of any peer.
     for (const own of reports.filter(({ agent }) => agent === self)) {
       const prefix = stagePrefix(own.sequence, this.#start.spec.stages[own.sequence - 1]?.name ?? '')

@@ -5,8 +5,10 @@
 
 import path from 'node:path'
 import type { Decision, StageReport } from '../../barrier/mod.ts'
+import type { Action, Ledger } from '../../io/mod.ts'
 import type { Outline, RunSummary } from '../model/mod.ts'
 import { agentReportText } from './agent-report.ts'
+import { FailoverLog } from './failover-log.ts'
 import {
   agentFolder,
   type FileToWrite,
@@ -31,10 +33,10 @@ import { readAhead } from './stage-report.ts'
 import { secondsOf, summaryOf, summaryOfStage } from './summary.ts'
 import { summaryText } from './summary-text.ts'
 import { resultsTsv } from './tsv.ts'
-import type { PlanResults, ResultsEnd, ResultsInit } from './types.ts'
+import type { FailoverFolder, PlanResults, ResultsEnd, ResultsInit } from './types.ts'
 
 /** Creates `<out>/<run-id>-<plan>-<UTC time>/` with the plan in it. Throws ResultsError. */
-export async function openResults(init: ResultsInit): Promise<PlanResults> {
+export async function openResults(init: ResultsInit): Promise<FailoverFolder> {
   const time = new Date().toISOString().replace(/[-:]|\.\d+/g, '')
   const name = `${safeName(init.runId)}-${init.start.plan.number}-${time}`
   const dir = await newFolder(path.resolve(init.out, name))
@@ -63,7 +65,7 @@ const STAGES_REMEMBERED = 2
  */
 const SUMMARY_BYTES_PER_MS = 2000
 
-export class ResultsFolder implements PlanResults {
+export class ResultsFolder implements FailoverFolder {
   readonly dir: string
   readonly #init: ResultsInit
   readonly #record: PlanRecord
@@ -72,6 +74,7 @@ export class ResultsFolder implements PlanResults {
   readonly #latencies: GrowingFile
   readonly #observedLog: GrowingFile
   readonly #decisionLog: GrowingFile
+  readonly #failover: FailoverLog
   /** Observations that aren't written yet. */
   #observed: Observation[] = []
   #observations = 0
@@ -97,6 +100,7 @@ export class ResultsFolder implements PlanResults {
     this.#latencies = log('latency.hlog', LATENCY_LOG_HEAD)
     this.#observedLog = log('observed.jsonl', '')
     this.#decisionLog = log('decisions.jsonl', '')
+    this.#failover = new FailoverLog(dir)
   }
 
   async recordDecision(decision: Decision, how: How): Promise<void> {
@@ -148,6 +152,19 @@ export class ResultsFolder implements PlanResults {
     this.#undelivered.push(report)
   }
 
+  addLedger(ledger: Ledger): void {
+    this.#failover.addLedger(ledger)
+  }
+
+  addAction(sequence: number, action: Action): void {
+    this.#record.addAction(sequence, action)
+    this.#failover.addAction(sequence, action)
+  }
+
+  saveFailover(): Promise<void> {
+    return this.#failover.save()
+  }
+
   async opLogFile(agent: string, name: string): Promise<string> {
     const folder = path.join(this.dir, agentFolder(agent))
     await makeFolder(folder)
@@ -166,6 +183,7 @@ export class ResultsFolder implements PlanResults {
     await this.#save()
     this.#summaryDue = 0
     await this.#saveSummary(end)
+    await this.#failover.save()
     await this.#saveDecisions()
     await this.replaceLogs()
     return this.summary(end)
@@ -216,6 +234,7 @@ export class ResultsFolder implements PlanResults {
     await mergeAhead(stage, pauses)
     // The summary is kept, and needs data that is dropped below.
     summaryOfStage(this.#record, stage)
+    for (const ledger of stage.agents.flatMap(({ result }) => result.ledgers ?? [])) this.addLedger(ledger)
     await writeAllWhole(this.#stageFiles(stage), pauses)
     for (const agent of stage.agents) this.#saved.add(agent)
     const { perf, latencies } = this.#logged

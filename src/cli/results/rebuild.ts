@@ -6,6 +6,7 @@ import type { Decision, StartDecision } from '../../barrier/mod.ts'
 import type { RunSummary, StageSummary } from '../model/mod.ts'
 import type { AgentReport } from './agent-report.ts'
 import { ResultsError } from './errors.ts'
+import { readFailover } from './failover-log.ts'
 import { agentFolder, stagePrefix } from './files.ts'
 import { unpackJournal } from './journal.ts'
 import { type ResultsFolder, resumeResults, writeOutline } from './open.ts'
@@ -13,7 +14,7 @@ import { readDecisions, readObserved, readOutline, readSummary, readText } from 
 import { readReports, reportFilesIn } from './read-reports.ts'
 import type { DecisionLine } from './record.ts'
 import { decisionOf, endOf, specOf, stageReport, startOf } from './restored.ts'
-import type { PlanResults, ResultsInit } from './types.ts'
+import type { FailoverFolder, ResultsInit } from './types.ts'
 
 /**
  * Rebuilds a result folder from its decisions and reports, if other files are old, damaged or missing. Decisions and
@@ -44,13 +45,20 @@ export async function rebuildResults(
   const end = endOf(dir, before, lines, start)
   const results = resumeResults(dir, { out: path.dirname(dir), runId: end.run, start, outline })
   try {
-    for (const observation of await readObserved(dir)) results.observe(observation)
+    await restoreOwn(results)
     await restore(results, { dir, reports, lines, start })
     await writeOutline(dir, outline)
     return await results.finish(end)
   } finally {
     await results.discardLogs()
   }
+}
+
+/** What only this peer knows: no decision contains it. */
+async function restoreOwn(results: ResultsFolder): Promise<void> {
+  for (const observation of await readObserved(results.dir)) results.observe(observation)
+  const { actions } = await readFailover(results.dir)
+  for (const { sequence, action } of actions) results.addAction(sequence, action)
 }
 
 /** Null if there is none that can be read. */
@@ -128,9 +136,9 @@ export async function rewindResults(
   dir: string,
   init: ResultsInit,
   kept: readonly { readonly decision: Decision; readonly unilateral: boolean; readonly waitedMs: number }[],
-): Promise<PlanResults> {
+): Promise<FailoverFolder> {
   const results = resumeResults(dir, init)
-  for (const observation of await readObserved(dir)) results.observe(observation)
+  await restoreOwn(results)
   for (const { decision, ...how } of kept) await results.recordDecision(decision, how)
   await results.replaceLogs()
   const last = kept.at(-1)?.decision.sequence ?? 0

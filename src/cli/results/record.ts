@@ -10,7 +10,7 @@ import {
   type StartDecision,
   schemas,
 } from '../../barrier/mod.ts'
-import type { StageResult } from '../../io/mod.ts'
+import type { Action, StageResult } from '../../io/mod.ts'
 import type { Outline } from '../model/mod.ts'
 import type { About } from '../shared/about.ts'
 import { compareNames } from '../shared/names.ts'
@@ -88,6 +88,8 @@ export class PlanRecord {
   readonly lines: DecisionLine[] = []
   /** By agent: what it runs on, from its first report. */
   readonly machines = new Map<string, About>()
+  /** By sequence: commands that this process ran, as the one that submitted the plan. */
+  readonly actions = new Map<number, readonly Action[]>()
   readonly #names: ReadonlyMap<PeerId, string>
   #members: readonly string[]
   #outline: Outline | undefined
@@ -137,6 +139,10 @@ export class PlanRecord {
     const known = this.stages.find((stage) => stage.sequence === sequence)
     const how = { late: known?.decision?.kind === 'release', delivered: false }
     return this.#addReport(sequence, agent, { ...how, read: decodeReport, payload })
+  }
+
+  addAction(sequence: number, action: Action): void {
+    this.actions.set(sequence, [...(this.actions.get(sequence) ?? []), action])
   }
 
   /** Drops the details of a stage, and keeps only its summary. */

@@ -1,6 +1,7 @@
 /** The results of a running plan in memory, with the same content as its result folder. */
 
 import type { Decision, StageReport, StartDecision } from '../../barrier/mod.ts'
+import type { Action } from '../../io/mod.ts'
 import type { Outline, RunSummary } from '../model/mod.ts'
 import { latenciesOf } from './latency-log.ts'
 import type { Observation } from './observed.ts'
@@ -34,6 +35,10 @@ export class ResultsSoFar {
 
   get outline(): Outline {
     return this.#record.outline
+  }
+
+  addAction(sequence: number, action: Action): void {
+    this.#record.addAction(sequence, action)
   }
 
   get stages(): readonly StageRecord[] {

@@ -15,6 +15,7 @@ import { aiSummaryOf } from './ai-loads.ts'
 import { conclude } from './answers.ts'
 import { byOp, mergeIgnoringBucket } from './by-op.ts'
 import { deviceShares } from './device-shares.ts'
+import { failoverOf, withActions } from './failover.ts'
 import { failuresOf } from './failures.ts'
 import { jobsIn } from './jobs.ts'
 import { mergedStats, summaryOfOp } from './merged.ts'
@@ -28,6 +29,8 @@ import type { ResultsEnd } from './types.ts'
 export function summaryOf(record: PlanRecord, runId: string, { status, reason, unilateral }: ResultsEnd): RunSummary {
   const { start } = record
   const agents = start.members.map(({ name }) => name)
+  const iterations = record.outline.stages.flatMap((stage) => stage.iterations)
+  const planned = new Map(iterations.map(({ sequence, actions }) => [sequence, actions]))
   return conclude({
     format: FORMAT,
     run: runId,
@@ -37,7 +40,13 @@ export function summaryOf(record: PlanRecord, runId: string, { status, reason, u
     reason,
     unilateral,
     agents,
-    stages: record.stages.map((stage) => summaryOfStage(record, stage)),
+    stages: record.stages.map((stage) =>
+      withActions(
+        summaryOfStage(record, stage),
+        planned.get(stage.sequence) ?? [],
+        record.actions.get(stage.sequence) ?? [],
+      ),
+    ),
     notReached: start.spec.stages.map(({ name }) => name).slice(record.stages.at(-1)?.sequence ?? 0),
     leaders: leadersOf(record),
     machines: machinesOf(record),
@@ -121,6 +130,7 @@ function summarizeStage(stage: StageRecord, began: readonly string[]): StageSumm
     repeated: null,
     expectations: [],
     ...verifiedBy(figured),
+    ...failoverOf(figured),
     ...ai,
     jobs: jobsIn(mergedStats(stage)).map((job) => ({
       name: job.name,

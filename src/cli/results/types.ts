@@ -1,6 +1,7 @@
 /** Types for writing the results of a run. */
 
 import type { Decision, PlanStatus, StageReport, StartDecision } from '../../barrier/mod.ts'
+import type { Action, Ledger } from '../../io/mod.ts'
 import type { Outline, RunSummary } from '../model/mod.ts'
 import type { Observation } from './observed.ts'
 
@@ -43,4 +44,13 @@ export interface PlanResults {
   /** Throws ResultsError if the folder can't be written; `summary` still returns the results. */
   finish(end: ResultsEnd): Promise<RunSummary>
   summary(end: ResultsEnd): RunSummary
+}
+
+/** A result folder that also keeps what a failover test needs. Both are written within a second. */
+export interface FailoverFolder extends PlanResults {
+  addLedger(ledger: Ledger): void
+  /** A command that ran where the plan was submitted. */
+  addAction(sequence: number, action: Action): void
+  /** Writes them now. Throws ResultsError. */
+  saveFailover(): Promise<void>
 }

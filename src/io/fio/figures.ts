@@ -27,7 +27,7 @@ interface OpFigures {
   readonly latency: FioLatency
 }
 
-function opsOf(job: FioJobFigures): OpFigures[] {
+export function opsOf(job: FioJobFigures): OpFigures[] {
   const transfers = TRANSFERS.map((op): OpFigures => {
     const { total_ios: count, io_bytes: bytes, runtime: runtimeMs, lat_ns: latency } = job[op]
     return { op, count, bytes, runtimeMs, latency }

@@ -4,7 +4,9 @@ import { existsSync, rmdirSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import { withDiagnostics } from '../shared/diagnostics.ts'
 import { codeOf, IoError, messageOf } from '../shared/errors.ts'
+import { PROGRESS_INTERVAL_MS } from '../shared/limits.ts'
 import { failResult, plainResult } from '../shared/result.ts'
+import { StallMeter } from '../shared/stalls.ts'
 import type { Containment, FioWork, RunOptions, StageContext, StageResult } from '../shared/types.ts'
 import { asFolder } from '../shared/uri.ts'
 import { beginAt } from '../system/begin.ts'
@@ -15,6 +17,7 @@ import { etaOf, FioSamples, latenciesOf, percentileNote, secondsOf, statsOf, tot
 import { optionOf } from './job-file.ts'
 import type { FioDocument } from './output.ts'
 import { namesDevice } from './paths.ts'
+import { FioPauses } from './pauses.ts'
 import { type FioEnd, FioRun } from './run.ts'
 
 /** fio's files and processes of one plan. */
@@ -106,10 +109,15 @@ export class FioStages {
       return failResult(plain(), new IoError('COMMAND_FAILED', 'fio was not started: its files could not be created'))
     }
     const samples = new FioSamples()
+    const pauses = new FioPauses()
+    const stalls = new StallMeter(startedAt)
+    const ticker = setInterval(() => stalls.tick(now()), PROGRESS_INTERVAL_MS)
     const perf: StageResult['perf'][number][] = []
     const cpu = measureCpu()
     run.onDocument = (document) => {
       const seconds = (now() - startedAt) / 1000
+      stalls.tick(now())
+      pauses.read(document, seconds * 1000, stalls.totalMs)
       const sample = samples.next(document, seconds)
       if (sample === null) return
       const length = seconds - (perf.at(-1)?.second ?? 0)
@@ -132,7 +140,12 @@ export class FioStages {
       options.onStarted?.(startedAt)
       options.signal.addEventListener('abort', onAbort, { once: true })
       const end = await run.ended
-      const result = { ...measured(plain(), end), perf, cpu: { host: cpu().host, process: null } }
+      const result = {
+        ...measured(plain(), end),
+        perf,
+        pauses: pauses.pauses(),
+        cpu: { host: cpu().host, process: null },
+      }
       if (options.signal.aborted) return failResult(result, new IoError('CANCELLED', 'The stage was cancelled'))
       if (end.exitCode !== 0) return failResult(result, failureOf(end))
       return end.document === null ? failResult(result, new IoError('COMMAND_FAILED', UNREADABLE)) : result
@@ -140,6 +153,7 @@ export class FioStages {
       await run.stop()
       return failResult(plain(), options.signal.aborted ? new IoError('CANCELLED', 'The stage was cancelled') : error)
     } finally {
+      clearInterval(ticker)
       options.signal.removeEventListener('abort', onAbort)
     }
   }

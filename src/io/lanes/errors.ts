@@ -17,7 +17,7 @@ export class ErrorCounter {
   }
 
   /** The name of the object is only looked up for the first error of a kind. */
-  add(op: string, error: unknown, store: Store, ref: ObjectRef): void {
+  add(op: string, error: unknown, store: Pick<Store, 'describe'>, ref: ObjectRef): void {
     const code = codeOf(error)
     let key = `${op} ${code === '' ? messageOf(error).slice(0, 80) : code}`
     const known = this.#counts.get(key)

@@ -60,6 +60,19 @@ export const IO_DIAGNOSTICS = {
   UPLOADS_LEFT: { ...missing, text: 'Unfinished uploads may be left: {reason}' },
   VERSIONS_LEFT: { ...missing, text: 'Old versions may be left: {reason}' },
 
+  WRITING_STOPPED: {
+    ...missing,
+    text: 'Writing stopped early, because {count} objects had failed writes or read wrong. All acknowledged writes are audited',
+  },
+  READS_CACHED: {
+    severity: 'warning',
+    effect: 'doubtful',
+    text: '{uri} has no direct I/O, so reads may have come from the page cache and hidden a loss',
+  },
+  EVIDENCE_KEPT: {
+    severity: 'note',
+    text: 'The cleanup left {count:object} in {folder} untouched, as evidence: lost, corrupt or unchecked',
+  },
   SLOW_OPERATIONS: { severity: 'warning', effect: 'doubtful', text: '{operations}' },
   RETRIED: { severity: 'warning', text: '{count} failed attempts were repeated. The latencies include this' },
   RETRIED_WHEN_BUSY: {

@@ -5,8 +5,10 @@ import { deflateSync, inflate, inflateSync } from 'node:zlib'
 import { z } from 'zod'
 import { describeDiagnostic } from './diagnostics.ts'
 import { IoError, messageOf } from './errors.ts'
+import { ACTIONS_MAX, actionSchema, auditedSchema, ledgerSchema } from './failover.ts'
 import { readPercentiles } from './histogram.ts'
 import { OUTPUT_BYTES_MAX, PERF_SAMPLES_MAX, RESULT_JSON_BYTES_MAX, RESULT_TEXT_CHARS_MAX } from './limits.ts'
+import { PAUSES_MAX, pauseSchema } from './pauses.ts'
 import { isPerfSample } from './perf-check.ts'
 import { BUCKET_LABELS } from './sizes.ts'
 import type { PerfSample, StageResult } from './types.ts'
@@ -154,6 +156,10 @@ const stageResult = z.object({
     .exactOptional(),
   accelerators: z.object({ count, busy: share, needed: part }).exactOptional(),
   kvCache: z.object({ requests: count, blocks: count, memoryHits: count, histogram: text(1_000_000) }).exactOptional(),
+  pauses: z.array(pauseSchema).max(PAUSES_MAX).exactOptional(),
+  actions: z.array(actionSchema).max(ACTIONS_MAX).exactOptional(),
+  ledgers: z.array(ledgerSchema).exactOptional(),
+  audit: z.array(auditedSchema).exactOptional(),
   fioJson: text(RESULT_JSON_BYTES_MAX).exactOptional(),
 })
 

@@ -3,7 +3,9 @@
 import type { AiResults, AiWork } from './ai-loads.ts'
 import type { EndpointTotals, FirstByte } from './details.ts'
 import type { Diagnostic } from './diagnostics.ts'
+import type { FailoverResults, IntegrityWork } from './failover.ts'
 import type { Measuring, PerfSample } from './measuring.ts'
+import type { Waiting } from './pauses.ts'
 import type { OnStores, OpOptions } from './store-options.ts'
 
 export type * from './details.ts'
@@ -285,6 +287,7 @@ export interface Works {
   cleanup: CleanupWork
   custom: CustomWork
   fio: FioWork
+  integrity: IntegrityWork
 }
 
 export type StageWork = Works[keyof Works]
@@ -368,7 +371,7 @@ export interface DeviceTraffic {
   readonly ownRead: number | null
 }
 
-export interface StageResult extends AiResults {
+export interface StageResult extends FailoverResults, AiResults {
   readonly status: 'ok' | 'failed'
   /** Why it failed, for people; empty when ok. */
   readonly reason: string
@@ -443,6 +446,8 @@ export interface StageProgress {
   readonly done: number | null
   /** Why operations failed so far: the reason that most lanes met. Empty if none failed. */
   readonly failure?: string | undefined
+  /** Only while the storage pauses. */
+  readonly waiting?: Waiting | undefined
   /** Since the end of the warm-up. */
   readonly latencies?: readonly LatencyBins[] | undefined
 }

@@ -4,10 +4,12 @@ import { FioStages } from '../fio/stage.ts'
 import { LanePool } from '../lanes/pool.ts'
 import { describeDiagnostic } from '../shared/diagnostics.ts'
 import { IoError } from '../shared/errors.ts'
+import type { LedgerLink } from '../shared/failover.ts'
 import { failResult, plainResult } from '../shared/result.ts'
 import type { ArmedStage, Containment, Engine, StageContext, StageResult, StageWork } from '../shared/types.ts'
 import { now } from '../system/clock.ts'
 import { Gaps } from './gaps.ts'
+import { IntegrityStages } from './integrity.ts'
 import { Locks } from './locks.ts'
 import { OpLog } from './op-log.ts'
 import { ReplayLogs } from './replay-logs.ts'
@@ -22,6 +24,8 @@ export interface EngineOptions {
   readonly endpoint?: string | null
   /** A new file for a log of every operation (TSV, zstd); its name may be given later. Default: no log. */
   readonly opLog?: string | Promise<string | null> | null
+  /** Connects integrity stages with those of the other agents. Default: this agent is alone. */
+  readonly ledgers?: LedgerLink
 }
 
 /** `containment` applies to every stage. Close the engine, or its threads keep the process alive. */
@@ -37,7 +41,7 @@ class PlanEngine implements Engine {
   #arming: Promise<unknown>
   readonly #closing = new AbortController()
 
-  constructor(containment: Containment, { works = [], endpoint = null, opLog = null }: EngineOptions) {
+  constructor(containment: Containment, { works = [], endpoint = null, ledgers, opLog = null }: EngineOptions) {
     this.#runtime = {
       containment,
       endpoint,
@@ -56,6 +60,7 @@ class PlanEngine implements Engine {
       locks: new Locks(),
       fio: new FioStages(containment),
       harmless: new Set(),
+      integrity: new IntegrityStages(containment, endpoint, ledgers),
       closing: this.#closing.signal,
     }
     // If a preparation fails, the stage that needs it reports that.

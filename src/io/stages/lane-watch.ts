@@ -11,18 +11,19 @@ import { codeOf, IoError, type IoErrorCode, messageOf } from '../shared/errors.t
 import { ABORT_GRACE_MS, PROGRESS_INTERVAL_MS, QUIET_AFTER_START_MS } from '../shared/limits.ts'
 import { failResult, plainResult } from '../shared/result.ts'
 import { creationShares, objectsIn } from '../shared/shares.ts'
+import { StallMeter } from '../shared/stalls.ts'
 import { addEndpoints, addFirstBytes } from '../shared/stats.ts'
 import { deletionOf } from '../shared/subtrees.ts'
 import type { EndpointTotals, FirstByte, RunOptions, StageContext, StageResult } from '../shared/types.ts'
 import { now, sleep } from '../system/clock.ts'
 import { clockReadNs } from '../system/clock-cost.ts'
 import type { Device } from './devices.ts'
-import { collectStats, headSum, latenciesOf, loadOf, measuredSeconds, totalsOf, warmupOf } from './gauge.ts'
+import { activityOf, collectStats, headSum, latenciesOf, loadOf, measuredSeconds, totalsOf, warmupOf } from './gauge.ts'
 import { untilHanging } from './hang-watch.ts'
 import { describeLate } from './late-ops.ts'
 import type { Launched } from './launched.ts'
+import { PauseWatch } from './pause-watch.ts'
 import { IntervalGauge, PerfLog } from './samples.ts'
-import { StallMeter } from './stalls.ts'
 import { measureTraffic } from './traffic.ts'
 import { engineWarnings, errorShareFault } from './warnings.ts'
 
@@ -57,6 +58,7 @@ export class LaneWatch {
   #startSeen = false
   #startTold = false
   #stalls = new StallMeter(0)
+  #pauses: PauseWatch | null = null
   readonly #devices: readonly Device[] | null
   #traffic: ReturnType<typeof measureTraffic>
 
@@ -97,17 +99,20 @@ export class LaneWatch {
     const startAt = Math.max(options.startAt, now())
     launched.start(startAt)
     this.#stalls = new StallMeter(startAt)
+    if (isWorkload(this.#work)) this.#pauses = new PauseWatch(startAt, () => activityOf(this.#boards))
+    let pauses: StageResult['pauses']
     const endWatch = this.#watch(startAt, options)
     try {
       await this.#finish(startAt, signal)
     } finally {
       endWatch()
+      pauses = this.#pauses?.finish()
       this.#tellStart(options, true)
       this.#stalls.tick(now())
       signal.removeEventListener('abort', onAbort)
     }
     const traffic = this.#traffic()
-    const result = this.#result(startAt, signal)
+    const result = { ...this.#result(startAt, signal), ...(pauses === undefined ? {} : { pauses }) }
     await this.#pauseAfterPrepare(result, signal)
     return traffic === undefined ? result : { ...result, traffic }
   }
@@ -178,6 +183,7 @@ export class LaneWatch {
       done: this.#doneShare((at - startAt) / 1000),
       failure: joinFailures(this.#errors.values())[0]?.reason ?? '',
       latencies: latenciesOf(this.#boards),
+      waiting: this.#pauses?.waiting(),
     })
   }
 

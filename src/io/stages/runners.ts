@@ -72,7 +72,7 @@ const cleanup: Runner<CleanupWork> = {
             return failResult(plainResult({ startedAt: now(), endedAt: now() }), error)
           }
         }
-        const result = await stage.run(options)
+        const result = (await runtime.integrity.removeObjects(options.signal))(await stage.run(options))
         // Only fio's stages know the names of its files.
         const { deleted, failures } = runtime.fio.removeFiles()
         const cleaned = { ...result, objects: { ...result.objects, deleted: result.objects.deleted + deleted } }
@@ -137,6 +137,11 @@ const runners: { readonly [Type in keyof Works]: Runner<Works[Type]> } = {
   hybrid: workload,
   cleanup,
   custom,
+  integrity: {
+    losses: () => [],
+    arm: (work, context, { integrity, memory }) =>
+      integrity.arm(work, context, memory.gaps.membersOf(context.sequence - 1).began),
+  },
   fio,
 }
 

@@ -4,6 +4,7 @@ import type { FioStages } from '../fio/stage.ts'
 import type { LanePool } from '../lanes/pool.ts'
 import type { Loss } from '../shared/containment.ts'
 import type { ArmedStage, Containment, StageContext, StageWork } from '../shared/types.ts'
+import type { IntegrityStages } from './integrity.ts'
 import type { Locks } from './locks.ts'
 import type { OpLog } from './op-log.ts'
 import type { PlanMemory } from './plan-memory.ts'
@@ -17,6 +18,7 @@ export interface PlanRuntime {
   readonly memory: PlanMemory
   readonly locks: Locks
   readonly fio: FioStages
+  readonly integrity: IntegrityStages
   /** Logs and files in which the check for losses has found nothing foreign. The plan's own stages may fill them afterwards. */
   readonly harmless: Set<string>
   /** Aborted when the plan is over. */

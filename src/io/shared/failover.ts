@@ -1,0 +1,177 @@
+/** Data of failover tests: the work of an integrity stage, what its writers acknowledge, what its audit finds, and timed commands. */
+
+import { z } from 'zod'
+import type { Pause } from './pauses.ts'
+import type { OnStores } from './store-options.ts'
+
+export const SECTOR_BYTES = 512
+export const INTEGRITY_LANES_MAX = 64
+export const EXAMPLES_MAX = 20
+/** Exceptions in the ledger of one writer. At this number it stops writing: a ledger must fit into one message. */
+export const EXCEPTIONS_MAX = 3000
+/** Damaged objects that one agent remembers by name until the audit. */
+export const DAMAGED_MAX = 500
+/** Times of acknowledgements in a writer's last ledger. */
+export const TIMES_MAX = 4096
+export const ACTIONS_MAX = 100
+
+/** An integrity stage has two iterations: `load` writes and reads, and `audit` follows it. */
+export interface IntegrityWork extends OnStores {
+  readonly type: 'integrity'
+  readonly phase: 'load' | 'audit'
+  /** URIs of the folder in which the stage makes a folder of its own, one for each endpoint. Each agent uses one of them. */
+  readonly bases: readonly string[]
+  readonly durationMs: number
+  /** Of this agent. */
+  readonly objects: number
+  /** A multiple of SECTOR_BYTES. */
+  readonly size: number
+  /** Half of the lanes write, the others read. At least 2. */
+  readonly concurrency: number
+  /** Writes and reads together. Null: as fast as possible. */
+  readonly opsPerSecond: number | null
+  /** Files: a write is acknowledged after fsync. */
+  readonly syncs: boolean
+  readonly opTimeoutMs: number
+  /** How long the audit waits for storage that doesn't answer. */
+  readonly patienceMs: number
+  /** How long an object must stay old before the audit calls it lost. */
+  readonly settleMs: number
+}
+
+const count = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)
+const time = z.number().min(0).max(8e15)
+const agent = z.string().max(256)
+const objectName = z.string().max(400)
+
+export const findingSchema = z.object({
+  kind: z.enum(['lost', 'corrupt', 'stale']),
+  /** URI, as the reader reached it. */
+  object: z.string().max(5000),
+  /** Of the first wrong sector. */
+  offset: count,
+  expected: count,
+  /** Null if there was no version: the object is missing, empty or damaged. */
+  found: count.nullable(),
+  /** What was there, in words. */
+  detail: z.string().max(600),
+  writer: agent,
+  /** Unix time in ms. Unless `isTimeExact`, the acknowledgement was at this time or before. */
+  acknowledgedAt: time,
+  isTimeExact: z.boolean(),
+})
+export type Finding = z.infer<typeof findingSchema>
+
+/** A lane writes its slots in turn: step n writes version floor(n / slots) + 1 to slot n % slots. The lists are the exceptions. */
+const laneLedgerSchema = z.object({
+  slots: count.min(1).max(1_000_000),
+  /** Steps that are complete. */
+  steps: count,
+  /** [slot, generation, first version]: a fresh object has taken the place of one whose write failed. */
+  replaced: z.array(z.tuple([count, count, count])).max(2 * EXCEPTIONS_MAX),
+  /** [slot, version, time]: the object read wrong, so later steps skipped it. */
+  aside: z.array(z.tuple([count, count, time])).max(2 * EXCEPTIONS_MAX),
+  /** [slot, generation, version, time, attempted version]: objects with a write of unknown outcome. */
+  retired: z.array(z.tuple([count, count, count, time, count])).max(2 * EXCEPTIONS_MAX),
+  /** When the last steps were completed, in ms before the ledger's time; only in the last ledger. */
+  ages: z.array(count).max(TIMES_MAX),
+})
+export type LaneLedger = z.infer<typeof laneLedgerSchema>
+
+/** What one writer's storage has acknowledged, and what this agent has seen as a reader. */
+export const ledgerSchema = z.object({
+  /** Identifies one run of one stage. It is part of the folder's name and of every sector. */
+  run: z.string().regex(/^[0-9a-f]{12}$/),
+  /** Of the load in its plan. */
+  sequence: count,
+  writer: agent.regex(/^[^/\0]+$/),
+  /** The one of its `bases` that the writer uses. */
+  base: z.string().max(5000),
+  size: count
+    .min(SECTOR_BYTES)
+    .max(2 ** 26)
+    .multipleOf(SECTOR_BYTES),
+  /** A ledger with a higher number replaces this one. */
+  serial: count,
+  /** Unix time in ms, by the writer's clock. */
+  at: time,
+  /** The writer has stopped. Otherwise it may have written more since. */
+  isFinal: z.boolean(),
+  acknowledged: count,
+  unknown: count,
+  lanes: z.array(laneLedgerSchema).max(INTEGRITY_LANES_MAX),
+  stale: count,
+  staleMsMax: z.number().min(0),
+  /** Writers of whose objects this agent has found at least one. */
+  seen: z.array(agent).max(1024),
+  damaged: z.array(objectName).max(DAMAGED_MAX),
+  examples: z.array(findingSchema).max(EXAMPLES_MAX + 1),
+})
+export type Ledger = z.infer<typeof ledgerSchema>
+
+/** Carries ledgers between the agents of a plan. */
+export interface LedgerLink {
+  /** Differs for every plan that is run. */
+  readonly id: string
+  tell(ledger: Ledger): void
+  /** Passes on the latest ledger of each writer, then those that arrive, until the returned function is called. */
+  listen(hear: (ledger: Ledger) => void): () => void
+}
+
+/** What an auditor knows of one writer. */
+export const auditedSchema = z.object({
+  writer: agent,
+  acknowledged: count,
+  unknown: count,
+  stale: count,
+  staleMsMax: z.number().min(0),
+  /** Objects with an acknowledged write. */
+  objects: count,
+  /** If the writer didn't finish: Unix time in ms of the last that was heard of it; 0 if nothing was. */
+  heardUntil: time.nullable(),
+  /** Missing if another agent audits this writer. */
+  found: z
+    .object({
+      lost: count,
+      corrupt: count,
+      unchecked: count,
+      /** Why objects are unchecked. */
+      reason: z.string().max(1000),
+      examples: z.array(findingSchema).max(EXAMPLES_MAX),
+    })
+    .exactOptional(),
+})
+export type Audited = z.infer<typeof auditedSchema>
+
+/** A command of `during`. */
+export interface TimedCommand {
+  readonly name: string
+  /** From the start of the stage. */
+  readonly atMs: number
+  readonly command: string
+  readonly args: readonly string[]
+  readonly env: Readonly<Record<string, string>>
+  readonly timeoutMs: number | null
+}
+
+export const actionSchema = z.object({
+  name: z.string().max(256),
+  /** When it began, from the start of the stage, and how long it took. */
+  atMs: z.number().min(0),
+  ms: z.number().min(0),
+  /** Null if it never ran, or was killed. */
+  exitCode: z.number().int().nullable(),
+  /** Why it failed; empty if it didn't. */
+  reason: z.string().max(1000),
+})
+export type Action = z.infer<typeof actionSchema>
+
+/** A part of each result. */
+export interface FailoverResults {
+  /** Missing if the stage doesn't look for pauses. */
+  readonly pauses?: readonly Pause[]
+  readonly actions?: readonly Action[]
+  /** After the load of an integrity stage: this agent's ledger, and the last ones of writers that fell silent. */
+  readonly ledgers?: readonly Ledger[]
+  readonly audit?: readonly Audited[]
+}

@@ -1,0 +1,209 @@
+/** Finds pauses of the storage: times in which operations of one kind were waiting or failing, and none succeeded. Pure. */
+
+import { z } from 'zod'
+
+/** What one kind of operation has done so far. The counters only rise. */
+export interface Activity {
+  readonly op: string
+  readonly succeeded: number
+  readonly failed: number
+  readonly bytes: number
+  /** Operations that have begun and not ended. */
+  readonly waiting: number
+  /** When the oldest of them began, by the engine's clock, ms; 0 if there are none. */
+  readonly oldestAt: number
+}
+
+/** Pauses in one agent's result. If there are more, the longest are kept. */
+export const PAUSES_MAX = 200
+
+export const pauseSchema = z.object({
+  op: z.string().max(32),
+  /** From the start of the stage. */
+  fromMs: z.number().min(0),
+  ms: z.number().min(0),
+  /** The stage ended first, so the pause was at least this long. */
+  isOpen: z.literal(true).exactOptional(),
+})
+export type Pause = z.infer<typeof pauseSchema>
+
+/** A pause that is going on, for progress reports. */
+export const waitingSchema = z.object({
+  /** The kinds of operations that stand still. */
+  kinds: z.array(z.string().max(32)).max(32),
+  /** How long none of them has succeeded. */
+  pausedMs: z.number(),
+  /** Operations in progress, and the age of the oldest. Both are 0 while operations fail at once. */
+  ops: z.number(),
+  oldestMs: z.number(),
+})
+export type Waiting = z.infer<typeof waitingSchema>
+
+export const PAUSE_MS_MIN = 1000
+/** A pause is longer than this many usual operations. */
+export const USUAL_TIMES = 5
+/** "Usual" is the time that this share of the operations needs at most. */
+export const USUAL_SHARE = 0.9
+/** If a reading comes this much too late, the agent itself stood still. */
+const STOOD_STILL_MS = 400
+/** After this long without a waiting or failing operation, a later success no longer ends the same pause. */
+const IDLE_MS = 500
+/** Times are counted in classes that grow by a quarter of a power of two, from 1 ms. */
+const CLASSES_PER_DOUBLING = 4
+
+/** A time without a success. Times are by the detector's clock, which stops while the agent stands still. */
+interface Gap {
+  readonly fromMs: number
+  readonly from: number
+  /** When an operation was last seen waiting or failing. */
+  until: number
+  /** Set after an idle time: where the gap ends unless another operation fails or hangs. */
+  idleFrom: number | null
+  busySince: number
+}
+
+interface Candidate extends Pause {
+  /** Bytes of each operation that ended the gap. */
+  readonly bytes: number
+}
+
+export class PauseDetector {
+  readonly #startAt: number
+  readonly #intervalMs: number
+  readonly #ops = new Map<string, OpWatch>()
+  #lastAt: number
+  #clock = 0
+
+  /** `intervalMs`: the longest planned time between two readings. */
+  constructor(startAt: number, intervalMs: number) {
+    this.#startAt = startAt
+    this.#lastAt = startAt
+    this.#intervalMs = intervalMs
+  }
+
+  read(at: number, activities: readonly Activity[]): void {
+    const elapsed = Math.max(0, at - this.#lastAt)
+    const stepMs = elapsed > this.#intervalMs + STOOD_STILL_MS ? this.#intervalMs : elapsed
+    this.#lastAt = at
+    this.#clock += stepMs
+    for (const activity of activities) {
+      const watch = this.#ops.get(activity.op) ?? new OpWatch(activity.op)
+      this.#ops.set(activity.op, watch)
+      watch.read(activity, { at, atMs: at - this.#startAt, clock: this.#clock, stepMs })
+    }
+  }
+
+  /** The longest time without a success that is going on. More frequent readings then find its end more exactly. */
+  get gapMs(): number {
+    return Math.max(0, ...[...this.#ops.values()].map((watch) => watch.gapMs(this.#clock)))
+  }
+
+  /** Undefined unless a pause is going on. */
+  waiting(): Waiting | undefined {
+    const paused = [...this.#ops.values()].filter((watch) => watch.gapMs(this.#clock) > watch.limitMs(0))
+    if (paused.length === 0) return undefined
+    const ages = paused.map(({ last }) => (last.oldestAt > 0 ? this.#lastAt - last.oldestAt : 0))
+    return {
+      kinds: paused.map(({ last }) => last.op),
+      pausedMs: Math.round(Math.max(...paused.map((watch) => watch.gapMs(this.#clock)))),
+      ops: paused.reduce((sum, { last }) => sum + last.waiting, 0),
+      oldestMs: Math.round(Math.max(0, ...ages)),
+    }
+  }
+
+  /** All pauses so far, the earliest first. */
+  pauses(): Pause[] {
+    const all = [...this.#ops.values()].flatMap((watch) => watch.pauses(this.#clock))
+    return longest(all).sort((a, b) => a.fromMs - b.fromMs)
+  }
+}
+
+function longest<T extends Pause>(pauses: readonly T[]): T[] {
+  return pauses.toSorted((a, b) => b.ms - a.ms).slice(0, PAUSES_MAX)
+}
+
+interface Moment {
+  readonly at: number
+  readonly atMs: number
+  readonly clock: number
+  readonly stepMs: number
+}
+
+class OpWatch {
+  last: Activity
+  #gap: Gap | null = null
+  #candidates: Candidate[] = []
+  /** Successes by the class of their estimated duration. Latencies don't serve: at a fixed rate, a pause raises most of them. */
+  readonly #durations: number[] = []
+
+  constructor(op: string) {
+    this.last = { op, succeeded: 0, failed: 0, bytes: 0, waiting: 0, oldestAt: 0 }
+  }
+
+  read(now: Activity, moment: Moment): void {
+    const before = this.last
+    this.last = now
+    const successes = now.succeeded - before.succeeded
+    const hasFailed = now.failed > before.failed
+    if (successes > 0) this.#succeed(successes, now.bytes - before.bytes, before.waiting, moment)
+    if (now.waiting > 0 || hasFailed) this.#wait(hasFailed, moment)
+    else if (this.#gap !== null && moment.clock - this.#gap.until > IDLE_MS) {
+      this.#gap.idleFrom ??= this.#gap.until
+      this.#gap.busySince = moment.clock
+    }
+  }
+
+  #wait(hasFailed: boolean, { at, atMs, clock, stepMs }: Moment): void {
+    // The gap began at some time since the last reading: take the middle, unless all waiting operations are younger.
+    const age = this.last.oldestAt > 0 && !hasFailed ? at - this.last.oldestAt : stepMs
+    const ago = Math.max(0, Math.min(stepMs / 2, age))
+    const fresh = { fromMs: Math.max(0, atMs - ago), from: clock - ago, until: clock, idleFrom: null, busySince: clock }
+    const gap = this.#gap ?? fresh
+    this.#gap = gap
+    gap.until = clock
+    if (hasFailed || clock - gap.busySince > PAUSE_MS_MIN) gap.idleFrom = null
+  }
+
+  #succeed(successes: number, bytes: number, waited: number, { clock, stepMs }: Moment): void {
+    const gap = this.#gap
+    this.#gap = null
+    const ms = gap === null ? 0 : (gap.idleFrom ?? clock - stepMs / 2) - gap.from
+    // Little's law: the time of one operation, from how many waited and how many ended.
+    const each = (Math.max(ms, stepMs) * waited) / successes
+    const index = Math.ceil(Math.log2(Math.max(1, each)) * CLASSES_PER_DOUBLING)
+    this.#durations[index] = (this.#durations[index] ?? 0) + successes
+    if (gap === null || ms <= PAUSE_MS_MIN) return
+    this.#candidates.push({ op: this.last.op, fromMs: gap.fromMs, ms, bytes: bytes / successes })
+    if (this.#candidates.length > 2 * PAUSES_MAX) this.#candidates = longest(this.#candidates)
+  }
+
+  gapMs(clock: number): number {
+    return this.#gap === null || this.#gap.idleFrom !== null ? 0 : clock - this.#gap.from
+  }
+
+  /** A longer gap is a pause. An operation that moved more `bytes` than the average may take longer in proportion. */
+  limitMs(bytes: number): number {
+    const { succeeded, failed } = this.last
+    // Nothing says yet how long these operations take.
+    if (succeeded === 0) return failed > 0 ? PAUSE_MS_MIN : Number.POSITIVE_INFINITY
+    let index = 0
+    for (let seen = 0; index < this.#durations.length; index++) {
+      seen += this.#durations[index] ?? 0
+      if (seen >= succeeded * USUAL_SHARE) break
+    }
+    const larger = bytes === 0 ? 1 : Math.max(1, (bytes * succeeded) / this.last.bytes)
+    return Math.max(PAUSE_MS_MIN, USUAL_TIMES * 2 ** (index / CLASSES_PER_DOUBLING) * larger)
+  }
+
+  pauses(clock: number): Pause[] {
+    const all = [...this.#candidates]
+    const gap = this.#gap
+    if (gap !== null) {
+      const last = { op: this.last.op, fromMs: gap.fromMs, ms: (gap.idleFrom ?? clock) - gap.from, bytes: 0 }
+      all.push({ ...last, isOpen: true })
+    }
+    return all
+      .filter(({ ms, bytes }) => ms > this.limitMs(bytes))
+      .map(({ bytes: _, ...pause }) => ({ ...pause, fromMs: Math.round(pause.fromMs), ms: Math.round(pause.ms) }))
+  }
+}

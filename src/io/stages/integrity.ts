@@ -1,0 +1,264 @@
+/** Runs the load and the audit of integrity stages, and removes their objects in a cleanup. The rules are in src/io/integrity. */
+
+import { createHash, randomUUID } from 'node:crypto'
+import { openPlace, type Place } from '../integrity/access.ts'
+import { Audit, unaudited } from '../integrity/audit.ts'
+import { folderOf, writerOf } from '../integrity/ledger.ts'
+import { Load } from '../integrity/load.ts'
+import { type Diagnostic, diagnostic, withDiagnostics } from '../shared/diagnostics.ts'
+import { describeReason, IoError } from '../shared/errors.ts'
+import { type Audited, EXCEPTIONS_MAX, type IntegrityWork, type Ledger, type LedgerLink } from '../shared/failover.ts'
+import { failResult, plainResult } from '../shared/result.ts'
+import type { ArmedStage, Containment, RunOptions, StageContext, StageResult } from '../shared/types.ts'
+import { beginAt } from '../system/begin.ts'
+import { now, sleep } from '../system/clock.ts'
+import { measureCpu } from '../system/cpu.ts'
+import { IntegrityMeter } from './integrity-meter.ts'
+
+/** Time between two ledgers of a writer. Every agent reads all of them, so many agents and long ledgers get more time. */
+const TELL_MS = 200
+const TELL_MS_MAX = 1000
+const AGENTS_PER_TELL_MS = 6
+const SHORT_EXCEPTIONS_MAX = 200
+/** The last ledger of a writer that has been silent for this long goes into the result, so that all agents have it for the audit. */
+const SILENT_MS = 2500
+
+const clock = { now, sleep }
+
+/** One run of a stage on this agent. */
+interface Running {
+  readonly work: IntegrityWork
+  readonly context: StageContext
+  readonly run: string
+  readonly base: string
+  readonly place: Place
+  readonly startedAt: number
+  readonly options: RunOptions
+}
+
+/** What a cleanup removes: the objects of the writers that this agent has audited, except for the evidence. */
+interface Removable {
+  readonly work: IntegrityWork
+  readonly uri: string
+  readonly writers: readonly string[]
+  readonly evidence: ReadonlySet<string>
+}
+
+export class IntegrityStages {
+  readonly #containment: Containment
+  readonly #endpoint: string | null
+  readonly #link: LedgerLink
+  /** This agent's last ledger of the latest load. */
+  #own: Ledger | null = null
+  readonly #removable: Removable[] = []
+
+  /** Without a `link`, this agent is alone. */
+  constructor(containment: Containment, endpoint: string | null, link?: LedgerLink) {
+    this.#containment = containment
+    this.#endpoint = endpoint
+    this.#link = link ?? { id: randomUUID(), tell: () => {}, listen: () => () => {} }
+  }
+
+  /** `writers`: for an audit, the agents that began the load. */
+  async arm(
+    work: IntegrityWork,
+    context: StageContext,
+    writers: readonly string[],
+  ): Promise<ArmedStage & { disarm(): Promise<void> }> {
+    const loadSequence = work.phase === 'load' ? context.sequence : context.sequence - 1
+    const run = createHash('sha256').update(`${this.#link.id} ${loadSequence}`).digest('hex').slice(0, 12)
+    const base = work.bases[context.agentIndex % work.bases.length] ?? ''
+    const opened = this.#open(work, base + folderOf(run), work.concurrency)
+    const disarm = async (): Promise<void> => (await opened.catch(() => null))?.close()
+    await opened.catch(() => {})
+    return {
+      disarm,
+      run: async (options) => {
+        let startedAt = Math.max(options.startAt, now())
+        try {
+          const place = await opened
+          startedAt = await beginAt(options.startAt, options.signal)
+          options.onStarted?.(startedAt)
+          const running = { work, context, run, base, place, startedAt, options }
+          const result = work.phase === 'load' ? await this.#load(running) : await this.#audit(running, writers)
+          const told = withDiagnostics(result, [place.isCached() ? diagnostic('READS_CACHED', { uri: base }) : null])
+          return options.signal.aborted ? failResult(told, cancelled()) : told
+        } catch (error) {
+          const result = plainResult({ startedAt, endedAt: Math.max(now(), startedAt) })
+          return failResult(result, options.signal.aborted ? cancelled() : error)
+        } finally {
+          await disarm()
+        }
+      },
+    }
+  }
+
+  #open({ size, syncs, opTimeoutMs: timeoutMs, store }: IntegrityWork, uri: string, lanes: number): Promise<Place> {
+    return openPlace({
+      uri,
+      lanes,
+      size,
+      syncs,
+      timeoutMs,
+      store,
+      containment: this.#containment,
+      endpoint: this.#endpoint,
+    })
+  }
+
+  async #load(running: Running): Promise<StageResult> {
+    const { work, context, run, base, place, startedAt, options } = running
+    await within(work.opTimeoutMs, options.signal, place.lanes[0]?.create() ?? Promise.resolve()).catch((error) => {
+      if (error instanceof IoError) throw error
+      throw new IoError('NOT_WRITABLE', `Cannot create ${place.uri}: ${describeReason(error)}`, { cause: error })
+    })
+    const cpu = measureCpu()
+    const meter = meterOf(running, () => Math.min(1, (now() - startedAt) / work.durationMs))
+    const { agent, sequence } = context
+    const load = new Load({ work: { ...work, base }, run, sequence, agent, place, clock, measure: meter.measure })
+    const heard = new Map<string, { readonly ledger: Ledger; readonly at: number }>()
+    const stopListening = this.#link.listen((ledger) => {
+      load.hear(ledger)
+      const isNewer = ledger.run === run && ledger.serial > (heard.get(ledger.writer)?.ledger.serial ?? -1)
+      if (isNewer && ledger.writer !== context.agent) heard.set(ledger.writer, { ledger, at: now() })
+    })
+    const stop = new AbortController()
+    const over = new AbortController()
+    void this.#keepTelling(load, context.agents.length, over.signal).catch(() => {})
+    const lanes = load.run(stop.signal).then(
+      () => null,
+      (error: unknown) => error,
+    )
+    await sleep(startedAt + work.durationMs - now(), options.signal).catch(() => {})
+    stop.abort()
+    // Operations that hang get their time, so that a pause at the end is measured in full.
+    const defect = await within(work.opTimeoutMs, options.signal, lanes).catch(() => null)
+    over.abort()
+    stopListening()
+    const own = load.finish()
+    this.#own = own
+    this.#link.tell(own)
+    const silent = [...heard.values()].flatMap(({ ledger, at }) =>
+      ledger.isFinal || now() - at < SILENT_MS ? [] : ledger,
+    )
+    const stopped = load.exceptions >= EXCEPTIONS_MAX ? diagnostic('WRITING_STOPPED', { count: load.exceptions }) : null
+    const result = withDiagnostics({ ...meter.finish(), cpu: cpu(), ledgers: [own, ...silent] }, [stopped])
+    if (defect !== null) return failResult(result, defect)
+    if (own.acknowledged > 0 || options.signal.aborted) return result
+    const why = result.errorSamples[0]?.message ?? 'the storage did not answer'
+    return failResult(result, new IoError('NOT_WRITABLE', `No write was acknowledged, so nothing was tested: ${why}`))
+  }
+
+  async #keepTelling(load: Load, agents: number, signal: AbortSignal): Promise<void> {
+    const usualMs = Math.min(TELL_MS_MAX, TELL_MS * Math.ceil(agents / AGENTS_PER_TELL_MS))
+    while (true) {
+      await sleep(load.exceptions > SHORT_EXCEPTIONS_MAX ? TELL_MS_MAX : usualMs, signal)
+      this.#link.tell(load.ledger())
+    }
+  }
+
+  async #audit(running: Running, writers: readonly string[]): Promise<StageResult> {
+    const { work, context, run, place, startedAt, options } = running
+    const known = new Map<string, Ledger>()
+    const hear = (ledger: Ledger): void => {
+      const isNewer = ledger.run === run && ledger.serial > (known.get(ledger.writer)?.serial ?? -1)
+      if (isNewer && writers.includes(ledger.writer)) known.set(ledger.writer, ledger)
+    }
+    this.#link.listen(hear)()
+    if (this.#own !== null) hear(this.#own)
+    const mine = auditedBy(context, writers)
+    const meter = meterOf(running, () => audit.done)
+    const seen = known.get(context.agent)?.seen ?? []
+    const audit: Audit = new Audit({
+      ...{
+        place,
+        clock,
+        measure: meter.measure,
+        signal: options.signal,
+        patienceMs: work.patienceMs,
+        settleMs: work.settleMs,
+      },
+      ledgers: mine.flatMap((writer) => known.get(writer) ?? []),
+      readers: [...known.values()],
+      isVisible: ({ writer }) => writer === context.agent || seen.includes(writer),
+    })
+    const audited = await audit.run().finally(() => meter.finish())
+    const others = writers.flatMap((writer): Audited | [] => {
+      const ledger = known.get(writer)
+      if (audited.some((one) => one.writer === writer)) return []
+      return ledger === undefined ? unheard(writer) : unaudited(ledger)
+    })
+    const checked = audited.map(({ writer }) => writer)
+    this.#removable.push({ work, uri: place.uri, writers: checked, evidence: audit.evidence() })
+    // Its reads aren't a measurement: they would blur the figures of the load.
+    return { ...plainResult({ startedAt, endedAt: now() }), audit: [...audited, ...others] }
+  }
+
+  /** Deletes what the audits so far have found right. Returns how to add that to the result of the cleanup. */
+  async removeObjects(signal: AbortSignal): Promise<(result: StageResult) => StageResult> {
+    const notes: Diagnostic[] = []
+    let deleted = 0
+    let failure: IoError | null = null
+    for (const removable of this.#removable.splice(0)) {
+      const { uri, evidence } = removable
+      if (evidence.size > 0) notes.push(diagnostic('EVIDENCE_KEPT', { count: evidence.size, folder: uri }))
+      try {
+        deleted += await this.#remove(removable, signal)
+      } catch (error) {
+        failure ??= new IoError('CLEANUP_INCOMPLETE', `Could not clean up ${uri}: ${describeReason(error)}`)
+      }
+    }
+    return (result) => {
+      const objects = { ...result.objects, deleted: result.objects.deleted + deleted }
+      const cleaned = withDiagnostics({ ...result, objects }, notes)
+      return failure === null ? cleaned : failResult(cleaned, failure)
+    }
+  }
+
+  async #remove({ work, uri, writers, evidence }: Removable, signal: AbortSignal): Promise<number> {
+    if (writers.length === 0) return 0
+    const place = await this.#open(work, uri, 1)
+    const remove = async (): Promise<number> => {
+      const [access] = place.lanes
+      // A listing also finds objects whose writes were never acknowledged.
+      const names = (await access?.list())?.filter(
+        (name) => writers.includes(writerOf(name) ?? '') && !evidence.has(name),
+      )
+      await access?.remove(names ?? [])
+      return names?.length ?? 0
+    }
+    return await within(Number.POSITIVE_INFINITY, signal, remove()).finally(() => place.close())
+  }
+}
+
+/** Each agent audits the one before it. Writers that have gone are dealt out in turn. */
+function auditedBy({ agents, agentIndex }: StageContext, writers: readonly string[]): string[] {
+  const gone = writers.filter((writer) => !agents.includes(writer))
+  return [agents.at(agentIndex - 1) ?? '', ...gone.filter((_, at) => at % agents.length === agentIndex)]
+}
+
+function unheard(writer: string): Audited {
+  return { writer, acknowledged: 0, unknown: 0, stale: 0, staleMsMax: 0, objects: 0, heardUntil: 0 }
+}
+
+function meterOf({ work, context, place, startedAt, options }: Running, done: () => number): IntegrityMeter {
+  const shape = { folder: place.uri, size: work.size, lanes: place.lanes.length, agents: context.agents.length }
+  return new IntegrityMeter({ ...options, ...shape, startedAt, done })
+}
+
+/** Rejects after `ms`, or at the signal. The work itself may hang in the kernel for longer. */
+async function within<T>(ms: number, signal: AbortSignal, work: Promise<T>): Promise<T> {
+  const done = new AbortController()
+  const late = sleep(ms, AbortSignal.any([signal, done.signal])).then(() => {
+    throw new IoError('TIMED_OUT', `The storage did not answer within ${ms / 1000} s`)
+  })
+  try {
+    return await Promise.race([work, late])
+  } finally {
+    done.abort()
+  }
+}
+
+function cancelled(): IoError {
+  return new IoError('CANCELLED', 'The stage was cancelled')
+}
