@@ -7,6 +7,7 @@ import { renderBlock } from '../../src/cli/commands/terminal/render.ts'
 import { type AgentView, type PlanView, withDecision } from '../../src/cli/control/progress.ts'
 import { wantsColor } from '../../src/cli/shared/paint.ts'
 import { columnsOf, printableLines } from '../../src/cli/shared/width.ts'
+import { madeUpRun } from './samples.ts'
 import { Screen } from './screen.ts'
 
 const WIDTHS = [1, 2, 5, 12, 20, 40, 41, 60, 80, 120, 200, 400]
@@ -272,4 +273,25 @@ describe('without a terminal', () => {
     expect(ask(true, { TERM: 'dumb' })).toBe(false)
     expect([ask(false, {}), ask(false, { FORCE_COLOR: '1' })]).toEqual([false, true])
   })
+})
+
+it('a peer that leaves in good order is called lost once, and never back', () => {
+  const before = view({ agents: [agent('alpha'), agent('beta', 'dead')] })
+  const { decisions } = madeUpRun({
+    agents: ['alpha', 'beta'],
+    stages: [{ name: 'fill', leader: 'alpha', term: 1, works: {}, excluded: [{ name: 'beta', reason: 'left' }] }],
+  })
+  const known: PlanView = { ...before, agents: before.agents.map((one) => ({ ...one, peer: `peer-${one.name}` })) }
+  const after = decisions.slice(1).reduce((last, decision) => withDecision(last, decision, false, NOW), known)
+  expect(plainChanges(known, after)).toEqual([])
+  expect(plainChanges(before, view({ agents: [agent('alpha'), agent('beta', 'excluded')] }))).toEqual([
+    'beta was excluded',
+  ])
+})
+
+it('shows no rate when the agents have stopped reporting', () => {
+  const agents = [{ ...agent('alpha'), heardAt: NOW - 10_000 }]
+  expect(plainStatus(view({ agents }), NOW)).toContain('123,456 ops, no news from the agents for 10 s, 40%')
+  expect(block(80, { agents })[1]).toBe('  123,456 ops   no news from the agents for 10 s')
+  expect(plainStatus(view({ agents: [...agents, { ...agent('beta'), heardAt: NOW }] }), NOW)).toContain('41.2k IOPS')
 })

@@ -4,7 +4,7 @@ import type { Decision, Leaderless, PlanStatus, ReadinessDigest } from '../../ba
 import type { StageProgress } from '../../io/mod.ts'
 import type { Outline } from '../model/mod.ts'
 import { skippedIn } from '../results/mod.ts'
-import { formatCount, formatShare } from '../shared/format.ts'
+import { formatSeconds, formatShare, plural, withoutZeros } from '../shared/format.ts'
 import { printable } from '../shared/width.ts'
 
 export type AgentState = 'working' | 'ready' | 'failed' | 'dead' | 'excluded'
@@ -15,6 +15,8 @@ export interface AgentView {
   readonly state: AgentState
   /** Progress in the running stage; null before its first report. */
   readonly progress: StageProgress | null
+  /** When that report came, own clock, ms. */
+  readonly heardAt?: number
 }
 
 export interface StageView {
@@ -81,7 +83,7 @@ export function withDecision(view: PlanView, decision: Decision, unilateral: boo
   }))
   for (const { peer, name, reason } of excluded) {
     known.delete(peer)
-    const isLost = reason === 'dead' || reason === 'unreachable'
+    const isLost = reason === 'dead' || reason === 'left' || reason === 'unreachable'
     agents.push({ peer, name, state: isLost ? 'dead' : 'excluded', progress: null })
   }
   for (const agent of known.values()) {
@@ -129,9 +131,18 @@ export function withDigest(view: PlanView, digest: ReadinessDigest): PlanView {
   }
 }
 
-export function withProgress(view: PlanView, peer: string, sequence: number, progress: StageProgress): PlanView {
+export function withProgress(
+  view: PlanView,
+  peer: string,
+  sequence: number,
+  progress: StageProgress,
+  heardAt = Date.now(),
+): PlanView {
   if (sequence !== view.sequence) return view
-  return { ...view, agents: view.agents.map((agent) => (agent.peer === peer ? { ...agent, progress } : agent)) }
+  return {
+    ...view,
+    agents: view.agents.map((agent) => (agent.peer === peer ? { ...agent, progress, heardAt } : agent)),
+  }
 }
 
 export function withLeader(view: PlanView, leader: string): PlanView {
@@ -146,6 +157,9 @@ export function withEnd(view: PlanView, status: PlanStatus, reason: string, unil
   return { ...view, leaderless: null, end: { status, reason }, unilateral: view.unilateral || unilateral }
 }
 
+/** Agents report once a second. A report of this age no longer says how fast they are. */
+const SILENT_MS = 4000
+
 /** Totals over the agents in the running stage. */
 export interface Totals {
   readonly ops: number
@@ -157,6 +171,8 @@ export interface Totals {
   readonly p99NsMax: number
   /** "1,234 errors (2.1 %): does not exist (ENOENT)"; empty if there are none. */
   readonly failures: string
+  /** "no news from the agents for 10 s" if the rates are unknown; else empty. */
+  readonly silence: string
   /** 0..1; null while unknown. */
   readonly done: number | null
   /** Seconds left; null while unknown. */
@@ -165,12 +181,12 @@ export interface Totals {
 
 export function totalsOf(view: PlanView, now: number): Totals {
   let [ops, bytes, errors, opsPerSecond, bytesPerSecond, p99NsMax] = [0, 0, 0, 0, 0, 0]
-  for (const { progress, state } of view.agents) {
+  for (const { progress, state, heardAt = now } of view.agents) {
     if (progress === null) continue
     ops += progress.ops
     bytes += progress.bytes
     errors += progress.errors
-    if (state === 'working') {
+    if (state === 'working' && now - heardAt < SILENT_MS) {
       opsPerSecond += progress.opsPerSecond
       bytesPerSecond += progress.bytesPerSecond
       p99NsMax = Math.max(p99NsMax, progress.p99Ns)
@@ -187,6 +203,7 @@ export function totalsOf(view: PlanView, now: number): Totals {
     bytesPerSecond,
     p99NsMax,
     failures: describeErrors(view, ops, errors),
+    silence: describeSilence(view, now),
     done,
     secondsLeft: left(expected, elapsed, done),
   }
@@ -235,5 +252,13 @@ function describeErrors({ agents }: PlanView, ops: number, errors: number): stri
   if (errors === 0) return ''
   const [worst] = agents.flatMap(({ progress }) => progress ?? []).sort((a, b) => b.errors - a.errors)
   const why = worst?.failure === undefined || worst.failure === '' ? '' : `: ${printable(worst.failure)}`
-  return `${formatCount(errors)} errors (${formatShare(errors / (ops + errors))})${why}`
+  return `${plural(errors, 'error')} (${formatShare(errors / (ops + errors))})${why}`
+}
+
+function describeSilence({ agents }: PlanView, now: number): string {
+  const times = agents.flatMap(({ state, heardAt }) => (state === 'working' ? (heardAt ?? []) : []))
+  const ms = now - Math.max(...times)
+  return times.length === 0 || ms < SILENT_MS
+    ? ''
+    : `no news from the agents for ${withoutZeros(formatSeconds(Math.round(ms / 1000)))}`
 }

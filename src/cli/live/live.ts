@@ -1,7 +1,7 @@
 /** Makes the documents that the live page receives. */
 
 import { now as clock, type Mesh } from '../../mesh/mod.ts'
-import { timeShare } from '../control/progress.ts'
+import { timeShare, totalsOf } from '../control/progress.ts'
 import { type PlanNow, type ReportData, type RunNow, reportOf, reportPage } from '../report/mod.ts'
 import { compareNames } from '../shared/names.ts'
 import { laneOf, openAgent } from './lanes.ts'
@@ -92,6 +92,7 @@ export class LiveDocuments {
     return {
       plan: report.plan,
       seconds: to,
+      notice: totalsOf(view, clock()).silence,
       open: { sequence, ...stage, from, agents: view.agents.map((agent) => openAgent(agent, byTime)) },
       lanes: view.agents.map((agent) => laneOf(agent, lanes)),
       series: watched.samples.series(sequence, from),

@@ -143,7 +143,7 @@ class WatchedPlan implements Watched {
 
   progress(peer: string, sequence: number, progress: StageProgress): void {
     const before = this.view
-    this.view = withProgress(before, peer, sequence, progress)
+    this.view = withProgress(before, peer, sequence, progress, now())
     const name = before.agents.find((agent) => agent.peer === peer)?.name
     if (this.view !== before && name !== undefined) this.samples.add(name, progress)
   }

@@ -26,6 +26,8 @@ export interface PeerNow {
 export interface PlanNow {
   readonly plan: number
   readonly seconds: number
+  /** Why the rates are unknown or zero; empty or missing while all is well. */
+  readonly notice?: string
   readonly open: OpenStage
   readonly lanes: readonly LaneNow[]
   readonly series: StageSeries | null

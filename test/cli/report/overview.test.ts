@@ -125,3 +125,25 @@ it('a note says in which stages lanes shared threads, if others had their own', 
   expect(factsWith('mixed')).toEqual(['Each lane had its own thread in read; lanes shared threads in mixed'])
   expect(factsWith('prepare')).toEqual([])
 })
+
+describe('steps', () => {
+  it('with two settings have a column for each, and one chart with a line for each value of the second', () => {
+    const { table, chart } = answerOf('steps: { io_rate: [500, 900], concurrency: [1, 2] }', rates(100, 200, 300, 400))
+    expect(table?.columns.slice(0, 2).map(({ title }) => title)).toEqual(['io_rate', 'concurrency'])
+    expect(table?.rows).toHaveLength(4)
+    expect(chart?.x).toEqual({ title: 'io_rate', labels: ['500', '900'] })
+    expect(chart?.lines.map(({ label, points }) => [label, ...points.map(({ y }) => y)])).toEqual([
+      ['concurrency 1', 100, 200],
+      ['concurrency 2', 300, 400],
+    ])
+  })
+
+  it('that are repeated have one row each, with the median', () => {
+    const { table } = answerOf('steps: { concurrency: [1, 2] }, repeat: 3', rates(100, 110, 900, 200, 210, 220))
+    const rate = table?.columns.findIndex(({ title }) => title === 'ops/s') ?? -1
+    expect(table?.rows.map(({ cells }) => [0, 1, rate].map((at) => cells[at]?.text).join())).toEqual([
+      '1,3 runs,110',
+      '2,3 runs,210',
+    ])
+  })
+})

@@ -2,7 +2,7 @@
 
 import { someOf } from '../../../barrier/mod.ts'
 import { describeLeaderless } from '../../control/leaderless.ts'
-import { namesIn, type PlanView, totalsOf } from '../../control/progress.ts'
+import { namesIn, type PlanView, type Totals, totalsOf } from '../../control/progress.ts'
 import { slowAgents } from '../../report/mod.ts'
 import { formatBytes, formatCount, formatRate, formatSeconds } from '../../shared/format.ts'
 import { printable } from '../../shared/width.ts'
@@ -48,7 +48,11 @@ function agentChanges(before: PlanView, after: PlanView): string[] {
   const changed = after.agents.filter(({ peer, state }) => state !== old.get(peer))
   const groups = [
     ['was lost', 'were lost', changed.filter(({ state }) => state === 'dead')],
-    ['is back', 'are back', changed.filter(({ peer }) => old.get(peer) === 'dead')],
+    [
+      'is back',
+      'are back',
+      changed.filter(({ peer, state }) => old.get(peer) === 'dead' && (state === 'working' || state === 'ready')),
+    ],
     ['was excluded', 'were excluded', changed.filter(({ state }) => state === 'excluded')],
     ['failed', 'failed', changed.filter(({ state }) => state === 'failed')],
   ] as const
@@ -79,17 +83,16 @@ export function plainStart(before: PlanView, after: PlanView): string[] {
   return [`stage ${after.sequence} of ${after.stages.length} (${name}): started${agents}`]
 }
 
+export function ratesOf({ opsPerSecond, bytesPerSecond, silence }: Totals): string[] {
+  return silence === '' ? [`${formatRate(opsPerSecond)} IOPS`, `${formatBytes(bytesPerSecond)}/s`] : [silence]
+}
+
 /** One line about the running stage. */
 export function plainStatus(view: PlanView, now: number): string {
   if (view.sequence === 0) return 'waiting for agents'
   if (view.sequence > view.stages.length) return AFTER_THE_LAST
   const totals = totalsOf(view, now)
-  const parts = [
-    `${formatSeconds((now - view.openedAt) / 1000)}`,
-    `${formatCount(totals.ops)} ops`,
-    `${formatRate(totals.opsPerSecond)} IOPS`,
-    `${formatBytes(totals.bytesPerSecond)}/s`,
-  ]
+  const parts = [`${formatSeconds((now - view.openedAt) / 1000)}`, `${formatCount(totals.ops)} ops`, ...ratesOf(totals)]
   if (totals.done !== null) parts.push(`${Math.floor(totals.done * 100)}%`)
   if (totals.errors > 0) parts.push(totals.failures)
   const [ready, working] = [namesIn(view, 'ready'), namesIn(view, 'working')]

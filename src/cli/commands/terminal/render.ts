@@ -3,10 +3,10 @@
 import { someOf } from '../../../barrier/mod.ts'
 import { describeLeaderless } from '../../control/leaderless.ts'
 import { namesIn, type PlanView, type Totals, totalsOf } from '../../control/progress.ts'
-import { formatBytes, formatCount, formatNanoseconds, formatRate, formatSeconds } from '../../shared/format.ts'
+import { formatCount, formatNanoseconds, formatSeconds } from '../../shared/format.ts'
 import { type Color, paint } from '../../shared/paint.ts'
 import { clip, columnsOf, printable } from '../../shared/width.ts'
-import { AFTER_THE_LAST, slowIn } from './plain.ts'
+import { AFTER_THE_LAST, ratesOf, slowIn } from './plain.ts'
 import { spinnerAt } from './spinner.ts'
 
 const BAR_WIDTH_MAX = 40
@@ -58,9 +58,8 @@ function renderBar(done: number | null, width: number, time: string, color: bool
 function renderFigures(totals: Totals, { width, color }: RenderOptions): string[] {
   const parts = [
     `${formatCount(totals.ops)} ops`,
-    `${formatRate(totals.opsPerSecond)} IOPS`,
-    `${formatBytes(totals.bytesPerSecond)}/s`,
-    `p99 ${totals.p99NsMax === 0 ? '-' : formatNanoseconds(totals.p99NsMax)}`,
+    ...ratesOf(totals),
+    ...(totals.silence === '' ? [`p99 ${totals.p99NsMax === 0 ? '-' : formatNanoseconds(totals.p99NsMax)}`] : []),
   ]
   const errors = totals.errors === 0 ? null : clip(totals.failures, Math.max(1, width - INDENT.length))
   const rows: string[][] = []

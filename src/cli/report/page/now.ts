@@ -38,6 +38,7 @@ export function nowSection(): {
   })
   const save = h('a', { href: 'report.html', download: 'report.html', class: 'save-report' }, 'Save report')
   const figures = h('dl', { class: 'figures now' })
+  const notice = h('p', { class: 'reason', id: 'notice' })
   const agents = agentsNow()
   const title = h('h2', { id: 'now-title' }, 'Now')
   const element = h(
@@ -47,6 +48,7 @@ export function nowSection(): {
     status,
     save,
     bar,
+    notice,
     figures,
     ...agents.elements,
   )
@@ -75,6 +77,8 @@ export function nowSection(): {
       drawConnection()
       setText(title, report === null ? `Run ${now.run}` : hasEnded ? ENDS[report.status] : 'Now')
       setText(status, sentence(now, report))
+      setText(notice, plan?.notice ?? '')
+      notice.hidden = notice.textContent === ''
       bar.hidden = plan === null
       figures.hidden = plan === null
       if (plan !== null) {
