@@ -56,6 +56,8 @@ async function dispatch(command: CommandLine): Promise<number> {
       return await (await import('./rebuild-report.ts')).rebuildReport(command.options)
     case 'meet':
       return await (await import('./meet.ts')).meet(command.options)
+    case 'verify':
+      return await (await import('./verify.ts')).verifyResults(command.options)
     case 'keygen':
       return await (await import('./keygen.ts')).makeKey(command.options)
     case 'completion': {

@@ -333,6 +333,23 @@ const meet = command({
   ],
 })
 
+const verify = command({
+  name: 'verify',
+  summary: 'check again that the storage has all that an integrity stage wrote',
+  options: {
+    dir: flag('RESULTS', path),
+    target: optional('URI', path, "check a replica or a restored snapshot: what takes the place of the plan's target"),
+    endpoint,
+    envFile,
+    wait: flag('SECONDS', seconds.prefault('10'), 'how long to wait for storage that does not answer (default: 10)'),
+    json,
+  },
+  notes: [
+    'It only reads, and needs no agents. Any result folder of the run will do, also if all hosts lost power.',
+    'Exit codes: 0 all is there; 1 not everything could be checked; 8 objects are lost or corrupt.',
+  ],
+})
+
 const keygen = command({
   name: 'keygen',
   summary: 'make a key for a private mesh',
@@ -350,7 +367,20 @@ const completion = command({
   ],
 })
 
-export const COMMANDS = [run, replay, node, submit, status, abort, validate, report, meet, keygen, completion] as const
+export const COMMANDS = [
+  run,
+  replay,
+  node,
+  submit,
+  status,
+  abort,
+  validate,
+  report,
+  verify,
+  meet,
+  keygen,
+  completion,
+] as const
 
 export type CommandSpec = (typeof COMMANDS)[number]
 export type FlagSpec = CommandSpec['flags'][number]
