@@ -1,6 +1,6 @@
 /**
  * Hosts as an operator sees them. Each has a home folder, a temp folder and a name, and programs in its PATH replace
- * ssh, scp and Slurm.
+ * ssh and scp.
  */
 
 import type { ChildProcess } from 'node:child_process'
