@@ -64,7 +64,8 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
 
   it('uses the batch job that it runs in, and switches off requeueing', async () => {
     const script = `${lab.executable} run plan.yaml --slurm && scontrol show job $SLURM_JOB_ID`
-    await endsWith(lab.start(plan('1s'), ['sbatch', '--wait', '--nodes=2', '--output=job.txt', '--wrap', script]), 0)
+    await endsWith(lab.start(plan('1s'), ['sbatch', '--nodes=2', '--output=job.txt', '--wrap', script]), 0)
+    await vi.waitFor(async () => expect(await jobs()).toBe(''), WAIT)
     expect(lab.summary().agents).toHaveLength(2)
     expect(readFileSync(path.join(lab.folder, 'job.txt'), 'utf8')).toMatch(/JobState=RUNNING.*Requeue=0/s)
   })
