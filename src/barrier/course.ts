@@ -184,7 +184,8 @@ function moveGroup(step: Step, plan: PlanState, decision: ReleaseDecision, note:
   group.latest = decision
   if (note.meeting !== null) group.lastMeeting = decision
   if (!isNamed(plan.roster, state.self)) {
-    const heir = plan.members.find(({ peer, incarnation }) => isAlive(state.peers.get(peer), incarnation))
+    const alive = plan.members.filter(({ peer, incarnation }) => isAlive(state.peers.get(peer), incarnation))
+    const heir = alive.find(({ peer }) => !group.leavers.has(peer)) ?? alive[0]
     if (state.lead !== null) state.lead.heir = heir?.peer ?? null
     finish(step, state.departing === null ? 'excluded' : 'completed', exclusionText(step, decision))
     return

@@ -62,6 +62,7 @@ export function faultOf(decision: Decision, members: readonly Member[], group?: 
 function groupFault(decision: ReleaseDecision, members: readonly Member[], before?: GroupNote): string | undefined {
   const { group } = decision
   if (group === undefined || before === undefined) return 'a group mixed up with a plan'
+  if (decision.sequence === 0) return 'a release before the start'
   const roster = rosterOf(decision)
   if (new Set(roster.map(({ peer }) => peer)).size !== roster.length) return 'a newcomer named twice'
   if (group.meetings !== before.meetings + (group.meeting === null ? 0 : 1)) return 'a meeting with the wrong number'

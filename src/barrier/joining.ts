@@ -63,7 +63,9 @@ function askToLeave(step: Step): void {
   if (now < departing.askAt && to === departing.to) return
   departing.to = to
   departing.askAt = now + repeatMs(state)
-  if (to !== null) step.send(to, { type: 'depart', plan: plan.ref })
+  // A leader tells everybody, in case it falls silent before it has dropped itself.
+  const receivers = state.lead !== null ? connectedOf(state) : to === null ? [] : [to]
+  step.sendEach(receivers, { type: 'depart', plan: plan.ref })
 }
 
 function repeatMs(state: CoreState): number {
@@ -78,7 +80,7 @@ export function onJoin(step: Step, { member }: PeerState, { isFree }: Of<'join'>
   const { state, now } = step
   const { plan, lead } = state
   if (plan !== null && groupOf(plan) !== null && isNamed(plan.roster, member)) sendWelcome(step, plan, member.peer)
-  else if (lead !== null) {
+  else if (lead !== null && (state.seeking !== null || plan?.spec.group?.isOpen === true)) {
     const before = lead.applicants.get(member.peer)
     const since = before?.member.incarnation === member.incarnation ? before.since : now
     lead.applicants.set(member.peer, { member, since, at: now, isFree })
@@ -97,7 +99,9 @@ export function onDepart(step: Step, from: PeerId, message: Of<'depart'>): void 
 export function onWelcome(step: Step, from: PeerId, { start, latest }: Of<'welcome'>): void {
   const { state } = step
   const isGroup = start.spec.group !== undefined && faultOf(start, start.members) === undefined
-  if (!isGroup || (latest !== null && (latest.group === undefined || !samePlan(latest.plan, start.plan)))) {
+  const follows =
+    latest === null || (latest.group !== undefined && latest.sequence > 0 && samePlan(latest.plan, start.plan))
+  if (!isGroup || !follows) {
     step.reject('conflict', from, 'welcome', 'decisions of one group', 'others')
     return
   }
@@ -110,7 +114,7 @@ export function onWelcome(step: Step, from: PeerId, { start, latest }: Of<'welco
     state.joinedPlans.set(start.plan.uid, true)
     applyDecision(step, start, null, latest)
     pingPeer(step, from)
-  } else if (samePlan(state.plan.ref, start.plan)) {
+  } else if (state.plan.group !== null && samePlan(state.plan.ref, start.plan)) {
     if (state.plan.openSequence === 0) applyDecision(step, start)
     if (latest !== null && state.plan !== null) takeGroupDecision(step, state.plan, from, latest)
   }

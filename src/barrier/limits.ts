@@ -99,6 +99,8 @@ export const limits = {
   leaveWaitMs: 500,
   /** A member that leaves a group waits this long for the decision that drops it: enough to replace a silent leader. */
   departMs: 5000,
+  /** A leader that leaves a group waits this long for others that leave too. */
+  lingerMs: 50,
   /** A group whose majority has ended gives up after this time, in which a newer list of members may still arrive. */
   hopelessMs: 1000,
   /** Interval for sending a submission again until a leader answers. */

@@ -26,7 +26,16 @@ export interface Round {
 
 /** Null: nothing to decide yet. Changes come first, so that a meeting neither waits for a leaver nor misses a newcomer. */
 export function nextInGroup(round: Round): ReleaseDecision | AbortDecision | null {
-  return change(round) ?? meeting(round)
+  return lingers(round) ? null : (change(round) ?? meeting(round))
+}
+
+/** Often all members leave together. A leader that leaves waits briefly for them, or each would need an election of its own. */
+function lingers({ step, plan, group, lead }: Round): boolean {
+  const { departing, crowd } = step.state
+  if (departing === null || plan.roster.every(({ peer }) => group.leavers.has(peer))) return false
+  const until = Math.max(departing.since, lead.electedAt) + limits.lingerMs + crowd.connectMs
+  if (step.now < until) lead.recheckAt = until
+  return step.now < until
 }
 
 /**

@@ -9,6 +9,8 @@ import { check, type Settings, settingsOf } from './options.ts'
 import type { Group, GroupOptions, Meeting } from './types.ts'
 
 const WAITING_NOTICE_MS = 10_000
+/** The longest time between the end of the membership and the error of a waiting `meet`. */
+const REJECT_MS = 500
 /** More would make a message unreadable. */
 const FAILURES_MAX = 4
 
@@ -106,13 +108,21 @@ class Membership implements Group {
     this.#mesh.ready(this.#next.plan, this.#next.sequence, 'ok', payload)
   }
 
-  /** Waiting calls reject at once. The mesh stays open until the others have agreed that this process leaves. */
+  /** The mesh stays open until the others have agreed that this process leaves. */
   #end(reason: unknown): void {
     if (this.#ended.signal.aborted) return
     this.#ended.abort(reason)
     this.#closed = this.#mesh.leave(barrierLimits.departMs + barrierLimits.leaveWaitMs).catch(() => undefined)
     this.#joined.reject(reason)
-    this.#waiting?.reject(reason)
+    const waiting = this.#waiting
+    if (waiting === null) return
+    this.#waiting = null
+    // A program may exit as soon as `meet` throws. If the others haven't agreed by then, they count it as lost.
+    const timer = setTimeout(() => waiting.reject(reason), REJECT_MS)
+    void this.#closed.then(() => {
+      clearTimeout(timer)
+      waiting.reject(reason)
+    })
   }
 
   #take(event: MeshEvent): void {

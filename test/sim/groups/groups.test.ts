@@ -141,6 +141,20 @@ it('newcomers found no second group while the members are suspended', () => {
   world.until(() => world.meetings.get('c')?.names === 'abcd', 5000)
 })
 
+it('members that leave together need one election at most', () => {
+  const world = new World('abcdefgh')
+  world.join('abcdefgh')
+  world.until(() => world.number('a') === 3)
+  const [stayer = '', ...leavers] = world.hosts().reverse()
+  let elections = 0
+  world.onOutput = (proc, output) => {
+    if (proc.host === stayer && output.type === 'leader_elected') elections += 1
+  }
+  for (const host of leavers) world.cluster.leave(world.proc(host))
+  world.until(() => world.meetings.get(stayer)?.names === stayer)
+  expect(elections).toBe(1)
+})
+
 it('a join costs the members one decision, and no election', () => {
   const world = new World('abcd')
   world.join('abc')
