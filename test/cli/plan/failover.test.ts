@@ -29,7 +29,7 @@ describe('an integrity stage', () => {
 
   it('announces what it writes and runs', () => {
     const { effects } = describePlan(planWith({ objects: 64, during: [{ ...sync, on: 'b', args: ['a b'] }] }))
-    expect(effects[0]).toContain('writes 64 objects (1.0 MiB) to file:///mnt/test/')
+    expect(effects[0]).toContain('writes 64 objects (1.00 MiB) to file:///mnt/test/')
     expect(effects).toContain("At 1 s of test, this runs on b: sync 'a b'")
   })
 
