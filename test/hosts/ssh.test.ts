@@ -4,6 +4,7 @@ import {
   appendFileSync,
   existsSync,
   mkdirSync,
+  readdirSync,
   readFileSync,
   rmSync,
   symlinkSync,
@@ -109,6 +110,27 @@ describe.skipIf(skipped !== null)('run --hosts', { timeout: RUNS_MS }, () => {
     }
     // The two that were used last, beside the new one.
     expect(old.filter((version) => existsSync(path.join(cache, version)))).toEqual(old.slice(2))
+  })
+
+  it('--kill ends the leader on its host, and says who took over', async () => {
+    const { code, text } = await start(plan('1s', 'majority'), '--kill', 'leader@first').ended
+    expect(code, text).toBe(0)
+    expect(text).toMatch(/^Killed the leader h\d at the barrier of stage 2 \(first\)\. h\d took over after /m)
+    expect(runsLeft()).toEqual([])
+  })
+
+  it('profile removes its folder from the hosts, also after Ctrl-C', async () => {
+    const folders = ['h1', 'h2'].map((host) => path.join(set.folder, 'temp', host, 'bench'))
+    for (const folder of folders) mkdirSync(folder)
+    const left = () => folders.flatMap((folder) => readdirSync(folder))
+    const profile = (time: string) =>
+      set.start([executable], ['profile', '/tmp/bench', '--hosts', 'h1,h2', '--size', '8MiB', '--time', time])
+    const { code, text } = await profile('2s').ended
+    expect([code, left()], text).toEqual([0, []])
+    const run = profile('8m')
+    await vi.waitFor(() => expect(run.text()).toContain('(sequential-read): started'), { timeout: 60_000 })
+    run.child.kill('SIGINT')
+    expect([(await run.ended).code, left(), runsLeft()], run.text()).toEqual([130, [], []])
   })
 
   it('lists every problem of every host, and starts nothing', async () => {

@@ -40,6 +40,8 @@ async function dispatch(command: CommandLine): Promise<number> {
     }
     case 'run':
       return await runPlan(command.options)
+    case 'profile':
+      return await (await import('./profile.ts')).profileTarget(command.options)
     case 'replay':
       return await (await import('./replay.ts')).replayLog(command.options)
     case 'node':

@@ -33,6 +33,7 @@ import {
 import {
   address,
   count,
+  duration,
   flag,
   optional,
   path,
@@ -40,6 +41,7 @@ import {
   repeatable,
   seconds,
   share,
+  size,
   toggle,
   uriPrefix,
 } from './flags.ts'
@@ -92,6 +94,42 @@ export const run = command({
     ...hostRules(['ssh'], ['attach']),
   ],
   notes: [`${planFile} Without a plan, a short example runs.`, ctrlC, exitCodes],
+})
+
+const profile = command({
+  name: 'profile',
+  summary: 'measure a folder or a bucket in about a minute, without a plan',
+  options: {
+    target: flag('TARGET', path),
+    time: flag(
+      'TIME',
+      duration.refine((ms) => ms >= 1000 && ms <= 86_400_000, 'must be between 1s and 24h').prefault('60s'),
+      'how long all stages together take (default: 60s)',
+    ),
+    size: optional(
+      'SIZE',
+      size.refine((bytes) => bytes >= 2 ** 22 && bytes <= 2 ** 44, 'must be between 4MiB and 16TiB'),
+      'most data that each agent stores (default: 4GiB or half the free space; 1GiB in folders of other hosts)',
+    ),
+    buffered: toggle(
+      'for folders of other hosts that have no direct I/O: sync writes, and drop the cache before reads',
+    ),
+    ...hosts,
+    port,
+    agents: agents('number of local peers (default: 1) or pods (default: 3)'),
+    secretFile,
+    envFile,
+    endpoint,
+    ...pages,
+    out,
+    json,
+  },
+  rules: [lingerAlone, ...hostRules([])],
+  notes: [
+    'TARGET is a folder, or a URI such as s3://bucket/prefix. The profile works in a new subfolder, and removes it, also after Ctrl-C.',
+    'It is an ordinary plan, saved as plan.yaml in the results. "paceline report --compare" compares two profiles.',
+    exitCodes,
+  ],
 })
 
 const replay = command({
@@ -369,6 +407,7 @@ const completion = command({
 
 export const COMMANDS = [
   run,
+  profile,
   replay,
   node,
   submit,

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { kindOf, localPath, SCHEMES } from '../../io/mod.ts'
 import { splitHostPort, toMultiaddr } from '../../mesh/host-port.ts'
+import { parseDuration, parseSize } from '../language/quantities.ts'
 import { plainName } from '../shared/names.ts'
 
 export interface About {
@@ -78,6 +79,10 @@ export const seconds = z
   .string()
   .regex(/^[0-9]{1,5}(\.[0-9]+)?s?$/, 'must be a number of seconds')
   .transform((text) => Number.parseFloat(text) * 1000)
+/** In milliseconds. */
+export const duration = quantity(parseDuration, 'must be a time such as 60s or 5m')
+/** In bytes. */
+export const size = quantity(parseSize, 'must be a size such as 10GiB')
 /** 0.1 for 10%. */
 export const share = z
   .string()
@@ -90,4 +95,9 @@ export function count(most: number) {
     .regex(/^[0-9]{1,6}$/, 'must be a whole number')
     .transform(Number)
     .refine((value) => value >= 1 && value <= most, `must be between 1 and ${most}`)
+}
+
+/** A value as plans write it. */
+function quantity(parse: (text: string) => number | undefined, message: string) {
+  return z.string().max(64, message).transform(parse).pipe(z.number(message))
 }

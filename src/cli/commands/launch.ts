@@ -1,8 +1,10 @@
 /** Starts a plan in the place that the command line and the environment choose. */
 
+import { stat } from 'node:fs/promises'
 import path from 'node:path'
-import { parsePlan, readPlanFile, skippedTypes } from '../plan/mod.ts'
+import { PlanError, parsePlan, readPlanFile, skippedTypes } from '../plan/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
+import { shellWord } from '../shared/width.ts'
 import { type Options, PORT_DEFAULT, QUICKSTART } from './commands.ts'
 import { type Launch, tellEnd } from './ending.ts'
 import { fittedQuickstart } from './quickstart.ts'
@@ -18,6 +20,7 @@ export async function launch(
   if (!isTask && !hasLauncher(command) && command.port !== PORT_DEFAULT) {
     throw usage('--port needs --hosts, --slurm or --kubernetes')
   }
+  if (text === undefined) await refuseTarget(command.plan)
   const own = text ?? (path.resolve(command.plan) === QUICKSTART ? await fittedQuickstart(command) : null)
   const skipped = skippedTypes(command)
   const plan =
@@ -26,6 +29,14 @@ export async function launch(
   if (hasLauncher(command)) return await (await import('./run-hosts.ts')).runOnHosts(command, launched)
   if (isTask) return await (await import('./slurm-task.ts')).runAsTask(command, launched)
   return await (await import('./run.ts')).runLocally(command, launched)
+}
+
+/** Users of other benchmarks name the storage where a plan belongs. */
+async function refuseTarget(plan: string): Promise<void> {
+  const isFolder = (await stat(plan).catch(() => null))?.isDirectory() === true
+  if (!isFolder && !/^(file|direct|s3|az|gs):\/\//.test(plan)) return
+  const advice = `name a plan in YAML. To measure this storage without a plan: paceline profile ${shellWord(plan)}`
+  throw new PlanError('PLAN_UNREADABLE', `${plan} is not a file: ${advice}`)
 }
 
 function usage(message: string): PacelineError {

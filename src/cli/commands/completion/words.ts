@@ -13,7 +13,7 @@ interface Ways {
 export function wayFor(placeholder: string, { files, folders, anything, words }: Ways): string {
   if (placeholder.includes('|')) return words(placeholder.split('|'))
   if (FILES.has(placeholder)) return files
-  return placeholder === 'DIR' ? folders : anything
+  return placeholder === 'DIR' || placeholder === 'TARGET' ? folders : anything
 }
 
 /** In single quotes of sh, bash and zsh. */

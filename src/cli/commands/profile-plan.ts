@@ -1,0 +1,86 @@
+/** The plan of `paceline profile`. Pure. */
+
+import { stringify } from 'yaml'
+import { isRemote } from '../../io/mod.ts'
+import { durationText, sizeText } from '../language/quantities.ts'
+
+export interface ProfileSettings {
+  /** The new folder, as a URI. */
+  readonly target: string
+  /** For the whole profile. */
+  readonly timeMs: number
+  /** Most that one agent stores. */
+  readonly bytes: number
+  /** Most files that one agent creates; null: no limit. */
+  readonly files: number | null
+}
+
+const [KIB, MIB] = [2 ** 10, 2 ** 20]
+/** Seven stages, and one part for the start and the cleanup. */
+const TIME_PARTS = 8
+/** Few enough to stay open during random I/O. */
+const LARGE_FILES_MAX = 256
+/** Few enough to be deleted within seconds. */
+const SMALL_FILES_MAX = 20_000
+const LANES = { sequential: 4, random: 32, files: 16 }
+
+type Stage = Readonly<Record<string, unknown>>
+
+/**
+ * The first stage writes until its time or its space is used up, and the next ones use what it wrote. So the plan fits storage of any
+ * speed, and no read hits a part of a file that was never written.
+ */
+export function planOfProfile({ target, timeMs, bytes, files }: ProfileSettings): string {
+  const duration = durationText(Math.round(timeMs / TIME_PARTS))
+  const isBuffered = target.startsWith('file:')
+  const timed = (name: string, concurrency: number, op: Stage): Stage => ({
+    ...{ name, type: 'execute', duration, concurrency },
+    ...(isBuffered && op.op === 'read' ? { cache: 'drop' } : {}),
+    workload: [op],
+  })
+  /** Puts objects of `size` bytes, up to a share of the space. */
+  const filling = (
+    name: string,
+    concurrency: number,
+    path: string,
+    size: number,
+    share: number,
+    more: Stage = {},
+  ): Stage => {
+    const most = Math.min((share * bytes) / size, SMALL_FILES_MAX, (files ?? Number.POSITIVE_INFINITY) / 2)
+    const workload = [{ op: 'put', path, size: sizeText(size), ...more }]
+    return { name, type: 'hybrid', duration, expected_tasks: Math.max(1, Math.floor(most)), concurrency, workload }
+  }
+  const large = MIB * Math.max(1, Math.floor(Math.min(bytes / 16, Math.max(16 * MIB, bytes / LARGE_FILES_MAX)) / MIB))
+  const block = { path: 'large/*', block_size: '4KiB' }
+  const measured = isRemote(target)
+    ? [
+        filling('sequential-write', LANES.sequential, 'large/', large, 3 / 4),
+        timed('sequential-read', LANES.sequential, { op: 'get', path: 'large/*' }),
+        filling('random-write', LANES.random, 'random/', 16 * KIB, 1 / 8),
+        timed('random-read', LANES.random, { op: 'get', path: 'random/*' }),
+        timed('latency', 1, { op: 'get', path: 'random/*' }),
+        // Object storage answers a put when the object is safe.
+        filling('sync', 1, 'sync/', 4 * KIB, 1 / 16),
+        filling('small-files', LANES.files, 'small/', 4 * KIB, 1 / 16),
+      ]
+    : [
+        filling('sequential-write', LANES.sequential, 'large/', large, 7 / 8, { sync: true }),
+        timed('sequential-read', LANES.sequential, { ...block, op: 'read', block_size: '1MiB', pattern: 'sequential' }),
+        timed('random-write', LANES.random, { op: 'write', ...block, ...(isBuffered ? { sync: 'end' } : {}) }),
+        timed('random-read', LANES.random, { op: 'read', ...block }),
+        timed('latency', 1, { op: 'read', ...block }),
+        timed('sync', 1, { op: 'write', ...block, sync: true }),
+        filling('small-files', LANES.files, 'small/', 4 * KIB, 1 / 8, isBuffered ? { sync: true } : {}),
+      ]
+  const stages = [
+    { name: 'check', type: 'validation' },
+    ...measured,
+    { name: 'cleanup', type: 'cleanup', remove_folders: true, barrier: { type: 'best_effort' } },
+  ].map(({ name, ...stage }, at) => ({ name, order: at + 1, ...stage }))
+  const head = '# Made by "paceline profile". You can edit this plan, and start it with "paceline run".\n'
+  return (
+    head +
+    stringify({ name: 'profile', target, distributed: { stages } }, { lineWidth: 0, aliasDuplicateObjects: false })
+  )
+}

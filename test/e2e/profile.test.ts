@@ -1,0 +1,135 @@
+/** `paceline profile` measures a folder or a bucket, and leaves it as it was. */
+
+import { readdirSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { CreateBucketCommand, ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3'
+import { describe, expect, it } from 'vitest'
+import { planOfProfile } from '../../src/cli/commands/profile-plan.ts'
+import type { RunSummary } from '../../src/cli/mod.ts'
+import { describePlan, parsePlan } from '../../src/cli/plan/mod.ts'
+import { hasProgram, hideClouds, startLog, startMinio } from '../io/store-servers.ts'
+import { Cluster, hasDeno, type PeerOptions } from './cluster.ts'
+
+const STAGES = ['sequential-write', 'sequential-read', 'random-write', 'random-read', 'latency', 'sync', 'small-files']
+const SHORT = ['--time', '2s', '--size', '16MiB']
+
+async function finished(
+  cluster: Cluster,
+  args: readonly string[],
+  options?: PeerOptions,
+): Promise<{ summary: RunSummary; results: string }> {
+  const program = cluster.command([...args, '--json'], options)
+  expect((await program.ended).code, program.stderr).toBe(0)
+  return JSON.parse(program.stdout)
+}
+
+/** A folder that has a file of the user. */
+async function withData(): Promise<Cluster> {
+  const cluster = await Cluster.create()
+  writeFileSync(path.join(cluster.folder, 'data/mine'), 'data')
+  return cluster
+}
+
+const namesIn = ({ folder }: Cluster) => readdirSync(path.join(folder, 'data'), { recursive: true })
+
+function expectSeven({ answers, stages }: RunSummary): void {
+  expect(answers.map(({ name }) => name)).toEqual(STAGES)
+  for (const { name, ops } of stages.filter(({ name }) => STAGES.includes(name))) {
+    expect([name, ops.length, ops[0]?.errors, (ops[0]?.count ?? 0) > 0]).toEqual([name, 1, 0, true])
+  }
+}
+
+it.each([4 * 2 ** 20, 10 ** 8, 2 ** 32, 2 ** 44])('the plan for %d bytes stores no more than that', (bytes) => {
+  for (const target of ['direct:///mnt/x/', 'file:///mnt/x/', 's3://bucket/x/']) {
+    const plan = parsePlan(planOfProfile({ target, timeMs: 60_000, bytes, files: null }))
+    const most = plan.stages
+      .map((stage) => stage.workFor('a'))
+      .map((work) =>
+        'ops' in work && work.ops[0]?.size?.kind === 'fixed' ? work.ops[0].size.bytes * (work.opsMax ?? Number.NaN) : 0,
+      )
+      .reduce((sum, one) => sum + one)
+    expect(most / bytes).toBeLessThanOrEqual(1)
+    expect(most / bytes).toBeGreaterThan(0.7)
+    expect(describePlan(plan, 1).notices).toEqual([])
+  }
+})
+
+describe('a folder', { timeout: 180_000 }, () => {
+  it('gets seven answers; the saved plan runs again without flags, and both runs can be compared', async () => {
+    await using cluster = await withData()
+    const first = await finished(cluster, ['profile', 'data', ...SHORT], { runtime: hasDeno ? 'deno' : 'node' })
+    expectSeven(first.summary)
+    expect(namesIn(cluster)).toEqual(['mine'])
+    const second = await finished(cluster, ['run', path.join(first.results, 'plan.yaml'), '--agents', '2'])
+    expectSeven(second.summary)
+    expect(namesIn(cluster)).toEqual(['mine'])
+    const report = cluster.command(['report', '--compare', first.results, second.results])
+    expect((await report.ended).code).toBe(0)
+    for (const name of STAGES) expect(report.stdout).toContain(name)
+  })
+
+  it('is as it was after Ctrl-C', async () => {
+    await using cluster = await withData()
+    const program = cluster.command(['profile', cluster.target, '--time', '8m', '--size', '16MiB', '--buffered'])
+    await program.says('(sequential-read): started')
+    expect(namesIn(cluster).length).toBeGreaterThan(10)
+    program.kill('SIGINT')
+    expect((await program.ended).code).toBe(130)
+    expect(namesIn(cluster)).toEqual(['mine'])
+    expect(program.stderr).not.toContain('--cleanup-run')
+  })
+
+  it.each([
+    [['profile', 'nowhere'], 'this folder does not exist'],
+    [['profile', 'data/mine'], "it isn't a folder"],
+    [['profile', 'data', '--size', '15TiB'], 'Use a smaller --size'],
+    [['profile', 'data', '--time', 'soon'], 'must be a time'],
+    [['run', 'data'], 'paceline profile data'],
+    [['run', 's3://bench/'], 'paceline profile s3://bench/'],
+  ])('%j says what to do', async (args, advice) => {
+    await using cluster = await withData()
+    const program = cluster.command(args)
+    expect([(await program.ended).code, program.stderr]).toEqual([2, expect.stringContaining(advice)])
+    expect(namesIn(cluster)).toEqual(['mine'])
+  })
+})
+
+it.skipIf(!hasProgram('minio'))(
+  'on MinIO, the counts are those of the server, and nothing stays after Ctrl-C',
+  async () => {
+    hideClouds()
+    await using cluster = await Cluster.create()
+    const { endpoint, lines } = await startLog(await startMinio())
+    const client = new S3Client({ endpoint, region: 'us-east-1', forcePathStyle: true })
+    await client.send(new CreateBucketCommand({ Bucket: 'bench' }))
+    const keys = async () => (await client.send(new ListObjectsV2Command({ Bucket: 'bench' }))).KeyCount
+
+    const { summary } = await finished(cluster, ['profile', 's3://bench', '--endpoint', endpoint, ...SHORT])
+    expectSeven(summary)
+    for (const op of ['put', 'get']) {
+      const counted = summary.stages
+        .flatMap(({ ops }) => ops)
+        .reduce((sum, one) => sum + (one.op === op ? one.count : 0), 0)
+      expect(lines.filter((line) => new RegExp(`^200 ${op.toUpperCase()} [^?]*/obj_`).test(line))).toHaveLength(counted)
+    }
+    expect(await keys()).toBe(0)
+
+    const program = cluster.command([
+      'profile',
+      's3://bench/',
+      '--endpoint',
+      endpoint,
+      '--time',
+      '8m',
+      '--size',
+      '16MiB',
+    ])
+    await program.says('(sequential-read): started')
+    expect(await keys()).toBeGreaterThan(0)
+    program.kill('SIGINT')
+    expect((await program.ended).code).toBe(130)
+    expect(await keys(), program.stderr).toBe(0)
+    expect(program.stderr).not.toContain('--cleanup-run')
+  },
+  180_000,
+)
