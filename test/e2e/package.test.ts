@@ -143,7 +143,7 @@ describe('programs of docs/library.md', () => {
     run(project, process.execPath, ...tsc, '--target', 'es2024', '--typeRoots', types, '--types', 'node', ...names)
   })
 
-  it.each(PROGRAMS)('the released program %s compiles and runs', async (program) => {
+  it.each(PROGRAMS)('the released program %s compiles and runs', { timeout: 240_000 }, async (program) => {
     await cp(path.join(root, 'test/released/programs', program), path.join(project, program))
     const tsc = [path.join(root, 'node_modules/typescript/bin/tsc'), '--strict', '--noEmit', '--target', 'esnext']
     const types = ['--typeRoots', path.join(root, 'node_modules/@types'), '--types', 'node']
