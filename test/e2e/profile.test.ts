@@ -1,6 +1,6 @@
 /** `paceline profile` measures a folder or a bucket, and leaves it as it was. */
 
-import { readdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { CreateBucketCommand, ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3'
 import { describe, expect, it } from 'vitest'
@@ -63,9 +63,21 @@ describe('a folder', { timeout: 180_000 }, () => {
     const second = await finished(cluster, ['run', path.join(first.results, 'plan.yaml'), '--agents', '2'])
     expectSeven(second.summary)
     expect(namesIn(cluster)).toEqual(['mine'])
+    expect([first, second].map(({ summary }) => summary.stages.at(-1)?.outcome)).toEqual(['complete', 'complete'])
     const report = cluster.command(['report', '--compare', first.results, second.results])
     expect((await report.ended).code).toBe(0)
     for (const name of STAGES) expect(report.stdout).toContain(name)
+  })
+
+  it("the saved plan doesn't overwrite a file that somebody else has put into its folder", async () => {
+    await using cluster = await Cluster.create()
+    mkdirSync(path.join(cluster.folder, 'data/large'))
+    writeFileSync(path.join(cluster.folder, 'data/large/theirs'), Buffer.alloc(2 ** 20))
+    const plan = planOfProfile({ target: cluster.target, timeMs: 1000, bytes: 2 ** 22, files: null })
+    writeFileSync(path.join(cluster.folder, 'plan.yaml'), plan)
+    const program = cluster.command(['run', 'plan.yaml', '--agents', '1'])
+    expect([(await program.ended).code, program.stderr]).toEqual([1, expect.stringContaining('--allow')])
+    expect(readFileSync(path.join(cluster.folder, 'data/large/theirs')).some(Boolean)).toBe(false)
   })
 
   it('is as it was after Ctrl-C', async () => {

@@ -170,6 +170,8 @@ export class LaneStage {
       if (!this.#memory.places.has(uri)) this.#memory.places.set(uri, resolveUri(uri))
     }
     if (this.#work.type !== 'cleanup') return
+    if (this.#work.removesFolders === true)
+      for (const uri of this.#context.targets ?? []) checkAllowed(uri, this.#containment)
     const own = uris.flatMap((uri) => this.#memory.places.get(uri) ?? [])
     this.#containment = narrowed(this.#containment, own)
     for (const uri of uris) checkAllowed(uri, this.#containment)

@@ -221,17 +221,16 @@ export class FileStore implements RowStore {
 
   async removeBase(levels: number): Promise<void> {
     const parts = this.#root.split('/').slice(0, -1)
-    for (let depth = parts.length; depth > Math.max(1, parts.length - levels); depth--) {
-      const folder = `${parts.slice(0, depth).join('/')}/`
-      try {
-        // Holding it checks that it is allowed.
-        this.#folders.hold(folder, false)
-        this.#folders.forget(folder)
-        rmdirSync(fsPath(folder))
-      } catch (error) {
-        // EBUSY: it is a mount point.
-        if (!isUsed(error) && codeOf(error) !== 'EBUSY') throw error
+    try {
+      // Holding the base checks that no link has changed. Whoever removes a folder also tries those above it.
+      this.#folders.hold(this.#root, false)
+      this.#folders.forget(this.#root)
+      for (let depth = parts.length; depth > Math.max(1, parts.length - levels); depth--) {
+        rmdirSync(fsPath(parts.slice(0, depth).join('/')))
       }
+    } catch (error) {
+      // EBUSY: it is a mount point.
+      if (!isUsed(error) && codeOf(error) !== 'EBUSY') throw error
     }
   }
 
