@@ -4,8 +4,16 @@
 # Look for: the expectation at the end. If the disk is too slow, the command ends with exit code 7.
 
 target: file:///tmp/paceline/etcd-disk/
-duration: 30s
-concurrency: 1 # etcd writes one entry of its log after another
-prepare: { cleanup: true }
-workload: [{ op: put, size: 2KiB, sync: true }]
-expect: { p99_below: 10ms } # recommended by etcd's documentation
+concurrency: 1 # etcd appends one entry to its log after another
+prepare: { ensure_objects: [{ count: 1, size: 22MiB, fill: none }] }
+
+distributed:
+  stages:
+    - { name: create-log, order: 1, type: prepare }
+    - name: append
+      order: 2
+      type: execute
+      epochs: 1
+      workload: [{ op: write, path: "*", block_size: 2300, pattern: sequential, sync: true }]
+      expect: { p99_below: 10ms } # recommended by etcd's documentation
+    - { name: cleanup, order: 3, type: cleanup }

@@ -52,8 +52,8 @@ export function setsOf(
 }
 
 function opsOf({ place }: Scene, templates: readonly OpTemplate[]): WorkloadOp[] {
-  const nameOf = (agent: string | number): string =>
-    typeof agent === 'string' ? agent : (place.members.names[agent - 1] ?? `number ${agent}`)
+  const { names } = place.members
+  const nameOf = (agent: string): string => (names.includes(agent) ? agent : (names[Number(agent) - 1] ?? agent))
   return expandOps(templates, place).map((op, at) => {
     const agents = templates[at]?.agents?.map(nameOf)
     return agents === undefined ? op : { ...op, agents }

@@ -47,7 +47,7 @@ export interface OpTemplate {
   readonly path: string
   readonly spread: boolean | null
   /** Names, or numbers from 1. */
-  readonly agents?: readonly (string | number)[]
+  readonly agents?: readonly string[]
   readonly op: Omit<WorkloadOp, 'uris' | 'pattern'>
 }
 
@@ -184,7 +184,7 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
   return [
     {
       path: written.path,
-      ...(agents === undefined ? {} : { agents }),
+      ...(agents === undefined ? {} : { agents: agents.map(String) }),
       spread: written.use_multi_endpoint ?? null,
       op: {
         op: op === 'multi_delete' ? 'delete' : (op satisfies OpName),

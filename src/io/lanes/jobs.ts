@@ -56,6 +56,8 @@ export interface Listing {
   readonly baseOf: SharedArrayBuffer
   /** Float64: bytes of each object. Only if blocks are counted through all of them. */
   readonly sizes?: SharedArrayBuffer
+  /** It has only the share that this agent works on. Default: all agents have the same listing. */
+  readonly isDealt?: boolean
 }
 
 /** The operations of a log in order of time, in shared memory. */

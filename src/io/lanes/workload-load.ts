@@ -10,6 +10,7 @@ import type { Job, Source } from './jobs.ts'
 import { isOwnOp } from './lane-plan.ts'
 import { type Entry, type Naming, newEntry, newPart, type Part, turnsOf } from './load.ts'
 
+const ALONE: Seat = { agentIndex: 0, agents: 1 }
 const DEFAULT_OVERLAP = 0.3
 const DEFAULT_BLOCK_BYTES = 4096
 
@@ -122,7 +123,7 @@ class Describer {
       if (listing === undefined) throw new RangeError(`Listing ${source.listing} is missing`)
       const naming = { kind: 'listed', listing, index: source.listing } as const
       const all = { low: 0, end: listing.count, rotation: 0, run: 1, numbers: null, unmade: [] }
-      return [{ naming, forms: mayHave, seat: this.#seatAmong(undefined), ...all }]
+      return [{ naming, forms: mayHave, seat: listing.isDealt === true ? ALONE : this.#seatAmong(undefined), ...all }]
     }
     const isSized = source.sized || hasStretches(this.#spec, this.#work)
     return source.parts.flatMap(({ collection: index, numbers, unmade = [], rotation = 0 }) => {
@@ -143,7 +144,7 @@ class Describer {
 
   #seatAmong(sharers: readonly string[] | undefined): Seat {
     const { sharing, shift = 0 } = this.#work
-    if (sharing === 'isolated') return { agentIndex: 0, agents: 1 }
+    if (sharing === 'isolated') return ALONE
     const { context } = this.#job
     const performers = (sharers ?? context.agents).filter((agent) => isOwnOp(this.#spec, { agent }))
     const { agentIndex, agents } = seatAmong(performers, context)
@@ -185,12 +186,10 @@ class Describer {
 
   /** Takes the existing objects first, then those that the lane itself has created. */
   #removals(groups: readonly Group[]): Choice {
-    const { isEpoch = false, shift } = this.#work
+    const { isEpoch = false } = this.#work
     const { op } = this.#spec
-    // A listing for rmdir has only the folders of one agent.
-    const sharesListing = op === 'delete' && (isEpoch || shift !== undefined)
     const parts = groups.map((group) =>
-      group.naming.kind === 'listed' && !sharesListing ? this.#wholePart(group) : this.#sharePart(group),
+      group.naming.kind === 'listed' ? this.#wholePart(group) : this.#sharePart(group),
     )
     const key = groups.map(({ naming }) => (naming.kind === 'numbered' ? naming.collection.id : '')).join('\n')
     const own = isEpoch ? [] : this.#makers(MAKER[op] ?? 'put')

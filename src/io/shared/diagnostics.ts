@@ -38,7 +38,7 @@ export const IO_DIAGNOSTICS = {
   },
   ENTRY_WITHOUT_AGENTS: {
     ...missing,
-    text: 'Nobody performed {entry}: none of its agents ({agents}) takes part in this stage',
+    text: 'Nobody performed {entry}: none of its agents ({named}) takes part in this stage',
   },
   HOLLOW_NOT_VERIFIED: {
     severity: 'warning',

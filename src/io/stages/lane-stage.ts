@@ -110,7 +110,7 @@ export class LaneStage {
         const onlyReads = work.ops.every(({ op }) => opEffects[op].does === 'read')
         if (onlyReads) this.#containment = allowReads(this.#containment, this.#context.targets ?? [])
         for (const op of work.ops.filter((one) => !this.#context.agents.some((agent) => isOwnOp(one, { agent })))) {
-          const values = { entry: op.name ?? op.op, agents: op.agents?.join(', ') ?? '' }
+          const values = { entry: op.name ?? op.op, named: op.agents?.join(', ') ?? '' }
           this.#warnings.push(diagnostic('ENTRY_WITHOUT_AGENTS', values))
         }
         if (work.verify && this.#plan?.sources.some((one, at) => 'isHollow' in one && isRead(work.ops[at]))) {

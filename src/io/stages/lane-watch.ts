@@ -3,7 +3,7 @@
 import { type Board, CONTROL, GIVE_UP, HEAD } from '../lanes/board.ts'
 import { joinErrors, joinFailures } from '../lanes/errors.ts'
 import type { ErrorCount, LaneWork } from '../lanes/jobs.ts'
-import { isPaced, isWorkload, urisOf } from '../lanes/lane-plan.ts'
+import { isOwnOp, isPaced, isWorkload, urisOf } from '../lanes/lane-plan.ts'
 import { epochLength } from '../lanes/workload-load.ts'
 import { collectionsIn } from '../shared/collections.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../shared/diagnostics.ts'
@@ -14,7 +14,7 @@ import { creationShares, objectsIn } from '../shared/shares.ts'
 import { StallMeter } from '../shared/stalls.ts'
 import { addEndpoints, addFirstBytes } from '../shared/stats.ts'
 import { deletionOf } from '../shared/subtrees.ts'
-import type { EndpointTotals, FirstByte, RunOptions, StageContext, StageResult } from '../shared/types.ts'
+import type { EndpointTotals, FirstByte, RunOptions, StageContext, StageResult, WorkloadOp } from '../shared/types.ts'
 import { now, sleep } from '../system/clock.ts'
 import { clockReadNs } from '../system/clock-cost.ts'
 import type { Device } from './devices.ts'
@@ -292,7 +292,7 @@ export class LaneWatch {
     const measuredAt = Math.min(endedAt, ...at(HEAD.MEASURED_AT))
     const ends = at(HEAD.ENDED_AT).map((end) => Math.max(0, end - measuredAt) / 1000)
     const seconds = measuredSeconds(boards)
-    const stats = collectStats(boards)
+    const stats = collectStats(boards).map((one) => (one.job === undefined ? one : { ...one, seconds }))
     const sum = (position: number): number => headSum(boards, position)
     const result: StageResult = {
       ...plainResult({ startedAt, endedAt }),
@@ -318,7 +318,7 @@ export class LaneWatch {
       lastLaneDoneSeconds: ends.length === 0 ? 0 : Math.max(...ends),
       errorSamples: joinErrors(this.#errors.values()),
       failures: joinFailures(this.#errors.values()),
-      ...('verify' in this.#work && this.#work.verify
+      ...(verifies(this.#work, this.#context)
         ? { verified: { reads: sum(HEAD.VERIFIED), bytes: sum(HEAD.VERIFIED_BYTES) } }
         : {}),
       ...(this.#firstBytes.length === 0 ? {} : { firstByte: addFirstBytes(this.#firstBytes) }),
@@ -352,6 +352,11 @@ export class LaneWatch {
     if (work.type !== 'prepare' || result.status === 'failed' || result.objects.created === 0) return
     await sleep(work.postDelayMs, signal).catch(() => {})
   }
+}
+
+function verifies(work: LaneWork, context: StageContext): boolean {
+  const reads = (entry: WorkloadOp): boolean => isOwnOp(entry, context) && (entry.op === 'get' || entry.op === 'read')
+  return isWorkload(work) && work.verify && work.ops.some(reads)
 }
 
 function reasonOf(signal: AbortSignal): string {

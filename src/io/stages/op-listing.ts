@@ -10,11 +10,12 @@ import { opEffects } from '../shared/effects.ts'
 import { codeOf } from '../shared/errors.ts'
 import { patternsOf } from '../shared/glob.ts'
 import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../shared/limits.ts'
-import { hashNumbers, Random } from '../shared/random.ts'
+import { hashNumbers, hashText, Random } from '../shared/random.ts'
 import type { Containment, ExecuteWork, StageContext, WorkloadOp } from '../shared/types.ts'
 import { FileStore } from '../stores/file.ts'
 import { ObjectRef, type ObjectStore, type Store } from '../stores/types.ts'
 import { type ListedObjects, listObjects, packNames } from './listing.ts'
+import { inTurns } from './replay-log.ts'
 import { failEmpty } from './sources.ts'
 
 /** Sizes that are asked for at the same time. */
@@ -41,7 +42,44 @@ export async function listFor(op: WorkloadOp, lister: Lister): Promise<Listing> 
     lister.warn(diagnostic('LISTING_SAMPLED', { uri: op.uris.join(', '), found, used: listing.count }))
   }
   const countsBlocks = hasStretches(op, work) && op.op !== 'rename'
-  return countsBlocks ? { ...listing, sizes: await sizesOf(listing, open, lister.signal) } : listing
+  const own = op.op === 'rmdir' ? listing : await dealt(listing, op, lister, countsBlocks)
+  return countsBlocks ? { ...own, sizes: await sizesOf(own, open, lister.signal) } : own
+}
+
+/** The agents that perform an op, and the position of the one whose share this agent works on. */
+function performersOf(op: WorkloadOp, { work, context }: Lister): { agents: string[]; chosen: number } {
+  const agents = context.agents.filter((agent) => isOwnOp(op, { agent }))
+  return { agents, chosen: (agents.indexOf(context.agent) + (work.shift ?? 0)) % agents.length }
+}
+
+/**
+ * This agent's share of a listing, if names must decide it instead of positions: a shift needs to know who has put an object, and an
+ * agent may list while another one already deletes or renames.
+ */
+async function dealt(listing: Listing, op: WorkloadOp, lister: Lister, countsBlocks: boolean): Promise<Listing> {
+  const { work, context } = lister
+  const takesAway = op.op === 'rename' || (op.op === 'delete' && work.isEpoch === true)
+  const isNeeded = countsBlocks ? op.order !== 'interleaved' : takesAway || work.shift !== undefined
+  if (!isNeeded || work.sharing === 'isolated') return listing
+  const { agents, chosen } = performersOf(op, lister)
+  const { runTag, agentTag } = putNames(context, context.agent)
+  const makers = new Map(agents.map((agent, at) => [putNames(context, agent).agentTag, at]))
+  const [names, place] = [new ListedNames(listing), { dir: '', name: '' }]
+  const own: { path: string; base: number }[] = []
+  const seen = new Set<number | undefined>()
+  await inTurns(new Uint16Array(listing.baseOf), (base, number) => {
+    names.locate(number, place)
+    const [path, from] = [place.dir + place.name, place.name.indexOf(runTag)]
+    const maker = from < 0 ? undefined : makers.get(place.name.slice(from, from + agentTag.length))
+    // Another agent has created it in this stage, maybe as the other name of a rename.
+    if (maker !== undefined && place.name.startsWith(`${context.plan}_${context.sequence}_`, from + agentTag.length))
+      return
+    seen.add(maker)
+    if ((maker ?? hashText(path) % agents.length) === chosen) own.push({ path, base })
+  })
+  // Otherwise the agents divide the blocks, which also works for a single file.
+  if (countsBlocks && (seen.has(undefined) || seen.size < agents.length)) return listing
+  return { ...(await packNames(listing.bases, own)), isDealt: true }
 }
 
 function listFiles(op: WorkloadOp, { work, context, containment, open, signal }: Lister): Promise<ListedObjects> {
@@ -53,9 +91,10 @@ function listFiles(op: WorkloadOp, { work, context, containment, open, signal }:
 }
 
 /** The folders that this agent has made with mkdir. With a shift: those of another agent. */
-async function listFolders(op: WorkloadOp, { work, context, open }: Lister): Promise<ListedObjects> {
-  const agents = context.agents.filter((agent) => isOwnOp(op, { agent }))
-  const maker = agents[(agents.indexOf(context.agent) + (work.shift ?? 0)) % agents.length] ?? context.agent
+async function listFolders(op: WorkloadOp, lister: Lister): Promise<ListedObjects> {
+  const { context, open } = lister
+  const { agents, chosen } = performersOf(op, lister)
+  const maker = agents[chosen] ?? context.agent
   const places = patternsOf(op)
   const names: { path: string; base: number }[] = []
   for (const [base, { folder, prefix }] of places.entries()) {

@@ -1,0 +1,19 @@
+/** Runs stages on one engine for each agent, and prints their results as JSON. It reads `{ folder, agents, works }` from its input. */
+
+import { readFileSync } from 'node:fs'
+import process from 'node:process'
+import { createEngine, now, resolveContainment, type StageResult, type StageWork } from '../../src/io/mod.ts'
+import { agentOf } from './works.ts'
+
+const given: { folder: string; agents: string[]; works: StageWork[] } = JSON.parse(readFileSync(0, 'utf8'))
+const engines = given.agents.map(() => createEngine(resolveContainment([given.folder], false)))
+const results: StageResult[][] = []
+for (const [sequence, work] of given.works.entries()) {
+  const armed = engines.map((engine, at) => engine.arm(work, agentOf(given.agents, at, { sequence })))
+  const stages = await Promise.all(armed)
+  results.push(
+    await Promise.all(stages.map((stage) => stage.run({ startAt: now(), signal: AbortSignal.timeout(50_000) }))),
+  )
+}
+await Promise.all(engines.map((engine) => engine.close()))
+process.stdout.write(JSON.stringify(results))
