@@ -18,7 +18,11 @@ afterEach(() => vi.useRealTimers())
 const AGENTS = ['a', 'b', 'c']
 
 /** What the validation of an agent does in a storage, which is the folder `storage`. */
-function claim(agentIndex: number, run = 'own', { storage = 'one', sharing = 'concurrent' as SharingMode } = {}) {
+function claim(
+  agentIndex: number,
+  run = 'own',
+  { storage = 'one', sharing = 'concurrent' as SharingMode, isAlone = false } = {},
+) {
   const base = `file://${folder}/${storage}/data/`
   const works = [prepare([objectSet(base)], { sharing }), execute([op('get', `${base}*`)], { sharing })]
   mkdirSync(`${folder}/${storage}/data`, { recursive: true })
@@ -26,7 +30,7 @@ function claim(agentIndex: number, run = 'own', { storage = 'one', sharing = 'co
   onCleanup(() => locks.close())
   const signal = new AbortController().signal
   const made = locks.make(
-    works,
+    { works, isAlone },
     agentOf(AGENTS, agentIndex, { run }),
     { containment: allowing(folder), endpoint: null },
     signal,
@@ -86,6 +90,13 @@ it('agents with objects of their own need no common storage', async () => {
   await claim(1, 'own', { ...options, storage: 'another' }).made
 })
 
+it('a best effort locks its objects without waiting for other agents', async () => {
+  const first = claim(0, 'own', { isAlone: true })
+  await ended(first)
+  await first.made
+  expect(files()).toEqual(['.paceline-in-use'])
+})
+
 it('a run that is under way keeps its objects', async () => {
   leave('earlier')
   const later = claim(0)
@@ -139,7 +150,7 @@ describe.each(['files', 'object storage'])('on %s', (kind) => {
     }
     const lock = async (run: string, works: StageWork[] = [prepare(sets)], agents = ['a'], at = 0): Promise<Locks> => {
       const locks = open()
-      await locks.make(works, agentOf(agents, at, { run }), access, signal)
+      await locks.make({ works }, agentOf(agents, at, { run }), access, signal)
       return locks
     }
     const clean = async (run: string): Promise<void> => {

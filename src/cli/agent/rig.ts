@@ -129,7 +129,7 @@ export class Rig {
       const own = planned.workFor(agent, names)
       // A best effort doesn't depend on other agents, so it doesn't look for them.
       const isAlone = planned.spec.barrier.policy === 'best_effort'
-      const works = planned.validates && !isAlone ? plan.stages.map((one) => one.workFor(agent, names)) : []
+      const works = planned.validates ? plan.stages.map((one) => one.workFor(agent, names)) : []
       const context = {
         run: plan.cleanupRun ?? runId,
         plan: start.plan.number,
@@ -145,7 +145,7 @@ export class Rig {
         seed: Number.parseInt(plan.hash.slice(0, 8), 16),
         targets: plan.targetsFor(agent),
       }
-      const armed = await engine.arm({ ...own, ...(planned.validates ? { works } : {}) }, context)
+      const armed = await engine.arm({ ...own, ...(planned.validates ? { works, isAlone } : {}) }, context)
       const commands = planned.during?.filter(({ on }) => on === agent) ?? []
       const limited = withTimeLimit(withCommands(armed, commands, { context, containment }), planned.timeoutMs)
       if (!planned.validates) return limited

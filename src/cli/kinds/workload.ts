@@ -1,6 +1,15 @@
 /** What execute and hybrid stages have in common: a weighted mix of operations. */
 
-import { type ExecuteWork, isRemote, meanBytes, opEffects, patternsOf, type WorkloadOp } from '../../io/mod.ts'
+import {
+  type ExecuteWork,
+  isRemote,
+  listSchemes,
+  localPath,
+  meanBytes,
+  opEffects,
+  patternsOf,
+  type WorkloadOp,
+} from '../../io/mod.ts'
 import { parseSize } from '../language/quantities.ts'
 import { ioRate, workload } from '../language/schema-storage.ts'
 import { count, duration } from '../language/schema-values.ts'
@@ -81,9 +90,9 @@ function placeFault({ op: { op }, path }: OpTemplate, target: string | null): st
   const uri = isRelative(path) ? asFolder(target ?? '') + path : path
   if (opEffects[op].needsFiles === true && isRemote(uri)) {
     if (op === 'write') return 'write needs files, because an object can only be replaced as a whole. Use put'
-    return `${op} needs files: file:// or direct://`
+    return `${op} needs files: ${listSchemes('files')}`
   }
-  const isDevice = /^(file|direct):\/\/\/dev\/(?!shm\/)/.test(uri)
+  const isDevice = /^\/dev\/(?!shm\/)/.test(localPath(uri) ?? '')
   return isDevice && (op === 'read' || op === 'write')
     ? `${op} works on files. For a raw device, use a fio stage`
     : null

@@ -7,6 +7,7 @@ import {
   type ObjectSet,
   type OpName,
   type SizeSpec,
+  schemesWith,
   type TreeSpec,
   treeFiles,
   type WorkloadOp,
@@ -151,7 +152,7 @@ function hasMkdir(value: unknown): boolean {
 }
 
 function hasFiles(source: PlanSource): boolean {
-  return ['file://', 'direct://'].some((scheme) => source.mentions(scheme))
+  return schemesWith('files').some((scheme) => source.mentions(scheme))
 }
 
 function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards: number): OpTemplate[] {

@@ -4,6 +4,7 @@
  */
 
 import { PAGE_BYTES } from '../shared/limits.ts'
+import { kindOf } from '../shared/schemes.ts'
 import { Operation } from '../stores/operation.ts'
 import type { Next } from './lane.ts'
 import { type OwnPart, pointIn } from './parts.ts'
@@ -14,7 +15,7 @@ const LARGE_BYTES = 64 * 1024 * 1024
 /** Whether lanes would be idle if each file were written by one of them. */
 export function isLarge({ collection, count }: Omit<OwnPart, 'stores'>, lanes: number): boolean {
   const { size, bases, isHollow } = collection
-  const areFiles = bases.every((base) => base.startsWith('file:') || base.startsWith('direct:'))
+  const areFiles = bases.every((base) => kindOf(base) === 'files')
   return areFiles && !isHollow && size.kind === 'fixed' && size.bytes >= LARGE_BYTES && count < lanes
 }
 

@@ -3,6 +3,7 @@
 import { flatLayout, stageTag } from '../shared/collections.ts'
 import { formOf } from '../shared/content.ts'
 import { Random } from '../shared/random.ts'
+import { supports } from '../shared/schemes.ts'
 import { drawSize } from '../shared/sizes.ts'
 import type { SizeSpec } from '../shared/types.ts'
 import { asFolder, parseUri } from '../shared/uri.ts'
@@ -169,7 +170,7 @@ export class LoadMemory {
       path: scheme === 'null' ? 0 : this.#text(asFolder(path)),
       uri: this.#text(base),
       prefix: this.#text(prefix),
-      flags: scheme === 'direct' ? FLAG.DIRECT : 0,
+      flags: supports(base, 'direct') ? FLAG.DIRECT : 0,
       endpoint: endpoint < 0 ? this.endpoints.length : endpoint,
     }
   }

@@ -164,6 +164,8 @@ export interface ValidationWork extends OnStores {
   readonly logs?: readonly string[]
   /** All stages of the plan. */
   readonly works?: readonly StageWork[]
+  /** Don't wait for a sign that other agents have the same storage. Default: no. */
+  readonly isAlone?: boolean
 }
 
 export interface PrepareWork extends OnStores {

@@ -10,7 +10,7 @@ import { describeOpError, IoError } from '../shared/errors.ts'
 import { hashHex } from '../shared/random.ts'
 import { kindOf } from '../shared/schemes.ts'
 import { seatAmong } from '../shared/shares.ts'
-import type { CleanupWork, StageContext, StageWork, StoreOptions } from '../shared/types.ts'
+import type { CleanupWork, StageContext, StageWork, StoreOptions, ValidationWork } from '../shared/types.ts'
 import { asFolder, levelsBelow } from '../shared/uri.ts'
 import { openSmallFiles, type SmallFiles, type StorageAccess } from '../stores/small-files.ts'
 import { now, sleep } from '../system/clock.ts'
@@ -56,9 +56,9 @@ export class Locks {
   #renewal: Promise<unknown> | null = null
   #isClosed = false
 
-  /** `works`: the stages of the plan. Their folders exist. Throws IoError IN_USE, NOT_SHARED or NOT_WRITABLE. */
+  /** The folders of the plan's stages must exist. Throws IoError IN_USE, NOT_SHARED or NOT_WRITABLE. */
   async make(
-    works: readonly StageWork[],
+    { works = [], isAlone = false }: Pick<ValidationWork, 'works' | 'isAlone'>,
     context: StageContext,
     access: StorageAccess,
     signal: AbortSignal,
@@ -67,7 +67,11 @@ export class Locks {
     await settleAll(
       wantedBy(works, context).map(async (wanted) => {
         try {
-          await this.#take(await this.#open(wanted, access), context, signal)
+          await this.#take(
+            await this.#open(isAlone ? { ...wanted, needsOthers: false } : wanted, access),
+            context,
+            signal,
+          )
         } catch (error) {
           if (error instanceof IoError && ['IN_USE', 'NOT_SHARED', 'NOT_ALLOWED'].includes(error.code)) throw error
           throw new IoError('NOT_WRITABLE', describeOpError('lock', wanted.base, error), { cause: error })

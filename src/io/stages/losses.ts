@@ -11,6 +11,7 @@ import { isAllowed, type Loss } from '../shared/containment.ts'
 import { opEffects } from '../shared/effects.ts'
 import { codeOf } from '../shared/errors.ts'
 import { patternsOf } from '../shared/glob.ts'
+import { localPath } from '../shared/schemes.ts'
 import type { ExecuteWork, ReplaySpec, StageContext } from '../shared/types.ts'
 import { isLocal, isRemote, parseUri } from '../shared/uri.ts'
 import { Stores } from '../stores/mod.ts'
@@ -158,7 +159,7 @@ async function* objectsAmong(
 /** The name of a prepared object contains its number. */
 function isIn(collection: Collection, uri: string): boolean {
   const place = { dir: '', name: '' }
-  const same = (one: string): string => one.replace(/^direct:/, 'file:')
+  const same = (one: string): string => localPath(one) ?? one
   return (uri.slice(uri.lastIndexOf('/')).match(/\d+/g) ?? []).map(Number).some((number) => {
     if (number >= collection.count) return false
     collection.locate(number, place)

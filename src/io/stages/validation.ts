@@ -97,7 +97,7 @@ export async function runValidation(
       }
       warnings.push(...remote.notes)
       if (failures.length === 0) warnings.push(...checkSpace(work, context))
-      if (failures.length === 0) await locks.make(work.works ?? [], context, { containment, endpoint }, options.signal)
+      if (failures.length === 0) await locks.make(work, context, { containment, endpoint }, options.signal)
     } finally {
       folders.close()
     }

@@ -1,10 +1,11 @@
 /** Checks that file systems have room for what a plan will write. */
 
-import { existsSync, statfsSync, statSync } from 'node:fs'
+import { closeSync, existsSync, openSync, statfsSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
 import { IoError, messageOf } from '../shared/errors.ts'
 import { readable } from '../shared/sizes.ts'
+import { native } from './native.ts'
 
 export interface SpaceNeed {
   /** An absolute path, which may not exist yet. */
@@ -45,7 +46,17 @@ function freeBytes(folder: string): number {
   // Mounts of object stores, and a tmpfs without a limit.
   if (stats.blocks === 0) throw new Error('the file system reports no size')
   // Blocks are counted in `frsize`. `bsize` is the preferred size of a transfer, which can be 256 times as large.
-  return stats.bavail * (stats.frsize || stats.bsize)
+  return stats.bavail * (stats.frsize || blockUnit(folder) || stats.bsize)
+}
+
+/** For runtimes that don't report `frsize`. 0 without the C module. */
+function blockUnit(folder: string): number {
+  const fd = openSync(folder, 'r')
+  try {
+    return Math.max(0, native()?.blockUnit(fd) ?? 0)
+  } finally {
+    closeSync(fd)
+  }
 }
 
 function nearestExisting(place: string): string {
