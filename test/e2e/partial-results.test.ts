@@ -7,7 +7,8 @@ import { expect, it } from 'vitest'
 import { readSummary, type StageSummary } from '../../src/cli/results/mod.ts'
 import { Cluster, hasDeno } from './cluster.ts'
 
-const PLAN = "target: null:///x/\nduration: 60s\nworkload: [{ op: put, path: 'a/', size: 4KiB }]\n"
+const PLAN =
+  "target: null:///x/\nduration: 60s\nio_rate: { iops: 500 }\nworkload: [{ op: put, path: 'a/', size: 4KiB }]\n"
 const RUNNING = 2
 
 async function stageOf(dir: string): Promise<StageSummary> {

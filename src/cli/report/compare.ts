@@ -8,12 +8,13 @@ import {
   type Reading,
   type RunSummary,
   readingIn,
+  readingsOf,
   ruleOf,
   type StageSummary,
   type Unit,
   type Verdict,
 } from '../model/mod.ts'
-import { medianOf, type PerfRow } from '../results/mod.ts'
+import { joinReadings, medianOf, type PerfRow } from '../results/mod.ts'
 import { LOGGED, noiseOf, noiseOfIterations } from './noise.ts'
 import { planChanges } from './plan-changes.ts'
 import { type Samples, samplesOf } from './samples.ts'
@@ -196,6 +197,10 @@ function subjectsOf({ stages, answers }: RunSummary, log: readonly PerfRow[] = [
     const [only] = results.length === 1 && results[0]?.checkpoint === undefined ? results : []
     const own = samples.filter(({ sequence, agent }) => sequence === only?.sequence && only.counted.includes(agent))
     subjects.set(name, { part, main, metrics, results, samples: own })
+    const ofOps = main.filter((metric) => metricOf(metric)?.ofOp !== undefined)
+    for (const [job, alone] of jobsIn(results)) {
+      subjects.set(`${name}, ${job}`, { part, main: ofOps, metrics: joinReadings(alone), results: alone, samples: [] })
+    }
   }
   for (const { sequence, name, metrics } of stages) {
     const answer = answers.find(({ sequences }) => sequences.includes(sequence))
@@ -210,6 +215,17 @@ function subjectsOf({ stages, answers }: RunSummary, log: readonly PerfRow[] = [
     }
   }
   return subjects
+}
+
+/** Named workload entries and the sections of a fio job, each as if it had run alone. One that is the whole stage is left out. */
+function jobsIn(results: readonly StageSummary[]): Map<string, StageSummary[]> {
+  const count = (ops: readonly Figures[]): number => ops.reduce((sum, one) => sum + one.count + one.errors, 0)
+  const jobs = results.flatMap((stage) =>
+    stage.jobs
+      .filter(({ ops }) => stage.jobs.length > 1 || count(ops) < count(stage.ops))
+      .map(({ name, ops }) => ({ ...stage, name, ops, metrics: readingsOf({ ...stage, ops }, null) })),
+  )
+  return Map.groupBy(jobs, ({ name }) => name)
 }
 
 /** The median of the iterations; null if they don't have the operation. */
@@ -341,7 +357,9 @@ function lacking(first: Subjects, last: Subjects, called = ''): string[] {
   )
   const sentences = measured.flatMap(([name, { part, main, metrics }]) => {
     const twin = last.get(name)
-    if (twin === undefined) return shared.has(part) ? [] : [`stage ${part} is missing in ${called}`]
+    // A missing part is named once, not with each of its steps and jobs.
+    if (twin === undefined)
+      return shared.has(part) ? [] : [`stage ${last.has(part) ? name : part} is missing in ${called}`]
     if (twin.main.length === 0) return [`stage ${part} is not a measurement in ${called}`]
     const judged = metrics.filter((one) => main.includes(one.name) && (one.op !== null || !metricOf(one.name)?.ofOp))
     const gone = judged.filter((one) => valueIn(twin.metrics, one.name, one.op) === null)

@@ -167,7 +167,7 @@ function rateOf({ agents, counted, partial }: StageSummary): number[] {
 }
 
 /** The median counts, so that one unusual iteration changes nothing. */
-function joinReadings(results: readonly StageSummary[]): Reading[] {
+export function joinReadings(results: readonly StageSummary[]): Reading[] {
   const groups = Map.groupBy(
     results.flatMap(({ metrics }) => metrics),
     ({ name, op }) => `${name} ${op}`,

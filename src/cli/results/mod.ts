@@ -7,6 +7,7 @@ export {
   summarySchema,
   type TargetOnStorage,
 } from '../model/mod.ts'
+export { joinReadings } from './answers.ts'
 export { readFailover } from './failover-log.ts'
 export { agentFolder, checkWritable, makeFolder, newFolder, safeName, writeWhole } from './files.ts'
 export { Journal, readAnyResults as readResults, readAnySummary as readSummary, unpackJournal } from './journal.ts'

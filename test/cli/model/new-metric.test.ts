@@ -2,7 +2,7 @@
 
 import { expect, it, vi } from 'vitest'
 import { Metrics, type MetricsOptions } from '../../../src/cli/live/metrics.ts'
-import { compareRuns, judge, renderComparison } from '../../../src/cli/report/mod.ts'
+import { compareRuns, judge, renderComparison, renderTable, reportOf } from '../../../src/cli/report/mod.ts'
 import { ResultsSoFar } from '../../../src/cli/results/mod.ts'
 import { gets, planOf, sketchOf } from '../results/runs.ts'
 
@@ -29,6 +29,13 @@ function resultsWith(reconnects: number, keys = ''): ResultsSoFar {
 it('is in summary.json, added up over the agents', () => {
   const [answer] = resultsWith(21).summary(END).answers
   expect(answer?.metrics).toContainEqual({ name: 'reconnects', op: null, value: 42, unit: 'count' })
+})
+
+it('is in the terminal and in the page', () => {
+  const results = resultsWith(21)
+  const shown = /reconnects\W+42|42 reconnects/
+  expect(renderTable(results.summary(END))).toMatch(shown)
+  expect(JSON.stringify(reportOf(results.folder(END, []), { madeBy: 'a test' }).overview)).toMatch(shown)
 })
 
 it('can be expected', () => {

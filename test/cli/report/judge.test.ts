@@ -77,6 +77,16 @@ it('a training is judged by how busy its accelerators are', () => {
   expect(judged(trained(0.95), trained(0.7)).changes).toEqual(['train all accelerators busy: worse'])
 })
 
+it('named entries of a workload are judged each by itself', () => {
+  const named = (job: string, count: number) => ({ ...statsOf('get', Array(count).fill(MS)), job, seconds: 1 })
+  const runOf = (log: number, data: number) =>
+    summaryOf(planOf('name: db, type: execute'), [gets(0, 1, { stats: [named('log', log), named('data', data)] })])
+  expect(judged(runOf(10, 990), runOf(2, 998)).changes).toEqual([
+    'db, log get IOPS: worse',
+    'db, log get Throughput: worse',
+  ])
+})
+
 it('runs that are too short for an estimate only fail if they lost half of their rate', () => {
   expect(judged(ratesOf('duration: 1s', [100]), ratesOf('duration: 1s', [80])).verdict).toBe('doubtful')
   expect(judged(ratesOf('duration: 1s', [100]), ratesOf('duration: 1s', [25])).verdict).toBe('not_met')
