@@ -295,3 +295,18 @@ it('shows no rate when the agents have stopped reporting', () => {
   expect(block(80, { agents })[1]).toBe('  123,456 ops   no news from the agents for 10 s')
   expect(plainStatus(view({ agents: [...agents, { ...agent('beta'), heardAt: NOW }] }), NOW)).toContain('41.2k IOPS')
 })
+
+it('shows how many operations wait while the storage pauses, and the age of the oldest', () => {
+  const paused = (name: string, oldestMs: number): AgentView => {
+    const { progress, ...rest } = agent(name)
+    return {
+      ...rest,
+      progress: progress && { ...progress, waiting: { kinds: ['write'], pausedMs: 8000, ops: 4, oldestMs } },
+    }
+  }
+  const agents = [paused('alpha', 7900), paused('beta', 8100)]
+  const sentence = 'no write has succeeded for 8.00 s: 8 waiting, the oldest for 8.10 s'
+  expect(plainStatus(view({ agents }), NOW)).toContain(sentence)
+  expect(block(80, { agents })).toContain(`  ${sentence}`)
+  expect(plainStatus(view({ agents: [...agents, agent('gamma')] }), NOW)).toContain('succeeded on alpha, beta for')
+})

@@ -170,7 +170,12 @@ class PlanWork {
   async #open(): Promise<Journal | null> {
     try {
       const { out, runId } = this.#options
-      return await Journal.open({ out, runId, start: this.#start, outline: await this.#rig.outline() })
+      return await Journal.open({
+        out,
+        runId,
+        start: this.#start,
+        outline: await this.#rig.outline(this.#start.members),
+      })
     } catch (error) {
       this.#warn('Cannot write results', error)
       return null

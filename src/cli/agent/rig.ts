@@ -6,7 +6,7 @@
 import type { Decision, Member, PeerId, ReleaseDecision, StartDecision } from '../../barrier/mod.ts'
 import { type ArmedStage, allowPlan, type Containment, createEngine, type Engine, uriFault } from '../../io/mod.ts'
 import type { AgentLedger } from '../control/feed.ts'
-import { type Plan, parsePlan } from '../plan/mod.ts'
+import { describedOutline, type Plan, parsePlan } from '../plan/mod.ts'
 import { Ledgers, withCommands } from './failover.ts'
 import { withSameVersion } from './same-version.ts'
 import { StepWatch, skippedStage } from './step-watch.ts'
@@ -77,8 +77,8 @@ export class Rig {
   }
 
   /** Undefined if this version can't read the plan. */
-  async outline(): Promise<Plan['outline'] | undefined> {
-    return await this.#prepared.then(({ plan }) => plan.outline).catch(() => undefined)
+  async outline(members: readonly { readonly name: string }[]): Promise<Plan['outline'] | undefined> {
+    return await this.#prepared.then(({ plan }) => describedOutline(plan, members)).catch(() => undefined)
   }
 
   /** Call when the plan starts. If the plan asks for an operation log, `file` gives its path; null: don't write one. */

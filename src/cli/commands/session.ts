@@ -22,7 +22,7 @@ import {
 import { TimedCommands } from '../control/timed-commands.ts'
 import { newSubmission } from '../control/trace-parent.ts'
 import { exitOf } from '../model/mod.ts'
-import type { Plan } from '../plan/mod.ts'
+import { describedOutline, type Plan } from '../plan/mod.ts'
 import { writeReport } from '../report/mod.ts'
 import type { FailoverFolder } from '../results/mod.ts'
 import {
@@ -300,7 +300,7 @@ class Session {
     const [start] = kept
     if (start?.decision.kind !== 'start') return
     const { out, runId, plan } = this.#options
-    const init = { out, runId, start: start.decision, outline: plan.outline }
+    const init = { out, runId, start: start.decision, outline: describedOutline(plan, start.decision.members) }
     this.#written = this.#written.then(async () => {
       try {
         if (this.#results !== null) this.#results = await rewindResults(this.#results.dir, init, kept)
@@ -332,7 +332,7 @@ class Session {
     const documents = this.#decisions.filter(({ decision }) => decision.sequence <= sequence)
     const start = documents[0]?.decision
     if (start?.kind !== 'start') return
-    const results = await openResults({ out, runId, start, outline: plan.outline })
+    const results = await openResults({ out, runId, start, outline: describedOutline(plan, start.members) })
     this.#results = results
     for (const done of this.#actions) results.addAction(...done)
     let failure: unknown = null
@@ -349,7 +349,7 @@ class Session {
   #inMemory(end: PlanEnd): RunSummary | null {
     const start = this.#decisions[0]?.decision
     if (start?.kind !== 'start') return null
-    const results = new ResultsSoFar(this.#options.runId, start, this.#options.plan.outline)
+    const results = new ResultsSoFar(this.#options.runId, start, describedOutline(this.#options.plan, start.members))
     for (const { decision, unilateral, waitedMs } of this.#decisions) results.add(decision, unilateral, waitedMs)
     for (const done of this.#actions) results.addAction(...done)
     for (const report of this.#undelivered) results.addUndelivered(report)

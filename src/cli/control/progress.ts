@@ -4,7 +4,7 @@ import type { Decision, Leaderless, PlanStatus, ReadinessDigest } from '../../ba
 import type { StageProgress } from '../../io/mod.ts'
 import type { Outline } from '../model/mod.ts'
 import { skippedIn } from '../results/mod.ts'
-import { formatSeconds, formatShare, plural, withoutZeros } from '../shared/format.ts'
+import { formatCount, formatSeconds, formatShare, listed, plural, withoutZeros } from '../shared/format.ts'
 import { printable } from '../shared/width.ts'
 
 export type AgentState = 'working' | 'ready' | 'failed' | 'dead' | 'excluded'
@@ -173,6 +173,8 @@ export interface Totals {
   readonly failures: string
   /** "no news from the agents for 10 s" if the rates are unknown; else empty. */
   readonly silence: string
+  /** "no write has succeeded for 8 s: 16 waiting, the oldest for 8 s" while the storage pauses; else empty. */
+  readonly pause: string
   /** 0..1; null while unknown. */
   readonly done: number | null
   /** Seconds left; null while unknown. */
@@ -204,6 +206,7 @@ export function totalsOf(view: PlanView, now: number): Totals {
     p99NsMax,
     failures: describeErrors(view, ops, errors),
     silence: describeSilence(view, now),
+    pause: describePause(view, now),
     done,
     secondsLeft: left(expected, elapsed, done),
   }
@@ -261,4 +264,19 @@ function describeSilence({ agents }: PlanView, now: number): string {
   return times.length === 0 || ms < SILENT_MS
     ? ''
     : `no news from the agents for ${withoutZeros(formatSeconds(Math.round(ms / 1000)))}`
+}
+
+function describePause({ agents }: PlanView, now: number): string {
+  const working = agents.filter(({ state, heardAt = now }) => state === 'working' && now - heardAt < SILENT_MS)
+  const paused = working.flatMap(({ name, progress }) =>
+    progress?.waiting === undefined ? [] : { name, ...progress.waiting },
+  )
+  if (paused.length === 0) return ''
+  const longest = (key: 'pausedMs' | 'oldestMs'): string =>
+    formatSeconds(Math.max(...paused.map((one) => one[key])) / 1000)
+  const kinds = printable([...new Set(paused.flatMap((one) => one.kinds))].join(' or '))
+  const where = paused.length === working.length ? '' : ` on ${listed(paused.map(({ name }) => name))}`
+  const ops = paused.reduce((sum, one) => sum + one.ops, 0)
+  const waiting = ops === 0 ? 'they fail at once' : `${formatCount(ops)} waiting, the oldest for ${longest('oldestMs')}`
+  return `no ${kinds} has succeeded${where} for ${longest('pausedMs')}: ${waiting}`
 }

@@ -88,11 +88,12 @@ export class LiveDocuments {
       return at === undefined ? undefined : seconds(at)
     }
     const lanes = { sequence, stage: stage.name, from, to, since }
+    const { silence, pause } = totalsOf(view, clock())
     const byTime = timeShare(view, clock())
     return {
       plan: report.plan,
       seconds: to,
-      notice: totalsOf(view, clock()).silence,
+      notice: silence || pause,
       open: { sequence, ...stage, from, agents: view.agents.map((agent) => openAgent(agent, byTime)) },
       lanes: view.agents.map((agent) => laneOf(agent, lanes)),
       series: watched.samples.series(sequence, from),

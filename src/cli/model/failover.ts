@@ -39,6 +39,9 @@ const integritySchema = z.object({
 
 export type IntegritySummary = z.infer<typeof integritySchema>
 
+/** Missing without samples. `p99Us` is null if no operation succeeded. */
+const loadSchema = z.object({ opsPerSecond: number, p99Us: number.nullable() }).optional()
+
 /** Fields of an entry in `stages`. */
 export const failoverFields = {
   watchesPauses: z.boolean().default(false).describe('whether this kind of stage looks for pauses'),
@@ -50,9 +53,22 @@ export const failoverFields = {
     ),
   longestPauseMs: number.default(0).describe('the longest of `pauses`; 0 without one'),
   actions: z
-    .array(z.object({ name: text, on: text, atMs: number, ms: number, exitCode: number.nullable(), reason: text }))
+    .array(
+      z.object({
+        name: text,
+        on: text,
+        atMs: number,
+        ms: number,
+        exitCode: number.nullable(),
+        reason: text,
+        before: loadSchema,
+        after: loadSchema,
+      }),
+    )
     .default([])
-    .describe('commands of `during`: where and when each ran, for how long, and why it failed'),
+    .describe(
+      'commands of `during`: where and when each ran, for how long, and why it failed; rate and highest p99 of a sample `before` and `after` it, up to the neighbouring commands',
+    ),
   integrity: integritySchema
     .optional()
     .describe('in the audit of an integrity stage; see [failover tests](failover.md)'),

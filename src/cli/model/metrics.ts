@@ -186,7 +186,7 @@ export function readingIn(readings: readonly Reading[], name: string, op: string
 const FORMATS: Readonly<Record<Unit, (value: number) => string>> = {
   'ops/s': (value) => (value < 100 ? String(Number(value.toFixed(1))) : formatCount(value)),
   'MiB/s': (value) => `${formatBytes(value * 2 ** 20)}/s`,
-  us: (value) => formatNanoseconds(value * 1e3).replace(/\.0+ /, ' '),
+  us: (value) => (value === 0 ? '0 s' : formatNanoseconds(value * 1e3).replace(/\.0+ /, ' ')),
   s: (value) => FORMATS.us(value * 1e6),
   '%': (value) => `${Number(value.toPrecision(3))} %`,
   count: formatCount,

@@ -91,7 +91,8 @@ function sharesOf(plan: Plan, names: readonly string[]): Shares[] {
 }
 
 /** The outline, with the targets of these members and what they do in each iteration. */
-export function describedOutline(plan: Plan, members: readonly string[]): Outline {
+export function describedOutline(plan: Plan, agents: readonly { readonly name: string }[]): Outline {
+  const members = agents.map(({ name }) => name)
   const groups = plan.alike(members)
   const describe = (stage: PlanStage | undefined): string => {
     if (stage === undefined) return ''

@@ -39,7 +39,15 @@ export function partsOf({ answers, stages, outline }: RunSummary): Part[] {
       const { description = '', metrics = [] } = planned.get(chosen.sequences[0] ?? 0) ?? {}
       // Details may explain why a metric has no value, so they are also asked for those that the stage only plans.
       return [
-        { name, description, main: answer.main, explained: [...new Set([...answer.main, ...metrics])], points, chosen },
+        {
+          name,
+          description,
+          main: answer.main,
+          isStated: answer.text !== '',
+          explained: [...new Set([...answer.main, ...metrics])],
+          points,
+          chosen,
+        },
       ]
     }),
   )
@@ -63,12 +71,16 @@ export function shownAnswer(part: Part): ShownAnswer {
     sentences,
     table: ranOnce(part) ? null : tableOf(part),
     chart: readings[0] === undefined ? null : chartOf(part, readings[0]),
-    isPlain: ranOnce(part) && sentences.length === 0 && readings.every((one) => isUsual(one.name)),
+    isPlain: ranOnce(part) && sentences.length === 0 && (part.isStated || readings.every((one) => isUsual(one.name))),
   }
 }
 
 function mainReadings(main: readonly string[], { metrics }: AnswerPoint): Reading[] {
-  return main.flatMap((name) => readingIn(metrics, name) ?? []).filter((one, at) => at === 0 || !isNothing(one))
+  // Other metrics, such as the longest pause, only show if something happened.
+  const others = metrics.map(({ name }) => name).filter((name) => !isUsual(name))
+  return [...new Set([...main, ...others])]
+    .flatMap((name) => readingIn(metrics, name) ?? [])
+    .filter((one, at) => at === 0 || !isNothing(one))
 }
 
 function figureOf({ name, value, unit }: Reading): Figure {

@@ -8,6 +8,8 @@ import type { Chart, ChartPoint } from './shown.ts'
 export interface Part {
   readonly name: string
   readonly description: string
+  /** Its stage answers with a sentence. */
+  readonly isStated: boolean
   /** Names of the metrics that matter for it, its headline first. */
   readonly main: readonly string[]
   /** Names of the metrics whose details are shown. */

@@ -9,10 +9,11 @@ const LINES_MAX = 10
 
 /** `about`: a line about the run, below the title. */
 export function overviewInMarkdown(overview: Overview, about: string): string {
-  const { title, verdict, stages, answers, tables, incomplete, warnings } = overview
+  const { title, verdict, statements, stages, answers, tables, incomplete, warnings } = overview
   const blocks = [
     `**${escaped(title)}**: ${verdict.text}`,
     escaped(about),
+    ...statements.map(({ name, text }) => `**${escaped(`${name}: ${text}`)}**`),
     tableInMarkdown(stages),
     ...answers
       .filter(({ isPlain }) => !isPlain)

@@ -8,7 +8,14 @@ import { partsOf, ranOnce, shownAnswer } from './answers.ts'
 import type { Part } from './charts.ts'
 import { warningsOf } from './notes.ts'
 import type { Line, Overview } from './shown.ts'
-import { endpointsTable, expectationsTable, firstByteTable, resultsTable } from './tables.ts'
+import {
+  actionsTable,
+  endpointsTable,
+  expectationsTable,
+  findingsTable,
+  firstByteTable,
+  resultsTable,
+} from './tables.ts'
 
 /** If less of the data came from the storage, a warning says so. */
 const REACHED_MIN = 0.9
@@ -33,11 +40,18 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
   return {
     title: summary.outline.name || `${summary.run} plan ${summary.plan}`,
     verdict: isRunning ? { text: 'running', mark: '●', tone: 'running' } : { text: verdictWords(summary), mark, tone },
+    statements: summary.answers.flatMap(({ name, text, verdict }) =>
+      text === '' ? [] : { name, text, tone: VERDICTS[verdict].tone },
+    ),
     answers: parts.map(shownAnswer),
     stages: resultsTable('Stages', ['stage'], rows),
-    tables: [expectationsTable(summary.answers), endpointsTable(chosen), firstByteTable(chosen)].filter(
-      ({ rows }) => rows.length > 0,
-    ),
+    tables: [
+      findingsTable(ran),
+      expectationsTable(summary.answers),
+      actionsTable(ran),
+      endpointsTable(chosen),
+      firstByteTable(chosen),
+    ].filter(({ rows }) => rows.length > 0),
     incomplete: troubled.map((stage) => incompleteLine(stage, summary.agents.length)),
     setUp: setUpOf(
       ran.filter((stage) => !isMeasured.has(stage) && stage.outcome === 'complete'),

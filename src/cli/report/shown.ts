@@ -38,6 +38,8 @@ export interface Table {
   readonly title: string
   readonly columns: readonly Column[]
   readonly rows: readonly Row[]
+  /** No cell may be cut. If the table is too wide for a terminal, each row becomes a paragraph. */
+  readonly isExact?: boolean
 }
 
 export interface Chart {
@@ -85,7 +87,7 @@ export interface ShownAnswer {
   /** Its iterations or steps. Null if it ran once, and is a row of `Overview.stages`. */
   readonly table: Table | null
   readonly chart: Chart | null
-  /** Whether that row says everything. */
+  /** Whether that row and `Overview.statements` say everything. */
   readonly isPlain: boolean
 }
 
@@ -100,6 +102,8 @@ export interface Overview {
   /** The plan's name, or else that of the run. */
   readonly title: string
   readonly verdict: Badge
+  /** Answers that are a sentence and not a number, such as that of an integrity stage. */
+  readonly statements: readonly (Line & { readonly name: string })[]
   readonly answers: readonly ShownAnswer[]
   /** Measured stages that ran once. */
   readonly stages: Table

@@ -198,6 +198,7 @@ export function expectationsTable(answers: readonly Pick<Answer, 'name' | 'expec
   )
   return {
     title: 'Expectations',
+    isExact: true,
     columns: [
       ...textColumns('stage', 'expected'),
       { title: 'reached' },
@@ -232,7 +233,7 @@ export function endpointsTable(stages: readonly StageSummary[]): Table {
     ...rates,
     ...TIME_COLUMNS,
   ]
-  return { title: 'Results by endpoint', columns, rows }
+  return { title: 'Results by endpoint', isExact: true, columns, rows }
 }
 
 export function firstByteTable(stages: readonly StageSummary[]): Table {
@@ -240,6 +241,56 @@ export function firstByteTable(stages: readonly StageSummary[]): Table {
     firstByte.map(({ op, ...times }) => ({ cells: [{ text: name }, { text: op }, ...timeCells(times)] })),
   )
   return { title: 'Time to first byte', columns: [...textColumns('stage', 'op'), ...TIME_COLUMNS], rows }
+}
+
+export function actionsTable(stages: readonly StageSummary[]): Table {
+  const rows = stages.flatMap(({ name: stage, actions }) =>
+    actions.map(({ name, on, atMs, ms, reason, before, after }): Row => {
+      const command: Cell = reason === '' ? { text: name } : { text: `${name} (failed)`, tone: 'bad' }
+      const rates = [before, after].map((load) => valueCell(load?.opsPerSecond, 'ops/s'))
+      const latencies = [before, after].map((load) => valueCell(load?.p99Us, 'us'))
+      const times = [atMs, ms].map((time) => valueCell(time / 1000, 's'))
+      return { cells: [{ text: stage }, command, { text: on }, ...times, ...rates, ...latencies] }
+    }),
+  )
+  const columns: Column[] = [
+    { title: 'stage', isText: true, spare: 1 },
+    { title: 'command', isText: true },
+    { title: 'on', isText: true, spare: 3 },
+    { title: 'at', unit: 's' },
+    { title: 'took', unit: 's', spare: 2 },
+    ...['ops/s before', 'after'].map((title) => ({ title, unit: 'ops/s' })),
+    ...['p99 before', 'after'].map((title) => ({ title, unit: 'us' })),
+  ]
+  return { title: 'Commands during the load', columns, rows }
+}
+
+/** Objects that an audit found lost, corrupt or stale, with all that a vendor needs to look for them in logs. */
+export function findingsTable(stages: readonly StageSummary[]): Table {
+  const rows = stages.flatMap(({ integrity }) =>
+    (integrity?.examples ?? []).map(
+      ({ kind, object, offset, expected, detail, writer, acknowledgedAt, isTimeExact }): Row => {
+        const texts = [
+          object,
+          `${offset}`,
+          `${expected}`,
+          detail,
+          writer,
+          `${isTimeExact ? '' : 'by '}${acknowledgedAt}`,
+        ]
+        return {
+          cells: [{ text: kind, tone: kind === 'stale' ? 'warning' : 'bad' }, ...texts.map((text) => ({ text }))],
+        }
+      },
+    ),
+  )
+  const columns = [
+    ...textColumns('finding', 'object'),
+    { title: 'offset' },
+    { title: 'expected version' },
+    ...textColumns('found', 'writer', 'acknowledged'),
+  ]
+  return { title: 'Examples from the audit', columns, rows, isExact: true }
 }
 
 function sum(values: readonly number[]): number {

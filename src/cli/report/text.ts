@@ -4,7 +4,7 @@ import type { RunSummary } from '../model/mod.ts'
 import { type Color, paint } from '../shared/paint.ts'
 import { clip, columnsOf, printable } from '../shared/width.ts'
 import { overviewOf } from './overview.ts'
-import type { Line, ShownAnswer, Table, Tone } from './shown.ts'
+import type { Line, Row, ShownAnswer, Table, Tone } from './shown.ts'
 
 export interface TableOptions {
   /** @deprecated Ignored: the summary describes its stages. */
@@ -22,9 +22,10 @@ const NAME_COLUMNS_MIN = 8
 
 /** The results of a run: its tables, its answers, then each warning once. */
 export function renderTable(summary: RunSummary, look: TableOptions = {}): string {
-  const { stages, answers, tables, incomplete, setUp, facts, warnings } = overviewOf(summary)
+  const { statements, stages, answers, tables, incomplete, setUp, facts, warnings } = overviewOf(summary)
   const prepared = setUp.map(({ name, time }) => `${name} ${time}`).join(', ')
   return joinBlocks([
+    statements.flatMap(({ name, text, tone }) => textLines({ text: `${name} | ${text}`, tone }, look)),
     tableLines(stages, look),
     incomplete.flatMap((line) => textLines(line, look)),
     ...answers.filter(({ isPlain }) => !isPlain).map((answer) => answerLines(answer, look)),
@@ -73,7 +74,7 @@ export function textLines({ text, tone }: Line, look: TableOptions, indent = '')
 }
 
 /** If the table is too wide, it loses its spare columns, and then the ends of long names. Nothing for a table without rows. */
-export function tableLines({ columns, rows }: Table, look: TableOptions): string[] {
+export function tableLines({ columns, rows, isExact }: Table, look: TableOptions): string[] {
   if (rows.length === 0) return []
   const all = [columns.map(({ title }): Line => ({ text: title })), ...rows.map(({ cells }) => cells)]
   const kept = columns.map((column, at) => {
@@ -86,6 +87,12 @@ export function tableLines({ columns, rows }: Table, look: TableOptions): string
     .filter(({ spare }) => spare !== undefined)
     .sort((a, b) => (b.spare ?? 0) - (a.spare ?? 0))) {
     if (excess() > 0) kept.splice(kept.indexOf(column), 1)
+  }
+  if (isExact && excess() > 0) {
+    const paragraph = ({ cells }: Row): string => kept.map(({ title, at }) => `${title}: ${cells[at]?.text}`).join(', ')
+    return rows.flatMap((row) =>
+      textLines({ text: paragraph(row), tone: row.cells.find(({ tone }) => tone)?.tone }, look, INDENT),
+    )
   }
   for (const column of kept.filter(({ isText }) => isText).sort((a, b) => b.width - a.width)) {
     if (excess() > 0) column.width = Math.max(Math.min(NAME_COLUMNS_MIN, column.width), column.width - excess())

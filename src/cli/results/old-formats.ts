@@ -8,8 +8,7 @@ import { conclude } from './answers.ts'
 /** Without stages if this version can't parse the plan. Its results still open. */
 export function outlineIn(yaml: string, members: readonly { readonly name: string }[] = []): Outline {
   const plan = readablePlan(yaml)
-  const names = members.map(({ name }) => name)
-  return plan === null ? { name: '', stages: [] } : describedOutline(plan, names)
+  return plan === null ? { name: '', stages: [] } : describedOutline(plan, members)
 }
 
 /** Releases whose stages have no `expectations` took fio's completion latency. */

@@ -22,6 +22,8 @@ export interface AgentStage {
   readonly agent: string
   /** Without samples and histograms once `forget` has dropped them. */
   result: StageResult
+  /** Kept for stages with `during`, because a command may be reported after the stage, and gets the load around it from them. */
+  readonly samples?: StageResult['perf'] | undefined
   /** Clock of the leader whose decision started the stage minus the agent's own, ms. */
   readonly offsetMs: number
   readonly about: About
@@ -39,6 +41,8 @@ export interface AgentStage {
 }
 
 export interface StageRecord {
+  /** The plan runs commands during it. */
+  readonly hasActions?: boolean
   readonly sequence: number
   readonly name: string
   readonly optional: boolean
@@ -182,7 +186,8 @@ export class PlanRecord {
       if (!this.machines.has(agent)) this.machines.set(agent, report.about)
       const partial = isPartial(report.result)
       const at = 1 + stage.agents.findLastIndex((one) => compareNames(one.agent, agent) <= 0)
-      stage.agents.splice(at, 0, { agent, ...report, ...how, late: how.late && !partial, partial, payload })
+      const samples = stage.hasActions ? report.result.perf : undefined
+      stage.agents.splice(at, 0, { agent, ...report, samples, ...how, late: how.late && !partial, partial, payload })
     } catch (error) {
       // A damaged report must not cost the results of the other agents.
       stage.unreadable.push(`${agent}: ${error instanceof Error ? error.message : String(error)}`)
@@ -199,6 +204,9 @@ export class PlanRecord {
       name: spec?.name ?? `stage-${sequence}`,
       optional: spec?.optional ?? false,
       policy: spec?.barrier.policy ?? 'all_or_nothing',
+      hasActions: this.outline.stages.some(({ iterations }) =>
+        iterations.some((one) => one.sequence === sequence && one.actions?.length),
+      ),
       agents: [],
       members: this.#members,
       decision: null,

@@ -45,6 +45,7 @@ export function summaryOf(record: PlanRecord, runId: string, { status, reason, u
         summaryOfStage(record, stage),
         planned.get(stage.sequence) ?? [],
         record.actions.get(stage.sequence) ?? [],
+        stage.agents,
       ),
     ),
     notReached: start.spec.stages.map(({ name }) => name).slice(record.stages.at(-1)?.sequence ?? 0),

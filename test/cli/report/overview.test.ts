@@ -5,6 +5,8 @@ import type { RunSummary, StageSummary } from '../../../src/cli/model/mod.ts'
 import { renderTable, reportOf } from '../../../src/cli/report/mod.ts'
 import { overviewOf } from '../../../src/cli/report/overview.ts'
 import type { ShownAnswer } from '../../../src/cli/report/shown.ts'
+import { conclude } from '../../../src/cli/results/answers.ts'
+import { resultOfLoads } from '../loads.ts'
 import { cleanRun, type Iteration, stagedRun, troubledRun } from '../made-up-reports.ts'
 
 const rates = (...all: readonly number[]): Iteration[] => all.map((perSecond) => ({ perSecond }))
@@ -146,4 +148,41 @@ describe('steps', () => {
       '2,3 runs,210',
     ])
   })
+})
+
+it('a command of `during` has the rate and the p99 before and after it', () => {
+  const { perf = [] } = resultOfLoads(10, [{ op: 'get', perSecond: 100, medianUs: 100, bytes: 1 }])
+  const samples = perf.map((sample) => ({
+    ...sample,
+    ...(sample.second > 4 ? { ops: 10, p99Ns: 9e6 } : { ops: 100, p99Ns: 1e6 }),
+  }))
+  const actions = [{ name: 'snapshot', atMs: 4000, ms: 50, exitCode: 0, reason: '' }]
+  const keys = 'duration: 10s, during: [{ at: 4s, name: snapshot, command: "true", on: a }]'
+  const { summary } = stagedRun(keys, [{ perSecond: 46, result: { perf: samples, actions } }])
+  expect(renderTable(summary, { width: 80 })).toMatch(/snapshot .*4.00 s .* 100 +10 +1.00 ms +9.00 ms$/m)
+})
+
+it('the answer of an audit is one line, and its examples are never cut', async () => {
+  const { summary } = await cleanRun()
+  const object = 's3://bucket/failover/integrity/agent-1/lane-0/object-17'
+  const example = {
+    kind: 'lost' as const,
+    object,
+    offset: 512,
+    expected: 7,
+    found: 6,
+    detail: 'version 6',
+    writer: 'agent-1',
+  }
+  const examples = [{ ...example, acknowledgedAt: '2027-01-15T08:00:09.000Z', isTimeExact: true }]
+  const counts = { acknowledged: 900, unknown: 0, lost: 1, corrupt: 0, stale: 0, staleMsMax: 0, unchecked: 0 }
+  const audited = changed(summary, ({ name }) =>
+    name === 'read' ? { integrity: { ...counts, reason: '', examples, unfinished: [] } } : {},
+  )
+  const run = conclude(audited)
+  expect(renderTable(run)).toMatch(
+    /^read \| 900 acknowledged writes: 1 object lost, none corrupt, no stale read. No pause.\n/,
+  )
+  expect(renderTable(run)).toMatch(/lost +s3:\S+ +512 +7 +version 6 +agent-1 +2027-01-15T08:00:09.000Z/)
+  expect(renderTable(run, { width: 80 })).toContain(object)
 })

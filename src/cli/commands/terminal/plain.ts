@@ -94,6 +94,7 @@ export function plainStatus(view: PlanView, now: number): string {
   const totals = totalsOf(view, now)
   const parts = [`${formatSeconds((now - view.openedAt) / 1000)}`, `${formatCount(totals.ops)} ops`, ...ratesOf(totals)]
   if (totals.done !== null) parts.push(`${Math.floor(totals.done * 100)}%`)
+  if (totals.pause !== '') parts.push(totals.pause)
   if (totals.errors > 0) parts.push(totals.failures)
   const [ready, working] = [namesIn(view, 'ready'), namesIn(view, 'working')]
   if (view.leaderless !== null) parts.push(describeLeaderless(view.leaderless))

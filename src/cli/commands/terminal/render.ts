@@ -3,6 +3,7 @@
 import { someOf } from '../../../barrier/mod.ts'
 import { describeLeaderless } from '../../control/leaderless.ts'
 import { namesIn, type PlanView, type Totals, totalsOf } from '../../control/progress.ts'
+import { textLines } from '../../report/mod.ts'
 import { formatCount, formatNanoseconds, formatSeconds } from '../../shared/format.ts'
 import { type Color, paint } from '../../shared/paint.ts'
 import { clip, columnsOf, printable } from '../../shared/width.ts'
@@ -29,7 +30,12 @@ export function renderBlock(view: PlanView, options: RenderOptions): string[] {
   }
   if (view.sequence > view.stages.length) return [clip(AFTER_THE_LAST, options.width)]
   const totals = totalsOf(view, options.now)
-  return [...renderStage(view, totals, options), ...renderFigures(totals, options), ...renderAgents(view, options)]
+  return [
+    ...renderStage(view, totals, options),
+    ...renderFigures(totals, options),
+    ...renderPause(totals, options),
+    ...renderAgents(view, options),
+  ]
 }
 
 /** The bar is beside the stage's name, or below it in a narrow window. */
@@ -72,6 +78,11 @@ function renderFigures(totals: Totals, { width, color }: RenderOptions): string[
     const line = clip(INDENT + row.join(GAP), width)
     return errors !== null && row.includes(errors) ? line.replace(errors, paint('red', errors, color)) : line
   })
+}
+
+function renderPause({ pause }: Totals, { width, color }: RenderOptions): string[] {
+  if (pause === '') return []
+  return textLines({ text: pause }, { width }, INDENT).map((line) => paint('yellow', clip(line, width), color))
 }
 
 function renderAgents(view: PlanView, { width, color }: RenderOptions): string[] {

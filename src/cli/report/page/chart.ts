@@ -41,11 +41,23 @@ export interface ChartSpec {
   readonly isTime?: boolean
   readonly total?: readonly (number | null)[]
   readonly landmarks?: readonly Landmark[]
+  readonly shades?: readonly Shade[]
   readonly titleX: string
 }
 
 /** The document loads the library before this script. */
 declare const uPlot: typeof UPlot
+
+/** A time in which the storage paused, or operations failed. */
+export interface Shade {
+  readonly kind: keyof typeof SHADES
+  readonly from: number
+  readonly to: number
+}
+
+const SHADES = { pause: 'the storage paused', errors: 'operations failed' }
+/** Of the bar that marks a time of errors, CSS pixels. */
+const ERROR_BAR = 5
 
 const HEIGHT = 280
 /** Room for the longest text on the x axis, CSS pixels. */
@@ -109,6 +121,9 @@ export function lineChart(label: string): Part<ChartSpec> {
           swatch(line.index),
           line.label,
         ),
+      ),
+      [...new Set(current.shades?.map(({ kind }) => kind))].map((kind) =>
+        h('span', {}, h('i', { class: `shade ${kind}` }), SHADES[kind]),
       ),
     )
   }
@@ -219,8 +234,15 @@ function legendPlaces(
   })
 }
 
-function shapeOf({ lines, logarithmic, ticks, landmarks, title }: ChartSpec): string {
-  return JSON.stringify([lines.map(({ label, filled }) => [label, filled]), logarithmic, ticks, landmarks, title])
+function shapeOf({ lines, logarithmic, ticks, landmarks, shades, title }: ChartSpec): string {
+  return JSON.stringify([
+    lines.map(({ label, filled }) => [label, filled]),
+    logarithmic,
+    ticks,
+    landmarks,
+    shades,
+    title,
+  ])
 }
 
 function dataOf({ xs, lines }: ChartSpec): UPlot.AlignedData {
@@ -258,7 +280,7 @@ function optionsOf(
     ],
     hooks: {
       setCursor: [(chart) => read(chart.cursor.left !== undefined && chart.cursor.left < 0 ? null : chart.cursor.idx)],
-      draw: [(chart) => drawLandmarks(chart, spec.landmarks ?? [])],
+      draw: [(chart) => drawShades(chart, spec.shades ?? []), (chart) => drawLandmarks(chart, spec.landmarks ?? [])],
     },
   }
 }
@@ -313,6 +335,24 @@ function powerOfTen(value: number): number | null {
   return Math.abs(power - Math.round(power)) < 1e-6 ? value : null
 }
 
+function drawShades(chart: UPlot, shades: readonly Shade[]): void {
+  const { ctx, bbox } = chart
+  ctx.save()
+  for (const { kind, from, to } of shades) {
+    const left = Math.max(bbox.left, chart.valToPos(from, 'x', true))
+    const right = Math.min(bbox.left + bbox.width, chart.valToPos(to, 'x', true))
+    if (right < left) continue
+    const width = Math.max(devicePixelRatio, right - left)
+    ctx.fillStyle = colour(kind === 'pause' ? 'warning' : 'bad')
+    ctx.globalAlpha = kind === 'pause' ? 0.25 : 0.08
+    ctx.fillRect(left, bbox.top, width, bbox.height)
+    ctx.globalAlpha = 1
+    const bar = ERROR_BAR * devicePixelRatio
+    if (kind === 'errors') ctx.fillRect(left, bbox.top + bbox.height - bar, width, bar)
+  }
+  ctx.restore()
+}
+
 function drawLandmarks(chart: UPlot, landmarks: readonly Landmark[]): void {
   const { ctx, bbox } = chart
   const unit = devicePixelRatio
@@ -336,7 +376,7 @@ function drawLandmarks(chart: UPlot, landmarks: readonly Landmark[]): void {
     ctx.moveTo(x, bbox.top)
     ctx.lineTo(x, bbox.top + bbox.height)
     ctx.stroke()
-    // Leaders are written in a row below the stages. A text that would overlap the next one is omitted.
+    // Leaders and commands are written in a row below the stages. A text that would overlap the next one is omitted.
     const end = next === undefined ? bbox.left + bbox.width : chart.valToPos(next.at, 'x', true)
     if (x + ctx.measureText(text).width + 8 * unit > end) continue
     ctx.fillText(isolated(text), x + 4 * unit, bbox.top + 2 * unit + (strong ? 14 * unit : 0))

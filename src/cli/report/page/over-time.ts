@@ -1,14 +1,16 @@
 /** Charts of IOPS, throughput and latency over time. */
 
 import { formatCount, formatMicroseconds, formatMoment, formatRate, formatThroughput } from '../../shared/format.ts'
-import type { AgentSeries, ReportData, StageSeries } from '../types.ts'
-import { type ChartSpec, type Line, lineChart } from './chart.ts'
+import type { AgentSeries, ReportData, ReportStage, StageSeries } from '../types.ts'
+import { type ChartSpec, type Line, lineChart, type Shade } from './chart.ts'
 import { choiceOf, fill, folded, h, type Part, section, selectOf } from './dom.ts'
 import { stageName } from './stages.ts'
 import { type Column, compare, sortableTable } from './table.ts'
 
 /** With more agents than this, one line for each would be unreadable. */
 const AGENTS_EACH_MAX = 8
+/** A sample's errors are shared among the intervals that it overlaps. Less than this is only the edge of a sample. */
+const ERRORS_MIN = 0.3
 
 const MEASURES: Record<
   string,
@@ -112,7 +114,12 @@ function frameOf(
   series: readonly StageSeries[],
   data: ReportData,
 ): Omit<ChartSpec, 'lines' | 'formatY' | 'formatTick' | 'title'> {
+  const shown = new Set(series.map(({ sequence }) => sequence))
+  const stages = data.stages.filter(({ sequence }) => shown.has(sequence))
   const landmarks = [
+    ...stages.flatMap(({ from, actions }) =>
+      actions.map(({ name, atMs }) => ({ at: from + atMs / 1000, text: name, strong: true })),
+    ),
     ...series.map(({ sequence, from }) => ({ at: from, text: stageName(data, sequence), strong: false })),
     ...data.leaders.slice(1).map(({ from, name }) => ({ at: from, text: `leader: ${name}`, strong: true })),
   ]
@@ -123,7 +130,32 @@ function frameOf(
     stepped: true,
     isTime: true,
     landmarks: landmarks.sort((a, b) => a.at - b.at),
+    shades: [...stages.flatMap(pausesOf), ...series.flatMap(errorTimesOf)],
   }
+}
+
+function pausesOf({ from, pauses }: ReportStage): Shade[] {
+  const times = pauses.map(({ fromMs, ms }) => ({ from: from + fromMs / 1000, to: from + (fromMs + ms) / 1000 }))
+  return joined('pause', times)
+}
+
+function errorTimesOf(series: StageSeries): Shade[] {
+  const edges = edgesOf(series)
+  const times = edges.flatMap((from, at) =>
+    series.agents.some(({ errors }) => (errors[at] ?? 0) >= ERRORS_MIN) ? { from, to: edges[at + 1] ?? from } : [],
+  )
+  return joined('errors', times)
+}
+
+/** Times that touch or overlap become one shade. `times` are in order of their starts. */
+function joined(kind: Shade['kind'], times: readonly Omit<Shade, 'kind'>[]): Shade[] {
+  const shades: Shade[] = []
+  for (const { from, to } of times) {
+    const last = shades.at(-1)
+    if (last === undefined || from > last.to) shades.push({ kind, from, to })
+    else shades[shades.length - 1] = { ...last, to: Math.max(last.to, to) }
+  }
+  return shades
 }
 
 /** Where a stage's intervals begin, its end, and a point right after it without a value, which ends the line. */

@@ -15,7 +15,10 @@ const LINES_SHOWN = 5
 
 /** The answers, the stages that ran once, and what was expected. */
 export function resultsPart(): Part<Overview> {
-  return limitedPart(({ stages, tables, incomplete, setUp }, answers, more) => [
+  return limitedPart(({ statements, stages, tables, incomplete, setUp }, answers, more) => [
+    ...statements.map(({ name, text, tone }) =>
+      h('div', { class: `answer statement ${tone}` }, h('h3', {}, name), h('p', {}, text)),
+    ),
     h('div', { class: 'answers' }, answers.map(answerCard)),
     more,
     lineList(incomplete),
