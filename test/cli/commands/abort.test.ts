@@ -1,0 +1,64 @@
+/** How the answers to an abort are understood. The peers are simulated. */
+
+import { expect, it } from 'vitest'
+import { askMembers } from '../../../src/cli/commands/abort.ts'
+import type { NodeDocument, PeerStatus } from '../../../src/cli/control/client-protocol.ts'
+import type { ClientChannel, PeerInfo } from '../../../src/mesh/mod.ts'
+
+const PLAN = { number: 1, uid: 'made-up' }
+const MEMBER = { peer: 'peer-a', name: 'a', incarnation: '1' }
+const INFO: PeerInfo = {
+  peerId: 'peer-a',
+  name: 'a',
+  incarnation: '1',
+  role: 'agent',
+  version: '0.1.0',
+  runtime: 'node',
+  addrs: [],
+  connected: true,
+}
+const AT_WORK: PeerStatus = {
+  core: {
+    self: MEMBER,
+    role: 'leader',
+    term: 1,
+    leader: { peer: 'peer-a', name: 'a' },
+    plan: PLAN,
+    sequence: 1,
+    stage: 'read',
+    members: [MEMBER],
+    ready: [],
+    submissions: [],
+    unilateral: false,
+    leaderless: null,
+    peers: [],
+    clock: null,
+    rejected: {},
+  },
+  peers: [INFO],
+  version: '0.1.0',
+  runtime: 'node',
+  plan: null,
+}
+
+/** A peer with a running plan, and its answer to the abort. */
+async function abort(...answers: readonly NodeDocument[]) {
+  const scripts: (readonly NodeDocument[])[] = [[{ type: 'status', status: AT_WORK }], answers]
+  const openClient = (): Promise<ClientChannel> => {
+    const script = scripts.shift() ?? []
+    async function* documents(): AsyncGenerator<unknown> {
+      yield* script
+    }
+    const done = () => Promise.resolve()
+    return Promise.resolve({ peer: 'peer-a', send: done, documents: documents(), close: done })
+  }
+  return await askMembers({ peerId: 'client', peers: () => [INFO], openClient }, 'enough')
+}
+
+it('reports no running plan if it ended before the abort arrived', async () => {
+  expect(await abort({ type: 'no_plan' })).toEqual({ kind: 'idle' })
+})
+
+it('a peer that closes the stream without an answer has not aborted the plan', async () => {
+  expect(await abort({ type: 'aborting', plan: PLAN })).toEqual({ kind: 'unknown', silent: [] })
+})

@@ -1,0 +1,42 @@
+/** What a node sends to clients that follow a plan. */
+
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { PlanFeed } from '../../../src/cli/control/feed.ts'
+import type { ClientChannel } from '../../../src/mesh/mod.ts'
+import { madeUpRun } from '../samples.ts'
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+const { start } = madeUpRun({
+  agents: ['a'],
+  stages: [{ name: 'one', leader: 'a', term: 1, works: { a: { seconds: 1 } } }],
+})
+const { plan } = start
+const finished = { type: 'finished', plan, status: 'completed', reason: '', unilateral: false } as const
+
+it('a plan that ended before its submitter arrived can still be followed', async () => {
+  const feed = new PlanFeed('a', () => null)
+  const sent: unknown[] = []
+  let isDrained = false
+  const drained = feed.drain(2000).then(() => {
+    isDrained = true
+  })
+  await vi.advanceTimersByTimeAsync(1500)
+  expect(isDrained).toBe(false)
+  const channel: ClientChannel = {
+    peer: 'client',
+    send: async (document) => void sent.push(document),
+    documents: (async function* () {})(),
+    close: async () => {},
+  }
+  feed.follow(channel, { plan, start, decisions: [], observed: [], finished }, -1)
+  await drained
+  expect(sent).toEqual([finished])
+})
+
+it('a node does not wait forever for a submitter', async () => {
+  const drained = new PlanFeed('a', () => null).drain(2000)
+  await vi.advanceTimersByTimeAsync(2000)
+  await drained
+})

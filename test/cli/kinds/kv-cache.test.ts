@@ -1,0 +1,168 @@
+import { existsSync, readdirSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { describe, expect, it } from 'vitest'
+import { plainResult } from '../../../src/io/mod.ts'
+import { scriptOfTrace } from '../../../src/io/stages/kv-cache.ts'
+import { readKvTrace } from '../../../src/io/stages/kv-trace.ts'
+import { context, countOf, execute, tempFolder } from '../../io/helpers.ts'
+import { startScript } from '../../io/s3-servers.ts'
+import { planOf, startAgents } from '../agents.ts'
+
+const jsonl = (requests: number[][]) =>
+  requests.map((ids, at) => `{"timestamp": ${at}, "hash_ids": [${ids}]}\n`).join('')
+const TRACE = jsonl([
+  [1, 2],
+  [3, 4],
+  [1, 2, 5],
+  [1, 2, 5],
+  [3, 4],
+])
+const CSV = `Timestamp,Operation,Object_Size_Bytes,Tier,Key,Phase
+1700000000.000,Write,5000,Tier-1,../a,Prefill
+1700000000.001,Read,5000,Tier-1,../a,Decode
+1700000000.002,Read,5000,Tier-1,../a,Evict
+1700000000.003,Write,5000,Tier-2,../a,Evict
+1700000000.004,Write,300,Tier-2,"b,c",Prefill
+1700000000.005,Read,5000,Tier-2,../a,Decode
+1700000000.006,Read,100,Tier-2,"b,c",Decode
+`
+
+function saved(text: string): string {
+  const file = `${tempFolder()}/trace.jsonl`
+  writeFileSync(file, text)
+  return file
+}
+
+async function replay(text: string, keys: string, names = ['a'], target = `file://${tempFolder()}/`) {
+  const next = startAgents(planOf(target, [`type: replay, log: ${saved(text)}, ${keys}`, 'type: cleanup']), names)
+  const stage = await next()
+  const sum = (op: 'get' | 'put', key: 'count' | 'bytes') =>
+    stage.results.reduce((all, one) => all + countOf(one, op)[key], 0)
+  return { ...stage, next, sum, folder: `${target.slice('file://'.length)}kv-cache` }
+}
+
+it.each([[['a']], [['a', 'b', 'c']]])(
+  'puts new blocks, reads those that left the memory, and cleans up, on %j',
+  async (names) => {
+    const { kvCache, sum, next, folder } = await replay(TRACE, 'cache_blocks: 3, block_size: 1000', names)
+    expect(kvCache).toMatchObject({
+      requests: 5,
+      blocks: 12,
+      memoryHitShare: 3 / 12,
+      storageHitShare: 4 / 12,
+      hitShare: 7 / 12,
+      prefixes: { count: 2 },
+    })
+    expect([sum('put', 'bytes'), sum('get', 'bytes'), readdirSync(folder).length]).toEqual([5000, 4000, 5])
+    await next()
+    expect(readdirSync(folder)).toEqual([])
+  },
+)
+
+it('shares conversations among the agents, although all begin with the same block', async () => {
+  const text = jsonl(Array.from({ length: 120 }, (_, at) => [0, 1 + (at % 60)]))
+  const { results, kvCache, sum } = await replay(text, 'speed: max, block_size: 1', ['a', 'b'])
+  expect(results.map((one) => one.kvCache?.requests)).toEqual([60, 60])
+  expect([kvCache?.hitShare, sum('put', 'count')]).toEqual([179 / 240, 62])
+})
+
+it('reads the blocks of a prefix together, and waits for the last one', async () => {
+  const waiting: (() => void)[] = []
+  const server = await startScript((request, response) => {
+    if (request.method === 'PUT') response.end()
+    else if (waiting.push(() => response.end('x')) === 3)
+      for (const [at, answer] of waiting.entries()) setTimeout(answer, 100 * at)
+  })
+  const { kvCache } = await replay(
+    jsonl([
+      [1, 2, 3],
+      [1, 2, 3],
+    ]),
+    'speed: max, block_size: 1',
+    ['a'],
+    server.base,
+  )
+  expect(kvCache?.prefixes.count).toBe(1)
+  expect(kvCache?.prefixes.p50Us).toBeGreaterThan(150_000)
+})
+
+it('repeats what a CSV trace did on the storage, with its sizes', async () => {
+  const { kvCache, sum } = await replay(CSV, 'speed: 1')
+  expect(kvCache).toMatchObject({ requests: 5, memoryHitShare: 1 / 5, storageHitShare: 2 / 5 })
+  expect([sum('put', 'bytes'), sum('get', 'bytes')]).toEqual([5300, 5100])
+  expect((await replay(CSV, 'cache_blocks: 2')).kvCache).toMatchObject({ memoryHitShare: 3 / 5, storageHitShare: 0 })
+})
+
+it('refuses blocks that would fill the disk', async () => {
+  expect((await replay(TRACE, 'block_size: 1000TiB')).results[0]?.code).toBe('NO_SPACE')
+})
+
+describe('a trace', () => {
+  it('may be saved by a spreadsheet', async () => {
+    const other = `\ufeff${CSV.replaceAll(',', ';').replaceAll('0.0', '0,0').replaceAll('\n', '\r\n')}`
+    expect(await readKvTrace(saved(other))).toEqual(await readKvTrace(saved(CSV)))
+  })
+
+  it('may be in any letter case', async () => {
+    expect(await readKvTrace(saved(CSV.toUpperCase()))).toEqual(await readKvTrace(saved(CSV)))
+  })
+
+  const requestsAt = (times: readonly number[], more = {}) =>
+    saved(times.map((timestamp) => JSON.stringify({ timestamp, hash_ids: [timestamp], ...more })).join('\n'))
+
+  it.each([
+    ['milliseconds', [1000, 1250, 3000], {}],
+    ['lines out of order', [3000, 1000, 1250], {}],
+    ["Qwen's seconds", [1, 1.25, 3], { parent_chat_id: -1 }],
+    ['Unix time in seconds', [1_800_000_001, 1_800_000_001.25, 1_800_000_003], {}],
+    ['Unix time in microseconds', [0, 250_000, 2_000_000].map((us) => 1.8e15 + us), {}],
+  ])('has its true times with %s', async (_, times, more) => {
+    const requests = [0, 250, 2000].map((at, block) => ({ at, blocks: [block] }))
+    expect(await readKvTrace(requestsAt(times, more))).toEqual({ requests, blocks: 3, warnings: [] })
+  })
+
+  it.each([[[0, 0.25, 2]], [Array.from({ length: 200 }, (_, at) => at >> 2)]])(
+    'has a warning if it may count seconds (%#)',
+    async (times) => {
+      expect((await readKvTrace(requestsAt(times))).warnings).toEqual([{ code: 'TRACE_UNIT_UNSURE', values: {} }])
+    },
+  )
+
+  it('may have hashes of 64 bits', async () => {
+    const text = '{"timestamp": 0, "hash_ids": [18446744073709551614, 18446744073709551615]}'
+    expect((await readKvTrace(saved(text))).blocks).toBe(2)
+  })
+
+  it('that is cut off has a warning', async () => {
+    expect((await readKvTrace(saved(TRACE.slice(0, -5)))).warnings).toEqual([
+      'The trace ends early: only 4 requests can be repeated',
+    ])
+  })
+
+  it.each([
+    [`${TRACE}{"timestamp": 9}\n`, ':6: hash_ids'],
+    [`${TRACE}{\n${TRACE}`, ":6: this line isn't JSON"],
+    [CSV.replace('300', '3E+02'), ":6: Object_Size_Bytes: isn't a whole number"],
+  ])('with a wrong line is refused (%#)', async (text, message) => {
+    await expect(readKvTrace(saved(text))).rejects.toThrow(message)
+  })
+})
+
+/** The Mooncake project publishes them. They aren't in the repository. */
+const traces = path.resolve(import.meta.dirname ?? 'test/cli/kinds', '../../../../shared/traces')
+
+it.skipIf(!existsSync(traces)).each([
+  ['conversation', 12_031, 288_500, ['36.6', '32.6', '21.1']],
+  ['synthetic', 3993, 121_877, ['64.0', '62.4', '42.3']],
+])("Mooncake's %s trace has the known hits", { timeout: 180_000 }, async (name, requests, blocks, known) => {
+  const trace = await readKvTrace(`${traces}/${name}_trace.jsonl.gz`)
+  const shares = []
+  for (const memoryBlocks of [1e9, 30_000, 10_000]) {
+    const work = execute([], { kvCache: { folders: ['null://x/'], blockBytes: 1, memoryBlocks } })
+    const { measure } = await scriptOfTrace(work, trace, context())
+    const { kvCache } = measure(plainResult({ startedAt: 0, endedAt: 0 }), () => null)
+    expect(kvCache).toMatchObject({ requests, blocks })
+    shares.push(((100 * (kvCache?.memoryHits ?? 0)) / blocks).toFixed(1))
+  }
+  expect(shares).toEqual(known)
+})
