@@ -1,7 +1,8 @@
 /** Targets as people have them: nearly full, without a size, read-only, with links, or with caches of their own. */
 
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import { mkdirSync, readdirSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import os from 'node:os'
 import { describe, expect, it, vi } from 'vitest'
@@ -101,6 +102,36 @@ it.skipIf(!isRoot || !hasProgram('mkfs.btrfs'))(
     const read = (path: string) => run({ target: `direct://${disk}/` }, doing('read', 32, { op: 'get', path }))
     expect(codesOf(await read('packed'))).toContain('DIRECT_FROM_CACHE')
     expect(codesOf(await read('plain'))).not.toContain('DIRECT_FROM_CACHE')
+  },
+)
+
+it.skipIf(!isRoot || !hasProgram('bindfs'))(
+  'a mount that hangs from the start is named, and blocks nothing (needs root)',
+  async () => {
+    const folder = tempFolder()
+    const server = spawn('bindfs', ['-f', tempFolder(), folder])
+    const ended = once(server, 'exit')
+    await vi.waitFor(() => execFileSync('mountpoint', ['-q', folder]), 30_000)
+    const plan = parsePlan(
+      planText(
+        { target: `file://${folder}/`, op_timeout: '1s', prepare: { ensure_objects: [megabytes(1)] } },
+        ['validation', 'prepare', 'cleanup'].map(stage),
+      ),
+    )
+    const engine = startEngine(resolveContainment([folder], false))
+    onCleanup(async () => {
+      server.kill('SIGCONT')
+      execFileSync('umount', ['-l', folder])
+      await ended
+    })
+    server.kill('SIGSTOP')
+    for (const { workFor } of plan.stages) {
+      const result = await runStage(engine, workFor('a'), context({ targets: plan.targetsFor('a') }))
+      expect(result).toMatchObject({
+        code: 'NOT_REACHABLE',
+        reason: expect.stringContaining(`${folder}/data/ does not answer`),
+      })
+    }
   },
 )
 

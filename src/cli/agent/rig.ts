@@ -4,7 +4,15 @@
  */
 
 import type { Decision, Member, PeerId, ReleaseDecision, StartDecision } from '../../barrier/mod.ts'
-import { type ArmedStage, allowPlan, type Containment, createEngine, type Engine, uriFault } from '../../io/mod.ts'
+import {
+  type ArmedStage,
+  allowPlan,
+  type Containment,
+  createEngine,
+  type Engine,
+  untilAnswering,
+  uriFault,
+} from '../../io/mod.ts'
 import type { AgentLedger } from '../control/feed.ts'
 import { describedOutline, type Plan, parsePlan } from '../plan/mod.ts'
 import { Ledgers, withCommands } from './failover.ts'
@@ -66,6 +74,9 @@ export class Rig {
     const works = certain.map((stage) => stage.workFor(this.agent))
     const { containment: general, ownPlan, endpoint } = this.#options
     const named = plan.placesFor(this.agent).flatMap(({ uri }) => (uriFault(uri) === null ? uri : []))
+    // Allowing the plan's places resolves their paths. The other agents only wait for a part of a long op_timeout.
+    const timeouts = works.flatMap((work) => ('opTimeoutMs' in work ? (work.opTimeoutMs ?? []) : []))
+    if (plan.hash === ownPlan) await untilAnswering(named, Math.min(plan.agentReadyTimeoutMs / 2, ...new Set(timeouts)))
     const containment = plan.hash === ownPlan ? allowPlan(general, named) : general
     const opLog = plan.opLog === null ? null : this.#opLog.promise
     return { plan, containment, engine: createEngine(containment, { endpoint, ledgers: this.ledgers, works, opLog }) }

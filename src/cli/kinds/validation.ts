@@ -38,6 +38,7 @@ function workOf({ plan, whole, place }: Scene): ValidationWork {
     targets: targetsOf(whole, place),
     bytesNeeded: Math.round(bytes.reduce((sum, one) => sum + one, 0)),
     space: { objects, trees, sharing: plan.settings.sharing, others },
+    opTimeoutMs: plan.settings.opTimeoutMs,
     commands: required.flatMap(({ commands }) => commands ?? []),
     logs: needs.slice(0, firstCommand < 0 ? undefined : firstCommand).flatMap(({ logs }) => logs ?? []),
     jobs: required.flatMap(({ jobs }) => jobs ?? []),

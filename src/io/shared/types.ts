@@ -1,7 +1,7 @@
 /** Data of the storage engine: the work of a stage, and its results. */
 
 import type { AiResults, AiWork } from './ai-loads.ts'
-import type { EndpointTotals, FirstByte } from './details.ts'
+import type { DeviceTraffic, EndpointTotals, FirstByte, TargetStorage } from './details.ts'
 import type { Diagnostic } from './diagnostics.ts'
 import type { FailoverResults, IntegrityWork } from './failover.ts'
 import type { Measuring, PerfSample } from './measuring.ts'
@@ -166,6 +166,8 @@ export interface ValidationWork extends OnStores {
   readonly works?: readonly StageWork[]
   /** Don't wait for a sign that other agents have the same storage. Default: no. */
   readonly isAlone?: boolean
+  /** How long a mount may take to answer, ms. Default: no limit. */
+  readonly opTimeoutMs?: number
 }
 
 export interface PrepareWork extends OnStores {
@@ -346,31 +348,6 @@ export interface Failure {
   /** Such as `ENOENT`. Results of formats 1 and 2 don't have it. */
   readonly code?: string
   readonly count: number
-}
-
-/** What a target is stored on. Texts are empty if the system doesn't say. */
-export interface TargetStorage {
-  readonly uri: string
-  /** `ext4`, `nfs4`, …, or `S3`. */
-  readonly fileSystem: string
-  /** `/dev/sda1`, `server:/export` for network file systems, or the URL of an S3 server. */
-  readonly device: string
-  readonly mountPoint: string
-  /** The folder didn't exist before this stage. */
-  readonly created: boolean
-}
-
-/** What devices did while a stage was measured. */
-export interface DeviceTraffic {
-  readonly devices: readonly {
-    /** The same for all agents of a host. */
-    readonly id: string
-    /** Bytes, for all programs of the host. */
-    readonly read: number
-    readonly written: number
-  }[]
-  /** Bytes that this agent itself has read from devices. Null if the system doesn't say. */
-  readonly ownRead: number | null
 }
 
 export interface StageResult extends FailoverResults, AiResults {

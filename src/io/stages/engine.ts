@@ -7,6 +7,7 @@ import { IoError } from '../shared/errors.ts'
 import type { LedgerLink } from '../shared/failover.ts'
 import { failResult, plainResult } from '../shared/result.ts'
 import type { ArmedStage, Containment, Engine, StageContext, StageResult, StageWork } from '../shared/types.ts'
+import { untilAnswering } from '../system/answering.ts'
 import { now } from '../system/clock.ts'
 import { Gaps } from './gaps.ts'
 import { IntegrityStages } from './integrity.ts'
@@ -75,6 +76,14 @@ class PlanEngine implements Engine {
 
   async #arm(work: StageWork, context: StageContext): Promise<ArmedStage> {
     const { endpoint, memory, locks, closing } = this.#runtime
+    const { uris = [], ms = Number.POSITIVE_INFINITY } = runnerOf(work).needsAnswer?.(work) ?? {}
+    try {
+      await untilAnswering(uris, ms, closing)
+    } catch (error) {
+      if (closing.aborted) throw new IoError('CLOSED', 'The engine was closed')
+      await this.#disarm()
+      return { run: () => Promise.resolve(failed(error)) }
+    }
     const describe = await this.#targets.watch(
       [...(context.targets ?? []), ...(runnerOf(work).targets?.(work, this.#runtime) ?? [])],
       endpoint,
@@ -101,7 +110,9 @@ class PlanEngine implements Engine {
       run: async (options) => {
         if (this.#armed !== armed) return failed(new IoError('BAD_WORK', 'Another stage has been armed since'))
         this.#armed = null
-        return { ...(await armed.run(options)), storage: describe() }
+        const result = await armed.run(options)
+        // A mount on which lanes hang would stop this thread too.
+        return { ...result, storage: result.code === 'LANE_LOST' ? [] : describe() }
       },
     }
   }

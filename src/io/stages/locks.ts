@@ -126,8 +126,7 @@ export class Locks {
   #keepAlive(): void {
     if (this.#isClosed) return
     this.#timer ??= setInterval(() => {
-      const renewals = (): Promise<void>[] => [...this.#folders.values()].map((folder) => this.#renew(folder))
-      this.#renewal ??= Promise.allSettled(renewals()).then(() => {
+      this.#renewal ??= forEach([...this.#folders.values()], (folder) => this.#renew(folder)).then(() => {
         this.#renewal = null
       })
     }, RENEW_MS).unref()
@@ -180,17 +179,13 @@ export class Locks {
     this.#folders.clear()
     // A renewal under way would bring the lock back.
     const renewed = this.#renewal ?? Promise.resolve()
-    await patiently(renewed.then(() => Promise.allSettled(folders.map((folder) => this.#release(folder)))))
+    await patiently(renewed.then(() => forEach(folders, (folder) => this.#release(folder))))
     for (const { files } of folders) files.close()
   }
 
   async #release({ files, own, levels }: Folder): Promise<void> {
     const names = own.has(ALL) ? await files.namesStartingWith(LOCK) : [...own]
-    await Promise.allSettled(
-      names.map(async (name) => {
-        if ((await files.read(name))?.text === this.#run) await files.remove(name)
-      }),
-    )
+    for (const name of names) if ((await files.read(name))?.text === this.#run) await files.remove(name)
     if (names.length > 0) await files.removeBase?.(levels)
   }
 }
@@ -278,6 +273,16 @@ function notShared({ base }: Folder, { agent }: StageContext): IoError {
 /** Like `Promise.all`, but nothing is still writing when it throws. */
 async function settleAll(all: readonly Promise<unknown>[]): Promise<void> {
   for (const result of await Promise.allSettled(all)) if (result.status === 'rejected') throw result.reason
+}
+
+/** Ignores errors. Folders on file systems take turns: if a mount hangs, it then holds only one of the runtime's threads for files. */
+async function forEach(folders: readonly Folder[], action: (folder: Folder) => Promise<void>): Promise<void> {
+  const groups = Map.groupBy(folders, (folder) => (kindOf(folder.base) === 'files' ? null : folder))
+  await Promise.all(
+    [...groups.values()].map(async (group) => {
+      for (const folder of group) await action(folder).catch(() => {})
+    }),
+  )
 }
 
 async function patiently(work: Promise<unknown>): Promise<void> {

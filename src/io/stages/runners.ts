@@ -30,6 +30,7 @@ import { measureTraffic } from './traffic.ts'
 import { runValidation } from './validation.ts'
 
 const lanes: Required<Omit<Runner<LaneWork>, 'targets'>> = {
+  needsAnswer: (work) => ({ uris: urisOf(work), ms: work.opTimeoutMs }),
   ahead(work, { memory, containment, pool }) {
     if ('replay' in work && work.replay != null) memory.logs.readAhead(work.replay, containment)
     return pool.take(1)
@@ -55,7 +56,7 @@ const workload: Runner<ExecuteWork> = {
 }
 
 const cleanup: Runner<CleanupWork> = {
-  ahead: lanes.ahead,
+  ...lanes,
   losses: () => [],
   async arm(work, context, runtime) {
     const stage = await lanes.arm(work, context, runtime)
@@ -113,6 +114,7 @@ const fio: Runner<FioWork> = {
 }
 
 const validation: Runner<ValidationWork> = {
+  needsAnswer: ({ targets, opTimeoutMs }) => ({ uris: targets.map(({ uri }) => uri), ms: opTimeoutMs }),
   losses: () => [],
   arm(work, context, runtime) {
     const place = { ...runtime, checkConsent: (later: StageWork) => checkConsent(later, context, runtime, true) }

@@ -43,6 +43,8 @@ export interface Runner<Work extends StageWork = StageWork> {
     runtime: PlanRuntime,
     isAhead: boolean,
   ): Iterable<Loss> | AsyncIterable<Loss>
+  /** Folders that must answer before the stage is armed, and how long they may take, ms. */
+  needsAnswer?(work: Work): { readonly uris: readonly string[]; readonly ms: number | undefined }
   /** URIs that the stage uses beside the plan's targets. Results say what they are stored on. */
   targets?(work: Work, runtime: PlanRuntime): readonly string[]
   /** Gets the stage ready, so that only its start is missing. If it can't run, the result of `run` says why. */

@@ -1,0 +1,51 @@
+/**
+ * Finds out whether mounts answer, without blocking this thread. Checks of paths are synchronous, and an agent whose main thread hangs in
+ * one would look lost to the others.
+ */
+
+import { statfs } from 'node:fs/promises'
+import path from 'node:path'
+import { codeOf, IoError } from '../shared/errors.ts'
+import { localPath } from '../shared/schemes.ts'
+import { sleep } from './clock.ts'
+
+const PLACES_MAX = 32
+const LOOK_MS = 200
+
+/** Questions without an answer, by path. Each one holds one of the runtime's few threads for files, so none is asked twice. */
+const open = new Map<string, Promise<void>>()
+
+/** Ignores URIs that aren't files. Throws IoError NOT_REACHABLE after `ms` without an answer. An error is an answer. */
+export async function untilAnswering(uris: readonly string[], ms: number, signal?: AbortSignal): Promise<void> {
+  for (const uri of [...new Set(uris)].slice(0, PLACES_MAX)) {
+    const place = localPath(uri)
+    if (place === null) continue
+    const question = open.get(place) ?? ask(place).finally(() => open.delete(place))
+    open.set(place, question)
+    const answered = new AbortController()
+    const waiting = signal === undefined ? answered.signal : AbortSignal.any([answered.signal, signal])
+    try {
+      await Promise.race([question, giveUp(uri, ms, waiting)])
+    } finally {
+      answered.abort()
+    }
+  }
+}
+
+/** Network file systems and FUSE pass statfs on to the server, whereas they answer stat from their cache. */
+async function ask(place: string): Promise<void> {
+  try {
+    await statfs(place)
+  } catch (error) {
+    if (codeOf(error) === 'ENOENT' && place !== '/') await ask(path.dirname(place))
+  }
+}
+
+/** Counts short sleeps, so that time in which this process was suspended doesn't count. */
+async function giveUp(uri: string, ms: number, signal: AbortSignal): Promise<never> {
+  // A busy host needs a moment even for a good answer.
+  const limit = Math.max(ms, 5 * LOOK_MS)
+  for (let waited = 0; waited < limit; waited += LOOK_MS) await sleep(LOOK_MS, signal)
+  const what = `The storage of ${uri} does not answer (waited ${limit / 1000} s)`
+  throw new IoError('NOT_REACHABLE', `${what}. Check its mount and its server, or raise op_timeout`)
+}
