@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parsePlan } from '../../src/cli/plan/mod.ts'
 import { openResults, type ResultFolder, ResultsSoFar, readResults } from '../../src/cli/results/mod.ts'
-import { diagnostic } from '../../src/io/shared/diagnostics.ts'
+import { diagnostic, withDiagnostics } from '../../src/io/shared/diagnostics.ts'
 import { type Load, resultOfLoads } from './loads.ts'
 import { madeUpRun, type RunSketch, STARTED_AT, type StageSketch, type Work } from './samples.ts'
 
@@ -117,7 +117,9 @@ export const slowHostRun = () =>
         ? {
             result: {
               ...resultOfLoads(20, [{ ...READ, perSecond: READ.perSecond * (at === 4 ? 0.64 : 1) }]),
-              diagnostics: [diagnostic('STALLED', { seconds: Number((2.2 + at * 0.1).toFixed(1)) })],
+              ...withDiagnostics({ warnings: [], limits: [] }, [
+                diagnostic('STALLED', { seconds: Number((2.2 + at * 0.1).toFixed(1)) }),
+              ]),
             },
           }
         : {},

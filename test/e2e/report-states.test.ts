@@ -76,7 +76,7 @@ describe.skipIf(!hasChromium)(
       const warnings = await page.locator('#warnings li').allTextContents()
       expect(warnings).toEqual([
         '15 of 16 agents (all but host-1) were stalled for 2.3 to 3.7 s (suspended or starved of CPU) (stage read)',
-        expect.stringMatching(/^host-5 was 3\d % slower than the median agent \(stages read, mixed\)$/),
+        expect.stringMatching(/^host-5 was 3\d( to 3\d)? % slower than the median agent \(stages read, mixed\)$/),
       ])
       await page.close()
     })

@@ -54,7 +54,9 @@ function warningOf(group: readonly Found[], run: Run): Warning[] {
   const stages = stageNames(new Set(own.map(({ sequence }) => sequence)), run)
   const concerned = new Set(own.flatMap(({ agents }) => agents))
   const agents = run.agents.filter((name) => concerned.has(name))
-  const who = describeAgents(agents, run.agents)
+  // If some agents are missing or failed, a reader needs to know where to look.
+  const isNamed = first.severity === 'error' && agents.length < run.agents.length - 1
+  const who = isNamed ? someOf(agents) : describeAgents(agents, run.agents)
   const joined =
     first.code === 'OPERATIONS_FAILED'
       ? diagnosed(first.code, totalOf(own), [])

@@ -7,7 +7,7 @@ import { overviewOf } from '../../../src/cli/report/overview.ts'
 import type { ShownAnswer } from '../../../src/cli/report/shown.ts'
 import { conclude } from '../../../src/cli/results/answers.ts'
 import { resultOfLoads } from '../loads.ts'
-import { cleanRun, type Iteration, stagedRun, troubledRun } from '../made-up-reports.ts'
+import { cleanRun, type Iteration, slowHostRun, stagedRun, troubledRun } from '../made-up-reports.ts'
 
 const rates = (...all: readonly number[]): Iteration[] => all.map((perSecond) => ({ perSecond }))
 
@@ -185,4 +185,16 @@ it('the answer of an audit is one line, and its examples are never cut', async (
   )
   expect(renderTable(run)).toMatch(/lost +s3:\S+ +512 +7 +version 6 +agent-1 +2027-01-15T08:00:09.000Z/)
   expect(renderTable(run, { width: 80 })).toContain(object)
+})
+
+it('says each warning once, the message first and the stages after it', async () => {
+  expect(overviewOf((await slowHostRun()).summary).warnings).toEqual([
+    '15 of 16 agents (all but host-1) were stalled for 2.3 to 3.7 s (suspended or starved of CPU) (stage read)',
+    'host-5 was 35 to 36 % slower than the median agent (stages read, mixed)',
+  ])
+})
+
+it('names lost agents, even if they are many', () => {
+  const { summary } = stagedRun('duration: 10s', [{ perSecond: 5, agents: [...'abcdef'] }], [...'abcdefghij'])
+  expect(overviewOf(summary).warnings[0]).toContain('g, h, i, j were lost')
 })
