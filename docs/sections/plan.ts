@@ -72,6 +72,7 @@ const chapters: readonly Chapter[] = [
     ),
     text: 'Each key can end with `_above` or `_below`, and is about all operations together. The same keys can be below the name of an operation: `expect: { put: { p99_below: 10ms } }`.',
   },
+  { title: '## barrier', steps: ['barrier'] },
   { title: '## multi_endpoint', steps: ['multi_endpoint'] },
   { title: '## tags', steps: ['tags'], text: 'Names and values: see [Object storage](object-storage.md#keys).' },
   { title: '## headers', steps: ['headers'], text: 'Names and values: see [Object storage](object-storage.md#keys).' },

@@ -169,7 +169,8 @@ it.skipIf(!onDisk || !hasFio || native() === null)(
 
 it.skipIf(process.versions.deno !== undefined)('without the C module, a warning says that nothing was dropped', () => {
   const script = `import { dropCache } from './src/io/stages/drop-cache.ts'
-    console.log(await dropCache([], new AbortController().signal))`
+    import { describeDiagnostic } from './src/io/shared/diagnostics.ts'
+    console.log(describeDiagnostic(await dropCache([], new AbortController().signal)))`
   const root = path.resolve(import.meta.dirname ?? 'test/io', '../..')
   const args = ['--no-addons', '--input-type=module', '-e', script]
   expect(execFileSync(process.execPath, args, { cwd: root, encoding: 'utf8' })).toMatch(

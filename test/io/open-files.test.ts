@@ -62,8 +62,8 @@ describe('the limit of open files', () => {
       { lanes: 2, count: 1000, errors: 0 },
       { lanes: 8, ...full },
       { lanes: 64, ...full },
-      // Two files per lane, and 64 for the rest of the process.
-      { lanes: 118, ...full },
+      // Three files per lane, and 64 for the rest of the process.
+      { lanes: 78, ...full },
     ])
   })
 })

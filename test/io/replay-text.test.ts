@@ -88,7 +88,9 @@ describe('a log that ends early gives a warning with the number of operations', 
     const { count } = countOf(result, 'get')
     expect(count).toBeGreaterThan(0)
     expect(count).toBeLessThan(rows.length)
-    expect(result.warnings).toContain(`The log ends early, in ${file}: only ${count} operations can be repeated`)
+    expect(result.warnings).toContain(
+      `The log ends early, in ${file}: only ${count.toLocaleString('en-US')} operations can be repeated`,
+    )
   })
 
   it('but not if only the last line end is missing', async () => {

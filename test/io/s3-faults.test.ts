@@ -83,7 +83,9 @@ describe('an S3 server that refuses', () => {
     expect(ran.status).toBe('ok')
     expect(countOf(ran, 'get')).toEqual({ count: 0, bytes: 0, errors: 10 })
     expect(messagesOf(ran)).toContain('access was denied')
-    expect(ran.failures).toEqual([{ op: 'get', reason: expect.stringContaining('access was denied'), count: 10 }])
+    expect(ran.failures).toEqual([
+      { op: 'get', code: 'FORBIDDEN', reason: expect.stringContaining('access was denied'), count: 10 },
+    ])
   })
 
   it('validation says what to do about a missing bucket, a missing server or a wrong key', async () => {

@@ -135,7 +135,7 @@ describe('a trace', () => {
 
   it('that is cut off has a warning', async () => {
     expect((await readKvTrace(saved(TRACE.slice(0, -5)))).warnings).toEqual([
-      'The trace ends early: only 4 requests can be repeated',
+      { code: 'TRACE_ENDS_EARLY', values: { count: 4 } },
     ])
   })
 
