@@ -54,7 +54,10 @@ ${sequences.map((at) => `    - { name: read-${at}, order: ${at}, type: execute, 
 `
 
 // Without a current bundle, each peer would compile all sources.
-execFileSync(process.execPath, [`${import.meta.dirname}/../../scripts/setup.js`], { stdio: 'inherit' })
+const bundler = JSON.stringify(new URL('../../scripts/bundle.js', import.meta.url))
+execFileSync(process.execPath, ['-e', `import(${bundler}).then(({ makeBundle }) => makeBundle())`], {
+  stdio: 'inherit',
+})
 const options = { runtime, script: launcher } as const
 // The cluster ends its peers as this process exits.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
@@ -88,8 +91,8 @@ async function untilAll(event: string, sequence?: number, times = 1): Promise<Lo
   throw new Error(`Not all peers logged ${event}\n${cluster.timeline(20)}`)
 }
 
-/** Prints what the time since the last call has cost. */
-function tell(what: string, more = ''): void {
+/** Prints what the time since the last call has cost. Returns the CPU time of one peer, ms. */
+function tell(what: string, more = ''): number {
   const memory = [...alive].map(([name, program]) => {
     const cost = costOf(program.process)
     cpuMs.set(name, cost.cpuMs)
@@ -99,6 +102,7 @@ function tell(what: string, more = ''): void {
   lap = { at: performance.now(), cpuMs: sum([...cpuMs.values()]) }
   const costs = `${seconds(lap.at - before.at)}, CPU time ${seconds(lap.cpuMs - before.cpuMs)}`
   console.log(`${what.padEnd(18)} ${costs}, ${median(memory).toFixed(0)} MiB per peer${more}`)
+  return (lap.cpuMs - before.cpuMs) / alive.size
 }
 
 /** Kills the leader, and peers from all over the roster. */
@@ -123,15 +127,19 @@ const refused = submit.ended.then(() => Promise.reject(new Error(`The plan didn'
 await Promise.race([untilAll('plan.accepted'), refused])
 tell('the plan starts')
 
+const stageCosts: number[] = []
 for (const sequence of sequences) {
   const starts = (await untilAll('stage.started', sequence)).map(({ ownAt }) => Number(ownAt))
   if (sequence === LOSS_STAGE && lose > 0) kill()
   const barrierMs = last(await untilAll('barrier.released', sequence)) - last(eventsOf('barrier.waiting', sequence))
-  tell(
+  const cost = tell(
     `stage ${sequence}`,
     `; start skew ${seconds(Math.max(...starts) - Math.min(...starts))}, barrier ${seconds(barrierMs)}`,
   )
+  stageCosts.push(cost)
 }
+// The median leaves out the first stages, in which code is compiled, and the one with the loss.
+console.log(`CPU time of one agent for a stage and its barrier: ${median(stageCosts).toFixed(1)} ms (median)`)
 
 await untilAll('run.finished')
 const { code } = await submit.ended

@@ -353,12 +353,13 @@ class PlanWork {
     } catch (error) {
       this.#warn('Could not complete the results', error)
     }
-    this.#handed.close()
     await this.#rig.close().catch((error) => this.#warn('Could not stop the engine', error))
     const plan = this.#start.plan.number
     const { log, planFinished } = this.#options.observers
     log({ event: 'run.finished', plan, status, exit, reason, unilateral, results: results?.folder.dir ?? '' })
     planFinished(exit)
+    // Last, because a client that learns of it may stop this peer.
+    this.#handed.close()
     return exit
   }
 

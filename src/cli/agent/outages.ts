@@ -12,6 +12,7 @@ export class Outages {
   /** The last message before the leader was lost, and when the loss was noticed; null while there is a leader. */
   #lost: { readonly heardAt: number; readonly at: number } | null = null
   #ended: Outage[] = []
+  #decidedAt = 0
 
   constructor(now: () => number) {
     this.#now = now
@@ -20,7 +21,9 @@ export class Outages {
   /** `status`: after the event. */
   note({ type }: MeshEvent, status: () => CoreStatus): void {
     const at = this.#now()
-    if (type === 'leader_lost') this.#lost ??= { heardAt: at - silenceOfMost(status()), at }
+    if (type === 'decided') this.#decidedAt = at
+    // Members may not have spoken with each other for long, but a decision shows that the majority was in reach.
+    if (type === 'leader_lost') this.#lost ??= { heardAt: Math.max(this.#decidedAt, at - silenceOfMost(status())), at }
     if (type !== 'leader_elected' || this.#lost === null) return
     if (at - this.#lost.at >= LEADERLESS_MS_MIN) this.#ended.push({ from: this.#lost.heardAt, until: at })
     this.#lost = null

@@ -37,7 +37,7 @@ export interface SlurmTask {
   readonly join: readonly string[]
 }
 
-/** Time for peers to end by themselves, then to leave when asked, before they are killed. */
+/** Time for a peer to accept a plan that has already ended for the others. */
 const END_MS = 4000
 /** Longer than a node needs: it leaves the mesh within 3 s, and waits up to 2 s for a collector of traces. */
 const LEAVE_MS = 6000
@@ -126,23 +126,23 @@ export class LocalPeers {
   }
 
   /**
-   * Waits while the first peer still shows a finished plan, or until `stop`, and says which. Calls `onOpen` if that takes more than a
+   * Waits while the first peer still shows a finished plan, or until `stop`. Calls `onOpen` if that takes more than a
    * moment.
    */
-  async linger(stop: Promise<unknown>, onOpen: () => void): Promise<'ended' | 'stopped'> {
+  async linger(stop: Promise<unknown>, onOpen: () => void): Promise<void> {
     const [first] = this.#peers
-    if (first === undefined) return 'ended'
-    const over = Promise.race([first.ended.then(() => 'ended' as const), stop.then(() => 'stopped' as const)])
+    if (first === undefined) return
+    const over = Promise.race([first.ended, stop])
     const since = performance.now()
     const hasLogged = async (event: string) =>
       (await readFile(this.logOf(first.name), 'utf8')).includes(`"event":"${event}"`)
     while (!(await hasLogged('run.finished'))) {
       // A peer that had no part in a plan has nothing to show.
       const limitMs = (await hasLogged('plan.accepted')) ? WRITE_RESULTS_MS : END_MS
-      if (performance.now() - since > limitMs || (await atMost(POLL_MS, over)) !== 'late') return 'ended'
+      if (performance.now() - since > limitMs || (await atMost(POLL_MS, over)) !== 'late') return
     }
     if ((await atMost(LINGER_TOLD_MS, over)) === 'late') onOpen()
-    return await over
+    await over
   }
 
   /** The message of a warning that any peer has logged; null if none has. */
@@ -156,9 +156,8 @@ export class LocalPeers {
     return null
   }
 
-  /** If `orderly`, waits for the peers to end by themselves. Then asks them to leave, and kills the rest. */
-  async stop(orderly: boolean): Promise<void> {
-    if (orderly) await atMost(END_MS, this.#allEnded.promise)
+  /** Asks the peers to leave, and kills those that don't. */
+  async stop(): Promise<void> {
     // They leave when their standard input closes, which also happens if this process dies.
     for (const { process: child } of this.#peers) child.stdin?.end()
     await atMost(LEAVE_MS, this.#allEnded.promise)

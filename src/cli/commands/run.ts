@@ -61,19 +61,18 @@ export async function runOnLocalPeers(
   let end: SessionEnd | null = null
   // With a live view, the results come first: its pages stay open as long as somebody reads them.
   const isShown = command.http !== null
-  let pages: 'ended' | 'stopped' = 'ended'
   try {
     end = await followOn(peers, { command, plan, runId, names: task?.all ?? names, caller, secret })
     if (kill !== null) end = { ...end, killed: await killedIn(names.map((name) => peers.logOf(name))) }
     if (isShown) {
       caller.onEnd?.(end, runId)
-      pages = await peers.linger(caller.signals.first, () =>
+      await peers.linger(caller.signals.first, () =>
         process.stderr.write('The live view stays open. Press Ctrl-C to close it.\n'),
       )
     }
   } finally {
-    // Peers end by themselves after their plan, unless somebody still reads their pages.
-    await peers.stop(end?.status === 'completed' && pages === 'ended')
+    // The session has waited for their results. By themselves, they would wait some seconds for other clients.
+    await peers.stop()
     const untraced = await peers.warningOf('TRACES_NOT_EXPORTED').catch(() => null)
     if (untraced !== null) process.stderr.write(`${untraced}\n`)
     const kept = end === null ? false : await keepLogs(peers, names, end).catch(tellUnkept)

@@ -1,6 +1,5 @@
 /** Submits one plan for a person: shows its progress, writes the results, reports how it ended. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import { barrierLimits, type PeerId, type PlanStatus, type StageReport } from '../../barrier/mod.ts'
 import type { Action } from '../../io/mod.ts'
 import type { Mesh } from '../../mesh/mod.ts'
@@ -33,6 +32,7 @@ import {
   type RunSummary,
   rewindResults,
 } from '../results/mod.ts'
+import { atMost } from '../shared/at-most.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { EXIT_INTERRUPTED, EXIT_OF_STATUS, EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
@@ -128,6 +128,8 @@ class Session {
   #decisions: DecisionDocument[] = []
   readonly #submission: string
   readonly #collector: Collector
+  /** No stage will start any more. */
+  readonly #isOver = Promise.withResolvers<void>()
   /** Reports that no decision contained, received from the agents themselves. */
   #undelivered: StageReport[] = []
   /** Number of the plan; 0 until it is accepted. */
@@ -313,10 +315,10 @@ class Session {
   #write(document: DecisionDocument): void {
     const { decision } = document
     // Agents on this host may be starting the next stage: leave them the disk and CPU.
-    const isLast = decision.sequence >= this.#options.plan.stages.length
-    const notBefore = isLast ? 0 : performance.now() + barrierLimits.startLeadMaxMs
+    const notBefore = performance.now() + barrierLimits.startLeadMaxMs
+    if (decision.kind === 'abort' || decision.sequence >= this.#options.plan.stages.length) this.#isOver.resolve()
     this.#written = this.#written.then(async () => {
-      await sleep(Math.max(0, notBefore - performance.now()))
+      await atMost(Math.max(0, notBefore - performance.now()), this.#isOver.promise)
       try {
         if (this.#results === null) await this.#open(decision.sequence)
         else await record(this.#results, document)

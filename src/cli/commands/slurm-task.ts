@@ -93,7 +93,7 @@ async function takePart(
     signals.first,
     peers.isUnused(plan.agentReadyTimeoutMs + KEY_WAIT_MS),
   ])
-  await peers.stop(false)
+  await peers.stop()
   try {
     if (typeof failure === 'object') throw new PacelineError('PEER_NOT_STARTED', failure.words, failure)
     const [folder] = await peers.resultsOf(task.name)

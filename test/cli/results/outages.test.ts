@@ -22,7 +22,7 @@ function watch() {
   const outages = new Outages(() => time)
   return {
     outages,
-    after: (ms: number, type: 'leader_lost' | 'leader_elected', silences = { b: 3000, c: 3100 }) => {
+    after: (ms: number, type: 'leader_lost' | 'leader_elected' | 'decided', silences = { b: 3000, c: 3100 }) => {
       time += ms
       outages.note({ type } as Parameters<Outages['note']>[0], () => status(silences))
     },
@@ -35,6 +35,14 @@ it('an outage lasts from the last message of a majority until there is a leader 
   after(5000, 'leader_elected')
   expect(outages.take()).toEqual([{ from: 97_000, until: 105_000 }])
   expect(outages.take()).toEqual([])
+})
+
+it('an outage begins no earlier than the last decision', () => {
+  const { outages, after } = watch()
+  after(0, 'decided')
+  after(2000, 'leader_lost', { b: 40_000, c: 40_000 })
+  after(5000, 'leader_elected')
+  expect(outages.take()).toEqual([{ from: 100_000, until: 107_000 }])
 })
 
 it('a lost leader that is replaced at once is no outage', () => {
