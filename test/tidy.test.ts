@@ -53,8 +53,8 @@ const sideDoors = /\/mesh\/(host-port|version)\.ts$/
 
 const source = filesBelow('src')
 
-/** The rooms of src/cli and src/io, from the bottom up: each may import only rooms listed for it. */
-const rooms: Record<string, Record<string, readonly string[]>> = {
+/** The folders of src/cli and src/io, from the bottom up: each may import only the folders listed for it. */
+const subfolders: Record<string, Record<string, readonly string[]>> = {
   cli: {
     shared: [],
     model: ['shared'],
@@ -99,14 +99,17 @@ describe('imports go down only', () => {
     })
   }
 
-  for (const [folder, below] of Object.entries(rooms)) {
-    it(`rooms of src/${folder} import only rooms below them`, () => {
+  for (const [folder, below] of Object.entries(subfolders)) {
+    it(`folders of src/${folder} import only folders below them`, () => {
       const inside = source.filter(({ name }) => name.startsWith(`src/${folder}/`) && name.split('/').length > 3)
-      expect([...new Set(inside.map(roomOf))].sort()).toEqual(Object.keys(below).sort())
+      expect([...new Set(inside.map(subfolderOf))].sort()).toEqual(Object.keys(below).sort())
       const wrong = inside.flatMap((file) =>
         ownImports(file)
           .filter((target) => target.startsWith(`src/${folder}/`))
-          .filter((target) => ![roomOf(file), ...(below[roomOf(file)] ?? [])].includes(roomOf({ name: target })))
+          .filter(
+            (target) =>
+              ![subfolderOf(file), ...(below[subfolderOf(file)] ?? [])].includes(subfolderOf({ name: target })),
+          )
           .map((target) => `${file.name} imports ${target}`),
       )
       expect(wrong).toEqual([])
@@ -128,7 +131,7 @@ it('there are no import cycles, not even of types', () => {
 })
 
 /** `plan` for src/cli/plan/yaml.ts. */
-function roomOf({ name }: { readonly name: string }): string {
+function subfolderOf({ name }: { readonly name: string }): string {
   return name.split('/')[2] ?? ''
 }
 

@@ -1,6 +1,9 @@
 import { COMMANDS } from '../../src/cli/commands/commands.ts'
+import { exitCodes } from '../../src/cli/commands/common-flags.ts'
 import { sentence, usageOf } from '../../src/cli/commands/help.ts'
 import { markdownTable } from './table.ts'
+
+const EXIT_CODES_LINK = 'It has [the exit codes of a run](troubleshooting.md#exit-codes).'
 
 /** Each command with its flags, from the table that the parser and the help texts use. */
 export function commandsTable(): string {
@@ -9,8 +12,9 @@ export function commandsTable(): string {
       `\`--${name}${value === null ? '' : ` ${value}`}\``,
       `${help}${env === undefined ? '' : ` (or \`${env}\`)`}${required ? '; required' : ''}`,
     ])
+    const notes = command.notes.map((note) => (note === exitCodes ? EXIT_CODES_LINK : note))
     const table = rows.length === 0 ? [] : [markdownTable(['flag', 'meaning'], rows)]
-    return [`### paceline ${usageOf(command)}`, sentence(command.summary), ...table, ...command.notes].join('\n\n')
+    return [`### paceline ${usageOf(command)}`, sentence(command.summary), ...table, ...notes].join('\n\n')
   })
   return `${parts.join('\n\n')}\n`
 }

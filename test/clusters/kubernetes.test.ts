@@ -3,6 +3,7 @@
 import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
+import { readmeArguments } from '../docs/readme.ts'
 import { endsWith, hasStarted, Lab, noLab, planOn, UP_MS, WAIT } from './lab.ts'
 
 const IMAGE = ['--image', 'localhost/busybox:lab']
@@ -53,7 +54,8 @@ describe.skipIf(noLab !== null)('Kubernetes', { timeout: 240_000 }, () => {
   it('runs on a shared claim with one pod per node, and completes under majority if a pod is deleted', async () => {
     writeFileSync(path.join(shared, 'theirs'), '')
     const plan = planOn('file:///mnt/bench/sub/', '6s', 'majority')
-    const started = run(plan, ...IMAGE, '--agents', '3', '--claim', 'data', '--run-id', 'a')
+    const ofLab = ['--namespace', 'bench', ...IMAGE, '--run-id', 'a']
+    const started = lab.start(plan, [lab.executable, ...readmeArguments('--kubernetes'), ...ofLab])
     await hasStarted(started)
     const nodes = await kubectl('get', 'pods', '-o', 'jsonpath={.items[*].spec.nodeName}')
     expect(nodes.split(' ').sort()).toEqual(['node1', 'node2', 'node3'])

@@ -3,6 +3,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
+import { readmeArguments } from '../docs/readme.ts'
 import { endsWith, hasStarted, Lab, noLab, planOn, UP_MS, WAIT } from './lab.ts'
 
 const NODES = ['node1', 'node2', 'node3']
@@ -40,7 +41,7 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
   }, 240_000)
 
   it('asks for whole nodes, runs a plan and gives them back', async () => {
-    const started = run(plan('1s'), 'plan.yaml', '--slurm', '--nodes', '3')
+    const started = lab.start(plan('1s'), [lab.executable, ...readmeArguments('--slurm')])
     await hasStarted(started)
     expect(await lab.do('run', 'scontrol', 'show', 'job')).toMatch(/BatchFlag=0.*OverSubscribe=NO/s)
     await endsWith(started, 0)

@@ -1,44 +1,69 @@
-/** Every command of the README works as it stands, in its order, without any other flag. */
+/** Every command of the README for one machine works as it stands, in its order, without any other flag. */
 
-import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { root } from '../docs/pages.ts'
-import { readmeCommands, readmePath, readmePlan } from '../docs/readme.ts'
+import { readmeLocalLines, readmePath, readmePlan } from '../docs/readme.ts'
 import { Cluster, Program } from './cluster.ts'
 
 const JOB = '[read]\nrw=randread\nsize=1m\nruntime=1\ntime_based\n'
+/** `npm start` begins with the setup, `npm test` would run tests inside a test, and each command gets the PATH. */
+const NOT_TYPED = ['npm run setup', 'npm test', readmePath]
+const all = readmeLocalLines.filter((line) => !NOT_TYPED.includes(line))
+/** These choose a place in the temp folder. */
+const inTemp = all.filter((line) => line === 'npm start' || line.includes('job.fio'))
 
-it.each(['the usual temp folder', 'another temp folder'])(
-  'the commands of the README work with %s',
-  async (temp) => {
+it('npm start includes the setup', () => {
+  const { scripts } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'))
+  expect(scripts.start.split(' && ')[0]).toBe(scripts.setup)
+})
+
+it.each([
+  { temp: 'the usual temp folder', commands: all, least: 9 },
+  { temp: 'another temp folder', commands: inTemp, least: 2 },
+])(
+  'the commands of the README work with $temp',
+  async ({ temp, commands, least }) => {
     await using cluster = await Cluster.create()
+    const made = (name: string) => {
+      mkdirSync(path.join(cluster.folder, name))
+      return path.join(cluster.folder, name)
+    }
     // A checkout whose results are removed with this test.
-    const checkout = path.join(cluster.folder, 'checkout')
-    const [bench, own] = [path.join(cluster.folder, 'bench'), path.join(cluster.folder, 'temp')]
-    for (const folder of [checkout, bench, own]) mkdirSync(folder)
+    const [checkout, bench, own, programs] = [made('checkout'), made('bench'), made('temp'), made('programs')]
     const parts = readdirSync(root).filter((name) => !['results', 'paceline', '.git'].includes(name))
     for (const name of parts) symlinkSync(path.join(root, name), path.join(checkout, name))
-    writeFileSync(path.join(checkout, 'plan.yaml'), readmePlan(bench))
+    for (const name of ['plan.yaml', 'failover.yaml'] as const) {
+      writeFileSync(path.join(checkout, name), readmePlan(bench, name))
+    }
     writeFileSync(path.join(checkout, 'job.fio'), JOB)
-    const results = () => readdirSync(path.join(checkout, 'results')).map((name) => path.join('results', name))
+    // The failover test has no server to restart here.
+    writeFileSync(path.join(programs, 'ssh'), '#!/bin/sh\nexit 0\n', { mode: 0o755 })
     const env = {
       ...process.env,
-      PATH: [path.dirname(process.execPath), path.join(root, 'node_modules/.bin'), process.env.PATH].join(':'),
+      PATH: [programs, path.dirname(process.execPath), path.join(root, 'node_modules/.bin'), process.env.PATH].join(
+        ':',
+      ),
       ...(temp === 'another temp folder' ? { TMPDIR: own } : {}),
     }
-    const commands = readmeCommands('here')
-    expect(commands.length).toBeGreaterThanOrEqual(5)
+    const resultsOfPlan: string[] = []
+    expect(commands.length).toBeGreaterThanOrEqual(least)
     for (const command of commands) {
-      const [older = '', newer = ''] = command.includes('OLDER') ? results() : []
       const typed = command
-        .replace('OLDER', older)
-        .replace('NEWER', newer)
+        .replace('/mnt/bench', bench)
+        .replace('OLDER', resultsOfPlan.at(0) ?? '')
+        .replace('NEWER', resultsOfPlan.at(-1) ?? '')
         .replace(/\b9464$/, '0')
       const program = new Program(['sh', '-c', `${readmePath}\n${typed}`], { cwd: checkout, env })
-      expect((await program.ended).code, `${typed}\n${program.stdout}${program.stderr}`).toBe(0)
+      const { code } = await program.ended
+      const text = `${typed}\n${program.stdout}${program.stderr}`
+      expect(code, text).toBe(0)
+      if (command.includes('failover')) expect(text).toContain('none lost')
+      if (command.includes('run plan.yaml')) resultsOfPlan.push(/^results: (\S+)/m.exec(text)?.[1] ?? '')
     }
-    expect(readdirSync(path.join(bench, 'data'))).toEqual([])
+    const left = readdirSync(bench, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())
+    expect(left.map(({ name }) => name)).toEqual([])
   },
-  240_000,
+  600_000,
 )

@@ -1,16 +1,45 @@
-/** The README's command for many hosts works as it stands, and says what to do if the hosts share no storage. */
+/** The README's commands for many hosts work as they stand, and `run` says what to do if the hosts share no storage. */
 
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { pacelineArguments } from '../docs/pages.ts'
-import { readmeCommands, readmePlan } from '../docs/readme.ts'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { readmeArguments, readmeNodeLines, readmePlan } from '../docs/readme.ts'
 import { buildExecutable } from '../e2e/executable.ts'
+import { whyNoNamespaces } from './netns.ts'
 import { SshHosts, whyNoSsh } from './ssh-hosts.ts'
+import { StageSet } from './stage-set.ts'
 
 const HOSTS = ['h1', 'h2', 'h3']
 
-describe.skipIf(whyNoSsh() !== null)('on three hosts', { timeout: 240_000 }, () => {
+it.skipIf(whyNoNamespaces() !== null)('nodes with one run ID accept a plan', { timeout: 240_000 }, async () => {
+  await using set = await StageSet.create(3)
+  const bench = path.join(set.folder, 'bench')
+  writeFileSync(path.join(set.homeOf('laptop'), 'plan.yaml'), readmePlan(bench))
+  for (const { who, line } of readmeNodeLines) {
+    if (who === 'laptop') {
+      const { code, text } = await set.run(who, line)
+      expect(code, `${line}\n${text}`).toBe(0)
+      continue
+    }
+    const listening = ['host1', 'host2', 'host3'].map(async (host) => {
+      let log = ''
+      const node = set.start(host, `exec ${line.replace('/mnt/bench', bench)}`)
+      for (const stream of [node.stdout, node.stderr]) {
+        stream?.setEncoding('utf8').on('data', (more: string) => {
+          log += more
+        })
+      }
+      await vi.waitFor(() => expect(log).toContain('"node.listening"'), { timeout: 60_000 })
+    })
+    await Promise.all(listening)
+  }
+  const results = path.join(set.homeOf('laptop'), 'results')
+  const summary = JSON.parse(readFileSync(path.join(results, readdirSync(results)[0] ?? '', 'summary.json'), 'utf8'))
+  expect(summary.status).toBe('completed')
+  expect(summary.agents).toHaveLength(3)
+})
+
+describe.skipIf(whyNoSsh() !== null)('over SSH', { timeout: 240_000 }, () => {
   let set: SshHosts
   let executable: string
   /** Each host has a /tmp of its own; this folder is the same on all of them. */
@@ -27,8 +56,7 @@ describe.skipIf(whyNoSsh() !== null)('on three hosts', { timeout: 240_000 }, () 
 
   const run = async (plan: string, more: readonly string[] = []) => {
     writeFileSync(path.join(set.folder, 'plan.yaml'), plan)
-    const [command = ''] = readmeCommands('on hosts')
-    const typed = pacelineArguments(command.replaceAll('host1,host2,host3', HOSTS.join(','))) ?? []
+    const typed = readmeArguments('--hosts').map((word) => word.replace('host1,host2,host3', HOSTS.join(',')))
     return await set.start([executable], [...typed, ...more]).ended
   }
 
