@@ -43,7 +43,7 @@ export async function verifyResults(command: Options<'verify'>): Promise<number>
     // Objects that a cleanup has deleted would look lost.
     if (first === undefined || (target === null && cleanup <= begun)) continue
     const writers = decisions.find((line) => line.sequence === sequence - 1)?.members ?? []
-    const mayBeCleaned = target === null && cleanup === begun + 1 && !isOver
+    const mayBeCleaned = target === null && cleanup > begun && !isOver
     stages.push(await verifyRun([first, ...others], { plan, command, writers, mayBeCleaned }))
   }
   if (stages.length === 0) {
@@ -91,6 +91,7 @@ async function verifyRun(ledgers: readonly [Ledger, ...Ledger[]], around: Surrou
   const { folder, isCached, ...found } = await verifyLedgers(ledgers, {
     ...{ settleMs, opTimeoutMs, ...(store === undefined ? {} : { store }) },
     base: command.target === null ? base : uriOf(command.target),
+    mayBeCleaned,
     endpoint: command.endpoint,
     patienceMs: command.wait,
     signal: new AbortController().signal,
@@ -109,9 +110,6 @@ async function verifyRun(ledgers: readonly [Ledger, ...Ledger[]], around: Surrou
     ),
     ...(integrity.unchecked === 0 ? [] : [`Objects could not be read: ${integrity.reason}`]),
     ...(isCached ? ['This file system has no direct I/O, so reads may have come from the page cache'] : []),
-    ...(mayBeCleaned && integrity.lost > 0
-      ? ['If the agents went on to the cleanup, it has deleted these objects']
-      : []),
   ]
   return { name: stage.name, folder, integrity, notes }
 }

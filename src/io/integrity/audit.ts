@@ -12,8 +12,8 @@ export interface AuditOptions {
   readonly ledgers: readonly Ledger[]
   /** All ledgers that are known: their agents may have read damaged objects during the load. */
   readonly readers: readonly Ledger[]
-  /** Whether the objects of a writer are known to be visible from here. */
-  readonly isVisible: (ledger: Ledger) => boolean
+  /** What, other than a loss, can explain that no object of a writer exists; null if nothing can. */
+  readonly excuse: (ledger: Ledger) => string | null
   readonly place: Pick<Place, 'uri' | 'isAtomic' | 'lanes'>
   readonly patienceMs: number
   readonly settleMs: number
@@ -40,6 +40,16 @@ interface Item {
   oldMs: number
   failure: string
 }
+
+/** An excuse: the writer finds its objects, and none of `readers` has ever found one. */
+export function unshared({ writer, seen }: Ledger, readers: readonly Ledger[]): string | null {
+  const isUnseen = readers.length > 0 && !readers.some((reader) => reader.seen.includes(writer))
+  if (!isUnseen || !seen.includes(writer)) return null
+  return `no other agent has ever seen an object of ${writer}: all agents must use the same storage`
+}
+
+/** An excuse. */
+export const CLEANED = 'all objects of a writer are gone, and agents that went on without this one may have cleaned up'
 
 /** What a ledger says without an audit. */
 export function unaudited(ledger: Ledger): Audited {
@@ -147,15 +157,14 @@ export class Audit {
   }
 
   #conclude(ledger: Ledger): void {
-    const { readers, isVisible } = this.#options
+    const { readers, excuse } = this.#options
     const items = this.#items.filter((item) => item.ledger === ledger)
     const damaged = new Set(readers.flatMap((reader) => reader.damaged))
-    // The writer finds its objects, and this host has never found one: they use different storage.
-    const isElsewhere = ledger.seen.includes(ledger.writer) && !isVisible(ledger) && !items.some(({ exists }) => exists)
+    const reason = items.some(({ exists }) => exists) ? null : excuse(ledger)
     for (const item of items) {
-      if (isElsewhere && item.state === 'lost') {
+      if (reason !== null && item.state === 'lost') {
         item.state = 'open'
-        item.failure = `no object of ${ledger.writer} was ever visible from another host: all agents must use the same storage`
+        item.failure = reason
       }
       if (item.state !== 'lost' && damaged.has(item.object.name)) item.state = 'corrupt'
     }

@@ -4,12 +4,14 @@ import { resolveContainment } from '../shared/containment.ts'
 import type { IntegrityWork, Ledger } from '../shared/failover.ts'
 import { now, sleep } from '../system/clock.ts'
 import { openPlace } from './access.ts'
-import { Audit, type Integrity, integrityOf } from './audit.ts'
+import { Audit, CLEANED, type Integrity, integrityOf, unshared } from './audit.ts'
 import { folderOf } from './ledger.ts'
 
 export interface VerifyOptions extends Pick<IntegrityWork, 'patienceMs' | 'settleMs' | 'opTimeoutMs' | 'store'> {
   /** The folder that contains the run's folder, with a slash at its end. */
   readonly base: string
+  /** The plan has a cleanup, and it is unknown whether that ran. */
+  readonly mayBeCleaned: boolean
   readonly endpoint: string | null
   readonly signal: AbortSignal
 }
@@ -19,7 +21,7 @@ const LANES = 4
 /** `ledgers`: the last one of each writer. Throws IoError if the place can't be used at all. */
 export async function verifyLedgers(
   ledgers: readonly [Ledger, ...Ledger[]],
-  { base, endpoint, store, opTimeoutMs: timeoutMs, ...options }: VerifyOptions,
+  { base, mayBeCleaned, endpoint, store, opTimeoutMs: timeoutMs, ...options }: VerifyOptions,
 ): Promise<Integrity & { readonly folder: string; readonly isCached: boolean }> {
   const [{ run, size }] = ledgers
   const uri = base + folderOf(run)
@@ -31,8 +33,13 @@ export async function verifyLedgers(
       // Stale reads of the load have been reported then.
       ledgers: ledgers.map((ledger) => ({ ...ledger, stale: 0, staleMsMax: 0, examples: [] })),
       readers: [],
-      isVisible: ({ writer }) =>
-        ledgers.length === 1 || ledgers.some((one) => one.writer !== writer && one.seen.includes(writer)),
+      excuse: (ledger) =>
+        mayBeCleaned
+          ? CLEANED
+          : unshared(
+              ledger,
+              ledgers.filter((one) => one !== ledger),
+            ),
       place,
       clock: { now, sleep },
       measure: (_op, _name, perform) => perform(),

@@ -2,7 +2,7 @@
 
 import { createHash, randomUUID } from 'node:crypto'
 import { openPlace, type Place } from '../integrity/access.ts'
-import { Audit, unaudited } from '../integrity/audit.ts'
+import { Audit, CLEANED, unaudited, unshared } from '../integrity/audit.ts'
 import { folderOf, writerOf } from '../integrity/ledger.ts'
 import { Load } from '../integrity/load.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../shared/diagnostics.ts'
@@ -168,7 +168,9 @@ export class IntegrityStages {
     if (this.#own !== null) hear(this.#own)
     const mine = auditedBy(context, writers)
     const meter = meterOf(running, () => audit.done)
-    const seen = known.get(context.agent)?.seen ?? []
+    // After a network split, the agents that are gone may be alive, and audit and clean up on their own side.
+    const gone = writers.length - context.agents.length
+    const reader = [known.get(context.agent) ?? []].flat()
     const audit: Audit = new Audit({
       ...{
         place,
@@ -180,7 +182,7 @@ export class IntegrityStages {
       },
       ledgers: mine.flatMap((writer) => known.get(writer) ?? []),
       readers: [...known.values()],
-      isVisible: ({ writer }) => writer === context.agent || seen.includes(writer),
+      excuse: (ledger) => (gone > context.agents.length ? CLEANED : unshared(ledger, reader)),
     })
     const audited = await audit.run().finally(() => meter.finish())
     const others = writers.flatMap((writer): Audited | [] => {
@@ -188,7 +190,9 @@ export class IntegrityStages {
       if (audited.some((one) => one.writer === writer)) return []
       return ledger === undefined ? unheard(writer) : unaudited(ledger)
     })
-    const checked = audited.map(({ writer }) => writer)
+    const checked = audited
+      .map(({ writer }) => writer)
+      .filter((writer) => gone < context.agents.length || context.agents.includes(writer))
     this.#removable.push({ work, uri: place.uri, writers: checked, evidence: audit.evidence() })
     // Its reads aren't a measurement: they would blur the figures of the load.
     return { ...plainResult({ startedAt, endedAt: now() }), audit: [...audited, ...others] }

@@ -172,7 +172,7 @@ export async function play(scenario: Scenario): Promise<{ integrity: Integrity; 
     const times = { patienceMs: 5000, settleMs: 1000, clock, signal: new AbortController().signal }
     const place = placeOf(() => false)
     return integrityOf(
-      await new Audit({ ledgers, readers: ledgers, isVisible: () => true, place, measure, ...times }).run(),
+      await new Audit({ ledgers, readers: ledgers, excuse: () => null, place, measure, ...times }).run(),
     )
   }
   return { integrity: await clock.run(run()), liedAbout: [...store.liedAbout].sort() }
