@@ -245,4 +245,9 @@ it('verify checks what the submitter had heard of when all agents died, also on 
     code: 8,
     integrity: { lost: 0, corrupt: 1 },
   })
+
+  // This folder can't know whether other agents went on to the cleanup.
+  const folder = path.join(cluster.folder, 'data', run)
+  for (const name of readdirSync(folder)) rmSync(path.join(folder, name))
+  expect(await verify(cluster, results)).toMatchObject({ code: 1, integrity: { lost: 0 } })
 })
