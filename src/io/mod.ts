@@ -24,6 +24,7 @@ export {
   describeDiagnostic,
   fillIn,
   IO_DIAGNOSTICS,
+  knownValues,
   type ValuesOf,
 } from './shared/diagnostics.ts'
 export { opEffects } from './shared/effects.ts'

@@ -1,6 +1,7 @@
 /** What Paceline concludes from measurements: values of metrics, diagnostics, the answer of each stage, and the verdict. */
 
 import { z } from 'zod'
+import { knownValues } from '../../io/mod.ts'
 import { stepsSchema } from './outline.ts'
 
 const text = z.string().max(100_000)
@@ -24,7 +25,7 @@ export const diagnosticSchema = z.object({
   code: text.describe('a stable [code](#diagnostics)'),
   severity: z.enum(['error', 'warning', 'note']).describe('how much it matters'),
   agents: z.array(text).describe('agents that it is about; empty if it is about the whole stage'),
-  values: z.record(text, z.union([text, number])).describe('the numbers and names in the text'),
+  values: z.record(text, z.unknown()).transform(knownValues).describe('the numbers and names in the text'),
   text: text.describe('a sentence for people, which may change between releases'),
   advice: text.describe('what to do about it; empty if there is no advice'),
 })

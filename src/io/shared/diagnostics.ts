@@ -176,6 +176,14 @@ export function diagnostic<Code extends IoCode>(
   return { code, values }
 }
 
+/** The texts and numbers among values that were read. A later release may have added values of other types. */
+export function knownValues(read: Readonly<Record<string, unknown>>): Record<string, string | number> {
+  const entries = Object.entries(read).flatMap(([name, value]) =>
+    typeof value === 'string' || typeof value === 'number' ? [[name, value] as const] : [],
+  )
+  return Object.fromEntries(entries)
+}
+
 /** Puts values into the text or the advice of a rule. */
 export function fillIn(template: string, values: DiagnosticValues): string {
   return template.replace(/\{(\w+)(?::([\w ]*))?\}/g, (_, name: string, noun: string | undefined) => {

@@ -3,7 +3,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { deflateSync, inflate, inflateSync } from 'node:zlib'
 import { z } from 'zod'
-import { describeDiagnostic } from './diagnostics.ts'
+import { describeDiagnostic, knownValues } from './diagnostics.ts'
 import { IoError, messageOf } from './errors.ts'
 import { ACTIONS_MAX, actionSchema, auditedSchema, ledgerSchema } from './failover.ts'
 import { readPercentiles } from './histogram.ts'
@@ -127,7 +127,15 @@ const stageResult = z.object({
     .max(64)
     .default([]),
   diagnostics: z
-    .array(z.object({ code: text(64), values: z.record(text(64), z.union([text(NOTE_CHARS_MAX), z.number()])) }))
+    .array(
+      z.object({
+        code: text(64),
+        values: z
+          .record(text(64), z.unknown())
+          .transform(knownValues)
+          .pipe(z.record(z.string(), z.union([text(NOTE_CHARS_MAX), z.number()]))),
+      }),
+    )
     .max(WARNINGS_MAX + LIMITS_MAX)
     .exactOptional(),
   metrics: z.record(text(64), z.number()).exactOptional(),
