@@ -24,18 +24,31 @@ const CURVE_THREADS = [1, 2, 4, 8, 16, 32]
 
 const STARTED_LANES = 512
 
+/** Folders that a round makes. */
+export const FOLDERS = 50_000
+/** Operations per second of all threads. Every system reaches it, so only its CPU time differs. */
+export const FIXED_RATE = 48_000
+
 /** Size of the objects in sequential writes. Their number follows from `WRITE_BYTES`, the amount written per round. */
 export const WRITE_OBJECT_BYTES = 16 * MIB
 export const WRITE_BYTES = 512 * MIB
 
 export type Kind =
-  /** Gets of ranges or of whole files. */
-  | { readonly kind: 'read'; readonly blockBytes: number; readonly random: boolean }
+  /** Blocks at random offsets, or whole files. `isListed`: the plan hasn't prepared them. */
+  | {
+      readonly kind: 'read'
+      readonly blockBytes: number
+      readonly random: boolean
+      readonly writePercent?: number
+      readonly isListed?: boolean
+      readonly hasRate?: boolean
+    }
+  | { readonly kind: 'folders' }
   /** New objects, written in blocks of 1 MiB. */
   | { readonly kind: 'write' }
   /** Whole files that are small. */
   | { readonly kind: 'small'; readonly step: SmallStep; readonly files: Files }
-  /** Gets without storage, which show the cost of the engines themselves. */
+  /** A mix without storage, which show the cost of the engines themselves. */
   | { readonly kind: 'null' }
   /** Paceline alone: from the order to set up a stage until its last lane could begin. */
   | { readonly kind: 'start' }
@@ -65,6 +78,13 @@ export function allCases(threads: readonly number[]): Case[] {
       const random = { kind: 'read', blockBytes: 4 * KIB, random: true, unit: 'ops' } as const
       const whole = { kind: 'read', blockBytes: MIB, random: false, unit: 'bytes' } as const
       cases.push({ ...shared, ...random, name: `4 KiB random read, ${how}` })
+      if (direct) cases.push({ ...shared, ...random, writePercent: 100, name: '4 KiB random write, direct' })
+      else {
+        cases.push({ ...shared, ...random, isListed: true, name: '4 KiB random read, existing files' })
+        cases.push({ ...shared, ...random, writePercent: 30, name: '4 KiB 70/30 mix, cached' })
+        cases.push({ ...shared, ...random, hasRate: true, name: '4 KiB random read, fixed rate' })
+        cases.push({ ...shared, kind: 'folders', unit: 'ops', name: 'folders, mkdir' })
+      }
       cases.push({ ...shared, ...whole, name: `1 MiB sequential read, ${how}` })
       cases.push({ ...shared, kind: 'write', unit: 'bytes', name: `1 MiB sequential write, ${how}` })
     }
@@ -80,5 +100,5 @@ export function allCases(threads: readonly number[]): Case[] {
   }
   cases.push({ kind: 'null', threads: 2, direct: false, unit: 'ops', name: 'null' })
   cases.push({ kind: 'start', threads: STARTED_LANES, direct: false, unit: 'ms', name: 'start of all lanes' })
-  return cases
+  return [...Map.groupBy(cases, ({ name }) => name).values()].flat()
 }

@@ -20,6 +20,11 @@ const phase = z.object({
   }),
 })
 
+/** Its mixes and rates are reported in other ways, which aren't read here. */
+export function suitsElbencho(one: Case): boolean {
+  return one.kind === 'read' ? !one.hasRate && (one.writePercent ?? 0) % 100 === 0 : one.kind !== 'folders'
+}
+
 export function hasElbencho(): boolean {
   try {
     execFileSync('elbencho', ['--version'], { stdio: 'ignore' })
@@ -56,14 +61,22 @@ export async function runElbencho(one: Case, folder: string, timing: Timing): Pr
 function phaseOf(one: Case, folder: string, { seconds }: Timing): { type: string; args: readonly string[] } {
   if (one.kind === 'read') {
     const files = readdirSync(folder).map((name) => path.join(folder, name))
-    const args = ['--read', '--block', String(one.blockBytes), '--infloop', '--timelimit', String(Math.ceil(seconds))]
-    return { type: 'READ', args: [...args, ...(one.random ? ['--rand'] : []), ...files] }
+    const writes = one.writePercent ?? 0
+    const args = [
+      writes === 0 ? '--read' : '--write',
+      '--block',
+      String(one.blockBytes),
+      '--infloop',
+      '--timelimit',
+      String(Math.ceil(seconds)),
+    ]
+    return { type: writes === 0 ? 'READ' : 'WRITE', args: [...args, ...(one.random ? ['--rand'] : []), ...files] }
   }
   if (one.kind === 'write') {
     const count = WRITE_BYTES / WRITE_OBJECT_BYTES / one.threads
     return { type: 'WRITE', args: ['--write', ...files(count, WRITE_OBJECT_BYTES), '--block', String(MIB), folder] }
   }
-  if (one.kind !== 'small') throw new Error('elbencho has no storage that does nothing')
+  if (one.kind !== 'small') throw new Error(`elbencho has no case ${one.name}`)
   const { count, bytes } = one.files
   const size = one.step === 'create-empty' ? 0 : bytes
   const args = ['--write', ...files(count / one.threads, size), '--block', String(bytes)]

@@ -1,11 +1,10 @@
 /** The same case with fio's psync engine, or with its engines for metadata. */
 
 import { execFile } from 'node:child_process'
-import { existsSync, readFileSync } from 'node:fs'
 import os from 'node:os'
 import { promisify } from 'node:util'
 import { z } from 'zod'
-import { type Case, MIB, READ_FILES, WRITE_BYTES, WRITE_OBJECT_BYTES } from './cases.ts'
+import { type Case, FIXED_RATE, MIB, READ_FILES, WRITE_BYTES, WRITE_OBJECT_BYTES } from './cases.ts'
 import type { Figures, Timing } from './figures.ts'
 import { touchPages } from './pages.ts'
 
@@ -16,15 +15,8 @@ const report = z.object({
   ]),
 })
 
-/** Whether the system has reserved huge pages for a buffer per thread: `sysctl vm.nr_hugepages=32`. */
-export function hasHugePages({ threads }: Case): boolean {
-  if (!existsSync('/proc/meminfo')) return false
-  const free = /^HugePages_Free:\s+(\d+)$/m.exec(readFileSync('/proc/meminfo', 'utf8'))
-  return Number(free?.[1] ?? 0) >= 2 * threads
-}
-
-/** How fio is used: blocking calls, the same with buffers in huge pages, or io_uring. */
-export type FioWay = 'fio' | 'fio-huge' | 'fio-uring'
+/** How fio is used: blocking calls, or io_uring. */
+export type FioWay = 'fio' | 'fio-uring'
 
 /** `folder` contains the files to read, or is empty for cases that create files. */
 export async function runFio(way: FioWay, one: Case, folder: string, timing: Timing): Promise<Figures> {
@@ -40,7 +32,6 @@ export async function runFio(way: FioWay, one: Case, folder: string, timing: Tim
     '--output-format=json',
     '--invalidate=0',
     '--fallocate=none',
-    `--iomem=${way === 'fio-huge' ? 'mmaphuge' : 'malloc'}`,
     `--numjobs=${jobs}`,
     `--direct=${one.direct ? 1 : 0}`,
     ...engine,
@@ -71,8 +62,9 @@ function argumentsOf(one: Case, jobs: number, folder: string, timing: Timing): s
       `--filename=${names.join(':')}`,
       `--bs=${one.blockBytes}`,
       ...(one.random
-        ? ['--rw=randread', '--norandommap', '--file_service_type=random:1']
+        ? ['--rw=randrw', `--rwmixwrite=${one.writePercent ?? 0}`, '--norandommap', '--file_service_type=random:1']
         : ['--rw=read', '--file_service_type=sequential']),
+      ...(one.hasRate ? [`--rate_iops=${FIXED_RATE / jobs}`] : []),
       ...forSomeTime(timing),
     ]
   }
@@ -88,9 +80,17 @@ function argumentsOf(one: Case, jobs: number, folder: string, timing: Timing): s
     ]
   }
   if (one.kind === 'null') {
-    return ['--ioengine=null', '--size=1g', '--bs=4k', '--rw=randread', '--norandommap', ...forSomeTime(timing)]
+    return [
+      '--ioengine=null',
+      '--size=1g',
+      '--bs=4k',
+      '--rw=randrw',
+      '--rwmixwrite=30',
+      '--norandommap',
+      ...forSomeTime(timing),
+    ]
   }
-  if (one.kind === 'start') throw new Error('fio has no lanes')
+  if (one.kind !== 'small') throw new Error(`fio has no case ${one.name}`)
   const { count, bytes } = one.files
   const files = [`--directory=${folder}`, `--nrfiles=${count / jobs}`, ...oneFileAfterAnother]
   const size = [`--filesize=${bytes}`, `--bs=${bytes}`]

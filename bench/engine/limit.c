@@ -1,8 +1,10 @@
 // The limit: threads that make the same system calls as the engine, read the clock once per operation, and do nothing else.
-//   limit range|ring|get|put|stat|delete FOLDER FILES BYTES BLOCK THREADS DIRECT WARMUP SECONDS
-// FILES have BYTES each. `put` and `delete` take each one once, the others take random ones until the time is up. `ring`: the same as
+//   limit range|ring|get|put|stat|delete|mkdir FOLDER FILES BYTES BLOCK THREADS DIRECT WARMUP SECONDS WRITE_PERCENT
+//   limit small-pages COMMAND...: runs a command, and all that it starts, without transparent huge pages.
+// FILES have BYTES each. `put`, `delete` and `mkdir` take each one once, the others take random ones until the time is up. `ring`: the same as
 // `range`, but one thread per core serves all others through io_uring. Prints the results as one line of JSON.
 #define _GNU_SOURCE
+#include <errno.h>
 #include <fcntl.h>
 #include <linux/io_uring.h>
 #include <math.h>
@@ -14,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -27,16 +30,18 @@ typedef struct {
   _Alignas(128) pthread_t thread;
   uint64_t random;
   char *buffer;
+  int folder;
   int *open; // all files, for ranges
   uint64_t ops, warm_ops;
   double begun, ended;
 } Lane;
 
-static enum { RANGE, RING, GET, PUT, STAT, DELETE } step;
-static const char *const steps[] = {"range", "ring", "get", "put", "stat", "delete"};
+static enum { RANGE, RING, GET, PUT, STAT, DELETE, MKDIR } step;
+static const char *const steps[] = {"range", "ring", "get", "put", "stat", "delete", "mkdir"};
 static Lane lanes[LANES_MAX];
 static char (*names)[NAME];
-static int folder, direct;
+static int direct, write_percent;
+static const char *path;
 static uint32_t files, lane_count, thread_count;
 static uint64_t bytes, block;
 static double start, measured_from, deadline; // seconds
@@ -60,31 +65,49 @@ static uint64_t below(Lane *lane, uint64_t end) {
   return (lane->random >> 32) * end >> 32;
 }
 
-static int open_file(uint32_t file, int flags) {
-  int fd = openat(folder, names[file], flags | SAFE | direct, 0666);
+/**
+ * As in the engine, without the C library: its wrappers check for the cancellation of the thread twice, and the CPU mispredicts each
+ * return after a system call.
+ */
+static inline long call(long number, long a, long b, long c, long d, long e) {
+#ifdef __x86_64__
+  register long fourth __asm__("r10") = d, fifth __asm__("r8") = e;
+  __asm__ volatile("syscall" : "+a"(number) : "D"(a), "S"(b), "d"(c), "r"(fourth), "r"(fifth) : "rcx", "r11", "memory");
+  if (number < 0) errno = -number;
+  return number;
+#else
+  return syscall(number, a, b, c, d, e);
+#endif
+}
+
+static int open_file(const Lane *lane, uint32_t file, int flags) {
+  int fd = call(SYS_openat, lane->folder, (long)names[file], flags | SAFE | direct, 0666, 0);
   check(fd >= 0, names[file]);
   return fd;
 }
 
+static bool writes(Lane *lane) { return write_percent > 0 && below(lane, 100) < (uint64_t)write_percent; }
+
+static void transfer(Lane *lane, bool is_write, int fd, uint64_t at) {
+  check(call(is_write ? SYS_pwrite64 : SYS_pread64, fd, (long)lane->buffer, block, at, 0) == (long)block, steps[step]);
+}
+
 static void perform(Lane *lane, uint32_t file) {
   struct statx s;
+  long name = (long)names[file];
   switch (step) {
     case RING:
-    case RANGE:
-      check(pread(lane->open[file], lane->buffer, block, below(lane, bytes / block) * block) == (ssize_t)block, "read");
-      break;
+    case RANGE: transfer(lane, writes(lane), lane->open[file], below(lane, bytes / block) * block); break;
     case GET:
     case PUT: {
-      int fd = open_file(file, step == GET ? O_RDONLY : O_WRONLY | O_CREAT | O_EXCL);
-      for (uint64_t at = 0; at < bytes; at += block) {
-        ssize_t done = step == GET ? pread(fd, lane->buffer, block, at) : pwrite(fd, lane->buffer, block, at);
-        check(done == (ssize_t)block, steps[step]);
-      }
-      close(fd);
+      int fd = open_file(lane, file, step == GET ? O_RDONLY : O_WRONLY | O_CREAT | O_EXCL);
+      for (uint64_t at = 0; at < bytes; at += block) transfer(lane, step == PUT, fd, at);
+      call(SYS_close, fd, 0, 0, 0, 0);
       break;
     }
-    case STAT: check(statx(folder, names[file], AT_SYMLINK_NOFOLLOW, STATX_TYPE | STATX_SIZE, &s) == 0, "stat"); break;
-    case DELETE: check(unlinkat(folder, names[file], 0) == 0, "delete");
+    case STAT: check(call(SYS_statx, lane->folder, name, AT_SYMLINK_NOFOLLOW, STATX_TYPE | STATX_SIZE, (long)&s) == 0, "stat"); break;
+    case DELETE: check(call(SYS_unlinkat, lane->folder, name, 0, 0, 0) == 0, "delete"); break;
+    case MKDIR: check(call(SYS_mkdirat, lane->folder, name, 0777, 0, 0) == 0, "mkdir");
   }
 }
 
@@ -100,9 +123,11 @@ static void wait_for_start(void) {
   clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &t, 0);
 }
 
-static void *work(void *arg) {
+__attribute__((flatten)) static void *work(void *arg) {
   Lane *lane = arg;
-  bool takes_all = step == PUT || step == DELETE;
+  bool takes_all = step == PUT || step >= DELETE;
+  // Gives the thread its own copy of the credentials, whose users each open and close count.
+  prctl(PR_SET_KEEPCAPS, 0, 0, 0, 0);
   wait_for_start();
   double t = start;
   for (uint32_t file; t < deadline && (file = takes_all ? atomic_fetch_add(&next_file, 1) : below(lane, files)) < files; count(lane, t)) {
@@ -137,7 +162,7 @@ static void *work_together(void *arg) {
     for (uint32_t i = 0; i < begun; i++, tail++) {
       Lane *lane = idle[i];
       uint32_t at = array[tail & (p.sq_entries - 1)] = tail & (p.sq_entries - 1);
-      sqes[at] = (struct io_uring_sqe){.opcode = IORING_OP_READ, .fd = lane->open[below(lane, files)], .len = block,
+      sqes[at] = (struct io_uring_sqe){.opcode = writes(lane) ? IORING_OP_WRITE : IORING_OP_READ, .fd = lane->open[below(lane, files)], .len = block,
         .off = below(lane, bytes / block) * block, .addr = (uintptr_t)lane->buffer, .user_data = (uintptr_t)lane};
     }
     *sq_tail = tail;
@@ -172,20 +197,23 @@ static char *new_buffer(void) {
 static void prepare(Lane *lane, uint32_t number) {
   lane->random = 0x9e3779b97f4a7c15 * (number + 1);
   lane->buffer = new_buffer();
+  check((lane->folder = open(path, O_RDONLY | O_DIRECTORY)) >= 0, path);
   for (uint64_t at = 0; at < block; at += sizeof lane->random) {
     below(lane, 1);
     memcpy(lane->buffer + at, &lane->random, sizeof lane->random);
   }
   if (step > RING) return;
   lane->open = calloc(files, sizeof *lane->open);
-  for (uint32_t i = 0; i < files; i++) lane->open[i] = open_file(i, O_RDONLY);
+  for (uint32_t i = 0; i < files; i++) lane->open[i] = open_file(lane, i, write_percent > 0 ? O_RDWR : O_RDONLY);
 }
 
 int main(int given, char **args) {
-  if (given != 10) return fprintf(stderr, "limit: 9 arguments are needed\n"), 2;
-  while (strcmp(steps[step], args[1]) != 0) if (++step > DELETE) return fprintf(stderr, "limit: unknown step %s\n", args[1]), 2;
-  folder = open(args[2], O_RDONLY | O_DIRECTORY);
-  check(folder >= 0, args[2]);
+  if (given > 2 && strcmp(args[1], "small-pages") == 0) {
+    check(prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0) == 0 && execvp(args[2], args + 2) == 0, args[2]);
+  }
+  if (given != 11) return fprintf(stderr, "limit: 10 arguments are needed\n"), 2;
+  while (strcmp(steps[step], args[1]) != 0) if (++step > MKDIR) return fprintf(stderr, "limit: unknown step %s\n", args[1]), 2;
+  path = args[2], write_percent = atoi(args[10]);
   files = atoi(args[3]), bytes = atoll(args[4]), block = atoll(args[5]), lane_count = atoi(args[6]);
   if (lane_count < 1 || lane_count > LANES_MAX) return fprintf(stderr, "limit: 1 to %d threads\n", LANES_MAX), 2;
   direct = atoi(args[7]) ? O_DIRECT : 0;
@@ -196,7 +224,7 @@ int main(int given, char **args) {
   thread_count = step == RING && cores < lane_count ? cores : lane_count;
 
   double cpu = cpu_seconds(), last = 0, total = 0;
-  bool takes_all = step == PUT || step == DELETE;
+  bool takes_all = step == PUT || step >= DELETE;
   start = now() + 0.01;
   measured_from = start + (takes_all ? 0 : atof(args[8])), deadline = takes_all ? INFINITY : measured_from + atof(args[9]);
   for (uint32_t i = 0; i < lane_count; i++) lanes[i].begun = lanes[i].ended = start;
@@ -212,7 +240,7 @@ int main(int given, char **args) {
   // Threads that ran out of files count until the last one has ended.
   double seconds = takes_all ? last - start : total / lane_count;
   uint64_t all_ops = ops + warm_ops;
-  uint64_t moved = step <= RING ? block : step == STAT || step == DELETE ? 0 : bytes;
+  uint64_t moved = step <= RING ? block : step >= STAT ? 0 : bytes;
   printf("{\"ops\":%lu,\"bytes\":%lu,\"seconds\":%.9f,\"cpuUsPerOp\":%.6f}\n", ops, ops * moved, seconds,
     (cpu_seconds() - cpu) * 1e6 / (all_ops ? all_ops : 1));
   return 0;

@@ -4,7 +4,7 @@ import { execFile, execFileSync } from 'node:child_process'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { native } from '../../src/io/system/native.ts'
-import { type Case, MIB, READ_FILES, WRITE_BYTES, WRITE_OBJECT_BYTES } from './cases.ts'
+import { type Case, FOLDERS, MIB, READ_FILES, WRITE_BYTES, WRITE_OBJECT_BYTES } from './cases.ts'
 import { type Figures, figuresSchema, type Timing } from './figures.ts'
 import { touchPages } from './pages.ts'
 
@@ -33,12 +33,13 @@ export function buildLimit(folder: string): string | null {
 export async function runLimit(program: string, one: Case, folder: string, timing: Timing): Promise<Figures> {
   const run = async (step: string, count: number, bytes: number, block: number): Promise<Figures> => {
     const files = [folder, count, bytes, block]
-    const args = [step, ...files, one.threads, one.direct ? 1 : 0, timing.warmupSeconds, timing.seconds]
+    const writes = one.kind === 'read' ? (one.writePercent ?? 0) : 0
+    const args = [step, ...files, one.threads, one.direct ? 1 : 0, timing.warmupSeconds, timing.seconds, writes]
     const { stdout } = await promisify(execFile)(program, args.map(String))
     return figuresSchema.parse(JSON.parse(stdout))
   }
   if (one.kind === 'read') {
-    // Like the engine, which lets lanes share threads for small direct reads.
+    // Like the engine, which lets lanes share threads for direct reads and writes of blocks.
     const isShared = one.direct && one.threads > 1 && hasRing()
     return await run(
       one.random ? (isShared ? 'ring' : 'range') : 'get',
@@ -51,6 +52,7 @@ export async function runLimit(program: string, one: Case, folder: string, timin
     if (!one.direct) touchPages(folder, WRITE_BYTES)
     return await run('put', WRITE_BYTES / WRITE_OBJECT_BYTES, WRITE_OBJECT_BYTES, MIB)
   }
+  if (one.kind === 'folders') return await run('mkdir', FOLDERS, 0, 0)
   if (one.kind !== 'small') throw new Error('Without storage there are no system calls')
   const { count, bytes } = one.files
   const made = await run('put', count, one.step === 'create-empty' ? 0 : bytes, bytes)

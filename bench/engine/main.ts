@@ -1,29 +1,30 @@
 /**
- * Compares Paceline's engine with bare system calls (limit.c), fio and elbencho. They take turns with the same threads, files and block
+ * Compares `paceline run` with bare system calls (limit.c), fio and elbencho. They take turns with the same threads, files and block
  * sizes.
  *
  *   npm run bench:engine -- [--repeat 3] [--seconds 1.5] [--warmup 1] [--threads 1,4,16] [--runtimes node,deno,confined]
- *                           [--only TEXT] [--folder DIR] [--small-folder DIR] [--json FILE]
+ *                           [--only REGEX] [--folder DIR] [--small-folder DIR] [--json FILE] [--huge-pages]
  *
  * By default small files are created in memory (/dev/shm). On ext4, creating files takes much longer for a minute after
  * others were deleted, so the result would depend on the order of turns. For each case it prints the medians, the
  * median ratios of neighbouring turns with their ranges, and the ratio of CPU times, which depends less on other programs.
  * Programs that aren't installed are left out: gcc for the limit, fio, elbencho (with small files only in a --small-folder outside
- * /dev). fio with buffers in huge pages (`fio-huge`) takes part if the system has reserved some: `sysctl vm.nr_hugepages=32`.
+ * /dev). All programs run without transparent huge pages, because only some of them ask for those; `--huge-pages` permits them.
  */
 
-import { execFile, execFileSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { execFileSync, spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
-import { parseArgs, promisify } from 'node:util'
+import { parseArgs } from 'node:util'
 import { median, sum } from '../statistics.ts'
 import { allCases, type Case, CURVE, MIB, READ_FILES, type Unit } from './cases.ts'
-import { hasElbencho, runElbencho } from './elbencho.ts'
-import { type Figures, figuresSchema, rateOf, type Timing } from './figures.ts'
-import { type FioWay, hasHugePages, runFio } from './fio.ts'
+import { hasElbencho, runElbencho, suitsElbencho } from './elbencho.ts'
+import { type Figures, rateOf, type Timing } from './figures.ts'
+import { type FioWay, runFio } from './fio.ts'
 import { buildLimit, hasRing, runLimit } from './limit.ts'
+import { runPaceline } from './paceline.ts'
 
 const { values } = parseArgs({
   options: {
@@ -36,6 +37,7 @@ const { values } = parseArgs({
     folder: { type: 'string', default: os.tmpdir() },
     'small-folder': { type: 'string' },
     json: { type: 'string' },
+    'huge-pages': { type: 'boolean', default: false },
   },
 })
 
@@ -71,14 +73,22 @@ async function main(): Promise<void> {
   const programs = mkdtempSync(path.join(os.tmpdir(), 'paceline-bench-'))
   try {
     const limit = buildLimit(programs)
-    if (limit === null) console.log('limit: needs gcc to be compiled, left out')
+    if (limit === null)
+      console.log('limit: needs gcc to be compiled, left out. Page sizes may differ between the programs')
+    else if (hasHugePages() && !values['huge-pages']) {
+      const again = ['small-pages', process.execPath, ...process.execArgv, ...process.argv.slice(1)]
+      process.exitCode = spawnSync(limit, again, { stdio: 'inherit' }).status ?? 1
+      return
+    }
     if (!hasFio()) console.log('fio: not installed (Debian: fio), left out')
-    const cases = allCases(values.threads.split(',').map(Number)).filter(({ name }) => name.includes(values.only))
+    const cases = allCases(values.threads.split(',').map(Number)).filter(({ name }) =>
+      new RegExp(values.only).test(name),
+    )
     if (cases.some(({ kind }) => kind === 'read')) makeReadFiles(folder)
     const rows: Row[] = []
     console.log(heading())
     for (const one of cases) {
-      const place = one.kind === 'small' ? smallFolder : folder
+      const place = one.kind === 'small' || one.kind === 'folders' ? smallFolder : folder
       const own = await compare(one, systemsFor(one, place, limit), place)
       rows.push(...own)
       for (const row of own) console.log(line(row, own))
@@ -94,19 +104,29 @@ async function main(): Promise<void> {
 function systemsFor(one: Case, folder: string, limit: string | null): System[] {
   const systems: System[] = []
   const usesFiles = one.kind !== 'null' && one.kind !== 'start'
-  if (limit !== null && usesFiles) systems.push({ name: 'limit', run: (...args) => runLimit(limit, ...args) })
+  if (limit !== null && usesFiles && !hasRate(one))
+    systems.push({ name: 'limit', run: (...args) => runLimit(limit, ...args) })
   for (const way of waysOfFio(one)) systems.push({ name: way, run: (...args) => runFio(way, ...args) })
-  for (const name of values.runtimes.split(',')) systems.push({ name, run: (...args) => runPaceline(name, ...args) })
+  for (const name of values.runtimes.split(','))
+    systems.push({ name, run: (...args) => runPaceline(commands[name] ?? [name], ...args) })
   // elbencho refuses folders below /dev.
-  if (usesFiles && !folder.startsWith('/dev/') && hasElbencho()) systems.push({ name: 'elbencho', run: runElbencho })
+  if (usesFiles && suitsElbencho(one) && !folder.startsWith('/dev/') && hasElbencho())
+    systems.push({ name: 'elbencho', run: runElbencho })
   return systems
 }
 
 function waysOfFio(one: Case): FioWay[] {
-  if (one.kind === 'start' || !hasFio()) return []
+  if (one.kind === 'start' || one.kind === 'folders' || !hasFio()) return []
   if (!one.direct) return ['fio']
-  const ring = hasRing() ? (['fio-uring'] as const) : []
-  return ['fio', ...ring, ...(one.unit === 'bytes' && hasHugePages(one) ? (['fio-huge'] as const) : [])]
+  return hasRing() ? ['fio', 'fio-uring'] : ['fio']
+}
+
+function hasRate(one: Case): boolean {
+  return one.kind === 'read' && one.hasRate === true
+}
+
+function hasHugePages(): boolean {
+  return /^THP_enabled:\s+1/m.test(readFileSync('/proc/self/status', 'utf8'))
 }
 
 function hasFio(): boolean {
@@ -146,15 +166,9 @@ async function measure(one: Case, system: System, folder: string): Promise<Figur
     return await system.run(one, place, timing)
   } finally {
     if (one.kind !== 'read') rmSync(place, { recursive: true })
+    // The next turn must not compete with writing this one's pages.
+    else if (one.writePercent !== undefined) execFileSync('sync', ['-f', place])
   }
-}
-
-async function runPaceline(runtime: string, one: Case, place: string, timing: Timing): Promise<Figures> {
-  const [program = runtime, ...args] = commands[runtime] ?? []
-  const script = path.join(import.meta.dirname, 'case.ts')
-  const all = [...args, script, JSON.stringify(one), JSON.stringify(timing), place]
-  const { stdout } = await promisify(execFile)(program, all, { maxBuffer: 16 * MIB, cwd: root })
-  return figuresSchema.parse(JSON.parse(stdout))
 }
 
 function heading(): string {
@@ -196,7 +210,9 @@ function curves(rows: readonly Row[]): string[] {
 
 /** Geometric means over all turns of many cases, which show differences that the noise of a single case hides. */
 function overall(rows: readonly Row[]): string[] {
-  const ours = rows.filter(({ system, case: one }) => system in commands && one.kind !== 'null' && one.kind !== 'start')
+  const ours = rows.filter(
+    ({ system, case: one }) => system in commands && one.kind !== 'null' && one.kind !== 'start' && !hasRate(one),
+  )
   const groups = Map.groupBy(ours, ({ system, case: one }) => `${groupOf(one)}, ${system}`)
   return [...groups].map(([name, group]) => {
     const shares = ['limit', 'fio', 'fio-uring', 'elbencho'].flatMap((peer) => {
@@ -212,7 +228,8 @@ function overall(rows: readonly Row[]): string[] {
 
 function groupOf({ kind, direct }: Case): string {
   if (direct) return 'direct I/O'
-  return kind === 'small' ? 'small files' : `cached ${kind}s`
+  if (kind === 'small' || kind === 'folders') return kind === 'small' ? 'small files' : 'folders'
+  return kind === 'read' ? 'cached reads and mixes' : 'cached writes'
 }
 
 function ratiosOf(ours: readonly Figures[], theirs: readonly Figures[], unit: Unit): number[] {

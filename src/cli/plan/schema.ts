@@ -151,7 +151,11 @@ export const planSchema = z.strictObject({
   dynamic_put_pool: flag()
     .prefault(false)
     .describe('Gets and stats also use objects that the same lane has put, if their path matches.'),
-  op_timeout: duration({ min: 1 }).prefault('60s').describe('An operation that takes longer counts as an error.'),
+  op_timeout: duration({ min: 1 })
+    .prefault('60s')
+    .describe(
+      'An operation that takes longer counts as an error. If a file operation hangs this long, a stage without a duration fails.',
+    ),
   error_handling: errorHandling.prefault({}).describe('What to do about operations of a workload that fail.'),
   perf_log: perfLog.prefault({}).describe('Settings of perf_log.tsv, which has one row per second.'),
   op_log: flag().prefault(false).describe('Log every operation to agents/<name>/op_log.tsv.zst in the result folder.'),
