@@ -37,7 +37,7 @@ const stage = (type: string): readonly string[] => ['distributed', 'stages', '[]
 const contentKeys = new Set(
   'size_spec size_distribution object_size size min_size max_size fill dedup_factor compress_factor'.split(' '),
 )
-const stageKeys = new Set('name order completion barrier optional timeout_secs'.split(' '))
+const stageKeys = new Set('name order completion barrier optional timeout_secs during'.split(' '))
 const prepareKeys = new Set([...stageKeys, ...Object.keys(find(schema, ['prepare']).properties ?? {})])
 const barrierKeys = Object.keys(find(schema, [...stage('execute'), 'barrier']).properties ?? {})
 
@@ -60,7 +60,11 @@ const chapters: readonly Chapter[] = [
   },
   { title: '## Size and content', steps: inObjects, only: contentKeys },
   { title: '## io_rate', steps: ['io_rate'] },
-  { title: '## steps', steps: ['steps'], text: 'One setting with a list of values: see [Load curves](#load-curves).' },
+  {
+    title: '## steps',
+    steps: ['steps'],
+    text: 'One or two settings, each with a list of values: see [Load curves](#load-curves).',
+  },
   { title: '## stop_when', steps: ['stop_when'] },
   { title: '## until_steady', steps: ['until_steady'] },
   { title: '## pace', steps: ['pace'] },

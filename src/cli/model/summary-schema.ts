@@ -23,12 +23,7 @@ const text = z.string().max(100_000)
 const names = z.array(text)
 
 export const figuresSchema = z.object({
-  op: z
-    .string()
-    .max(20)
-    .describe(
-      'operation: `get`, `put`, `stat`, `list`, `delete`, `copy`, `tag`, `versions`; `read`, `write`, `trim`, `sync` of fio',
-    ),
+  op: z.string().max(20).describe('the `op` of a workload entry; fio has `read`, `write`, `trim` and `sync`'),
   count: number.describe('operations that succeeded'),
   bytes: number.describe('bytes transferred by them'),
   errors: number.describe('failed operations, not included in rates and latencies'),
