@@ -3,6 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { stageTypes } from '../src/cli/kinds/mod.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test', '..')
 
@@ -67,7 +68,19 @@ const subfolders: Record<string, Record<string, readonly string[]>> = {
     live: ['control', 'report', 'results', 'plan', 'model', 'shared'],
     agent: ['control', 'report', 'results', 'plan', 'model', 'shared'],
     hosts: ['shared'],
-    commands: ['hosts', 'agent', 'live', 'control', 'report', 'results', 'plan', 'language', 'model', 'shared'],
+    commands: [
+      'hosts',
+      'agent',
+      'live',
+      'control',
+      'report',
+      'results',
+      'plan',
+      'kinds',
+      'language',
+      'model',
+      'shared',
+    ],
   },
   io: {
     shared: [],
@@ -161,6 +174,45 @@ function wayTo(file: string, cameFrom: ReadonlyMap<string, string>): string[] {
   const before = cameFrom.get(file)
   return before === undefined ? [file] : [...wayTo(before, cameFrom), file]
 }
+
+describe('each thing has one mechanism', () => {
+  const filesWith = (pattern: RegExp, below: RegExp): string[] =>
+    source
+      .filter(({ name, code }) => below.test(name) && pattern.test(code))
+      .map(({ name }) => name)
+      .sort()
+
+  it('src/cli asks the table of kinds instead of comparing the type of a stage', () => {
+    const comparison = new RegExp(`\\btype(Of\\(\\w+\\))? [!=]== '(${stageTypes.join('|')})'`)
+    // These files handle `skip` and plans without stages, which name types by definition.
+    expect(filesWith(comparison, /^src\/cli\/(?!kinds\/)/)).toEqual([
+      'src/cli/plan/parse.ts',
+      'src/cli/plan/skip.ts',
+      'src/cli/plan/stages.ts',
+    ])
+  })
+
+  it('results, reports and live views read the outline instead of parsing a plan', () => {
+    // The first lists the settings in which two plans differ. The second reads result formats 1 and 2.
+    expect(
+      filesWith(/\b(parsePlan|readablePlan|readPlanFile)\b|from 'yaml'/, /^src\/cli\/(results|report|live)\//),
+    ).toEqual(['src/cli/report/plan-changes.ts', 'src/cli/results/old-formats.ts'])
+  })
+
+  it('results, reports and live views know stages and iterations, not load curves', () => {
+    expect(
+      filesWith(/\b(LoadCurve|CurveStep)\b|\bstep\??\.curve\b/, /^src\/cli\/(model|results|report|live)\//),
+    ).toEqual([])
+  })
+
+  it('no regular expression reads the message of an error or a diagnostic', () => {
+    expect(filesWith(/\.(test|exec)\([\w.]+\.message\)|\.message\.match(All)?\(/, /^src\/cli\//)).toEqual([])
+  })
+
+  it('number formats are defined in one file', () => {
+    expect(filesWith(/\bfunction format[A-Z]/, /^src\/cli\//)).toEqual(['src/cli/shared/format.ts'])
+  })
+})
 
 it('the barrier core is sans-IO', () => {
   const forbidden =

@@ -11,7 +11,7 @@
  */
 
 export { describeJobs, jobGroups, jobNames, jobWrites } from './fio/groups.ts'
-export { isJobFile, jobVariables } from './fio/job-file.ts'
+export { isJobFile, JobLineError, jobVariables } from './fio/job-file.ts'
 export { type Integrity, integrityOf } from './integrity/audit.ts'
 export { verifyLedgers } from './integrity/verify.ts'
 export type * from './shared/ai-loads.ts'

@@ -2,8 +2,9 @@
 
 import path from 'node:path'
 import { someOf } from '../../barrier/mod.ts'
-import { jobWrites, kindOf } from '../../io/mod.ts'
-import type { Plan } from '../plan/mod.ts'
+import { kindOf } from '../../io/mod.ts'
+import { kinds } from '../kinds/mod.ts'
+import type { Plan, PlanStage } from '../plan/mod.ts'
 import type { RunSummary, StageSummary } from '../results/mod.ts'
 import { EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
 import { formatBytes, plural } from '../shared/format.ts'
@@ -30,10 +31,9 @@ export function describeLeftovers(end: SessionEnd, runId: string, command: Start
 function fioFilesLeft({ stages }: Plan, { status, summary }: SessionEnd): string[] {
   if (status === 'completed' || summary === null) return []
   const reached = stages.slice(0, summary.stages.length)
-  const works = reached
-    .slice(reached.findLastIndex(({ cleans }) => cleans) + 1)
-    .flatMap((stage) => summary.agents.map((agent) => stage.workFor(agent, summary.agents)))
-  const places = new Set(works.flatMap((work) => (work.type === 'fio' ? jobWrites(work.job, work.env) : [])))
+  const filesOf = (stage: PlanStage): string[] =>
+    summary.agents.flatMap((agent) => kinds[stage.type].programFiles?.(stage.workFor(agent, summary.agents)) ?? [])
+  const places = new Set(reached.slice(reached.findLastIndex(({ cleans }) => cleans) + 1).flatMap(filesOf))
   return places.size === 0
     ? []
     : [printable(`Files that fio created stay in ${someOf([...places])}. Delete them by hand.`)]
@@ -54,13 +54,15 @@ function objectsLeft(plan: Plan, end: SessionEnd, runId: string, command: Starte
 
 /** Null if nothing is left, or only what the plan was meant to leave. */
 function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): string | null {
-  const typeOf = ({ sequence }: StageSummary) => plan.stages[sequence - 1]?.type
-  // No cleanup deletes what the replay of a log has written; the plan has announced that.
-  const isOfLog = (stage: StageSummary) => typeOf(stage) === 'replay' && stage.kvCache == null
+  // The plan has announced that these writes stay.
+  const isKept = ({ sequence, kvCache }: StageSummary): boolean => {
+    const planned = plan.stages[sequence - 1]
+    return planned !== undefined && kinds[planned.type].keepsWrites === true && kvCache == null
+  }
   const cleanupAt = summary.stages.findLastIndex(
     (stage) => plan.stages[stage.sequence - 1]?.cleans && hasCleaned(stage),
   )
-  const sinceCleanup = summary.stages.slice(cleanupAt + 1).filter((stage) => !isOfLog(stage))
+  const sinceCleanup = summary.stages.slice(cleanupAt + 1).filter((stage) => !isKept(stage))
   const cleans = plan.stages.slice(cleanupAt + 1).some(({ cleans }) => cleans)
   if (!isCompleted || cleans) {
     const hasWorked = sinceCleanup.some((stage) => !plan.stages[stage.sequence - 1]?.validates)

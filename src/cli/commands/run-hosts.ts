@@ -15,6 +15,7 @@ import {
   RemotePeer,
   saveRun,
 } from '../hosts/mod.ts'
+import { kinds } from '../kinds/mod.ts'
 import type { Plan } from '../plan/mod.ts'
 import { checkWritable } from '../results/mod.ts'
 import { EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
@@ -112,7 +113,7 @@ class HostRun {
     say(
       `Checking ${planned.length} ${planned.length === 1 ? 'host' : 'hosts'}: ${planned.map((one) => one.target).join(', ')}`,
     )
-    const usesFio = this.#plan.stages.some(({ type }) => type === 'fio')
+    const usesFio = this.#plan.stages.some(({ type }) => kinds[type].programs?.includes('fio'))
     const folders = placesNeeded(this.#plan, allow, names)
     this.#hosts = await checkHosts(planned, this.#launcher, { port, usesFio, folders })
     const without = this.#hosts.filter(({ facts }) => !facts.isInstalled)

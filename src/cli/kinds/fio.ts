@@ -28,6 +28,7 @@ export const fio = stageKind({
   completion: 'script_exit',
   ends: 'with fio; to limit the time, set runtime in the job',
   varies: ['env', 'agents'],
+  programs: ['fio'],
   read(written, at) {
     if (written.until_steady?.round !== undefined) {
       at.source.problem([...at.keys, 'until_steady', 'round'], 'has no effect on fio: set runtime in the job')
@@ -57,6 +58,7 @@ export const fio = stageKind({
       ? 'creates the files of the next stage'
       : `fio ${jobNames(job).join(', ')}: ${[...new Set(describeJobs(job, env))].join('; ')}`,
   needs: (work) => (work.phase === 'layout' ? { jobs: [work] } : {}),
+  programFiles: ({ job, env }) => jobWrites(job, env),
   effects({ iterations, isCleaned }) {
     const places = iterations.flat().flatMap(({ work }) => jobWrites(work.job, work.env))
     const where = places.length === 0 ? '' : ` They write to ${placesText(places)}.`

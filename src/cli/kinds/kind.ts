@@ -24,12 +24,18 @@ export interface StageKind<Keys extends z.ZodRawShape = z.ZodRawShape, Work exte
   readonly ends?: string
   /** Settings that `steps` may change. `env` stands for every `env.NAME`. */
   readonly varies?: readonly string[]
+  /** Programs that must be installed on every host. */
+  readonly programs?: readonly string[]
+  /** No cleanup deletes what it writes, except for the blocks of a KV cache. */
+  readonly keepsWrites?: boolean
   /** Reports problems to `at.source`. */
   read(written: Written<Keys>, at: Reading): StageDraft<Work>
   /** Its line in `paceline validate`. `shares`: the work of all agents in this iteration. */
   describe(work: Work, shares: Shares<Work>): string
   /** What a validation stage checks for one iteration, besides the folders of the stage's `ops`. */
   needs?(work: Work, place: AgentPlace): Needs
+  /** Where its program creates files. Only the agent that ran it knows which are new, so no later run can delete them. */
+  programFiles?(work: Work): readonly string[]
   /** Everything that the stage writes, deletes and runs. A run announces it before it starts. */
   effects(stage: StageWorks<Work>): Effects
 }

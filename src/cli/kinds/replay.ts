@@ -34,6 +34,7 @@ export const replay = stageKind({
   },
   completion: 'tasks_done',
   ends: 'with the log, however long that takes',
+  keepsWrites: true,
   read(written, { source, keys }) {
     const { log, target = null, from = null, cache_blocks: memoryBlocks = null } = written
     if (!log.startsWith('/')) source.problem([...keys, 'log'], `must be a full path, such as /data/${log}`)

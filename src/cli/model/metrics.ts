@@ -1,6 +1,5 @@
 /** The table of metrics. A row here reaches the terminal, the page, summary.json, `expect`, comparisons and /metrics. Pure. */
 
-import { formatBytes, formatCount, formatNanoseconds } from '../shared/format.ts'
 import type { Reading, Unit } from './answer-schema.ts'
 import type { Figures, StageSummary } from './summary-schema.ts'
 
@@ -181,18 +180,4 @@ export function readingIn(readings: readonly Reading[], name: string, op: string
   const ops = named.filter((one) => one.op !== 'sync')
   const stands = op === null && (ops.length === 1 || metricOf(name)?.ofOp === undefined)
   return named.find((one) => one.op === op) ?? (stands ? ops[0] : undefined)
-}
-
-const FORMATS: Readonly<Record<Unit, (value: number) => string>> = {
-  'ops/s': (value) => (value < 100 ? String(Number(value.toFixed(1))) : formatCount(value)),
-  'MiB/s': (value) => `${formatBytes(value * 2 ** 20)}/s`,
-  us: (value) => (value === 0 ? '0 s' : formatNanoseconds(value * 1e3).replace(/\.0+ /, ' ')),
-  s: (value) => FORMATS.us(value * 1e6),
-  '%': (value) => `${Number(value.toPrecision(3))} %`,
-  count: formatCount,
-}
-
-/** As it follows the title of its metric: "1,200" for ops/s, "1.25 ms". */
-export function formatMetric(unit: Unit, value: number): string {
-  return FORMATS[unit](value)
 }

@@ -2,7 +2,7 @@
 
 import path from 'node:path'
 import { stringify } from 'yaml'
-import { IoError, jobGroups } from '../../io/mod.ts'
+import { IoError, JobLineError, jobGroups } from '../../io/mod.ts'
 import { nameFrom, variablesOf } from '../kinds/mod.ts'
 import { PlanError } from '../language/errors.ts'
 
@@ -46,7 +46,7 @@ export function planOfJob(
   } catch (error) {
     if (!(error instanceof IoError)) throw error
     // A line of the plan around the job would mean nothing to its author.
-    const line = Number(/^Line (\d+)/.exec(error.message)?.[1] ?? 1)
+    const line = error instanceof JobLineError ? error.line : 1
     throw new PlanError('PLAN_INVALID', `${file}: ${error.message}`, {
       problems: [{ line, column: 1, message: error.message }],
     })

@@ -66,7 +66,7 @@ export interface ComparedCurve {
 export interface Curve {
   readonly name: string
   readonly setting: string
-  readonly points: readonly CurveStep[]
+  readonly points: readonly CurvePoint[]
   /** Sequence of the step from which on more load mostly raises the latency; null if no step shows it. */
   readonly knee: number | null
   /** Why the last steps were left out; empty if all ran. */
@@ -75,7 +75,7 @@ export interface Curve {
 
 type Totals = 'count' | 'bytes' | 'errors' | 'opsPerSecond' | 'mibPerSecond' | 'meanUs' | 'p50Us' | 'p99Us'
 
-interface CurveStep extends Readonly<Record<Totals, number>> {
+interface CurvePoint extends Readonly<Record<Totals, number>> {
   readonly sequence: number
   readonly value: string
   /** How many agents the results are from. */
@@ -318,16 +318,16 @@ export function curvesOf({ answers, stages }: RunSummary): Curve[] {
   return [...curves].map(([name, own]) => ({
     name,
     setting: own[0]?.steps[0]?.setting ?? '',
-    points: own.flatMap((point) => curveStep(point, stages)),
+    points: own.flatMap((point) => curvePoint(point, stages)),
     knee: own.find(({ isKnee }) => isKnee)?.sequences[0] ?? null,
     ended: own.at(-1)?.ended ?? '',
   }))
 }
 
-function curveStep(
+function curvePoint(
   { sequences: [sequence = 0], counted, steps, metrics }: AnswerPoint,
   stages: readonly StageSummary[],
-): CurveStep[] {
+): CurvePoint[] {
   const results = stages.filter((stage) => counted.includes(stage.sequence))
   const sum = (key: Totals): number =>
     opsOf({ results }).reduce((all, op) => all + (figureOf({ results }, op, key) ?? 0), 0)

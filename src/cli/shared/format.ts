@@ -95,6 +95,14 @@ export function formatValue(value: number, unit: keyof typeof FORMATS): string {
   return FORMATS[unit](value)
 }
 
+/** Like `formatValue`, for the limits of `expect` and the values beside them. They look as a plan has them: "1,200", "10 ms". */
+export function formatLimit(value: number, unit: keyof typeof FORMATS): string {
+  if (unit === 'ops/s') return value < 100 ? String(Number(value.toFixed(1))) : formatCount(value)
+  if (unit === '%') return `${Number(value.toPrecision(3))} %`
+  if (unit === 's') return formatLimit(value * 1e6, 'us')
+  return unit === 'us' ? formatValue(value, unit).replace(/\.0+ /, ' ') : formatValue(value, unit)
+}
+
 /** A time after the start: "12.3 s", "4:05", "1:04:05". */
 export function formatMoment(seconds: number): string {
   if (seconds < 120) return `${seconds.toFixed(seconds < 10 ? 2 : 1)} s`

@@ -66,7 +66,7 @@ export function readJobFile(text: string): JobSection[] {
       finish(at + 1)
       current = { heading: written.slice(1, -1), from: at + 1, options: [] }
     } else if (current === null) {
-      throw badJob(at + 1, `"${written}" comes before the first [section]`)
+      throw new JobLineError(at + 1, `"${written}" comes before the first [section]`)
     } else {
       current.options.push(optionIn(written, at + 1))
     }
@@ -148,6 +148,12 @@ export function jobWithLines(
   return lines.join('\n')
 }
 
-export function badJob(line: number, what: string): IoError {
-  return new IoError('BAD_JOB', `Line ${line} of the fio job: ${what}`)
+/** A problem in one line of a job. Lines count from 1. */
+export class JobLineError extends IoError {
+  readonly line: number
+
+  constructor(line: number, what: string) {
+    super('BAD_JOB', `Line ${line} of the fio job: ${what}`)
+    this.line = line
+  }
 }

@@ -1,6 +1,6 @@
 /** Options of fio that can't work if several hosts run a job in step. Pure. */
 
-import { badJob, type JobSection } from './job-file.ts'
+import { JobLineError, type JobSection } from './job-file.ts'
 
 const NO_LATENCIES = 'without it there are no latencies to add up over the hosts; remove it'
 const OWN_START = 'Paceline uses it to start all hosts together; run such commands in a custom stage before this one'
@@ -29,7 +29,10 @@ export function checkOptions(sections: readonly JobSection[]): void {
     for (const [name, { why, unless = [] }] of Object.entries(REFUSED)) {
       const last = options.findLast((option) => option.name === name)
       if (last === undefined || unless.includes(last.value ?? '')) continue
-      throw badJob(last.line, `${last.value === null ? name : `${name}=${last.value}`} is not supported: ${why}`)
+      throw new JobLineError(
+        last.line,
+        `${last.value === null ? name : `${name}=${last.value}`} is not supported: ${why}`,
+      )
     }
   }
 }

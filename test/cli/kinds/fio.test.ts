@@ -124,6 +124,9 @@ describe('a job file in place of a plan', () => {
 
 it('a job file alone is refused with its own line', () => {
   expect(() => planOfJob('[a]\nsize=1m\ngtod_reduce=1\n', 'a.fio', {})).toThrow(
-    /^a.fio: Line 3 of the fio job: gtod_reduce/,
+    expect.objectContaining({
+      message: expect.stringMatching(/^a.fio: Line 3 of the fio job: gtod_reduce/),
+      problems: [expect.objectContaining({ line: 3 })],
+    }),
   )
 })
