@@ -19,6 +19,7 @@ import { kinds } from '../kinds/mod.ts'
 import type { Plan } from '../plan/mod.ts'
 import { checkWritable } from '../results/mod.ts'
 import { EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
+import { plural } from '../shared/format.ts'
 import { nodeArguments } from './args.ts'
 import type { Options } from './commands.ts'
 import { describeConnections } from './connection-problems.ts'
@@ -110,9 +111,7 @@ class HostRun {
     const names = planned.map(({ name }) => name)
     this.#kill = killOfPeers(this.#command.kill, this.#plan, names)
     tellNotices(this.#plan, planned.length)
-    say(
-      `Checking ${planned.length} ${planned.length === 1 ? 'host' : 'hosts'}: ${planned.map((one) => one.target).join(', ')}`,
-    )
+    say(`Checking ${plural(planned.length, 'host')}: ${planned.map((one) => one.target).join(', ')}`)
     const usesFio = this.#plan.stages.some(({ type }) => kinds[type].programs?.includes('fio'))
     const folders = placesNeeded(this.#plan, allow, names)
     this.#hosts = await checkHosts(planned, this.#launcher, { port, usesFio, folders })

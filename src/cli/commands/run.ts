@@ -9,6 +9,7 @@ import { localPeerNames, type Plan } from '../plan/mod.ts'
 import { agentFolder, checkWritable } from '../results/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
+import { plural } from '../shared/format.ts'
 import type { Options } from './commands.ts'
 import type { Launch } from './ending.ts'
 import { setEnvironment } from './env-file.ts'
@@ -56,7 +57,7 @@ export async function runOnLocalPeers(
   const kill = killOfPeers(command.kill, plan, names)
   const peers = new LocalPeers({ runId, names, plan, command: { ...command, kill }, task })
   if (!command.json && task === undefined)
-    process.stderr.write(`starting ${names.length} local ${names.length === 1 ? 'peer' : 'peers'}: ${someOf(names)}\n`)
+    process.stderr.write(`starting ${plural(names.length, 'local peer')}: ${someOf(names)}\n`)
   await peers.start()
   let end: SessionEnd | null = null
   // With a live view, the results come first: its pages stay open as long as somebody reads them.

@@ -9,7 +9,7 @@ import {
 } from '../control/client-protocol.ts'
 import { agentsOf } from '../control/follow.ts'
 import { describeLeaderless } from '../control/leaderless.ts'
-import { formatBytes, formatCount, formatRate, formatSeconds, renderColumns } from '../shared/format.ts'
+import { formatBytes, formatCount, formatRate, formatSeconds, plural, renderColumns } from '../shared/format.ts'
 import { compareNames } from '../shared/names.ts'
 import { clip, printableLines } from '../shared/width.ts'
 import type { Options } from './commands.ts'
@@ -116,9 +116,7 @@ function renderStatus(runId: string, rows: readonly PeerRow[], isVerbose: boolea
   const leader = answered.find((row) => row.status?.core.role === 'leader')
   // At sequence 0 the start of a plan is only proposed.
   const plan = answered.find(({ status }) => status?.core.plan != null && status.core.sequence > 0)?.status ?? null
-  const lines = [
-    `run ${runId}: ${rows.length} ${rows.length === 1 ? 'peer' : 'peers'}, leader: ${leader?.name ?? 'none yet'}`,
-  ]
+  const lines = [`run ${runId}: ${plural(rows.length, 'peer')}, leader: ${leader?.name ?? 'none yet'}`]
   if (plan !== null) {
     const { core } = plan
     const stages = plan.plan?.stages ?? []

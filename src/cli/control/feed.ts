@@ -84,10 +84,6 @@ export class PlanFeed {
     return this.#records.at(-1) ?? null
   }
 
-  get followers(): number {
-    return this.#followers.size
-  }
-
   bySubmission(submission: string): KeptPlan | null {
     return this.#records.find((record) => record.start.spec.submission === submission) ?? null
   }

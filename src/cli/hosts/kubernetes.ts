@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { PacelineError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
-import { renderColumns } from '../shared/format.ts'
+import { plural, renderColumns } from '../shared/format.ts'
 import { Host, WHILE_INPUT_IS_OPEN, whyFailed } from './host.ts'
 import { type Launcher, runClient, type Say, type Site } from './launcher.ts'
 import { inputsToCopy, type Pod, type PodOptions, podList, RUN_LABEL, readPods, runLabel } from './pods.ts'
@@ -83,18 +83,14 @@ export class KubernetesLauncher implements Launcher {
     }
     if (volume !== null && 'claim' in volume) await this.#kubectl('use the claim', ['get', 'pvc', volume.claim])
     if (this.#isReleased) return []
-    say(
-      `Starting ${agents} ${agents === 1 ? 'pod' : 'pods'}${volume === null ? '' : `, with the volume at ${volume.path}`}`,
-    )
+    say(`Starting ${plural(agents, 'pod')}${volume === null ? '' : `, with the volume at ${volume.path}`}`)
     this.#created = this.#kubectl('create the pods', ['create', '-f', '-'], JSON.stringify(podList(runId, pods)))
     await this.#created
     await this.#started()
     if (this.#isReleased) return []
     const nodes = new Set(this.#pods.map(({ node }) => node)).size
     if (nodes < agents)
-      say(
-        `warning: ${agents} pods run on ${nodes} ${nodes === 1 ? 'node' : 'nodes'}, so some share processors and network`,
-      )
+      say(`warning: ${agents} pods run on ${plural(nodes, 'node')}, so some share processors and network`)
     await Promise.all(this.#pods.map(async ({ name }) => await copyTo(await this.connect(name), inputsToCopy(pods))))
     return this.#pods.map(({ name }) => name)
   }

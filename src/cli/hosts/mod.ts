@@ -5,9 +5,9 @@
 
 export { checkHosts, type ReadyHost } from './check.ts'
 export type { Host } from './host.ts'
-export { type PlannedHost, planHosts, readHostList } from './host-list.ts'
+export { planHosts, readHostList } from './host-list.ts'
 export { KubernetesLauncher } from './kubernetes.ts'
-export type { Launcher, Site } from './launcher.ts'
+export type { Launcher } from './launcher.ts'
 export type { Volume } from './pods.ts'
 export { installProgram } from './program.ts'
 export {

@@ -3,6 +3,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { PacelineError } from '../shared/errors.ts'
+import { plural } from '../shared/format.ts'
 import { Host, whyFailed } from './host.ts'
 import { readHostList } from './host-list.ts'
 import { type Launcher, runClient, type Say, type Site } from './launcher.ts'
@@ -88,7 +89,7 @@ export class SlurmLauncher implements Launcher {
 
   async #allocate(nodes: number): Promise<string> {
     const { say } = this.#options
-    say(`Asking Slurm for ${nodes} ${nodes === 1 ? 'node' : 'nodes'}`)
+    say(`Asking Slurm for ${plural(nodes, 'node')}`)
     await runClient('salloc', ['--version'])
     const flags = [`--job-name=${this.#jobName}`, `--nodes=${nodes}`, '--exclusive', '--mem=0', '--no-kill']
     const salloc = spawn('salloc', [...flags, 'sh', '-c', HOLD_JOB], { stdio: 'pipe', detached: true })

@@ -74,7 +74,7 @@ export async function surveyHost(host: Host, { version, port, folders }: Survey)
   throw new PacelineError('HOST_UNUSABLE', `${host.target}: ${what}; check what "ssh ${host.target} pwd" prints`)
 }
 
-export function readFacts(text: string): HostFacts {
+function readFacts(text: string): HostFacts {
   const all = (name: string): string[] =>
     text.split('\n').flatMap((line) => (line.startsWith(`${name} `) ? [line.slice(name.length + 1)] : []))
   const system = all('system')[0] ?? ''

@@ -4,6 +4,7 @@ import { meanBytes, opEffects, patternsOf, treeFiles, type ValidationWork } from
 import type { AgentPlace } from '../language/places.ts'
 import { expandOps, isBelow } from '../language/storage.ts'
 import { plural } from '../shared/format.ts'
+import { sum } from '../shared/numbers.ts'
 import { timeoutSecs, uncounted } from './keys.ts'
 import { type Scene, stageKind, type Whole } from './kind.ts'
 import { putUrisOf, setsOf, storeOf, urisOf } from './work.ts'
@@ -36,7 +37,7 @@ function workOf({ plan, whole, place }: Scene): ValidationWork {
     type: 'validation',
     ...storeOf(plan),
     targets: targetsOf(whole, place),
-    bytesNeeded: Math.round(bytes.reduce((sum, one) => sum + one, 0)),
+    bytesNeeded: Math.round(sum(bytes)),
     space: { objects, trees, sharing: plan.settings.sharing, others },
     opTimeoutMs: plan.settings.opTimeoutMs,
     commands: required.flatMap(({ commands }) => commands ?? []),

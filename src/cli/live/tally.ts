@@ -3,7 +3,7 @@
 import type { MeshEvent } from '../../mesh/mod.ts'
 
 /** Limit on label values; further reasons aren't counted. */
-export const REASONS_MAX = 64
+const REASONS_MAX = 64
 
 /** Barriers and plans by how they ended, elections, rejected messages. */
 export class Tally {

@@ -10,7 +10,7 @@ const number = z.number()
 /** From the best to the worst. */
 export const verdictSchema = z.enum(['passed', 'doubtful', 'not_met', 'unfinished', 'failed', 'data_lost'])
 
-export const unitSchema = z.enum(['ops/s', 'MiB/s', 'us', 's', '%', 'count'])
+const unitSchema = z.enum(['ops/s', 'MiB/s', 'us', 's', '%', 'count'])
 
 export const readingSchema = z.object({
   name: text.describe('name of the [metric](#metrics)'),

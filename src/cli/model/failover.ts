@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import type { Integrity } from '../../io/mod.ts'
-import { formatCount, plural } from '../shared/format.ts'
+import { plural } from '../shared/format.ts'
 
 const text = z.string().max(100_000)
 const number = z.number()
@@ -91,7 +91,7 @@ export function tenths(ms: number): number {
 /** "1,204,311 acknowledged writes: none lost, none corrupt". */
 export function describeAudit({ acknowledged, lost, corrupt, unchecked }: IntegritySummary): string {
   const objects = (count: number): string => (count === 0 ? 'none' : plural(count, 'object'))
-  const writes = `${formatCount(acknowledged)} acknowledged write${acknowledged === 1 ? '' : 's'}`
+  const writes = plural(acknowledged, 'acknowledged write')
   if (unchecked === 0) return `${writes}: ${objects(lost)} lost, ${objects(corrupt)} corrupt`
   return `${writes}: ${objects(unchecked)} could not be checked; of the others, ${objects(lost)} lost, ${objects(corrupt)} corrupt`
 }

@@ -1,5 +1,6 @@
 /** The table of metrics. A row here reaches the terminal, the page, summary.json, `expect`, comparisons and /metrics. Pure. */
 
+import { sum } from '../shared/numbers.ts'
 import type { Reading, Unit } from './answer-schema.ts'
 import type { Figures, StageSummary } from './summary-schema.ts'
 
@@ -147,7 +148,7 @@ export function metricOf(name: string): Metric | undefined {
 }
 
 const ADD: Readonly<Record<NonNullable<Metric['agents']>, (values: readonly number[]) => number>> = {
-  sum: (values) => values.reduce((sum, value) => sum + value, 0),
+  sum,
   mean: (values) => ADD.sum(values) / values.length,
   max: (values) => Math.max(...values),
 }

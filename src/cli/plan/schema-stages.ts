@@ -43,7 +43,7 @@ const settings = {
   }),
 }
 
-export const barrier = z.strictObject(settings)
+const barrier = z.strictObject(settings)
 const ownBarrier = barrier.optional()
 export type WrittenBarrier = z.output<typeof barrier>
 export const builtInBarrier: WrittenBarrier = barrier.parse(builtIn)

@@ -3,6 +3,7 @@
 import { decodeHistogram, highestAt } from '../../io/mod.ts'
 import { sumOfCounts } from '../results/by-op.ts'
 import type { Latency } from '../results/mod.ts'
+import { sum } from '../shared/numbers.ts'
 import { CURVE_STEPS, type LatencyCurve } from './types.ts'
 
 /** Above this many, the page shows no curves of single agents, so that it stays small. */
@@ -22,7 +23,7 @@ export function curvesOf(
   // An agent that worked alone needs no curve beside the one of all agents.
   const hasSingles = (group: readonly Latency[]) => group.length > (group.some(isSummed) ? 1 : 0)
   const singles = groups.flatMap(({ ops }) => ops.map(([, group]) => (hasSingles(group) ? group.length : 0)))
-  const isSmall = singles.reduce((sum, number) => sum + number, 0) <= AGENT_CURVES_MAX
+  const isSmall = sum(singles) <= AGENT_CURVES_MAX
   for (const { sequence, ops } of groups) {
     for (const [op, group] of ops) {
       const decoded = group.map((latency) => ({ latency, counts: trimmed(decodeHistogram(latency.histogram)) }))

@@ -1,6 +1,7 @@
 /** How much equal runs vary, estimated from the iterations of two runs, or from what their agents logged every second. Pure. */
 
 import type { PerfRow } from '../results/mod.ts'
+import { sum } from '../shared/numbers.ts'
 import type { Samples } from './samples.ts'
 
 export type Sampled = 'ops' | 'bytes' | 'p50Us' | 'p99Us'
@@ -35,7 +36,7 @@ function asShare(logarithm: number, change: number): number {
 
 /** Neighbouring seconds are alike, so they are joined into this many parts at most. */
 const PARTS_MAX = 5
-/** Student's t by the number of parts: 1 of 200 equal runs is worse by more. */
+/** Student's t for each number of parts. By chance alone, only 1 in 200 equal runs exceeds this limit. */
 const T: Readonly<Record<number, number>> = { 3: 9.92, 4: 5.84, 5: 4.6 }
 
 /**
@@ -102,8 +103,4 @@ function partsOf(logs: readonly (readonly Interval[])[], count: number, of: Samp
     if (of === 'p50Us' || of === 'p99Us') return Math.max(...parts.flat().map((one) => one[of]))
     return sum(parts.map((part) => sum(part.map((one) => one[of])) / sum(part.map(({ seconds }) => seconds))))
   })
-}
-
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0)
 }

@@ -104,7 +104,7 @@ function stageNames(sequences: ReadonlySet<number>, { stages, answers }: Run): s
 }
 
 /** "a, b", "All 16 agents", "15 of 16 agents (all but g)". */
-export function describeAgents(who: readonly string[], all: readonly string[]): string {
+function describeAgents(who: readonly string[], all: readonly string[]): string {
   if (who.length <= NAMED_MAX) return who.join(', ')
   if (who.length === all.length) return `All ${all.length} agents`
   const others = all.filter((name) => !who.includes(name))

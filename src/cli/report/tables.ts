@@ -13,6 +13,7 @@ import {
 } from '../model/mod.ts'
 import { medianOf } from '../results/mod.ts'
 import { formatCount, formatSeconds, formatShare, formatValue } from '../shared/format.ts'
+import { sum } from '../shared/numbers.ts'
 import type { Cell, Column, Row, Table } from './shown.ts'
 
 /** One iteration, or several with the same settings. */
@@ -161,7 +162,7 @@ function detailColumns(all: readonly Measurement[], own: readonly string[]): Mad
   return [...titles].map((title) => once({ title, isText: true, spare: 3 }, (of) => cellsOf(of)[title]))
 }
 
-export function valueCell(value: number | null | undefined, unit: Unit): Cell {
+function valueCell(value: number | null | undefined, unit: Unit): Cell {
   return value === null || value === undefined ? NONE : { text: formatValue(value, unit), value }
 }
 
@@ -291,8 +292,4 @@ export function findingsTable(stages: readonly StageSummary[]): Table {
     ...textColumns('found', 'writer', 'acknowledged'),
   ]
   return { title: 'Examples from the audit', columns, rows, isExact: true }
-}
-
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0)
 }

@@ -51,7 +51,7 @@ function answerLines({ name, figures, sentences, table }: ShownAnswer, look: Tab
   ]
 }
 
-export function titleLines(text: string, look: TableOptions): string[] {
+function titleLines(text: string, look: TableOptions): string[] {
   return textLines({ text }, look).map((line) => paint('bold', line, look.color === true))
 }
 

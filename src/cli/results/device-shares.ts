@@ -2,6 +2,7 @@
 
 import type { StageResult } from '../../io/mod.ts'
 import type { StageSummary } from '../model/mod.ts'
+import { sum } from '../shared/numbers.ts'
 
 /** `results`: of all agents whose work counts. */
 export function deviceShares(
@@ -16,7 +17,6 @@ export function deviceShares(
     const known = devices.get(id) ?? { read: 0, written: 0 }
     devices.set(id, { read: Math.max(known.read, read), written: Math.max(known.written, written) })
   }
-  const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0)
   const transferred = (ops: readonly string[]): number =>
     sum(working.flatMap(({ stats }) => stats.filter(({ op }) => ops.includes(op)).map(({ bytes }) => bytes)))
   // Other programs may have used the devices too.

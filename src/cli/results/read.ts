@@ -168,6 +168,6 @@ export function checkJson<T>(dir: string, name: string, schema: z.ZodType<T>, te
   return damaged(dir, name, `${issue?.path.join('.')}: ${issue?.message}`)
 }
 
-export function damaged(dir: string, name: string, why: string): never {
+function damaged(dir: string, name: string, why: string): never {
   throw new ResultsError('RESULTS_DAMAGED', `${path.join(dir, name)} is damaged: ${why}`)
 }

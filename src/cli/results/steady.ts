@@ -2,6 +2,7 @@
 
 import type { AnswerPoint, StageOutline } from '../model/mod.ts'
 import { formatShare } from '../shared/format.ts'
+import { sum } from '../shared/numbers.ts'
 
 type Steadiness = NonNullable<AnswerPoint['steady']>
 
@@ -9,7 +10,7 @@ type Steadiness = NonNullable<AnswerPoint['steady']>
 export function steadinessOf(rates: readonly number[], rule: NonNullable<StageOutline['steady']>): Steadiness {
   const { window, range: allowedRange, slope: allowedSlope } = rule
   const last = rates.slice(-window)
-  const mean = last.reduce((sum, rate) => sum + rate, 0) / last.length
+  const mean = sum(last) / last.length
   const [spread, rise] = last.length < 2 ? [0, 0] : [Math.max(...last) - Math.min(...last), Math.abs(riseOf(last))]
   const isSteady = last.length === window && spread <= allowedRange * mean && rise <= allowedSlope * mean
   const [range, slope] = [spread / mean || 0, rise / mean || 0]

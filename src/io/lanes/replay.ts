@@ -123,7 +123,7 @@ export class ReplayScript {
   }
 }
 
-export class ReplayAction implements LaneAction {
+class ReplayAction implements LaneAction {
   readonly name: OpName
   readonly op: number
   readonly row: number

@@ -45,7 +45,7 @@ if ('flushCompileCache' in module) module.flushCompileCache()
 const UTILIZATION_MAX = 0.95
 /** Longest time between two looks at lanes on files, ms: they notice a stop then. */
 const BEAT_MS = 20
-/** Looks come this long before the times of samples, so that each sample covers the same time, ms. */
+/** The thread updates its counters this many ms before a sample is taken, so that all samples cover the same time. */
 const BEAT_LEAD_MS = 3
 /** Average number of running operations from which they count as simultaneous. */
 const TOGETHER_MIN = 1.2

@@ -26,7 +26,7 @@ let lastFolder = ''
 let lastHash = 0
 
 /** Keeps the last result, because objects of one folder usually follow one another. */
-export function folderHash(dir: string): number {
+function folderHash(dir: string): number {
   if (dir !== lastFolder) {
     lastHash = hashText(dir, 0x2545f491)
     lastFolder = dir

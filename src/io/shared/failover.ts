@@ -44,7 +44,7 @@ const time = z.number().min(0).max(8e15)
 const agent = z.string().max(256)
 const objectName = z.string().max(400)
 
-export const findingSchema = z.object({
+const findingSchema = z.object({
   kind: z.enum(['lost', 'corrupt', 'stale']),
   /** URI, as the reader reached it. */
   object: z.string().max(5000),

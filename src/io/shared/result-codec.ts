@@ -11,6 +11,7 @@ import { OUTPUT_BYTES_MAX, PERF_SAMPLES_MAX, RESULT_JSON_BYTES_MAX, RESULT_TEXT_
 import { PAUSES_MAX, pauseSchema } from './pauses.ts'
 import { isPerfSample } from './perf-check.ts'
 import { BUCKET_LABELS } from './sizes.ts'
+import { OP_ORDER } from './stats.ts'
 import type { PerfSample, StageResult } from './types.ts'
 
 /** Maximum number of warnings and limits in one result, and the length of each. */
@@ -34,24 +35,7 @@ const times = { totalNs: z.number().min(0), histogram: text(1_000_000) }
 
 const opStats = z
   .object({
-    op: z.enum([
-      'get',
-      'put',
-      'stat',
-      'list',
-      'delete',
-      'copy',
-      'tag',
-      'versions',
-      'read',
-      'write',
-      'trim',
-      'sync',
-      'mkdir',
-      'rmdir',
-      'rename',
-      'setattr',
-    ]),
+    op: z.enum(OP_ORDER),
     job: text(1000).exactOptional(),
     bucket: text(32),
     bucketIndex: z

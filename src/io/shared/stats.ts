@@ -1,7 +1,7 @@
 /** Merges statistics of lanes, agents and stages exactly, and computes rates and percentiles from them. Pure. */
 
 import { addHistogram, type Counts, encodeHistogram, HISTOGRAM_LENGTH, readPercentiles } from './histogram.ts'
-import type { EndpointTotals, FirstByte, OpStats, Times } from './types.ts'
+import type { EndpointTotals, FirstByte, MeasuredOp, OpStats, Times } from './types.ts'
 
 /**
  * Adds up statistics of the same op and size bucket, so that percentiles cover all latencies.
@@ -54,7 +54,8 @@ export function addCounts(into: Float64Array, counts: Counts): void {
   }
 }
 
-const OP_ORDER: readonly string[] = [
+/** Every operation that a result can have, in the order in which results list them. */
+export const OP_ORDER: readonly MeasuredOp[] = [
   'get',
   'put',
   'stat',

@@ -40,6 +40,6 @@ export async function runAction(timed: TimedCommand, options: ActionOptions): Pr
   }
 }
 
-export function neverRan({ name, atMs }: Pick<TimedCommand, 'name' | 'atMs'>): Action {
+function neverRan({ name, atMs }: Pick<TimedCommand, 'name' | 'atMs'>): Action {
   return { name, atMs, ms: 0, exitCode: null, reason: 'it never ran, because the stage ended first' }
 }

@@ -40,7 +40,7 @@ function deviceOf(place: string, host: string): Device | null {
   if (/^nfs4?$/.test(fileSystem)) return { id: `${host} ${mountPoint}`, mountPoint }
   // Another process reads for these.
   if (fileSystem.startsWith('fuse')) return null
-  // What isn't on one disk has a number that isn't there. /dev itself is in memory, but the disks in it can be used directly.
+  // /sys/dev/block has no entry for file systems that aren't on one disk. /dev is in memory, but its disks can be used directly.
   const link = fileSystem === 'devtmpfs' ? place : `/sys/dev/block/${number}`
   if (!existsSync(link)) return null
   const name = path.basename(realpathSync(link))

@@ -94,7 +94,7 @@ function parseLine(text: string, number: number): OpStats {
 }
 
 /** `latency_ns`: the number of operations by their latency. */
-export function statsOfReported({ op, count: ops, bytes, errors, latency_ns }: z.output<typeof line>): OpStats {
+function statsOfReported({ op, count: ops, bytes, errors, latency_ns }: z.output<typeof line>): OpStats {
   const counts = new Float64Array(HISTOGRAM_LENGTH)
   let totalNs = 0
   for (const [ns, times] of Object.entries(latency_ns)) {

@@ -242,6 +242,6 @@ export class FileStore implements RowStore {
 }
 
 /** Why a folder can't be removed that nobody has to hear about: it contains objects of other agents, or somebody else's. */
-export function isUsed(error: unknown): boolean {
+function isUsed(error: unknown): boolean {
   return ['ENOTEMPTY', 'EEXIST', 'ENOENT', 'ENOTDIR'].includes(codeOf(error))
 }

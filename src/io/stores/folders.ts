@@ -173,7 +173,7 @@ function identityOf(folder: string): string {
   return `${dev} ${ino}`
 }
 
-export function canHoldFolders(): boolean {
+function canHoldFolders(): boolean {
   return openPlaces() !== null
 }
 

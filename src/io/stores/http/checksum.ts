@@ -7,7 +7,7 @@ import type { Content } from '../../shared/content.ts'
 import { CHUNK_BYTES, PAGE_BYTES } from '../../shared/limits.ts'
 
 /** `crc32` is what AWS's own clients send. `md5` is for older servers, and takes several times as long. */
-export const CHECKSUMS = ['crc32', 'md5', 'none'] as const
+const CHECKSUMS = ['crc32', 'md5', 'none'] as const
 export type Checksum = (typeof CHECKSUMS)[number]
 
 /** Name and value. */
