@@ -25,6 +25,7 @@ import type { Ballot, PeerId } from './plans.ts'
 import { learnValue } from './recall.ts'
 import type { Campaign, CoreState, LeaderState, PlanState } from './state.ts'
 import type { Step } from './step.ts'
+import { hasAllAgents } from './submission.ts'
 import { ownAccepted } from './voting.ts'
 
 type Of<T extends Message['type']> = Extract<Message, { type: T }>
@@ -169,10 +170,22 @@ export function onHandover(step: Step, from: PeerId, message: Of<'handover'>): v
   callVote(step)
 }
 
+function isFresh(state: CoreState): boolean {
+  return state.leader === null && state.promised.term === 0 && state.campaign === null
+}
+
+/**
+ * A new peer needn't listen for a leader any longer once all agents of its plan are there: they refuse the pre-vote if they have one.
+ * This holds for its first campaign only, and not on a crowded host, where peers take turns.
+ */
+function mayStandAtOnce(state: CoreState): boolean {
+  const isFirstTry = isFresh(state) && state.failedCampaigns === 0 && state.favourite === null
+  return isFirstTry && state.crowd.connectMs === 0 && state.seeking === null && hasAllAgents(state)
+}
+
 /** A newly started peer met another one. It waits for an existing leader to make itself known before it stands. */
 export function awaitGreeting({ state, now, dice }: Step): void {
-  const isFresh = state.leader === null && state.promised.term === 0 && state.campaign === null
-  if (!isFresh || state.electionAt === null) return
+  if (!isFresh(state) || state.electionAt === null) return
   const turnMs = isFirstInLine(state) ? 0 : state.seeking === null ? limits.meetingTurnMs : limits.seekingTurnMs
   const crowdMs = Math.min(limits.meetingEachMs * state.peers.size, limits.meetingCrowdMaxMs)
   const meetingMs = (limits.meetingMs + crowdMs) * (1 + dice / 2) + turnMs
@@ -188,7 +201,8 @@ export function tickElection(step: Step): void {
     scheduleElection(step)
   }
   if (state.campaign !== null && now >= state.campaign.retryAt) endCampaign(step)
-  if (state.electionAt !== null && now >= standsAt(state, state.electionAt)) standForElection(step)
+  if (state.electionAt === null) return
+  if (now >= standsAt(state, state.electionAt) || mayStandAtOnce(state)) standForElection(step)
   if (state.plan !== null && isNewcomer(state, state.plan, state.self.peer)) return
   if (state.leader === null && state.campaign === null && state.electionAt === null) scheduleElection(step)
 }

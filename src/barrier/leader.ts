@@ -354,7 +354,7 @@ function startDecision(
     spec,
     members,
     // Leaves members time to measure the leader's clock. If preparing takes longer, a later start is announced.
-    startAt: now + limits.startLeadMaxMs,
+    startAt: now + (members.length === 1 ? limits.startLeadMinMs : limits.startLeadMaxMs),
     // Leaves half of the remaining time to agree on the start.
     armMs: Math.min(limits.armMsMax, Math.max(0, deadlineAt - now) / 2),
   }

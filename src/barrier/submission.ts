@@ -42,6 +42,16 @@ export function waitingSubmissions({ submits, lead }: CoreState): string[] {
   return [...new Set([...wanted, ...gathered])]
 }
 
+/** Whether a plan waits at this peer, and all agents that it names or counts are connected. */
+export function hasAllAgents({ submits, peers, self }: CoreState): boolean {
+  if (submits.size === 0) return false
+  const present = [self, ...[...peers.values()].flatMap(({ connected, member }) => (connected ? [member] : []))]
+  return [...submits.values()].some(
+    ({ spec: { wanted }, withdrawn }) =>
+      withdrawn === null && wanted.kind !== 'all' && choose(self, present, wanted) !== undefined,
+  )
+}
+
 /** Sends waiting submissions to the leader, and refuses those that waited too long. */
 export function tickSubmits(step: Step): void {
   const { state, now } = step
