@@ -1,7 +1,10 @@
 /** npm run sim:scale: messages, bytes and time of a barrier with up to 1,000 members, after a stage of one minute. */
 
+import { createCipheriv, randomBytes } from 'node:crypto'
 import { parseArgs } from 'node:util'
 import type { Decision, Message, Output } from '../../src/barrier/mod.ts'
+import { decodeBody, encodeFrame, headerBytes } from '../../src/mesh/frames.ts'
+import { checkMessage } from '../../src/mesh/wire.ts'
 import { barrierSpec, planOf } from '../barrier/plans.ts'
 import type { Proc, Watcher } from './proc.ts'
 import { Rehearsal } from './rehearsal.ts'
@@ -15,8 +18,10 @@ export interface Cost {
   readonly bytes: number
   /** What the busiest member sends. */
   readonly busiestBytes: number
-  /** From the last ready to the last start of the next stage. Counts the network, but no processor time. */
+  /** From the last ready to the last start of the next stage. */
   readonly ms: number
+  /** A message with the results of all. */
+  readonly proposal: Message | null
 }
 
 /** What a stage of one minute leaves on each member. */
@@ -37,6 +42,7 @@ const timed: ReadonlySet<Message['type']> = new Set(['ping', 'pong', 'heartbeat'
 export class Scales implements Watcher {
   messages = 0
   bytes = 0
+  proposal: Message | null = null
   readonly sent = new Map<Proc, number>()
   readonly #sizes = new WeakMap<Decision, number>()
 
@@ -48,6 +54,7 @@ export class Scales implements Watcher {
     if (output.type !== 'send' && output.type !== 'broadcast') return
     const { message } = output
     if (timed.has(message.type)) return
+    if ('decision' in message) this.proposal = message
     const bytes = JSON.stringify({ ...message, decision: undefined, payload: undefined }).length
     this.messages += 1
     this.bytes += bytes
@@ -73,10 +80,11 @@ export function startsAfter(show: Rehearsal, sequence: number): number[] {
   })
 }
 
-export function costOf(count: number): Cost {
+/** `bytesPerMs`: what a host can send and receive. */
+export function costOf(count: number, bytesPerMs = BYTES_PER_MS): Cost {
   const barriers = 2
   // A barrier after one second is the same as one after a minute: the lead time of a start grows no further.
-  const show = new Rehearsal({ count, stageMs: () => 1000, chars: RESULT_BYTES, charsPerMs: BYTES_PER_MS })
+  const show = new Rehearsal({ count, stageMs: () => 1000, chars: RESULT_BYTES, charsPerMs: bytesPerMs })
   show.start(planOf({ submission: 'p', stages: 3, barrier: barrierSpec('all_or_nothing'), agents: count }))
   const scales = new Scales()
   show.cluster.watchers.push(scales)
@@ -87,7 +95,32 @@ export function costOf(count: number): Cost {
     bytes: scales.bytes / barriers,
     busiestBytes: Math.max(...scales.sent.values()) / barriers,
     ms: Math.max(...startsAfter(show, 1), ...startsAfter(show, 2)),
+    proposal: scales.proposal,
   }
+}
+
+/** The largest message of the Noise protocol. */
+const NOISE_BYTES = 65_519
+
+/** CPU time on this machine to encode, encrypt, decrypt, decode and check one copy of a message: the best of five, ms per byte. */
+function cpuMsPerByte(message: Message): number {
+  const [key, nonce] = [randomBytes(32), randomBytes(12)]
+  const tries = Array.from({ length: 5 }, () => {
+    const before = process.cpuUsage()
+    const frame = encodeFrame(message)
+    for (const _ of ['encrypt', 'decrypt']) {
+      for (let at = 0; at < frame.length; at += NOISE_BYTES) {
+        const cipher = createCipheriv('chacha20-poly1305', key, nonce, { authTagLength: 16 })
+        cipher.update(frame.subarray(at, at + NOISE_BYTES))
+        cipher.final()
+      }
+    }
+    const checked = checkMessage(decodeBody(frame.subarray(headerBytes)))
+    if (!checked.ok) throw new Error(`The mesh would refuse this proposal: ${checked.fault}`)
+    const { user, system } = process.cpuUsage(before)
+    return (user + system) / 1000 / frame.length
+  })
+  return Math.min(...tries)
 }
 
 /** Says which limit is exceeded; undefined if none is. */
@@ -105,9 +138,13 @@ function main(): void {
   for (const count of values.members.split(',').map(Number)) {
     const cost = costOf(count)
     const times = (cost.busiestBytes / count / RESULT_BYTES).toFixed(2)
+    // A host handles one copy after another, so CPU time per byte slows it down like a slower link.
+    const cpuMs = cost.proposal === null ? 0 : cpuMsPerByte(cost.proposal)
+    const withCpu = costOf(count, 1 / (1 / BYTES_PER_MS + cpuMs))
     process.stdout.write(
       `${count} members: ${cost.messages} messages; the busiest member sends ${(cost.busiestBytes / 1e6).toFixed(2)} MB, ` +
-        `${times} times the results of all; the next stage starts after ${Math.round(cost.ms)} ms\n`,
+        `${times} times the results of all; the next stage starts after ${Math.round(cost.ms)} ms, ` +
+        `or ${Math.round(withCpu.ms)} ms with ${(cpuMs * 1e6).toFixed(1)} ms of CPU time per MB\n`,
     )
     const fault = excess(cost)
     if (fault === undefined) continue
