@@ -33,8 +33,14 @@ it('finds a pause in which fio reported nothing', () => {
   ])
 })
 
+it('finds a short pause between reports that went on', () => {
+  const reports: Report[] = [...before, [3000, { 1: 900 }], [4000, {}], [5000, { 1: 100, 2000: 1 }], [6000, usual]]
+  expect(pausesIn(reports)).toMatchObject([{ ms: 2000 }])
+})
+
 it.each<[string, Report[]]>([
   ['other writes went on', [...before, [7500, { 1: 5000, 5000: 1 }]]],
+  ['one write was slow among many', [...before, [3000, usual], [4000, { 1: 1000, 1800: 1 }]]],
   ['the job only waited for its next write', [...before, [3000, {}], [4000, {}], [5000, usual]]],
   ['the host stood still', [...before, [7500, { 1: 500, 5000: 1 }, 5000]]],
   ['all writes are slow', [1, 2, 3].map((n) => [3000 * n, { 3000: 1 }])],

@@ -9,8 +9,8 @@ import type { FioDocument } from './output.ts'
 
 /** fio reports once a second, so the edges of a pause are this inexact. */
 const SLACK_MS = 1000
-/** Operations may end this many times faster than usual in the time around a pause. */
-const RATE_SLACK = 1.5
+/** Around a pause, at least this share of the operations that usually fit into it is missing. */
+const MISSING_SHARE = 0.6
 
 interface Reading {
   readonly atMs: number
@@ -21,10 +21,12 @@ interface Reading {
   readonly bins: ReadonlyMap<number, number>
 }
 
+type Count = Pick<Reading, 'atMs' | 'count'>
+
 interface Suspect extends Pause {
-  /** Operations that ended in the interval, and the part of it that the slow operation doesn't cover. */
+  /** Operations that ended in a time that contains the slow one, and the length of that time. */
   readonly count: number
-  readonly restMs: number
+  readonly windowMs: number
 }
 
 const NOTHING: Reading = { atMs: 0, stalledMs: 0, count: 0, maxMs: 0, bins: new Map() }
@@ -32,6 +34,7 @@ const NOTHING: Reading = { atMs: 0, stalledMs: 0, count: 0, maxMs: 0, bins: new 
 export class FioPauses {
   /** By operation: the last report in which some had ended. */
   readonly #last = new Map<string, Reading>()
+  readonly #counts = new Map<string, Count[]>()
   readonly #suspects: Suspect[] = []
 
   /** `atMs`: since the start. `stalledMs`: how long this agent has stood still so far. */
@@ -46,6 +49,9 @@ export class FioPauses {
       const before = this.#last.get(op) ?? NOTHING
       if (count === before.count) continue
       this.#last.set(op, now)
+      const counts = this.#counts.get(op) ?? []
+      this.#counts.set(op, counts)
+      counts.push({ atMs, count })
       this.#compare(op, before, now)
     }
   }
@@ -58,18 +64,26 @@ export class FioPauses {
     const ms = Math.round(Math.min(slowest, interval + SLACK_MS) - (now.stalledMs - before.stalledMs))
     if (ms <= PAUSE_MS_MIN || interval < slowest / 2) return
     const fromMs = Math.round(Math.max(0, now.atMs - ms))
-    this.#suspects.push({ op, fromMs, ms, count: now.count - before.count, restMs: Math.max(0, interval - ms) })
+    const start = this.#counts.get(op)?.findLast(({ atMs }) => atMs <= fromMs - SLACK_MS) ?? NOTHING
+    this.#suspects.push({ op, fromMs, ms, count: now.count - start.count, windowMs: now.atMs - start.atMs })
   }
 
   pauses(): Pause[] {
-    const pauses = this.#suspects.filter(({ op, ms, count, restMs }) => {
-      const last = this.#last.get(op) ?? NOTHING
-      const pausedMs = this.#suspects.reduce((sum, one) => sum + (one.op === op ? one.ms : 0), 0)
-      const perMs = last.count / Math.max(SLACK_MS, last.atMs - pausedMs)
-      return ms > USUAL_TIMES * usualMs(last) && count <= RATE_SLACK * perMs * (restMs + SLACK_MS / 2)
+    const pauses = this.#suspects.filter(({ op, ms, count, windowMs }) => {
+      const isEmpty = count <= usualRate(this.#counts.get(op) ?? []) * (windowMs - MISSING_SHARE * ms)
+      return isEmpty && ms > USUAL_TIMES * usualMs(this.#last.get(op) ?? NOTHING)
     })
     return pauses.slice(0, PAUSES_MAX).map(({ op, fromMs, ms }) => ({ op, fromMs, ms }))
   }
+}
+
+/** The median between two reports, per ms. */
+function usualRate(counts: readonly Count[]): number {
+  const rates = counts.map(({ atMs, count }, at) => {
+    const before = counts[at - 1] ?? NOTHING
+    return (count - before.count) / (atMs - before.atMs)
+  })
+  return rates.sort((a, b) => a - b)[Math.floor(rates.length / 2)] ?? 0
 }
 
 function usualMs({ bins, count }: Reading): number {

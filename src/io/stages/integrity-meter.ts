@@ -45,7 +45,7 @@ export class IntegrityMeter {
   readonly #stalls: StallMeter
   readonly #timer: ReturnType<typeof setInterval>
   #reportedAt: number
-  #nextSample = 1
+  #sampler: ReturnType<typeof setTimeout> | undefined
 
   /** Reports progress until `finish`. */
   constructor(options: MeterOptions) {
@@ -56,6 +56,18 @@ export class IntegrityMeter {
     this.#stalls = new StallMeter(startedAt)
     this.#reportedAt = startedAt
     this.#timer = setInterval(() => this.#report(), PROGRESS_INTERVAL_MS)
+    this.#sampleAt(1)
+  }
+
+  #sampleAt(due: number): void {
+    const second = (): number => (now() - this.#options.startedAt) / 1000
+    const sample = (): void => {
+      // Timers may fire a little early.
+      const at = Math.max(due, second())
+      this.#perf.tick(at)
+      this.#sampleAt(this.#perf.next(at))
+    }
+    this.#sampler = setTimeout(sample, Math.max(0, due - second()) * 1000)
   }
 
   /** A `check` is a read. While it hangs or fails, so does the write that waits for it. */
@@ -91,10 +103,6 @@ export class IntegrityMeter {
     const [seconds, elapsed] = [(at - startedAt) / 1000, (at - this.#reportedAt) / 1000]
     this.#reportedAt = at
     this.#stalls.tick(at)
-    if (seconds >= this.#nextSample) {
-      this.#perf.tick(seconds)
-      this.#nextSample = this.#perf.next(seconds)
-    }
     const { ops, bytes, p99Ns } = this.#gauge.take()
     onProgress?.({
       seconds,
@@ -111,6 +119,7 @@ export class IntegrityMeter {
 
   finish(): StageResult {
     clearInterval(this.#timer)
+    clearTimeout(this.#sampler)
     const { startedAt, lanes } = this.#options
     const endedAt = now()
     this.#stalls.tick(endedAt)
