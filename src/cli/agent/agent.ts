@@ -19,10 +19,10 @@ import { failedStage, sumOf } from '../results/stage-result.ts'
 import { atMost } from '../shared/at-most.ts'
 import { EXIT_OF_STATUS } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
+import { AgentRuntime } from './agent-runtime.ts'
 import type { Observer } from './observer.ts'
 import { Outages } from './outages.ts'
 import { ownAbout } from './own-about.ts'
-import { Rig } from './rig.ts'
 import { steadyProgress } from './steady-progress.ts'
 
 export interface AgentOptions {
@@ -64,24 +64,24 @@ export interface Agent {
 /** Takes part in every plan whose roster contains this peer, one at a time. */
 export function startAgent(options: AgentOptions): Agent {
   const { mesh } = options
-  let proposed: Rig | null = null
+  let proposed: AgentRuntime | null = null
   let work: PlanWork | null = null
   const publish = (data: AgentLedger): void => {
     mesh.publishProgress(data, true)
     // The mesh doesn't deliver a peer's own messages, and the submitter may follow this peer.
     options.observers.meshEvent({ type: 'agent_progress', from: mesh.peerId, name: mesh.name, data })
   }
-  const rigFor = (start: StartDecision): Rig => {
+  const runtimeFor = (start: StartDecision): AgentRuntime => {
     const { runId, containment, ownPlan, endpoint } = options
     const self = { peer: mesh.peerId, name: mesh.name }
     const versionOf = (peer: PeerId) => mesh.peers().find(({ peerId }) => peerId === peer)?.version
-    return new Rig({ self, runId, containment, ownPlan, endpoint, start, publish, versionOf })
+    return new AgentRuntime({ self, runId, containment, ownPlan, endpoint, start, publish, versionOf })
   }
-  /** The rig that was prepared for the proposed plan, if any. */
-  const takeProposed = (): Rig | null => {
-    const rig = proposed
+  /** The runtime that was prepared for the proposed plan, if any. */
+  const takeProposed = (): AgentRuntime | null => {
+    const runtime = proposed
     proposed = null
-    return rig
+    return runtime
   }
   const withdraw = async (): Promise<void> => {
     await takeProposed()
@@ -89,12 +89,12 @@ export function startAgent(options: AgentOptions): Agent {
       .catch((error) => warn(options.observers, 'Could not stop the engine', error))
   }
   mesh.onProposed(async (start) => {
-    proposed = rigFor(start)
+    proposed = runtimeFor(start)
     await proposed.ready()
   })
   mesh.onEvent((event) => {
     if (event.type === 'plan_withdrawn') void withdraw()
-    if (event.type === 'plan_started') work = new PlanWork(options, takeProposed() ?? rigFor(event.decision))
+    if (event.type === 'plan_started') work = new PlanWork(options, takeProposed() ?? runtimeFor(event.decision))
     if (work === null) return
     work.noteOutage(event)
     if (event.type === 'agent_progress') work.hear(event)
@@ -135,7 +135,7 @@ class PlanWork {
   readonly #options: AgentOptions
   readonly #start: StartDecision
   readonly #handed: HandedPlan
-  readonly #rig: Rig
+  readonly #runtime: AgentRuntime
   readonly #results: Promise<Journal | null>
   readonly #outages = new Outages(now)
   #running: { readonly cancel: AbortController; readonly done: Promise<void> } | null = null
@@ -146,15 +146,15 @@ class PlanWork {
   /** Resolves when all decisions so far are written. They are written one after another. */
   #recorded: Promise<void> = Promise.resolve()
 
-  constructor(options: AgentOptions, rig: Rig) {
+  constructor(options: AgentOptions, runtime: AgentRuntime) {
     this.#options = options
-    this.#rig = rig
-    this.#start = rig.start
-    this.agent = rig.agent
-    this.#handed = options.handIn.begin(rig.start.spec.submission)
+    this.#runtime = runtime
+    this.#start = runtime.start
+    this.agent = runtime.agent
+    this.#handed = options.handIn.begin(runtime.start.spec.submission)
     this.#results = this.#open()
-    rig.ledgers.onLedger = (ledger) => void this.#results.then((results) => results?.folder.addLedger(ledger))
-    void rig.logOperations((name) => this.#opLogFile(name))
+    runtime.ledgers.onLedger = (ledger) => void this.#results.then((results) => results?.folder.addLedger(ledger))
+    void runtime.logOperations((name) => this.#opLogFile(name))
   }
 
   /** Null if results aren't written here. */
@@ -174,7 +174,7 @@ class PlanWork {
         out,
         runId,
         start: this.#start,
-        outline: await this.#rig.outline(this.#start.members),
+        outline: await this.#runtime.outline(this.#start.members),
       })
     } catch (error) {
       this.#warn('Cannot write results', error)
@@ -191,8 +191,8 @@ class PlanWork {
       const start = await this.#refined({ startAt, offsetMs }, cancel.signal)
       const measured = await this.#work(sequence, start, members, cancel.signal)
       const { ops, bytes, errors } = sumOf(measured.stats)
-      const skipped = this.#rig.reasonToSkip(sequence)
-      const load = this.#rig.mayEndAfter(sequence) ? stepLoadOf(measured) : undefined
+      const skipped = this.#runtime.reasonToSkip(sequence)
+      const load = this.#runtime.mayEndAfter(sequence) ? stepLoadOf(measured) : undefined
       const outages = this.#outages.take()
       const told = toldReport({
         result: measured,
@@ -240,8 +240,8 @@ class PlanWork {
 
   async #armAhead(sequence: number, members: readonly Member[]): Promise<void> {
     if (sequence > this.#start.spec.stages.length) return
-    const ms = (await this.#rig.dropsCache(sequence)) ? DROP_AHEAD_MS : ARM_AHEAD_MS
-    await atMost(ms, this.#rig.arm(sequence, members)).catch(() => {})
+    const ms = (await this.#runtime.dropsCache(sequence)) ? DROP_AHEAD_MS : ARM_AHEAD_MS
+    await atMost(ms, this.#runtime.arm(sequence, members)).catch(() => {})
   }
 
   /** The first start is announced early, while the clock offset is still being measured. */
@@ -263,7 +263,7 @@ class PlanWork {
   ): Promise<StageResult> {
     const { log } = this.#options.observers
     try {
-      const armed = await this.#rig.arm(sequence, members)
+      const armed = await this.#runtime.arm(sequence, members)
       const stage = this.#stageName(sequence)
       return await armed.run({
         startAt,
@@ -290,7 +290,7 @@ class PlanWork {
 
   record({ decision, unilateral }: Event<'decided'>): void {
     if (decision.plan.uid !== this.#start.plan.uid) return
-    this.#rig.note(decision)
+    this.#runtime.note(decision)
     const { peerId } = this.#options.mesh
     const isOwn = ({ peer, sequence }: StageReport) => peer === peerId && sequence === this.#own?.sequence
     if (decision.kind !== 'start' && decision.reports.some(isOwn)) this.#own = null
@@ -304,7 +304,7 @@ class PlanWork {
   }
 
   hear({ from, data }: Extract<MeshEvent, { type: 'agent_progress' }>): void {
-    if (this.#finished === null) this.#rig.ledgers.receive(from, data)
+    if (this.#finished === null) this.#runtime.ledgers.receive(from, data)
   }
 
   noteOutage(event: MeshEvent): void {
@@ -353,7 +353,7 @@ class PlanWork {
     } catch (error) {
       this.#warn('Could not complete the results', error)
     }
-    await this.#rig.close().catch((error) => this.#warn('Could not stop the engine', error))
+    await this.#runtime.close().catch((error) => this.#warn('Could not stop the engine', error))
     const plan = this.#start.plan.number
     const { log, planFinished } = this.#options.observers
     log({ event: 'run.finished', plan, status, exit, reason, unilateral, results: results?.folder.dir ?? '' })

@@ -2,7 +2,7 @@
 
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { Rig } from '../../../src/cli/agent/rig.ts'
+import { AgentRuntime } from '../../../src/cli/agent/agent-runtime.ts'
 import { parsePlan, toPlanSpec } from '../../../src/cli/plan/mod.ts'
 import { resolveContainment, type StageResult } from '../../../src/io/mod.ts'
 import { hasFio } from '../../io/fio-program.ts'
@@ -36,17 +36,17 @@ async function run(
   const start = { kind: 'start', plan: { number: 1, uid: '1' }, ballot, leader: 'a0', spec, members, ...times } as const
   const containment = resolveContainment(allow, false)
   const common = { runId: 'r', containment, ownPlan: plan.hash, endpoint: null, start, versionOf: () => undefined }
-  const rigs = members.map((self) => new Rig({ ...common, self }))
+  const runtimes = members.map((self) => new AgentRuntime({ ...common, self }))
   try {
     let results: StageResult[] = []
     for (const { position } of plan.stages) {
       const options = { startAt: 0, signal: new AbortController().signal }
-      results = await Promise.all(rigs.map(async (rig) => (await rig.arm(position, members)).run(options)))
+      results = await Promise.all(runtimes.map(async (runtime) => (await runtime.arm(position, members)).run(options)))
       if (results.some(({ status }) => status === 'failed')) break
     }
     return results
   } finally {
-    await Promise.all(rigs.map((rig) => rig.close()))
+    await Promise.all(runtimes.map((runtime) => runtime.close()))
   }
 }
 

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readdirSync, realpathSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { Rig } from '../../../src/cli/agent/rig.ts'
+import { AgentRuntime } from '../../../src/cli/agent/agent-runtime.ts'
 import { parsePlan, toPlanSpec } from '../../../src/cli/plan/mod.ts'
 import { resolveContainment, type StageResult } from '../../../src/io/mod.ts'
 
@@ -23,7 +23,7 @@ async function firstStage(yaml: string, own = yaml, allow: readonly string[] = [
   const spec = toPlanSpec(parsePlan(yaml), 's')
   const start = { kind: 'start', plan, sequence: 0, ballot, leader: 'a', spec, startAt: 0, armMs: 10_000 } as const
   const containment = resolveContainment(allow, false)
-  const rig = new Rig({
+  const runtime = new AgentRuntime({
     self: member,
     runId: 'r',
     containment,
@@ -33,9 +33,9 @@ async function firstStage(yaml: string, own = yaml, allow: readonly string[] = [
     versionOf: () => undefined,
   })
   try {
-    return await (await rig.arm(1, [member])).run({ startAt: 0, signal: new AbortController().signal })
+    return await (await runtime.arm(1, [member])).run({ startAt: 0, signal: new AbortController().signal })
   } finally {
-    await rig.close()
+    await runtime.close()
   }
 }
 

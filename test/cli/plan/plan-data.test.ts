@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { StartDecision } from '../../../src/barrier/mod.ts'
-import { Rig } from '../../../src/cli/agent/rig.ts'
+import { AgentRuntime } from '../../../src/cli/agent/agent-runtime.ts'
 import { describePlan, parsePlan, toPlanSpec } from '../../../src/cli/plan/mod.ts'
 import { resolveContainment, type StageResult } from '../../../src/io/mod.ts'
 
@@ -37,19 +37,19 @@ async function run(yaml: string, agents: readonly string[] = ['a'], number = 1):
     armMs: 10_000,
   }
   const containment = resolveContainment([`file://${folder}/`], false)
-  const rigs = members.map(
-    (self) => new Rig({ self, runId: 'r', containment, endpoint: null, start, versionOf: () => undefined }),
+  const runtimes = members.map(
+    (self) => new AgentRuntime({ self, runId: 'r', containment, endpoint: null, start, versionOf: () => undefined }),
   )
   try {
     const results: StageResult[][] = []
     for (const { position } of plan.stages) {
-      const armed = await Promise.all(rigs.map((rig) => rig.arm(position, members)))
+      const armed = await Promise.all(runtimes.map((runtime) => runtime.arm(position, members)))
       const options = { startAt: 0, signal: new AbortController().signal }
       results.push(await Promise.all(armed.map((stage) => stage.run(options))))
     }
     return results
   } finally {
-    await Promise.all(rigs.map((rig) => rig.close()))
+    await Promise.all(runtimes.map((runtime) => runtime.close()))
   }
 }
 

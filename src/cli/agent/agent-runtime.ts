@@ -20,7 +20,7 @@ import { withSameVersion } from './same-version.ts'
 import { StepWatch, skippedStage } from './step-watch.ts'
 import { withTimeLimit } from './time-limit.ts'
 
-export interface RigOptions {
+export interface AgentRuntimeOptions {
   readonly self: Pick<Member, 'peer' | 'name'>
   readonly runId: string
   readonly containment: Containment
@@ -41,12 +41,12 @@ interface Prepared {
   readonly containment: Containment
 }
 
-export class Rig {
+export class AgentRuntime {
   readonly start: StartDecision
   /** Name on the roster, which differs from the peer's own if another peer has the same. */
   readonly agent: string
   readonly ledgers: Ledgers
-  readonly #options: RigOptions
+  readonly #options: AgentRuntimeOptions
   readonly #opLog = Promise.withResolvers<string | null>()
   readonly #prepared: Promise<Prepared>
   /** The next stage, armed. If its members or those that finished the last one change, it is armed again. */
@@ -56,7 +56,7 @@ export class Rig {
   /** Members that had not finished a stage when it was released, by its sequence. */
   readonly #unfinished = new Map<number, readonly string[]>()
 
-  constructor(options: RigOptions) {
+  constructor(options: AgentRuntimeOptions) {
     const { self, start } = options
     this.#options = options
     this.start = start

@@ -5,13 +5,13 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, expect, it } from 'vitest'
 import type { Member, ReleaseDecision, StartDecision } from '../../../src/barrier/mod.ts'
-import { Rig } from '../../../src/cli/agent/rig.ts'
+import { AgentRuntime } from '../../../src/cli/agent/agent-runtime.ts'
 import { parsePlan, toPlanSpec } from '../../../src/cli/plan/mod.ts'
 import { ownVersion } from '../../../src/cli/shared/version.ts'
 import { resolveContainment } from '../../../src/io/mod.ts'
 
 const members: readonly Member[] = ['a', 'b'].map((name) => ({ peer: `peer-${name}`, name, incarnation: '1' }))
-const folder = mkdtempSync(path.join(tmpdir(), 'paceline-rig-'))
+const folder = mkdtempSync(path.join(tmpdir(), 'paceline-runtime-'))
 const target = `file://${folder}/data/`
 const yaml = `
 target: ${target}
@@ -22,7 +22,7 @@ distributed: { stages: [{ name: fill, order: 1, type: prepare, ensure_objects: [
 
 afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
-function rigOf(text: string, versionOf: (peer: string) => string | undefined = () => undefined): Rig {
+function runtimeOf(text: string, versionOf: (peer: string) => string | undefined = () => undefined): AgentRuntime {
   const start: StartDecision = {
     kind: 'start',
     plan: { number: 1, uid: '1' },
@@ -35,7 +35,14 @@ function rigOf(text: string, versionOf: (peer: string) => string | undefined = (
     armMs: 10_000,
   }
   const containment = resolveContainment([target], false)
-  return new Rig({ self: { peer: 'peer-a', name: 'a' }, runId: 'r', containment, endpoint: null, start, versionOf })
+  return new AgentRuntime({
+    self: { peer: 'peer-a', name: 'a' },
+    runId: 'r',
+    containment,
+    endpoint: null,
+    start,
+    versionOf,
+  })
 }
 
 /** Releases stage 1 for all members. */
@@ -59,27 +66,27 @@ function releaseOf(ready: readonly string[], failed: readonly string[]): Release
 const options = { startAt: 0, signal: new AbortController().signal }
 
 it('arms a stage without touching storage, and runs it with the current members', async () => {
-  const rig = rigOf(yaml)
-  await rig.ready()
+  const runtime = runtimeOf(yaml)
+  await runtime.ready()
   expect(existsSync(`${folder}/data`)).toBe(false)
-  void rig.logOperations(() => Promise.resolve(null))
-  const alone = await rig.arm(1, members.slice(0, 1))
+  void runtime.logOperations(() => Promise.resolve(null))
+  const alone = await runtime.arm(1, members.slice(0, 1))
   const result = await alone.run(options)
-  await rig.close()
+  await runtime.close()
   expect(result).toMatchObject({ status: 'ok', warnings: [], objects: { created: 4 } })
   expect(readdirSync(`${folder}/data`)).toHaveLength(4)
 })
 
 it.each(['late', 'failed'])('reads no objects of a member whose prepare was %s', async (how) => {
   const read = "{ name: read, order: 2, type: hybrid, expected_tasks: 200, workload: [{ op: get, path: '*' }] }"
-  const rig = rigOf(yaml.replace('}] }] }', `}] }, ${read}] }`))
-  await (await rig.arm(1, members)).run(options)
+  const runtime = runtimeOf(yaml.replace('}] }] }', `}] }, ${read}] }`))
+  await (await runtime.arm(1, members)).run(options)
   expect(readdirSync(`${folder}/data`)).toHaveLength(2)
   // Armed ahead, before it is known who was ready.
-  await rig.arm(2, members)
-  rig.note(releaseOf(how === 'late' ? ['peer-a'] : ['peer-a', 'peer-b'], how === 'failed' ? ['peer-b'] : []))
-  const result = await (await rig.arm(2, members)).run(options)
-  await rig.close()
+  await runtime.arm(2, members)
+  runtime.note(releaseOf(how === 'late' ? ['peer-a'] : ['peer-a', 'peer-b'], how === 'failed' ? ['peer-b'] : []))
+  const result = await (await runtime.arm(2, members)).run(options)
+  await runtime.close()
   expect(result.stats.map(({ count, errors }) => ({ count, errors }))).toEqual([{ count: 200, errors: 0 }])
   expect(result.warnings.join()).toContain('b did not finish its share')
 })
@@ -89,37 +96,37 @@ it('cleans up the objects of a member that has gone', async () => {
   writeFileSync(`${folder}/data/b/prepared-00000001.dat`, '')
   const section = `prepare: { ensure_objects: [{ base_uri: ${target}, count: 4 }] }`
   const stages = 'distributed: { tree_creation_mode: isolated, stages: [{ order: 1, type: cleanup }] }'
-  const rig = rigOf(`target: ${target}\n${section}\n${stages}`)
-  const alone = await rig.arm(1, members.slice(0, 1))
+  const runtime = runtimeOf(`target: ${target}\n${section}\n${stages}`)
+  const alone = await runtime.arm(1, members.slice(0, 1))
   const result = await alone.run(options)
-  await rig.close()
+  await runtime.close()
   expect(result).toMatchObject({ status: 'ok', objects: { deleted: 1 } })
   expect(readdirSync(`${folder}/data`)).toEqual([])
 })
 
 it('can be closed if the plan does not start, and created again', async () => {
   for (const whenReady of [true, false]) {
-    const rig = rigOf(yaml)
-    if (whenReady) await rig.ready()
-    await rig.close()
-    await rig.ready()
+    const runtime = runtimeOf(yaml)
+    if (whenReady) await runtime.ready()
+    await runtime.close()
+    await runtime.ready()
   }
   expect(existsSync(`${folder}/data`)).toBe(false)
 })
 
 it('is ready at once if the plan cannot be read, and the stage reports why', async () => {
-  const rig = rigOf('nothing: of use')
-  await rig.ready()
-  await expect(rig.arm(1, members)).rejects.toThrow('nothing')
-  await rig.close()
+  const runtime = runtimeOf('nothing: of use')
+  await runtime.ready()
+  await expect(runtime.arm(1, members)).rejects.toThrow('nothing')
+  await runtime.close()
 })
 
 it('fails the validation if this version differs from that of the leader', async () => {
   const validation = `{ target: '${target}', distributed: { stages: [{ order: 1, type: validation }] } }`
   const endOf = async (version: string | undefined) => {
-    const rig = rigOf(validation, (peer) => (peer === 'peer-a' ? version : 'none of it'))
-    const result = await (await rig.arm(1, members)).run(options)
-    await rig.close()
+    const runtime = runtimeOf(validation, (peer) => (peer === 'peer-a' ? version : 'none of it'))
+    const result = await (await runtime.arm(1, members)).run(options)
+    await runtime.close()
     return result
   }
   expect(await endOf(ownVersion())).toMatchObject({ status: 'ok' })
