@@ -17,7 +17,6 @@ import {
   type StartDecision,
 } from '../barrier/mod.ts'
 import { AddressBook } from './address-book.ts'
-import { Audience } from './audience.ts'
 import { clientChannel, requestBudget } from './client.ts'
 import { now } from './clock.ts'
 import { CrowdWatch } from './crowd.ts'
@@ -32,6 +31,7 @@ import { type Node, startNode } from './node.ts'
 import { Peers, type PeersParts } from './peers.ts'
 import { type Entry, Rendezvous, sealOf } from './rendezvous.ts'
 import { runtimeName } from './runtime.ts'
+import { Subscribers } from './subscribers.ts'
 import type { ClientChannel, Mesh, MeshEvent, MeshOptions, PeerInfo, RefuseReason } from './types.ts'
 import { checkMessage, checkProgress, isOfType } from './wire.ts'
 
@@ -92,7 +92,7 @@ class RunningMesh implements Mesh {
   #proposedHandler: (start: StartDecision) => Promise<void> = async () => undefined
   #clients = 0
   readonly #agents = new Set<string>()
-  readonly #audience = new Audience({
+  readonly #subscribers = new Subscribers({
     agents: () => this.#agents.size,
     isWatching: () => this.#options.watchesProgress === true || this.#clients > 0,
     announce: () => this.#gossip?.watching(),
@@ -202,7 +202,7 @@ class RunningMesh implements Mesh {
   }
 
   publishProgress(data: unknown, isForAll = false): void {
-    const receivers = isForAll || this.#options.watchesProgress === undefined ? null : this.#audience.receivers()
+    const receivers = isForAll || this.#options.watchesProgress === undefined ? null : this.#subscribers.receivers()
     if (receivers === null) this.#gossip?.progress(data)
     else for (const peer of receivers) this.#peers.send(peer, { type: 'progress', data })
   }
@@ -236,7 +236,7 @@ class RunningMesh implements Mesh {
     this.#driver?.stop()
     this.#peers.close()
     this.#gossip?.close()
-    this.#audience.close()
+    this.#subscribers.close()
     await this.#rendezvous?.close().catch(() => undefined)
     // libp2p waits for slow peers; connections that are still open then end with the process.
     await atMost(limits.leaveMs, this.#node.stop())
@@ -247,11 +247,11 @@ class RunningMesh implements Mesh {
       onMessage: (from, incarnation, message, at) => this.#take(from, incarnation, message, at),
       onProgress: (from, incarnation, data) => this.#onProgress(from, incarnation, data),
       onRefused: (reason, from, expected, got) => this.#peers.refuse(from, reason, expected, got),
-      onWatching: (from) => this.#audience.add(from),
+      onWatching: (from) => this.#subscribers.add(from),
       knows: (peer, incarnation) => this.#peers.knows(peer, incarnation),
       guardOf: (peer) => this.#peers.guardOf(peer),
     })
-    this.#audience.announceSoon()
+    this.#subscribers.announceSoon()
     const bounds = { maxInboundStreams: limits.clientStreamsPerConnection }
     await this.#node.handle(
       protocols.client,
@@ -270,7 +270,7 @@ class RunningMesh implements Mesh {
       return
     }
     this.#clients += 1
-    this.#audience.announceSoon()
+    this.#subscribers.announceSoon()
     stream.addEventListener('close', () => {
       this.#clients -= 1
     })
@@ -356,7 +356,7 @@ class RunningMesh implements Mesh {
   #act(output: Exclude<Output, { type: 'send' | 'broadcast' | 'probe' }>): void {
     this.#emit(output)
     if (output.type === 'plan_proposed') void this.#arm(output.decision)
-    if (output.type === 'plan_started') this.#audience.announceSoon()
+    if (output.type === 'plan_started') this.#subscribers.announceSoon()
     if (output.type === 'leader_lost' && output.ballot.peer === this.peerId) this.#peers.stopGreeting()
     if (output.type === 'decided' && this.#options.group !== undefined) {
       clearInterval(this.#connectingTimer)
@@ -380,7 +380,7 @@ class RunningMesh implements Mesh {
 
   #onDown(peer: PeerInfo): void {
     this.#agents.delete(peer.peerId)
-    this.#audience.remove(peer.peerId)
+    this.#subscribers.remove(peer.peerId)
     this.#emit({ type: 'peer_left', peer: { ...peer, connected: false } })
     if (peer.role === 'agent') this.#driver?.feed({ type: 'peer_down', peer: peer.peerId })
   }

@@ -6,7 +6,7 @@
 import { now } from './clock.ts'
 import { limits } from './limits.ts'
 
-export interface AudienceActs {
+export interface SubscriberActions {
   /** Number of other agents that are here. */
   agents(): number
   /** This peer needs the progress of the others. */
@@ -14,15 +14,15 @@ export interface AudienceActs {
   announce(): void
 }
 
-export class Audience {
-  readonly #acts: AudienceActs
+export class Subscribers {
+  readonly #acts: SubscriberActions
   /** When each watcher last announced itself. */
   readonly #watchers = new Map<string, number>()
   #timer: NodeJS.Timeout | undefined
   #dueAt = Number.POSITIVE_INFINITY
   #closed = false
 
-  constructor(acts: AudienceActs) {
+  constructor(acts: SubscriberActions) {
     this.#acts = acts
   }
 

@@ -1,8 +1,8 @@
 /** In a large run, progress goes only to the peers that show it. */
 
 import { expect, it, onTestFinished } from 'vitest'
-import { Audience } from '../../src/mesh/audience.ts'
 import { limits } from '../../src/mesh/limits.ts'
+import { Subscribers } from '../../src/mesh/subscribers.ts'
 import { met, type TestPeer, World } from './helpers.ts'
 
 it('peers that watch or serve a client get progress, and no others', { timeout: 240_000 }, async () => {
@@ -32,12 +32,12 @@ it('peers that watch or serve a client get progress, and no others', { timeout: 
 
 it('progress is gossiped in small runs, and if many peers watch', () => {
   let agents = 7
-  const audience = new Audience({ agents: () => agents, isWatching: () => false, announce: () => undefined })
-  expect(audience.receivers()).toBeNull()
+  const subscribers = new Subscribers({ agents: () => agents, isWatching: () => false, announce: () => undefined })
+  expect(subscribers.receivers()).toBeNull()
   agents = 200
-  expect(audience.receivers()).toEqual([])
-  for (let at = 0; at <= limits.watchersMax; at += 1) audience.add(`p${at}`)
-  expect(audience.receivers()).toBeNull()
-  audience.remove('p0')
-  expect(audience.receivers()).toHaveLength(limits.watchersMax)
+  expect(subscribers.receivers()).toEqual([])
+  for (let at = 0; at <= limits.watchersMax; at += 1) subscribers.add(`p${at}`)
+  expect(subscribers.receivers()).toBeNull()
+  subscribers.remove('p0')
+  expect(subscribers.receivers()).toHaveLength(limits.watchersMax)
 })
