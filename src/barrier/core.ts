@@ -324,8 +324,8 @@ function settle(step: Step): void {
 /** A leader that isn't a member of the open sequence any more hands over to one that is. */
 function resignIfExcluded(step: Step): void {
   const { lead } = step.state
-  if (lead === null || lead.heir === null) return
-  step.send(lead.heir, { type: 'handover', ballot: lead.ballot })
+  if (lead === null || lead.successor === null) return
+  step.send(lead.successor, { type: 'handover', ballot: lead.ballot })
   stepDown(step, 'excluded from the plan')
   scheduleElection(step, limits.candidateGraceMs)
 }
@@ -376,8 +376,8 @@ function leaveInOrder(step: Step): void {
     else if (now < leaving.since + limits.leaveWaitMs) return
   }
   const connected = [...state.peers.values()].filter((peer) => peer.connected)
-  const heir = openPlan(state)?.members.find(({ peer }) => connected.some(({ member }) => member.peer === peer))
-  const next = heir?.peer ?? connected[0]?.member.peer
+  const successor = openPlan(state)?.members.find(({ peer }) => connected.some(({ member }) => member.peer === peer))
+  const next = successor?.peer ?? connected[0]?.member.peer
   sendReady(step)
   step.sendEach(
     connected.map(({ member }) => member.peer),

@@ -138,7 +138,7 @@ export function applyDecision(
   else if (entry !== null) applyDecision(step, entry)
   else if (!isNamed(decision.members, state.self)) {
     const over = decision.sequence >= plan.spec.stages.length
-    if (state.lead !== null && !over) state.lead.heir = decision.members[0]?.peer ?? null
+    if (state.lead !== null && !over) state.lead.successor = decision.members[0]?.peer ?? null
     finish(step, 'excluded', exclusionText(step, decision))
   } else {
     leaveExcludedLeader(step, decision.members)
@@ -185,8 +185,8 @@ function moveGroup(step: Step, plan: PlanState, decision: ReleaseDecision, note:
   if (note.meeting !== null) group.lastMeeting = decision
   if (!isNamed(plan.roster, state.self)) {
     const alive = plan.members.filter(({ peer, incarnation }) => isAlive(state.peers.get(peer), incarnation))
-    const heir = alive.find(({ peer }) => !group.leavers.has(peer)) ?? alive[0]
-    if (state.lead !== null) state.lead.heir = heir?.peer ?? null
+    const successor = alive.find(({ peer }) => !group.leavers.has(peer)) ?? alive[0]
+    if (state.lead !== null) state.lead.successor = successor?.peer ?? null
     finish(step, state.departing === null ? 'excluded' : 'completed', exclusionText(step, decision))
     return
   }

@@ -266,7 +266,7 @@ function newLeader(ballot: Ballot, promises: LeaderState['promises'], now: numbe
     gathering: null,
     applicants: new Map(),
     deafSince: null,
-    heir: null,
+    successor: null,
   }
 }
 

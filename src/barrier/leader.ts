@@ -308,10 +308,10 @@ function startPlan(step: Step, lead: LeaderState): boolean {
     return false
   }
   if (!wanted.members.some((member) => member.peer === state.self.peer)) {
-    const heir = wanted.members[0]
-    assert(heir !== undefined, 'a roster names somebody')
-    step.send(heir.peer, { type: 'handover', ballot: lead.ballot })
-    stepDown(step, `${heir.name} takes part in the plan and leads it`)
+    const successor = wanted.members[0]
+    assert(successor !== undefined, 'a roster names somebody')
+    step.send(successor.peer, { type: 'handover', ballot: lead.ballot })
+    stepDown(step, `${successor.name} takes part in the plan and leads it`)
     scheduleElection(step, limits.candidateGraceMs)
     return false
   }

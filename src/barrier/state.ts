@@ -200,7 +200,7 @@ export interface LeaderState {
   /** Since when this leader hears less than a majority of the members: until it does again, it judges nobody. */
   deafSince: number | null
   /** This leader was excluded and hands over to this member. */
-  heir: PeerId | null
+  successor: PeerId | null
 }
 
 export interface Campaign {
