@@ -112,7 +112,7 @@ export function describedOutline(plan: Plan, agents: readonly { readonly name: s
     const own = plan.targetsFor(name)
     return own.length > 0 ? own : plan.placesFor(name).map(({ uri }) => uri)
   })
-  return { ...plan.outline, targets: [...new Set(targets)], stages }
+  return { name: plan.outline.name, targets: [...new Set(targets)], stages }
 }
 
 function describeIteration(plan: Plan, stage: PlanStage, shares: Shares): StageDescription {

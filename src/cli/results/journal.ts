@@ -147,7 +147,7 @@ async function initOf(dir: string): Promise<ResultsInit | null> {
     runId = run ?? runId
     if (decision === undefined) continue
     const yaml = await readText(path.join(dir, 'plan.yaml'), '')
-    const outline = await readOutline(dir, yaml)
+    const outline = await readOutline(dir, yaml, decision.members)
     // Without an outline, only the decisions name the stages.
     const spec = specOf(outline.stages.length === 0 ? await readDecisions(dir) : [], yaml, outline)
     return { out: path.dirname(dir), runId, start: startOf(decision, spec), outline }

@@ -120,10 +120,11 @@ export async function readSummary(dir: string): Promise<RunSummary> {
   return format === FORMAT ? summary : upgraded(summary, text, await readText(path.join(dir, 'plan.yaml'), ''))
 }
 
-/** `yaml`: the plan, for folders of formats 1 and 2, and if the file is missing. */
-export async function readOutline(dir: string, yaml: string): Promise<Outline> {
+/** Folders of formats 1 and 2 have no such file. Then the outline is made from the plan and the names of its members. */
+export async function readOutline(dir: string, yaml: string, members: readonly string[]): Promise<Outline> {
   const text = await readText(path.join(dir, 'outline.json'), '')
-  return text === '' ? outlineIn(yaml) : checkJson(dir, 'outline.json', outlineSchema, text)
+  const agents = members.map((name) => ({ name }))
+  return text === '' ? outlineIn(yaml, agents) : checkJson(dir, 'outline.json', outlineSchema, text)
 }
 
 /** `absent`: returned if the file is missing; null if that is an error. */

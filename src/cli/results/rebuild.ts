@@ -40,7 +40,7 @@ export async function rebuildResults(
   }
   const [first] = lines
   if (reports.size === 0 || first === undefined) return await readSummary(dir)
-  const outline = await readOutline(dir, yaml)
+  const outline = await readOutline(dir, yaml, first.members)
   const start = startOf(first, specOf(lines, yaml, outline))
   const end = endOf(dir, before, lines, start)
   const results = resumeResults(dir, { out: path.dirname(dir), runId: end.run, start, outline })
