@@ -97,6 +97,13 @@ describe.skipIf(!isRoot)('direct I/O on a disk with sectors of 4 KiB (needs root
     const checked = await runStage(engine, { type: 'validation', targets, bytesNeeded: 0, commands: [] })
     expect(checked).toMatchObject({ status: 'failed', code: 'BAD_WORK' })
     expect(checked.reason).toContain('multiples of 4096 bytes: range_size 512, 6000 does not fit')
+    const blocks = await runStage(engine, {
+      type: 'validation',
+      targets: [{ uri: base, writes: false, blocks: [512, 4096] }],
+      bytesNeeded: 0,
+      commands: [],
+    })
+    expect(blocks.reason).toContain('multiples of 4096 bytes: block_size 512 does not fit')
     const fitting = [{ uri: base, writes: true, ranges: [4096, 8192] }]
     const fine = await runStage(engine, { type: 'validation', targets: fitting, bytesNeeded: 0, commands: [] })
     expect(fine).toMatchObject({ status: 'ok', reason: '' })

@@ -122,7 +122,7 @@ function trainingFault(
   if (endless !== undefined) {
     return `an epoch goes through existing objects, so it can't have ${endless}. Use type: hybrid with expected_tasks`
   }
-  return ops.some(({ op }) => op.rangeBytes !== null)
+  return ops.some(({ op }) => op.op === 'get' && op.rangeBytes !== null)
     ? 'with epochs, a get reads whole objects. For blocks, use read'
     : null
 }

@@ -1,6 +1,6 @@
 /** Validation stages check what the other stages need, before any of them starts. */
 
-import { meanBytes, opEffects, patternsOf, treeFiles, type ValidationWork } from '../../io/mod.ts'
+import { meanBytes, opEffects, patternsOf, treeFiles, type ValidationWork, type WorkloadOp } from '../../io/mod.ts'
 import type { AgentPlace } from '../language/places.ts'
 import { expandOps, isBelow } from '../language/storage.ts'
 import { plural } from '../shared/format.ts'
@@ -49,12 +49,13 @@ function workOf({ plan, whole, place }: Scene): ValidationWork {
 function targetsOf(whole: Whole, place: AgentPlace): ValidationWork['targets'] {
   // Objects that an earlier run has prepared may be on read-only storage.
   const { objects, trees } = setsOf(whole.cleans ? whole.prepared : whole.prepares, place)
-  const targets = new Map<string, { writes: boolean; readonly ranges: Set<number> }>()
-  const add = (uri: string, writes: boolean, range: number | null = null): void => {
-    const target = targets.get(uri) ?? { writes: false, ranges: new Set() }
+  const targets = new Map<string, { writes: boolean; readonly ranges: Set<number>; readonly blocks: Set<number> }>()
+  const add = (uri: string, writes: boolean, op?: WorkloadOp): void => {
+    const target = targets.get(uri) ?? { writes: false, ranges: new Set(), blocks: new Set() }
     targets.set(uri, target)
     target.writes ||= writes
-    if (range !== null) target.ranges.add(range)
+    if (op?.op === 'get' && op.rangeBytes !== null) target.ranges.add(op.rangeBytes)
+    if (op?.blockBytes !== undefined) target.blocks.add(op.blockBytes)
   }
   for (const { baseUris } of [...objects, ...trees]) for (const uri of baseUris) add(uri, true)
   for (const { folders = [] } of whole.needs(place)) for (const uri of folders) add(uri, true)
@@ -62,14 +63,14 @@ function targetsOf(whole: Whole, place: AgentPlace): ValidationWork['targets'] {
     const folders = patternsOf(op).map(({ folder }) => folder)
     // A folder that prepare creates through one endpoint doesn't exist yet on the others either.
     const isMade = folders.some((folder) => targets.get(folder)?.writes === true)
-    for (const folder of folders)
-      add(folder, isMade || opEffects[op.op].does !== 'read', op.blockBytes ?? op.rangeBytes)
+    for (const folder of folders) add(folder, isMade || opEffects[op.op].does !== 'read', op)
   }
   if (whole.cleans) for (const uri of putUrisOf(whole, place)) add(uri.slice(0, uri.lastIndexOf('/') + 1), true)
-  return [...targets].map(([uri, { writes, ranges }]) => ({
+  return [...targets].map(([uri, { writes, ranges, blocks }]) => ({
     uri,
     writes,
     ...(ranges.size === 0 ? {} : { ranges: [...ranges] }),
+    ...(blocks.size === 0 ? {} : { blocks: [...blocks] }),
   }))
 }
 

@@ -196,7 +196,7 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
         size,
         data: dataOf(written),
         concurrency: written.concurrency ?? null,
-        rangeBytes: op === 'get' ? (written.range_size ?? null) : null,
+        rangeBytes: written.range_size ?? null,
         partBytes: written.part_size ?? null,
         ...(written.sync === false ? {} : { syncs: written.sync }),
         ...(op === 'read' || op === 'write' ? { blockBytes: written.block_size, order: written.pattern } : {}),

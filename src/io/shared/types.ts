@@ -148,8 +148,13 @@ export interface RetrySpec {
 
 export interface ValidationWork extends OnStores {
   readonly type: 'validation'
-  /** All folders that the plan uses, whether it writes there, and the sizes of ranges that it reads. */
-  readonly targets: readonly { readonly uri: string; readonly writes: boolean; readonly ranges?: readonly number[] }[]
+  /** All folders that the plan uses, whether it writes there, and the sizes of its ranges and blocks. */
+  readonly targets: readonly {
+    readonly uri: string
+    readonly writes: boolean
+    readonly ranges?: readonly number[]
+    readonly blocks?: readonly number[]
+  }[]
   /** Maximum that the plan stores at any time, in bytes, for the check of free space. 0: unknown. */
   readonly bytesNeeded: number
   /** Where these bytes go: objects to prepare, which may exist already, and other data. If omitted, each writable target needs all. */

@@ -80,7 +80,7 @@ export async function runValidation(
     for (const log of work.logs ?? []) await attempt(() => checkReplayLog(log, containment))
     const remote = new RemoteProbe(endpoint, work.store ?? {}, options.signal)
     try {
-      for (const { uri, writes, ranges } of mergeTargets(work.targets)) {
+      for (const { uri, writes, ranges, blocks } of mergeTargets(work.targets)) {
         options.signal.throwIfAborted()
         await attempt(async () => {
           const folder = uri.endsWith('/') ? uri : parsePattern(uri).folder
@@ -90,7 +90,8 @@ export async function runValidation(
             await remote.check(asFolder(folder), writes, probeName(context), sampleIn(folder, work, context))
           if (!isLocal(scheme)) return
           const alsoFile = (name: string | null): void => {
-            if (supports(folder, 'direct')) checkDirect(folders, asFolder(place), ranges, name)
+            if (supports(folder, 'direct'))
+              checkDirect(folders, asFolder(place), { range_size: ranges, block_size: blocks }, name)
           }
           checkFolder(asFolder(place), folder, writes, folders, context, alsoFile)
         })
@@ -122,17 +123,19 @@ interface Target {
   readonly uri: string
   readonly writes: boolean
   readonly ranges: readonly number[]
+  readonly blocks: readonly number[]
 }
 
 /** A folder that is both read and written is only checked for writing. */
 function mergeTargets(targets: ValidationWork['targets']): readonly Target[] {
   const merged = new Map<string, Target>()
-  for (const { uri, writes, ranges = [] } of targets) {
+  for (const { uri, writes, ranges = [], blocks = [] } of targets) {
     const known = merged.get(uri)
     merged.set(uri, {
       uri,
       writes: writes || known?.writes === true,
       ranges: [...new Set([...(known?.ranges ?? []), ...ranges])],
+      blocks: [...new Set([...(known?.blocks ?? []), ...blocks])],
     })
   }
   return [...merged.values()]

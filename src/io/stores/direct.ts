@@ -8,14 +8,14 @@ import { entriesOf } from './entries.ts'
 import type { Folders, HeldFolder } from './folders.ts'
 
 /**
- * Opens one of the files in `folder`: `name`, or by default the first one. `ranges`: sizes of the ranges that the plan reads.
+ * Opens one of the files in `folder`: `name`, or by default the first one. `sizes`: of ranges and blocks, by their key in the plan.
  * Throws IoError BAD_WORK if they aren't aligned as the device needs it, NOT_REACHABLE if there is no direct I/O at all. Does
  * nothing if the folder is empty.
  */
 export function checkDirect(
   folders: Folders,
   folder: string,
-  ranges: readonly number[],
+  sizes: Readonly<Record<string, readonly number[]>>,
   name: string | null = null,
 ): void {
   const held = folders.hold(folder, false)
@@ -28,11 +28,15 @@ export function checkDirect(
       `direct://${folder} does not support direct I/O (O_DIRECT): use file://${folder}`,
     )
   }
-  const wrong = unit === null ? [] : ranges.filter((bytes) => bytes % unit !== 0)
+  if (unit === null) return
+  const wrong = Object.entries(sizes).flatMap(([key, all]) => {
+    const unaligned = all.filter((bytes) => bytes % unit !== 0)
+    return unaligned.length === 0 ? [] : [`${key} ${unaligned.join(', ')}`]
+  })
   if (wrong.length === 0) return
   throw new IoError(
     'BAD_WORK',
-    `direct://${folder} can only be read in multiples of ${unit} bytes: block_size or range_size ${wrong.join(', ')} does not fit. ` +
+    `direct://${folder} can only be read in multiples of ${unit} bytes: ${wrong.join(' and ')} does not fit. ` +
       `Use a multiple of ${unit}, or file://`,
   )
 }
