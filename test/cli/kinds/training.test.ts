@@ -91,6 +91,17 @@ it('an epoch also reads files once that no stage has prepared', async () => {
   expect(gets.reduce((sum, { bytes }) => sum + bytes, 0)).toBe(2 ** 16 - 1)
 })
 
+it('an epoch with several entries reads the files of each once, whatever their weights', async () => {
+  const folder = tempFolder()
+  for (const name of ['a', 'b']) mkdirSync(`${folder}/${name}`)
+  for (let bit = 0; bit < 16; bit++) writeFileSync(`${folder}/${bit < 5 ? 'a' : 'b'}/${bit}`, Buffer.alloc(2 ** bit))
+  const keys = 'type: execute, epochs: 1, workload: [{ op: get, path: "a/*", weight: 9 }, { op: get, path: "b/*" }]'
+  const { results } = await startAgents(planOf(`file://${folder}/`, [keys]), ['a', 'b'])()
+  const gets = results.map((result) => countOf(result, 'get'))
+  expect(gets.reduce((sum, { count }) => sum + count, 0)).toBe(16)
+  expect(gets.reduce((sum, { bytes }) => sum + bytes, 0)).toBe(2 ** 16 - 1)
+})
+
 it('steps set the accelerators and their lanes, for all epochs', () => {
   const keys = `name: t, ${READS}, epochs: 2, pace: { batch: 7, compute: 162ms }, steps: { accelerators: [1, 8] }`
   const { stages } = parsePlan(planOf('null://x/', [keys]))
@@ -108,8 +119,9 @@ it.each([
   [`${READS}, epochs: 2, repeat: 2`, "can't be combined with epochs"],
   [`${READS}, pace: { batch: 1, compute: 1s, needed: 101% }`, 'at most 100%'],
   [`${READS}, pace: { batch: 1, compute: 1s }, steps: { io_rate: [5] }`, "can't be combined with io_rate"],
-  ['type: execute, epochs: 1, workload: [{ op: put, size: 1 }]', 'can only have gets'],
-  ['type: execute, epochs: 1, workload: [{ op: get, path: a }, { op: get, path: b }]', 'one get of whole objects'],
+  ['type: execute, epochs: 1, workload: [{ op: put, size: 1 }]', "it can't have put"],
+  ['type: execute, pace: { batch: 1, compute: 1s }, workload: [{ op: put, size: 1 }]', 'can only have gets'],
+  ['type: execute, epochs: 1, workload: [{ op: get, path: a, range_size: 1 }]', 'a get reads whole objects'],
 ])('refuses %s', (keys, message) => {
   expect(() => parsePlan(planOf('null://x/', [keys]))).toThrow(message)
 })

@@ -144,6 +144,7 @@ describe('a plan as in the documentation of sai3-bench', () => {
           prefixShards: 256,
           data: { dedupFactor: 2, compressFactor: 3 },
         },
+        { op: 'mkdir', uris: ['file:///tmp/paceline/y/dirs/'] },
       ],
     })
     expect(execute('node-2')).toMatchObject({ concurrency: 32, endpointStrategy: 'least_connections' })
@@ -197,7 +198,6 @@ describe('a plan as in the documentation of sai3-bench', () => {
       'stages[0].config.expected_objects',
       'start_delay',
       'warmup_period',
-      'workload[2].op',
     ])
   })
 })

@@ -68,7 +68,8 @@ describe('a stage that is repeated', () => {
     ['type: hybrid, expected_tasks: 9, until_steady: {}', 'unknown key "distributed.stages[0].until_steady"'],
     ['type: execute, until_steady: {}, steps: { concurrency: [1] }', "can't be combined with steps"],
     ['type: execute, expect: { p99_below: 5 ops }', 'must be a duration such as 30s or 5m'],
-    ['type: execute, expect: { write: { ops_above: 5 } }', 'unknown key'],
+    ['type: execute, expect: { write: { ops_above: 5 } }', 'stage "read" expects writes, but its workload has none'],
+    ['type: execute, expect: { trim: { ops_above: 5 } }', 'unknown key'],
     [
       'type: execute, repeat: 2, expect: { put: { ops_above: 5 } }',
       'stage "read" expects puts, but its workload has none',
