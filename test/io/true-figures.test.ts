@@ -99,7 +99,7 @@ describe.skipIf(!isRoot)('direct I/O on a disk with sectors of 4 KiB (needs root
     expect(checked.reason).toContain('multiples of 4096 bytes: range_size 512, 6000 does not fit')
     const blocks = await runStage(engine, {
       type: 'validation',
-      targets: [{ uri: base, writes: false, blocks: [512, 4096] }],
+      targets: [{ uri: base, writes: true, blocks: [512, 4096] }],
       bytesNeeded: 0,
       commands: [],
     })

@@ -56,7 +56,7 @@ it('block sizes change reads and writes only, and a validation stage checks each
   const stages = ['type: validation', 'name: s, type: execute, steps: { block_size: [8192, 47008], concurrency: [2] }']
   const plan = parsePlan(planOf('direct:///x/', stages, load))
   expect(plan.stages.map(({ name, workFor }) => ({ name, ...workFor('a') }))).toMatchObject([
-    { targets: [{ ranges: [4096, 8192, 47008] }] },
+    { targets: [{ blocks: [4096, 8192, 47008] }] },
     { name: 's-8KiB-2', ops: [{ blockBytes: 8192 }, { rangeBytes: null }] },
     { name: 's-47008B-2', ops: [{ blockBytes: 47008 }, { rangeBytes: null }] },
   ])
