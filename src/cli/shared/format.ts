@@ -50,7 +50,7 @@ export function plural(count: number, word: string): string {
 
 /** "850 ms", "4.2 s", "3m 05s", "2h 10m". */
 export function formatSeconds(seconds: number): string {
-  if (seconds < 1) return `${Math.round(seconds * 1000)} ms`
+  if (seconds < 0.9995) return `${Math.round(seconds * 1000)} ms`
   if (seconds < 60) return `${threeDigits(seconds)} s`
   const whole = Math.round(seconds)
   if (whole < 3600) return `${Math.floor(whole / 60)}m ${twoPlaces(whole % 60)}s`

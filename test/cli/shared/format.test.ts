@@ -10,6 +10,7 @@ import {
 } from '../../../src/cli/shared/format.ts'
 
 it('durations never show 60 seconds or 60 minutes', () => {
+  expect([0.9994, 0.9996].map(formatSeconds)).toEqual(['999 ms', '1.00 s'])
   expect([179.4, 179.7, 3599.7, 7169].map(formatSeconds)).toEqual(['2m 59s', '3m 00s', '1h 00m', '1h 59m'])
 })
 
