@@ -1,11 +1,15 @@
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect, it } from 'vitest'
 import { SharedWalks } from '../../src/io/lanes/shared-walk.ts'
 import { Random } from '../../src/io/shared/random.ts'
 import { listObjects } from '../../src/io/stages/listing.ts'
+import { FileStore } from '../../src/io/stores/file.ts'
+import { Folders } from '../../src/io/stores/folders.ts'
 import { parseListPage } from '../../src/io/stores/http/xml.ts'
 import { NullStore } from '../../src/io/stores/null.ts'
+import { allowing, onCleanup, tempFolder } from './helpers.ts'
 
 const PAGES = 400
 const ENTRIES = 1000
@@ -70,4 +74,18 @@ it('leaves out the files of the validation', async () => {
   const { signal } = new AbortController()
   const { listing } = await listObjects({ uris: ['null://x/**'] }, () => store, new Random(1), signal)
   expect(Buffer.from(listing.text).toString()).toBe(['a', '.hidden', 'd/b'].join(''))
+})
+
+it.each(['a', 'b'])('lists all other files if another agent removes the subfolder %s meanwhile', (gone) => {
+  const folder = tempFolder()
+  for (const dir of ['a', 'b']) mkdirSync(`${folder}/${dir}`)
+  for (const file of ['top', 'a/file', 'b/file']) writeFileSync(`${folder}/${file}`, '')
+  const folders = new Folders(allowing(folder), 8)
+  onCleanup(() => folders.close())
+  const found: string[] = []
+  for (const batch of new FileStore(`file://${folder}/`, folders).walk('')) {
+    found.push(...batch)
+    rmSync(`${folder}/${gone}`, { recursive: true, force: true })
+  }
+  expect(found).toEqual(['top', gone === 'a' ? 'b/file' : 'a/file'])
 })

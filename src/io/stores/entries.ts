@@ -40,7 +40,7 @@ function* readFolder(library: Native, prefix: string): Iterable<Entry> {
         if (name === '.' || name === '..') continue
         const kind =
           type === DIRENT_UNKNOWN
-            ? kindOf(lstatSync(fsPath(prefix + name)))
+            ? kindOf(lstatSync(fsPath(prefix + name), { throwIfNoEntry: false }))
             : DIRENT_KINDS[type as keyof typeof DIRENT_KINDS]
         yield { name, kind: kind ?? 'other' }
       }
@@ -50,7 +50,9 @@ function* readFolder(library: Native, prefix: string): Iterable<Entry> {
   }
 }
 
-function kindOf(stats: Pick<Dirent, 'isFile' | 'isDirectory' | 'isSymbolicLink'>): Entry['kind'] {
+function kindOf(stats: Pick<Dirent, 'isFile' | 'isDirectory' | 'isSymbolicLink'> | undefined): Entry['kind'] {
+  // Another agent has deleted it since the folder was read.
+  if (stats === undefined) return 'other'
   return stats.isFile() ? 'file' : stats.isDirectory() ? 'folder' : stats.isSymbolicLink() ? 'link' : 'other'
 }
 

@@ -194,7 +194,7 @@ export class FileStore implements RowStore {
     const folders = [dir]
     for (let folder = folders.pop(); folder !== undefined; folder = folders.pop()) {
       let batch: string[] = []
-      for (const entry of entriesOf(this.#folders.hold(this.#root + folder, false))) {
+      for (const entry of this.#entriesOf(folder, folder !== dir)) {
         if (entry.kind === 'folder') folders.push(`${folder}${entry.name}/`)
         else if (entry.kind === 'file') batch.push(folder + entry.name)
         else if (entry.kind === 'link') links?.push(folder + entry.name)
@@ -204,6 +204,15 @@ export class FileStore implements RowStore {
         }
       }
       if (batch.length > 0 || (links?.length ?? 0) > 0) yield batch
+    }
+  }
+
+  /** Another agent may remove a subfolder after the walk has seen its name. That must not end the walk. */
+  *#entriesOf(folder: string, mayBeGone: boolean): ReturnType<typeof entriesOf> {
+    try {
+      yield* entriesOf(this.#folders.hold(this.#root + folder, false))
+    } catch (error) {
+      if (!mayBeGone || codeOf(error) !== 'ENOENT') throw error
     }
   }
 
