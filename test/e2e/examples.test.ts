@@ -92,6 +92,13 @@ describe('run', () => {
     expect(opsOf(summary, 'cleanup')).toBe(200 + (put?.count ?? 0))
   })
 
+  it('hpc.yaml writes each record once, and deletes each file that it has created', async () => {
+    const { summary } = await run('hpc.yaml', ['--agents', '2'])
+    expect(opsOf(summary, 'ior-hard-write-epoch-1')).toBe(1200)
+    expect(opsOf(summary, 'mdtest-easy-delete-epoch-1')).toBe(4000)
+    expect(opsOf(summary, 'mdtest-hard-delete-epoch-1')).toBe(4000)
+  })
+
   it('tree.yaml creates 160 files in 16 folders', async () => {
     const { summary } = await run('tree.yaml', ['--agents', '2'])
     expect(opsOf(summary, 'prepare')).toBe(160)

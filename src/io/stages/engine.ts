@@ -61,6 +61,7 @@ class PlanEngine implements Engine {
       locks: new Locks(),
       fio: new FioStages(containment),
       harmless: new Set(),
+      putFolders: new Set(),
       integrity: new IntegrityStages(containment, endpoint, ledgers),
       closing: this.#closing.signal,
     }

@@ -38,38 +38,32 @@ export async function* lossesOfWorkload(
 ): AsyncGenerator<Loss> {
   if (work.replay != null) return yield* lossesOfReplay(work, work.replay, context, runtime, isAhead)
   for (const op of work.ops.filter(({ op }) => op === 'put')) {
-    for (const { folder } of patternsOf(op)) runtime.harmless.add(putsIn(folder))
+    for (const { folder } of patternsOf(op)) runtime.putFolders.add(folder)
   }
   if (work.ops.every(({ op }) => opEffects[op].destroys === undefined)) return
   // Operations list their objects if no prepare stage names them.
   for (const op of planSources(work, context, { overwritten: new Set(), gaps: new Gaps() }).toList) {
     const { destroys } = opEffects[op.op]
     for (const { folder } of destroys === undefined ? [] : patternsOf(op)) {
-      if (op.op !== 'delete' && (await hasOnlyOwnPuts(folder, context, runtime))) continue
+      if (await hasOnlyOwnPuts(folder, work, context, runtime)) continue
       yield { uri: folder, what: `The workload ${destroys} objects in ${folder} that this plan doesn't create` }
     }
   }
 }
 
-const putsIn = (folder: string): string => `puts in ${folder}`
-
-/** Whether the plan puts files into this folder, and it has no files but those of this run. */
+/** Whether the plan puts objects into this folder, and it has none but those of this run. */
 async function hasOnlyOwnPuts(
   folder: string,
+  work: ExecuteWork,
   context: StageContext,
-  { harmless, containment }: PlanRuntime,
+  runtime: PlanRuntime,
 ): Promise<boolean> {
-  if (!harmless.has(putsIn(folder)) || isRemote(folder) || !isAllowed(folder, containment)) return false
+  if (!runtime.putFolders.has(folder) || !isAllowed(folder, runtime.containment)) return false
   const { runTag } = putNames(context, context.agent)
-  const stores = new Stores(containment, null)
-  try {
-    for await (const batch of batchesOf(stores.open(folder))) {
-      if (batch.some((name) => !name.includes(runTag) && !isMark(name))) return false
-    }
-    return true
-  } finally {
-    stores.close()
+  for await (const batch of namesIn(folder, work, runtime)) {
+    if (batch.some((name) => !name.includes(runTag) && !isMark(name))) return false
   }
+  return true
 }
 
 /** A log names each object, so it only destroys those that exist before it starts. */
@@ -142,14 +136,23 @@ function exists(file: string): Promise<boolean> {
 async function* objectsAmong(
   base: string,
   changes: Changes,
+  work: ExecuteWork,
+  runtime: PlanRuntime,
+): AsyncGenerator<string> {
+  for await (const batch of namesIn(base, work, runtime)) yield* batch.filter((name) => changes.has(name))
+}
+
+async function* namesIn(
+  base: string,
   { store }: ExecuteWork,
   { containment, endpoint, closing }: PlanRuntime,
-): AsyncGenerator<string> {
-  const stores = new Stores(containment, await openRemote(await readSettings([base], endpoint, store ?? {})))
+): AsyncGenerator<readonly string[]> {
+  const remote = isRemote(base) ? await openRemote(await readSettings([base], endpoint, store ?? {})) : null
+  const stores = new Stores(containment, remote)
   const cancel = (): void => stores.cancel()
   closing.addEventListener('abort', cancel)
   try {
-    for await (const batch of batchesOf(stores.open(base))) yield* batch.filter((name) => changes.has(name))
+    yield* batchesOf(stores.open(base))
   } finally {
     closing.removeEventListener('abort', cancel)
     stores.close()

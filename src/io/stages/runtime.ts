@@ -21,6 +21,8 @@ export interface PlanRuntime {
   readonly integrity: IntegrityStages
   /** Logs and files in which the check for losses has found nothing foreign. The plan's own stages may fill them afterwards. */
   readonly harmless: Set<string>
+  /** Folders into which the stages that were checked so far put objects. */
+  readonly putFolders: Set<string>
   /** Aborted when the plan is over. */
   readonly closing: AbortSignal
 }

@@ -138,6 +138,20 @@ describe('a workload', () => {
     expect(await run([validation, { type: 'prepare' }, doing(op, 'own/*')], { keys })).toMatchObject(OK)
   })
 
+  it.each(['delete', 'rename'])('may %s what it has put, also after a command', async (op) => {
+    const stages = [validation, doing('put', 'new/'), { type: 'custom', command: 'true' }, doing(op, 'new/*')]
+    expect(await run(stages, { keys: { target } })).toMatchObject(OK)
+    expect(readdirSync(`${folder}/data/new`)).toHaveLength(op === 'delete' ? 0 : 2)
+  })
+
+  it('on object storage may delete what it has put, but not beside other objects', async () => {
+    const { base } = await startStorage()
+    const stages = [validation, doing('put', 'new/'), doing('delete', 'new/*')]
+    expect(await run(stages, { keys: { target: base } })).toMatchObject(OK)
+    expect(await run([replay(['PUT new/other'], base)])).toMatchObject(OK)
+    expectRefusal(await run(stages, { keys: { target: base } }), "doesn't create")
+  })
+
   it('removes no foreign folder', async () => {
     mkdirSync(`${folder}/data/empty`)
     await run([doing('mkdir', ''), doing('rmdir', ''), doing('rmdir', ''), { type: 'cleanup' }], { keys: { target } })
