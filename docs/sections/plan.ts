@@ -190,7 +190,8 @@ function kindOf(entry: JsonSchema): string {
   if (entry.type === 'array') return 'list'
   if (entry.type === 'object') return 'mapping'
   if (entry.type === 'boolean') return 'boolean'
-  if (entry.anyOf !== undefined)
-    return `${entry.anyOf.map((one) => kindOf(asSchema(one))).find((kind) => !/mapping/.test(kind)) ?? 'size'} or mapping`
-  return 'text'
+  if (entry.anyOf === undefined) return 'text'
+  const kinds = entry.anyOf.flatMap((one) => kindOf(asSchema(one)).split(' or '))
+  const plain = kinds.find((kind) => kind !== 'mapping') ?? 'size'
+  return kinds.includes('mapping') ? `${plain} or mapping` : [...new Set(kinds)].join(' or ')
 }

@@ -67,7 +67,10 @@ function outlineOf({ sequence, name, policy }: StageSummary): StageOutline {
 /** None if nothing was measured and nothing is expected. */
 function answerOf(stage: StageOutline, iterations: readonly Iteration[]): Answer[] {
   const points = pointsOf(stage, iterations)
-  const headline = stage.metrics.find((name) => points.some(({ metrics }) => readingIn(metrics, name) !== undefined))
+  // The smallest block nearly always has the most operations per second, so block sizes are compared by their throughput.
+  const variesSize = points.some(({ steps }) => steps.some(({ setting }) => setting === 'block_size'))
+  const wanted = variesSize && stage.metrics[0] === 'ops' ? ['throughput', ...stage.metrics] : stage.metrics
+  const headline = wanted.find((name) => points.some(({ metrics }) => readingIn(metrics, name) !== undefined))
   for (const part of Map.groupBy(points, ({ part }) => part).values()) choose(part, headline ?? '')
   const chosen = points.filter(({ isChosen }) => isChosen)
   for (const [point, expectations] of judgeExpectations(stage.expect, chosen)) {
@@ -81,7 +84,7 @@ function answerOf(stage: StageOutline, iterations: readonly Iteration[]): Answer
   if (points.every(({ metrics }) => metrics.length === 0) && expectations.length === 0) return []
   const names = new Set(points.flatMap(({ metrics }) => metrics.map(({ name }) => name)))
   const special = [...names].filter((name) => metricOf(name)?.ofOp === undefined && !metricOf(name)?.isSecondary)
-  const main = [...new Set([...stage.metrics.filter((name) => names.has(name)), ...special])]
+  const main = [...new Set([...wanted.filter((name) => names.has(name)), ...special])]
   const rank = ({ name }: Reading): number => (main.includes(name) ? main.indexOf(name) : main.length)
   const answer: Answer = {
     name: stage.name,
@@ -204,7 +207,7 @@ function choose(part: readonly Point[], headline: string): void {
   const curves = Map.groupBy(usable, ({ steps }) => JSON.stringify(steps.slice(1)))
   const best = [...curves.values()].flatMap((curve) => {
     // A knee weighs rate against latency, which says nothing about other headlines.
-    const knee = headline === 'ops' || headline === 'throughput' ? kneeOf(curve) : undefined
+    const knee = headline === 'ops' || headline === 'throughput' ? kneeOf(curve, headline) : undefined
     if (knee === undefined) return bestOf(curve)
     knee.isKnee = true
     return [knee]
@@ -216,13 +219,13 @@ function choose(part: readonly Point[], headline: string): void {
  * The step that gets most of the highest rate with little of the highest latency: the largest difference between the two shares.
  * None if that is the last step, because a higher load might be better still.
  */
-function kneeOf(curve: readonly Point[]): Point | undefined {
+function kneeOf(curve: readonly Point[], headline: string): Point | undefined {
   const measured = curve.flatMap((point) => {
-    const [ops, mean] = ['ops', 'mean'].map((name) => readingIn(point.metrics, name)?.value)
+    const [rate, mean] = [headline, 'mean'].map((name) => readingIn(point.metrics, name)?.value)
     const { counted = [], partial = [] } = point.results.at(-1) ?? {}
     // A lost agent takes its load with it, so rates are those of one agent, unless their number is the setting.
     const agents = point.steps[0]?.setting === 'agents' ? 1 : Math.max(1, counted.length + partial.length)
-    return ops === undefined || mean === undefined ? [] : [{ point, rate: ops / agents, mean }]
+    return rate === undefined || mean === undefined ? [] : [{ point, rate: rate / agents, mean }]
   })
   const fastest = Math.max(...measured.map(({ rate }) => rate))
   const slowest = Math.max(...measured.map(({ mean }) => mean))

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { exitOf, type RunSummary, summarySchema, verdictWords } from '../../../src/cli/model/mod.ts'
 import { diagnostic, withDiagnostics } from '../../../src/io/shared/diagnostics.ts'
-import type { Work } from '../samples.ts'
+import { statsOf, type Work } from '../samples.ts'
 import { type Changes, gets, planOf, summaryOf } from './runs.ts'
 
 const READ = 'name: read, type: execute'
@@ -46,6 +46,17 @@ describe('the answer', () => {
     const [answer] = summaryOf(plan, [gets(100, 10), gets(700, 11), gets(720, 90)]).answers
     expect(answer?.points.map(({ isKnee }) => isKnee)).toEqual([false, true, false])
     expect(answer?.expectations).toEqual([{ text: 'ops/s above 500', value: '700 at concurrency 8', isMet: true }])
+  })
+
+  it('of steps over block sizes is chosen by throughput', () => {
+    const plan = planOf(`${READ}, workload: [{ op: read }], steps: { block_size: [4KiB, 64KiB, 1MiB] }`)
+    const reads = (count: number, ms: number, size: number): Work => {
+      const stats = statsOf('read', Array(count).fill(ms * 1e6))
+      return { seconds: 1, result: { stats: [{ ...stats, bytes: count * size }] } }
+    }
+    const [answer] = summaryOf(plan, [reads(900, 1, 4096), reads(500, 2, 65_536), reads(32, 31, 2 ** 20)]).answers
+    expect(answer?.points.map(({ isChosen }) => isChosen)).toEqual([false, true, false])
+    expect(answer?.metrics[0]).toMatchObject({ name: 'throughput', value: 31.25, unit: 'MiB/s' })
   })
 
   it('leaves out a run that was cut short', () => {
