@@ -18,7 +18,7 @@ export class TimedCommands {
   readonly #onAction: (sequence: number, action: Action) => void
   readonly #cancel = new AbortController()
   readonly #actions: Promise<void>[] = []
-  #stage = { sequence: 0, startedAt: 0, ended: new AbortController() }
+  #stage = { sequence: 0, startedAt: 0, hasProgress: false, ended: new AbortController() }
 
   constructor(plan: Plan, runId: string, onAction: (sequence: number, action: Action) => void) {
     this.#plan = plan
@@ -35,7 +35,7 @@ export class TimedCommands {
     if (decision.kind === 'abort' || planned === undefined) return
     // The start is in the leader's clock, which may differ from this one by any amount.
     const leadMs = Math.min(Math.max(0, decision.startAt - now()), barrierLimits.startLeadMaxMs)
-    const stage = { sequence, startedAt: now() + leadMs, ended: new AbortController() }
+    const stage = { sequence, startedAt: now() + leadMs, hasProgress: false, ended: new AbortController() }
     this.#stage = stage
     const agents = decision.members.map(({ name }) => name)
     const where = { run: this.#runId, plan: decision.plan.number, stage: planned.name, sequence }
@@ -55,10 +55,16 @@ export class TimedCommands {
     }
   }
 
-  /** If the decision came late, reports of progress show that the stage began earlier. */
+  /**
+   * Commands count from the start of the load, as pauses and samples do. Agents may start later than decided, and the decision may come
+   * late, so their progress says when that was. The report that arrived fastest gives the earliest time.
+   */
   progressed(sequence: number, seconds: number): void {
-    if (sequence === this.#stage.sequence)
-      this.#stage.startedAt = Math.min(this.#stage.startedAt, now() - seconds * 1000)
+    const stage = this.#stage
+    if (sequence !== stage.sequence) return
+    const startedAt = now() - seconds * 1000
+    stage.startedAt = stage.hasProgress ? Math.min(stage.startedAt, startedAt) : startedAt
+    stage.hasProgress = true
   }
 
   /** Begins no more commands, and waits for those that run. */

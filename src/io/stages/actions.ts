@@ -7,6 +7,8 @@ import { runCustom } from './custom.ts'
 
 /** The end of a failed command's output that its reason quotes. */
 const OUTPUT_CHARS = 300
+/** How often a waiting command asks again when the stage began, ms. */
+const RECHECK_MS = 200
 
 export interface ActionOptions {
   readonly context: StageContext
@@ -24,7 +26,10 @@ export async function runAction(timed: TimedCommand, options: ActionOptions): Pr
   const { name, atMs, ...command } = timed
   const { context, containment, startedAt, ended, signal } = options
   try {
-    await sleep(startedAt() + atMs - now(), AbortSignal.any([ended, signal]))
+    const over = AbortSignal.any([ended, signal])
+    const leftMs = (): number => startedAt() + atMs - now()
+    do await sleep(Math.min(leftMs(), RECHECK_MS), over)
+    while (leftMs() > 0)
   } catch {
     return neverRan(timed)
   }

@@ -117,8 +117,8 @@ function frameOf(
   const shown = new Set(series.map(({ sequence }) => sequence))
   const stages = data.stages.filter(({ sequence }) => shown.has(sequence))
   const landmarks = [
-    ...stages.flatMap(({ from, actions }) =>
-      actions.map(({ name, atMs }) => ({ at: from + atMs / 1000, text: name, strong: true })),
+    ...stages.flatMap((stage) =>
+      stage.actions.map(({ name, atMs }) => ({ at: loadStartOf(stage) + atMs / 1000, text: name, strong: true })),
     ),
     ...series.map(({ sequence, from }) => ({ at: from, text: stageName(data, sequence), strong: false })),
     ...data.leaders.slice(1).map(({ from, name }) => ({ at: from, text: `leader: ${name}`, strong: true })),
@@ -134,8 +134,14 @@ function frameOf(
   }
 }
 
-function pausesOf({ from, pauses }: ReportStage): Shade[] {
-  const times = pauses.map(({ fromMs, ms }) => ({ from: from + fromMs / 1000, to: from + (fromMs + ms) / 1000 }))
+/** Pauses and commands count from here, which is later than the stage's agreed start if its agents were late. */
+function loadStartOf({ from, agents }: ReportStage): number {
+  return agents.length === 0 ? from : Math.min(...agents.map((agent) => agent.from))
+}
+
+function pausesOf(stage: ReportStage): Shade[] {
+  const from = loadStartOf(stage)
+  const times = stage.pauses.map(({ fromMs, ms }) => ({ from: from + fromMs / 1000, to: from + (fromMs + ms) / 1000 }))
   return joined('pause', times)
 }
 

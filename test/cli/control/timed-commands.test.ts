@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest'
+import { TimedCommands } from '../../../src/cli/control/timed-commands.ts'
+import { parsePlan } from '../../../src/cli/plan/mod.ts'
+import { type Action, now } from '../../../src/io/mod.ts'
+import { planOf, sketchOf } from '../results/runs.ts'
+
+const AT_MS = 500
+
+it('counts the time of a command from the start of the load, if the agents start late', async () => {
+  const yaml = planOf(`type: execute, during: [{ at: ${AT_MS}ms, name: fault, command: 'true' }]`)
+  const { start } = sketchOf(yaml, [{ seconds: 1 }])
+  const reported = Promise.withResolvers<Action>()
+  const commands = new TimedCommands(parsePlan(yaml), 'run', (_, action) => reported.resolve(action))
+  commands.decided({ ...start, startAt: now() })
+  // No timer fires meanwhile, however slow the machine is.
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, AT_MS)
+  const loadStart = now()
+  commands.progressed(1, 0)
+  const { atMs, exitCode } = await reported.promise
+  expect(exitCode).toBe(0)
+  expect(atMs).toBeGreaterThanOrEqual(AT_MS)
+  expect(atMs).toBeLessThanOrEqual(Math.ceil(now() - loadStart))
+})
