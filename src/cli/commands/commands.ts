@@ -145,7 +145,7 @@ const replay = command({
     target: optional(
       'URI',
       uriPrefix.transform((uri) => uri.replace(/^(?=\/)/, 'file://')),
-      'another place for the objects (default: where they were)',
+      'another place for the objects (default: where they were; writes there need --allow)',
     ),
     from: optional('URI', path, 'the old place, which --target replaces (default: the folder that all have in common)'),
     concurrency: optional('N', count(65_536), 'operations at the same time, on each agent (default: 16)'),

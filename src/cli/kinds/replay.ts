@@ -75,7 +75,11 @@ function effectsOf({ iterations, isCleaned }: StageWorks<ExecuteWork>): Effects 
   const blocks = works.flatMap(({ kvCache }) => kvCache?.folders ?? []).filter(isStored)
   const asLog = `repeats the writes and deletes of ${log} ${target === null ? 'where they were logged' : `in ${target}`}`
   const stay = isCleaned ? 'The cleanup leaves the objects of a log.' : 'What it writes stays there.'
-  const sentence = `This plan ${asLog}. To overwrite or delete what is there already, it needs --allow. ${stay}`
+  const needs =
+    target === null
+      ? 'To write or delete there, it needs --allow.'
+      : 'To overwrite or delete what is there already, it needs --allow.'
+  const sentence = `This plan ${asLog}. ${needs} ${stay}`
   const asTrace = blocks.length === 0 ? '' : ` A trace of a KV cache only writes new blocks, to ${placesText(blocks)}.`
   return { sentences: [sentence + (isNamedLikeTrace(log) || target === null ? asTrace : '')] }
 }

@@ -31,7 +31,7 @@ export function noiseOfIterations(base: readonly number[], other: readonly numbe
 
 /** What may be 3 times as much may also be a third, which is 67 % less. */
 function asShare(logarithm: number, change: number): number {
-  return Math.abs(Math.expm1(Math.sign(change) * logarithm))
+  return Math.abs(Math.expm1(change < 0 ? -logarithm : logarithm))
 }
 
 /** Neighbouring seconds are alike, so they are joined into this many parts at most. */

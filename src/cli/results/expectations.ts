@@ -3,7 +3,7 @@
 import { type Answer, type AnswerPoint, type MetricExpectation, metricOf, readingIn } from '../model/mod.ts'
 import { formatLimit } from '../shared/format.ts'
 
-type Point = Pick<AnswerPoint, 'metrics' | 'steps' | 'isWhole'>
+type Point = Pick<AnswerPoint, 'part' | 'metrics' | 'steps' | 'isWhole'>
 
 /** Judges each part that has the operation or the metric. If no part has it, the expectation isn't met. */
 export function judgeExpectations<P extends Point>(
@@ -20,7 +20,10 @@ export function judgeExpectations<P extends Point>(
     // A part that didn't run to its end may be the one that has it.
     const lacking = whole.length === chosen.length ? whole.slice(-1) : []
     for (const point of concerned.length > 0 ? concerned : lacking) {
-      judged.set(point, [...(judged.get(point) ?? []), judge(expectation, point)])
+      const result = judge(expectation, point)
+      // Saving and reading a checkpoint have the same metrics, so each result names its part.
+      if (concerned.length > 1) result.value += ` in ${point.part}`
+      judged.set(point, [...(judged.get(point) ?? []), result])
     }
   }
   return judged

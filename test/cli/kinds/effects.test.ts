@@ -63,6 +63,12 @@ it('names deletes, checkpoints, replays, and writes that come after the cleanup'
   )
 })
 
+it('says that a replay without a target needs --allow for all writes', () => {
+  expect(effectsOf(['type: replay, log: /l.tsv'])).toContain(
+    'where they were logged. To write or delete there, it needs --allow.',
+  )
+})
+
 it('announces no writes for a plan that only reads, or that stores nothing', () => {
   expect(effectsOf(['type: execute, workload: [{ op: get, path: "d/*" }]'])).toBe('')
   expect(effectsOf(['type: prepare', `type: execute, ${MIX}`, 'type: cleanup'], '', 3, 'null://x/')).toBe('')

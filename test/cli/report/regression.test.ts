@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { noiseOf } from '../../../src/cli/report/noise.ts'
+import { noiseOf, noiseOfIterations } from '../../../src/cli/report/noise.ts'
 import type { Samples } from '../../../src/cli/report/samples.ts'
 import { openResults, type PerfRow } from '../../../src/cli/results/mod.ts'
 import type { PerfSample } from '../../../src/io/mod.ts'
@@ -137,4 +137,10 @@ it('equal runs are rarely worse by more than the noise, although neighbouring se
   const worseOf = (factor: number) => Array.from({ length: 2000 }, () => isWorse(factor)).filter(Boolean).length
   expect(worseOf(1)).toBeLessThanOrEqual(20)
   expect(worseOf(0.8)).toBeGreaterThan(1980)
+})
+
+it('runs that vary have noise, also if their medians are equal', () => {
+  const noiseAt = (change: number) => noiseOfIterations([129, 86, 97], [129, 87, 97], change)
+  expect(noiseAt(0)).toBeGreaterThan(0.5)
+  expect(noiseAt(0)).toBe(noiseAt(0.01))
 })

@@ -44,3 +44,13 @@ it.each([
   const keys = `type: execute, repeat: ${times.length}, expect: { p99_below: 10ms }`
   expect(judged(keys, works)).toEqual([['p99 below 10 ms', value, isMet]])
 })
+
+it('names the part if an expectation is about both saving and reading a checkpoint', () => {
+  const works = [{ seconds: 1, result: { stats: [statsOf('put', [MS])] } }, gets(3)]
+  const keys = 'name: save, type: checkpoint, size: 1MiB, expect: { ops_above: 2, put: { p99_below: 1s } }'
+  expect(judged(keys, works)).toEqual([
+    ['ops/s above 2', '1 in save', false],
+    ['put p99 below 1 s', '1 ms', true],
+    ['ops/s above 2', '3 in save-read', true],
+  ])
+})
