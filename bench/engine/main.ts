@@ -89,7 +89,12 @@ async function main(): Promise<void> {
     console.log(heading())
     for (const one of cases) {
       const place = one.kind === 'small' || one.kind === 'folders' ? smallFolder : folder
-      const own = await compare(one, systemsFor(one, place, limit), place)
+      // One failure must not cost the results of the other cases.
+      const own = await compare(one, systemsFor(one, place, limit), place).catch((error: unknown) => {
+        console.error(`${one.name}, ${one.threads} threads, failed: ${String(error)}`)
+        process.exitCode = 1
+        return []
+      })
       rows.push(...own)
       for (const row of own) console.log(line(row, own))
     }

@@ -60,7 +60,11 @@ async function figuresIn(results: string): Promise<Figures> {
   }
 }
 
-function planOf(one: Exclude<Case, { kind: 'start' }>, folder: string, { seconds, warmupSeconds }: Timing): object {
+export function planOf(
+  one: Exclude<Case, { kind: 'start' }>,
+  folder: string,
+  { seconds, warmupSeconds }: Timing,
+): object {
   const timed = (workload: object[], more = {}): object => ({
     ...{ type: 'execute', duration: `${1000 * seconds}ms`, warmup_period: `${1000 * warmupSeconds}ms` },
     ...{ workload, ...more },
