@@ -131,6 +131,19 @@ describe('verification', () => {
     verifier.verify(key, 0, data.subarray(0, 5))
   })
 
+  it.each([RANDOM, { ...RANDOM, compressFactor: 4 }])('accepts blocks from two paths only in a file: %j', (spec) => {
+    const pool = new ContentPool(spec)
+    const data = bytesOf(spec, 20_000)
+    bytesOf(spec, 20_000, 'a.dat', 'direct:///d/').copy(data, 1001, 1001, 9003)
+    expect([pool.findWrong(key, 0, data, { isFile: true }), pool.findWrong(key, 0, data) > 0]).toEqual([-1, true])
+    for (const at of [16, 20, 1100, 4096, 4100, 5000, 19_990, 19_999]) {
+      const flipped = Buffer.from(data).fill((data[at] ?? 0) ^ 1, at, at + 1)
+      expect(pool.findWrong(key, 0, flipped, { isFile: true })).toBe(at)
+    }
+    bytesOf(spec, 20_000, 'b.dat').copy(data, 4096, 4096, 8192)
+    expect(pool.findWrong(key, 0, data, { isFile: true })).toBe(4096)
+  })
+
   it('accepts the older format of existing data sets', () => {
     const start = 'Ss5YpsNfPmRD/MVpti7967ZssQ4/ll0U19d9Z/iSH+Y38p8iLsnr6RwgJ4ZNwfnNEJAriv9JSWAqatbt'
     const [page, next] = [start, 'Pp8SWFlTIfAZT6r73yR6RcKMxx6x/Qxxs1gKvLwxrETRIrlReYBzsg=='].map((text) =>

@@ -19,6 +19,9 @@ const epoch = (ops: WorkloadOp[], more: Partial<ExecuteWork> = {}): ExecuteWork 
 const total = (results: StageResult[] | undefined, name: WorkloadOp['op']): number =>
   (results ?? []).reduce((sum, result) => sum + countOf(result, name).count, 0)
 
+const leftOut = (bytes: number): unknown =>
+  expect.objectContaining({ code: 'FILE_ENDS_LEFT_OUT', values: { entry: 'read', bytes } })
+
 const namesIn = (folder: string): string[] => readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort()
 
 describe.each([
@@ -76,11 +79,46 @@ describe.each([
     const blocks = (name: 'read' | 'write') => [op(name, `file://${folder}/*`, { order: 'sequential' })]
     const [written, read] = run(folder, ['a', 'b'], [epoch(blocks('write')), epoch(blocks('read'), { verify: true })])
     expect([total(written, 'write'), total(read, 'read')]).toEqual([14, 14])
+    expect(read?.[0]?.diagnostics).toContainEqual(leftOut(5))
     for (const [name, size] of Object.entries(sizes)) {
       const data = readFileSync(`${folder}/${name}`)
       expect(data.length).toBe(size)
       new ContentPool(RANDOM).verify(contentKey('', name), 0, data.subarray(0, 10 * 4096))
     }
+  })
+
+  it('verifies files whose blocks were written through different schemes', () => {
+    const folder = tempFolder()
+    const sets = (scheme: string) => [objectSet(`${scheme}://${folder}/`, { count: 2, size: fixed(100_005) })]
+    const prepared = sets('file')
+    const all = `file://${folder}/*`
+    const checks = [op('get', all), op('read', all, { blockBytes: 512 }), op('read', all, { blockBytes: 47_008 })]
+    const [, , ...reads] = run(
+      folder,
+      ['a'],
+      [
+        prepare(sets('direct')),
+        operations([op('write', all, { blockBytes: 1000, order: 'sequential' })], 31, { prepared, concurrency: 4 }),
+        ...checks.map((check) => epoch([check], { prepared, verify: true })),
+      ],
+    ).flat()
+    expect(reads.map(({ verified }) => verified?.reads)).toEqual([2, 390, 4])
+    expect(reads[1]?.diagnostics).toContainEqual(leftOut(2 * 165))
+  })
+
+  it('a prepare writes the files that an earlier one has left hollow', () => {
+    const folder = tempFolder()
+    const sets = (isHollow: boolean) => [
+      objectSet(`file://${folder}/small/`, { count: 4, size: fixed(100_000), isHollow }),
+      objectSet(`file://${folder}/large/`, { count: 1, size: fixed(64 * 2 ** 20), isHollow }),
+    ]
+    const hollow = prepare(sets(true))
+    const full = prepare(sets(false), { concurrency: 2 })
+    const some = operations([op('write', `file://${folder}/small/*`)], 20, { prepared: sets(true) })
+    const get = epoch([op('get', `file://${folder}/*/*`)], { prepared: sets(false), verify: true })
+    const results = run(folder, ['a'], [hollow, hollow, some, full, full, hollow, get]).flat()
+    expect(results.map(({ objects }) => objects.existed)).toEqual([0, 5, 0, 0, 5, 5, 0])
+    expect(results.at(-1)?.verified?.reads).toBe(5)
   })
 
   it('all lanes prepare a large file, which counts as one put and is kept the next time', () => {

@@ -12,12 +12,15 @@ const native = path.join(root, 'src/io/native')
 const sources = readdirSync(native).filter((name) => name.endsWith('.c') && name !== 'module.c')
 const replaced = ['pread', 'pwrite', 'end_block', 'syscall'].map((name) => `-Wl,--wrap=${name}`)
 const flags = ['-std=gnu11', '-g', '-O1', '-Wall', '-Wextra', '-Werror', '-DTESTS', '-I', native, ...replaced]
-const TIMEOUT_MS = 50_000
+/** Only ends a program that hangs. Compiling and running take about 10 s of CPU time, but much longer on a busy machine. */
+const TIMEOUT_MS = 180_000
 /** This version of the sanitizer doesn't know where the system puts memory. */
 const TOO_OLD = 'unexpected memory mapping'
 
 describe.skipIf(!hasCompiler).each(['address,undefined', 'thread'])('lanes with -fsanitize=%s', (sanitizer) => {
-  it('perform loads and all kinds of rows, stop, halt and hang without an error', (context) => {
+  it('perform loads and all kinds of rows, stop, halt and hang without an error', {
+    timeout: 2 * TIMEOUT_MS,
+  }, (context) => {
     const [program, folder] = [path.join(tempFolder(), 'lanes'), path.join(tempFolder(), 'files')]
     const files = [path.join(root, 'test/native/lanes.c'), ...sources.map((name) => path.join(native, name))]
     const checks = [`-fsanitize=${sanitizer}`, '-fno-sanitize-recover=all']

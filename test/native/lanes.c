@@ -300,6 +300,24 @@ static void test_loads(int direct, uint32_t lanes_each) {
   CHECK(o.counted == FILES - 1 && o.told == 1 && !exists("item-49"));
 }
 
+/** Blocks of one file may come through different paths. A wrong bit is still found, wherever it is. */
+static void test_two_writers(uint32_t filled) {
+  enum { SIZE = 3 * PAGE, FROM = 1001, TO = 5003 };
+  static char data[SIZE], other[SIZE];
+  Contents c = {1, 2, 1, filled};
+  fill_pages(data, c, 0, 3);
+  fill_pages(other, (Contents){1, 77, 1, filled}, 0, 3);
+  memcpy(data + FROM, other + FROM, TO - FROM);
+  CHECK(find_wrong(data, SIZE, 0, c) == -1 && find_wrong(data + FROM, 100, FROM, c) == -1);
+  for (int at = 0; at < SIZE; at += 101) {
+    data[at] ^= 1;
+    CHECK(find_wrong(data, SIZE, 0, c) >= 0);
+    data[at] ^= 1;
+  }
+  fill_pages(data + PAGE, (Contents){9, 2, 1, filled}, 1, 1);
+  CHECK(find_wrong(data, SIZE, 0, c) >= 0);
+}
+
 static void test_damage(void) {
   Group g = open_group(1, 1);
   Lane *q = g.queues[0];
@@ -465,6 +483,8 @@ int main(void) {
   test_loads(0, 1);
   test_loads(direct, has_ring() ? 4 : 1);
   test_damage();
+  test_two_writers(PAGE);
+  test_two_writers(PAGE / 2);
   test_pace();
   test_stop(PUT);
   make_large("large");

@@ -2,6 +2,7 @@
 
 import { type ContentKey, type ContentPool, type ContentPools, contentKey } from '../shared/content.ts'
 import { IoError } from '../shared/errors.ts'
+import { kindOf } from '../shared/schemes.ts'
 import type { Operation } from '../stores/operation.ts'
 import type { Verify } from '../stores/types.ts'
 
@@ -13,18 +14,20 @@ export class Comparison {
   /** Time for the last part, ms. Data keeps arriving while earlier parts are compared, so they don't delay the operation. */
   ms = 0
   readonly #key: ContentKey
+  readonly #rules: { readonly isFile: boolean }
   /** The forms that all parts so far have matched. */
   #candidates: readonly ContentPool[]
 
   constructor({ ref, forms, at: store }: Operation, pools: ContentPools) {
     this.#key = contentKey(store.base + ref.dir, ref.file)
+    this.#rules = { isFile: kindOf(store.base) === 'files' }
     this.#candidates = forms.map((form) => pools.for(form))
   }
 
   /** Throws IoError CORRUPT. */
   readonly verify: Verify = (offset, part) => {
     const from = performance.now()
-    const wrong = this.#candidates.map((pool) => pool.findWrong(this.#key, offset, part))
+    const wrong = this.#candidates.map((pool) => pool.findWrong(this.#key, offset, part, this.#rules))
     this.#candidates = this.#candidates.filter((_, at) => wrong[at] === -1)
     this.ms = performance.now() - from
     if (this.#candidates.length > 0) return
@@ -45,7 +48,8 @@ export function hasOtherContents(op: Operation, pools: ContentPools, offset: num
   try {
     for (const part of parts) {
       comparison.verify(at, part)
-      isOther ||= tried !== undefined && pools.for(tried).findWrong(key, at, part, false) >= 0
+      isOther ||=
+        tried !== undefined && pools.for(tried).findWrong(key, at, part, { acceptsOld: false, isFile: true }) >= 0
       at += part.length
     }
   } catch {

@@ -67,6 +67,28 @@ export function epochLength(job: Given, work: ExecuteWork): number {
   return describeWorkload(job, work).reduce((sum, entry) => sum + lengthOf(entry), 0)
 }
 
+/** The bytes at the ends of files that an epoch leaves out, because they are less than a block. Of all agents' files. */
+export function bytesLeftOut(job: Given, work: ExecuteWork, position: number): number {
+  const [spec, source] = [work.ops[position], job.sources[position]]
+  if (work.isEpoch !== true || (spec?.op !== 'read' && spec?.op !== 'write') || !isOwnOp(spec, job.context)) return 0
+  const block = blockOf(spec)
+  const restOf = (size: number): number => (size > block ? size % block : 0)
+  if (source?.kind === 'listing') {
+    const sizes = new Float64Array(job.listings[source.listing]?.sizes ?? new ArrayBuffer(0))
+    return sizes.reduce((sum, size) => sum + restOf(size), 0)
+  }
+  const collections = collectionsIn(work, job.context)
+  let bytes = 0
+  for (const { collection: index, numbers } of source?.kind === 'collections' ? source.parts : []) {
+    const collection = collections[index]
+    if (collection === undefined) continue
+    const count = numbers?.length ?? collection.count
+    if (collection.size.kind === 'fixed') bytes += count * restOf(collection.size.bytes)
+    else for (let at = 0; at < count; at++) bytes += restOf(collection.sizeOf(numbers?.[at] ?? at))
+  }
+  return bytes
+}
+
 /** Whether each lane works on turns of its own, so that all agents need the same list of files, with their sizes. */
 export function hasStretches({ op, order = 'random' }: WorkloadOp, { isEpoch, shift }: ExecuteWork): boolean {
   if (op !== 'read' && op !== 'write') return op === 'rename'

@@ -2,7 +2,7 @@
 #include "contents.h"
 #include <string.h>
 
-enum { BLOCK_PAGES = 256 };
+enum { BLOCK_PAGES = 256, KEY_BYTES = 16 };
 
 uint32_t base_page[PAGE / 4];
 
@@ -82,29 +82,42 @@ __attribute__((noinline)) void fill_pages(char *out, Contents c, uint32_t first,
   else for (uint32_t i = 0; i < pages; i++) fill_page(out + (size_t)i * PAGE, &c, unique_page(first + i, c.copies));
 }
 
-/**
- * The folder's hash, from the second word of the first complete page. Other hosts may have written the file through another path, but
- * it must be the same for all pages.
- */
-static uint32_t place_in(const char *data, size_t length, uint64_t offset, Contents c) {
-  size_t skip = (PAGE - offset % PAGE) % PAGE;
+/** The folder's hash, from the second word of the key that begins at `offset` of the file. `key` points to it. */
+static uint32_t place_in(const char *key, uint64_t offset, Contents c) {
   uint32_t second;
-  if (length < skip + 8) return c.place;
-  memcpy(&second, data + skip + 4, 4);
-  return second ^ base_page[1] ^ mix(salt_of(unique_page((offset + skip) / PAGE, c.copies)));
+  memcpy(&second, key + 4, 4);
+  return second ^ base_page[offset % PAGE / 4 + 1] ^ mix(salt_of(unique_page(offset / PAGE, c.copies)));
 }
 
-__attribute__((noinline)) int64_t find_wrong(const char *data, size_t length, uint64_t offset, Contents c) {
+/** The number of bytes at the start of `data` that are right. */
+static size_t right_bytes(const char *data, size_t length, uint64_t offset, Contents c) {
   char expected[PAGE];
-  if (c.filled > 0) c.place = place_in(data, length, offset, c);
   for (size_t at = 0; at < length;) {
     size_t skip = (offset + at) % PAGE, part = PAGE - skip < length - at ? PAGE - skip : length - at;
     fill_pages(expected, c, (offset + at) / PAGE, 1);
     if (memcmp(expected + skip, data + at, part) != 0) {
       while (expected[skip] == data[at]) skip++, at++;
-      return offset + at;
+      return at;
     }
     at += part;
+  }
+  return length;
+}
+
+/** As `findWrong` in shared/content.ts does it for files. */
+__attribute__((noinline)) int64_t find_wrong(const char *data, size_t length, uint64_t offset, Contents c) {
+  uint32_t own = c.place;
+  size_t skip = (PAGE - offset % PAGE) % PAGE;
+  if (length >= skip + 8) c.place = place_in(data + skip, offset + skip, c);
+  size_t at = right_bytes(data, length, offset, c);
+  while (at < length) {
+    uint64_t key = (offset + at + KEY_BYTES - 1) / KEY_BYTES * KEY_BYTES;
+    if (key % PAGE >= c.filled) key = (key + PAGE - 1) / PAGE * PAGE;
+    size_t key_end = key - offset + KEY_BYTES;
+    c.place = key_end <= length ? place_in(data + (key - offset), key, c) : own;
+    size_t end = at + right_bytes(data + at, length - at, offset + at, c);
+    if (end < length && end < key_end) return offset + at;
+    at = end;
   }
   return -1;
 }

@@ -354,6 +354,31 @@ static void prefer_large_pages(Files *io, const Row *r) {
   madvise(io->buffer, up(io->buffer_bytes - PAGE, LARGE_PAGE), MADV_HUGEPAGE);
 }
 
+/** Not all file systems report holes, so this also looks at some pages. Random contents never begin a page with zeros. */
+__attribute__((noinline)) static bool has_holes(const Row *r, const char *name) {
+  enum { PROBES = 64 };
+  int fd = open_in(r->folder, name, O_RDONLY);
+  if (fd < 0) return true;
+  int64_t hole = call(SYS_lseek, fd, 0, SEEK_HOLE, 0, 0), pages = up(r->size, PAGE) / PAGE, probes = pages < PROBES ? pages : PROBES;
+  bool found = hole >= 0 && hole < r->size;
+  for (int64_t i = 0; i < probes && !found; i++) {
+    uint64_t start = 0;
+    call(SYS_pread64, fd, (long)&start, sizeof start, i * (pages - 1) / (probes > 1 ? probes - 1 : 1) * PAGE, 0);
+    found = start == 0;
+  }
+  close_file(fd);
+  return found;
+}
+
+/** Whether a prepare can keep the file. One that takes less space than its size is compressed, or was made with `fill: none`. */
+static bool is_there(const Row *r, const char *name) {
+  struct statx s;
+  if (look(r->folder, name, STATX_TYPE | STATX_SIZE | STATX_BLOCKS, &s)) return false;
+  if (S_ISBLK(s.stx_mode)) return device_size(&s) == r->size;
+  bool may_be_hollow = (r->flags & (HOLLOW | RESERVE)) == HOLLOW;
+  return s.stx_size == r->size && (may_be_hollow || s.stx_blocks * SECTOR >= s.stx_size || !has_holes(r, name));
+}
+
 int64_t make_ready(Files *io, Row *r, const char *name) {
   io->refuted = 0;
   if (r->flags & DIRECT && !io->has_large_pages) prefer_large_pages(io, r);
@@ -362,7 +387,7 @@ int64_t make_ready(Files *io, Row *r, const char *name) {
     if (failed) return failed;
     fill(io, r, r->offset, r->length);
   } else if (r->kind == PUT) {
-    if (r->flags & KEEP && size_of(r->folder, name) == r->size) return KEPT;
+    if (r->flags & KEEP && is_there(r, name)) return KEPT;
     if (!(r->flags & HOLLOW)) fill(io, r, 0, r->size);
   } else return 0;
   return 1;

@@ -23,6 +23,7 @@ const BLOCK_PAGES = 256
 const SEED = 0x70616365
 /** The part of a page that isn't empty is a multiple of this. */
 const FILLED_BYTES = 64
+const KEY_BYTES = 16
 
 /** More copies of a MiB than this make no difference. */
 const COPIES_MAX = 65_535
@@ -105,6 +106,8 @@ export const fillPages: Fill = (into, object, { copies, filled }, first) => {
   }
 }
 
+const up = (bytes: number, unit: number): number => Math.ceil(bytes / unit) * unit
+
 const startOf = (buffer: Buffer, length: number): Buffer =>
   length === buffer.length ? buffer : buffer.subarray(0, length)
 
@@ -146,7 +149,7 @@ export class ContentPool {
   }
 
   #slice(key: ContentKey, offset: number, length: number, into = this.#chunk): Buffer {
-    const pages = Math.ceil(length / PAGE_BYTES) * PAGE_BYTES
+    const pages = up(length, PAGE_BYTES)
     if (length > 0) this.#fill(startOf(into, pages), key, this.#form, offset / PAGE_BYTES)
     return startOf(into, length)
   }
@@ -159,27 +162,39 @@ export class ContentPool {
 
   /**
    * Compares the data read at `offset` of an object with what must be there. The name must match. The folder may be a different one,
-   * because other hosts may see the same storage through another path, but it must be the same for all pages. Returns the position of
-   * the first wrong byte, or -1. `acceptsOld`: the format of older releases is right too.
+   * because other hosts may see the same storage through another path. It must be the same for all pages, except in a file, whose
+   * blocks may have different writers. Returns the position of the first wrong byte, or -1. `acceptsOld`: the format of older releases
+   * is right too.
    */
-  findWrong(key: ContentKey, offset: number, data: Buffer, acceptsOld = true): number {
-    if (data.length === 0) return -1
-    const isRandom = this.#form.filled > 0
-    const own = { name: key.name, place: isRandom ? this.#placeIn(key, offset, data) : key.place }
-    const head = offset % PAGE_BYTES
+  findWrong(key: ContentKey, offset: number, data: Buffer, { acceptsOld = true, isFile = false } = {}): number {
+    const { filled } = this.#form
+    const rightUpTo = (from: number, place: number): number =>
+      from + this.#rightBytes({ name: key.name, place }, offset + from, data.subarray(from))
+    const placeAt = (at: number): number => this.#placeIn(offset + at, data.readUInt32LE(at + 4))
+    const skip = up(offset, PAGE_BYTES) - offset
+    let at = rightUpTo(0, data.length < skip + 8 ? key.place : placeAt(skip))
+    // Another writer's block may begin at the wrong byte. Then the next whole key must be right for that writer's folder.
+    while (isFile && at < data.length) {
+      const aligned = up(offset + at, KEY_BYTES)
+      const keyAt = (aligned % PAGE_BYTES < filled ? aligned : up(aligned, PAGE_BYTES)) - offset
+      const end = rightUpTo(at, keyAt + KEY_BYTES <= data.length ? placeAt(keyAt) : key.place)
+      if (end < Math.min(data.length, keyAt + KEY_BYTES)) break
+      at = end
+    }
+    return at === data.length || (filled > 0 && acceptsOld && this.#hasStamps(key, offset, data)) ? -1 : offset + at
+  }
+
+  /** The number of bytes at the start of `data` that are right. */
+  #rightBytes(key: ContentKey, offset: number, data: Buffer): number {
     for (let at = 0; at < data.length; ) {
-      const skip = at === 0 ? head : 0
+      const skip = at === 0 ? offset % PAGE_BYTES : 0
       const length = Math.min(CHUNK_BYTES - skip, data.length - at)
-      const expected = this.#slice(own, offset + at - skip, length + skip).subarray(skip)
-      if (expected.compare(data, at, at + length) !== 0) {
-        if (isRandom && acceptsOld && this.#hasStamps(key, offset, data)) return -1
-        let wrong = 0
-        while (expected[wrong] === data[at + wrong]) wrong++
-        return offset + at + wrong
-      }
+      const expected = this.#slice(key, offset + at - skip, length + skip).subarray(skip)
+      if (expected.compare(data, at, at + length) !== 0)
+        return at + expected.findIndex((byte, i) => byte !== data[at + i])
       at += length
     }
-    return -1
+    return data.length
   }
 
   #hasStamps(key: ContentKey, offset: number, data: Buffer): boolean {
@@ -187,12 +202,10 @@ export class ContentPool {
     return this.#stamped.matches(key, offset, data)
   }
 
-  /** The folder's hash, from the second word of the first complete page. */
-  #placeIn(key: ContentKey, offset: number, data: Buffer): number {
-    const skip = (PAGE_BYTES - (offset % PAGE_BYTES)) % PAGE_BYTES
-    if (data.length < skip + 8) return key.place
-    const page = uniquePage((offset + skip) / PAGE_BYTES, this.#form.copies)
-    return (data.readUInt32LE(skip + 4) ^ (base[1] as number) ^ mix32(saltOf(page))) >>> 0
+  /** The folder's hash, from the second word of the key that begins at `offset`. */
+  #placeIn(offset: number, second: number): number {
+    const page = uniquePage(Math.floor(offset / PAGE_BYTES), this.#form.copies)
+    return (second ^ (base[(offset % PAGE_BYTES) / 4 + 1] as number) ^ mix32(saltOf(page))) >>> 0
   }
 }
 

@@ -45,6 +45,11 @@ export const IO_DIAGNOSTICS = {
     text: 'Reads of files with fill: none were not verified, because their blocks may never have been written',
     advice: 'Write them first in a stage with epochs: 1, with a block_size that divides their size',
   },
+  FILE_ENDS_LEFT_OUT: {
+    severity: 'note',
+    text: 'The epoch uses whole blocks only, so {entry} left out {bytes:byte} at the ends of files',
+    advice: 'Choose a block_size that divides the size of the files',
+  },
   LOG_ENDS_EARLY: { ...missing, text: 'The log ends early, in {where}: only {count:operation} can be repeated' },
   TRACE_ENDS_EARLY: { ...missing, text: 'The trace ends early: only {count:request} can be repeated' },
   LOG_WITHOUT_SIZES: { ...missing, text: 'The log has no column "bytes", so {count:put} wrote 0 bytes' },

@@ -17,6 +17,7 @@ import {
   urisOf,
 } from '../lanes/lane-plan.ts'
 import type { LanePool } from '../lanes/pool.ts'
+import { bytesLeftOut } from '../lanes/workload-load.ts'
 import { collectionsIn } from '../shared/collections.ts'
 import { allowReads, checkAllowed, narrowed, resolveUri } from '../shared/containment.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../shared/diagnostics.ts'
@@ -310,6 +311,13 @@ export class LaneStage {
       unmade: this.#unmade(),
       kept: keptFiles(this.#work, lanes.length, threads.length),
     } as const
+    const work = this.#work
+    if (isWorkload(work)) {
+      for (const [position, { op, name = op }] of work.ops.entries()) {
+        const bytes = bytesLeftOut(shared, work, position)
+        if (bytes > 0) this.#warnings.push(diagnostic('FILE_ENDS_LEFT_OUT', { entry: name, bytes }))
+      }
+    }
     const launched = new Launched(shared, seats, threads, this.#opLog)
     await launched.ready()
     return launched

@@ -140,7 +140,7 @@ class Row {
   check(offset: number, length: number): void {
     if (!this.has(FLAG.VERIFY)) return
     const from = clock()
-    const wrong = pools.for(this.spec).findWrong(this.key, offset, buffer.subarray(0, length))
+    const wrong = pools.for(this.spec).findWrong(this.key, offset, buffer.subarray(0, length), { isFile: true })
     apart += clock() - from
     if (wrong >= 0) throw new Refusal(RESULT.CORRUPT, wrong)
   }
@@ -391,11 +391,32 @@ function resultOf(row: Row): number {
   }
 }
 
-function isThere({ path, size }: Row): boolean {
+/** Whether a prepare can keep the file: see `is_there` in native/files.c. */
+function isThere(row: Row): boolean {
   try {
-    return lstatSync(path).size === size
+    const { size, blocks } = lstatSync(row.path)
+    const mayBeHollow = row.has(FLAG.HOLLOW) && !row.has(FLAG.RESERVE)
+    return size === row.size && (mayBeHollow || blocks * 512 >= size || !hasHoles(row))
   } catch {
     return false
+  }
+}
+
+const PROBES = 64
+
+function hasHoles({ path, size }: Row): boolean {
+  const fd = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK)
+  try {
+    const pages = Math.ceil(size / PAGE_BYTES)
+    const probes = Math.min(PROBES, pages)
+    for (let i = 0; i < probes; i++) {
+      const start = Buffer.alloc(8)
+      readSync(fd, start, 0, start.length, Math.floor((i * (pages - 1)) / Math.max(1, probes - 1)) * PAGE_BYTES)
+      if (start.every((byte) => byte === 0)) return true
+    }
+    return false
+  } finally {
+    closeSync(fd)
   }
 }
 
