@@ -254,7 +254,7 @@ distributed:
         // The other agent may be writing its test file at this moment, which takes a page.
         expect(validated.text).toMatch(/(1\.0 MiB|1020\.0 KiB) free, but the plan needs up to 4\.0 MiB/)
         const written = await run(stages, ['--allow', target])
-        expect(written.text).toMatch(/1 listing +[\d.]+ s +list/)
+        expect(written.text).toMatch(/1 listing +[\d.]+ m?s +list/)
         expect(written.text).toMatch(/ENOSPC|no space/i)
         expect([validated.code, written.code]).toEqual([1, 1])
       } finally {

@@ -182,7 +182,7 @@ it('the installed package runs plans on Node and works as a library', async () =
 
   const program = path.join(modules, 'paceline', 'bin', 'paceline.js')
   const out = run(folder, process.execPath, program, 'run', 'plan.yaml', '--agents', '2', '--out', 'out')
-  expect(out).toMatch(/\d execute +[\d.]+ s +\w+ +\d/)
+  expect(out).toMatch(/\d execute +[\d.]+ m?s +\w+ +\d/)
 
   const old = `data:text/javascript,Object.defineProperty(process,'versions',{value:{...process.versions,node:'20.11.1'}})`
   const onOldNode = () => {
