@@ -4,7 +4,7 @@ import path from 'node:path'
 import { someOf } from '../../barrier/mod.ts'
 import { kindOf } from '../../io/mod.ts'
 import { kinds } from '../kinds/mod.ts'
-import type { Plan, PlanStage } from '../plan/mod.ts'
+import type { Plan } from '../plan/mod.ts'
 import type { RunSummary, StageSummary } from '../results/mod.ts'
 import { EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
 import { formatBytes, plural } from '../shared/format.ts'
@@ -24,19 +24,19 @@ export function describeLeftovers(end: SessionEnd, runId: string, command: Start
   if (plan === undefined || !hasStarted || end.exit === EXIT_OUT_OF_REACH) return []
   // These volumes are deleted with their pods.
   if ('storageClass' in command && command.storageClass !== null) return []
-  return [...fioFilesLeft(plan, end), ...objectsLeft(plan, end, runId, command)]
+  return [...leftToUser(plan, end), ...objectsLeft(plan, end, runId, command)]
 }
 
-/** Only the agent that ran a fio job knows which of its files are new, so no later run can delete them. */
-function fioFilesLeft({ stages }: Plan, { status, summary }: SessionEnd): string[] {
+/** What `--cleanup-run` can't find. */
+function leftToUser({ stages }: Plan, { status, summary }: SessionEnd): string[] {
   if (status === 'completed' || summary === null) return []
   const reached = stages.slice(0, summary.stages.length)
-  const filesOf = (stage: PlanStage): string[] =>
-    summary.agents.flatMap((agent) => kinds[stage.type].programFiles?.(stage.workFor(agent, summary.agents)) ?? [])
-  const places = new Set(reached.slice(reached.findLastIndex(({ cleans }) => cleans) + 1).flatMap(filesOf))
-  return places.size === 0
-    ? []
-    : [printable(`Files that fio created stay in ${someOf([...places])}. Delete them by hand.`)]
+  const uncleaned = reached.slice(reached.findLastIndex(({ cleans }) => cleans) + 1)
+  return [...Map.groupBy(uncleaned, ({ type }) => kinds[type].leaves)].flatMap(([leaves, own]) => {
+    const works = own.flatMap((stage) => summary.agents.map((agent) => stage.workFor(agent, summary.agents)))
+    const places = [...new Set(works.flatMap((work) => leaves?.places(work) ?? []))]
+    return places.length === 0 ? [] : printable(`${leaves?.what} stay in ${someOf(places)}. Delete them by hand.`)
+  })
 }
 
 function objectsLeft(plan: Plan, end: SessionEnd, runId: string, command: Started): string[] {
@@ -54,10 +54,11 @@ function objectsLeft(plan: Plan, end: SessionEnd, runId: string, command: Starte
 
 /** Null if nothing is left, or only what the plan was meant to leave. */
 function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): string | null {
-  // The plan has announced that these writes stay.
+  // The plan has announced that these writes stay, or `leftToUser` names them.
   const isKept = ({ sequence, kvCache }: StageSummary): boolean => {
     const planned = plan.stages[sequence - 1]
-    return planned !== undefined && kinds[planned.type].keepsWrites === true && kvCache == null
+    const kind = planned && kinds[planned.type]
+    return kind?.leaves !== undefined || (kind?.keepsWrites === true && kvCache == null)
   }
   const cleanupAt = summary.stages.findLastIndex(
     (stage) => plan.stages[stage.sequence - 1]?.cleans && hasCleaned(stage),

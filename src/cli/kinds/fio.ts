@@ -58,7 +58,7 @@ export const fio = stageKind({
       ? 'creates the files of the next stage'
       : `fio ${jobNames(job).join(', ')}: ${[...new Set(describeJobs(job, env))].join('; ')}`,
   needs: (work) => (work.phase === 'layout' ? { jobs: [work] } : {}),
-  programFiles: ({ job, env }) => jobWrites(job, env),
+  leaves: { what: 'Files that fio created', places: ({ job, env }) => jobWrites(job, env) },
   effects({ iterations, isCleaned }) {
     const places = iterations.flat().flatMap(({ work }) => jobWrites(work.job, work.env))
     const where = places.length === 0 ? '' : ` They write to ${placesText(places)}.`

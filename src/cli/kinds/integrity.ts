@@ -66,6 +66,7 @@ export const integrity = stageKind({
   },
   needs: ({ phase, bases, objects, size }, { members }) =>
     phase === 'audit' ? {} : { folders: bases, bytes: objects * size * members.count },
+  leaves: { what: 'Objects of the integrity stage', places: ({ bases }) => bases.map((base) => `${base}integrity-*/`) },
   effects({ iterations, isCleaned }) {
     const loads = iterations.flat().filter(({ work }) => work.phase === 'load')
     const writes = loads.map(({ work, agents }) => {

@@ -34,8 +34,8 @@ export interface StageKind<Keys extends z.ZodRawShape = z.ZodRawShape, Work exte
   describe(work: Work, shares: Shares<Work>): string
   /** What a validation stage checks for one iteration, besides the folders of the stage's `ops`. */
   needs?(work: Work, place: AgentPlace): Needs
-  /** Where its program creates files. Only the agent that ran it knows which are new, so no later run can delete them. */
-  programFiles?(work: Work): readonly string[]
+  /** What only the agents that ran it can tell from other data, so that no later run can delete it. `what` starts a sentence. */
+  readonly leaves?: { readonly what: string; places(work: Work): readonly string[] }
   /** Everything that the stage writes, deletes and runs. A run announces it before it starts. */
   effects(stage: StageWorks<Work>): Effects
 }
