@@ -53,8 +53,10 @@ it.skipIf(!existsSync('/usr/bin/strace'))(
     const calls = `${cluster.folder}/calls`
     const strace = ['strace', '-f', '--seccomp-bpf', '-y', '-e', 'trace=fsync,fdatasync', '-o', calls]
     expect(await run(cluster, await example('checkpoints', cluster), 2, strace)).toContain('120 MiB read by 6 ranks')
-    const parts = (await readFile(calls, 'utf8')).match(/obj_\w+rank-\d/g) ?? []
-    expect([parts.length, new Set(parts).size]).toEqual([18, 18])
+    const synced = [...(await readFile(calls, 'utf8')).matchAll(/(\w+)\(.*(obj_\w+rank-\d)/g)]
+    const parts = [...Map.groupBy(synced, ([, , part]) => part).values()]
+    // The fdatasync isn't measured: it comes before the reader drops the part from its cache.
+    expect(parts.map((own) => own.map(([, call]) => call))).toEqual(Array(18).fill(['fsync', 'fdatasync']))
     expect(await readdir(`${cluster.folder}/data/checkpoints`)).toEqual([])
   },
 )
@@ -89,6 +91,7 @@ it('paceline replay repeats a trace and deletes its blocks', async () => {
   const flags = ['--target', cluster.target, '--agents', '1', '--cache-blocks', '1', '--block-size', '1KiB']
   const program = cluster.command(['replay', 'requests', ...flags])
   expect((await program.ended).code).toBe(0)
-  expect(program.stdout).toContain('50.0 % hits, none of them in memory. Time to load a prefix (2.00 KiB on average)')
+  expect(program.stdout).toContain('2 requests, 4 blocks: 0 % hits in memory, 50 % from the storage')
+  expect(program.stdout).toContain('a prefix of 2.00 KiB on average loads in')
   expect(await readdir(`${cluster.folder}/data/kv-cache`)).toEqual([])
 })
