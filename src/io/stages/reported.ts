@@ -93,8 +93,8 @@ function parseLine(text: string, number: number): OpStats {
   return statsOfReported(parsed.data)
 }
 
-/** `latency_ns`: the number of operations by their latency. */
-function statsOfReported({ op, count: ops, bytes, errors, latency_ns }: z.output<typeof line>): OpStats {
+/** `latency_ns`: the number of operations by their latency. Also for new kinds of stages; see CONTRIBUTING.md. */
+export function statsOfReported({ op, count: ops, bytes, errors, latency_ns }: z.output<typeof line>): OpStats {
   const counts = new Float64Array(HISTOGRAM_LENGTH)
   let totalNs = 0
   for (const [ns, times] of Object.entries(latency_ns)) {
