@@ -28,12 +28,17 @@ function linesOf(page: string): string[] {
   return [...shellLines(page), ...inline.map(([, line = '']) => line)]
 }
 
-/** Null unless it runs a script of this repository that reads options. */
-function wordsOf(line: string): string[] | null {
+/** npm adds the flags to the last command of a script. */
+function commandsOf(line: string): string[] {
   const [, name = '', flags = ''] = /^npm run ([\w:-]+)(?: -- (.*))?$/.exec(line) ?? []
-  const script = /^node scripts\/with-node\.js (.*)$/.exec(scripts[name] ?? '')?.[1]
+  return `${scripts[name] ?? ''} ${flags}`.split(' && ')
+}
+
+/** Null unless it runs a script of this repository that reads options. */
+function wordsOf(command: string): string[] | null {
+  const script = /^node scripts\/with-node\.js (.*)$/.exec(command)?.[1]
   if (script === undefined) return null
-  const words = [...`${script} ${flags}`.matchAll(/"([^"]*)"|(\S+)/g)].map((word) => word[1] ?? word[2] ?? '')
+  const words = [...script.matchAll(/(["'])(.*?)\1|\S+/g)].map((word) => word[2] ?? word[0])
   return readFileSync(path.join(root, words[0] ?? ''), 'utf8').includes('parseArgs') ? words : null
 }
 
@@ -50,10 +55,12 @@ function run(words: readonly string[]): Promise<Ended> {
   })
 }
 
-const documented = [...new Set(PAGES.flatMap(linesOf))].flatMap((line) => {
-  const words = wordsOf(line)
-  return words === null ? [] : [{ line, words }]
-})
+const documented = [...new Set(PAGES.flatMap(linesOf))].flatMap((line) =>
+  commandsOf(line).flatMap((command) => {
+    const words = wordsOf(command)
+    return words === null ? [] : [{ line, words }]
+  }),
+)
 
 it('the documentation contains scripts', () => {
   expect(documented.length).toBeGreaterThan(15)
