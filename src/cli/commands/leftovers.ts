@@ -35,7 +35,7 @@ function leftToUser({ stages }: Plan, { status, summary }: SessionEnd): string[]
   return [...Map.groupBy(uncleaned, ({ type }) => kinds[type].leaves)].flatMap(([leaves, own]) => {
     const works = own.flatMap((stage) => summary.agents.map((agent) => stage.workFor(agent, summary.agents)))
     const places = [...new Set(works.flatMap((work) => leaves?.places(work) ?? []))]
-    return places.length === 0 ? [] : printable(`${leaves?.what} stay in ${someOf(places)}. Delete them by hand.`)
+    return places.length === 0 ? [] : printable(`${leaves?.what} stay: ${someOf(places)}. Delete them by hand.`)
   })
 }
 

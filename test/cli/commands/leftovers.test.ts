@@ -15,7 +15,7 @@ function linesAfter(...stages: readonly string[]): string[] {
   return describeLeftovers({ ...end, results: { dir: 'out' }, summary, source: parsePlan(yaml) }, 'r', options)
 }
 
-const BY_HAND = 'Objects of the integrity stage stay in file:///mnt/test/integrity-*/. Delete them by hand.'
+const BY_HAND = 'Objects of the integrity stage stay: file:///mnt/test/integrity-*/. Delete them by hand.'
 
 it("doesn't offer --cleanup-run for the objects of an integrity stage, which it can't find", () => {
   expect(linesAfter('type: integrity')).toEqual([BY_HAND])
