@@ -201,8 +201,9 @@ export function tickElection(step: Step): void {
     scheduleElection(step)
   }
   if (state.campaign !== null && now >= state.campaign.retryAt) endCampaign(step)
-  if (state.electionAt === null) return
-  if (now >= standsAt(state, state.electionAt) || mayStandAtOnce(state)) standForElection(step)
+  if (state.electionAt !== null && (now >= standsAt(state, state.electionAt) || mayStandAtOnce(state))) {
+    standForElection(step)
+  }
   if (state.plan !== null && isNewcomer(state, state.plan, state.self.peer)) return
   if (state.leader === null && state.campaign === null && state.electionAt === null) scheduleElection(step)
 }
