@@ -23,7 +23,8 @@ on() {
   nsenter -t "$pid" -n -m -u -i -p --wdns="$PWD" env TMPDIR=/var/tmp "$@"
 }
 await() { local end=$((SECONDS + 90)); until "$@" &>/dev/null; do ((SECONDS < end)) || { echo "timeout: $*; see $dir" >&2; exit 1; }; sleep 0.3; done; }
-idle() { [ "$(on $login sinfo -h -N -t idle -o %t "${@:2}" | grep -cx idle)" = "$1" ]; }
+# Slurm may keep showing a free node as "planned" for a job that has long ended.
+idle() { [ "$(on $login sinfo -h -N -t idle -o %t "${@:2}" | grep -cxE 'idle-?|plnd')" = "$1" ]; }
 ended() { ! pid_of "$1"; }
 power_off() { local pid; pid=$(pid_of "$1") || return 0; ip -n "$LAB-switch" link set "port$1" nomaster; kill -KILL "$pid"; await ended "$1"; }
 power_on() {

@@ -12,6 +12,11 @@ const plan = (duration: string, policy?: string) => planOn('null://x/', duration
 describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
   let lab: Lab
   const run = (text: string, ...flags: readonly string[]) => lab.start(text, [lab.executable, 'run', ...flags])
+  let isNode1Off = false
+  const cutPower = async () => {
+    isNode1Off = true
+    await lab.do('kill', '1')
+  }
   const jobs = () => lab.do('run', 'squeue', '-h', '-t', 'pending,running', '-o', '%i')
   const inCache = (...names: readonly string[]) => {
     const folder = path.join(lab.folder, 'cache/paceline', ...names)
@@ -29,10 +34,11 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
   }, UP_MS)
   afterAll(async () => await lab?.down())
   afterEach(async () => {
+    if (isNode1Off) await lab.do('start', '1')
+    isNode1Off = false
     await vi.waitFor(async () => {
       expect(await jobs()).toBe('')
       for (const node of [1, 2, 3]) {
-        await lab.do('start', String(node))
         const commands = await lab.do('on', String(node), 'sh', '-c', 'cat /proc/[0-9]*/cmdline || true')
         expect(commands).not.toContain('--stop-on-eof')
       }
@@ -96,7 +102,7 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
   it('completes once under majority if a node loses power; --attach adds its log to the same folder', async () => {
     const started = run(plan('4s', 'majority'), 'plan.yaml', '--slurm', '--run-id', 'power')
     await hasStarted(started)
-    await lab.do('kill', '1')
+    await cutPower()
     await endsWith(started, 0)
     expect(lab.summary().stages.at(-1)?.counted).toEqual(['node2', 'node3'])
     await lab.do('run', lab.executable, 'run', '--attach', 'power', '--slurm')
@@ -121,7 +127,7 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
       'plan.yaml',
     ])
     await hasStarted(started)
-    await lab.do('kill', '1')
+    await cutPower()
     await endsWith(started, 0)
     expect(started.stdout).toContain('results: ')
     expect(lab.summary().status).toBe('completed')
