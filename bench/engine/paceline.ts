@@ -11,7 +11,7 @@ import { type Case, FIXED_RATE, FOLDERS, MIB, READ_FILES, WRITE_BYTES, WRITE_OBJ
 import { type Figures, figuresSchema, type Timing } from './figures.ts'
 import { touchPages } from './pages.ts'
 
-const root = path.join(import.meta.dirname, '../..')
+const root = path.join(import.meta.dirname ?? 'bench/engine', '../..')
 
 /** `runtime`: the program, with its arguments before the script. */
 export async function runPaceline(
@@ -24,7 +24,7 @@ export async function runPaceline(
   const run = (...args: string[]) =>
     promisify(execFile)(program, [...flags, ...args], { maxBuffer: 16 * MIB, cwd: root })
   if (one.kind === 'start') {
-    const { stdout } = await run(path.join(import.meta.dirname, 'start.ts'), String(one.threads))
+    const { stdout } = await run(path.join(import.meta.dirname ?? 'bench/engine', 'start.ts'), String(one.threads))
     return figuresSchema.parse(JSON.parse(stdout))
   }
   const scratch = mkdtempSync(path.join(os.tmpdir(), 'paceline-bench-'))

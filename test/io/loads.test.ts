@@ -8,7 +8,7 @@ import type { ExecuteWork, StageResult, StageWork, WorkloadOp } from '../../src/
 import { ContentPool, contentKey } from '../../src/io/shared/content.ts'
 import { cleanup, countOf, execute, objectSet, op, operations, prepare, RANDOM, tempFolder, tree } from './helpers.ts'
 
-const script = path.join(import.meta.dirname, 'run-stages.ts')
+const script = path.join(import.meta.dirname ?? 'test/io', 'run-stages.ts')
 const AGENTS = ['a', 'b', 'c']
 const fixed = (bytes: number) => ({ kind: 'fixed', bytes }) as const
 

@@ -46,7 +46,7 @@ it.skipIf(!isRoot || !existsSync('/dev/fuse'))(
   'op_timeout ends a stage without a duration if the mount hangs (needs root)',
   async () => {
     const folder = tempFolder()
-    const server = spawn(process.execPath, [path.join(import.meta.dirname, 'slow-mount.ts'), folder], {
+    const server = spawn(process.execPath, [path.join(import.meta.dirname ?? 'test/io', 'slow-mount.ts'), folder], {
       stdio: ['pipe', 'pipe', 'inherit'],
     })
     const ended = once(server, 'exit')
@@ -93,7 +93,7 @@ it.skipIf(!hasCompiler).each([{}, { NO_MEMORY: '1' }])(
     const reads = operations([op('read', `direct://${folder}/data/*`)], 200, { prepared, concurrency: 256 })
     const input = JSON.stringify({ folder, agents: ['a'], works: [prepare(prepared), reads] })
     const env = { ...process.env, ...more, LD_PRELOAD: `${folder}/old.so` }
-    const { stdout } = spawnSync(process.execPath, [path.join(import.meta.dirname, 'run-stages.ts')], {
+    const { stdout } = spawnSync(process.execPath, [path.join(import.meta.dirname ?? 'test/io', 'run-stages.ts')], {
       input,
       env,
       encoding: 'utf8',
