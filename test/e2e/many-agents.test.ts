@@ -75,7 +75,7 @@ describe('the terminal', () => {
     const text = renderTable(folder.summary)
     expect(text.split('\n').length).toBeLessThan(25)
     expect(text).toContain(`slower than the median agent; the worst first: ${SLOW.join(', ')}`)
-    expect(text).toContain('host-68 and 12 more took no part')
+    expect(text).toContain("host-68 and 12 more were lost. Results don't include them")
   })
 })
 

@@ -18,6 +18,8 @@ type Run = Pick<RunSummary, 'stages' | 'agents' | 'answers' | 'reason'>
 /** Up to this many agents or iterations are named, else counted. */
 const NAMED_MAX = 3
 const SEVERITIES = ['error', 'warning', 'note']
+/** A lost agent, and what follows from that. */
+const OF_LOSS = ['AGENT_LOST', 'RESULTS_LACKING', 'AGENT_ABSENT']
 const CODES = Object.keys(DIAGNOSTICS)
 
 /** Errors first, otherwise in the order in which they happened. */
@@ -28,7 +30,9 @@ export function warningsOf(run: Run): Warning[] {
     .filter((one) => measured.has(one.sequence) || !isAboutSpeed(one.code))
     // The verdict already says why the plan was aborted.
     .filter(({ code, values }) => code !== 'ABORTED' || values.reason !== run.reason)
-  return [...Map.groupBy(found, causeOf).values()]
+  const lost = new Set(found.flatMap(({ code, agents }) => (code === 'AGENT_LOST' ? agents : [])))
+  const isFromLoss = ({ code, agents }: Found) => OF_LOSS.includes(code) && agents.every((name) => lost.has(name))
+  return [...Map.groupBy(found, (one) => (isFromLoss(one) ? 'lost' : causeOf(one))).values()]
     .flatMap((group) => warningOf(group, run))
     .sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
 }
@@ -51,7 +55,8 @@ function warningOf(group: readonly Found[], run: Run): Warning[] {
   const [first] = group.toSorted((a, b) => CODES.indexOf(a.code) - CODES.indexOf(b.code))
   if (first === undefined) return []
   const own = group.filter(({ code }) => code === first.code)
-  const stages = stageNames(new Set(own.map(({ sequence }) => sequence)), run)
+  const isLoss = first.code === 'AGENT_LOST'
+  const stages = stageNames(new Set((isLoss ? group : own).map(({ sequence }) => sequence)), run)
   const concerned = new Set(own.flatMap(({ agents }) => agents))
   const agents = run.agents.filter((name) => concerned.has(name))
   // If some agents are missing or failed, a reader needs to know where to look.
@@ -63,7 +68,9 @@ function warningOf(group: readonly Found[], run: Run): Warning[] {
       : diagnosed(first.code, rangesOf(own), agents, who)
   // The sentence of a later release can't be made again.
   const { code, severity, text, advice } = ruleOf(first.code) === undefined ? first : joined
-  return [{ code, severity, text: text + worstOf(own), advice, stages }]
+  const lacking =
+    isLoss && group.length > own.length ? `. Results don't include ${agents.length === 1 ? 'it' : 'them'}` : ''
+  return [{ code, severity, text: text + lacking + worstOf(own), advice, stages }]
 }
 
 /** Failed operations add up. */

@@ -69,4 +69,8 @@ it('stages after the loss of an agent say that it took no part', () => {
     ['degraded', ['delta'], ['delta took no part: lost or excluded in an earlier stage']],
   ])
   expect(renderTable(summary)).toMatch(/3 read \| degraded \| 3 of 4 agents/)
+  const warnings = renderTable(summary)
+    .split('\n')
+    .filter((line) => line.includes('delta'))
+  expect(warnings).toEqual([expect.stringContaining("! delta was lost. Results don't include it (stage")])
 })
