@@ -5,6 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { resolveContainment, type SharingMode, type StageWork } from '../../src/io/mod.ts'
 import { Locks } from '../../src/io/stages/locks.ts'
+import { runnerOf } from '../../src/io/stages/runners.ts'
 import { agentOf, allowing, cleanup, execute, objectSet, onCleanup, op, prepare, tempFolder } from './helpers.ts'
 import { keysBelow, startStorage } from './s3-servers.ts'
 
@@ -26,7 +27,7 @@ function claim(
   const base = `file://${folder}/${storage}/data/`
   const works = [prepare([objectSet(base)], { sharing }), execute([op('get', `${base}*`)], { sharing })]
   mkdirSync(`${folder}/${storage}/data`, { recursive: true })
-  const locks = new Locks()
+  const locks = new Locks(runnerOf)
   onCleanup(() => locks.close())
   const signal = new AbortController().signal
   const made = locks.make(
@@ -144,7 +145,7 @@ describe.each(['files', 'object storage'])('on %s', (kind) => {
     const access = { containment: resolveContainment([base], false), endpoint: null }
     const sets = [objectSet(base)]
     const open = (): Locks => {
-      const locks = new Locks()
+      const locks = new Locks(runnerOf)
       onCleanup(() => locks.close())
       return locks
     }

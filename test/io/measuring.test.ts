@@ -96,7 +96,7 @@ describe('warnings and limits', () => {
 
   it('are empty if lanes were busy with the storage and the host had free cores', () => {
     const result = { ...fine, cpu: { host: 0.5, process: 0.4 } }
-    expect([...engineWarnings(work, result, 0), ...engineLimits(work, result), ...cpuLimits(result)]).toEqual([])
+    expect([...engineWarnings(result, 0), ...engineLimits(work, result), ...cpuLimits(result)]).toEqual([])
   })
 
   it('name a slow engine, starved lanes, and a saturated CPU', () => {
@@ -120,7 +120,7 @@ describe('warnings and limits', () => {
 
   it('name an agent that was stalled', () => {
     const result = { ...fine, measuring: { ...measuring, stalledMs: 3200 } }
-    expect(engineWarnings(work, result, 0).map(describeDiagnostic).join()).toContain('stalled for 3.2 s')
+    expect(engineWarnings(result, 0).map(describeDiagnostic).join()).toContain('stalled for 3.2 s')
   })
 })
 

@@ -5,17 +5,16 @@ import path from 'node:path'
 import { withDiagnostics } from '../shared/diagnostics.ts'
 import { codeOf, IoError, messageOf } from '../shared/errors.ts'
 import { PROGRESS_INTERVAL_MS } from '../shared/limits.ts'
-import { failResult, plainResult } from '../shared/result.ts'
+import { failResult, type Removed } from '../shared/result.ts'
 import { StallMeter } from '../shared/stalls.ts'
 import type { Containment, FioWork, RunOptions, StageContext, StageResult } from '../shared/types.ts'
 import { asFolder } from '../shared/uri.ts'
-import { beginAt } from '../system/begin.ts'
+import { failedNow, resultSince, runStage } from '../system/begin.ts'
 import { now } from '../system/clock.ts'
 import { measureCpu } from '../system/cpu.ts'
 import { type PlacedJob, placeJob } from './check.ts'
 import { etaOf, FioSamples, latenciesOf, percentileNote, secondsOf, statsOf, totalsOf } from './figures.ts'
 import { optionOf } from './job-file.ts'
-import type { FioDocument } from './output.ts'
 import { namesDevice } from './paths.ts'
 import { FioPauses } from './pauses.ts'
 import { type FioEnd, FioRun } from './run.ts'
@@ -29,7 +28,7 @@ export class FioStages {
   #atGate: FioRun | null = null
   #job: PlacedJob | null = null
 
-  constructor(containment: Containment) {
+  constructor({ containment }: { readonly containment: Containment }) {
     this.#containment = containment
   }
 
@@ -69,16 +68,8 @@ export class FioStages {
   }
 
   /** Ends when every thread of the job waits at the gate. */
-  async layOut(work: FioWork, context: StageContext, options: RunOptions): Promise<StageResult> {
-    let startedAt = Math.max(options.startAt, now())
-    const result = (created = 0): StageResult => {
-      const plain = plainResult({ startedAt, endedAt: Math.max(now(), startedAt) })
-      return { ...plain, objects: { ...plain.objects, created } }
-    }
-    let run: FioRun | null = null
-    try {
-      startedAt = await beginAt(options.startAt, options.signal)
-      options.onStarted?.(startedAt)
+  layOut(work: FioWork, context: StageContext, options: RunOptions): Promise<StageResult> {
+    return runStage(options, async (startedAt) => {
       await this.close()
       const job = placeJob(work, context, this.#containment)
       const files = new Set(job.sections.flatMap((section) => section.files))
@@ -89,25 +80,34 @@ export class FioStages {
         for (let one = folder; !existsSync(one); one = path.dirname(one)) this.#madeFolders.add(one)
       }
       this.#job = job
-      run = new FioRun(job)
-      if (!(await run.atGate(options.signal))) throw startFailureOf(await run.stop())
+      const run = new FioRun(job)
+      if (!(await run.atGate(options.signal).catch(() => false))) {
+        throw new IoError('COMMAND_FAILED', `fio could not start the job: ${reasonIn((await run.stop()).messages)}`)
+      }
       this.#atGate = run
-      return result(missing.filter(existsSync).length)
-    } catch (error) {
-      await run?.stop()
-      return failResult(result(), options.signal.aborted ? new IoError('CANCELLED', 'The stage was cancelled') : error)
-    }
+      const result = resultSince(startedAt)
+      return { ...result, objects: { ...result.objects, created: missing.filter(existsSync).length } }
+    })
   }
 
   /** Opens the gate at the common start, and waits for fio to end. */
   async run(options: RunOptions): Promise<StageResult> {
     const run = this.#atGate
     this.#atGate = null
-    let startedAt = Math.max(options.startAt, now())
-    const plain = (): StageResult => plainResult({ startedAt, endedAt: Math.max(now(), startedAt) })
     if (run === null) {
-      return failResult(plain(), new IoError('COMMAND_FAILED', 'fio was not started: its files could not be created'))
+      return failedNow(
+        new IoError('COMMAND_FAILED', 'fio was not started: its files could not be created'),
+        options.startAt,
+      )
     }
+    const onStarted = (at: number): void => {
+      run.open()
+      options.onStarted?.(at)
+    }
+    return await runStage({ ...options, onStarted }, (at) => this.#follow(run, at, options)).finally(() => run.stop())
+  }
+
+  async #follow(run: FioRun, startedAt: number, options: RunOptions): Promise<StageResult> {
     const samples = new FioSamples()
     const pauses = new FioPauses()
     const stalls = new StallMeter(startedAt)
@@ -134,32 +134,20 @@ export class FioStages {
       })
     }
     const onAbort = (): void => void run.stop()
-    try {
-      startedAt = await beginAt(options.startAt, options.signal)
-      run.open()
-      options.onStarted?.(startedAt)
-      options.signal.addEventListener('abort', onAbort, { once: true })
-      const end = await run.ended
-      const result = {
-        ...measured(plain(), end),
-        perf,
-        pauses: pauses.pauses(),
-        cpu: { host: cpu().host, process: null },
-      }
-      if (options.signal.aborted) return failResult(result, new IoError('CANCELLED', 'The stage was cancelled'))
-      if (end.exitCode !== 0) return failResult(result, failureOf(end))
-      return end.document === null ? failResult(result, new IoError('COMMAND_FAILED', UNREADABLE)) : result
-    } catch (error) {
-      await run.stop()
-      return failResult(plain(), options.signal.aborted ? new IoError('CANCELLED', 'The stage was cancelled') : error)
-    } finally {
-      clearInterval(ticker)
-      options.signal.removeEventListener('abort', onAbort)
-    }
+    options.signal.addEventListener('abort', onAbort, { once: true })
+    const end = await run.ended
+    clearInterval(ticker)
+    options.signal.removeEventListener('abort', onAbort)
+    const seen = { perf, pauses: pauses.pauses(), cpu: { host: cpu().host, process: null } }
+    const result = { ...measured(resultSince(startedAt), end), ...seen }
+    if (end.exitCode === 0 && end.document !== null) return result
+    const reason =
+      end.exitCode === 0 ? UNREADABLE : `fio ended with exit code ${end.exitCode}: ${reasonIn(end.messages)}`
+    return failResult(result, new IoError('COMMAND_FAILED', reason))
   }
 
   /** Deletes the files that fio created in this plan. */
-  removeFiles(): { readonly deleted: number; readonly failures: readonly string[] } {
+  remove(): Removed {
     const failures: string[] = []
     let deleted = 0
     for (const file of this.#made) {
@@ -182,7 +170,7 @@ export class FioStages {
     }
     this.#made.clear()
     this.#madeFolders.clear()
-    return { deleted, failures }
+    return { deleted, failure: failures[0] && `${failures.length} files of fio could not be deleted: ${failures[0]}` }
   }
 
   /** Ends a job that created its files but was never started. */
@@ -205,14 +193,6 @@ function measured(result: StageResult, { document, json, messages, exitCode }: F
 
 const UNREADABLE = 'fio ended without results that Paceline can read: check "fio --version" on this host'
 
-function startFailureOf({ messages }: FioEnd): IoError {
-  return new IoError('COMMAND_FAILED', `fio could not start the job: ${reasonIn(messages)}`)
-}
-
-function failureOf({ messages, exitCode }: FioEnd): IoError {
-  return new IoError('COMMAND_FAILED', `fio ended with exit code ${exitCode}: ${reasonIn(messages)}`)
-}
-
 /** fio prints the cause first, then its consequences. */
 function reasonIn(messages: readonly string[]): string {
   return (
@@ -223,5 +203,3 @@ function reasonIn(messages: readonly string[]): string {
 function compact(json: string): string {
   return json === '' ? '' : JSON.stringify(JSON.parse(json))
 }
-
-export type { FioDocument }

@@ -10,7 +10,7 @@ import { isRemote, parseUri } from '../shared/uri.ts'
 import { HELD_FOLDERS_MAX } from '../stores/mod.ts'
 import { isOnDevice } from '../stores/mounts.ts'
 import { openFilesMax } from '../system/open-files.ts'
-import { movesData, OPS } from './board.ts'
+import { movesData } from './board.ts'
 import type { KeptFiles, LaneSeat, LaneWork } from './jobs.ts'
 
 export function needsRequests(work: LaneWork): boolean {
@@ -28,8 +28,9 @@ export function lanesMax(work: LaneWork): number {
   return needsRows(work) ? Math.min(possible, LANES_MAX) : possible
 }
 
+/** Whether lanes choose among ops. Otherwise they go through a list of objects. */
 export function isWorkload(work: LaneWork): work is ExecuteWork {
-  return work.type === 'execute' || work.type === 'hybrid'
+  return 'ops' in work
 }
 
 /** JavaScript threads that plan the stage. For S3, more threads than half the cores would only compete for CPU time. */
@@ -44,7 +45,7 @@ export function urisOf(work: LaneWork): string[] {
   if (isWorkload(work)) return work.ops.flatMap(patternsOf).map(({ folder }) => folder)
   const sets = work.objects.flatMap(({ baseUris }) => baseUris)
   const trees = work.trees.flatMap(({ baseUris }) => baseUris)
-  const puts = work.type === 'cleanup' ? putPatternsOf(work).map(({ folder }) => folder) : []
+  const puts = 'putUris' in work ? putPatternsOf(work).map(({ folder }) => folder) : []
   return [...sets, ...trees, ...puts]
 }
 
@@ -88,8 +89,8 @@ export function isPaced(work: LaneWork): boolean {
 
 /** Number of combinations of result row and size bucket that a lane may count. */
 export function slotsFor(work: LaneWork): number {
-  if (work.type === 'prepare') return 1 + BUCKETS
-  if (work.type === 'cleanup') return OPS.length
+  // Puts of all sizes, and one operation that moves no data.
+  if (!isWorkload(work)) return 1 + BUCKETS
   const rows = new Map(work.ops.map(({ op, name }) => [`${op} ${name}`, op]))
   let slots = 0
   for (const op of rows.values()) slots += op === 'put' ? bucketsOfPuts(work) : movesData(op) ? BUCKETS : 1

@@ -7,7 +7,7 @@ import { ContentPools } from '../shared/content.ts'
 import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
 import { codeOf, IO_ERROR_CODES, type IoErrorCode, messageOf } from '../shared/errors.ts'
 import { Random } from '../shared/random.ts'
-import type { CleanupWork } from '../shared/types.ts'
+import type { CleanupWork, ExecuteWork, Works } from '../shared/types.ts'
 import { Stores } from '../stores/mod.ts'
 import { openRemote, type Remote } from '../stores/remote.ts'
 import { now } from '../system/clock.ts'
@@ -20,7 +20,7 @@ import { EndpointCounts, FirstBytes } from './details.ts'
 import { removeFolders } from './empty-folders.ts'
 import { ErrorCounter } from './errors.ts'
 import { ExecuteLane } from './execute.ts'
-import type { FromThread, Job, LaneSeat, ToThread } from './jobs.ts'
+import type { FromThread, Job, LaneSeat, LaneWork, ToThread } from './jobs.ts'
 import { beat, type LaneContext, type Script } from './lane.ts'
 import { isPaced, isWorkload } from './lane-plan.ts'
 import { leftovers } from './leftovers.ts'
@@ -90,6 +90,29 @@ interface Seated {
   readonly script: Script
 }
 
+/** What the lanes of one kind of stage do. The rest of each kind is in src/io/stages. */
+interface LaneKind<Work extends LaneWork = LaneWork> {
+  describe(job: Job, work: Work): Entry[]
+  script(lane: LaneContext, work: Work): Script
+  /** Called when the `lanes` of this thread have ended. */
+  end?(lane: LaneContext, work: Work, lanes: number, notes: Diagnostic[]): Promise<void>
+}
+
+const workload: LaneKind<ExecuteWork> = {
+  // Replays have no load: their log says what to do.
+  describe: (job, work) => (job.replay === null ? describeWorkload(job, work) : []),
+  script: (lane, work) => new ExecuteLane(lane, work),
+}
+
+const KINDS: { readonly [Type in LaneWork['type']]: LaneKind<Works[Type]> } = {
+  prepare: { describe: describePrepare, script: (lane, work) => new PrepareLane(lane, work) },
+  cleanup: { describe: describeCleanup, script: (lane, work) => new CleanupLane(lane, work), end: endCleanup },
+  execute: workload,
+  hybrid: workload,
+}
+
+const kindOf = ({ work }: Job): LaneKind => KINDS[work.type]
+
 async function runJob(job: Job): Promise<void> {
   const receivedAt = now()
   const state = openJob(job, new Stores(job.containment, await remoteFor(job), job.kept.folders))
@@ -97,7 +120,7 @@ async function runJob(job: Job): Promise<void> {
   let threads: LaneThreads | null = null
   running = state
   try {
-    state.entries = describe(job)
+    state.entries = kindOf(job).describe(job, job.work)
     const lanes = job.seats.map((seat) => createLane(state, seat))
     if (job.usesRows) {
       state.load = startLoad(state)
@@ -177,7 +200,7 @@ async function runLanes(state: JobState, lanes: readonly Seated[], threads: Lane
   else await runTogether(state, lanes, threads)
   if (Atomics.load(state.control, CONTROL.STOP) === GIVE_UP) return
   for (const { script } of lanes) script.tidy?.()
-  if (job.work.type === 'cleanup') await endCleanup(first.lane, job.work, lanes.length, state.outcome.diagnostics)
+  await kindOf(job).end?.(first.lane, job.work, lanes.length, state.outcome.diagnostics)
 }
 
 /** Looks after the threads that work on files until all lanes are done. */
@@ -206,14 +229,6 @@ function runRows(state: JobState, seated: readonly Seated[], threads: LaneThread
     for (const position of state.entries.keys()) cursors[position] = load.memory.cursorOf(position)
   }
   native()?.urgency(0)
-}
-
-/** Replays have no load: their log says what to do. */
-function describe(job: Job): Entry[] {
-  const { work } = job
-  if (work.type === 'prepare') return describePrepare(job, work)
-  if (work.type === 'cleanup') return describeCleanup(job, work)
-  return job.replay === null ? describeWorkload(job, work) : []
 }
 
 /** Hands the load to the C module. Null if JavaScript has to choose each operation. */
@@ -303,9 +318,7 @@ function createLane(state: JobState, seat: LaneSeat): Seated {
       if (stop) stopAll(control)
     },
   }
-  if (work.type === 'prepare') return { lane, script: new PrepareLane(lane, work) }
-  if (work.type === 'cleanup') return { lane, script: new CleanupLane(lane, work) }
-  return { lane, script: new ExecuteLane(lane, work) }
+  return { lane, script: kindOf(job).script(lane, work) }
 }
 
 /** Blocks the thread until the common start, or until a stop. */

@@ -291,12 +291,12 @@ export function collectionsOf(
   return [...flat, ...deep]
 }
 
-/** The collections of a stage. If each agent has its own, a cleanup also deletes those of lost agents, after its own. */
+/** The collections of a stage. If each agent has its own, those of the lost agents in `heirOf` follow. */
 export function collectionsIn(
   work: PrepareWork | ExecuteWork | CleanupWork,
   { agent, heirOf = [] }: Pick<StageContext, 'agent' | 'heirOf'>,
 ): Collection[] {
   const sets = 'prepared' in work ? work.prepared : work.objects
-  const owners = work.type === 'cleanup' && work.sharing === 'isolated' ? [agent, ...heirOf] : [agent]
+  const owners = work.sharing === 'isolated' ? [agent, ...heirOf] : [agent]
   return owners.flatMap((owner) => collectionsOf(sets, work.trees, work.sharing, { agent: owner }))
 }

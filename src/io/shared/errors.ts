@@ -66,6 +66,15 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }
 
+/** For what the system may not have or may hide: the result of `read`, or `fallback` if it throws. */
+export function orElse<T, Fallback>(read: () => T, fallback: Fallback): T | Fallback {
+  try {
+    return read()
+  } catch {
+    return fallback
+  }
+}
+
 /** System errors in words. */
 const MEANINGS: Readonly<Record<string, string>> = {
   ENOENT: 'does not exist',

@@ -1,6 +1,7 @@
 /** Builds results of stages. Pure. */
 
-import { causeCodeOf, codeOf, messageOf } from './errors.ts'
+import { type Diagnostic, withDiagnostics } from './diagnostics.ts'
+import { causeCodeOf, codeOf, IoError, messageOf } from './errors.ts'
 import type { Measuring, StageResult } from './types.ts'
 
 const REASON_CHARS_MAX = 2000
@@ -61,4 +62,18 @@ export function failResult(result: StageResult, error: unknown): StageResult {
     ...(cause === code ? {} : { cause }),
     reason: messageOf(error).slice(0, REASON_CHARS_MAX),
   }
+}
+
+/** What a cleanup has deleted besides the objects of its lanes. */
+export interface Removed {
+  readonly deleted: number
+  readonly notes?: readonly Diagnostic[]
+  /** Why something is left. */
+  readonly failure?: string | undefined
+}
+
+export function withRemoved(result: StageResult, { deleted, notes = [], failure }: Removed): StageResult {
+  const objects = { ...result.objects, deleted: result.objects.deleted + deleted }
+  const cleaned = withDiagnostics({ ...result, objects }, notes)
+  return failure === undefined ? cleaned : failResult(cleaned, new IoError('CLEANUP_INCOMPLETE', failure))
 }

@@ -3,9 +3,10 @@
 import { type Board, HEAD, OPS, onePerThread, SUM, WARM } from '../lanes/board.ts'
 import { encodeHistogram, HISTOGRAM_LENGTH, totalOf } from '../shared/histogram.ts'
 import { binsByOp } from '../shared/latency-bins.ts'
+import type { Activity } from '../shared/pauses.ts'
 import { BUCKET_LABELS, BUCKETS } from '../shared/sizes.ts'
 import { addCounts, byOpAndBucket } from '../shared/stats.ts'
-import type { LatencyBins, Measuring, OpName, OpStats } from '../shared/types.ts'
+import type { LatencyBins, Measuring, OpStats } from '../shared/types.ts'
 import { now } from '../system/clock.ts'
 
 export interface Totals {
@@ -29,6 +30,15 @@ export function totalsOf(boards: readonly Board[]): Totals {
 
 export function headSum(boards: readonly Board[], position: number): number {
   return boards.reduce((sum, { head }) => sum + (head[position] ?? 0), 0)
+}
+
+/** The share of `count` objects that a prepare or a cleanup has dealt with, 0..1. */
+export function objectsDone(boards: readonly Board[], count: number): number {
+  const done = [HEAD.CREATED, HEAD.EXISTED, HEAD.DELETED, HEAD.MISSING].reduce(
+    (sum, at) => sum + headSum(boards, at),
+    0,
+  )
+  return count === 0 ? 1 : Math.min(1, done / count)
 }
 
 /** Totals of the warm-up. */
@@ -153,18 +163,6 @@ function collectOne(
   }
   // Counted from the histogram, so that both agree: an abandoned lane may have been interrupted between two additions.
   return { count: totalOf(counts), bytes, errors, totalNs: Math.round(totalNs), counts }
-}
-
-/** What one kind of operation has done so far, including the warm-up, and what is in progress. */
-export interface Activity {
-  readonly op: OpName
-  readonly succeeded: number
-  readonly failed: number
-  readonly bytes: number
-  /** Operations that have begun and not ended. */
-  readonly waiting: number
-  /** When the oldest operation in progress began, by the engine's clock, ms. 0 if there is none. */
-  readonly oldestAt: number
 }
 
 /** Of a workload or replay, for each kind of operation that has begun. Lanes on files report every 20 ms, others at once. */

@@ -8,12 +8,12 @@ import { Load } from '../integrity/load.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../shared/diagnostics.ts'
 import { describeReason, IoError } from '../shared/errors.ts'
 import { type Audited, EXCEPTIONS_MAX, type IntegrityWork, type Ledger, type LedgerLink } from '../shared/failover.ts'
-import { failResult, plainResult } from '../shared/result.ts'
-import type { ArmedStage, Containment, RunOptions, StageContext, StageResult } from '../shared/types.ts'
-import { beginAt } from '../system/begin.ts'
-import { now, sleep } from '../system/clock.ts'
-import { measureCpu } from '../system/cpu.ts'
+import { failResult, type Removed } from '../shared/result.ts'
+import type { RunOptions, StageContext, StageResult } from '../shared/types.ts'
+import { failedNow, resultSince, runStage } from '../system/begin.ts'
+import { now, sleep, within } from '../system/clock.ts'
 import { IntegrityMeter } from './integrity-meter.ts'
+import type { Armed, PlanRuntime, Runner } from './runtime.ts'
 
 /** Time between two ledgers of a writer. Every agent reads all of them, so many agents and long ledgers get more time. */
 const TELL_MS = 200
@@ -44,75 +44,56 @@ interface Removable {
   readonly evidence: ReadonlySet<string>
 }
 
-export class IntegrityStages {
-  readonly #containment: Containment
-  readonly #endpoint: string | null
+export const integrity: Runner<IntegrityWork> = {
+  losses: () => [],
+  arm: (work, context, runtime) => runtime.stateOf(IntegrityStages).arm(work, context),
+}
+
+class IntegrityStages {
+  readonly #runtime: PlanRuntime
   readonly #link: LedgerLink
   /** This agent's last ledger of the latest load. */
   #own: Ledger | null = null
   readonly #removable: Removable[] = []
 
-  /** Without a `link`, this agent is alone. */
-  constructor(containment: Containment, endpoint: string | null, link?: LedgerLink) {
-    this.#containment = containment
-    this.#endpoint = endpoint
-    this.#link = link ?? { id: randomUUID(), tell: () => {}, listen: () => () => {} }
+  constructor(runtime: PlanRuntime) {
+    this.#runtime = runtime
+    this.#link = runtime.ledgers ?? { id: randomUUID(), tell: () => {}, listen: () => () => {} }
   }
 
-  /** `writers`: for an audit, the agents that began the load. */
-  async arm(
-    work: IntegrityWork,
-    context: StageContext,
-    writers: readonly string[],
-  ): Promise<ArmedStage & { disarm(): Promise<void> }> {
+  async arm(work: IntegrityWork, context: StageContext): Promise<Armed> {
     const loadSequence = work.phase === 'load' ? context.sequence : context.sequence - 1
     const run = createHash('sha256').update(`${this.#link.id} ${loadSequence}`).digest('hex').slice(0, 12)
     const base = work.bases[context.agentIndex % work.bases.length] ?? ''
-    const opened = this.#open(work, base + folderOf(run), work.concurrency)
-    const disarm = async (): Promise<void> => (await opened.catch(() => null))?.close()
-    await opened.catch(() => {})
+    let place: Place
+    try {
+      place = await this.#open(work, base + folderOf(run), work.concurrency)
+    } catch (error) {
+      return { run: async ({ startAt }) => failedNow(error, startAt) }
+    }
+    const writers = this.#runtime.gaps.membersOf(loadSequence).began
+    const perform = async (options: RunOptions, startedAt: number): Promise<StageResult> => {
+      const running = { work, context, run, base, place, startedAt, options }
+      const result = work.phase === 'load' ? await this.#load(running) : await this.#audit(running, writers)
+      return withDiagnostics(result, [place.isCached() ? diagnostic('READS_CACHED', { uri: base }) : null])
+    }
     return {
-      disarm,
-      run: async (options) => {
-        let startedAt = Math.max(options.startAt, now())
-        try {
-          const place = await opened
-          startedAt = await beginAt(options.startAt, options.signal)
-          options.onStarted?.(startedAt)
-          const running = { work, context, run, base, place, startedAt, options }
-          const result = work.phase === 'load' ? await this.#load(running) : await this.#audit(running, writers)
-          const told = withDiagnostics(result, [place.isCached() ? diagnostic('READS_CACHED', { uri: base }) : null])
-          return options.signal.aborted ? failResult(told, cancelled()) : told
-        } catch (error) {
-          const result = plainResult({ startedAt, endedAt: Math.max(now(), startedAt) })
-          return failResult(result, options.signal.aborted ? cancelled() : error)
-        } finally {
-          await disarm()
-        }
-      },
+      disarm: async () => place.close(),
+      run: (options) => runStage(options, (startedAt) => perform(options, startedAt)).finally(place.close),
     }
   }
 
   #open({ size, syncs, opTimeoutMs: timeoutMs, store }: IntegrityWork, uri: string, lanes: number): Promise<Place> {
-    return openPlace({
-      uri,
-      lanes,
-      size,
-      syncs,
-      timeoutMs,
-      store,
-      containment: this.#containment,
-      endpoint: this.#endpoint,
-    })
+    const { containment, endpoint } = this.#runtime
+    return openPlace({ uri, lanes, size, syncs, timeoutMs, store, containment, endpoint })
   }
 
   async #load(running: Running): Promise<StageResult> {
     const { work, context, run, base, place, startedAt, options } = running
-    await within(work.opTimeoutMs, options.signal, place.lanes[0]?.create() ?? Promise.resolve()).catch((error) => {
+    await within(work.opTimeoutMs, place.lanes[0]?.create() ?? Promise.resolve(), options.signal).catch((error) => {
       if (error instanceof IoError) throw error
       throw new IoError('NOT_WRITABLE', `Cannot create ${place.uri}: ${describeReason(error)}`, { cause: error })
     })
-    const cpu = measureCpu()
     const meter = meterOf(running, () => Math.min(1, (now() - startedAt) / work.durationMs))
     const { agent, sequence } = context
     const load = new Load({ work: { ...work, base }, run, sequence, agent, place, clock, measure: meter.measure })
@@ -132,7 +113,7 @@ export class IntegrityStages {
     await sleep(startedAt + work.durationMs - now(), options.signal).catch(() => {})
     stop.abort()
     // Operations that hang get their time, so that a pause at the end is measured in full.
-    const defect = await within(work.opTimeoutMs, options.signal, lanes).catch(() => null)
+    const defect = await within(work.opTimeoutMs, lanes, options.signal).catch(() => null)
     over.abort()
     stopListening()
     const own = load.finish()
@@ -142,9 +123,9 @@ export class IntegrityStages {
       ledger.isFinal || now() - at < SILENT_MS ? [] : ledger,
     )
     const stopped = load.exceptions >= EXCEPTIONS_MAX ? diagnostic('WRITING_STOPPED', { count: load.exceptions }) : null
-    const result = withDiagnostics({ ...meter.finish(), cpu: cpu(), ledgers: [own, ...silent] }, [stopped])
+    const result = withDiagnostics({ ...meter.finish(), ledgers: [own, ...silent] }, [stopped])
     if (defect !== null) return failResult(result, defect)
-    if (own.acknowledged > 0 || options.signal.aborted) return result
+    if (own.acknowledged > 0) return result
     const why = result.errorSamples[0]?.message ?? 'the storage did not answer'
     return failResult(result, new IoError('NOT_WRITABLE', `No write was acknowledged, so nothing was tested: ${why}`))
   }
@@ -157,6 +138,7 @@ export class IntegrityStages {
     }
   }
 
+  /** `writers`: the agents that began the load. */
   async #audit(running: Running, writers: readonly string[]): Promise<StageResult> {
     const { work, context, run, place, startedAt, options } = running
     const known = new Map<string, Ledger>()
@@ -172,14 +154,11 @@ export class IntegrityStages {
     const gone = writers.length - context.agents.length
     const reader = [known.get(context.agent) ?? []].flat()
     const audit: Audit = new Audit({
-      ...{
-        place,
-        clock,
-        measure: meter.measure,
-        signal: options.signal,
-        patienceMs: work.patienceMs,
-        settleMs: work.settleMs,
-      },
+      ...work,
+      place,
+      clock,
+      measure: meter.measure,
+      signal: options.signal,
       ledgers: mine.flatMap((writer) => known.get(writer) ?? []),
       readers: [...known.values()],
       excuse: (ledger) => (gone > context.agents.length ? CLEANED : unshared(ledger, reader)),
@@ -195,28 +174,24 @@ export class IntegrityStages {
       .filter((writer) => gone < context.agents.length || context.agents.includes(writer))
     this.#removable.push({ work, uri: place.uri, writers: checked, evidence: audit.evidence() })
     // Its reads aren't a measurement: they would blur the figures of the load.
-    return { ...plainResult({ startedAt, endedAt: now() }), audit: [...audited, ...others] }
+    return { ...resultSince(startedAt), audit: [...audited, ...others] }
   }
 
-  /** Deletes what the audits so far have found right. Returns how to add that to the result of the cleanup. */
-  async removeObjects(signal: AbortSignal): Promise<(result: StageResult) => StageResult> {
+  /** Deletes what the audits so far have found right. */
+  async remove(signal: AbortSignal): Promise<Removed> {
     const notes: Diagnostic[] = []
     let deleted = 0
-    let failure: IoError | null = null
+    let failure: string | undefined
     for (const removable of this.#removable.splice(0)) {
       const { uri, evidence } = removable
       if (evidence.size > 0) notes.push(diagnostic('EVIDENCE_KEPT', { count: evidence.size, folder: uri }))
       try {
         deleted += await this.#remove(removable, signal)
       } catch (error) {
-        failure ??= new IoError('CLEANUP_INCOMPLETE', `Could not clean up ${uri}: ${describeReason(error)}`)
+        failure ??= `Could not clean up ${uri}: ${describeReason(error)}`
       }
     }
-    return (result) => {
-      const objects = { ...result.objects, deleted: result.objects.deleted + deleted }
-      const cleaned = withDiagnostics({ ...result, objects }, notes)
-      return failure === null ? cleaned : failResult(cleaned, failure)
-    }
+    return { deleted, notes, failure }
   }
 
   async #remove({ work, uri, writers, evidence }: Removable, signal: AbortSignal): Promise<number> {
@@ -231,7 +206,7 @@ export class IntegrityStages {
       await access?.remove(names ?? [])
       return names?.length ?? 0
     }
-    return await within(Number.POSITIVE_INFINITY, signal, remove()).finally(() => place.close())
+    return await within(Number.POSITIVE_INFINITY, remove(), signal).finally(() => place.close())
   }
 }
 
@@ -248,21 +223,4 @@ function unheard(writer: string): Audited {
 function meterOf({ work, context, place, startedAt, options }: Running, done: () => number): IntegrityMeter {
   const shape = { folder: place.uri, size: work.size, lanes: place.lanes.length, agents: context.agents.length }
   return new IntegrityMeter({ ...options, ...shape, startedAt, done })
-}
-
-/** Rejects after `ms`, or at the signal. The work itself may hang in the kernel for longer. */
-async function within<T>(ms: number, signal: AbortSignal, work: Promise<T>): Promise<T> {
-  const done = new AbortController()
-  const late = sleep(ms, AbortSignal.any([signal, done.signal])).then(() => {
-    throw new IoError('TIMED_OUT', `The storage did not answer within ${ms / 1000} s`)
-  })
-  try {
-    return await Promise.race([work, late])
-  } finally {
-    done.abort()
-  }
-}
-
-function cancelled(): IoError {
-  return new IoError('CANCELLED', 'The stage was cancelled')
 }

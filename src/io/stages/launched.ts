@@ -1,6 +1,6 @@
 /** Controls lanes that have received their job: start, stop, or cancel. */
 
-import { CONTROL, openBoard } from '../lanes/board.ts'
+import { type Board, CONTROL, openBoard } from '../lanes/board.ts'
 import type { ErrorCount, Job, LaneSeat } from '../lanes/jobs.ts'
 import type { LaneThread } from '../lanes/pool.ts'
 import { now } from '../system/clock.ts'
@@ -13,6 +13,7 @@ export class Launched {
   readonly job: LaunchedJob
   readonly seats: readonly LaneSeat[]
   readonly threads: readonly LaneThread[]
+  readonly boards: readonly Board[]
   readonly control: Int32Array
   readonly done: readonly ReturnType<LaneThread['begin']>['done'][]
   readonly #ready: readonly Promise<void>[]
@@ -22,6 +23,7 @@ export class Launched {
     this.job = job
     this.seats = seats
     this.threads = threads
+    this.boards = seats.map((seat) => openBoard(seat, job.slots))
     this.control = new Int32Array(job.control)
     const begun = threads.map((thread, i) => {
       const own = seats.filter((seat) => seat.index % threads.length === i)
@@ -40,10 +42,6 @@ export class Launched {
 
   async ready(): Promise<void> {
     await Promise.all(this.#ready)
-  }
-
-  openBoards(): ReturnType<typeof openBoard>[] {
-    return this.seats.map((seat) => openBoard(seat, this.job.slots))
   }
 
   /** `startAt`: by the engine's clock, ms. */

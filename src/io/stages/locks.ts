@@ -10,10 +10,17 @@ import { describeOpError, IoError } from '../shared/errors.ts'
 import { hashHex } from '../shared/random.ts'
 import { kindOf } from '../shared/schemes.ts'
 import { seatAmong } from '../shared/shares.ts'
-import type { CleanupWork, StageContext, StageWork, StoreOptions, ValidationWork } from '../shared/types.ts'
+import type {
+  CleanupWork,
+  PrepareWork,
+  StageContext,
+  StageWork,
+  StoreOptions,
+  ValidationWork,
+} from '../shared/types.ts'
 import { asFolder, levelsBelow } from '../shared/uri.ts'
 import { openSmallFiles, type SmallFiles, type StorageAccess } from '../stores/small-files.ts'
-import { now, sleep } from '../system/clock.ts'
+import { now, sleep, within } from '../system/clock.ts'
 
 const LOCK = '.paceline-in-use'
 /** How often a run shows that it is alive. */
@@ -41,6 +48,34 @@ interface Wanted {
   readonly store: StoreOptions | undefined
 }
 
+/** What a kind of stage says about the folders that it shares with other runs and agents. */
+export interface LockRules<Work extends StageWork = StageWork> {
+  /** `isRead`: some stage of the plan reads objects that other agents have prepared. */
+  locks?(work: Work, context: StageContext, isRead: boolean): Wanted[]
+  /** Whether it reads objects that other agents have prepared. */
+  readsShared?(work: Work): boolean
+}
+
+/** `isRead`: agents read each other's files there. */
+export function wantedFolder(
+  { sharing, store }: Pick<PrepareWork, 'sharing' | 'store'>,
+  [base = '']: readonly string[],
+  lock: string | null,
+  sharers: Wanted['sharers'],
+  isRead: boolean,
+): Wanted {
+  const needsOthers = isRead && sharing !== 'isolated' && kindOf(base) === 'files'
+  return { base: asFolder(base), lock, sharers, needsOthers, store }
+}
+
+/** For prepared objects. If each agent has its own, its marker is the lock. */
+export function locksOfObjects(work: PrepareWork | CleanupWork, context: StageContext, isRead: boolean): Wanted[] {
+  const lock = work.sharing === 'isolated' ? markerOf(context.agent) : LOCK
+  return collectionsIn(work, context).map(({ logicalBases, sharers }) =>
+    wantedFolder(work, logicalBases, lock, sharers, isRead),
+  )
+}
+
 interface Folder extends Wanted {
   readonly files: SmallFiles
   /** What this agent has written, or taken over from a lost one. */
@@ -55,6 +90,21 @@ export class Locks {
   #timer: NodeJS.Timeout | undefined
   #renewal: Promise<unknown> | null = null
   #isClosed = false
+  readonly #rulesOf: (work: StageWork) => LockRules
+
+  constructor(rulesOf: (work: StageWork) => LockRules) {
+    this.#rulesOf = rulesOf
+  }
+
+  #wantedBy(works: readonly StageWork[], context: StageContext): Wanted[] {
+    const isRead = works.some((work) => this.#rulesOf(work).readsShared?.(work))
+    const needed = works
+      .flatMap((work) => this.#rulesOf(work).locks?.(work, context, isRead) ?? [])
+      .filter(({ base, lock, needsOthers }) => kindOf(base) !== 'nothing' && (lock !== null || needsOthers))
+    return [...Map.groupBy(needed, keyOf).values()].flatMap(
+      (same) => same.find((one) => one.needsOthers) ?? same.slice(0, 1),
+    )
+  }
 
   /** The folders of the plan's stages must exist. Throws IoError IN_USE, NOT_SHARED or NOT_WRITABLE. */
   async make(
@@ -65,13 +115,10 @@ export class Locks {
   ): Promise<void> {
     this.#run = context.run
     await settleAll(
-      wantedBy(works, context).map(async (wanted) => {
+      this.#wantedBy(works, context).map(async (wanted) => {
         try {
-          await this.#take(
-            await this.#open(isAlone ? { ...wanted, needsOthers: false } : wanted, access),
-            context,
-            signal,
-          )
+          const folder = await this.#open(isAlone ? { ...wanted, needsOthers: false } : wanted, access)
+          await this.#take(folder, context, signal)
         } catch (error) {
           if (error instanceof IoError && ['IN_USE', 'NOT_SHARED', 'NOT_ALLOWED'].includes(error.code)) throw error
           throw new IoError('NOT_WRITABLE', describeOpError('lock', wanted.base, error), { cause: error })
@@ -138,7 +185,7 @@ export class Locks {
   }
 
   /** Call it for each stage. Takes over the files of lost agents. */
-  async inherit(context: StageContext): Promise<void> {
+  inherit(context: StageContext): void {
     for (const folder of this.#folders.values()) {
       for (const agent of context.heirOf ?? []) folder.own.add(markerOf(agent))
       if (folder.lock === null || !isKeeper(folder, context)) continue
@@ -158,7 +205,7 @@ export class Locks {
   ): Promise<(signal: AbortSignal) => Promise<void>> {
     this.#run = context.run
     const contested: Folder[] = []
-    const looks = wantedBy([work], context).map(async (wanted) => {
+    const looks = this.#wantedBy([work], context).map(async (wanted) => {
       const isNew = !this.#folders.has(keyOf(wanted))
       const folder = await this.#open(wanted, access)
       folder.levels = levelsBelow(folder.base, context.targets ?? [])
@@ -201,42 +248,6 @@ function keyOf({ base, lock }: Wanted): string {
 /** The first agent keeps the lock of shared objects. */
 function isKeeper({ lock, sharers }: Wanted, context: StageContext): boolean {
   return lock !== LOCK || seatAmong(sharers, context).agentIndex === 0
-}
-
-function wantedBy(works: readonly StageWork[], context: StageContext): Wanted[] {
-  const readsOfOthers = works.some(
-    (work) =>
-      'ops' in work &&
-      work.checkpoint === undefined &&
-      (work.pathSelection !== 'exclusive' || work.isEpoch === true || work.shift !== undefined) &&
-      work.ops.some(({ op }) => op !== 'put' && op !== 'mkdir' && op !== 'rmdir'),
-  )
-  const all = works.flatMap((work): Wanted[] => {
-    if (!('sharing' in work)) return []
-    const isShared = work.sharing !== 'isolated'
-    const wanted = (
-      [base = '']: readonly string[],
-      lock: string | null,
-      sharers: Wanted['sharers'],
-      isRead: boolean,
-    ) => {
-      const needsOthers = isRead && isShared && kindOf(base) === 'files'
-      return { base: asFolder(base), lock, sharers, needsOthers, store: work.store }
-    }
-    if ('ops' in work) {
-      const { checkpoint } = work
-      return checkpoint === undefined ? [] : work.ops.map(({ uris }) => wanted(uris, null, checkpoint.sharers, true))
-    }
-    const lock = isShared ? LOCK : markerOf(context.agent)
-    const isRead = work.type === 'prepare' && readsOfOthers
-    return collectionsIn(work, context).map(({ logicalBases, sharers }) => wanted(logicalBases, lock, sharers, isRead))
-  })
-  const needed = all.filter(
-    ({ base, lock, needsOthers }) => kindOf(base) !== 'nothing' && (lock !== null || needsOthers),
-  )
-  return [...Map.groupBy(needed, keyOf).values()].flatMap(
-    (same) => same.find((one) => one.needsOthers) ?? same.slice(0, 1),
-  )
 }
 
 /** Null if the folder is free. `run` is null while the lock is being written, or if another user hides it. */
@@ -285,8 +296,4 @@ async function forEach(folders: readonly Folder[], action: (folder: Folder) => P
   )
 }
 
-async function patiently(work: Promise<unknown>): Promise<void> {
-  const inTime = new AbortController()
-  await Promise.race([work, sleep(PATIENCE_MS, inTime.signal).catch(() => {})])
-  inTime.abort()
-}
+const patiently = (work: Promise<unknown>): Promise<unknown> => within(PATIENCE_MS, work).catch(() => {})

@@ -74,11 +74,11 @@ async function* lossesOfReplay(
   runtime: PlanRuntime,
   isAhead: boolean,
 ): AsyncGenerator<Loss> {
-  const { containment, memory, harmless } = runtime
+  const { containment, logs, harmless } = runtime
   const key = JSON.stringify(spec)
   if (harmless.has(key)) return
   // If the log can't be read, its stage says so. An earlier stage may also write it yet.
-  const log = await memory.logs.read(spec, containment).catch(() => null)
+  const log = await logs.read(spec, containment).catch(() => null)
   if (log === null || 'requests' in log) return
   // Other agents may have begun the stage, so by then each looks only for the objects that it changes itself.
   const isOwn = (share: number): boolean => isAhead || share % context.agents.length === context.agentIndex
@@ -147,14 +147,11 @@ async function* namesIn(
   { store }: ExecuteWork,
   { containment, endpoint, closing }: PlanRuntime,
 ): AsyncGenerator<readonly string[]> {
-  const remote = isRemote(base) ? await openRemote(await readSettings([base], endpoint, store ?? {})) : null
-  const stores = new Stores(containment, remote)
-  const cancel = (): void => stores.cancel()
-  closing.addEventListener('abort', cancel)
+  const settings = await readSettings([base], endpoint, store)
+  const stores = new Stores(containment, isRemote(base) ? await openRemote(settings, { signal: closing }) : null)
   try {
     yield* batchesOf(stores.open(base))
   } finally {
-    closing.removeEventListener('abort', cancel)
     stores.close()
   }
 }

@@ -13,7 +13,8 @@ import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../shared/limits.ts'
 import { hashNumbers, hashText, Random } from '../shared/random.ts'
 import type { Containment, ExecuteWork, StageContext, WorkloadOp } from '../shared/types.ts'
 import { FileStore } from '../stores/file.ts'
-import { ObjectRef, type ObjectStore, type Store } from '../stores/types.ts'
+import type { Stores } from '../stores/mod.ts'
+import { ObjectRef, type ObjectStore } from '../stores/types.ts'
 import { type ListedObjects, listObjects, packNames } from './listing.ts'
 import { inTurns } from './replay-log.ts'
 import { failEmpty } from './sources.ts'
@@ -26,24 +27,24 @@ export interface Lister {
   readonly context: StageContext
   readonly containment: Containment
   readonly signal: AbortSignal
-  open(base: string): Store
-  warn(found: Diagnostic): void
+  readonly stores: Stores
+  readonly warnings: Diagnostic[]
 }
 
 /** Throws IoError NO_OBJECTS if there is nothing, unless the stage itself creates it. */
 export async function listFor(op: WorkloadOp, lister: Lister): Promise<Listing> {
-  const { work, context, open } = lister
+  const { work, context } = lister
   if (!isOwnOp(op, context)) return await packNames([], [])
   const { listing, found, warnings } = await (op.op === 'rmdir' ? listFolders(op, lister) : listFiles(op, lister))
-  for (const warning of warnings) lister.warn(warning)
+  lister.warnings.push(...warnings)
   const isFed = work.ops.some((other) => other.op === MAKER[op.op])
   if (listing.count === 0 && !isFed) failEmpty(op, warnings)
   if (found > listing.count) {
-    lister.warn(diagnostic('LISTING_SAMPLED', { uri: op.uris.join(', '), found, used: listing.count }))
+    lister.warnings.push(diagnostic('LISTING_SAMPLED', { uri: op.uris.join(', '), found, used: listing.count }))
   }
   const countsBlocks = hasStretches(op, work) && op.op !== 'rename'
   const own = op.op === 'rmdir' ? listing : await dealt(listing, op, lister, countsBlocks)
-  return countsBlocks ? { ...own, sizes: await sizesOf(own, open, lister.signal) } : own
+  return countsBlocks ? { ...own, sizes: await sizesOf(own, lister) } : own
 }
 
 /** The agents that perform an op, and the position of the one whose share this agent works on. */
@@ -82,23 +83,23 @@ async function dealt(listing: Listing, op: WorkloadOp, lister: Lister, countsBlo
   return { ...(await packNames(listing.bases, own)), isDealt: true }
 }
 
-function listFiles(op: WorkloadOp, { work, context, containment, open, signal }: Lister): Promise<ListedObjects> {
+function listFiles(op: WorkloadOp, { work, context, containment, stores, signal }: Lister): Promise<ListedObjects> {
   const random = new Random(hashNumbers(context.seed, context.sequence))
   const isShared = work.isEpoch === true || work.shift !== undefined || hasStretches(op, work)
   const keepMax = isShared ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX
   const linksTo = opEffects[op.op].does === 'read' ? containment : null
-  return listObjects(op, open, random, signal, keepMax, isShared, linksTo)
+  return listObjects(op, (base) => stores.open(base), random, signal, keepMax, isShared, linksTo)
 }
 
 /** The folders that this agent has made with mkdir. With a shift: those of another agent. */
 async function listFolders(op: WorkloadOp, lister: Lister): Promise<ListedObjects> {
-  const { context, open } = lister
+  const { context, stores } = lister
   const { agents, chosen } = performersOf(op, lister)
   const maker = agents[chosen] ?? context.agent
   const places = patternsOf(op)
   const names: { path: string; base: number }[] = []
   for (const [base, { folder, prefix }] of places.entries()) {
-    const store = open(folder)
+    const store = stores.open(folder)
     try {
       const dirs = store instanceof FileStore ? store.foldersCalled(prefix + putNames(context, maker).agentTag) : []
       for (const dir of dirs) if (!dir.endsWith('d/')) names.push({ path: dir.slice(0, -1), base })
@@ -115,14 +116,14 @@ async function listFolders(op: WorkloadOp, lister: Lister): Promise<ListedObject
   return { listing, found: listing.count, warnings: [] }
 }
 
-async function sizesOf(listing: Listing, open: Lister['open'], signal: AbortSignal): Promise<SharedArrayBuffer> {
+async function sizesOf(listing: Listing, { stores, signal }: Lister): Promise<SharedArrayBuffer> {
   const memory = new SharedArrayBuffer(8 * listing.count)
   const sizes = new Float64Array(memory)
   const names = new ListedNames(listing)
   const ask = async (number: number): Promise<void> => {
     const ref = new ObjectRef()
     ref.pointToListed(names, 0, number)
-    const store = open(listing.bases[names.baseOf(number)] ?? '')
+    const store = stores.open(listing.bases[names.baseOf(number)] ?? '')
     sizes[number] = store instanceof FileStore ? store.sizeOf(ref) : await (store as ObjectStore).findSize(ref)
   }
   for (let first = 0; first < listing.count; first += SIZES_AT_ONCE) {

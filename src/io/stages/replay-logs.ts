@@ -49,11 +49,6 @@ export class ReplayLogs {
     this.#known.set(key, reading)
     return await reading
   }
-
-  /** Errors are reported when the stage needs the log: an earlier one may still write it. */
-  readAhead(spec: ReplaySpec, containment: Containment): void {
-    this.read(spec, containment).catch(() => {})
-  }
 }
 
 /** Reads only the first lines. Throws IoError if the log isn't allowed, can't be read, or isn't one. */

@@ -1,14 +1,15 @@
 /** Results that a custom command reports: JSON lines in the file named by PACELINE_RESULTS in its environment. */
 
-import { closeSync, mkdtempSync, openSync, readSync, rmSync, statSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { z } from 'zod'
-import { IoError, messageOf } from '../shared/errors.ts'
+import { IoError, messageOf, orElse } from '../shared/errors.ts'
 import { encodeHistogram, HISTOGRAM_LENGTH, HISTOGRAM_MAX_NS, histogramIndex } from '../shared/histogram.ts'
+import { failResult } from '../shared/result.ts'
 import { BUCKET_LABELS, bucketOf } from '../shared/sizes.ts'
 import { mergeStats } from '../shared/stats.ts'
-import type { OpStats } from '../shared/types.ts'
+import type { OpStats, StageResult } from '../shared/types.ts'
 
 const BYTES_MAX = 16 * 1024 * 1024
 
@@ -25,55 +26,35 @@ const line = z
   })
   .refine(({ count: ops, latency_ns }) => sum(Object.values(latency_ns)) <= ops, 'has more latencies than operations')
 
-/** Prepares a path for the file, and reads it afterwards. */
-export class ReportedFigures {
-  readonly #folder: string
-
-  private constructor(folder: string) {
-    this.#folder = folder
-  }
-
-  /** Null if the temp folder can't be written to: most commands report nothing, so they run all the same. */
-  static prepare(): ReportedFigures | null {
+/** Runs a command with the variable that names the file, and adds what it has written there to its result. */
+export async function withReported(run: (env: Record<string, string>) => Promise<StageResult>): Promise<StageResult> {
+  const folder = orElse(() => mkdtempSync(path.join(tmpdir(), 'paceline-results-')), null)
+  // Most commands report nothing, so they also run if the temp folder can't be written to.
+  if (folder === null) return await run({})
+  const file = path.join(folder, 'results.jsonl')
+  try {
+    const result = await run({ PACELINE_RESULTS: file })
     try {
-      return new ReportedFigures(mkdtempSync(path.join(tmpdir(), 'paceline-results-')))
-    } catch {
-      return null
+      return { ...result, stats: readStats(file) }
+    } catch (error) {
+      return failResult(result, error)
     }
+  } finally {
+    rmSync(folder, { recursive: true, force: true })
   }
+}
 
-  get file(): string {
-    return path.join(this.#folder, 'results.jsonl')
+/** Empty if the command wrote nothing. Throws IoError BAD_RESULT, which names the line. */
+function readStats(file: string): OpStats[] {
+  const size = statSync(file, { throwIfNoEntry: false })?.size ?? 0
+  if (size > BYTES_MAX) {
+    throw new IoError(
+      'BAD_RESULT',
+      `The command wrote ${size} bytes to PACELINE_RESULTS; at most ${BYTES_MAX} are read`,
+    )
   }
-
-  /** Empty if the command wrote nothing. Throws IoError BAD_RESULT, which names the line. */
-  read(): OpStats[] {
-    const text = this.#text()
-    const stats = text.split('\n').flatMap((one, at) => (one.trim() === '' ? [] : [parseLine(one, at + 1)]))
-    return mergeStats([stats])
-  }
-
-  #text(): string {
-    const size = statSync(this.file, { throwIfNoEntry: false })?.size ?? 0
-    if (size === 0) return ''
-    if (size > BYTES_MAX) {
-      throw new IoError(
-        'BAD_RESULT',
-        `The command wrote ${size} bytes to PACELINE_RESULTS; at most ${BYTES_MAX} are read`,
-      )
-    }
-    const buffer = Buffer.alloc(size)
-    const fd = openSync(this.file, 'r')
-    try {
-      return buffer.toString('utf8', 0, readSync(fd, buffer))
-    } finally {
-      closeSync(fd)
-    }
-  }
-
-  close(): void {
-    rmSync(this.#folder, { recursive: true, force: true })
-  }
+  const lines = size === 0 ? [] : readFileSync(file, 'utf8').split('\n')
+  return mergeStats([lines.flatMap((one, at) => (one.trim() === '' ? [] : parseLine(one, at + 1)))])
 }
 
 function parseLine(text: string, number: number): OpStats {

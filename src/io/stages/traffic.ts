@@ -1,7 +1,7 @@
 /** Counts what devices do during a stage, to tell whether the load reached them. */
 
 import { readFileSync } from 'node:fs'
-import type { DeviceTraffic } from '../shared/types.ts'
+import type { StageResult } from '../shared/types.ts'
 import { unescaped } from '../stores/mounts.ts'
 import { now } from '../system/clock.ts'
 import type { Device, Disk } from './devices.ts'
@@ -26,17 +26,17 @@ export interface TrafficOptions {
   readonly since?: number
 }
 
-/** Call the returned function at the end. Undefined if the devices aren't known. */
+/** Call the returned function at the end. Its result is empty if the devices aren't known. */
 export function measureTraffic(
   devices: readonly Device[] | null,
   { child, since }: TrafficOptions = {},
-): () => DeviceTraffic | undefined {
+): () => Pick<StageResult, 'traffic'> {
   const before = countersOf(devices)
   const at = now()
   const childRead = child === undefined ? 0 : ownReadIn(textOf(`/proc/${child}/io`))
   return () => {
     const after = countersOf(devices)
-    if (devices === null || before === null || after === null) return undefined
+    if (devices === null || before === null || after === null) return {}
     const end = now()
     const whole = (bytes: number): number =>
       since === undefined ? bytes : Math.round((bytes * (end - since)) / Math.max(1, end - at))
@@ -46,11 +46,11 @@ export function measureTraffic(
       return read === null || written === null ? null : { id: device.id, read: whole(read), written: whole(written) }
     })
     const known = moved.filter((one) => one !== null)
-    if (known.length < moved.length) return undefined
+    if (known.length < moved.length) return {}
     // On a network file system, the kernel reads for the program.
     const isOwn = devices.every((device) => 'disk' in device)
     const ownRead = after.ownRead - before.ownRead - childRead
-    return { devices: known, ownRead: isOwn && ownRead >= 0 ? whole(ownRead) : null }
+    return { traffic: { devices: known, ownRead: isOwn && ownRead >= 0 ? whole(ownRead) : null } }
   }
 }
 

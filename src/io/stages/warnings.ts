@@ -1,9 +1,11 @@
 /** Warnings for results that don't show what the plan asked for, or that show the engine instead of the storage. Pure. */
 
-import type { LaneWork } from '../lanes/jobs.ts'
+import { type Board, HEAD, OPS } from '../lanes/board.ts'
 import { isPaced } from '../lanes/lane-plan.ts'
 import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
-import type { StageResult } from '../shared/types.ts'
+import type { ExecuteWork, StageResult } from '../shared/types.ts'
+import { busyNs, headSum, totalsOf } from './gauge.ts'
+import type { Launched } from './launched.ts'
 
 /** Without a fixed rate, lanes should spend at least this share of their time in operations. */
 const BUSY_SHARE_MIN = 0.8
@@ -15,44 +17,49 @@ const LANE_OPS_MIN = 200
 const SECONDS_MIN = 0.5
 /** From this share of all cores, the CPU limits the number of operations. */
 const CPU_FULL = 0.95
+/** An operation held up the end of its stage if it took at least this many times as long as the others. */
+const LATE_FACTOR_MIN = 10
 
-/**
- * Problems that readers of the result must know. `throttled`: attempts repeated because the storage was too busy. `planned`: with a
- * fixed rate, how many operations should have started. `late`: operations that ended long after the stage's time.
- * `paced`: operations of the lanes that have a fixed rate.
- */
-export function engineWarnings(
-  work: LaneWork,
-  result: StageResult,
-  throttled: number,
-  planned = 0,
-  late: string | null = null,
-  paced = result.stats.reduce((sum, { count, errors }) => sum + count + errors, 0),
-): Diagnostic[] {
-  const { objects, measuring, repeated } = result
+/** For all stages that measure. `throttled`: attempts that were retried because the storage was too busy. */
+export function engineWarnings({ measuring, repeated }: StageResult, throttled: number): Diagnostic[] {
   const found: Diagnostic[] = []
   if (measuring.stalledMs > 0)
     found.push(diagnostic('STALLED', { seconds: Math.round(measuring.stalledMs / 100) / 10 }))
   if (repeated > 0 && throttled > 0) found.push(diagnostic('RETRIED_WHEN_BUSY', { count: repeated, busy: throttled }))
   else if (repeated > 0) found.push(diagnostic('RETRIED', { count: repeated }))
-  if (work.type === 'prepare' && work.skipVerification && !work.forceOverwrite && objects.existed > 0) {
-    found.push(diagnostic('OBJECTS_ASSUMED', { count: objects.existed }))
-  }
-  if (work.type === 'prepare' || work.type === 'cleanup') return found
-  if (late !== null) found.push(diagnostic('SLOW_OPERATIONS', { operations: late }))
-  if (!isPaced(work)) return found
-  return [...found, ...rateWarnings(planned, paced, result, late !== null)]
+  return found
+}
+
+/** For workloads: operations that ended long after the stage's time, and a fixed rate that wasn't reached. */
+export function loadWarnings({ boards, seats, job }: Launched, result: StageResult): Diagnostic[] {
+  const late = describeLate(boards)
+  const found = late === '' ? [] : [diagnostic('SLOW_OPERATIONS', { operations: late })]
+  // Lanes plan ahead, so a stage that was cancelled has planned operations that were never due.
+  if (!isPaced(job.work) || result.code === 'CANCELLED') return found
+  const { ops, errors } = totalsOf(boards.filter((_, lane) => seats[lane]?.rate.opsPerSecond !== null))
+  return [...found, ...rateWarnings(headSum(boards, HEAD.PLANNED), ops + errors, result, late !== '')]
+}
+
+/** Such as "5 gets took 20 s". Empty if no operation held up the end. */
+function describeLate(boards: readonly Board[]): string {
+  const late = boards.map(({ head }) => ({ ms: head[HEAD.LATE_MS] ?? 0, op: OPS[head[HEAD.LATE_OP] ?? 0] }))
+  const lateMs = late.reduce((sum, { ms }) => sum + ms, 0)
+  const others = totalsOf(boards).ops - late.filter(({ ms }) => ms > 0).length
+  const othersMs = Math.max(0, busyNs(boards) / 1e6 - lateMs) / Math.max(1, others)
+  const slow = late.filter(({ ms }) => ms > 0 && ms >= LATE_FACTOR_MIN * othersMs)
+  const groups = [...Map.groupBy(slow, ({ op }) => op)].map(([op, group]) => {
+    const seconds = group.map(({ ms }) => Math.round(ms / 1000))
+    const [least, most] = [Math.min(...seconds), Math.max(...seconds)]
+    const noun = op === 'copy' || op === 'versions' ? `${op} operation` : op
+    return `${group.length} ${noun}${group.length > 1 ? 's' : ''} took ${least < most ? `${least} to ` : ''}${most} s`
+  })
+  return groups.join(', ')
 }
 
 /** What to say if more than `max` (0..1) of all operations failed; null otherwise. */
 export function errorShareFault({ stats, failures }: StageResult, max = 1): string | null {
   const errors = stats.reduce((sum, one) => sum + one.errors, 0)
-  const share =
-    errors /
-    Math.max(
-      1,
-      stats.reduce((sum, { count }) => sum + count, errors),
-    )
+  const share = errors / stats.reduce((sum, { count }) => sum + count, errors) || 0
   if (share <= max) return null
   const percent = (value: number): string => `${Number((100 * value).toFixed(1))} %`
   const why = failures[0]?.reason ?? 'unknown reasons'
@@ -71,11 +78,10 @@ function rateWarnings(planned: number, ops: number, result: StageResult, isExpla
 }
 
 /** Reasons other than the storage that limited the speed. */
-export function engineLimits(work: LaneWork, result: StageResult): Diagnostic[] {
+export function engineLimits(work: ExecuteWork, result: StageResult): Diagnostic[] {
   const { seconds, stats, measuring } = result
-  if (work.type === 'prepare' || work.type === 'cleanup' || isPaced(work)) return []
   // These lanes wait on purpose.
-  if (work.pace !== undefined || work.checkpoint !== undefined) return []
+  if (isPaced(work) || work.pace !== undefined || work.checkpoint !== undefined) return []
   const { busyShare, lanes, laneOpsMin } = measuring
   const ops = stats.reduce((sum, { count }) => sum + count, 0)
   const errors = stats.reduce((sum, one) => sum + one.errors, 0)

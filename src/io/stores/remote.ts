@@ -109,17 +109,26 @@ export interface Remote {
   close(): void
 }
 
-/** `retries: false`: each request is sent once, so that the caller sees every failure. */
-export async function openRemote(
-  settings: RemoteSettings,
-  { timeoutMs = null, onRepeat = () => {}, retries = true }: Partial<Watch & { retries: boolean }> = {},
-): Promise<Remote> {
+interface RemoteOptions extends Partial<Watch> {
+  /** False: each request is sent once, so that the caller sees every failure. */
+  readonly retries?: boolean
+  /** Cancels all requests. */
+  readonly signal?: AbortSignal
+}
+
+export async function openRemote(settings: RemoteSettings, options: RemoteOptions = {}): Promise<Remote> {
+  const { timeoutMs = null, onRepeat = () => {}, retries = true, signal } = options
   const { ServiceClient } = await import('./http/client.ts')
   const clients: ServiceClient[] = []
   for (const { scheme, choice, access } of settings) {
     const rules = retries ? access : { ...access, attempts: 1 }
     clients.push(new ServiceClient((await CLIENTS[scheme]()).service, choice, rules, { timeoutMs, onRepeat }))
   }
+  const cancel = (): void => {
+    for (const client of clients) client.cancel()
+  }
+  if (signal?.aborted === true) cancel()
+  signal?.addEventListener('abort', cancel)
   return {
     open(base, tenant = 0) {
       const own = clients.filter((_, at) => settings[at]?.scheme === schemeOf(base))
@@ -127,10 +136,9 @@ export async function openRemote(
       if (client === undefined) throw new IoError('BAD_WORK', `${base} was not expected: there is no client for it`)
       return client.open(base)
     },
-    cancel() {
-      for (const client of clients) client.cancel()
-    },
+    cancel,
     close() {
+      signal?.removeEventListener('abort', cancel)
       for (const client of clients) client.close()
     },
   }
@@ -170,16 +178,13 @@ export class RemoteProbe {
       this.#settings.get(schemeOf(folder)) ?? (await readSettings([folder], this.#endpoint, this.#options))
     this.#settings.set(schemeOf(folder), settings)
     for (const one of settings) {
-      const remote = await openRemote([one], { timeoutMs: PROBE_MS })
-      this.#signal.addEventListener('abort', remote.cancel)
+      const remote = await openRemote([one], { timeoutMs: PROBE_MS, signal: this.#signal })
       try {
-        this.#signal.throwIfAborted()
         await action(remote.open(folder))
       } catch (error) {
         if (one.choice.profile === null || !(error instanceof IoError)) throw error
         throw new IoError(error.code, `With profile "${one.choice.profile}": ${messageOf(error)}`, { cause: error })
       } finally {
-        this.#signal.removeEventListener('abort', remote.cancel)
         remote.close()
       }
     }

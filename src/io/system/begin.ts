@@ -1,6 +1,9 @@
 /** Starts a stage on the main thread at the agreed time. */
 
+import { IoError } from '../shared/errors.ts'
 import { OTHERS_BEGIN_MS } from '../shared/limits.ts'
+import { failResult, plainResult } from '../shared/result.ts'
+import type { RunOptions, StageResult } from '../shared/types.ts'
 import { now, sleep } from '../system/clock.ts'
 import { native } from '../system/native.ts'
 
@@ -31,4 +34,39 @@ function beginUrgently(at: number): number {
   } finally {
     native()?.urgency(0)
   }
+}
+
+/** `beginAt` for a stage. */
+export async function announceStart({ startAt, signal, onStarted }: RunOptions): Promise<number> {
+  const startedAt = await beginAt(startAt, signal)
+  onStarted?.(startedAt)
+  return startedAt
+}
+
+/** Does the work of a stage from its start. An error makes the stage fail, and a cancellation replaces any other reason. */
+export async function runStage(
+  options: RunOptions,
+  work: (startedAt: number) => Promise<StageResult>,
+): Promise<StageResult> {
+  let startedAt = Math.max(options.startAt, now())
+  let result: StageResult
+  try {
+    startedAt = await announceStart(options)
+    result = await work(startedAt)
+  } catch (error) {
+    result = failResult(resultSince(startedAt), error)
+  }
+  if (!options.signal.aborted) return result
+  const { cause: _, ...measured } = result
+  return failResult({ ...measured, status: 'ok' }, new IoError('CANCELLED', 'The stage was cancelled'))
+}
+
+/** A successful result without measurements that ends now. */
+export function resultSince(startedAt: number): StageResult {
+  return plainResult({ startedAt, endedAt: Math.max(now(), startedAt) })
+}
+
+/** The result of a stage that couldn't start. */
+export function failedNow(error: unknown, notBefore = 0): StageResult {
+  return failResult(resultSince(Math.max(now(), notBefore)), error)
 }

@@ -1,5 +1,7 @@
 /** One clock for stage times: monotonic, in milliseconds since the epoch, fractional. */
 
+import { IoError } from '../shared/errors.ts'
+
 /** A timer with a longer time fires at once. */
 const TIMER_MS_MAX = 2 ** 31 - 1
 
@@ -28,4 +30,13 @@ async function pause(ms: number, signal?: AbortSignal): Promise<void> {
     }, ms)
     signal?.addEventListener('abort', onAbort, { once: true })
   })
+}
+
+/** Rejects with IoError TIMED_OUT after `ms`, or at the signal. The work itself may hang in the kernel for longer. */
+export async function within<T>(ms: number, work: Promise<T>, signal?: AbortSignal): Promise<T> {
+  const done = new AbortController()
+  const late = sleep(ms, AbortSignal.any([done.signal, signal ?? done.signal])).then(() => {
+    throw new IoError('TIMED_OUT', `The storage did not answer within ${ms / 1000} s`)
+  })
+  return await Promise.race([work, late]).finally(() => done.abort())
 }

@@ -1,0 +1,123 @@
+/** Reads the counters of a running stage: for progress reports, for samples, and to find pauses and stalls. */
+
+import { type Board, HEAD } from '../lanes/board.ts'
+import { joinErrors, joinFailures } from '../lanes/errors.ts'
+import type { ErrorCount } from '../lanes/jobs.ts'
+import { withDiagnostics } from '../shared/diagnostics.ts'
+import { PROGRESS_INTERVAL_MS } from '../shared/limits.ts'
+import { type Activity, PauseDetector } from '../shared/pauses.ts'
+import { StallMeter } from '../shared/stalls.ts'
+import type { RunOptions, StageResult } from '../shared/types.ts'
+import { now } from '../system/clock.ts'
+import { measureCpu } from '../system/cpu.ts'
+import { headSum, latenciesOf, totalsOf, warmupOf } from './gauge.ts'
+import { IntervalGauge, PerfLog, type PerfLogOptions } from './samples.ts'
+import { engineWarnings } from './warnings.ts'
+
+/** Time between two readings for the pause detector. */
+const READING_MS = 100
+/** Once nothing has succeeded for CLOSE_AFTER_MS, readings follow more closely, to find the end of the pause. */
+const CLOSE_READING_MS = 20
+const CLOSE_AFTER_MS = 800
+
+export interface MeterOptions extends PerfLogOptions {
+  readonly boards: readonly Board[]
+  errors(): readonly (readonly ErrorCount[])[]
+  /** The share of the stage that is done, 0..1. Null if that is unknown. */
+  done(seconds: number): number | null
+  /** Null if the stage doesn't look for pauses. */
+  readonly activity: (() => readonly Activity[]) | null
+}
+
+export class StageMeter {
+  readonly #options: MeterOptions
+  readonly #gauge: IntervalGauge
+  readonly #perf: PerfLog
+  readonly #cpu = measureCpu()
+  readonly #timers = new Map<unknown, ReturnType<typeof setTimeout>>()
+  #startAt = 0
+  #stalls = new StallMeter(0)
+  #pauses = new PauseDetector(0, READING_MS)
+
+  constructor(options: MeterOptions) {
+    this.#options = options
+    this.#gauge = new IntervalGauge(options.boards)
+    this.#perf = new PerfLog(options.boards, options)
+  }
+
+  /** Watches from `startAt` (the engine's clock, ms) until `finish`. */
+  start(startAt: number, onProgress: RunOptions['onProgress']): void {
+    const { activity } = this.#options
+    this.#startAt = startAt
+    this.#stalls = new StallMeter(startAt)
+    this.#pauses = new PauseDetector(startAt, READING_MS)
+    let sampleAt = startAt + this.#perf.next(0) * 1000
+    this.callAt(sampleAt, (at) => {
+      // Timers may fire a little early. If this thread was stalled, take one long sample instead of several wrong ones.
+      if (at < sampleAt) return sampleAt
+      this.#perf.tick((at - startAt) / 1000)
+      sampleAt = startAt + this.#perf.next((at - startAt) / 1000) * 1000
+      return sampleAt
+    })
+    let reportedAt = startAt
+    this.callAt(startAt + PROGRESS_INTERVAL_MS, (at) => {
+      this.#stalls.tick(at)
+      this.#report(at, (at - reportedAt) / 1000, onProgress)
+      reportedAt = at
+      return at + PROGRESS_INTERVAL_MS
+    })
+    if (activity === null) return
+    this.callAt(startAt + READING_MS, (at) => {
+      this.#pauses.read(at, activity())
+      return at + (this.#pauses.gapMs > CLOSE_AFTER_MS ? CLOSE_READING_MS : READING_MS)
+    })
+  }
+
+  /** Calls `act` at a time, and again at each time that it returns, until it returns null or the stage ends. */
+  callAt(at: number | null, act: (at: number) => number | null): void {
+    // Runtimes warn about negative timeouts.
+    if (at !== null)
+      this.#timers.set(
+        act,
+        setTimeout(() => this.callAt(act(now()), act), Math.max(0, at - now())),
+      )
+  }
+
+  #report(at: number, elapsed: number, onProgress: RunOptions['onProgress']): void {
+    const { boards, errors, done } = this.#options
+    const [measured, warm, interval] = [totalsOf(boards), warmupOf(boards), this.#gauge.take()]
+    const seconds = (at - this.#startAt) / 1000
+    onProgress?.({
+      seconds,
+      ops: measured.ops + warm.ops,
+      bytes: measured.bytes + warm.bytes,
+      errors: measured.errors + warm.errors,
+      opsPerSecond: interval.ops / elapsed,
+      bytesPerSecond: interval.bytes / elapsed,
+      p99Ns: interval.p99Ns,
+      done: done(seconds),
+      failure: joinFailures(errors())[0]?.reason ?? '',
+      latencies: latenciesOf(boards),
+      waiting: this.#pauses.waiting(),
+    })
+  }
+
+  /** Stops watching, and adds what it has seen to the result. `build` may take a while, so it is only called then. */
+  finish(build: () => StageResult): StageResult {
+    const { boards, errors, activity } = this.#options
+    for (const timer of this.#timers.values()) clearTimeout(timer)
+    this.#stalls.tick(now())
+    if (activity !== null) this.#pauses.read(now(), activity())
+    const [cpu, built] = [this.#cpu(), build()]
+    const result = {
+      ...built,
+      cpu,
+      perf: this.#perf.finish((built.endedAt - this.#startAt) / 1000),
+      measuring: { ...built.measuring, stalledMs: this.#stalls.totalMs },
+      errorSamples: joinErrors(errors()),
+      failures: joinFailures(errors()),
+      ...(activity === null ? {} : { pauses: this.#pauses.pauses() }),
+    }
+    return withDiagnostics(result, engineWarnings(result, headSum(boards, HEAD.THROTTLED)))
+  }
+}
