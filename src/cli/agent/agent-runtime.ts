@@ -52,7 +52,7 @@ export class AgentRuntime {
   /** The next stage, armed. If its members or those that finished the last one change, it is armed again. */
   #armed: { readonly sequence: number; readonly members: string; readonly stage: Promise<ArmedStage> } | null = null
   /** Until the plan is read, there are no steps. */
-  #steps = new StepWatch([])
+  #steps = new StepWatch()
   /** Members that had not finished a stage when it was released, by its sequence. */
   readonly #unfinished = new Map<number, readonly string[]>()
 
@@ -68,7 +68,7 @@ export class AgentRuntime {
 
   async #prepare(): Promise<Prepared> {
     const plan = parsePlan(this.start.spec.yaml, 'the plan')
-    this.#steps = new StepWatch(plan.stages)
+    this.#steps = new StepWatch(plan)
     // Steps that may be left out get their threads when they are armed.
     const certain = plan.stages.filter(({ position }) => !this.#steps.mayEndAfter(position))
     const works = certain.map((stage) => stage.workFor(this.agent))

@@ -5,46 +5,72 @@
 
 import type { ReleaseDecision } from '../../barrier/mod.ts'
 import { type ArmedStage, plainResult } from '../../io/mod.ts'
-import { isRepeat, type LoadCurve, type PlanStage } from '../plan/mod.ts'
+import type { IterationOutline, StageOutline } from '../model/mod.ts'
+import { NEVER, type Plan, type PlanStage } from '../plan/mod.ts'
 import { loadIn, medianOf, reasonToStop, type StepRate, stepRateOf } from '../results/mod.ts'
 import { plural } from '../shared/format.ts'
 
+interface Iteration extends IterationOutline, Pick<PlanStage, 'stopWhen' | 'agents'>, Pick<StageOutline, 'steady'> {
+  /** Equal for all iterations of one curve, of one of its steps, and for the runs or rounds of that step. */
+  readonly curve: string
+  readonly step: string
+  readonly series: string
+}
+
+/** The rate of one agent, and how many have reported. */
+type Rate = StepRate & { readonly agents?: number }
+
 export class StepWatch {
-  readonly #stages: readonly PlanStage[]
-  readonly #rates = new Map<LoadCurve, readonly StepRate[]>()
-  /** The runs or epochs of the current step. A step is judged when all of them are done. */
-  readonly #runs = new Map<LoadCurve, readonly StepRate[]>()
-  /** The last step of a curve that ended early, and why. */
-  readonly #ended = new Map<LoadCurve, { readonly sequence: number; readonly reason: string }>()
+  readonly #iterations: readonly Iteration[]
+  /** By series: the rates of its iterations. By curve: those of its steps. */
+  readonly #rates = new Map<string, readonly Rate[]>()
+  /** The last iteration of a curve or a series that ended early, and why. */
+  readonly #ended = new Map<string, { readonly sequence: number; readonly reason: string }>()
   readonly #members = new Map<number, number>()
 
-  constructor(stages: readonly PlanStage[]) {
-    this.#stages = stages
+  constructor(
+    { outline, stages }: Pick<Plan, 'outline' | 'stages'> = { outline: { name: '', stages: [] }, stages: [] },
+  ) {
+    this.#iterations = outline.stages.flatMap(({ iterations, steady }, at) =>
+      iterations.map((one) => {
+        const { stopWhen = null, agents = 0 } = stages[one.sequence - 1] ?? {}
+        const curve = JSON.stringify([at, one.part, one.steps.slice(1)])
+        const step = `${curve} ${JSON.stringify(one.steps[0])}`
+        const rule = one.repeat?.word === 'round' ? steady : null
+        return { ...one, stopWhen, agents, steady: rule, curve, step, series: `${step} ${one.repeat?.word}` }
+      }),
+    )
   }
 
   /** Call for each release, in order. */
   note({ sequence, reports }: ReleaseDecision): void {
-    const step = this.#stages[sequence - 1]?.step ?? null
-    if (step === null || step.curve.stopWhen === null || this.#ended.has(step.curve)) return
-    const { curve, value } = step
-    const own = reports.filter((report) => report.sequence === sequence)
-    const loads = own.flatMap(({ payload }) => loadIn(payload) ?? [])
+    const iteration = this.#iterations[sequence - 1]
+    if (iteration === undefined || !this.mayEndAfter(sequence) || this.#endBefore(iteration) !== undefined) return
+    const { stopWhen, steady, curve, step, series, steps, repeat } = iteration
+    const loads = reports.flatMap((report) => (report.sequence === sequence ? (loadIn(report.payload) ?? []) : []))
     const each = stepRateOf(loads)
-    // If the number of agents is the setting, the rate of all of them must grow, not that of each.
-    const rate =
-      each !== null && curve.setting === 'agents' ? { ...each, opsPerSecond: each.opsPerSecond * loads.length } : each
-    const runs = [...(this.#runs.get(curve) ?? []), ...(rate === null ? [] : [rate])]
-    const goesOn = this.#stages
-      .slice(sequence)
-      .some((later) => later.step?.curve === curve && later.step.value === value)
-    this.#runs.set(curve, goesOn ? runs : [])
-    if (goesOn || runs.length === 0) return
-    const rates = [...(this.#rates.get(curve) ?? []), medianRate(runs)]
-    this.#rates.set(curve, rates)
-    const reason = reasonToStop(step.curve.stopWhen, rates)
-    if (reason === null) return
-    const where = isRepeat(curve) ? ` after ${value} rounds` : `, at ${curve.setting} ${value}`
-    this.#ended.set(curve, { sequence, reason: `${reason}${where}` })
+    const runs = this.#add(series, each && { ...each, agents: loads.length })
+    if (steady !== null && each !== null && reasonToStop({ ...NEVER, steady }, runs) !== null) {
+      this.#ended.set(series, { sequence, reason: `steady after ${repeat?.number} rounds` })
+    }
+    // A step is judged when all its runs are done. Without runs, its last rounds count.
+    const goesOn = this.#iterations.slice(sequence).some((later) => later.step === step && !this.#endBefore(later))
+    if (stopWhen == null || goesOn || runs.length === 0) return
+    const counted = runs.slice(-(steady?.window ?? runs.length))
+    const reason = reasonToStop(stopWhen, this.#add(curve, medianRate(counted, steps[0]?.setting === 'agents')))
+    if (reason !== null)
+      this.#ended.set(curve, { sequence, reason: `${reason}, at ${steps[0]?.setting} ${steps[0]?.value}` })
+  }
+
+  #add(key: string, rate: Rate | null): readonly Rate[] {
+    const rates = [...(this.#rates.get(key) ?? []), ...(rate === null ? [] : [rate])]
+    this.#rates.set(key, rates)
+    return rates
+  }
+
+  /** An agent that is late may ask about an iteration that ran before its curve ended. */
+  #endBefore({ sequence, series, curve }: Iteration): string | undefined {
+    return [series, curve].map((key) => this.#ended.get(key)).find((end) => end && end.sequence < sequence)?.reason
   }
 
   /** Call when a stage is armed. If it is armed again, the last call counts. */
@@ -52,27 +78,29 @@ export class StepWatch {
     this.#members.set(sequence, count)
   }
 
-  /** Whether a rule reads what this stage reaches. */
+  /** Whether a rule reads what this iteration reaches. */
   mayEndAfter(sequence: number): boolean {
-    return (this.#stages[sequence - 1]?.step?.curve.stopWhen ?? null) !== null
+    const { stopWhen = null, steady = null } = this.#iterations[sequence - 1] ?? {}
+    return stopWhen !== null || steady !== null
   }
 
-  /** Why a stage is left out; undefined if it runs. */
+  /** Why an iteration is left out; undefined if it runs. */
   reasonToSkip(sequence: number): string | undefined {
-    const { step = null, agents = 0 } = this.#stages[sequence - 1] ?? {}
-    const members = this.#members.get(sequence) ?? agents
-    if (members < agents) return `the run had only ${plural(members, 'agent')}`
-    const end = step === null ? undefined : this.#ended.get(step.curve)
-    // An agent that is late may report a step after the curve has ended.
-    return end === undefined || sequence <= end.sequence ? undefined : end.reason
+    const iteration = this.#iterations[sequence - 1]
+    const members = this.#members.get(sequence) ?? Number.POSITIVE_INFINITY
+    if (members < (iteration?.agents ?? 0)) return `the run had only ${plural(members, 'agent')}`
+    return iteration && this.#endBefore(iteration)
   }
 }
 
-/** Accelerators must be busy in every run, so the lowest share counts. */
-function medianRate(runs: readonly StepRate[]): StepRate {
+/**
+ * Accelerators must be busy in every run, so the lowest share counts. `isTotal`: the number of agents is the setting, so the rate of
+ * all of them must grow, not that of each.
+ */
+function medianRate(runs: readonly Rate[], isTotal: boolean): StepRate {
   const busy = runs.flatMap((run) => run.busy ?? [])
   return {
-    opsPerSecond: medianOf(runs.map(({ opsPerSecond }) => opsPerSecond)),
+    opsPerSecond: medianOf(runs.map(({ opsPerSecond, agents = 1 }) => opsPerSecond * (isTotal ? agents : 1))),
     p99Ns: medianOf(runs.map(({ p99Ns }) => p99Ns)),
     ...(busy.length === 0 ? {} : { busy: Math.min(...busy) }),
   }

@@ -8,7 +8,7 @@ import { z } from 'zod'
 import { someOf } from '../../barrier/mod.ts'
 import type { Log } from '../agent/log.ts'
 import type { Observer } from '../agent/observer.ts'
-import type { Plan } from '../plan/mod.ts'
+import { curveName, type Plan } from '../plan/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { formatMilliseconds } from '../shared/format.ts'
 import { printable } from '../shared/width.ts'
@@ -33,7 +33,7 @@ function partsOf(kill: string): { readonly who: string; readonly stage: string }
 }
 
 /** The flag for the peers of a plan, with the stage as its position. Throws a PacelineError `USAGE`. */
-export function killOfPeers(kill: string | null, { stages }: Plan, agents: readonly string[]): string | null {
+export function killOfPeers(kill: string | null, { stages, outline }: Plan, agents: readonly string[]): string | null {
   if (kill === null) return null
   const refuse = (why: string) => new PacelineError('USAGE', printable(`--kill: ${why}`), { exitCode: 2 })
   const { who, stage } = partsOf(kill)
@@ -41,12 +41,14 @@ export function killOfPeers(kill: string | null, { stages }: Plan, agents: reado
   if (who !== LEADER && !agents.includes(who)) {
     throw refuse(`there is no agent "${who}". Choose leader, or one of ${someOf(agents)}`)
   }
-  // The names of a stage's iterations start with the name of the stage.
+  // The name of a stage, or of one of its curves, stands for its first iteration.
+  const iterations = outline.stages.flatMap(({ iterations }) => iterations)
   const found =
-    stages.find(({ name }) => name === stage) ??
-    stages.find(({ step }) => step?.curve.name === stage) ??
-    stages.find(({ position }) => `${position}` === stage)
-  if (found !== undefined) return `${who}@${found.position}`
+    iterations.find(({ name }) => name === stage) ??
+    iterations.find((one) => curveName(one) === stage) ??
+    outline.stages.find(({ name }) => name === stage)?.iterations[0] ??
+    iterations.find(({ sequence }) => `${sequence}` === stage)
+  if (found !== undefined) return `${who}@${found.sequence}`
   throw refuse(`the plan has no stage "${stage}". Its stages: ${someOf(stages.map(({ name }) => name))}`)
 }
 

@@ -7,6 +7,7 @@ import type { OpTemplate } from '../language/storage.ts'
 import { formatNanoseconds, plural } from '../shared/format.ts'
 import { acceleratorsMax, length, uncounted, untilSteady } from './keys.ts'
 import { type Part, type Reading, type Scene, stageKind, type Written } from './kind.ts'
+import { placeOfStage } from './work.ts'
 import {
   describeLoad,
   loadEffects,
@@ -58,7 +59,8 @@ export const execute = stageKind({
     const { pace, epochs } = written
     const ops = readOps(written, at)
     const fault = trainingFault(written, ops, at)
-    if (fault !== null) at.source.problem(at.path, `: stage "${at.name}": ${fault}`)
+    if (fault !== null)
+      at.source.problem(placeOfStage(at, pace === undefined ? 'epochs' : 'pace'), `: stage "${at.name}": ${fault}`)
     if (epochs !== undefined) checkEpochs(written, at)
     const hasLanes = at.source.has(['concurrency'])
     const time = {

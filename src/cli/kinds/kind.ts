@@ -151,8 +151,14 @@ export interface Whole {
   readonly cleans: boolean
   /** The part of `prepared` that the stages of this run create. */
   readonly prepares: readonly PrepareTemplate[]
-  /** For each iteration that needs something, in order. */
-  needs(place: AgentPlace): readonly (Needs & { readonly optional: boolean })[]
+  /** For each iteration, in order. */
+  needs(place: AgentPlace): readonly IterationNeeds[]
+}
+
+interface IterationNeeds extends Needs {
+  readonly optional: boolean
+  /** The commands of `during`. `on`: the agent that runs it; null: the process that submitted the plan. */
+  readonly timed: readonly { readonly command: string; readonly on: string | null }[]
 }
 
 export interface Needs {

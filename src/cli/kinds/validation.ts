@@ -33,6 +33,9 @@ function workOf({ plan, whole, place }: Scene): ValidationWork {
     ...trees.map((tree) => treeFiles(tree) * meanBytes(tree)),
     ...others.map((one) => one.bytes),
   ]
+  const timed = required.flatMap(({ timed }) => timed)
+  const agents = [...new Set(timed.flatMap(({ on }) => on ?? []))]
+  const own = timed.filter(({ on }) => on === place.name).map(({ command }) => command)
   return {
     type: 'validation',
     ...storeOf(plan),
@@ -40,7 +43,8 @@ function workOf({ plan, whole, place }: Scene): ValidationWork {
     bytesNeeded: Math.round(sum(bytes)),
     space: { objects, trees, sharing: plan.settings.sharing, others },
     opTimeoutMs: plan.settings.opTimeoutMs,
-    commands: required.flatMap(({ commands }) => commands ?? []),
+    commands: [...required.flatMap(({ commands }) => commands ?? []), ...own],
+    ...(agents.length === 0 ? {} : { agents }),
     logs: needs.slice(0, firstCommand < 0 ? undefined : firstCommand).flatMap(({ logs }) => logs ?? []),
     jobs: required.flatMap(({ jobs }) => jobs ?? []),
   }

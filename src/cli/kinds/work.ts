@@ -102,6 +102,11 @@ export function putUrisOf({ puts }: Whole, place: Place): string[] {
   return [...new Set(patterns.map(({ folder, prefix }) => folder + prefix))]
 }
 
+/** Where a problem of a stage is shown. A plan without stages has no mapping for it, so that is one of the plan's keys. */
+export function placeOfStage({ path }: Reading, ...key: readonly string[]): Reading['path'] {
+  return path.length === 0 ? key : path
+}
+
 /** Warns if `paths` need a target that the plan lacks. It isn't an error: users of sai3-bench often add the target later. */
 export function notePlaceless({ source, plan, name, path }: Reading, what: string, paths: readonly string[]): void {
   const isPlaced = [plan, ...plan.agents].some(({ target, endpoints }) => target !== null || endpoints !== null)

@@ -17,7 +17,7 @@ import { asFolder, isRelative, type OpTemplate, readWorkload } from '../language
 import { formatBytes, formatCount, formatSeconds, plural } from '../shared/format.ts'
 import { cache, expectationsIn, expectOf, lanes, repeat, stepped, workloadOps } from './keys.ts'
 import type { Effects, Reading, Scene, Shares, StageWorks, Written } from './kind.ts'
-import { agentsIn, isStored, lanesOf, notePlaceless, placesText, sizesText, workloadOf } from './work.ts'
+import { agentsIn, isStored, lanesOf, notePlaceless, placeOfStage, placesText, sizesText, workloadOf } from './work.ts'
 
 export const workloadKeys = {
   concurrency: lanes,
@@ -43,7 +43,8 @@ export const workloadSettings = ['concurrency', 'io_rate', 'block_size', 'agents
 
 /** The stage's own operations, or those of the plan. */
 export function readOps(written: WrittenLoad, at: Reading): readonly OpTemplate[] {
-  const { source, plan, name, path, keys } = at
+  const { source, plan, name, keys } = at
+  const path = placeOfStage(at, 'workload')
   const shards = plan.prepare?.prefixShards ?? 1
   const ops =
     written.workload === undefined
@@ -63,7 +64,11 @@ export function readOps(written: WrittenLoad, at: Reading): readonly OpTemplate[
     if (fault !== null) source.problem(path, `: stage "${name}": ${fault}`)
   }
   const never = expectationsIn(written).find((one) => one.op !== null && !ops.some(({ op }) => op.op === one.op))
-  if (never !== undefined) source.problem(path, `: stage "${name}" expects ${never.op}s, but its workload has none`)
+  if (never !== undefined)
+    source.problem(
+      placeOfStage(at, 'expect', never.op ?? ''),
+      `: stage "${name}" expects ${never.op}s, but its workload has none`,
+    )
   if (at.varied.includes('concurrency') && written.concurrency !== undefined) {
     source.notice([...keys, 'concurrency'], 'has no effect: steps sets it')
   }

@@ -27,6 +27,7 @@ export interface PlacesContext {
 }
 
 export interface AgentPlace extends Place, Pick<PlacesContext, 'endpointStrategy'> {
+  readonly name: string
   readonly concurrency: number | null
   /** Variables of this agent for commands. */
   readonly env: Readonly<Record<string, string>>
@@ -56,6 +57,7 @@ export class Places {
     const { target, endpoints, endpointStrategy } = this.#context
     const own = this.#overrides.get(agent)
     return {
+      name: agent,
       target: own?.target ?? target,
       endpoints: own?.endpoints ?? endpoints,
       endpointStrategy: own?.endpointStrategy ?? endpointStrategy,

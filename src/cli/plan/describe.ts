@@ -4,11 +4,11 @@ import type { BarrierSpec, Wanted } from '../../barrier/mod.ts'
 import { cacheNote, storeNeeds } from '../../io/mod.ts'
 import { type Amount, type Effects, isStored, kinds, placesText, type Shares, type StageType } from '../kinds/mod.ts'
 import { nowhere } from '../language/storage.ts'
-import type { Outline } from '../model/mod.ts'
+import type { IterationOutline, Outline } from '../model/mod.ts'
 import { formatBytes, formatNanoseconds, formatShare, plural } from '../shared/format.ts'
 import { printable } from '../shared/width.ts'
 import { describeCommand } from './during.ts'
-import { isRepeat } from './iterations.ts'
+import { curveName } from './iterations.ts'
 import { memoryOf } from './memory.ts'
 import type { Plan, PlanStage } from './types.ts'
 import { agentsNotice, wantedAgents } from './wanted.ts'
@@ -58,7 +58,11 @@ export function describePlan(
   const notice = agentsNotice(plan, agents)
   const names = namesOf(wanted)
   const shares = sharesOf(plan, names)
-  const stages = plan.stages.map((stage, at) => describeIteration(plan, stage, shares[at] ?? []))
+  const runs = plan.outline.stages.flatMap(({ iterations }) => iterations.map((one) => runOf(one, iterations)))
+  const stages = plan.stages.map((stage, at) => ({
+    ...describeIteration(stage, shares[at] ?? []),
+    run: runs[at] ?? null,
+  }))
   const cached = new Set(shares.flat().map(({ work }) => cacheNote(work, hostBytes) ?? ''))
   const logs = new Set(shares.flat().flatMap(({ work }) => ('replay' in work ? `file://${work.replay?.log}` : [])))
   const places = plan.alike(names).flatMap(([name = '']) => plan.placesFor(name).map(({ uri }) => uri))
@@ -115,7 +119,7 @@ export function describedOutline(plan: Plan, agents: readonly { readonly name: s
   return { name: plan.outline.name, targets: [...new Set(targets)], stages }
 }
 
-function describeIteration(plan: Plan, stage: PlanStage, shares: Shares): StageDescription {
+function describeIteration(stage: PlanStage, shares: Shares): Omit<StageDescription, 'run'> {
   const { position, name, type, spec } = stage
   const first = shares[0]?.work
   const { writes = [] } = kinds[type].effects({ iterations: [shares], mayEndEarly: false, isCleaned: false })
@@ -129,7 +133,6 @@ function describeIteration(plan: Plan, stage: PlanStage, shares: Shares): StageD
     ...sumOf(writes.map(({ amount }) => amount)),
     memoryBytes: Math.max(0, ...shares.map(({ work }) => memoryOf(work))),
     work: first === undefined ? '' : kinds[type].describe(first, shares),
-    run: runOf(plan, stage),
   }
 }
 
@@ -140,20 +143,21 @@ function sumOf(amounts: readonly (Amount | string)[]): Amount {
   return { objects: sum('objects'), bytes: sum('bytes') }
 }
 
-function runOf({ stages }: Plan, { step }: PlanStage): StageDescription['run'] {
-  if (step === null || !isRepeat(step.curve)) return null
-  const last = stages.findLast((stage) => stage.step?.curve === step.curve)?.step?.value
-  return { kind: step.curve.setting, number: Number(step.value), most: Number(last) }
+/** Each run of a step is listed by itself, but not each of its rounds. */
+function runOf({ part, steps, repeat }: IterationOutline, all: readonly IterationOutline[]): StageDescription['run'] {
+  if (repeat === null || (steps.length > 0 && repeat.word !== 'round')) return null
+  const last = all.findLast((one) => one.part === part && one.repeat?.word === repeat.word)
+  return { kind: repeat.word, number: repeat.number, most: last?.repeat?.number ?? 1 }
 }
 
 /** Everything that the stages write, delete and run. `shares`: for each iteration. */
 function effectsOf({ outline, stages }: Plan, shares: readonly Shares[]): string[] {
   const lastCleanup = stages.findLast(({ cleans }) => cleans)?.position ?? 0
-  const all = outline.stages.map(({ type, iterations }) => {
+  const all = outline.stages.map(({ type, iterations, steady }) => {
     const isCleaned = (iterations[0]?.sequence ?? 0) < lastCleanup
     const effects = kinds[type as StageType].effects({
       iterations: iterations.map(({ sequence }) => shares[sequence - 1] ?? []),
-      mayEndEarly: iterations.some(({ sequence }) => stages[sequence - 1]?.step?.curve.stopWhen != null),
+      mayEndEarly: steady !== null || iterations.some(({ sequence }) => stages[sequence - 1]?.stopWhen != null),
       isCleaned,
     })
     const writes = (effects.writes ?? []).map((one) => ({ ...one, places: one.places.filter(isStored) }))
@@ -182,17 +186,19 @@ function writesText(writes: NonNullable<Effects['writes']>): string {
 }
 
 /** "curve: concurrency 1, 2, 4, until p99 is above 10.0 ms or the rate grows by less than 5 %". */
-function curvesOf({ stages }: Plan): string[] {
-  const curves = Map.groupBy(
-    stages.flatMap(({ step }) => step ?? []),
-    ({ curve }) => curve,
-  )
-  return [...curves].flatMap(([curve, steps]) => {
-    if (isRepeat(curve)) return []
-    const { name, setting, stopWhen } = curve
-    // A fio job has two stages for each step.
+function curvesOf({ stages, outline }: Plan): string[] {
+  const curves = outline.stages.flatMap(({ iterations }) => [...Map.groupBy(iterations, curveName)])
+  return curves.flatMap(([name, own]) => {
+    const steps = own.flatMap(({ steps }) => steps.slice(0, 1))
+    const setting = steps[0]?.setting
+    if (setting === undefined) return []
     const values = [...new Set(steps.map(({ value }) => value))].join(', ')
-    const { p99AboveMs = null, gainBelow = null, gainSteps = 1, busyBelow } = stopWhen ?? {}
+    const {
+      p99AboveMs = null,
+      gainBelow = null,
+      gainSteps = 1,
+      busyBelow,
+    } = stages[(own[0]?.sequence ?? 0) - 1]?.stopWhen ?? {}
     const ends = [
       ...(busyBelow === undefined ? [] : [`they are less than ${formatShare(busyBelow)} busy`]),
       ...(p99AboveMs === null ? [] : [`p99 is above ${formatNanoseconds(p99AboveMs * 1e6)}`]),

@@ -15,7 +15,26 @@ import { count, rateMax } from '../language/schema-values.ts'
 import type { Path } from '../language/schema-walk.ts'
 import type { PlanSource } from '../language/source.ts'
 import type { IterationOutline } from '../model/mod.ts'
-import type { CurveStep, LoadCurve, SteadyRule, StopRule } from './types.ts'
+
+/** The remaining steps are left out if one of these is true for a step. Null: never. */
+export interface StopRule {
+  readonly p99AboveMs: number | null
+  /** The rate grew by less than this share, 0..1, over the highest one before. */
+  readonly gainBelow: number | null
+  /** In this many steps in a row. One slow step may be chance. */
+  readonly gainSteps: number
+  readonly steady?: SteadyRule
+  /** The accelerators computed for less than this share of the time, 0..1. */
+  readonly busyBelow?: number
+}
+
+/** The last rounds are steady if their rates differ by at most `range`, and rise or fall by at most `slope`: shares of their mean. */
+export interface SteadyRule {
+  /** How many rounds count. */
+  readonly window: number
+  readonly range: number
+  readonly slope: number
+}
 
 /** How a stage asks to be repeated. */
 export interface Repeats {
@@ -30,28 +49,24 @@ export interface Iteration extends Pick<IterationOutline, 'name' | 'part' | 'ste
   readonly of: Part
   /** Null if no duration ends it. */
   readonly durationMs: number | null
-  readonly step: CurveStep | null
 }
 
 const roundMs = 60_000
 /** `auto` doubles the lanes up to 256. More than that hardly ever helps, and each lane may need a thread. */
 const autoValues = [1, 2, 4, 8, 16, 32, 64, 128, 256].map(String)
-const never: StopRule = { p99AboveMs: null, gainBelow: null, gainSteps: 1 }
+export const NEVER: StopRule = { p99AboveMs: null, gainBelow: null, gainSteps: 1 }
 /** Of a value in the name of an iteration, which is also a part of file names. */
 const valueCharsMax = 40
 
-/** Whether all iterations have the same settings, so that they aren't a load curve. */
-export function isRepeat({ setting }: Pick<LoadCurve, 'setting'>): boolean {
-  return ['round', 'run', 'epoch', 'checkpoint'].includes(setting)
+/** With two settings, a part has one curve for each value of the second one. */
+export function curveName({ part, steps: [, other] }: Pick<Iteration, 'part' | 'steps'>): string {
+  return other === undefined ? part : `${part}-${valueName(other.value)}`
 }
 
 export function readRepeats(written: WrittenRepeats, type: string, kind: StageKind, at: Reading): Repeats {
   const { source, keys } = at
   const { steps, stop_when: rule, repeat: runs = null } = written
   if (steps === undefined && rule !== undefined) source.problem([...keys, 'stop_when'], 'needs steps, which it ends')
-  if (steps !== undefined && written.until_steady !== undefined) {
-    source.problem([...keys, 'until_steady'], "can't be combined with steps")
-  }
   if (steps !== undefined && (at.varied.length < 1 || at.varied.length > 2)) {
     source.problem(
       [...keys, 'steps'],
@@ -97,9 +112,9 @@ function axisRank(setting: string): number {
 }
 
 function stopRuleOf({ steps, stop_when: rule, pace }: WrittenRepeats): StopRule | null {
-  const own = rule && { ...never, p99AboveMs: rule.p99_above ?? null, gainBelow: rule.gain_below ?? null }
-  if (steps?.accelerators === 'auto') return { ...(own ?? never), busyBelow: pace?.needed ?? 0 }
-  return own ?? (steps?.concurrency === 'auto' ? { ...never, gainBelow: 0.05, gainSteps: 2 } : null)
+  const own = rule && { ...NEVER, p99AboveMs: rule.p99_above ?? null, gainBelow: rule.gain_below ?? null }
+  if (steps?.accelerators === 'auto') return { ...(own ?? NEVER), busyBelow: pace?.needed ?? 0 }
+  return own ?? (steps?.concurrency === 'auto' ? { ...NEVER, gainBelow: 0.05, gainSteps: 2 } : null)
 }
 
 function readRounds({ until_steady: written, repeat }: WrittenRepeats, { source, keys }: Reading): Repeats['rounds'] {
@@ -153,17 +168,6 @@ export function countOf(parts: readonly Part[], repeats: Repeats): number {
 
 /** In the order in which they run. */
 export function* iterationsOf(stage: string, parts: readonly Part[], repeats: Repeats): Generator<Iteration> {
-  const curves = new Map<string, LoadCurve>()
-  const stepOf = (part: string, [step, other]: Iteration['steps'], repeat: Iteration['repeat']): CurveStep | null => {
-    const [setting, value] = step === undefined ? [repeat?.word, String(repeat?.number)] : [step.setting, step.value]
-    if (setting === undefined) return null
-    const name = other === undefined ? part : `${part}-${valueName(other.value)}`
-    const steady = setting === 'round' ? repeats.rounds?.steady : undefined
-    const stopWhen = steady === undefined ? repeats.stopWhen : { ...never, steady }
-    const curve = curves.get(`${setting} ${name}`) ?? { name, setting, stopWhen }
-    curves.set(`${setting} ${name}`, curve)
-    return { curve, value }
-  }
   for (const steps of pointsOf(repeats)) {
     for (const pass of passesOf(parts, repeats)) {
       for (const of of pass.parts) {
@@ -175,7 +179,7 @@ export function* iterationsOf(stage: string, parts: readonly Part[], repeats: Re
           const name = [part, ...values, ...suffix].join('-')
           const ms = repeat?.word === 'round' ? repeats.rounds?.ms : of.time?.durationMs
           const durationMs = of.time === undefined ? null : (ms ?? null)
-          const common = { of, part, steps, repeat, durationMs, step: stepOf(part, steps, repeat) }
+          const common = { of, part, steps, repeat, durationMs }
           if (of.setup !== undefined) yield { ...common, name: name + of.setup, role: 'setup' }
           yield { ...common, name, role: pass.answers && of.judged?.length !== 0 ? 'answer' : 'measured' }
         }

@@ -2,8 +2,9 @@
 
 export { isNamedLikeTrace } from '../kinds/mod.ts'
 export { PlanError, type PlanErrorCode, type PlanProblem } from '../language/errors.ts'
+export { type CurveStep, type Expectation, isRepeat, type LoadCurve } from './deprecated.ts'
 export { describedOutline, describePlan, type PlanDescription, renderPlanDescription } from './describe.ts'
-export { isRepeat } from './iterations.ts'
+export { curveName, NEVER, type SteadyRule, type StopRule } from './iterations.ts'
 export { planOfLog } from './one-stage.ts'
 export { parsePlan, readablePlan, toPlanSpec } from './parse.ts'
 export { readPlanFile } from './read.ts'

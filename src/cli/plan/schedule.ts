@@ -7,10 +7,11 @@ import { type AgentPlace, Places } from '../language/places.ts'
 import type { PlanSource } from '../language/source.ts'
 import type { Outline } from '../model/mod.ts'
 import { resolveBarrier } from './barriers.ts'
+import { releasedExpectations, releasedStep } from './deprecated.ts'
 import { countOf, type Iteration, iterationsOf } from './iterations.ts'
 import type { WrittenDistributed } from './schema.ts'
 import type { Stage } from './stages.ts'
-import type { Expectation, PlanStage } from './types.ts'
+import type { PlanStage } from './types.ts'
 
 type Sync = WrittenDistributed['barrier_sync']
 
@@ -52,7 +53,7 @@ export class Schedule {
       needs: (place) =>
         this.#all.flatMap((one) => {
           const needs = kinds[one.stage.type].needs?.(this.#workOf(one, place), place)
-          return needs === undefined ? [] : { ...needs, optional: one.stage.common.optional }
+          return { ...needs, optional: one.stage.common.optional, timed: commandsOf(one) }
         }),
     }
   }
@@ -96,8 +97,9 @@ export class Schedule {
         cleans: stage.cleans === true,
         expectedSeconds: secondsOf(one),
         ...agentsOf(one),
-        step: one.step,
-        expect: releasedExpectations(one),
+        stopWhen: stage.repeats.stopWhen,
+        step: releasedStep(one, stage.repeats),
+        expect: releasedExpectations(one, stage.expect),
       }
     })
   }
@@ -140,16 +142,4 @@ function barrierOf({ stage, of, role }: Scheduled, sync: Sync): BarrierSpec {
   const barrier = resolveBarrier(sync, stage.type, stage.common.barrier, of.isUneven === true)
   // One agent may have more to set up. The others wait for it, however long it takes.
   return role === 'setup' ? { ...barrier, untimed: true } : barrier
-}
-
-/** What the limits of the released `Expectation` are divided by: it has ms and shares. */
-const releasedUnits: Readonly<Record<string, number>> = { ops_above: 1, p99_below: 1000, errors_below: 100 }
-
-function releasedExpectations({ stage, of, role }: Scheduled): Expectation[] {
-  return stage.expect.flatMap(({ metric, side, op, limit }) => {
-    const measure = `${metric}_${side}`
-    const unit = releasedUnits[measure]
-    if (unit === undefined || role !== 'answer' || (op !== null && of.judged?.includes(op) === false)) return []
-    return { op, measure, limit: limit / unit } as Expectation
-  })
 }

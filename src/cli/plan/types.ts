@@ -1,56 +1,13 @@
 /** A validated plan. */
 
 import type { StageSpec, Wanted } from '../../barrier/mod.ts'
-import type { MeasuredOp, StageWork, StoreOptions, TimedCommand, ValidationWork } from '../../io/mod.ts'
+import type { StageWork, StoreOptions, TimedCommand, ValidationWork } from '../../io/mod.ts'
 import type { StageType } from '../kinds/mod.ts'
 import type { Outline } from '../model/mod.ts'
+import type { CurveStep, Expectation } from './deprecated.ts'
+import type { StopRule } from './iterations.ts'
 
 export type { AgentOverride } from '../language/places.ts'
-
-/** A stage that the plan runs several times: with one value of a setting after another, or with the same settings. */
-export interface LoadCurve {
-  /** Name of the stage in the plan. */
-  readonly name: string
-  /** `concurrency`, `io_rate`, `accelerators` or `env.NAME`; `round`, `run`, `epoch` or `checkpoint` if all settings stay the same. */
-  readonly setting: string
-  /** Null: all steps run. */
-  readonly stopWhen: StopRule | null
-}
-
-/** The remaining steps are left out if one of these is true for a step. Null: never. */
-export interface StopRule {
-  readonly p99AboveMs: number | null
-  /** The rate grew by less than this share, 0..1, over the highest one before. */
-  readonly gainBelow: number | null
-  /** In this many steps in a row. One slow step may be chance. */
-  readonly gainSteps: number
-  readonly steady?: SteadyRule
-  /** The accelerators computed for less than this share of the time, 0..1. */
-  readonly busyBelow?: number
-}
-
-/** The last rounds are steady if their rates differ by at most `range`, and rise or fall by at most `slope`: shares of their mean. */
-export interface SteadyRule {
-  /** How many rounds count. */
-  readonly window: number
-  readonly range: number
-  readonly slope: number
-}
-
-/** What the results of a stage must reach. */
-export interface Expectation {
-  /** Null: all operations together. */
-  readonly op: MeasuredOp | null
-  readonly measure: 'ops_above' | 'p99_below' | 'errors_below'
-  /** Operations per second, ms, or a share from 0 to 1. */
-  readonly limit: number
-}
-
-export interface CurveStep {
-  /** The same object for all steps of a curve. */
-  readonly curve: LoadCurve
-  readonly value: string
-}
 
 export interface PlannedCommand extends TimedCommand {
   /** The agent that runs it; null: the process that submitted the plan. */
@@ -80,9 +37,11 @@ export interface PlanStage {
   readonly agents?: number
   /** For "time left"; null if the stage has no duration. */
   readonly expectedSeconds: number | null
-  /** Null if the stage runs once. */
+  /** What ends the steps of its stage early. Default: nothing. */
+  readonly stopWhen?: StopRule | null
+  /** @deprecated Use `iterations` in the `outline` of the plan. */
   readonly step: CurveStep | null
-  /** Of a stage that runs several times, what the median of its runs must reach. */
+  /** @deprecated Use `expect` in the `outline` of the plan. */
   readonly expect: readonly Expectation[]
 }
 

@@ -161,8 +161,10 @@ export interface ValidationWork extends OnStores {
   readonly space?: Pick<PrepareWork, 'objects' | 'trees' | 'sharing'> & {
     readonly others: readonly { readonly uris: readonly string[]; readonly bytes: number }[]
   }
-  /** The commands of the plan's custom stages. */
+  /** The commands that this agent runs in the plan. */
   readonly commands: readonly string[]
+  /** Agents that the plan's commands of `during` name. */
+  readonly agents?: readonly string[]
   /** fio jobs of the plan. */
   readonly jobs?: readonly FioWork[]
   /** Operation logs that the plan repeats. */

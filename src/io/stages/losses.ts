@@ -84,8 +84,10 @@ async function* lossesOfReplay(
   const isOwn = (share: number): boolean => isAhead || share % context.agents.length === context.agentIndex
   const prepared = context.agents.flatMap((agent) => collectionsOf(work.prepared, work.trees, work.sharing, { agent }))
   for (const [base, changes] of await changesIn(log, isOwn)) {
-    // The stage refuses places that aren't allowed at all.
-    if (!isAllowed(base, containment)) continue
+    if (!isAllowed(base, containment)) {
+      yield { uri: base, what: `The replay of ${spec.log} has no target, so it writes or deletes in ${base}` }
+      continue
+    }
     for await (const name of isRemote(base) ? objectsAmong(base, changes, work, runtime) : filesAmong(base, changes)) {
       const uri = base + name
       if (prepared.some((collection) => isIn(collection, uri))) continue

@@ -57,6 +57,12 @@ async function validate(
     }
   }
   for (const command of commands.slice(0, 1)) await attempt(() => checkExecAllowed(command, containment))
+  for (const agent of work.agents?.filter((name) => !context.agents.includes(name)) ?? []) {
+    const advice = `Write "on" with one of ${context.agents.slice(0, 10).join(', ')}`
+    failures.push(
+      new IoError('BAD_WORK', `A command of "during" runs on ${agent}, which isn't an agent of this run. ${advice}`),
+    )
+  }
   for (const job of jobs) {
     await attempt(async () => {
       const checked = await checkJob(job, context, containment)

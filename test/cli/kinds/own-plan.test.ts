@@ -97,3 +97,27 @@ it('writes to a device only with --allow', async () => {
   expect((await firstStage(job('randread'))).reason).not.toContain('--allow')
   expect((await firstStage(job('randrw'), job('randrw'), ['/dev/zero'])).reason).not.toContain('--allow')
 })
+
+it('checks the commands of during before anything runs', async () => {
+  const yaml = (on: string) =>
+    planOf('type: validation').replace(
+      '] }',
+      `, { order: 2, type: execute, workload: [{ op: get, path: 'null://x/*' }], during: [{ at: 1s, on: ${on}, command: 'true' }] }] }`,
+    )
+  expect(await firstStage(yaml('a'))).toMatchObject({ status: 'ok' })
+  expect((await firstStage(yaml('b'))).reason).toContain("runs on b, which isn't an agent")
+  expect((await firstStage(yaml('a'), planOf(FILL))).reason).toContain('--allow-exec')
+})
+
+it('refuses a replay that writes where it was logged, and names the flag, before anything runs', async () => {
+  writeFileSync(
+    `${folder}/log.tsv`,
+    `op\tbytes\tfile\tstart\nPUT\t1\tfile://${folder}/logged/a\t2026-01-01T00:00:00Z\n`,
+  )
+  const stages = `{ order: 1, type: validation }, { order: 2, type: replay, log: ${folder}/log.tsv }`
+  const { reason } = await firstStage(`distributed: { stages: [${stages}] }`)
+  expect(reason).toContain(
+    `has no target, so it writes or deletes in file://${folder}/logged/. If that is what you want`,
+  )
+  expect(reason).toContain(`--allow file://${folder}/logged`)
+})

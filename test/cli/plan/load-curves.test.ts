@@ -124,11 +124,11 @@ describe('the rule that ends a curve', () => {
   })
 
   it('leaves out the rest of its own curve, and nothing else', () => {
-    const { stages } = planWith(
+    const { stages, outline } = planWith(
       'type: execute, steps: { concurrency: [1, 2, 3, 4] }, stop_when: { gain_below: 5% }',
       '- { name: other, order: 2, type: execute, duration: 1s, steps: { concurrency: [1, 2] } }',
     )
-    const watch = new StepWatch(stages)
+    const watch = new StepWatch({ stages, outline })
     const about = { version: '1', runtime: 'r', host: 'h', system: 's', cores: 1, cpu: null, memoryBytes: null }
     for (const sequence of [1, 2]) {
       const result = resultOf([1000, 1000])

@@ -66,7 +66,6 @@ describe('a stage that is repeated', () => {
     ['type: execute, until_steady: { range: 20 }', 'must be a percentage such as 5%, not 20'],
     ['type: fio, job: "[a]\\nsize=1m", until_steady: { round: 9s }', 'has no effect on fio: set runtime in the job'],
     ['type: hybrid, expected_tasks: 9, until_steady: {}', 'unknown key "distributed.stages[0].until_steady"'],
-    ['type: execute, until_steady: {}, steps: { concurrency: [1] }', "can't be combined with steps"],
     ['type: execute, expect: { p99_below: 5 ops }', 'must be a duration such as 30s or 5m'],
     ['type: execute, expect: { write: { ops_above: 5 } }', 'stage "read" expects writes, but its workload has none'],
     ['type: execute, expect: { trim: { ops_above: 5 } }', 'unknown key'],
@@ -109,8 +108,8 @@ function withLoads(release: ReleaseDecision): ReleaseDecision {
 }
 
 it('members leave out further rounds as soon as the last ones are steady', () => {
-  const { stages } = parsePlan(STEADY)
-  const watch = new StepWatch(stages)
+  const { stages, outline } = parsePlan(STEADY)
+  const watch = new StepWatch({ stages, outline })
   const left = () => stages.map(({ position }) => watch.reasonToSkip(position))
   const releases = run.decisions.filter((decision): decision is ReleaseDecision => decision.kind === 'release')
   for (const release of releases.slice(0, 3)) watch.note(withLoads(release))

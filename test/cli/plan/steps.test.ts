@@ -17,8 +17,8 @@ const LOAD = 'workload: [{ op: put, path: new/, size: 1 }]'
 const planWith = (keys: string): Plan => parsePlan(planOf('null://x/', [`name: s, type: execute, ${keys}`], LOAD))
 
 /** The names of the iterations that run, if the agents of each do these numbers of operations in a second. */
-function namesRun({ stages }: Plan, ops: Readonly<Record<string, readonly number[]>>): string[] {
-  const watch = new StepWatch(stages)
+function namesRun({ stages, outline }: Plan, ops: Readonly<Record<string, readonly number[]>>): string[] {
+  const watch = new StepWatch({ stages, outline })
   const about = { version: '1', runtime: 'r', host: 'h', system: 's', cores: 1, cpu: null, memoryBytes: null }
   return stages.flatMap(({ position: sequence, name }) => {
     if (watch.reasonToSkip(sequence) !== undefined) return []
@@ -105,7 +105,7 @@ it('a plan asks for as many agents as its steps need, and leaves out those that 
   const plan = planWith('duration: 1s, io_rate: 10, steps: { agents: [1, 4] }')
   expect(localPeerNames(plan, null)).toHaveLength(4)
   expect(describePlan(plan, 2).notices).toEqual([expect.stringContaining('those with more than 2 will be left out')])
-  const watch = new StepWatch(plan.stages)
+  const watch = new StepWatch(plan)
   for (const sequence of [1, 2]) watch.noteMembers(sequence, 3)
   expect([1, 2].map((sequence) => watch.reasonToSkip(sequence))).toEqual([undefined, 'the run had only 3 agents'])
   const listed = planOf(
@@ -125,4 +125,19 @@ it('expect takes any metric from either side, in the unit of the metric', () => 
     { metric: 'max', op: 'put', side: 'below', limit: 2e6 },
     { metric: 'errors', op: 'put', side: 'below', limit: 0.1 },
   ])
+})
+
+it('with until_steady, each step runs until it is steady, and is judged by its last rounds', () => {
+  const keys =
+    'steps: { concurrency: [1, 2, 4] }, stop_when: { gain_below: 5% }, until_steady: { window: 2, at_most: 4 }'
+  const ops = { '1-round-1': 100, '1-round-2': 100, '2-round-1': 900, '2-round-2': 101, '2-round-3': 101 }
+  const byName = Object.fromEntries(Object.entries(ops).map(([name, count]) => [`s-${name}`, [count]]))
+  expect(namesRun(planWith(keys), byName)).toEqual(Object.keys(byName))
+})
+
+it.each([
+  ['expect: { get: { ops_above: 1 } }', /^plan.yaml:3:.*expects gets/],
+  ['epochs: 1', /^plan.yaml:3:.*an epoch goes through/],
+])('without stages, the problem of %s is shown at that key', (key, message) => {
+  expect(() => parsePlan(`target: null://x/\n${LOAD}\n${key}`)).toThrow(message)
 })
