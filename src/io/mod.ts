@@ -10,13 +10,11 @@
  * ```
  */
 
-export { describeJobs, jobGroups, jobNames, jobWrites } from './fio/groups.ts'
-export { isJobFile, JobLineError, jobVariables } from './fio/job-file.ts'
+export { JobLineError } from './fio/job-file.ts'
 export { type Integrity, integrityOf } from './integrity/audit.ts'
 export { verifyLedgers } from './integrity/verify.ts'
+export * from './public.ts'
 export type * from './shared/ai-loads.ts'
-export { cacheNote, meanBytes, treeFiles } from './shared/amounts.ts'
-export { allowPlan, resolveContainment } from './shared/containment.ts'
 export {
   type Diagnostic,
   type DiagnosticRule,
@@ -28,15 +26,8 @@ export {
   type ValuesOf,
 } from './shared/diagnostics.ts'
 export { opEffects } from './shared/effects.ts'
-export { IO_ERROR_CODES, IoError, type IoErrorCode } from './shared/errors.ts'
 export * from './shared/failover.ts'
-export { patternsOf } from './shared/glob.ts'
-export { decodeHistogram, encodeHistogram, highestAt, lowestAt, valueAtPercentile } from './shared/histogram.ts'
-export { BIN_BOUNDS_NS, binsByOp } from './shared/latency-bins.ts'
-export { QUIET_AFTER_START_MS } from './shared/limits.ts'
 export { type Pause, type Waiting, waitingSchema } from './shared/pauses.ts'
-export { failResult, plainResult } from './shared/result.ts'
-export { decodeResult, encodeResult, readResult } from './shared/result-codec.ts'
 export {
   type Feature,
   kindOf,
@@ -50,15 +41,7 @@ export {
   serviceOf,
   supports,
 } from './shared/schemes.ts'
-export { BUCKET_LABELS } from './shared/sizes.ts'
-export { addEndpoints, addFirstBytes, mergeStats, type Summary, summarize, summarizeTimes } from './shared/stats.ts'
-export { decoderFor, readText } from './shared/text.ts'
+export { readText, readTextSync, readWithin } from './shared/text.ts'
 export type * from './shared/types.ts'
-export { isRemote, uriFault } from './shared/uri.ts'
 export { type ActionOptions, runAction } from './stages/actions.ts'
-export { createEngine } from './stages/engine.ts'
-export { isKvTrace } from './stages/kv-trace.ts'
-export type { EngineOptions } from './stages/runtime.ts'
-export { impliedAws, impliedClouds, storeNeeds } from './stores/remote.ts'
 export { untilAnswering } from './system/answering.ts'
-export { now, sleep } from './system/clock.ts'

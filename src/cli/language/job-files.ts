@@ -1,8 +1,7 @@
 /** The job files that a plan names, and their texts as YAML. */
 
-import { readFileSync } from 'node:fs'
 import path from 'node:path'
-import { decoderFor } from '../../io/mod.ts'
+import { readTextSync } from '../../io/mod.ts'
 import { PlanError } from '../language/errors.ts'
 
 /** Texts of job files, by the names that a plan uses. */
@@ -14,8 +13,7 @@ export function jobFilesBeside(plan: string): JobFiles {
     get: (name) => {
       const place = path.resolve(path.dirname(plan), name)
       try {
-        const bytes = readFileSync(place)
-        return `${decoderFor(bytes, true).decode(bytes).trimEnd()}\n`
+        return `${readTextSync(place, true).trimEnd()}\n`
       } catch (error) {
         const why = error instanceof Error ? error.message : String(error)
         throw new PlanError('PLAN_UNREADABLE', `Cannot read the fio job file ${place}: ${why}`, { cause: error })

@@ -1,7 +1,7 @@
 /** Reads a plan from a file, a pipe, or standard input. */
 
 import { type FileHandle, open } from 'node:fs/promises'
-import { decoderFor, isJobFile } from '../../io/mod.ts'
+import { decoderFor, isJobFile, readWithin } from '../../io/mod.ts'
 import type { StageType } from '../kinds/mod.ts'
 import { PlanError } from '../language/errors.ts'
 import { jobFilesBeside } from '../language/job-files.ts'
@@ -23,18 +23,21 @@ export async function readPlanFile(
   cleanupRun: string | null = null,
 ): Promise<Plan> {
   const shown = file === '-' ? '<stdin>' : file
-  const text = decode(await readBytes(file, shown), shown)
+  const bytes = await readBytes(file, shown)
+  if (bytes === null) throw tooLarge(shown, 'more')
+  const text = decode(bytes, shown)
   const plan = isJobFile(text) ? planOfJob(text, shown, process.env) : text
   return parsePlan(plan, shown, jobFilesBeside(file), skipped, cleanupRun)
 }
 
-async function readBytes(file: string, shown: string): Promise<Buffer> {
+/** Null if a pipe has too many. */
+async function readBytes(file: string, shown: string): Promise<Buffer | null> {
   try {
-    if (STDIN_NAMES.has(file)) return await readWithin(process.stdin, shown)
+    if (STDIN_NAMES.has(file)) return await readWithin(process.stdin, planBytesMax)
     const handle = await open(file, 'r')
     try {
       await checkKind(handle, shown)
-      return await readWithin(chunksOf(handle), shown)
+      return await readWithin(chunksOf(handle), planBytesMax)
     } finally {
       await handle.close()
     }
@@ -60,18 +63,6 @@ async function* chunksOf(handle: FileHandle): AsyncGenerator<Buffer> {
     if (bytesRead === 0) return
     yield buffer.subarray(0, bytesRead)
   }
-}
-
-/** Stops at the limit: the size of a pipe isn't known before its end. */
-async function readWithin(chunks: AsyncIterable<Buffer>, shown: string): Promise<Buffer> {
-  const held: Buffer[] = []
-  let bytes = 0
-  for await (const chunk of chunks) {
-    held.push(chunk)
-    bytes += chunk.length
-    if (bytes > planBytesMax) throw tooLarge(shown, 'more')
-  }
-  return Buffer.concat(held)
 }
 
 function tooLarge(shown: string, has: string): PlanError {

@@ -1,19 +1,11 @@
 /** Converts fio's output to the results of a stage. Pure. */
 
 import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
-import {
-  COARSE_LENGTH,
-  encodeHistogram,
-  HISTOGRAM_LENGTH,
-  HISTOGRAM_MAX_NS,
-  histogramIndex,
-  totalOf,
-  valueAtPercentile,
-} from '../shared/histogram.ts'
+import { countsOf, encodeHistogram, HISTOGRAM_MAX_NS, histogramIndex } from '../shared/histogram.ts'
 import { binsByOp } from '../shared/latency-bins.ts'
-import { BUCKET_LABELS, bucketOf } from '../shared/sizes.ts'
-import { addCounts } from '../shared/stats.ts'
-import type { GroupSample, LatencyBins, OpStats, PerfSample } from '../shared/types.ts'
+import { addReading, emptyReading, intervalOf, type Reading } from '../shared/measuring.ts'
+import { meanBucket } from '../shared/sizes.ts'
+import type { LatencyBins, OpStats, PerfSample } from '../shared/types.ts'
 import type { FioDocument, FioJobFigures, FioLatency } from './output.ts'
 
 const TRANSFERS = ['read', 'write', 'trim'] as const
@@ -45,23 +37,14 @@ export function statsOf({ jobs }: FioDocument): OpStats[] {
       const { op, count, bytes, runtimeMs, latency } = figures
       const errors = op === failedOp ? Math.max(1, job.total_err ?? 1) : 0
       if (count === 0 && errors === 0) return []
-      const bucketIndex = bucketOf(count === 0 ? 0 : bytes / count)
-      return [
-        {
-          op,
-          job: job.jobname,
-          bucket: BUCKET_LABELS[bucketIndex] ?? 'zero',
-          bucketIndex,
-          count,
-          bytes,
-          errors,
-          seconds: runtimeMs / 1000,
-          totalNs: latency.mean * latency.N,
-          minNs: latency.min,
-          maxNs: latency.max,
-          histogram: encodeHistogram(countsOf(latency)),
-        },
-      ]
+      const times = {
+        seconds: runtimeMs / 1000,
+        totalNs: latency.mean * latency.N,
+        minNs: latency.min,
+        maxNs: latency.max,
+      }
+      const histogram = encodeHistogram(binsOf(latency))
+      return [{ op, job: job.jobname, ...meanBucket(count, bytes), count, bytes, errors, ...times, histogram }]
     })
   })
 }
@@ -72,14 +55,7 @@ function failedOpOf(job: FioJobFigures): FioOp {
 }
 
 /** Each bin is represented by its middle, which fio also prints as a percentile. */
-function countsOf({ bins }: FioLatency): Float64Array {
-  const counts = new Float64Array(HISTOGRAM_LENGTH)
-  for (const [ns, count] of Object.entries(bins)) {
-    const at = histogramIndex(Math.min(Number(ns), HISTOGRAM_MAX_NS))
-    counts[at] = (counts[at] ?? 0) + count
-  }
-  return counts
-}
+const binsOf = ({ bins }: FioLatency): Float64Array => countsOf(Object.entries(bins))
 
 /** fio counts all longer latencies in the bin that ends here. */
 const LAST_BIN_END_NS = 2 ** 34
@@ -95,7 +71,7 @@ export function percentileNote({ jobs }: FioDocument): Diagnostic | null {
 
 export function latenciesOf({ jobs }: FioDocument): LatencyBins[] {
   const ops = jobs.flatMap(opsOf).filter(({ latency }) => latency.N > 0)
-  return binsByOp(ops.map(({ op, latency }) => ({ op, totalNs: latency.mean * latency.N, counts: countsOf(latency) })))
+  return binsByOp(ops.map(({ op, latency }) => ({ op, totalNs: latency.mean * latency.N, counts: binsOf(latency) })))
 }
 
 /** The longest measured time of any operation, in seconds. */
@@ -103,13 +79,7 @@ export function secondsOf({ jobs }: FioDocument): number {
   return Math.max(0, ...jobs.flatMap(opsOf).map(({ runtimeMs }) => runtimeMs)) / 1000
 }
 
-export interface Totals {
-  readonly ops: number
-  readonly bytes: number
-  readonly errors: number
-}
-
-export function totalsOf({ jobs }: FioDocument): Totals {
+export function totalsOf({ jobs }: FioDocument): { ops: number; bytes: number; errors: number } {
   const ops = jobs.flatMap(opsOf)
   return {
     ops: ops.reduce((sum, { count }) => sum + count, 0),
@@ -125,29 +95,14 @@ export function etaOf({ jobs }: FioDocument): number | null {
   return isKnown ? longest : null
 }
 
-interface Reading {
-  readonly counts: Float64Array
-  ops: number
-  bytes: number
-  ns: number
-}
-
-const GROUPS = ['get', 'put', 'meta'] as const
-type Readings = Readonly<Record<(typeof GROUPS)[number], Reading>>
 /** perf_log.tsv has columns for reads, writes, and everything else. */
-const GROUP_OF = { read: 'get', write: 'put', trim: 'meta', sync: 'meta' } as const
+const GROUP_OF = { read: 0, write: 1, trim: 2, sync: 2 } as const
 
-const COARSE_SCALE = 8
-
-function emptyReadings(): Readings {
-  const empty = (): Reading => ({ counts: new Float64Array(COARSE_LENGTH), ops: 0, bytes: 0, ns: 0 })
-  return { get: empty(), put: empty(), meta: empty() }
-}
-
-function readingsOf(job: FioJobFigures): Readings {
-  const groups = emptyReadings()
+function readingOf(job: FioJobFigures): Reading {
+  const groups = emptyReading()
   for (const { op, count, bytes, latency } of opsOf(job)) {
     const group = groups[GROUP_OF[op]]
+    if (group === undefined) continue
     group.ops += count
     group.bytes += bytes
     group.ns += latency.mean * latency.N
@@ -157,17 +112,6 @@ function readingsOf(job: FioJobFigures): Readings {
     }
   }
   return groups
-}
-
-/** Never less than nothing: the threads of a job end their ramp time one after another. */
-function add(sum: Readings, more: Readings, factor: number): void {
-  for (const name of GROUPS) {
-    const [to, from] = [sum[name], more[name]]
-    to.ops = Math.max(0, to.ops + from.ops * factor)
-    to.bytes = Math.max(0, to.bytes + from.bytes * factor)
-    to.ns = Math.max(0, to.ns + from.ns * factor)
-    for (const [at, count] of from.counts.entries()) to.counts[at] = Math.max(0, (to.counts[at] ?? 0) + count * factor)
-  }
 }
 
 const SHORT_SECONDS = 0.4
@@ -180,7 +124,7 @@ function measuredSeconds(job: FioJobFigures): number {
 
 /** fio's counters only grow, so a sample is the difference between two documents. They start again after a ramp time. */
 export class FioSamples {
-  #before: readonly Readings[] = []
+  #before: readonly Reading[] = []
   #second = 0
   #errors = 0
   /** Positions of jobs whose ramp time is over. */
@@ -188,8 +132,8 @@ export class FioSamples {
 
   /** `second`: time since the start of the stage. */
   next(document: FioDocument, second: number): PerfSample | null {
-    const sum = emptyReadings()
-    const readings = document.jobs.map(readingsOf)
+    const sum = emptyReading()
+    const readings = document.jobs.map(readingOf)
     let warm = false
     for (const [at, job] of document.jobs.entries()) {
       const [now, before] = [readings[at], this.#before[at]]
@@ -200,43 +144,20 @@ export class FioSamples {
       if (measured > 0) {
         // What the job did between the last document and the end of its ramp time is unknown, so the rest stands for it.
         this.#ramped.add(at)
-        add(sum, now, Math.max(1, (second - this.#second) / measured))
+        addReading(sum, now, Math.max(1, (second - this.#second) / measured))
       } else {
-        add(sum, now, 1)
-        if (before !== undefined) add(sum, before, -1)
+        addReading(sum, now, 1)
+        if (before !== undefined) addReading(sum, before, -1)
       }
       warm ||= isRamping
     }
     const { errors } = totalsOf(document)
-    const failed = Math.max(0, errors - this.#errors)
-    const [get, put, meta] = [sampleOf(sum.get), sampleOf(sum.put), sampleOf(sum.meta)]
-    const ops = get.ops + put.ops + meta.ops
+    const interval = intervalOf(sum, Math.max(0, errors - this.#errors))
     this.#before = readings
     this.#errors = errors
     // fio's last report follows soon after the one before.
-    if (ops === 0 && failed === 0 && second - this.#second < SHORT_SECONDS) return null
+    if (interval.ops === 0 && interval.errors === 0 && second - this.#second < SHORT_SECONDS) return null
     this.#second = second
-    const all = new Float64Array(COARSE_LENGTH)
-    for (const { counts } of [sum.get, sum.put, sum.meta]) addCounts(all, counts)
-    return {
-      second: Math.round(second * 10_000) / 10_000,
-      ops,
-      bytes: get.bytes + put.bytes + meta.bytes,
-      errors: failed,
-      p50Ns: valueAtPercentile(all, 50, totalOf(all), COARSE_SCALE),
-      p99Ns: valueAtPercentile(all, 99, totalOf(all), COARSE_SCALE),
-      get,
-      put,
-      meta,
-      warm,
-      cpu: null,
-    }
+    return { second: Math.round(second * 10_000) / 10_000, ...interval, warm, cpu: null }
   }
-}
-
-function sampleOf({ counts, ops, bytes, ns }: Reading): GroupSample {
-  const total = totalOf(counts)
-  const at = (percent: number): number => valueAtPercentile(counts, percent, total, COARSE_SCALE)
-  const meanNs = ops > 0 ? Math.round(ns / ops) : 0
-  return { ops: Math.round(ops), bytes: Math.round(bytes), meanNs, p50Ns: at(50), p90Ns: at(90), p99Ns: at(99) }
 }

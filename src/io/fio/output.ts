@@ -1,6 +1,7 @@
 /** Parses fio's output: JSON documents from a line `{` to a line `}`, with messages in between. */
 
 import { z } from 'zod'
+import { orElse } from '../shared/errors.ts'
 
 const amount = z.number().min(0)
 
@@ -75,7 +76,7 @@ export class FioOutput {
     const text = this.#document.join('\n')
     this.#document = null
     this.#chars = 0
-    const parsed = fioDocument.safeParse(parseJson(text))
+    const parsed = fioDocument.safeParse(orElse(() => JSON.parse(text), null))
     if (!parsed.success) return
     this.#last = text
     this.onDocument(parsed.data)
@@ -89,13 +90,5 @@ export class FioOutput {
   /** fio's messages, without the notes that every run has. */
   get messages(): readonly string[] {
     return this.#messages.filter((line) => !/Saving output of prerun|^note: |terminating on signal/.test(line))
-  }
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return null
   }
 }

@@ -1,4 +1,4 @@
-/** Work and results of the loads of AI clusters: checkpoints, training reads and KV caches. See docs/ai.md. */
+/** Work of the loads of AI clusters: checkpoints, training reads and KV caches. See docs/ai.md. */
 
 /** One checkpoint, written or read. The stage's only op says where it is. */
 export interface CheckpointSpec {
@@ -42,28 +42,4 @@ export interface AiWork {
   /** The agents read each object once, in an order that differs from stage to stage. */
   readonly isEpoch?: boolean
   readonly kvCache?: KvCacheSpec
-}
-
-/** What one agent measured. */
-export interface AiResults {
-  readonly checkpoint?: {
-    readonly op: 'put' | 'get'
-    /** Of all agents. */
-    readonly ranks: number
-    /** Its last part, and the time from the start to the end of that part. Null if it finished none. */
-    readonly slowest: { readonly rank: number; readonly seconds: number } | null
-  }
-  readonly accelerators?: {
-    readonly count: number
-    /** Share of the time in which they computed, 0..1. Null if there was no second step. */
-    readonly busy: number | null
-    readonly needed: number
-  }
-  readonly kvCache?: {
-    readonly requests: number
-    readonly blocks: number
-    readonly memoryHits: number
-    /** Times to load a prefix from the storage, see OpStats. */
-    readonly histogram: string
-  }
 }

@@ -25,30 +25,49 @@ export interface Place {
   name: string
 }
 
-export interface Collection {
+export abstract class Collection {
   /** Folder URIs, one per endpoint, each ending with a slash. */
   readonly bases: readonly string[]
   /** The bases without the agent's own folder: patterns of the plan are compared with these. */
   readonly logicalBases: readonly string[]
-  readonly count: number
   readonly data: DataSpec
-  /** Number of objects in each folder, which have consecutive numbers. 1: they aren't grouped. */
-  readonly run: number
+  readonly size: SizeSpec
   /** See `ObjectSet`. */
   readonly sharers: readonly string[] | undefined
-  /** The same on all agents. Later stages look up what earlier ones did to the collection by this ID. */
-  readonly id: string
-  /** Bytes; -1 when unknown. */
-  sizeOf(number: number): number
-  /** Which of `bases`. */
-  baseOf(number: number): number
-  locate(number: number, into: Place): void
-  readonly size: SizeSpec
   /** A prepare gives the files their size without writing them. */
   readonly isHollow: boolean
-  readonly layout: NameLayout
+  /** The same on all agents. Later stages look up what earlier ones did to the collection by this ID. */
+  readonly id: string
+  readonly #seed: number
+  abstract readonly count: number
+  /** Number of objects in each folder, which have consecutive numbers. 1: they aren't grouped. */
+  abstract readonly run: number
+  abstract readonly layout: NameLayout
+
+  /** `folder`: the agent's own, or ''. `kind` tells it from other collections in the same place. Sizes depend on `mask`. */
+  constructor(spec: ObjectSet | TreeSpec, folder: string, kind: string, mask: string) {
+    this.logicalBases = spec.baseUris.map(asFolder)
+    this.bases = this.logicalBases.map((base) => base + folder)
+    this.data = spec.data
+    this.size = spec.size
+    this.sharers = spec.sharers
+    this.isHollow = spec.isHollow === true
+    this.id = `${this.logicalBases.join(' ')} ${kind}${mask}`
+    this.#seed = hashText(mask)
+  }
+
+  sizeOf(number: number): number {
+    return sizeOf(this.size, this.#seed, number)
+  }
+
+  /** Which of `bases`. */
+  baseOf(number: number): number {
+    return this.bases.length === 1 ? 0 : number % this.bases.length
+  }
+
+  abstract locate(number: number, into: Place): void
   /** Paths of the folders down to a level (1 is the top), the deepest first. */
-  folders(levels: number): Iterable<string>
+  abstract folders(levels: number): Iterable<string>
 }
 
 /** How `locate` makes a path of a number, in a form that native/names.c can follow. */
@@ -94,88 +113,46 @@ export function shardFolders(shards = 1): string[] {
 /** Of the numbers in the names of flat sets. Larger numbers have more. */
 const DIGITS = 8
 
-export class FlatSet implements Collection {
-  readonly bases: readonly string[]
-  readonly logicalBases: readonly string[]
+export class FlatSet extends Collection {
   readonly count: number
-  readonly data: DataSpec
   readonly run = 1
-  readonly sharers: readonly string[] | undefined
-  readonly id: string
-  readonly size: SizeSpec
-  readonly isHollow: boolean
   readonly layout: NameLayout
-  readonly #shards: number
-  readonly #prefix: string
-  readonly #seed: number
 
   constructor(set: ObjectSet, folder: string) {
-    this.logicalBases = set.baseUris.map(asFolder)
-    this.bases = this.logicalBases.map((base) => base + folder)
+    const prefix = `${set.namePrefix ?? 'prepared'}-`
+    super(set, folder, '', prefix)
     this.count = set.count
-    this.sharers = set.sharers
-    this.data = set.data
-    this.size = set.size
-    this.#shards = set.prefixShards
-    this.#prefix = `${set.namePrefix ?? 'prepared'}-`
-    this.id = `${this.logicalBases.join(' ')} ${this.#prefix}`
-    this.#seed = hashText(this.#prefix)
-    this.isHollow = set.isHollow === true
-    this.layout = flatLayout(this.#prefix, '.dat', DIGITS, set.prefixShards)
-  }
-
-  sizeOf(number: number): number {
-    return sizeOf(this.size, this.#seed, number)
-  }
-
-  baseOf(number: number): number {
-    return this.bases.length === 1 ? 0 : number % this.bases.length
+    this.layout = flatLayout(prefix, '.dat', DIGITS, set.prefixShards)
   }
 
   locate(number: number, into: Place): void {
-    into.dir = shardFolder(number, this.#shards)
-    into.name = `${this.#prefix}${padded(number)}.dat`
+    into.dir = shardFolder(number, this.layout.folders)
+    into.name = `${this.layout.prefix}${String(number).padStart(DIGITS, '0')}.dat`
   }
 
-  *folders(): Iterable<string> {
-    if (this.#shards > 1)
-      for (let shard = 0; shard < Math.min(this.#shards, this.count); shard++) yield shardFolder(shard, this.#shards)
+  folders(): Iterable<string> {
+    return shardFolders(this.layout.folders).slice(0, this.count)
   }
 }
 
 /** A tree with `width` folders in each folder and `depth` levels. Folders are numbered level by level, files folder by folder. */
-export class Tree implements Collection {
-  readonly bases: readonly string[]
-  readonly logicalBases: readonly string[]
+export class Tree extends Collection {
   readonly count: number
-  readonly data: DataSpec
   readonly run: number
-  readonly sharers: readonly string[] | undefined
-  readonly id: string
-  readonly size: SizeSpec
-  readonly isHollow: boolean
   readonly width: number
   readonly depth: number
   /** True if all folders have files, not only the lowest ones. */
   readonly isFilled: boolean
   readonly #spec: TreeSpec
-  readonly #seed: number
 
   constructor(spec: TreeSpec, folder: string) {
+    super(spec, folder, `tree ${spec.dirMask} `, spec.fileMask)
     this.#spec = spec
-    this.sharers = spec.sharers
-    this.logicalBases = spec.baseUris.map(asFolder)
-    this.bases = this.logicalBases.map((base) => base + folder)
     this.width = spec.width
     this.depth = spec.depth
     this.isFilled = spec.distribution === 'all'
     this.run = Math.max(1, spec.filesPerDir)
     this.count = this.foldersWithFiles(spec.depth) * spec.filesPerDir
-    this.data = spec.data
-    this.id = `${this.logicalBases.join(' ')} tree ${spec.dirMask} ${spec.fileMask}`
-    this.#seed = hashText(spec.fileMask)
-    this.size = spec.size
-    this.isHollow = spec.isHollow === true
   }
 
   get layout(): NameLayout {
@@ -188,14 +165,6 @@ export class Tree implements Collection {
       ...{ folders: this.foldersWithFiles(depth), perFolder: run, width, depth, topLevel: this.isFilled ? 1 : depth },
       folderNames: () => Array.from({ length: width * depth }, (_, at) => nameAt(at)),
     }
-  }
-
-  sizeOf(number: number): number {
-    return sizeOf(this.#spec.size, this.#seed, number)
-  }
-
-  baseOf(number: number): number {
-    return this.bases.length === 1 ? 0 : number % this.bases.length
   }
 
   locate(number: number, into: Place): void {
@@ -248,10 +217,6 @@ export function fillMask(mask: string, values: readonly number[]): string {
     const digits = String(values[next++] ?? 0)
     return digits.padStart(Number(width || '0'), zero === '0' ? '0' : ' ')
   })
-}
-
-function padded(number: number): string {
-  return String(number).padStart(DIGITS, '0')
 }
 
 /** How the names of objects written by puts start. They identify the run and the agent, so that a cleanup finds its own objects. */

@@ -3,7 +3,7 @@
 import { lstatSync, readlinkSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
-import { codeOf, IoError } from './errors.ts'
+import { codeOf, IoError, orElse } from './errors.ts'
 import type { Containment } from './types.ts'
 import { isLocal, parseUri } from './uri.ts'
 
@@ -47,13 +47,7 @@ function defaultPrefixes(): string[] {
   return folders.filter((folder) => !isLink(folder)).map((folder) => `file://${folder}`)
 }
 
-function isLink(place: string): boolean {
-  try {
-    return lstatSync(place).isSymbolicLink()
-  } catch {
-    return false
-  }
-}
+const isLink = (place: string): boolean => orElse(() => lstatSync(place).isSymbolicLink(), false)
 
 /** Resolves links and `..` in a path. Parts that don't exist yet stay as they are. */
 export function resolvePath(place: string): string {
@@ -91,18 +85,11 @@ function linkTarget(place: string): string | null {
   }
 }
 
-/** True if a resolved absolute path is an allowed folder or inside one. */
-function allowsPath(containment: Containment, resolved: string): boolean {
-  return containment.allow.some((prefix) => {
-    if (!prefix.startsWith('file://')) return false
-    const root = prefix.slice('file://'.length)
-    return root === '/' || resolved === root || resolved.startsWith(`${root}/`)
-  })
-}
-
 /** Allows only these places, if they were allowed before. A cleanup then can't delete anywhere else, even if links have changed. */
 export function narrowed(containment: Containment, places: readonly string[]): Containment {
-  const allow = places.filter((place) => !place.startsWith('file://') || allowsPath(containment, place.slice(7)))
+  const allow = places.filter(
+    (place) => !place.startsWith('file://') || allowedRoot(containment, place.slice(7)) !== null,
+  )
   return { ...containment, allow, ownOnly: true }
 }
 
@@ -114,11 +101,10 @@ export function resolveUri(uri: string): string {
 
 /** The allowed folder that contains a resolved path, or null. */
 export function allowedRoot(containment: Containment, resolved: string): string | null {
-  for (const prefix of containment.allow) {
-    if (!prefix.startsWith('file://')) continue
-    if (allowsPath({ allow: [prefix], allowExec: false }, resolved)) return prefix.slice('file://'.length)
-  }
-  return null
+  const roots = containment.allow.flatMap((prefix) =>
+    prefix.startsWith('file://') ? prefix.slice('file://'.length) : [],
+  )
+  return roots.find((root) => root === '/' || resolved === root || resolved.startsWith(`${root}/`)) ?? null
 }
 
 /** Throws IoError NOT_ALLOWED, with the flag that would allow the URI, or BAD_URI. `null:` is always allowed. */
@@ -127,15 +113,12 @@ export function checkAllowed(uri: string, containment: Containment): void {
   if (scheme === 'null') return
   if (isLocal(scheme)) {
     const resolved = resolvePath(place)
-    if (!allowsPath(containment, resolved)) throw refusal(uri, `file://${resolved}`, containment)
+    if (allowedRoot(containment, resolved) === null) throw refusal(uri, `file://${resolved}`, containment)
     return
   }
   // Object keys have no links, but a proxy in front of the storage may resolve `..`.
   if (place.split('/').includes('..')) throw new IoError('NOT_ALLOWED', `${uri} is not allowed: it contains ".."`)
-  const allowed = containment.allow.some((prefix) => {
-    const root = prefix.startsWith(`${scheme}://`) ? prefix : null
-    return root !== null && (root === `${scheme}://` || uri === root || uri.startsWith(`${root}/`))
-  })
+  const allowed = containment.allow.some((root) => root === `${scheme}://` || `${uri}/`.startsWith(`${root}/`))
   if (!allowed) throw refusal(uri, uri, containment)
 }
 

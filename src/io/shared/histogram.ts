@@ -33,6 +33,16 @@ export function histogramIndex(ns: number): number {
   return (shift << HALF_BITS) + Math.floor(ns / 2 ** shift)
 }
 
+/** A histogram from latencies in ns, each with how often it occurred. */
+export function countsOf(latencies: Iterable<readonly [ns: number | string, times: number]>): Float64Array {
+  const counts = new Float64Array(HISTOGRAM_LENGTH)
+  for (const [ns, times] of latencies) {
+    const at = histogramIndex(Math.min(Number(ns), HISTOGRAM_MAX_NS))
+    counts[at] = (counts[at] ?? 0) + times
+  }
+  return counts
+}
+
 /** Lowest value of a counter. */
 export function lowestAt(index: number): number {
   const shift = Math.max(0, (index >> HALF_BITS) - 1)

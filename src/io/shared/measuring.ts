@@ -1,4 +1,16 @@
-/** How a stage went over time, and how it was measured. */
+/** The operations that results have, and the samples that show how a stage went over time. Pure. */
+
+import { COARSE_LENGTH, totalOf, valueAtPercentile } from './histogram.ts'
+
+/** Every operation that a result can have, in the order in which results list them. */
+export const OP_ORDER = [
+  ...(['get', 'put', 'stat', 'list', 'delete', 'copy', 'tag', 'versions'] as const),
+  ...(['read', 'write', 'trim', 'sync', 'mkdir', 'rmdir', 'rename', 'setattr'] as const),
+] as const
+
+/** Operations in results: those of the engine, and those of programs such as fio. */
+export type MeasuredOp = (typeof OP_ORDER)[number]
+export type OpName = Exclude<MeasuredOp, 'trim' | 'sync'>
 
 /** Operations of one kind in one interval. */
 export interface GroupSample {
@@ -29,28 +41,110 @@ export interface PerfSample {
   readonly cpu: { readonly user: number; readonly system: number; readonly iowait: number } | null
 }
 
-/** How the results were measured, and how busy the engine was. */
-export interface Measuring {
-  /** With a fixed rate, latencies count from the intended start, so that they include waiting for slow operations before. */
-  readonly latencyFrom: 'start' | 'intended_start'
-  /** Time to read the clock, ns: included in every latency. 0 if nothing was measured. */
-  readonly clockReadNs: number
-  readonly lanes: number
-  /** Whether each lane had its own thread, or several shared one: on S3, and for direct reads of ranges through io_uring. */
-  readonly threads?: 'own' | 'shared'
-  /** Share of the lanes' time spent in operations, 0..1. The engine itself used the rest. */
-  readonly busyShare: number
-  /** Share of the lanes' time spent waiting for their next operation, 0..1. Not part of any latency. */
-  readonly turnShare?: number
-  /** Operations of the slowest and of the fastest lane. */
-  readonly laneOpsMin: number
-  readonly laneOpsMax: number
-  /** Longest delay of an operation after its intended start, ms. 0 without a fixed rate. */
-  readonly lagMs: number
-  /** Operations that took longer than allowed. They are included in the errors. */
-  readonly timedOut: number
-  /** How long this agent was stalled (suspended or starved of CPU), ms. */
-  readonly stalledMs: number
-  /** What all lanes had done when the first one ended. After that, some lanes had nothing to do. */
-  readonly firstDone: { readonly ops: number; readonly bytes: number }
+/** What the operations of one group have done so far. `counts`: a coarse histogram. */
+export interface GroupCounts {
+  ops: number
+  bytes: number
+  ns: number
+  readonly counts: Float64Array
+}
+
+/** Gets, puts and the others, in this order. */
+export type Reading = readonly GroupCounts[]
+
+export function emptyReading(): Reading {
+  return GROUPS.map(() => ({ ops: 0, bytes: 0, ns: 0, counts: new Float64Array(COARSE_LENGTH) }))
+}
+
+/** Adds `factor` times another reading. Nothing falls below 0. Groups without operations are skipped: most stages use only one. */
+export function addReading(sum: Reading, more: Reading, factor: number): Reading {
+  for (const [group, to] of sum.entries()) {
+    const from = more[group]
+    if (from === undefined || from.ops === 0) continue
+    for (const key of ['ops', 'bytes', 'ns'] as const) to[key] = Math.max(0, to[key] + from[key] * factor)
+    addTimes(to.counts, from.counts, factor)
+  }
+  return sum
+}
+
+function addTimes(to: Float64Array, from: Float64Array, factor: number): void {
+  for (let at = 0; at < to.length; at++) to[at] = Math.max(0, (to[at] ?? 0) + (from[at] ?? 0) * factor)
+}
+
+export type Interval = Omit<PerfSample, 'second' | 'cpu' | 'warm'>
+
+/** `reading`: what has happened within the interval. */
+export function intervalOf(reading: Reading, errors: number): Interval {
+  const all = { ops: 0, bytes: 0, ns: 0, counts: new Float64Array(COARSE_LENGTH) }
+  for (const group of reading) addReading([all], [group], 1)
+  const { p50Ns, p99Ns } = sampleOf(all)
+  const [get, put, meta] = [sampleOf(reading[0]), sampleOf(reading[1]), sampleOf(reading[2])]
+  return {
+    ops: get.ops + put.ops + meta.ops,
+    bytes: get.bytes + put.bytes + meta.bytes,
+    errors,
+    p50Ns,
+    p99Ns,
+    get,
+    put,
+    meta,
+  }
+}
+
+function sampleOf(group: GroupCounts | undefined): GroupSample {
+  if (group === undefined || group.ops === 0) return { ops: 0, bytes: 0, meanNs: 0, p50Ns: 0, p90Ns: 0, p99Ns: 0 }
+  const { ops, bytes, ns, counts } = group
+  const total = totalOf(counts)
+  const at = (percent: number): number => valueAtPercentile(counts, percent, total, 8)
+  return {
+    ops: Math.round(ops),
+    bytes: Math.round(bytes),
+    meanNs: Math.round(ns / ops),
+    p50Ns: at(50),
+    p90Ns: at(90),
+    p99Ns: at(99),
+  }
+}
+
+const COUNTS = ['ops', 'bytes', 'errors']
+const AMOUNTS = ['second', 'p50Ns', 'p99Ns']
+const GROUPS = ['get', 'put', 'meta']
+const GROUP_COUNTS = ['ops', 'bytes']
+const GROUP_AMOUNTS = ['meanNs', 'p50Ns', 'p90Ns', 'p99Ns']
+const SHARES = ['user', 'system', 'iowait']
+
+/** Checks a sample of another agent; later versions may add fields. A long stage has thousands, for which a schema takes too long. */
+export function isPerfSample(value: unknown): value is PerfSample {
+  return (
+    isRecord(value) &&
+    COUNTS.every((key) => isCount(value[key])) &&
+    AMOUNTS.every((key) => isAmount(value[key])) &&
+    GROUPS.every((key) => isGroup(value[key])) &&
+    typeof value.warm === 'boolean' &&
+    (value.cpu === null || isCpu(value.cpu))
+  )
+}
+
+function isGroup(value: unknown): boolean {
+  return (
+    isRecord(value) &&
+    GROUP_COUNTS.every((key) => isCount(value[key])) &&
+    GROUP_AMOUNTS.every((key) => isAmount(value[key]))
+  )
+}
+
+function isCpu(value: unknown): boolean {
+  return isRecord(value) && SHARES.every((key) => isAmount(value[key]) && Number(value[key]) <= 1)
+}
+
+function isRecord(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null
+}
+
+function isAmount(value: unknown): boolean {
+  return typeof value === 'number' && value >= 0 && value <= Number.MAX_SAFE_INTEGER
+}
+
+function isCount(value: unknown): boolean {
+  return Number.isSafeInteger(value) && Number(value) >= 0
 }

@@ -25,6 +25,12 @@ export function bucketOf(bytes: number): number {
   return bucket
 }
 
+/** For programs that only report totals: the bucket of their mean size. */
+export function meanBucket(ops: number, bytes: number): { bucket: string; bucketIndex: number } {
+  const bucketIndex = bucketOf(ops === 0 ? 0 : bytes / ops)
+  return { bucket: BUCKET_LABELS[bucketIndex] ?? 'zero', bucketIndex }
+}
+
 const TWO_POW_32 = 4294967296
 
 /** Size of object `number`: the same on every agent with the same `seed`. */

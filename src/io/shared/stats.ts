@@ -1,20 +1,15 @@
 /** Merges statistics of lanes, agents and stages exactly, and computes rates and percentiles from them. Pure. */
 
 import { addHistogram, type Counts, encodeHistogram, HISTOGRAM_LENGTH, readPercentiles } from './histogram.ts'
-import type { EndpointTotals, FirstByte, MeasuredOp, OpStats, Times } from './types.ts'
+import { OP_ORDER } from './measuring.ts'
+import type { EndpointTotals, FirstByte, OpStats, Times } from './types.ts'
 
 /**
  * Adds up statistics of the same op and size bucket, so that percentiles cover all latencies.
  * Sorted by op, then bucket. Throws IoError BAD_RESULT for a damaged histogram.
  */
 export function mergeStats(lists: readonly (readonly OpStats[])[]): OpStats[] {
-  const groups = new Map<string, OpStats[]>()
-  for (const stats of lists.flat()) {
-    const key = `${stats.op} ${stats.bucketIndex} ${stats.job ?? ''}`
-    const group = groups.get(key)
-    if (group === undefined) groups.set(key, [stats])
-    else group.push(stats)
-  }
+  const groups = Map.groupBy(lists.flat(), ({ op, bucketIndex, job = '' }) => `${op} ${bucketIndex} ${job}`)
   return [...groups.values()].map(mergeGroup).sort(byOpAndBucket)
 }
 
@@ -22,16 +17,15 @@ function mergeGroup(group: readonly OpStats[]): OpStats {
   const [first, ...rest] = group
   if (first === undefined) throw new RangeError('Nothing to merge')
   if (rest.length === 0) return first
-  const counts = new Float64Array(HISTOGRAM_LENGTH)
-  let [count, bytes, errors, totalNs] = [0, 0, 0, 0]
-  for (const stats of group) {
-    count += stats.count
-    bytes += stats.bytes
-    errors += stats.errors
-    totalNs += stats.totalNs
-    addHistogram(counts, stats.histogram)
+  const sum = (key: 'count' | 'bytes' | 'errors'): number => group.reduce((total, one) => total + one[key], 0)
+  return {
+    ...first,
+    count: sum('count'),
+    bytes: sum('bytes'),
+    errors: sum('errors'),
+    ...addTimes(group),
+    ...extremesOf(group),
   }
-  return { ...first, count, bytes, errors, totalNs, histogram: encodeHistogram(counts), ...extremesOf(group) }
 }
 
 /** Exact minimum and maximum if every part has them; the longest time. */
@@ -53,26 +47,6 @@ export function addCounts(into: Float64Array, counts: Counts): void {
     if (more !== undefined && more !== 0) into[i] = (into[i] ?? 0) + more
   }
 }
-
-/** Every operation that a result can have, in the order in which results list them. */
-export const OP_ORDER: readonly MeasuredOp[] = [
-  'get',
-  'put',
-  'stat',
-  'list',
-  'delete',
-  'copy',
-  'tag',
-  'versions',
-  'read',
-  'write',
-  'trim',
-  'sync',
-  'mkdir',
-  'rmdir',
-  'rename',
-  'setattr',
-]
 
 export function byOpAndBucket(a: OpStats, b: OpStats): number {
   return OP_ORDER.indexOf(a.op) - OP_ORDER.indexOf(b.op) || a.bucketIndex - b.bucketIndex

@@ -1,6 +1,6 @@
 /** Text files as editors, shells and spreadsheets of all systems write them. */
 
-import { createReadStream } from 'node:fs'
+import { createReadStream, readFileSync } from 'node:fs'
 
 /**
  * Decodes a file that starts with these bytes. A byte-order mark decides. Without one, a zero in the first character means
@@ -13,18 +13,27 @@ export function decoderFor(start: Uint8Array, fatal = false): TextDecoder {
   return new TextDecoder(isLittle ? 'utf-16le' : isBig ? 'utf-16be' : 'utf-8', { fatal })
 }
 
-/** Files with settings, keys or names are far smaller. */
-const TEXT_BYTES_MAX = 2 ** 20
+/** Throws the errors of the file system, and with `fatal` those of the decoder. */
+export function readTextSync(file: string, fatal = false): string {
+  const bytes = readFileSync(file)
+  return decoderFor(bytes, fatal).decode(bytes)
+}
 
-/** Reads a small text file or a pipe. Rejects as soon as it is too large, and with the errors of the file system. */
-export async function readText(file: string): Promise<string> {
-  const chunks: Buffer[] = []
+/** Null as soon as there are more than `max` bytes: the size of a pipe isn't known before its end. */
+export async function readWithin(chunks: AsyncIterable<Buffer>, max: number): Promise<Buffer | null> {
+  const held: Buffer[] = []
   let size = 0
-  for await (const chunk of createReadStream(file)) {
-    chunks.push(chunk)
+  for await (const chunk of chunks) {
+    held.push(chunk)
     size += chunk.length
-    if (size > TEXT_BYTES_MAX) throw new Error(`${file} is larger than 1 MiB, so it is probably the wrong file`)
+    if (size > max) return null
   }
-  const bytes = Buffer.concat(chunks)
+  return Buffer.concat(held)
+}
+
+/** Reads a file or a pipe with settings, keys or names. Rejects if it is too large, and with the errors of the file system. */
+export async function readText(file: string): Promise<string> {
+  const bytes = await readWithin(createReadStream(file), 2 ** 20)
+  if (bytes === null) throw new Error(`${file} is larger than 1 MiB, so it is probably the wrong file`)
   return decoderFor(bytes).decode(bytes)
 }

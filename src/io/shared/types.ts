@@ -1,23 +1,15 @@
 /** Data of the storage engine: the work of a stage, and its results. */
 
-import type { AiResults, AiWork } from './ai-loads.ts'
-import type { DeviceTraffic, EndpointTotals, FirstByte, TargetStorage } from './details.ts'
-import type { Diagnostic } from './diagnostics.ts'
+import type { AiWork } from './ai-loads.ts'
 import type { FailoverResults, IntegrityWork } from './failover.ts'
-import type { Measuring, PerfSample } from './measuring.ts'
+import type { OpName } from './measuring.ts'
 import type { Waiting } from './pauses.ts'
+import type { CommonResults } from './result-schema.ts'
 import type { OnStores, OpOptions } from './store-options.ts'
 
-export type * from './details.ts'
-export type * from './measuring.ts'
+export type { GroupSample, MeasuredOp, OpName, PerfSample } from './measuring.ts'
+export type * from './result-schema.ts'
 export type * from './store-options.ts'
-
-export type OpName =
-  | ('get' | 'put' | 'stat' | 'list' | 'delete' | 'copy' | 'tag' | 'versions')
-  | ('read' | 'write' | 'mkdir' | 'rmdir' | 'rename' | 'setattr')
-
-/** Operations in results: those of the engine, and those of programs such as fio. */
-export type MeasuredOp = OpName | 'trim' | 'sync'
 
 /** Object sizes in bytes. */
 export type SizeSpec =
@@ -325,98 +317,7 @@ export interface StageContext {
   readonly targets?: readonly string[]
 }
 
-/** Statistics of one op in one size bucket, of one agent or several. Latencies are in nanoseconds. */
-export interface OpStats {
-  readonly op: MeasuredOp
-  /** Section of a fio job, or the name of a workload entry. */
-  readonly job?: string
-  /** Label as sai3-bench prints it: "zero", "1B-8KiB", "8KiB-64KiB", ... */
-  readonly bucket: string
-  readonly bucketIndex: number
-  readonly count: number
-  readonly bytes: number
-  readonly errors: number
-  /** Sum of all latencies, ns, for an exact mean. */
-  readonly totalNs: number
-  /** HDR histogram (V2, compressed, base64) of nanoseconds. */
-  readonly histogram: string
-  /** Exact, if they are known better than from the histogram. */
-  readonly minNs?: number
-  readonly maxNs?: number
-  /** Measured time of this job, if the stage's own isn't its time. */
-  readonly seconds?: number
-}
-
-/** Operations of one kind that failed for the same reason, those of the warm-up included. */
-export interface Failure {
-  readonly op: string
-  /** "does not exist (ENOENT)": without the object's name. */
-  readonly reason: string
-  /** Such as `ENOENT`. Results of formats 1 and 2 don't have it. */
-  readonly code?: string
-  readonly count: number
-}
-
-export interface StageResult extends FailoverResults, AiResults {
-  readonly status: 'ok' | 'failed'
-  /** Why it failed, for people; empty when ok. */
-  readonly reason: string
-  readonly code: string
-  /** The code of the error behind `code`, such as `ENOSPC`, if there is one. */
-  readonly cause?: string
-  /** When the work began and ended, by this agent's clock, ms. Waiting at barriers isn't included. */
-  readonly startedAt: number
-  readonly endedAt: number
-  /** Measured time in seconds, without the warm-up. */
-  readonly seconds: number
-  readonly stats: readonly OpStats[]
-  /** Only if the plan has several endpoints. */
-  readonly endpoints?: readonly EndpointTotals[]
-  /** Only on object storage. */
-  readonly firstByte?: readonly FirstByte[]
-  /** Only with `verify`: measured reads whose data was compared and right, and their bytes. */
-  readonly verified?: { readonly reads: number; readonly bytes: number }
-  /** Missing if the devices of the workload's files are unknown. */
-  readonly traffic?: DeviceTraffic
-  readonly warmup: { readonly ops: number; readonly bytes: number; readonly errors: number }
-  readonly perf: readonly PerfSample[]
-  /** Objects that were created, found, deleted, and not found. */
-  readonly objects: {
-    readonly created: number
-    readonly existed: number
-    readonly deleted: number
-    readonly missing: number
-  }
-  /**
-   * Repeated attempts: requests to S3 that its client repeated, and operations that the plan repeats after an error. Each
-   * operation is still counted once.
-   */
-  readonly repeated: number
-  readonly firstLaneDoneSeconds: number
-  readonly lastLaneDoneSeconds: number
-  readonly measuring: Measuring
-  /** CPU use of the host and of this process, 0..1 of all cores. Null if the system doesn't report it. */
-  readonly cpu: { readonly host: number | null; readonly process: number | null }
-  /** The most frequent errors, with their counts. */
-  readonly errorSamples: readonly { readonly message: string; readonly count: number }[]
-  /** Why operations failed, the most frequent reason first. */
-  readonly failures: readonly Failure[]
-  /** What readers of the results must know. Add to it with `withDiagnostics`. Missing if there is nothing. */
-  readonly diagnostics?: readonly Diagnostic[]
-  /** The agent's values of metrics that have no field of their own, by the names in src/cli/model/metrics.ts. */
-  readonly metrics?: Readonly<Record<string, number>>
-  /** The sentences of the diagnostics that aren't limits. */
-  readonly warnings: readonly string[]
-  /** Reasons other than the storage that limited the speed. The results are complete, but may show this host. */
-  readonly limits: readonly string[]
-  /** The last 64 KiB of a custom command's output. */
-  readonly output: string
-  readonly exitCode: number | null
-  /** Targets that no earlier stage of the plan has described. */
-  readonly storage: readonly TargetStorage[]
-  /** fio's last JSON document. */
-  readonly fioJson?: string
-}
+export interface StageResult extends CommonResults, FailoverResults {}
 
 /** Progress of a running stage, at most every 200 ms. */
 export interface StageProgress {

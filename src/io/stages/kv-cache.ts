@@ -7,7 +7,7 @@ import { OPS } from '../lanes/board.ts'
 import type { KvCacheSpec } from '../shared/ai-loads.ts'
 import { laneTag } from '../shared/collections.ts'
 import { IoError } from '../shared/errors.ts'
-import { encodeHistogram, HISTOGRAM_LENGTH, HISTOGRAM_MAX_NS, histogramIndex } from '../shared/histogram.ts'
+import { countsOf, encodeHistogram } from '../shared/histogram.ts'
 import type { ExecuteWork, StageContext } from '../shared/types.ts'
 import type { KvRequest, KvTrace } from './kv-trace.ts'
 import { inTurns, ownLog } from './replay-log.ts'
@@ -135,14 +135,12 @@ class Cache {
 
 /** From the arrival of a request, or from its first get if there are no pauses, to the end of its last get. */
 function loadTimes(prefixes: readonly Prefix[], times: Times, speed: number | null): string {
-  const counts = new Float64Array(HISTOGRAM_LENGTH)
-  for (const { at, gets } of prefixes) {
+  const loads = prefixes.flatMap(({ at, gets }) => {
     const done = gets.flatMap((get) => times(get) ?? [])
-    if (done.length < gets.length) continue
+    if (done.length < gets.length) return []
     const until = done.reduce((last, { endedAt }) => Math.max(last, endedAt), 0)
     const from = done.reduce((first, { begunAt }) => Math.min(first, begunAt), speed === null ? until : at / speed)
-    const index = histogramIndex(Math.min(HISTOGRAM_MAX_NS, (until - from) * 1e6))
-    counts[index] = (counts[index] ?? 0) + 1
-  }
-  return encodeHistogram(counts)
+    return [[(until - from) * 1e6, 1] as const]
+  })
+  return encodeHistogram(countsOf(loads))
 }

@@ -1,13 +1,12 @@
 /** File systems on which `cache: drop` or `direct://` doesn't keep reads from coming out of memory. */
 
-import { readFileSync } from 'node:fs'
 import { resolvePath } from '../shared/containment.ts'
 import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
 import { supports } from '../shared/schemes.ts'
 import type { StageResult } from '../shared/types.ts'
 import { parseUri } from '../shared/uri.ts'
 import { mountOf } from '../stores/mounts.ts'
-import { ownReadBytes } from './traffic.ts'
+import { ownReadBytes, textOf } from './traffic.ts'
 
 /** Caches beside the page cache, which no program can empty. */
 const OWN_CACHES: Readonly<Record<string, string>> = { zfs: 'the ARC', gpfs: 'the pagepool' }
@@ -33,7 +32,8 @@ export function afterDrop(folders: Iterable<string>): Diagnostic | null {
 export function watchDirectReads(uris: readonly string[]): (result: StageResult) => Diagnostic | null {
   const direct = uris.filter((uri) => supports(uri, 'direct'))
   const fileSystems = new Set(direct.map((uri) => fileSystemOf(parseUri(uri).path)))
-  if (fileSystems.has('zfs') && ignoresDirect(zfsVersion())) return () => diagnostic('DIRECT_IGNORED', {})
+  if (fileSystems.has('zfs') && ignoresDirect(textOf('/sys/module/zfs/version')))
+    return () => diagnostic('DIRECT_IGNORED', {})
   if (direct.length < uris.length || fileSystems.size !== 1 || !fileSystems.has('btrfs')) return () => null
   // Whether a file is compressed only shows in what the process gets from the device.
   const before = ownReadBytes()
@@ -49,12 +49,4 @@ export function watchDirectReads(uris: readonly string[]): (result: StageResult)
 export function ignoresDirect(zfsVersion: string): boolean {
   const [major = 0, minor = 0] = /^(\d+)\.(\d+)/.exec(zfsVersion)?.slice(1).map(Number) ?? []
   return (major - 2 || minor - 3) < 0
-}
-
-function zfsVersion(): string {
-  try {
-    return readFileSync('/sys/module/zfs/version', 'utf8')
-  } catch {
-    return ''
-  }
 }

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { z } from 'zod'
 import { IoError, messageOf, orElse } from '../shared/errors.ts'
-import { encodeHistogram, HISTOGRAM_LENGTH, HISTOGRAM_MAX_NS, histogramIndex } from '../shared/histogram.ts'
+import { countsOf, encodeHistogram } from '../shared/histogram.ts'
 import { failResult } from '../shared/result.ts'
-import { BUCKET_LABELS, bucketOf } from '../shared/sizes.ts'
+import { meanBucket } from '../shared/sizes.ts'
 import { mergeStats } from '../shared/stats.ts'
 import type { OpStats, StageResult } from '../shared/types.ts'
 
@@ -76,16 +76,17 @@ function parseLine(text: string, number: number): OpStats {
 
 /** `latency_ns`: the number of operations by their latency. Also for new kinds of stages; see CONTRIBUTING.md. */
 export function statsOfReported({ op, count: ops, bytes, errors, latency_ns }: z.output<typeof line>): OpStats {
-  const counts = new Float64Array(HISTOGRAM_LENGTH)
-  let totalNs = 0
-  for (const [ns, times] of Object.entries(latency_ns)) {
-    const at = histogramIndex(Math.min(Number(ns), HISTOGRAM_MAX_NS))
-    counts[at] = (counts[at] ?? 0) + times
-    totalNs += Number(ns) * times
+  const latencies = Object.entries(latency_ns)
+  const totalNs = sum(latencies.map(([ns, times]) => Number(ns) * times))
+  return {
+    op,
+    ...meanBucket(ops, bytes),
+    count: ops,
+    bytes,
+    errors,
+    totalNs,
+    histogram: encodeHistogram(countsOf(latencies)),
   }
-  const bucketIndex = bucketOf(ops === 0 ? 0 : bytes / ops)
-  const bucket = BUCKET_LABELS[bucketIndex] ?? 'zero'
-  return { op, bucket, bucketIndex, count: ops, bytes, errors, totalNs, histogram: encodeHistogram(counts) }
 }
 
 function sum(numbers: readonly number[]): number {

@@ -1,28 +1,18 @@
 /** Samples of a running stage, one per second: all operations including the warm-up, by gets, puts and others. */
 
-import { type Board, GROUP_OF, GROUPS, onePerThread, SUM, WARM } from '../lanes/board.ts'
-import { COARSE_LENGTH, totalOf, valueAtPercentile } from '../shared/histogram.ts'
+import { type Board, GROUP_OF, onePerThread, SUM, WARM } from '../lanes/board.ts'
+import { COARSE_LENGTH } from '../shared/histogram.ts'
 import { PERF_SAMPLES_ALL_MAX, PERF_SAMPLES_MAX } from '../shared/limits.ts'
+import { addReading, emptyReading, type Interval, intervalOf, type Reading } from '../shared/measuring.ts'
 import { BUCKETS } from '../shared/sizes.ts'
 import { addCounts } from '../shared/stats.ts'
 import type { GroupSample, PerfSample } from '../shared/types.ts'
 import { cpuMeter } from '../system/cpu.ts'
 import { totalsOf, warmupOf } from './gauge.ts'
 
-/** `scale` of percentiles from coarse histograms. */
-const COARSE_SCALE = 8
-
 /** What the lanes have counted so far. */
-interface Reading {
-  /** Per group: operations, bytes, nanoseconds. */
-  readonly groups: readonly (readonly [ops: number, bytes: number, ns: number])[]
-  readonly coarse: Float64Array
-  readonly errors: number
-}
-
-function read(boards: readonly Board[]): Reading {
-  const groups = GROUPS.map((): [number, number, number] => [0, 0, 0])
-  const coarse = new Float64Array(COARSE_LENGTH * GROUPS.length)
+function read(boards: readonly Board[]): { readonly groups: Reading; readonly errors: number } {
+  const groups = emptyReading()
   const keys = new Set<number>()
   for (const { slotOf } of onePerThread(boards)) {
     for (let key = 0; key < slotOf.length; key++) if (slotOf[key] !== 0) keys.add(key)
@@ -33,34 +23,28 @@ function read(boards: readonly Board[]): Reading {
       const group = slot === 0 ? undefined : groups[GROUP_OF[board.rows[Math.floor(key / BUCKETS)]?.op ?? 0] ?? 0]
       if (group === undefined) continue
       const at = (slot - 1) * SUM.LENGTH
-      group[0] += board.sums[at + SUM.COUNT] ?? 0
-      group[1] += board.sums[at + SUM.BYTES] ?? 0
-      group[2] += board.sums[at + SUM.NS] ?? 0
+      group.ops += board.sums[at + SUM.COUNT] ?? 0
+      group.bytes += board.sums[at + SUM.BYTES] ?? 0
+      group.ns += board.sums[at + SUM.NS] ?? 0
     }
     for (const [at, group] of groups.entries()) {
-      group[0] += board.warm[at * WARM.LENGTH + WARM.OPS] ?? 0
-      group[1] += board.warm[at * WARM.LENGTH + WARM.BYTES] ?? 0
-      group[2] += board.warm[at * WARM.LENGTH + WARM.NS] ?? 0
+      group.ops += board.warm[at * WARM.LENGTH + WARM.OPS] ?? 0
+      group.bytes += board.warm[at * WARM.LENGTH + WARM.BYTES] ?? 0
+      group.ns += board.warm[at * WARM.LENGTH + WARM.NS] ?? 0
     }
   }
-  for (const [at, [ops]] of groups.entries()) if (ops > 0) addGroup(coarse, boards, at)
-  return { groups, coarse, errors: totalsOf(boards).errors + warmupOf(boards).errors }
+  // This runs five times per second, and most stages use only one group.
+  for (const [at, { ops, counts }] of groups.entries()) {
+    if (ops > 0) for (const { coarse } of onePerThread(boards)) addCounts(counts, coarse.subarray(at * COARSE_LENGTH))
+  }
+  return { groups, errors: totalsOf(boards).errors + warmupOf(boards).errors }
 }
-
-/** Called five times per second, and only for groups with operations: most stages use only one. */
-function addGroup(coarse: Float64Array, boards: readonly Board[], group: number): void {
-  const [from, end] = [group * COARSE_LENGTH, (group + 1) * COARSE_LENGTH]
-  const into = coarse.subarray(from, end)
-  for (const board of onePerThread(boards)) addCounts(into, board.coarse.subarray(from, end))
-}
-
-export type Interval = Omit<PerfSample, 'second' | 'cpu' | 'warm'>
 
 /** Measures intervals: what has happened since the last call of `take`. */
 export class IntervalGauge {
   readonly #boards: readonly Board[]
-  #before: Reading
-  #beforeLast: Reading
+  #before: ReturnType<typeof read>
+  #beforeLast: ReturnType<typeof read>
 
   constructor(boards: readonly Board[]) {
     this.#boards = boards
@@ -74,45 +58,11 @@ export class IntervalGauge {
     const before = isLonger ? this.#beforeLast : this.#before
     this.#beforeLast = before
     this.#before = now
-    const all = new Float64Array(COARSE_LENGTH)
-    const [get, put, meta] = GROUPS.map((_, at) => groupOf(now, before, at, all))
-    if (get === undefined || put === undefined || meta === undefined) throw new RangeError('A group is missing')
-    const total = totalOf(all)
-    return {
-      ops: get.ops + put.ops + meta.ops,
-      bytes: get.bytes + put.bytes + meta.bytes,
-      errors: now.errors - before.errors,
-      p50Ns: valueAtPercentile(all, 50, total, COARSE_SCALE),
-      p99Ns: valueAtPercentile(all, 99, total, COARSE_SCALE),
-      get,
-      put,
-      meta,
-    }
+    return intervalOf(
+      addReading(addReading(emptyReading(), now.groups, 1), before.groups, -1),
+      now.errors - before.errors,
+    )
   }
-}
-
-/** Also adds the group's latencies to `all`. */
-function groupOf(now: Reading, before: Reading, group: number, all: Float64Array): GroupSample {
-  const [ops = 0, bytes = 0, ns = 0] = (now.groups[group] ?? []).map((sum, i) => sum - (before.groups[group]?.[i] ?? 0))
-  if (ops === 0) return { ops, bytes, meanNs: 0, p50Ns: 0, p90Ns: 0, p99Ns: 0 }
-  const counts = new Float64Array(COARSE_LENGTH)
-  const total = subtract(counts, now.coarse, before.coarse, group * COARSE_LENGTH)
-  addCounts(all, counts)
-  const [p50Ns = 0, p90Ns = 0, p99Ns = 0] = [50, 90, 99].map((percent) =>
-    valueAtPercentile(counts, percent, total, COARSE_SCALE),
-  )
-  return { ops, bytes, meanNs: Math.round(ns / ops), p50Ns, p90Ns, p99Ns }
-}
-
-/** Returns the sum of the differences. */
-function subtract(into: Float64Array, now: Float64Array, before: Float64Array, from: number): number {
-  let total = 0
-  for (let i = 0; i < into.length; i++) {
-    const count = (now[from + i] ?? 0) - (before[from + i] ?? 0)
-    into[i] = count
-    total += count
-  }
-  return total
 }
 
 /** How many samples each agent may keep: an even number. */

@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { resolvePath } from '../shared/containment.ts'
+import { orElse } from '../shared/errors.ts'
 
 export interface Mount {
   /** `ext4`, `nfs4`, … */
@@ -15,11 +16,7 @@ export interface Mount {
 
 /** `path`: absolute, without links. Null if the system has no `/proc/self/mountinfo`. */
 export function mountOf(path: string): Mount | null {
-  try {
-    return findMount(path, readFileSync('/proc/self/mountinfo', 'utf8'))
-  } catch {
-    return null
-  }
+  return orElse(() => findMount(path, readFileSync('/proc/self/mountinfo', 'utf8')), null)
 }
 
 /** Whether the kernel itself reaches the files on a block device of this host. False if the system doesn't say. */

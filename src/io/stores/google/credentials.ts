@@ -1,10 +1,9 @@
 /** HMAC keys and accounts, from the places that Google's own tools use. The metadata service is never asked. */
 
 import { sign } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import { z } from 'zod'
-import { IoError, messageOf } from '../../shared/errors.ts'
-import { decoderFor } from '../../shared/text.ts'
+import { IoError, messageOf, orElse } from '../../shared/errors.ts'
+import { readTextSync } from '../../shared/text.ts'
 import type { Variables } from '../http/variables.ts'
 import { parse } from '../http/xml.ts'
 import type { S3Credentials } from '../s3/credentials.ts'
@@ -61,14 +60,7 @@ function keyOf(accessKeyId?: string | null, secretAccessKey?: string | null): S3
 }
 
 /** Empty if the file can't be read. */
-function textIn(file: string): string {
-  try {
-    const bytes = readFileSync(file)
-    return decoderFor(bytes).decode(bytes).trim()
-  } catch {
-    return ''
-  }
-}
+const textIn = (file: string): string => orElse(() => readTextSync(file).trim(), '')
 
 async function tokenFor(file: string, env: Variables): Promise<Token> {
   try {

@@ -2,7 +2,7 @@
 
 import { XMLParser } from 'fast-xml-parser'
 import { z } from 'zod'
-import { IoError } from '../../shared/errors.ts'
+import { IoError, orElse } from '../../shared/errors.ts'
 
 const parser = new XMLParser({ ignoreAttributes: true, parseTagValue: false })
 
@@ -42,14 +42,9 @@ export function parseUploadId(text: string): string {
   return read.data.InitiateMultipartUploadResult.UploadId
 }
 
-/** XML or JSON. */
+/** XML or JSON. Null for other text, which the schemas then reject. */
 export function parse(text: string): unknown {
-  try {
-    return text.startsWith('{') ? JSON.parse(text) : parser.parse(text)
-  } catch {
-    // The schemas reject it.
-    return null
-  }
+  return orElse(() => (text.startsWith('{') ? JSON.parse(text) : parser.parse(text)), null)
 }
 
 /**

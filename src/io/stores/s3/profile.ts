@@ -1,9 +1,8 @@
 /** Reads the `~/.aws` files that AWS's own clients use. */
 
-import { readFileSync } from 'node:fs'
 import os from 'node:os'
 import { codeOf, messageOf } from '../../shared/errors.ts'
-import { decoderFor } from '../../shared/text.ts'
+import { readTextSync } from '../../shared/text.ts'
 import type { Variables } from '../http/variables.ts'
 
 /** The chosen profile. Values in `~/.aws/credentials` have priority over those in `~/.aws/config`. Files are read when needed. */
@@ -48,8 +47,7 @@ export class Profile {
     const home = (): string => this.#env.get('HOME') ?? os.homedir()
     const file = (this.#env.get(variable) ?? `~/.aws/${name}`).replace(/^~(?=\/)/, home)
     try {
-      const bytes = readFileSync(file)
-      return sectionsIn(decoderFor(bytes).decode(bytes))
+      return sectionsIn(readTextSync(file))
     } catch (error) {
       if (codeOf(error) !== 'ENOENT') this.#problems.push(`${file} can't be read: ${messageOf(error)}`)
       return new Map()
