@@ -9,11 +9,14 @@ import { become, findNode, keepCompiled, setUp } from '../scripts/runtime.js'
 const node = findNode()
 keepCompiled()
 if (node === process.execPath) {
-  const installed = installedMain()
+  const installed = installedMain('cli')
   if (installed === undefined) setUp()
-  const bundle = installed === undefined ? freshBundle() : undefined
-  if (installed !== undefined) await import(pathToFileURL(installed).href)
-  else if (bundle !== undefined) runCompiled(bundle)
+  // Deno runs the modules of an installed package, which it caches itself.
+  const isModules = installed !== undefined && process.versions.deno !== undefined
+  const bundle = installed === undefined ? freshBundle() : installedMain('bundle')
+  // Only these commands call enough functions for their compiled code to be worth keeping.
+  if (bundle !== undefined && !isModules) runCompiled(bundle, ['run', 'node'].includes(process.argv[2]))
+  else if (installed !== undefined) await import(pathToFileURL(installed).href)
   else await import('../src/cli/main.ts')
 } else if (node !== undefined) {
   become(node, [fileURLToPath(import.meta.url), ...process.argv.slice(2)], { ignoresCopies: true })

@@ -1,5 +1,6 @@
 // Bundles all sources and dependencies into a few files. Starting from these instead of nine hundred takes a third of the CPU
-// time. scripts/setup.js makes the bundle, and bin/paceline.js uses it until a source changes.
+// time. scripts/setup.js makes the bundle, and bin/paceline.js uses it until a source changes. The package contains one too.
+import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import {
   existsSync,
@@ -14,7 +15,7 @@ import {
 } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { cacheFolder, root } from './runtime.js'
+import { cacheFolder, findNode, root } from './runtime.js'
 
 const PREFIX = 'bundle-'
 
@@ -36,9 +37,12 @@ export async function makeBundle(project = root) {
   const name = PREFIX + fingerprint(project)
   mkdirSync(folder, { recursive: true })
   const draft = mkdtempSync(path.join(folder, 'draft-'))
-  await makeProgram(bundler, project, draft, path.join(folder, name))
-  await makeLanes(bundler, project, draft)
-  writeFileSync(path.join(draft, 'package.json'), '{ "type": "commonjs" }')
+  const home = path.join(folder, name)
+  await writeBundle(bundler, project, draft, {
+    source: (file) => JSON.stringify(pathToFileURL(file).href),
+    inBundle: (file) => JSON.stringify(pathToFileURL(path.join(home, file)).href),
+    loader: path.join(root, 'scripts/compiled.js'),
+  })
   try {
     renameSync(draft, path.join(folder, name))
   } catch (error) {
@@ -50,17 +54,63 @@ export async function makeBundle(project = root) {
   }
 }
 
-/** Writes to `draft`, which will be moved to `home`. Code that a start doesn't need is in separate files and loaded later. */
-async function makeProgram(bundler, project, draft, home) {
+/** The bundle of the package. It finds the compiled sources in `dist` wherever the package is installed. */
+export async function makePackageBundle(dist) {
+  const dir = path.join(dist, 'bundle')
+  const urlOf = (file) => `require('node:url').pathToFileURL(__dirname + ${JSON.stringify(`/${file}`)}).href`
+  const modules = await writeBundle(await import('rolldown'), root, dir, {
+    source: (file) => urlOf(path.join('..', path.relative(path.join(root, 'src'), file).replace(/\.ts$/, '.js'))),
+    inBundle: urlOf,
+    loader: path.relative(dir, path.join(root, 'scripts/compiled.js')),
+  })
+  writeFileSync(path.join(dir, 'LICENSES.txt'), licensesOf(modules))
+}
+
+/** The bundle has no comments, so the licenses of its packages stand beside it. */
+function licensesOf(modules) {
+  const folders = new Set(modules.flatMap((id) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(id)?.[0] ?? []))
+  const notices = [...folders].map((folder) => {
+    const { name, version, license } = JSON.parse(readFileSync(path.join(folder, 'package.json'), 'utf8'))
+    const files = readdirSync(folder).filter((file) => /^(licen[cs]e|notice)/i.test(file))
+    const texts = files.map((file) => readFileSync(path.join(folder, file), 'utf8'))
+    return [`== ${name} ${version}: ${license}`, ...texts].join('\n\n')
+  })
+  return [...new Set(notices)].sort().join('\n\n')
+}
+
+/**
+ * Returns the files that it has bundled. `places.source` and `places.inBundle` return JavaScript for the URL of a source file and
+ * of a file in the finished bundle. `places.loader` is the path from the bundle to scripts/compiled.js.
+ */
+async function writeBundle(bundler, project, dir, places) {
+  const modules = await makeProgram(bundler, project, dir, places)
+  await makeLanes(bundler, project, dir, places)
+  writeFileSync(path.join(dir, 'package.json'), '{ "type": "commonjs" }')
+  return modules
+}
+
+/** Code that a start doesn't need is in separate files and loaded later. */
+async function makeProgram(bundler, project, dir, places) {
   const { loadLate } = await import('./late.js')
-  await bundler.build({
+  const { output } = await bundler.build({
     input: path.join(project, 'src/cli/main.ts'),
     platform: 'node',
     preserveEntrySignatures: 'allow-extension',
-    plugins: [ownPlaces(home)],
-    output: { dir: draft, format: 'cjs', comments: false, codeSplitting: { groups } },
+    plugins: [ownPlaces(places)],
+    transform: withPageScript(project),
+    output: { dir, format: 'cjs', comments: false, codeSplitting: { groups } },
   })
-  changeAll(draft, (code) => inAscii(loadLate(code)))
+  changeAll(dir, output, (code) => inAscii(loadLate(code)))
+  return output.flatMap(({ moduleIds = [] }) => moduleIds)
+}
+
+/** Joins the script of the report page now, which would take each run 0.15 s. It needs a Node that can run the sources. */
+export function withPageScript(project = root) {
+  const [node, joiner] = [findNode(), path.join(project, 'src/cli/report/bundle.ts')]
+  if (node === undefined || !existsSync(joiner)) return {}
+  const code = `import(process.argv[1]).then(({ bundle }) => process.stdout.write(bundle('main')))`
+  const { status, stdout } = spawnSync(node, ['-e', code, pathToFileURL(joiner).href], { encoding: 'utf8' })
+  return status === 0 ? { define: { JOINED_MAIN: JSON.stringify(stdout) } } : {}
 }
 
 /** Code that is only needed once there is a plan. */
@@ -72,43 +122,34 @@ const groups = [
   { name: 'report', test: /src.cli.report/ },
 ].map((group) => ({ ...group, includeDependenciesRecursively: false }))
 
-/** The threads of the load engine in a single file, so that their hot code has no module boundaries. */
-async function makeLanes(bundler, project, draft) {
+/** The threads of the load engine in their own files, so that their hot code has no module boundaries. */
+async function makeLanes(bundler, project, home, places) {
   const input = path.join(project, 'src/io/lanes/thread.ts')
   if (!existsSync(input)) return
-  const dir = path.join(draft, 'lanes')
-  await bundler.build({
-    input,
-    platform: 'node',
-    plugins: [ownPlaces()],
-    output: { dir, format: 'cjs', comments: false },
-  })
-  changeAll(dir, inAscii)
-  const compiled = JSON.stringify(path.join(root, 'scripts/compiled.js'))
-  writeFileSync(
-    path.join(draft, LANE_STARTER),
-    `require(${compiled}).runCompiled(require('node:path').join(__dirname, 'lanes/thread.js'))\n`,
-  )
+  const output = { dir: home, format: 'cjs', comments: false, entryFileNames: LANES, chunkFileNames: 'lanes-[hash].js' }
+  const made = await bundler.build({ input, platform: 'node', plugins: [ownPlaces(places)], output })
+  changeAll(home, made.output, inAscii)
+  const start = `require(${JSON.stringify(places.loader)}).runCompiled(__dirname + '/${LANES}')\n`
+  writeFileSync(path.join(home, LANE_STARTER), start)
 }
 
+const LANES = 'lanes.js'
 /** src/io/lanes/pool.ts expects the entry point of its threads beside itself, under this name. */
 const LANE_STARTER = 'thread.js'
 const STARTS_LANES = /src.io.lanes.pool\.ts$/
 
-/** Sources still find the files beside them; lanes are started from the bundle at `home`. */
-const ownPlaces = (home) => ({
+/** Sources still find the files beside them; lanes are started from the bundle. */
+const ownPlaces = ({ source, inBundle }) => ({
   name: 'own-places',
-  transform: (code, id) => {
-    const place = home !== undefined && STARTS_LANES.test(id) ? path.join(home, 'pool.js') : id
-    return code.includes('import.meta.url')
-      ? code.replaceAll('import.meta.url', JSON.stringify(pathToFileURL(place).href))
-      : undefined
-  },
+  transform: (code, id) =>
+    code.includes('import.meta.url')
+      ? code.replaceAll('import.meta.url', STARTS_LANES.test(id) ? inBundle('pool.js') : source(id))
+      : undefined,
 })
 
-function changeAll(folder, change) {
-  for (const name of readdirSync(folder)) {
-    const file = path.join(folder, name)
+function changeAll(folder, chunks, change) {
+  for (const { fileName } of chunks) {
+    const file = path.join(folder, fileName)
     writeFileSync(file, change(readFileSync(file, 'utf8')))
   }
 }

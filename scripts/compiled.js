@@ -1,7 +1,10 @@
 // Runs the bundle with V8's cached code. Node's own cache doesn't contain functions that are compiled when they are first
 // called, which takes half the CPU time of a start and of meeting the first peers.
 import {
+  accessSync,
   closeSync,
+  constants,
+  existsSync,
   fstatSync,
   openSync,
   readdirSync,
@@ -21,8 +24,8 @@ const THREAD_KEEPS_MS = 100
 /** If set, the process saves its compiled functions; see scripts/setup.js. */
 export const KEEP_VARIABLE = 'PACELINE_KEEP_COMPILED'
 
-/** Runs `main` and the CommonJS files beside it that it requires. */
-export function runCompiled(main) {
+/** Runs `main` and the CommonJS files beside it that it requires. `keepsMissing`: saves the code of files that have none yet. */
+export function runCompiled(main, keepsMissing = false) {
   const folder = path.dirname(main)
   const requireBuiltin = module.createRequire(main)
   const loaded = new Map()
@@ -36,7 +39,7 @@ export function runCompiled(main) {
     loaded.set(file, own)
     const script = compile(file)
     scripts.set(file, script)
-    script.runInThisContext()(own.exports, load, own)
+    script.runInThisContext()(own.exports, load, own, folder)
     return own.exports
   }
   if (process.env[KEEP_VARIABLE] !== undefined) {
@@ -44,7 +47,7 @@ export function runCompiled(main) {
     // A terminated thread doesn't emit this event.
     if (isMainThread) process.on('exit', keepAll)
     else setInterval(keepAll, THREAD_KEEPS_MS).unref()
-  }
+  } else if (keepsMissing) process.on('exit', (code) => code === 0 && keepMissing(folder, scripts))
   load(`./${path.basename(main)}`)
 }
 
@@ -58,7 +61,7 @@ function compile(file) {
 
 /** Wraps the file in a function without moving its lines. The bundle is ASCII, so it needs no decoding. */
 function wrapped(file) {
-  const [before, after] = ['(function (exports, require, module) { ', '\n})']
+  const [before, after] = ['(function (exports, require, module, __dirname) { ', '\n})']
   const fd = openSync(file)
   try {
     const { size } = fstatSync(fd)
@@ -84,6 +87,15 @@ function readIfThere(file) {
     return readFileSync(file)
   } catch {
     return undefined
+  }
+}
+
+function keepMissing(folder, scripts) {
+  try {
+    accessSync(folder, constants.W_OK)
+    for (const [file, script] of scripts) if (!existsSync(cacheOf(file))) keep(script, file)
+  } catch {
+    // The package belongs to another user, or the disk is full: each start compiles.
   }
 }
 

@@ -2,6 +2,7 @@
 // node_modules. scripts/package.js runs this; a checkout runs its sources.
 import { cpSync, existsSync, rmSync } from 'node:fs'
 import path from 'node:path'
+import { makePackageBundle } from './bundle.js'
 import { made, platforms } from './native.js'
 import { root, run } from './runtime.js'
 
@@ -10,13 +11,13 @@ const dist = path.join(root, 'dist')
 /** Whether npm installed this as a package. */
 export const isInstalled = () => root.split(path.sep).includes('node_modules')
 
-/** The file to start in an installed package; undefined in a checkout, even if it has a dist/. */
-export function installedMain() {
-  const main = path.join(dist, 'cli', 'main.js')
+/** The file to start in an installed package, in dist/cli or dist/bundle; undefined in a checkout, even if it has a dist/. */
+export function installedMain(folder) {
+  const main = path.join(dist, folder, 'main.js')
   return isInstalled() && existsSync(main) ? main : undefined
 }
 
-export function makeDist() {
+export async function makeDist() {
   rmSync(dist, { recursive: true, force: true })
   const tsc = path.join(root, 'node_modules', 'typescript', 'bin', 'tsc')
   const page = path.join('cli', 'report', 'page')
@@ -30,4 +31,5 @@ export function makeDist() {
   for (const platform of platforms) {
     cpSync(made('src/io/native', platform), path.join(dist, `io/native/${platform}.node`))
   }
+  await makePackageBundle(dist)
 }

@@ -19,7 +19,7 @@ import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { fingerprint } from './bundle.js'
+import { fingerprint, withPageScript } from './bundle.js'
 import { made, parts as nativeParts, platforms as PLATFORMS } from './native.js'
 import { cacheFolder, root, run } from './runtime.js'
 
@@ -132,6 +132,7 @@ async function bundle(input, file) {
     input: path.join(root, 'src', input),
     platform: 'node',
     plugins: [ownPlaces],
+    transform: input === 'cli/main.ts' ? withPageScript() : {},
     output: { file, format: 'cjs', comments: false, codeSplitting: false, minify: 'dce-only' },
   })
 }

@@ -3,6 +3,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { makeDist } from './dist.js'
 import { root, run } from './runtime.js'
+import { speedUp } from './warm-up.js'
 
 const lock = path.join(root, 'package-lock.json')
 /** Users get the versions that were tested. npm leaves the lock file out of packages, but not a file of this name. */
@@ -11,13 +12,14 @@ const manifest = path.join(root, 'package.json')
 const PREPARE = 'node scripts/package.js prepare'
 
 const steps = {
-  prepare: () => {
+  prepare: async () => {
     // A checkout runs its sources: it needs no dist/ for itself.
     const { npm_command: command, npm_config_local_prefix: project } = process.env
-    if (project !== root || !['ci', 'install'].includes(command)) makeComplete()
+    if (project !== root || !['ci', 'install'].includes(command)) await makeComplete()
+    else await speedUp()
   },
-  prepack: () => {
-    makeComplete()
+  prepack: async () => {
+    await makeComplete()
     writeFileSync(shrinkwrap, forUsers(readFileSync(lock, 'utf8')))
     setPrepare(undefined)
   },
@@ -28,9 +30,9 @@ const steps = {
 }
 
 /** Makes dist/, and first installs the compiler if it is missing. */
-function makeComplete() {
+async function makeComplete() {
   if (!existsSync(path.join(root, 'node_modules', 'typescript'))) run(process.execPath, ['scripts/setup.js'])
-  makeDist()
+  await makeDist()
 }
 
 /** The package that users get has no `prepare`, because npm would warn them about it. It is the last script, so that it returns to its place. */
@@ -48,4 +50,4 @@ function forUsers(text) {
   return `${JSON.stringify({ ...rest, packages: Object.fromEntries(kept) }, null, 2)}\n`
 }
 
-steps[process.argv[2]]()
+await steps[process.argv[2]]()

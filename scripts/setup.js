@@ -2,9 +2,8 @@
 // the npm package `node`. Does nothing if everything is there.
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, symlinkSync } from 'node:fs'
 import path from 'node:path'
-import { makeBundle } from './bundle.js'
 import { findNode, LOCAL_NODE, root, run } from './runtime.js'
-import { warmUp } from './warm-up.js'
+import { speedUp } from './warm-up.js'
 
 const npm = process.platform === 'win32' ? 'npm.cmd' : 'npm'
 const quiet = ['--no-audit', '--no-fund', '--loglevel=error']
@@ -36,16 +35,7 @@ if (findNode() === undefined) {
   }
 }
 
-await makeBundle().catch((error) => {
-  process.stderr.write(
-    `Could not make a bundle (${error.message}). Everything works without it, but starting takes longer.\n`,
-  )
-})
-try {
-  warmUp()
-} catch (error) {
-  process.stderr.write(`Could not cache compiled code (${error.message}). Starting takes longer.\n`)
-}
+await speedUp()
 
 /** Links it as npm would, so that the scripts of package.json use the local Node too. */
 function linkBinary() {

@@ -3,15 +3,29 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { freshBundle } from './bundle.js'
+import { freshBundle, makeBundle } from './bundle.js'
 import { isKept, KEEP_VARIABLE } from './compiled.js'
 import { findNode, root } from './runtime.js'
 
 const TIMEOUT_MS = 60_000
 const PLAN = 'target: null://warm-up/\nduration: 1s\nworkload: [{ op: put, path: x, size: 4KiB }]\n'
 
+/** Makes the bundle of a checkout and its compiled code. Never throws. */
+export async function speedUp() {
+  await makeBundle().catch((error) => {
+    process.stderr.write(
+      `Could not make a bundle (${error.message}). Everything works without it, but starting takes longer.\n`,
+    )
+  })
+  try {
+    warmUp()
+  } catch (error) {
+    process.stderr.write(`Could not cache compiled code (${error.message}). Starting takes longer.\n`)
+  }
+}
+
 /** Does nothing without a bundle, or if compiled code is already saved. Throws if the run fails. */
-export function warmUp() {
+function warmUp() {
   const node = findNode()
   const bundle = freshBundle()
   if (node === undefined || bundle === undefined || isKept(bundle)) return

@@ -54,8 +54,8 @@ ${sequences.map((at) => `    - { name: read-${at}, order: ${at}, type: execute, 
 `
 
 // Without a current bundle, each peer would compile all sources.
-const bundler = JSON.stringify(new URL('../../scripts/bundle.js', import.meta.url))
-execFileSync(process.execPath, ['-e', `import(${bundler}).then(({ makeBundle }) => makeBundle())`], {
+const bundler = JSON.stringify(new URL('../../scripts/warm-up.js', import.meta.url))
+execFileSync(process.execPath, ['-e', `import(${bundler}).then(({ speedUp }) => speedUp())`], {
   stdio: 'inherit',
 })
 const options = { runtime, script: launcher } as const

@@ -30,9 +30,9 @@ import { limits, protocols } from './limits.ts'
 import { type Node, startNode } from './node.ts'
 import { Peers, type PeersParts } from './peers.ts'
 import { type Entry, Rendezvous, sealOf } from './rendezvous.ts'
-import { runtimeName } from './runtime.ts'
 import { Subscribers } from './subscribers.ts'
 import type { ClientChannel, Mesh, MeshEvent, MeshOptions, PeerInfo, RefuseReason } from './types.ts'
+import { runtimeName } from './version.ts'
 import { checkMessage, checkProgress, isOfType } from './wire.ts'
 
 /** Joins the mesh of a run. Throws MeshError if an option is wrong or the node can't listen. */

@@ -70,12 +70,12 @@ it('a bundle uses code compiled by an earlier process, and ignores it if it does
     const start = path.join(project, 'start.mjs')
     await writeFile(
       start,
-      `import { runCompiled } from ${JSON.stringify(path.join(root, 'scripts/compiled.js'))}\nrunCompiled(process.argv[2])\n`,
+      `import { runCompiled } from ${JSON.stringify(path.join(root, 'scripts/compiled.js'))}\nrunCompiled(process.argv[2], process.argv[3] === 'keep')\n`,
     )
     expect(run(start, bundle)).toBe('hello you\n')
     const kept = async () => (await readdir(path.dirname(bundle))).filter((name) => name.endsWith(process.arch))
     expect(await kept()).toEqual([])
-    expect(runWith({ PACELINE_KEEP_COMPILED: '1' }, start, bundle)).toBe('hello you\n')
+    expect(run(start, bundle, 'keep')).toBe('hello you\n')
     const files = (await kept()).map((name) => path.join(path.dirname(bundle), name))
     // V8 only compares the length of the source, so the output shows whether it used the cached code.
     for (const file of files) {
@@ -162,11 +162,12 @@ it('the bundle of this program runs a plan with peers and threads', async () => 
     await writeFile(plan, 'target: null://bundle/\nduration: 1s\nworkload: [{ op: put, path: x, size: 4KiB }]\n')
     const words = ['run', plan, '--agents', '2', '--out', out, '--json']
     expect(run(bundle, ...words)).toContain('"status": "completed"')
-    const lanes = path.join(path.dirname(bundle), 'lanes')
-    for (const name of await readdir(lanes)) if (!name.endsWith('.js')) await rm(path.join(lanes, name))
+    const home = path.dirname(bundle)
+    const keptOfLanes = async () => (await readdir(home)).filter((name) => name.startsWith('lanes.js.'))
+    for (const name of await keptOfLanes()) await rm(path.join(home, name))
     expect(runWith({ PACELINE_KEEP_COMPILED: '1' }, 'bin/paceline.js', ...words)).toContain('"status": "completed"')
     // Threads started from the sources would leave no compiled code here.
-    expect((await readdir(lanes)).filter((name) => name.startsWith('thread.js.'))).toHaveLength(1)
+    expect(await keptOfLanes()).toHaveLength(1)
     expect(run('bin/paceline.js', '--version')).toBe(run('src/cli/main.ts', '--version'))
   } finally {
     await rm(out, { recursive: true, force: true })

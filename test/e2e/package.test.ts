@@ -183,6 +183,10 @@ it('the installed package runs plans on Node and works as a library', async () =
   const program = path.join(modules, 'paceline', 'bin', 'paceline.js')
   const out = run(folder, process.execPath, program, 'run', 'plan.yaml', '--agents', '2', '--out', 'out')
   expect(out).toMatch(/\d execute +[\d.]+ m?s +\w+ +\d/)
+  // The first run saves V8's compiled code of the bundle.
+  const bundle = path.join(modules, 'paceline', 'dist', 'bundle')
+  expect((await readdir(bundle)).filter((name) => name.startsWith('main.js.'))).toHaveLength(1)
+  expect(readFileSync(path.join(bundle, 'LICENSES.txt'), 'utf8')).toMatch(/^== zod .*MIT\n\nMIT License/m)
 
   const old = `data:text/javascript,Object.defineProperty(process,'versions',{value:{...process.versions,node:'20.11.1'}})`
   const onOldNode = () => {

@@ -1,9 +1,8 @@
 /** The program and machine of this process. */
 
 import { availableParallelism, cpus, hostname, release, totalmem } from 'node:os'
-import { runtimeName } from '../../mesh/mod.ts'
 import type { About } from '../shared/about.ts'
-import { ownVersion } from '../shared/version.ts'
+import { ownVersion, runtimeName } from '../shared/version.ts'
 
 let known: About | undefined
 

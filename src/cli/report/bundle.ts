@@ -10,7 +10,10 @@ const IMPORT = /^import (\{[^}]*\}) from ['"](\.[\w./-]+)\.[jt]s['"];?$/gm
 const EXPORT = /^export (?=(?:const|function) (\w+))/gm
 const PAGE = new URL('./page/', import.meta.url)
 
-const scripts = new Map<string, string>()
+/** Defined by scripts/bundle.js. */
+declare const JOINED_MAIN: string | undefined
+
+const scripts = new Map<string, string>(typeof JOINED_MAIN === 'string' ? [['main', JOINED_MAIN]] : [])
 
 /** `main`: a file of `page/`, without its extension. */
 export function bundle(main: string): string {
