@@ -4,6 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { stageTypes } from '../src/cli/kinds/mod.ts'
+import { DIAGNOSTICS } from '../src/cli/model/mod.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test', '..')
 
@@ -63,9 +64,9 @@ const subfolders: Record<string, Record<string, readonly string[]>> = {
     kinds: ['language', 'model', 'shared'],
     plan: ['kinds', 'language', 'model', 'shared'],
     results: ['plan', 'model', 'shared'],
-    report: ['results', 'plan', 'model', 'shared'],
+    report: ['results', 'model', 'shared'],
     control: ['results', 'plan', 'model', 'shared'],
-    live: ['control', 'report', 'results', 'plan', 'model', 'shared'],
+    live: ['control', 'report', 'results', 'model', 'shared'],
     agent: ['control', 'report', 'results', 'plan', 'model', 'shared'],
     hosts: ['shared'],
     commands: [
@@ -193,10 +194,17 @@ describe('each thing has one mechanism', () => {
   })
 
   it('results, reports and live views read the outline instead of parsing a plan', () => {
-    // The first lists the settings in which two plans differ. The second reads result formats 1 and 2.
-    expect(
-      filesWith(/\b(parsePlan|readablePlan|readPlanFile)\b|from 'yaml'/, /^src\/cli\/(results|report|live)\//),
-    ).toEqual(['src/cli/report/plan-changes.ts', 'src/cli/results/old-formats.ts'])
+    // Results may use the types of plans. Only the reader of formats 1 and 2 calls the parser, or has it called.
+    const parses = /^import (?!type)[^']* from '(yaml|[./]+\/(plan|language|kinds)\/[^']*)'|\bimport\(/m
+    const below = /^src\/cli\/(model|results|report|live)\//
+    expect(filesWith(parses, below)).toEqual(['src/cli/results/old-formats.ts'])
+    expect(filesWith(/\boutlineIn\(/, below)).toEqual(['src/cli/results/old-formats.ts', 'src/cli/results/read.ts'])
+  })
+
+  it('reports ask the table of diagnostics instead of naming codes', () => {
+    const codes = new RegExp(`'(${Object.keys(DIAGNOSTICS).join('|')})'`)
+    // The page marks the bars of slow agents.
+    expect(filesWith(codes, /^src\/cli\/(report|live)\//)).toEqual(['src/cli/report/page/hosts.ts'])
   })
 
   it('results, reports and live views know stages and iterations, not load curves', () => {

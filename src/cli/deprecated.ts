@@ -1,18 +1,21 @@
 /** Released names and forms of `paceline/cli` that Paceline itself no longer uses. */
 
-import { readingIn } from './model/mod.ts'
+import type { StartDecision } from '../barrier/mod.ts'
+import type { Outline } from './model/mod.ts'
 import * as plan from './plan/mod.ts'
 import * as report from './report/mod.ts'
-import type { PerfRow, ResultFolder, readForReport, StageSummary } from './results/mod.ts'
+import * as results from './results/mod.ts'
+
+export * from './report/deprecated.ts'
 
 /** @deprecated Use `PerfRow`. */
 export type PerfPoint = Pick<
-  PerfRow,
+  results.PerfRow,
   'agent' | 'at' | 'second' | 'stage' | 'errors' | 'ops' | 'bytes' | 'p50Us' | 'p99Us'
 >
 
 /** @deprecated Use `ResultFolder`. */
-export type ReportFolder = Awaited<ReturnType<typeof readForReport>>
+export type ReportFolder = results.ResultFolder
 
 /** Flags that leave stages out of a plan. */
 export interface Skipped extends Partial<plan.Skipped> {
@@ -49,92 +52,39 @@ export function planOfLog(
   return plan.planOfLog(log, settings, lanesOrCleans === true)
 }
 
-/** @deprecated Use `answers` of the summary. */
-export interface RepeatReport {
-  readonly name: string
-  readonly setting: string
-  readonly runs: readonly Pick<CurvePoint, 'sequence' | 'value' | 'agents'>[]
-  readonly result: string
-  readonly spreads: readonly string[]
-}
+/** The released calls take no outline, so it is made from the plan. */
+export type ResultsInit = Omit<results.ResultsInit, 'outline'> & { readonly outline?: Outline | undefined }
 
-/** @deprecated Use `answers[].expectations` of the summary. */
-export type Expected = Readonly<StageSummary['expectations'][number] & { stage: string }>
+const outlineOf = ({ spec, members }: StartDecision): Outline => results.outlineIn(spec.yaml, members)
+const outlined = (init: ResultsInit) => ({ ...init, outline: init.outline ?? outlineOf(init.start) })
 
-/** @deprecated Use `answers` of the summary. */
-export interface Finding {
-  readonly name: string
-  readonly sequences: readonly number[]
-  readonly result: string
-  readonly isBad: boolean
-  readonly table: readonly (readonly string[])[]
-}
+export const openResults = (init: ResultsInit): Promise<results.FailoverFolder> => results.openResults(outlined(init))
 
-/** @deprecated Use `stages` of the summary. */
-export interface ReportStage extends report.ReportStage {
-  readonly total: StageTotal | null
-}
+export const rewindResults = (
+  dir: string,
+  init: ResultsInit,
+  kept: Parameters<typeof results.rewindResults>[2],
+): Promise<results.FailoverFolder> => results.rewindResults(dir, outlined(init), kept)
 
-/** @deprecated Use the summary. */
-export interface ReportData extends report.ReportData {
-  readonly verdict: 'running' | 'clean' | 'degraded' | 'failed'
-  readonly stages: readonly ReportStage[]
-  readonly loadCurves: readonly CurveReport[]
-  readonly repeats: readonly RepeatReport[]
-  readonly findings: readonly Finding[]
-  readonly expected: readonly Expected[]
-  readonly warnings: readonly string[]
-}
-
-/** @deprecated Use the summary, or `reportPage` for a page. */
-export function reportOf(folder: ResultFolder, options: report.ReportOptions): ReportData {
-  const data = report.reportOf(folder, options)
-  const { status, unilateral, stages, answers } = folder.summary
-  const isClean = !unilateral && stages.every(({ outcome }) => outcome === 'complete')
-  const parts = report.partsOf(folder.summary).map((part) => ({ ...part, shown: report.shownAnswer(part) }))
-  const isFinding = ({ main }: (typeof parts)[number]): boolean => !main.every(report.isUsual)
-  const textsOf = (lines: readonly { readonly text: string }[]): string[] => lines.map(({ text }) => text)
-  return {
-    ...data,
-    verdict: status === 'running' ? status : status !== 'completed' ? 'failed' : isClean ? 'clean' : 'degraded',
-    stages: data.stages.map((stage) => ({ ...stage, total: totalOf(stage) })),
-    loadCurves: report.curvesOf(folder.summary),
-    repeats: parts.flatMap(({ name, chosen: { repeat, all }, shown }) => {
-      const runs = all.map(({ sequence, counted }, at) => ({ sequence, value: `${at + 1}`, agents: counted.length }))
-      const [result = '', ...spreads] = textsOf(shown.sentences)
-      return repeat === null ? [] : { name, setting: repeat, runs, result, spreads }
-    }),
-    findings: parts.filter(isFinding).map(({ name, points, shown: { figures, sentences, tone, table } }) => ({
-      name,
-      sequences: points.flatMap(({ sequences }) => sequences),
-      result: textsOf([...figures, ...sentences]).join(', '),
-      isBad: tone !== 'good',
-      table:
-        table === null
-          ? []
-          : [table.columns.map(({ title }) => title), ...table.rows.map(({ cells }) => textsOf(cells))],
-    })),
-    expected: answers.flatMap(({ name, expectations }) => expectations.map((one) => ({ stage: name, ...one }))),
-    warnings: data.overview.warnings,
+export class PlanRecord extends results.PlanRecord {
+  constructor(start: StartDecision, outline: Outline = outlineOf(start)) {
+    super(start, outline)
   }
 }
 
-/** @deprecated Use `answers[].points` of the summary. */
-export type CurveReport = report.Comparison['curves'][number]['base']
+export class ResultsSoFar extends results.ResultsSoFar {
+  constructor(runId: string, start: StartDecision, outline: Outline = outlineOf(start)) {
+    super(runId, start, outline)
+  }
+}
 
-/** @deprecated Use `answers[].points` of the summary. */
-export type CurvePoint = CurveReport['points'][number]
-
-/** @deprecated Use `stages[].metrics` of the summary. */
-export type StageTotal = Omit<CurvePoint, 'sequence' | 'value' | 'agents' | 'meanUs'>
-
-function totalOf({ ops, metrics }: Pick<StageSummary, 'ops' | 'metrics'>): StageTotal | null {
-  const [first] = ops
-  if (first === undefined) return null
-  const sum = (key: keyof StageTotal): number => ops.reduce((total, figures) => total + figures[key], 0)
-  const [p50Us = first.p50Us, p99Us = first.p99Us] = ['p50', 'p99'].map((name) => readingIn(metrics, name)?.value)
-  const rates = { opsPerSecond: sum('opsPerSecond'), mibPerSecond: sum('mibPerSecond') }
-  return { count: sum('count'), bytes: sum('bytes'), errors: sum('errors'), ...rates, p50Us, p99Us }
+/** `plans`: YAML of the first and of the last plan. */
+export function compareRuns(
+  base: results.RunSummary,
+  other: results.RunSummary,
+  { plans, ...more }: report.ComparedMore & { readonly plans?: readonly [base: string, other: string] } = {},
+): report.Comparison {
+  return report.compareRuns(base, other, plans === undefined ? more : { ...more, changes: plan.planChanges(...plans) })
 }
 
 /** @deprecated Use `reportPage` or `writeComparison`. */

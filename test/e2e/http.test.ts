@@ -107,6 +107,33 @@ function sumOf(texts: readonly string[], metric: string, by = ''): Record<string
   return sums
 }
 
+it('/events has the released fields of a report', async () => {
+  await using cluster = await Cluster.of(['a'], { args: ['--http', '127.0.0.1:0'] })
+  const url = await urlOf(cluster, 'a')
+  const stages = [
+    '{ name: curve, order: 1, type: execute, steps: { concurrency: [1, 2] } }',
+    '{ name: twice, order: 2, type: execute, repeat: 2, expect: { ops_above: 1 } }',
+  ]
+  const plan = `target: null://x/\nduration: 20ms\nworkload: [{ op: put, size: 1 }]\ndistributed: { stages: [${stages}] }`
+  await (await cluster.submit(plan)).ended
+  await cluster.until('a has finished', () => cluster.of('run.finished').length > 0)
+  let text = ''
+  for await (const chunk of (await fetch(`${url}/events`)).body?.pipeThrough(new TextDecoderStream()) ?? []) {
+    text += chunk
+    if (text.includes('event: now')) break
+  }
+  const report = JSON.parse(/^event: report\ndata: (.*)$/m.exec(text)?.[1] ?? '')
+  expect(report).toMatchObject({
+    verdict: expect.stringMatching(/^(clean|degraded)$/),
+    warnings: expect.any(Array),
+    loadCurves: [{ name: 'curve', setting: 'concurrency', points: [{ value: '1' }, { value: '2' }] }],
+    repeats: [{ name: 'twice', setting: 'run', runs: [{ value: '1' }, { value: '2' }] }],
+    findings: [],
+    expected: [{ stage: 'twice', isMet: true }],
+  })
+  expect(report.stages[0]).toMatchObject({ type: 'execute', total: { count: report.stages[0].ops[0].count } })
+})
+
 it('a long plan has its last five stages in the metrics, and all on request', async () => {
   await using cluster = await Cluster.of(['a'], { args: ['--http', '127.0.0.1:0'] })
   const url = await urlOf(cluster, 'a')

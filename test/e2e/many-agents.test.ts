@@ -5,9 +5,11 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { plainChanges, plainStart, plainStatus } from '../../src/cli/commands/terminal/plain.ts'
 import { renderBlock } from '../../src/cli/commands/terminal/render.ts'
 import { type AgentView, newPlanView, type PlanView } from '../../src/cli/control/progress.ts'
-import { laneOf, openAgent } from '../../src/cli/live/lanes.ts'
+import { planNow } from '../../src/cli/live/live.ts'
+import { StageSamples } from '../../src/cli/live/samples.ts'
+import { ResultsSoFar } from '../../src/cli/mod.ts'
 import { type RunNow, renderPage, renderTable, reportOf, reportPage } from '../../src/cli/report/mod.ts'
-import { type ResultFolder, ResultsSoFar } from '../../src/cli/results/mod.ts'
+import type { ResultFolder } from '../../src/cli/results/mod.ts'
 import { resultOfLoads } from '../cli/loads.ts'
 import { madeUpRun, type StageSketch } from '../cli/samples.ts'
 import { expectFitAndAccessible, hasChromium, launch, openPage, SCREENS } from './browser.ts'
@@ -117,17 +119,12 @@ describe.skipIf(!hasChromium)('in a browser', { timeout: 300_000 }, () => {
 
   it('the live page counts the agents, and shows slow and lost ones first', async () => {
     const report = { ...reportOf(folder, { madeBy: '0.1.0' }), status: 'running', verdict: 'running' }
-    const { agents } = viewOf(LOST)
-    const [sequence, from, to] = [STAGES + 1, report.seconds, report.seconds + 30]
-    const stage = { sequence, name: 'read', type: 'execute', from, expectedSeconds: 60 }
+    const stages = Array(STAGES + 1).fill(viewOf(LOST).stages[0])
+    const view = { ...viewOf(LOST), stages, sequence: STAGES + 1 }
     const now: RunNow = {
       ...{ run: 'many', node: 'host-2', version: '0.1.0', leader: 'host-1', term: 1 },
       peers: NAMES.map((name) => ({ name, runtime: 'node 26', version: '0.1.0', connected: !LOST.includes(name) })),
-      plan: {
-        ...{ plan: 1, seconds: to, series: null },
-        open: { ...stage, agents: agents.map((agent) => openAgent(agent, 0.5)) },
-        lanes: agents.map((agent) => laneOf(agent, { sequence, stage: 'read', from, to, since: () => undefined })),
-      },
+      plan: planNow({ view, changedAt: new Map(), samples: new StageSamples() }, report, 30_000),
     }
     const events = Object.entries({ report, now }).map(
       ([kind, data]) => `event: ${kind}\ndata: ${JSON.stringify(data)}\n\n`,

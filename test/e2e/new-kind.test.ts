@@ -1,10 +1,11 @@
 /** A kind of stage takes four files: this follows CONTRIBUTING.md in a copy of the sources, and runs the new stage. */
 
-import { execFile } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { promisify } from 'node:util'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { tempFolder } from '../io/helpers.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/e2e', '../..')
@@ -49,4 +50,20 @@ it('the kind from CONTRIBUTING.md compiles, runs, and shows everywhere', { timeo
   expect(readFileSync(path.resolve(copy, results, 'report.html'), 'utf8')).toContain('root-run-2')
   expect((await paceline('report', results)).stdout).toMatch(/root.*p50|p50.*root/s)
   expect((await paceline('report', results, '--compare', results, '--json')).stdout).toContain('"p50"')
+
+  const flags = ['--agents', '1', '--out', 'out', '--http', '127.0.0.1:0', '--linger', '600s']
+  const live = spawn(process.execPath, ['src/cli/main.ts', 'run', 'plan.yaml', ...flags], { cwd: copy })
+  const ended = once(live, 'close')
+  onTestFinished(async () => {
+    live.kill('SIGINT')
+    await ended
+  })
+  let said = ''
+  live.stderr.on('data', (text) => {
+    said += text
+  })
+  await vi.waitFor(() => expect(said).toContain('The live view stays open'), 60_000)
+  const metrics = await (await fetch(new URL('metrics', /^live view: (\S+)$/m.exec(said)?.[1]))).text()
+  expect(metrics).toMatch(/^paceline_answer\{plan="1",stage="root",metric="p50",op="stat",unit="us"\} \d/m)
+  expect(metrics).toContain('paceline_verdict{plan="1",verdict="not_met"} 1')
 })

@@ -11,7 +11,7 @@ import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
 import type { AgentLedger } from '../control/feed.ts'
 import { PROGRESS_INTERVAL_SECONDS } from '../control/feed.ts'
 import type { HandedPlan, HandIn } from '../control/hand-in.ts'
-import { exitOf, type Verdict } from '../model/mod.ts'
+import { exitOf, NO_OUTLINE, type Verdict } from '../model/mod.ts'
 import { writeReport } from '../report/mod.ts'
 import { Journal, type Observation, observationOf, readSummary, stepLoadOf, unpackJournal } from '../results/mod.ts'
 import { toldReport } from '../results/stage-report.ts'
@@ -169,13 +169,10 @@ class PlanWork {
 
   async #open(): Promise<Journal | null> {
     try {
-      const { out, runId } = this.#options
-      return await Journal.open({
-        out,
-        runId,
-        start: this.#start,
-        outline: await this.#runtime.outline(this.#start.members),
-      })
+      const { out, runId, observers } = this.#options
+      const outline = (await this.#runtime.outline(this.#start.members)) ?? NO_OUTLINE
+      observers.outline(this.#start.plan, outline)
+      return await Journal.open({ out, runId, start: this.#start, outline })
     } catch (error) {
       this.#warn('Cannot write results', error)
       return null

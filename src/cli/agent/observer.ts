@@ -3,6 +3,7 @@
 import type { PlanRef, StageReport } from '../../barrier/mod.ts'
 import type { MeshEvent } from '../../mesh/mod.ts'
 import type { AgentProgress } from '../control/feed.ts'
+import type { Outline } from '../model/mod.ts'
 import type { LogEvent } from './events.ts'
 
 /** Methods must not throw. */
@@ -11,6 +12,8 @@ export interface Observer {
   readonly meshEvent?: (event: MeshEvent) => void
   /** An event of the public log. */
   readonly log?: (event: LogEvent) => void
+  /** This agent has read the plan that it takes part in. */
+  readonly outline?: (plan: PlanRef, outline: Outline) => void
   /** Progress of this agent's stage, once a second. */
   readonly progress?: (progress: AgentProgress) => void
   /** At the end of a plan: the reports that no decision contains. */
@@ -33,6 +36,10 @@ export class Observers implements Required<Observer> {
 
   readonly log = (event: LogEvent): void => {
     for (const one of this.#all) one.log?.(event)
+  }
+
+  readonly outline = (plan: PlanRef, outline: Outline): void => {
+    for (const one of this.#all) one.outline?.(plan, outline)
   }
 
   readonly progress = (progress: AgentProgress): void => {

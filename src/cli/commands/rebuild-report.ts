@@ -3,6 +3,7 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { VERDICTS, verdictWords } from '../model/mod.ts'
+import { planChanges } from '../plan/mod.ts'
 import {
   type Comparison,
   compareRuns,
@@ -81,7 +82,7 @@ async function compare(dirs: readonly string[], options: Options<'report'>): Pro
   if (first === undefined || last === undefined) throw new Error('There are at least two runs')
   const comparison = compareRuns(first.summary, last.summary, {
     between: runs.slice(1, -1).map(({ summary }) => summary),
-    plans: [first.plan, last.plan],
+    changes: planChanges(first.plan, last.plan),
     logs: [await logIn(first), await logIn(last)],
   })
   const file = path.resolve(options.out ?? 'compare.html')

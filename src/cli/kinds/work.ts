@@ -20,7 +20,7 @@ import {
   type OpTemplate,
   type PrepareTemplate,
 } from '../language/storage.ts'
-import { formatCount } from '../shared/format.ts'
+import { formatCount, plural } from '../shared/format.ts'
 import type { PlanContext, Reading, Scene, Shares, Whole } from './kind.ts'
 
 /** `own`: the stage's `concurrency`. */
@@ -123,7 +123,7 @@ const PLACES_SHOWN = 3
 /** "a, b, c and 5 more places". */
 export function placesText(all: readonly string[]): string {
   const places = [...new Set(all)]
-  const more = places.length > PLACES_SHOWN ? ` and ${places.length - PLACES_SHOWN} more places` : ''
+  const more = places.length > PLACES_SHOWN ? ` and ${plural(places.length - PLACES_SHOWN, 'more place')}` : ''
   return places.slice(0, PLACES_SHOWN).join(', ') + more
 }
 

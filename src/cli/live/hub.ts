@@ -6,15 +6,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { type Answer, plain } from './server.ts'
 
-export interface HubOptions<K extends string> {
-  /** In sending order. */
-  readonly kinds: readonly K[]
-  /** The latest document as JSON, or null. Called at most once per tick, and only while a client is connected. */
-  readonly document: (kind: K) => string | null
-  /** Called if a document couldn't be made; it is skipped. */
-  readonly onDefect: (error: unknown) => void
-  readonly tickMs: number
-}
+/** By kind, in sending order: the latest document, or null. Called at most once per tick, and only while a client is connected. */
+export type Documents<K extends string> = Readonly<Record<K, () => object | null>>
 
 const CLIENTS_MAX = 32
 /** Comments keep the connection open through proxies. */
@@ -32,12 +25,21 @@ interface Client<K extends string> {
 }
 
 export class EventHub<K extends string> {
-  readonly #options: HubOptions<K>
+  readonly #documents: Documents<K>
+  readonly #onDefect: (error: unknown) => void
+  readonly #tickMs: number
   readonly #clients = new Set<Client<K>>()
   #timer: NodeJS.Timeout | undefined
 
-  constructor(options: HubOptions<K>) {
-    this.#options = options
+  /** `onDefect` is called if a document couldn't be made; it is skipped. */
+  constructor(documents: Documents<K>, onDefect: (error: unknown) => void, tickMs: number) {
+    this.#documents = documents
+    this.#onDefect = onDefect
+    this.#tickMs = tickMs
+  }
+
+  get #kinds(): K[] {
+    return Object.keys(this.#documents) as K[]
   }
 
   get clients(): number {
@@ -61,7 +63,7 @@ export class EventHub<K extends string> {
       return null
     }
     const now = performance.now()
-    const client: Client<K> = { response, stale: new Set(this.#options.kinds), writtenAt: now, drainedAt: now }
+    const client: Client<K> = { response, stale: new Set(this.#kinds), writtenAt: now, drainedAt: now }
     this.#clients.add(client)
     response.on('close', () => this.#leave(client))
     // Send small updates at once.
@@ -69,13 +71,13 @@ export class EventHub<K extends string> {
     // Before the first write: a client with unsent data gets nothing more until the next tick.
     this.#tick()
     response.write(`retry: ${RETRY_MS}\n\n`)
-    this.#timer ??= setInterval(() => this.#tick(), this.#options.tickMs)
+    this.#timer ??= setInterval(() => this.#tick(), this.#tickMs)
     return null
   }
 
-  /** Call it when there is a newer document of this kind. */
-  changed(kind: K): void {
-    for (const { stale } of this.#clients) stale.add(kind)
+  /** Call it when there is a newer document of these kinds. */
+  changed(...kinds: K[]): void {
+    for (const { stale } of this.#clients) for (const kind of kinds) stale.add(kind)
   }
 
   /** Sends the latest documents, then ends all streams. */
@@ -107,13 +109,10 @@ export class EventHub<K extends string> {
       return
     }
     client.drainedAt = now
-    for (const kind of this.#options.kinds) {
+    for (const kind of this.#kinds) {
       if (!stale.delete(kind)) continue
-      let text = texts.get(kind)
-      if (text === undefined) {
-        text = this.#text(kind)
-        texts.set(kind, text)
-      }
+      const text = texts.get(kind) ?? this.#text(kind)
+      texts.set(kind, text)
       if (text === '') continue
       response.write(text)
       client.writtenAt = now
@@ -126,10 +125,10 @@ export class EventHub<K extends string> {
   /** Empty without a document. Never throws: it runs in a timer, where an exception would end the node. */
   #text(kind: K): string {
     try {
-      const document = this.#options.document(kind)
-      return document === null ? '' : `event: ${kind}\ndata: ${document}\n\n`
+      const document = this.#documents[kind]()
+      return document === null ? '' : `event: ${kind}\ndata: ${JSON.stringify(document)}\n\n`
     } catch (error) {
-      this.#options.onDefect(error)
+      this.#onDefect(error)
       return ''
     }
   }

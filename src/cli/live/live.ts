@@ -1,11 +1,20 @@
 /** Makes the documents that the live page receives. */
 
 import { now as clock, type Mesh } from '../../mesh/mod.ts'
-import { timeShare, totalsOf } from '../control/progress.ts'
-import { type PlanNow, type ReportData, type RunNow, reportOf, reportPage } from '../report/mod.ts'
+import { type AgentView, doneShare, timeShare, totalsOf } from '../control/progress.ts'
+import { reportOf } from '../report/deprecated.ts'
+import {
+  type LaneNow,
+  type OpenAgent,
+  type PlanNow,
+  type ReportData,
+  type RunNow,
+  type Span,
+  slowAgentsNow,
+} from '../report/mod.ts'
 import { compareNames } from '../shared/names.ts'
-import { laneOf, openAgent } from './lanes.ts'
-import type { RunWatch, Watched } from './watch.ts'
+import type { Documents } from './hub.ts'
+import type { RunWatch, WatchedPlan } from './watch.ts'
 
 export interface LiveOptions {
   readonly mesh: Mesh
@@ -22,81 +31,79 @@ export function leaderOf(mesh: Pick<Mesh, 'peerId' | 'peers' | 'status'>): strin
   return isThere ? leader.name : null
 }
 
-export class LiveDocuments {
-  readonly #options: LiveOptions
-  /** Kept until its data change, because merging all histograms takes time. */
-  #report: { readonly watched: Watched; readonly revision: number; readonly data: ReportData } | null = null
-
-  constructor(options: LiveOptions) {
-    this.#options = options
+/** `report` is null before the first plan. `now` is null while it doesn't match the latest report. */
+export function liveDocuments({ mesh, watch, runId: run, version }: LiveOptions): Documents<'report' | 'now'> {
+  // Kept until its data change, because merging all histograms takes time.
+  let report: ReportData | null = null
+  let revision = 0
+  return {
+    report() {
+      if (watch.plan !== null && revision !== watch.revision)
+        report = reportOf(watch.plan.folder(), { madeBy: version, isLive: true })
+      revision = watch.revision
+      return report
+    },
+    now(): RunNow | null {
+      if (watch.plan !== null && revision !== watch.revision) return null
+      const peers = mesh
+        .peers()
+        .filter(({ role }) => role === 'agent')
+        .map(({ name, runtime, version, connected }) => ({ name, runtime, version, connected }))
+        .sort((a, b) => compareNames(a.name, b.name))
+      const plan = watch.plan && report && planNow(watch.plan, report, clock())
+      return { run, node: mesh.name, version, peers, leader: leaderOf(mesh), term: mesh.status().term, plan }
+    },
   }
+}
 
-  /** A report of the latest plan as a page of its own; null before the first plan. */
-  page(): string | null {
-    const { plan } = this.#options.watch
-    return plan === null ? null : reportPage(plan.results().folder(plan.end(), plan.observed))
+export function planNow(
+  { view, changedAt, samples }: Pick<WatchedPlan, 'view' | 'changedAt' | 'samples'>,
+  report: Pick<ReportData, 'plan' | 'stages'>,
+  now: number,
+): PlanNow | null {
+  const { sequence, agents, openedAt } = view
+  const stage = view.stages[sequence - 1]
+  if (view.end !== null || stage === undefined) return null
+  const from = report.stages.at(-1)?.to ?? 0
+  const seconds = (at: number) => from + Math.max(0, at - openedAt) / 1000
+  const whole = { sequence, from, to: seconds(now), text: stage.name }
+  const { silence, pause, bytesPerSecond, p99NsMax, bytes: _, failures: __, ...totals } = totalsOf(view, now)
+  return {
+    plan: report.plan,
+    seconds: whole.to,
+    notice: silence || pause,
+    totals: { ...totals, mibPerSecond: bytesPerSecond / 2 ** 20, p99Us: p99NsMax / 1000 },
+    slow: slowAgentsNow(agents, stage.isUneven),
+    open: { sequence, ...stage, from, agents: agents.map((agent) => openAgent(agent, timeShare(view, now))) },
+    lanes: agents.map((agent) => laneOf(agent, whole, seconds(changedAt.get(agent.peer) ?? openedAt))),
+    series: samples.series(sequence, from),
   }
+}
 
-  /** As JSON. `now` is null while it doesn't match the latest report. */
-  document(kind: 'report' | 'now'): string | null {
-    const document = kind === 'report' ? this.#reportNow() : this.#isStale() ? null : this.#now()
-    return document === null ? null : JSON.stringify(document)
+/** `whole`: the stage up to now. `stopped`: when the agent stopped running, if it has. */
+function laneOf({ name, state }: AgentView, whole: Omit<Span, 'kind'>, stopped: number): LaneNow {
+  const span = (kind: Span['kind'], text: string, times = {}): Span => ({
+    ...whole,
+    ...times,
+    kind,
+    text: `${whole.text}: ${text}`,
+  })
+  const [before, after] = [{ to: stopped }, { from: stopped }]
+  const spans = {
+    working: [span('open', 'running')],
+    ready: [span('work', state, before), span('wait', 'waiting for the others', after)],
+    failed: [span('failed', state, before), span('wait', 'failed, waiting for the others', after)],
+    dead: [span('silent', state, before)],
+    excluded: [],
   }
+  return { name, spans: spans[state], marks: state === 'dead' ? [{ kind: 'lost', at: stopped, text: 'lost' }] : [] }
+}
 
-  #isStale(): boolean {
-    const { plan } = this.#options.watch
-    return plan !== null && (this.#report?.watched !== plan || this.#report.revision !== plan.revision)
-  }
-
-  /** Null before the first plan. */
-  #reportNow(): ReportData | null {
-    const { watch, version } = this.#options
-    const watched = watch.plan
-    if (watched === null) return null
-    const { revision } = watched
-    if (this.#report === null || this.#isStale()) {
-      const folder = watched.results().folder(watched.end(), watched.observed)
-      this.#report = { watched, revision, data: reportOf(folder, { madeBy: version, isLive: true }) }
-    }
-    return this.#report.data
-  }
-
-  #now(): RunNow {
-    const { mesh, runId: run, version } = this.#options
-    const { term } = mesh.status()
-    const peers = mesh
-      .peers()
-      .filter(({ role }) => role === 'agent')
-      .map(({ name, runtime, version, connected }) => ({ name, runtime, version, connected }))
-      .sort((a, b) => compareNames(a.name, b.name))
-    return { run, node: mesh.name, version, peers, leader: leaderOf(mesh), term, plan: this.#plan() }
-  }
-
-  #plan(): PlanNow | null {
-    const watched = this.#options.watch.plan
-    if (watched === null || this.#report === null) return null
-    const { view } = watched
-    const { data: report } = this.#report
-    const stage = view.stages[view.sequence - 1]
-    if (view.end !== null || stage === undefined) return null
-    const { sequence } = view
-    const from = report.stages.at(-1)?.to ?? 0
-    const seconds = (at: number) => from + Math.max(0, at - view.openedAt) / 1000
-    const to = seconds(clock())
-    const since = ({ peer }: { readonly peer: string }) => {
-      const at = watched.changedAt.get(peer)
-      return at === undefined ? undefined : seconds(at)
-    }
-    const lanes = { sequence, stage: stage.name, from, to, since }
-    const { silence, pause } = totalsOf(view, clock())
-    const byTime = timeShare(view, clock())
-    return {
-      plan: report.plan,
-      seconds: to,
-      notice: silence || pause,
-      open: { sequence, ...stage, from, agents: view.agents.map((agent) => openAgent(agent, byTime)) },
-      lanes: view.agents.map((agent) => laneOf(agent, lanes)),
-      series: watched.samples.series(sequence, from),
-    }
-  }
+/** `byTime`: share of the stage's duration that has passed. */
+function openAgent(agent: AgentView, byTime: number | null): OpenAgent {
+  const { name, state, progress } = agent
+  if (progress === null) return { name, state, progress: null }
+  const { ops, errors, opsPerSecond, bytesPerSecond, p99Ns, failure = '' } = progress
+  const rates = { opsPerSecond, mibPerSecond: bytesPerSecond / 2 ** 20, p99Us: p99Ns / 1000 }
+  return { name, state, progress: { ops, errors, ...rates, done: doneShare(agent, byTime), failure } }
 }

@@ -2,14 +2,13 @@
 
 import prom from 'prom-client'
 import { BIN_BOUNDS_NS } from '../../io/mod.ts'
-import { type Mesh, type MeshEvent, runtimeName } from '../../mesh/mod.ts'
+import { type MeshEvent, runtimeName } from '../../mesh/mod.ts'
 import type { AgentProgress } from '../control/feed.ts'
 import type { AgentState } from '../control/progress.ts'
-import type { Figures, RunSummary } from '../results/mod.ts'
+import type { RunSummary } from '../results/mod.ts'
 import { type FamilyKey, families } from './families.ts'
-import { leaderOf } from './live.ts'
-import { Tally } from './tally.ts'
-import type { RunWatch, Watched } from './watch.ts'
+import { type LiveOptions, leaderOf } from './live.ts'
+import type { WatchedPlan } from './watch.ts'
 import { AGENTS_MAX, type StageLatency, WorkTally } from './work.ts'
 
 /** No whole numbers, because the two text formats write those differently. */
@@ -20,13 +19,8 @@ const STAGE_ROWS_MAX = 10_000
 const RECENT_STAGES = 3
 /** Finished stages with results in the usual answer: all of a short plan. */
 const FINISHED_STAGES = 5
-
-export interface MetricsOptions {
-  readonly mesh: Mesh
-  readonly watch: RunWatch
-  readonly runId: string
-  readonly version: string
-}
+/** Limit on label values; further reasons for rejecting a message aren't counted. */
+const REASONS_MAX = 64
 
 type Labels = Readonly<Record<string, string | number>>
 /** Whose work is in the answer: this node's, or that of all agents as far as this node knows it. */
@@ -37,11 +31,14 @@ export interface Wanted {
   readonly stages: 'recent' | 'all'
 }
 
-interface Sample {
-  readonly metricName: string
-  readonly labels: Labels
-  readonly value: number
-}
+const QUANTILES = Object.entries({
+  0.5: 'p50Us',
+  0.9: 'p90Us',
+  0.95: 'p95Us',
+  0.99: 'p99Us',
+  0.999: 'p999Us',
+  '1.0': 'maxUs',
+} as const)
 
 /** States of agents once the plan has ended. */
 const AFTER_END = {
@@ -52,52 +49,44 @@ const AFTER_END = {
   excluded: 'excluded',
 } as const satisfies Readonly<Record<AgentState, string>>
 
-export interface MetricsText {
-  readonly type: string
-  readonly body: string
-}
-
 export class Metrics {
-  readonly #options: MetricsOptions
+  readonly #options: LiveOptions
   readonly #registry = new prom.Registry<prom.OpenMetricsContentType>()
-  readonly #tally = new Tally()
   readonly #work = new WorkTally()
-  readonly #sets = new Map<FamilyKey, (labels: Labels, value: number) => void>()
   readonly #waits: prom.Histogram
-  /** Families whose samples come from our own histograms: the library only takes single observations. */
-  readonly #samples: Record<'latency' | 'stageLatency', Sample[]> = { latency: [], stageLatency: [] }
+  /** Counters since the node started. */
+  readonly #barriers = { released: 0, unilateral: 0, aborted: 0 }
+  readonly #plans = { completed: 0, aborted: 0, quorum_lost: 0, excluded: 0 }
+  readonly #leaders = { leader_elected: 0, leader_lost: 0 }
+  readonly #rejected = new Map<string, number>()
+  /** Samples of the current scrape: by family, then by name and labels. The library only formats them. */
+  readonly #samples = new Map<string, Map<string, object>>()
   /** The plan that `#work` counts, and the one before it, whose progress may arrive late. */
   #uid = ''
   #uidBefore = ''
   #isScraped = false
 
-  constructor(options: MetricsOptions) {
+  constructor(options: LiveOptions) {
     this.#options = options
     this.#registry.setContentType(prom.Registry.OPENMETRICS_CONTENT_TYPE)
-    const registers = [this.#registry]
-    for (const key of familyKeys()) {
-      const { name, help, type, labels } = families[key]
-      const config = { name, help, labelNames: [...labels], registers }
-      if (type === 'gauge') {
-        const gauge = new prom.Gauge(config)
-        this.#sets.set(key, (of, value) => gauge.set(of, value))
-      } else if (type === 'counter') {
-        const counter = new prom.Counter(config)
-        this.#sets.set(key, (of, value) => counter.inc(of, value))
-      }
+    const { waits, ...others } = families
+    for (const [key, family] of Object.entries(others)) {
+      const get = async () => ({ ...family, values: [...(this.#samples.get(key)?.values() ?? [])] })
+      this.#registry.registerMetric({ ...family, get } as unknown as prom.Metric)
     }
-    const { waits } = families
-    this.#waits = new prom.Histogram({ name: waits.name, help: waits.help, buckets: WAIT_BOUNDS_SECONDS, registers })
-    for (const key of ['latency', 'stageLatency'] as const) {
-      const { name, help, type } = families[key]
-      const metric = new (type === 'summary' ? prom.Summary : prom.Histogram)({ name, help, registers })
-      const get = async () => ({ name, help, type, values: this.#samples[key] })
-      Object.assign(metric, { get, getForPromString: get })
-    }
+    const { name, help } = waits
+    this.#waits = new prom.Histogram({ name, help, buckets: WAIT_BOUNDS_SECONDS, registers: [this.#registry] })
   }
 
   take(event: MeshEvent): void {
-    this.#tally.take(event)
+    if (event.type === 'leader_elected' || event.type === 'leader_lost') this.#leaders[event.type] += 1
+    if (event.type === 'rejected' || event.type === 'refused') {
+      const count = this.#rejected.get(event.reason) ?? 0
+      if (count > 0 || this.#rejected.size < REASONS_MAX) this.#rejected.set(event.reason, count + 1)
+    }
+    if (event.type === 'plan_finished') this.#plans[event.status] += 1
+    if (event.type === 'decided')
+      this.#barriers[event.decision.kind === 'abort' ? 'aborted' : event.unilateral ? 'unilateral' : 'released'] += 1
     if (event.type === 'decided' && event.decision.kind === 'release') this.#waits.observe(event.waitedMs / 1000)
     if (event.type === 'decided' && event.decision.kind === 'start') this.#follow(event.decision.plan.uid)
     // The next plan may start before the next scrape.
@@ -124,7 +113,7 @@ export class Metrics {
 
   #countResults(): void {
     const watched = this.#options.watch.plan
-    if (watched?.plan.uid !== this.#uid) return
+    if (watched?.uid !== this.#uid) return
     for (const { sequence, agents } of watched.results().stages) {
       for (const agent of agents) this.#work.result(sequence, agent)
     }
@@ -134,7 +123,7 @@ export class Metrics {
    * OpenMetrics for clients that request it, such as Prometheus, else the older text format, which writes `_total` in the
    * names of counters too.
    */
-  async text(accept: string, wanted: Wanted): Promise<MetricsText> {
+  async text(accept: string, wanted: Wanted): Promise<{ type: string; body: string }> {
     this.#isScraped = true
     this.#countResults()
     this.#fill(wanted)
@@ -148,16 +137,11 @@ export class Metrics {
   }
 
   #fill({ agents: scope, stages }: Wanted): void {
-    this.#samples.latency = []
-    this.#samples.stageLatency = []
-    for (const key of familyKeys()) {
-      if (key !== 'waits') this.#registry.getSingleMetric(families[key].name)?.reset()
-    }
+    this.#samples.clear()
     const { watch, mesh, runId: run, version } = this.#options
     this.#set('info', 1, { run, peer: mesh.name, peer_id: mesh.peerId, version, runtime: runtimeName() })
     this.#fillMesh()
-    this.#fillTally()
-    this.#fillProcess()
+    this.#fillCounters()
     const own = this.#nameOf(mesh.peerId) ?? mesh.name
     const isChosen = (agent: string) => scope === 'all' || agent === own
     const now = performance.now()
@@ -168,27 +152,31 @@ export class Metrics {
       this.#set('agentErrors', errors, { agent })
     }
     const watched = watch.plan
+    const { plan = 0, sequence = 0, stages: planned = [] } = watched?.view ?? {}
+    this.#set('plan', plan)
+    this.#set('planSequence', Math.min(sequence, planned.length))
+    this.#set('planStages', planned.length)
     if (watched === null) return
-    this.#fillPlan(watched, scope)
-    const summary = watched.results().summary(watched.end())
+    this.#fillAgents(watched, scope)
+    const summary = watched.summary()
     this.#fillStages(
       stages === 'all' ? summary : { ...summary, stages: summary.stages.slice(-FINISHED_STAGES) },
       isChosen,
     )
     this.#fillAnswers(summary)
-    if (watched.plan.uid !== this.#uid) return
+    if (watched.uid !== this.#uid) return
     this.#fillLatencies(watched, this.#work.latencies(isChosen, stages === 'all' ? Infinity : RECENT_STAGES, now))
   }
 
-  #fillLatencies({ view }: Watched, latencies: readonly StageLatency[]): void {
+  #fillLatencies({ view }: WatchedPlan, latencies: readonly StageLatency[]): void {
     for (const { sequence, op, totalNs, below } of latencies) {
       const labels = { plan: view.plan, sequence, stage: view.stages[sequence - 1]?.name ?? '', op }
       for (const [bin, count] of below.entries()) {
         const ns = BIN_BOUNDS_NS[bin]
-        this.#add('latency', '_bucket', count, { ...labels, le: ns === undefined ? '+Inf' : ns / 1e9 })
+        this.#set('latency', count, { ...labels, le: ns === undefined ? '+Inf' : ns / 1e9 }, '_bucket')
       }
-      this.#add('latency', '_sum', totalNs / 1e9, labels)
-      this.#add('latency', '_count', below.at(-1) ?? 0, labels)
+      this.#set('latency', totalNs / 1e9, labels, '_sum')
+      this.#set('latency', below.at(-1) ?? 0, labels, '_count')
     }
   }
 
@@ -196,11 +184,9 @@ export class Metrics {
     const { mesh } = this.#options
     const { role, term, plan, clock } = mesh.status()
     const leader = leaderOf(mesh)
-    const peers = Map.groupBy(mesh.peers(), (peer) => `${peer.role} ${peer.connected}`)
-    for (const group of peers.values()) {
-      const [first] = group
-      if (first !== undefined)
-        this.#set('peers', group.length, { role: first.role, connected: String(first.connected) })
+    for (const group of Map.groupBy(mesh.peers(), (peer) => `${peer.role} ${peer.connected}`).values()) {
+      for (const peer of group.slice(0, 1))
+        this.#set('peers', group.length, { role: peer.role, connected: `${peer.connected}` })
     }
     this.#set('isLeader', role === 'leader' ? 1 : 0)
     if (leader !== null) this.#set('leader', 1, { leader })
@@ -211,28 +197,20 @@ export class Metrics {
     this.#set('roundTrip', clock.roundTripMs / 1000)
   }
 
-  #fillTally(): void {
-    const { barriers, plans, rejected, leadersElected, leadersLost } = this.#tally
-    for (const [outcome, count] of Object.entries(barriers)) this.#set('barriers', count, { outcome })
-    for (const [status, count] of Object.entries(plans)) this.#set('plans', count, { status })
-    for (const [reason, count] of rejected) this.#set('rejected', count, { reason })
-    this.#set('leadersElected', leadersElected)
-    this.#set('leadersLost', leadersLost)
-  }
-
-  #fillProcess(): void {
+  #fillCounters(): void {
+    for (const [outcome, count] of Object.entries(this.#barriers)) this.#set('barriers', count, { outcome })
+    for (const [status, count] of Object.entries(this.#plans)) this.#set('plans', count, { status })
+    for (const [reason, count] of this.#rejected) this.#set('rejected', count, { reason })
+    this.#set('leadersElected', this.#leaders.leader_elected)
+    this.#set('leadersLost', this.#leaders.leader_lost)
     const { user, system } = process.cpuUsage()
     this.#set('cpu', (user + system) / 1e6)
     this.#set('memory', process.memoryUsage.rss())
     this.#set('started', performance.timeOrigin / 1000)
   }
 
-  #fillPlan(watched: Watched, scope: Scope): void {
-    const { view } = watched
+  #fillAgents({ view }: WatchedPlan, scope: Scope): void {
     const { mesh } = this.#options
-    this.#set('plan', view.plan)
-    this.#set('planSequence', Math.min(view.sequence, view.stages.length))
-    this.#set('planStages', view.stages.length)
     const lost = new Set(mesh.peers().flatMap(({ peerId, connected }) => (connected ? [] : [peerId])))
     const isLeader = leaderOf(mesh) === mesh.name
     for (const one of view.agents.slice(0, AGENTS_MAX)) {
@@ -263,10 +241,9 @@ export class Metrics {
         const ofOp = { ...labels, op: figures.op }
         this.#set('stageBytes', figures.bytes, ofOp)
         this.#set('stageErrors', figures.errors, ofOp)
-        for (const [quantile, us] of quantilesOf(figures))
-          this.#add('stageLatency', '', us / 1e6, { ...ofOp, quantile })
-        this.#add('stageLatency', '_sum', (figures.meanUs * figures.count) / 1e6, ofOp)
-        this.#add('stageLatency', '_count', figures.count, ofOp)
+        for (const [quantile, key] of QUANTILES) this.#set('stageLatency', figures[key] / 1e6, { ...ofOp, quantile })
+        this.#set('stageLatency', (figures.meanUs * figures.count) / 1e6, ofOp, '_sum')
+        this.#set('stageLatency', figures.count, ofOp, '_count')
       }
     }
   }
@@ -279,26 +256,10 @@ export class Metrics {
     }
   }
 
-  #add(key: 'latency' | 'stageLatency', suffix: string, value: number, labels: Labels): void {
-    this.#samples[key].push({ metricName: families[key].name + suffix, labels, value })
+  /** `suffix`: for the parts of histograms and summaries. */
+  #set(key: FamilyKey, value: number, labels: Labels = {}, suffix = ''): void {
+    const samples = this.#samples.get(key) ?? new Map<string, object>()
+    samples.set(suffix + JSON.stringify(labels), { metricName: families[key].name + suffix, labels, value })
+    this.#samples.set(key, samples)
   }
-
-  #set(key: FamilyKey, value: number, labels: Labels = {}): void {
-    this.#sets.get(key)?.(labels, value)
-  }
-}
-
-function familyKeys(): FamilyKey[] {
-  return Object.keys(families).filter((key): key is FamilyKey => key in families)
-}
-
-function quantilesOf({ p50Us, p90Us, p95Us, p99Us, p999Us, maxUs }: Figures): [quantile: string, us: number][] {
-  return [
-    ['0.5', p50Us],
-    ['0.9', p90Us],
-    ['0.95', p95Us],
-    ['0.99', p99Us],
-    ['0.999', p999Us],
-    ['1.0', maxUs],
-  ]
 }

@@ -11,16 +11,15 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { PlanRef, StageReport } from '../../barrier/mod.ts'
 import type { Mesh } from '../../mesh/mod.ts'
 import type { PeerStatus } from '../control/client-protocol.ts'
 import { type AgentProgress, agentProgressSchema } from '../control/feed.ts'
-import { renderPage } from '../report/mod.ts'
+import { renderPage, reportPage } from '../report/mod.ts'
 import { EventHub } from './hub.ts'
-import { LiveDocuments } from './live.ts'
+import { liveDocuments } from './live.ts'
 import { Metrics, type Scope, type Wanted } from './metrics.ts'
 import { type Answer, type HttpServer, plain, type Route } from './server.ts'
-import { RunWatch } from './watch.ts'
+import { RunWatch, type WatchedPlan } from './watch.ts'
 
 export { families } from './families.ts'
 export { type HttpOptions, type HttpServer, startHttp } from './server.ts'
@@ -36,11 +35,9 @@ export interface PagesOptions {
   readonly onDefect: (error: unknown) => void
 }
 
-export interface Pages {
+export interface Pages extends Pick<RunWatch, 'outline' | 'undelivered'> {
   /** Progress of this node itself; the mesh's events have that of the others. */
   progress(progress: AgentProgress): void
-  /** Reports of a finished plan that no decision contained. */
-  undelivered(plan: PlanRef, reports: readonly StageReport[]): void
   /** Resolves after `lingerMs`, and once no live page has been open for a moment. */
   unread(lingerMs: number): Promise<void>
   /** Sends the latest state to all open pages, then ends their streams. */
@@ -57,7 +54,10 @@ const REPORT_AFTER_MS = 300
 
 /** Call it right after creating the mesh, before the first event. */
 export function openPages(server: HttpServer, { mesh, runId, version, agents, status, onDefect }: PagesOptions): Pages {
-  const watch = new RunWatch(runId, mesh.name)
+  const watch = new RunWatch(runId, mesh.name, (change) => {
+    if (change === 'progress') hub.changed('now')
+    else setTimeout(renew, REPORT_AFTER_MS).unref()
+  })
   const metrics = new Metrics({ mesh, watch, runId, version })
   mesh.onEvent((event) => {
     watch.take(event)
@@ -68,22 +68,13 @@ export function openPages(server: HttpServer, { mesh, runId, version, agents, st
     watch.progress(event.from, parsed.data)
     metrics.progress(event.from, event.name, parsed.data)
   })
-  const live = new LiveDocuments({ mesh, watch, runId, version })
-  const document = (kind: 'report' | 'now') => live.document(kind)
-  const hub = new EventHub({ kinds: ['report', 'now'], document, onDefect, tickMs: TICK_MS })
-  const renew = () => {
-    hub.changed('report')
-    hub.changed('now')
-  }
-  watch.onChange((change) => {
-    if (change === 'progress') hub.changed('now')
-    else setTimeout(renew, REPORT_AFTER_MS).unref()
-  })
+  const hub = new EventHub(liveDocuments({ mesh, watch, runId, version }), onDefect, TICK_MS)
+  const renew = () => hub.changed('report', 'now')
   // The elapsed time changes even if nothing else does.
   const clock = setInterval(() => hub.changed('now'), NOW_MS).unref()
   const routes: [path: string, route: Route][] = [
     ['/', () => livePage(runId)],
-    ['/report.html', () => savedReport(live.page())],
+    ['/report.html', () => savedReport(watch.plan)],
     ['/events', (request, response) => hub.connect(request, response)],
     ['/healthz', () => json({ status: 'ok', run: runId, peer: mesh.name })],
     ['/status', () => json(status())],
@@ -95,6 +86,7 @@ export function openPages(server: HttpServer, { mesh, runId, version, agents, st
       watch.progress(mesh.peerId, progress)
       metrics.progress(mesh.peerId, mesh.name, progress)
     },
+    outline: (plan, outline) => watch.outline(plan, outline),
     undelivered: (plan, reports) => watch.undelivered(plan, reports),
     unread: async (lingerMs) => {
       await sleep(lingerMs)
@@ -130,8 +122,9 @@ function livePage(runId: string): Answer {
   return { ...ok({ type: 'text/html; charset=utf-8', body }), headers }
 }
 
-function savedReport(body: string | null): Answer {
-  if (body === null) return plain(404, 'There is no plan yet')
+function savedReport(plan: WatchedPlan | null): Answer {
+  if (plan === null) return plain(404, 'There is no plan yet')
+  const body = reportPage(plan.folder())
   const headers = { 'content-disposition': 'attachment; filename="report.html"' }
   return { ...ok({ type: 'text/html; charset=utf-8', body }), headers }
 }

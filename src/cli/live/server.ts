@@ -3,6 +3,7 @@
  * answer.
  */
 
+import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { PacelineError } from '../shared/errors.ts'
@@ -72,23 +73,20 @@ export async function startHttp({ host, port, tokenFile }: HttpOptions): Promise
   const server = createServer(limits)
   limitConnections(server, CONNECTIONS_MAX)
   const address = await listen(server, host, port)
-  const site = new Site({ loopback, token, port: address.port })
-  server.on('request', (request, response) => void site.serve(request, response))
+  const site: Site = { gate: { loopback, token, port: address.port }, routes: null, onDefect: () => {} }
+  server.on('request', (request, response) => void serve(site, request, response))
   const shown = address.family === 'IPv6' ? `[${address.address}]` : address.address
   return {
     url: `http://${shown}:${address.port}`,
     madeUpToken: made,
-    open: (routes, onDefect) => site.open(routes, onDefect),
+    open: (routes, onDefect) => Object.assign(site, { routes, onDefect }),
     close: () => close(server),
   }
 }
 
 async function listen(server: Server, host: string, port: number): Promise<AddressInfo> {
-  const { promise, resolve, reject } = Promise.withResolvers<void>()
-  server.once('error', reject)
-  server.listen(port, host, resolve)
   try {
-    await promise
+    await once(server.listen(port, host), 'listening')
   } catch (error) {
     const why = describeFailure(error).message
     const hint = 'choose another address with --http HOST:PORT, or port 0 for any free port'
@@ -97,12 +95,9 @@ async function listen(server: Server, host: string, port: number): Promise<Addre
       cause: error,
     })
   }
-  server.removeListener('error', reject)
   // Errors of single connections don't matter to the node.
   server.on('error', () => {})
-  const address = server.address()
-  if (address === null || typeof address === 'string') throw new Error('A TCP server has an address')
-  return address
+  return server.address() as AddressInfo
 }
 
 async function close(server: Server): Promise<void> {
@@ -113,56 +108,47 @@ async function close(server: Server): Promise<void> {
   clearTimeout(timer)
 }
 
-class Site {
-  readonly #gate: Gate
-  #routes: ReadonlyMap<string, Route> | null = null
-  #onDefect: (error: unknown) => void = () => {}
+interface Site {
+  readonly gate: Gate
+  readonly routes: ReadonlyMap<string, Route> | null
+  readonly onDefect: (error: unknown) => void
+}
 
-  constructor(gate: Gate) {
-    this.#gate = gate
+async function serve(site: Site, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  // The client may disconnect at any time.
+  response.on('error', () => {})
+  for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value)
+  let answer: Answer | null
+  try {
+    answer = await answerTo(site, request, response)
+  } catch (error) {
+    site.onDefect(error)
+    answer = plain(500, `This is a bug in Paceline: ${describeFailure(error).message}`)
   }
+  if (answer !== null) send(request, response, answer)
+}
 
-  open(routes: ReadonlyMap<string, Route>, onDefect: (error: unknown) => void): void {
-    this.#routes = routes
-    this.#onDefect = onDefect
+function answerTo({ gate, routes }: Site, request: IncomingMessage, response: ServerResponse): ReturnType<Route> {
+  const { method, headers, url: target = '' } = request
+  if (method !== 'GET' && method !== 'HEAD')
+    return plain(405, 'Only GET and HEAD are supported', { allow: 'GET, HEAD', connection: 'close' })
+  if (target.length > URL_CHARS_MAX) return plain(414, 'The URL is too long')
+  if ((headers['content-length'] ?? '0') !== '0' || headers['transfer-encoding'] !== undefined) {
+    return plain(413, 'Requests must not have a body', { connection: 'close' })
   }
-
-  async serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    // The client may disconnect at any time.
-    response.on('error', () => {})
-    for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value)
-    let answer: Answer | null
-    try {
-      answer = await this.#answer(request, response)
-    } catch (error) {
-      this.#onDefect(error)
-      answer = plain(500, `This is a bug in Paceline: ${describeFailure(error).message}`)
-    }
-    if (answer !== null) send(request, response, answer)
+  const url = URL.parse(target, 'http://localhost')
+  if (url === null || !target.startsWith('/')) return plain(400, 'Invalid URL')
+  const { host, authorization, cookie } = headers
+  const verdict = judge({ host, authorization, cookie, url }, gate)
+  if (verdict.kind === 'refused') return refusal(verdict.status, verdict.message)
+  if (verdict.kind === 'signed_in') {
+    return plain(303, 'Signed in', { location: verdict.location, 'set-cookie': verdict.cookie })
   }
-
-  #answer(request: IncomingMessage, response: ServerResponse): Promise<Answer | null> | Answer | null {
-    const { method, headers, url: target = '' } = request
-    if (method !== 'GET' && method !== 'HEAD')
-      return plain(405, 'Only GET and HEAD are supported', { allow: 'GET, HEAD', connection: 'close' })
-    if (target.length > URL_CHARS_MAX) return plain(414, 'The URL is too long')
-    if ((headers['content-length'] ?? '0') !== '0' || headers['transfer-encoding'] !== undefined) {
-      return plain(413, 'Requests must not have a body', { connection: 'close' })
-    }
-    const url = URL.parse(target, 'http://localhost')
-    if (url === null || !target.startsWith('/')) return plain(400, 'Invalid URL')
-    const { host, authorization, cookie } = headers
-    const verdict = judge({ host, authorization, cookie, url }, this.#gate)
-    if (verdict.kind === 'refused') return refusal(verdict.status, verdict.message)
-    if (verdict.kind === 'signed_in') {
-      return plain(303, 'Signed in', { location: verdict.location, 'set-cookie': verdict.cookie })
-    }
-    if (this.#routes === null) return plain(503, 'The node is starting', { 'retry-after': '1' })
-    const route = this.#routes.get(url.pathname)
-    return route === undefined
-      ? plain(404, 'Page not found. Available: /, /report.html, /metrics, /status, /healthz')
-      : route(request, response)
-  }
+  if (routes === null) return plain(503, 'The node is starting', { 'retry-after': '1' })
+  const route = routes.get(url.pathname)
+  return route === undefined
+    ? plain(404, 'Page not found. Available: /, /report.html, /metrics, /status, /healthz')
+    : route(request, response)
 }
 
 function refusal(status: 401 | 403, message: string): Answer {

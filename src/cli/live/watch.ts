@@ -1,181 +1,128 @@
 /** What this node knows about the running plan or the last one, for the live page and the metrics. */
 
-import type { Decision, PlanRef, StageReport } from '../../barrier/mod.ts'
-import type { StageProgress } from '../../io/mod.ts'
+import type { PlanRef, StageReport, StartDecision } from '../../barrier/mod.ts'
 import { type MeshEvent, now } from '../../mesh/mod.ts'
 import type { AgentProgress } from '../control/feed.ts'
-import {
-  newPlanView,
-  type PlanView,
-  stageViews,
-  withDecision,
-  withDigest,
-  withEnd,
-  withLeader,
-  withProgress,
-} from '../control/progress.ts'
-import { OBSERVATIONS_MAX, type Observation, observationOf, type ResultsEnd, ResultsSoFar } from '../results/mod.ts'
+import * as views from '../control/progress.ts'
+import { NO_OUTLINE, type Outline, type RunSummary } from '../model/mod.ts'
+import { OBSERVATIONS_MAX, type Observation, observationOf, type ResultFolder, ResultsSoFar } from '../results/mod.ts'
 import { StageSamples } from './samples.ts'
 
-/** One plan. */
-export interface Watched {
-  readonly plan: PlanRef
-  readonly view: PlanView
-  /** Increases whenever there is something new for the report. */
-  readonly revision: number
-  readonly samples: StageSamples
-  /** When agents finished the running stage, own clock, ms. */
-  readonly changedAt: ReadonlyMap<string, number>
-  readonly observed: Observation[]
-  readonly results: () => ResultsSoFar
-  readonly end: () => ResultsEnd
-}
-
-/** `figures`: new results, a new leader or a lost agent; `progress`: news of the running stage. */
-export type Change = 'figures' | 'progress'
+/** `results`: also a new leader or a lost agent. `progress`: news of the running stage. */
+type Change = 'results' | 'progress'
 
 export class RunWatch {
+  plan: WatchedPlan | null = null
+  /** Increases whenever there is something new for the report. */
+  revision = 0
   readonly #runId: string
   readonly #name: string
-  readonly #listeners = new Set<(change: Change) => void>()
-  #watched: WatchedPlan | null = null
+  readonly #onChange: (change: Change) => void
 
   /** `name`: name of this node. */
-  constructor(runId: string, name: string) {
+  constructor(runId: string, name: string, onChange: (change: Change) => void) {
     this.#runId = runId
     this.#name = name
-  }
-
-  get plan(): Watched | null {
-    return this.#watched
-  }
-
-  /** Returns a function that removes the listener. */
-  onChange(listener: (change: Change) => void): () => void {
-    this.#listeners.add(listener)
-    return () => this.#listeners.delete(listener)
+    this.#onChange = onChange
   }
 
   /** Must be quick, because other agents may be waiting for this one; reports are made later. */
   take(event: MeshEvent): void {
     const at = now()
-    if (event.type === 'decided' && event.decision.kind === 'start') {
-      if (this.#watched?.plan.uid !== event.decision.plan.uid) {
-        this.#watched = new WatchedPlan(this.#runId, event.decision, at)
-      }
-    }
+    if (event.type === 'decided' && event.decision.kind === 'start' && this.plan?.uid !== event.decision.plan.uid)
+      this.plan = new WatchedPlan(this.#runId, event.decision, at)
     const observation = observationOf(event, this.#name, at)
-    if (observation !== null) this.#watched?.observe(observation)
-    if (this.#watched?.take(event, at) === true || observation !== null) this.#tell('figures')
-    else if (event.type === 'progress') this.#tell('progress')
+    if (observation !== null && this.plan?.view.end === null && this.plan.observed.length < OBSERVATIONS_MAX)
+      this.plan.observed.push(observation)
+    if (this.plan?.take(event, at) === true || observation !== null) this.#changed()
+    else if (event.type === 'progress') this.#onChange('progress')
   }
 
   /** Progress of any agent, including this one. */
   progress(peer: string, { uid, sequence, progress }: AgentProgress): void {
-    if (this.#watched?.plan.uid !== uid) return
-    this.#watched.progress(peer, sequence, progress)
-    this.#tell('progress')
+    const { plan } = this
+    if (plan?.uid !== uid || sequence !== plan.view.sequence) return
+    plan.view = views.withProgress(plan.view, peer, sequence, progress, now())
+    for (const agent of plan.view.agents) if (agent.peer === peer) plan.samples.add(agent.name, progress)
+    this.#onChange('progress')
   }
 
-  undelivered(plan: PlanRef, reports: readonly StageReport[]): void {
-    if (this.#watched?.plan.uid !== plan.uid) return
-    this.#watched.undelivered(reports)
-    this.#tell('figures')
+  /** The agent of this node has read the plan. Until then, only the names of its stages are known. */
+  outline({ uid }: PlanRef, outline: Outline): void {
+    if (this.plan?.uid !== uid || outline.stages.length === 0) return
+    this.plan.results().outline = outline
+    this.plan.view = { ...this.plan.view, stages: views.stageViews(outline) }
+    this.#changed()
   }
 
-  #tell(change: Change): void {
-    for (const listener of this.#listeners) listener(change)
+  /** Reports of a finished plan that no decision contained. */
+  undelivered({ uid }: PlanRef, reports: readonly StageReport[]): void {
+    if (this.plan?.uid !== uid) return
+    for (const report of reports) this.plan.unread.push((results) => results.addUndelivered(report))
+    this.#changed()
+  }
+
+  #changed(): void {
+    this.revision += 1
+    this.#onChange('results')
   }
 }
 
-/** Making the outline takes time, so it waits until its first stage has started. */
-const READ_PLAN_MS = 200
-
-type StartDecision = Extract<Decision, { kind: 'start' }>
-type Decided = Extract<MeshEvent, { type: 'decided' }>
-
-class WatchedPlan implements Watched {
-  readonly plan: PlanRef
+export class WatchedPlan {
+  readonly uid: string
+  view: views.PlanView
+  samples = new StageSamples()
   readonly observed: Observation[] = []
-  view: PlanView
-  revision = 0
-  readonly samples = new StageSamples()
+  /** When agents finished the running stage, own clock, ms. */
   readonly changedAt = new Map<string, number>()
+  /** Decoding reports takes time, so they are only added when somebody asks for the results. */
+  readonly unread: ((results: ResultsSoFar) => void)[] = []
   readonly #results: ResultsSoFar
-  /** Decisions that aren't part of the results yet: decoding their reports takes time. */
-  readonly #unread: Decided[] = []
-  readonly #undelivered: StageReport[] = []
 
   constructor(runId: string, start: StartDecision, now: number) {
-    this.plan = start.plan
+    this.uid = start.plan.uid
     const named = start.spec.stages.map(({ name }) => ({ name, type: '', expectedSeconds: null }))
-    this.view = newPlanView(runId, named, now)
-    setTimeout(() => {
-      const stages = stageViews(this.#results.outline)
-      if (stages.length > 0) this.view = { ...this.view, stages }
-    }, READ_PLAN_MS).unref()
-    this.#results = new ResultsSoFar(runId, start)
+    this.view = views.newPlanView(runId, named, now)
+    this.#results = new ResultsSoFar(runId, start, NO_OUTLINE)
   }
 
-  readonly results = (): ResultsSoFar => {
-    for (const { decision, unilateral, waitedMs } of this.#unread.splice(0)) {
-      this.#results.add(decision, unilateral, waitedMs)
-    }
-    for (const report of this.#undelivered.splice(0)) this.#results.addUndelivered(report)
+  results(): ResultsSoFar {
+    for (const add of this.unread.splice(0)) add(this.#results)
     return this.#results
   }
 
-  readonly end = (): ResultsEnd => {
-    const { end, unilateral } = this.view
-    return { status: end?.status ?? 'running', reason: end?.reason ?? '', unilateral }
+  summary(): RunSummary {
+    return this.results().summary(this.#end())
   }
 
-  undelivered(reports: readonly StageReport[]): void {
-    this.#undelivered.push(...reports)
-    this.revision += 1
+  folder(): ResultFolder {
+    return this.results().folder(this.#end(), this.observed)
   }
 
-  observe(observation: Observation): void {
-    if (this.view.end !== null || this.observed.length >= OBSERVATIONS_MAX) return
-    this.observed.push(observation)
-    this.revision += 1
-  }
-
-  progress(peer: string, sequence: number, progress: StageProgress): void {
-    const before = this.view
-    this.view = withProgress(before, peer, sequence, progress, now())
-    const name = before.agents.find((agent) => agent.peer === peer)?.name
-    if (this.view !== before && name !== undefined) this.samples.add(name, progress)
+  #end() {
+    return { status: 'running' as const, reason: '', ...this.view.end, unilateral: this.view.unilateral }
   }
 
   /** Returns true if the report changes. */
   take(event: MeshEvent, now: number): boolean {
-    switch (event.type) {
-      case 'decided':
-        if (event.decision.plan.uid !== this.plan.uid) return false
-        this.#unread.push(event)
-        this.view = withDecision(this.view, event.decision, event.unilateral, now)
-        this.samples.clear()
-        this.changedAt.clear()
-        this.revision += 1
-        return true
-      case 'plan_finished':
-        if (event.plan.uid !== this.plan.uid) return false
-        this.view = withEnd(this.view, event.status, event.reason, event.unilateral)
-        this.revision += 1
-        return true
-      case 'progress':
-        if (event.digest.plan.uid === this.plan.uid) this.view = withDigest(this.view, event.digest)
-        for (const { peer, state } of this.view.agents) {
-          if (state === 'working') this.changedAt.delete(peer)
-          else if (!this.changedAt.has(peer)) this.changedAt.set(peer, now)
-        }
-        return false
-      case 'leader_elected':
-        if (this.view.end === null) this.view = withLeader(this.view, event.name)
-        return false
-      default:
-        return false
+    if (event.type === 'decided' && event.decision.plan.uid === this.uid) {
+      this.unread.push((results) => results.add(event.decision, event.unilateral, event.waitedMs))
+      this.view = views.withDecision(this.view, event.decision, event.unilateral, now)
+      this.samples = new StageSamples()
+      this.changedAt.clear()
+      return true
     }
+    if (event.type === 'plan_finished' && event.plan.uid === this.uid) {
+      this.view = views.withEnd(this.view, event.status, event.reason, event.unilateral)
+      return true
+    }
+    if (event.type === 'progress') {
+      if (event.digest.plan.uid === this.uid) this.view = views.withDigest(this.view, event.digest)
+      for (const { peer, state } of this.view.agents) {
+        if (state === 'working') this.changedAt.delete(peer)
+        else if (!this.changedAt.has(peer)) this.changedAt.set(peer, now)
+      }
+    }
+    return false
   }
 }

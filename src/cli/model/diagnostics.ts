@@ -1,6 +1,8 @@
 /** The table of diagnostics: those that the engine reports, and those that only the results of all agents show. Pure. */
 
 import { type DiagnosticRule, type DiagnosticValues, fillIn, IO_DIAGNOSTICS, type ValuesOf } from '../../io/mod.ts'
+import { formatShare } from '../shared/format.ts'
+import { sum } from '../shared/numbers.ts'
 import type { StageDiagnostic } from './answer-schema.ts'
 
 export interface Rule extends DiagnosticRule {
@@ -8,20 +10,40 @@ export interface Rule extends DiagnosticRule {
   readonly cause?: string
   /** Its numbers only make sense together, so those of several stages aren't joined into ranges. */
   readonly isExact?: true
+  /** If it is about the same agents as a diagnostic with this code, it only adds a sentence to that warning. */
+  readonly follows?: string
+  /** That sentence, in the row of the cause. `{them}` agrees with the agents. */
+  readonly consequence?: string
+  /** Its numbers add up over stages, instead of becoming ranges. `keys`: the values that must be equal for that. */
+  readonly total?: { readonly keys: readonly string[]; of(all: readonly DiagnosticValues[]): DiagnosticValues }
+  /** If its agents are too many to name, the warning lists those with the highest of this value. */
+  readonly worstBy?: string
+  /** A limit that is shown even for a stage that only sets up, because it isn't about the speed of that stage. */
+  readonly isAboutRun?: true
   /** A figure means something else than usual, so comparisons with other runs say it. */
   readonly changesMeaning?: true
 }
 
 const failure = { severity: 'error', effect: 'degraded', isExact: true } as const
 const finding = { ...failure, effect: 'data_lost' } as const
+const afterLoss = { ...failure, follows: 'AGENT_LOST' } as const
 const pageCache = { cause: 'page cache' } as const
+
+function failedInAll(all: readonly DiagnosticValues[]): DiagnosticValues {
+  const [failed = 0, of = 0] = ['failed', 'of'].map((name) => sum(all, (values) => Number(values[name])))
+  return { ...all[0], failed, of, share: formatShare(failed / of) }
+}
 
 /** A text may begin with `{agents}`, and `{was}` agrees with them. Other texts about agents follow their names and a colon. */
 export const DIAGNOSTICS = {
   NOT_RELEASED: { ...failure, text: 'The run ended before this stage was released' },
   RELEASED_ALONE: { ...failure, text: 'Released without a quorum: only the work of this peer is included' },
   ABORTED: { ...failure, text: 'aborted: {reason}' },
-  OPERATIONS_FAILED: { ...failure, text: '{failed:} of {of:} {op}s failed ({share}){details}' },
+  OPERATIONS_FAILED: {
+    ...failure,
+    text: '{failed:} of {of:} {op}s failed ({share}){details}',
+    total: { keys: ['op', 'details'], of: failedInAll },
+  },
   WARMUP_FAILED: { ...failure, text: '{count:operation} failed during the warm-up' },
   CHECKPOINT_INCOMPLETE: {
     ...failure,
@@ -33,14 +55,14 @@ export const DIAGNOSTICS = {
     advice: 'Use more samples, or a longer duration',
   },
   AGENT_FAILED: { ...failure, text: '{agents} failed: {reason}' },
-  AGENT_LOST: { ...failure, text: '{agents} {was} lost' },
+  AGENT_LOST: { ...failure, text: '{agents} {was} lost', consequence: "Results don't include {them}" },
   AGENT_LEFT: { ...failure, text: '{agents} left the run' },
   AGENT_UNREACHABLE: { ...failure, text: '{agents} {was} not reachable' },
   EXCLUDED_FAILED: { ...failure, text: '{agents} {was} excluded because its stage failed' },
   EXCLUDED_LATE: { ...failure, text: '{agents} {was} excluded because it was too late' },
-  RESULTS_LACKING: { ...failure, text: "Results don't include {agents}" },
+  RESULTS_LACKING: { ...afterLoss, text: "Results don't include {agents}" },
   RESULTS_TOO_LATE: { ...failure, text: "Results don't include {agents}: too late for the barrier" },
-  AGENT_ABSENT: { ...failure, text: '{agents} took no part: lost or excluded in an earlier stage' },
+  AGENT_ABSENT: { ...afterLoss, text: '{agents} took no part: lost or excluded in an earlier stage' },
   AGENT_STOPPED: { ...failure, text: 'Incomplete: {agents} {was} stopped before the end' },
   AGENT_STOPPED_APART: {
     ...failure,
@@ -119,7 +141,11 @@ export const DIAGNOSTICS = {
     severity: 'warning',
     text: "Agents started up to {apart} s apart in a stage of {seconds} s: they didn't load the storage together all the time",
   },
-  SLOW_AGENT: { severity: 'warning', text: '{agents} {was} {percent} % slower than the median agent' },
+  SLOW_AGENT: {
+    severity: 'warning',
+    text: '{agents} {was} {percent} % slower than the median agent',
+    worstBy: 'percent',
+  },
   READ_FROM_MEMORY: {
     severity: 'warning',
     ...pageCache,
@@ -134,11 +160,12 @@ export const DIAGNOSTICS = {
   ...IO_DIAGNOSTICS,
   STALLED: { ...IO_DIAGNOSTICS.STALLED, text: '{agents} {was} stalled for {seconds} s (suspended or starved of CPU)' },
   CPU_SATURATED_BY_CACHE: { ...IO_DIAGNOSTICS.CPU_SATURATED_BY_CACHE, ...pageCache },
-  FITS_IN_MEMORY: { ...IO_DIAGNOSTICS.FITS_IN_MEMORY, ...pageCache },
+  FITS_IN_MEMORY: { ...IO_DIAGNOSTICS.FITS_IN_MEMORY, ...pageCache, isAboutRun: true },
+  OBJECTS_STAY: { ...IO_DIAGNOSTICS.OBJECTS_STAY, isAboutRun: true },
 
   // Sentences without a code, as in results of formats 1 and 2.
   OTHER_PROBLEM: { severity: 'warning', effect: 'degraded', text: '{text}' },
-  OTHER_LIMIT: { severity: 'warning', isLimit: true, text: '{text}' },
+  OTHER_LIMIT: { severity: 'warning', isLimit: true, isAboutRun: true, text: '{text}' },
   OTHER_NOTE: { severity: 'warning', text: '{text}' },
 } as const satisfies Readonly<Record<string, Rule>>
 

@@ -63,3 +63,6 @@ export type Outline = z.infer<typeof outlineSchema>
 export type StageOutline = z.infer<typeof stageOutlineSchema>
 export type IterationOutline = z.infer<typeof iterationSchema>
 export type MetricExpectation = z.infer<typeof expectationSchema>
+
+/** Stands for a plan that this version can't read. Its results still open. */
+export const NO_OUTLINE: Outline = { name: '', stages: [] }

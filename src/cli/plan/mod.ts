@@ -2,6 +2,7 @@
 
 export { isNamedLikeTrace } from '../kinds/mod.ts'
 export { PlanError, type PlanErrorCode, type PlanProblem } from '../language/errors.ts'
+export { planChanges } from './changes.ts'
 export { type CurveStep, type Expectation, isRepeat, type LoadCurve } from './deprecated.ts'
 export { describedOutline, describePlan, type PlanDescription, renderPlanDescription } from './describe.ts'
 export { curveName, NEVER, type SteadyRule, type StopRule } from './iterations.ts'

@@ -15,7 +15,7 @@ import {
 import { formatShare, formatValue, plural } from '../shared/format.ts'
 import { chartOf, type Part } from './charts.ts'
 import type { Figure, Line, ShownAnswer, Table } from './shown.ts'
-import { isNothing, isUsual, type Measurement, resultsTable } from './tables.ts'
+import { isInTables, isNothing, isUsual, type Measurement, resultsTable } from './tables.ts'
 
 /** A stage has several parts if it measures several things: saving and reading a checkpoint, the groups of a fio job. */
 export function partsOf({ answers, stages, outline }: RunSummary): Part[] {
@@ -71,7 +71,8 @@ export function shownAnswer(part: Part): ShownAnswer {
     sentences,
     table: ranOnce(part) ? null : tableOf(part),
     chart: readings[0] === undefined ? null : chartOf(part, readings[0]),
-    isPlain: ranOnce(part) && sentences.length === 0 && (part.isStated || readings.every((one) => isUsual(one.name))),
+    isPlain:
+      ranOnce(part) && sentences.length === 0 && (part.isStated || readings.every((one) => isInTables(one.name))),
   }
 }
 

@@ -1,7 +1,6 @@
 /** Compares the answers of runs: each step and part of a stage by its median, never single rounds or runs. Pure. */
 
 import {
-  type Answer,
   type AnswerPoint,
   type Figures,
   metricOf,
@@ -15,8 +14,9 @@ import {
   type Verdict,
 } from '../model/mod.ts'
 import { joinReadings, medianOf, type PerfRow } from '../results/mod.ts'
+import { listed } from '../shared/format.ts'
 import { LOGGED, noiseOf, noiseOfIterations } from './noise.ts'
-import { planChanges } from './plan-changes.ts'
+import { causesIn, warningOf } from './notes.ts'
 import { type Samples, samplesOf } from './samples.ts'
 
 export interface ComparedRow {
@@ -111,8 +111,8 @@ export interface ComparedMeasure {
 export interface ComparedMore {
   /** Runs between the two, in order of time. */
   readonly between?: readonly RunSummary[]
-  /** YAML of the first and of the last plan. */
-  readonly plans?: readonly [base: string, other: string]
+  /** What changed in the plan from the first run to the last. */
+  readonly changes?: readonly string[]
   /** Performance logs of the first and of the last run, which show how much equal runs vary. */
   readonly logs?: readonly [base: readonly PerfRow[], other: readonly PerfRow[]]
 }
@@ -148,7 +148,7 @@ export function compareRuns(base: RunSummary, other: RunSummary, more: ComparedM
   const all = [base, ...(more.between ?? []), other]
   const subjects = [first, ...(more.between ?? []).map((run) => subjectsOf(run)), last]
   const names = new Set(subjects.flatMap((own) => [...own.keys()]))
-  const changes = more.plans === undefined ? [] : planChanges(...more.plans)
+  const { changes = [] } = more
   // Plans are numbered from 1 again after a restart, so runs may have the same name.
   const called = all.map((run, at) => `${letterOf(at)} (${nameOf(run)})`)
   const others = curvesOf(other)
@@ -171,7 +171,8 @@ export function compareRuns(base: RunSummary, other: RunSummary, more: ComparedM
     changes,
     warnings: [
       ...differences(all, changes.length > 0),
-      ...all.flatMap((run, at) => doubts(run, called[at] ?? '', all)),
+      ...all.flatMap((run, at) => gaps(run, called[at] ?? '', all)),
+      ...doubts(all, called),
     ],
     unjudged: [
       ...unfinished(base, called[0]),
@@ -383,28 +384,32 @@ function differences(runs: readonly RunSummary[], isListed: boolean): string[] {
   return warnings
 }
 
-function doubts(run: RunSummary, called: string, all: readonly RunSummary[]): string[] {
+/** One sentence for each cause, which begins with the runs that have it. */
+function doubts(runs: readonly RunSummary[], called: readonly string[]): string[] {
+  const found = runs.flatMap((run, at) => [...causesIn(run)].map(([cause, group]) => ({ cause, group, run, at })))
+  return [...Map.groupBy(found, ({ cause }) => cause).values()].flatMap((own) => {
+    const told = own
+      .flatMap(({ group }) => group)
+      .filter(({ code }) => {
+        const { isLimit, effect, changesMeaning } = ruleOf(code) ?? {}
+        return changesMeaning ? own.length < runs.length : isLimit || effect === 'doubtful'
+      })
+    const agents = [...new Set(own.flatMap(({ run }) => run.agents))]
+    const letters = listed(own.map(({ at }) => (own.length === 1 && called[at]) || letterOf(at)))
+    return warningOf(told, { stages: [], answers: [], reason: '', agents }).map(({ text }) => `${letters}: ${text}`)
+  })
+}
+
+/** What a run lacks, or has alone. */
+function gaps(run: RunSummary, called: string, all: readonly RunSummary[]): string[] {
   const others = all.filter((one) => one !== run)
-  const codesIn = ({ stages }: RunSummary): Set<string> =>
-    new Set(stages.flatMap((one) => one.diagnostics.map(({ code }) => code)))
-  const told = run.stages
-    .flatMap(({ diagnostics }) => diagnostics)
-    .filter(({ code }) => {
-      const { isLimit, effect, changesMeaning } = ruleOf(code) ?? {}
-      return changesMeaning ? others.some((one) => !codesIn(one).has(code)) : isLimit || effect === 'doubtful'
-    })
-  const isElsewhere = ({ name }: Answer): boolean =>
-    others.some(({ answers }) => answers.some((one) => one.name === name))
-  const examples = [...Map.groupBy(told, ({ code, text }) => (code === 'OTHER_LIMIT' ? text : code)).values()]
+  const elsewhere = new Set(others.flatMap(({ answers }) => answers.map(({ name }) => name)))
+  const alone = others.length === 0 ? [] : run.answers.filter(({ name }) => !elsewhere.has(name))
+  const troubled = run.stages.filter(({ outcome }) => outcome !== 'complete')
   return [
     ...unfinished(run, called),
-    ...examples.map(([first]) => `${called}: ${first?.text}`),
-    ...run.stages.flatMap(({ name, outcome }) =>
-      outcome === 'complete' ? [] : [`${called}: stage ${name} is ${outcome}`],
-    ),
-    ...run.answers.flatMap((answer) =>
-      isElsewhere(answer) || others.length === 0 ? [] : [`stage ${answer.name} is only in ${called}`],
-    ),
+    ...troubled.map(({ name, outcome }) => `${called}: stage ${name} is ${outcome}`),
+    ...alone.map(({ name }) => `stage ${name} is only in ${called}`),
   ]
 }
 

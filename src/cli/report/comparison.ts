@@ -19,9 +19,12 @@ const ENDINGS = { passed: 'passed', doubtful: 'passed, with doubts', not_met: 'w
 /** `judgement`: null if nothing was to be judged. */
 export function shownComparison(comparison: Comparison, judgement: Judgement | null = null): ShownComparison {
   const { runs, stages, curves, changes, warnings } = comparison
-  const rows = stages.flatMap(({ stage, op, measures }) =>
+  const rows = stages.flatMap(({ stage, op, measures, isMeasured }) =>
     measures.map(
-      (measure, at): Row => ({ cells: [{ text: stage }, { text: op }, ...cellsOf(measure)], isPart: at > 0 }),
+      (measure, at): Row => ({
+        cells: [{ text: stage }, { text: op }, ...cellsOf(measure, isMeasured)],
+        isPart: at > 0,
+      }),
     ),
   )
   const numbers = [{ title: 'from → to' }, { title: 'change' }, { title: 'equal runs vary by', spare: 1 }]
@@ -47,14 +50,18 @@ function runLine({ name, verdict, agents, startedAt }: ComparedRun, at: number):
   return `${letterOf(at)}: ${[name, ...date, plural(agents, 'agent'), VERDICTS[verdict].words].join(', ')}`
 }
 
-function cellsOf({ name, unit, values, change, noise, verdict }: ComparedMeasure): Cell[] {
+/** Changes in stages that only set up aren't judged, so they get no colour. */
+function cellsOf({ name, unit, values, change, noise, verdict }: ComparedMeasure, isMeasured: boolean): Cell[] {
   const texts = values.map((value) => (value === null ? '-' : formatValue(value, unit)))
   const shown = texts.length <= VALUES_MAX ? texts : [...texts.slice(0, 2), '…', ...texts.slice(-2)]
   return [
     { text: name },
     { text: shown.join(' → '), ...(values.length > 2 ? { trend: values } : {}) },
-    { text: change === null && verdict === 'same' ? '' : changeText(change), tone: TONES[verdict] },
-    { text: noise === undefined ? '' : `${Math.ceil(noise * 100)} %` },
+    {
+      text: change === null && verdict === 'same' ? '' : changeText(change),
+      tone: isMeasured ? TONES[verdict] : undefined,
+    },
+    { text: noise === undefined ? '' : noise > 1 ? 'over 100 %' : `${Math.ceil(noise * 100)} %` },
   ]
 }
 

@@ -1,8 +1,8 @@
 /** Joins the diagnostics of all stages and agents into one warning for each cause. Pure. */
 
 import { someOf } from '../../barrier/mod.ts'
+import { fillIn } from '../../io/mod.ts'
 import { DIAGNOSTICS, diagnosed, type RunSummary, ruleOf, type StageDiagnostic } from '../model/mod.ts'
-import { formatShare } from '../shared/format.ts'
 
 export interface Warning extends Pick<StageDiagnostic, 'code' | 'severity' | 'text' | 'advice'> {
   /** Names of stages. A stage is named by its iterations only if the warning isn't about all of them. */
@@ -18,66 +18,60 @@ type Run = Pick<RunSummary, 'stages' | 'agents' | 'answers' | 'reason'>
 /** Up to this many agents or iterations are named, else counted. */
 const NAMED_MAX = 3
 const SEVERITIES = ['error', 'warning', 'note']
-/** A lost agent, and what follows from that. */
-const OF_LOSS = ['AGENT_LOST', 'RESULTS_LACKING', 'AGENT_ABSENT']
 const CODES = Object.keys(DIAGNOSTICS)
 
 /** Errors first, otherwise in the order in which they happened. */
 export function warningsOf(run: Run): Warning[] {
-  const measured = new Set(run.answers.flatMap(({ points }) => points.flatMap(({ sequences }) => sequences)))
-  const found = run.stages
-    .flatMap(({ sequence, diagnostics }) => diagnostics.map((one) => ({ ...one, sequence })))
-    .filter((one) => measured.has(one.sequence) || !isAboutSpeed(one.code))
-    // The verdict already says why the plan was aborted.
-    .filter(({ code, values }) => code !== 'ABORTED' || values.reason !== run.reason)
-  const lost = new Set(found.flatMap(({ code, agents }) => (code === 'AGENT_LOST' ? agents : [])))
-  const isFromLoss = ({ code, agents }: Found) => OF_LOSS.includes(code) && agents.every((name) => lost.has(name))
-  return [...Map.groupBy(found, (one) => (isFromLoss(one) ? 'lost' : causeOf(one))).values()]
+  return [...causesIn(run).values()]
     .flatMap((group) => warningOf(group, run))
     .sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
 }
 
-/** Nobody asks what limited a stage that only sets up. The two exceptions come from such stages, but aren't about them. */
-function isAboutSpeed(code: string): boolean {
-  return ruleOf(code)?.isLimit === true && !['FITS_IN_MEMORY', 'OBJECTS_STAY', 'OTHER_LIMIT'].includes(code)
+/** The diagnostics that are worth a warning, by their cause. */
+export function causesIn(run: Run): Map<string, Found[]> {
+  const measured = new Set(run.answers.flatMap(({ points }) => points.flatMap(({ sequences }) => sequences)))
+  const found = run.stages
+    .flatMap(({ sequence, diagnostics }) => diagnostics.map((one) => ({ ...one, sequence })))
+    // Nobody asks what limited a stage that only sets up.
+    .filter(({ sequence, code }) => measured.has(sequence) || !ruleOf(code)?.isLimit || ruleOf(code)?.isAboutRun)
+    // The verdict already says why the plan ended.
+    .filter(({ values }) => run.reason === '' || values.reason !== run.reason)
+  const byCode = Map.groupBy(found, ({ code }) => code)
+  return Map.groupBy(found, (one) => {
+    const causes = byCode.get(ruleOf(one.code)?.follows ?? '') ?? []
+    const isExplained = one.agents.every((name) => causes.some(({ agents }) => agents.includes(name)))
+    return causeOf((isExplained && causes[0]) || one)
+  })
 }
 
 /** Diagnostics that only differ in their numbers have one cause. */
 function causeOf({ code, values, text }: Found): string {
   const rule = ruleOf(code)
   if (rule === undefined) return text
-  if (code === 'OPERATIONS_FAILED') return JSON.stringify([code, values.op, values.details])
   const words = Object.values(values).filter((value) => rule.isExact || typeof value === 'string')
-  return rule.cause ?? JSON.stringify([code, words])
+  return rule.cause ?? JSON.stringify([code, rule.total?.keys.map((key) => values[key]) ?? words])
 }
 
-function warningOf(group: readonly Found[], run: Run): Warning[] {
+/** One warning for the diagnostics of one cause; none if there are none. */
+export function warningOf(group: readonly Found[], run: Run): Warning[] {
   const [first] = group.toSorted((a, b) => CODES.indexOf(a.code) - CODES.indexOf(b.code))
   if (first === undefined) return []
+  const rule = ruleOf(first.code)
   const own = group.filter(({ code }) => code === first.code)
-  const isLoss = first.code === 'AGENT_LOST'
-  const stages = stageNames(new Set((isLoss ? group : own).map(({ sequence }) => sequence)), run)
+  const consequence = group.length > own.length ? rule?.consequence : undefined
+  const stages = stageNames(new Set((consequence === undefined ? own : group).map(({ sequence }) => sequence)), run)
   const concerned = new Set(own.flatMap(({ agents }) => agents))
   const agents = run.agents.filter((name) => concerned.has(name))
   // If some agents are missing or failed, a reader needs to know where to look.
   const isNamed = first.severity === 'error' && agents.length < run.agents.length - 1
   const who = isNamed ? someOf(agents) : describeAgents(agents, run.agents)
-  const joined =
-    first.code === 'OPERATIONS_FAILED'
-      ? diagnosed(first.code, totalOf(own), [])
-      : diagnosed(first.code, rangesOf(own), agents, who)
+  const total = rule?.total?.of(own.map(({ values }) => values))
+  const joined = total ? diagnosed(first.code, total, []) : diagnosed(first.code, rangesOf(own), agents, who)
   // The sentence of a later release can't be made again.
-  const { code, severity, text, advice } = ruleOf(first.code) === undefined ? first : joined
-  const lacking =
-    isLoss && group.length > own.length ? `. Results don't include ${agents.length === 1 ? 'it' : 'them'}` : ''
-  return [{ code, severity, text: text + lacking + worstOf(own), advice, stages }]
-}
-
-/** Failed operations add up. */
-function totalOf(group: readonly Found[]): StageDiagnostic['values'] {
-  const sum = (name: string): number => group.reduce((total, { values }) => total + Number(values[name]), 0)
-  const [failed, of] = [sum('failed'), sum('of')]
-  return { ...group[0]?.values, failed, of, share: formatShare(failed / of) }
+  const { code, severity, text, advice } = rule === undefined ? first : joined
+  const more =
+    consequence === undefined ? '' : `. ${fillIn(consequence, { them: agents.length === 1 ? 'it' : 'them' })}`
+  return [{ code, severity, text: text + more + worstOf(own, rule?.worstBy), advice, stages }]
 }
 
 /** Numbers that differ become a range: "2.3 to 3.5". */
@@ -90,12 +84,10 @@ function rangesOf(group: readonly Found[]): StageDiagnostic['values'] {
   return Object.fromEntries(entries)
 }
 
-/** If slow agents are too many to name, a reader still needs to know where to look. */
-function worstOf(group: readonly Found[]): string {
-  const slow = group.filter(({ code }) => code === 'SLOW_AGENT')
-  const names = new Set(
-    slow.sort((a, b) => Number(b.values.percent) - Number(a.values.percent)).flatMap((one) => one.agents),
-  )
+function worstOf(group: readonly Found[], by: string | undefined): string {
+  if (by === undefined) return ''
+  const ranked = group.toSorted((a, b) => Number(b.values[by]) - Number(a.values[by]))
+  const names = new Set(ranked.flatMap(({ agents }) => agents))
   return names.size > NAMED_MAX ? `; the worst first: ${someOf([...names])}` : ''
 }
 

@@ -28,6 +28,13 @@ export interface PlanNow {
   readonly seconds: number
   /** Why the rates are unknown or zero; empty or missing while all is well. */
   readonly notice?: string
+  /** Of all agents together. `done`: 0..1; null while unknown. `p99Us`: the highest of any agent. */
+  readonly totals?: Readonly<Record<'ops' | 'errors' | 'opsPerSecond' | 'mibPerSecond' | 'p99Us', number>> & {
+    readonly done: number | null
+    readonly secondsLeft: number | null
+  }
+  /** Running agents that are far below the median, the slowest first. */
+  readonly slow?: readonly { readonly name: string; readonly percent: number }[]
   readonly open: OpenStage
   readonly lanes: readonly LaneNow[]
   readonly series: StageSeries | null

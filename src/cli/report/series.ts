@@ -2,50 +2,52 @@
 
 import type { PerfRow } from '../results/mod.ts'
 import { pointsOfEach } from '../results/read-thinned.ts'
+import { medianOf, sum } from '../shared/numbers.ts'
 import type { Samples } from './samples.ts'
 import type { AgentSeries, ReportStage, StageSeries } from './types.ts'
 
+/** What an agent did from the end of its last row up to `second`. */
+export type SeriesRow = Pick<PerfRow, 'second' | 'ops' | 'bytes' | 'errors' | 'p50Us' | 'p99Us'>
+
+/** `start`: seconds between the agreed start of the stage and that of the agent. */
+interface AgentRows {
+  readonly name: string
+  readonly start: number
+  readonly rows: readonly SeriesRow[]
+}
+
 export function seriesOf(stages: readonly ReportStage[], samples: readonly Samples[]): StageSeries[] {
   const step = stepOf(stages, samples)
-  return stages.flatMap((stage) => {
-    const own = samples.filter(({ sequence }) => sequence === stage.sequence)
-    return own.length === 0 ? [] : [stageSeries(stage, own, step)]
+  return stages.flatMap(({ sequence, from, agents }) => {
+    const startOf = (agent: string) => Math.max(0, (agents.find(({ name }) => name === agent)?.from ?? from) - from)
+    const own = samples.filter((one) => one.sequence === sequence)
+    const rows = own.map(({ agent: name, rows }) => ({ name, start: startOf(name), rows }))
+    return rows.length === 0 ? [] : [stageSeries(sequence, from, rows, step)]
   })
 }
 
 /** The samples' own interval, or a multiple of it if there are too many for one page. */
 function stepOf(stages: readonly ReportStage[], samples: readonly Samples[]): number {
   const intervals = samples.flatMap(({ rows }) => rows.slice(1).map((row, at) => row.second - (rows[at]?.second ?? 0)))
-  intervals.sort((a, b) => a - b)
-  const own = nominal(intervals[Math.floor(intervals.length / 2)] ?? 1)
+  const interval = medianOf(intervals) || 1
+  // Rounds jitter away: to whole seconds, or to tenths for shorter intervals.
+  const own = interval >= 0.75 ? Math.round(interval) : Math.max(0.1, Math.round(interval * 10) / 10)
   const agents = new Set(samples.map(({ agent }) => agent)).size
-  const seconds = stages.reduce((sum, stage) => sum + lastEnd(stage) - stage.from, 0)
+  const seconds = sum(stages, ({ from, agents }) => Math.max(from, ...agents.map(({ to }) => to)) - from)
   return own * Math.max(1, Math.ceil(seconds / own / pointsOfEach(agents)))
 }
 
-/** Rounds jitter away: to whole seconds, or to tenths for shorter intervals. */
-function nominal(interval: number): number {
-  return interval >= 0.75 ? Math.round(interval) : Math.max(0.1, Math.round(interval * 10) / 10)
-}
-
-function lastEnd({ from, agents }: ReportStage): number {
-  return agents.reduce((last, { to }) => Math.max(last, to), from)
-}
-
-function stageSeries(stage: ReportStage, samples: readonly Samples[], step: number): StageSeries {
-  const { sequence, from } = stage
-  const ends = samples.map(({ agent, rows }) => startIn(stage, agent) + (rows.at(-1)?.second ?? 0))
-  const length = Math.max(1e-3, ...ends)
+export function stageSeries(sequence: number, from: number, all: readonly AgentRows[], step: number): StageSeries {
+  const length = Math.max(1e-3, ...all.map(({ start, rows }) => start + (rows.at(-1)?.second ?? 0)))
   // A very short last interval would show a meaningless rate, so it is merged into the one before.
-  const count = Math.max(1, Math.floor(length / step + 0.75))
-  const grid = { step, count, length }
-  const agents = samples.map(({ agent, rows }) => agentSeries(agent, rows, startIn(stage, agent), grid))
-  return { sequence, from, to: from + round(length), step, agents }
-}
-
-/** Seconds between a stage's agreed start and an agent's own. */
-function startIn({ from, agents }: ReportStage, name: string): number {
-  return Math.max(0, (agents.find((agent) => agent.name === name)?.from ?? from) - from)
+  const grid = { step, count: Math.max(1, Math.floor(length / step + 0.75)), length }
+  return {
+    sequence,
+    from,
+    to: from + Number(length.toFixed(4)),
+    step,
+    agents: all.map((own) => agentSeries(own, grid)),
+  }
 }
 
 interface Grid {
@@ -54,7 +56,7 @@ interface Grid {
   readonly length: number
 }
 
-function agentSeries(name: string, rows: readonly PerfRow[], start: number, grid: Grid): AgentSeries {
+function agentSeries({ name, rows, start }: AgentRows, grid: Grid): AgentSeries {
   const zeros = () => Array.from({ length: grid.count }, () => 0)
   const sums = { ops: zeros(), bytes: zeros(), errors: zeros(), p50: zeros(), p99: zeros() }
   let before = 0
@@ -103,8 +105,4 @@ function overlaps({ from, to }: { from: number; to: number }, grid: Grid): { at:
 
 function short(value: number): number {
   return Number(value.toPrecision(5))
-}
-
-function round(seconds: number): number {
-  return Math.round(seconds * 10_000) / 10_000
 }

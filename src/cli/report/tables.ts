@@ -57,6 +57,11 @@ export function isUsual(metric: string): boolean {
   return Object.hasOwn(USUAL, metric) || ELSEWHERE.includes(metric)
 }
 
+/** Whether the tables of every run show this metric, so that it needs no line of its own. */
+export function isInTables(metric: string): boolean {
+  return isUsual(metric) || metric === 'first_byte'
+}
+
 /** A pause of 0 s, or no lost object, isn't worth a column or a figure. */
 export function isNothing({ name, value }: Reading): boolean {
   return value === 0 && metricOf(name)?.better === 'lower'

@@ -16,9 +16,9 @@ import {
   verdictOfStage,
   worstOf,
 } from '../model/mod.ts'
+import { medianOf, sum } from '../shared/numbers.ts'
 import { measuredDiagnostics, starvedIn } from './doubts.ts'
 import { judgeExpectations } from './expectations.ts'
-import { spreadOf } from './spread.ts'
 import { describeUnsteady, steadinessOf } from './steady.ts'
 
 /** For a stage that the outline doesn't know, and for a plan that only prepares or cleans up. */
@@ -159,14 +159,10 @@ function isSamePoint(a: IterationOutline, b: IterationOutline | undefined): bool
 function rateOf({ agents, counted, partial }: StageSummary): number[] {
   const loads = agents
     .filter(({ name, late }) => !late && (counted.includes(name) || partial.includes(name)))
-    .map(({ ops, seconds }) => ({
-      seconds,
-      ops: ops.reduce((sum, one) => sum + (one.op === 'sync' ? 0 : one.count), 0),
-    }))
+    .map(({ ops, seconds }) => ({ seconds, ops: sum(ops, ({ op, count }) => (op === 'sync' ? 0 : count)) }))
     .filter(({ ops }) => ops > 0)
   if (loads.length === 0) return []
-  const ops = loads.reduce((sum, load) => sum + load.ops, 0)
-  return [ops / Math.max(...loads.map(({ seconds }) => seconds)) / loads.length]
+  return [sum(loads, ({ ops }) => ops) / Math.max(...loads.map(({ seconds }) => seconds)) / loads.length]
 }
 
 /** The median counts, so that one unusual iteration changes nothing. */
@@ -183,6 +179,10 @@ export function joinReadings(results: readonly StageSummary[]): Reading[] {
     const worst = metric?.better === 'higher' ? lowest : highest
     return [{ ...first, value: metric?.takesWorst ? worst : median, lowest, highest }]
   })
+}
+
+function spreadOf(values: readonly number[]) {
+  return { median: medianOf(values), lowest: Math.min(...values), highest: Math.max(...values) }
 }
 
 function spreadsOf(results: readonly StageSummary[]): NonNullable<StageSummary['repeated']>['ops'] {

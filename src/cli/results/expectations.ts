@@ -1,7 +1,7 @@
 /** Compares the answer of a stage with what its plan expects. Pure. */
 
 import { type Answer, type AnswerPoint, type MetricExpectation, metricOf, readingIn } from '../model/mod.ts'
-import { formatLimit } from '../shared/format.ts'
+import { formatValue, withoutZeros } from '../shared/format.ts'
 
 type Point = Pick<AnswerPoint, 'part' | 'metrics' | 'steps' | 'isWhole'>
 
@@ -32,10 +32,12 @@ export function judgeExpectations<P extends Point>(
 function judge({ metric, op, side, limit }: MetricExpectation, point: Point): Answer['expectations'][number] {
   const { title = metric, unit = 'count', ofOp } = metricOf(metric) ?? {}
   const steps = point.steps.map(({ setting, value }) => `${setting} ${value}`).join(', ')
-  const text = `${op === null ? '' : `${op} `}${title} ${side} ${formatLimit(limit, unit)}`
+  // A rate just below its limit must not look equal to it, so it keeps all digits.
+  const shown = (value: number) => withoutZeros(formatValue(value, unit === 'ops/s' && value >= 100 ? 'count' : unit))
+  const text = `${op === null ? '' : `${op} `}${title} ${side} ${shown(limit)}`
   const value = readingIn(point.metrics, metric, op)?.value
   if (value === undefined) return { text, value: ofOp === undefined ? 'not measured' : 'no operations', isMet: false }
   // "Below 0" means none.
   const isMet = side === 'above' ? value > limit : value < limit || value === 0
-  return { text, value: formatLimit(value, unit) + (steps === '' ? '' : ` at ${steps}`), isMet }
+  return { text, value: shown(value) + (steps === '' ? '' : ` at ${steps}`), isMet }
 }

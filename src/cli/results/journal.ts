@@ -205,7 +205,7 @@ async function inMemory(
   const results = new ResultsSoFar(init.runId, init.start, init.outline)
   const observed: Observation[] = []
   const { end } = await play(dir, init, {
-    add: (decision, { unilateral, waitedMs }) => results.add(decision, unilateral, waitedMs),
+    add: (decision, { unilateral, waitedMs }) => void results.add(decision, unilateral, waitedMs),
     observe: (observation) => observed.push(observation),
     addUndelivered: (report) => results.addUndelivered(report),
   })

@@ -1,14 +1,21 @@
 /** Reads results of formats 1 and 2 into today's model. They have no outline, so this is the one place that parses their plan. */
 
 import { z } from 'zod'
-import { diagnose, type Figures, type Outline, type RunSummary, readingsOf, type StageSummary } from '../model/mod.ts'
+import {
+  diagnose,
+  type Figures,
+  NO_OUTLINE,
+  type Outline,
+  type RunSummary,
+  readingsOf,
+  type StageSummary,
+} from '../model/mod.ts'
 import { describedOutline, readablePlan } from '../plan/mod.ts'
 import { conclude } from './answers.ts'
 
-/** Without stages if this version can't parse the plan. Its results still open. */
 export function outlineIn(yaml: string, members: readonly { readonly name: string }[] = []): Outline {
   const plan = readablePlan(yaml)
-  return plan === null ? { name: '', stages: [] } : describedOutline(plan, members)
+  return plan === null ? NO_OUTLINE : describedOutline(plan, members)
 }
 
 /** Releases whose stages have no `expectations` took fio's completion latency. */

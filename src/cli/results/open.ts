@@ -23,7 +23,6 @@ import { GrowingFile } from './growing-file.ts'
 import { LATENCY_LOG_HEAD, latencyLines } from './latency-log.ts'
 import { mergeAhead, mergedStats } from './merged.ts'
 import { OBSERVATIONS_MAX, type Observation } from './observed.ts'
-import { outlineIn } from './old-formats.ts'
 import { Pauses } from './pauses.ts'
 import { PERF_LOG_HEAD, perfLines } from './perf-log.ts'
 import { totalLines } from './perf-total.ts'
@@ -41,9 +40,8 @@ export async function openResults(init: ResultsInit): Promise<FailoverFolder> {
   const name = `${safeName(init.runId)}-${init.start.plan.number}-${time}`
   const dir = await newFolder(path.resolve(init.out, name))
   await writeWhole(path.join(dir, 'plan.yaml'), init.start.spec.yaml)
-  const outline = init.outline ?? outlineIn(init.start.spec.yaml, init.start.members)
-  await writeOutline(dir, outline)
-  return new ResultsFolder(dir, { ...init, outline }, true)
+  await writeOutline(dir, init.outline)
+  return new ResultsFolder(dir, init, true)
 }
 
 export async function writeOutline(dir: string, outline: Outline): Promise<void> {

@@ -14,7 +14,6 @@ import type { Action, StageResult } from '../../io/mod.ts'
 import type { Outline } from '../model/mod.ts'
 import type { About } from '../shared/about.ts'
 import { compareNames } from '../shared/names.ts'
-import { outlineIn } from './old-formats.ts'
 import { decodeReport, type Outage, type ReportContent } from './stage-report.ts'
 import { isPartial } from './stage-result.ts'
 
@@ -88,6 +87,7 @@ export type ReadReport = (payload: string) => ReportContent
 
 export class PlanRecord {
   readonly start: StartDecision
+  outline: Outline
   readonly stages: StageRecord[] = []
   readonly lines: DecisionLine[] = []
   /** By agent: what it runs on, from its first report. */
@@ -96,22 +96,15 @@ export class PlanRecord {
   readonly actions = new Map<number, readonly Action[]>()
   readonly #names: ReadonlyMap<PeerId, string>
   #members: readonly string[]
-  #outline: Outline | undefined
 
-  constructor(start: StartDecision, outline?: Outline) {
-    this.#outline = outline
+  constructor(start: StartDecision, outline: Outline) {
+    this.outline = outline
     this.start = start
     this.#names = new Map(start.members.map(({ peer, name }) => [peer, name]))
     this.#members = start.members.map(({ name }) => name)
   }
 
-  /** Callers that were written for formats 1 and 2 give no outline. */
-  get outline(): Outline {
-    this.#outline ??= outlineIn(this.start.spec.yaml, this.start.members)
-    return this.#outline
-  }
-
-  /** Returns the sequences of the stages whose results changed. */
+  /** Call it in order of sequences. It decodes all reports, which takes time. Returns the sequences of the stages that changed. */
   add(decision: Decision, unilateral: boolean, waitedMs: number, read: ReadReport = decodeReport): number[] {
     this.lines.push(decisionLine(this.start, decision, unilateral))
     if (decision.kind === 'start') return []

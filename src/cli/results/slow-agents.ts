@@ -1,12 +1,18 @@
 /** Compares the agents of a stage, to find slow hosts. Pure. */
 
 import type { StageSummary } from '../model/mod.ts'
-import { medianOf } from './spread.ts'
+import { medianOf, sum } from '../shared/numbers.ts'
 
 /** An agent that is slower than the median by this share gets a warning. */
 const SLOW_SHARE = 0.2
+/** In a shorter stage, one delay of the scheduler makes an agent look slow. */
+const SECONDS_MIN = 0.5
+/** While a stage runs, the median of fewer agents varies too much from second to second. */
+const RUNNING_MIN = 9
+/** The operations of one second vary by chance: by up to this many standard deviations. */
+const NOISE = 4
 
-type Compared = Pick<StageSummary, 'agents' | 'counted' | 'checkpoint' | 'kvCache'>
+type Compared = Pick<StageSummary, 'seconds' | 'agents' | 'counted' | 'checkpoint' | 'kvCache'>
 
 interface Rated {
   readonly name: string
@@ -31,10 +37,25 @@ export function slowAgents(agents: readonly Rated[], noise = 0): { name: string;
 
 /** Only agents with the same work are compared: the same number of lanes, and the same operations. */
 export function slowAgentsIn(stage: Compared): { name: string; percent: number }[] {
+  if (stage.seconds < SECONDS_MIN) return []
   // At a fixed rate, random gaps decide how much an agent does. One that falls behind has a warning of its own.
   if (stage.agents.some(({ latencyFrom }) => latencyFrom === 'intended_start')) return []
   const alike = Map.groupBy(stage.agents, ({ lanes, ops }) => `${lanes} ${ops.map(({ op }) => op)}`)
   return [...alike.values()].flatMap((agents) => slowAgents(ratesOf({ ...stage, agents })))
+}
+
+interface Running {
+  readonly name: string
+  readonly state: string
+  readonly progress: { readonly opsPerSecond: number } | null
+}
+
+/** The same while a stage runs. `isUneven`: its agents get different amounts of work. */
+export function slowAgentsNow(agents: readonly Running[], isUneven = false): { name: string; percent: number }[] {
+  const rates = agents.flatMap(({ name, state, progress }) =>
+    state === 'working' && progress !== null ? { name, rate: progress.opsPerSecond } : [],
+  )
+  return isUneven || rates.length < RUNNING_MIN ? [] : slowAgents(rates, NOISE)
 }
 
 function ratesOf({ agents, counted, checkpoint, kvCache }: Compared): Rated[] {
@@ -42,5 +63,5 @@ function ratesOf({ agents, counted, checkpoint, kvCache }: Compared): Rated[] {
   if (checkpoint !== undefined || kvCache !== undefined) return []
   return agents
     .filter(({ name, ops }) => counted.includes(name) && ops.length > 0)
-    .map(({ name, ops }) => ({ name, rate: ops.reduce((sum, { opsPerSecond }) => sum + opsPerSecond, 0) }))
+    .map(({ name, ops }) => ({ name, rate: sum(ops, (one) => one.opsPerSecond) }))
 }

@@ -98,6 +98,8 @@ function summarizeStage(stage: StageRecord, began: readonly string[]): StageSumm
   const seconds = secondsOf(figured)
   const startSpreadMs = startSpread(beginnings(figured))
   const outages = outagesOf(agents)
+  const ops = figuresByOp(mergedStats(stage), seconds)
+  const has = (name: string): boolean => ops.some(({ op }) => op === name)
   const facts = {
     sequence: stage.sequence,
     name: stage.name,
@@ -117,13 +119,14 @@ function summarizeStage(stage: StageRecord, began: readonly string[]): StageSumm
     waitedMs: decision?.kind === 'release' ? decision.waitedMs : 0,
     startSpreadMs,
     outages,
-    ops: figuresByOp(mergedStats(stage), seconds),
+    ops,
     ...deviceShares(figured.map(({ result }) => result)),
     endpoints: addEndpoints(figured.map(({ result }) => result.endpoints ?? [])).map(({ times, ...totals }) =>
       times === undefined || totals.ops === 0 ? totals : { ...totals, ...summarizeTimes(times) },
     ),
     firstByte: addFirstBytes(figured.flatMap(({ result }) => result.firstByte ?? [])).map((one) => ({
-      op: one.op,
+      // On object storage, a `read` is a get of a range.
+      op: one.op === 'get' && has('read') && !has('get') ? 'read' : one.op,
       ...summarizeTimes(one),
     })),
     failures,

@@ -10,8 +10,7 @@ export interface ResultsInit {
   readonly out: string
   readonly runId: string
   readonly start: StartDecision
-  /** Default: made from the plan in `start`. */
-  readonly outline?: Outline | undefined
+  readonly outline: Outline
 }
 
 /** `running`: the end is unknown, for example because this peer was killed. */

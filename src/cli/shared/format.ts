@@ -86,21 +86,13 @@ const FORMATS = {
   us: (us: number) => (us === 0 ? '0 s' : formatMicroseconds(us)),
   s: (seconds: number): string => (seconds < 60 ? formatValue(seconds * 1e6, 'us') : formatSeconds(seconds)),
   // Rounded down, so that 89.99 % never looks like 90 %.
-  '%': (percent: number) => formatShare(percent < 0.1 ? percent / 100 : Math.floor(percent * 10 + 1e-6) / 1000),
+  '%': (percent: number) => `${percent < 1 ? Number(percent.toPrecision(2)) : Math.floor(percent * 10 + 1e-6) / 10} %`,
   count: formatCount,
 }
 
 /** The value of a metric. Rates and counts have no unit here, because the title of the metric says it. */
 export function formatValue(value: number, unit: keyof typeof FORMATS): string {
   return FORMATS[unit](value)
-}
-
-/** Like `formatValue`, for the limits of `expect` and the values beside them. They look as a plan has them: "1,200", "10 ms". */
-export function formatLimit(value: number, unit: keyof typeof FORMATS): string {
-  if (unit === 'ops/s') return value < 100 ? String(Number(value.toFixed(1))) : formatCount(value)
-  if (unit === '%') return `${Number(value.toPrecision(3))} %`
-  if (unit === 's') return formatLimit(value * 1e6, 'us')
-  return unit === 'us' ? formatValue(value, unit).replace(/\.0+ /, ' ') : formatValue(value, unit)
 }
 
 /** A time after the start: "12.3 s", "4:05", "1:04:05". */

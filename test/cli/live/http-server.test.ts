@@ -23,11 +23,10 @@ it('still sends the other documents if one fails', async () => {
   const server = await startHttp({ host: '127.0.0.1', port: 0, tokenFile: null })
   const told: unknown[] = []
   const broken = new Error('no such figure')
-  const document = (kind: 'report' | 'now') => {
-    if (kind === 'report') throw broken
-    return '{"fine":true}'
+  const report = () => {
+    throw broken
   }
-  const hub = new EventHub({ kinds: ['report', 'now'], document, onDefect: (error) => told.push(error), tickMs: 10 })
+  const hub = new EventHub({ report, now: () => ({ fine: true }) }, (error) => told.push(error), 10)
   server.open(new Map([['/events', (request, response) => hub.connect(request, response)]]), () => {})
   const response = await fetch(`${server.url}/events`)
   expect(told).toEqual([broken])

@@ -1,9 +1,10 @@
 /** A new metric needs one row in the table, and a value from the engine. CONTRIBUTING.md walks through it. */
 
 import { expect, it, vi } from 'vitest'
-import { Metrics, type MetricsOptions } from '../../../src/cli/live/metrics.ts'
+import type { LiveOptions } from '../../../src/cli/live/live.ts'
+import { Metrics } from '../../../src/cli/live/metrics.ts'
+import { ResultsSoFar } from '../../../src/cli/mod.ts'
 import { compareRuns, judge, renderComparison, renderTable, reportOf } from '../../../src/cli/report/mod.ts'
-import { ResultsSoFar } from '../../../src/cli/results/mod.ts'
 import { gets, planOf, sketchOf } from '../results/runs.ts'
 
 vi.mock('../../../src/cli/model/metrics.ts', async (original) => {
@@ -56,11 +57,11 @@ it('is in /metrics', async () => {
   const view = { plan: 1, sequence: 1, stages: [], agents: [], end: null }
   const node = {
     mesh: { name: 'a', peerId: 'peer-a', status, peers: () => [] },
-    watch: { plan: { plan: { uid: 'made-up' }, view, results: () => results, end: () => END } },
+    watch: { plan: { uid: 'made-up', view, summary: () => results.summary(END) } },
     runId: 'made-up',
     version: '',
   }
-  const { body } = await new Metrics(node as unknown as MetricsOptions).text('', { agents: 'own', stages: 'recent' })
+  const { body } = await new Metrics(node as unknown as LiveOptions).text('', { agents: 'own', stages: 'recent' })
   expect(body).toContain('paceline_answer{plan="1",stage="read",metric="reconnects",op="all",unit="count"} 42')
   expect(body).toContain('paceline_verdict{plan="1",verdict="passed"} 1')
 })

@@ -1,6 +1,9 @@
 import { expect, it } from 'vitest'
-import { compareRuns, renderComparison } from '../../../src/cli/report/mod.ts'
-import { ResultsSoFar } from '../../../src/cli/results/mod.ts'
+import { compareRuns, ResultsSoFar } from '../../../src/cli/mod.ts'
+import { renderComparison, shownComparison } from '../../../src/cli/report/mod.ts'
+import type { StageResult } from '../../../src/io/mod.ts'
+import { diagnostic, withDiagnostics } from '../../../src/io/shared/diagnostics.ts'
+import { gets, planOf, summaryOf as summaryOfPlan } from '../results/runs.ts'
 import { madeUpRun } from '../samples.ts'
 
 function summaryOf(seconds: number, ...names: readonly string[]) {
@@ -49,4 +52,24 @@ it('compares stages with the same name in their order', () => {
     ['execute (2)', 250, 125],
   ])
   expect(warnings).toEqual([])
+})
+
+it('says a doubt of several runs once, colours no set-up stage, and shows no absurd noise', () => {
+  const plan = planOf('name: clean, type: cleanup', 'name: read, type: execute, repeat: 2')
+  const limited = (count: number, percent: number) => {
+    const { result, ...work } = gets(count)
+    const { warnings, limits, diagnostics } = withDiagnostics<Pick<StageResult, 'warnings' | 'limits' | 'diagnostics'>>(
+      { warnings: [], limits: [] },
+      [diagnostic('LANES_IDLE', { percent })],
+    )
+    return { ...work, result: { ...result, warnings, limits, diagnostics: diagnostics ?? [] } }
+  }
+  const comparison = compareRuns(
+    summaryOfPlan(plan, [gets(100), limited(10, 40), limited(500, 40)]),
+    summaryOfPlan(plan, [gets(10), limited(20, 50), limited(900, 50)]),
+  )
+  expect(comparison.warnings).toEqual([expect.stringMatching(/^A, B: a: Paceline was the limit.* 40 to 50 %/)])
+  const [setUp, read] = shownComparison(comparison).table.rows.filter(({ cells }) => cells[2]?.text === 'IOPS')
+  expect(setUp?.cells[4]).toEqual({ text: '-90 % ▼', tone: undefined })
+  expect(read?.cells[5]?.text).toBe('over 100 %')
 })

@@ -2,9 +2,10 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { openResults } from '../../../src/cli/mod.ts'
 import { diagnose, readingsOf } from '../../../src/cli/model/mod.ts'
 import { type ReportData, renderTable, reportOf, reportPage } from '../../../src/cli/report/mod.ts'
-import { observationOf, openResults, type ResultFolder, readResults } from '../../../src/cli/results/mod.ts'
+import { observationOf, type ResultFolder, readResults } from '../../../src/cli/results/mod.ts'
 import { madeUpRun, type RunSketch, STARTED_AT } from '../samples.ts'
 
 const latencies = Array.from({ length: 3000 }, (_, index) => (index + 1) * 1000)

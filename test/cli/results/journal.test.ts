@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import type { Decision, StageReport } from '../../../src/barrier/mod.ts'
-import { Journal, openResults, readResults, readSummary, rebuildResults } from '../../../src/cli/results/mod.ts'
+import { openResults } from '../../../src/cli/mod.ts'
+import { Journal, outlineIn, readResults, readSummary, rebuildResults } from '../../../src/cli/results/mod.ts'
 import { gets, planOf, sketchOf } from './runs.ts'
 
 let out: string
@@ -35,7 +36,12 @@ const LOST = { status: 'quorum_lost', reason: 'alone', unilateral: false } as co
 const SEEN = { by: 'a', at: 1, event: 'leader.elected', name: 'a', term: 2, reason: '' } as const
 
 async function journalWith(written: readonly Decision[]): Promise<Journal> {
-  const journal = await Journal.open({ out, runId: 'made-up', start: made.start })
+  const journal = await Journal.open({
+    out,
+    runId: 'made-up',
+    start: made.start,
+    outline: outlineIn(made.start.spec.yaml, made.start.members),
+  })
   journal.observe(SEEN)
   for (const decision of written) await journal.record(decision, false)
   return journal

@@ -1,8 +1,9 @@
 /** Summaries of made-up runs of real plans. */
 
+import { ResultsSoFar } from '../../../src/cli/mod.ts'
 import type { RunSummary } from '../../../src/cli/model/mod.ts'
 import { parsePlan } from '../../../src/cli/plan/mod.ts'
-import { type ResultsEnd, ResultsSoFar } from '../../../src/cli/results/mod.ts'
+import type { ResultsEnd } from '../../../src/cli/results/mod.ts'
 import type { StageResult } from '../../../src/io/mod.ts'
 import { madeUpRun, type StageSketch, statsOf, type Work } from '../samples.ts'
 

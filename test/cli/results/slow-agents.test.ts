@@ -20,7 +20,11 @@ const stageOf = (rates: readonly number[]) => {
     offsetMs: 0,
   }
   const more = { seconds: 1, waitedMs: null, warnings: [], errors: [], exitCode: null, cpu, limits: [] }
-  return { counted: names, agents: names.map((name, at) => ({ name, ...common, ...more, ops: ops[at] ?? [] })) }
+  return {
+    seconds: 1,
+    counted: names,
+    agents: names.map((name, at) => ({ name, ...common, ...more, ops: ops[at] ?? [] })),
+  }
 }
 
 describe('slow hosts', () => {
@@ -30,6 +34,10 @@ describe('slow hosts', () => {
     expect(medianRate(stageOf([100]))).toBeNull()
     expect(slowAgentsIn(stageOf([100, 80, 110]))).toEqual([{ name: 'agent-2', percent: 20 }])
     expect(slowAgentsIn(stageOf([100, 81, 110]))).toEqual([])
+  })
+
+  it('are not looked for in a stage of some milliseconds', () => {
+    expect(slowAgentsIn({ ...stageOf([100, 50, 110]), seconds: 0.02 })).toEqual([])
   })
 
   it('are not those with fewer lanes', () => {

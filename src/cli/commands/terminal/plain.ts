@@ -3,7 +3,7 @@
 import { someOf } from '../../../barrier/mod.ts'
 import { describeLeaderless } from '../../control/leaderless.ts'
 import { namesIn, type PlanView, type Totals, totalsOf } from '../../control/progress.ts'
-import { slowAgents } from '../../report/mod.ts'
+import { slowAgentsNow } from '../../report/mod.ts'
 import { formatBytes, formatCount, formatRate, formatSeconds } from '../../shared/format.ts'
 import { printable } from '../../shared/width.ts'
 
@@ -15,10 +15,6 @@ export const PLAIN_INTERVAL_MS = 5000
 const PLAIN_PAUSE_MAX_MS = 600_000
 /** More agents than this share a line. */
 const NAMED_MAX = 3
-/** The median of fewer agents varies too much from second to second. */
-const COMPARED_MIN = 9
-/** The operations of one second vary by chance: by up to this many standard deviations. */
-const NOISE = 4
 
 /** Long stages get fewer lines: one each time that a twentieth more has passed, at least every 10 minutes. */
 export function plainPauseMs(elapsedMs: number): number {
@@ -66,13 +62,7 @@ function agentChanges(before: PlanView, after: PlanView): string[] {
 
 /** "a (-41%)" for each running agent that is far below the median, the slowest first. */
 export function slowIn({ agents, stages, sequence }: PlanView): string[] {
-  if (stages[sequence - 1]?.isUneven) return []
-  const rates = agents.flatMap(({ name, state, progress }) =>
-    state === 'working' && progress !== null ? { name, rate: progress.opsPerSecond } : [],
-  )
-  return rates.length < COMPARED_MIN
-    ? []
-    : slowAgents(rates, NOISE).map(({ name, percent }) => `${name} (-${percent}%)`)
+  return slowAgentsNow(agents, stages[sequence - 1]?.isUneven).map(({ name, percent }) => `${name} (-${percent}%)`)
 }
 
 /** Says which stage has started, if another one has. */
