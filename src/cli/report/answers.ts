@@ -125,7 +125,7 @@ function stepLines({ points, chosen }: Part): Line[] {
   const best = isOpen ? `best at ${where}, the last step: further steps may reach more` : `best at ${where}`
   const text =
     points.length === 1 ? `at ${where}` : chosen.isKnee ? `knee at ${where}: more load mostly raises the latency` : best
-  const ended = new Set(points.flatMap((point) => (point.ended === '' || point.steady?.isSteady ? [] : point.ended)))
+  const ended = new Set(points.flatMap((point) => (point.ended === '' ? [] : point.ended)))
   return [{ text }, ...[...ended].map((why) => ({ text: `further steps left out: ${why}` }))]
 }
 

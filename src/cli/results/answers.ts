@@ -109,6 +109,8 @@ function pointsOf(stage: StageOutline, iterations: readonly Iteration[]): Point[
   for (const group of groups.values()) {
     const [first] = group.filter(({ result }) => result.skipped === '')
     if (first !== undefined) points.push(pointOf(stage, first, group))
+    // In a curve, `ended` is about its steps, not about the rounds of one step.
+    if (first?.repeat?.word === 'round' && first.steps.length > 0) continue
     const last = points.findLast(({ part }) => part === group[0]?.part)
     if (last !== undefined) last.ended ||= group.find(({ result }) => result.skipped !== '')?.result.skipped ?? ''
   }

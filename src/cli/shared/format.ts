@@ -1,7 +1,8 @@
 /** Number formats of the terminal, of messages and of the report page. Pure, and without imports: browsers run it too. */
 
+/** "1,024". The first `toLocaleString` would cost each process 17 ms. */
 export function formatCount(value: number): string {
-  return Math.round(value).toLocaleString('en-US')
+  return String(Math.round(value)).replace(/\B(?=(\d{3})+$)/g, ',')
 }
 
 /** "21.4 %". A share (0..1) between 0 and 1 is never shown as 0 or as 100 %. */
