@@ -183,14 +183,10 @@ describe('each thing has one mechanism', () => {
       .map(({ name }) => name)
       .sort()
 
-  it('src/cli asks the table of kinds instead of comparing the type of a stage', () => {
+  it('the code asks the table of kinds instead of comparing the type of a stage', () => {
     const comparison = new RegExp(`\\btype(Of\\(\\w+\\))? [!=]== '(${stageTypes.join('|')})'`)
-    // These files handle `skip` and plans without stages, which name types by definition.
-    expect(filesWith(comparison, /^src\/cli\/(?!kinds\/)/)).toEqual([
-      'src/cli/plan/parse.ts',
-      'src/cli/plan/skip.ts',
-      'src/cli/plan/stages.ts',
-    ])
+    // `skip` and its flags name types by definition.
+    expect(filesWith(comparison, /^src\/(io|cli)\/(?!kinds\/)/)).toEqual(['src/cli/plan/skip.ts'])
   })
 
   it('results, reports and live views read the outline instead of parsing a plan', () => {

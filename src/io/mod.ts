@@ -26,6 +26,7 @@ export {
   type ValuesOf,
 } from './shared/diagnostics.ts'
 export { opEffects } from './shared/effects.ts'
+export { orElse } from './shared/errors.ts'
 export * from './shared/failover.ts'
 export { type Pause, type Waiting, waitingSchema } from './shared/pauses.ts'
 export {

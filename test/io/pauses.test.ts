@@ -73,3 +73,18 @@ describe('it is no pause if', () => {
     expect(detector.waiting()).toBeUndefined()
   })
 })
+
+it.each([
+  ['are failing', 1, [1100, 1900, 2700], 1800],
+  ['hang', 0, [1100, 1200, 1300, 1400, 1500, 1600, 2700], 1800],
+  ['may have gone on', 0, [2700], 0],
+])('is unsure about a time in which the agent mostly stood still, if operations %s', (_, fails, times, unsureMs) => {
+  const detector = new PauseDetector(0, 100)
+  const read = (at: number, succeeded: number, failed: number): void =>
+    detector.read(at, [{ op: 'get', succeeded, failed, bytes: 0, waiting: 1, oldestAt: 0 }])
+  for (let at = 100; at <= 1000; at += 100) read(at, at, 0)
+  for (const at of times) read(at, 1000, fails * at)
+  read(2800, 1100, fails * 2700)
+  expect(detector.pauses()).toEqual([])
+  expect(detector.unsureMs).toBe(unsureMs)
+})

@@ -2,8 +2,8 @@
 
 import { createHash } from 'node:crypto'
 import type { PlanSpec, Wanted } from '../../barrier/mod.ts'
-import type { SharingMode } from '../../io/mod.ts'
-import { type PlanContext, type StageType, stageTypes, usedPlaces } from '../kinds/mod.ts'
+import { orElse, type SharingMode } from '../../io/mod.ts'
+import { type PlanContext, type StageType, usedPlaces } from '../kinds/mod.ts'
 import type { JobFiles } from '../language/job-files.ts'
 import { storeOptionsOf } from '../language/object-storage.ts'
 import { alikeAmong } from '../language/places.ts'
@@ -16,7 +16,7 @@ import { opLogName } from './op-log.ts'
 import { noteLargeCopies } from './pitfalls.ts'
 import { Schedule } from './schedule.ts'
 import type { WrittenAgent, WrittenDistributed, WrittenPlan } from './schema.ts'
-import { onlyCleans } from './skip.ts'
+import { skipOf } from './skip.ts'
 import { impliedStage, readStages } from './stages.ts'
 import type { AgentOverride, Plan } from './types.ts'
 import { noteUnused } from './unused.ts'
@@ -39,12 +39,9 @@ export function parsePlan(
   const context = contextOf(source, written)
   const all = readStages(source, written, context, jobFiles)
   const cleaned = cleanupRun ?? written.cleanup_run ?? null
-  // The plan in a result folder skips its cleanup if that run had --no-cleanup.
-  const isCleanup = cleaned !== null || onlyCleans(skipped)
-  const skip = isCleanup ? stageTypes.filter((type) => type !== 'cleanup') : [...new Set([...written.skip, ...skipped])]
+  const { skip, implied } = skipOf(written.skip, skipped, cleaned)
   const stages = all.filter(({ type }) => !skip.includes(type))
-  // A plan that is only run for its cleanup gets one, even if it has none.
-  if (stages.length === 0 && onlyCleans(skip)) stages.push(impliedStage('cleanup', { source, plan: context, jobFiles }))
+  if (stages.length === 0 && implied !== null) stages.push(impliedStage(implied, { source, plan: context, jobFiles }))
   if (stages.length === 0 && all.length > 0) source.problem(['skip'], 'leaves no stage to run')
   const schedule = new Schedule(source, context, stages, all)
   noteUnused(source, written, context, all)
@@ -87,16 +84,8 @@ let lastRead: { readonly yaml: string; readonly plan: Plan | null } | null = nul
 
 /** Null if this version can't parse the plan of another one; its results still open. Summaries and pages ask for the same plan again and again. */
 export function readablePlan(yaml: string): Plan | null {
-  if (lastRead?.yaml !== yaml) lastRead = { yaml, plan: readOrNull(yaml) }
+  if (lastRead?.yaml !== yaml) lastRead = { yaml, plan: orElse(() => parsePlan(yaml, 'the plan'), null) }
   return lastRead.plan
-}
-
-function readOrNull(yaml: string): Plan | null {
-  try {
-    return parsePlan(yaml, 'the plan')
-  } catch {
-    return null
-  }
 }
 
 /** The part of a plan for the barrier core. `agents`: how many to wait for if the plan names none. */

@@ -114,17 +114,16 @@ const errorHandling = z.strictObject({
   retry_jitter_factor: amount(0, 1).prefault(0.25).describe('Fraction by which each pause varies at random.'),
 })
 
-const {
-  duration: _,
-  concurrency: __,
-  warmup_period: ___,
-  workload: ____,
-  io_rate: _____,
-  ...loadKeys
-} = { ...execute.keys, ...hybrid.keys }
+/** Leaves out the keys that belong to the plan, and that its stages inherit. */
+export function withoutInherited<
+  Keys extends Record<'duration' | 'concurrency' | 'warmup_period' | 'workload', unknown> & { io_rate?: unknown },
+>(keys: Keys) {
+  const { duration, concurrency, warmup_period, workload, io_rate, ...own } = keys
+  return own
+}
 
 /** In a plan without stages, they belong to the stage that runs the workload. */
-export const stageKeys = { ...loadKeys, ...commonKeys }
+export const stageKeys = { ...withoutInherited({ ...execute.keys, ...hybrid.keys }), ...commonKeys }
 
 export const planSchema = z.strictObject({
   name: text('a name', 100).optional().describe('Name of the plan, for the title of its report.'),

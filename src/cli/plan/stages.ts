@@ -16,7 +16,7 @@ import type { PlanSource } from '../language/source.ts'
 import type { MetricExpectation } from '../model/mod.ts'
 import { readDuring } from './during.ts'
 import { type Repeats, readRepeats } from './iterations.ts'
-import type { WrittenPlan } from './schema.ts'
+import { type WrittenPlan, withoutInherited } from './schema.ts'
 import { defaultsOf, type WrittenCommon, type WrittenConfig, type WrittenStage } from './schema-stages.ts'
 import type { PlannedCommand } from './types.ts'
 
@@ -57,22 +57,14 @@ function impliedStages(written: WrittenPlan, around: Surroundings): Stage[] {
   const onlyCleans = plan.prepare?.cleanupOnly === true
   const hasWorkload = plan.workload.length > 0
   if (hasWorkload && written.duration === 0) source.notice(['duration'], 'is 0, so there is no execute stage')
-  // These belong to the plan. The stage inherits all but the name.
-  const {
-    duration: _,
-    concurrency: __,
-    warmup_period: ___,
-    workload: ____,
-    io_rate: _____,
-    name: _name,
-    ...own
-  } = written
-  const type = source.has(['expected_tasks']) || source.has(['max_duration']) ? 'hybrid' : 'execute'
+  const { name: _, ...own } = withoutInherited(written)
+  const hasLimit = source.has(['expected_tasks']) || source.has(['max_duration'])
+  const type = hasLimit ? 'hybrid' : 'execute'
   for (const key of Object.keys(kinds.execute.keys)) {
     if (key in kinds[type].keys || !source.has([key])) continue
     source.problem([key], "can't be combined with expected_tasks or max_duration")
   }
-  const config = { ...own, ...(source.has(['duration']) && type === 'hybrid' ? { duration: written.duration } : {}) }
+  const config = { ...own, ...(source.has(['duration']) && hasLimit ? { duration: written.duration } : {}) }
   return [
     impliedStage('validation', around),
     ...(plan.prepare === null || onlyCleans ? [] : [impliedStage('prepare', around)]),

@@ -7,7 +7,7 @@ import type { Containment, StoreOptions } from '../shared/types.ts'
 import { isRemote, parseUri } from '../shared/uri.ts'
 import type { HttpStore } from '../stores/http/store.ts'
 import { openRemote, readSettings } from '../stores/remote.ts'
-import type { FileAnswer, FileCall, FileSettings } from './file-worker.ts'
+import type { FileAnswer, FileCalls, FileSettings } from './file-worker.ts'
 
 /** One call at a time. */
 export interface Access {
@@ -102,7 +102,7 @@ async function openFiles({ uri, lanes, size, syncs, containment }: PlaceOptions)
     for (const thread of threads) thread.close()
   }
   try {
-    await Promise.all(threads.map((thread) => thread.call({ kind: 'ping' })))
+    await Promise.all(threads.map((thread) => thread.call('ping')))
   } catch (error) {
     close()
     throw error
@@ -122,35 +122,27 @@ class FileAccess implements Access {
     this.#worker.on('error', (error) => this.#lose(new IoError('LANE_LOST', `A lane failed: ${error}`)))
   }
 
-  async call(call: FileCall): Promise<FileAnswer> {
+  async call<Name extends keyof FileCalls>(
+    name: Name,
+    ...args: Parameters<FileCalls[Name]>
+  ): Promise<ReturnType<FileCalls[Name]>> {
     if (this.#lost !== null) throw this.#lost
     this.#answer = Promise.withResolvers()
-    this.#worker.postMessage(call)
+    this.#worker.postMessage([name, args])
     const answer = await this.#answer.promise
     if (answer.error !== undefined) throw Object.assign(new Error(answer.error.message), { code: answer.error.code })
     this.isCached ||= answer.isCached === true
-    return answer
+    return answer.value as ReturnType<FileCalls[Name]>
   }
 
-  async create(): Promise<void> {
-    await this.call({ kind: 'create' })
-  }
-
-  async write(name: string, data: Buffer, isNew: boolean): Promise<void> {
-    await this.call({ kind: 'write', name, data, isNew })
-  }
+  readonly create: Access['create'] = () => this.call('create')
+  readonly write: Access['write'] = (...args) => this.call('write', ...args)
+  readonly list: Access['list'] = () => this.call('list')
+  readonly remove: Access['remove'] = (names) => this.call('remove', names)
 
   async read(name: string): Promise<Buffer | null> {
-    const { data } = await this.call({ kind: 'read', name })
-    return data == null ? null : Buffer.from(data.buffer, data.byteOffset, data.length)
-  }
-
-  async list(): Promise<string[]> {
-    return (await this.call({ kind: 'list' })).names ?? []
-  }
-
-  async remove(names: readonly string[]): Promise<void> {
-    await this.call({ kind: 'remove', names })
+    const data = await this.call('read', name)
+    return data && Buffer.from(data.buffer, data.byteOffset, data.length)
   }
 
   #lose(error: IoError): void {

@@ -21,15 +21,10 @@ export interface FileSettings {
   readonly isDirect: boolean
 }
 
-export type FileCall =
-  | { readonly kind: 'ping' | 'create' | 'list' }
-  | { readonly kind: 'read'; readonly name: string }
-  | { readonly kind: 'write'; readonly name: string; readonly data: Uint8Array; readonly isNew: boolean }
-  | { readonly kind: 'remove'; readonly names: readonly string[] }
+export type FileCalls = typeof calls
 
 export interface FileAnswer {
-  readonly data?: Uint8Array | null
-  readonly names?: string[]
+  readonly value?: unknown
   /** The file system refused O_DIRECT. */
   readonly isCached?: boolean
   readonly error?: { readonly code: string; readonly message: string }
@@ -151,18 +146,18 @@ function remove(names: readonly string[]): void {
   }
 }
 
-function perform(call: FileCall): FileAnswer {
-  if (call.kind === 'read') return { data: inFolder((held) => read(held, call.name)), isCached }
-  if (call.kind === 'list') return { names: inFolder(({ prefix }) => fs.readdirSync(prefix)) }
-  if (call.kind === 'write') inFolder((held) => write(held, call.name, call.data, call.isNew))
-  if (call.kind === 'remove') remove(call.names)
-  if (call.kind === 'create') create()
-  return {}
+const calls = {
+  ping: () => {},
+  create,
+  remove,
+  read: (name: string) => inFolder((held) => read(held, name)),
+  write: (name: string, data: Uint8Array, isNew: boolean) => inFolder((held) => write(held, name, data, isNew)),
+  list: () => inFolder(({ prefix }) => fs.readdirSync(prefix)),
 }
 
-parentPort?.on('message', (call: FileCall) => {
+parentPort?.on('message', ([name, args]: [keyof FileCalls, unknown[]]) => {
   try {
-    parentPort?.postMessage(perform(call))
+    parentPort?.postMessage({ value: Reflect.apply(calls[name], null, args), isCached: isCached && name === 'read' })
   } catch (error) {
     const message = messageOf(error).replace(/\/proc\/self\/fd\/\d+\//g, () => folder)
     parentPort?.postMessage({ error: { code: codeOf(error), message } })

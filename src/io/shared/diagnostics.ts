@@ -74,6 +74,12 @@ export const IO_DIAGNOSTICS = {
     effect: 'doubtful',
     text: '{uri} has no direct I/O, so reads may have come from the page cache and hidden a loss',
   },
+  PAUSE_UNSURE: {
+    severity: 'warning',
+    effect: 'doubtful',
+    text: 'No operation of one kind succeeded for {seconds} s, but this agent or its usual operations were too slow to tell whether the storage paused',
+    advice: 'Repeat the test with less load on the host',
+  },
   EVIDENCE_KEPT: {
     severity: 'note',
     text: 'The cleanup left {count:object} in {folder} untouched, as evidence: lost, corrupt or unchecked',

@@ -60,11 +60,15 @@ interface Gap {
   /** Set after an idle time: where the gap ends unless another operation fails or hangs. */
   idleFrom: number | null
   busySince: number
+  hasFailed: boolean
 }
 
 interface Candidate extends Pause {
   /** Bytes of each operation that ended the gap. */
   readonly bytes: number
+  /** With the time in which the agent stood still. */
+  readonly wholeMs: number
+  readonly hasFailed: boolean
 }
 
 export class PauseDetector {
@@ -109,6 +113,14 @@ export class PauseDetector {
       ops: paused.reduce((sum, { last }) => sum + last.waiting, 0),
       oldestMs: Math.round(Math.max(0, ...ages)),
     }
+  }
+
+  /**
+   * The longest time without a success that isn't a pause, but may hide one, ms: operations failed in it, or it would count if this
+   * agent hadn't stood still for a part of it. 0 if there is none.
+   */
+  get unsureMs(): number {
+    return Math.max(0, ...[...this.#ops.values()].map((watch) => watch.unsureMs))
   }
 
   /** All pauses so far, the earliest first. */
@@ -158,13 +170,14 @@ class OpWatch {
     const age = this.last.oldestAt > 0 && !hasFailed ? at - this.last.oldestAt : stepMs
     const ago = Math.max(0, Math.min(stepMs / 2, age))
     const fresh = { fromMs: Math.max(0, atMs - ago), from: clock - ago, until: clock, idleFrom: null, busySince: clock }
-    const gap = this.#gap ?? fresh
+    const gap = this.#gap ?? { ...fresh, hasFailed }
     this.#gap = gap
     gap.until = clock
+    gap.hasFailed ||= hasFailed
     if (hasFailed || clock - gap.busySince > PAUSE_MS_MIN) gap.idleFrom = null
   }
 
-  #succeed(successes: number, bytes: number, waited: number, { clock, stepMs }: Moment): void {
+  #succeed(successes: number, bytes: number, waited: number, { atMs, clock, stepMs }: Moment): void {
     const gap = this.#gap
     this.#gap = null
     const ms = gap === null ? 0 : (gap.idleFrom ?? clock - stepMs / 2) - gap.from
@@ -172,8 +185,16 @@ class OpWatch {
     const each = (Math.max(ms, stepMs) * waited) / successes
     const index = Math.ceil(Math.log2(Math.max(1, each)) * CLASSES_PER_DOUBLING)
     this.#durations[index] = (this.#durations[index] ?? 0) + successes
-    if (gap === null || ms <= PAUSE_MS_MIN) return
-    this.#candidates.push({ op: this.last.op, fromMs: gap.fromMs, ms, bytes: bytes / successes })
+    const wholeMs = gap === null || gap.idleFrom !== null ? ms : Math.max(ms, atMs - stepMs / 2 - gap.fromMs)
+    if (gap === null || wholeMs <= PAUSE_MS_MIN) return
+    this.#candidates.push({
+      op: this.last.op,
+      fromMs: gap.fromMs,
+      ms,
+      bytes: bytes / successes,
+      wholeMs,
+      hasFailed: gap.hasFailed,
+    })
     if (this.#candidates.length > 2 * PAUSES_MAX) this.#candidates = longest(this.#candidates)
   }
 
@@ -195,8 +216,17 @@ class OpWatch {
     return Math.max(PAUSE_MS_MIN, USUAL_TIMES * 2 ** (index / CLASSES_PER_DOUBLING) * larger)
   }
 
+  get unsureMs(): number {
+    const unsure = this.#candidates.filter(({ ms, wholeMs, bytes, hasFailed }) => {
+      const limit = this.limitMs(bytes)
+      // If the agent stood still for nearly all of the time, nothing says that the storage did too.
+      return ms <= limit && (hasFailed || (wholeMs > limit && ms > limit / 2))
+    })
+    return Math.max(0, ...unsure.map(({ wholeMs }) => wholeMs))
+  }
+
   pauses(clock: number): Pause[] {
-    const all = [...this.#candidates]
+    const all: (Pause & { bytes: number })[] = this.#candidates.map(({ wholeMs, hasFailed, ...pause }) => pause)
     const gap = this.#gap
     if (gap !== null) {
       const last = { op: this.last.op, fromMs: gap.fromMs, ms: (gap.idleFrom ?? clock) - gap.from, bytes: 0 }

@@ -2,9 +2,9 @@
 
 import { z } from 'zod'
 import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
-import { codeOf, IoError } from '../shared/errors.ts'
+import { IoError } from '../shared/errors.ts'
 import { REPLAYED_OPS_MAX, unreadable } from './replay-rows.ts'
-import { CUT_OFF, linesOf } from './replay-text.ts'
+import { eachLine, firstRow } from './replay-text.ts'
 import { isRow, Table, wordOf } from './table.ts'
 
 export interface KvRequest {
@@ -98,15 +98,9 @@ function tableOf(line: string): Table<Column> | null {
 
 /** Judges by the first line. False if the file can't be read. */
 export async function isKvTrace(file: string): Promise<boolean> {
-  try {
-    for await (const lines of linesOf(file)) {
-      const first = lines.find(isRow)?.trim()
-      if (first !== undefined) return first.startsWith('{') || tableOf(first) !== null
-    }
-  } catch {
-    // The reader of operation logs reports why.
-  }
-  return false
+  // The reader of operation logs reports errors.
+  const first = (await firstRow(file).catch(() => ''))?.trim() ?? ''
+  return first.startsWith('{') || tableOf(first) !== null
 }
 
 /** Throws IoError BAD_LOG. */
@@ -115,37 +109,29 @@ export async function readKvTrace(file: string): Promise<KvTrace> {
   const requests: KvRequest[] = []
   let table: Table<Column> | null = null
   let unitMs: number | null = null
-  let [number, total] = [0, 0]
+  let total = 0
   /** Only the last line may be wrong: then the file was cut off. */
   let fault: IoError | null = null
-  try {
-    for await (const lines of linesOf(file)) {
-      for (const line of lines) {
-        number += 1
-        if (fault !== null) throw fault
-        if (!isRow(line)) continue
-        const header: Table<Column> | null = line.startsWith('{') ? null : tableOf(line)
-        if (header !== null) {
-          table = checked(header, `${file}:${number}`)
-          continue
-        }
-        try {
-          const { ids, unitMs: own, ...rest }: Line = table === null ? readRequest(line) : readRow(table, line)
-          unitMs ??= own
-          requests.push({ ...rest, blocks: ids.map((id) => numberIn(numbers, id)) })
-          total += Math.max(1, ids.length)
-        } catch (error) {
-          fault = new IoError('BAD_LOG', `${file}:${number}: ${describe(error)}. Correct or remove this line`)
-        }
-      }
-      if (total > REPLAYED_OPS_MAX) {
-        throw new IoError('BAD_LOG', `${file} has more than ${REPLAYED_OPS_MAX} blocks. Use a part of it`)
-      }
+  const isWhole = await eachLine(file, (line, number) => {
+    if (fault !== null) throw fault
+    if (!isRow(line)) return
+    const header = line.startsWith('{') ? null : tableOf(line)
+    if (header !== null) {
+      table = checked(header, `${file}:${number}`)
+      return
     }
-  } catch (error) {
-    fault = unreadable(file, error)
-    if (codeOf(error) !== CUT_OFF) throw fault
-  }
+    try {
+      const { ids, unitMs: own, ...rest } = table === null ? readRequest(line) : readRow(table, line)
+      unitMs ??= own
+      requests.push({ ...rest, blocks: ids.map((id) => numberIn(numbers, id)) })
+      total += Math.max(1, ids.length)
+    } catch (error) {
+      fault = new IoError('BAD_LOG', `${file}:${number}: ${describe(error)}. Correct or remove this line`)
+    }
+    if (total > REPLAYED_OPS_MAX)
+      throw new IoError('BAD_LOG', `${file} has more than ${REPLAYED_OPS_MAX} blocks. Use a part of it`)
+  }).catch((error) => Promise.reject(unreadable(file, error)))
+  if (!isWhole) fault = unreadable(file, 'unexpected end of file')
   if (numbers.size === 0) throw fault ?? new IoError('BAD_LOG', `${file} has no requests with blocks`)
   const sorted = inOrder(requests)
   const origin = sorted[0]?.at ?? 0

@@ -3,7 +3,7 @@
 import { type Board, HEAD } from '../lanes/board.ts'
 import { joinErrors, joinFailures } from '../lanes/errors.ts'
 import type { ErrorCount } from '../lanes/jobs.ts'
-import { withDiagnostics } from '../shared/diagnostics.ts'
+import { diagnostic, withDiagnostics } from '../shared/diagnostics.ts'
 import { PROGRESS_INTERVAL_MS } from '../shared/limits.ts'
 import { type Activity, PauseDetector } from '../shared/pauses.ts'
 import { StallMeter } from '../shared/stalls.ts'
@@ -118,6 +118,8 @@ export class StageMeter {
       failures: joinFailures(errors()),
       ...(activity === null ? {} : { pauses: this.#pauses.pauses() }),
     }
-    return withDiagnostics(result, engineWarnings(result, headSum(boards, HEAD.THROTTLED)))
+    const seconds = Math.round(this.#pauses.unsureMs / 100) / 10
+    const unsure = seconds === 0 ? null : diagnostic('PAUSE_UNSURE', { seconds })
+    return withDiagnostics(result, [...engineWarnings(result, headSum(boards, HEAD.THROTTLED)), unsure])
   }
 }

@@ -12,7 +12,7 @@ import { codeOf, IoError, messageOf } from '../shared/errors.ts'
 import { schemeOf } from '../shared/schemes.ts'
 import type { OpName } from '../shared/types.ts'
 import { asFolder } from '../shared/uri.ts'
-import { ARRAY_ADVICE, CUT_OFF, linesOf } from './replay-text.ts'
+import { ARRAY_ADVICE, eachLine, firstRow } from './replay-text.ts'
 import { isRow, Table } from './table.ts'
 
 /** About 2 GiB of memory, most of it for names. */
@@ -111,20 +111,14 @@ function plural(count: number, word: string): string {
 /** Reads only the first lines. Throws IoError if the log can't be read, or isn't one. */
 export async function checkReplayRows(log: string): Promise<void> {
   try {
-    for (const file of await filesOf(log)) await checkFile(file)
+    for (const file of await filesOf(log)) {
+      const first = await firstRow(file)
+      if (first === undefined) throw new IoError('BAD_LOG', `${file} is empty`)
+      tableOf(first, file)
+    }
   } catch (error) {
     throw unreadable(log, error)
   }
-}
-
-async function checkFile(file: string): Promise<void> {
-  for await (const lines of linesOf(file)) {
-    const first = lines.find(isRow)
-    if (first === undefined) continue
-    tableOf(first, file)
-    return
-  }
-  throw new IoError('BAD_LOG', `${file} is empty`)
 }
 
 export function unreadable(log: string, error: unknown): IoError {
@@ -156,23 +150,13 @@ async function clockOffsets(log: string): Promise<ReadonlyMap<string, number>> {
 
 async function readFileInto(rows: ReplayRows, file: string, offsets: ReadonlyMap<string, number>): Promise<void> {
   let table: LogTable | null = null
-  let number = 0
-  let isWhole = true
-  try {
-    for await (const lines of linesOf(file)) {
-      for (const line of lines) {
-        number += 1
-        if (!isRow(line)) continue
-        if (table === null) table = tableOf(line, file)
-        else isWhole = readRow(rows, line, { table, file, number, offsets })
-      }
-    }
-  } catch (error) {
-    // The program that wrote the log was killed, or a copy was interrupted. What is there is good.
-    if (codeOf(error) !== CUT_OFF) throw error
-    isWhole = false
-  }
-  if (!isWhole) rows.cut.push(file)
+  let isRowWhole = true
+  const isWhole = await eachLine(file, (line, number) => {
+    if (!isRow(line)) return
+    if (table === null) table = tableOf(line, file)
+    else isRowWhole = readRow(rows, line, { table, file, number, offsets })
+  })
+  if (!isWhole || !isRowWhole) rows.cut.push(file)
 }
 
 interface Origin {

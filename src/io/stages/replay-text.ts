@@ -4,11 +4,12 @@ import { createReadStream } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import type { Transform } from 'node:stream'
 import { constants, createGunzip, createZstdDecompress } from 'node:zlib'
-import { IoError } from '../shared/errors.ts'
+import { codeOf, IoError } from '../shared/errors.ts'
 import { decoderFor } from '../shared/text.ts'
+import { isRow } from './table.ts'
 
 /** The code of the error for packed data that is cut off, as zlib has it. */
-export const CUT_OFF = 'Z_BUF_ERROR'
+const CUT_OFF = 'Z_BUF_ERROR'
 
 /** A request with a million tokens has about 1.3 million characters. */
 const LINE_CHARS_MAX = 2 ** 24
@@ -41,6 +42,27 @@ export async function* linesOf(file: string): AsyncIterable<readonly string[]> {
     yield lines
   }
   yield [rest]
+}
+
+/**
+ * Calls `read` for each line, with its number. Returns false if the file is cut off: the program that wrote it was killed, or a copy
+ * was interrupted. The lines before that are good.
+ */
+export async function eachLine(file: string, read: (line: string, number: number) => void): Promise<boolean> {
+  let number = 0
+  try {
+    for await (const lines of linesOf(file)) for (const line of lines) read(line, ++number)
+    return true
+  } catch (error) {
+    if (codeOf(error) !== CUT_OFF) throw error
+    return false
+  }
+}
+
+/** Undefined if the file has only empty lines and comments. */
+export async function firstRow(file: string): Promise<string | undefined> {
+  for await (const lines of linesOf(file)) if (lines.some(isRow)) return lines.find(isRow)
+  return undefined
 }
 
 async function* unpacked(file: string): AsyncIterable<Buffer> {

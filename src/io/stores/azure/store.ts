@@ -11,7 +11,7 @@ import { isMissingObject } from '../http/faults.ts'
 import { encodeKey, queryOf } from '../http/keys.ts'
 import { sendParts, type Upload } from '../http/parts.ts'
 import { type Failures, HttpStore, type Listing, type StoreParts, type Version } from '../http/store.ts'
-import { decodeEntities, decodeUrl, Pages, tagSet, textOf } from '../http/xml.ts'
+import { decodeEntities, decodeUrl, markersCalled, pagesOf, tagSet, textOf } from '../http/xml.ts'
 import type { Call, ObjectRef, Owned } from '../types.ts'
 import { parsePlace } from './settings.ts'
 
@@ -176,31 +176,24 @@ export class AzureStore extends HttpStore {
 
   async *#blobs(listing: Omit<Listing, 'hasVersions'>, include: string): AsyncGenerator<readonly Blob[], undefined> {
     const { prefix, entriesMax, deadline, call } = listing
-    const pages = new Pages('NextMarker')
-    for (let next: readonly string[] | null = []; next !== null; ) {
+    const ask = ([marker = '']: readonly string[]) => {
       const query = queryOf({
         comp: 'list',
         include,
-        marker: next[0] ?? '',
+        marker,
         maxresults: `${entriesMax}`,
         prefix,
         restype: 'container',
       })
-      const { text } = await this.endpoint.request({
-        method: 'GET',
-        path: this.#containerPath,
-        query,
-        wantsText: true,
-        deadline,
-        call,
-      })
+      return this.endpoint.getText(this.#containerPath, query, { deadline, call })
+    }
+    for await (const { text } of pagesOf(ask, markersCalled('NextMarker'))) {
       if (!text.includes('<EnumerationResults')) throw new IoError('STORE_REFUSED', 'the answer is not a listing')
       const [, ...blobs] = text.split('<Blob>')
       yield blobs.map((xml) => {
         const [, attributes = '', name = ''] = /<Name([^>]*)>([^<]*)/.exec(xml) ?? []
         return { key: attributes.includes('Encoded="true"') ? decodeUrl(name) : decodeEntities(name), xml }
       })
-      next = pages.after(text)
     }
   }
 

@@ -9,7 +9,7 @@ import { encodePart, queryOf } from '../http/keys.ts'
 import type { BodyStream, HttpRequest } from '../http/operation.ts'
 import { bodyOf, type Upload } from '../http/parts.ts'
 import { type Failures, HttpStore, type Listing, type StoreParts, type Version } from '../http/store.ts'
-import { Pages, parse } from '../http/xml.ts'
+import { pagesOf, parse } from '../http/xml.ts'
 import { parsePlace } from '../s3/place.ts'
 import type { Call, ObjectRef, Owned } from '../types.ts'
 
@@ -180,23 +180,17 @@ export class JsonStore extends HttpStore {
 
   async *#items(listing: Listing, fields: string): AsyncIterable<z.infer<typeof item>[]> {
     const { prefix, hasVersions, entriesMax, deadline, call } = listing
-    const pages = new Pages()
     const wanted = {
       fields: `items(${fields}),nextPageToken`,
       maxResults: `${entriesMax}`,
       prefix,
       versions: hasVersions ? 'true' : '',
     }
-    for (let pageToken = ''; ; pages.pass(pageToken)) {
-      const query = queryOf({ ...wanted, pageToken })
-      const { items, nextPageToken } = await this.#ask(
-        { method: 'GET', path: this.layout.root.slice(0, -1), query, deadline, call },
-        page,
-      )
+    const request = { method: 'GET', path: this.layout.root.slice(0, -1), deadline, call } as const
+    const ask = ([pageToken = '']: readonly string[]) =>
+      this.#ask({ ...request, query: queryOf({ ...wanted, pageToken }) }, page)
+    for await (const { items } of pagesOf(ask, ({ nextPageToken }) => (nextPageToken === '' ? null : [nextPageToken])))
       yield items ?? []
-      if (nextPageToken === '') return
-      pageToken = nextPageToken
-    }
   }
 
   async createBucket(): Promise<void> {

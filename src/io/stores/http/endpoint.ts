@@ -108,6 +108,11 @@ export class Endpoint implements OperationHost {
     })
   }
 
+  /** A GET whose answer is kept as text. */
+  getText(path: string, query: string, more?: Partial<HttpRequest>): Promise<HttpResponse> {
+    return this.request({ ...more, method: 'GET', path, query, wantsText: true })
+  }
+
   #startSweep(): ReturnType<typeof setInterval> {
     const share = (this.#options.timeoutMs ?? LAST_WORDS_MS) / 10
     const timer = setInterval(() => this.#cutLate(), Math.min(SWEEP_MS_MAX, Math.max(SWEEP_MS_MIN, share)))

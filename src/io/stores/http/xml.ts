@@ -59,41 +59,37 @@ export function parseListPage(text: string, start = '<ListBucketResult'): string
   return keys
 }
 
-/** Leads through the pages of one listing. */
-export class Pages {
-  readonly #names: readonly string[]
-  #known = ''
-  #passed = 0
-
-  /** `names`: of the elements that say where the next page starts. */
-  constructor(...names: string[]) {
-    this.#names = names
-  }
-
-  /**
-   * The texts of these elements, '' for missing ones. Null on the last page. Throws IoError STORE_REFUSED if the server leads to a
-   * page again, because the listing would never end.
-   */
-  after(page: string): readonly string[] | null {
-    // Some servers also say where a page after the last one would start.
-    if (/<IsTruncated>\s*false\s*</.test(page)) return null
-    const next = this.#names.map((name) => textOf(page, name) ?? '')
-    if (next[0] === '') {
-      if (!/<IsTruncated>\s*true\s*</.test(page)) return null
-      throw new IoError('STORE_REFUSED', 'the listing continues, but the server does not say where')
-    }
-    this.pass(next.join(' '))
-    return next
-  }
-
-  /** Notes where the next page starts. Throws like `after`. */
-  pass(place: string): void {
-    if (place === this.#known) {
+/**
+ * The pages of one listing. `ask` gets the markers that say where a page starts, none for the first one. `markersIn` returns those for
+ * the next page, or null. Throws IoError STORE_REFUSED if the server leads to a page again, because the listing would never end.
+ */
+export async function* pagesOf<Page>(
+  ask: (markers: readonly string[]) => Promise<Page>,
+  markersIn: (page: Page) => readonly string[] | null,
+): AsyncGenerator<Page> {
+  let known = ''
+  for (let markers: readonly string[] | null = [], count = 1; ; count++) {
+    const page: Page = await ask(markers)
+    yield page
+    markers = markersIn(page)
+    if (markers === null) return
+    if (markers.join(' ') === known) {
       throw new IoError('STORE_REFUSED', 'the listing would never end: the server leads to the same page again')
     }
     // Remembering pages 1, 2, 4, 8 and so on is enough to notice a circle of any length.
-    this.#passed += 1
-    if (Number.isInteger(Math.log2(this.#passed))) this.#known = place
+    if (Number.isInteger(Math.log2(count))) known = markers.join(' ')
+  }
+}
+
+/** For `pagesOf`: finds the texts of these elements in a page, '' for missing ones. */
+export function markersCalled(...names: string[]): (page: { readonly text: string }) => string[] | null {
+  return ({ text }) => {
+    // Some servers also say where a page after the last one would start.
+    if (/<IsTruncated>\s*false\s*</.test(text)) return null
+    const markers = names.map((name) => textOf(text, name) ?? '')
+    if (markers[0] !== '') return markers
+    if (!/<IsTruncated>\s*true\s*</.test(text)) return null
+    throw new IoError('STORE_REFUSED', 'the listing continues, but the server does not say where')
   }
 }
 

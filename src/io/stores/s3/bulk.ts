@@ -6,12 +6,15 @@ import { type Header, md5Of } from '../http/checksum.ts'
 import type { Endpoint } from '../http/endpoint.ts'
 import { answerError } from '../http/faults.ts'
 import { encodePart, queryOf } from '../http/keys.ts'
-import type { HttpResponse } from '../http/operation.ts'
-import { elementsOf, escapeText, Pages, textOf } from '../http/xml.ts'
+import type { HttpRequest, HttpResponse } from '../http/operation.ts'
+import { elementsOf, escapeText, markersCalled, pagesOf, textOf } from '../http/xml.ts'
 import type { Call } from '../types.ts'
 
 /** What one request deletes, at most. */
 export const DELETES_MAX = 1000
+const PAGE = `${S3_PAGE_ENTRIES}`
+
+export const AFTER_VERSION = markersCalled('NextKeyMarker', 'NextVersionIdMarker')
 
 export interface KeyVersion {
   readonly key: string
@@ -50,13 +53,9 @@ export class Bulk {
     this.#versionHeaders = versionHeaders
   }
 
-  #get(query: string, headers: readonly Header[] = []): Promise<HttpResponse> {
-    return this.#endpoint.request({ method: 'GET', path: this.#bucketPath, query, headers, wantsText: true })
-  }
-
   /** Whether the bucket keeps, or has kept, old versions. Null if the server doesn't tell us. */
   hasVersions(): Promise<boolean | null> {
-    this.#hasVersions ??= this.#get('versioning=').then(
+    this.#hasVersions ??= this.#endpoint.getText(this.#bucketPath, 'versioning=').then(
       ({ text }) => text.includes('<Status>'),
       () => null,
     )
@@ -108,12 +107,11 @@ export class Bulk {
     const versions: ListedVersion[] = []
     // Keys after the marker are listed, so start a little before the first one.
     const before = first.toString().slice(0, -1)
-    const pages = new Pages('NextKeyMarker', 'NextVersionIdMarker')
-    let next: readonly string[] | null = [before.startsWith(prefix) ? before : '']
-    while (next !== null && Buffer.compare(Buffer.from(next[0] ?? ''), last) <= 0) {
-      const text = await this.#versionPage(prefix, next)
-      versions.push(...versionsIn(text).filter(({ key }) => wanted.has(key)))
-      next = pages.after(text)
+    const start = [before.startsWith(prefix) ? before : '']
+    const ask = (markers: readonly string[]) => this.versionPage(prefix, markers.length === 0 ? start : markers)
+    for await (const page of pagesOf(ask, AFTER_VERSION)) {
+      versions.push(...versionsIn(page.text).filter(({ key }) => wanted.has(key)))
+      if (Buffer.compare(Buffer.from(AFTER_VERSION(page)?.[0] ?? ''), last) > 0) break
     }
     return versions
   }
@@ -121,23 +119,21 @@ export class Bulk {
   /** Keys that start with `prefix` and have an old version or a delete marker, page by page. */
   async *keysWithHistory(prefix: string): AsyncIterable<string[]> {
     // A page continues after a whole key: the caller may have deleted the version at which the last page ended.
-    const pages = new Pages('NextKeyMarker')
-    for (let next: readonly string[] | null = []; next !== null; ) {
-      const text = await this.#versionPage(prefix, next)
+    for await (const { text } of pagesOf(
+      (markers) => this.versionPage(prefix, markers),
+      markersCalled('NextKeyMarker'),
+    )) {
       yield versionsIn(text).flatMap(({ key, state }) => (state === 'old' || state === 'marker' ? key : []))
-      next = pages.after(text)
     }
   }
 
-  async #versionPage(prefix: string, [key = '', id = '']: readonly string[]): Promise<string> {
-    const query = queryOf({
-      'key-marker': key,
-      'max-keys': `${S3_PAGE_ENTRIES}`,
-      prefix,
-      'version-id-marker': id,
-      versions: null,
-    })
-    return (await this.#get(query, this.#versionHeaders)).text
+  versionPage(
+    prefix: string | null,
+    [key = '', id = '']: readonly string[],
+    more?: Partial<HttpRequest>,
+  ): Promise<HttpResponse> {
+    const query = queryOf({ 'key-marker': key, 'max-keys': PAGE, prefix, 'version-id-marker': id, versions: null })
+    return this.#endpoint.getText(this.#bucketPath, query, { ...more, headers: this.#versionHeaders })
   }
 
   /** Unfinished uploads of keys that start with `prefix`, and maybe of others. */
@@ -153,24 +149,18 @@ export class Bulk {
   }
 
   async *#uploads(prefix: string): AsyncGenerator<Upload, { found: number; server: string }> {
-    const pages = new Pages('NextKeyMarker', 'NextUploadIdMarker')
     const seen = { found: 0, server: '' }
-    for (let next: readonly string[] | null = []; next !== null; ) {
-      const query = queryOf({
-        'key-marker': next[0] ?? '',
-        'max-uploads': `${S3_PAGE_ENTRIES}`,
-        prefix,
-        'upload-id-marker': next[1] ?? '',
-        uploads: null,
-      })
-      const { text, headers } = await this.#get(query)
+    const ask = ([key = '', id = '']: readonly string[]) => {
+      const query = queryOf({ 'key-marker': key, 'max-uploads': PAGE, prefix, 'upload-id-marker': id, uploads: null })
+      return this.#endpoint.getText(this.#bucketPath, query)
+    }
+    for await (const { text, headers } of pagesOf(ask, markersCalled('NextKeyMarker', 'NextUploadIdMarker'))) {
       seen.server = String(headers.server)
       for (const element of elementsOf(text, 'Upload')) {
         const [key, id] = [textOf(element, 'Key'), textOf(element, 'UploadId')]
         seen.found++
         if (key !== null && id !== null) yield { key, id }
       }
-      next = pages.after(text)
     }
     return seen
   }

@@ -10,9 +10,9 @@ import { encodeKey, queryOf } from '../http/keys.ts'
 import type { HttpResponse } from '../http/operation.ts'
 import type { Upload } from '../http/parts.ts'
 import { type Failures, HttpStore, type Layout, type Listing, type StoreParts, type Version } from '../http/store.ts'
-import { escapeText, Pages, parseListPage, tagSet } from '../http/xml.ts'
+import { escapeText, markersCalled, pagesOf, parseListPage, tagSet } from '../http/xml.ts'
 import type { Call, ObjectRef, Owned } from '../types.ts'
-import { Bulk, DELETES_MAX, isWritable, type KeyVersion } from './bulk.ts'
+import { AFTER_VERSION, Bulk, DELETES_MAX, isWritable, type KeyVersion } from './bulk.ts'
 import { parsePlace } from './place.ts'
 import type { S3Settings } from './settings.ts'
 import { upload } from './upload.ts'
@@ -37,10 +37,8 @@ const S3: Dialect = { mayRefuseBatches: false, versionKey: 'versionId', versionH
 
 export class S3Store extends HttpStore {
   readonly #settings: S3Settings
-  readonly #bucket: string
   readonly #bucketPath: string
   readonly #bulk: Bulk
-  readonly #versionHeaders: readonly Header[]
 
   constructor(parts: StoreParts, settings: S3Settings, { versionHeaders, ...dialect } = S3) {
     const { bucket, prefix } = parsePlace(parts.base)
@@ -57,10 +55,8 @@ export class S3Store extends HttpStore {
       readHeaders: keyHeaders('x-amz', customerKey),
     })
     this.#settings = settings
-    this.#bucket = bucket
     this.#bucketPath = settings.isVirtual ? root : root.slice(0, -1)
     this.#bulk = new Bulk(parts.endpoint, this.#bucketPath, versionHeaders)
-    this.#versionHeaders = versionHeaders
   }
 
   protected headersToCreate({ storageClass, tags }: OpOptions): Header[] {
@@ -79,7 +75,7 @@ export class S3Store extends HttpStore {
   }
 
   async copy(from: this, ref: ObjectRef, name: string, call?: Call): Promise<void> {
-    const source = `/${from.#bucket}/${encodeKey(from.keyOf(ref.dir + ref.file))}`
+    const source = `/${from.layout.bucket}/${encodeKey(from.keyOf(ref.dir + ref.file))}`
     const own = this.creating(call)
     const headers: Header[] = [
       ...own,
@@ -157,37 +153,17 @@ export class S3Store extends HttpStore {
     }
   }
 
-  protected async *pages({
-    prefix,
-    hasVersions,
-    entriesMax,
-    deadline,
-    call,
-  }: Listing): AsyncIterable<readonly string[]> {
-    const pages = hasVersions ? new Pages('NextKeyMarker', 'NextVersionIdMarker') : new Pages('NextContinuationToken')
-    for (let next: readonly string[] | null = []; next !== null; ) {
-      const [from = '', version = ''] = next
-      const common = { 'max-keys': `${entriesMax}`, prefix: prefix === '' ? null : prefix }
-      const query = hasVersions
-        ? queryOf({ 'key-marker': from, ...common, 'version-id-marker': version, versions: null })
-        : queryOf({
-            'continuation-token': from,
-            delimiter: entriesMax === 1 ? '/' : '',
-            'encoding-type': 'url',
-            'list-type': '2',
-            ...common,
-          })
-      const { text } = await this.endpoint.request({
-        method: 'GET',
-        path: this.#bucketPath,
-        query,
-        headers: hasVersions ? this.#versionHeaders : [],
-        wantsText: true,
-        deadline,
-        call,
-      })
+  protected async *pages(listing: Listing): AsyncIterable<readonly string[]> {
+    const { hasVersions, entriesMax, deadline, call } = listing
+    const common = { 'max-keys': `${entriesMax}`, prefix: listing.prefix === '' ? null : listing.prefix }
+    const ask = (markers: readonly string[]): Promise<HttpResponse> => {
+      if (hasVersions) return this.#bulk.versionPage(common.prefix, markers, { deadline, call })
+      const start = { 'continuation-token': markers[0] ?? '', delimiter: entriesMax === 1 ? '/' : '' }
+      const query = queryOf({ ...start, 'encoding-type': 'url', 'list-type': '2', ...common })
+      return this.endpoint.getText(this.#bucketPath, query, { deadline, call })
+    }
+    for await (const { text } of pagesOf(ask, hasVersions ? AFTER_VERSION : markersCalled('NextContinuationToken'))) {
       yield parseListPage(text, hasVersions ? '<List' : '<ListBucketResult')
-      next = pages.after(text)
     }
   }
 
