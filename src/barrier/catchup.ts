@@ -23,7 +23,7 @@ export function askDecisions(step: Step, plan: PlanState, to: PeerId, until: num
   step.send(to, { type: 'catchup', plan: plan.ref, sequence: plan.openSequence })
 }
 
-/** Gossip announced a decision whose value is probably on its way: wait as if we had just requested it. */
+/** The leader announced a decision whose value is probably on its way: wait as if we had just requested it. */
 export function awaitDecision({ state, now }: Step, plan: PlanState, until: number): void {
   plan.catchup ??= { until, at: now, waitMs: heartbeatSpec(state).heartbeatIntervalMs }
 }

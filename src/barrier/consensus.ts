@@ -293,7 +293,6 @@ function announce(
     attendees(plan).map((member) => member.peer),
     message,
   )
-  step.broadcast(message)
 }
 
 export function askPromise(step: Step, peer: PeerId): void {

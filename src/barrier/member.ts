@@ -263,7 +263,8 @@ function followFor(
   if (foreign) step.send(from, { type: 'catchup', plan: plan.ref, sequence: plan.openSequence })
   else if (plan !== null && message.sequence > plan.openSequence) askDecisions(step, plan, from, message.sequence)
   const same = state.leader !== null && sameBallot(state.leader, message.ballot)
-  if (type === 'pong') state.silentLeader = null
+  // A pong that arrives after its connection has closed doesn't show that the leader is back.
+  if (type === 'pong' && state.peers.get(from)?.connected === true) state.silentLeader = null
   if (foreign && !same) return false
   if (state.leader === null || !same) {
     const before = state.leader

@@ -196,10 +196,10 @@ export function onDecided(step: Step, from: PeerId, message: Of<'decided'>): voi
     return
   }
   const plan = openPlan(state)
-  // Gossip also brings decisions of other plans.
+  // The plan may have ended for this peer by a decision that it had requested.
   if (plan === null || !samePlan(plan.ref, message.plan)) return
   if (message.sequence < plan.openSequence) {
-    // Each decision arrives twice, directly and by gossip, so only report older ones.
+    // This peer may have caught up on the last decision already, so only report older ones.
     if (message.sequence < plan.openSequence - 1) {
       step.reject('stale_sequence', from, 'decided', `${plan.openSequence}`, `${message.sequence}`)
     }

@@ -20,9 +20,6 @@ export interface GossipEvents {
   guardOf(peer: string): Guard | undefined
 }
 
-/** Other types are refused if they come by gossip. */
-const gossiped: ReadonlySet<Message['type']> = new Set(['heartbeat', 'decided'])
-
 type Draft = Gossip extends infer One
   ? One extends Gossip
     ? Omit<One, 'run' | 'incarnation' | 'number'>
@@ -39,8 +36,6 @@ export class GossipTopic {
   #number = 0
   /** The highest message number seen, by author and incarnation. */
   readonly #seen = new Map<string, number>()
-  #decided: Extract<Message, { type: 'decided' }> | undefined
-  #decidedTimer: NodeJS.Timeout | undefined
 
   constructor(node: Node, run: string, incarnation: string, events: GossipEvents) {
     this.#node = node
@@ -64,12 +59,7 @@ export class GossipTopic {
   }
 
   message(message: Message): void {
-    if (message.type === 'decided') this.#later(message)
-    else this.#publish({ type: 'message', message })
-  }
-
-  close(): void {
-    clearTimeout(this.#decidedTimer)
+    this.#publish({ type: 'message', message })
   }
 
   progress(data: unknown): void {
@@ -78,15 +68,6 @@ export class GossipTopic {
 
   watching(): void {
     this.#publish({ type: 'watching' })
-  }
-
-  /** Delayed, so that it doesn't slow down a release. A peer that missed older decisions notices by the newest one. */
-  #later(message: Extract<Message, { type: 'decided' }>): void {
-    this.#decided = message
-    this.#decidedTimer ??= setTimeout(() => {
-      this.#decidedTimer = undefined
-      if (this.#decided !== undefined) this.#publish({ type: 'message', message: this.#decided })
-    }, limits.decidedGossipMs)
   }
 
   #publish(draft: Draft): void {
@@ -151,7 +132,8 @@ export class GossipTopic {
     const checked = checkGossip(document)
     if (!checked.ok) return checked.fault
     if (checked.value.run !== this.#run) return `run ${checked.value.run}`
-    if (checked.value.type === 'message' && !gossiped.has(checked.value.message.type)) return checked.value.message.type
+    if (checked.value.type === 'message' && checked.value.message.type !== 'heartbeat')
+      return checked.value.message.type
     return checked.value
   }
 }

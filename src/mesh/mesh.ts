@@ -93,7 +93,8 @@ class RunningMesh implements Mesh {
   #clients = 0
   readonly #agents = new Set<string>()
   readonly #subscribers = new Subscribers({
-    agents: () => this.#agents.size,
+    agents: () => this.#agents,
+    isLinked: (peer) => this.#peers.isLinked(peer),
     isWatching: () => this.#options.watchesProgress === true || this.#clients > 0,
     announce: () => this.#gossip?.watching(),
   })
@@ -235,7 +236,6 @@ class RunningMesh implements Mesh {
     clearInterval(this.#connectingTimer)
     this.#driver?.stop()
     this.#peers.close()
-    this.#gossip?.close()
     this.#subscribers.close()
     await this.#rendezvous?.close().catch(() => undefined)
     // libp2p waits for slow peers; connections that are still open then end with the process.

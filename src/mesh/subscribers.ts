@@ -1,14 +1,15 @@
 /**
- * Who gets the progress of this agent. By gossip, each of N agents would check N signatures per second. So in a large run the
- * peers that show progress say so, and the others send it to them directly.
+ * Who gets the progress of this agent. By gossip, each of N agents would check N signatures per second. So it is sent
+ * directly: to all agents in a small run, and in a large run to the peers that say that they show it.
  */
 
 import { now } from './clock.ts'
 import { limits } from './limits.ts'
 
 export interface SubscriberActions {
-  /** Number of other agents that are here. */
-  agents(): number
+  /** The other agents that are here. */
+  agents(): ReadonlySet<string>
+  isLinked(peer: string): boolean
   /** This peer needs the progress of the others. */
   isWatching(): boolean
   announce(): void
@@ -26,12 +27,13 @@ export class Subscribers {
     this.#acts = acts
   }
 
-  /** The peers that get progress directly; null if gossip is cheap enough, or cheaper. */
+  /** The peers that get progress directly. Null: use gossip, because a link is missing or many peers watch. */
   receivers(): string[] | null {
+    const agents = [...this.#acts.agents()]
+    if (agents.length < limits.progressToAllAgentsMax)
+      return agents.every((peer) => this.#acts.isLinked(peer)) ? agents : null
     const watchers = this.#heardWithin(limits.watchingForgottenMs)
-    return this.#acts.agents() < limits.progressGossipAgentsMax || watchers.length > limits.watchersMax
-      ? null
-      : watchers
+    return watchers.length > limits.watchersMax ? null : watchers
   }
 
   add(peer: string): void {
@@ -59,7 +61,7 @@ export class Subscribers {
     this.#dueAt = now() + ms
     this.#timer = setTimeout(() => {
       // Others may see more agents than this peer does. If enough others watch, all progress comes by gossip anyway.
-      const isLarge = this.#acts.agents() >= limits.progressGossipAgentsMax * 0.75
+      const isLarge = this.#acts.agents().size >= limits.progressToAllAgentsMax * 0.75
       const isGossiped = this.#heardWithin(2 * limits.watchingAgainMs).length > limits.watchersMax
       if (isLarge && !isGossiped && this.#acts.isWatching()) this.#acts.announce()
       this.#announceAfter(limits.watchingAgainMs)

@@ -13,7 +13,7 @@ it('peers that watch or serve a client get progress, and no others', { timeout: 
     await quiet('server'),
     await quiet('sender'),
   ]
-  while (world.peers.length <= limits.progressGossipAgentsMax + 1) await quiet(`p${world.peers.length}`)
+  while (world.peers.length <= limits.progressToAllAgentsMax + 1) await quiet(`p${world.peers.length}`)
   await met(world.peers, 90_000)
   const timer = setInterval(() => sender.mesh.publishProgress({ ops: 7 }), 200)
   onTestFinished(() => clearInterval(timer))
@@ -30,11 +30,18 @@ it('peers that watch or serve a client get progress, and no others', { timeout: 
   expect(world.peers.filter(hears).map(({ name }) => name)).toEqual(['watcher', 'server'])
 })
 
-it('progress is gossiped in small runs, and if many peers watch', () => {
-  let agents = 7
-  const subscribers = new Subscribers({ agents: () => agents, isWatching: () => false, announce: () => undefined })
+it('progress goes to all in small runs, and is gossiped if a link is missing or many peers watch', () => {
+  const agents = new Set(['a', 'b'])
+  const subscribers = new Subscribers({
+    agents: () => agents,
+    isLinked: (peer) => peer !== 'unlinked',
+    isWatching: () => false,
+    announce: () => undefined,
+  })
+  expect(subscribers.receivers()).toEqual(['a', 'b'])
+  agents.add('unlinked')
   expect(subscribers.receivers()).toBeNull()
-  agents = 200
+  for (let at = 0; at < 200; at += 1) agents.add(`p${at}`)
   expect(subscribers.receivers()).toEqual([])
   for (let at = 0; at <= limits.watchersMax; at += 1) subscribers.add(`p${at}`)
   expect(subscribers.receivers()).toBeNull()
