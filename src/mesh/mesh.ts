@@ -165,6 +165,10 @@ class RunningMesh implements Mesh {
     return [self, ...this.#peers.list()]
   }
 
+  awaitsLocalPeer(): boolean {
+    return this.#peers.isConnecting(true)
+  }
+
   status(): CoreStatus {
     return this.#agent().status()
   }

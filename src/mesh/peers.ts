@@ -170,8 +170,8 @@ export class Peers {
   }
 
   /** True while a peer is being dialled, or is connected but hasn't said hello. */
-  isConnecting(): boolean {
-    const unmet = [...this.#records.all()].filter(({ info }) => info === undefined)
+  isConnecting(onlyNear = false): boolean {
+    const unmet = [...this.#records.all()].filter(({ info, near }) => info === undefined && (near || !onlyNear))
     return unmet.some((record) => record.dialing || this.#dialer.isConnected(record))
   }
 

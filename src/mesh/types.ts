@@ -105,6 +105,8 @@ export interface Mesh {
   addrs(): readonly string[]
   /** Known peers of this run, self first. */
   peers(): readonly PeerInfo[]
+  /** True while a process of this run on this host is being dialled or greeted: it exists, but may lack CPU time. */
+  awaitsLocalPeer?(): boolean
   status(): CoreStatus
   /**
    * Reports events in order; the listener must not throw. Returns a function that removes it. Events from before the first

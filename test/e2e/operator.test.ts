@@ -351,3 +351,17 @@ describe('without a majority', () => {
     }
   })
 })
+
+it('abort waits longer than --wait for a peer of this host that is slow to answer', async () => {
+  await using cluster = await Cluster.create()
+  const peer = cluster.start('a')
+  await cluster.until('it listens', () => cluster.of('node.listening').length === 1)
+  peer.kill('SIGSTOP')
+  const flags = ['--run-id', cluster.runId, '--no-mdns', '--wait', '0.2']
+  const abort = cluster.command(['abort', ...flags])
+  // Both commands search for the same time, so abort would have given up after two searches of status.
+  for (const _ of [1, 2]) expect((await cluster.command(['status', ...flags]).ended).code).toBe(4)
+  peer.kill('SIGCONT')
+  expect((await abort.ended).code).toBe(0)
+  expect(abort.stdout).toContain('no plan is running')
+}, 120_000)

@@ -12,6 +12,8 @@ import { type AskedMesh, askPeer, askPeers } from './status.ts'
 
 /** The members have to agree on an abort, which takes a live majority far less than this. */
 const ABORT_TIMEOUT_MS = 10_000
+/** The load that is to be aborted may leave its agent little CPU time for a handshake. */
+const BUSY_PEER_MS = 25_000
 
 type AbortOutcome =
   | { readonly kind: 'idle' }
@@ -21,7 +23,7 @@ type AbortOutcome =
   | { readonly kind: 'unknown'; readonly silent: readonly string[] }
 
 export async function abortPlan(command: Options<'abort'>): Promise<number> {
-  const mesh = await joinAsClient(command)
+  const mesh = await joinAsClient({ ...command, busyPeerMs: BUSY_PEER_MS })
   try {
     const outcome = await askMembers(mesh, command.reason)
     const isStopped = outcome.kind === 'ended' ? outcome.status === 'aborted' : outcome.kind !== 'unknown'

@@ -47,9 +47,10 @@ async function readKeyFile(file: string): Promise<Uint8Array> {
 /**
  * Joins a run as a client and waits until one of its peers is found; the caller closes the mesh. Throws a PacelineError
  * with code `NO_PEER`. `secret`: its content, if it has been read already. `stop`: ends the search when it settles.
+ * `busyPeerMs`: further time for a peer of this host that is running but hasn't answered yet.
  */
 export async function joinAsClient(
-  flags: ClientFlags,
+  flags: ClientFlags & { readonly busyPeerMs?: number },
   secret?: Uint8Array | null,
   stop?: Promise<unknown>,
 ): Promise<Mesh> {
@@ -72,7 +73,10 @@ export async function joinAsClient(
     if (event.type === 'trouble') process.stderr.write(`warning: ${event.error.message}\n`)
     if (event.type === 'refused') refused.push(event)
   })
-  const isFound = await waitForAgent(mesh, flags.wait, stop)
+  const { wait, busyPeerMs = 0 } = flags
+  const isFound =
+    (await waitForAgent(mesh, wait, stop)) ||
+    (busyPeerMs > 0 && mesh.awaitsLocalPeer?.() === true && (await waitForAgent(mesh, busyPeerMs, stop)))
   stopListening()
   if (isFound) return mesh
   await mesh.close()
