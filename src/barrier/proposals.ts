@@ -57,6 +57,8 @@ export function onPropose(step: Step, from: PeerId, message: Of<'propose'>): voi
     step.reject('conflict', from, 'propose', 'a decision that the policy allows', fault)
     return
   }
+  // This answers a request for the open value, which would otherwise hold back the next request for a heartbeat interval.
+  if (plan.catchup?.until === plan.openSequence + 1) plan.catchup = null
   follow(step, ballot)
   const { announced } = plan
   if (announced !== null && sameBallot(announced.ballot, ballot)) applyDecision(step, decision, announced.startAt)
