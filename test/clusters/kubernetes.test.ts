@@ -91,6 +91,14 @@ describe.skipIf(noLab !== null)('Kubernetes', { timeout: 240_000 }, () => {
     expect(lab.summary()).toMatchObject({ status: 'completed' })
   })
 
+  it('profiles a claim', async () => {
+    const flags = ['--kubernetes', '--namespace', 'bench', ...IMAGE, '--claim', 'data', '--agents', '1']
+    const small = ['--time', '4s', '--size', '64MiB']
+    await endsWith(lab.start('', [lab.executable, 'profile', '/mnt/bench', ...flags, ...small]), 0)
+    expect(lab.summary()).toMatchObject({ status: 'completed' })
+    expect(readdirSync(shared).filter((name) => name.startsWith('paceline-profile'))).toEqual([])
+  })
+
   it('copies the log of a replay into the pods', async () => {
     const header =
       'idx\tthread\top\tclient_id\tn_objects\tbytes\tendpoint\tfile\terror\tstart\tfirst_byte\tend\tduration_ns'

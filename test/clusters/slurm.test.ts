@@ -54,6 +54,31 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
     expect(lab.summary()).toMatchObject({ status: 'completed', agents: NODES })
     expectLogs(NODES)
     expect(inCache('runs')).toEqual([])
+    expect(await lab.do('run', 'scontrol', 'show', 'job')).toContain('JobState=COMPLETED')
+    expect(await lab.do('run', 'sh', '-c', 'cat /proc/[0-9]*/comm || true')).not.toContain('salloc')
+  })
+
+  it('profiles a folder', async () => {
+    const flags = ['--slurm', '--nodes', '2', '--time', '4s', '--size', '64MiB']
+    await endsWith(lab.start('', [lab.executable, 'profile', lab.folder, ...flags]), 0)
+    expect(lab.summary()).toMatchObject({ status: 'completed', agents: ['node1', 'node2'] })
+    expect(readdirSync(lab.folder).filter((name) => name.startsWith('paceline-profile'))).toEqual([])
+  })
+
+  it.each([
+    ['--slurm', (paceline: string) => `${paceline} run plan.yaml --slurm --run-id batch`, '--attach'],
+    ['srun', (paceline: string) => `srun --no-kill ${paceline} run plan.yaml`, null],
+  ])('ends a batch job whose batch node loses power, under %s', async (name, script, attach) => {
+    const output = path.join(lab.folder, `${name}.txt`)
+    const sbatch = ['sbatch', '--nodes=3', '--no-kill', `--output=${output}`, '--wrap', script(lab.executable)]
+    await endsWith(lab.start(plan('4s', 'majority'), sbatch), 0)
+    await vi.waitFor(() => expect(readFileSync(output, 'utf8')).toContain('(first): started'), WAIT)
+    expect(readFileSync(output, 'utf8')).toContain('Switched off requeueing')
+    await cutPower()
+    await vi.waitFor(async () => expect(await jobs()).toBe(''), WAIT)
+    if (attach !== null) await lab.do('run', lab.executable, 'run', attach, 'batch', '--slurm')
+    expect(lab.summary().status).toBe('completed')
+    expect(lab.summary().stages.at(-1)?.counted).toEqual(['node2', 'node3'])
   })
 
   it("reports Slurm's reason for a refused job", async () => {
@@ -70,7 +95,7 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
   })
 
   it('uses the batch job that it runs in, and switches off requeueing', async () => {
-    const script = `${lab.executable} run plan.yaml --slurm && scontrol show job $SLURM_JOB_ID`
+    const script = `srun ${lab.executable} run plan.yaml --out other && ${lab.executable} run plan.yaml --slurm && scontrol show job $SLURM_JOB_ID`
     await endsWith(lab.start(plan('1s'), ['sbatch', '--nodes=2', '--output=job.txt', '--wrap', script]), 0)
     await vi.waitFor(async () => expect(await jobs()).toBe(''), WAIT)
     expect(lab.summary().agents).toHaveLength(2)
@@ -127,6 +152,9 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
       'plan.yaml',
     ])
     await hasStarted(started)
+    // The key is gone while the plan runs, so not even SIGKILL leaves it behind.
+    await vi.waitFor(() => expect(inCache().filter((name) => name.endsWith('.key'))).toEqual([]), WAIT)
+    expect(started.stderr).not.toContain('(second)')
     await cutPower()
     await endsWith(started, 0)
     expect(started.stdout).toContain('results: ')

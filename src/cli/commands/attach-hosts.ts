@@ -13,6 +13,7 @@ import {
   loadRun,
   type PeerFolder,
   type RunState,
+  say,
   stateOf,
 } from '../hosts/mod.ts'
 import { agentFolder, checkWritable, newFolder, readDecisions } from '../results/mod.ts'
@@ -23,9 +24,9 @@ import type { Options } from './commands.ts'
 import { endOfFolder, folderOfSamePlan } from './earlier-results.ts'
 import { tellEnd } from './ending.ts'
 import { launcherOfRun } from './launchers.ts'
-import { leaveHosts, placeIn, say } from './leave-hosts.ts'
-import { joinThrough } from './run-hosts.ts'
-import { followSession, QUIT_BY_HAND, type SessionEnd } from './session.ts'
+import { leaveHosts, placeIn } from './leave-hosts.ts'
+import { followOnHosts } from './run-hosts.ts'
+import { QUIT_BY_HAND, type SessionEnd } from './session.ts'
 import { type StopSignals, watchSignals } from './signals.ts'
 
 const LOOK_EVERY_MS = 2000
@@ -51,14 +52,18 @@ export async function attachToRun(command: Options<'run'>, runId: string): Promi
     const isAlive = states.includes('working') || states.includes('idle')
     const end =
       state !== null && isAlive
-        ? await followAgain(there, state, { command, signals })
-        : await collect(there, { runId, out: command.out, signals })
+        ? await followOnHosts(there, state, command, signals, async (mesh, follow) => {
+            const { plan, submission } = await findPlan(mesh, runId)
+            return await follow({ plan, attachedTo: submission, attachWith: `paceline run --attach ${runId}` })
+          })
+        : await collect(there, runId, command.out, signals)
     const all = state?.hosts.map(({ target }) => target) ?? targets
-    const { kind } = launcher.site
+    const { site } = launcher
     const where = {
-      hosts: kind === 'ssh' ? all.join(',') : null,
-      slurm: kind === 'slurm',
-      kubernetes: kind === 'kubernetes',
+      hosts: site.kind === 'ssh' ? all.join(',') : null,
+      slurm: site.kind === 'slurm',
+      kubernetes: site.kind === 'kubernetes',
+      namespace: site.kind === 'kubernetes' ? site.namespace : null,
     }
     tellEnd(end, runId, { ...command, ...where, hostsFile: null, port: state?.port ?? command.port })
     // Somebody who stops watching leaves the run alone.
@@ -76,17 +81,9 @@ export async function attachToRun(command: Options<'run'>, runId: string): Promi
 
 /** Hosts that can't be reached are named, and left out. */
 async function connectAgain(targets: readonly string[], launcher: Launcher): Promise<Host[]> {
-  const connected = await Promise.all(
-    targets.map(async (target) => {
-      try {
-        return await launcher.connect(target)
-      } catch (error) {
-        say(`warning: ${describeFailure(error).message}`)
-        return null
-      }
-    }),
-  )
-  const hosts = connected.filter((one) => one !== null)
+  const warn = (error: unknown) => say(`warning: ${describeFailure(error).message}`)
+  const connected = await Promise.all(targets.map((target) => launcher.connect(target).catch(warn)))
+  const hosts = connected.filter((one) => one !== undefined)
   if (hosts.length === 0) throw new PacelineError('NO_PEER', 'No host of this run can be reached', { exitCode: 4 })
   return hosts
 }
@@ -98,43 +95,13 @@ function peersOf(state: RunState, hosts: readonly Host[]): PeerFolder[] {
   })
 }
 
-async function followAgain(
-  peers: readonly PeerFolder[],
-  { run, port, secret }: RunState,
-  { command, signals }: { readonly command: Options<'run'>; readonly signals: StopSignals },
-): Promise<SessionEnd> {
-  const mesh = await Promise.race([joinThrough(peers, port, run, secret), signals.first])
-  if (typeof mesh === 'string') return QUIT_BY_HAND
-  try {
-    const { plan, submission } = await findPlan(mesh, run)
-    return await followSession({
-      mesh,
-      runId: run,
-      plan,
-      agents: null,
-      attachedTo: submission,
-      detach: false,
-      out: command.out,
-      quiet: command.json,
-      signals,
-      isPatient: true,
-      quitBeforeStart: false,
-      attachWith: `paceline run --attach ${run}`,
-      onStarted: () => {},
-    })
-  } finally {
-    await mesh.close()
-  }
-}
-
-interface Collecting {
-  readonly runId: string
-  readonly out: string
-  readonly signals: StopSignals
-}
-
 /** Peers that nobody can ask any more have written their results: makes one result folder from them. */
-async function collect(peers: readonly PeerFolder[], { runId, out, signals }: Collecting): Promise<SessionEnd> {
+async function collect(
+  peers: readonly PeerFolder[],
+  runId: string,
+  out: string,
+  signals: StopSignals,
+): Promise<SessionEnd> {
   if ((await Promise.race([haveEnded(peers), signals.first])) !== undefined) return QUIT_BY_HAND
   const written = await writtenBy(peers, out)
   const [most] = written

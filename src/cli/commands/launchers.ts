@@ -15,7 +15,6 @@ import {
 import { localPeerNames, type Plan } from '../plan/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
 import type { Options } from './commands.ts'
-import { say } from './leave-hosts.ts'
 
 const USUAL_IMAGE = 'docker.io/library/debian:12-slim'
 const USUAL_MOUNT = '/mnt/bench'
@@ -31,7 +30,7 @@ export async function launcherFor(
 ): Promise<Launcher> {
   if (command.slurm) {
     const usualNodes = localPeerNames(plan, null).length
-    return new SlurmLauncher({ runId, nodes: command.nodes, usualNodes, job: null, say })
+    return new SlurmLauncher({ runId, nodes: command.nodes, usualNodes, job: null })
   }
   if (command.kubernetes) {
     const names = localPeerNames(plan, command.agents)
@@ -42,7 +41,7 @@ export async function launcherFor(
       volume: volumeOf(command, foldersOf(plan, names, inputs)),
       inputs,
     }
-    return new KubernetesLauncher({ runId, pods, context: null, namespace: command.namespace, say })
+    return new KubernetesLauncher({ runId, pods, context: null, namespace: command.namespace })
   }
   const targets = (await listedHosts(command)) ?? plan.hosts
   if (command.ssh && targets.length === 0) {
@@ -58,17 +57,13 @@ export async function launcherOfRun(command: Options<'run'>, runId: string, stat
   const listed = await listedHosts(command)
   if (listed !== null) return sshLauncher(listed, site?.kind === 'ssh' ? site : USUAL_SSH)
   if (command.slurm || site?.kind === 'slurm') {
-    return new SlurmLauncher({ runId, nodes: null, usualNodes: 1, job: site?.kind === 'slurm' ? site.job : null, say })
+    return new SlurmLauncher({ runId, nodes: null, usualNodes: 1, job: site?.kind === 'slurm' ? site.job : null })
   }
-  if (command.kubernetes || site?.kind === 'kubernetes') {
-    const { context, namespace } = site?.kind === 'kubernetes' ? site : { context: null, namespace: command.namespace }
-    return new KubernetesLauncher({ runId, pods: null, context, namespace, say })
-  }
-  if (state !== null && site?.kind === 'ssh')
-    return sshLauncher(
-      state.hosts.map(({ target }) => target),
-      site,
-    )
+  if (site?.kind === 'kubernetes') return new KubernetesLauncher({ runId, pods: null, ...site })
+  if (command.kubernetes)
+    return new KubernetesLauncher({ runId, pods: null, context: null, namespace: command.namespace })
+  // The saved run names the hosts.
+  if (site?.kind === 'ssh') return sshLauncher([], site)
   const text = `This machine has not detached a run "${runId}": name its hosts with --hosts, or add --slurm or --kubernetes`
   throw new PacelineError('RUN_UNKNOWN', text, { exitCode: 4 })
 }

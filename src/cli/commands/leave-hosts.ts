@@ -1,7 +1,7 @@
 /** The end of a run on other hosts: stops its peers, fetches their logs, and removes their files once those have arrived. */
 
 import path from 'node:path'
-import { fetchFiles, type Launcher, type PeerFolder, removeRun } from '../hosts/mod.ts'
+import { fetchFiles, type Launcher, type PeerFolder, removeRun, say } from '../hosts/mod.ts'
 import { agentFolder } from '../results/mod.ts'
 import { atMost } from '../shared/at-most.ts'
 import { describeFailure } from '../shared/failure.ts'
@@ -48,11 +48,8 @@ export async function leaveHosts(peers: readonly PeerToLeave[], leaving: Leaving
   clearTimeout(patience)
   for (const warning of warnings) say(`warning: ${warning}`)
   await leaving.launcher.release()
-  const flags = leaving.launcher.attachFlags(
-    [...left].map(({ host }) => host.target),
-    true,
-  )
-  if (left.size === 0 || flags === null) return true
+  if (left.size === 0 || !leaving.launcher.keepsFiles) return true
+  const flags = leaving.launcher.attachFlags([...left].map(({ host }) => host.target))
   if (leaving.isStarted)
     say(`"paceline run --attach ${leaving.runId} ${flags}" fetches what is still on ${namesOf(left)}`)
   return false
@@ -82,8 +79,4 @@ export function placeIn(dir: string, { name }: PeerFolder): (file: string) => st
     file === 'log.jsonl'
       ? path.join(dir, agentFolder(name), 'events.jsonl')
       : path.join(dir, ...file.split('/').slice(2))
-}
-
-export function say(text: string): void {
-  process.stderr.write(`${text}\n`)
 }

@@ -125,23 +125,15 @@ function cleanupWords({ results, summary }: SessionEnd, runId: string, command: 
     const flags = { cleanupRun, runId, peer, secretFile, noMdns, agents: needsAll ? agents : null }
     return ['paceline', 'submit', plan, ...flagWords(flags)]
   }
-  const { hosts, hostsFile, ssh, slurm, kubernetes, claim, mount, namespace, image, runAs, envFile, allow, endpoint } =
-    command
-  if (isSlurmTask(command))
-    return [
-      'srun',
-      `--nodes=${agents}`,
-      'paceline',
-      'run',
-      plan,
-      ...flagWords({ cleanupRun, secretFile, envFile, allow, endpoint }),
-    ]
-  const where = {
+  const { hosts, hostsFile, ssh, slurm, kubernetes, claim, mount, namespace, image, runAs } = command
+  const access = { secretFile, envFile: command.envFile, allow: command.allow, endpoint: command.endpoint }
+  const words = (where: object) => ['paceline', 'run', plan, ...flagWords({ cleanupRun, ...where, ...access })]
+  if (isSlurmTask(command)) return ['srun', `--nodes=${agents}`, ...words({})]
+  return words({
     ...{ hosts, hostsFile, ssh, slurm, kubernetes, claim, mount, namespace, image },
     nodes: slurm ? agents : null,
     agents: kubernetes || !hasLauncher(command) ? agents : null,
     runAs: runAs === null ? null : `${runAs.uid}:${runAs.gid}`,
     port: command.port === PORT_DEFAULT ? null : `${command.port}`,
-  }
-  return ['paceline', 'run', plan, ...flagWords({ cleanupRun, ...where, secretFile, envFile, allow, endpoint })]
+  })
 }

@@ -9,11 +9,14 @@ import {
   type Host,
   installProgram,
   type Launcher,
+  multiaddrOf,
   peerFolder,
   planHosts,
   type ReadyHost,
   RemotePeer,
+  type RunState,
   saveRun,
+  say,
 } from '../hosts/mod.ts'
 import { kinds } from '../kinds/mod.ts'
 import type { Plan } from '../plan/mod.ts'
@@ -28,10 +31,10 @@ import { readEnvironment } from './env-file.ts'
 import { REPEATS_MAX } from './flags.ts'
 import { killedIn, killOfPeers } from './kill.ts'
 import { launcherFor } from './launchers.ts'
-import { leaveHosts, placeIn, say } from './leave-hosts.ts'
+import { leaveHosts, placeIn } from './leave-hosts.ts'
 import { joinAsClient, readSecret } from './mesh-options.ts'
 import { tellNotices } from './notices.ts'
-import { followSession, QUIT_BY_HAND, type SessionEnd } from './session.ts'
+import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } from './session.ts'
 import { type StopSignals, watchSignals } from './signals.ts'
 import { askPeers } from './status.ts'
 
@@ -61,7 +64,6 @@ class HostRun {
   #isCancelled = false
   #isTidy = false
   #kill: string | null = null
-  #environment: Awaited<ReturnType<typeof readEnvironment>> = {}
 
   constructor(command: Options<'run'>, runId: string, plan: Plan, launcher: Launcher, signals: StopSignals) {
     this.runId = runId
@@ -103,7 +105,7 @@ class HostRun {
 
   async #start(): Promise<void> {
     const { port, allow, secretFile, envFile } = this.#command
-    if (envFile !== null) this.#environment = await readEnvironment(envFile)
+    const environment = envFile === null ? {} : await readEnvironment(envFile)
     const { wanted } = this.#plan
     const targets = await this.#launcher.acquire()
     if (this.#isCancelled) return
@@ -125,10 +127,10 @@ class HostRun {
     this.#secret =
       secretFile === null ? generateSecret() : new TextDecoder().decode((await readSecret(secretFile)) ?? undefined)
     if (!this.#secret.endsWith('\n')) this.#secret += '\n'
-    if (!this.#isCancelled) this.#peers = this.#hosts.map((ready) => this.#startPeer(ready))
+    if (!this.#isCancelled) this.#peers = this.#hosts.map((ready) => this.#startPeer(ready, environment))
   }
 
-  #startPeer({ host, name, facts, program }: ReadyHost): RemotePeer {
+  #startPeer({ host, name, facts, program }: ReadyHost, environment: NodeJS.ProcessEnv): RemotePeer {
     const { port, allow, endpoint } = this.#command
     const others = this.#hosts.filter((other) => other.name !== name).flatMap((other) => other.facts.addresses)
     const options = nodeArguments({
@@ -138,7 +140,7 @@ class HostRun {
       results: 'reports',
       listen: [`/ip4/0.0.0.0/tcp/${port}`],
       // A peer learns the remaining addresses from these.
-      join: others.slice(0, REPEATS_MAX).map((ip) => `/${ip.includes(':') ? 'ip6' : 'ip4'}/${ip}/tcp/${port}`),
+      join: others.slice(0, REPEATS_MAX).map((ip) => multiaddrOf(ip, port)),
       allow,
       allowPlan: this.#plan.hash,
       kill: this.#kill,
@@ -147,52 +149,34 @@ class HostRun {
     })
     const words = [`${facts.home}/${program.version}/paceline`, ...options]
     const folder = peerFolder(facts.home, this.runId, this.#startedAt, name)
-    return new RemotePeer({ host, name, folder }, words, this.#secret, this.#environment)
+    return new RemotePeer({ host, name, folder }, words, this.#secret, environment)
   }
 
   /** A peer that can't start ends the run. Once the plan has started, its policy decides about lost peers. */
   async #follow(): Promise<SessionEnd> {
-    const { detach, out, json } = this.#command
     const failed = Promise.withResolvers<never>()
     for (const peer of this.#peers) {
       void peer.failure().then((error) => (this.#isStarted ? undefined : failed.reject(error)), failed.reject)
     }
     failed.promise.catch(() => {})
-    const following = async (): Promise<SessionEnd> => {
-      const mesh = await Promise.race([
-        joinThrough(this.#hosts, this.#command.port, this.runId, this.#secret),
-        this.#signals.first,
-      ])
-      if (typeof mesh === 'string') return QUIT_BY_HAND
-      try {
-        const end = await followSession({
-          mesh,
-          runId: this.runId,
-          plan: this.#plan,
-          agents: this.#hosts.length,
-          names: this.#hosts.map(({ name }) => name),
-          attachedTo: null,
-          detach,
-          out,
-          quiet: json,
-          signals: this.#signals,
-          isPatient: true,
-          quitBeforeStart: true,
-          cutOff: this.#cutOff(),
-          attachWith: `paceline run --attach ${this.runId} ${this.#launcher.attachFlags(
-            this.#hosts.map(({ target }) => target),
-            false,
-          )}`,
-          onStarted: () => {
-            this.#isStarted = true
-          },
-        })
-        return end.status === 'rejected' ? { ...end, reason: `${end.reason}${await this.#whyApart(mesh)}` } : end
-      } finally {
-        await mesh.close()
-      }
-    }
-    return await Promise.race([following(), failed.promise])
+    const { runId } = this
+    const run = { run: runId, port: this.#command.port, secret: this.#secret }
+    const following = followOnHosts(this.#hosts, run, this.#command, this.#signals, async (mesh, follow) => {
+      const end = await follow({
+        plan: this.#plan,
+        agents: this.#hosts.length,
+        names: this.#hosts.map(({ name }) => name),
+        attachedTo: null,
+        detach: this.#command.detach,
+        cutOff: this.#cutOff(),
+        attachWith: `paceline run --attach ${runId} ${this.#launcher.attachFlags(this.#hosts.map(({ target }) => target))}`,
+        onStarted: () => {
+          this.#isStarted = true
+        },
+      })
+      return end.status === 'rejected' ? { ...end, reason: `${end.reason}${await this.#whyApart(mesh)}` } : end
+    })
+    return await Promise.race([following, failed.promise])
   }
 
   /** The hosts may reach this machine but not each other: then a plan waits for its agents in vain. */
@@ -245,17 +229,27 @@ class HostRun {
   }
 }
 
-/** A client whose connections go through the launcher: this machine may not reach the peers' ports. */
-export async function joinThrough(
+type Follow = (options: Pick<SessionOptions, 'plan' | 'attachedTo'> & Partial<SessionOptions>) => Promise<SessionEnd>
+
+/** Joins a run as a client while `use` follows its plan. Connections go through the launcher: this machine may not reach the peers. */
+export async function followOnHosts(
   hosts: readonly { readonly host: Host }[],
-  port: number,
-  runId: string,
-  secret: string,
-): Promise<Mesh> {
+  { run: runId, port, secret }: Pick<RunState, 'run' | 'port' | 'secret'>,
+  { out, json: quiet }: Options<'run'>,
+  signals: StopSignals,
+  use: (mesh: Mesh, follow: Follow) => Promise<SessionEnd>,
+): Promise<SessionEnd> {
   const { normalizeSecret } = await import('../../mesh/mod.ts')
-  const peers = await Promise.all(hosts.map(({ host }) => host.reach(port)))
-  const flags = { runId, secretFile: null, noMdns: true, peer: peers, wait: FIND_PEER_MS }
-  return await joinAsClient(flags, normalizeSecret(new TextEncoder().encode(secret)))
+  const peer = await Promise.all(hosts.map(({ host }) => host.reach(port)))
+  const flags = { runId, secretFile: null, noMdns: true, peer, wait: FIND_PEER_MS }
+  const mesh = await Promise.race([joinAsClient(flags, normalizeSecret(Buffer.from(secret))), signals.first])
+  if (typeof mesh === 'string') return QUIT_BY_HAND
+  const usual = { agents: null, detach: false, isPatient: true, quitBeforeStart: true, onStarted: () => {} }
+  try {
+    return await use(mesh, (options) => followSession({ mesh, runId, out, quiet, signals, ...usual, ...options }))
+  } finally {
+    await mesh.close()
+  }
 }
 
 /**

@@ -1,11 +1,17 @@
 /** `srun paceline run`: the task on each node starts one peer. The first task submits the plan and writes the results. */
 
-import { cp, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
-import { homedir } from 'node:os'
+import { cp, readFile, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { toMultiaddr } from '../../mesh/host-port.ts'
-import { planHosts, readHostList } from '../hosts/mod.ts'
+import {
+  endIfOrphaned,
+  forbidRequeue,
+  inCache,
+  multiaddrOf,
+  planHosts,
+  readHostList,
+  writePrivate,
+} from '../hosts/mod.ts'
 import { checkWritable, newFolder } from '../results/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
 import type { Options } from './commands.ts'
@@ -24,48 +30,49 @@ const KEY_WAIT_MS = 90_000
 const POLL_MS = 100
 
 export async function runAsTask(given: Options<'run'>, { plan, tell }: Launch): Promise<number> {
-  const { SLURM_JOB_ID, SLURM_STEP_ID, SLURM_STEP_NODELIST = '', SLURM_NODEID, SLURM_LOCALID } = process.env
+  const { SLURM_JOB_ID = '', SLURM_STEP_ID, SLURM_STEP_NODELIST = '', SLURM_NODEID, SLURM_LOCALID } = process.env
   // One agent on each node, however many tasks it has.
   if (Number(SLURM_LOCALID) !== 0) return 0
-  const agents = planHosts(readHostList(SLURM_STEP_NODELIST), plan.wanted.kind === 'names' ? plan.wanted.names : [])
-  const node = readHostList(SLURM_STEP_NODELIST)[Number(SLURM_NODEID)]
-  const own = agents.find(({ target }) => target === node)
+  const nodes = readHostList(SLURM_STEP_NODELIST)
+  const agents = planHosts(nodes, plan.wanted.kind === 'names' ? plan.wanted.names : [])
+  const own = agents.find(({ target }) => target === nodes[Number(SLURM_NODEID)])
   if (own === undefined) return 0
   if (given.envFile !== null) await setEnvironment(given.envFile)
 
   const step = `slurm-${SLURM_JOB_ID}-${SLURM_STEP_ID}`
-  const keyFile = path.join(process.env.XDG_CACHE_HOME || path.join(homedir(), '.cache'), 'paceline', `${step}.key`)
+  const keyFile = inCache(`${step}.key`)
   const command = { ...given, runId: given.runId ?? step, secretFile: given.secretFile ?? keyFile }
   const others = agents.filter((agent) => agent !== own).slice(0, REPEATS_MAX)
   const task = {
     name: own.name,
     all: agents.map(({ name }) => name),
     listen: [`/ip4/0.0.0.0/tcp/${command.port}`],
-    join: others.flatMap(({ target }) => toMultiaddr(`${target}:${command.port}`) ?? []),
+    join: others.map(({ target }) => multiaddrOf(target, command.port)),
   }
+  // One task looks after a batch job: the second, because the first runs on the batch node. Containers may lack Slurm's commands.
+  const batch = own === agents[1] ? await forbidRequeue(SLURM_JOB_ID).catch(() => null) : null
+  let removed: Promise<void> | undefined
+  const removeKey = () => (removed ??= rm(keyFile, { force: true }))
   try {
-    if (own !== agents[0]) return await takePart(command, { plan, tell }, task)
-    if (given.secretFile === null) await makeKey(keyFile)
+    if (own !== agents[0]) {
+      const { exit, isFirstLost } = await takePart(command, { plan, tell }, task)
+      if (isFirstLost && batch !== null) await removeKey().then(() => endIfOrphaned(SLURM_JOB_ID, batch))
+      return exit
+    }
+    if (given.secretFile === null) await writePrivate(keyFile, (await import('../../mesh/mod.ts')).generateSecret())
     tellNotices(plan, agents.length)
     await checkWritable(command.out)
-    const secret = await readSecret(command.secretFile)
-    const caller = { signals: watchSignals(), task }
-    const end = await runOnLocalPeers(command, plan, secret, {
-      ...caller,
+    const end = await runOnLocalPeers(command, plan, await readSecret(command.secretFile), {
+      ...{ signals: watchSignals(), task },
+      // All peers have read the key by then, and srun answers Ctrl-C with SIGKILL.
+      onView: (view) => void (view.plan > 0 && removeKey().catch(() => {})),
       onEnd: (end, run) => tell(end, run, given),
     })
     return end.exit
   } finally {
     // Every task does this, because the first one may have died.
-    await rm(keyFile, { force: true })
+    await removeKey()
   }
-}
-
-async function makeKey(file: string): Promise<void> {
-  const { generateSecret } = await import('../../mesh/mod.ts')
-  await mkdir(path.dirname(file), { recursive: true, mode: 0o700 })
-  await writeFile(`${file}.part`, generateSecret(), { mode: 0o600 })
-  await rename(`${file}.part`, file)
 }
 
 async function keyIsThere(file: string): Promise<void> {
@@ -81,7 +88,7 @@ async function takePart(
   command: Options<'run'> & { runId: string; secretFile: string },
   { plan, tell }: Pick<Launch, 'plan' | 'tell'>,
   task: SlurmTask,
-): Promise<number> {
+): Promise<{ readonly exit: number; readonly isFirstLost: boolean }> {
   const runId = command.cleanupRun ?? command.runId
   await keyIsThere(command.secretFile)
   const peers = new LocalPeers({ runId, names: [task.name], plan, command, task })
@@ -98,7 +105,7 @@ async function takePart(
     if (typeof failure === 'object') throw new PacelineError('PEER_NOT_STARTED', failure.words, failure)
     const [folder] = await peers.resultsOf(task.name)
     // The first task reports why no plan started.
-    if (folder === undefined) return 0
+    if (folder === undefined) return { exit: 0, isFirstLost: true }
     const end = await endOfFolder(folder)
     const remaining = task.all.filter((name) => end.summary?.stages.at(-1)?.counted.includes(name))
     const isWriter = end.status === 'completed' && remaining[0] === task.name
@@ -110,7 +117,7 @@ async function takePart(
     }
     if (dir !== null) await keepLogs(peers, [task.name], { ...end, results: { dir } })
     // srun ends with the highest exit code of its tasks, and an excluded agent doesn't make the run fail.
-    return isWriter ? end.exit : 0
+    return { exit: isWriter ? end.exit : 0, isFirstLost: remaining[0] !== task.all[0] }
   } finally {
     await peers.removeScratch()
   }

@@ -1,7 +1,8 @@
 /** A host on which Paceline runs shell scripts. SSH, Slurm and Kubernetes each provide a way to start them. */
 
 import type { ChildProcess } from 'node:child_process'
-import { createServer, type Server, type Socket } from 'node:net'
+import { once } from 'node:events'
+import { type AddressInfo, createServer, isIP, type Server, type Socket } from 'node:net'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 
@@ -75,18 +76,18 @@ export abstract class Host {
       child.on('close', () => socket.destroy())
     })
     this.#servers.push(server)
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', reject)
-      server.listen(0, '127.0.0.1', resolve)
-    })
-    const address = server.address()
-    if (address === null || typeof address === 'string') throw new Error('A TCP server has no port')
-    return `/ip4/127.0.0.1/tcp/${address.port}`
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    return multiaddrOf('127.0.0.1', (server.address() as AddressInfo).port)
   }
 
   async close(): Promise<void> {
     for (const server of this.#servers) server.close()
   }
+}
+
+/** `address`: an IP address or a host name. */
+export function multiaddrOf(address: string, port: number): string {
+  return `/${isIP(address) === 0 ? 'dns' : `ip${isIP(address)}`}/${address}/tcp/${port}`
 }
 
 /** Writes `input` to a process and waits for its end. Rejects if it can't be started. */

@@ -11,7 +11,7 @@ import { PacelineError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { plural, renderColumns } from '../shared/format.ts'
 import { Host, WHILE_INPUT_IS_OPEN, whyFailed } from './host.ts'
-import { type Launcher, runClient, type Say, type Site } from './launcher.ts'
+import { type Launcher, runClient, type Site, say } from './launcher.ts'
 import { inputsToCopy, type Pod, type PodOptions, podList, RUN_LABEL, readPods, runLabel } from './pods.ts'
 
 const POLL_MS = 500
@@ -32,11 +32,11 @@ export interface KubernetesOptions {
   /** Null: the current one. */
   readonly context: string | null
   readonly namespace: string | null
-  readonly say: Say
 }
 
 export class KubernetesLauncher implements Launcher {
   readonly isQueued = false
+  readonly keepsFiles = false
   readonly #options: KubernetesOptions
   readonly #selector: string
   #context: string | null
@@ -66,19 +66,18 @@ export class KubernetesLauncher implements Launcher {
 
   /** Throws a PacelineError `KUBERNETES_FAILED` with the message of kubectl. */
   async #kubectl(purpose: string, args: readonly string[], input?: string): Promise<string> {
-    const { code, stdout, stderr } = await runClient('kubectl', [...this.#flags, ...args], input)
-    if (code === 0) return stdout.toString('utf8')
-    const why = stderr.trim().split('\n').at(-1) ?? ''
-    throw new PacelineError('KUBERNETES_FAILED', `Cannot ${purpose}: ${why}`)
+    const output = await runClient('kubectl', [...this.#flags, ...args], input)
+    if (output.code === 0) return output.stdout.toString('utf8')
+    throw failed(`Cannot ${purpose}: ${whyFailed(output)}`)
   }
 
   async acquire(): Promise<readonly string[]> {
-    const { runId, pods, say } = this.#options
+    const { runId, pods } = this.#options
     if (pods === null) return await this.find()
     const { agents, volume } = pods
     await this.#keepContext()
     if ((await this.#list()).length > 0) {
-      const text = `Run "${runId}" still has pods. Fetch its results with "paceline run --attach ${runId} ${this.attachFlags([], false)}", or choose another --run-id`
+      const text = `Run "${runId}" still has pods. Fetch its results with "paceline run --attach ${runId} ${this.attachFlags()}", or choose another --run-id`
       throw new PacelineError('KUBERNETES_FAILED', text, { exitCode: 4 })
     }
     if (volume !== null && 'claim' in volume) await this.#kubectl('use the claim', ['get', 'pvc', volume.claim])
@@ -120,7 +119,7 @@ export class KubernetesLauncher implements Launcher {
       const limits = { running: 0, failed: 0, unschedulable: SCHEDULE_MS, starting: START_MS }
       if (waiting.some(({ state }) => waitedMs > limits[state])) throw await this.#notStarted(waiting)
       for (const { name, reason } of waitedMs > TELL_AFTER_MS ? waiting : []) {
-        if (!told.has(reason)) this.#options.say(`waiting for ${name}: ${reason}`)
+        if (!told.has(reason)) say(`waiting for ${name}: ${reason}`)
         told.add(reason)
       }
       await sleep(POLL_MS + waitedMs / 20)
@@ -136,16 +135,12 @@ export class KubernetesLauncher implements Launcher {
       .map((line) => line.split('\t'))
     const rows = pods.map(({ name, state, reason }) => {
       const event = events.findLast(([object]) => object === name || object === `${name}-storage`)?.[1]
-      return [
-        name,
-        state === 'failed' || event === undefined || reason.endsWith(event.slice(-40)) ? reason : `${reason}; ${event}`,
-      ]
+      const isNews = state !== 'failed' && event !== undefined && !reason.endsWith(event.slice(-40))
+      return [name, isNews ? `${reason}; ${event}` : reason]
     })
     const table = renderColumns([['pod', 'problem'], ...rows]).join('\n')
-    return new PacelineError(
-      'PODS_NOT_STARTED',
-      `Cannot start: ${pods.length} of ${this.#pods.length} pods did not start\n${table}`,
-    )
+    const text = `Cannot start: ${pods.length} of ${this.#pods.length} pods did not start\n${table}`
+    return new PacelineError('PODS_NOT_STARTED', text)
   }
 
   async find(): Promise<readonly string[]> {
@@ -157,10 +152,7 @@ export class KubernetesLauncher implements Launcher {
   async connect(target: string): Promise<Host> {
     const pod = this.#pods.find(({ name }) => name === target)
     if (pod?.state === 'running') return new PodHost(pod, this.#flags)
-    throw new PacelineError(
-      'KUBERNETES_FAILED',
-      `${target}: the pod ${pod === undefined ? 'is gone' : `is not running: ${pod.reason}`}`,
-    )
+    throw failed(`${target}: the pod ${pod === undefined ? 'is gone' : `is not running: ${pod.reason}`}`)
   }
 
   async release(): Promise<void> {
@@ -168,32 +160,30 @@ export class KubernetesLauncher implements Launcher {
     if (this.#created === null) return
     await this.#created.catch(() => {})
     const args = ['delete', 'pods', this.#selector]
-    try {
-      await this.#kubectl('delete the pods', [...args, '--timeout=20s'])
-    } catch (error) {
-      this.#options.say(
-        `warning: ${describeFailure(error).message}. Run "kubectl ${[...this.#flags, ...args].join(' ')}"`,
-      )
-    }
+    await this.#kubectl('delete the pods', [...args, '--timeout=20s']).catch((error: unknown) => {
+      say(`warning: ${describeFailure(error).message}. Run "kubectl ${[...this.#flags, ...args].join(' ')}"`)
+    })
   }
 
-  attachFlags(_targets: readonly string[], released: boolean): string | null {
-    return released ? null : `--kubernetes${this.#namespace === null ? '' : ` --namespace ${this.#namespace}`}`
+  attachFlags(): string {
+    return `--kubernetes${this.#namespace === null ? '' : ` --namespace ${this.#namespace}`}`
   }
 }
 
+function failed(text: string): PacelineError {
+  return new PacelineError('KUBERNETES_FAILED', text)
+}
+
+async function filesOf(input: string): Promise<string[]> {
+  if (!(await stat(input)).isDirectory()) return [input]
+  const entries = await readdir(input, { recursive: true, withFileTypes: true })
+  return entries.filter((one) => one.isFile()).map((one) => path.join(one.parentPath, one.name))
+}
+
 async function copyTo(pod: Host, inputs: readonly string[]): Promise<void> {
-  for (const input of inputs) {
-    const entries = (await stat(input)).isDirectory()
-      ? await readdir(input, { recursive: true, withFileTypes: true })
-      : null
-    for (const file of entries?.filter((one) => one.isFile()).map((one) => path.join(one.parentPath, one.name)) ?? [
-      input,
-    ]) {
-      const copied = await pod.run('mkdir -p "${1%/*}" && cat > "$1"', [file], createReadStream(file))
-      if (copied.code !== 0)
-        throw new PacelineError('KUBERNETES_FAILED', `Cannot copy ${file} to ${pod.target}: ${whyFailed(copied)}`)
-    }
+  for (const file of (await Promise.all(inputs.map(filesOf))).flat()) {
+    const copied = await pod.run('mkdir -p "${1%/*}" && cat > "$1"', [file], createReadStream(file))
+    if (copied.code !== 0) throw failed(`Cannot copy ${file} to ${pod.target}: ${whyFailed(copied)}`)
   }
 }
 
@@ -205,12 +195,9 @@ class PodHost extends Host {
     this.#flags = flags
   }
 
-  #kubectl(args: readonly string[]): ChildProcess {
-    return spawn('kubectl', [...this.#flags, ...args], { stdio: 'pipe', detached: true })
-  }
-
   protected spawn(words: readonly string[]): ChildProcess {
-    return this.#kubectl(['exec', '-i', this.target, '-c', 'peer', '--', 'sh', '-c', IN_BACKGROUND, 'sh', ...words])
+    const exec = ['exec', '-i', this.target, '-c', 'peer', '--', 'sh', '-c', IN_BACKGROUND, 'sh']
+    return spawn('kubectl', [...this.#flags, ...exec, ...words], { stdio: 'pipe', detached: true })
   }
 
   isDisconnect(code: number): boolean {

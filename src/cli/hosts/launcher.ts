@@ -30,12 +30,16 @@ export interface Launcher {
   connect(target: string): Promise<Host>
   /** Gives back all hosts and removes what `acquire` made. */
   release(): Promise<void>
-  /** The flags with which `--attach` finds these hosts; null if `released` hosts keep no files. */
-  attachFlags(targets: readonly string[], released: boolean): string | null
+  /** Whether the files of the peers are still there after `release`. */
+  readonly keepsFiles: boolean
+  /** The flags with which `--attach` finds these hosts. */
+  attachFlags(targets: readonly string[]): string
 }
 
 /** Tells the user what a launcher is doing or waiting for. */
-export type Say = (text: string) => void
+export function say(text: string): void {
+  process.stderr.write(`${text}\n`)
+}
 
 /** Runs a client such as kubectl or squeue. Ctrl-C doesn't reach it, so that tidying up can finish. */
 export async function runClient(program: string, args: readonly string[], input = ''): Promise<Output> {

@@ -4,10 +4,10 @@
  */
 
 export { checkHosts, type ReadyHost } from './check.ts'
-export type { Host } from './host.ts'
+export { type Host, multiaddrOf } from './host.ts'
 export { planHosts, readHostList } from './host-list.ts'
 export { KubernetesLauncher } from './kubernetes.ts'
-export type { Launcher } from './launcher.ts'
+export { type Launcher, say } from './launcher.ts'
 export type { Volume } from './pods.ts'
 export { installProgram } from './program.ts'
 export {
@@ -20,6 +20,6 @@ export {
   removeRun,
   stateOf,
 } from './remote-peer.ts'
-export { forgetRun, loadRun, type RunState, saveRun } from './run-state.ts'
-export { SlurmLauncher } from './slurm.ts'
+export { forgetRun, inCache, loadRun, type RunState, saveRun, writePrivate } from './run-state.ts'
+export { endIfOrphaned, forbidRequeue, SlurmLauncher } from './slurm.ts'
 export { sshLauncher, USUAL_SSH } from './ssh.ts'

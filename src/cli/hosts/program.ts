@@ -64,8 +64,16 @@ async function builtFor(platform: string): Promise<string> {
   try {
     await run(node, [...scripts, '--if-changed', platform])
   } catch (error) {
-    const why = describeFailure(error).message.split('\n').slice(0, 3).join(' ')
-    throw new PacelineError('NO_PROGRAM', `Cannot build the program for ${platform}: ${why}`, { cause: error })
+    // The first line only repeats the command.
+    const why = describeFailure(error)
+      .message.replace(/^Command failed.*\n/, '')
+      .split('\n')
+      .slice(0, 2)
+      .join(' ')
+    const advice = `Run "npm run build:executable -- ${platform}" in ${root}; the first build needs the npm registry`
+    throw new PacelineError('NO_PROGRAM', `Cannot build the program for ${platform}: ${why}. ${advice}`, {
+      cause: error,
+    })
   }
   return path.join(root, 'artifacts', `paceline-${platform}`)
 }
@@ -97,11 +105,8 @@ export async function installProgram(host: Host, facts: HostFacts, { file, versi
   const args = [facts.home, version, facts.hasGzip ? 'gzip' : 'plain', String(size), randomUUID()]
   const output = await host.run(SCRIPT, args, pieces(bytes))
   if (output.code === 0) return
-  const why = whyFailed(output)
-  throw new PacelineError(
-    'NOT_INSTALLED',
-    `${host.target}: cannot copy the program to ${facts.home}/${version}: ${why}`,
-  )
+  const text = `${host.target}: cannot copy the program to ${facts.home}/${version}: ${whyFailed(output)}`
+  throw new PacelineError('NOT_INSTALLED', text)
 }
 
 /** Once for all hosts. */

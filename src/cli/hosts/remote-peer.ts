@@ -77,8 +77,6 @@ done
 exit 0
 `
 
-const REMOVE = 'rm -rf -- "$1"'
-
 /** Each file: a line with its length and name, then its content. `$1`: folder of the peer, others: patterns of names. */
 const FETCH = `
 cd "$1" || exit 3
@@ -111,25 +109,13 @@ export function peerFolder(home: string, run: string, startedAt: Date, name: str
 export async function findPeers(hosts: readonly Host[], run: string): Promise<PeerFolder[]> {
   const found = await Promise.all(
     hosts.map(async (host) => {
-      const { stdout } = await host.run(FIND, [run])
-      return stdout
-        .toString('utf8')
-        .split('\n')
-        .filter(Boolean)
-        .map((folder) => ({ host, folder }))
+      const lines = (await host.run(FIND, [run])).stdout.toString('utf8').matchAll(/^.*@(.+)@(.+)$/gm)
+      return [...lines].map(([folder, startedAt = '', name = '']) => ({ host, folder, startedAt, name }))
     }),
   )
-  const peers = found.flat().map((at) => ({ ...at, startedAt: partOf(at.folder, -2), name: partOf(at.folder, -1) }))
-  const last = peers
-    .map(({ startedAt }) => startedAt)
-    .sort()
-    .at(-1)
-  return peers.filter(({ startedAt }) => startedAt === last)
-}
-
-/** Of a folder that `peerFolder` has named. */
-function partOf(folder: string, at: number): string {
-  return folder.split('@').at(at) ?? ''
+  const peers = found.flat()
+  const times = peers.map(({ startedAt }) => startedAt).sort()
+  return peers.filter(({ startedAt }) => startedAt === times.at(-1))
 }
 
 export class RemotePeer {
@@ -203,7 +189,7 @@ export async function stateOf({ host, folder }: PeerFolder): Promise<'working' |
 }
 
 export async function removeRun({ host, folder }: PeerFolder): Promise<void> {
-  await host.run(REMOVE, [folder])
+  await host.run('rm -rf -- "$1"', [folder])
 }
 
 /**

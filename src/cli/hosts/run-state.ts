@@ -3,7 +3,7 @@
  * it.
  */
 
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import path from 'node:path'
 import { z } from 'zod'
@@ -20,15 +20,22 @@ const stateSchema = z.object({
 
 export type RunState = z.output<typeof stateSchema>
 
-function fileOf(run: string): string {
-  const cache = process.env.XDG_CACHE_HOME || path.join(homedir(), '.cache')
-  return path.join(cache, 'paceline', 'detached', `${run}.json`)
+/** A path in this user's cache on this machine. */
+export function inCache(name: string): string {
+  return path.join(process.env.XDG_CACHE_HOME || path.join(homedir(), '.cache'), 'paceline', name)
 }
 
-export async function saveRun(state: RunState): Promise<void> {
-  const file = fileOf(state.run)
+/** Only this user can read the file, and nobody sees half of it. */
+export async function writePrivate(file: string, text: string): Promise<void> {
   await mkdir(path.dirname(file), { recursive: true, mode: 0o700 })
-  await writeFile(file, JSON.stringify(state), { mode: 0o600 })
+  await writeFile(`${file}.part`, text, { mode: 0o600 })
+  await rename(`${file}.part`, file)
+}
+
+const fileOf = (run: string): string => inCache(`detached/${run}.json`)
+
+export async function saveRun(state: RunState): Promise<void> {
+  await writePrivate(fileOf(state.run), JSON.stringify(state))
 }
 
 /** Null if this user hasn't detached it here. */

@@ -1,29 +1,48 @@
 /** The nodes of a Slurm job: the one that this command runs in, or a new one. Each script is a job step. */
 
 import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { createInterface } from 'node:readline'
+import { atMost } from '../shared/at-most.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { plural } from '../shared/format.ts'
-import { Host, whyFailed } from './host.ts'
+import { Host, multiaddrOf, WHILE_INPUT_IS_OPEN, whyFailed } from './host.ts'
 import { readHostList } from './host-list.ts'
-import { type Launcher, runClient, type Say, type Site } from './launcher.ts'
+import { type Launcher, runClient, type Site, say } from './launcher.ts'
 
 const STEP_NAME = 'paceline'
+/** Time for salloc to give its job back. */
+const RELEASE_MS = 5000
+/** Three times as long as Slurm waits for a silent node by default. */
+const NODE_DOWN_MS = 900_000
 
 /**
- * Runs under salloc on this machine, so the job has no batch node that could die, and can't be requeued. After this command has
- * ended, it keeps the job until no step has run for 10 s.
+ * Runs under salloc on this machine, so the job has no batch node that could die, and can't be requeued. A line of input ends it.
+ * If this command ends without one, it keeps the job until no step has run for 10 s.
  */
 const HOLD_JOB = `
 echo "granted $SLURM_JOB_ID"
 exec > /dev/null 2>&1
-cat
+read -r _ && exit 0
 idle=0
 while [ $idle -lt 2 ]; do
   sleep 5
   steps=$(squeue -h -s -j "$SLURM_JOB_ID" -o %j) || { squeue -h -o %i -j "$SLURM_JOB_ID" 2>&1 | grep -q Invalid && exit; continue; }
   if echo "$steps" | grep -qx ${STEP_NAME}; then idle=0; else idle=$((idle + 1)); fi
 done
+`
+
+/**
+ * `$1`: job, `$2`: its batch node. With `--no-kill`, Slurm keeps a job whose batch script has died with its node until the time
+ * limit. This ends the job once Slurm has taken that node from it.
+ */
+const END_ORPHAN = `
+while sleep 10; do
+  nodes=$(squeue -h -t running -o %N -j "$1") || continue
+  [ -n "$nodes" ] || exit
+  names=$(scontrol show hostnames "$nodes") || continue
+  echo "$names" | grep -qxF "$2" || exec scancel "$1"
+done > /dev/null 2>&1
 `
 
 /**
@@ -47,20 +66,20 @@ export interface SlurmOptions {
   readonly usualNodes: number
   /** The job of a detached run. */
   readonly job: string | null
-  readonly say: Say
 }
 
 export class SlurmLauncher implements Launcher {
   readonly isQueued = true
+  readonly keepsFiles = true
   readonly #options: SlurmOptions
   #job: string | null
   #salloc: ChildProcess | null = null
-  #isAttached: boolean
+  #watcher: ChildProcess | null = null
+  #isAttached = false
 
   constructor(options: SlurmOptions) {
     this.#options = options
     this.#job = options.job
-    this.#isAttached = options.job !== null
   }
 
   get site(): Site {
@@ -72,23 +91,24 @@ export class SlurmLauncher implements Launcher {
   }
 
   async acquire(): Promise<readonly string[]> {
-    const { nodes: wanted, usualNodes, say } = this.#options
+    const { nodes: wanted, usualNodes } = this.#options
     this.#job = process.env.SLURM_JOB_ID || (await this.#allocate(wanted ?? usualNodes))
     const nodes = await this.#nodes()
     if (nodes.length < (wanted ?? 1)) {
       const has =
         nodes.length === 0 ? 'is not running' : `has only ${nodes.length} of the ${wanted} nodes that you asked for`
-      throw new PacelineError(
-        'SLURM_FAILED',
-        `Slurm job ${this.#job} ${has}. Without SLURM_JOB_ID, Paceline asks for a new job`,
-      )
+      const text = `Slurm job ${this.#job} ${has}. Without SLURM_JOB_ID, Paceline asks for a new job`
+      throw new PacelineError('SLURM_FAILED', text)
     }
-    if (await forbidRequeue(this.#job)) say(`Switched off requeueing for Slurm job ${this.#job}`)
+    const batch = await forbidRequeue(this.#job)
+    const other = nodes.findLast((node) => node !== batch)
+    if (batch !== null && other !== undefined) {
+      this.#watcher = (await this.connect(other)).start(END_ORPHAN, [this.#job, batch])
+    }
     return nodes.slice(0, wanted ?? undefined)
   }
 
   async #allocate(nodes: number): Promise<string> {
-    const { say } = this.#options
     say(`Asking Slurm for ${plural(nodes, 'node')}`)
     await runClient('salloc', ['--version'])
     const flags = [`--job-name=${this.#jobName}`, `--nodes=${nodes}`, '--exclusive', '--mem=0', '--no-kill']
@@ -114,8 +134,7 @@ export class SlurmLauncher implements Launcher {
   /** Empty if the job has ended. */
   async #nodes(): Promise<string[]> {
     if (this.#job === null) return []
-    const { stdout } = await runClient('squeue', ['-h', '-t', 'running,configuring', '-o', '%N', '-j', this.#job])
-    return readHostList(stdout.toString('utf8'))
+    return readHostList(await ask('squeue', '-h', '-t', 'running,configuring', '-o', '%N', '-j', this.#job))
   }
 
   async find(): Promise<readonly string[]> {
@@ -127,23 +146,27 @@ export class SlurmLauncher implements Launcher {
 
   /** Jobs that `acquire` has made for this run; never the user's own job. */
   async #ownJobs(): Promise<string[]> {
-    const { stdout } = await runClient('squeue', ['-h', '--me', '-o', '%i', `--name=${this.#jobName}`])
-    return stdout.toString('utf8').split('\n').filter(Boolean)
+    return (await ask('squeue', '-h', '--me', '-o', '%i', `--name=${this.#jobName}`)).split('\n').filter(Boolean)
   }
 
   async connect(target: string): Promise<Host> {
-    const { stdout } = await runClient('scontrol', ['-o', 'show', 'node', target])
-    const address = /\bNodeAddr=(\S+)/.exec(stdout.toString('utf8'))?.[1] ?? target
+    const address = /\bNodeAddr=(\S+)/.exec(await ask('scontrol', '-o', 'show', 'node', target))?.[1] ?? target
     return new SlurmNode(target, { job: this.#job ?? '0', address, mayRunHere: this.#isAttached })
   }
 
   async release(): Promise<void> {
+    this.#watcher?.kill('SIGTERM')
     // salloc withdraws a request that is still waiting.
     if (this.#job === null) return void this.#salloc?.kill('SIGTERM')
+    // Slurm records the job as completed if salloc ends it, but as cancelled after scancel.
+    if (this.#salloc?.exitCode === null) {
+      this.#salloc.stdin?.on('error', () => {}).end('\n')
+      await atMost(RELEASE_MS, once(this.#salloc, 'exit'))
+    }
     if (!(await this.#ownJobs()).includes(this.#job)) return
     const cancelled = await runClient('scancel', [this.#job])
     if (cancelled.code === 0) return
-    this.#options.say(`warning: could not end the job: ${whyFailed(cancelled)}. Run "scancel ${this.#job}"`)
+    say(`warning: could not end the job: ${whyFailed(cancelled)}. Run "scancel ${this.#job}"`)
   }
 
   attachFlags(): string {
@@ -151,11 +174,32 @@ export class SlurmLauncher implements Launcher {
   }
 }
 
-/** After a node has died, Slurm would run a batch job again, over its first output. True if this changed the job. */
-async function forbidRequeue(job: string): Promise<boolean> {
-  const shown = (await runClient('scontrol', ['-o', 'show', 'job', job])).stdout.toString('utf8')
-  if (!/\bRequeue=1\b/.test(shown) || !/\bBatchFlag=[1-9]/.test(shown)) return false
-  return (await runClient('scontrol', ['update', `JobId=${job}`, 'Requeue=0'])).code === 0
+async function ask(program: string, ...args: readonly string[]): Promise<string> {
+  return (await runClient(program, args)).stdout.toString('utf8')
+}
+
+/** After a node has died, Slurm would run a batch job again, over its first output. Returns its batch node; null for other jobs. */
+export async function forbidRequeue(job: string): Promise<string | null> {
+  const shown = await ask('scontrol', '-o', 'show', 'job', job)
+  if (!/\bBatchFlag=[1-9]/.test(shown)) return null
+  if (
+    /\bRequeue=1\b/.test(shown) &&
+    (await runClient('scontrol', ['update', `JobId=${job}`, 'Requeue=0'])).code === 0
+  ) {
+    say(`Switched off requeueing for Slurm job ${job}`)
+  }
+  // Some clusters run batch scripts on a front end, which is none of the job's nodes.
+  const batch = /\bBatchHost=(\S+)/.exec(shown)?.[1]
+  return readHostList(/ NodeList=(\S+)/.exec(shown)?.[1] ?? '').find((node) => node === batch) ?? null
+}
+
+/** For a task of srun: resolves when the batch node answers, or ends the job when Slurm has given that node up. */
+export async function endIfOrphaned(job: string, batch: string): Promise<void> {
+  const words = ['-c', WHILE_INPUT_IS_OPEN, 'sh', 'sh', '-c', END_ORPHAN, 'sh', job, batch]
+  const watcher = spawn('sh', words, { stdio: ['pipe', 'ignore', 'ignore'] })
+  const probe = new SlurmNode(batch, { job, address: batch, mayRunHere: false }).run('exit 0')
+  void probe.then(({ code }) => code === 0 && watcher.stdin.end())
+  await atMost(NODE_DOWN_MS, once(watcher, 'exit'))
 }
 
 interface NodeOptions {
@@ -188,8 +232,7 @@ class SlurmNode extends Host {
   }
 
   async reach(port: number): Promise<string> {
-    const { address } = this.#options
-    return `/${/^[\d.]+$/.test(address) ? 'ip4' : address.includes(':') ? 'ip6' : 'dns'}/${address}/tcp/${port}`
+    return multiaddrOf(this.#options.address, port)
   }
 }
 

@@ -1,6 +1,6 @@
 /** One host reached by the system's `ssh`, with the user's own configuration. All commands share one connection. */
 
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -28,6 +28,7 @@ export function sshLauncher(targets: readonly string[], settings: SshSettings): 
   return {
     site: { kind: 'ssh', ...settings },
     isQueued: false,
+    keepsFiles: true,
     acquire: async () => targets,
     find: async () => targets,
     connect: (target) => SshHost.connect(target, settings),
@@ -91,7 +92,7 @@ class SshHost extends Host {
     return ['-o', 'BatchMode=yes', ...this.#settings, ...flags, '--', this.target]
   }
 
-  #ssh(flags: readonly string[], command: string): ChildProcess {
+  #ssh(flags: readonly string[], command: string): ChildProcessWithoutNullStreams {
     const words = this.#words(['-o', 'ControlMaster=no', ...this.#control, ...flags])
     return spawn('ssh', [...words, command], { stdio: 'pipe', detached: true })
   }
@@ -107,10 +108,8 @@ class SshHost extends Host {
   async reach(port: number): Promise<string> {
     return await this.tunnel((socket) => {
       const child = this.#ssh(['-W', `127.0.0.1:${port}`], '')
-      if (child.stdin !== null && child.stdout !== null) {
-        socket.pipe(child.stdin)
-        child.stdout.pipe(socket)
-      }
+      socket.pipe(child.stdin)
+      child.stdout.pipe(socket)
       return child
     })
   }
