@@ -241,7 +241,8 @@ typedef struct { double counted, bytes, in_histograms, told; } Outcome;
 
 /** Runs a load to its end, and collects its counters meanwhile. Rows that the lanes tell of must have the result `failure`. */
 static Outcome run_load(Example *x, uint32_t lanes_each, double failure) {
-  static double news[COLLECTED_HEAD + 2 * COUNTERS];
+  static double news[2 * COUNTERS];
+  static Increases increases;
   Group g = open_with(x->load.lanes / lanes_each, lanes_each, &x->load);
   leave_load(&x->load);
   Outcome o = {0};
@@ -251,10 +252,11 @@ static Outcome run_load(Example *x, uint32_t lanes_each, double failure) {
     for (uint32_t n = 0; n < g.lane_count; n++) {
       Lane *q = g.queues[n];
       is_loading |= atomic_load(&q->marks->loading);
-      for (int64_t length, at = 0; (length = collect(&q->tallies, at, news)) >= 0; at++) {
-        if (length > 0) o.counted += news[1], o.bytes += news[2];
-        for (int64_t i = COLLECTED_HEAD; i < length; i += 2) o.in_histograms += news[i + 1];
+      for (double *at = news, *end = news + collect_sums(&q->tallies, news); at < end; at += SUMS) {
+        o.counted += at[1], o.bytes += at[2];
+        collect_counters(&q->tallies, at[0], &increases);
       }
+      for (uint32_t i = 0, length = take_increases(&increases, news); i < length; i += 2) o.in_histograms += news[i + 1];
       for (uint32_t heard; (heard = atomic_load(&q->marks->heard)) != atomic_load(&q->marks->told); o.told++) {
         CHECK(q->rows[heard & q->mask].result == failure);
         atomic_store(&q->marks->heard, heard + 1);

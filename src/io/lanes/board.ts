@@ -130,10 +130,11 @@ export interface Board {
   /** Sums of the warm-up by group. They aren't in any slot. */
   readonly warm: Float64Array
   /** Slot + 1 of each row and bucket; 0 if it has none yet. */
-  readonly slotOf: Int32Array
+  readonly slotOf: Float64Array
   /** Coarse histograms by group, including the warm-up. */
-  readonly coarse: Uint32Array
-  readonly fine: Uint32Array
+  readonly coarse: Float64Array
+  /** Counters of 32 bits would overflow within hours on a large host. */
+  readonly fine: Float64Array
 }
 
 export function newBoard(slots: number): SharedArrayBuffer {
@@ -141,15 +142,15 @@ export function newBoard(slots: number): SharedArrayBuffer {
 }
 
 export function newCounts(slots: number, rows = OPS.length): SharedArrayBuffer {
-  return new SharedArrayBuffer(4 * (rows * BUCKETS + COARSE_LENGTH * GROUPS.length + HISTOGRAM_LENGTH * slots))
+  return new SharedArrayBuffer(8 * (rows * BUCKETS + COARSE_LENGTH * GROUPS.length + HISTOGRAM_LENGTH * slots))
 }
 
 export function openBoard({ board, counts, rows = PLAIN_ROWS }: BoardMemory, slots: number): Board {
   const head = new Float64Array(board, 0, HEAD.LENGTH)
   const sums = new Float64Array(board, head.byteLength, SUM.LENGTH * slots)
   const warm = new Float64Array(board, head.byteLength + sums.byteLength)
-  const slotOf = new Int32Array(counts, 0, rows.length * BUCKETS)
-  const coarse = new Uint32Array(counts, slotOf.byteLength, COARSE_LENGTH * GROUPS.length)
+  const slotOf = new Float64Array(counts, 0, rows.length * BUCKETS)
+  const coarse = new Float64Array(counts, slotOf.byteLength, COARSE_LENGTH * GROUPS.length)
   return {
     rows,
     head,
@@ -157,7 +158,7 @@ export function openBoard({ board, counts, rows = PLAIN_ROWS }: BoardMemory, slo
     warm,
     slotOf,
     coarse,
-    fine: new Uint32Array(counts, slotOf.byteLength + coarse.byteLength),
+    fine: new Float64Array(counts, slotOf.byteLength + coarse.byteLength),
   }
 }
 
@@ -171,8 +172,6 @@ export interface Counted {
   readonly count: number
   readonly bytes: number
   readonly ns: number
-  /** Pairs: a counter of the histogram, and its increase. */
-  readonly counters: Float64Array
 }
 
 /**
@@ -202,12 +201,16 @@ export class Recorder {
   }
 
   /** `bucket`: of their sizes; null for the warm-up. */
-  addCounted(row: number, bucket: number | null, { count, bytes, ns, counters }: Counted): void {
+  addCounted(row: number, bucket: number | null, { count, bytes, ns }: Counted): void {
+    this.#addSums(row, bucket === null ? WARM_SLOT : this.#slot(row * BUCKETS + bucket), count, bytes, ns)
+  }
+
+  /** The latencies of such successes, of all lanes of the thread. `pairs`: a counter of the histogram, and its increase. */
+  addCounters(row: number, bucket: number | null, pairs: Float64Array): void {
     const slot = bucket === null ? WARM_SLOT : this.#slot(row * BUCKETS + bucket)
-    for (let at = 0; at < counters.length; at += 2) {
-      this.#addLatencies(row, slot, (counters[at] as number) | 0, counters[at + 1] as number)
+    for (let at = 0; at < pairs.length; at += 2) {
+      this.#addLatencies(row, slot, (pairs[at] as number) | 0, pairs[at + 1] as number)
     }
-    this.#addSums(row, slot, count, bytes, ns)
   }
 
   #opOf(row: number): number {
@@ -285,7 +288,7 @@ export class Recorder {
 
   #slot(key: number): number {
     const slot = this.#board.slotOf[key] as number
-    return slot > 0 ? slot - 1 : this.#addSlot(key)
+    return slot > 0 ? (slot - 1) | 0 : this.#addSlot(key)
   }
 
   #addSlot(key: number): number {

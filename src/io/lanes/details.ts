@@ -12,24 +12,27 @@ class Tally {
   bytes = 0
   errors = 0
   #totalNs = 0
-  #counts: Uint32Array | null = null
+  #counts: Float64Array | null = null
 
   add(ms: number): void {
     const ns = Math.max(0, ms * 1e6)
     // Only every eighth counter, so that results with many endpoints stay small. Percentiles are up to 0.8 % too low.
     const index = histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS)) & ~7
-    this.#counts ??= new Uint32Array(HISTOGRAM_LENGTH)
+    this.#counts ??= new Float64Array(HISTOGRAM_LENGTH)
     this.#counts[index] = (this.#counts[index] as number) + 1
     this.#totalNs += ns
     this.ops++
   }
 
-  addCounted({ count, bytes, ns, counters }: Counted): void {
-    this.#counts ??= new Uint32Array(HISTOGRAM_LENGTH)
+  addCounters(counters: Float64Array): void {
+    this.#counts ??= new Float64Array(HISTOGRAM_LENGTH)
     for (let at = 0; at < counters.length; at += 2) {
       const index = (counters[at] as number) & ~7
       this.#counts[index] = (this.#counts[index] as number) + (counters[at + 1] as number)
     }
+  }
+
+  addCounted({ count, bytes, ns }: Counted): void {
     this.#totalNs += ns
     this.ops += count
     this.bytes += bytes
@@ -58,6 +61,10 @@ export class EndpointCounts {
   /** `endpoint`: its position in the list. */
   addCounted(endpoint: number, counted: Counted): void {
     this.#tallies[endpoint]?.[1].addCounted(counted)
+  }
+
+  addCounters(endpoint: number, pairs: Float64Array): void {
+    this.#tallies[endpoint]?.[1].addCounters(pairs)
   }
 
   failure(store: Store): void {

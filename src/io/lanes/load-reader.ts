@@ -1,20 +1,12 @@
 /** Reads what a lane of the C module has done with its load: its counters, and the few operations that JavaScript must look at. */
 
-import { BUCKETS } from '../shared/sizes.ts'
 import type { Operation } from '../stores/operation.ts'
 import type { RowQueue } from '../system/queue.ts'
 import { MARK_TIME, ROW, ROW_WORD } from '../system/rows.ts'
-import { type Counted, HEAD } from './board.ts'
+import { HEAD } from './board.ts'
 import type { LaneContext, LoadEnd } from './lane.ts'
-import type { LoadMemory } from './load-memory.ts'
 import { Picker } from './picker.ts'
-
-/** What the lanes of a job share. */
-export interface RunningLoad {
-  readonly memory: LoadMemory
-  /** What is new in a tally of a lane: see `collect` in native/tally.h. Null after its last tally. */
-  collect(lane: number, position: number): Float64Array | null
-}
+import type { RunningLoad } from './running-load.ts'
 
 export class LoadReader {
   readonly #lane: LaneContext
@@ -31,32 +23,10 @@ export class LoadReader {
 
   /** Adds what the lane has counted since the last call to its board. */
   collect(): void {
-    for (let position = 0; ; position++) {
-      const news = this.#load.collect(this.#lane.seat.index, position)
-      if (news === null) break
-      if (news.length > 0) this.#add(news)
-    }
+    this.#load.collectSums(this.#lane)
     const kept = this.#queue.time(MARK_TIME.KEPT)
     this.#lane.recorder.add(HEAD.EXISTED, kept - this.#kept)
     this.#kept = kept
-  }
-
-  #add(news: Float64Array): void {
-    const { recorder, endpoints } = this.#lane
-    const { memory } = this.#load
-    const [key = 0, count = 0, bytes = 0, ns = 0] = news
-    const counted: Counted = { count, bytes, ns, counters: news.subarray(4) }
-    // The warm-up comes after the size buckets.
-    const [place, bucket] = [Math.floor(key / (BUCKETS + 1)), key % (BUCKETS + 1)]
-    const places = memory.endpoints.length + 1
-    const entry = memory.entries[Math.floor(place / places)]
-    if (entry === undefined) throw new RangeError(`A lane has counted for the unknown key ${key}`)
-    recorder.addCounted(entry.row, bucket === BUCKETS ? null : bucket, counted)
-    if (entry.step === 'delete') recorder.add(HEAD.DELETED, count)
-    if (entry.step === 'put' && entry.spec === null) recorder.add(HEAD.CREATED, count)
-    if (bucket === BUCKETS) return
-    if (entry.verifies) recorder.verified(count, bytes)
-    endpoints?.addCounted(place % places, counted)
   }
 
   /** Fills in the operation of the row that begins at `at`. */

@@ -8,10 +8,11 @@ import { FileStore } from '../stores/file.ts'
 import { Operation, type RowStore } from '../stores/operation.ts'
 import type { RowQueue } from '../system/queue.ts'
 import { HALT, MARK, MARK_TIME, RESULT, ROW } from '../system/rows.ts'
-import { CONTROL, HEAD } from './board.ts'
+import { HEAD } from './board.ts'
 import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
-import { LoadReader, type RunningLoad } from './load-reader.ts'
+import { LoadReader } from './load-reader.ts'
 import { errorOf } from './row-errors.ts'
+import type { RunningLoad } from './running-load.ts'
 import { hasOtherContents } from './verify.ts'
 
 /** How far ahead rows are written, ms: enough for a busy host to give this thread its turn. */
@@ -70,7 +71,6 @@ export class RowLane {
     if (this.#reader !== null) this.#readLoad(this.#reader)
     this.#recordAll()
     this.#noteActivity()
-    if (Atomics.load(this.lane.control, CONTROL.DONE) !== 0) this.lane.recorder.noteFirstDone()
     if (isStopped(this.lane)) this.#queue.stop()
     if (this.#reader !== null) return true
     if (!this.#isOver) this.#write()

@@ -13,7 +13,7 @@ import { openRemote, type Remote } from '../stores/remote.ts'
 import { now } from '../system/clock.ts'
 import { native, nativeFill, openLanes } from '../system/native.ts'
 import type { LaneThreads } from '../system/queue.ts'
-import { COLLECTED_MAX } from '../system/rows.ts'
+import { untilBeat } from './beats.ts'
 import { CONTROL, GIVE_UP, HEAD, openBoard, Recorder, SUM, WARM } from './board.ts'
 import { CleanupLane, describeCleanup } from './cleanup.ts'
 import { EndpointCounts, FirstBytes } from './details.ts'
@@ -26,12 +26,12 @@ import { isPaced, isWorkload } from './lane-plan.ts'
 import { leftovers } from './leftovers.ts'
 import type { Entry } from './load.ts'
 import { fitsInMemory, LoadMemory } from './load-memory.ts'
-import type { RunningLoad } from './load-reader.ts'
 import { OpRows } from './op-rows.ts'
 import { laneSeed } from './parts.ts'
 import { describePrepare, PrepareLane } from './prepare.ts'
 import { runRequests } from './request-lane.ts'
 import { RowLane } from './row-lane.ts'
+import { RunningLoad } from './running-load.ts'
 import { SharedWalks } from './shared-walk.ts'
 import type { Timing } from './timing.ts'
 import { describeWorkload } from './workload-load.ts'
@@ -43,10 +43,6 @@ if ('flushCompileCache' in module) module.flushCompileCache()
 
 /** If a thread is busy for more than this share of its time, answers have to wait for it. */
 const UTILIZATION_MAX = 0.95
-/** Longest time between two looks at lanes on files, ms: they notice a stop then. */
-const BEAT_MS = 20
-/** The thread updates its counters this many ms before a sample is taken, so that all samples cover the same time. */
-const BEAT_LEAD_MS = 3
 /** Average number of running operations from which they count as simultaneous. */
 const TOGETHER_MIN = 1.2
 
@@ -216,14 +212,17 @@ function runRows(state: JobState, seated: readonly Seated[], threads: LaneThread
   native()?.urgency(2)
   native()?.urgency(1)
   const cursors = new Int32Array(job.cursors)
+  let isFlowing = false
   while (open.length > 0 && Atomics.load(control, CONTROL.STOP) !== GIVE_UP) {
-    let ms = BEAT_MS - (Math.max(0, performance.now() + BEAT_LEAD_MS - timing.startAt) % BEAT_MS)
+    let ms = untilBeat(performance.now() - timing.startAt, job.work, isFlowing)
     for (const { halfMs } of open) ms = Math.min(ms, halfMs)
     threads.turn(ms)
     beat(state)
     open = open.filter((lane) => lane.serve())
     // They may have waited for operations that have just been recorded.
     open = open.filter((lane) => !lane.isHeld || lane.serve())
+    if (Atomics.load(control, CONTROL.DONE) !== 0) for (const { lane } of open) lane.recorder.noteFirstDone()
+    if (load !== null && seated[0] !== undefined) isFlowing = load.collectLatencies(seated[0].lane)
     if (load === null || !isWorkload(job.work)) continue
     Atomics.store(control, CONTROL.TAKEN, load.memory.taken)
     for (const position of state.entries.keys()) cursors[position] = load.memory.cursorOf(position)
@@ -236,14 +235,7 @@ function startLoad({ job, entries }: JobState): RunningLoad | null {
   const library = native()
   if (library === null || job.remote !== null || job.accelerators !== null) return null
   if (entries.length === 0 || !fitsInMemory(entries)) return null
-  const news = new Float64Array(COLLECTED_MAX)
-  return {
-    memory: new LoadMemory(job, entries, (bytes) => library.newLoad(bytes)),
-    collect(lane, position) {
-      const length = library.collect(lane, position, news)
-      return length < 0 ? null : news.subarray(0, length)
-    },
-  }
+  return new RunningLoad(new LoadMemory(job, entries, (bytes) => library.newLoad(bytes)), library)
 }
 
 async function runTogether(state: JobState, lanes: readonly Seated[], threads: LaneThreads | null): Promise<void> {

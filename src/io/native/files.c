@@ -285,9 +285,40 @@ static double transfer_block(Files *io, Row *r, const char *name) {
   return end_block(io, r, call_once(r->kind == WRITE ? SYS_pwrite64 : SYS_pread64, first.fd, (long)first.data, first.length, r->offset, 0));
 }
 
+/** Not all file systems report holes, so this also looks at some pages. Random contents never begin a page with zeros. */
+__attribute__((noinline)) static bool has_holes(const Row *r, const char *name) {
+  enum { PROBES = 64 };
+  int fd = open_in(r->folder, name, O_RDONLY);
+  if (fd < 0) return true;
+  int64_t hole = call(SYS_lseek, fd, 0, SEEK_HOLE, 0, 0), pages = up(r->size, PAGE) / PAGE, probes = pages < PROBES ? pages : PROBES;
+  bool found = hole >= 0 && hole < r->size;
+  for (int64_t i = 0; i < probes && !found; i++) {
+    uint64_t start = 0;
+    call(SYS_pread64, fd, (long)&start, sizeof start, i * (pages - 1) / (probes > 1 ? probes - 1 : 1) * PAGE, 0);
+    found = start == 0;
+  }
+  close_file(fd);
+  return found;
+}
+
+/** Whether a prepare can keep the file. One that takes less space than its size is compressed, or was made with `fill: none`. */
+static bool is_there(Files *io, const Row *r, const char *name) {
+  struct statx s;
+  int64_t failed = look(r->folder, name, STATX_TYPE | STATX_SIZE | STATX_BLOCKS, &s);
+  io->was_missing = failed == -ENOENT;
+  if (failed) return false;
+  if (S_ISBLK(s.stx_mode)) return device_size(&s) == r->size;
+  bool may_be_hollow = (r->flags & (HOLLOW | RESERVE)) == HOLLOW;
+  return s.stx_size == r->size && (may_be_hollow || s.stx_blocks * SECTOR >= s.stx_size || !has_holes(r, name));
+}
+
 /** Creates the file, or empties the one that is there. Tries first what was right for the last file. */
 static int64_t open_to_put(Files *io, const Row *r, const char *name) {
   int fd;
+  if (r->flags & KEEP && io->was_missing) {
+    if ((fd = open_as(r, name, O_WRONLY | O_CREAT | O_EXCL)) >= 0) return fd;
+    if (is_there(io, r, name)) return KEPT;
+  }
   if (io->expects_new && (fd = open_as(r, name, O_WRONLY | O_CREAT | O_EXCL)) != -EEXIST) return fd;
   if ((fd = open_as(r, name, O_WRONLY | O_CREAT)) < 0) return fd;
   int64_t size = writable_size(fd), failed = size > 0 ? call(SYS_ftruncate, fd, 0, 0, 0, 0) : size;
@@ -354,31 +385,6 @@ static void prefer_large_pages(Files *io, const Row *r) {
   madvise(io->buffer, up(io->buffer_bytes - PAGE, LARGE_PAGE), MADV_HUGEPAGE);
 }
 
-/** Not all file systems report holes, so this also looks at some pages. Random contents never begin a page with zeros. */
-__attribute__((noinline)) static bool has_holes(const Row *r, const char *name) {
-  enum { PROBES = 64 };
-  int fd = open_in(r->folder, name, O_RDONLY);
-  if (fd < 0) return true;
-  int64_t hole = call(SYS_lseek, fd, 0, SEEK_HOLE, 0, 0), pages = up(r->size, PAGE) / PAGE, probes = pages < PROBES ? pages : PROBES;
-  bool found = hole >= 0 && hole < r->size;
-  for (int64_t i = 0; i < probes && !found; i++) {
-    uint64_t start = 0;
-    call(SYS_pread64, fd, (long)&start, sizeof start, i * (pages - 1) / (probes > 1 ? probes - 1 : 1) * PAGE, 0);
-    found = start == 0;
-  }
-  close_file(fd);
-  return found;
-}
-
-/** Whether a prepare can keep the file. One that takes less space than its size is compressed, or was made with `fill: none`. */
-static bool is_there(const Row *r, const char *name) {
-  struct statx s;
-  if (look(r->folder, name, STATX_TYPE | STATX_SIZE | STATX_BLOCKS, &s)) return false;
-  if (S_ISBLK(s.stx_mode)) return device_size(&s) == r->size;
-  bool may_be_hollow = (r->flags & (HOLLOW | RESERVE)) == HOLLOW;
-  return s.stx_size == r->size && (may_be_hollow || s.stx_blocks * SECTOR >= s.stx_size || !has_holes(r, name));
-}
-
 int64_t make_ready(Files *io, Row *r, const char *name) {
   io->refuted = 0;
   if (r->flags & DIRECT && !io->has_large_pages) prefer_large_pages(io, r);
@@ -387,7 +393,8 @@ int64_t make_ready(Files *io, Row *r, const char *name) {
     if (failed) return failed;
     fill(io, r, r->offset, r->length);
   } else if (r->kind == PUT) {
-    if (r->flags & KEEP && is_there(r, name)) return KEPT;
+    // While files are missing, creating them shows that too. Looking first would take the folder's lock twice, and halve the rate.
+    if (r->flags & KEEP && !io->was_missing && is_there(io, r, name)) return KEPT;
     if (!(r->flags & HOLLOW)) fill(io, r, 0, r->size);
   } else return 0;
   return 1;

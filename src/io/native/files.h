@@ -18,6 +18,7 @@ typedef struct {
   uint64_t refuted; // a bit for each of them that the data doesn't have
   bool has_large_pages;
   bool expects_new; // whether the last file that was put was new
+  bool was_missing; // whether the last file that a prepare looked for wasn't there
   double apart;     // time that the current row has spent on contents, ms
 } Files;
 

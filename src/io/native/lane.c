@@ -23,7 +23,7 @@ static bool join_load(Lane *l, Load *load, Int index) {
   l->marks->loading = 1;
   l->chooser = new_chooser(load, index);
   l->folders = (Folders){load, index, calloc(load->held_folders, sizeof(Folder)), 0};
-  return l->folders.held && open_tallies(&l->tallies, load->entry_count * load->endpoints * (SIZE_BUCKETS + 1));
+  return l->folders.held && open_tallies(&l->tallies, keys_of(load));
 }
 
 Lane *new_lane(Sizes s, Load *load, Int index) {

@@ -19,6 +19,7 @@ static _Thread_local Thread **threads;
 static _Thread_local Lane **lanes;
 static _Thread_local uint32_t thread_count, lane_count;
 static _Thread_local Load *load;
+static _Thread_local Increases *increases;
 
 typedef struct { double number[ARGUMENTS]; char *data; size_t length; } Arguments;
 
@@ -59,7 +60,8 @@ static napi_value new_load(napi_env env, napi_callback_info info) {
   enum { CACHE_LINE = 64 };
   size_t bytes = read_arguments(env, info).number[0];
   void *memory;
-  if (load || posix_memalign(&memory, CACHE_LINE, bytes) != 0) return fail(env, ENOMEM);
+  if (!increases) increases = calloc(1, sizeof *increases);
+  if (load || !increases || posix_memalign(&memory, CACHE_LINE, bytes) != 0) return fail(env, ENOMEM);
   load = memset(memory, 0, bytes);
   load->owners = 1;
   return view(env, load, bytes);
@@ -90,15 +92,23 @@ static void end_all(void *unused) {
   (void)unused;
   while (thread_count > 0) close_thread(threads[--thread_count]);
   if (load) leave_load(load);
-  free(threads), free(lanes);
-  threads = 0, lanes = 0, lane_count = 0, load = 0;
+  free(threads), free(lanes), free(increases);
+  threads = 0, lanes = 0, lane_count = 0, load = 0, increases = 0;
 }
 
-/** collect(lane, position, into): see tally.h. */
-static napi_value collect_one(napi_env env, napi_callback_info info) {
+/** sums(lane, into): see collect_sums. */
+static napi_value read_sums(napi_env env, napi_callback_info info) {
   Arguments a = read_arguments(env, info);
-  if (a.number[0] >= lane_count || a.length < COLLECTED_HEAD + 2 * COUNTERS) return number(env, -1);
-  return number(env, collect(&lanes[(uint32_t)a.number[0]]->tallies, a.number[1], (double *)a.data));
+  if (!load || a.number[0] >= lane_count || a.length < SUMS * keys_of(load)) return number(env, 0);
+  return number(env, collect_sums(&lanes[(uint32_t)a.number[0]]->tallies, (double *)a.data));
+}
+
+/** latencies(key, into): what is new in the histograms of all lanes, see take_increases. */
+static napi_value read_latencies(napi_env env, napi_callback_info info) {
+  Arguments a = read_arguments(env, info);
+  if (!load || a.length < 2 * COUNTERS) return number(env, 0);
+  for (uint32_t i = 0; i < lane_count; i++) collect_counters(&lanes[i]->tallies, a.number[0], increases);
+  return number(env, take_increases(increases, (double *)a.data));
 }
 
 /** close(): ends all lanes of this JavaScript thread. Their memory must not be touched any more. */
@@ -197,15 +207,14 @@ static napi_value ask_to_drop(napi_env env, napi_callback_info info) {
 }
 
 NAPI_MODULE_INIT() {
+#define EXPORT(name, function) {name, 0, function, 0, 0, 0, napi_enumerable, 0}
   const napi_property_descriptor all[] = {
-    {"open", 0, open_some, 0, 0, 0, napi_enumerable, 0},       {"close", 0, close_all, 0, 0, 0, napi_enumerable, 0},
-    {"turn", 0, turn, 0, 0, 0, napi_enumerable, 0},            {"clock", 0, read_clock, 0, 0, 0, napi_enumerable, 0},
-    {"clockCost", 0, clock_cost, 0, 0, 0, napi_enumerable, 0},
-    {"setBase", 0, set_base, 0, 0, 0, napi_enumerable, 0},     {"fill", 0, fill, 0, 0, 0, napi_enumerable, 0},
-    {"placeOf", 0, place_of, 0, 0, 0, napi_enumerable, 0},     {"entries", 0, read_entries, 0, 0, 0, napi_enumerable, 0}, {"directUnit", 0, direct_unit, 0, 0, 0, napi_enumerable, 0}, {"urgency", 0, set_urgency, 0, 0, 0, napi_enumerable, 0},
-    {"newLoad", 0, new_load, 0, 0, 0, napi_enumerable, 0},     {"collect", 0, collect_one, 0, 0, 0, napi_enumerable, 0},
-    {"blockUnit", 0, block_unit, 0, 0, 0, napi_enumerable, 0},
-    {"drop", 0, drop, 0, 0, 0, napi_enumerable, 0},            {"toDrop", 0, ask_to_drop, 0, 0, 0, napi_enumerable, 0},
+    EXPORT("newLoad", new_load), EXPORT("open", open_some), EXPORT("turn", turn), EXPORT("close", close_all),
+    EXPORT("sums", read_sums), EXPORT("latencies", read_latencies),
+    EXPORT("clock", read_clock), EXPORT("clockCost", clock_cost), EXPORT("urgency", set_urgency),
+    EXPORT("setBase", set_base), EXPORT("fill", fill),
+    EXPORT("placeOf", place_of), EXPORT("entries", read_entries), EXPORT("directUnit", direct_unit), EXPORT("blockUnit", block_unit),
+    EXPORT("drop", drop), EXPORT("toDrop", ask_to_drop),
   };
   // Otherwise glibc raises this limit by itself, and the heap keeps growing with each stage.
   mallopt(M_MMAP_THRESHOLD, 128 << 10);

@@ -8,19 +8,25 @@ enum {
   SIZE_BUCKETS = 9,  // as in shared/sizes.ts
   WARM_BUCKET = 9,   // for the warm-up
   COUNTERS = 33421,  // as in shared/histogram.ts
-  /** `collect` writes the key, operations, bytes and ns, then pairs of a counter and its increase. */
-  COLLECTED_HEAD = 4,
+  GROUP = 32,        // counters that are collected together
+  GROUPS = COUNTERS / GROUP + 1,
+  SUMS = 4,          // numbers that `collect_sums` writes for each key
 };
 
 typedef struct Tally Tally;
 typedef struct { Tally **by_key, **all; _Atomic uint32_t count; } Tallies;
+/** What is new in the histograms of several lanes. They are added up here, so that JavaScript reads each counter once. */
+typedef struct { bool has_changed[GROUPS]; uint64_t counters[GROUPS][GROUP]; } Increases;
 
 bool open_tallies(Tallies *t, size_t keys);
 void close_tallies(Tallies *t);
 uint32_t bucket_of(uint64_t bytes);
 /** False if there is no memory for a new key. */
 bool count(Tallies *t, uint32_t key, uint64_t bytes, uint64_t ns);
-/** Writes what is new in a tally. Returns how many numbers that are: 0 if nothing is new, -1 after the last tally. */
-int64_t collect(Tallies *t, uint32_t position, double *into);
+/** Writes the key and the new operations, bytes and ns of each tally that has some. Returns how many numbers that are. */
+uint32_t collect_sums(Tallies *t, double *into);
+void collect_counters(Tallies *t, uint32_t key, Increases *into);
+/** Writes pairs of a counter and its increase, and empties `all`. Returns how many numbers that are. */
+uint32_t take_increases(Increases *all, double *into);
 
 #endif

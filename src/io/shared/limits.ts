@@ -32,6 +32,8 @@ export const QUIET_AFTER_START_MS = 20
 export const OTHERS_BEGIN_MS = 0.5
 
 export const PROGRESS_INTERVAL_MS = 200
+/** The counters of a stage are read at multiples of this many ms after its start. */
+export const READING_MS = 100
 
 /** How much of a custom command's output is kept. */
 export const OUTPUT_BYTES_MAX = 64 * 1024

@@ -4,7 +4,7 @@ import { type Board, HEAD } from '../lanes/board.ts'
 import { joinErrors, joinFailures } from '../lanes/errors.ts'
 import type { ErrorCount } from '../lanes/jobs.ts'
 import { diagnostic, withDiagnostics } from '../shared/diagnostics.ts'
-import { PROGRESS_INTERVAL_MS } from '../shared/limits.ts'
+import { PROGRESS_INTERVAL_MS, READING_MS } from '../shared/limits.ts'
 import { type Activity, PauseDetector } from '../shared/pauses.ts'
 import { StallMeter } from '../shared/stalls.ts'
 import type { RunOptions, StageResult } from '../shared/types.ts'
@@ -14,8 +14,6 @@ import { headSum, latenciesOf, totalsOf, warmupOf } from './gauge.ts'
 import { IntervalGauge, PerfLog, type PerfLogOptions } from './samples.ts'
 import { engineWarnings } from './warnings.ts'
 
-/** Time between two readings for the pause detector. */
-const READING_MS = 100
 /** Once nothing has succeeded for CLOSE_AFTER_MS, readings follow more closely, to find the end of the pause. */
 const CLOSE_READING_MS = 20
 const CLOSE_AFTER_MS = 800
@@ -64,13 +62,18 @@ export class StageMeter {
       this.#stalls.tick(at)
       this.#report(at, (at - reportedAt) / 1000, onProgress)
       reportedAt = at
-      return at + PROGRESS_INTERVAL_MS
+      return this.#next(at, PROGRESS_INTERVAL_MS)
     })
     if (activity === null) return
     this.callAt(startAt + READING_MS, (at) => {
       this.#pauses.read(at, activity())
-      return at + (this.#pauses.gapMs > CLOSE_AFTER_MS ? CLOSE_READING_MS : READING_MS)
+      return this.#next(at, this.#pauses.gapMs > CLOSE_AFTER_MS ? CLOSE_READING_MS : READING_MS)
     })
+  }
+
+  /** The next multiple of `ms` after the start, at least half of it away. Lanes update their counters just before: see lanes/beats.ts. */
+  #next(at: number, ms: number): number {
+    return this.#startAt + (Math.round((at - this.#startAt) / ms) + 1) * ms
   }
 
   /** Calls `act` at a time, and again at each time that it returns, until it returns null or the stage ends. */

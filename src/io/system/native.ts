@@ -24,7 +24,8 @@ export interface Native {
   blockUnit(fd: number): number
   urgency(level: number): void
   newLoad(bytes: number): ArrayBuffer
-  collect(lane: number, position: number, into: Float64Array): number
+  sums(lane: number, into: Float64Array): number
+  latencies(key: number, into: Float64Array): number
   drop(paths: Uint8Array): number
   toDrop(): number
 }

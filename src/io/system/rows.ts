@@ -1,7 +1,5 @@
 /** The layout of a lane's queue, as in native/row.h. */
 
-import { HISTOGRAM_LENGTH } from '../shared/histogram.ts'
-
 /** What a row does. */
 export const KIND = {
   NOTHING: 0,
@@ -71,9 +69,6 @@ export const ROW_WORD = {
 export const UPPER_HALF = 16
 export const ROW_BYTES = 128
 export const NAME_BYTES = 384
-
-/** The most numbers that `collect` of native/tally.h writes. */
-export const COLLECTED_MAX = 4 + 2 * HISTOGRAM_LENGTH
 
 export function queueBytes(rows: number, nameBytes: number): number {
   return MARKS_BYTES + (rows + 1) * (ROW_BYTES + nameBytes)
