@@ -121,6 +121,19 @@ describe.each([
     expect(results.at(-1)?.verified?.reads).toBe(5)
   })
 
+  it('a prepare that has found files missing still keeps those with the right size, and replaces the others', () => {
+    const folder = tempFolder()
+    const prepared = [objectSet(`file://${folder}/`, { count: 9, size: fixed(100) })]
+    const file = (number: number): string => `${folder}/prepared-0000000${number}.dat`
+    const kept = 'k'.repeat(100)
+    for (const number of [1, 2, 7]) writeFileSync(file(number), kept)
+    writeFileSync(file(5), 'short')
+    const [made] = run(folder, ['a'], [prepare(prepared, { concurrency: 1 })]).flat()
+    expect(made?.objects).toMatchObject({ created: 6, existed: 3 })
+    expect([1, 2, 7].map((number) => readFileSync(file(number), 'utf8'))).toEqual([kept, kept, kept])
+    expect(statSync(file(5)).size).toBe(100)
+  })
+
   it('all lanes prepare a large file, which counts as one put and is kept the next time', () => {
     const folder = tempFolder()
     const size = 64 * 2 ** 20 + 777

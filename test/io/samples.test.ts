@@ -1,7 +1,10 @@
 import { describe, expect, it } from 'vitest'
+import { untilBeat } from '../../src/io/lanes/beats.ts'
 import { newBoard, newCounts, OPS, openBoard, Recorder } from '../../src/io/lanes/board.ts'
 import type { PerfSample } from '../../src/io/mod.ts'
-import { PerfLog, samplesMax } from '../../src/io/stages/samples.ts'
+import { collectStats } from '../../src/io/stages/gauge.ts'
+import { PerfLog, recentP99, samplesMax } from '../../src/io/stages/samples.ts'
+import { execute } from './helpers.ts'
 
 const PUT = OPS.indexOf('put')
 
@@ -88,4 +91,40 @@ it.each([
   [1_000_000, 2],
 ])('each of %i agents keeps up to %i samples, so that all results fit into one message', (agents, samples) => {
   expect(samplesMax(agents)).toBe(samples)
+})
+
+describe('counters', () => {
+  const open = () => {
+    const board = openBoard({ board: newBoard(2), counts: newCounts(2) }, 2)
+    return { boards: [board], recorder: new Recorder(board, 2) }
+  }
+
+  it('give progress the p99 of all kinds of operations since the last report', () => {
+    const { boards, recorder } = open()
+    const p99 = recentP99(boards)
+    recorder.success(PUT, 10, 1000)
+    recorder.success(OPS.indexOf('stat'), 0, 2000)
+    expect(p99()).toBe(2007)
+    recorder.success(PUT, 10, 1000)
+    expect([p99(), p99()]).toEqual([1007, 0])
+  })
+
+  it('count more than 2 ** 32 operations with the same latency', () => {
+    const { boards, recorder } = open()
+    for (let i = 0; i < 3; i++) recorder.addCounters(PUT, 1, Float64Array.of(40, 2 ** 31))
+    expect(collectStats(boards)[0]?.count).toBe(3 * 2 ** 31)
+  })
+
+  it('are collected twice before each reading while all operations succeed, and otherwise every 20 ms', () => {
+    const beats = (isFlowing: boolean, more = {}): number[] => {
+      const work = execute([], { warmupMs: 0, perfLogIntervalMs: 1000, ...more })
+      const times = [0]
+      for (const at of times) if (times.length < 6) times.push(at + untilBeat(at, work, isFlowing))
+      return times.slice(1)
+    }
+    expect(beats(true)).toEqual([77, 97, 177, 197, 277])
+    expect(beats(false)).toEqual([17, 37, 57, 77, 97])
+    expect(beats(true, { perfLogIntervalMs: 250 })).toEqual(beats(false))
+    expect(beats(true, { warmupMs: 150 })).toEqual(beats(false))
+  })
 })

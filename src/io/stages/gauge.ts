@@ -165,7 +165,7 @@ function collectOne(
   return { count: totalOf(counts), bytes, errors, totalNs: Math.round(totalNs), counts }
 }
 
-/** Of a workload or replay, for each kind of operation that has begun. Lanes on files report every 20 ms, others at once. */
+/** Of a workload or replay, for each kind of operation that has begun. Lanes on files report at each beat, others at once. */
 export function activityOf(boards: readonly Board[]): Activity[] {
   const busy = boards.filter(({ head }) => (head[HEAD.BUSY_SINCE] ?? 0) > 0)
   return OPS.flatMap((op, at) => {

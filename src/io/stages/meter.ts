@@ -11,7 +11,7 @@ import type { RunOptions, StageResult } from '../shared/types.ts'
 import { now } from '../system/clock.ts'
 import { measureCpu } from '../system/cpu.ts'
 import { headSum, latenciesOf, totalsOf, warmupOf } from './gauge.ts'
-import { IntervalGauge, PerfLog, type PerfLogOptions } from './samples.ts'
+import { PerfLog, type PerfLogOptions, recentP99 } from './samples.ts'
 import { engineWarnings } from './warnings.ts'
 
 /** Once nothing has succeeded for CLOSE_AFTER_MS, readings follow more closely, to find the end of the pause. */
@@ -29,17 +29,18 @@ export interface MeterOptions extends PerfLogOptions {
 
 export class StageMeter {
   readonly #options: MeterOptions
-  readonly #gauge: IntervalGauge
+  readonly #recentP99: () => number
   readonly #perf: PerfLog
   readonly #cpu = measureCpu()
   readonly #timers = new Map<unknown, ReturnType<typeof setTimeout>>()
   #startAt = 0
+  #reported = { seconds: 0, ops: 0, bytes: 0 }
   #stalls = new StallMeter(0)
   #pauses = new PauseDetector(0, READING_MS)
 
   constructor(options: MeterOptions) {
     this.#options = options
-    this.#gauge = new IntervalGauge(options.boards)
+    this.#recentP99 = recentP99(options.boards)
     this.#perf = new PerfLog(options.boards, options)
   }
 
@@ -57,11 +58,9 @@ export class StageMeter {
       sampleAt = startAt + this.#perf.next((at - startAt) / 1000) * 1000
       return sampleAt
     })
-    let reportedAt = startAt
     this.callAt(startAt + PROGRESS_INTERVAL_MS, (at) => {
       this.#stalls.tick(at)
-      this.#report(at, (at - reportedAt) / 1000, onProgress)
-      reportedAt = at
+      this.#report(at, onProgress)
       return this.#next(at, PROGRESS_INTERVAL_MS)
     })
     if (activity === null) return
@@ -86,18 +85,17 @@ export class StageMeter {
       )
   }
 
-  #report(at: number, elapsed: number, onProgress: RunOptions['onProgress']): void {
+  #report(at: number, onProgress: RunOptions['onProgress']): void {
     const { boards, errors, done } = this.#options
-    const [measured, warm, interval] = [totalsOf(boards), warmupOf(boards), this.#gauge.take()]
-    const seconds = (at - this.#startAt) / 1000
+    const [measured, warm, last] = [totalsOf(boards), warmupOf(boards), this.#reported]
+    const [seconds, ops, bytes] = [(at - this.#startAt) / 1000, measured.ops + warm.ops, measured.bytes + warm.bytes]
+    this.#reported = { seconds, ops, bytes }
     onProgress?.({
-      seconds,
-      ops: measured.ops + warm.ops,
-      bytes: measured.bytes + warm.bytes,
+      ...this.#reported,
       errors: measured.errors + warm.errors,
-      opsPerSecond: interval.ops / elapsed,
-      bytesPerSecond: interval.bytes / elapsed,
-      p99Ns: interval.p99Ns,
+      opsPerSecond: (ops - last.ops) / (seconds - last.seconds),
+      bytesPerSecond: (bytes - last.bytes) / (seconds - last.seconds),
+      p99Ns: this.#recentP99(),
       done: done(seconds),
       failure: joinFailures(errors())[0]?.reason ?? '',
       latencies: latenciesOf(boards),

@@ -1,7 +1,7 @@
 /** Samples of a running stage, one per second: all operations including the warm-up, by gets, puts and others. */
 
 import { type Board, GROUP_OF, onePerThread, SUM, WARM } from '../lanes/board.ts'
-import { COARSE_LENGTH } from '../shared/histogram.ts'
+import { COARSE_LENGTH, totalOf, valueAtPercentile } from '../shared/histogram.ts'
 import { PERF_SAMPLES_ALL_MAX, PERF_SAMPLES_MAX } from '../shared/limits.ts'
 import { addReading, emptyReading, type Interval, intervalOf, type Reading } from '../shared/measuring.ts'
 import { BUCKETS } from '../shared/sizes.ts'
@@ -33,15 +33,35 @@ function read(boards: readonly Board[]): { readonly groups: Reading; readonly er
       group.ns += board.warm[at * WARM.LENGTH + WARM.NS] ?? 0
     }
   }
-  // This runs five times per second, and most stages use only one group.
+  // Most stages use only one group.
   for (const [at, { ops, counts }] of groups.entries()) {
     if (ops > 0) for (const { coarse } of onePerThread(boards)) addCounts(counts, coarse.subarray(at * COARSE_LENGTH))
   }
   return { groups, errors: totalsOf(boards).errors + warmupOf(boards).errors }
 }
 
+/** The p99 since the last call, ns. Progress needs it five times per second, on a core that lanes need, so it allocates nothing. */
+export function recentP99(boards: readonly Board[]): () => number {
+  const threads = [...onePerThread(boards)].map(({ coarse }) => ({ coarse, seen: coarse.slice() }))
+  const counts = new Float64Array(COARSE_LENGTH)
+  return () => {
+    counts.fill(0)
+    for (const { coarse, seen } of threads) addIncreases(counts, coarse, seen)
+    return valueAtPercentile(counts, 99, totalOf(counts), 8)
+  }
+}
+
+function addIncreases(into: Float64Array, groups: Float64Array, seen: Float64Array): void {
+  for (let at = 0; at < groups.length; at++) {
+    const increase = (groups[at] as number) - (seen[at] as number)
+    if (increase === 0) continue
+    seen[at] = (seen[at] as number) + increase
+    into[at % COARSE_LENGTH] = (into[at % COARSE_LENGTH] as number) + increase
+  }
+}
+
 /** Measures intervals: what has happened since the last call of `take`. */
-export class IntervalGauge {
+class IntervalGauge {
   readonly #boards: readonly Board[]
   #before: ReturnType<typeof read>
   #beforeLast: ReturnType<typeof read>
