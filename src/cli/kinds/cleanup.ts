@@ -51,7 +51,7 @@ export const cleanup = stageKind({
 
 function workOf(on: Scene, ownLanes: number | undefined): CleanupWork {
   const { plan, whole, place } = on
-  const modes = [plan.prepare, ...whole.prepared].map((prepare) => prepare?.cleanupMode ?? 'tolerant')
+  const modes = [plan.prepare, ...whole.prepared].map((prepare) => prepare?.written.cleanup_mode ?? 'tolerant')
   const urisAt = (at: Place): string[] => [...putUrisOf(whole, at), ...urisOf(whole.mayPut, at)]
   const putSharers = place.members.sharersOf(place, 'puts', urisAt)
   const putShards = Math.max(1, ...whole.puts.map(({ op }) => op.prefixShards ?? 1))

@@ -54,17 +54,17 @@ function ownObjects(written: WrittenPrepare, { source, keys, path }: Reading): P
 
 function workOf(on: Scene, template: PrepareTemplate, ownLanes: number | undefined): PrepareWork {
   const { sharing, checksum } = on.plan.settings
-  const { skipVerification, forceOverwrite, strategy, postDelayMs } = template
+  const { written } = template
   return {
     type: 'prepare',
     ...setsOf([template], on.place),
     sharing,
     concurrency: lanesOf(on, ownLanes),
     opTimeoutMs: on.plan.settings.opTimeoutMs,
-    skipVerification,
-    forceOverwrite,
-    strategy,
-    postDelayMs,
+    skipVerification: written.skip_verification,
+    forceOverwrite: written.force_overwrite,
+    strategy: written.prepare_strategy,
+    postDelayMs: written.post_prepare_delay,
     ...storeOf(on.plan),
     ...(checksum === undefined ? {} : { checksum }),
   }

@@ -34,14 +34,9 @@ export interface ObjectsTemplate {
 export interface PrepareTemplate {
   readonly objects: readonly ObjectsTemplate[]
   readonly tree: (Omit<TreeSpec, 'baseUris'> & Pick<ObjectsTemplate, 'baseUri' | 'spread'>) | null
-  readonly strategy: 'sequential' | 'parallel'
-  readonly skipVerification: boolean
-  readonly forceOverwrite: boolean
-  readonly postDelayMs: number
   readonly prefixShards: number
-  readonly cleanup: boolean
-  readonly cleanupOnly: boolean
-  readonly cleanupMode: 'strict' | 'tolerant' | 'best_effort'
+  /** For its other settings. */
+  readonly written: WrittenPrepare
 }
 
 export interface OpTemplate {
@@ -60,18 +55,7 @@ export function readPrepare(source: PlanSource, written: WrittenPrepare, path: P
     readObjects(source, entry, [...path, 'ensure_objects', at], prefixShards),
   )
   const tree = readTree(source, written, objects, path)
-  return {
-    objects: tree === null ? objects : [],
-    tree,
-    strategy: written.prepare_strategy,
-    skipVerification: written.skip_verification,
-    forceOverwrite: written.force_overwrite,
-    postDelayMs: written.post_prepare_delay,
-    prefixShards,
-    cleanup: written.cleanup || written.cleanup_only,
-    cleanupOnly: written.cleanup_only,
-    cleanupMode: written.cleanup_mode,
-  }
+  return { objects: tree === null ? objects : [], tree, prefixShards, written }
 }
 
 /** With a folder tree, the plan's objects are its files, as in sai3-bench. */
@@ -118,10 +102,7 @@ function readTree(
 }
 
 function readObjects(source: PlanSource, written: WrittenObjects, path: Path, prefixShards: number): ObjectsTemplate {
-  if (
-    written.fill === 'none' &&
-    (isRemote(written.base_uri ?? '') || (servicesIn(source).length > 0 && !hasFiles(source)))
-  ) {
+  if (written.fill === 'none' && isOnObjects(source, written.base_uri ?? '')) {
     source.problem([...path, 'fill'], ": none needs files: an object can't have a size without being written")
   }
   return {
@@ -130,7 +111,7 @@ function readObjects(source: PlanSource, written: WrittenObjects, path: Path, pr
     set: {
       count: written.count,
       size: sizeOf(source, written, path) ?? sizeDefault,
-      data: dataOf({ ...written, fill: written.fill === 'zero' ? 'zero' : 'random' }),
+      data: dataOf(written),
       ...(written.fill === 'none' ? { isHollow: true } : {}),
       prefixShards,
     },
@@ -151,14 +132,15 @@ function hasMkdir(value: unknown): boolean {
   return ('op' in value && String(value.op).toLowerCase() === 'mkdir') || Object.values(value).some(hasMkdir)
 }
 
-function hasFiles(source: PlanSource): boolean {
-  return schemesWith('files').some((scheme) => source.mentions(scheme))
+/** Whether a path of the plan is on object storage, as far as the plan shows that. */
+function isOnObjects(source: PlanSource, path: string): boolean {
+  return isRemote(path) || (servicesIn(source).length > 0 && !schemesWith('files').some((one) => source.mentions(one)))
 }
 
 function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards: number): OpTemplate[] {
   const { op } = written
   // Plans from sai3-bench have these two on any storage.
-  const hasNoFolders = isRemote(written.path) || (servicesIn(source).length > 0 && !hasFiles(source))
+  const hasNoFolders = isOnObjects(source, written.path)
   if ((op === 'mkdir' || op === 'rmdir') && (hasNoFolders || (op === 'rmdir' && !hasMkdir(source.value)))) {
     const why = hasNoFolders
       ? 'object storage has no folders'
@@ -209,12 +191,8 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
   ]
 }
 
-function dataOf({
-  fill,
-  dedup_factor,
-  compress_factor,
-}: Pick<WrittenOp, 'fill' | 'dedup_factor' | 'compress_factor'>): DataSpec {
-  return { fill, dedupFactor: dedup_factor, compressFactor: compress_factor }
+function dataOf({ fill, dedup_factor, compress_factor }: WrittenOp | WrittenObjects): DataSpec {
+  return { fill: fill === 'zero' ? 'zero' : 'random', dedupFactor: dedup_factor, compressFactor: compress_factor }
 }
 
 /** Reads any of the keys for sizes; null if there is none. */

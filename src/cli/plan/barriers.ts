@@ -10,20 +10,11 @@ import { builtInBarrier, type WrittenBarrier } from './schema-stages.ts'
 type WrittenSync = NonNullable<WrittenDistributed['barrier_sync']>
 type Setting = Partial<BarrierSpec>
 
-/** The settings in `barrier_sync` for a type of stage. */
+/** The settings in `barrier_sync` for a type of stage. Names with `default_` count first. */
 function syncBarrier(sync: WrittenSync | undefined, type: StageType): Setting {
-  if (sync === undefined) return {}
-  const defaults: WrittenBarrier = {
-    type: sync.type,
-    heartbeat_interval: sync.default_heartbeat_interval ?? sync.heartbeat_interval,
-    missed_threshold: sync.default_missed_threshold ?? sync.missed_threshold,
-    query_timeout: sync.default_query_timeout ?? sync.query_timeout,
-    query_retries: sync.default_query_retries ?? sync.query_retries,
-    agent_barrier_timeout: sync.default_agent_barrier_timeout ?? sync.agent_barrier_timeout,
-    timeout_seconds: sync.timeout_seconds,
-    straggler_grace: sync.default_straggler_grace ?? sync.straggler_grace,
-  }
-  return { ...settingOf(defaults), ...settingOf(sync[type]) }
+  const older = Object.entries(sync ?? {}).filter(([key]) => key.startsWith('default_'))
+  const defaults = Object.fromEntries(older.map(([key, value]) => [key.slice('default_'.length), value]))
+  return { ...settingOf(sync), ...settingOf(defaults), ...settingOf(sync?.[type]) }
 }
 
 /** `isUneven`: members may finish far apart, so the others wait for them unless the plan sets a time. */

@@ -54,7 +54,7 @@ export function readStages(source: PlanSource, written: WrittenPlan, plan: PlanC
 /** Validation, then prepare and the workload if there is something to do, then a cleanup if the plan asks for it. */
 function impliedStages(written: WrittenPlan, around: Surroundings): Stage[] {
   const { source, plan } = around
-  const onlyCleans = plan.prepare?.cleanupOnly === true
+  const onlyCleans = plan.prepare?.written.cleanup_only === true
   const hasWorkload = plan.workload.length > 0
   if (hasWorkload && written.duration === 0) source.notice(['duration'], 'is 0, so there is no execute stage')
   const { name: _, ...own } = withoutInherited(written)
@@ -69,7 +69,7 @@ function impliedStages(written: WrittenPlan, around: Surroundings): Stage[] {
     impliedStage('validation', around),
     ...(plan.prepare === null || onlyCleans ? [] : [impliedStage('prepare', around)]),
     ...(hasWorkload && written.duration > 0 && !onlyCleans ? [readStage(type, own, config, [], [], around)] : []),
-    ...(plan.prepare?.cleanup === true ? [impliedStage('cleanup', around)] : []),
+    ...(onlyCleans || plan.prepare?.written.cleanup === true ? [impliedStage('cleanup', around)] : []),
   ]
 }
 

@@ -38,11 +38,12 @@ function noteObjects(source: PlanSource, { prepare }: PlanContext, stages: reado
 function noteSections(source: PlanSource, { prepare, workload }: PlanContext, stages: readonly Stage[]): void {
   const cleans = stages.some((stage) => stage.cleans)
   const noCleanup = 'has no effect: the plan has stages, but no cleanup stage'
-  if (prepare?.cleanupOnly === true) {
+  if (prepare?.written.cleanup_only === true) {
     source.notice(['prepare', 'cleanup_only'], 'has no effect: the plan has stages, and all of them run')
-  } else if (!cleans && prepare?.cleanup === true) source.notice(['prepare', 'cleanup'], noCleanup)
+  } else if (!cleans && prepare?.written.cleanup === true) source.notice(['prepare', 'cleanup'], noCleanup)
   for (const { prepares, path } of stages) {
-    if (!cleans && prepares !== prepare && prepares?.cleanup === true) source.notice([...path, 'cleanup'], noCleanup)
+    const asks = prepares !== prepare && (prepares?.written.cleanup || prepares?.written.cleanup_only)
+    if (!cleans && asks) source.notice([...path, 'cleanup'], noCleanup)
   }
   const isRun = stages.some(({ ops }) => ops?.some((op) => workload.includes(op)))
   // A cleanup stage deletes what an earlier plan has put there.

@@ -3,8 +3,9 @@
 import { contentKey } from '../shared/content.ts'
 import { IoError } from '../shared/errors.ts'
 import { FileStore } from '../stores/file.ts'
+import type { HttpStore } from '../stores/http/store.ts'
 import { Operation, type RowStore } from '../stores/operation.ts'
-import type { ObjectStore, Verify } from '../stores/types.ts'
+import type { Verify } from '../stores/types.ts'
 import type { RowQueue } from '../system/queue.ts'
 import { HALT, MARK_TIME, RESULT, ROW } from '../system/rows.ts'
 import { CONTROL, HEAD } from './board.ts'
@@ -45,7 +46,7 @@ export async function runRequests(lane: LaneContext, script: Script, thread: Fil
       last = op.begunAt
       break
     }
-    const store = 'stat' in op.at ? (op.at as ObjectStore) : null
+    const store = 'stat' in op.at ? (op.at as HttpStore) : null
     for (;;) {
       op.error = undefined
       op.endedAt = op.begunAt
@@ -92,7 +93,7 @@ async function pauseUntil(lane: LaneContext, at: number): Promise<void> {
 }
 
 /** Not async: for gets and puts, each further promise lowers the rate. */
-function request(op: Operation, store: ObjectStore, lane: LaneContext, verify: Verify | null): Promise<number> {
+function request(op: Operation, store: HttpStore, lane: LaneContext, verify: Verify | null): Promise<number> {
   const { ref, step } = op
   switch (step) {
     case 'get':
@@ -110,7 +111,7 @@ function request(op: Operation, store: ObjectStore, lane: LaneContext, verify: V
       return store.list(ref.dir, step === 'versions', op)
     case 'copy':
       if (op.copy === null) throw new TypeError('A copy has no name')
-      return (op.copy.store as ObjectStore).copy(store, ref, op.copy.name, op).then(() => 0)
+      return (op.copy.store as HttpStore).copy(store, ref, op.copy.name, op).then(() => 0)
     case 'tag':
       return store.tag(ref, op).then(() => 0)
     case 'bulk':
@@ -124,7 +125,7 @@ function request(op: Operation, store: ObjectStore, lane: LaneContext, verify: V
   }
 }
 
-async function getRange(op: Operation, store: ObjectStore, verify: Verify | null): Promise<number> {
+async function getRange(op: Operation, store: HttpStore, verify: Verify | null): Promise<number> {
   const { ref } = op
   const size = op.size >= 0 ? op.size : await store.findSize(ref)
   // Reading nothing would count as a very fast read.
@@ -132,13 +133,13 @@ async function getRange(op: Operation, store: ObjectStore, verify: Verify | null
   return await store.getRange(ref, op.offsetIn(size), Math.min(op.range, size), verify, op)
 }
 
-async function removeMany(op: Operation, store: ObjectStore): Promise<number> {
+async function removeMany(op: Operation, store: HttpStore): Promise<number> {
   op.failures = await store.removeMany(op.paths, op.action === null ? undefined : op)
   return op.paths.length - op.failures.size
 }
 
 /** Deleting something that doesn't exist succeeds, so look first. The look only counts in the latency of a failure. */
-async function removeExisting(op: Operation, store: ObjectStore): Promise<number> {
+async function removeExisting(op: Operation, store: HttpStore): Promise<number> {
   await store.stat(op.ref)
   op.begunAt = performance.now()
   return await store.remove(op.ref, op)

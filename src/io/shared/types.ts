@@ -36,38 +36,35 @@ export type SharingMode = 'isolated' | 'coordinator' | 'concurrent'
 /** Which objects an agent's workload uses (`path_selection` of sai3-bench). */
 export type PathSelection = 'random' | 'partitioned' | 'exclusive' | 'weighted'
 
-/** One `ensure_objects` entry: `count` objects called `<baseUri>prepared-<8 digits>.dat`. */
-export interface ObjectSet {
+/** Objects that a prepare creates. */
+interface Prepared {
   /** One base, or one per endpoint: objects are spread over them in turn, by their numbers. */
   readonly baseUris: readonly string[]
-  readonly count: number
   readonly size: SizeSpec
   readonly data: DataSpec
-  /** `key_prefix_shards`: objects are spread over this many folders. 1: none. */
-  readonly prefixShards: number
   /** Files get their size without being written. Default: no. */
   readonly isHollow?: boolean
-  /** First part of the names. Default: `prepared`. */
-  readonly namePrefix?: string
   /** Agents that see the same objects there, including this one. Default: all. */
   readonly sharers?: readonly string[]
 }
 
+/** One `ensure_objects` entry: `count` objects called `<baseUri>prepared-<8 digits>.dat`. */
+export interface ObjectSet extends Prepared {
+  readonly count: number
+  /** `key_prefix_shards`: objects are spread over this many folders. 1: none. */
+  readonly prefixShards: number
+  /** First part of the names. Default: `prepared`. */
+  readonly namePrefix?: string
+}
+
 /** `directory_structure`: `width` folders in each folder, `depth` levels, and `filesPerDir` files in the lowest folders or in all. */
-export interface TreeSpec {
-  readonly baseUris: readonly string[]
+export interface TreeSpec extends Prepared {
   readonly width: number
   readonly depth: number
   readonly filesPerDir: number
   readonly distribution: 'bottom' | 'all'
   readonly dirMask: string
   readonly fileMask: string
-  /** Files get their size without being written. Default: no. */
-  readonly isHollow?: boolean
-  readonly size: SizeSpec
-  readonly data: DataSpec
-  /** Agents that see the same objects there, including this one. Default: all. */
-  readonly sharers?: readonly string[]
 }
 
 export interface WorkloadOp {

@@ -31,7 +31,7 @@ export async function runAction(timed: TimedCommand, options: ActionOptions): Pr
     do await sleep(Math.min(leftMs(), RECHECK_MS), over)
     while (leftMs() > 0)
   } catch {
-    return neverRan(timed)
+    return { name, atMs, ms: 0, exitCode: null, reason: 'it never ran, because the stage ended first' }
   }
   const result = await runCustom({ type: 'custom', ...command }, context, containment, { startAt: now(), signal })
   const output = result.output.trim().replace(/\s+/g, ' ').slice(-OUTPUT_CHARS)
@@ -43,8 +43,4 @@ export async function runAction(timed: TimedCommand, options: ActionOptions): Pr
     exitCode: result.exitCode,
     reason: reason.slice(0, 1000),
   }
-}
-
-function neverRan({ name, atMs }: Pick<TimedCommand, 'name' | 'atMs'>): Action {
-  return { name, atMs, ms: 0, exitCode: null, reason: 'it never ran, because the stage ended first' }
 }

@@ -38,7 +38,7 @@ function deviceOf(place: string, host: string): Device | null {
   if (mount === null) return null
   const { fileSystem, mountPoint, number } = mount
   if (/^nfs4?$/.test(fileSystem)) return { id: `${host} ${mountPoint}`, mountPoint }
-  // Another process reads for these.
+  // With FUSE, another process does the reads.
   if (fileSystem.startsWith('fuse')) return null
   // /sys/dev/block has no entry for file systems that aren't on one disk. /dev is in memory, but its disks can be used directly.
   const link = fileSystem === 'devtmpfs' ? place : `/sys/dev/block/${number}`

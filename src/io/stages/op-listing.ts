@@ -13,8 +13,9 @@ import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../shared/limits.ts'
 import { hashNumbers, hashText, Random } from '../shared/random.ts'
 import type { Containment, ExecuteWork, StageContext, WorkloadOp } from '../shared/types.ts'
 import { FileStore } from '../stores/file.ts'
+import type { HttpStore } from '../stores/http/store.ts'
 import type { Stores } from '../stores/mod.ts'
-import { ObjectRef, type ObjectStore } from '../stores/types.ts'
+import { ObjectRef } from '../stores/types.ts'
 import { type ListedObjects, listObjects, packNames } from './listing.ts'
 import { inTurns } from './replay-log.ts'
 import { failEmpty } from './sources.ts'
@@ -124,7 +125,7 @@ async function sizesOf(listing: Listing, { stores, signal }: Lister): Promise<Sh
     const ref = new ObjectRef()
     ref.pointToListed(names, 0, number)
     const store = stores.open(listing.bases[names.baseOf(number)] ?? '')
-    sizes[number] = store instanceof FileStore ? store.sizeOf(ref) : await (store as ObjectStore).findSize(ref)
+    sizes[number] = store instanceof FileStore ? store.sizeOf(ref) : await (store as HttpStore).findSize(ref)
   }
   for (let first = 0; first < listing.count; first += SIZES_AT_ONCE) {
     await Promise.all(

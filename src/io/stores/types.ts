@@ -1,7 +1,6 @@
 /** What lanes expect from a storage backend. A store is one lane's view of one base URI. */
 
 import type { Collection, Place } from '../shared/collections.ts'
-import type { Content } from '../shared/content.ts'
 import type { OpOptions } from '../shared/types.ts'
 
 /** Compares the data of a get with what it should be; throws IoError CORRUPT. */
@@ -129,33 +128,4 @@ export interface Call {
   sentAt: number
   /** When the latest answer began. */
   firstByteAt: number
-}
-
-/**
- * Objects behind requests. Operations return bytes (get, put), a size (stat) or a count (list). They throw IoError, or a system error
- * with its code.
- */
-export interface ObjectStore extends Store {
-  /** Reads the whole object. Throws IoError TRUNCATED if it has fewer bytes than `ref.size`. */
-  get(ref: ObjectRef, verify: Verify | null, call?: Call): Promise<number>
-  getRange(ref: ObjectRef, offset: number, length: number, verify: Verify | null, call?: Call): Promise<number>
-  /** Creates or replaces the object. If it fails, no incomplete object is left. */
-  put(ref: ObjectRef, size: number, content: Content, partBytes: number | null, call?: Call): Promise<number>
-  /** Returns -1 if the storage doesn't tell the size. */
-  stat(ref: ObjectRef, call?: Call): Promise<number>
-  /** Size of an object whose size the plan doesn't know, to choose a range. Listed objects are asked only once. */
-  findSize(ref: ObjectRef): Promise<number>
-  /** Deleting something that doesn't exist succeeds. */
-  remove(ref: ObjectRef, call?: Call): Promise<number>
-  /**
-   * Deletes many objects at once. Without a `call`, it is a cleanup, which also deletes their versions on S3. Returns what couldn't be
-   * deleted, by path relative to the base.
-   */
-  removeMany(paths: readonly string[], call?: Call): Promise<ReadonlyMap<string, unknown>>
-  /** Counts the objects in the folder `dir` ('' or with a slash at its end) and its subfolders, or all their versions. */
-  list(dir: string, hasVersions?: boolean, call?: Call): Promise<number>
-  /** Lets the server copy an object of a store of the same service to `name` in this one. */
-  copy(from: this, ref: ObjectRef, name: string, call?: Call): Promise<void>
-  /** Replaces the object's tags. */
-  tag(ref: ObjectRef, call?: Call): Promise<void>
 }

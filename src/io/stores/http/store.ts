@@ -6,7 +6,7 @@ import { codeOf, IoError } from '../../shared/errors.ts'
 import { CHUNK_BYTES, S3_PAGE_ENTRIES } from '../../shared/limits.ts'
 import type { OpOptions, StoreOptions } from '../../shared/types.ts'
 import { asFolder } from '../../shared/uri.ts'
-import type { Call, ObjectRef, ObjectStore, Owned, Verify } from '../types.ts'
+import type { Call, ObjectRef, Owned, Store, Verify } from '../types.ts'
 import type { BodyBuffers } from './buffers.ts'
 import { type Checksum, checksumOf, checksumOfBuffer, type Header } from './checksum.ts'
 import type { Endpoint } from './endpoint.ts'
@@ -63,7 +63,8 @@ export interface Version {
 /** Errors by the path of their object, relative to the base. */
 export type Failures = Map<string, unknown>
 
-export abstract class HttpStore implements ObjectStore {
+/** Operations return bytes (get, put), a size (stat) or a count (list). They throw IoError. */
+export abstract class HttpStore implements Store {
   readonly base: string
   readonly place: string
   protected readonly endpoint: Endpoint
@@ -95,7 +96,9 @@ export abstract class HttpStore implements ObjectStore {
   protected abstract removeBatch(versions: readonly Version[], call?: Call): Promise<Failures>
   /** What `removeHidden` has to delete, page by page. */
   protected abstract hidden(owned: Owned): AsyncIterable<readonly Version[]>
+  /** Lets the server copy an object of a store of the same service to `name` in this one. */
   abstract copy(from: this, ref: ObjectRef, name: string, call?: Call): Promise<void>
+  /** Replaces the object's tags. */
   abstract tag(ref: ObjectRef, call?: Call): Promise<void>
   /** Also succeeds if another agent was faster. `note` gets what users should know about the new bucket. */
   abstract createBucket(note: (found: Diagnostic) => void): Promise<void>
@@ -128,6 +131,7 @@ export abstract class HttpStore implements ObjectStore {
     return headers
   }
 
+  /** Reads the whole object. Throws IoError TRUNCATED if it has fewer bytes than `ref.size`. */
   get(ref: ObjectRef, verify: Verify | null, call?: Call): Promise<number> {
     return this.#read(ref, 0, ref.size, undefined, verify, call)
   }
@@ -174,6 +178,7 @@ export abstract class HttpStore implements ObjectStore {
     }
   }
 
+  /** Creates or replaces the object. If it fails, no incomplete object is left. */
   async put(ref: ObjectRef, size: number, content: Content, partBytes: number | null, call?: Call): Promise<number> {
     const name = ref.dir + ref.file
     const { checksum } = this.layout
@@ -224,6 +229,7 @@ export abstract class HttpStore implements ObjectStore {
     }
   }
 
+  /** Returns -1 if the storage doesn't tell the size. */
   async stat(ref: ObjectRef, call?: Call): Promise<number> {
     const path = this.pathOf(ref.dir + ref.file)
     return sizeIn(
@@ -231,6 +237,7 @@ export abstract class HttpStore implements ObjectStore {
     )
   }
 
+  /** Size of an object whose size the plan doesn't know, to choose a range. Listed objects are asked only once. */
   async findSize(ref: ObjectRef): Promise<number> {
     // Puts may have replaced objects of the plan by others of any size.
     const key = ref.number < 0 || ref.collection !== null ? null : `${ref.collectionIndex} ${ref.number}`
@@ -247,6 +254,7 @@ export abstract class HttpStore implements ObjectStore {
     return { method: 'DELETE', path: this.pathOf(name), query, tolerates: isMissingObject, call }
   }
 
+  /** Deleting something that doesn't exist succeeds. */
   async remove(ref: ObjectRef, call?: Call): Promise<number> {
     await this.endpoint.request(this.deleteRequest({ name: ref.dir + ref.file }, call))
     return 0
@@ -300,6 +308,7 @@ export abstract class HttpStore implements ObjectStore {
 
   async removeBase(_levels: number): Promise<void> {}
 
+  /** Without a `call`, it is a cleanup, which also deletes their versions on S3. Returns what couldn't be deleted. */
   removeMany(paths: readonly string[], call?: Call): Promise<Failures> {
     return this.#removeAll(
       paths.map((name) => ({ name })),
@@ -339,6 +348,7 @@ export abstract class HttpStore implements ObjectStore {
     return this.pages({ prefix: this.layout.prefix + dir, ...usual, ...changes })
   }
 
+  /** Counts the objects in the folder `dir` ('' or with a slash at its end) and its subfolders, or all their versions. */
   async list(dir: string, hasVersions = false, call?: Call): Promise<number> {
     let objects = 0
     for await (const keys of this.#list(dir, { hasVersions, call })) objects += keys.length
