@@ -52,18 +52,14 @@ async function makeExecutable(platform, work) {
   mkdirSync(home, { recursive: true })
   const packages = fetchNode(platform)
   await bundle('cli/main.ts', path.join(home, 'dist/cli/main.cjs'))
-  await bundle('io/lanes/thread.ts', path.join(home, 'dist/io/lanes/thread.cjs'))
-  // src/io/lanes/pool.ts starts its threads from this name. Each thread has its own globals.
-  writeFileSync(
-    path.join(home, 'dist/io/lanes/thread.js'),
-    "globalThis.pacelineHome = require('node:path').resolve(__dirname, '../../..')\nrequire('./thread.cjs')\n",
-  )
-  // src/io/integrity/access.ts starts its threads from this name.
-  await bundle('io/integrity/file-worker.ts', path.join(home, 'dist/io/integrity/file-worker.cjs'))
-  writeFileSync(
-    path.join(home, 'dist/io/integrity/file-worker.js'),
-    "globalThis.pacelineHome = require('node:path').resolve(__dirname, '../../..')\nrequire('./file-worker.cjs')\n",
-  )
+  // Threads are started from these names. Each thread has its own globals.
+  for (const entry of ['io/lanes/thread', 'io/integrity/file-worker', 'io/stages/list-worker']) {
+    await bundle(`${entry}.ts`, path.join(home, `dist/${entry}.cjs`))
+    writeFileSync(
+      path.join(home, `dist/${entry}.js`),
+      `globalThis.pacelineHome = require('node:path').resolve(__dirname, '../../..')\nrequire('./${path.basename(entry)}.cjs')\n`,
+    )
+  }
   writeFileSync(path.join(home, 'dist/package.json'), '{ "type": "commonjs" }')
   const { name, version } = manifest
   writeFileSync(path.join(home, 'package.json'), JSON.stringify({ name, version, commit: commitOf(root) }))

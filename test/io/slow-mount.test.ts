@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { countOf, isRoot, onCleanup, onFiles, op, operations, runStage, tempFolder } from './helpers.ts'
+import { agentOf, countOf, isRoot, onCleanup, onFiles, op, operations, runStage, tempFolder } from './helpers.ts'
 
 const canMount = isRoot && existsSync('/dev/fuse')
 
@@ -35,5 +35,30 @@ it.skipIf(!canMount).each(CASES)(
     const [text] = await once(server.stdout, 'data')
     // What the file system itself has counted.
     expect(Number(text)).toBe(LANES)
+  },
+)
+
+it.skipIf(!canMount)(
+  'a mount that hangs during a listing fails the stage, and does not block the agent (needs root)',
+  async () => {
+    const folder = tempFolder()
+    const script = path.join(import.meta.dirname ?? 'test/io', 'slow-mount.ts')
+    const server = spawn(process.execPath, [script, folder], { stdio: ['pipe', 'pipe', 'inherit'] })
+    const ended = once(server, 'exit')
+    await once(server.stdout, 'data')
+    const { engine } = onFiles('file', folder)
+    const armed = await engine.arm(
+      operations([op('get', `file://${folder}/*`)], 10, { opTimeoutMs: 1000 }),
+      agentOf(['a'], 0),
+    )
+    server.kill('SIGSTOP')
+    // Another process wakes the server, also if this one is killed.
+    const rescue = spawn('sh', ['-c', `read _; kill -CONT ${server.pid}`], { stdio: ['pipe', 'ignore', 'ignore'] })
+    const result = await armed.run({ startAt: 0, signal: new AbortController().signal })
+    rescue.stdin.end()
+    await once(rescue, 'exit')
+    server.stdin.end()
+    await ended
+    expect(result).toMatchObject({ code: 'LANE_LOST', reason: expect.stringContaining('The listing hangs') })
   },
 )

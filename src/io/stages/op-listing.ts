@@ -1,5 +1,7 @@
 /** Lists what one op of a workload works on, if no prepare stage names it. */
 
+import { once } from 'node:events'
+import { Worker } from 'node:worker_threads'
 import type { Listing } from '../lanes/jobs.ts'
 import { isOwnOp } from '../lanes/lane-plan.ts'
 import { ListedNames } from '../lanes/parts.ts'
@@ -7,15 +9,19 @@ import { hasStretches, MAKER } from '../lanes/workload-load.ts'
 import { putNames } from '../shared/collections.ts'
 import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
 import { opEffects } from '../shared/effects.ts'
-import { codeOf } from '../shared/errors.ts'
+import { codeOf, IoError } from '../shared/errors.ts'
 import { patternsOf } from '../shared/glob.ts'
 import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../shared/limits.ts'
 import { hashNumbers, hashText, Random } from '../shared/random.ts'
+import { kindOf } from '../shared/schemes.ts'
 import type { Containment, ExecuteWork, StageContext, WorkloadOp } from '../shared/types.ts'
 import { FileStore } from '../stores/file.ts'
 import type { HttpStore } from '../stores/http/store.ts'
-import type { Stores } from '../stores/mod.ts'
+import { Stores } from '../stores/mod.ts'
+import { openRemote, type RemoteSettings } from '../stores/remote.ts'
 import { ObjectRef } from '../stores/types.ts'
+import { untilAnswering } from '../system/answering.ts'
+import { sleep } from '../system/clock.ts'
 import { type ListedObjects, listObjects, packNames } from './listing.ts'
 import { inTurns } from './replay-log.ts'
 import { failEmpty } from './sources.ts'
@@ -23,17 +29,69 @@ import { failEmpty } from './sources.ts'
 /** Sizes that are asked for at the same time. */
 const SIZES_AT_ONCE = 64
 
-export interface Lister {
+/** How often a mount must answer during a listing, ms. */
+const ASK_MS = 500
+/** In a package it is JavaScript, see scripts/dist.js. */
+const ENTRY = new URL(import.meta.url.endsWith('.ts') ? './list-worker.ts' : './list-worker.js', import.meta.url)
+
+export interface ListJob {
+  readonly ops: readonly WorkloadOp[]
   readonly work: ExecuteWork
   readonly context: StageContext
   readonly containment: Containment
-  readonly signal: AbortSignal
-  readonly stores: Stores
+  readonly remote: RemoteSettings | null
+}
+
+interface Listed {
+  /** One for each op. */
+  readonly listings: Listing[]
   readonly warnings: Diagnostic[]
 }
 
+interface Lister extends ListJob, Pick<Listed, 'warnings'> {
+  readonly signal: AbortSignal
+  readonly stores: Stores
+}
+
+/** Calls on files block their thread, so they get one of their own. Throws IoError LANE_LOST if a mount stops answering. */
+export async function listWithoutBlocking(job: ListJob, signal: AbortSignal): Promise<Listed> {
+  const folders = job.ops.flatMap(patternsOf).flatMap(({ folder }) => (kindOf(folder) === 'files' ? folder : []))
+  if (folders.length === 0) return await listAll(job, signal)
+  const worker = new Worker(ENTRY, { workerData: job, name: 'listing' })
+  const ended = new AbortController()
+  const stop = AbortSignal.any([signal, ended.signal])
+  const untilHanging = async (): Promise<never> => {
+    for (;;) {
+      await sleep(ASK_MS, stop)
+      await untilAnswering(folders, job.work.opTimeoutMs, stop).catch((error) => {
+        throw new IoError('LANE_LOST', `The listing hangs. ${error.message}`)
+      })
+    }
+  }
+  try {
+    const [answer] = await Promise.race([once(worker, 'message'), untilHanging()])
+    if ('listings' in answer) return answer
+    throw Object.assign(new Error(answer.message), { code: answer.code })
+  } finally {
+    ended.abort()
+    worker.unref()
+    worker.terminate().catch(() => {})
+  }
+}
+
+export async function listAll(job: ListJob, signal: AbortSignal): Promise<Listed> {
+  const stores = new Stores(job.containment, job.remote && (await openRemote(job.remote, { signal })))
+  const { listings, warnings }: Listed = { listings: [], warnings: [] }
+  try {
+    for (const op of job.ops) listings.push(await listFor(op, { ...job, signal, stores, warnings }))
+    return { listings, warnings }
+  } finally {
+    stores.close()
+  }
+}
+
 /** Throws IoError NO_OBJECTS if there is nothing, unless the stage itself creates it. */
-export async function listFor(op: WorkloadOp, lister: Lister): Promise<Listing> {
+async function listFor(op: WorkloadOp, lister: Lister): Promise<Listing> {
   const { work, context } = lister
   if (!isOwnOp(op, context)) return await packNames([], [])
   const { listing, found, warnings } = await (op.op === 'rmdir' ? listFolders(op, lister) : listFiles(op, lister))

@@ -12,8 +12,6 @@ import { opEffects } from '../shared/effects.ts'
 import { IoError } from '../shared/errors.ts'
 import { failResult, plainResult } from '../shared/result.ts'
 import type { ExecuteWork, RunOptions, StageResult } from '../shared/types.ts'
-import { Stores } from '../stores/mod.ts'
-import { openRemote } from '../stores/remote.ts'
 import { announceStart } from '../system/begin.ts'
 import { now, sleep } from '../system/clock.ts'
 import { scriptOfCheckpoint } from './checkpoints.ts'
@@ -25,7 +23,7 @@ import { LaneStage, onLanes } from './lane-stage.ts'
 import type { Launched, LaunchedJob } from './launched.ts'
 import { wantedFolder } from './locks.ts'
 import { lossesOfWorkload } from './losses.ts'
-import { listFor } from './op-listing.ts'
+import { listWithoutBlocking } from './op-listing.ts'
 import { watchDirectReads } from './own-caches.ts'
 import { partOf, type Scripted, timedPartOf, workOfLog } from './replay-logs.ts'
 import type { Armed, Runner } from './runtime.ts'
@@ -110,7 +108,10 @@ class Workload {
     // Lanes start after the listing instead of at the common start.
     return async (options) => {
       await announceStart(options)
-      const launched = await this.#launch(await this.#list(plan, options.signal))
+      const job = { ops: plan.toList, work, context, containment: stage.containment, remote: stage.remote }
+      const listed = await listWithoutBlocking(job, options.signal)
+      warnings.push(...listed.warnings)
+      const launched = await this.#launch(listed.listings)
       return this.#run(launched, { ...options, startAt: now(), onStarted: () => {} })
     }
   }
@@ -157,19 +158,6 @@ class Workload {
     const startedAt = await announceStart(options)
     this.#remember(new Int32Array(0), true)
     return withDiagnostics(plainResult({ startedAt, endedAt: startedAt }), this.#stage.warnings)
-  }
-
-  async #list({ toList }: SourcePlan, signal: AbortSignal): Promise<Listing[]> {
-    const { context, containment, remote, warnings } = this.#stage
-    const stores = new Stores(containment, remote && (await openRemote(remote, { signal })))
-    try {
-      const listings: Listing[] = []
-      for (const op of toList)
-        listings.push(await listFor(op, { work: this.#work, context, containment, signal, stores, warnings }))
-      return listings
-    } finally {
-      stores.close()
-    }
   }
 
   async #launch(listings: readonly Listing[]): Promise<Launched> {
