@@ -151,7 +151,7 @@ export interface Whole {
   readonly cleans: boolean
   /** The part of `prepared` that the stages of this run create. */
   readonly prepares: readonly PrepareTemplate[]
-  /** For each iteration, in order. */
+  /** For each iteration that needs something, in order. */
   needs(place: AgentPlace): readonly IterationNeeds[]
 }
 

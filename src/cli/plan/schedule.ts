@@ -53,7 +53,8 @@ export class Schedule {
       needs: (place) =>
         this.#all.flatMap((one) => {
           const needs = kinds[one.stage.type].needs?.(this.#workOf(one, place), place)
-          return { ...needs, optional: one.stage.common.optional, timed: commandsOf(one) }
+          const { during: timed, common } = one.stage
+          return needs === undefined && timed.length === 0 ? [] : { ...needs, optional: common.optional, timed }
         }),
     }
   }

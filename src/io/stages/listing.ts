@@ -113,8 +113,18 @@ function isGone(error: unknown): boolean {
   return error instanceof Error && 'code' in error && (error.code === 'ENOENT' || error.code === 'NOT_FOUND')
 }
 
-/** Names between two pauses, in which the agent answers other peers. */
-const PACKED_AT_ONCE = 20_000
+/** Pauses after each `atOnce` items, so that the agent can answer other peers. */
+export async function inTurns<T>(
+  items: Iterable<T>,
+  act: (item: T, at: number) => void,
+  atOnce = 20_000,
+): Promise<void> {
+  let at = 0
+  for (const item of items) {
+    act(item, at++)
+    if (at % atOnce === 0) await new Promise((resolve) => setImmediate(resolve))
+  }
+}
 
 export async function packNames(bases: readonly string[], names: readonly Kept[]): Promise<Listing> {
   // Names that aren't UTF-8 take up to 3 times their bytes by this count.
@@ -127,12 +137,11 @@ export async function packNames(bases: readonly string[], names: readonly Kept[]
   const starts = new Uint32Array(offsets)
   const owners = new Uint16Array(baseOf)
   let at = 0
-  for (const [i, { path, base }] of names.entries()) {
+  await inTurns(names, ({ path, base }, i) => {
     starts[i] = at
     owners[i] = base
     at += path.isWellFormed() ? bytes.write(path, at) : encodeName(path).copy(bytes, at)
-    if (i % PACKED_AT_ONCE === 0) await new Promise((resolve) => setImmediate(resolve))
-  }
+  })
   starts[names.length] = at
   return { bases, count: names.length, text, offsets, baseOf }
 }

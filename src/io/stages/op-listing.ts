@@ -22,8 +22,7 @@ import { openRemote, type RemoteSettings } from '../stores/remote.ts'
 import { ObjectRef } from '../stores/types.ts'
 import { untilAnswering } from '../system/answering.ts'
 import { sleep } from '../system/clock.ts'
-import { type ListedObjects, listObjects, packNames } from './listing.ts'
-import { inTurns } from './replay-log.ts'
+import { inTurns, type ListedObjects, listObjects, packNames } from './listing.ts'
 import { failEmpty } from './sources.ts'
 
 /** Sizes that are asked for at the same time. */

@@ -5,11 +5,8 @@ import { isWriting } from '../lanes/replay.ts'
 import { IoError } from '../shared/errors.ts'
 import type { ReplaySpec } from '../shared/types.ts'
 import { asFolder, parseUri } from '../shared/uri.ts'
-import { packNames } from './listing.ts'
+import { inTurns, packNames } from './listing.ts'
 import { type ReplayRows, readReplayRows } from './replay-rows.ts'
-
-/** Rows between two pauses, in which the agent answers other peers. */
-const ROWS_AT_ONCE = 20_000
 
 /** Throws IoError BAD_LOG if the log can't be read, or says nothing about the places of its objects. */
 export async function readReplayLog({ log, from, target }: ReplaySpec): Promise<ReplayLog> {
@@ -31,18 +28,6 @@ export async function ownLog(rows: ReplayRows, folders: readonly string[]): Prom
   })
   const order = new Uint32Array(rows.count).map((_, at) => at)
   return { ...(await packed(rows, order, 0)), names: await packNames(folders, names), warnings: [] }
-}
-
-export async function inTurns<T>(
-  items: Iterable<T>,
-  act: (item: T, at: number) => void,
-  atOnce = ROWS_AT_ONCE,
-): Promise<void> {
-  let at = 0
-  for (const item of items) {
-    act(item, at++)
-    if (at % atOnce === 0) await new Promise((resolve) => setImmediate(resolve))
-  }
 }
 
 const DIGIT_BITS = 16
