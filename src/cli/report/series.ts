@@ -22,7 +22,7 @@ export function seriesOf(stages: readonly ReportStage[], samples: readonly Sampl
     const startOf = (agent: string) => Math.max(0, (agents.find(({ name }) => name === agent)?.from ?? from) - from)
     const own = samples.filter((one) => one.sequence === sequence)
     const rows = own.map(({ agent: name, rows }) => ({ name, start: startOf(name), rows }))
-    return rows.length === 0 ? [] : [stageSeries(sequence, from, rows, step)]
+    return rows.length === 0 ? [] : [stageSeries(sequence, from, rows, step, short)]
   })
 }
 
@@ -37,7 +37,14 @@ function stepOf(stages: readonly ReportStage[], samples: readonly Samples[]): nu
   return own * Math.max(1, Math.ceil(seconds / own / pointsOfEach(agents)))
 }
 
-export function stageSeries(sequence: number, from: number, all: readonly AgentRows[], step: number): StageSeries {
+/** `round` shortens the values for a page that contains many. */
+export function stageSeries(
+  sequence: number,
+  from: number,
+  all: readonly AgentRows[],
+  step: number,
+  round = (value: number) => value,
+): StageSeries {
   const length = Math.max(1e-3, ...all.map(({ start, rows }) => start + (rows.at(-1)?.second ?? 0)))
   // A very short last interval would show a meaningless rate, so it is merged into the one before.
   const grid = { step, count: Math.max(1, Math.floor(length / step + 0.75)), length }
@@ -46,7 +53,7 @@ export function stageSeries(sequence: number, from: number, all: readonly AgentR
     from,
     to: from + Number(length.toFixed(4)),
     step,
-    agents: all.map((own) => agentSeries(own, grid)),
+    agents: all.map((own) => agentSeries(own, grid, round)),
   }
 }
 
@@ -56,7 +63,7 @@ interface Grid {
   readonly length: number
 }
 
-function agentSeries({ name, rows, start }: AgentRows, grid: Grid): AgentSeries {
+function agentSeries({ name, rows, start }: AgentRows, grid: Grid, round: (value: number) => number): AgentSeries {
   const zeros = () => Array.from({ length: grid.count }, () => 0)
   const sums = { ops: zeros(), bytes: zeros(), errors: zeros(), p50: zeros(), p99: zeros() }
   let before = 0
@@ -73,13 +80,13 @@ function agentSeries({ name, rows, start }: AgentRows, grid: Grid): AgentSeries 
       sums.p99[at] = Math.max(sums.p99[at] ?? 0, row.p99Us)
     }
   }
-  const rate = (sum: number, at: number) => short(sum / widthAt(at, grid))
-  const percentile = (us: number) => (us === 0 ? null : short(us))
+  const rate = (sum: number, at: number) => round(sum / widthAt(at, grid))
+  const percentile = (us: number) => (us === 0 ? null : round(us))
   return {
     name,
     opsPerSecond: sums.ops.map(rate),
     mibPerSecond: sums.bytes.map((bytes, at) => rate(bytes / 1048576, at)),
-    errors: sums.errors.map(short),
+    errors: sums.errors.map(round),
     p50Us: sums.p50.map(percentile),
     p99Us: sums.p99.map(percentile),
   }
