@@ -20,6 +20,8 @@ export interface Column {
   readonly title: string
   /** Of the values in its cells. */
   readonly unit?: string
+  /** The page shows it as a tooltip. */
+  readonly hint?: string
   /** Names and other words, aligned to the left. */
   readonly isText?: boolean
   /** Its words are Paceline's own, so Markdown needn't set them as code. */

@@ -3,17 +3,13 @@
 import { formatChange, formatCount, formatMicroseconds, formatRate, formatThroughput } from '../../shared/format.ts'
 import type { PeerNow, RunNow } from '../now.ts'
 import type { OpenAgent } from '../types.ts'
-import { fill, h } from './dom.ts'
+import { type Child, h, percent } from './dom.ts'
+import { choice } from './view.ts'
 
+/** `difference`: from the median, as a negative share of it; 0 unless the agent is slow. */
 type Compared = OpenAgent & { readonly difference: number }
 
 const SHOWN = 16
-/** An agent that is below the median by this share is marked. */
-const NOTABLE = 0.2
-/** The operations of one second vary by chance: by up to this many standard deviations. */
-const NOISE = 4
-/** Fewer agents are easy to compare, and their median varies too much from second to second. */
-const COMPARED_MIN = 9
 
 const STATES: Record<OpenAgent['state'], readonly [sign: string, text: string]> = {
   working: ['▶', 'running'],
@@ -23,57 +19,25 @@ const STATES: Record<OpenAgent['state'], readonly [sign: string, text: string]> 
   excluded: ['⊘', 'excluded'],
 }
 
-export function agentsNow(): {
-  elements: HTMLElement[]
-  update(now: RunNow, hasEnded: boolean): void
-} {
-  const counts = h('p', { class: 'agent-counts', hidden: true })
-  const agents = h('ul', { class: 'agents-now', 'aria-label': 'Agents' })
-  const peers = h('ul', { class: 'peers', 'aria-label': 'Peers of the run' })
-  const more = h('button', { type: 'button', class: 'all-agents', hidden: true, onclick: () => toggle() })
-  let shown: RunNow | null = null
-  let isWhole = false
-  const toggle = () => {
-    isWhole = !isWhole
-    if (shown !== null) draw(shown)
-  }
-  const draw = (now: RunNow) => {
-    const all = compared(now.plan?.open.agents ?? [], now.plan?.open.isUneven === true)
-    counts.hidden = all.length <= SHOWN
-    counts.textContent = countsOf(all)
-    fill(agents, (isWhole ? all : notableAgents(all)).map(agentRow))
-    fill(
-      peers,
-      (isWhole ? now.peers : notablePeers(now)).map((peer) => peerChip(peer, now)),
-    )
-    const most = Math.max(all.length, now.peers.length)
-    more.hidden = most <= SHOWN || peers.hidden
-    more.textContent = isWhole ? 'Show fewer' : `Show all ${formatCount(most)}`
-  }
-  return {
-    elements: [counts, agents, peers, more],
-    update(now: RunNow, hasEnded: boolean) {
-      shown = now
-      // Peers of `run` end with their plan.
-      peers.hidden = hasEnded && now.peers.every(({ name, connected }) => name === now.node || !connected)
-      draw(now)
-    },
-  }
-}
-
-/** Adds how far each running agent is below the median, as a negative share of it. */
-function compared(agents: readonly OpenAgent[], isUneven: boolean): Compared[] {
-  const rateOf = ({ state, progress }: OpenAgent) => (state === 'working' ? progress?.opsPerSecond : undefined)
-  const rates = agents.flatMap((agent) => rateOf(agent) ?? []).sort((a, b) => a - b)
-  const median = rates.length < COMPARED_MIN || isUneven ? 0 : (rates[Math.floor(rates.length / 2)] ?? 0)
-  return agents.map((agent) => {
-    const lag = median - (rateOf(agent) ?? median)
-    return { ...agent, difference: lag > NOISE * Math.sqrt(median) ? -lag / median : 0 }
-  })
+export function agentsNow(now: RunNow, hasEnded: boolean): Child {
+  const [isWhole, choose] = choice('all agents now', false)
+  const slow = new Map(now.plan?.slow?.map(({ name, percent }) => [name, -percent / 100]))
+  const all = (now.plan?.open.agents ?? []).map((agent) => ({ ...agent, difference: slow.get(agent.name) ?? 0 }))
+  // Peers of `run` end with their plan.
+  if (hasEnded && now.peers.every(({ name, connected }) => name === now.node || !connected)) return null
+  const peers = (isWhole ? now.peers : notablePeers(now)).map((peer) => peerChip(peer, now))
+  const most = Math.max(all.length, now.peers.length)
+  const label = isWhole ? 'Show fewer' : `Show all ${formatCount(most)}`
+  return [
+    all.length > SHOWN && h('p', { class: 'agent-counts' }, countsOf(all)),
+    h('ul', { class: 'agents-now', 'aria-label': 'Agents' }, (isWhole ? all : notableAgents(all)).map(agentRow)),
+    h('ul', { class: 'peers', 'aria-label': 'Peers of the run' }, peers),
+    most > SHOWN && h('button', { type: 'button', class: 'all-agents', onclick: () => choose(!isWhole) }, label),
+  ]
 }
 
 function isSlow({ difference }: Compared): boolean {
-  return difference <= -NOTABLE
+  return difference < 0
 }
 
 function countsOf(agents: readonly Compared[]): string {
@@ -115,11 +79,7 @@ function agentRow(agent: Compared): HTMLElement {
     { class: `agent-now ${state}${isSlow(agent) ? ' slow' : ''}` },
     h('span', { class: 'name', title: name }, name),
     h('span', { class: 'state' }, h('span', { 'aria-hidden': 'true' }, sign), ` ${text}`),
-    h(
-      'span',
-      { class: 'meter', 'aria-hidden': 'true' },
-      h('i', { style: { width: `${((done ?? 0) * 100).toFixed(1)}%` } }),
-    ),
+    h('span', { class: 'meter', 'aria-hidden': 'true' }, h('i', { style: { width: percent(done ?? 0) } })),
     h('span', { class: 'muted' }, state === 'working' ? figures : ''),
   )
 }

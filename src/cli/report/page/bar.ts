@@ -3,7 +3,7 @@
 import { type Child, h } from './dom.ts'
 import { themeButton } from './theme.ts'
 
-export function topBar(nav: Child = null): HTMLElement {
+export function topBar(nav: Child = null, theme: Child = themeButton()): HTMLElement {
   const logo = h('span', { class: 'logo', 'aria-hidden': 'true' }, h('i'), h('i'), h('i'))
-  return h('div', { class: 'bar' }, h('span', { class: 'brand' }, logo, 'paceline'), nav, themeButton())
+  return h('div', { class: 'bar' }, h('span', { class: 'brand' }, logo, 'paceline'), nav, theme)
 }

@@ -2,10 +2,11 @@
 
 import type UPlot from 'uplot'
 import { formatAxisTime, withoutZeros } from '../../shared/format.ts'
-import { fill, h, isolated, newId, type Part } from './dom.ts'
+import { fill, h, isolated } from './dom.ts'
 import { TIME_STEPS } from './scale.ts'
 import { download, fileName } from './share.ts'
-import { colour, dashOf, lineName, onThemeChange, swatch } from './theme.ts'
+import { colour, dashOf, lineName, swatch } from './theme.ts'
+import { kept } from './view.ts'
 
 /**
  * `values` are drawn; `shown`, if given, are the numbers at the cursor (stacked lines are drawn above their own value).
@@ -67,12 +68,20 @@ const LANDMARK_GAP = 6
 /** Lines that are read at the cursor; of more, the highest. */
 const READ_MAX = 10
 
-export function lineChart(label: string): Part<ChartSpec> {
+export function lineChart(label: string, spec: ChartSpec): HTMLElement {
+  return kept(
+    label,
+    () => newChart(label),
+    (chart) => chart.update(spec),
+  )
+}
+
+function newChart(label: string): { readonly element: HTMLElement; update(spec: ChartSpec): void } {
   const plot = h('div', { class: 'plot' })
   const legend = h('div', { class: 'legend lines', role: 'group', 'aria-label': `${label}: lines` })
   const readout = h('output', { class: 'readout', 'aria-live': 'polite', hidden: true })
   const title = h('h3')
-  const hint = newId('hint')
+  const hint = `hint-${label.replaceAll(' ', '-')}`
   const frame = h(
     'div',
     { class: 'frame', tabindex: 0, role: 'group', 'aria-label': label, 'aria-describedby': hint, onkeydown: onKey },
@@ -203,15 +212,17 @@ export function lineChart(label: string): Part<ChartSpec> {
       chart.setSize({ width: plot.clientWidth, height: HEIGHT })
     }
   }).observe(plot)
-  onThemeChange(draw)
+  let drawn = { shape: '', data: '' }
   return {
     element,
     update(fresh: ChartSpec) {
-      const same = spec !== null && shapeOf(spec) === shapeOf(fresh)
+      const now = { shape: shapeOf(fresh), data: JSON.stringify(dataOf(fresh)) }
       spec = fresh
       title.textContent = fresh.title
-      if (same && chart !== null) chart.setData(dataOf(fresh))
-      else draw()
+      if (now.shape !== drawn.shape) draw()
+      // Setting the same data again would undo the reader's zoom.
+      else if (now.data !== drawn.data) chart?.setData(dataOf(fresh))
+      drawn = now
       element.hidden = fresh.lines.length === 0
     },
   }
@@ -235,14 +246,8 @@ function legendPlaces(
 }
 
 function shapeOf({ lines, logarithmic, ticks, landmarks, shades, title }: ChartSpec): string {
-  return JSON.stringify([
-    lines.map(({ label, filled }) => [label, filled]),
-    logarithmic,
-    ticks,
-    landmarks,
-    shades,
-    title,
-  ])
+  // The colour stands for the theme.
+  return JSON.stringify([lines.map(({ label }) => label), logarithmic, ticks, landmarks, shades, title, colour('text')])
 }
 
 function dataOf({ xs, lines }: ChartSpec): UPlot.AlignedData {

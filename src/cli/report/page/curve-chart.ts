@@ -4,6 +4,7 @@ import { formatValue, withoutZeros } from '../../shared/format.ts'
 import type { Chart } from '../shown.ts'
 import { fill, h, isolated } from './dom.ts'
 import { dashOf, lineName, swatch } from './theme.ts'
+import { kept } from './view.ts'
 
 const HEIGHT = 300
 const MARGIN = { top: 24, right: 36, bottom: 40, left: 76 }
@@ -17,6 +18,10 @@ interface Axis {
 }
 
 export function curveChart(chart: Chart): HTMLElement {
+  return kept(JSON.stringify(chart), () => ({ element: newChart(chart) }))
+}
+
+function newChart(chart: Chart): HTMLElement {
   const plot = h('div', { class: 'plot' })
   let width = 0
   const draw = (): void => {

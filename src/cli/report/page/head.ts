@@ -2,7 +2,7 @@
 
 import { formatDate, formatSeconds, plural } from '../../shared/format.ts'
 import type { ReportData } from '../types.ts'
-import { fill, h, type Part, section } from './dom.ts'
+import { type Child, h, section } from './dom.ts'
 import { badge, lineList } from './results.ts'
 import { copyButton } from './share.ts'
 
@@ -13,31 +13,19 @@ const TITLES = {
   bad: 'Problems',
 }
 
-export function headSection(): Part<ReportData> {
-  const element = h('header', { class: 'head' })
-  let shown: ReportData | null = null
-  const copy = copyButton('Copy summary', () => shown?.markdown ?? '')
-  return {
-    element,
-    update(data: ReportData) {
-      shown = data
-      const { run, plan, tested, reason, overview } = data
-      const which = overview.title !== `${run} plan ${plan}` && h('small', {}, `${run} plan ${plan}`)
-      const title = h('div', { class: 'title' }, h('h1', {}, overview.title, which), badge(overview.verdict), copy)
-      fill(
-        element,
-        title,
-        tested.length > 0 &&
-          h(
-            'p',
-            { class: 'tested' },
-            tested.map((part) => h('span', {}, part)),
-          ),
-        h('p', { class: 'facts' }, facts(data)),
-        reason !== '' && h('p', { class: 'reason' }, reason),
-      )
-    },
-  }
+export function headSection(data: ReportData): HTMLElement {
+  const { run, plan, tested, reason, overview, markdown } = data
+  const which = overview.title !== `${run} plan ${plan}` && h('small', {}, `${run} plan ${plan}`)
+  const title = [h('h1', {}, overview.title, which), badge(overview.verdict), copyButton('Copy summary', markdown)]
+  const parts = tested.map((part) => h('span', {}, part))
+  return h(
+    'header',
+    { class: 'head' },
+    h('div', { class: 'title' }, title),
+    h('p', { class: 'tested' }, parts),
+    h('p', { class: 'facts' }, facts(data)),
+    reason !== '' && h('p', { class: 'reason' }, reason),
+  )
 }
 
 function facts(data: ReportData): HTMLElement[] {
@@ -64,17 +52,9 @@ function losses({ agents }: ReportData): HTMLElement[] {
   })
 }
 
-export function warningsSection(): Part<ReportData> {
-  const list = h('div')
-  const element = section('warnings', '', list)
-  const title = element.firstElementChild
-  return {
-    element,
-    update({ overview: { warnings, verdict } }) {
-      element.hidden = warnings.length === 0
-      element.className = `warnings ${verdict.tone}`
-      if (title !== null) title.textContent = TITLES[verdict.tone]
-      fill(list, lineList(warnings.map((text) => ({ text }))))
-    },
-  }
+export function warningsSection({ overview: { warnings, verdict } }: ReportData): Child {
+  const lines = warnings.map((text) => ({ text }))
+  const element = section('warnings', TITLES[verdict.tone], lineList('warnings', lines))
+  element.className = `warnings ${verdict.tone}`
+  return warnings.length > 0 && element
 }

@@ -1,58 +1,27 @@
 /** A bar for each agent and measured stage, the slowest first, to find the one that holds the others back. */
 
 import { formatChange, formatMicroseconds, formatRate, formatThroughput, plural } from '../../shared/format.ts'
+import { sum } from '../../shared/numbers.ts'
 import type { ReportData, ReportStage } from '../types.ts'
-import { choiceOf, fill, h, type Part, section } from './dom.ts'
+import { type Child, h, muted, percent, section } from './dom.ts'
 import { compare } from './table.ts'
+import { buttons } from './view.ts'
 
 /** The slowest ones are always shown. */
 const HOSTS_SHOWN = 16
 const STAGES_SHOWN = 6
 
-interface Host {
-  name: string
-  rate: number
-  mibPerSecond: number
-  p99Us: number
-  difference: number
-  kind: string
-}
+const SCOPES = Object.entries({ slowest: 'Slowest agents', all: 'All agents and stages' })
 
-export function hostsSection(): Part<ReportData> {
-  const stages = h('div', { class: 'host-stages' })
-  const controls = h('div', { class: 'controls' })
-  const element = section('hosts', 'Rate by agent', controls, stages)
-  let shown: ReportData | null = null
-  let isWhole = false
-  const draw = () => {
-    const compared = (shown?.stages ?? []).filter(({ isMeasured, medianRate }) => isMeasured && medianRate !== null)
-    element.hidden = compared.length === 0
-    const most = Math.max(0, ...compared.map(({ agents }) => agents.length))
-    const isLong = most > HOSTS_SHOWN || compared.length > STAGES_SHOWN
-    if (!isLong) fill(controls)
-    else if (controls.childElementCount === 0) {
-      const choices: [string, string][] = [
-        ['slowest', 'Slowest agents'],
-        ['all', 'All agents and stages'],
-      ]
-      const choose = (choice: string) => {
-        isWhole = choice === 'all'
-        draw()
-      }
-      fill(controls, choiceOf('Agents to show', choices, 'slowest', choose))
-    }
-    fill(
-      stages,
-      (isWhole ? compared : worstStages(compared)).map((stage) => stageBlock(stage, isWhole)),
-    )
-  }
-  return {
-    element,
-    update(data: ReportData) {
-      shown = data
-      draw()
-    },
-  }
+type Host = ReturnType<typeof hostsOf>[number]
+
+export function hostsSection({ stages }: ReportData): Child {
+  const compared = stages.filter(({ isMeasured, medianRate }) => isMeasured && medianRate !== null)
+  const isLong = compared.length > STAGES_SHOWN || compared.some(({ agents }) => agents.length > HOSTS_SHOWN)
+  const [scope, control] = buttons('Agents to show', SCOPES, 'slowest')
+  const blocks = (scope === 'all' ? compared : worstStages(compared)).map((stage) => stageBlock(stage, scope === 'all'))
+  const parts = [isLong && h('div', { class: 'controls' }, control), h('div', { class: 'host-stages' }, blocks)]
+  return compared.length > 0 && section('hosts', 'Rate by agent', parts)
 }
 
 /** Names of the hosts that were slow in a measured stage, the slowest first. */
@@ -73,18 +42,15 @@ function worstStages(stages: readonly ReportStage[]): readonly ReportStage[] {
 }
 
 /** The slowest first. */
-function hostsOf({ agents, counted, medianRate, diagnostics }: ReportStage): Host[] {
+function hostsOf({ agents, counted, medianRate, diagnostics }: ReportStage) {
   const slow = new Set(diagnostics.flatMap(({ code, agents: names }) => (code === 'SLOW_AGENT' ? names : [])))
   const included = new Set(counted)
   const hosts = agents.flatMap(({ name, ops }) => {
     if (!included.has(name) || ops.length === 0) return []
-    const own = ops.reduce((sum, { opsPerSecond }) => sum + opsPerSecond, 0)
-    const mibPerSecond = ops.reduce((sum, one) => sum + one.mibPerSecond, 0)
+    const [rate, mibPerSecond] = [sum(ops, (one) => one.opsPerSecond), sum(ops, (one) => one.mibPerSecond)]
     const p99Us = Math.max(...ops.map((one) => one.p99Us))
-    const median = medianRate ?? 0
-    const difference = median === 0 ? 0 : own / median - 1
-    const kind = slow.has(name) ? 'slow' : ''
-    return [{ name, rate: own, mibPerSecond, p99Us, difference, kind }]
+    const difference = medianRate ? rate / medianRate - 1 : 0
+    return [{ name, rate, mibPerSecond, p99Us, difference, kind: slow.has(name) ? 'slow' : '' }]
   })
   return hosts.sort((a, b) => a.rate - b.rate || compare(a.name, b.name))
 }
@@ -93,7 +59,7 @@ function stageBlock(stage: ReportStage, isWhole: boolean): HTMLElement {
   const hosts = hostsOf(stage)
   const highest = Math.max(...hosts.map((host) => host.rate), 1e-9)
   const shown = isWhole ? hosts : hosts.slice(0, HOSTS_SHOWN)
-  const median = `${((100 * (stage.medianRate ?? 0)) / highest).toFixed(2)}%`
+  const median = percent((stage.medianRate ?? 0) / highest)
   const rest = hosts.length - shown.length
   return h(
     'div',
@@ -104,12 +70,12 @@ function stageBlock(stage: ReportStage, isWhole: boolean): HTMLElement {
       { class: 'hosts', 'aria-label': `Agents in ${stage.name}, the slowest first`, style: { '--median': median } },
       shown.map((host) => hostRow(host, highest)),
     ),
-    rest > 0 && h('p', { class: 'muted' }, `and ${plural(rest, 'faster agent')}`),
+    rest > 0 && muted(`and ${plural(rest, 'faster agent')}`),
   )
 }
 
 function hostRow({ name, rate: own, mibPerSecond, p99Us, difference, kind }: Host, highest: number): HTMLElement {
-  const width = `${((100 * own) / highest).toFixed(2)}%`
+  const width = percent(own / highest)
   const title = `${name}: ${formatRate(own)} IOPS, ${formatThroughput(mibPerSecond)}, p99 ${formatMicroseconds(p99Us)}`
   return h(
     'li',

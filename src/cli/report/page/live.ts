@@ -2,33 +2,16 @@
 
 import type { RunNow } from '../now.ts'
 import type { ReportData } from '../types.ts'
-import { nowSection } from './now.ts'
-import { createPage } from './page.ts'
+import { type Connection, nowSection } from './now.ts'
+import { reportPage } from './page.ts'
+import { show } from './view.ts'
 
 /** The server sends something at least every 10 s. After this silence the page connects again. */
 const SILENCE_MAX_MS = 25_000
 const RETRY_MS = 2000
 
-const page = createPage(document.body)
-const now = nowSection()
-const main = document.querySelector('main')
-main?.firstElementChild?.after(now.element)
-const sections = [...(main?.children ?? [])].filter((element) => element !== now.element)
-show(sections, false)
-
-let report: ReportData | null = null
-let latest: RunNow | null = null
-
-function show(elements: readonly Element[], shown: boolean): void {
-  for (const element of elements) element.toggleAttribute('hidden', !shown)
-}
-
-function render(): void {
-  if (latest !== null) now.update(latest, report)
-  if (report === null) return
-  show(sections, true)
-  page.render(withNow(report, latest))
-}
+const latest: { report: ReportData | null; now: RunNow | null } = { report: null, now: null }
+let connection: Connection = 'connecting'
 
 /** The latest report with the progress of the running stage. */
 function withNow(data: ReportData, state: RunNow | null): ReportData {
@@ -46,28 +29,19 @@ function withNow(data: ReportData, state: RunNow | null): ReportData {
 function follow(): void {
   const source = new EventSource('events')
   let heard = Date.now()
-  const listener = (take: (document: unknown) => void) => (event: Event) => {
-    heard = Date.now()
-    now.connected(true)
-    if (event instanceof MessageEvent) take(JSON.parse(event.data))
-    render()
+  for (const kind of ['report', 'now'] as const) {
+    source.addEventListener(kind, ({ data }) => {
+      heard = Date.now()
+      connection = 'live'
+      latest[kind] = JSON.parse(data)
+      show()
+    })
   }
-  source.addEventListener(
-    'report',
-    listener((document) => {
-      report = document as ReportData
-    }),
-  )
-  source.addEventListener(
-    'now',
-    listener((document) => {
-      latest = document as RunNow
-    }),
-  )
   const again = () => {
     clearInterval(watchdog)
     source.close()
-    now.connected(false)
+    if (connection === 'live') connection = 'lost'
+    show()
     setTimeout(follow, RETRY_MS)
   }
   source.addEventListener('error', again)
@@ -76,4 +50,8 @@ function follow(): void {
   }, 1000)
 }
 
+show(() => {
+  const { report, now } = latest
+  return reportPage(report && withNow(report, now), nowSection(now, report, connection))
+})
 follow()

@@ -2,6 +2,7 @@
 
 import type { ReportData } from '../types.ts'
 import { withData } from './data.ts'
-import { createPage } from './page.ts'
+import { reportPage } from './page.ts'
+import { show } from './view.ts'
 
-withData<ReportData>((data) => createPage(document.body).render(data))
+withData<ReportData>((data) => show(() => reportPage(data)))

@@ -1,16 +1,17 @@
-/** The report page: creates its sections once, and updates them with each new report. */
+/** The report page: its sections, and links to them. */
 
 import type { ReportData } from '../types.ts'
 import { agentsSection } from './agents.ts'
 import { topBar } from './bar.ts'
 import { distributionSection } from './distribution.ts'
-import { h, unfold } from './dom.ts'
+import { type Child, h } from './dom.ts'
 import { headSection, warningsSection } from './head.ts'
 import { hostsSection } from './hosts.ts'
 import { overTimeSection } from './over-time.ts'
 import { planSection } from './plan.ts'
 import { iterationsSection } from './results.ts'
 import { stagesSection } from './stages.ts'
+import { themeButton } from './theme.ts'
 import { timelineSection } from './timeline.ts'
 
 const LINKS = [
@@ -23,46 +24,22 @@ const LINKS = [
   ['plan', 'Plan'],
 ] as const
 
-/**
- * Creates the page in `root`. `render` can be called again with newer data, and keeps what the reader has selected.
- */
-export function createPage(root: HTMLElement): { render(data: ReportData): void } {
-  const head = headSection()
-  const sections = [
-    head,
-    stagesSection(),
-    warningsSection(),
-    iterationsSection(),
-    hostsSection(),
-    timelineSection(),
-    overTimeSection(),
-    distributionSection(),
-    agentsSection(),
-    planSection(),
-  ]
-  const links = LINKS.map(([id, text]) => h('li', {}, h('a', { href: `#${id}` }, text)))
-  root.append(
-    topBar(h('nav', { 'aria-label': 'Sections' }, h('ul', {}, links))),
-    h('main', {}, ...sections.map(({ element }) => element)),
+/** `now`: the section of the live page. `data` is null there before the first plan. */
+export function reportPage(data: ReportData | null, now: Child = null): Child {
+  if (data === null) return [topBar(), h('main', {}, null, now)]
+  const { overview } = data
+  document.title = `${overview.title}: ${overview.verdict.text}`
+  document.documentElement.dataset.name = overview.title
+  // Before the charts, which need the colours of its theme.
+  const theme = themeButton()
+  const results = [headSection(data), now, stagesSection(data), warningsSection(data), iterationsSection(overview)]
+  const details = [hostsSection, timelineSection, overTimeSection, distributionSection, agentsSection, planSection]
+  const main = h(
+    'main',
+    {},
+    results,
+    details.map((section) => section(data)),
   )
-  openForPrint(root)
-  return {
-    render(data) {
-      document.title = `${data.overview.title}: ${data.overview.verdict.text}`
-      document.documentElement.dataset.name = data.overview.title
-      for (const section of sections) section.update(data)
-      for (const [at, [id]] of LINKS.entries())
-        links[at]?.toggleAttribute('hidden', document.getElementById(id)?.hidden === true)
-    },
-  }
-}
-
-/** Unfolds everything while printing. */
-function openForPrint(root: HTMLElement): void {
-  let opened: HTMLDetailsElement[] = []
-  matchMedia('print').addEventListener('change', ({ matches }) => {
-    if (matches) opened = [...root.querySelectorAll('details')].filter(({ open }) => !open)
-    for (const details of opened) details.open = matches
-    if (matches) unfold(root)
-  })
+  const links = LINKS.map(([id, text]) => main.querySelector(`#${id}`) && h('li', {}, h('a', { href: `#${id}` }, text)))
+  return [topBar(h('nav', { 'aria-label': 'Sections' }, h('ul', {}, links)), theme), main]
 }

@@ -1,36 +1,26 @@
 /** The plan as submitted, and how the numbers were calculated. */
 
 import type { ReportData } from '../types.ts'
-import { fill, h, type Part, section } from './dom.ts'
+import { h, list, muted, section } from './dom.ts'
+import { folded } from './view.ts'
 
-export function planSection(): Part<ReportData> {
-  const yaml = h('pre', { tabindex: 0, 'aria-label': 'YAML of the plan' })
-  const hash = h('p', { class: 'muted' })
-  const notes = h('ul', { class: 'notes plain' })
-  const files = h('dl', { class: 'files' })
-  const filesTitle = h('h2', {}, 'Files in this folder')
-  const element = section(
+export function planSection({ yaml, hash, madeBy, notes, files }: ReportData): HTMLElement {
+  const plan = folded('plan', 'Show the plan (YAML)', () => [
+    h('pre', { tabindex: 0, 'aria-label': 'YAML of the plan' }, yaml),
+    muted(`SHA-256 ${hash}. Report made by Paceline ${madeBy}.`),
+  ])
+  const beside = files.length > 0 && [
+    h('h2', {}, 'Files in this folder'),
+    h('dl', { class: 'files' }, fileGroups(files)),
+  ]
+  return section(
     'plan',
     'Plan',
-    h('details', {}, h('summary', {}, 'Show the plan (YAML)'), yaml, hash),
+    plan,
     h('h2', {}, 'How the numbers are calculated'),
-    notes,
-    filesTitle,
-    files,
+    list('notes muted', notes),
+    beside,
   )
-  return {
-    element,
-    update(data: ReportData) {
-      fill(yaml, data.yaml)
-      fill(hash, `SHA-256 ${data.hash}. Report made by Paceline ${data.madeBy}.`)
-      filesTitle.hidden = data.files.length === 0
-      fill(files, fileGroups(data.files))
-      fill(
-        notes,
-        data.notes.map((note) => h('li', {}, note)),
-      )
-    },
-  }
 }
 
 const CONTENTS: readonly (readonly [RegExp, string])[] = [

@@ -1,19 +1,18 @@
 /** Copies and downloads: what readers take along from a page. */
 
 import { h } from './dom.ts'
+import { choice } from './view.ts'
 
 /** How long a button says that it has copied something. */
 const TOLD_MS = 2000
 
-export function copyButton(label: string, textOf: () => string): HTMLElement {
-  const button = h('button', { type: 'button', class: 'quiet', onclick: () => void copy() }, label)
+export function copyButton(label: string, text: string): HTMLElement {
+  const [said, say] = choice(label, label)
   const copy = async () => {
-    button.textContent = (await copyText(textOf())) ? 'Copied' : 'Copying is not allowed here'
-    setTimeout(() => {
-      button.textContent = label
-    }, TOLD_MS)
+    say((await copyText(text)) ? 'Copied' : 'Copying is not allowed here')
+    setTimeout(() => say(label), TOLD_MS)
   }
-  return button
+  return h('button', { type: 'button', class: 'quiet', onclick: () => void copy() }, said)
 }
 
 async function copyText(text: string): Promise<boolean> {

@@ -1,17 +1,11 @@
 /** Light or dark theme: the system's by default, always light on paper. */
 
 import { h } from './dom.ts'
+import { choice } from './view.ts'
 
 const THEMES = ['auto', 'light', 'dark'] as const
 const NAMES = { auto: 'Auto', light: 'Light', dark: 'Dark' }
 const STORED = 'paceline-theme'
-
-const listeners: (() => void)[] = []
-
-/** Calls `listener` when the theme changes, and before and after printing. */
-export function onThemeChange(listener: () => void): void {
-  listeners.push(listener)
-}
 
 const probe = h('i', { hidden: true })
 
@@ -44,23 +38,14 @@ export function swatch(index: number): HTMLElement {
 }
 
 export function themeButton(): HTMLElement {
-  let theme = storedTheme()
-  const button = h('button', { type: 'button', class: 'quiet', onclick: () => show(next()) })
-  const next = () => THEMES[(THEMES.indexOf(theme) + 1) % THEMES.length] ?? 'auto'
-  const show = (chosen: typeof theme) => {
-    theme = chosen
-    document.documentElement.dataset.theme = chosen
-    button.textContent = `Theme: ${NAMES[chosen]}`
-    store(chosen)
-    for (const listener of listeners) listener()
+  const [theme, choose] = choice('theme', storedTheme())
+  document.documentElement.dataset.theme = theme
+  const onclick = (): void => {
+    const next = THEMES[(THEMES.indexOf(theme) + 1) % THEMES.length] ?? 'auto'
+    store(next)
+    choose(next)
   }
-  show(theme)
-  for (const query of ['(prefers-color-scheme: dark)', 'print']) {
-    matchMedia(query).addEventListener('change', () => {
-      for (const listener of listeners) listener()
-    })
-  }
-  return button
+  return h('button', { type: 'button', class: 'quiet', onclick }, `Theme: ${NAMES[theme]}`)
 }
 
 function storedTheme(): (typeof THEMES)[number] {

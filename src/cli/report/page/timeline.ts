@@ -1,11 +1,19 @@
 /** The timeline: when each agent ran and waited, who led, when barriers were released. */
 
-import { formatAxisTime, formatMilliseconds, formatMoment, formatSeconds, withoutZeros } from '../../shared/format.ts'
+import {
+  formatAxisTime,
+  formatMilliseconds,
+  formatMoment,
+  formatSeconds,
+  plural,
+  withoutZeros,
+} from '../../shared/format.ts'
 import type { LeaderPeriod, Mark, ReportAgent, ReportData, ReportStage, Span } from '../types.ts'
-import { type Child, choiceOf, fill, folded, h, type Part, section } from './dom.ts'
+import { type Child, h, percent, section } from './dom.ts'
 import { slowHosts } from './hosts.ts'
 import { hasShortStages, type Scale, timeScale } from './scale.ts'
-import { type Column, sortableTable } from './table.ts'
+import { cell, detailsTable } from './table.ts'
+import { buttons, firstOf, folded } from './view.ts'
 
 const MARKS: Record<Mark['kind'], readonly [string, string]> = {
   lost: ['✕', 'lost'],
@@ -25,8 +33,9 @@ const SPANS: Record<Span['kind'], string> = {
 
 /** Agents shown at first: those that led, were slow or had trouble, then the others. */
 const LANES_SHOWN = 24
-/** Of the column with the names of agents, CSS pixels. */
-const NAMES_WIDTH = 136
+/** The widest page, and how much of it the margins and the names of agents take, CSS pixels. */
+const PAGE_WIDTH = 1180
+const BESIDE_TRACK = 220
 /** Lanes of more agents are lower. */
 const DENSE = 12
 /** Start skews are only shown for this many stages. */
@@ -38,77 +47,31 @@ const RELEASE_MIN = 0.006
 /** Spans narrower than this share of the timeline are drawn as one. */
 const SPAN_MIN = 0.002
 
-export function timelineSection(): Part<ReportData> {
-  const picture = h('div', { class: 'timeline', role: 'img' })
-  const more = h('button', { type: 'button', onclick: () => showAll() })
-  const controls = h('div', { class: 'controls' })
-  const events = h('ol', { class: 'events' })
-  const legend = h('ul', { class: 'legend', 'aria-hidden': 'true' })
-  const way = sortableTable('Run and wait times by agent', WAY_COLUMNS)
-  let widened: boolean | null = null
-  let shown: ReportData | null = null
-  let isWhole = false
-  let width = 0
-  const draw = () => {
-    if (shown === null) return
-    const agents = isWhole ? shown.agents : mostTelling(shown)
-    more.hidden = agents.length === shown.agents.length
-    more.textContent = `Show all ${shown.agents.length} agents`
-    width = picture.clientWidth
-    drawTimeline(picture, { ...shown, agents }, timeScale(shown, widened ?? hasShortStages(shown)))
-  }
-  const showAll = () => {
-    isWhole = true
-    draw()
-  }
-  // Names of stages are shown if there is room for them.
-  new ResizeObserver(() => {
-    if (picture.clientWidth !== width) draw()
-  }).observe(picture)
-  const element = section(
+const SCALES = Object.entries({ widened: 'Enlarge short stages', true: 'To scale' })
+
+export function timelineSection(data: ReportData): HTMLElement {
+  const [scale, control] = buttons('Scale of the timeline', SCALES, hasShortStages(data) ? 'widened' : 'true')
+  const [names, more] = firstOf('lanes', byInterest(data), LANES_SHOWN, plural(data.agents.length, 'agent'))
+  const agents = data.agents.filter(({ name }) => names.includes(name))
+  const events = () =>
+    data.events.map(({ at, weight, text }) => h('li', { class: weight }, h('b', {}, formatMoment(at)), text))
+  return section(
     'timeline',
     'Timeline',
-    controls,
-    picture,
+    h('div', { class: 'controls' }, control),
+    picture({ ...data, agents }, timeScale(data, scale === 'widened')),
     more,
-    legend,
-    folded('Event log', events),
-    folded('Run and wait times by agent', way.element),
+    h('ul', { class: 'legend', 'aria-hidden': 'true' }, keysOf(data)),
+    folded('events', 'Event log', () => h('ol', { class: 'events' }, events())),
+    folded('times', 'Run and wait times by agent', () => timesTable(data)),
   )
-  return {
-    element,
-    update(data: ReportData) {
-      if (shown === null) {
-        const start = hasShortStages(data) ? 'widened' : 'true'
-        const choices: [string, string][] = [
-          ['widened', 'Enlarge short stages'],
-          ['true', 'To scale'],
-        ]
-        const choose = (choice: string) => {
-          widened = choice === 'widened'
-          draw()
-        }
-        fill(controls, choiceOf('Scale of the timeline', choices, start, choose))
-      }
-      shown = data
-      draw()
-      fill(legend, keysOf(data))
-      fill(
-        events,
-        data.events.map(({ at, weight, text }) => h('li', { class: weight }, h('b', {}, formatMoment(at)), text)),
-      )
-      way.update(waysOf(data))
-    },
-  }
 }
 
-function mostTelling({ agents, leaders, stages }: ReportData): readonly ReportAgent[] {
-  if (agents.length <= LANES_SHOWN) return agents
+function byInterest({ agents, leaders, stages }: ReportData): string[] {
   const troubled = agents.filter(({ fate, marks }) => fate !== 'took_part' || marks.length > 0)
   const slowest = slowHosts(stages).slice(0, LANES_SHOWN / 3)
   const ranked = new Set([...slowest, ...[...leaders, ...troubled, ...agents].map(({ name }) => name)])
-  const names = new Set([...ranked].slice(0, LANES_SHOWN))
-  return agents.filter(({ name }) => names.has(name))
+  return [...ranked].filter((name) => agents.some((agent) => agent.name === name))
 }
 
 /** The legend, limited to what the timeline contains. */
@@ -126,11 +89,9 @@ function key(kind: string, sign: string, text: string): HTMLElement {
   return h('li', {}, h('i', { class: `key ${kind}` }, sign), text)
 }
 
-function drawTimeline(picture: HTMLElement, data: ReportData, scale: Scale): void {
-  picture.setAttribute('aria-label', describe(data))
+function picture(data: ReportData, scale: Scale): HTMLElement {
   const { stages, agents, leaders } = data
-  picture.classList.toggle('dense', agents.length > DENSE)
-  const track = Math.max(200, picture.clientWidth - NAMES_WIDTH)
+  const track = Math.max(200, Math.min(PAGE_WIDTH, innerWidth) - BESIDE_TRACK)
   let last = -1
   const lines = stages.flatMap((stage) => {
     const place = scale.position(stage.to)
@@ -138,8 +99,9 @@ function drawTimeline(picture: HTMLElement, data: ReportData, scale: Scale): voi
     last = place
     return [h('i', { class: `release ${stage.outcome}`, style: at(scale, stage.to) })]
   })
-  fill(
-    picture,
+  return h(
+    'div',
+    { class: agents.length > DENSE ? 'timeline dense' : 'timeline', role: 'img', 'aria-label': describe(data) },
     row('', 'stages-row', [...stages.map((stage) => stageHead(stage, scale, track)), openHead(data, scale)]),
     row(
       'Leader',
@@ -248,7 +210,7 @@ function spreadOf({ from, to, startSpreadMs, name }: ReportStage, scale: Scale):
 }
 
 function at(scale: Scale, moment: number): { left: string } {
-  return { left: `${(scale.position(moment) * 100).toFixed(3)}%` }
+  return { left: percent(scale.position(moment)) }
 }
 
 /** Keeps the first and the last text inside the timeline. */
@@ -258,55 +220,33 @@ function edge(position: number): 'first' | 'last' | null {
 
 function between(scale: Scale, from: number, to: number): { left: string; width: string } {
   const [left, right] = [scale.position(from), scale.position(to)]
-  return { left: `${(left * 100).toFixed(3)}%`, width: `${(Math.max(0, right - left) * 100).toFixed(3)}%` }
+  return { left: percent(left), width: percent(Math.max(0, right - left)) }
 }
 
 function describe({ agents, stages, leaders, seconds: length }: ReportData): string {
   const lost = agents.filter(({ fate }) => fate !== 'took_part').map(({ name, fateText }) => `${name}: ${fateText}`)
   const led = leaders.map(({ name, from }) => `${name} from ${formatMoment(from)}`).join(', ')
   return [
-    `Timeline of ${agents.length} agents through ${stages.length} stages in ${formatSeconds(length)}`,
+    `Timeline of ${plural(agents.length, 'agent')} through ${plural(stages.length, 'stage')} in ${formatSeconds(length)}`,
     `Leaders: ${led}`,
     ...lost,
     'The tables below contain the same information',
   ].join('. ')
 }
 
-interface Way {
-  agent: string
-  sequence: number
-  stage: string
-  from: number
-  worked: number
-  waited: number
-  end: string
-}
-
-function waysOf({ agents, stages }: ReportData): Way[] {
-  return agents.flatMap(({ name, spans }) =>
-    stages.flatMap(({ sequence, name: stage }) => {
-      const own = spans.filter((span) => span.sequence === sequence)
-      const work = own.find(({ kind }) => kind !== 'wait')
-      if (work === undefined) return []
-      const wait = own.find(({ kind }) => kind === 'wait')
-      const waited = wait === undefined ? 0 : wait.to - wait.from
-      return [
-        { agent: name, sequence, stage, from: work.from, worked: work.to - work.from, waited, end: SPANS[work.kind] },
-      ]
+function timesTable({ agents, stages }: ReportData): Child {
+  const rows = agents.flatMap(({ name: agent, spans }) =>
+    stages.flatMap(({ sequence, name }) => {
+      const [work, wait] = spans.filter((span) => span.sequence === sequence)
+      return work === undefined ? [] : { agent, stage: `${sequence} ${name}`, work, wait }
     }),
   )
+  return detailsTable('Run and wait times by agent', rows, [
+    ['Agent', ({ agent }) => agent],
+    ['Stage', ({ stage }) => stage],
+    ['Started', ({ work }) => cell(work.from, formatMoment)],
+    ['Run time', ({ work }) => cell(work.to - work.from, formatSeconds)],
+    ['Barrier wait', ({ wait }) => cell(wait === undefined ? 0 : wait.to - wait.from, formatSeconds)],
+    ['Result', ({ work }) => (work.kind === 'work' ? 'complete' : SPANS[work.kind])],
+  ])
 }
-
-const WAY_COLUMNS: readonly Column<Way>[] = [
-  { title: 'Agent', value: ({ agent }) => agent },
-  {
-    title: 'Stage',
-    left: true,
-    value: ({ sequence }) => sequence,
-    show: ({ sequence, stage }) => `${sequence} ${stage}`,
-  },
-  { title: 'Started', value: ({ from }) => from, show: ({ from }) => formatMoment(from) },
-  { title: 'Run time', value: ({ worked }) => worked, show: ({ worked }) => formatSeconds(worked) },
-  { title: 'Barrier wait', value: ({ waited }) => waited, show: ({ waited }) => formatSeconds(waited) },
-  { title: 'Result', value: ({ end }) => end, show: ({ end }) => (end === SPANS.work ? 'complete' : end) },
-]

@@ -1,0 +1,119 @@
+/**
+ * A page is a function of its data and of the reader's choices. After each change it is made again, and only the differences
+ * reach the document, so focus, scroll positions and open lists stay.
+ */
+
+import { type Child, h } from './dom.ts'
+
+const choices = new Map<string, unknown>()
+let parts = new Map<string, { readonly element: HTMLElement }>()
+let earlierParts = parts
+let view: () => Child = () => null
+const paper = matchMedia('print')
+for (const media of [paper, matchMedia('(prefers-color-scheme: dark)')]) media.addEventListener('change', () => show())
+addEventListener('resize', () => show())
+
+/** Draws the page, or without an argument draws it again. */
+export function show(page: () => Child = view): void {
+  view = page
+  earlierParts = parts
+  parts = new Map()
+  update(document.getElementById('page') ?? document.body.appendChild(h('div', { id: 'page' })), h('div', {}, view()))
+  for (const place of document.querySelectorAll('[data-part]')) {
+    const part = parts.get(place.getAttribute('data-part') ?? '')
+    if (part !== undefined && place.firstChild !== part.element) place.replaceChildren(part.element)
+  }
+}
+
+/** Gives `old` the children of `fresh`, and reuses those that have the same tag and ID. */
+function update(old: Element, fresh: Element): void {
+  const [had, wanted] = [[...old.childNodes], [...fresh.childNodes]]
+  for (const node of had.slice(wanted.length)) node.remove()
+  for (const [at, node] of wanted.entries()) {
+    const twin = had[at]
+    if (twin === undefined) old.append(node)
+    else if (!(twin instanceof HTMLElement && node instanceof HTMLElement)) {
+      if (!twin.isEqualNode(node)) twin.replaceWith(node)
+    } else if (twin.tagName !== node.tagName || twin.id !== node.id) twin.replaceWith(node)
+    else updateElement(twin, node)
+  }
+}
+
+function updateElement(old: HTMLElement, fresh: HTMLElement): void {
+  for (const name of new Set([...old.getAttributeNames(), ...fresh.getAttributeNames()])) {
+    const value = fresh.getAttribute(name)
+    if (value === null) old.removeAttribute(name)
+    // The security policy forbids setting this attribute.
+    else if (name === 'style') old.style.cssText = value
+    else if (value !== old.getAttribute(name)) old.setAttribute(name, value)
+  }
+  Object.assign(old, { onclick: fresh.onclick, onchange: fresh.onchange })
+  if (!fresh.hasAttribute('data-part')) update(old, fresh)
+}
+
+/** A part that draws itself, such as a chart. It is made once for each key; `refresh` is called with every redraw. */
+export function kept<Part extends { readonly element: HTMLElement }>(
+  key: string,
+  make: () => Part,
+  refresh?: (part: Part) => void,
+): HTMLElement {
+  const part = (earlierParts.get(key) as Part | undefined) ?? make()
+  parts.set(key, part)
+  refresh?.(part)
+  const place = h('div')
+  place.dataset.part = key
+  return place
+}
+
+/** What the reader has chosen, and a function that changes it. */
+export function choice<T>(key: string, usual: T): [T, (value: T) => void] {
+  const choose = (value: T): void => {
+    choices.set(key, value)
+    show()
+  }
+  return [choices.has(key) ? (choices.get(key) as T) : usual, choose]
+}
+
+/** Values with their texts. */
+type Options<T extends string> = readonly (readonly [T, string])[]
+
+/** The chosen value, and a group of buttons with one pressed. */
+export function buttons<T extends string>(label: string, options: Options<T>, usual: NoInfer<T>): [T, HTMLElement] {
+  const [chosen, choose] = choice(label, usual)
+  const all = options.map(([value, text]) =>
+    h('button', { type: 'button', 'aria-pressed': String(value === chosen), onclick: () => choose(value) }, text),
+  )
+  return [chosen, h('div', { class: 'choice', role: 'group', 'aria-label': label }, all)]
+}
+
+/** The same as a drop-down list. A value that is no longer offered gives way to the usual one. */
+export function dropDown<T extends string>(
+  id: string,
+  label: string,
+  options: Options<T>,
+  usual: NoInfer<T>,
+): [T, HTMLElement] {
+  const [wanted, choose] = choice(id, usual)
+  const chosen = options.some(([value]) => value === wanted) ? wanted : usual
+  const all = options.map(([value, text]) => h('option', { value, selected: value === chosen }, text))
+  const select = h('select', { id, onchange: ({ target }) => choose((target as HTMLSelectElement).value as T) }, all)
+  return [chosen, h('span', { class: 'field' }, h('label', { for: id }, label), select)]
+}
+
+/** The first items, so that the page stays quick, and a button that shows all. */
+export function firstOf<T>(key: string, all: readonly T[], most: number, text: string): [readonly T[], Child] {
+  const [isWhole, choose] = choice(`all of ${key}`, false)
+  if (isWhole || all.length <= most) return [all, null]
+  return [all.slice(0, most), h('button', { type: 'button', onclick: () => choose(true) }, `Show all ${text}`)]
+}
+
+/** Content that is only made when the reader opens it, or prints the page. */
+export function folded(key: string, summary: string, content: () => Child, isUsuallyOpen = false): HTMLElement {
+  const [isOpen, choose] = choice(`open ${key}`, isUsuallyOpen)
+  const onclick = (event: Event): void => {
+    event.preventDefault()
+    choose(!isOpen)
+  }
+  const open = isOpen || paper.matches
+  return h('details', { open }, h('summary', { onclick }, summary), open && content())
+}
