@@ -5,7 +5,7 @@ import { type MeshEvent, now } from '../../mesh/mod.ts'
 import type { AgentProgress } from '../control/feed.ts'
 import * as views from '../control/progress.ts'
 import { NO_OUTLINE, type Outline, type RunSummary } from '../model/mod.ts'
-import { OBSERVATIONS_MAX, type Observation, observationOf, type ResultFolder, ResultsSoFar } from '../results/mod.ts'
+import { observationOf, type ResultFolder, ResultsSoFar } from '../results/mod.ts'
 import { StageSamples } from './samples.ts'
 
 /** `results`: also a new leader or a lost agent. `progress`: news of the running stage. */
@@ -32,8 +32,7 @@ export class RunWatch {
     if (event.type === 'decided' && event.decision.kind === 'start' && this.plan?.uid !== event.decision.plan.uid)
       this.plan = new WatchedPlan(this.#runId, event.decision, at)
     const observation = observationOf(event, this.#name, at)
-    if (observation !== null && this.plan?.view.end === null && this.plan.observed.length < OBSERVATIONS_MAX)
-      this.plan.observed.push(observation)
+    if (observation !== null && this.plan?.view.end === null) this.plan.record.observe(observation)
     if (this.plan?.take(event, at) === true || observation !== null) this.#changed()
     else if (event.type === 'progress') this.#onChange('progress')
   }
@@ -50,7 +49,7 @@ export class RunWatch {
   /** The agent of this node has read the plan. Until then, only the names of its stages are known. */
   outline({ uid }: PlanRef, outline: Outline): void {
     if (this.plan?.uid !== uid || outline.stages.length === 0) return
-    this.plan.results().outline = outline
+    this.plan.record.outline = outline
     this.plan.view = { ...this.plan.view, stages: views.stageViews(outline) }
     this.#changed()
   }
@@ -72,23 +71,23 @@ export class WatchedPlan {
   readonly uid: string
   view: views.PlanView
   samples = new StageSamples()
-  readonly observed: Observation[] = []
   /** When agents finished the running stage, own clock, ms. */
   readonly changedAt = new Map<string, number>()
   /** Decoding reports takes time, so they are only added when somebody asks for the results. */
   readonly unread: ((results: ResultsSoFar) => void)[] = []
-  readonly #results: ResultsSoFar
+  /** Without what is in `unread`. */
+  readonly record: ResultsSoFar
 
   constructor(runId: string, start: StartDecision, now: number) {
     this.uid = start.plan.uid
     const named = start.spec.stages.map(({ name }) => ({ name, type: '', expectedSeconds: null }))
     this.view = views.newPlanView(runId, named, now)
-    this.#results = new ResultsSoFar(runId, start, NO_OUTLINE)
+    this.record = new ResultsSoFar(runId, start, NO_OUTLINE)
   }
 
   results(): ResultsSoFar {
-    for (const add of this.unread.splice(0)) add(this.#results)
-    return this.#results
+    for (const add of this.unread.splice(0)) add(this.record)
+    return this.record
   }
 
   summary(): RunSummary {
@@ -96,7 +95,7 @@ export class WatchedPlan {
   }
 
   folder(): ResultFolder {
-    return this.results().folder(this.#end(), this.observed)
+    return this.results().folder(this.#end())
   }
 
   #end() {

@@ -1,19 +1,14 @@
 /** Statistics of all size buckets of an operation together. */
 
-import { mergeStats, type OpStats } from '../../io/mod.ts'
-
-/** Merging histograms is costly, and several files need the same. */
-const known = new WeakMap<readonly OpStats[], OpStats[]>()
+import { mergeStats, type OpStats, summarize } from '../../io/mod.ts'
+import { memo } from './memo.ts'
 
 /** One for each operation. */
-export function byOp(stats: readonly OpStats[]): readonly OpStats[] {
-  const before = known.get(stats)
-  if (before !== undefined) return before
-  const ops = [...new Set(stats.map((one) => one.op))]
-  const merged = ops.flatMap((op) => mergeIgnoringBucket(stats.filter((one) => one.op === op)) ?? [])
-  known.set(stats, merged)
-  return merged
-}
+export const byOp: (stats: readonly OpStats[]) => readonly OpStats[] = memo((stats) =>
+  [...Map.groupBy(stats, ({ op }) => op).values()].flatMap((own) => mergeIgnoringBucket(own) ?? []),
+)
+
+export const summaryOfOp: typeof summarize = memo(summarize, (_, seconds) => seconds)
 
 /** All operations and size buckets together; undefined if there are none. */
 export function mergeIgnoringBucket(stats: readonly OpStats[]): OpStats | undefined {

@@ -3,6 +3,7 @@
 import type { StageResult } from '../../io/mod.ts'
 import { diagnose, type OpFailures, type StageDiagnostic } from '../model/mod.ts'
 import { formatShare } from '../shared/format.ts'
+import { sum } from '../shared/numbers.ts'
 
 interface AgentResult {
   readonly agent: string
@@ -14,32 +15,23 @@ const REASONS_MAX = 3
 export function failuresOf(agents: readonly AgentResult[]): OpFailures[] {
   const ops = [...new Set(agents.flatMap(({ result }) => result.stats.map(({ op }) => op)))]
   return ops.flatMap((op) => {
-    let [failed, of] = [0, 0]
-    const names: string[] = []
-    for (const { agent, result } of agents) {
-      let errors = 0
-      for (const one of result.stats) {
-        if (one.op !== op) continue
-        errors += one.errors
-        of += one.count + one.errors
-      }
-      failed += errors
-      if (errors > 0) names.push(agent)
-    }
-    return failed === 0 ? [] : [{ op, failed, of, agents: names, reasons: reasonsOf(op, agents) }]
+    const statsOf = ({ result }: AgentResult) => result.stats.filter((one) => one.op === op)
+    const all = agents.flatMap(statsOf)
+    const failed = sum(all, ({ errors }) => errors)
+    if (failed === 0) return []
+    const names = agents.filter((one) => statsOf(one).some(({ errors }) => errors > 0)).map(({ agent }) => agent)
+    const counts = Map.groupBy(
+      agents.flatMap(({ result }) => reasonsIn(result, op)),
+      ({ reason }) => reason,
+    )
+    const countOf = (reason: string) => sum(counts.get(reason) ?? [], ({ count }) => count)
+    const reasons = [...counts.keys()].sort((a, b) => countOf(b) - countOf(a))
+    return { op, failed, of: failed + sum(all, ({ count }) => count), agents: names, reasons }
   })
 }
 
-function reasonsOf(op: string, agents: readonly AgentResult[]): string[] {
-  const counts = new Map<string, number>()
-  for (const { result } of agents) {
-    for (const { reason, count } of reasonsIn(result, op)) counts.set(reason, (counts.get(reason) ?? 0) + count)
-  }
-  return [...counts].sort(([, a], [, b]) => b - a).map(([reason]) => reason)
-}
-
 /** Results of format 1 have only messages with the name of an object. */
-function reasonsIn({ failures, errorSamples }: AgentResult['result'], op: string) {
+function reasonsIn({ failures, errorSamples }: AgentResult['result'], op: string): { reason: string; count: number }[] {
   if (failures.length > 0) return failures.filter((failure) => failure.op === op)
   return errorSamples
     .filter(({ message }) => message.startsWith(`${op} `))

@@ -20,7 +20,7 @@ export class GrowingFile {
   #length: number | null = null
 
   /** `isNew`: the file doesn't exist yet. Otherwise the old one stays until `replace`. */
-  constructor(file: string, head: string, isNew: boolean) {
+  constructor(file: string, isNew: boolean, head = '') {
     this.#file = file
     this.#head = head
     this.#temporary = isNew ? null : `${file}.${randomBytes(4).toString('hex')}.tmp`
@@ -84,4 +84,22 @@ async function writeAt(handle: FileHandle, text: string, position: number): Prom
     written += bytesWritten
   }
   return position + written
+}
+
+/** One JSON document in each line. Documents that couldn't be written, because a disk was full, are written with the next ones. */
+export class JsonLog<Document> extends GrowingFile {
+  readonly waiting: Document[] = []
+
+  /** Throws ResultsError. */
+  async flush(): Promise<void> {
+    const count = this.waiting.length
+    if (count === 0) return
+    await this.append(
+      this.waiting
+        .slice(0, count)
+        .values()
+        .map((document) => `${JSON.stringify(document)}\n`),
+    )
+    this.waiting.splice(0, count)
+  }
 }

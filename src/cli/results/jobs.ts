@@ -28,11 +28,10 @@ const FIO_VERSION = /^fio-[\w.-]+$/
 
 /** Which agents run which version of fio; null if all run the same. `outputs`: by agent. */
 export function fioVersions(outputs: ReadonlyMap<string, string>): string | null {
-  const versions = new Map<string, string[]>()
-  for (const [agent, version] of outputs) {
-    if (FIO_VERSION.test(version)) versions.set(version, [...(versions.get(version) ?? []), agent])
-  }
-  if (versions.size < 2) return null
-  const who = [...versions].map(([version, agents]) => `${version} on ${agents.join(', ')}`)
-  return who.join('; ')
+  const versions = Map.groupBy(
+    [...outputs].filter(([, text]) => FIO_VERSION.test(text)),
+    ([, version]) => version,
+  )
+  const who = [...versions].map(([version, own]) => `${version} on ${own.map(([agent]) => agent).join(', ')}`)
+  return who.length < 2 ? null : who.join('; ')
 }

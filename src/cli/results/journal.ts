@@ -10,9 +10,9 @@ import type { Decision, PeerId, StageReport, StartDecision } from '../../barrier
 import { type RunSummary, summarySchema } from '../model/mod.ts'
 import { agentReportText } from './agent-report.ts'
 import { agentFolder, stagePrefix, writeWhole } from './files.ts'
-import { GrowingFile } from './growing-file.ts'
+import { JsonLog } from './growing-file.ts'
 import { OBSERVATIONS_MAX, type Observation, observationSchema } from './observed.ts'
-import { openResults, resumeResults } from './open.ts'
+import { openResults, ResultsFolder } from './open.ts'
 import {
   checkJson,
   linesIn,
@@ -51,12 +51,9 @@ export class Journal {
   readonly folder: Pick<FailoverFolder, 'dir' | 'opLogFile' | 'keepWhole' | 'addLedger' | 'saveFailover'>
   readonly #start: StartDecision
   readonly #names: ReadonlyMap<PeerId, string>
-  readonly #journal: GrowingFile
+  readonly #journal: JsonLog<Entry>
   /** Small, and read by those who only want to know how far a plan has come. */
-  readonly #decisionLog: GrowingFile
-  /** What isn't written yet. If the disk is full, it is written with the next decision. */
-  readonly #entries: Entry[]
-  readonly #lines: DecisionLine[] = []
+  readonly #decisionLog: JsonLog<DecisionLine>
   #observations = 0
 
   /** Creates the result folder. Throws ResultsError. */
@@ -68,32 +65,32 @@ export class Journal {
     this.folder = folder
     this.#start = start
     this.#names = new Map(start.members.map(({ peer, name }) => [peer, name]))
-    this.#journal = new GrowingFile(path.join(folder.dir, JOURNAL), '', true)
-    this.#decisionLog = new GrowingFile(path.join(folder.dir, 'decisions.jsonl'), '', true)
-    this.#entries = [{ run: runId }]
+    this.#journal = new JsonLog(path.join(folder.dir, JOURNAL), true)
+    this.#decisionLog = new JsonLog(path.join(folder.dir, 'decisions.jsonl'), true)
+    this.#journal.waiting.push({ run: runId })
   }
 
   /** Call it in order of sequences, and wait for each call. Throws ResultsError. */
   async record(decision: Decision, unilateral: boolean): Promise<void> {
     const line = decisionLine(this.#start, decision, unilateral)
     for (const one of decision.kind === 'start' ? [] : decision.reports)
-      this.#entries.push({ report: this.#reportOf(one) })
+      this.#journal.waiting.push({ report: this.#reportOf(one) })
     const ready = decision.kind === 'release' ? decision.ready.flatMap((peer) => this.#names.get(peer) ?? []) : []
-    this.#entries.push({ decision: { ...line, ready } })
-    this.#lines.push(line)
+    this.#journal.waiting.push({ decision: { ...line, ready } })
+    this.#decisionLog.waiting.push(line)
     await this.#save()
   }
 
   /** It is written with the next decision, or at the end. */
   observe(observation: Observation): void {
     this.#observations += 1
-    if (this.#observations <= OBSERVATIONS_MAX) this.#entries.push({ observation })
+    if (this.#observations <= OBSERVATIONS_MAX) this.#journal.waiting.push({ observation })
   }
 
   /** `undelivered`: reports that no decision contained. `self`: the name of this agent. Throws ResultsError. */
   async end(end: ResultsEnd, undelivered: readonly StageReport[], self: string): Promise<void> {
     const reports = undelivered.filter(({ peer }) => this.#names.has(peer)).map((one) => this.#reportOf(one))
-    this.#entries.push(...reports.map((one) => ({ undelivered: one })), { end })
+    this.#journal.waiting.push(...reports.map((one) => ({ undelivered: one })), { end })
     await this.#save()
     await this.folder.saveFailover()
     // No other journal may have this report. As a file, it can be copied into the folder of any peer.
@@ -109,23 +106,9 @@ export class Journal {
   }
 
   async #save(): Promise<void> {
-    const count = this.#entries.length
-    await this.#journal.append(jsonLines(this.#entries.slice(0, count)))
-    this.#entries.splice(0, count)
-    if (this.#lines.length > 0) await this.#decisionLog.append(jsonLines(this.#lines))
-    this.#lines.length = 0
+    await this.#journal.flush()
+    await this.#decisionLog.flush()
   }
-}
-
-function* jsonLines(documents: readonly unknown[]): Generator<string> {
-  for (const document of documents) yield `${JSON.stringify(document)}\n`
-}
-
-/** What takes the contents of a journal. */
-interface Reader {
-  add(decision: Decision, how: { readonly unilateral: boolean; readonly waitedMs: number }): Promise<void> | void
-  observe(observation: Observation): void
-  addUndelivered(report: StageReport): void
 }
 
 interface Played {
@@ -156,7 +139,7 @@ async function initOf(dir: string): Promise<ResultsInit | null> {
 }
 
 /** One stage after another, because the reports of a long run don't fit into memory. */
-async function play(dir: string, { start }: ResultsInit, reader: Reader): Promise<Played> {
+async function play(dir: string, { start }: ResultsInit, reader: ResultsFolder | ResultsSoFar): Promise<Played> {
   const lines: DecisionLine[] = []
   const reports: Report[] = []
   for await (const entry of entriesIn(dir)) {
@@ -168,7 +151,7 @@ async function play(dir: string, { start }: ResultsInit, reader: Reader): Promis
     const { ready, ...line } = entry.decision
     lines.push(line)
     const decision = line.sequence === 0 ? start : decisionOf(line, reports.splice(0), ready)
-    await reader.add(decision, { unilateral: line.unilateral === true, waitedMs: line.waitedMs ?? 0 })
+    await reader.add(decision, line.unilateral === true, line.waitedMs ?? 0)
   }
   return { lines, end: endOf(dir, null, lines, start), isClosed: false }
 }
@@ -177,17 +160,17 @@ async function play(dir: string, { start }: ResultsInit, reader: Reader): Promis
 export async function unpackJournal(dir: string): Promise<RunSummary | null> {
   const init = await initOf(dir)
   if (init === null) return null
-  const results = resumeResults(dir, init)
+  const results = new ResultsFolder(dir, init)
   try {
-    const { lines, end, isClosed } = await play(dir, init, {
-      add: (decision, how) => results.restoreDecision(decision, how),
-      observe: (observation) => results.observe(observation),
-      addUndelivered: (report) => results.addUndelivered(report),
-    })
+    const { lines, end, isClosed } = await play(dir, init, results)
     const summary = await results.finish(end)
     // The agent may have been killed between its two files.
     const logged = await readDecisions(dir).catch(() => [])
-    if (logged.length < lines.length) await writeWhole(path.join(dir, 'decisions.jsonl'), jsonLines(lines))
+    if (logged.length < lines.length)
+      await writeWhole(
+        path.join(dir, 'decisions.jsonl'),
+        lines.map((line) => `${JSON.stringify(line)}\n`),
+      )
     if (isClosed) await rm(path.join(dir, JOURNAL), { force: true })
     return summary
   } finally {
@@ -196,20 +179,12 @@ export async function unpackJournal(dir: string): Promise<RunSummary | null> {
 }
 
 /** The results of a folder that has a journal, and no summary or an older one; else null. It writes nothing. */
-async function inMemory(
-  dir: string,
-): Promise<{ results: ResultsSoFar; end: ResultsEnd; observed: Observation[] } | null> {
+async function inMemory(dir: string): Promise<{ results: ResultsSoFar; end: ResultsEnd } | null> {
   const changed = async (file: string) => (await stat(path.join(dir, file)).catch(() => null))?.mtimeMs ?? 0
   const init = (await changed(JOURNAL)) > (await changed('summary.json')) ? await initOf(dir) : null
   if (init === null) return null
   const results = new ResultsSoFar(init.runId, init.start, init.outline)
-  const observed: Observation[] = []
-  const { end } = await play(dir, init, {
-    add: (decision, { unilateral, waitedMs }) => void results.add(decision, unilateral, waitedMs),
-    observe: (observation) => observed.push(observation),
-    addUndelivered: (report) => results.addUndelivered(report),
-  })
-  return { results, end, observed }
+  return { results, end: (await play(dir, init, results)).end }
 }
 
 /** The summary of a result folder, also if it only has a journal. Throws ResultsError. */
@@ -221,5 +196,5 @@ export async function readAnySummary(dir: string): Promise<RunSummary> {
 /** The results in a folder, also if it only has a journal. Throws ResultsError. */
 export async function readAnyResults(dir: string): Promise<ResultFolder> {
   const read = await inMemory(dir)
-  return read === null ? await readResults(dir) : read.results.folder(read.end, read.observed)
+  return read === null ? await readResults(dir) : read.results.folder(read.end)
 }

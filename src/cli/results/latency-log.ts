@@ -3,9 +3,8 @@
  * which other HDR tools read. Values are nanoseconds; tags are "<sequence>_<stage>/<op>/<agent>". Pure.
  */
 
-import { byOp } from './by-op.ts'
+import { byOp, summaryOfOp } from './by-op.ts'
 import { safeName } from './files.ts'
-import { summaryOfOp } from './merged.ts'
 import type { AgentStage, StageRecord } from './record.ts'
 
 export interface Latency {

@@ -1,7 +1,7 @@
 /** The results of a stage, added up over the agents whose work they contain. */
 
-import { mergeStats, type OpStats, type Summary, summarize } from '../../io/mod.ts'
-import { byOp } from './by-op.ts'
+import { mergeStats, type OpStats } from '../../io/mod.ts'
+import { byOp, summaryOfOp } from './by-op.ts'
 import type { Pauses } from './pauses.ts'
 import { figuredAgents, type StageRecord } from './record.ts'
 
@@ -14,17 +14,6 @@ export function mergedStats(stage: StageRecord): readonly OpStats[] {
   const merged = mergeStats(figuredAgents(stage).map(({ result }) => result.stats))
   known.set(stage, { version: stage.version, merged })
   return merged
-}
-
-const summaries = new WeakMap<OpStats, { readonly seconds: number; readonly summary: Summary }>()
-
-/** Like `summarize`, which is costly, too. */
-export function summaryOfOp(stats: OpStats, seconds: number): Summary {
-  const kept = summaries.get(stats)
-  if (kept?.seconds === seconds) return kept.summary
-  const summary = summarize(stats, seconds)
-  summaries.set(stats, { seconds, summary })
-  return summary
 }
 
 /** Does the expensive work for a stage's summary in small steps, so that other work can run in between. */

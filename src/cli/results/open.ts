@@ -7,7 +7,7 @@ import path from 'node:path'
 import type { Decision, StageReport } from '../../barrier/mod.ts'
 import type { Action, Ledger } from '../../io/mod.ts'
 import type { Outline, RunSummary } from '../model/mod.ts'
-import { agentReportText } from './agent-report.ts'
+import { agentReportText, readReportsOf } from './agent-report.ts'
 import { FailoverLog } from './failover-log.ts'
 import {
   agentFolder,
@@ -19,17 +19,17 @@ import {
   writeAllWhole,
   writeWhole,
 } from './files.ts'
-import { GrowingFile } from './growing-file.ts'
+import { GrowingFile, JsonLog } from './growing-file.ts'
 import { LATENCY_LOG_HEAD, latencyLines } from './latency-log.ts'
 import { mergeAhead, mergedStats } from './merged.ts'
-import { OBSERVATIONS_MAX, type Observation } from './observed.ts'
+import type { Observation } from './observed.ts'
 import { Pauses } from './pauses.ts'
 import { PERF_LOG_HEAD, perfLines } from './perf-log.ts'
 import { totalLines } from './perf-total.ts'
-import { readReportsOf } from './read-reports.ts'
-import { type AgentStage, type DecisionLine, figuredAgents, PlanRecord, type StageRecord } from './record.ts'
+import { type AgentStage, type DecisionLine, decisionLine, figuredAgents, type StageRecord } from './record.ts'
+import { ResultsSoFar } from './so-far.ts'
 import { readAhead } from './stage-report.ts'
-import { secondsOf, summaryOf, summaryOfStage } from './summary.ts'
+import { secondsOf, summaryOfStage } from './summary.ts'
 import { summaryText } from './summary-text.ts'
 import { resultsTsv } from './tsv.ts'
 import type { FailoverFolder, PlanResults, ResultsEnd, ResultsInit } from './types.ts'
@@ -48,11 +48,6 @@ export async function writeOutline(dir: string, outline: Outline): Promise<void>
   await writeWhole(path.join(dir, 'outline.json'), `${JSON.stringify(outline)}\n`)
 }
 
-/** Opens an existing folder. Its old logs stay until `finish` or `replaceLogs`. */
-export function resumeResults(dir: string, init: ResultsInit): ResultsFolder {
-  return new ResultsFolder(dir, init, false)
-}
-
 type How = Parameters<PlanResults['recordDecision']>[1]
 
 /** Reports of older stages are rare, so their results are read again if one comes. */
@@ -65,19 +60,12 @@ const SUMMARY_BYTES_PER_MS = 2000
 
 export class ResultsFolder implements FailoverFolder {
   readonly dir: string
-  readonly #init: ResultsInit
-  readonly #record: PlanRecord
-  readonly #perf: GrowingFile
-  readonly #perfOfAll: GrowingFile
-  readonly #latencies: GrowingFile
-  readonly #observedLog: GrowingFile
-  readonly #decisionLog: GrowingFile
+  readonly #record: ResultsSoFar
+  readonly #logs: Readonly<Record<'perf' | 'perfOfAll' | 'latencies', GrowingFile>> & {
+    readonly observed: JsonLog<Observation>
+    readonly decisions: JsonLog<DecisionLine>
+  }
   readonly #failover: FailoverLog
-  /** Observations that aren't written yet. */
-  #observed: Observation[] = []
-  #observations = 0
-  #hasObservedLog = false
-  #lines: DecisionLine[] = []
   readonly #undelivered: StageReport[] = []
   /** Stages with results that aren't written yet. */
   readonly #unsaved = new Set<StageRecord>()
@@ -88,42 +76,35 @@ export class ResultsFolder implements FailoverFolder {
   readonly #saved = new WeakSet<AgentStage>()
   #summaryDue = 0
 
-  constructor(dir: string, init: ResultsInit, isNew: boolean) {
+  /** Unless the folder `isNew`, its old logs stay until `finish` or `replaceLogs`. */
+  constructor(dir: string, { runId, start, outline }: ResultsInit, isNew = false) {
     this.dir = dir
-    this.#init = init
-    this.#record = new PlanRecord(init.start, init.outline)
-    const log = (name: string, head: string) => new GrowingFile(path.join(dir, name), head, isNew)
-    this.#perf = log('perf_log.tsv', PERF_LOG_HEAD)
-    this.#perfOfAll = log('perf_log_all.tsv', PERF_LOG_HEAD)
-    this.#latencies = log('latency.hlog', LATENCY_LOG_HEAD)
-    this.#observedLog = log('observed.jsonl', '')
-    this.#decisionLog = log('decisions.jsonl', '')
+    this.#record = new ResultsSoFar(runId, start, outline)
+    this.#logs = {
+      perf: new GrowingFile(path.join(dir, 'perf_log.tsv'), isNew, PERF_LOG_HEAD),
+      perfOfAll: new GrowingFile(path.join(dir, 'perf_log_all.tsv'), isNew, PERF_LOG_HEAD),
+      latencies: new GrowingFile(path.join(dir, 'latency.hlog'), isNew, LATENCY_LOG_HEAD),
+      observed: new JsonLog(path.join(dir, 'observed.jsonl'), isNew),
+      decisions: new JsonLog(path.join(dir, 'decisions.jsonl'), isNew),
+    }
     this.#failover = new FailoverLog(dir)
   }
 
-  async recordDecision(decision: Decision, how: How): Promise<void> {
-    await this.#add(decision, how)
-    const line = this.#record.lines.at(-1)
-    if (line !== undefined) this.#lines.push(line)
-    await this.#save()
-    await this.#saveSummary({ status: 'running', reason: '', unilateral: how.unilateral })
-    await this.#saveDecisions()
+  async recordDecision(decision: Decision, { unilateral, waitedMs }: How): Promise<void> {
+    this.#logs.decisions.waiting.push(decisionLine(this.#record.start, decision, unilateral))
+    await this.add(decision, unilateral, waitedMs)
+    await this.#logs.observed.flush()
+    await this.#saveSummary({ status: 'running', reason: '', unilateral })
+    // Decisions are written last, so that the results of each recorded decision are complete.
+    await this.#logs.decisions.flush()
   }
 
-  /** For a decision that is in decisions.jsonl already. */
-  async restoreDecision(decision: Decision, how: How): Promise<void> {
-    await this.#add(decision, how)
-    await this.#saveStages()
-  }
-
-  async #add(decision: Decision, { unilateral, waitedMs }: How): Promise<void> {
+  /** Only writes the files of stages: for a decision that is in decisions.jsonl already. */
+  async add(decision: Decision, unilateral: boolean, waitedMs: number): Promise<void> {
     const reports = decision.kind === 'start' ? [] : decision.reports
     await this.#remember(reports)
-    const read = await readAhead(
-      reports.map(({ payload }) => payload),
-      new Pauses(),
-    )
-    this.#changed(this.#record.add(decision, unilateral, waitedMs, read))
+    this.#changed(this.#record.add(decision, unilateral, waitedMs, await readAhead(reports, new Pauses())))
+    await this.#saveStages()
   }
 
   #changed(sequences: readonly number[]): void {
@@ -142,8 +123,7 @@ export class ResultsFolder implements FailoverFolder {
   }
 
   observe(observation: Observation): void {
-    this.#observations += 1
-    if (this.#observations <= OBSERVATIONS_MAX) this.#observed.push(observation)
+    if (this.#record.observe(observation)) this.#logs.observed.waiting.push(observation)
   }
 
   addUndelivered(report: StageReport): void {
@@ -170,7 +150,7 @@ export class ResultsFolder implements FailoverFolder {
   }
 
   async keepWhole(agent: string, sequence: number, report: string): Promise<void> {
-    const name = `${stagePrefix(sequence, this.#init.start.spec.stages[sequence - 1]?.name ?? '')}_whole.json`
+    const name = `${stagePrefix(sequence, this.#record.start.spec.stages[sequence - 1]?.name ?? '')}_whole.json`
     await writeWhole(path.join(this.dir, agentFolder(agent), name), report)
   }
 
@@ -178,40 +158,30 @@ export class ResultsFolder implements FailoverFolder {
     const undelivered = this.#undelivered.splice(0)
     await this.#remember(undelivered)
     this.#changed(undelivered.filter((report) => this.#record.addUndelivered(report)).map(({ sequence }) => sequence))
-    await this.#save()
+    await this.#saveStages()
+    // The file exists even if nothing was observed.
+    await this.#logs.observed.append([])
+    await this.#logs.observed.flush()
     this.#summaryDue = 0
     await this.#saveSummary(end)
     await this.#failover.save()
-    await this.#saveDecisions()
+    await this.#logs.decisions.flush()
     await this.replaceLogs()
     return this.summary(end)
   }
 
   summary(end: ResultsEnd): RunSummary {
-    return summaryOf(this.#record, this.#init.runId, end)
+    return this.#record.summary(end)
   }
 
   /** Replaces old logs with their new versions. */
   async replaceLogs(): Promise<void> {
-    for (const log of this.#logs()) await log.replace()
+    for (const log of Object.values(this.#logs)) await log.replace()
   }
 
   /** Removes new versions of logs that won't be finished. */
   async discardLogs(): Promise<void> {
-    for (const log of this.#logs()) await log.discard()
-  }
-
-  #logs(): GrowingFile[] {
-    return [this.#perf, this.#perfOfAll, this.#latencies, this.#observedLog, this.#decisionLog]
-  }
-
-  async #save(): Promise<void> {
-    await this.#saveStages()
-    if (this.#hasObservedLog && this.#observed.length === 0) return
-    const observed = this.#observed
-    await this.#observedLog.append(jsonLines(observed))
-    this.#observed = this.#observed.slice(observed.length)
-    this.#hasObservedLog = true
+    for (const log of Object.values(this.#logs)) await log.discard()
   }
 
   /** Stops at the first stage that can't be written, so that a full disk doesn't cost more time with each stage. */
@@ -231,21 +201,21 @@ export class ResultsFolder implements FailoverFolder {
     const pauses = new Pauses()
     await mergeAhead(stage, pauses)
     // The summary is kept, and needs data that is dropped below.
-    summaryOfStage(this.#record, stage)
+    summaryOfStage(stage, this.#record)
     for (const ledger of stage.agents.flatMap(({ result }) => result.ledgers ?? [])) this.addLedger(ledger)
     await writeAllWhole(this.#stageFiles(stage), pauses)
     for (const agent of stage.agents) this.#saved.add(agent)
     const { perf, latencies } = this.#logged
     const unlogged = (log: WeakSet<AgentStage>) => stage.agents.filter((agent) => !log.has(agent))
     const [forPerf, forLatencies] = [unlogged(perf), unlogged(latencies)]
-    await this.#perf.append(perfLines(stage.name, forPerf), pauses)
+    await this.#logs.perf.append(perfLines(stage.name, forPerf), pauses)
     for (const agent of forPerf) perf.add(agent)
     // Written only once, so an agent that reports later isn't included.
     if (!this.#totalled.has(stage)) {
-      await this.#perfOfAll.append(await totalLines(stage.name, figuredAgents(stage), pauses), pauses)
+      await this.#logs.perfOfAll.append(await totalLines(stage.name, figuredAgents(stage), pauses), pauses)
     }
     this.#totalled.add(stage)
-    await this.#latencies.append(latencyLines(stage, forLatencies), pauses)
+    await this.#logs.latencies.append(latencyLines(stage, forLatencies), pauses)
     for (const agent of forLatencies) latencies.add(agent)
     // Samples are the largest part of a result, and they are in the logs now.
     for (const agent of stage.agents) agent.result = { ...agent.result, perf: [] }
@@ -282,19 +252,7 @@ export class ResultsFolder implements FailoverFolder {
     this.#summaryDue = now + bytes / SUMMARY_BYTES_PER_MS
   }
 
-  /** Decisions are written last, so that the results of each recorded decision are complete. */
-  async #saveDecisions(): Promise<void> {
-    const lines = this.#lines
-    if (lines.length === 0) return
-    await this.#decisionLog.append(jsonLines(lines))
-    this.#lines = this.#lines.slice(lines.length)
-  }
-
   #file(name: string, text: () => string): FileToWrite {
     return { file: path.join(this.dir, name), text }
   }
-}
-
-function* jsonLines(documents: readonly unknown[]): Generator<string> {
-  for (const document of documents) yield `${JSON.stringify(document)}\n`
 }

@@ -6,18 +6,12 @@ import type { GroupSample, PerfSample } from '../../io/mod.ts'
 import type { AgentStage, StageRecord } from './record.ts'
 import { textOfCell, tsvLine } from './tsv.ts'
 
-export interface PerfGroup {
-  readonly ops: number
-  readonly bytes: number
-  readonly opsPerSecond: number
-  readonly mibPerSecond: number
-  readonly meanUs: number
-  readonly p50Us: number
-  readonly p90Us: number
-  readonly p99Us: number
-}
+type Volume = Readonly<Record<'ops' | 'bytes' | 'opsPerSecond' | 'mibPerSecond', number>>
 
-export interface PerfRow {
+export type PerfGroup = Volume & Readonly<Record<'meanUs' | 'p50Us' | 'p90Us' | 'p99Us', number>>
+
+/** Its own counts, rates and percentiles are those of all operations together. */
+export interface PerfRow extends Volume {
   readonly agent: string
   /** End of the interval, on the clock of the leader that started the stage, ms. */
   readonly at: number
@@ -33,11 +27,6 @@ export interface PerfRow {
   readonly errors: number
   /** Whether the interval contains some of the warm-up. */
   readonly warm: boolean
-  /** All operations together. */
-  readonly ops: number
-  readonly bytes: number
-  readonly opsPerSecond: number
-  readonly mibPerSecond: number
   readonly p50Us: number
   readonly p99Us: number
 }
@@ -86,26 +75,20 @@ function perfRow({ agent, result, offsetMs }: AgentStage, stage: string, sample:
     },
     errors: sample.errors,
     warm: sample.warm,
-    ops: sample.ops,
-    bytes: sample.bytes,
-    opsPerSecond: sample.ops / seconds,
-    mibPerSecond: sample.bytes / 1048576 / seconds,
+    ...volumeOf(sample, seconds),
     p50Us: sample.p50Ns / 1000,
     p99Us: sample.p99Ns / 1000,
   }
 }
 
-function groupOf({ ops, bytes, meanNs, p50Ns, p90Ns, p99Ns }: GroupSample, seconds: number): PerfGroup {
-  return {
-    ops,
-    bytes,
-    opsPerSecond: ops / seconds,
-    mibPerSecond: bytes / 1048576 / seconds,
-    meanUs: meanNs / 1000,
-    p50Us: p50Ns / 1000,
-    p90Us: p90Ns / 1000,
-    p99Us: p99Ns / 1000,
-  }
+export function volumeOf({ ops, bytes }: Pick<Volume, 'ops' | 'bytes'>, seconds: number): Volume {
+  return { ops, bytes, opsPerSecond: ops / seconds, mibPerSecond: bytes / 2 ** 20 / seconds }
+}
+
+function groupOf(group: GroupSample, seconds: number): PerfGroup {
+  const { meanNs, p50Ns, p90Ns, p99Ns } = group
+  const times = { meanUs: meanNs / 1000, p50Us: p50Ns / 1000, p90Us: p90Ns / 1000, p99Us: p99Ns / 1000 }
+  return { ...volumeOf(group, seconds), ...times }
 }
 
 const groupColumns = ['ops', 'bytes', 'iops', 'mbps', 'mean_us', 'p50_us', 'p90_us', 'p99_us']
@@ -125,20 +108,14 @@ export const PERF_LOG_HEAD = tsvLine(columns)
 export function perfLine(row: PerfRow): string {
   const { meta, cpu } = row
   const latencies = (group: PerfGroup) => [group.meanUs, group.p50Us, group.p90Us, group.p99Us].map(microseconds)
-  const data = [row.get, row.put].flatMap((group) => [
-    group.ops,
-    group.bytes,
-    group.opsPerSecond.toFixed(1),
-    group.mibPerSecond.toFixed(2),
-    ...latencies(group),
-  ])
+  const volume = (of: Volume) => [of.ops, of.bytes, of.opsPerSecond.toFixed(1), of.mibPerSecond.toFixed(2)]
   return tsvLine([
     ...[row.agent, row.at, row.second.toFixed(3), row.stage],
-    ...data,
+    ...[row.get, row.put].flatMap((group) => [...volume(group), ...latencies(group)]),
     ...[meta.ops, meta.opsPerSecond.toFixed(1), ...latencies(meta)],
     ...[cpu.user, cpu.system, cpu.iowait].map((percent) => percent.toFixed(1)),
     ...[row.errors, row.warm ? 1 : 0],
-    ...[row.ops, row.bytes, row.opsPerSecond.toFixed(1), row.mibPerSecond.toFixed(2)],
+    ...volume(row),
     ...[row.p50Us, row.p99Us].map(microseconds),
   ])
 }
@@ -172,19 +149,13 @@ export function perfRowReader(format: number): (line: string) => PerfRow | null 
 function rowWith(agent: string, stage: string, values: readonly number[]): PerfRow {
   let next = 0
   const take = (): number => values[next++] ?? 0
+  const volume = (): Volume => ({ ops: take(), bytes: take(), opsPerSecond: take(), mibPerSecond: take() })
+  const latency = () => ({ meanUs: take(), p50Us: take(), p90Us: take(), p99Us: take() })
   const [at, second] = [take(), take()]
-  const data = (): PerfGroup => ({ ...volume(take), ...latency(take) })
+  const data = (): PerfGroup => ({ ...volume(), ...latency() })
   const [get, put] = [data(), data()]
-  const meta: PerfGroup = { ops: take(), bytes: 0, opsPerSecond: take(), mibPerSecond: 0, ...latency(take) }
+  const meta: PerfGroup = { ops: take(), bytes: 0, opsPerSecond: take(), mibPerSecond: 0, ...latency() }
   const cpu = { user: take(), system: take(), iowait: take() }
   const [errors, warm] = [take(), take() === 1]
-  return { agent, at, second, stage, get, put, meta, cpu, errors, warm, ...volume(take), p50Us: take(), p99Us: take() }
-}
-
-function volume(take: () => number): Pick<PerfGroup, 'ops' | 'bytes' | 'opsPerSecond' | 'mibPerSecond'> {
-  return { ops: take(), bytes: take(), opsPerSecond: take(), mibPerSecond: take() }
-}
-
-function latency(take: () => number): Pick<PerfGroup, 'meanUs' | 'p50Us' | 'p90Us' | 'p99Us'> {
-  return { meanUs: take(), p50Us: take(), p90Us: take(), p99Us: take() }
+  return { agent, at, second, stage, get, put, meta, cpu, errors, warm, ...volume(), p50Us: take(), p99Us: take() }
 }

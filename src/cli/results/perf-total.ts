@@ -1,7 +1,7 @@
 /** perf_log_all.tsv has the columns of perf_log.tsv, with one row for all agents together. No I/O. */
 
 import type { Pauses } from './pauses.ts'
-import { type PerfGroup, type PerfRow, perfLine, rowsOf } from './perf-log.ts'
+import { type PerfGroup, type PerfRow, perfLine, rowsOf, volumeOf } from './perf-log.ts'
 import type { AgentStage } from './record.ts'
 
 /** The value in the column for the agent's name. */
@@ -92,16 +92,13 @@ function groupsTogether(a: PerfGroup, b: PerfGroup): PerfGroup {
 }
 
 function withRates(sum: PerfRow, count: number, seconds: number): PerfRow {
-  const rates = ({ ops, bytes }: Pick<PerfRow, 'ops' | 'bytes'>) => {
-    return { opsPerSecond: ops / seconds, mibPerSecond: bytes / 1048576 / seconds }
-  }
   const { user, system, iowait } = sum.cpu
   return {
     ...sum,
-    ...rates(sum),
-    get: { ...sum.get, ...rates(sum.get) },
-    put: { ...sum.put, ...rates(sum.put) },
-    meta: { ...sum.meta, ...rates(sum.meta) },
+    ...volumeOf(sum, seconds),
+    get: { ...sum.get, ...volumeOf(sum.get, seconds) },
+    put: { ...sum.put, ...volumeOf(sum.put, seconds) },
+    meta: { ...sum.meta, ...volumeOf(sum.meta, seconds) },
     cpu: { user: user / count, system: system / count, iowait: iowait / count },
   }
 }

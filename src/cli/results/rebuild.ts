@@ -4,14 +4,13 @@ import { readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import type { Decision, StartDecision } from '../../barrier/mod.ts'
 import type { RunSummary, StageSummary } from '../model/mod.ts'
-import type { AgentReport } from './agent-report.ts'
+import { type AgentReport, readReports, reportFilesIn } from './agent-report.ts'
 import { ResultsError } from './errors.ts'
 import { readFailover } from './failover-log.ts'
 import { agentFolder, stagePrefix } from './files.ts'
 import { unpackJournal } from './journal.ts'
-import { type ResultsFolder, resumeResults, writeOutline } from './open.ts'
+import { ResultsFolder, writeOutline } from './open.ts'
 import { readDecisions, readObserved, readOutline, readSummary, readText } from './read.ts'
-import { readReports, reportFilesIn } from './read-reports.ts'
 import type { DecisionLine } from './record.ts'
 import { decisionOf, endOf, specOf, stageReport, startOf } from './restored.ts'
 import type { FailoverFolder, ResultsInit } from './types.ts'
@@ -43,7 +42,7 @@ export async function rebuildResults(
   const outline = await readOutline(dir, yaml, first.members)
   const start = startOf(first, specOf(lines, yaml, outline))
   const end = endOf(dir, before, lines, start)
-  const results = resumeResults(dir, { out: path.dirname(dir), runId: end.run, start, outline })
+  const results = new ResultsFolder(dir, { out: path.dirname(dir), runId: end.run, start, outline })
   try {
     await restoreOwn(results)
     await restore(results, { dir, reports, lines, start })
@@ -122,7 +121,7 @@ async function restore(
     // An agent that sends a late report may be late for this barrier too.
     const ready = here.filter((report) => !report.late).map(({ agent }) => agent)
     const decision = line.sequence === 0 ? start : decisionOf(line, here, ready)
-    await results.restoreDecision(decision, { unilateral: line.unilateral === true, waitedMs: line.waitedMs ?? 0 })
+    await results.add(decision, line.unilateral === true, line.waitedMs ?? 0)
     for (const report of own) if (report.undelivered) results.addUndelivered(stageReport(report))
   }
   for (const [sequence, files] of reports) {
@@ -137,7 +136,7 @@ export async function rewindResults(
   init: ResultsInit,
   kept: readonly { readonly decision: Decision; readonly unilateral: boolean; readonly waitedMs: number }[],
 ): Promise<FailoverFolder> {
-  const results = resumeResults(dir, init)
+  const results = new ResultsFolder(dir, init)
   await restoreOwn(results)
   for (const { decision, ...how } of kept) await results.recordDecision(decision, how)
   await results.replaceLogs()

@@ -14,21 +14,15 @@ import type { Action, StageResult } from '../../io/mod.ts'
 import type { Outline } from '../model/mod.ts'
 import type { About } from '../shared/about.ts'
 import { compareNames } from '../shared/names.ts'
-import { decodeReport, type Outage, type ReportContent } from './stage-report.ts'
+import { decodeReport, ifReadable, type ReportContent } from './stage-report.ts'
 import { isPartial } from './stage-result.ts'
 
-export interface AgentStage {
+export interface AgentStage extends ReportContent {
   readonly agent: string
   /** Without samples and histograms once `forget` has dropped them. */
   result: StageResult
   /** Kept for stages with `during`, because a command may be reported after the stage, and gets the load around it from them. */
   readonly samples?: StageResult['perf'] | undefined
-  /** Clock of the leader whose decision started the stage minus the agent's own, ms. */
-  readonly offsetMs: number
-  readonly about: About
-  /** Why this step of a load curve was left out. */
-  readonly skipped?: string | undefined
-  readonly outages?: readonly Outage[] | undefined
   /** It reported after the barrier had been released without it. */
   readonly late: boolean
   /** It was stopped before the end; these are its results up to then. */
@@ -117,12 +111,8 @@ export class PlanRecord {
     stage.version += 1
     for (const report of decision.reports) {
       changed.add(report.sequence)
-      const how = { late: report.sequence < decision.sequence, delivered: true }
-      this.#addReport(report.sequence, this.#names.get(report.peer) ?? report.name, {
-        ...how,
-        read,
-        payload: report.payload,
-      })
+      const how = { late: report.sequence < decision.sequence, delivered: true, read, payload: report.payload }
+      this.#addReport(report.sequence, this.#names.get(report.peer) ?? report.name, how)
     }
     if (decision.kind === 'release')
       this.#members = decision.members.map(({ peer, name }) => this.#names.get(peer) ?? name)
@@ -156,8 +146,8 @@ export class PlanRecord {
    * Restores what `forget` dropped, unless some of it can't be read. `payloads`: the reports of its agents, by name.
    */
   remember(stage: StageRecord, payloads: ReadonlyMap<string, string>): void {
-    const results = stage.agents.map(({ agent }) => resultIn(payloads.get(agent) ?? ''))
-    if (results.includes(null)) return
+    const results = stage.agents.map(({ agent }) => ifReadable(decodeReport, payloads.get(agent) ?? '')?.result)
+    if (results.includes(undefined)) return
     for (const [at, agent] of stage.agents.entries()) {
       agent.payload = payloads.get(agent.agent) ?? ''
       agent.result = { ...(results[at] ?? agent.result), perf: [] }
@@ -240,14 +230,5 @@ export function decisionLine(start: StartDecision, decision: Decision, unilatera
     waitedMs: decision.kind === 'release' ? decision.waitedMs : null,
     ...(decision.kind === 'abort' ? { reason: decision.reason } : {}),
     ...(unilateral ? { unilateral } : {}),
-  }
-}
-
-/** Null if the payload is damaged. */
-function resultIn(payload: string): StageResult | null {
-  try {
-    return decodeReport(payload).result
-  } catch {
-    return null
   }
 }

@@ -3,7 +3,7 @@
 import type { StartDecision } from '../../barrier/mod.ts'
 import type { Outline, RunSummary } from '../model/mod.ts'
 import { latenciesOf } from './latency-log.ts'
-import type { Observation } from './observed.ts'
+import { OBSERVATIONS_MAX, type Observation } from './observed.ts'
 import { perfRowsOf } from './perf-log.ts'
 import type { ResultFolder } from './read.ts'
 import { PlanRecord } from './record.ts'
@@ -11,6 +11,7 @@ import { summaryOf } from './summary.ts'
 import type { ResultsEnd } from './types.ts'
 
 export class ResultsSoFar extends PlanRecord {
+  readonly observed: Observation[] = []
   readonly #runId: string
 
   constructor(runId: string, start: StartDecision, outline: Outline) {
@@ -18,11 +19,18 @@ export class ResultsSoFar extends PlanRecord {
     this.#runId = runId
   }
 
+  /** False if there are too many already. */
+  observe(observation: Observation): boolean {
+    if (this.observed.length >= OBSERVATIONS_MAX) return false
+    this.observed.push(observation)
+    return true
+  }
+
   summary(end: ResultsEnd): RunSummary {
     return summaryOf(this, this.#runId, end)
   }
 
-  folder(end: ResultsEnd, observed: readonly Observation[]): ResultFolder {
+  folder(end: ResultsEnd, observed: readonly Observation[] = this.observed): ResultFolder {
     const logs = { perf: perfRowsOf(this.stages), latencies: latenciesOf(this.stages) }
     return { summary: this.summary(end), decisions: this.lines, observed, ...logs, plan: this.start.spec.yaml }
   }

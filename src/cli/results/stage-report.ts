@@ -80,39 +80,48 @@ export function toldReport(report: ReportContent, charsMax: number = barrierLimi
   return { result, payload: encodeReport({ ...report, result }), whole }
 }
 
-/**
- * Reads reports one by one, with other work in between. The returned function gives each report, or throws its error.
- */
+/** Decodes reports one by one, with other work in between. The returned function gives each report, or throws its error. */
 export async function readAhead(
-  payloads: readonly string[],
+  reports: readonly { readonly payload: string }[],
   pauses: Pauses,
-): Promise<(payload: string) => ReportContent> {
-  const read = new Map<string, () => ReportContent>()
-  for (const payload of payloads) {
+): Promise<typeof decodeReport> {
+  const read = new Map<string, ReportContent>()
+  for (const { payload } of reports) {
     await pauses.pause()
-    try {
-      const { offsetMs, about, skipped, outages, result } = openEnvelope(payload)
-      const report = { offsetMs, about, skipped, outages, result: await readResult(result) }
-      read.set(payload, () => report)
-    } catch (error) {
-      read.set(payload, () => {
-        throw error
-      })
-    }
+    const opened = ifReadable(openEnvelope, payload)
+    const result = opened && (await readResult(opened.result).catch(() => undefined))
+    if (opened && result) read.set(payload, contentOf(opened, result))
   }
-  return (payload) => read.get(payload)?.() ?? decodeReport(payload)
-}
-
-/** When an agent started the stage, on its own clock, and its clock offset, ms. Throws IoError BAD_RESULT. */
-export function beginningIn(payload: string): { startedAt: number; offsetMs: number } {
-  const { startedAt, offsetMs, result } = openEnvelope(payload)
-  return { startedAt: startedAt ?? decodeResult(result).startedAt, offsetMs }
+  return (payload) => read.get(payload) ?? decodeReport(payload)
 }
 
 /** Throws IoError BAD_RESULT for text that isn't a report. */
 export function decodeReport(payload: string): ReportContent {
-  const { offsetMs, about, skipped, outages, result } = openEnvelope(payload)
-  return { offsetMs, about, skipped, outages, result: decodeResult(result) }
+  const opened = openEnvelope(payload)
+  return contentOf(opened, decodeResult(opened.result))
+}
+
+function contentOf(
+  { offsetMs, about, skipped, outages }: z.infer<typeof envelope>,
+  result: StageResult,
+): ReportContent {
+  return { offsetMs, about, skipped, outages, result }
+}
+
+/** Undefined for a damaged report. The results of its stage say what is wrong with it. */
+export function ifReadable<T>(read: (payload: string) => T, payload: string): T | undefined {
+  try {
+    return read(payload)
+  } catch {
+    return undefined
+  }
+}
+
+/** When an agent started the stage, on its own clock, and its clock offset, ms. */
+export function beginningIn(payload: string): { startedAt: number; offsetMs: number } | undefined {
+  const opened = ifReadable(openEnvelope, payload)
+  const startedAt = opened && (opened.startedAt ?? ifReadable(decodeResult, opened.result)?.startedAt)
+  return opened === undefined || startedAt === undefined ? undefined : { startedAt, offsetMs: opened.offsetMs }
 }
 
 /** Reports of stages that were left out are short, so long ones needn't be read. */
@@ -120,21 +129,12 @@ const SKIPPED_CHARS_MAX = 10_000
 
 /** Why the stage of a report was left out; undefined if it ran. */
 export function skippedIn(payload: string): string | undefined {
-  if (payload.length > SKIPPED_CHARS_MAX) return undefined
-  try {
-    return openEnvelope(payload).skipped
-  } catch {
-    return undefined
-  }
+  return payload.length > SKIPPED_CHARS_MAX ? undefined : ifReadable(openEnvelope, payload)?.skipped
 }
 
 /** Undefined if the report has none, or can't be read. */
 export function loadIn(payload: string): StepLoad | undefined {
-  try {
-    return openEnvelope(payload).load
-  } catch {
-    return undefined
-  }
+  return ifReadable(openEnvelope, payload)?.load
 }
 
 function openEnvelope(payload: string): z.infer<typeof envelope> {

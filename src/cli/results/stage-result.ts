@@ -2,6 +2,7 @@
 
 import { type OpStats, plainResult, type StageResult } from '../../io/mod.ts'
 import { describeFailure } from '../shared/failure.ts'
+import { sum } from '../shared/numbers.ts'
 
 /** The result of a stage that couldn't start, because this node can't read the plan or doesn't allow the work. */
 export function failedStage(error: unknown, now: number): StageResult {
@@ -16,11 +17,6 @@ export function isPartial({ code }: StageResult): boolean {
 
 /** What operations of several kinds did together. */
 export function sumOf(figures: readonly Pick<OpStats, 'count' | 'bytes' | 'errors'>[]) {
-  const sum = { ops: 0, bytes: 0, errors: 0 }
-  for (const { count, bytes, errors } of figures) {
-    sum.ops += count
-    sum.bytes += bytes
-    sum.errors += errors
-  }
-  return sum
+  const all = (key: 'count' | 'bytes' | 'errors'): number => sum(figures, (one) => one[key])
+  return { ops: all('count'), bytes: all('bytes'), errors: all('errors') }
 }

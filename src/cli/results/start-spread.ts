@@ -1,6 +1,7 @@
 /** Calculates how far apart the members started a stage. */
 
 import type { Decision } from '../../barrier/mod.ts'
+import { memo } from './memo.ts'
 import { beginningIn } from './stage-report.ts'
 
 interface Began {
@@ -17,26 +18,9 @@ export function startSpread(agents: readonly Began[]): number | null {
   return starts.length < 2 ? null : Math.round((Math.max(...starts) - Math.min(...starts)) * 1000) / 1000
 }
 
-/** Keeps the result, because a decision never changes. */
-const known = new WeakMap<Decision, number | null>()
-
 /** Null if fewer than two members have reported their start. */
-export function startSpreadOf(decision: Decision): number | null {
-  const before = known.get(decision)
-  if (before !== undefined) return before
-  const spread = decision.kind === 'start' ? null : startSpread(decision.reports.flatMap(beganIn(decision.sequence)))
-  known.set(decision, spread)
-  return spread
-}
-
-function beganIn(stage: number): (report: { readonly sequence: number; readonly payload: string }) => Began[] {
-  return ({ sequence, payload }) => {
-    if (sequence !== stage) return []
-    try {
-      return [beginningIn(payload)]
-    } catch {
-      // The results already mention a damaged report.
-      return []
-    }
-  }
-}
+export const startSpreadOf: (decision: Decision) => number | null = memo((decision) => {
+  const reports =
+    decision.kind === 'start' ? [] : decision.reports.filter(({ sequence }) => sequence === decision.sequence)
+  return startSpread(reports.flatMap(({ payload }) => beginningIn(payload) ?? []))
+})

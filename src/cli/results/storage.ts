@@ -1,34 +1,28 @@
 /** What the targets of a plan are stored on, with the agents that agree about it. Pure. */
 
 import type { TargetOnStorage } from '../model/mod.ts'
+import { memo } from './memo.ts'
 import type { PlanRecord, StageRecord } from './record.ts'
 
-interface Known {
-  /** Versions of the stages that were looked at. */
-  readonly stages: Map<StageRecord, number>
-  readonly found: Map<string, TargetOnStorage>
-}
+const foundIn = memo(
+  ({ name, agents }: StageRecord) =>
+    agents.flatMap(({ agent, result }) =>
+      result.storage.map(({ created, ...storage }) => {
+        const target = { ...storage, createdBy: created ? name : null }
+        return { agent, target, key: JSON.stringify(target) }
+      }),
+    ),
+  (stage) => stage.version,
+)
 
-const known = new WeakMap<PlanRecord, Known>()
-
-export function storageOf(record: PlanRecord): TargetOnStorage[] {
-  const { stages, found } = known.get(record) ?? { stages: new Map(), found: new Map() }
-  known.set(record, { stages, found })
-  for (const stage of record.stages) {
-    const { name, agents, version } = stage
-    if (stages.get(stage) === version) continue
-    stages.set(stage, version)
-    for (const { agent, result } of agents) {
-      for (const { created, ...storage } of result.storage) {
-        const one = { ...storage, createdBy: created ? name : null }
-        const key = JSON.stringify(one)
-        const known = found.get(key) ?? { agents: [], ...one }
-        if (!known.agents.includes(agent)) known.agents.push(agent)
-        found.set(key, known)
-      }
-    }
-  }
-  return [...found.values()].map((one) => ({ ...one, agents: [...one.agents] }))
+export function storageOf({ stages }: PlanRecord): TargetOnStorage[] {
+  const alike = Map.groupBy(
+    stages.flatMap((stage) => foundIn(stage)),
+    ({ key }) => key,
+  )
+  return [...alike.values()].flatMap((own) =>
+    own.slice(0, 1).map(({ target }) => ({ agents: [...new Set(own.map(({ agent }) => agent))], ...target })),
+  )
 }
 
 /** "/dev/sda1 (ext4, mounted at /mnt)". A folder that had to be created may mean that a disk isn't mounted. */

@@ -11,14 +11,16 @@ import {
   type StageSummary,
   withAdvice,
 } from '../model/mod.ts'
+import { sum } from '../shared/numbers.ts'
 import { aiSummaryOf } from './ai-loads.ts'
 import { conclude } from './answers.ts'
-import { byOp, mergeIgnoringBucket } from './by-op.ts'
+import { byOp, mergeIgnoringBucket, summaryOfOp } from './by-op.ts'
 import { deviceShares } from './device-shares.ts'
 import { failoverOf, withActions } from './failover.ts'
 import { failuresOf } from './failures.ts'
 import { jobsIn } from './jobs.ts'
-import { mergedStats, summaryOfOp } from './merged.ts'
+import { memo } from './memo.ts'
+import { mergedStats } from './merged.ts'
 import { diagnosticsOf } from './notes.ts'
 import { type AgentStage, figuredAgents, type PlanRecord, type StageRecord } from './record.ts'
 import { sumOf } from './stage-result.ts'
@@ -42,7 +44,7 @@ export function summaryOf(record: PlanRecord, runId: string, { status, reason, u
     agents,
     stages: record.stages.map((stage) =>
       withActions(
-        summaryOfStage(record, stage),
+        summaryOfStage(stage, record),
         planned.get(stage.sequence) ?? [],
         record.actions.get(stage.sequence) ?? [],
         stage.agents,
@@ -65,17 +67,11 @@ export function secondsOf(agents: readonly AgentStage[]): number {
   return agents.reduce((longest, { result }) => Math.max(longest, result.seconds), 0)
 }
 
-const known = new WeakMap<StageRecord, { readonly version: number; readonly summary: StageSummary }>()
-
-/** Kept, because percentiles are costly and a stage rarely changes after its decision. */
-export function summaryOfStage({ start }: PlanRecord, stage: StageRecord): StageSummary {
-  const kept = known.get(stage)
-  if (kept?.version === stage.version) return kept.summary
-  const began = start.members.map(({ name }) => name)
-  const summary = summarizeStage(stage, began)
-  known.set(stage, { version: stage.version, summary })
-  return summary
-}
+/** Kept, because a stage rarely changes after its decision. */
+export const summaryOfStage: (stage: StageRecord, record: PlanRecord) => StageSummary = memo(
+  summarizeStage,
+  (stage) => stage.version,
+)
 
 /** All operations as one; null if there is only one kind. A sync of fio belongs to the writes before it. */
 function togetherOf(stats: readonly OpStats[], seconds: number): Figures | null {
@@ -84,15 +80,14 @@ function togetherOf(stats: readonly OpStats[], seconds: number): Figures | null 
   return all === undefined ? null : { op: '', ...summaryOfOp(all, seconds) }
 }
 
-/** `began`: agents that began the run. */
-function summarizeStage(stage: StageRecord, began: readonly string[]): StageSummary {
+function summarizeStage(stage: StageRecord, { start }: PlanRecord): StageSummary {
   const { agents, decision } = stage
   const figured = figuredAgents(stage)
   const counted = figured.filter((one) => !one.partial).map(({ agent }) => agent)
   const partial = figured.filter((one) => one.partial).map(({ agent }) => agent)
   const missing = stage.members.filter((name) => !counted.includes(name) && !partial.includes(name))
   const excluded = (decision?.excluded ?? []).map(({ name, reason }) => ({ name, reason }))
-  const absent = began.filter((name) => !stage.members.includes(name))
+  const absent = start.members.map(({ name }) => name).filter((name) => !stage.members.includes(name))
   const failures = failuresOf(figured)
   const ai = aiSummaryOf(figured)
   const seconds = secondsOf(figured)
@@ -157,8 +152,8 @@ function summarizeStage(stage: StageRecord, began: readonly string[]): StageSumm
 
 function verifiedBy(agents: readonly AgentStage[]): Pick<StageSummary, 'verified'> {
   const all = agents.flatMap(({ result }) => result.verified ?? [])
-  const sum = (key: 'reads' | 'bytes'): number => all.reduce((total, one) => total + one[key], 0)
-  return all.length === 0 ? {} : { verified: { reads: sum('reads'), bytes: sum('bytes') } }
+  const verified = { reads: sum(all, ({ reads }) => reads), bytes: sum(all, ({ bytes }) => bytes) }
+  return all.length === 0 ? {} : { verified }
 }
 
 function outagesOf(agents: readonly AgentStage[]): StageSummary['outages'] {

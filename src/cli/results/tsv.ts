@@ -1,9 +1,8 @@
 /** Tables with the columns of sai3-bench, for its users' tools. Pure. */
 
 import type { OpStats } from '../../io/mod.ts'
-import { mergeIgnoringBucket } from './by-op.ts'
+import { mergeIgnoringBucket, summaryOfOp } from './by-op.ts'
 import { withoutJobs } from './jobs.ts'
-import { summaryOfOp } from './merged.ts'
 
 const resultColumns = [
   'operation',
