@@ -229,6 +229,12 @@ it('the barrier core is sans-IO', () => {
   expect(wrong).toEqual([])
 })
 
+it('test/cli has a folder for each folder of src/cli', () => {
+  const foldersOf = (folder: string) => readdirSync(path.join(root, folder)).filter((name) => !name.includes('.'))
+  // `formats` has samples of result folders.
+  expect(foldersOf('test/cli').sort()).toEqual([...foldersOf('src/cli'), 'formats'].sort())
+})
+
 it('no file has more than 500 lines', () => {
   const long = source
     .map(({ name, text }) => ({ name, lines: text.split('\n').length }))

@@ -47,10 +47,6 @@ function terminal(): { color: boolean; width?: number } {
   return isTerminal ? { color, width: process.stdout.columns } : { color }
 }
 
-async function planIn(dir: string): Promise<string> {
-  return await readFile(path.join(dir, 'plan.yaml'), 'utf8').catch(() => '')
-}
-
 /** Writes into the result folder itself; no flag changes that. */
 async function rebuild(dir: string): Promise<RunSummary> {
   try {
@@ -75,14 +71,15 @@ function warnMissing([first, ...others]: readonly string[]): void {
 
 /** The oldest run comes first, whatever the order of the arguments. */
 async function compare(dirs: readonly string[], options: Options<'report'>): Promise<number> {
-  const read = async (dir: string) => ({ dir, summary: await readSummary(dir), plan: await planIn(dir) })
+  const read = async (dir: string) => ({ dir, summary: await readSummary(dir) })
+  const planIn = ({ dir }: { dir: string }) => readFile(path.join(dir, 'plan.yaml'), 'utf8').catch(() => '')
   const runs = await Promise.all(dirs.map(read))
   runs.sort((a, b) => (startOf(a.summary) ?? 0) - (startOf(b.summary) ?? 0))
   const [first, last] = [runs[0], runs.at(-1)]
   if (first === undefined || last === undefined) throw new Error('There are at least two runs')
   const comparison = compareRuns(first.summary, last.summary, {
     between: runs.slice(1, -1).map(({ summary }) => summary),
-    changes: planChanges(first.plan, last.plan),
+    changes: planChanges(await planIn(first), await planIn(last)),
     logs: [await logIn(first), await logIn(last)],
   })
   const file = path.resolve(options.out ?? 'compare.html')

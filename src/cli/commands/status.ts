@@ -9,7 +9,15 @@ import {
 } from '../control/client-protocol.ts'
 import { agentsOf } from '../control/follow.ts'
 import { describeLeaderless } from '../control/leaderless.ts'
-import { formatBytes, formatCount, formatRate, formatSeconds, plural, renderColumns } from '../shared/format.ts'
+import {
+  formatBytes,
+  formatCount,
+  formatRate,
+  formatSeconds,
+  plural,
+  renderColumns,
+  withoutZeros,
+} from '../shared/format.ts'
 import { compareNames } from '../shared/names.ts'
 import { clip, printableLines } from '../shared/width.ts'
 import type { Options } from './commands.ts'
@@ -152,32 +160,19 @@ const DETAIL_HEADS = ['NAME', 'RUNTIME', 'VERSION', 'ROLE', 'TERM', 'STAGE', 'RE
 
 /** What a peer does in the running stage: fits into 80 columns. */
 export function workCells({ name, status, gone }: Pick<PeerRow, 'name' | 'status' | 'gone'>): string[] {
-  const short = clip(name, NAME_WIDTH)
-  if (status === null) return [short, gone ? 'gone' : 'no answer', '-', '-', '-', '-', '-']
+  const row = (...cells: string[]) => WORK_HEADS.map((_, at) => [clip(name, NAME_WIDTH), ...cells][at] ?? '-')
+  if (status === null) return row(gone ? 'gone' : 'no answer')
   const { core, work } = status
-  if (core.plan === null || !core.members.some(({ peer }) => peer === core.self.peer)) {
-    return [short, 'idle', '-', '-', '-', '-', '-']
-  }
-  if (core.sequence === 0) return [short, 'preparing', '-', '-', '-', '-', '-']
+  if (core.plan === null || !core.members.some(({ peer }) => peer === core.self.peer)) return row('idle')
+  if (core.sequence === 0) return row('preparing')
   const isReady = core.ready.includes(core.self.peer)
-  if (work === undefined || work.sequence !== core.sequence) {
-    return [short, isReady ? 'done' : 'running', isReady ? '100%' : '-', '-', '-', '-', '-']
-  }
+  if (work?.sequence !== core.sequence) return isReady ? row('done', '100%') : row('running')
   const { seconds, done, opsPerSecond, bytesPerSecond, errors } = work.progress
-  const left = isReady ? 0 : done === null || done < 0.02 ? null : (seconds / done) * (1 - done)
-  return [
-    short,
-    isReady ? 'done' : 'running',
-    isReady ? '100%' : done === null ? '-' : `${Math.floor(done * 100)}%`,
-    left === null
-      ? '-'
-      : formatSeconds(Math.round(left))
-          .replace(/\.0+ /, ' ')
-          .replace(/^0 ms$/, '0 s'),
-    isReady ? '0' : formatRate(opsPerSecond),
-    isReady ? '0' : `${formatBytes(bytesPerSecond)}/s`,
-    formatCount(errors),
-  ]
+  if (isReady) return row('done', '100%', '0 s', '0', '0', formatCount(errors))
+  const left = done === null || done < 0.02 ? null : Math.round((seconds / done) * (1 - done))
+  const time = left === null ? '-' : left === 0 ? '0 s' : withoutZeros(formatSeconds(left))
+  const rates = [formatRate(opsPerSecond), `${formatBytes(bytesPerSecond)}/s`]
+  return row('running', done === null ? '-' : `${Math.floor(done * 100)}%`, time, ...rates, formatCount(errors))
 }
 
 /** For the current or last plan: how far apart its members started each stage. */

@@ -14,27 +14,18 @@ export function curvesOf(
   latencies: readonly Latency[],
   isSummed: (latency: Latency) => boolean = () => true,
 ): LatencyCurve[] {
-  const curves: LatencyCurve[] = []
-  const stages = Map.groupBy(latencies, (latency) => latency.sequence)
-  const groups = [...stages].map(([sequence, ofStage]) => ({
-    sequence,
-    ops: [...Map.groupBy(ofStage, (latency) => latency.op)],
-  }))
+  const groups = [...Map.groupBy(latencies, ({ sequence, op }) => `${sequence} ${op}`).values()]
   // An agent that worked alone needs no curve beside the one of all agents.
   const hasSingles = (group: readonly Latency[]) => group.length > (group.some(isSummed) ? 1 : 0)
-  const singles = groups.flatMap(({ ops }) => ops.map(([, group]) => (hasSingles(group) ? group.length : 0)))
-  const isSmall = sum(singles) <= AGENT_CURVES_MAX
-  for (const { sequence, ops } of groups) {
-    for (const [op, group] of ops) {
-      const decoded = group.map((latency) => ({ latency, counts: trimmed(decodeHistogram(latency.histogram)) }))
-      const summed = decoded.filter(({ latency }) => isSummed(latency)).map(({ counts }) => counts)
-      const all = sumOfCounts(summed)
-      if (summed.length > 0) curves.push({ sequence, op, agent: null, ...curve(all) })
-      if (!isSmall || !hasSingles(group)) continue
-      curves.push(...decoded.map(({ latency, counts }) => ({ sequence, op, agent: latency.agent, ...curve(counts) })))
-    }
-  }
-  return curves
+  const isSmall = sum(groups.filter(hasSingles), ({ length }) => length) <= AGENT_CURVES_MAX
+  return groups.flatMap((group) => {
+    const { sequence = 0, op = '' } = group[0] ?? {}
+    const decoded = group.map((latency) => ({ ...latency, counts: trimmed(decodeHistogram(latency.histogram)) }))
+    const summed = decoded.filter(isSummed).map(({ counts }) => counts)
+    const all = summed.length === 0 ? [] : [{ agent: null, counts: sumOfCounts(summed) }]
+    const singles = isSmall && hasSingles(group) ? decoded : []
+    return [...all, ...singles].map(({ agent, counts }) => ({ sequence, op, agent, ...curve(counts) }))
+  })
 }
 
 /** Without the zeros at the end, which are most of a histogram. */
@@ -45,13 +36,8 @@ function trimmed(counts: Float64Array): Float64Array {
 }
 
 function curve(counts: Float64Array): { count: number; us: number[] } {
-  let count = 0
-  let last = 0
-  for (let i = 0; i < counts.length; i++) {
-    if (counts[i] === 0) continue
-    count += counts[i] ?? 0
-    last = i
-  }
+  const count = counts.reduce((total, one) => total + one, 0)
+  const last = counts.findLastIndex((one) => one > 0)
   const us: number[] = []
   if (count === 0) return { count, us }
   let seen = 0

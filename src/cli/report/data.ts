@@ -62,7 +62,7 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
     tested,
     open: null,
     leaders,
-    events: eventsOf({ folder, moments, stages, agents, leaders }),
+    events: eventsOf(summary, { stages, agents, leaders }),
     series,
     curves,
     yaml: plan,
@@ -102,7 +102,7 @@ function lastMoment(stages: readonly ReportStage[], agents: readonly ReportAgent
   return ends.reduce((last, to) => Math.max(last, to), 0)
 }
 
-function notesOf({ clock }: Moments, series: readonly StageSeries[], histograms: number): string[] {
+function notesOf(clock: Moments, series: readonly StageSeries[], histograms: number): string[] {
   const step = series[0]?.step
   const notes = [
     `All times use ${clock.reference}'s clock; the other hosts' clock offsets are corrected.`,

@@ -1,22 +1,15 @@
 /** The event log of a report: what happened, in order of time. Pure. */
 
 import { someOf } from '../../barrier/mod.ts'
-import type { ResultFolder } from '../results/mod.ts'
+import type { RunSummary } from '../results/mod.ts'
 import { plural } from '../shared/format.ts'
-import type { Moments } from './moments.ts'
-import type { LeaderPeriod, ReportAgent, ReportEvent, ReportStage } from './types.ts'
+import type { LeaderPeriod, ReportData, ReportEvent, ReportStage } from './types.ts'
 
-export interface EventSources {
-  readonly folder: ResultFolder
-  readonly moments: Moments
-  readonly stages: readonly ReportStage[]
-  readonly agents: readonly ReportAgent[]
-  readonly leaders: readonly LeaderPeriod[]
-}
-
-export function eventsOf({ folder, moments, stages, agents, leaders }: EventSources): ReportEvent[] {
-  const { summary } = folder
-  const leader = leaders[0]?.name ?? moments.clock.reference
+export function eventsOf(
+  summary: RunSummary,
+  { stages, agents, leaders }: Pick<ReportData, 'stages' | 'agents' | 'leaders'>,
+): ReportEvent[] {
+  const leader = leaders[0]?.name ?? stages[0]?.leader ?? ''
   const start: ReportEvent = {
     at: 0,
     weight: 'plain',

@@ -13,14 +13,9 @@ export interface Judgement {
   readonly unjudged?: readonly string[]
 }
 
-export interface JudgedChange {
+export interface JudgedChange extends Pick<ComparedMeasure, 'name' | 'change' | 'noise'> {
   readonly stage: string
   readonly op: string
-  readonly name: string
-  /** Null if the value was 0 before. */
-  readonly change: number | null
-  /** The share by which equal runs may differ. Missing if it isn't known. */
-  readonly noise?: number
   /** `noise`: equal runs vary as much. `unknown`: the runs are too short to tell. */
   readonly verdict: 'worse' | 'noise' | 'unknown'
 }

@@ -7,22 +7,18 @@ import type { Fate, Mark, ReportAgent, Span } from './types.ts'
 
 export function agentsOf(folder: ResultFolder, moments: Moments): ReportAgent[] {
   const { summary } = folder
+  const machines = new Map(summary.machines.map(({ name, ...machine }) => [name, machine]))
   return [...summary.agents].sort(compareNames).map((name) => {
     const ending = endingOf(name, folder, moments)
-    const machine = summary.machines.find((one) => one.name === name)
     return {
       name,
       fate: ending.fate,
       fateText: ending.text,
       delivered: summary.stages.filter(({ counted }) => counted.includes(name)).map(({ sequence }) => sequence),
-      machine: machine === undefined ? null : withoutName(machine),
+      machine: machines.get(name) ?? null,
       ...laneOf(name, summary, moments, ending),
     }
   })
-}
-
-function withoutName({ name: _, ...machine }: RunSummary['machines'][number]): NonNullable<ReportAgent['machine']> {
-  return machine
 }
 
 interface Ending {

@@ -8,7 +8,7 @@ export function leadersOf(decisions: readonly DecisionLine[], moments: Moments):
   const agreed = decisions.filter(({ unilateral }) => unilateral !== true)
   const [first] = agreed
   if (first === undefined) return []
-  const beginnings = new Map<number, Beginning>()
+  const beginnings = new Map<number, Pick<LeaderPeriod, 'name' | 'term' | 'from' | 'seen'>>()
   for (const { at, event, term, name } of moments.observed) {
     if (event === 'leader.elected' && term !== null && !beginnings.has(term))
       beginnings.set(term, { name, term, from: at, seen: true })
@@ -36,5 +36,3 @@ function lossOf(term: number, { observed }: Moments): Observation | undefined {
     return event === 'leader.lost' && !back
   })
 }
-
-type Beginning = Pick<LeaderPeriod, 'name' | 'term' | 'from' | 'seen'>

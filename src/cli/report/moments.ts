@@ -1,10 +1,12 @@
-/** When things happened, in seconds after the start of the first stage, on the common clock. Pure. */
+/** When things happened, in seconds after the start of the first stage, on the first leader's clock. Pure. */
 
 import type { Observation, ResultFolder } from '../results/mod.ts'
-import { type CommonClock, commonClock } from './clock.ts'
 
 export interface Moments {
-  readonly clock: CommonClock
+  /** Name of the agent whose clock it is. */
+  readonly reference: string
+  /** Leaders and agents whose clock offset is unknown. */
+  readonly unknown: readonly string[]
   /** Second 0: UTC, ms. */
   readonly origin: number
   /** Agreed start of a stage: the release of the barrier before it. */
@@ -18,24 +20,36 @@ export interface Moments {
 }
 
 export function momentsOf({ summary, decisions, observed }: ResultFolder): Moments {
-  const clock = commonClock(summary, decisions)
-  const ms = new Map<number, number>()
-  for (const { sequence, startAt } of decisions) {
-    if (startAt !== null) ms.set(sequence, clock.leaderTime(sequence, startAt))
+  const leaderOf = new Map(decisions.map(({ sequence, leader }) => [sequence, leader]))
+  const reference = leaderOf.get(0) ?? summary.stages[0]?.leader ?? ''
+  // Agents report their offset to the leader whose decision started the stage. That leader's own offset links it to the first.
+  const offsets = new Map([[reference, 0]])
+  const inStage = new Map<string, number>()
+  for (const { sequence, agents } of summary.stages) {
+    const base = offsets.get(leaderOf.get(sequence - 1) ?? '')
+    if (base === undefined) continue
+    for (const { name, offsetMs } of agents) {
+      inStage.set(`${sequence} ${name}`, base + offsetMs)
+      if (!offsets.has(name)) offsets.set(name, base + offsetMs)
+    }
   }
-  const firstWork = summary.stages[0]?.agents.map((agent) => clock.stageTime(1, agent.name, agent.startedAt)) ?? []
+  const offsetOf = (name: string, sequence = 0) => inStage.get(`${sequence} ${name}`) ?? offsets.get(name) ?? 0
+  const ms = new Map(
+    decisions.flatMap(({ sequence, startAt, leader }) =>
+      startAt === null ? [] : [[sequence, startAt + offsetOf(leader)]],
+    ),
+  )
+  const firstWork = summary.stages[0]?.agents.map(({ name, startedAt }) => startedAt + offsetOf(name, 1)) ?? []
   // The start decision's time is only an announcement: a later start may have replaced it.
   const origin = firstWork.length === 0 ? (ms.get(0) ?? 0) : Math.min(...firstWork)
-  const seconds = (time: number) => round((time - origin) / 1000)
-  const seen = observed
-    .map((one) => ({ ...one, at: seconds(clock.agentTime(one.by, one.at)) }))
-    .sort((a, b) => a.at - b.at)
+  const seconds = (time: number) => Math.round((time - origin) * 10) / 10_000
+  const seen = observed.map((one) => ({ ...one, at: seconds(one.at + offsetOf(one.by)) })).sort((a, b) => a.at - b.at)
   const abortedAt = seen.find(({ event }) => event === 'barrier.aborted')?.at ?? 0
   const works = new Map<string, { from: number; to: number }>()
   const ends = new Map<number, number>([[0, 0]])
   for (const { sequence, agents } of summary.stages) {
     for (const { name, startedAt, endedAt } of agents) {
-      const time = (own: number) => seconds(clock.stageTime(sequence, name, own))
+      const time = (own: number) => seconds(own + offsetOf(name, sequence))
       works.set(`${sequence} ${name}`, { from: time(startedAt), to: time(endedAt) })
     }
     const released = ms.get(sequence)
@@ -44,16 +58,14 @@ export function momentsOf({ summary, decisions, observed }: ResultFolder): Momen
     const last = Math.max(ends.get(sequence - 1) ?? 0, abortedAt, ...known)
     ends.set(sequence, released === undefined ? last : seconds(released))
   }
+  const everybody = new Set([...leaderOf.values(), ...summary.stages.flatMap(({ counted }) => counted)])
   return {
-    clock,
+    reference,
+    unknown: [...everybody].filter((name) => !offsets.has(name)),
     origin,
     startOf: (sequence) => ends.get(sequence - 1) ?? 0,
     endOf: (sequence) => ends.get(sequence) ?? 0,
     workOf: (sequence, agent) => works.get(`${sequence} ${agent}`),
     observed: seen,
   }
-}
-
-function round(seconds: number): number {
-  return Math.round(seconds * 10_000) / 10_000
 }

@@ -72,13 +72,7 @@ function deviationOf(values: readonly number[]): number {
   return Math.sqrt(sum(values.map((value) => (value - mean) ** 2)) / (values.length - 1))
 }
 
-interface Interval {
-  readonly seconds: number
-  readonly ops: number
-  readonly bytes: number
-  readonly p50Us: number
-  readonly p99Us: number
-}
+type Interval = Readonly<Record<Sampled | 'seconds', number>>
 
 /** After the warm-up. */
 function intervalsOf(rows: readonly PerfRow[], op: string): Interval[] {

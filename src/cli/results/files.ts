@@ -112,10 +112,7 @@ export async function makeFolder(dir: string): Promise<void> {
 /** Also false if the system doesn't tell; `mkdir` then reports why. */
 async function isFolder(dir: string): Promise<boolean> {
   if (path.dirname(dir) === dir) return true
-  return await stat(dir).then(
-    (stats) => stats.isDirectory(),
-    () => false,
-  )
+  return (await stat(dir).catch(() => null))?.isDirectory() ?? false
 }
 
 /** A name from a plan or a peer, as part of a file name. */

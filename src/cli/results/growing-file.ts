@@ -89,11 +89,12 @@ async function writeAt(handle: FileHandle, text: string, position: number): Prom
 /** One JSON document in each line. Documents that couldn't be written, because a disk was full, are written with the next ones. */
 export class JsonLog<Document> extends GrowingFile {
   readonly waiting: Document[] = []
+  #isCreated = false
 
-  /** Throws ResultsError. */
-  async flush(): Promise<void> {
+  /** `evenIfEmpty`: creates the file although it has no lines. Throws ResultsError. */
+  async flush(evenIfEmpty = false): Promise<void> {
     const count = this.waiting.length
-    if (count === 0) return
+    if (count === 0 && (this.#isCreated || !evenIfEmpty)) return
     await this.append(
       this.waiting
         .slice(0, count)
@@ -101,5 +102,6 @@ export class JsonLog<Document> extends GrowingFile {
         .map((document) => `${JSON.stringify(document)}\n`),
     )
     this.waiting.splice(0, count)
+    this.#isCreated = true
   }
 }

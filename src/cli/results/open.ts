@@ -93,7 +93,7 @@ export class ResultsFolder implements FailoverFolder {
   async recordDecision(decision: Decision, { unilateral, waitedMs }: How): Promise<void> {
     this.#logs.decisions.waiting.push(decisionLine(this.#record.start, decision, unilateral))
     await this.add(decision, unilateral, waitedMs)
-    await this.#logs.observed.flush()
+    await this.#logs.observed.flush(true)
     await this.#saveSummary({ status: 'running', reason: '', unilateral })
     // Decisions are written last, so that the results of each recorded decision are complete.
     await this.#logs.decisions.flush()
@@ -159,9 +159,7 @@ export class ResultsFolder implements FailoverFolder {
     await this.#remember(undelivered)
     this.#changed(undelivered.filter((report) => this.#record.addUndelivered(report)).map(({ sequence }) => sequence))
     await this.#saveStages()
-    // The file exists even if nothing was observed.
-    await this.#logs.observed.append([])
-    await this.#logs.observed.flush()
+    await this.#logs.observed.flush(true)
     this.#summaryDue = 0
     await this.#saveSummary(end)
     await this.#failover.save()

@@ -3,15 +3,13 @@
  * streams, rows are merged into the intervals that a page can show, and histograms are added up.
  */
 
-import { stat } from 'node:fs/promises'
-import path from 'node:path'
 import { decodeHistogram, encodeHistogram } from '../../io/mod.ts'
 import type { RunSummary } from '../model/mod.ts'
 import { sumOfCounts } from './by-op.ts'
 import type { Latency } from './latency-log.ts'
 import type { PerfRow } from './perf-log.ts'
 import { together } from './perf-total.ts'
-import { all, latenciesIn, perfRowsIn, type ResultFolder, readRest, readResults } from './read.ts'
+import { all, latenciesIn, perfRowsIn, type ResultFolder, readRest, readResults, sizeOf } from './read.ts'
 
 /** Logs up to this size are read completely. */
 const LOG_BYTES_MAX = 32 * 1024 * 1024
@@ -35,12 +33,6 @@ export async function readForReport(dir: string, logBytesMax: number = LOG_BYTES
 export async function readPerf(dir: string, summary: RunSummary): Promise<PerfRow[]> {
   if ((await sizeOf(dir, 'perf_log.tsv')) > LOG_BYTES_MAX) return await thinnedPerf(dir, summary)
   return await all(perfRowsIn(dir, summary.format))
-}
-
-/** 0 if there is no such file. */
-async function sizeOf(dir: string, name: string): Promise<number> {
-  const stats = await stat(path.join(dir, name)).catch(() => null)
-  return stats?.size ?? 0
 }
 
 /** How many intervals of each agent fit on a page. */

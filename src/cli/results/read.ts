@@ -138,13 +138,13 @@ export async function readText(file: string, absent: string | null): Promise<str
   }
 }
 
+/** 0 if the system doesn't tell. Reading the file then says why. */
+export async function sizeOf(...file: string[]): Promise<number> {
+  return (await stat(path.join(...file)).catch(() => null))?.size ?? 0
+}
+
 async function checkSize(file: string): Promise<void> {
-  // Reading it says why there is no size.
-  const size = await stat(file).then(
-    (stats) => stats.size,
-    () => 0,
-  )
-  if (size <= FILE_BYTES_MAX) return
+  if ((await sizeOf(file)) <= FILE_BYTES_MAX) return
   throw new ResultsError('RESULTS_DAMAGED', `${file} is too large to be a Paceline result file`)
 }
 

@@ -60,23 +60,14 @@ export function reasonToStop(
 ): string | null {
   const last = steps.at(-1)
   if (last === undefined) return null
-  if (
-    steady !== undefined &&
-    steadinessOf(
-      steps.map(({ opsPerSecond }) => opsPerSecond),
-      steady,
-    ).isSteady
-  )
-    return 'steady'
+  const rates = steps.map(({ opsPerSecond }) => opsPerSecond)
+  if (steady !== undefined && steadinessOf(rates, steady).isSteady) return 'steady'
   if (busyBelow !== undefined && last.busy === undefined) return 'the accelerators got fewer than two batches'
   if ((last.busy ?? 1) < (busyBelow ?? 0)) return `the accelerators were only ${formatShare(last.busy ?? 0)} busy`
   if (p99AboveMs !== null && last.p99Ns > p99AboveMs * 1e6) {
     return `p99 was ${formatNanoseconds(last.p99Ns)}, above ${formatNanoseconds(p99AboveMs * 1e6)}`
   }
-  const gains = steps.slice(1).map(({ opsPerSecond }, before) => {
-    const highest = Math.max(...steps.slice(0, before + 1).map((step) => step.opsPerSecond))
-    return opsPerSecond / highest - 1
-  })
+  const gains = rates.slice(1).map((rate, before) => rate / Math.max(...rates.slice(0, before + 1)) - 1)
   const latest = gains.slice(-gainSteps)
   if (gainBelow === null || latest.length < gainSteps || latest.some((gain) => gain >= gainBelow)) return null
   const gain = latest.at(-1) ?? 0

@@ -160,7 +160,7 @@ describe('the report of a run whose leader was lost', () => {
     const html = reportPage(folder)
     expect(html).not.toMatch(/<(script|link|img|iframe)[^>]+(src|href)=/)
     expect(html).toMatch(/Content-Security-Policy" content="default-src 'none'/)
-    expect(html).toContain('function createPage')
+    expect(html).toContain('function reportPage')
   })
 })
 

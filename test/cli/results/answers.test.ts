@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { exitOf, type RunSummary, summarySchema, verdictWords } from '../../../src/cli/model/mod.ts'
 import { diagnostic, withDiagnostics } from '../../../src/io/shared/diagnostics.ts'
 import { statsOf, type Work } from '../samples.ts'
-import { type Changes, gets, planOf, summaryOf } from './runs.ts'
+import { type Changes, gets, MS, planOf, summaryOf } from './runs.ts'
 
 const READ = 'name: read, type: execute'
 
@@ -123,4 +123,14 @@ describe('the verdict', () => {
   it('is the exit code if data is lost, however the plan ended', () => {
     expect([exitOf('completed', 'data_lost'), exitOf('quorum_lost', 'data_lost')]).toEqual([8, 8])
   })
+})
+
+it('the time to first byte of ranged reads belongs to the operation `read`', () => {
+  const stats = statsOf('read', [2 * MS])
+  const firstByte = [{ ...statsOf('get', [MS]), op: 'get' as const }]
+  const { stages } = summaryOf(planOf('name: blocks, type: execute'), [
+    { seconds: 1, result: { stats: [stats], firstByte } },
+  ])
+  expect(stages[0]?.firstByte.map(({ op }) => op)).toEqual(['read'])
+  expect(stages[0]?.metrics).toContainEqual(expect.objectContaining({ name: 'first_byte', op: 'read' }))
 })
