@@ -167,6 +167,7 @@ static void *work_together(void *arg) {
     }
     *sq_tail = tail;
     under_way += begun, idle_count = 0;
+    for (; begun > 1; begun--) check(syscall(SYS_io_uring_enter, ring, 1, 0, 0, 0, 0) == 1, "io_uring_enter");
     check(syscall(SYS_io_uring_enter, ring, begun, 1, IORING_ENTER_GETEVENTS, 0, 0) == begun, "io_uring_enter");
     t = now();
     uint32_t head = *cq_head, end = *cq_tail;

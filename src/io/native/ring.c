@@ -108,18 +108,25 @@ static void complete(Lane *l, Row *r, int32_t got, double t, double *now) {
   end_row(l, r);
 }
 
+/** Hands requests to the kernel, and waits for `results`. Returns how many it hasn't taken: a signal may interrupt it. */
+static uint32_t enter(const Ring *ring, uint32_t unsent, uint32_t results) {
+  int64_t taken = syscall(SYS_io_uring_enter, ring->fd, unsent, results, results > 0 ? IORING_ENTER_GETEVENTS : 0, 0, 0);
+  return taken > 0 ? unsent - taken : unsent;
+}
+
 void perform_together(Ring *ring, Lane **lanes) {
   uint32_t queued = 0, unsent = 0;
   for (double now = clock_of(lanes[0]);;) {
     for (uint32_t i = 0; i < ring->lanes; i++) {
-      if (ring->running[i].is_queued || !submit_next(ring, lanes[i], i, &now)) continue;
+      if (ring->running[i].is_queued) continue;
+      // One request at a time: the kernel would hold a batch back until it has prepared all of it, while the device is idle.
+      if (unsent > 0) unsent = enter(ring, unsent, 0), now = clock_of(lanes[i]);
+      if (!submit_next(ring, lanes[i], i, &now)) continue;
       ring->running[i].is_queued = true;
       queued++, unsent++;
     }
     if (queued == 0) return;
-    // A signal may interrupt it before the kernel has taken them.
-    int64_t taken = syscall(SYS_io_uring_enter, ring->fd, unsent, 1, IORING_ENTER_GETEVENTS, 0, 0);
-    if (taken > 0) unsent -= taken;
+    unsent = enter(ring, unsent, 1);
     double t = now = clock_of(lanes[0]);
     uint32_t from = GET_NOW(*ring->cq_head), to = atomic_load_explicit(ring->cq_tail, memory_order_acquire);
     for (; from != to; from++, queued--) {
