@@ -11,7 +11,7 @@ import { percentileNote } from '../../src/io/fio/figures.ts'
 import type { FioDocument } from '../../src/io/fio/output.ts'
 import { allowPlan, resolveContainment, type StageResult } from '../../src/io/mod.ts'
 import { errnoName } from '../../src/io/shared/errno.ts'
-import { describeReason } from '../../src/io/shared/errors.ts'
+import { describeReason, messageOf } from '../../src/io/shared/errors.ts'
 import { afterDrop, ignoresDirect } from '../../src/io/stages/own-caches.ts'
 import * as mounts from '../../src/io/stores/mounts.ts'
 import { systemError } from '../../src/io/system/system-error.ts'
@@ -192,6 +192,8 @@ it('every system error has its name', () => {
   const ofNode = Object.assign(new Error(), { code: `Unknown system error -${quota}`, errno: -quota })
   for (const error of [ofNode, systemError(quota, 'put', '')])
     expect(describeReason(error)).toBe('the disk quota is used up (EDQUOT)')
+  ofNode.message = `${ofNode.code}: ${ofNode.code}, open 'x'`
+  expect(messageOf(ofNode)).toBe("EDQUOT: the disk quota is used up, open 'x'")
 })
 
 it("a note says when fio's percentiles end before its slowest operation", () => {

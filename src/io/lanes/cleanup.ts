@@ -5,12 +5,13 @@
 
 import { collectionsIn } from '../shared/collections.ts'
 import { diagnostic } from '../shared/diagnostics.ts'
-import { codeOf, describeOpError, messageOf } from '../shared/errors.ts'
+import { describeOpError, messageOf } from '../shared/errors.ts'
 import { type Pattern, putPatternsOf } from '../shared/glob.ts'
 import { isIn, objectsIn } from '../shared/shares.ts'
 import { deletionOf, type TreeShare } from '../shared/subtrees.ts'
 import type { CleanupWork } from '../shared/types.ts'
 import { isRemote } from '../shared/uri.ts'
+import { isHarmlessRmdirError } from '../stores/file.ts'
 import { Operation } from '../stores/operation.ts'
 import type { Store } from '../stores/types.ts'
 import { sleep } from '../system/clock.ts'
@@ -40,8 +41,6 @@ const CHOSEN_AT_ONCE = 64
 const BATCH = 1000
 /** Names of leftover objects in one warning. */
 const NAMED_MAX = 10
-/** Why a folder stays: it contains objects of other agents, or somebody else's. */
-const STAYS = new Set(['ENOTEMPTY', 'EEXIST', 'ENOENT', 'ENOTDIR'])
 /** How often a lane on S3 checks whether the other lanes have caught up, ms. */
 const MEET_MS = 5
 
@@ -263,7 +262,7 @@ export class CleanupLane implements Script {
 
   #endFolder({ at: store, ref, begunAt, endedAt, error }: Operation): void {
     this.#foldersMs += endedAt - begunAt
-    if (error === undefined || STAYS.has(codeOf(error))) return
+    if (error === undefined || isHarmlessRmdirError(error)) return
     this.#lane.warn(diagnostic('FOLDER_NOT_REMOVED', { folder: store.describe(ref), reason: messageOf(error) }))
   }
 

@@ -63,7 +63,12 @@ export function causeCodeOf(error: unknown): string {
 }
 
 export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
+  if (!(error instanceof Error)) return String(error)
+  // Node has no name for some errors, and begins their message with the number twice.
+  return error.message.replace(/^(Unknown system error -\d+): \1/, () => {
+    const code = codeOf(error)
+    return `${code}: ${MEANINGS[code] ?? 'system error'}`
+  })
 }
 
 /** For what the system may not have or may hide: the result of `read`, or `fallback` if it throws. */

@@ -131,7 +131,7 @@ export class FileStore implements RowStore {
   /** After an error: the folder that is held open may have been removed, or belong to a mount that was replaced. */
   forgetFolders({ ref, error }: Operation): void {
     if (error instanceof IoError) return
-    if (isUsed(error)) this.#folders.forget(this.#root + ref.dir)
+    if (['ENOENT', 'EEXIST', 'ENOTEMPTY', 'ENOTDIR'].includes(codeOf(error))) this.#folders.forget(this.#root + ref.dir)
     else this.#folders.close()
   }
 
@@ -163,7 +163,7 @@ export class FileStore implements RowStore {
   /** Folders whose names begin with `start`, as paths below the base. Their subfolders come before them. */
   *foldersCalled(start: string, dir = ''): Iterable<string> {
     const names: string[] = []
-    for (const { kind, name } of entriesOf(this.#folders.hold(this.#root + dir, false))) {
+    for (const { kind, name } of this.#entriesOf(dir, dir !== '')) {
       if (kind === 'folder' && (dir !== '' || name.startsWith(start))) names.push(name)
     }
     for (const name of names) {
@@ -212,7 +212,7 @@ export class FileStore implements RowStore {
     try {
       yield* entriesOf(this.#folders.hold(this.#root + folder, false))
     } catch (error) {
-      if (!mayBeGone || codeOf(error) !== 'ENOENT') throw error
+      if (!mayBeGone || !isGone(error)) throw error
     }
   }
 
@@ -224,7 +224,7 @@ export class FileStore implements RowStore {
       rmdirSync(fsPath(this.#folders.hold(this.#root + dir.slice(0, cut), false).prefix + dir.slice(cut, -1)))
       this.#folders.forget(this.#root + dir)
     } catch (error) {
-      if (!isUsed(error)) throw error
+      if (!isHarmlessRmdirError(error)) throw error
     }
   }
 
@@ -239,7 +239,7 @@ export class FileStore implements RowStore {
       }
     } catch (error) {
       // EBUSY: it is a mount point.
-      if (!isUsed(error) && codeOf(error) !== 'EBUSY') throw error
+      if (!isHarmlessRmdirError(error) && codeOf(error) !== 'EBUSY') throw error
     }
   }
 
@@ -250,7 +250,12 @@ export class FileStore implements RowStore {
   close(): void {}
 }
 
-/** Why a folder can't be removed that nobody has to hear about: it contains objects of other agents, or somebody else's. */
-function isUsed(error: unknown): boolean {
-  return ['ENOTEMPTY', 'EEXIST', 'ENOENT', 'ENOTDIR'].includes(codeOf(error))
+/** If another host has just removed a folder, network file systems answer ESTALE. */
+function isGone(error: unknown): boolean {
+  return codeOf(error) === 'ENOENT' || codeOf(error) === 'ESTALE'
+}
+
+/** Whether a folder wasn't removed for a harmless reason: it is gone, or contains objects of other agents or of somebody else. */
+export function isHarmlessRmdirError(error: unknown): boolean {
+  return isGone(error) || ['ENOTEMPTY', 'EEXIST', 'ENOTDIR'].includes(codeOf(error))
 }
