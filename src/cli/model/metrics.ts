@@ -112,14 +112,18 @@ export const METRICS = {
   pause: {
     title: 'longest pause',
     description:
-      'longest time in which operations waited or failed and none succeeded; unknown if the stage ends in a pause',
+      'longest time in which operations waited or failed and none succeeded; unknown if the stage ends in a pause, or may hide a longer one',
     unit: 's',
     better: 'lower',
     takesWorst: true,
     isSecondary: true,
-    ofStage: ({ watchesPauses, pauses }, op) => {
+    ofStage: ({ watchesPauses, pauses, diagnostics }, op) => {
       const own = pauses.filter((pause) => op === null || pause.op === op)
-      return watchesPauses && !own.some(({ isOpen }) => isOpen) ? Math.max(0, ...own.map(({ ms }) => ms)) / 1000 : null
+      const longest = Math.max(0, ...own.map(({ ms }) => ms)) / 1000
+      const mayHide = diagnostics.some(
+        ({ code, values }) => code === 'PAUSE_UNSURE' && Number(values.seconds) > longest,
+      )
+      return watchesPauses && !mayHide && !own.some(({ isOpen }) => isOpen) ? longest : null
     },
   },
   stale: {

@@ -76,6 +76,7 @@ static void leave(Thread *thread) {
 
 static void *work(void *arg) {
   Thread *thread = arg;
+  prctl(PR_SET_NAME, "lane", 0, 0, 0);
   // Changes nothing, but gives the thread its own copy of the credentials. Each open and close counts their users.
   prctl(PR_SET_KEEPCAPS, prctl(PR_GET_KEEPCAPS, 0, 0, 0, 0), 0, 0, 0);
   if (thread->count == 1) work_alone(thread);

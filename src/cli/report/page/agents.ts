@@ -22,7 +22,7 @@ export function agentsSection(data: ReportData): HTMLElement {
   const termsOf = (agent: string) => leaders.flatMap(({ name, term }) => (name === agent ? `term ${term}` : []))
   const hosts = detailsTable('Hosts and versions', agents, [
     ['Agent', ({ name }) => name],
-    ['Status', ({ fate }) => FATES[fate]],
+    ['Status', ({ fate }) => (fate === 'took_part' && data.status === 'running' ? 'taking part' : FATES[fate])],
     ['Results', ({ delivered }) => cell(delivered.length, (count) => `${count} of ${plural(stages.length, 'stage')}`)],
     ['Leader', ({ name }) => termsOf(name).join(', ') || '-'],
     ['Paceline', ({ machine }) => machine?.version ?? '-'],
