@@ -40,7 +40,7 @@ export function chartOf(part: Part, headline: Reading): Chart | null {
   const lines = ['p99', 'p50'].map((name, at) => ({ label: name, points: latencyByRate(points, name, at === 0) }))
   // Old results have no percentiles of several operations together.
   const drawn = lines[0]?.points.length ? lines : [{ label: 'mean', points: latencyByRate(points, 'mean', true) }]
-  return latencyChart(`${part.name}: latency by rate, one point for each ${first.setting}`, drawn)
+  return latencyChart(`${part.name}: latency by rate, one point for each value of ${first.setting}`, drawn)
 }
 
 export function latencyChart(title: string, lines: Chart['lines']): Chart {

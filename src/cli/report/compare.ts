@@ -207,7 +207,9 @@ function subjectsOf({ stages, answers }: RunSummary, log: readonly PerfRow[] = [
     const answer = answers.find(({ sequences }) => sequences.includes(sequence))
     if (answer === undefined && metrics.length > 0) add(name, { part: name, metrics, counted: [sequence] }, [])
     if (answer?.sequences[0] !== sequence) continue
-    const titles = answer.points.map(({ part, steps }) => [part, ...steps.map(({ value }) => value)].join('-'))
+    const titles = answer.points.map(({ part, steps }) =>
+      [part, ...steps.toReversed().map(({ value }) => value)].join('-'),
+    )
     for (const [at, point] of answer.points.entries()) {
       const title = titles[at] ?? ''
       // Rounds that runs follow only bring the storage into its steady state.

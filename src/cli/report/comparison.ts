@@ -82,7 +82,7 @@ function curveChart({ name, setting, base, other }: ComparedCurve, runs: number)
         return { x, y, text: isStrong ? `${value} (knee)` : value, isStrong }
       }),
   }))
-  return latencyChart(`${name}: mean latency by rate, one point for each ${setting}`, lines)
+  return latencyChart(`${name}: mean latency by rate, one point for each value of ${setting}`, lines)
 }
 
 const CHANCES = {

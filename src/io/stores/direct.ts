@@ -36,7 +36,7 @@ export function checkDirect(
   if (wrong.length === 0) return
   throw new IoError(
     'BAD_WORK',
-    `direct://${folder} can only be read in multiples of ${unit} bytes: ${wrong.join(' and ')} does not fit. ` +
+    `direct://${folder} can only be read and written in multiples of ${unit} bytes: ${wrong.join(' and ')} does not fit. ` +
       `Use a multiple of ${unit}, or file://`,
   )
 }

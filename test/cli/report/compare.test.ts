@@ -73,3 +73,13 @@ it('says a doubt of several runs once, colours no set-up stage, and shows no abs
   expect(setUp?.cells[4]).toEqual({ text: '-90 % ▼', tone: undefined })
   expect(read?.cells[5]?.text).toBe('over 100 %')
 })
+
+it('names the steps of two settings as the run does', () => {
+  const plan = planOf('name: grid, type: execute, steps: { block_size: [4KiB, 8KiB], concurrency: [1, 2] }').replace(
+    'op: get',
+    'op: read',
+  )
+  const summary = summaryOfPlan(plan, [gets(10), gets(10), gets(10), gets(10)])
+  const names = compareRuns(summary, summary).stages.map(({ name }) => name)
+  expect(names).toEqual(summary.stages.map(({ name }) => name))
+})

@@ -82,7 +82,10 @@ export function plainStatus(view: PlanView, now: number): string {
   if (view.sequence === 0) return 'waiting for agents'
   if (view.sequence > view.stages.length) return AFTER_THE_LAST
   const totals = totalsOf(view, now)
-  const parts = [`${formatSeconds((now - view.openedAt) / 1000)}`, `${formatCount(totals.ops)} ops`, ...ratesOf(totals)]
+  const parts = [formatSeconds((now - view.openedAt) / 1000)]
+  // Before the first report, "0 ops" would look like a stage that does nothing.
+  const hasNews = view.agents.some(({ progress }) => progress !== null) || totals.silence !== ''
+  if (hasNews) parts.push(`${formatCount(totals.ops)} ops`, ...ratesOf(totals))
   if (totals.done !== null) parts.push(`${Math.floor(totals.done * 100)}%`)
   if (totals.pause !== '') parts.push(totals.pause)
   if (totals.errors > 0) parts.push(totals.failures)
