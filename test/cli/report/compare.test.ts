@@ -80,6 +80,6 @@ it('names the steps of two settings as the run does', () => {
     'op: read',
   )
   const summary = summaryOfPlan(plan, [gets(10), gets(10), gets(10), gets(10)])
-  const names = compareRuns(summary, summary).stages.map(({ name }) => name)
+  const names = compareRuns(summary, summary).stages.map(({ stage }) => stage)
   expect(names).toEqual(summary.stages.map(({ name }) => name))
 })
