@@ -293,6 +293,8 @@ function announce(
     attendees(plan).map((member) => member.peer),
     message,
   )
+  // Behind large results the direct message is late, and a member that hears of the decision from others would request them again.
+  if (lead.spread !== null) step.broadcast(message)
 }
 
 export function askPromise(step: Step, peer: PeerId): void {

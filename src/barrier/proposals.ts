@@ -198,10 +198,10 @@ export function onDecided(step: Step, from: PeerId, message: Of<'decided'>): voi
     return
   }
   const plan = openPlan(state)
-  // The plan may have ended for this peer by a decision that it had requested.
+  // Gossip also brings decisions of other plans.
   if (plan === null || !samePlan(plan.ref, message.plan)) return
   if (message.sequence < plan.openSequence) {
-    // This peer may have caught up on the last decision already, so only report older ones.
+    // The last decision may arrive twice, directly and by gossip or catching up, so only report older ones.
     if (message.sequence < plan.openSequence - 1) {
       step.reject('stale_sequence', from, 'decided', `${plan.openSequence}`, `${message.sequence}`)
     }

@@ -20,6 +20,9 @@ export interface GossipEvents {
   guardOf(peer: string): Guard | undefined
 }
 
+/** Other types are refused if they come by gossip. */
+const gossiped: ReadonlySet<Message['type']> = new Set(['heartbeat', 'decided'])
+
 type Draft = Gossip extends infer One
   ? One extends Gossip
     ? Omit<One, 'run' | 'incarnation' | 'number'>
@@ -36,6 +39,8 @@ export class GossipTopic {
   #number = 0
   /** The highest message number seen, by author and incarnation. */
   readonly #seen = new Map<string, number>()
+  #decided: Extract<Message, { type: 'decided' }> | undefined
+  #decidedTimer: NodeJS.Timeout | undefined
 
   constructor(node: Node, run: string, incarnation: string, events: GossipEvents) {
     this.#node = node
@@ -59,7 +64,12 @@ export class GossipTopic {
   }
 
   message(message: Message): void {
-    this.#publish({ type: 'message', message })
+    if (message.type === 'decided') this.#later(message)
+    else this.#publish({ type: 'message', message })
+  }
+
+  close(): void {
+    clearTimeout(this.#decidedTimer)
   }
 
   progress(data: unknown): void {
@@ -68,6 +78,15 @@ export class GossipTopic {
 
   watching(): void {
     this.#publish({ type: 'watching' })
+  }
+
+  /** Delayed, so that it doesn't slow down a release. A peer that missed older decisions notices by the newest one. */
+  #later(message: Extract<Message, { type: 'decided' }>): void {
+    this.#decided = message
+    this.#decidedTimer ??= setTimeout(() => {
+      this.#decidedTimer = undefined
+      if (this.#decided !== undefined) this.#publish({ type: 'message', message: this.#decided })
+    }, limits.decidedGossipMs)
   }
 
   #publish(draft: Draft): void {
@@ -132,8 +151,7 @@ export class GossipTopic {
     const checked = checkGossip(document)
     if (!checked.ok) return checked.fault
     if (checked.value.run !== this.#run) return `run ${checked.value.run}`
-    if (checked.value.type === 'message' && checked.value.message.type !== 'heartbeat')
-      return checked.value.message.type
+    if (checked.value.type === 'message' && !gossiped.has(checked.value.message.type)) return checked.value.message.type
     return checked.value
   }
 }

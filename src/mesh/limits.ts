@@ -16,6 +16,8 @@ export const limits = {
   crowdedDialMs: 2,
   /** Messages that are kept until such a connection is open. */
   unsentMax: 256,
+  /** Gossip about large decisions is delayed by this, and then carries only the newest: members were told directly. */
+  decidedGossipMs: 500,
   /** Up to this many agents send their progress to all. More send it to the peers that watch, unless too many of them do. */
   progressToAllAgentsMax: 12,
   watchersMax: 8,

@@ -240,6 +240,7 @@ class RunningMesh implements Mesh {
     clearInterval(this.#connectingTimer)
     this.#driver?.stop()
     this.#peers.close()
+    this.#gossip?.close()
     this.#subscribers.close()
     await this.#rendezvous?.close().catch(() => undefined)
     // libp2p waits for slow peers; connections that are still open then end with the process.
