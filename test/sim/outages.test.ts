@@ -7,7 +7,8 @@ import { Prng } from './prng.ts'
 import type { Proc } from './proc.ts'
 import { Rehearsal } from './rehearsal.ts'
 
-const seeds = Array.from({ length: 50 }, (_, index) => index + 1)
+/** Few histories have a member that is still silent when its time is up; 61 is one. */
+const seeds = Array.from({ length: 70 }, (_, index) => index + 1)
 const policies: readonly Policy[] = ['all_or_nothing', 'majority', 'best_effort']
 
 /** A cluster at work: stages take 1 to 7 s, so that an outage hits all moments of a plan. */
