@@ -39,7 +39,7 @@ function workOf({ plan, whole, place }: Scene): ValidationWork {
   return {
     type: 'validation',
     ...storeOf(plan),
-    targets: targetsOf(whole, place),
+    targets: targetsOf(whole, place, needs),
     bytesNeeded: Math.round(sum(bytes)),
     space: { objects, trees, sharing: plan.settings.sharing, others },
     opTimeoutMs: plan.settings.opTimeoutMs,
@@ -50,7 +50,7 @@ function workOf({ plan, whole, place }: Scene): ValidationWork {
   }
 }
 
-function targetsOf(whole: Whole, place: AgentPlace): ValidationWork['targets'] {
+function targetsOf(whole: Whole, place: AgentPlace, needs = whole.needs(place)): ValidationWork['targets'] {
   // Objects that an earlier run has prepared may be on read-only storage.
   const { objects, trees } = setsOf(whole.cleans ? whole.prepared : whole.prepares, place)
   const targets = new Map<string, { writes: boolean; readonly ranges: Set<number>; readonly blocks: Set<number> }>()
@@ -62,7 +62,7 @@ function targetsOf(whole: Whole, place: AgentPlace): ValidationWork['targets'] {
     if (op?.blockBytes !== undefined) target.blocks.add(op.blockBytes)
   }
   for (const { baseUris } of [...objects, ...trees]) for (const uri of baseUris) add(uri, true)
-  for (const { folders = [] } of whole.needs(place)) for (const uri of folders) add(uri, true)
+  for (const { folders = [] } of needs) for (const uri of folders) add(uri, true)
   for (const op of expandOps(whole.ops, place)) {
     const folders = patternsOf(op).map(({ folder }) => folder)
     // A folder that prepare creates through one endpoint doesn't exist yet on the others either.
