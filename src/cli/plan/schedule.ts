@@ -25,7 +25,9 @@ export class Schedule {
   readonly #plan: PlanContext
   readonly #all: readonly Scheduled[]
   /** Stages are asked for the work of one member after another, with the same list of members each time. */
-  readonly #places = new WeakMap<readonly string[], Places>()
+  readonly #places = new WeakMap<readonly string[], { all: Places; byAgent: Map<string, AgentPlace> }>()
+  /** Every validation stage asks for the same needs. */
+  readonly #needs = new WeakMap<AgentPlace, ReturnType<Whole['needs']>>()
 
   /** `stages`: those that run. `written`: also the skipped ones. */
   constructor(source: PlanSource, plan: PlanContext, stages: readonly Stage[], written: readonly Stage[]) {
@@ -50,19 +52,29 @@ export class Schedule {
       puts: [...new Set(ops)].filter(({ op }) => opEffects[op.op].does === 'create'),
       mayPut: written.flatMap(({ mayPut }) => mayPut ?? []),
       cleans: stages.some(({ cleans }) => cleans),
-      needs: (place) =>
-        this.#all.flatMap((one) => {
-          const needs = kinds[one.stage.type].needs?.(this.#workOf(one, place), place)
-          const { during: timed, common } = one.stage
-          return needs === undefined && timed.length === 0 ? [] : { ...needs, optional: common.optional, timed }
-        }),
+      needs: (place) => {
+        const all =
+          this.#needs.get(place) ??
+          this.#all.flatMap((one) => {
+            const needs = kinds[one.stage.type].needs?.(this.#workOf(one, place), place)
+            const { during: timed, common } = one.stage
+            return needs === undefined && timed.length === 0 ? [] : { ...needs, optional: common.optional, timed }
+          })
+        this.#needs.set(place, all)
+        return all
+      },
     }
   }
 
   placeOf(agent: string, members: readonly string[] = [agent]): AgentPlace {
-    const places = this.#places.get(members) ?? new Places(this.#plan, members)
+    const places = this.#places.get(members) ?? {
+      all: new Places(this.#plan, members),
+      byAgent: new Map<string, AgentPlace>(),
+    }
     this.#places.set(members, places)
-    return places.placeOf(agent)
+    const place = places.byAgent.get(agent) ?? places.all.placeOf(agent)
+    places.byAgent.set(agent, place)
+    return place
   }
 
   #workOf({ of, steps, repeat, role, durationMs }: Iteration, place: AgentPlace): StageWork {
