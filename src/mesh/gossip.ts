@@ -90,6 +90,8 @@ export class GossipTopic {
   }
 
   #publish(draft: Draft): void {
+    // Signing takes time, even if nobody is there to read it.
+    if (this.#node.services.pubsub.getSubscribers(this.#topic).length === 0) return
     this.#number += 1
     const document = { ...draft, run: this.#run, incarnation: this.#incarnation, number: this.#number }
     const data = this.#encoder.encode(JSON.stringify(document))

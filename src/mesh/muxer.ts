@@ -33,12 +33,14 @@ export function thriftyYamux(): () => StreamMuxerFactory {
   }
 }
 
+/** For the streams of both sides: a client receives a node's documents on a stream of its own. */
 function holdCreditOf(muxer: object): void {
-  if (!('onRemoteStream' in muxer) || typeof muxer.onRemoteStream !== 'function') return
-  const onRemoteStream = muxer.onRemoteStream.bind(muxer)
-  muxer.onRemoteStream = (stream: object) => {
+  if (!('_newStream' in muxer) || typeof muxer._newStream !== 'function') return
+  const newStream = muxer._newStream.bind(muxer)
+  muxer._newStream = (...given: unknown[]) => {
+    const stream: object = newStream(...given)
     if (isCreditStream(stream)) holdCredit(stream)
-    onRemoteStream(stream)
+    return stream
   }
 }
 

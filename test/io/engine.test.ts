@@ -405,6 +405,21 @@ describe('time', () => {
     expect(last?.p99Ns).toBeGreaterThan(0)
   })
 
+  it('reports at the pace that is asked for, with rates that cover all the time since the last report', async () => {
+    const engine = startEngine(allowing(tempFolder()))
+    const cancel = new AbortController()
+    const seen: StageProgress[] = []
+    await runStage(engine, execute([op('put', 'null://x/')], { durationMs: 3_600_000 }), context(), {
+      signal: cancel.signal,
+      progressIntervalMs: 600,
+      onProgress: (progress) => seen.push(progress) === 3 && cancel.abort(),
+    })
+    const lengths = seen.map(({ seconds }, at) => seconds - (seen[at - 1]?.seconds ?? 0))
+    expect(Math.min(...lengths.slice(1))).toBeGreaterThan(0.5)
+    const ops = seen.reduce((sum, { opsPerSecond }, at) => sum + opsPerSecond * (lengths[at] ?? 0), 0)
+    expect(ops).toBeCloseTo(seen.at(-1)?.ops ?? 0, 1)
+  })
+
   it('ends before its time when cancelled, with what was measured', async () => {
     const { base, engine } = onFiles()
     const cancel = new AbortController()

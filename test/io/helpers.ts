@@ -75,6 +75,7 @@ export interface RunSettings {
   readonly delayMs?: number
   readonly onStarted?: (at: number) => void
   readonly onProgress?: (progress: StageProgress) => void
+  readonly progressIntervalMs?: number
 }
 
 export async function runStage(

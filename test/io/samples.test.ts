@@ -115,14 +115,16 @@ describe('counters', () => {
     expect(collectStats(boards)[0]?.count).toBe(3 * 2 ** 31)
   })
 
-  it('are collected twice before each reading while all operations succeed, and otherwise every 20 ms', () => {
+  it('are collected once before each reading and twice before a sample while all operations succeed, and otherwise every 20 ms', () => {
     const beats = (isFlowing: boolean, more = {}): number[] => {
       const work = execute([], { warmupMs: 0, perfLogIntervalMs: 1000, ...more })
       const times = [0]
       for (const at of times) if (times.length < 6) times.push(at + untilBeat(at, work, isFlowing))
       return times.slice(1)
     }
-    expect(beats(true)).toEqual([77, 97, 177, 197, 277])
+    expect(beats(true)).toEqual([77, 177, 277, 377, 477])
+    expect(beats(true, { perfLogIntervalMs: 200 })).toEqual([77, 177, 197, 277, 377])
+    expect(beats(true, { warmupMs: 100, perfLogIntervalMs: 200 })).toEqual([77, 97, 177, 277, 297])
     expect(beats(false)).toEqual([17, 37, 57, 77, 97])
     expect(beats(true, { perfLogIntervalMs: 250 })).toEqual(beats(false))
     expect(beats(true, { warmupMs: 150 })).toEqual(beats(false))

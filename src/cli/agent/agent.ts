@@ -6,7 +6,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Member, Output, PeerId, PlanStatus, StageReport, StartDecision } from '../../barrier/mod.ts'
-import { type Containment, now, type StageProgress, type StageResult } from '../../io/mod.ts'
+import { type Containment, now, type StageResult } from '../../io/mod.ts'
 import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
 import type { AgentLedger } from '../control/feed.ts'
 import { PROGRESS_INTERVAL_SECONDS } from '../control/feed.ts'
@@ -23,7 +23,6 @@ import { AgentRuntime } from './agent-runtime.ts'
 import type { Observer } from './observer.ts'
 import { Outages } from './outages.ts'
 import { ownAbout } from './own-about.ts'
-import { steadyProgress } from './steady-progress.ts'
 
 export interface AgentOptions {
   readonly mesh: Mesh
@@ -267,18 +266,13 @@ class PlanWork {
         signal,
         onStarted: (at) =>
           log({ event: 'stage.started', plan: this.#start.plan.number, sequence, stage, at, offsetMs }),
-        onProgress: this.#progressOf(sequence),
+        onProgress: ({ latencies, ...progress }) =>
+          this.#options.observers.progress({ uid: this.#start.plan.uid, sequence, progress, latencies }),
+        progressIntervalMs: PROGRESS_INTERVAL_SECONDS * 1000,
       })
     } catch (error) {
       return failedStage(error, now())
     }
-  }
-
-  #progressOf(sequence: number): (progress: StageProgress) => void {
-    const { uid } = this.#start.plan
-    return steadyProgress(PROGRESS_INTERVAL_SECONDS, ({ latencies, ...progress }) =>
-      this.#options.observers.progress({ uid, sequence, progress, latencies }),
-    )
   }
 
   cancelStage(reason: string): void {

@@ -33,5 +33,7 @@ export function spareMemory(mesh: Mesh): Observer {
 function collect(): void {
   v8.setFlagsFromString('--expose-gc')
   const gc: unknown = vm.runInNewContext('gc')
+  // V8 rejects cached code while its flags differ, so the next plan would have to compile everything.
+  v8.setFlagsFromString('--no-expose-gc')
   if (typeof gc === 'function') gc()
 }

@@ -156,3 +156,6 @@ function transferBytes(work: LaneWork): number {
   const blocks = isWorkload(work) ? work.ops.map(({ blockBytes, rangeBytes }) => blockBytes ?? rangeBytes ?? 0) : []
   return Math.ceil(Math.min(TRANSFER_BYTES_MAX, Math.max(CHUNK_BYTES, ...blocks)) / PAGE_BYTES) * PAGE_BYTES
 }
+
+/** The times of a prepare or a cleanup. */
+export const UNTIMED = { warmupMs: 0, durationMs: null, perfLogIntervalMs: 1000 }

@@ -367,6 +367,8 @@ export interface RunOptions {
   readonly signal: AbortSignal
   readonly onStarted?: (at: number) => void
   readonly onProgress?: (progress: StageProgress) => void
+  /** Time between progress reports, ms. The first one comes after 200 ms, which is also the default. fio reports once per second. */
+  readonly progressIntervalMs?: number
 }
 
 /** A stage that is ready to start: its lanes are running, but no storage has been used yet, except to drop cached files. */

@@ -7,7 +7,6 @@ import type { Activity } from '../shared/pauses.ts'
 import { BUCKET_LABELS, BUCKETS } from '../shared/sizes.ts'
 import { addCounts, byOpAndBucket } from '../shared/stats.ts'
 import type { LatencyBins, Measuring, OpStats } from '../shared/types.ts'
-import { now } from '../system/clock.ts'
 
 export interface Totals {
   readonly ops: number
@@ -167,14 +166,18 @@ function collectOne(
 
 /** Of a workload or replay, for each kind of operation that has begun. Lanes on files report at each beat, others at once. */
 export function activityOf(boards: readonly Board[]): Activity[] {
-  const busy = boards.filter(({ head }) => (head[HEAD.BUSY_SINCE] ?? 0) > 0)
-  return OPS.flatMap((op, at) => {
-    const starts = busy
-      .filter(({ head }) => head[HEAD.BUSY_OP] === at)
-      .map(({ head }) => head[HEAD.BUSY_SINCE] || now())
-    const [succeeded, failed] = [headSum(boards, HEAD.SUCCEEDED + at), headSum(boards, HEAD.FAILED + at)]
-    if (succeeded + failed + starts.length === 0) return []
-    const oldestAt = starts.length === 0 ? 0 : Math.min(...starts)
-    return [{ op, succeeded, failed, bytes: headSum(boards, HEAD.BYTES + at), waiting: starts.length, oldestAt }]
-  })
+  const all = OPS.map((op) => ({ op, succeeded: 0, failed: 0, bytes: 0, waiting: 0, oldestAt: 0 }))
+  // This runs ten times per second on a core that lanes need, so it goes through each board once.
+  for (const { head } of boards) {
+    for (let at = 0; at < all.length; at++) {
+      const one = all[at] as (typeof all)[number]
+      one.succeeded += head[HEAD.SUCCEEDED + at] as number
+      one.failed += head[HEAD.FAILED + at] as number
+      one.bytes += head[HEAD.BYTES + at] as number
+    }
+    const since = head[HEAD.BUSY_SINCE] as number
+    const busy = since > 0 ? all[head[HEAD.BUSY_OP] as number] : undefined
+    if (busy !== undefined) busy.oldestAt = busy.waiting++ === 0 ? since : Math.min(busy.oldestAt, since)
+  }
+  return all.filter(({ succeeded, failed, waiting }) => succeeded + failed + waiting > 0)
 }

@@ -3,12 +3,12 @@
 import { newBoard, newCounts, OPS, openBoard, Recorder } from '../lanes/board.ts'
 import { ErrorCounter } from '../lanes/errors.ts'
 import type { Activity } from '../shared/pauses.ts'
-import type { RunOptions, StageResult } from '../shared/types.ts'
+import type { StageResult } from '../shared/types.ts'
 import { ObjectRef } from '../stores/types.ts'
 import { resultSince } from '../system/begin.ts'
 import { now } from '../system/clock.ts'
 import { collectStats } from './gauge.ts'
-import { StageMeter } from './meter.ts'
+import { type Reporting, StageMeter } from './meter.ts'
 
 type Op = 'read' | 'write'
 
@@ -18,7 +18,7 @@ const SLOTS = 2
 
 const renamed = <T extends { readonly op: string }>(one: T): T => ({ ...one, op: one.op === 'get' ? 'read' : 'write' })
 
-export interface MeterOptions extends Pick<RunOptions, 'onProgress'> {
+export interface MeterOptions extends Reporting {
   readonly startedAt: number
   readonly folder: string
   readonly size: number
@@ -50,9 +50,10 @@ export class IntegrityMeter {
       done,
       activity: () => [this.#activityOf('write'), this.#activityOf('read')],
     })
-    this.#meter.start(startedAt, (progress) =>
-      onProgress?.({ ...progress, latencies: progress.latencies?.map(renamed) }),
-    )
+    this.#meter.start(startedAt, {
+      ...options,
+      onProgress: (progress) => onProgress?.({ ...progress, latencies: progress.latencies?.map(renamed) }),
+    })
   }
 
   /** A `check` is a read. While it hangs or fails, so does the write that waits for it. */

@@ -2,7 +2,7 @@
 
 import { type Board, CONTROL, GIVE_UP, HEAD } from '../lanes/board.ts'
 import type { ErrorCount } from '../lanes/jobs.ts'
-import { isPaced, urisOf } from '../lanes/lane-plan.ts'
+import { isPaced, UNTIMED, urisOf } from '../lanes/lane-plan.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../shared/diagnostics.ts'
 import { codeOf, IoError, type IoErrorCode, messageOf } from '../shared/errors.ts'
 import { ABORT_GRACE_MS, QUIET_AFTER_START_MS } from '../shared/limits.ts'
@@ -38,8 +38,6 @@ export interface WatchRules {
   /** The times of a stage that measures the storage. Only then are pauses looked for. */
   readonly load?: Pick<ExecuteWork, 'warmupMs' | 'durationMs' | 'perfLogIntervalMs'>
 }
-
-const UNTIMED = { warmupMs: 0, durationMs: null, perfLogIntervalMs: 1000 }
 
 export class LaneWatch {
   readonly #launched: Launched
@@ -86,7 +84,7 @@ export class LaneWatch {
     signal.addEventListener('abort', onAbort, { once: true })
     const startAt = Math.max(options.startAt, now())
     launched.start(startAt)
-    meter.start(startAt, options.onProgress)
+    meter.start(startAt, options)
     meter.callAt(startAt + QUIET_AFTER_START_MS, (at) => (this.#tellStart(options) ? null : at + QUIET_AFTER_START_MS))
     const since = startAt + this.#load.warmupMs
     meter.callAt(since > startAt ? since : null, () => {

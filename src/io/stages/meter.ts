@@ -18,6 +18,8 @@ import { engineWarnings } from './warnings.ts'
 const CLOSE_READING_MS = 20
 const CLOSE_AFTER_MS = 800
 
+export type Reporting = Pick<RunOptions, 'onProgress' | 'progressIntervalMs'>
+
 export interface MeterOptions extends PerfLogOptions {
   readonly boards: readonly Board[]
   errors(): readonly (readonly ErrorCount[])[]
@@ -45,7 +47,7 @@ export class StageMeter {
   }
 
   /** Watches from `startAt` (the engine's clock, ms) until `finish`. */
-  start(startAt: number, onProgress: RunOptions['onProgress']): void {
+  start(startAt: number, { onProgress, progressIntervalMs = PROGRESS_INTERVAL_MS }: Reporting): void {
     const { activity } = this.#options
     this.#startAt = startAt
     this.#stalls = new StallMeter(startAt)
@@ -58,15 +60,17 @@ export class StageMeter {
       sampleAt = startAt + this.#perf.next((at - startAt) / 1000) * 1000
       return sampleAt
     })
-    this.callAt(startAt + PROGRESS_INTERVAL_MS, (at) => {
+    // One timer serves all: waking this thread costs more than a reading.
+    let reportAt = startAt + PROGRESS_INTERVAL_MS
+    const usualMs = activity === null ? PROGRESS_INTERVAL_MS : READING_MS
+    this.callAt(startAt + usualMs, (at) => {
       this.#stalls.tick(at)
-      this.#report(at, onProgress)
-      return this.#next(at, PROGRESS_INTERVAL_MS)
-    })
-    if (activity === null) return
-    this.callAt(startAt + READING_MS, (at) => {
-      this.#pauses.read(at, activity())
-      return this.#next(at, this.#pauses.gapMs > CLOSE_AFTER_MS ? CLOSE_READING_MS : READING_MS)
+      if (activity !== null) this.#pauses.read(at, activity())
+      if (at > reportAt - CLOSE_READING_MS / 2) {
+        this.#report(at, onProgress)
+        reportAt = this.#next(at, READING_MS) - READING_MS + progressIntervalMs
+      }
+      return this.#next(at, this.#pauses.gapMs > CLOSE_AFTER_MS ? CLOSE_READING_MS : usualMs)
     })
   }
 
