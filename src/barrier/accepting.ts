@@ -17,9 +17,14 @@ export function accept(step: Step, plan: PlanState, proposal: Accepted): void {
   if (proposal.decision.kind === 'start') step.state.joinedPlans.set(plan.ref.uid, true)
 }
 
+/** The longest time that a start waits for a member to prepare. */
+export function armMsMax({ state }: Step): number {
+  return Math.max(limits.armMsMax, limits.crowdArmTurns * state.crowd.connectMs)
+}
+
 /** bound -> arming: asks the driver to prepare for the plan. */
 export function beginArming(step: Step, plan: PlanState, start: StartDecision): void {
-  plan.arming = { until: step.now + Math.min(start.armMs, limits.armMsMax), proposal: null }
+  plan.arming = { until: step.now + Math.min(start.armMs, armMsMax(step)), proposal: null }
   step.emit({ type: 'plan_proposed', decision: start, plan: plan.ref })
 }
 

@@ -1,6 +1,6 @@
 /** The leader: gathers peers for a plan, judges who is ready, proposes decisions and keeps the members informed. */
 
-import { beginArming } from './accepting.ts'
+import { armMsMax, beginArming } from './accepting.ts'
 import { founders } from './admission.ts'
 import { assert } from './assert.ts'
 import { sameBallot } from './ballot.ts'
@@ -356,7 +356,7 @@ function startDecision(
     // Leaves members time to measure the leader's clock. If preparing takes longer, a later start is announced.
     startAt: now + (members.length === 1 ? limits.startLeadMinMs : limits.startLeadMaxMs),
     // Leaves half of the remaining time to agree on the start.
-    armMs: Math.min(limits.armMsMax, Math.max(0, deadlineAt - now) / 2),
+    armMs: Math.min(armMsMax(step), Math.max(0, deadlineAt - now) / 2),
   }
 }
 

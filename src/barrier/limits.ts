@@ -12,6 +12,8 @@ export const limits = {
   promisedReadyCharsMax: 64 * 1024,
   /** The leader sends a proposal up to this size to every member itself: that is faster than passing it on. */
   directCharsMax: 48 * 1024,
+  /** On a crowded host it also sends larger ones, up to this size of all copies together: they wait in its memory. */
+  crowdDirectCharsMax: 128 * 1024 * 1024,
   /** Roughly what a member's ID and name add to a proposal. */
   memberChars: 300,
   /** Copies of a larger proposal that each member sends. */
@@ -91,6 +93,8 @@ export const limits = {
   startLeadSharedMaxMs: 100,
   /** A member that needs longer to prepare for a plan accepts its start anyway. */
   armMsMax: 10_000,
+  /** On a crowded host it may take this many times as long as connecting to all peers. */
+  crowdArmTurns: 4,
   /** Reminders of an open proposal come after 1, 2, 4, ... heartbeat intervals, up to this many. */
   repeatIntervalsMax: 8,
   /** After this many holders failed to send a value, all members are asked again what they accepted. */

@@ -12,6 +12,7 @@ import {
   isAlive,
   isMember,
   openPlan,
+  plannedHeartbeats,
   planUnderWay,
   samePlan,
   silenceMs,
@@ -235,7 +236,8 @@ function ask(step: Step, known: PeerState, before: Query | null): void {
   const { peer } = known.member
   // The first query that counts is sent as soon as the silence is long enough.
   const countsAt = known.silentSince + silenceMs(state)
-  const expiresAt = now + heartbeatSpec(state).queryTimeoutMs
+  // A crowded host answers a probe as fast as any other: only processes lack time there.
+  const expiresAt = now + (known.connected ? heartbeatSpec(state) : plannedHeartbeats(state)).queryTimeoutMs
   state.nonce += 1
   known.query = {
     nonce: state.nonce,

@@ -15,8 +15,8 @@ export function newSpread(step: Step, plan: PlanState, decision: Decision, holde
   if (decision.kind === 'start' || attendees(plan).length <= 1 + limits.spreadCopies) return null
   const listsChars = attendees(plan).length * limits.memberChars
   const chars = decision.reports.reduce((sum, { payload }) => sum + payload.length, listsChars)
-  if (chars <= limits.directCharsMax) return null
   const { state, now } = step
+  if (chars <= limits.directCharsMax || isCheaperDirect(step, plan, chars)) return null
   return {
     decision,
     chars,
@@ -30,6 +30,15 @@ export function newSpread(step: Step, plan: PlanState, decision: Decision, holde
     stalls: 0,
     isOver: false,
   }
+}
+
+/** Members on the leader's crowded host share its cores, so a tree saves no time there. Its links would cost a handshake each. */
+function isCheaperDirect(step: Step, plan: PlanState, chars: number): boolean {
+  const { crowd, self } = step.state
+  const members = attendees(plan).filter((member) => isPresent(step, plan, member))
+  if (crowd.connectMs === 0 || chars * members.length > limits.crowdDirectCharsMax) return false
+  const near = new Set([self.peer, ...crowd.peers])
+  return members.every(({ peer }) => near.has(peer))
 }
 
 /** Leader: `peer` has accepted the value, so it can pass it on. */

@@ -23,9 +23,13 @@ export class CrowdWatch {
     if (this.#peers.delete(peer)) this.#report()
   }
 
-  #report(): void {
+  /** How long one peer needs to connect to all others; 0 if the host isn't crowded. */
+  get connectMs(): number {
     const count = this.#peers.size + 1
-    const connectMs = count > limits.neighboursMax ? count * (count / this.#cores) * limits.crowdedDialMs : 0
-    this.#tell({ type: 'crowd', crowd: { peers: [...this.#peers], connectMs } })
+    return count > limits.neighboursMax ? count * (count / this.#cores) * limits.crowdedDialMs : 0
+  }
+
+  #report(): void {
+    this.#tell({ type: 'crowd', crowd: { peers: [...this.#peers], connectMs: this.connectMs } })
   }
 }

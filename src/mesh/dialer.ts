@@ -10,6 +10,7 @@ import { knock } from './knock.ts'
 import { limits } from './limits.ts'
 import type { Node } from './node.ts'
 import type { PeerRecord } from './records.ts'
+import { isAlive } from './rendezvous.ts'
 
 export interface DialerActs {
   /** Says hello to a connected peer, unless that was done. */
@@ -118,6 +119,7 @@ export class Dialer {
 
   /** Tries a new connection to find out whether a peer is there, even if old ones look open. */
   async reach(record: PeerRecord): Promise<'there' | 'gone' | 'silent'> {
+    if (hasEnded(record)) return 'gone'
     try {
       await this.#node.dial(targets(record), { signal: patience(record, limits.dialMs), force: record.up })
       return 'there'
@@ -152,6 +154,7 @@ export class Dialer {
       await this.#acts.greet(record)
       return false
     }
+    if (hasEnded(record)) return true
     const knocked = await knock(record.addrs, limits.probeMs)
     if (knocked === 'refused') return true
     if (knocked === 'open' && !staysOpen) return false
@@ -177,6 +180,7 @@ export class Dialer {
   async #dial(record: PeerRecord): Promise<void> {
     try {
       if (this.#closed || this.isConnected(record)) return
+      if (hasEnded(record)) return this.#acts.onGone(record)
       const dialMs = record.near ? limits.patientDialMs : limits.dialMs
       await this.#node.dial(targets(record), { signal: patience(record, dialMs) })
     } catch (error) {
@@ -187,6 +191,11 @@ export class Dialer {
       record.dialing = false
     }
   }
+}
+
+/** For a process of this host, this needs no connection, and can't time out while the host is busy. */
+function hasEnded({ near, pid }: PeerRecord): boolean {
+  return near && pid !== undefined && !isAlive(pid)
 }
 
 /** Loopback addresses of other hosts lead nowhere. */

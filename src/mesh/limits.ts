@@ -14,6 +14,8 @@ export const limits = {
   nearDialsMax: 8,
   /** Connecting to a peer of a crowded host takes about this long for each peer that shares its core. */
   crowdedDialMs: 2,
+  /** An idle leader connects to each newcomer of its host only while connecting to all takes at most this long. */
+  greetedCrowdMsMax: 1000,
   /** Messages that are kept until such a connection is open. */
   unsentMax: 256,
   /** Gossip about large decisions is delayed by this, and then carries only the newest: members were told directly. */

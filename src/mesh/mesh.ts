@@ -91,12 +91,16 @@ class RunningMesh implements Mesh {
   #clientHandler: ((channel: ClientChannel) => void) | undefined
   #proposedHandler: (start: StartDecision) => Promise<void> = async () => undefined
   #clients = 0
+  /** After a plan, clients only collect results. */
+  #isAfterPlan = false
+  readonly #crowd = new CrowdWatch((input) => this.#driver?.feed(input))
   readonly #agents = new Set<string>()
   readonly #subscribers = new Subscribers({
     agents: () => this.#agents,
     isLinked: (peer) => this.#peers.isLinked(peer),
-    isWatching: () => this.#options.watchesProgress === true || this.#clients > 0,
+    isWatching: () => this.#options.watchesProgress === true || (this.#clients > 0 && !this.#isAfterPlan),
     announce: () => this.#gossip?.watching(),
+    crowdedMs: () => this.crowdedMs(),
   })
   readonly #closing = new AbortController()
   readonly #refusedAt = new Map<string, number>()
@@ -169,6 +173,10 @@ class RunningMesh implements Mesh {
     return this.#peers.isConnecting(true)
   }
 
+  crowdedMs(): number {
+    return this.#crowd.connectMs
+  }
+
   status(): CoreStatus {
     return this.#agent().status()
   }
@@ -189,6 +197,8 @@ class RunningMesh implements Mesh {
   submit(spec: PlanSpec): void {
     const agent = this.#agent()
     checkOwn({ type: 'submit', spec })
+    this.#isAfterPlan = false
+    this.#subscribers.announceSoon(true)
     agent.feed({ type: 'submit', spec })
   }
 
@@ -289,7 +299,6 @@ class RunningMesh implements Mesh {
     const { peerId } = this
     // An entry never changes, and is reported again every few seconds.
     const sealed = new WeakMap<Entry, boolean>()
-    const crowd = new CrowdWatch((input) => this.#driver?.feed(input))
     this.#rendezvous = new Rendezvous(rendezvousDir, runId, peerId, {
       onFound: (entry, count) => {
         const { peer, addrs, who, seal } = entry
@@ -298,11 +307,11 @@ class RunningMesh implements Mesh {
         // Its handshake could hang, and keep a group from being founded.
         if (!isSealed && group !== undefined) return this.#refused('handshake', who.name, 'the same secret', 'another')
         if (!isSealed) return this.#peers.meet(peer, addrs)
-        crowd.add(peer)
-        this.#peers.meetHere(peer, addrs, who, count)
+        this.#crowd.add(peer)
+        this.#peers.meetHere(entry, count)
       },
       onGone: (peer) => {
-        crowd.remove(peer)
+        this.#crowd.remove(peer)
         this.#peers.goneHere(peer)
       },
     })
@@ -344,7 +353,7 @@ class RunningMesh implements Mesh {
   #carrier(): Carrier {
     return {
       send: (to, message) => {
-        if (!isForLinked(message) || this.#peers.isLinked(to)) this.#peers.send(to, message)
+        if (!isForLinked(message, this.crowdedMs()) || this.#peers.isLinked(to)) this.#peers.send(to, message)
         if (answeredAtOnce.has(message.type)) this.#peers.expectAnswer(to)
       },
       broadcast: (message) => this.#gossip?.message(message),
@@ -361,7 +370,10 @@ class RunningMesh implements Mesh {
   #act(output: Exclude<Output, { type: 'send' | 'broadcast' | 'probe' }>): void {
     this.#emit(output)
     if (output.type === 'plan_proposed') void this.#arm(output.decision)
-    if (output.type === 'plan_started') this.#subscribers.announceSoon()
+    if (output.type === 'plan_started' || output.type === 'plan_finished') {
+      this.#isAfterPlan = output.type === 'plan_finished'
+      this.#subscribers.announceSoon()
+    }
     if (output.type === 'leader_lost' && output.ballot.peer === this.peerId) this.#peers.stopGreeting()
     if (output.type === 'decided' && this.#options.group !== undefined) {
       clearInterval(this.#connectingTimer)
@@ -372,6 +384,8 @@ class RunningMesh implements Mesh {
 
   async #arm(start: StartDecision): Promise<void> {
     await Promise.allSettled([this.#proposedHandler(start)])
+    // Handshakes with those that get this agent's progress would otherwise fall into the first stage.
+    await Promise.allSettled((this.#subscribers.receivers() ?? []).map((peer) => this.#peers.connect(peer)))
     this.#driver?.feed({ type: 'armed', plan: start.plan })
   }
 
@@ -455,12 +469,14 @@ function checkOwn(message: Message): void {
 const answeredAtOnce: ReadonlySet<Message['type']> = new Set(['ping', 'query'])
 
 /**
- * Messages that aren't worth a new connection. A peer without one hears from others that somebody left. In an election without a
- * plan no answer counts as consent, and many peers that start together would otherwise all connect to each other.
+ * Messages that aren't worth a new connection. A peer without one hears from others that somebody left, or that a newer leader exists.
+ * In an election without a plan no answer counts as consent, and many peers that start together would otherwise all connect to each other.
+ * Several of them may win, so on a very crowded host an idle leader doesn't dial either: the others hear its gossip.
  */
-function isForLinked(message: Message): boolean {
+function isForLinked(message: Message, crowdedMs: number): boolean {
   const { type } = message
-  return type === 'leave' || ((type === 'prevote' || type === 'vote') && message.plan === null)
+  if (type === 'heartbeat') return message.plan === null && crowdedMs > limits.greetedCrowdMsMax
+  return type === 'leave' || type === 'reject' || ((type === 'prevote' || type === 'vote') && message.plan === null)
 }
 
 /** Waits for something, at most `ms`. Leaves no timer that would keep the process running. */

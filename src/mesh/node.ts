@@ -92,6 +92,10 @@ export async function startNode(options: MeshOptions, gate: Gate, book: AddressB
           Dhi: limits.gossipFanout + 2,
           Dscore: 1,
           Dout: 1,
+          // It offers a message once, to one more peer. With the defaults, offers are most of the packets of a large run.
+          Dlazy: 1,
+          gossipFactor: 0,
+          mcacheGossip: 1,
           fallbackToFloodsub: false,
           maxInboundDataLength: limits.gossipBytesMax * 2,
           allowedTopics: [topicOf(options.runId)],

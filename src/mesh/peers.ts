@@ -20,6 +20,7 @@ import { Link } from './link.ts'
 import type { Node } from './node.ts'
 import { Outbox } from './outbox.ts'
 import { type PeerRecord, Records } from './records.ts'
+import type { Entry } from './rendezvous.ts'
 import { Renewal } from './renewal.ts'
 import type { PeerInfo, RefuseReason } from './types.ts'
 import { Upkeep } from './upkeep.ts'
@@ -187,6 +188,12 @@ export class Peers {
       this.#dialer.dialSoon(record, isOfType(document, 'relay'))
   }
 
+  /** Connects to a peer of this host before there is a message for it. Throws if nobody answers. */
+  async connect(peer: string): Promise<void> {
+    const record = this.#records.get(peer)
+    if (record?.present) await this.#dialer.connect(record, AbortSignal.timeout(limits.patientDialMs))
+  }
+
   /** The last message to a peer is one that it answers at once. If no answer comes, its connection is replaced. */
   expectAnswer(peer: string): void {
     const record = this.#records.get(peer)
@@ -254,11 +261,11 @@ export class Peers {
   }
 
   /** A peer on this host, one of `count`. With many, connect to a few, and to the others once there is a message for them. */
-  meetHere(peer: string, addrs: readonly string[], who: Identity, count: number): void {
+  meetHere({ peer, addrs, who, pid }: Omit<Entry, 'seal'>, count: number): void {
     const { wire, run, ...info } = who
     const isOurs = wire === wireVersion && run === this.#self.run && who.role === 'agent'
     const record = peer === this.#node.peerId.toString() ? undefined : this.#records.ofHearsay(peer)
-    if (record !== undefined) record.near = isOurs
+    if (record !== undefined) Object.assign(record, { near: isOurs, pid })
     const isKnown = record?.info !== undefined || record?.dialing === true
     this.#isCrowded = count > limits.neighboursMax
     const isNeighbour = !this.#isCrowded || this.#linkedOrSoon() < limits.newcomerLinks

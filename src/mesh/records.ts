@@ -29,6 +29,8 @@ export interface PeerRecord extends Tended {
   present: boolean
   /** Its process runs on this host. */
   near: boolean
+  /** Of that process. */
+  pid?: number
   /** Frames to send once it is linked. */
   unsent: Uint8Array[]
   dialing: boolean

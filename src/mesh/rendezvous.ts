@@ -228,7 +228,7 @@ function shuffled(names: readonly string[]): string[] {
 }
 
 /** A refusal says nothing about the process: Deno needs --allow-run to ask. Only ESRCH means that it has ended. */
-function isAlive(pid: number): boolean {
+export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0)
     return true

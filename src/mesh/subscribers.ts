@@ -13,6 +13,8 @@ export interface SubscriberActions {
   /** This peer needs the progress of the others. */
   isWatching(): boolean
   announce(): void
+  /** See `Mesh.crowdedMs`. */
+  crowdedMs(): number
 }
 
 export class Subscribers {
@@ -45,8 +47,9 @@ export class Subscribers {
   }
 
   /** This peer may have begun to watch, or others may not know that yet. Short requests of clients are over before it says so. */
-  announceSoon(): void {
-    if (this.#dueAt > now() + limits.watchingFirstMs) this.#announceAfter(limits.watchingFirstMs)
+  announceSoon(isForPlan = false): void {
+    const ms = isForPlan ? 0 : this.#stretched(limits.watchingFirstMs)
+    if (this.#dueAt > now() + ms) this.#announceAfter(ms)
   }
 
   close(): void {
@@ -62,10 +65,15 @@ export class Subscribers {
     this.#timer = setTimeout(() => {
       // Others may see more agents than this peer does. If enough others watch, all progress comes by gossip anyway.
       const isLarge = this.#acts.agents().size >= limits.progressToAllAgentsMax * 0.75
-      const isGossiped = this.#heardWithin(2 * limits.watchingAgainMs).length > limits.watchersMax
+      const isGossiped = this.#heardWithin(2 * this.#stretched(limits.watchingAgainMs)).length > limits.watchersMax
       if (isLarge && !isGossiped && this.#acts.isWatching()) this.#acts.announce()
-      this.#announceAfter(limits.watchingAgainMs)
+      this.#announceAfter(this.#stretched(limits.watchingAgainMs))
     }, ms)
+  }
+
+  /** On a crowded host requests take longer, and gossip costs more. The others must still hear it before they forget it. */
+  #stretched(ms: number): number {
+    return Math.max(ms, Math.min(this.#acts.crowdedMs(), limits.watchingForgottenMs) / 2)
   }
 
   #heardWithin(ms: number): string[] {

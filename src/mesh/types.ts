@@ -107,6 +107,8 @@ export interface Mesh {
   peers(): readonly PeerInfo[]
   /** True while a process of this run on this host is being dialled or greeted: it exists, but may lack CPU time. */
   awaitsLocalPeer?(): boolean
+  /** How long a peer of this host may be silent because so many share its cores; 0 if there are few. */
+  crowdedMs?(): number
   status(): CoreStatus
   /**
    * Reports events in order; the listener must not throw. Returns a function that removes it. Events from before the first

@@ -5,6 +5,7 @@
  */
 
 import { Socket } from 'node:net'
+import type { Stream } from '@libp2p/interface'
 import { expect, it, vi } from 'vitest'
 import { AddressBook } from '../../src/mesh/address-book.ts'
 import { isRefusal, whyUnreached } from '../../src/mesh/dial-errors.ts'
@@ -78,20 +79,21 @@ it('gossip over the limit is dropped', async () => {
   })
 })
 
-it('the receiver of small messages does not answer each one with a window update', async () => {
+it.each(['opener', 'other side'])('small messages of the %s of a stream get no window update each', async (sender) => {
   await withPair(async (a, b) => {
-    let bytes = 0
-    await b.handle(PROTOCOL, (stream) => {
-      stream.addEventListener('message', ({ data }) => {
-        bytes += data.byteLength
-      })
-    })
+    const accepted = Promise.withResolvers<Stream>()
+    await b.handle(PROTOCOL, accepted.resolve)
     const connection = await a.dial(b.getMultiaddrs())
-    const stream = await connection.newStream(PROTOCOL)
+    const streams = [await connection.newStream(PROTOCOL), await accepted.promise]
+    const [from, to] = sender === 'opener' ? streams : streams.toReversed()
+    let bytes = 0
+    to?.addEventListener('message', ({ data }) => {
+      bytes += data.byteLength
+    })
     const write = vi.spyOn(Socket.prototype, 'write')
     try {
       for (let sent = 1; sent <= MESSAGES; sent += 1) {
-        stream.send(new Uint8Array(1000))
+        from?.send(new Uint8Array(1000))
         await vi.waitUntil(() => bytes === sent * 1000, { timeout: 20_000, interval: 1 })
       }
       expect(write.mock.calls.length).toBeLessThan(MESSAGES * 1.5)

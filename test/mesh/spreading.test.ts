@@ -7,8 +7,10 @@ import { led, met, World } from './helpers.ts'
 
 it('12 peers get the large results of all at each barrier', { timeout: 300_000 }, async () => {
   await using world = await World.create()
-  for (let at = 10; at < 22; at += 1) await world.peer(`p${at}`)
+  for (let at = 10; at < 21; at += 1) await world.peer(`p${at}`)
   const { peers } = world
+  // If all were on one host, the leader would send everything itself.
+  await world.peer('p21', { rendezvousDir: null, join: peers.flatMap(({ mesh }) => mesh.addrs()) })
   await met(peers, 90_000)
   await led(peers)
   const payloadOf = (name: string): string => name.repeat(2000)

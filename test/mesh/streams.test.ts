@@ -1,5 +1,8 @@
 /** Streams, connections and peers that end at the wrong moment. */
 
+import { spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import type { Stream } from '@libp2p/interface'
 import { peerIdFromPrivateKey, peerIdFromString } from '@libp2p/peer-id'
@@ -142,7 +145,8 @@ it('a busy peer on this host still counts as there, unlike one that has ended', 
     const count = limits.neighboursMax + limits.newcomerLinks
     const keys = await Promise.all(Array.from({ length: count }, () => generateKeyPair('Ed25519')))
     const ids = keys.map((key) => peerIdFromPrivateKey(key).toString())
-    for (const id of ids) peers.meetHere(id, ['/ip4/127.0.0.1/tcp/4001'], peers.identity(), count)
+    for (const id of ids)
+      peers.meetHere({ peer: id, addrs: ['/ip4/127.0.0.1/tcp/4001'], who: peers.identity(), pid: process.pid }, count)
     const [busy = '', ended = ''] = ids.slice(-2)
     errors.set(busy, new Error('The operation was aborted due to timeout'))
     errors.set(ended, new Error('connect ECONNREFUSED 127.0.0.1:4001'))
@@ -155,6 +159,23 @@ it('a busy peer on this host still counts as there, unlike one that has ended', 
   }
 })
 
+it('a peer of this host whose process has ended counts as unreachable without a connection attempt', async () => {
+  const { pid } = spawnSync(process.execPath, ['--version'])
+  const { node } = fakeNode(() => [])
+  Object.assign(node, { dial: () => new Promise(() => {}) })
+  const onUnreachable = vi.fn()
+  const peers = new Peers({ node, gate: new Gate(false), book: new AddressBook() }, self, { ...quiet, onUnreachable })
+  // Another process has taken its port.
+  await using server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const addrs = [`/ip4/127.0.0.1/tcp/${(server.address() as AddressInfo).port}`]
+  const peer = peerIdFromPrivateKey(await generateKeyPair('Ed25519')).toString()
+  peers.meetHere({ peer, addrs, who: peers.identity(), pid }, 2)
+  await peers.probe(peer)
+  peers.close()
+  expect(onUnreachable).toHaveBeenCalledWith(peer)
+})
+
 it('a peer dials only a few others of a crowded host at once, and drops the rest when it no longer leads', async () => {
   vi.useFakeTimers()
   try {
@@ -165,7 +186,10 @@ it('a peer dials only a few others of a crowded host at once, and drops the rest
     const node = { peerId, dial, getConnections: () => [] } as unknown as Node
     const peers = new Peers({ node, gate: new Gate(false), book: new AddressBook() }, self, quiet)
     for (const id of others.map(String)) {
-      peers.meetHere(id, ['/ip4/127.0.0.1/tcp/4001'], peers.identity(), keys.length)
+      peers.meetHere(
+        { peer: id, addrs: ['/ip4/127.0.0.1/tcp/4001'], who: peers.identity(), pid: process.pid },
+        keys.length,
+      )
       peers.send(id, { type: 'alive' })
     }
     await vi.advanceTimersByTimeAsync(limits.dialCourtesyMs)

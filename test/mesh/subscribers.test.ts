@@ -37,6 +37,7 @@ it('progress goes to all in small runs, and is gossiped if a link is missing or 
     isLinked: (peer) => peer !== 'unlinked',
     isWatching: () => false,
     announce: () => undefined,
+    crowdedMs: () => 0,
   })
   expect(subscribers.receivers()).toEqual(['a', 'b'])
   agents.add('unlinked')

@@ -5,6 +5,7 @@ import { barrierSpec, planOf } from '../barrier/plans.ts'
 import { Checker } from './checker.ts'
 import { Cluster } from './cluster.ts'
 import { Prng } from './prng.ts'
+import type { ClusterOptions } from './proc.ts'
 import { hostName } from './scenario.ts'
 
 const HOSTS = Array.from({ length: 40 }, (_, at) => hostName(at))
@@ -12,7 +13,7 @@ const CONNECT_MS = 16_000
 const SEEDS = [1, 2, 3, 4, 5]
 
 /** `near`: the peers that share a host. */
-function crowded(seed: number, near = HOSTS) {
+function crowded(seed: number, near = HOSTS, more: Partial<ClusterOptions> = {}) {
   const cluster = new Cluster({
     prng: new Prng(seed),
     hosts: HOSTS,
@@ -21,6 +22,7 @@ function crowded(seed: number, near = HOSTS) {
     clockOffsetMs: 0,
     clockDrift: 0,
     copyMessages: false,
+    ...more,
   })
   const candidates = new Set<string>()
   const completed = new Set<string>()
@@ -110,4 +112,49 @@ it.each([
   cluster.sent.clear()
   cluster.run(cluster.now + 10 * pauseMs)
   expect((cluster.sent.get('ping') ?? 0) / (HOSTS.length - 1)).toBeCloseTo(10, 0)
+})
+
+it.each([
+  { where: 'all share its host', near: HOSTS, isPassedOn: false },
+  { where: 'one is elsewhere', near: HOSTS.slice(0, -1), isPassedOn: true },
+])('members pass large results on: $isPassedOn if $where', ({ near, isPassedOn }) => {
+  const stage = () => ({ durationMs: 1000, status: 'ok', chars: 5000 }) as const
+  const { cluster, completed, submit } = crowded(1, near, { stage })
+  cluster.run(10_000)
+  submit()
+  cluster.run(100_000)
+  expect(completed.size).toBe(HOSTS.length)
+  expect(cluster.sent.has('relay')).toBe(isPassedOn)
+})
+
+it('a plan starts only when all members have prepared, although that takes longer than on other hosts', () => {
+  const { cluster, completed, submit } = crowded(1, HOSTS, { armMs: () => 30_000 })
+  cluster.run(10_000)
+  submit()
+  cluster.run(39_000)
+  expect(cluster.sent.has('accept')).toBe(false)
+  cluster.run(200_000)
+  expect(completed.size).toBe(HOSTS.length)
+})
+
+it('a probe without an answer is repeated as soon as on any other host', () => {
+  const { cluster, submit } = crowded(1)
+  cluster.run(10_000)
+  submit()
+  cluster.run(15_000)
+  const [leader] = cluster.leaders()
+  const other = cluster.live().find((proc) => proc !== leader)
+  if (leader === undefined || other === undefined) throw new Error('Peers are missing')
+  let probes = 0
+  cluster.watchers.push({
+    booted: () => undefined,
+    fed: () => undefined,
+    carried: (proc, { type }) => {
+      if (proc === leader && type === 'probe') probes += 1
+    },
+  })
+  cluster.crash(other, 'power')
+  cluster.feed(leader, { type: 'peer_down', peer: other.member.peer })
+  cluster.run(cluster.now + CONNECT_MS - 1000)
+  expect(probes).toBeGreaterThan(1)
 })

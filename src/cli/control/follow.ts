@@ -10,7 +10,7 @@ import { Backlog, withSilenceLimit } from './backlog.ts'
 import { type ClientRequest, type NodeDocument, SILENCE_MAX_MS } from './client-protocol.ts'
 
 export interface FollowOptions {
-  readonly mesh: Pick<Mesh, 'peerId' | 'peers' | 'onEvent' | 'openClient'>
+  readonly mesh: Pick<Mesh, 'peerId' | 'peers' | 'onEvent' | 'openClient' | 'crowdedMs'>
   /** Plan to submit; null: follow the one that runs. */
   readonly plan: FollowedPlan | null
   /** How long to look for agents that are out of reach once the plan was accepted, ms: as long as it can run. Default: a minute. */
@@ -178,10 +178,18 @@ class PlanFollower {
     return silent.map(({ name }) => name)
   }
 
-  /** Overloaded peers answer late: the longer the silence, the longer we wait for each of them. */
+  /**
+   * Overloaded peers answer late: the longer the silence, the longer we wait for each of them. On a crowded host, changing to another
+   * peer makes that worse, because all agents then connect to it to send their progress.
+   */
   #patienceMs(atLeast: number): number {
+    const silentMs = Math.min(TELL_SILENCE_AFTER_MS, performance.now() - this.#heardAt)
     // `AbortSignal.timeout` only takes whole numbers.
-    return Math.min(TELL_SILENCE_AFTER_MS, Math.max(atLeast, Math.ceil(performance.now() - this.#heardAt)))
+    return Math.ceil(Math.max(atLeast, silentMs, this.#crowdedMs()))
+  }
+
+  #crowdedMs(): number {
+    return Math.min(SILENT_MAX_MS / 2, this.#options.mesh.crowdedMs?.() ?? 0)
   }
 
   /** Peers that have gone may have completed the plan without those that were cut off. */
@@ -350,7 +358,8 @@ class PlanFollower {
     if (document.type === 'decision') this.#leaderless.clear()
     if (document.type !== 'alive' || this.#only !== null) return false
     this.#leaderless.delete(peerId)
-    if (document.leaderless === null) return false
+    // On a crowded host an election takes this long without any split.
+    if (document.leaderless === null || document.leaderless.sinceMs < this.#crowdedMs()) return false
     this.#leaderless.add(peerId)
     const mayLead = (other: PeerInfo) => !this.#leaderless.has(other.peerId) && !this.#strangers.has(other.peerId)
     return this.#candidates().some((other) => other.connected && this.#isMember(other) && mayLead(other))

@@ -77,14 +77,15 @@ async function serve(channel: ClientChannel, options: ServeOptions, outcomes: Ou
   switch (request.type) {
     case 'submit': {
       // The user may cancel the plan before it starts.
-      const obeyed = obey(documents, (reason) => options.mesh.withdraw(request.submission, reason))
+      const obeyed = obey(channel, documents, (reason) => options.mesh.withdraw(request.submission, reason))
       // A client that disconnects doesn't stop its plan. Errors of the stream are handled below.
       obeyed.catch(() => {})
       if (await submit(channel, request, options, outcomes)) await obeyed
       return
     }
     case 'follow':
-      if (await follow(channel, request, options.feed)) await obey(documents, (reason) => options.mesh.abort(reason))
+      if (await follow(channel, request, options.feed))
+        await obey(channel, documents, (reason) => options.mesh.abort(reason))
       return
     case 'abort':
       return await abort(channel, request.reason, options)
@@ -96,12 +97,17 @@ async function serve(channel: ClientChannel, options: ServeOptions, outcomes: Ou
   }
 }
 
-/** Handles aborts, the only request that may follow the first. Ends with the stream. */
-async function obey(documents: AsyncIterator<unknown>, abortPlan: (reason: string) => void): Promise<void> {
+/** Handles aborts, the only request that may follow the first. A client that closes its side reads no more: it gets nothing further. */
+async function obey(
+  channel: ClientChannel,
+  documents: AsyncIterator<unknown>,
+  abortPlan: (reason: string) => void,
+): Promise<void> {
   for (let next = await documents.next(); next.done !== true; next = await documents.next()) {
     const request = parseRequest(next.value)
     if (request?.type === 'abort') abortPlan(request.reason)
   }
+  await channel.close()
 }
 
 /** True if the client now follows the plan. */

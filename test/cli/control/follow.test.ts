@@ -1,6 +1,6 @@
 /** Which peers a client follows, and whose decisions it accepts. The peers are simulated. */
 
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { Decision, Member, PlanStatus } from '../../../src/barrier/mod.ts'
 import type { NodeDocument } from '../../../src/cli/control/client-protocol.ts'
 import { type FollowEnd, followPlan } from '../../../src/cli/control/follow.ts'
@@ -172,6 +172,18 @@ it('follows the side that has a leader after a split', async () => {
   })
   expect(taken).toEqual(['0 by a', '1 by a', '2 by a', '3 by a'])
   expect(end).toMatchObject({ status: 'completed' })
+})
+
+it('stays with its peer on a crowded host, where silence and elections take longer', async () => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const script = [decided(0), { type: 'alive', leaderless }, 'starved', finished('completed', false)] as Step[]
+  const openClient = vi.fn(async (peer: string) => channelOf(peer, script, performance.now() - 10_000))
+  const peers = () => ['a', 'b'].map(infoOf)
+  const mesh = { peerId: 'client', peers, onEvent: () => () => {}, openClient, crowdedMs: () => 25_000 }
+  const { end } = await followFast({}, new Set(), { mesh })
+  expect(end).toMatchObject({ status: 'completed' })
+  expect(openClient).toHaveBeenCalledOnce()
 })
 
 it('ignores a peer that was excluded before it continued alone', async () => {
