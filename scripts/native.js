@@ -22,7 +22,7 @@ const PARTS = {
     ending: '.node',
     // It must stay loaded after the JavaScript thread that used it, because its own threads may still be ending.
     words: (sources) =>
-      `${LIBRARY} -flto -flto-partition=none -Wl,-z,nodelete -I node_modules/node-api-headers/include ${sources}`,
+      `${LIBRARY} -flto -flto-partition=none -fno-plt -Wl,-z,nodelete -I node_modules/node-api-headers/include ${sources}`,
   },
   'scripts/launcher': {
     ending: '',

@@ -15,7 +15,7 @@ static uint64_t random_of(Chooser *c) {
   return z ^ z >> 31;
 }
 
-static Int below(Chooser *c, Int n) { return n == 1 ? 0 : (Int)((unsigned __int128)random_of(c) * (uint64_t)n >> 64); }
+static Int below(Chooser *c, Int n) { return RARELY(n == 1) ? 0 : (Int)((unsigned __int128)random_of(c) * (uint64_t)n >> 64); }
 static double fraction(Chooser *c) { return (random_of(c) >> 11) * 0x1p-53; }
 
 /** For 0 < x <= 1, to 7 digits. The C library's would need glibc 2.29. */
@@ -64,11 +64,11 @@ static Entry *entry_at(const Chooser *c, Int index) { return AT(Entry, c->load, 
 /** Points the row to a file. False if a lost agent hasn't created it. */
 static bool point(const Chooser *c, Row *r, Int part, Int position) {
   const Part *p = part_at(c, part);
-  Int number = p->numbers ? AT(uint32_t, c->load, p->numbers)[position] : position;
+  Int number = RARELY(p->numbers) ? AT(uint32_t, c->load, p->numbers)[position] : position;
   r->part = part, r->number = number;
-  r->size = p->sizes ? AT(double, c->load, p->sizes)[number] : p->size;
+  r->size = RARELY(p->sizes) ? AT(double, c->load, p->sizes)[number] : p->size;
   // Three numbers for each share: first, step and count.
-  for (const double *s = AT(double, c->load, p->unmade), *end = s + 3 * p->unmade_count; s < end; s += 3) {
+  for (const double *s = AT(double, c->load, p->unmade), *end = s + 3 * p->unmade_count; RARELY(s < end); s += 3) {
     if (number >= s[0] && number < s[0] + s[1] * s[2] && (number - (Int)s[0]) % (Int)s[1] == 0) return false;
   }
   return true;
@@ -77,7 +77,7 @@ static bool point(const Chooser *c, Row *r, Int part, Int position) {
 /** Finds the part of a turn, and makes `turn` count from its start. */
 static Int part_of(const Chooser *c, const Entry *e, Int *turn) {
   Int part = e->first_part;
-  for (; *turn >= part_at(c, part)->turns; part++) *turn -= part_at(c, part)->turns;
+  for (; RARELY(*turn >= part_at(c, part)->turns); part++) *turn -= part_at(c, part)->turns;
   return part;
 }
 
@@ -102,7 +102,7 @@ static bool point_to_turn(const Chooser *c, const Entry *e, Row *r, Int turn) {
 
 /** Files of one folder belong to one partition. The range may begin or end within a folder. */
 static Int select_in(Chooser *c, const Part *p, bool is_own) {
-  if (!is_own || p->foreign == 1 || (p->foreign > 0 && fraction(c) < p->foreign)) return p->low + below(c, p->end - p->low);
+  if (MOSTLY(!is_own || p->foreign == 1 || (p->foreign > 0 && fraction(c) < p->foreign))) return p->low + below(c, p->end - p->low);
   Int position = (p->first + below(c, p->count) * p->step) * p->run + below(c, p->run);
   return position < p->low ? p->low : position >= p->end ? p->end - 1 : position;
 }
@@ -112,15 +112,15 @@ static Int unremoved(const Progress *p) { return p->made - p->removed; }
 static bool choose_any(Chooser *c, const Entry *e, Row *r) {
   const Int *own = AT(Int, c->load, e->own);
   Int all = e->turns;
-  for (Int i = 0; i < e->own_count; i++) all += unremoved(&c->progress[own[i]]);
-  if (all == 0) return false;
-  Int turn = e->part_count == 1 && e->own_count == 0 ? 0 : below(c, all);
-  for (Int i = 0; i < e->own_count; turn -= unremoved(&c->progress[own[i++]])) {
+  for (Int i = 0; RARELY(i < e->own_count); i++) all += unremoved(&c->progress[own[i]]);
+  if (RARELY(all == 0)) return false;
+  Int turn = MOSTLY(e->part_count == 1 && e->own_count == 0) ? 0 : below(c, all);
+  for (Int i = 0; RARELY(i < e->own_count); turn -= unremoved(&c->progress[own[i++]])) {
     const Progress *made = &c->progress[own[i]];
     if (turn < unremoved(made)) return point(c, r, entry_at(c, own[i])->first_part, made->removed + turn);
   }
   Int part = part_of(c, e, &turn);
-  for (int choice = 1; !point(c, r, part, select_in(c, part_at(c, part), choice < OWN_CHOICES_MAX));) choice++;
+  for (int choice = 1; RARELY(!point(c, r, part, select_in(c, part_at(c, part), choice < OWN_CHOICES_MAX)));) choice++;
   return true;
 }
 
@@ -158,7 +158,7 @@ static bool choose_in_stretch(Chooser *c, const Entry *e, Progress *own, Row *r)
 }
 
 static bool choose_file(Chooser *c, Entry *e, Progress *own, Row *r) {
-  switch ((enum Order)e->order) {
+  switch ((enum Order)__builtin_expect(e->order, RANDOM)) {
     case RANDOM: return choose_any(c, e, r);
     case ONCE: return choose_once(c, e, own, r);
     case STRETCH: return choose_in_stretch(c, e, own, r);
@@ -174,16 +174,16 @@ static bool refills(const Chooser *c, const Entry *e) {
 }
 
 static void choose_bytes(Chooser *c, const Entry *e, Row *r) {
-  if (e->kind == PUT && e->least >= 0) {
+  if (RARELY(e->kind == PUT && e->least >= 0)) {
     r->size = e->sizes ? AT(double, c->load, e->sizes)[below(c, e->size_count)] : e->least + below(c, e->most - e->least + 1);
   }
-  if (e->block == 0 || e->order == STRETCH) return;
-  if (r->size < 0) r->pick = fraction(c);
-  else if (r->size >= 2 * e->block) r->offset = below(c, r->size / e->block) * e->block;
+  if (RARELY(e->block == 0 || e->order == STRETCH)) return;
+  if (RARELY(r->size < 0)) r->pick = fraction(c);
+  else if (MOSTLY(r->size >= 2 * e->block)) r->offset = below(c, (Int)r->size / e->block) * e->block;
 }
 
 bool choose(Chooser *c, Row *r) {
-  while (c->weights > 0) {
+  while (MOSTLY(c->weights > 0)) {
     Int index = 0;
     if (c->load->entry_count > 1) {
       for (Int left = below(c, c->weights); left >= c->progress[index].weight; index++) left -= c->progress[index].weight;
@@ -191,7 +191,7 @@ bool choose(Chooser *c, Row *r) {
     Entry *e = entry_at(c, index);
     Progress *own = &c->progress[index];
     r->entry = index, r->offset = r->pick = 0;
-    if (choose_file(c, e, own, r)) return choose_bytes(c, e, r), true;
+    if (MOSTLY(choose_file(c, e, own, r))) return choose_bytes(c, e, r), true;
     if (refills(c, e)) continue;
     c->weights -= own->weight;
     own->weight = 0, own->ran_out = 1;

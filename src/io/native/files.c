@@ -120,7 +120,7 @@ static uint64_t chunk_of(const Files *io, const Row *r) {
 /** How much to ask for in one call. */
 static uint64_t wanted(const Files *io, const Row *r, uint64_t left, int unit) {
   uint64_t most = chunk_of(io, r);
-  return left > most ? most : unit ? up(left, unit) : left;
+  return RARELY(left > most) ? most : RARELY(unit) ? up(left, unit) : left;
 }
 
 /** Reads `length` bytes at `offset`, or up to the end of the file. read(2) may return less than there is at any time. */
@@ -207,12 +207,12 @@ int64_t close_held(Files *io) {
 
 /** Files of different owners begin at different places, so that a few of each don't replace one another. */
 static File *place_of(Files *io, const Row *r) {
-  return &io->held[r->owner == 0 ? io->held_count : ((uint64_t)r->number + (uint32_t)r->owner * 0x9e3779b1) & (io->held_count - 1)];
+  return &io->held[RARELY(r->owner == 0) ? io->held_count : ((int64_t)r->number + (uint32_t)r->owner * 0x9e3779b1) & (io->held_count - 1)];
 }
 
 File *held_file(Files *io, const Row *r) {
   File *f = place_of(io, r);
-  return f->fd >= 0 && f->owner == r->owner && f->number == r->number ? f : 0;
+  return MOSTLY(f->fd >= 0 && f->owner == r->owner && f->number == r->number) ? f : 0;
 }
 
 __attribute__((noinline)) static int64_t hold(File *f, const Row *r, const char *name) {
@@ -226,16 +226,16 @@ __attribute__((noinline)) static int64_t hold(File *f, const Row *r, const char 
 
 /** Opens the file of a RANGE or WRITE row unless it is open, and chooses the range if the row doesn't know the size. */
 static int64_t open_block(Files *io, Row *r, const char *name) {
-  File *f = place_of(io, r);
+  File *f = io->current = place_of(io, r);
   int64_t failed = held_file(io, r) ? 0 : hold(f, r, name);
   if (failed) return failed;
-  if (r->size < 0) {
+  if (RARELY(r->size < 0)) {
     if (f->size == 0) return release(f), EMPTY;
     if (r->length > f->size) r->length = f->size;
     r->offset = (uint64_t)(r->pick * (uint64_t)(f->size / r->length)) * r->length;
   }
-  uint64_t ends = (uint64_t)r->offset | (r->kind == WRITE ? (uint64_t)r->length : 0);
-  if (f->unit == 0 || (ends & (f->unit - 1)) == 0) return 0;
+  int64_t ends = (int64_t)r->offset | (r->kind == WRITE ? (int64_t)r->length : 0);
+  if (MOSTLY(f->unit == 0 || (ends & (f->unit - 1)) == 0)) return 0;
   // Some file systems would quietly go through the page cache instead.
   r->detail = f->unit;
   return release(f), MISALIGNED;
@@ -245,8 +245,8 @@ int64_t begin_block(Files *io, Row *r, const char *name, Transfer *first) {
   // A write has opened its file to make its contents.
   int64_t failed = r->kind == RANGE ? open_block(io, r, name) : 0;
   if (failed) return failed;
-  const File *f = place_of(io, r);
-  *first = (Transfer){f->fd, io->buffer + (r->kind == WRITE ? (uint64_t)r->offset % PAGE : 0), wanted(io, r, r->length, f->unit)};
+  const File *f = io->current;
+  *first = (Transfer){f->fd, io->buffer + (r->kind == WRITE ? (int64_t)r->offset % PAGE : 0), wanted(io, r, (int64_t)r->length, f->unit)};
   return 0;
 }
 
@@ -270,7 +270,9 @@ static int64_t end_write(Files *io, Row *r, File *f, int64_t got) {
 }
 
 double end_block(Files *io, Row *r, int64_t got) {
-  File *f = place_of(io, r);
+  File *f = io->current;
+  bool is_whole = got == (int64_t)r->length && !(r->flags & (VERIFY | SYNC | SYNC_END)) && r->owner != 0;
+  if (MOSTLY(is_whole)) return r->length;
   bool is_repeated = got == -EAGAIN || got == -EINTR;
   if (is_repeated && r->kind == RANGE) got = call(SYS_pread64, f->fd, (long)io->buffer, wanted(io, r, r->length, f->unit), r->offset, 0);
   int64_t done = r->kind == RANGE ? end_read(io, r, f, got) : end_write(io, r, f, is_repeated ? 0 : got);
@@ -387,7 +389,7 @@ static void prefer_large_pages(Files *io, const Row *r) {
 
 int64_t make_ready(Files *io, Row *r, const char *name) {
   io->refuted = 0;
-  if (r->flags & DIRECT && !io->has_large_pages) prefer_large_pages(io, r);
+  if (RARELY(r->flags & DIRECT && !io->has_large_pages)) prefer_large_pages(io, r);
   if (r->kind == WRITE) {
     int64_t failed = open_block(io, r, name);
     if (failed) return failed;
@@ -410,10 +412,9 @@ static int64_t make_all(Files *io, const Row *r) {
 }
 
 double perform(Files *io, Row *r, const char *name) {
+  if (MOSTLY(r->kind == RANGE || r->kind == WRITE)) return transfer_block(io, r, name);
   switch ((enum Kind)r->kind) {
     case NOTHING: return make_all(io, r);
-    case RANGE:
-    case WRITE: return transfer_block(io, r, name);
     case GET: return get(io, r, name);
     case PUT: return put(io, r, name);
     case STAT: return size_of(r->folder, name);
@@ -424,6 +425,8 @@ double perform(Files *io, Row *r, const char *name) {
     case RENAME: return call(SYS_renameat2, r->folder, (long)name, r->folder, (long)(name + strlen(name) + 1), 0);
     case SETATTR: return call(SYS_utimensat, r->folder, (long)name, 0, AT_SYMLINK_NOFOLLOW, 0);
     case CLOSE: return close_held(io);
+    case RANGE:
+    case WRITE:
     case REFUSED: break;
   }
   return -EINVAL;

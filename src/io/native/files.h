@@ -13,6 +13,7 @@ typedef struct {
   double origin; // see ms_since
   char *buffer; size_t buffer_bytes; // aligned to a large page
   File *held; uint32_t held_count;   // a power of two; one more is for files that don't stay open
+  File *current;                     // of the RANGE or WRITE row in progress
   /** The forms that the current row may find when it verifies; null: only its own. */
   const int64_t *forms; uint32_t form_count;
   uint64_t refuted; // a bit for each of them that the data doesn't have

@@ -35,6 +35,8 @@ Lane *new_lane(Sizes s, Load *load, Int index) {
   if (m == MAP_FAILED) return free(l), (Lane *)0;
   // If large pages are the default, each lane would take 2 MiB for its first byte.
   madvise(m, mapped, MADV_NOHUGEPAGE);
+  // After a fork, older kernels give this process a copy of a page, while the device still uses the original.
+  madvise(m, mapped, MADV_DONTFORK);
   l->marks = (Marks *)m;
   l->rows = (Row *)(l->marks + 1);
   l->names = (void *)(l->rows + s.rows + 1);
@@ -56,10 +58,10 @@ void free_lane(Lane *l) {
   free(l);
 }
 
-static bool is_over(const Lane *l, double at) { return at >= l->marks->deadline || GET_NOW(l->marks->stop) != 0; }
+static bool is_over(const Lane *l, double at) { return RARELY(at >= l->marks->deadline) || RARELY(GET_NOW(l->marks->stop) != 0); }
 
 /** Sleeps most of the way. A stop ends the wait. Returns the time. */
-__attribute__((noinline)) static double wait_until(const Lane *l, double start) {
+__attribute__((noinline, cold)) static double wait_until(const Lane *l, double start) {
   SET(l->marks->busy, 0);
   double t = clock_of(l);
   for (double left; (left = (start - t) * 1e6) > 0 && !atomic_load(&l->marks->stop); t = clock_of(l)) {
@@ -91,14 +93,14 @@ bool has_work(const Lane *l) {
 }
 
 static void leave_entry(Lane *l) {
-  if (!l->entered) return;
+  if (MOSTLY(!l->entered)) return;
   atomic_fetch_sub(&l->entered->in_use, 1);
   futex_wake(&l->entered->in_use, 1);
   l->entered = 0;
 }
 
 /** Waits until fewer lanes than its limit perform the entry, or the time is up. Returns the time. */
-__attribute__((noinline)) static double enter(Lane *l, Entry *e, double t) {
+__attribute__((noinline, cold)) static double enter(Lane *l, Entry *e, double t) {
   SET(l->marks->busy, 0);
   for (; !l->entered && !is_over(l, t); t = clock_of(l)) {
     uint32_t used = atomic_load(&e->in_use);
@@ -108,7 +110,7 @@ __attribute__((noinline)) static double enter(Lane *l, Entry *e, double t) {
   return t;
 }
 
-__attribute__((noinline)) static Row *end_load(Lane *l, double t) {
+__attribute__((noinline, cold)) static Row *end_load(Lane *l, double t) {
   leave_entry(l);
   close_folders(&l->folders, true);
   l->io.forms = 0;
@@ -137,12 +139,12 @@ static int64_t aim(Lane *l, const Entry *e, Row *r) {
   l->endpoint = b->endpoint;
   l->io.forms = AT(Int, l->load, p->forms), l->io.form_count = p->form_count;
   r->form = l->io.forms[0];
-  if (!b->path) {
+  if (RARELY(!b->path)) {
     pretend(r);
     if (r->size == 0) return 0;
   }
   const File *f = r->kind == RANGE || r->kind == WRITE ? held_file(&l->io, r) : 0;
-  if (f) return r->name = f->name, r->place = f->place, 0;
+  if (MOSTLY(f)) return r->name = f->name, r->place = f->place, 0;
   int64_t found = locate(&l->folders, p, r, l->own_name);
   if (found >= 0 && r->kind == RENAME) name_rename(&l->folders, AT(char, l->load, e->tag), r, r->offset, r->pick, l->own_name);
   return found;
@@ -155,23 +157,23 @@ static Row *next_of_load(Lane *l, double *t, int64_t *state) {
   const Seat *seat = l->chooser.seat;
   Row *r = &l->own;
   leave_entry(l);
-  if (!has_room(l)) return 0;
-  if (seat->interval > 0 && m->next_start == 0) {
+  if (RARELY(!has_room(l))) return 0;
+  if (RARELY(seat->interval > 0 && m->next_start == 0)) {
     m->next_start = m->start + (seat->arrivals == FIXED ? seat->interval * seat->phase : next_gap(&l->chooser));
   }
-  if (m->next_start >= m->deadline || m->resume >= m->deadline) *t = wait_until(l, m->deadline);
+  if (RARELY(m->next_start >= m->deadline || m->resume >= m->deadline)) *t = wait_until(l, m->deadline);
   if (is_over(l, *t)) return end_load(l, *t);
-  bool is_allowed = load->ops_max < 0 || atomic_fetch_add(&load->taken, 1) < load->ops_max;
-  if (!is_allowed || !choose(&l->chooser, r)) {
+  bool is_allowed = MOSTLY(load->ops_max < 0) || atomic_fetch_add(&load->taken, 1) < load->ops_max;
+  if (RARELY(!is_allowed || !choose(&l->chooser, r))) {
     if (load->ops_max >= 0) atomic_fetch_sub(&load->taken, 1);
     return end_load(l, *t);
   }
-  if ((r->start = m->next_start) > 0) {
+  if (RARELY((r->start = m->next_start) > 0)) {
     m->planned += r->start >= m->measured_from;
     m->next_start += next_gap(&l->chooser);
   }
   Entry *e = AT(Entry, load, load->entries) + r->entry;
-  if (e->limit > 0) *t = enter(l, e, wait_until(l, r->start));
+  if (RARELY(e->limit > 0)) *t = enter(l, e, wait_until(l, r->start));
   // Opening a folder may hang too.
   SET(m->busy_op, e->op), SET(m->busy, *t);
   *state = aim(l, e, r);
@@ -183,16 +185,16 @@ Row *next_row(Lane *l, double *t) {
   uint32_t halt = atomic_load_explicit(&m->halt, memory_order_acquire), tail = GET_NOW(m->tail);
   int64_t state = 0;
   Row *r = 0;
-  if (halt == AGAIN) r = &l->rows[l->mask + 1], l->io.forms = 0;
-  else if (halt == RUNS && GET_NOW(m->loading)) r = next_of_load(l, t, &state);
+  if (RARELY(halt == AGAIN)) r = &l->rows[l->mask + 1], l->io.forms = 0;
+  else if (MOSTLY(halt == RUNS && GET_NOW(m->loading))) r = next_of_load(l, t, &state);
   else if (halt == RUNS && atomic_load(&m->head) != tail) r = &l->rows[tail & l->mask];
-  if (!r) return SET(m->busy, 0), r;
-  if (r != &l->own) SET(m->busy_op, r->op), SET(m->busy, *t);
-  if (state >= 0 && !is_over(l, *t)) {
+  if (RARELY(!r)) return SET(m->busy, 0), r;
+  if (RARELY(r != &l->own)) SET(m->busy_op, r->op), SET(m->busy, *t);
+  if (MOSTLY(state >= 0 && !is_over(l, *t))) {
     int64_t ready = make_ready(&l->io, r, name_of(l, r));
     if (ready != 0) state = ready;
   }
-  if (state != 0) *t = clock_of(l);
+  if (RARELY(state != 0)) *t = clock_of(l);
   r->result = state < 0 ? state : 0;
   return r;
 }
@@ -200,13 +202,13 @@ Row *next_row(Lane *l, double *t) {
 bool begin_row(Lane *l, Row *r, double t) {
   r->begun = r->ended = t;
   l->io.apart = 0;
-  if (r->result != KEPT && r->kind != CLOSE && is_over(l, t)) r->result = NOT_DONE;
+  if (is_over(l, t) && r->result != KEPT && r->kind != CLOSE) r->result = NOT_DONE;
   SET(l->marks->busy, t);
   return r->result == 0;
 }
 
 /** The storage may come back as another mount, which the open files and folders don't belong to. */
-__attribute__((noinline)) static void forget_handles(Lane *l, double failure) {
+__attribute__((noinline, cold)) static void forget_handles(Lane *l, double failure) {
   if (failure <= NO_FOLDER) return;
   bool is_about_one_name = failure == -ENOENT || failure == -EEXIST || failure == -ENOTEMPTY;
   if (l->load) close_folders(&l->folders, !is_about_one_name);
@@ -217,20 +219,22 @@ __attribute__((noinline)) static void forget_handles(Lane *l, double failure) {
 static bool count_plain(Lane *l, const Row *r) {
   Marks *m = l->marks;
   bool is_paced = r->start > 0;
-  if (r->result < 0 || l->load->tells_all || r->ended - r->begun > l->load->slow_ms || r->ended > m->deadline) return false;
+  if (RARELY(r->result < 0 || l->load->tells_all || r->ended - r->begun > l->load->slow_ms || r->ended > m->deadline)) return false;
   bool is_warm = r->begun < m->measured_from || (is_paced && r->start < m->measured_from && r->begun < m->warm_until);
   // These two decide when the lane's measured time begins.
-  if (is_warm && r->ended >= m->measured_from) return false;
-  if (is_paced && !is_warm && !l->has_measured) return l->has_measured = true, false;
-  if (is_paced && r->begun - r->start > m->lag) m->lag = r->begun - r->start;
+  if (RARELY(is_warm && r->ended >= m->measured_from)) return false;
+  if (RARELY(is_paced)) {
+    if (!is_warm && !l->has_measured) return l->has_measured = true, false;
+    if (r->begun - r->start > m->lag) m->lag = r->begun - r->start;
+  }
   enum Kind kind = AT(Entry, l->load, l->load->entries)[r->entry].kind;
-  uint64_t bytes = kind == RANGE || kind == GET || kind == PUT || kind == WRITE ? r->result : 0;
+  int64_t bytes = 1 << kind & (1 << RANGE | 1 << GET | 1 << PUT | 1 << WRITE) ? (int64_t)r->result : 0;
   uint32_t key = (r->entry * l->load->endpoints + l->endpoint) * (SIZE_BUCKETS + 1) + (is_warm ? WARM_BUCKET : bucket_of(bytes));
-  double ns = (r->ended - (is_paced ? r->start : r->begun)) * 1e6;
+  int64_t ns = (r->ended - (is_paced ? r->start : r->begun)) * 1e6;
   return count(&l->tallies, key, bytes, ns > 0 ? ns : 0);
 }
 
-__attribute__((noinline)) static void tell(Lane *l, const Row *r) {
+__attribute__((noinline, cold)) static void tell(Lane *l, const Row *r) {
   Marks *m = l->marks;
   uint32_t told = GET_NOW(m->told);
   bool failed = has_failed(r->result);
@@ -242,7 +246,7 @@ __attribute__((noinline)) static void tell(Lane *l, const Row *r) {
 
 void end_row(Lane *l, Row *r) {
   Marks *m = l->marks;
-  if (r == &l->own && count_plain(l, r)) return;
+  if (MOSTLY(r == &l->own && count_plain(l, r))) return;
   bool is_again = r == &l->rows[l->mask + 1], failed = has_failed(r->result);
   if (failed) forget_handles(l, r->result);
   if (r != &l->own) {
@@ -258,7 +262,7 @@ void end_row(Lane *l, Row *r) {
  * The lane's own handles may be from before a remount, while the storage works again: tries once more with new ones. A write isn't
  * repeated, because earlier writes through that handle may be lost.
  */
-__attribute__((noinline)) static double perform_anew(Lane *l, Row *r) {
+__attribute__((noinline, cold)) static double perform_anew(Lane *l, Row *r) {
   if (r != &l->own || r->kind == WRITE) return r->result;
   forget_handles(l, r->result);
   if (aim(l, AT(Entry, l->load, l->load->entries) + r->entry, r) < 0) return r->result;
@@ -269,16 +273,15 @@ __attribute__((noinline)) static double perform_anew(Lane *l, Row *r) {
 /** All calls are inlined, because the CPU mispredicts each return after a system call. */
 __attribute__((flatten)) double perform_rows(Lane *l, double t, bool only_one) {
   for (Row *r; (r = next_row(l, &t)) != 0;) {
-    double start = start_of(l, r);
-    if (start > t) t = wait_until(l, start);
-    if (begin_row(l, r, t)) {
+    if (RARELY(r->start > t || l->marks->resume > t)) t = wait_until(l, start_of(l, r));
+    if (MOSTLY(begin_row(l, r, t))) {
       r->result = perform(&l->io, r, name_of(l, r));
-      if (r->result == -ESTALE || r->result == -ENOTCONN) r->result = perform_anew(l, r);
+      if (RARELY(r->result < 0) && (r->result == -ESTALE || r->result == -ENOTCONN)) r->result = perform_anew(l, r);
       t = clock_of(l);
       r->ended = t - l->io.apart;
     }
     end_row(l, r);
-    if (only_one) break;
+    if (RARELY(only_one)) break;
   }
   return t;
 }

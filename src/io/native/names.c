@@ -35,7 +35,7 @@ static Int lane_number(const Folders *f, Int entry) { return f->lane * f->load->
 
 const Base *base_of(const Folders *f, const Part *p, Int number) {
   const Base *bases = AT(Base, f->load, p->bases);
-  if (p->base_count == 1) return bases;
+  if (MOSTLY(p->base_count == 1)) return bases;
   if (p->naming == LISTED) return bases + AT(uint16_t, f->load, p->base_of)[number];
   Int ahead = p->naming == NEW ? lane_number(f, p->maker) : p->naming == FOLDERS ? f->lane : 0;
   return bases + (number + ahead) % p->base_count;

@@ -4,9 +4,10 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
-enum { PAUSE_MS = 100 };
+enum { PAUSE_MS = 100, PINNED = 2 * PAGE }; // PINNED: the part of a buffer that a block of up to a page can use
 
 /** What a lane has in progress. A row that pauses hasn't begun yet. */
 typedef struct { Row *row; bool pauses, is_queued; struct __kernel_timespec pause; } Running;
@@ -14,6 +15,7 @@ typedef struct { Row *row; bool pauses, is_queued; struct __kernel_timespec paus
 struct Ring {
   int fd;
   uint32_t lanes, mask, cq_mask;
+  bool has_pinned;
   _Atomic uint32_t *sq_tail, *cq_head, *cq_tail;
   struct io_uring_sqe *sqes;
   struct io_uring_cqe *cqes;
@@ -33,7 +35,22 @@ static void *map(int fd, size_t bytes, off_t at) {
   return memory == MAP_FAILED ? 0 : memory;
 }
 
-Ring *open_ring(uint32_t lanes) {
+/** Larger blocks get large pages instead, which a pinned page would prevent. */
+static bool has_small_blocks(const Load *load) {
+  for (Int i = 0; load && i < load->entry_count; i++) if (AT(Entry, load, load->entries)[i].block > PAGE) return false;
+  return load;
+}
+
+/** Saves the kernel from finding and pinning a page for each request. False if it refuses, because of RLIMIT_MEMLOCK for example. */
+static bool pin_buffers(const Ring *ring, Lane **lanes) {
+  struct iovec *buffers = calloc(ring->lanes, sizeof *buffers);
+  for (uint32_t i = 0; buffers && i < ring->lanes; i++) buffers[i] = (struct iovec){lanes[i]->io.buffer, PINNED};
+  bool is_pinned = buffers && syscall(SYS_io_uring_register, ring->fd, IORING_REGISTER_BUFFERS, buffers, ring->lanes) == 0;
+  free(buffers);
+  return is_pinned;
+}
+
+Ring *open_ring(Lane **all, uint32_t lanes) {
   Ring *ring = calloc(1, sizeof *ring + lanes * sizeof(Running));
   if (!ring) return 0;
   ring->lanes = lanes;
@@ -57,6 +74,7 @@ Ring *open_ring(uint32_t lanes) {
   ring->mask = p.sq_entries - 1, ring->cq_mask = p.cq_entries - 1;
   uint32_t *array = (void *)(m + p.sq_off.array);
   for (uint32_t i = 0; i < p.sq_entries; i++) array[i] = i;
+  ring->has_pinned = has_small_blocks(all[0]->load) && pin_buffers(ring, all);
   return ring;
 }
 
@@ -85,8 +103,10 @@ static bool submit_next(Ring *ring, Lane *l, uint32_t number, double *t) {
     Transfer first;
     if (r->kind != RANGE && r->kind != WRITE) r->result = perform(&l->io, r, name_of(l, r));
     else if ((r->result = begin_block(&l->io, r, name_of(l, r), &first)) == 0) {
-      submit(ring, (struct io_uring_sqe){.opcode = r->kind == WRITE ? IORING_OP_WRITE : IORING_OP_READ, .fd = first.fd, .off = r->offset,
-        .len = first.length, .addr = (uintptr_t)first.data, .user_data = number});
+      bool is_pinned = ring->has_pinned && first.data + first.length <= l->io.buffer + PINNED;
+      uint8_t write = is_pinned ? IORING_OP_WRITE_FIXED : IORING_OP_WRITE, read = is_pinned ? IORING_OP_READ_FIXED : IORING_OP_READ;
+      submit(ring, (struct io_uring_sqe){.opcode = r->kind == WRITE ? write : read, .fd = first.fd, .off = r->offset,
+        .len = first.length, .addr = (uintptr_t)first.data, .buf_index = is_pinned ? number : 0, .user_data = number});
       lane->row = r;
       return true;
     }

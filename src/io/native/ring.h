@@ -7,7 +7,7 @@
 typedef struct Ring Ring;
 
 /** Only the thread that opens it may use it. Null if the system can't read and write through a ring of this size. */
-Ring *open_ring(uint32_t lanes);
+Ring *open_ring(Lane **all, uint32_t lanes);
 void close_ring(Ring *ring);
 /** Keeps one row of each lane in progress, until no lane has any. Rows must not have start times. */
 void perform_together(Ring *ring, Lane **lanes);

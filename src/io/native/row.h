@@ -121,6 +121,10 @@ typedef struct {
   char pad3[48];
 } Marks;
 
+// A system call leaves the CPU's branch predictors and instruction cache cold. So the code for a cached block should run straight through.
+#define MOSTLY(condition) __builtin_expect(!!(condition), 1)
+#define RARELY(condition) __builtin_expect(!!(condition), 0)
+
 #define SET(place, value) atomic_store_explicit(&(place), value, memory_order_relaxed)
 #define GET_NOW(place) atomic_load_explicit(&(place), memory_order_relaxed)
 

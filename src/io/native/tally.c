@@ -29,11 +29,11 @@ void close_tallies(Tallies *t) {
 
 uint32_t bucket_of(uint64_t bytes) {
   uint32_t bucket = bytes > 0;
-  for (uint64_t bound = 8192; bytes > bound && bucket < SIZE_BUCKETS - 1; bound *= 8) bucket++;
+  for (uint64_t bound = 8192; RARELY(bytes > bound) && bucket < SIZE_BUCKETS - 1; bound *= 8) bucket++;
   return bucket;
 }
 
-__attribute__((noinline)) static Tally *add_tally(Tallies *t, uint32_t key) {
+__attribute__((noinline, cold)) static Tally *add_tally(Tallies *t, uint32_t key) {
   Tally *tally = t->by_key[key] = calloc(1, sizeof(Tally));
   if (!tally) return 0;
   tally->key = key;
@@ -44,7 +44,7 @@ __attribute__((noinline)) static Tally *add_tally(Tallies *t, uint32_t key) {
 
 bool count(Tallies *t, uint32_t key, uint64_t bytes, uint64_t ns) {
   Tally *tally = t->by_key[key];
-  if (!tally && !(tally = add_tally(t, key))) return false;
+  if (RARELY(!tally && !(tally = add_tally(t, key)))) return false;
   uint64_t value = ns < NS_MAX ? ns : NS_MAX;
   int shift = 63 - HALF_BITS - __builtin_clzll(value | 1);
   uint32_t index = shift <= 0 ? value : ((uint64_t)shift << HALF_BITS) + (value >> shift);

@@ -54,7 +54,7 @@ static void work_alone(Thread *thread) {
 }
 
 static void work_together(Thread *thread) {
-  Ring *ring = open_ring(thread->count);
+  Ring *ring = open_ring(thread->lanes, thread->count);
   atomic_store(&thread->ring, ring ? RING_OPEN : RING_MISSING);
   futex_wake(&thread->ring, 1);
   if (!ring) return;

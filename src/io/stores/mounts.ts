@@ -1,6 +1,6 @@
 /** Which device and file system a path is on. */
 
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { resolvePath } from '../shared/containment.ts'
 import { orElse } from '../shared/errors.ts'
 
@@ -23,6 +23,13 @@ export function mountOf(path: string): Mount | null {
 export function isOnDevice(path: string): boolean {
   const mount = mountOf(resolvePath(path))
   return mount?.device.startsWith('/dev/') === true && !mount.fileSystem.startsWith('fuse')
+}
+
+/** Whether the disk takes all requests through one queue, as SATA disks and many virtual ones do. False if the system doesn't say. */
+export function hasOneQueue(path: string): boolean {
+  const disk = `/sys/dev/block/${mountOf(resolvePath(path))?.number}`
+  // A partition has the queues of its disk.
+  return [`${disk}/mq`, `${disk}/../mq`].some((queues) => orElse(() => readdirSync(queues).length === 1, false))
 }
 
 /** `mountinfo`: see proc_pid_mountinfo(5). The last of the longest matches hides the others. */
