@@ -15,14 +15,14 @@ const report = z.object({
   ]),
 })
 
-/** How fio is used: blocking calls, or io_uring. */
-export type FioWay = 'fio' | 'fio-uring'
+/** How fio is used: blocking calls, io_uring in a thread per core, or io_uring in a single thread. */
+export type FioWay = 'fio' | 'fio-uring' | 'fio-ring1'
 
 /** `folder` contains the files to read, or is empty for cases that create files. */
 export async function runFio(way: FioWay, one: Case, folder: string, timing: Timing): Promise<Figures> {
-  const jobs = way === 'fio-uring' ? Math.min(one.threads, os.availableParallelism()) : one.threads
+  const jobs = Math.min(one.threads, { fio: one.threads, 'fio-uring': os.availableParallelism(), 'fio-ring1': 1 }[way])
   const engine =
-    way === 'fio-uring'
+    way !== 'fio'
       ? ['--ioengine=io_uring', '--fixedbufs', `--iodepth=${Math.ceil(one.threads / jobs)}`]
       : ['--ioengine=psync']
   const args = [

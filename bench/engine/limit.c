@@ -1,8 +1,8 @@
 // The limit: threads that make the same system calls as the engine, read the clock once per operation, and do nothing else.
-//   limit range|ring|get|put|stat|delete|mkdir FOLDER FILES BYTES BLOCK THREADS DIRECT WARMUP SECONDS WRITE_PERCENT
+//   limit range|ring|get|put|stat|delete|mkdir FOLDER FILES BYTES BLOCK THREADS DIRECT WARMUP SECONDS WRITE_PERCENT RINGS
 //   limit small-pages COMMAND...: runs a command, and all that it starts, without transparent huge pages.
 // FILES have BYTES each. `put`, `delete` and `mkdir` take each one once, the others take random ones until the time is up. `ring`: the same as
-// `range`, but one thread per core serves all others through io_uring. Prints the results as one line of JSON.
+// `range`, but RINGS threads serve all others through io_uring. Prints the results as one line of JSON.
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
@@ -20,6 +20,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -153,6 +154,10 @@ static void *work_together(void *arg) {
   struct io_uring_cqe *cqes = (void *)(m + p.cq_off.cqes);
   uint32_t *array = (void *)(m + p.sq_off.array);
   _Atomic uint32_t *sq_tail = (void *)(m + p.sq_off.tail), *cq_head = (void *)(m + p.cq_off.head), *cq_tail = (void *)(m + p.cq_off.tail);
+  struct iovec buffers[lane_count];
+  for (uint32_t i = 0; i < lane_count; i++) buffers[i] = (struct iovec){lanes[i].buffer, PAGE};
+  bool is_pinned = block <= PAGE && syscall(SYS_io_uring_register, ring, IORING_REGISTER_BUFFERS, buffers, lane_count) == 0;
+  uint8_t write = is_pinned ? IORING_OP_WRITE_FIXED : IORING_OP_WRITE, read = is_pinned ? IORING_OP_READ_FIXED : IORING_OP_READ;
   Lane *idle[lane_count];
   uint32_t idle_count = 0, under_way = 0;
   for (Lane *lane = arg; lane < lanes + lane_count; lane += thread_count) idle[idle_count++] = lane;
@@ -162,8 +167,9 @@ static void *work_together(void *arg) {
     for (uint32_t i = 0; i < begun; i++, tail++) {
       Lane *lane = idle[i];
       uint32_t at = array[tail & (p.sq_entries - 1)] = tail & (p.sq_entries - 1);
-      sqes[at] = (struct io_uring_sqe){.opcode = writes(lane) ? IORING_OP_WRITE : IORING_OP_READ, .fd = lane->open[below(lane, files)], .len = block,
-        .off = below(lane, bytes / block) * block, .addr = (uintptr_t)lane->buffer, .user_data = (uintptr_t)lane};
+      sqes[at] = (struct io_uring_sqe){.opcode = writes(lane) ? write : read, .fd = lane->open[below(lane, files)], .len = block,
+        .off = below(lane, bytes / block) * block, .addr = (uintptr_t)lane->buffer, .buf_index = is_pinned ? lane - lanes : 0,
+        .user_data = (uintptr_t)lane};
     }
     *sq_tail = tail;
     under_way += begun, idle_count = 0;
@@ -212,7 +218,7 @@ int main(int given, char **args) {
   if (given > 2 && strcmp(args[1], "small-pages") == 0) {
     check(prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0) == 0 && execvp(args[2], args + 2) == 0, args[2]);
   }
-  if (given != 11) return fprintf(stderr, "limit: 10 arguments are needed\n"), 2;
+  if (given != 12) return fprintf(stderr, "limit: 11 arguments are needed\n"), 2;
   while (strcmp(steps[step], args[1]) != 0) if (++step > MKDIR) return fprintf(stderr, "limit: unknown step %s\n", args[1]), 2;
   path = args[2], write_percent = atoi(args[10]);
   files = atoi(args[3]), bytes = atoll(args[4]), block = atoll(args[5]), lane_count = atoi(args[6]);
@@ -221,8 +227,8 @@ int main(int given, char **args) {
   names = calloc(files, NAME);
   for (uint32_t i = 0; i < files; i++) snprintf(names[i], NAME, "prepared-%08u.dat", i);
   for (uint32_t i = 0; i < lane_count; i++) prepare(&lanes[i], i);
-  uint32_t cores = sysconf(_SC_NPROCESSORS_ONLN);
-  thread_count = step == RING && cores < lane_count ? cores : lane_count;
+  uint32_t rings = atoi(args[11]);
+  thread_count = step == RING && rings > 0 && rings < lane_count ? rings : lane_count;
 
   double cpu = cpu_seconds(), last = 0, total = 0;
   bool takes_all = step == PUT || step >= DELETE;

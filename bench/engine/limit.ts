@@ -3,6 +3,8 @@
 import { execFile, execFileSync } from 'node:child_process'
 import path from 'node:path'
 import { promisify } from 'node:util'
+import { ringsFor } from '../../src/io/lanes/lane-plan.ts'
+import { hasOneQueue } from '../../src/io/stores/mounts.ts'
 import { native } from '../../src/io/system/native.ts'
 import { type Case, FOLDERS, MIB, READ_FILES, WRITE_BYTES, WRITE_OBJECT_BYTES } from './cases.ts'
 import { type Figures, figuresSchema, type Timing } from './figures.ts'
@@ -35,7 +37,10 @@ export async function runLimit(program: string, one: Case, folder: string, timin
     const files = [folder, count, bytes, block]
     const writes = one.kind === 'read' ? (one.writePercent ?? 0) : 0
     const args = [step, ...files, one.threads, one.direct ? 1 : 0, timing.warmupSeconds, timing.seconds, writes]
-    const { stdout } = await promisify(execFile)(program, args.map(String))
+    const { stdout } = await promisify(execFile)(
+      program,
+      [...args, ringsFor(one.threads, hasOneQueue(folder))].map(String),
+    )
     return figuresSchema.parse(JSON.parse(stdout))
   }
   if (one.kind === 'read') {

@@ -123,7 +123,8 @@ function systemsFor(one: Case, folder: string, limit: string | null): System[] {
 function waysOfFio(one: Case): FioWay[] {
   if (one.kind === 'start' || one.kind === 'folders' || !hasFio()) return []
   if (!one.direct) return ['fio']
-  return hasRing() ? ['fio', 'fio-uring'] : ['fio']
+  if (!hasRing()) return ['fio']
+  return one.threads === 1 ? ['fio', 'fio-uring'] : ['fio', 'fio-uring', 'fio-ring1']
 }
 
 function hasRate(one: Case): boolean {
@@ -213,6 +214,15 @@ function curves(rows: readonly Row[]): string[] {
   })
 }
 
+const BEST = 'the fastest peer'
+
+/** Of fio's engines and elbencho, by its median in one case. */
+function fastestPeer(rows: readonly Row[]): Row | undefined {
+  const rate = ({ figures, case: one }: Row): number => median(figures.map((each) => rateOf(each, one.unit)))
+  const peers = rows.filter(({ system }) => system !== 'limit' && !(system in commands))
+  return peers.sort((a, b) => rate(b) - rate(a))[0]
+}
+
 /** Geometric means over all turns of many cases, which show differences that the noise of a single case hides. */
 function overall(rows: readonly Row[]): string[] {
   const ours = rows.filter(
@@ -220,9 +230,10 @@ function overall(rows: readonly Row[]): string[] {
   )
   const groups = Map.groupBy(ours, ({ system, case: one }) => `${groupOf(one)}, ${system}`)
   return [...groups].map(([name, group]) => {
-    const shares = ['limit', 'fio', 'fio-uring', 'elbencho'].flatMap((peer) => {
+    const shares = ['limit', 'fio', 'fio-uring', 'fio-ring1', 'elbencho', BEST].flatMap((peer) => {
       const logs = group.flatMap(({ case: one, figures }) => {
-        const other = rows.find((row) => row.case === one && row.system === peer)
+        const own = rows.filter((row) => row.case === one)
+        const other = peer === BEST ? fastestPeer(own) : own.find(({ system }) => system === peer)
         return other === undefined ? [] : ratiosOf(figures, other.figures, one.unit).map(Math.log)
       })
       return logs.length === 0 ? [] : [`${Math.exp(sum(logs) / logs.length).toFixed(2)} of ${peer}`]

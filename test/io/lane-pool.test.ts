@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { expect, it } from 'vitest'
-import { keptFiles } from '../../src/io/lanes/lane-plan.ts'
+import { keptFiles, ringsFor } from '../../src/io/lanes/lane-plan.ts'
 import { LanePool } from '../../src/io/lanes/pool.ts'
 import { createEngine, resolveContainment } from '../../src/io/mod.ts'
 import { isOnDevice } from '../../src/io/stores/mounts.ts'
@@ -69,6 +69,11 @@ it.skipIf(process.versions.deno !== undefined)('a closed engine leaves no open f
     counts.push(readdirSync('/proc/self/fd').length)
   }
   expect(counts[2]).toBe(counts[0])
+})
+
+it('lanes share a thread on each core, but spare half of them for a disk with one queue and few requests', () => {
+  expect([1, 2, 3, 64].map((cores) => ringsFor(16, true, cores))).toEqual([1, 1, 2, 32])
+  expect([ringsFor(16, false, 2), ringsFor(64, true, 2)]).toEqual([2, 2])
 })
 
 it.skipIf(!isOnDevice(tmpdir()))(

@@ -131,7 +131,13 @@ export function keptFiles(work: LaneWork, lanes: number, threads: number, openMa
     laneFolders: powerBelow(Math.min(LANE_FOLDERS_MAX, left / 8 / lanes)),
     transferBytes: transferBytes(work),
     folders,
-    shared: sharesRing(work) && lanes > 1 ? ringsFor(work, lanes) : 0,
+    shared:
+      sharesRing(work) && lanes > 1
+        ? ringsFor(
+            lanes,
+            urisOf(work).every((uri) => hasOneQueue(parseUri(uri).path)),
+          )
+        : 0,
   }
 }
 
@@ -139,10 +145,8 @@ export function keptFiles(work: LaneWork, lanes: number, threads: number, openMa
 const DEEP_LANES = 32
 
 /** How many threads the lanes share. A disk with one queue answers up to 40 % faster if some cores stay free for its interrupts. */
-function ringsFor(work: LaneWork, lanes: number): number {
-  const cores = os.availableParallelism()
-  const sparesCores = lanes < DEEP_LANES * cores && urisOf(work).every((uri) => hasOneQueue(parseUri(uri).path))
-  return sparesCores ? Math.ceil(cores / 2) : cores
+export function ringsFor(lanes: number, isOneQueue: boolean, cores = os.availableParallelism()): number {
+  return isOneQueue && lanes < DEEP_LANES * cores ? Math.ceil(cores / 2) : cores
 }
 
 const isLocalDisk = (uri: string): boolean => supports(uri, 'direct') && isOnDevice(parseUri(uri).path)
