@@ -274,7 +274,9 @@ function freshStart(step: Step, lead: LeaderState, decision: Decision): number |
   const offset = offsetTo(step, decision.ballot.peer)
   if (offset === null) return null
   const carriedMs = decision.kind === 'start' ? limits.startLeadMaxMs : limits.startLeadUnknownMs
-  const directMs = own ? limits.startLeadArmedMs : carriedMs
+  // A member that is alone has nobody to tell.
+  const ownMs = decision.members.length === 1 ? limits.startLeadMinMs : limits.startLeadArmedMs
+  const directMs = own ? ownMs : carriedMs
   // The announcement is small, so it takes less time than a copy did.
   const leadMs = lead.spread === null ? directMs : Math.min(limits.startLeadMaxMs, carriedMs + hopMs(lead.spread))
   const startAt = step.now + offset + leadMs
