@@ -9,7 +9,6 @@ import { readSummary } from '../../src/cli/results/mod.ts'
 import { sum } from '../statistics.ts'
 import { type Case, FIXED_RATE, FOLDERS, MIB, READ_FILES, WRITE_BYTES, WRITE_OBJECT_BYTES } from './cases.ts'
 import { type Figures, figuresSchema, type Timing } from './figures.ts'
-import { touchPages } from './pages.ts'
 
 const root = path.join(import.meta.dirname ?? 'bench/engine', '../..')
 
@@ -30,7 +29,6 @@ export async function runPaceline(
   const scratch = mkdtempSync(path.join(os.tmpdir(), 'paceline-bench-'))
   try {
     writeFileSync(`${scratch}/plan.yaml`, JSON.stringify(planOf(one, folder, timing)))
-    if (one.kind === 'write' && !one.direct) touchPages(folder, WRITE_BYTES)
     await run(
       path.join(root, 'bin/paceline.js'),
       'run',
@@ -76,7 +74,11 @@ export function planOf(
       { op: 'write', path: '*', weight: writePercent },
     ].filter(({ weight }) => weight > 0)
   const stagesOf = (): object[] => {
-    if (one.kind === 'write') return [create(WRITE_BYTES / WRITE_OBJECT_BYTES, WRITE_OBJECT_BYTES)]
+    if (one.kind === 'write') {
+      const write = create(WRITE_BYTES / WRITE_OBJECT_BYTES, WRITE_OBJECT_BYTES)
+      // The plan does what pages.ts does for the others: the second that it takes to start would undo that.
+      return one.direct ? [write] : [write, { type: 'cleanup' }, write]
+    }
     if (one.kind === 'folders') return [{ type: 'hybrid', expected_tasks: FOLDERS, workload: [{ op: 'mkdir' }] }]
     if (one.kind === 'null')
       return [
