@@ -15,11 +15,12 @@ export function newSpread(step: Step, plan: PlanState, decision: Decision, holde
   if (decision.kind === 'start' || attendees(plan).length <= 1 + limits.spreadCopies) return null
   const listsChars = attendees(plan).length * limits.memberChars
   const chars = decision.reports.reduce((sum, { payload }) => sum + payload.length, listsChars)
+  if (chars <= limits.directCharsMax) return null
   const { state, now } = step
-  if (chars <= limits.directCharsMax || isCheaperDirect(step, plan, chars)) return null
   return {
     decision,
     chars,
+    width: isCheaperDirect(step, plan, chars) ? attendees(plan).length : limits.spreadCopies,
     connectMs: state.crowd.connectMs,
     tree: new Map(),
     deliveries: new Map(holders.map((peer) => [peer, { from: state.self.peer, at: now, tries: 0 }])),
@@ -118,7 +119,7 @@ function planTree(step: Step, plan: PlanState, lead: LeaderState, spread: Spread
   const holders = [...present].filter((peer) => lead.accepts.has(peer))
   const fewest = Math.min(...holders.map(copies))
   const roots = holders.filter((peer) => copies(peer) === fewest)
-  const width = limits.spreadCopies
+  const { width } = spread
   spread.tree = new Map([...roots, ...lacking].map((peer, at) => [peer, lacking.slice(at * width, (at + 1) * width)]))
   spread.underWay.clear()
   spread.movedAt = now

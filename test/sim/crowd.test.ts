@@ -10,6 +10,8 @@ import { hostName } from './scenario.ts'
 
 const HOSTS = Array.from({ length: 40 }, (_, at) => hostName(at))
 const CONNECT_MS = 16_000
+/** The clocks of simulated hosts begin at this time. */
+const EPOCH = 1_000_000
 const SEEDS = [1, 2, 3, 4, 5]
 
 /** `near`: the peers that share a host. */
@@ -125,6 +127,24 @@ it.each([
   cluster.run(100_000)
   expect(completed.size).toBe(HOSTS.length)
   expect(cluster.sent.has('relay')).toBe(isPassedOn)
+})
+
+it('members start together although large results reach some of them late', () => {
+  const stage = () => ({ durationMs: 1000, status: 'ok', chars: 5000 }) as const
+  const { cluster, completed, submit } = crowded(1, HOSTS, { stage, charsPerMs: 2000 })
+  const lateMs: number[] = []
+  cluster.watchers.push({
+    booted: () => undefined,
+    fed: () => undefined,
+    carried: (_, output) => {
+      if (output.type === 'run_stage' && output.sequence > 1) lateMs.push(cluster.now - output.startAt + EPOCH)
+    },
+  })
+  cluster.run(10_000)
+  submit()
+  cluster.run(200_000)
+  expect(completed.size).toBe(HOSTS.length)
+  expect(Math.max(...lateMs)).toBeLessThanOrEqual(0)
 })
 
 it('a plan starts only when all members have prepared, although that takes longer than on other hosts', () => {

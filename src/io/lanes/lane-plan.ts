@@ -131,13 +131,7 @@ export function keptFiles(work: LaneWork, lanes: number, threads: number, openMa
     laneFolders: powerBelow(Math.min(LANE_FOLDERS_MAX, left / 8 / lanes)),
     transferBytes: transferBytes(work),
     folders,
-    shared:
-      sharesRing(work) && lanes > 1
-        ? ringsFor(
-            lanes,
-            urisOf(work).every((uri) => hasOneQueue(parseUri(uri).path)),
-          )
-        : 0,
+    shared: sharesRing(work) && lanes > 1 ? ringsFor(lanes, urisOf(work).every(isOneQueueDisk)) : 0,
   }
 }
 
@@ -149,6 +143,7 @@ export function ringsFor(lanes: number, isOneQueue: boolean, cores = os.availabl
   return isOneQueue && lanes < DEEP_LANES * cores ? Math.ceil(cores / 2) : cores
 }
 
+const isOneQueueDisk = (uri: string): boolean => hasOneQueue(parseUri(uri).path)
 const isLocalDisk = (uri: string): boolean => supports(uri, 'direct') && isOnDevice(parseUri(uri).path)
 
 /**
