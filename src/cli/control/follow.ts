@@ -214,7 +214,10 @@ class PlanFollower {
     if (untried !== undefined) return untried
     if (this.#kept !== null && performance.now() - this.#kept.since >= ALONE_AFTER_MS) return null
     const now = performance.now()
-    return candidates.find(({ peerId }) => (this.#retryAt.get(peerId) ?? 0) <= now) ?? null
+    const retryAt = ({ peerId }: PeerInfo): number => this.#retryAt.get(peerId) ?? 0
+    // The one that has waited longest comes first: two silent peers would otherwise take turns, and hide all others.
+    const due = candidates.filter((peer) => retryAt(peer) <= now)
+    return due.sort((a, b) => Number(b.connected) - Number(a.connected) || retryAt(a) - retryAt(b))[0] ?? null
   }
 
   /** The answer of the member that continued alone, once the others have had time to answer. */

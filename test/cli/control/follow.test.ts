@@ -297,6 +297,20 @@ describe('no peer answers', () => {
     expect(silent).toEqual([['a', 'b']])
   })
 
+  it('asks all peers in turn, so that two silent ones do not hide a third', async () => {
+    const peers = () => ['b', 'c', 'a'].map(infoOf)
+    let isBack = false
+    const openClient = async (peer: string) => {
+      const script: Step[] = peer === 'peer-a' && isBack ? [decided(0), finished('completed', false)] : ['silence']
+      isBack ||= peer === 'peer-a'
+      return channelOf(peer, script, 0)
+    }
+    const { end } = await followFast({}, new Set(), {
+      mesh: { peerId: 'client', peers, onEvent: () => () => {}, openClient },
+    })
+    expect(end).toMatchObject({ kind: 'finished', status: 'completed' })
+  })
+
   it('gives up after a minute', async () => {
     const { end, seconds } = await followFast({ a: ['silence'], b: ['silence'] })
     expect(end).toEqual({ kind: 'lost', silent: ['a', 'b'] })
