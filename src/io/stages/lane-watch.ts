@@ -52,7 +52,8 @@ export class LaneWatch {
   readonly #endpoints: (readonly EndpointTotals[])[] = []
   #failure: LaneFailure | null = null
   #startSeen = false
-  #startTold = false
+  /** The start as it was reported. The result has the same, even if a lane that had no core notes an earlier one later. */
+  #startedAt: number | null = null
 
   /** `devices`: null if they aren't known. */
   constructor(launched: Launched, devices: readonly Device[] | null, { done, load }: WatchRules) {
@@ -108,12 +109,14 @@ export class LaneWatch {
    */
   #tellStart(options: RunOptions, isOver = false): boolean {
     const starts = this.#boards.map(({ head }) => head[HEAD.STARTED_AT] ?? 0).filter((at) => at > 0)
-    if (this.#startTold || starts.length === 0) return this.#startTold
+    if (this.#startedAt !== null || starts.length === 0) return this.#startedAt !== null
     // Lanes note their starts one after another, so the earliest one may be missing at the first look.
-    this.#startTold = isOver || this.#startSeen || starts.length === this.#boards.length
+    const isKnown = isOver || this.#startSeen || starts.length === this.#boards.length
     this.#startSeen = true
-    if (this.#startTold) options.onStarted?.(Math.min(...starts))
-    return this.#startTold
+    if (!isKnown) return false
+    this.#startedAt = Math.min(...starts)
+    options.onStarted?.(this.#startedAt)
+    return true
   }
 
   /** Resolves when all lanes have ended or were abandoned. */
@@ -185,7 +188,7 @@ export class LaneWatch {
     const boards = this.#boards
     const at = (position: number): number[] => boards.map(({ head }) => head[position] ?? 0).filter((time) => time > 0)
     const endedAt = Math.max(startAt, ...at(HEAD.ENDED_AT))
-    const startedAt = Math.min(endedAt, ...at(HEAD.STARTED_AT))
+    const startedAt = Math.min(endedAt, this.#startedAt ?? endedAt)
     const measuredAt = Math.min(endedAt, ...at(HEAD.MEASURED_AT))
     const ends = at(HEAD.ENDED_AT).map((end) => Math.max(0, end - measuredAt) / 1000)
     const seconds = measuredSeconds(boards)
