@@ -26,6 +26,8 @@ export class Driver {
   #ticking = false
   #stopped = false
   #timer: NodeJS.Timeout | undefined
+  /** The time that the timer is set for; null if it isn't set. Most steps leave it as it is. */
+  #timerAt: number | null = null
   #last = now()
 
   constructor(self: Member, carrier: Carrier) {
@@ -88,8 +90,10 @@ export class Driver {
   }
 
   #arm(): void {
-    clearTimeout(this.#timer)
     const wakeAt = this.#core.nextWakeAt()
+    if (wakeAt === this.#timerAt) return
+    clearTimeout(this.#timer)
+    this.#timerAt = wakeAt
     if (wakeAt === null || this.#stopped) return
     const wait = Math.min(TIMER_MS_MAX, Math.max(0, Math.ceil(wakeAt - now())))
     this.#timer = setTimeout(() => this.#tick(), wait)
@@ -97,6 +101,7 @@ export class Driver {
 
   /** Reads first what has arrived: a process that was busy must not think that others were silent. */
   #tick(): void {
+    this.#timerAt = null
     if (this.#ticking) return
     this.#ticking = true
     setImmediate(() => {

@@ -7,11 +7,12 @@
 import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } from 'node:crypto'
 import { noise } from '@chainsafe/libp2p-noise'
 import type { ConnectionEncrypter } from '@libp2p/interface'
+import { Uint8ArrayList } from 'uint8arraylist'
 
 type Components = Parameters<ReturnType<typeof noise>>[0]
 
 /** Bytes in one piece, or in several that are used as one. */
-type Parts = Pick<Uint8Array, 'byteLength' | 'subarray'>
+type Parts = Uint8Array | Uint8ArrayList
 
 type Cipher = (data: Parts, nonce: Uint8Array, extra: Uint8Array, key: Uint8Array, into?: Uint8Array) => Parts
 
@@ -75,13 +76,14 @@ function prepared(key: Uint8Array): KeyObject {
   return fresh
 }
 
-function seal(data: Parts, nonce: Uint8Array, extra: Uint8Array, key: Uint8Array): Uint8Array {
+/** Joins nothing: a leader sends its proposal to all members, and each copy of it brings the next full garbage collection nearer. */
+function seal(data: Parts, nonce: Uint8Array, extra: Uint8Array, key: Uint8Array): Uint8ArrayList {
   const cipher = createCipheriv(ALGORITHM, prepared(key), nonce, { authTagLength: TAG_BYTES })
   if (extra.length > 0) cipher.setAAD(extra, { plaintextLength: data.byteLength })
-  const sealed = new Uint8Array(data.byteLength + TAG_BYTES)
-  sealed.set(cipher.update(data.subarray()))
+  const sealed = new Uint8ArrayList()
+  for (const part of data instanceof Uint8Array ? [data] : data) sealed.append(cipher.update(part))
   cipher.final()
-  sealed.set(cipher.getAuthTag(), data.byteLength)
+  sealed.append(cipher.getAuthTag())
   return sealed
 }
 

@@ -3,13 +3,17 @@
  * Nagle's algorithm off, each write costs a system call, a packet and a wake-up of the other side.
  */
 
+import type { Writable } from 'node:stream'
 import type { MultiaddrConnection, Transport, Upgrader } from '@libp2p/interface'
 
 type Data = Parameters<MultiaddrConnection['send']>[0]
 
+/** The parts of a longer message go to the system as a list, which saves a copy. */
+const JOINED_BYTES_MAX = 16 * 1024
+
 /** Private members of TCP connections that we use. */
 interface SocketConnection {
-  readonly socket: { write(data: Uint8Array): boolean }
+  readonly socket: Writable
   sendData: (data: Data) => { sentBytes: number; canSendMore: boolean }
 }
 
@@ -38,12 +42,19 @@ function joining(upgrader: Upgrader): Upgrader {
 function joined(connection: MultiaddrConnection): MultiaddrConnection {
   if (isSocketConnection(connection)) {
     const { socket } = connection
-    connection.sendData = (data) => ({
-      sentBytes: data.byteLength,
-      canSendMore: socket.write(data instanceof Uint8Array ? data : data.subarray()),
-    })
+    connection.sendData = (data) => ({ sentBytes: data.byteLength, canSendMore: writeAtOnce(socket, data) })
   }
   return connection
+}
+
+/** Returns false if the socket is full. */
+function writeAtOnce(socket: Writable, data: Data): boolean {
+  if (data instanceof Uint8Array) return socket.write(data)
+  if (data.byteLength <= JOINED_BYTES_MAX) return socket.write(data.subarray())
+  socket.cork()
+  for (const part of data) socket.write(part)
+  socket.uncork()
+  return !socket.writableNeedDrain
 }
 
 function isSocketConnection(connection: object): connection is SocketConnection {

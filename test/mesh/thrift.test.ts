@@ -47,7 +47,8 @@ describe('a message', () => {
     const peers = [await world.peer('a'), await world.peer('b')]
     await met(peers)
     await led(peers)
-    const write = vi.spyOn(Socket.prototype, 'write')
+    const write = vi.spyOn(Socket.prototype, '_write')
+    const writeList = vi.spyOn(Socket.prototype, '_writev')
     const fromBytes = vi.spyOn(crypto, 'createCipheriv')
     const errors = vi.fn()
     vi.stubGlobal('RangeError', counted(RangeError, errors))
@@ -59,8 +60,11 @@ describe('a message', () => {
       const reports = peer.of('decided').flatMap(({ decision }) => ('reports' in decision ? decision.reports : []))
       expect(reports.map((report) => report.payload)).toEqual(Array.from({ length: 6 }, () => payload))
     }
-    const sizes = write.mock.calls.map(([data]) => data.length)
-    expect(Math.max(...sizes)).toBeGreaterThan(60_000)
+    // The socket has replaced each entry of the list with its bytes.
+    const lists = writeList.mock.calls.map(([parts]) => parts.reduce((sum, part) => sum + part.length, 0))
+    // A long message isn't copied into one piece.
+    expect(Math.max(...lists)).toBeGreaterThan(60_000)
+    const sizes = [...write.mock.calls.map(([data]) => data.length), ...lists]
     // Two bytes of length, a yamux header and a tag. Anything shorter is only part of a message.
     expect(Math.min(...sizes)).toBeGreaterThanOrEqual(2 + 12 + 16)
     expect(fromBytes).not.toHaveBeenCalled()
