@@ -216,7 +216,13 @@ export class PlanFeed {
   }
 }
 
-/** One client's queue: decisions always arrive, in order; a slow client misses progress. */
+/** A client gets one of this many equal digests, in case it was too slow for the first. */
+const SAME_DIGESTS = 10
+
+/**
+ * One client's queue: decisions always arrive, in order; a slow client misses progress. It leaves out what tells the client nothing
+ * new, because each document takes CPU time from the lanes.
+ */
 class Follower {
   readonly plan: PlanRef | null
   readonly done: Promise<void>
@@ -225,11 +231,16 @@ class Follower {
   readonly #alive: NodeJS.Timeout
   #wake: () => void = () => {}
   #ended = false
+  /** The content of the last digest. */
+  #readiness = ''
+  /** The last `alive` said that there is a leader. */
+  #isLed = false
+  #hasSent = false
 
   constructor(channel: ClientChannel, plan: PlanRef, leaderless: () => Leaderless | null, onDone: () => void) {
     this.plan = plan
     this.#channel = channel
-    this.#alive = setInterval(() => this.push({ type: 'alive', leaderless: leaderless() }), ALIVE_INTERVAL_MS)
+    this.#alive = setInterval(() => this.#sayAlive(leaderless()), ALIVE_INTERVAL_MS)
     this.#alive.unref()
     this.done = this.#pump()
       // The client has disconnected.
@@ -243,8 +254,22 @@ class Follower {
   push(document: NodeDocument): void {
     if (this.#ended) return
     if (isPassing(document) && this.#queue.length >= BACKLOG_MAX) return
+    if (document.type === 'digest') {
+      const { digest } = document
+      const readiness = JSON.stringify({ ...digest, digestSequence: Math.floor(digest.digestSequence / SAME_DIGESTS) })
+      if (readiness === this.#readiness) return
+      this.#readiness = readiness
+    }
+    this.#hasSent = true
     this.#queue.push(document)
     this.#wake()
+  }
+
+  #sayAlive(leaderless: Leaderless | null): void {
+    const isKnown = this.#hasSent && this.#isLed && leaderless === null
+    if (!isKnown) this.push({ type: 'alive', leaderless })
+    this.#isLed = leaderless === null
+    this.#hasSent = false
   }
 
   end(document: FinishedDocument): void {

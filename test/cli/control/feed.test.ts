@@ -1,6 +1,8 @@
 /** What a node sends to clients that follow a plan. */
 
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import type { Leaderless } from '../../../src/barrier/mod.ts'
+import { ALIVE_INTERVAL_MS, type NodeDocument } from '../../../src/cli/control/client-protocol.ts'
 import { PlanFeed } from '../../../src/cli/control/feed.ts'
 import type { ClientChannel } from '../../../src/mesh/mod.ts'
 import { madeUpRun } from '../samples.ts'
@@ -39,4 +41,28 @@ it('a node does not wait forever for a submitter', async () => {
   const drained = new PlanFeed('a', () => null).drain(2000)
   await vi.advanceTimersByTimeAsync(2000)
   await drained
+})
+
+it('a client gets only news, and a sign of life if there is none', async () => {
+  let leaderless: Leaderless | null = null
+  const feed = new PlanFeed('a', () => leaderless)
+  const sent: NodeDocument[] = []
+  const send = async (document: unknown) => void sent.push(document as NodeDocument)
+  const channel = { peer: 'client', send, documents: (async function* () {})(), close: async () => {} }
+  feed.follow(channel, { plan, start, decisions: [], observed: [], finished: null }, -1)
+  let digestSequence = 0
+  const second = async (ready: string[]) => {
+    digestSequence += 1
+    const digest = { plan, sequence: 1, digestSequence, ready, failed: [], waiting: [], dead: [] }
+    feed.onMeshEvent({ type: 'progress', digest })
+    await vi.advanceTimersByTimeAsync(ALIVE_INTERVAL_MS)
+    return sent.splice(0).map(({ type }) => type)
+  }
+  expect(await second([])).toEqual(['digest', 'alive'])
+  expect(await second([])).toEqual(['alive'])
+  expect(await second(['a'])).toEqual(['digest'])
+  leaderless = { plan, sinceMs: 60_000, members: 3, missing: [], givesUpInMs: null, next: 'quorum_lost' }
+  expect(await second(['a', 'b'])).toEqual(['digest', 'alive'])
+  leaderless = null
+  expect(await second(['a', 'b', 'c'])).toEqual(['digest', 'alive'])
 })
