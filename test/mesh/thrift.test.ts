@@ -3,6 +3,7 @@
  * reduce it. This test fails if a new version no longer has them.
  */
 
+import { Buffer } from 'node:buffer'
 import crypto from 'node:crypto'
 import { Socket } from 'node:net'
 import { afterEach, describe, expect, test, vi } from 'vitest'
@@ -61,7 +62,7 @@ describe('a message', () => {
       expect(reports.map((report) => report.payload)).toEqual(Array.from({ length: 6 }, () => payload))
     }
     // The socket has replaced each entry of the list with its bytes.
-    const lists = writeList.mock.calls.map(([parts]) => parts.reduce((sum, part) => sum + part.length, 0))
+    const lists = writeList.mock.calls.map(([parts]) => Buffer.concat(parts as unknown as Buffer[]).length)
     // A long message isn't copied into one piece.
     expect(Math.max(...lists)).toBeGreaterThan(60_000)
     const sizes = [...write.mock.calls.map(([data]) => data.length), ...lists]
