@@ -32,10 +32,15 @@ export function failuresOf(agents: readonly AgentResult[]): OpFailures[] {
 
 /** Results of format 1 have only messages with the name of an object. */
 function reasonsIn({ failures, errorSamples }: AgentResult['result'], op: string): { reason: string; count: number }[] {
-  if (failures.length > 0) return failures.filter((failure) => failure.op === op)
-  return errorSamples
-    .filter(({ message }) => message.startsWith(`${op} `))
-    .map(({ message, count }) => ({ reason: message, count }))
+  const samples = errorSamples.filter(({ message }) => message.startsWith(`${op} `))
+  if (failures.length === 0) return samples.map(({ message, count }) => ({ reason: message, count }))
+  return failures
+    .filter((failure) => failure.op === op)
+    .map(({ code, reason, count }) => {
+      // The position of a wrong byte helps nobody without its object.
+      const sample = code === 'CORRUPT' ? samples.find(({ message }) => message.endsWith(`: ${reason}`)) : undefined
+      return { reason: sample?.message.slice(op.length + 1) ?? reason, count }
+    })
 }
 
 /** "107,616 of 502,053 gets failed (21.4 %): does not exist (ENOENT)". `agents`: of the stage. */

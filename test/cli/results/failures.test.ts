@@ -3,6 +3,8 @@
 import { expect, it } from 'vitest'
 import { ResultsSoFar, type RunSummary, renderTable } from '../../../src/cli/mod.ts'
 import { exitOf } from '../../../src/cli/model/mod.ts'
+import { failuresOf } from '../../../src/cli/results/failures.ts'
+import type { OpStats } from '../../../src/io/mod.ts'
 import { madeUpRun, type StageSketch, type Work } from '../samples.ts'
 
 const latenciesNs = (count: number) => Array.from({ length: count }, () => 1000)
@@ -73,4 +75,14 @@ it('stages after the loss of an agent say that it took no part', () => {
     .split('\n')
     .filter((line) => line.includes('delta'))
   expect(warnings).toEqual([expect.stringContaining("! delta was lost. Results don't include it (stage")])
+})
+
+it.each([
+  { code: 'CORRUPT', reason: 'byte 5 is not what was written', object: 'file:///data/a.dat: ' },
+  { code: 'ENOENT', reason: MISSING, object: '' },
+])('only wrong data is reported with the name of its object: $code', ({ code, reason, object }) => {
+  const stats = [{ op: 'get', count: 9, errors: 1 } as OpStats]
+  const errorSamples = [{ message: `get file:///data/a.dat: ${reason}`, count: 1 }]
+  const result = { stats, errorSamples, failures: [{ op: 'get', code, reason, count: 1 }] }
+  expect(failuresOf([{ agent: 'a', result }])[0]?.reasons).toEqual([object + reason])
 })
