@@ -296,7 +296,7 @@ function announce(
     message,
   )
   // Behind large results the direct message is late, and a member that hears of the decision from others would request them again.
-  if (lead.spread?.width === limits.spreadCopies) step.broadcast(message)
+  if (lead.spread?.isDirect === false) step.broadcast(message)
 }
 
 export function askPromise(step: Step, peer: PeerId): void {

@@ -20,7 +20,7 @@ export function newSpread(step: Step, plan: PlanState, decision: Decision, holde
   return {
     decision,
     chars,
-    width: isCheaperDirect(step, plan, chars) ? attendees(plan).length : limits.spreadCopies,
+    isDirect: isCheaperDirect(step, plan, chars),
     connectMs: state.crowd.connectMs,
     tree: new Map(),
     deliveries: new Map(holders.map((peer) => [peer, { from: state.self.peer, at: now, tries: 0 }])),
@@ -118,8 +118,8 @@ function planTree(step: Step, plan: PlanState, lead: LeaderState, spread: Spread
     .sort((a, b) => doubt(a) - doubt(b))
   const holders = [...present].filter((peer) => lead.accepts.has(peer))
   const fewest = Math.min(...holders.map(copies))
-  const roots = holders.filter((peer) => copies(peer) === fewest)
-  const { width } = spread
+  const roots = spread.isDirect ? [state.self.peer] : holders.filter((peer) => copies(peer) === fewest)
+  const width = spread.isDirect ? lacking.length : limits.spreadCopies
   spread.tree = new Map([...roots, ...lacking].map((peer, at) => [peer, lacking.slice(at * width, (at + 1) * width)]))
   spread.underWay.clear()
   spread.movedAt = now

@@ -152,8 +152,8 @@ export interface Recall {
 export interface Spread {
   readonly decision: Decision
   readonly chars: number
-  /** Copies that each holder sends. */
-  readonly width: number
+  /** The leader sends all copies itself. */
+  readonly isDirect: boolean
   /** On a crowded host, a member first has to connect to those that it sends copies to. */
   readonly connectMs: number
   /** The members that each one passes the value on to, once it has accepted. */

@@ -11,6 +11,7 @@ import { CourseRule } from './course-rule.ts'
 import type { Proc, Watcher } from './proc.ts'
 import { SpreadRule } from './spread-rule.ts'
 import { Tally } from './tally.ts'
+import { WireRule } from './wire-rule.ts'
 
 export class Checker implements Watcher {
   readonly tally = new Tally()
@@ -20,6 +21,7 @@ export class Checker implements Watcher {
   readonly #course: CourseRule
   readonly #arming: ArmingRule
   readonly #spread: SpreadRule
+  readonly #wire = new WireRule()
 
   constructor(options: CheckerOptions) {
     this.#options = options
@@ -52,6 +54,10 @@ export class Checker implements Watcher {
         this.#agreement.said(proc, output.message)
         this.#arming.said(proc, output.message)
         this.#spread.carried(proc, output)
+        this.#wire.said(proc, output.message)
+        return
+      case 'broadcast':
+        this.#wire.said(proc, output.message)
         return
       case 'plan_proposed':
         this.#arming.proposed(proc, output)

@@ -1,6 +1,7 @@
 /** Many peers on one host know of each other at once, but their messages take seconds. Each candidate costs a handshake with every peer. */
 
 import { expect, it } from 'vitest'
+import type { PlanSpec } from '../../src/barrier/mod.ts'
 import { barrierSpec, planOf } from '../barrier/plans.ts'
 import { Checker } from './checker.ts'
 import { Cluster } from './cluster.ts'
@@ -44,10 +45,10 @@ function crowded(seed: number, near = HOSTS, more: Partial<ClusterOptions> = {})
   const slowDown = () => {
     cluster.network.weather = { ...cluster.network.weather, delayMinMs: 1000, delayMaxMs: 2500 }
   }
-  const submit = () => {
+  const submit = (more: Partial<PlanSpec> = {}) => {
     const barrier = barrierSpec('majority', { stragglerGraceMs: 600_000, barrierTimeoutMs: 600_000 })
     const plan = planOf({ submission: 's', stages: 3, barrier, agents: HOSTS.length })
-    for (const leader of cluster.leaders()) cluster.submit(leader, { ...plan, agentReadyTimeoutMs: 120_000 })
+    for (const leader of cluster.leaders()) cluster.submit(leader, { ...plan, agentReadyTimeoutMs: 120_000, ...more })
   }
   return { cluster, candidates, completed, slowDown, submit }
 }
@@ -127,6 +128,25 @@ it.each([
   cluster.run(100_000)
   expect(completed.size).toBe(HOSTS.length)
   expect(cluster.sent.has('relay')).toBe(isPassedOn)
+})
+
+it('a new leader sends large results itself, although others already hold them', () => {
+  const stage = () => ({ durationMs: 1000, status: 'ok', chars: 5000 }) as const
+  const { cluster, completed, submit } = crowded(1, HOSTS, { stage, charsPerMs: 2000 })
+  cluster.run(10_000)
+  // The first in line isn't the first member.
+  submit({ wanted: { kind: 'names', names: HOSTS.toReversed() } })
+  cluster.run(200_000, () => cluster.live().every((proc) => cluster.statusOf(proc).sequence === 1))
+  const [leader] = cluster.leaders()
+  if (leader === undefined) throw new Error('There is no leader')
+  for (const host of HOSTS.slice(-10)) cluster.cut(leader.host, host, 'drop')
+  cluster.sent.clear()
+  expect(cluster.run(200_000, () => cluster.sent.get('accept') === 10)).toBe(true)
+  cluster.crash(leader, 'kill')
+  cluster.heal()
+  cluster.run(cluster.now + 200_000)
+  expect(completed.size).toBe(HOSTS.length - 1)
+  expect(cluster.sent.has('pass')).toBe(false)
 })
 
 it('members start together although large results reach some of them late', () => {
