@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { agentOf, countOf, isRoot, onCleanup, onFiles, op, operations, runStage, tempFolder } from './helpers.ts'
+import { countOf, isRoot, onCleanup, onFiles, op, operations, runStage, tempFolder } from './helpers.ts'
 
 const canMount = isRoot && existsSync('/dev/fuse')
 
@@ -38,23 +38,19 @@ it.skipIf(!canMount).each(CASES)(
   },
 )
 
-it.skipIf(!canMount)(
-  'a mount that hangs during a listing fails the stage, and does not block the agent (needs root)',
-  async () => {
+it.skipIf(!canMount).each([false, true])(
+  'a mount that hangs during a listing fails the stage, and does not block the agent (cache dropped: %s; needs root)',
+  async (dropsCache) => {
     const folder = tempFolder()
     const script = path.join(import.meta.dirname ?? 'test/io', 'slow-mount.ts')
-    const server = spawn(process.execPath, [script, folder], { stdio: ['pipe', 'pipe', 'inherit'] })
+    const server = spawn(process.execPath, [script, folder, 'hangs'], { stdio: ['pipe', 'pipe', 'inherit'] })
     const ended = once(server, 'exit')
     await once(server.stdout, 'data')
     const { engine } = onFiles('file', folder)
-    const armed = await engine.arm(
-      operations([op('get', `file://${folder}/*`)], 10, { opTimeoutMs: 1000 }),
-      agentOf(['a'], 0),
-    )
-    server.kill('SIGSTOP')
     // Another process wakes the server, also if this one is killed.
     const rescue = spawn('sh', ['-c', `read _; kill -CONT ${server.pid}`], { stdio: ['pipe', 'ignore', 'ignore'] })
-    const result = await armed.run({ startAt: 0, signal: new AbortController().signal })
+    const work = operations([op('get', `file://${folder}/*`)], 10, { opTimeoutMs: 1000, dropsCache })
+    const result = await runStage(engine, work)
     rescue.stdin.end()
     await once(rescue, 'exit')
     server.stdin.end()

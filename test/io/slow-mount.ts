@@ -2,6 +2,7 @@
  * A file system whose reads and writes take long: a FUSE server without asynchronous direct I/O, in a process of its own. It mounts
  * itself on the folder in its first argument and serves FILES files there. New files can be written, but nothing is kept. When its
  * standard input closes, it unmounts and prints how many reads and writes it had at the same time, at most. Needs root.
+ * With a second argument, it suspends itself when its folder is first listed.
  */
 
 import { execFileSync, spawnSync } from 'node:child_process'
@@ -39,6 +40,7 @@ const ROOT = 1
 const VALID_SECONDS = 3600n
 
 const [, , folder = ''] = process.argv
+let hangs = process.argv.length > 3
 const device = openSync('/dev/fuse', 'r+')
 execFileSync(
   'mount',
@@ -143,6 +145,8 @@ function serve(request: Buffer): void {
     case CALL.CREATE:
       return answer(unique, Buffer.concat([entryOf(ROOT + FILES + ++created), Buffer.alloc(16)]))
     case CALL.READDIR:
+      if (hangs) process.kill(process.pid, 'SIGSTOP')
+      hangs = false
       return list(unique, Number(body.readBigUInt64LE(8)))
     case CALL.RELEASE:
     case CALL.RELEASEDIR:

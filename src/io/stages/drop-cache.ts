@@ -1,6 +1,7 @@
 /** Drops the cached pages of files before a stage, so that its first reads come from the storage. */
 
 import { dirname } from 'node:path'
+import { urisOf } from '../lanes/lane-plan.ts'
 import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
 import { IoError } from '../shared/errors.ts'
 import { patternsOf } from '../shared/glob.ts'
@@ -9,10 +10,12 @@ import type { Containment, ExecuteWork } from '../shared/types.ts'
 import { parseUri } from '../shared/uri.ts'
 import { FileStore } from '../stores/file.ts'
 import { Folders } from '../stores/folders.ts'
+import { whileAnswering } from '../system/answering.ts'
 import { sleep } from '../system/clock.ts'
 import { encodeName } from '../system/names.ts'
 import { moduleAdvice, native } from '../system/native.ts'
 import { linkedFile } from './listing.ts'
+import { inListingThread, type ListJob } from './op-listing.ts'
 import { afterDrop } from './own-caches.ts'
 import type { SourcePlan } from './sources.ts'
 
@@ -47,12 +50,26 @@ export async function dropCache(files: Iterable<string>, signal: AbortSignal): P
   return afterDrop(folders)
 }
 
-/** Paths of the files that a workload reads through the page cache. */
-export function* filesToRead(
-  { ops }: Pick<ExecuteWork, 'ops'>,
-  { collections, sources, toList }: SourcePlan,
-  containment: Containment,
-): Iterable<string> {
+/** The same for a workload: for files whose names are known, and for those that `job` lists. Throws IoError LANE_LOST if a mount hangs. */
+export async function dropForWorkload(
+  known: Iterable<string>,
+  job: ListJob,
+  signal: AbortSignal,
+): Promise<Diagnostic | null> {
+  const { work, ops } = job
+  const watched = { what: 'Dropping cached files', uris: urisOf(work), ms: work.opTimeoutMs, signal }
+  const warning = await whileAnswering(watched, (stop) => dropCache(known, stop))
+  if (cachedPatterns(ops).length === 0) return warning
+  return (await inListingThread<Diagnostic | null>('drop', job, signal)) ?? warning
+}
+
+/** Blocks its thread. */
+export function dropListed({ ops, containment }: ListJob, signal: AbortSignal): Promise<Diagnostic | null> {
+  return dropCache(listedToRead(ops, containment), signal)
+}
+
+/** Paths of the prepared files that a workload reads through the page cache. */
+export function* preparedToRead({ ops }: ExecuteWork, { collections, sources }: SourcePlan): Iterable<string> {
   const place = { dir: '', name: '' }
   for (const [position, source] of sources.entries()) {
     if (source.kind !== 'collections' || !isRead(ops[position])) continue
@@ -69,10 +86,19 @@ export function* filesToRead(
       }
     }
   }
+}
+
+function cachedPatterns(ops: ListJob['ops']): ReturnType<typeof patternsOf> {
+  return ops
+    .filter(isRead)
+    .flatMap(patternsOf)
+    .filter(({ folder }) => supports(folder, 'pageCache'))
+}
+
+function* listedToRead(ops: ListJob['ops'], containment: Containment): Iterable<string> {
   const folders = new Folders(containment, HELD_MAX)
   try {
-    for (const { folder, prefix, rest, single } of toList.filter(isRead).flatMap(patternsOf)) {
-      if (!supports(folder, 'pageCache')) continue
+    for (const { folder, prefix, rest, single } of cachedPatterns(ops)) {
       const root = parseUri(folder).path
       if (single) yield root + prefix
       else yield* listed(new FileStore(folder, folders), (name) => rest.test(name), root, containment)

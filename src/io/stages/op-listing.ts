@@ -9,7 +9,7 @@ import { hasStretches, MAKER } from '../lanes/workload-load.ts'
 import { putNames } from '../shared/collections.ts'
 import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
 import { opEffects } from '../shared/effects.ts'
-import { codeOf, IoError } from '../shared/errors.ts'
+import { codeOf } from '../shared/errors.ts'
 import { patternsOf } from '../shared/glob.ts'
 import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../shared/limits.ts'
 import { hashNumbers, hashText, Random } from '../shared/random.ts'
@@ -20,16 +20,13 @@ import type { HttpStore } from '../stores/http/store.ts'
 import { Stores } from '../stores/mod.ts'
 import { openRemote, type RemoteSettings } from '../stores/remote.ts'
 import { ObjectRef } from '../stores/types.ts'
-import { untilAnswering } from '../system/answering.ts'
-import { sleep } from '../system/clock.ts'
+import { whileAnswering } from '../system/answering.ts'
 import { inTurns, type ListedObjects, listObjects, packNames } from './listing.ts'
 import { failEmpty } from './sources.ts'
 
 /** Sizes that are asked for at the same time. */
 const SIZES_AT_ONCE = 64
 
-/** How often a mount must answer during a listing, ms. */
-const ASK_MS = 500
 /** In a package it is JavaScript, see scripts/dist.js. */
 const ENTRY = new URL(import.meta.url.endsWith('.ts') ? './list-worker.ts' : './list-worker.js', import.meta.url)
 
@@ -52,27 +49,24 @@ interface Lister extends ListJob, Pick<Listed, 'warnings'> {
   readonly stores: Stores
 }
 
-/** Calls on files block their thread, so they get one of their own. Throws IoError LANE_LOST if a mount stops answering. */
 export async function listWithoutBlocking(job: ListJob, signal: AbortSignal): Promise<Listed> {
-  const folders = job.ops.flatMap(patternsOf).flatMap(({ folder }) => (kindOf(folder) === 'files' ? folder : []))
-  if (folders.length === 0) return await listAll(job, signal)
-  const worker = new Worker(ENTRY, { workerData: job, name: 'listing' })
-  const ended = new AbortController()
-  const stop = AbortSignal.any([signal, ended.signal])
-  const untilHanging = async (): Promise<never> => {
-    for (;;) {
-      await sleep(ASK_MS, stop)
-      await untilAnswering(folders, job.work.opTimeoutMs, stop).catch((error) => {
-        throw new IoError('LANE_LOST', `The listing hangs. ${error.message}`)
-      })
-    }
-  }
+  const hasFiles = job.ops.flatMap(patternsOf).some(({ folder }) => kindOf(folder) === 'files')
+  return hasFiles ? await inListingThread<Listed>('list', job, signal) : await listAll(job, signal)
+}
+
+/**
+ * Calls on files block their thread, so they get one of their own, which does a task of list-worker.ts. Throws IoError LANE_LOST if a
+ * mount stops answering.
+ */
+export async function inListingThread<T>(task: 'list' | 'drop', job: ListJob, signal: AbortSignal): Promise<T> {
+  const folders = job.ops.flatMap(patternsOf).map(({ folder }) => folder)
+  const worker = new Worker(ENTRY, { workerData: { task, job }, name: 'listing' })
   try {
-    const [answer] = await Promise.race([once(worker, 'message'), untilHanging()])
-    if ('listings' in answer) return answer
+    const watched = { what: 'The listing', uris: folders, ms: job.work.opTimeoutMs, signal }
+    const [answer] = await whileAnswering(watched, () => once(worker, 'message'))
+    if ('value' in answer) return answer.value
     throw Object.assign(new Error(answer.message), { code: answer.code })
   } finally {
-    ended.abort()
     worker.unref()
     worker.terminate().catch(() => {})
   }

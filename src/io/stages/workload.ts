@@ -15,7 +15,7 @@ import type { ExecuteWork, RunOptions, StageResult } from '../shared/types.ts'
 import { announceStart } from '../system/begin.ts'
 import { now, sleep } from '../system/clock.ts'
 import { scriptOfCheckpoint } from './checkpoints.ts'
-import { dropCache, filesToRead, isRead } from './drop-cache.ts'
+import { dropForWorkload, isRead, preparedToRead } from './drop-cache.ts'
 import { Gaps } from './gaps.ts'
 import { headSum, totalsOf } from './gauge.ts'
 import { scriptOfTrace } from './kv-cache.ts'
@@ -95,9 +95,10 @@ class Workload {
     for (const agent of plan?.lost ?? []) warnings.push(diagnostic('SHARE_UNFINISHED', { agent }))
     // All ops of the workload may be for other agents.
     if (laneGroups(work, context).length === 0) return async (options) => this.#idle(await this.#whenDue(options))
+    const job = { ops: plan?.toList ?? [], work, context, containment: stage.containment, remote: stage.remote }
     if (work.dropsCache === true && (plan !== null || this.#cached.length > 0)) {
-      const files = plan === null ? this.#cached : filesToRead(work, plan, stage.containment)
-      const warning = await dropCache(files, runtime.closing)
+      const files = plan === null ? this.#cached : preparedToRead(work, plan)
+      const warning = await dropForWorkload(files, job, runtime.closing)
       if (warning !== null) warnings.push(warning)
     }
     if (plan === null || plan.toList.length === 0) {
@@ -108,7 +109,6 @@ class Workload {
     // Lanes start after the listing instead of at the common start.
     return async (options) => {
       await announceStart(options)
-      const job = { ops: plan.toList, work, context, containment: stage.containment, remote: stage.remote }
       const listed = await listWithoutBlocking(job, options.signal)
       warnings.push(...listed.warnings)
       const launched = await this.#launch(listed.listings)

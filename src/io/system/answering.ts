@@ -11,6 +11,8 @@ import { sleep } from './clock.ts'
 
 const PLACES_MAX = 32
 const LOOK_MS = 200
+/** How often a mount must answer while something works on it, ms. */
+const ASK_MS = 500
 
 /** Questions without an answer, by path. Each one holds one of the runtime's few threads for files, so none is asked twice. */
 const open = new Map<string, Promise<void>>()
@@ -29,6 +31,34 @@ export async function untilAnswering(uris: readonly string[], ms: number, signal
     } finally {
       answered.abort()
     }
+  }
+}
+
+interface Watched {
+  /** The subject of the error's sentence. */
+  readonly what: string
+  readonly uris: readonly string[]
+  readonly ms: number
+  readonly signal: AbortSignal
+}
+
+/** Waits for `act`, which must not block this thread. Throws IoError LANE_LOST if a mount doesn't answer for `ms` meanwhile. */
+export async function whileAnswering<T>(watched: Watched, act: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  const { what, uris, ms, signal } = watched
+  const ended = new AbortController()
+  const stop = AbortSignal.any([signal, ended.signal])
+  const untilHanging = async (): Promise<never> => {
+    for (;;) {
+      await sleep(ASK_MS, stop)
+      await untilAnswering(uris, ms, stop).catch((error) => {
+        throw new IoError('LANE_LOST', `${what} hangs. ${error.message}`)
+      })
+    }
+  }
+  try {
+    return await Promise.race([act(stop), untilHanging()])
+  } finally {
+    ended.abort()
   }
 }
 
