@@ -7,10 +7,18 @@ import type { Outage } from '../results/mod.ts'
 /** If only the leader was lost, there is a new one much earlier. */
 const LEADERLESS_MS_MIN = 1000
 
+interface Loss {
+  /** The last message before the leader was lost, and when the loss was noticed. */
+  readonly heardAt: number
+  readonly at: number
+  /** The leader, if its connection was closed. */
+  readonly closed: string | null
+}
+
 export class Outages {
   readonly #now: () => number
-  /** The last message before the leader was lost, and when the loss was noticed; null while there is a leader. */
-  #lost: { readonly heardAt: number; readonly at: number } | null = null
+  /** Null while there is a leader. */
+  #lost: Loss | null = null
   #ended: Outage[] = []
   #decidedAt = 0
 
@@ -19,14 +27,22 @@ export class Outages {
   }
 
   /** `status`: after the event. */
-  note({ type }: MeshEvent, status: () => CoreStatus): void {
+  note(event: MeshEvent, status: () => CoreStatus): void {
     const at = this.#now()
-    if (type === 'decided') this.#decidedAt = at
-    // Members may not have spoken with each other for long, but a decision shows that the majority was in reach.
-    if (type === 'leader_lost') this.#lost ??= { heardAt: Math.max(this.#decidedAt, at - silenceOfMost(status())), at }
-    if (type !== 'leader_elected' || this.#lost === null) return
-    if (at - this.#lost.at >= LEADERLESS_MS_MIN) this.#ended.push({ from: this.#lost.heardAt, until: at })
+    if (event.type === 'decided') this.#decidedAt = at
+    if (event.type === 'leader_lost') this.#lost ??= this.#lossOf(event.ballot.peer, status(), at)
+    const lost = this.#lost
+    if (event.type !== 'leader_elected' || lost === null) return
     this.#lost = null
+    // The leader's process has ended. On a busy host, the election that follows may take seconds.
+    const hasDied = lost.closed !== null && !isConnected(status(), lost.closed)
+    if (!hasDied && at - lost.at >= LEADERLESS_MS_MIN) this.#ended.push({ from: lost.heardAt, until: at })
+  }
+
+  #lossOf(leader: string, status: CoreStatus, at: number): Loss {
+    // Members may not have spoken with each other for long, but a decision shows that the majority was in reach.
+    const heardAt = Math.max(this.#decidedAt, at - silenceOfMost(status))
+    return { heardAt, at, closed: isConnected(status, leader) ? null : leader }
   }
 
   /** Those that have ended since the last call. */
@@ -35,6 +51,10 @@ export class Outages {
     this.#ended = []
     return ended
   }
+}
+
+function isConnected({ self, peers }: CoreStatus, peer: string): boolean {
+  return peer === self.peer || peers.some(({ member, connected }) => member.peer === peer && connected)
 }
 
 /** How long ago this peer last heard enough members for a majority, ms. */

@@ -6,12 +6,12 @@ import { Outages } from '../../../src/cli/agent/outages.ts'
 
 const member = (name: string) => ({ peer: name, name, incarnation: '1' })
 
-/** Of agent a, which last heard b and c so long ago, ms. */
-function status(silences: Readonly<Record<string, number>>): CoreStatus {
+/** Of agent a, which last heard b and c so long ago, ms. `closed`: a peer without a connection. */
+function status(silences: Readonly<Record<string, number>>, closed: string): CoreStatus {
   const members = ['a', ...Object.keys(silences)].map(member)
   const peers = Object.entries(silences).map(([name, lastHeardMs]) => ({
     member: member(name),
-    connected: true,
+    connected: name !== closed,
     lastHeardMs,
   }))
   return { self: member('a'), members, peers } as unknown as CoreStatus
@@ -22,9 +22,16 @@ function watch() {
   const outages = new Outages(() => time)
   return {
     outages,
-    after: (ms: number, type: 'leader_lost' | 'leader_elected' | 'decided', silences = { b: 3000, c: 3100 }) => {
+    after: (
+      ms: number,
+      type: 'leader_lost' | 'leader_elected' | 'decided',
+      silences = { b: 3000, c: 3100 },
+      closed = '',
+    ) => {
       time += ms
-      outages.note({ type } as Parameters<Outages['note']>[0], () => status(silences))
+      outages.note({ type, ballot: { term: 1, peer: 'b' } } as Parameters<Outages['note']>[0], () =>
+        status(silences, closed),
+      )
     },
   }
 }
@@ -50,6 +57,16 @@ it('a lost leader that is replaced at once is no outage', () => {
   after(0, 'leader_lost')
   after(200, 'leader_elected')
   expect(outages.take()).toEqual([])
+})
+
+it.each([
+  { what: 'died is no outage, however long the election takes', closed: 'b', count: 0 },
+  { what: 'is connected again was out of reach', closed: '', count: 1 },
+])('a leader that $what', ({ closed, count }) => {
+  const { outages, after } = watch()
+  after(0, 'leader_lost', undefined, 'b')
+  after(4000, 'leader_elected', undefined, closed)
+  expect(outages.take()).toHaveLength(count)
 })
 
 it('an outage that lasts is not reported before its end', () => {
