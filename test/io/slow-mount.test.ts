@@ -5,7 +5,19 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { countOf, isRoot, onCleanup, onFiles, op, operations, runStage, tempFolder } from './helpers.ts'
+import type { StageProgress } from '../../src/io/mod.ts'
+import {
+  context,
+  countOf,
+  execute,
+  isRoot,
+  onCleanup,
+  onFiles,
+  op,
+  operations,
+  runStage,
+  tempFolder,
+} from './helpers.ts'
 
 const canMount = isRoot && existsSync('/dev/fuse')
 
@@ -41,20 +53,63 @@ it.skipIf(!canMount).each(CASES)(
 it.skipIf(!canMount).each([false, true])(
   'a mount that hangs during a listing fails the stage, and does not block the agent (cache dropped: %s; needs root)',
   async (dropsCache) => {
-    const folder = tempFolder()
-    const script = path.join(import.meta.dirname ?? 'test/io', 'slow-mount.ts')
-    const server = spawn(process.execPath, [script, folder, 'hangs'], { stdio: ['pipe', 'pipe', 'inherit'] })
-    const ended = once(server, 'exit')
-    await once(server.stdout, 'data')
-    const { engine } = onFiles('file', folder)
-    // Another process wakes the server, also if this one is killed.
-    const rescue = spawn('sh', ['-c', `read _; kill -CONT ${server.pid}`], { stdio: ['pipe', 'ignore', 'ignore'] })
-    const work = operations([op('get', `file://${folder}/*`)], 10, { opTimeoutMs: 1000, dropsCache })
+    await using mount = await hangingMount('hangs')
+    const { engine } = onFiles('file', mount.folder)
+    const work = operations([op('get', `file://${mount.folder}/*`)], 10, { opTimeoutMs: 1000, dropsCache })
     const result = await runStage(engine, work)
-    rescue.stdin.end()
-    await once(rescue, 'exit')
-    server.stdin.end()
-    await ended
     expect(result).toMatchObject({ code: 'LANE_LOST', reason: expect.stringContaining('The listing hangs') })
   },
 )
+
+it.skipIf(!canMount)(
+  'a stage that is cancelled while its mount hangs keeps its results, and does not blame Paceline (needs root)',
+  async () => {
+    await using mount = await hangingMount()
+    const { engine } = onFiles('direct', mount.folder)
+    const reads = op('get', `direct://${mount.folder}/*`, { rangeBytes: 4096 })
+    const cancel = new AbortController()
+    const onProgress = ({ ops, waiting }: StageProgress) => {
+      if (ops > 0) mount.hang()
+      if (waiting !== undefined) cancel.abort()
+    }
+    // The kernel has to ask the server for a folder that doesn't exist.
+    const targets = [`direct://${mount.folder}/missing/`]
+    const work = execute([reads], { durationMs: 60_000, concurrency: 2 })
+    const result = await runStage(engine, work, context({ targets }), { signal: cancel.signal, onProgress })
+    expect(result).toMatchObject({ code: 'CANCELLED', storage: [] })
+    expect(countOf(result, 'get').count).toBeGreaterThan(0)
+    const codes = result.diagnostics?.map(({ code }) => code)
+    expect(codes).toContain('LANES_ABANDONED')
+    expect(codes).not.toContain('LANES_IDLE')
+  },
+)
+
+it.skipIf(!canMount)('a target that hangs does not block a stage that uses another one (needs root)', async () => {
+  await using mount = await hangingMount()
+  const { engine } = onFiles('file', mount.folder)
+  mount.hang()
+  const targets = [`file://${mount.folder}/missing/`]
+  const result = await runStage(engine, operations([op('put', 'null://x/')], 10), context({ targets }))
+  expect(result).toMatchObject({ status: 'ok', storage: [] })
+})
+
+/** `flags`: for slow-mount.ts. */
+async function hangingMount(...flags: string[]) {
+  const folder = tempFolder()
+  const script = path.join(import.meta.dirname ?? 'test/io', 'slow-mount.ts')
+  const server = spawn(process.execPath, [script, folder, ...flags], { stdio: ['pipe', 'pipe', 'inherit'] })
+  const ended = once(server, 'exit')
+  await once(server.stdout, 'data')
+  // Another process wakes the server, also if this one is killed.
+  const rescue = spawn('sh', ['-c', `read _; kill -CONT ${server.pid}`], { stdio: ['pipe', 'ignore', 'ignore'] })
+  return {
+    folder,
+    hang: () => server.kill('SIGSTOP'),
+    async [Symbol.asyncDispose]() {
+      rescue.stdin.end()
+      await once(rescue, 'exit')
+      server.stdin.end()
+      await ended
+    },
+  }
+}

@@ -64,8 +64,7 @@ class PlanEngine implements Engine {
         if (this.#armed !== armed) return failedNow(new IoError('BAD_WORK', 'Another stage has been armed since'))
         this.#armed = null
         const result = await armed.run(options)
-        // A mount on which lanes hang would stop this thread too.
-        return { ...result, storage: result.code === 'LANE_LOST' ? [] : describe() }
+        return { ...result, storage: result.code === 'LANE_LOST' ? [] : await describe() }
       },
     }
   }

@@ -6,9 +6,12 @@ import type { StoreOptions, TargetStorage } from '../shared/types.ts'
 import { isLocal, isRemote, parseUri } from '../shared/uri.ts'
 import { mountOf } from '../stores/mounts.ts'
 import { serversOf } from '../stores/remote.ts'
+import { untilAnswering } from '../system/answering.ts'
 
 /** Targets of one result, at most. */
 const TARGETS_MAX = 32
+/** A target that takes longer to answer is left for a later stage, ms. */
+const PATIENCE_MS = 2000
 
 export class TargetLog {
   readonly #known = new Set<string>()
@@ -18,18 +21,27 @@ export class TargetLog {
     uris: readonly string[],
     endpoint: string | null,
     options?: StoreOptions,
-  ): Promise<() => readonly TargetStorage[]> {
+  ): Promise<() => Promise<readonly TargetStorage[]>> {
     const fresh = [...new Set(uris)].filter((uri) => !this.#known.has(uri)).slice(0, TARGETS_MAX)
-    const onFiles = fresh.filter((uri) => isLocal(parseUri(uri).scheme))
+    const onFiles = await ifAnswering(fresh.filter((uri) => isLocal(parseUri(uri).scheme)))
     const missing = new Set(onFiles.filter((uri) => !existsSync(pathOf(uri))))
     const onServers = await Promise.all(fresh.filter(isRemote).map((uri) => onServer(uri, endpoint, options)))
-    return () => {
-      const found = onFiles.filter((uri) => existsSync(pathOf(uri))).map((uri) => onFileSystem(uri, missing.has(uri)))
+    return async () => {
+      const there = (await ifAnswering(onFiles)).filter((uri) => existsSync(pathOf(uri)))
+      const found = there.map((uri) => onFileSystem(uri, missing.has(uri)))
       const news = [...onServers.flat(), ...found].filter(({ uri }) => !this.#known.has(uri))
       for (const { uri } of news) this.#known.add(uri)
       return news
     }
   }
+}
+
+/** None if a mount hangs, even one that the stage doesn't use: a look at it would stop this thread. */
+function ifAnswering(uris: readonly string[]): Promise<readonly string[]> {
+  return untilAnswering(uris, PATIENCE_MS).then(
+    () => uris,
+    () => [],
+  )
 }
 
 function onFileSystem(uri: string, created: boolean): TargetStorage {

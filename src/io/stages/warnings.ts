@@ -82,6 +82,8 @@ export function engineLimits(work: ExecuteWork, result: StageResult): Diagnostic
   const { seconds, stats, measuring } = result
   // These lanes wait on purpose.
   if (isPaced(work) || work.pace !== undefined || work.checkpoint !== undefined) return []
+  // Operations that never ended aren't counted, so their lanes would look idle.
+  if (result.diagnostics?.some(({ code }) => code === 'LANES_ABANDONED')) return []
   const { busyShare, lanes, laneOpsMin } = measuring
   const ops = stats.reduce((sum, { count }) => sum + count, 0)
   const errors = stats.reduce((sum, one) => sum + one.errors, 0)
