@@ -76,7 +76,7 @@ function prepared(key: Uint8Array): KeyObject {
   return fresh
 }
 
-/** Joins nothing: a leader sends its proposal to all members, and each copy of it brings the next full garbage collection nearer. */
+/** Encrypts the parts without joining them. A leader does this for each member, and the copies would cause full garbage collections. */
 function seal(data: Parts, nonce: Uint8Array, extra: Uint8Array, key: Uint8Array): Uint8ArrayList {
   const cipher = createCipheriv(ALGORITHM, prepared(key), nonce, { authTagLength: TAG_BYTES })
   if (extra.length > 0) cipher.setAAD(extra, { plaintextLength: data.byteLength })

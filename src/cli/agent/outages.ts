@@ -34,7 +34,7 @@ export class Outages {
     const lost = this.#lost
     if (event.type !== 'leader_elected' || lost === null) return
     this.#lost = null
-    // The leader's process has ended. On a busy host, the election that follows may take seconds.
+    // A leader that stays disconnected has died. That isn't an outage of this agent, even if the election takes seconds.
     const hasDied = lost.closed !== null && !isConnected(status(), lost.closed)
     if (!hasDied && at - lost.at >= LEADERLESS_MS_MIN) this.#ended.push({ from: lost.heardAt, until: at })
   }

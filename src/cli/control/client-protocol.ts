@@ -22,7 +22,7 @@ import type { PeerInfo } from '../../mesh/mod.ts'
 import { type Observation, observationSchema } from '../results/mod.ts'
 import { type Gathering, gatheringSchema } from './gathering.ts'
 
-/** A node sends `alive` this often, unless other documents show it. After SILENCE_MAX_MS without a document the client gives up. */
+/** A node with nothing else to send sends `alive` this often. After SILENCE_MAX_MS without a document the client gives up. */
 export const ALIVE_INTERVAL_MS = 1000
 export const SILENCE_MAX_MS = 4000
 /** Length of a queue, on either side, from which on a slow reader misses progress (see `isPassing`). */

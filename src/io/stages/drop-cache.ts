@@ -63,7 +63,7 @@ export async function dropForWorkload(
   return (await inListingThread<Diagnostic | null>('drop', job, signal)) ?? warning
 }
 
-/** Blocks its thread. */
+/** Lists and drops the files that no prepare stage names. It blocks, so it runs in the listing thread. */
 export function dropListed({ ops, containment }: ListJob, signal: AbortSignal): Promise<Diagnostic | null> {
   return dropCache(listedToRead(ops, containment), signal)
 }

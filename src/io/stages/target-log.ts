@@ -36,7 +36,7 @@ export class TargetLog {
   }
 }
 
-/** None if a mount hangs, even one that the stage doesn't use: a look at it would stop this thread. */
+/** Returns no URIs if one of their mounts hangs, because a synchronous call on it would block this thread. */
 function ifAnswering(uris: readonly string[]): Promise<readonly string[]> {
   return untilAnswering(uris, PATIENCE_MS).then(
     () => uris,
