@@ -21,7 +21,6 @@ import {
 
 const canMount = isRoot && existsSync('/dev/fuse')
 
-/** Fewer than the files, because the kernel reads each page only once. */
 const LANES = 8
 
 const CASES = ['direct', 'file'].flatMap((scheme) => [['get', scheme] as const, ['put', scheme] as const])
@@ -31,7 +30,9 @@ it.skipIf(!canMount).each(CASES)(
   async (name, scheme) => {
     const folder = tempFolder()
     const script = path.join(import.meta.dirname ?? 'test/io', 'slow-mount.ts')
-    const server = spawn(process.execPath, [script, folder], { stdio: ['pipe', 'pipe', 'inherit'] })
+    const server = spawn(process.execPath, [script, folder, `--together=${LANES}`], {
+      stdio: ['pipe', 'pipe', 'inherit'],
+    })
     const ended = once(server, 'exit')
     onCleanup(async () => {
       server.stdin.end()
@@ -53,7 +54,7 @@ it.skipIf(!canMount).each(CASES)(
 it.skipIf(!canMount).each([false, true])(
   'a mount that hangs during a listing fails the stage, and does not block the agent (cache dropped: %s; needs root)',
   async (dropsCache) => {
-    await using mount = await hangingMount('hangs')
+    await using mount = await hangingMount('--hangs-at=READDIR')
     const { engine } = onFiles('file', mount.folder)
     const work = operations([op('get', `file://${mount.folder}/*`)], 10, { opTimeoutMs: 1000, dropsCache })
     const result = await runStage(engine, work)

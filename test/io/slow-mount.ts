@@ -2,16 +2,22 @@
  * A file system whose reads and writes take long: a FUSE server without asynchronous direct I/O, in a process of its own. It mounts
  * itself on the folder in its first argument and serves FILES files there. New files can be written, but nothing is kept. When its
  * standard input closes, it unmounts and prints how many reads and writes it had at the same time, at most. Needs root.
- * With a second argument, it suspends itself when its folder is first listed.
+ *
+ * --together N: it holds the first reads and writes until N have arrived, however late the last one comes.
+ * --hangs-at CALL: it suspends itself at the first such call.
  */
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { openSync, read, writeSync } from 'node:fs'
 import process from 'node:process'
+import { parseArgs } from 'node:util'
 
 const FILES = 16
-const FILE_BYTES = 65_536
+/** So large that lanes choose different pages: the kernel asks only once for each. */
+const FILE_BYTES = 2 ** 30
 const TRANSFER_MS = 40
+/** When it stops waiting for transfers that come one after another, ms. */
+const TOGETHER_MS_MAX = 20_000
 
 /** Opcodes of fuse(4). */
 const CALL = {
@@ -32,6 +38,7 @@ const CALL = {
   INTERRUPT: 36,
   BATCH_FORGET: 42,
 } as const
+const FOPEN_KEEP_CACHE = 2
 const ENOENT = 2
 const ENOSYS = 38
 const HEADER_BYTES = 40
@@ -39,8 +46,12 @@ const ANSWER_BYTES = 16
 const ROOT = 1
 const VALID_SECONDS = 3600n
 
-const [, , folder = ''] = process.argv
-let hangs = process.argv.length > 3
+const { positionals, values } = parseArgs({
+  allowPositionals: true,
+  options: { together: { type: 'string', default: '1' }, 'hangs-at': { type: 'string' } },
+})
+const [folder = ''] = positionals
+let hangsAt: number | undefined = CALL[values['hangs-at'] as keyof typeof CALL]
 const device = openSync('/dev/fuse', 'r+')
 execFileSync(
   'mount',
@@ -53,6 +64,7 @@ execFileSync(
 let transfers = 0
 let created = 0
 let transfersMost = 0
+const gathered = Promise.withResolvers<void>()
 
 function answer(unique: bigint, body: Buffer, error = 0): void {
   const head = Buffer.alloc(ANSWER_BYTES)
@@ -104,7 +116,10 @@ function list(unique: bigint, from: number): void {
 
 function answerLater(unique: bigint, body: Buffer): void {
   transfersMost = Math.max(transfersMost, ++transfers)
-  setTimeout(() => {
+  if (transfers >= Number(values.together)) gathered.resolve()
+  else setTimeout(gathered.resolve, TOGETHER_MS_MAX)
+  setTimeout(async () => {
+    await gathered.promise
     transfers -= 1
     answer(unique, body)
   }, TRANSFER_MS)
@@ -115,6 +130,10 @@ function serve(request: Buffer): void {
   const unique = request.readBigUInt64LE(8)
   const node = Number(request.readBigUInt64LE(16))
   const body = request.subarray(HEADER_BYTES)
+  if (call === hangsAt) {
+    hangsAt = undefined
+    process.kill(process.pid, 'SIGSTOP')
+  }
   switch (call) {
     case CALL.INIT: {
       const settings = Buffer.alloc(64)
@@ -130,13 +149,18 @@ function serve(request: Buffer): void {
       validity.writeBigUInt64LE(VALID_SECONDS, 0)
       return answer(unique, Buffer.concat([validity, attributes(node)]))
     }
-    case CALL.OPEN:
+    case CALL.OPEN: {
+      const opened = Buffer.alloc(16)
+      // Otherwise the kernel drops the file's pages, and so waits for another lane's read of the same file.
+      opened.writeUInt32LE(FOPEN_KEEP_CACHE, 8)
+      return answer(unique, opened)
+    }
     case CALL.OPENDIR:
       return answer(unique, Buffer.alloc(16))
     case CALL.STATFS:
       return answer(unique, Buffer.alloc(80))
     case CALL.READ:
-      return answerLater(unique, Buffer.alloc(Math.min(body.readUInt32LE(16), FILE_BYTES)))
+      return answerLater(unique, Buffer.alloc(body.readUInt32LE(16)))
     case CALL.WRITE: {
       const written = Buffer.alloc(8)
       written.writeUInt32LE(body.readUInt32LE(16), 0)
@@ -145,8 +169,6 @@ function serve(request: Buffer): void {
     case CALL.CREATE:
       return answer(unique, Buffer.concat([entryOf(ROOT + FILES + ++created), Buffer.alloc(16)]))
     case CALL.READDIR:
-      if (hangs) process.kill(process.pid, 'SIGSTOP')
-      hangs = false
       return list(unique, Number(body.readBigUInt64LE(8)))
     case CALL.RELEASE:
     case CALL.RELEASEDIR:
