@@ -222,6 +222,7 @@ function createdText({ iterations, mayEndEarly }: StageWorks<ExecuteWork>): stri
     ...(limit === null ? [] : [`${plural(limit * iterations.length, 'operation')} per agent`]),
   ].join(' or ')
   if (!Number.isFinite(objects)) return `as much as it can in ${ends}`
-  const amount = `${plural(Math.round(objects), 'object')}${bytes === 0 ? '' : ` (${formatBytes(Math.round(bytes))})`}`
+  const areFolders = iterations.flat().every(({ work }) => work.ops.filter(creates).every(({ op }) => op === 'mkdir'))
+  const amount = `${plural(Math.round(objects), areFolders ? 'folder' : 'object')}${bytes === 0 ? '' : ` (${formatBytes(Math.round(bytes))})`}`
   return `${mayEndEarly || (limit !== null && Number.isFinite(seconds)) ? 'up to ' : ''}about ${amount} in ${ends}`
 }

@@ -30,6 +30,11 @@ it.each([
   expect(effectsOf(['type: prepare', `${stage}, ${MIX}`], more)).toContain(`to ${X}d/, and ${amount} to ${X}new/.`)
 })
 
+it('counts what mkdir makes as folders', () => {
+  const stage = 'type: hybrid, expected_tasks: 100, workload: [{ op: mkdir, path: dirs/ }]'
+  expect(effectsOf([stage], '')).toContain(`writes about 300 folders in 100 operations per agent to ${X}dirs/.`)
+})
+
 it('names a fixed rate as that of all agents', () => {
   const reads = 'type: execute, workload: [{ op: get, path: "d/*" }]'
   expect(effectsOf([reads], 'io_rate: 500')).toBe('The workload runs at 3 agents × 500 = 1,500 ops/s.')
