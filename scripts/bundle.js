@@ -124,7 +124,7 @@ const groups = [
 
 /** The threads of the load engine in their own files, so that their hot code has no module boundaries. */
 async function makeLanes(bundler, project, home, places) {
-  const input = path.join(project, 'src/io/lanes/thread.ts')
+  const input = path.join(project, 'src/io/stages/thread.ts')
   if (!existsSync(input)) return
   const output = { dir: home, format: 'cjs', comments: false, entryFileNames: LANES, chunkFileNames: 'lanes-[hash].js' }
   const made = await bundler.build({ input, platform: 'node', plugins: [ownPlaces(places)], output })
@@ -134,16 +134,16 @@ async function makeLanes(bundler, project, home, places) {
 }
 
 const LANES = 'lanes.js'
-/** src/io/lanes/pool.ts expects the entry point of its threads beside itself, under this name. */
+/** src/io/stages/threads.ts expects the entry point of its threads beside itself, under this name. */
 const LANE_STARTER = 'thread.js'
-const STARTS_LANES = /src.io.lanes.pool\.ts$/
+const STARTS_LANES = /src.io.stages.threads\.ts$/
 
 /** Sources still find the files beside them; lanes are started from the bundle. */
 const ownPlaces = ({ source, inBundle }) => ({
   name: 'own-places',
   transform: (code, id) =>
     code.includes('import.meta.url')
-      ? code.replaceAll('import.meta.url', STARTS_LANES.test(id) ? inBundle('pool.js') : source(id))
+      ? code.replaceAll('import.meta.url', STARTS_LANES.test(id) ? inBundle('threads.js') : source(id))
       : undefined,
 })
 

@@ -4,8 +4,8 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { expect, it } from 'vitest'
 import { keptFiles, ringsFor } from '../../src/io/lanes/lane-plan.ts'
-import { LanePool } from '../../src/io/lanes/pool.ts'
 import { createEngine, resolveContainment } from '../../src/io/mod.ts'
+import { newPool } from '../../src/io/stages/threads.ts'
 import { isOnDevice } from '../../src/io/stores/mounts.ts'
 import { native } from '../../src/io/system/native.ts'
 import { context, execute, objectSet, onCleanup, op, prepare, runStage, tempFolder } from './helpers.ts'
@@ -29,7 +29,7 @@ it('an engine that is closed while it arms a stage starts no more threads', asyn
 })
 
 it('a closed pool gives no threads, not even to a stage that is waiting for them', async () => {
-  const pool = new LanePool()
+  const pool = newPool()
   const waiting = pool.take(3)
   const refused = expect(waiting).rejects.toMatchObject({ code: 'LANE_LOST' })
   await pool.close()
@@ -38,7 +38,7 @@ it('a closed pool gives no threads, not even to a stage that is waiting for them
 })
 
 it('a stage that is being armed gets no threads from a pool that is closing', async () => {
-  const pool = new LanePool()
+  const pool = newPool()
   await pool.take(2)
   const refused = expect(pool.take(2)).rejects.toMatchObject({ code: 'CLOSED' })
   await pool.close()

@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import type { StageProgress } from '../../src/io/mod.ts'
+import { allowPlan, resolveContainment, type StageProgress } from '../../src/io/mod.ts'
 import {
   context,
   countOf,
@@ -16,6 +16,7 @@ import {
   op,
   operations,
   runStage,
+  startEngine,
   tempFolder,
 } from './helpers.ts'
 
@@ -94,6 +95,48 @@ it.skipIf(!canMount)('a target that hangs does not block a stage that uses anoth
   expect(result).toMatchObject({ status: 'ok', storage: [] })
 })
 
+const validationOf = (folder: string, opTimeoutMs: number) => {
+  const targets = ['a', 'b'].map(() => ({ uri: `file://${folder}/`, writes: true }))
+  return { type: 'validation', targets, bytesNeeded: 0, commands: [], opTimeoutMs } as const
+}
+
+it.skipIf(!canMount).each([
+  ['stops answering', '--hangs-at=CREATE', 1],
+  ['answers everything but writes', '--hangs-in=WRITE', 10],
+])('a validation fails and names a mount that %s (needs root)', async (_, flag, seconds) => {
+  await using mount = await hangingMount(flag)
+  const { engine } = onFiles('file', mount.folder)
+  const { code, reason } = await runStage(engine, validationOf(mount.folder, 1000))
+  const advice = 'Check its mount and its server, or raise op_timeout'
+  expect({ code, reason }).toEqual({
+    code: 'LANE_LOST',
+    reason: `The validation hangs. The storage of file://${mount.folder}/ does not answer (waited ${seconds} s). ${advice}`,
+  })
+  // The engine replaces the thread that hangs.
+  expect(await runStage(engine, operations([op('put', 'null://x/')], 10))).toMatchObject({ status: 'ok' })
+})
+
+it.skipIf(!canMount)('a validation can be cancelled while its write hangs (needs root)', async () => {
+  await using mount = await hangingMount('--hangs-in=WRITE')
+  const { engine } = onFiles('file', mount.folder)
+  const cancel = new AbortController()
+  void mount.hasHeld.then(() => cancel.abort())
+  const result = await runStage(engine, validationOf(mount.folder, 600_000), context(), { signal: cancel.signal })
+  expect(result).toMatchObject({ code: 'CANCELLED' })
+  await engine.close()
+})
+
+it.skipIf(!canMount)('a mount that hangs in the search for foreign files fails the stage (needs root)', async () => {
+  await using mount = await hangingMount('--hangs-at=READDIR')
+  const base = `file://${mount.folder}/`
+  const engine = startEngine(allowPlan(resolveContainment([], false), [base]))
+  const result = await runStage(
+    engine,
+    operations([op('put', base), op('delete', `${base}*`)], 10, { opTimeoutMs: 1000 }),
+  )
+  expect(result).toMatchObject({ code: 'LANE_LOST', reason: expect.stringContaining('The listing hangs') })
+})
+
 /** `flags`: for slow-mount.ts. */
 async function hangingMount(...flags: string[]) {
   const folder = tempFolder()
@@ -105,6 +148,7 @@ async function hangingMount(...flags: string[]) {
   const rescue = spawn('sh', ['-c', `read _; kill -CONT ${server.pid}`], { stdio: ['pipe', 'ignore', 'ignore'] })
   return {
     folder,
+    hasHeld: once(server.stdout, 'data'),
     hang: () => server.kill('SIGSTOP'),
     async [Symbol.asyncDispose]() {
       rescue.stdin.end()

@@ -5,6 +5,7 @@
  *
  * --together N: it holds the first reads and writes until N have arrived, however late the last one comes.
  * --hangs-at CALL: it suspends itself at the first such call.
+ * --hangs-in CALL: it answers no such call, prints a line for each, and serves all others.
  */
 
 import { execFileSync, spawnSync } from 'node:child_process'
@@ -48,7 +49,11 @@ const VALID_SECONDS = 3600n
 
 const { positionals, values } = parseArgs({
   allowPositionals: true,
-  options: { together: { type: 'string', default: '1' }, 'hangs-at': { type: 'string' } },
+  options: {
+    together: { type: 'string', default: '1' },
+    'hangs-at': { type: 'string' },
+    'hangs-in': { type: 'string' },
+  },
 })
 const [folder = ''] = positionals
 let hangsAt: number | undefined = CALL[values['hangs-at'] as keyof typeof CALL]
@@ -130,6 +135,7 @@ function serve(request: Buffer): void {
   const unique = request.readBigUInt64LE(8)
   const node = Number(request.readBigUInt64LE(16))
   const body = request.subarray(HEADER_BYTES)
+  if (call === CALL[values['hangs-in'] as keyof typeof CALL]) return void process.stdout.write('held\n')
   if (call === hangsAt) {
     hangsAt = undefined
     process.kill(process.pid, 'SIGSTOP')
@@ -196,7 +202,8 @@ function next(): void {
 next()
 process.stdin.on('end', () => {
   spawnSync('umount', ['-l', folder])
-  process.stdout.write(`${transfersMost}\n`, () => process.exit(0))
+  // An exit would wait for the read of the device, which only ends when all files are closed.
+  process.stdout.write(`${transfersMost}\n`, () => process.kill(process.pid, 'SIGKILL'))
 })
 process.stdin.resume()
 process.stdout.write('mounted\n')

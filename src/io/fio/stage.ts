@@ -1,6 +1,7 @@
 /** The two stages of a fio job: all hosts create their files and stop at the gate, then start together. */
 
-import { existsSync, rmdirSync, rmSync } from 'node:fs'
+import { existsSync } from 'node:fs'
+import { rmdir, stat, unlink } from 'node:fs/promises'
 import path from 'node:path'
 import { withDiagnostics } from '../shared/diagnostics.ts'
 import { codeOf, IoError, messageOf } from '../shared/errors.ts'
@@ -146,14 +147,14 @@ export class FioStages {
     return failResult(result, new IoError('COMMAND_FAILED', reason))
   }
 
-  /** Deletes the files that fio created in this plan. */
-  remove(): Removed {
+  /** Deletes the files that fio created in this plan. A large file can take seconds, so this doesn't block the thread. */
+  async remove(): Promise<Removed> {
     const failures: string[] = []
     let deleted = 0
     for (const file of this.#made) {
-      if (!existsSync(file)) continue
+      if ((await stat(file).catch(() => null)) === null) continue
       try {
-        rmSync(file)
+        await unlink(file)
         deleted += 1
       } catch (error) {
         failures.push(messageOf(error))
@@ -162,7 +163,7 @@ export class FioStages {
     // Inner folders first.
     for (const folder of [...this.#madeFolders].sort().reverse()) {
       try {
-        rmdirSync(folder)
+        await rmdir(folder)
       } catch (error) {
         // Other agents may have files there, or have removed it just now.
         if (!['ENOTEMPTY', 'EEXIST', 'ENOENT'].includes(codeOf(error))) failures.push(messageOf(error))

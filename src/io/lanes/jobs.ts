@@ -174,6 +174,14 @@ export type ToThread =
   | Job
   | { readonly kind: 'ping'; readonly sentAt: number }
   | { readonly kind: 'stop'; readonly id: number }
+  | { readonly kind: 'task'; readonly name: string; readonly args: readonly unknown[] }
+
+/** The result of a task, or why it has none. */
+export interface TaskAnswer {
+  readonly kind: 'answer'
+  readonly value?: unknown
+  readonly failure?: { readonly code: string; readonly message: string }
+}
 
 export interface ErrorCount {
   readonly key: string
@@ -187,6 +195,7 @@ export interface ErrorCount {
 
 /** `at`: when it was sent, by the thread's clock, ms. Together with `sentAt` it limits the difference between the clocks. */
 export type FromThread =
+  | TaskAnswer
   | { readonly kind: 'pong'; readonly at: number; readonly sentAt: number }
   | { readonly kind: 'ready'; readonly id: number; readonly at: number; readonly receivedAt: number }
   | { readonly kind: 'error'; readonly id: number; readonly lane: number; readonly error: ErrorCount }

@@ -5,10 +5,7 @@ import process from 'node:process'
 import { Worker } from 'node:worker_threads'
 import { IoError, messageOf } from '../shared/errors.ts'
 import { now } from '../system/clock.ts'
-import type { FromThread, Job, ToThread } from './jobs.ts'
-
-/** In a package it is JavaScript, see scripts/dist.js. */
-const ENTRY = new URL(import.meta.url.endsWith('.ts') ? './thread.ts' : './thread.js', import.meta.url)
+import type { FromThread, Job, TaskAnswer, ToThread } from './jobs.ts'
 
 /** Number of messages exchanged to measure the difference between a thread's clock and the engine's. */
 const PINGS = 4
@@ -28,19 +25,20 @@ interface Running {
   readonly done: PromiseWithResolvers<Done>
 }
 
-/** One worker thread, which runs the lanes of one job at a time. */
+/** One worker thread, which runs one task, or the lanes of one job, at a time. */
 export class LaneThread {
   readonly #worker: Worker
   readonly #up = Promise.withResolvers<void>()
   #running: Running | null = null
+  #task: PromiseWithResolvers<TaskAnswer> | null = null
   #pings = 0
   // The thread's clock minus the engine's. Both run at the same speed, so these limits only get closer.
   #differenceMin = Number.NEGATIVE_INFINITY
   #differenceMax = Number.POSITIVE_INFINITY
   #lost: IoError | null = null
 
-  constructor() {
-    this.#worker = new Worker(ENTRY, { name: 'planner', ...withCompileCache() })
+  constructor(entry: URL) {
+    this.#worker = new Worker(entry, { name: 'planner', ...withCompileCache() })
     this.#up.promise.catch(() => {})
     this.#worker.on('message', (message: FromThread) => this.#receive(message))
     this.#worker.on('error', (error) => this.#lose(`A lane failed: ${messageOf(error)}`, error))
@@ -77,6 +75,11 @@ export class LaneThread {
       else this.#up.resolve()
       return
     }
+    if (message.kind === 'answer') {
+      this.#task?.resolve(message)
+      this.#task = null
+      return
+    }
     const running = this.#running
     if (running === null || message.id !== running.job.id) return
     if (message.kind === 'ready') {
@@ -102,6 +105,7 @@ export class LaneThread {
     const error = new IoError('LANE_LOST', message, { cause })
     this.#lost = error
     this.#up.reject(error)
+    this.#task?.reject(error)
     const running = this.#running
     this.#running = null
     running?.ready.resolve()
@@ -127,21 +131,31 @@ export class LaneThread {
     return { ready: running.ready.promise, done: running.done.promise }
   }
 
+  /** Rejects if the thread is lost. */
+  call(name: string, args: readonly unknown[]): Promise<TaskAnswer> {
+    if (this.#lost !== null) return Promise.reject(this.#lost)
+    this.#post({ kind: 'task', name, args })
+    this.#task = Promise.withResolvers()
+    return this.#task.promise
+  }
+
   /** Cancels the requests of lanes that share the thread. */
   stop(id: number): void {
     if (this.#lost === null) this.#post({ kind: 'stop', id })
   }
 
   async close(): Promise<void> {
+    const mayHang = this.#task !== null
     this.#lose('The engine was closed')
-    await this.#worker.terminate()
+    if (mayHang) this.abandon()
+    else await this.#worker.terminate()
   }
 
   /** Abandons the thread. It ends as soon as the system allows it. */
   abandon(): void {
     this.#lose('A lane hangs in an operation: the storage does not answer')
     this.#worker.unref()
-    void this.close().catch(() => {})
+    this.#worker.terminate().catch(() => {})
   }
 }
 
@@ -153,14 +167,20 @@ function withCompileCache(): { env?: NodeJS.ProcessEnv } {
 
 export class LanePool {
   readonly #threads: LaneThread[] = []
+  readonly #entry: URL
   #closed = false
+
+  /** `entry`: a module that imports thread.ts. */
+  constructor(entry: URL) {
+    this.#entry = entry
+  }
 
   /** Returns `count` running threads. Throws IoError LANE_LOST if one doesn't start, and CLOSED after `close`. */
   async take(count: number): Promise<readonly LaneThread[]> {
     this.#refuseIfClosed()
     for (let i = this.#threads.length - 1; i >= 0; i--) if (this.#threads[i]?.isLost) this.#threads.splice(i, 1)
     while (this.#threads.length < count) {
-      const thread = new LaneThread()
+      const thread = new LaneThread(this.#entry)
       this.#threads.push(thread)
       // The other threads use the code that the first one has compiled.
       if (this.#threads.length === 1) await thread.up

@@ -1,4 +1,4 @@
-/** Entry point of a thread that sets up lanes and records their work. It runs the jobs of one stage after another. */
+/** Makes a thread one that sets up lanes and records their work. It runs the jobs of one stage after another. */
 
 import module from 'node:module'
 import { performance as eventLoop } from 'node:perf_hooks'
@@ -36,7 +36,7 @@ import { SharedWalks } from './shared-walk.ts'
 import type { Timing } from './timing.ts'
 import { describeWorkload } from './workload-load.ts'
 
-if (parentPort === null) throw new Error('This file is the entry of a worker thread')
+if (parentPort === null) throw new Error('Only a worker thread can import this file')
 const port = parentPort
 // Later threads use the code that the first one has compiled.
 if ('flushCompileCache' in module) module.flushCompileCache()

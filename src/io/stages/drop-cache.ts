@@ -1,7 +1,6 @@
 /** Drops the cached pages of files before a stage, so that its first reads come from the storage. */
 
 import { dirname } from 'node:path'
-import { urisOf } from '../lanes/lane-plan.ts'
 import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
 import { IoError } from '../shared/errors.ts'
 import { patternsOf } from '../shared/glob.ts'
@@ -10,12 +9,11 @@ import type { Containment, ExecuteWork } from '../shared/types.ts'
 import { parseUri } from '../shared/uri.ts'
 import { FileStore } from '../stores/file.ts'
 import { Folders } from '../stores/folders.ts'
-import { whileAnswering } from '../system/answering.ts'
 import { sleep } from '../system/clock.ts'
 import { encodeName } from '../system/names.ts'
 import { moduleAdvice, native } from '../system/native.ts'
 import { linkedFile } from './listing.ts'
-import { inListingThread, type ListJob } from './op-listing.ts'
+import type { ListJob } from './op-listing.ts'
 import { afterDrop } from './own-caches.ts'
 import type { SourcePlan } from './sources.ts'
 
@@ -50,20 +48,7 @@ export async function dropCache(files: Iterable<string>, signal: AbortSignal): P
   return afterDrop(folders)
 }
 
-/** The same for a workload: for files whose names are known, and for those that `job` lists. Throws IoError LANE_LOST if a mount hangs. */
-export async function dropForWorkload(
-  known: Iterable<string>,
-  job: ListJob,
-  signal: AbortSignal,
-): Promise<Diagnostic | null> {
-  const { work, ops } = job
-  const watched = { what: 'Dropping cached files', uris: urisOf(work), ms: work.opTimeoutMs, signal }
-  const warning = await whileAnswering(watched, (stop) => dropCache(known, stop))
-  if (cachedPatterns(ops).length === 0) return warning
-  return (await inListingThread<Diagnostic | null>('drop', job, signal)) ?? warning
-}
-
-/** Lists and drops the files that no prepare stage names. It blocks, so it runs in the listing thread. */
+/** Lists and drops the files that no prepare stage names. It blocks the thread. */
 export function dropListed({ ops, containment }: ListJob, signal: AbortSignal): Promise<Diagnostic | null> {
   return dropCache(listedToRead(ops, containment), signal)
 }
@@ -88,7 +73,7 @@ export function* preparedToRead({ ops }: ExecuteWork, { collections, sources }: 
   }
 }
 
-function cachedPatterns(ops: ListJob['ops']): ReturnType<typeof patternsOf> {
+export function cachedPatterns(ops: ListJob['ops']): ReturnType<typeof patternsOf> {
   return ops
     .filter(isRead)
     .flatMap(patternsOf)

@@ -3,7 +3,6 @@
 import { lstat } from 'node:fs/promises'
 import { OPS } from '../lanes/board.ts'
 import type { ReplayLog } from '../lanes/jobs.ts'
-import { isMark } from '../lanes/leftovers.ts'
 import { ListedNames } from '../lanes/parts.ts'
 import { isWriting } from '../lanes/replay.ts'
 import { type Collection, collectionsOf, putNames } from '../shared/collections.ts'
@@ -11,16 +10,18 @@ import { isAllowed, type Loss } from '../shared/containment.ts'
 import { opEffects } from '../shared/effects.ts'
 import { codeOf } from '../shared/errors.ts'
 import { patternsOf } from '../shared/glob.ts'
-import { localPath } from '../shared/schemes.ts'
+import { kindOf, localPath } from '../shared/schemes.ts'
 import type { ExecuteWork, ReplaySpec, StageContext } from '../shared/types.ts'
 import { isLocal, isRemote, parseUri } from '../shared/uri.ts'
 import { Stores } from '../stores/mod.ts'
 import { openRemote, readSettings } from '../stores/remote.ts'
 import { encodeName } from '../system/names.ts'
+import { hasForeign } from './foreign-names.ts'
 import { Gaps } from './gaps.ts'
 import { batchesOf, inTurns } from './listing.ts'
 import type { PlanRuntime } from './runtime.ts'
 import { planSources } from './sources.ts'
+import { inOwnThread } from './threads.ts'
 
 /** Files that are looked for at the same time. */
 const LOOKUPS_AT_ONCE = 64
@@ -59,10 +60,9 @@ async function hasOnlyOwnPuts(
 ): Promise<boolean> {
   if (!runtime.putFolders.has(folder) || !isAllowed(folder, runtime.containment)) return false
   const { runTag } = putNames(context, context.agent)
-  for await (const batch of namesIn(folder, work, runtime)) {
-    if (batch.some((name) => !name.includes(runTag) && !isMark(name))) return false
-  }
-  return true
+  if (kindOf(folder) !== 'files') return !(await hasForeign(namesIn(folder, work, runtime), runTag))
+  const watched = { what: 'The listing', uris: [folder], ms: work.opTimeoutMs, signal: runtime.closing }
+  return !(await inOwnThread(watched, 'hasForeignNames', folder, runTag, runtime.containment))
 }
 
 /** A log names each object, so it only destroys those that exist before it starts. */

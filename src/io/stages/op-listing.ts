@@ -1,7 +1,5 @@
 /** Lists what one op of a workload works on, if no prepare stage names it. */
 
-import { once } from 'node:events'
-import { Worker } from 'node:worker_threads'
 import type { Listing } from '../lanes/jobs.ts'
 import { isOwnOp } from '../lanes/lane-plan.ts'
 import { ListedNames } from '../lanes/parts.ts'
@@ -13,22 +11,17 @@ import { codeOf } from '../shared/errors.ts'
 import { patternsOf } from '../shared/glob.ts'
 import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../shared/limits.ts'
 import { hashNumbers, hashText, Random } from '../shared/random.ts'
-import { kindOf } from '../shared/schemes.ts'
 import type { Containment, ExecuteWork, StageContext, WorkloadOp } from '../shared/types.ts'
 import { FileStore } from '../stores/file.ts'
 import type { HttpStore } from '../stores/http/store.ts'
 import { Stores } from '../stores/mod.ts'
 import { openRemote, type RemoteSettings } from '../stores/remote.ts'
 import { ObjectRef } from '../stores/types.ts'
-import { whileAnswering } from '../system/answering.ts'
 import { inTurns, type ListedObjects, listObjects, packNames } from './listing.ts'
 import { failEmpty } from './sources.ts'
 
 /** Sizes that are asked for at the same time. */
 const SIZES_AT_ONCE = 64
-
-/** In a package it is JavaScript, see scripts/dist.js. */
-const ENTRY = new URL(import.meta.url.endsWith('.ts') ? './list-worker.ts' : './list-worker.js', import.meta.url)
 
 export interface ListJob {
   readonly ops: readonly WorkloadOp[]
@@ -49,29 +42,7 @@ interface Lister extends ListJob, Pick<Listed, 'warnings'> {
   readonly stores: Stores
 }
 
-export async function listWithoutBlocking(job: ListJob, signal: AbortSignal): Promise<Listed> {
-  const hasFiles = job.ops.flatMap(patternsOf).some(({ folder }) => kindOf(folder) === 'files')
-  return hasFiles ? await inListingThread<Listed>('list', job, signal) : await listAll(job, signal)
-}
-
-/**
- * Calls on files block their thread, so they get one of their own, which does a task of list-worker.ts. Throws IoError LANE_LOST if a
- * mount stops answering.
- */
-export async function inListingThread<T>(task: 'list' | 'drop', job: ListJob, signal: AbortSignal): Promise<T> {
-  const folders = job.ops.flatMap(patternsOf).map(({ folder }) => folder)
-  const worker = new Worker(ENTRY, { workerData: { task, job }, name: 'listing' })
-  try {
-    const watched = { what: 'The listing', uris: folders, ms: job.work.opTimeoutMs, signal }
-    const [answer] = await whileAnswering(watched, () => once(worker, 'message'))
-    if ('value' in answer) return answer.value
-    throw Object.assign(new Error(answer.message), { code: answer.code })
-  } finally {
-    worker.unref()
-    worker.terminate().catch(() => {})
-  }
-}
-
+/** It blocks the thread while it lists files. */
 export async function listAll(job: ListJob, signal: AbortSignal): Promise<Listed> {
   const stores = new Stores(job.containment, job.remote && (await openRemote(job.remote, { signal })))
   const { listings, warnings }: Listed = { listings: [], warnings: [] }

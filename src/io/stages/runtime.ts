@@ -1,6 +1,5 @@
 /** What the stages of one plan share on an agent, and what a kind of stage must provide to run. */
 
-import { LanePool } from '../lanes/pool.ts'
 import { checkLoss, type Loss } from '../shared/containment.ts'
 import type { LedgerLink } from '../shared/failover.ts'
 import type { Removed } from '../shared/result.ts'
@@ -9,6 +8,7 @@ import { Gaps } from './gaps.ts'
 import { type LockRules, Locks } from './locks.ts'
 import { OpLog } from './op-log.ts'
 import { ReplayLogs } from './replay-logs.ts'
+import { newPool } from './threads.ts'
 
 export interface Armed extends ArmedStage {
   /** Called instead of `run` if the members change or the plan ends first. */
@@ -68,7 +68,7 @@ export class PlanRuntime {
   /** Aborted when the plan is over. */
   readonly closing: AbortSignal
   readonly locks: Locks
-  readonly pool = new LanePool()
+  readonly pool = newPool()
   readonly logs = new ReplayLogs()
   /** Objects that lost, late or failed agents haven't created. */
   readonly gaps = new Gaps()

@@ -1,14 +1,18 @@
-/** Entry point of a thread that lists files for a workload. If a mount hangs meanwhile, the agent still answers the others. */
+/** Entry point of the engine's threads. They run lanes, and the tasks that may block on a mount. */
 
-import { parentPort, workerData } from 'node:worker_threads'
+import '../lanes/thread.ts'
+import { parentPort } from 'node:worker_threads'
+import type { FromThread, ToThread } from '../lanes/jobs.ts'
 import { codeOf, messageOf } from '../shared/errors.ts'
-import { dropListed } from './drop-cache.ts'
-import { type ListJob, listAll } from './op-listing.ts'
+import { TASKS } from './tasks.ts'
 
-const tasks = { list: listAll, drop: dropListed }
-const { task, job } = workerData as { readonly task: keyof typeof tasks; readonly job: ListJob }
-
-tasks[task](job, new AbortController().signal).then(
-  (value) => parentPort?.postMessage({ value }),
-  (error) => parentPort?.postMessage({ code: codeOf(error), message: messageOf(error) }),
-)
+parentPort?.on('message', async (message: ToThread) => {
+  if (message.kind !== 'task') return
+  const task = TASKS[message.name as keyof typeof TASKS] as (...args: readonly unknown[]) => unknown
+  const send = (answer: FromThread): void => parentPort?.postMessage(answer)
+  try {
+    send({ kind: 'answer', value: await task(...message.args) })
+  } catch (error) {
+    send({ kind: 'answer', failure: { code: codeOf(error), message: messageOf(error) } })
+  }
+})

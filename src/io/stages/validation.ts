@@ -1,29 +1,26 @@
 /** Checks before the measurement that all targets are allowed, reachable, writable if necessary, and have enough free space. */
 
-import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { checkJob } from '../fio/check.ts'
 import { fitsInMemory } from '../shared/amounts.ts'
 import { collectionsIn } from '../shared/collections.ts'
 import { checkAllowed, checkExecAllowed } from '../shared/containment.ts'
 import { type Diagnostic, withDiagnostics } from '../shared/diagnostics.ts'
-import { codeOf, describeOpError, IoError, messageOf, orElse } from '../shared/errors.ts'
+import { codeOf, IoError, messageOf, orElse } from '../shared/errors.ts'
 import { parsePattern } from '../shared/glob.ts'
 import { hashHex } from '../shared/random.ts'
 import { failResult } from '../shared/result.ts'
-import { kindOf, supports } from '../shared/schemes.ts'
+import { kindOf } from '../shared/schemes.ts'
 import type { StageContext, StageResult, ValidationWork } from '../shared/types.ts'
-import { asFolder, isRemote, parseUri } from '../shared/uri.ts'
-import { checkDirect } from '../stores/direct.ts'
-import { Folders } from '../stores/folders.ts'
+import { asFolder, isRemote } from '../shared/uri.ts'
 import { RemoteProbe } from '../stores/remote.ts'
 import { resultSince, runStage } from '../system/begin.ts'
 import { checkReplayLog } from './replay-logs.ts'
 import type { PlanRuntime, Runner } from './runtime.ts'
-import { checkSpace } from './space.ts'
+import { inThread } from './threads.ts'
 
-/** Folders that stay open during the checks. */
-const HELD_MAX = 128
+/** The check of a folder takes about ten calls, so it gets this long even if op_timeout is shorter, ms. */
+const CHECK_MS_MIN = 10_000
 
 /** Number of problems that are reported in full. The others are only counted. */
 const REASONS_MAX = 5
@@ -43,12 +40,14 @@ async function validate(
   startedAt: number,
   signal: AbortSignal,
 ): Promise<StageResult> {
-  const { containment, endpoint, locks } = runtime
-  const { commands, jobs = [], works = [], logs = [], targets } = work
+  const { containment, endpoint, locks, pool } = runtime
+  const { commands, jobs = [], works = [], logs = [], targets, opTimeoutMs: ms = Number.POSITIVE_INFINITY } = work
   const failures: unknown[] = []
   const warnings: Diagnostic[] = []
   let fioVersion = ''
   const attempt = async (check: () => unknown): Promise<void> => {
+    // Further checks would wait for the same mount.
+    if (failures.some((failure) => codeOf(failure) === 'LANE_LOST')) return
     try {
       signal.throwIfAborted()
       await check()
@@ -76,20 +75,25 @@ async function validate(
   }
   for (const log of logs) await attempt(() => checkReplayLog(log, containment))
   const remote = new RemoteProbe(endpoint, work.store ?? {}, signal)
-  const folders = new Folders(containment, HELD_MAX)
   // A folder that is written to may have to be created before it can be read.
   for (const target of targets.toSorted((a, b) => Number(b.writes) - Number(a.writes))) {
     await attempt(async () => {
       const folder = target.uri.endsWith('/') ? target.uri : parsePattern(target.uri).folder
+      if (kindOf(folder) === 'files') {
+        const watched = { what: 'The validation', uris: [folder], ms, totalMs: Math.max(ms, CHECK_MS_MIN), signal }
+        return await inThread(pool, watched, 'checkFolder', { ...target, uri: folder }, probeName(context), containment)
+      }
       checkAllowed(folder, containment)
-      if (kindOf(folder) === 'files') checkFolder({ ...target, uri: folder }, folders, probeName(context))
       if (isRemote(folder))
         await remote.check(asFolder(folder), target.writes, probeName(context), sampleIn(folder, work, context))
     })
   }
-  folders.close()
   warnings.push(...remote.notes)
-  if (failures.length === 0) await attempt(() => warnings.push(...checkSpace(work, context)))
+  const uris = targets.map(({ uri }) => uri).filter((uri) => kindOf(uri) === 'files')
+  if (failures.length === 0 && uris.length > 0) {
+    const watched = { what: 'The check of free space', uris, ms, signal }
+    await attempt(async () => warnings.push(...(await inThread(pool, watched, 'checkSpace', work, context))))
+  }
   if (failures.length === 0) await attempt(() => locks.make(work, context, runtime, signal))
   // Deno may hide the size of the memory.
   const limits = works.map((one) => fitsInMemory(one, orElse(totalmem, null)))
@@ -121,34 +125,4 @@ function joinFailures(failures: readonly unknown[]): IoError {
   const rest = reasons.length - told.length
   const text = rest > 0 ? `${told.join('; ')}; and ${rest} more` : told.join('; ')
   return new IoError(first instanceof IoError ? first.code : 'FAILED', text, { cause: first })
-}
-
-/** Creates a missing folder if the plan writes to it, and writes a file `name` there. Throws IoError. */
-function checkFolder(target: ValidationWork['targets'][number], folders: Folders, name: string): void {
-  const { uri, writes, ranges = [], blocks = [] } = target
-  const folder = asFolder(parseUri(uri).path)
-  const checkFile = (file: string | null): void => {
-    if (supports(uri, 'direct')) checkDirect(folders, folder, { range_size: ranges, block_size: blocks }, file)
-  }
-  let prefix: string
-  try {
-    prefix = folders.hold(folder, writes).prefix
-  } catch (error) {
-    if (error instanceof IoError) throw error
-    if (writes) throw new IoError('NOT_WRITABLE', describeOpError('create', uri, error), { cause: error })
-    const hint = codeOf(error) === 'ENOENT' ? '. Create it, or add a prepare stage to the plan' : ''
-    throw new IoError('NOT_REACHABLE', describeOpError('open', uri, error) + hint, { cause: error })
-  }
-  if (!writes) return checkFile(null)
-  try {
-    try {
-      writeFileSync(prefix + name, 'paceline', { flag: 'wx' })
-      checkFile(name)
-    } finally {
-      if (existsSync(prefix + name)) rmSync(prefix + name)
-    }
-  } catch (error) {
-    if (error instanceof IoError) throw error
-    throw new IoError('NOT_WRITABLE', describeOpError('write to', uri, error), { cause: error })
-  }
 }

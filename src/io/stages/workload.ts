@@ -7,15 +7,18 @@ import { isOwnOp, laneGroups, urisOf } from '../lanes/lane-plan.ts'
 import { blockOf, bytesLeftOut, epochLength } from '../lanes/workload-load.ts'
 import { collectionsIn } from '../shared/collections.ts'
 import { allowReads, checkAllowed } from '../shared/containment.ts'
-import { diagnostic, withDiagnostics } from '../shared/diagnostics.ts'
+import { type Diagnostic, diagnostic, withDiagnostics } from '../shared/diagnostics.ts'
 import { opEffects } from '../shared/effects.ts'
 import { IoError } from '../shared/errors.ts'
+import { patternsOf } from '../shared/glob.ts'
 import { failResult, plainResult } from '../shared/result.ts'
+import { kindOf } from '../shared/schemes.ts'
 import type { ExecuteWork, RunOptions, StageResult } from '../shared/types.ts'
+import { type Watched, whileAnswering } from '../system/answering.ts'
 import { announceStart } from '../system/begin.ts'
 import { now, sleep } from '../system/clock.ts'
 import { scriptOfCheckpoint } from './checkpoints.ts'
-import { dropForWorkload, isRead, preparedToRead } from './drop-cache.ts'
+import { cachedPatterns, dropCache, isRead, preparedToRead } from './drop-cache.ts'
 import { Gaps } from './gaps.ts'
 import { headSum, totalsOf } from './gauge.ts'
 import { scriptOfTrace } from './kv-cache.ts'
@@ -23,11 +26,12 @@ import { LaneStage, onLanes } from './lane-stage.ts'
 import type { Launched, LaunchedJob } from './launched.ts'
 import { wantedFolder } from './locks.ts'
 import { lossesOfWorkload } from './losses.ts'
-import { listWithoutBlocking } from './op-listing.ts'
+import { type ListJob, listAll } from './op-listing.ts'
 import { watchDirectReads } from './own-caches.ts'
 import { partOf, type Scripted, timedPartOf, workOfLog } from './replay-logs.ts'
 import type { Armed, Runner } from './runtime.ts'
 import { formsOf, isSpecial, planSources, putsOf, type SourcePlan } from './sources.ts'
+import { inOwnThread } from './threads.ts'
 import { engineLimits, errorShareFault, loadWarnings } from './warnings.ts'
 
 /** After a pause, lanes learn of their start this long before it, ms. */
@@ -109,7 +113,9 @@ class Workload {
     // Lanes start after the listing instead of at the common start.
     return async (options) => {
       await announceStart(options)
-      const listed = await listWithoutBlocking(job, options.signal)
+      const watched = watchedListing(job, options.signal)
+      const hasFiles = watched.uris.some((uri) => kindOf(uri) === 'files')
+      const listed = await (hasFiles ? inOwnThread(watched, 'list', job) : listAll(job, options.signal))
       warnings.push(...listed.warnings)
       const launched = await this.#launch(listed.listings)
       return this.#run(launched, { ...options, startAt: now(), onStarted: () => {} })
@@ -247,4 +253,22 @@ async function withAccelerators(
   if (work.durationMs !== null) return { ...result, accelerators }
   await sleep(startAt + endedAt - now(), signal).catch(() => {})
   return { ...result, accelerators, endedAt: startAt + endedAt, seconds: endedAt / 1000 }
+}
+
+function watchedListing({ ops, work }: ListJob, signal: AbortSignal): Watched {
+  return {
+    what: 'The listing',
+    uris: ops.flatMap(patternsOf).map(({ folder }) => folder),
+    ms: work.opTimeoutMs,
+    signal,
+  }
+}
+
+/** Drops the files whose names are known, and those that `job` lists. Throws IoError LANE_LOST if a mount hangs. */
+async function dropForWorkload(known: Iterable<string>, job: ListJob, signal: AbortSignal): Promise<Diagnostic | null> {
+  const { work, ops } = job
+  const watched = { what: 'Dropping cached files', uris: urisOf(work), ms: work.opTimeoutMs, signal }
+  const warning = await whileAnswering(watched, (stop) => dropCache(known, stop))
+  if (cachedPatterns(ops).length === 0) return warning
+  return (await inOwnThread(watchedListing(job, signal), 'drop', job)) ?? warning
 }

@@ -34,29 +34,33 @@ export async function untilAnswering(uris: readonly string[], ms: number, signal
   }
 }
 
-interface Watched {
+export interface Watched {
   /** The subject of the error's sentence. */
   readonly what: string
   readonly uris: readonly string[]
   readonly ms: number
+  /** A limit for all of it: a mount may answer, although its reads and writes hang. Default: none. */
+  readonly totalMs?: number
   readonly signal: AbortSignal
 }
 
 /** Waits for `act`, which must not block this thread. Throws IoError LANE_LOST if a mount doesn't answer for `ms` meanwhile. */
 export async function whileAnswering<T>(watched: Watched, act: (signal: AbortSignal) => Promise<T>): Promise<T> {
-  const { what, uris, ms, signal } = watched
+  const { what, uris, ms, totalMs, signal } = watched
   const ended = new AbortController()
   const stop = AbortSignal.any([signal, ended.signal])
   const untilHanging = async (): Promise<never> => {
     for (;;) {
       await sleep(ASK_MS, stop)
-      await untilAnswering(uris, ms, stop).catch((error) => {
-        throw new IoError('LANE_LOST', `${what} hangs. ${error.message}`)
-      })
+      await untilAnswering(uris, ms, stop)
     }
   }
+  const limits = [untilHanging(), ...(totalMs === undefined ? [] : [giveUp(uris.join(', '), totalMs, stop)])]
+  const hang = Promise.race(limits).catch((error) => {
+    throw stop.aborted ? error : new IoError('LANE_LOST', `${what} hangs. ${error.message}`)
+  })
   try {
-    return await Promise.race([act(stop), untilHanging()])
+    return await Promise.race([hang, act(stop)])
   } finally {
     ended.abort()
   }
