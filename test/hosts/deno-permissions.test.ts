@@ -1,10 +1,12 @@
 /** The permissions for Deno in docs/many-hosts.md are enough for a plan, and each one is needed. */
 
+import { execFile } from 'node:child_process'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
+import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { generateSecret } from '../../src/mesh/mod.ts'
-import { Cluster, hasDeno } from '../e2e/cluster.ts'
+import { Cluster, hasDeno, runtimeCommand } from '../e2e/cluster.ts'
 import { heldPlan } from '../e2e/plans.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/hosts', '../..')
@@ -65,6 +67,26 @@ describe.skipIf(!hasDeno)('a peer on Deno', () => {
     expect(rejected).toEqual([])
     const results = await readFile(path.join(await cluster.results('deno'), 'summary.json'), 'utf8')
     expect(results).toContain('"completed"')
+  })
+
+  it('gets the permissions of the run that starts it, for the whole target', async () => {
+    await using cluster = await Cluster.create()
+    const { flags } = await prepare(cluster)
+    const [plan, temp] = [path.join(cluster.outOf('deno'), 'plan.yaml'), path.join(cluster.folder, 'temp')]
+    await mkdir(temp)
+    const workload = '[{ op: put, path: a/b/, size: 4KiB }]'
+    await writeFile(
+      plan,
+      `{ target: "file://${cluster.folder}/data/", duration: 0.1s, concurrency: 1, workload: ${workload} }`,
+    )
+    const [deno = ''] = runtimeCommand({ runtime: 'deno' })
+    const denoFlags = flags.map((flag) =>
+      flag.replace(/^--allow-(read|write)=.*/, `$&,${temp}`).replace('=sh', `=sh,${deno}`),
+    )
+    const args = [...runtimeCommand({ runtime: 'deno', denoFlags }).slice(1), 'run', plan, '--agents', '1']
+    const env = { ...process.env, TMPDIR: temp }
+    const { stdout } = await promisify(execFile)(deno, [...args, '--out', cluster.outOf('deno')], { env })
+    expect(stdout).toContain('plan 1 completed')
   })
 
   it('without a permission it does not start, and names the flag', async () => {

@@ -1,5 +1,6 @@
 /** Deno starts a child process without permissions. A local peer gets those that this process has, and no more. */
 
+import { dirname } from 'node:path'
 import { node } from './commands.ts'
 
 interface Question {
@@ -13,7 +14,7 @@ interface Question {
 
 declare const Deno: {
   readonly build: { readonly standalone?: boolean }
-  readonly permissions: { querySync(question: Question): { readonly state: string } }
+  readonly permissions: { querySync(question: Question): { readonly state: string; readonly partial?: boolean } }
 }
 
 const NAMES = ['read', 'write', 'net', 'env', 'sys', 'run', 'ffi'] as const
@@ -33,7 +34,7 @@ const ASKED: Readonly<Record<'net' | 'env' | 'sys' | 'run', readonly string[]>> 
     ...['AWS_SHARED_CREDENTIALS_FILE', 'OTEL_EXPORTER_OTLP_ENDPOINT', 'OTEL_EXPORTER_OTLP_TRACES_ENDPOINT'],
   ],
   sys: ['hostname', 'uid', 'gid', 'networkInterfaces', 'statfs', 'cpus', 'osRelease', 'systemMemoryInfo', 'loadavg'],
-  run: ['sh', 'fio'],
+  run: ['sh', 'fio', 'mkfifo'],
 }
 const DETAIL = { net: 'host', env: 'variable', sys: 'kind', run: 'command' } as const
 
@@ -52,10 +53,17 @@ export function ownPermissions(folders: readonly string[]): string[] {
     if (name === 'ffi') continue
     const granted =
       name === 'read' || name === 'write'
-        ? [...new Set(folders)].filter((path) => has({ name, path }))
+        ? [...new Set(folders.filter((path) => has({ name, path })).map((path) => widest(name, path)))]
         : ASKED[name].filter((value) => has({ name, [DETAIL[name]]: value }))
     if (granted.length > 0) flags.push(`--allow-${name}=${granted.join(',')}`)
   }
   // A variable that may not be read counts as missing, instead of ending the peer.
   return ['--no-prompt', ...flags, ...(partial.includes('env') ? ['--ignore-env'] : [])]
+}
+
+/** The highest folder around `path` that this process may use without exceptions. A peer creates and looks at the folders between. */
+function widest(name: 'read' | 'write', path: string): string {
+  const parent = dirname(path)
+  const { state, partial } = Deno.permissions.querySync({ name, path: parent })
+  return parent !== path && state === 'granted' && partial !== true ? widest(name, parent) : path
 }

@@ -259,7 +259,8 @@ function ownProgram(
   // An executable made by `deno compile` contains its permissions.
   if (isStandalone()) return [process.execPath]
   const storage = names
-    .flatMap((name) => plan.placesFor(name).map(({ uri }) => localPath(uri) ?? uri))
+    .flatMap((name) => [...plan.targetsFor(name), ...plan.placesFor(name).map(({ uri }) => uri)])
+    .map((uri) => localPath(uri) ?? uri)
     .filter((path) => path.startsWith('/'))
   const defaults = ['paceline', path.join(tmpdir(), 'paceline'), rendezvousDir(), tmpdir()].map((one) =>
     path.resolve(one),

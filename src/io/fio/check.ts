@@ -70,7 +70,7 @@ export function placeJob(work: FioWork, context: StageContext, containment: Cont
 /** The value as fio reads it. */
 function valueIn(written: string | null, env: PlacedJob['env']): string | null {
   const value = written?.replace(/\$\{([^}]+)\}/g, (_, name: string) => env[name] ?? '') ?? null
-  return value?.replaceAll('$ncpus', String(cpus().length)) ?? null
+  return value?.replaceAll('$ncpus', () => String(cpus().length)) ?? null
 }
 
 /** Throws IoError with what to do about the first problem. */
