@@ -31,7 +31,7 @@ export interface ListJob {
   readonly remote: RemoteSettings | null
 }
 
-interface Listed {
+export interface Listed {
   /** One for each op. */
   readonly listings: Listing[]
   readonly warnings: Diagnostic[]
