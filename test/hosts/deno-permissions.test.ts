@@ -89,6 +89,28 @@ describe.skipIf(!hasDeno)('a peer on Deno', () => {
     expect(stdout).toContain('plan 1 completed')
   })
 
+  it('does not get a folder of which a part is denied', async () => {
+    await using cluster = await Cluster.create()
+    const { folder } = cluster
+    const [script, module] = [path.join(folder, 'flags.ts'), path.join(root, 'src/cli/commands/deno-permissions.ts')]
+    const folders = JSON.stringify([`${folder}/data`, `${folder}/data/a/b`])
+    await writeFile(
+      script,
+      `import { ownPermissions } from '${module}'\nconsole.log(ownPermissions(${folders}).join('\\n'))`,
+    )
+    const denoFlags = [
+      '--no-prompt',
+      `--config=${root}/deno.json`,
+      '--allow-read',
+      '--allow-env',
+      `--allow-write=${folder}`,
+      `--deny-write=${folder}/data/kept`,
+    ]
+    const [deno = '', ...args] = runtimeCommand({ runtime: 'deno', denoFlags, script })
+    const { stdout } = await promisify(execFile)(deno, args, { cwd: root })
+    expect(stdout.split('\n')).toContain(`--allow-write=${folder}/data/a`)
+  })
+
   it('without a permission it does not start, and names the flag', async () => {
     await using cluster = await Cluster.create()
     const { flags, args, env } = await prepare(cluster)

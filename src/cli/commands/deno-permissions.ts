@@ -53,7 +53,7 @@ export function ownPermissions(folders: readonly string[]): string[] {
     if (name === 'ffi') continue
     const granted =
       name === 'read' || name === 'write'
-        ? [...new Set(folders.filter((path) => has({ name, path })).map((path) => widest(name, path)))]
+        ? [...new Set(folders.filter((path) => hasWhole(name, path)).map((path) => widest(name, path)))]
         : ASKED[name].filter((value) => has({ name, [DETAIL[name]]: value }))
     if (granted.length > 0) flags.push(`--allow-${name}=${granted.join(',')}`)
   }
@@ -61,9 +61,14 @@ export function ownPermissions(folders: readonly string[]): string[] {
   return ['--no-prompt', ...flags, ...(partial.includes('env') ? ['--ignore-env'] : [])]
 }
 
-/** The highest folder around `path` that this process may use without exceptions. A peer creates and looks at the folders between. */
+/** False if a part of the folder is denied: a peer wouldn't inherit that exception. */
+function hasWhole(name: 'read' | 'write', path: string): boolean {
+  const { state, partial } = Deno.permissions.querySync({ name, path })
+  return state === 'granted' && partial !== true
+}
+
+/** The highest granted folder that contains `path`. A peer has to create and check the parents of its folders. */
 function widest(name: 'read' | 'write', path: string): string {
   const parent = dirname(path)
-  const { state, partial } = Deno.permissions.querySync({ name, path: parent })
-  return parent !== path && state === 'granted' && partial !== true ? widest(name, parent) : path
+  return parent !== path && hasWhole(name, parent) ? widest(name, parent) : path
 }

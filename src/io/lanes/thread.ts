@@ -1,11 +1,11 @@
-/** Makes a thread one that sets up lanes and records their work. It runs the jobs of one stage after another. */
+/** Sets up lanes and records their work, in the worker thread that imports this file. It runs the jobs of one stage after another. */
 
 import module from 'node:module'
 import { performance as eventLoop } from 'node:perf_hooks'
 import { parentPort } from 'node:worker_threads'
 import { ContentPools } from '../shared/content.ts'
 import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
-import { codeOf, IO_ERROR_CODES, type IoErrorCode, messageOf } from '../shared/errors.ts'
+import { codeOf, type IoErrorCode, isIoErrorCode, messageOf } from '../shared/errors.ts'
 import { Random } from '../shared/random.ts'
 import type { CleanupWork, ExecuteWork, Works } from '../shared/types.ts'
 import { Stores } from '../stores/mod.ts'
@@ -331,8 +331,4 @@ function stopAll(control: Int32Array): void {
 function failureCode(error: unknown): IoErrorCode {
   const code = codeOf(error)
   return isIoErrorCode(code) ? code : 'FAILED'
-}
-
-function isIoErrorCode(code: string): code is IoErrorCode {
-  return Object.hasOwn(IO_ERROR_CODES, code)
 }

@@ -37,6 +37,8 @@ export const IO_ERROR_CODES = {
 
 export type IoErrorCode = keyof typeof IO_ERROR_CODES
 
+export const isIoErrorCode = (code: string): code is IoErrorCode => Object.hasOwn(IO_ERROR_CODES, code)
+
 /** Base class of all errors of this folder. `code` is stable, `message` says what failed, where, and what to do. */
 export class IoError extends Error {
   override readonly name = 'IoError'

@@ -5,16 +5,16 @@ import type { Containment } from '../shared/types.ts'
 import { Stores } from '../stores/mod.ts'
 import { batchesOf } from './listing.ts'
 
-export async function hasForeign(batches: AsyncIterable<readonly string[]>, runTag: string): Promise<boolean> {
+export async function hasForeignName(batches: AsyncIterable<readonly string[]>, runTag: string): Promise<boolean> {
   for await (const batch of batches) if (batch.some((name) => !name.includes(runTag) && !isMark(name))) return true
   return false
 }
 
 /** For a folder on a file system. It blocks the thread. */
-export async function hasForeignNames(folder: string, runTag: string, containment: Containment): Promise<boolean> {
+export async function hasForeignFile(folder: string, runTag: string, containment: Containment): Promise<boolean> {
   const stores = new Stores(containment, null)
   try {
-    return await hasForeign(batchesOf(stores.open(folder)), runTag)
+    return await hasForeignName(batchesOf(stores.open(folder)), runTag)
   } finally {
     stores.close()
   }

@@ -16,7 +16,7 @@ import { isLocal, isRemote, parseUri } from '../shared/uri.ts'
 import { Stores } from '../stores/mod.ts'
 import { openRemote, readSettings } from '../stores/remote.ts'
 import { encodeName } from '../system/names.ts'
-import { hasForeign } from './foreign-names.ts'
+import { hasForeignName } from './foreign-names.ts'
 import { Gaps } from './gaps.ts'
 import { batchesOf, inTurns } from './listing.ts'
 import type { PlanRuntime } from './runtime.ts'
@@ -60,9 +60,9 @@ async function hasOnlyOwnPuts(
 ): Promise<boolean> {
   if (!runtime.putFolders.has(folder) || !isAllowed(folder, runtime.containment)) return false
   const { runTag } = putNames(context, context.agent)
-  if (kindOf(folder) !== 'files') return !(await hasForeign(namesIn(folder, work, runtime), runTag))
+  if (kindOf(folder) !== 'files') return !(await hasForeignName(namesIn(folder, work, runtime), runTag))
   const watched = { what: 'The listing', uris: [folder], ms: work.opTimeoutMs, signal: runtime.closing }
-  return !(await inOwnThread(watched, 'hasForeignNames', folder, runTag, runtime.containment))
+  return !(await inOwnThread(watched, 'hasForeignFile', folder, runTag, runtime.containment))
 }
 
 /** A log names each object, so it only destroys those that exist before it starts. */

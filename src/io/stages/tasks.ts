@@ -2,7 +2,7 @@
 
 import { dropListed } from './drop-cache.ts'
 import { checkFolder } from './folder-check.ts'
-import { hasForeignNames } from './foreign-names.ts'
+import { hasForeignFile } from './foreign-names.ts'
 import { type ListJob, listAll } from './op-listing.ts'
 import { checkSpace } from './space.ts'
 
@@ -12,7 +12,7 @@ const { signal } = new AbortController()
 export const TASKS = {
   checkFolder,
   checkSpace,
-  hasForeignNames,
+  hasForeignFile,
   list: (job: ListJob) => listAll(job, signal),
   drop: (job: ListJob) => dropListed(job, signal),
 }

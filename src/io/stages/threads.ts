@@ -1,7 +1,7 @@
-/** Runs tasks on files in other threads. If a mount hangs meanwhile, the agent still answers the others, and can cancel its stage. */
+/** Runs tasks on files in other threads. If a mount hangs meanwhile, the agent still answers its peers, and can cancel its stage. */
 
 import { LanePool, type LaneThread } from '../lanes/pool.ts'
-import { IO_ERROR_CODES, IoError, type IoErrorCode } from '../shared/errors.ts'
+import { IoError, isIoErrorCode } from '../shared/errors.ts'
 import { type Watched, whileAnswering } from '../system/answering.ts'
 import { within } from '../system/clock.ts'
 import type { TASKS } from './tasks.ts'
@@ -32,7 +32,7 @@ export async function inThread<Name extends keyof Tasks>(
   })
   if (failure === undefined) return value as Awaited<Answer<Name>>
   const { code, message } = failure
-  throw code in IO_ERROR_CODES ? new IoError(code as IoErrorCode, message) : Object.assign(new Error(message), { code })
+  throw isIoErrorCode(code) ? new IoError(code, message) : Object.assign(new Error(message), { code })
 }
 
 /** The same for a listing. Its thread ends with it, which frees the memory of its names before the measurement. */

@@ -39,7 +39,7 @@ export interface Watched {
   readonly what: string
   readonly uris: readonly string[]
   readonly ms: number
-  /** A limit for all of it: a mount may answer, although its reads and writes hang. Default: none. */
+  /** The longest time for the whole work, because a mount may answer statfs while its writes hang. Default: no limit. */
   readonly totalMs?: number
   readonly signal: AbortSignal
 }
