@@ -6,8 +6,8 @@ const long = [
   'test/hosts/**/*.test.ts',
   'test/clusters/*.test.ts',
   'test/chaos/**/*.long.test.ts',
-  'test/mesh/attacks-{clients,memory}.test.ts',
-  'test/io/{s3,s3-faults,real-stores,runtimes,memory,growing,slow-files,slow-mount}.test.ts',
+  'test/mesh/attacks/{clients,memory}.test.ts',
+  'test/io/**/{s3,s3-faults,real-stores,runtimes,memory,growing,slow-files,slow-mount}.test.ts',
 ]
 /** Of these, what shows quickly that all parts work together. */
 const smoke = ['test/e2e/{policies,piped-plans}.test.ts']
@@ -30,7 +30,7 @@ export default defineConfig({
         // Without the C module, files are reached by Node's own functions.
         test: {
           name: 'without addons',
-          include: ['test/io/{containment,engine,file-faults}.test.ts'],
+          include: ['test/io/**/{containment,engine,file-faults}.test.ts'],
           execArgv: ['--no-addons'],
         },
       },

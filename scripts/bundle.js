@@ -124,7 +124,7 @@ const groups = [
 
 /** The threads of the load engine in their own files, so that their hot code has no module boundaries. */
 async function makeLanes(bundler, project, home, places) {
-  const input = path.join(project, 'src/io/stages/thread.ts')
+  const input = path.join(project, 'src/io/thread.ts')
   if (!existsSync(input)) return
   const output = { dir: home, format: 'cjs', comments: false, entryFileNames: LANES, chunkFileNames: 'lanes-[hash].js' }
   const made = await bundler.build({ input, platform: 'node', plugins: [ownPlaces(places)], output })
@@ -134,16 +134,16 @@ async function makeLanes(bundler, project, home, places) {
 }
 
 const LANES = 'lanes.js'
-/** src/io/stages/threads.ts expects the entry point of its threads beside itself, under this name. */
+/** src/io/engine/tasks/run-task.ts expects the entry point of its threads two folders above itself, under this name. */
 const LANE_STARTER = 'thread.js'
-const STARTS_LANES = /src.io.stages.threads\.ts$/
+const STARTS_LANES = /src.io.engine.tasks.run-task\.ts$/
 
 /** Sources still find the files beside them; lanes are started from the bundle. */
 const ownPlaces = ({ source, inBundle }) => ({
   name: 'own-places',
   transform: (code, id) =>
     code.includes('import.meta.url')
-      ? code.replaceAll('import.meta.url', STARTS_LANES.test(id) ? inBundle('threads.js') : source(id))
+      ? code.replaceAll('import.meta.url', STARTS_LANES.test(id) ? inBundle('engine/tasks/run-task.js') : source(id))
       : undefined,
 })
 

@@ -55,6 +55,8 @@ const sideDoors = /\/mesh\/(host-port|version)\.ts$/
 
 const source = filesBelow('src')
 
+const BELOW_COMMANDS = ['agent', 'control', 'report', 'results', 'plan', 'kinds', 'model', 'shared']
+
 /** The folders of src/cli and src/io, from the bottom up: each may import only the folders listed for it. */
 const subfolders: Record<string, Record<string, readonly string[]>> = {
   cli: {
@@ -68,29 +70,19 @@ const subfolders: Record<string, Record<string, readonly string[]>> = {
     control: ['results', 'plan', 'model', 'shared'],
     live: ['control', 'report', 'results', 'model', 'shared'],
     agent: ['control', 'report', 'results', 'plan', 'model', 'shared'],
-    hosts: ['shared'],
-    commands: [
-      'hosts',
-      'agent',
-      'live',
-      'control',
-      'report',
-      'results',
-      'plan',
-      'kinds',
-      'language',
-      'model',
-      'shared',
-    ],
+    arguments: ['language', 'shared'],
+    terminal: ['control', 'report', 'plan', 'model', 'shared'],
+    session: ['terminal', 'arguments', ...BELOW_COMMANDS],
+    launch: ['session', 'terminal', 'arguments', ...BELOW_COMMANDS],
+    commands: ['launch', 'session', 'terminal', 'arguments', 'live', 'language', ...BELOW_COMMANDS],
   },
   io: {
     shared: [],
     system: ['shared'],
     stores: ['system', 'shared'],
     lanes: ['stores', 'system', 'shared'],
-    fio: ['system', 'shared'],
-    integrity: ['stores', 'system', 'shared'],
-    stages: ['fio', 'integrity', 'lanes', 'stores', 'system', 'shared'],
+    engine: ['lanes', 'stores', 'system', 'shared'],
+    kinds: ['engine', 'lanes', 'stores', 'system', 'shared'],
   },
 }
 
@@ -186,15 +178,18 @@ describe('each thing has one mechanism', () => {
   it('the code asks the table of kinds instead of comparing the type of a stage', () => {
     const comparison = new RegExp(`\\btype(Of\\(\\w+\\))? [!=]== '(${stageTypes.join('|')})'`)
     // `skip` and its flags name types by definition.
-    expect(filesWith(comparison, /^src\/(io|cli)\/(?!kinds\/)/)).toEqual(['src/cli/plan/skip.ts'])
+    expect(filesWith(comparison, /^src\/(io|cli)\/(?!kinds\/)/)).toEqual(['src/cli/plan/stages/skip.ts'])
   })
 
   it('results, reports and live views read the outline instead of parsing a plan', () => {
     // Results may use the types of plans. Only the reader of formats 1 and 2 calls the parser, or has it called.
     const parses = /^import (?!type)[^']* from '(yaml|[./]+\/(plan|language|kinds)\/[^']*)'|\bimport\(/m
     const below = /^src\/cli\/(model|results|report|live)\//
-    expect(filesWith(parses, below)).toEqual(['src/cli/results/old-formats.ts'])
-    expect(filesWith(/\boutlineIn\(/, below)).toEqual(['src/cli/results/old-formats.ts', 'src/cli/results/read.ts'])
+    expect(filesWith(parses, below)).toEqual(['src/cli/results/folder/old-formats.ts'])
+    expect(filesWith(/\boutlineIn\(/, below)).toEqual([
+      'src/cli/results/folder/old-formats.ts',
+      'src/cli/results/folder/reader.ts',
+    ])
   })
 
   it('reports ask the table of diagnostics instead of naming codes', () => {

@@ -16,11 +16,11 @@ import { parseArgs } from 'node:util'
 import type { Decision, Member, StartDecision } from '../../src/barrier/mod.ts'
 import { openResults } from '../../src/cli/mod.ts'
 import { parsePlan, toPlanSpec } from '../../src/cli/plan/mod.ts'
-import { encodeReport } from '../../src/cli/results/stage-report.ts'
+import { encodeReport } from '../../src/cli/results/analysis/stage-report.ts'
+import { samplesMax } from '../../src/io/engine/meters/samples.ts'
 import { encodeHistogram, type OpStats, type PerfSample, plainResult } from '../../src/io/mod.ts'
-import { HISTOGRAM_LENGTH } from '../../src/io/shared/histogram.ts'
 import { Random } from '../../src/io/shared/random.ts'
-import { samplesMax } from '../../src/io/stages/samples.ts'
+import { HISTOGRAM_LENGTH } from '../../src/io/shared/results/histogram.ts'
 
 const { values } = parseArgs({
   options: {

@@ -15,7 +15,7 @@ import process from 'node:process'
 import { createInterface } from 'node:readline'
 import { parseArgs } from 'node:util'
 import { createEngine, type Engine, now, resolveContainment, type StageWork } from '../../src/io/mod.ts'
-import { putNames } from '../../src/io/shared/collections.ts'
+import { putNames } from '../../src/io/shared/objects/collections.ts'
 
 const { values } = parseArgs({
   options: {

@@ -1,6 +1,6 @@
-import { COMMANDS } from '../../src/cli/commands/commands.ts'
-import { exitCodes } from '../../src/cli/commands/common-flags.ts'
-import { sentence, usageOf } from '../../src/cli/commands/help.ts'
+import { COMMANDS } from '../../src/cli/arguments/command-table.ts'
+import { exitCodes } from '../../src/cli/arguments/common-flags.ts'
+import { sentence, usageOf } from '../../src/cli/arguments/help.ts'
 import { markdownTable } from './table.ts'
 
 const EXIT_CODES_LINK = 'It has [the exit codes of a run](troubleshooting.md#exit-codes).'

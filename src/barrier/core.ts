@@ -3,14 +3,24 @@
  * each input, and effects go out.
  */
 
-import { askAbort, onAbortRequest } from './aborting.ts'
-import { armingWakeAt, onArmed, tickArming } from './accepting.ts'
-import { onNameTaken } from './admission.ts'
+import { armingWakeAt, onArmed, tickArming } from './agreement/accepting.ts'
+import { refuse } from './agreement/catchup.ts'
+import { needsEverybody, onAccept, onCatchup, onRefuse, remind } from './agreement/consensus.ts'
+import { onDecided, onDecision, onPass, onPropose, onRelay, onRemind } from './agreement/proposals.ts'
 import { assert } from './assert.ts'
-import { refuse } from './catchup.ts'
-import { needsEverybody, onAccept, onCatchup, onRefuse, remind } from './consensus.ts'
-import { finishStage, onCrowd } from './course.ts'
-import type { Decision } from './decisions.ts'
+import { onNameTaken } from './group/admission.ts'
+import {
+  joiningWakeAt,
+  noteGroup,
+  onDepart,
+  onDissolve,
+  onJoin,
+  onWelcome,
+  seek,
+  tickJoining,
+} from './group/joining.ts'
+import type { CoreStatus, Input, Output } from './interface.ts'
+import { assertInvariants } from './invariants.ts'
 import {
   awaitGreeting,
   electionWakeAt,
@@ -19,13 +29,8 @@ import {
   onPromise,
   onReject,
   tickElection,
-} from './election.ts'
-import { loseLeader, scheduleElection, stepDown } from './following.ts'
-import type { CoreStatus, Input, Output } from './interface.ts'
-import { assertInvariants } from './invariants.ts'
-import { joiningWakeAt, noteGroup, onDepart, onDissolve, onJoin, onWelcome, seek, tickJoining } from './joining.ts'
-import { advance, digestSoon, greet, leaderWakeAt, tickLeader } from './leader.ts'
-import { limits } from './limits.ts'
+} from './leadership/election.ts'
+import { loseLeader, scheduleElection, stepDown } from './leadership/following.ts'
 import {
   endQuery,
   excuse,
@@ -38,7 +43,14 @@ import {
   onQuery,
   onUnreachable,
   tickLiveness,
-} from './liveness.ts'
+} from './leadership/liveness.ts'
+import { bestSample } from './leadership/offset.ts'
+import { answerAgain, onPrevote, onVote } from './leadership/voting.ts'
+import { limits } from './limits.ts'
+import { electorate, isMember, nameOf, openPlan, samePlan, stageAt } from './membership.ts'
+import { askAbort, onAbortRequest } from './plan/aborting.ts'
+import { finishStage, onCrowd } from './plan/course.ts'
+import { advance, digestSoon, greet, leaderWakeAt, tickLeader } from './plan/leader.ts'
 import {
   keepReport,
   leaderless,
@@ -51,14 +63,7 @@ import {
   sendLateReport,
   sendReady,
   tickMember,
-} from './member.ts'
-import { electorate, isMember, nameOf, openPlan, samePlan, stageAt } from './membership.ts'
-import type { Message } from './messages.ts'
-import { bestSample } from './offset.ts'
-import type { Ballot, Member, PeerId } from './plans.ts'
-import { onDecided, onDecision, onPass, onPropose, onRelay, onRemind } from './proposals.ts'
-import { type CoreState, initialState, type PeerState } from './state.ts'
-import { Step } from './step.ts'
+} from './plan/member.ts'
 import {
   onSubmit,
   onSubmitReply,
@@ -70,8 +75,12 @@ import {
   tickSubmits,
   waitingSubmissions,
   withdraw,
-} from './submission.ts'
-import { answerAgain, onPrevote, onVote } from './voting.ts'
+} from './plan/submission.ts'
+import type { Decision } from './protocol/decisions.ts'
+import type { Message } from './protocol/messages.ts'
+import type { Ballot, Member, PeerId } from './protocol/plans.ts'
+import { type CoreState, initialState, type PeerState } from './state.ts'
+import { Step } from './step.ts'
 
 /** More rounds than this in one step mean an endless loop. */
 const ROUNDS_MAX = 2048

@@ -1,8 +1,8 @@
 /** What goes into the core and what comes out of it. Data only. */
 
-import type { Decision, ReadyStatus, StageReport, StartDecision } from './decisions.ts'
-import type { Message, MessageType, ReadinessDigest, SubmitOutcome } from './messages.ts'
-import type { Ballot, Member, PeerId, PlanRef, PlanSpec } from './plans.ts'
+import type { Decision, ReadyStatus, StageReport, StartDecision } from './protocol/decisions.ts'
+import type { Message, MessageType, ReadinessDigest, SubmitOutcome } from './protocol/messages.ts'
+import type { Ballot, Member, PeerId, PlanRef, PlanSpec } from './protocol/plans.ts'
 
 /** Many peers on this host, which connect on demand and wait for the same processors. */
 export interface Crowd {

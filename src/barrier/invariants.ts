@@ -1,10 +1,10 @@
 /** What must always hold for one peer's core. Checked after every step, in production too. */
 
 import { assert } from './assert.ts'
-import { compareBallots, sameBallot, showBallot } from './ballot.ts'
-import type { Decision, GroupNote, ReleaseDecision } from './decisions.ts'
-import type { Member } from './plans.ts'
-import { majorityOf } from './policy.ts'
+import { majorityOf } from './plan/policy.ts'
+import { compareBallots, sameBallot, showBallot } from './protocol/ballot.ts'
+import type { Decision, GroupNote, ReleaseDecision } from './protocol/decisions.ts'
+import type { Member } from './protocol/plans.ts'
 import type { CoreState } from './state.ts'
 
 /** Checks B1 to B5. `before` is what the peer had promised when the step began. */

@@ -1,7 +1,7 @@
 /** Limits of the core. Times are in milliseconds. */
 
 import { assert } from './assert.ts'
-import type { BarrierSpec } from './plans.ts'
+import type { BarrierSpec } from './protocol/plans.ts'
 
 export const limits = {
   /** The payload of one report, in UTF-16 units. */

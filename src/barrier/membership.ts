@@ -2,8 +2,8 @@
 
 import { isNamed } from './invariants.ts'
 import { idleBarrier } from './limits.ts'
-import type { Member, PeerId, PlanRef, StageSpec } from './plans.ts'
-import { majorityOf } from './policy.ts'
+import { majorityOf } from './plan/policy.ts'
+import type { Member, PeerId, PlanRef, StageSpec } from './protocol/plans.ts'
 import type { CoreState, GroupState, PeerState, PlanState } from './state.ts'
 
 /** The plan whose next sequence this peer helps to decide; null if it is idle, continues alone, or nothing is left to decide. */

@@ -1,12 +1,12 @@
 /** Everything one peer's core knows. Only the modules of this folder change it, within one step. */
 
-import { NO_BALLOT } from './ballot.ts'
-import type { Accepted, Decision, GroupNote, ReadyStatus, ReleaseDecision } from './decisions.ts'
 import type { Crowd, PlanStatus } from './interface.ts'
+import type { OffsetSample } from './leadership/offset.ts'
 import { limits } from './limits.ts'
-import type { Message, ReadinessDigest, SubmitOutcome } from './messages.ts'
-import type { OffsetSample } from './offset.ts'
-import type { Ballot, Member, PeerId, PlanRef, PlanSpec } from './plans.ts'
+import { NO_BALLOT } from './protocol/ballot.ts'
+import type { Accepted, Decision, GroupNote, ReadyStatus, ReleaseDecision } from './protocol/decisions.ts'
+import type { Message, ReadinessDigest, SubmitOutcome } from './protocol/messages.ts'
+import type { Ballot, Member, PeerId, PlanRef, PlanSpec } from './protocol/plans.ts'
 
 /** An open question whether a peer is alive. */
 export interface Query {

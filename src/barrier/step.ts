@@ -1,8 +1,8 @@
 /** One call of the core: the state it changes, the time, a random number, and the outputs. */
 
 import type { Output, RejectReason } from './interface.ts'
-import type { Message, MessageType } from './messages.ts'
-import type { PeerId } from './plans.ts'
+import type { Message, MessageType } from './protocol/messages.ts'
+import type { PeerId } from './protocol/plans.ts'
 import type { CoreState } from './state.ts'
 
 export class Step {

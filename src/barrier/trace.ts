@@ -1,10 +1,10 @@
 /** One line of text per input, output and message, for golden traces and replays. */
 
-import { showBallot } from './ballot.ts'
-import type { AcceptedNote, Decision, Exclusion } from './decisions.ts'
 import type { Input, Output } from './interface.ts'
-import type { Message } from './messages.ts'
-import type { Member, PeerId, PlanRef } from './plans.ts'
+import { showBallot } from './protocol/ballot.ts'
+import type { AcceptedNote, Decision, Exclusion } from './protocol/decisions.ts'
+import type { Message } from './protocol/messages.ts'
+import type { Member, PeerId, PlanRef } from './protocol/plans.ts'
 
 export function showInput(input: Input): string {
   switch (input.type) {

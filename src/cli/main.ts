@@ -1,8 +1,8 @@
 /** The program, started directly or by bin/paceline.js. Only this file ends the process. */
 
-import { printFailure, runCommand } from './commands/command.ts'
-import { watchStandardStreams } from './commands/standard-streams.ts'
-import { followStarter } from './commands/starter.ts'
+import { printFailure, runCommand } from './commands/dispatch.ts'
+import { followStarter } from './shared/starter.ts'
+import { watchStandardStreams } from './terminal/standard-streams.ts'
 
 process.on('uncaughtException', (error) => process.exit(printFailure(error)))
 const printed = watchStandardStreams()

@@ -10,11 +10,15 @@
  * ```
  */
 
-export { JobLineError } from './fio/job-file.ts'
-export { type Integrity, integrityOf } from './integrity/audit.ts'
-export { verifyLedgers } from './integrity/verify.ts'
+export { type ActionOptions, runAction } from './kinds/custom/actions.ts'
+export { JobLineError } from './kinds/fio/job-file.ts'
+export { type Integrity, integrityOf } from './kinds/integrity/audit.ts'
+export { verifyLedgers } from './kinds/integrity/verify.ts'
 export * from './public.ts'
 export type * from './shared/ai-loads.ts'
+export { opEffects } from './shared/effects.ts'
+export { orElse } from './shared/errors.ts'
+export * from './shared/failover.ts'
 export {
   type Diagnostic,
   type DiagnosticRule,
@@ -24,11 +28,8 @@ export {
   IO_DIAGNOSTICS,
   knownValues,
   type ValuesOf,
-} from './shared/diagnostics.ts'
-export { opEffects } from './shared/effects.ts'
-export { orElse } from './shared/errors.ts'
-export * from './shared/failover.ts'
-export { type Pause, type Waiting, waitingSchema } from './shared/pauses.ts'
+} from './shared/results/diagnostics.ts'
+export { type Pause, type Waiting, waitingSchema } from './shared/results/pauses.ts'
 export {
   type Feature,
   kindOf,
@@ -44,5 +45,4 @@ export {
 } from './shared/schemes.ts'
 export { readText, readTextSync, readWithin } from './shared/text.ts'
 export type * from './shared/types.ts'
-export { type ActionOptions, runAction } from './stages/actions.ts'
 export { untilAnswering } from './system/answering.ts'

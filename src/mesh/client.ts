@@ -2,9 +2,9 @@
 
 import type { Stream } from '@libp2p/interface'
 import { MeshError } from './errors.ts'
-import { decodeBody, encodeFrame, FrameReader } from './frames.ts'
-import { Budget } from './guard.ts'
 import { limits } from './limits.ts'
+import { Budget } from './links/guard.ts'
+import { decodeBody, encodeFrame, FrameReader } from './messages/frames.ts'
 import type { ClientChannel } from './types.ts'
 
 export interface ChannelOptions {

@@ -1,8 +1,8 @@
 /** What the mesh offers to the command line. No libp2p type appears here. */
 
 import type { CoreStatus, Output, PlanRef, PlanSpec, ReadyStatus, StartDecision } from '../barrier/mod.ts'
-import type { FailedAddress } from './address-book.ts'
-import type { UnreachedKind } from './dial-errors.ts'
+import type { FailedAddress } from './discovery/address-book.ts'
+import type { UnreachedKind } from './discovery/dial-errors.ts'
 import type { MeshError } from './errors.ts'
 
 export interface MeshOptions {

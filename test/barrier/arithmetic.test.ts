@@ -1,9 +1,7 @@
 /** Ballots, clock offsets and invalid decisions. */
 
 import { describe, expect, it } from 'vitest'
-import { compareBallots, NO_BALLOT, sameBallot, showBallot } from '../../src/barrier/ballot.ts'
 import { faultOf } from '../../src/barrier/invariants.ts'
-import type { Decision, Member, Policy } from '../../src/barrier/mod.ts'
 import {
   addRelayed,
   addSample,
@@ -11,7 +9,9 @@ import {
   bestSample,
   type OffsetSample,
   offsetSample,
-} from '../../src/barrier/offset.ts'
+} from '../../src/barrier/leadership/offset.ts'
+import type { Decision, Member, Policy } from '../../src/barrier/mod.ts'
+import { compareBallots, NO_BALLOT, sameBallot, showBallot } from '../../src/barrier/protocol/ballot.ts'
 import { barrierSpec, planOf } from './plans.ts'
 
 describe('ballots', () => {

@@ -10,7 +10,7 @@ import {
   type Output,
   type PlanRef,
 } from '../../src/barrier/mod.ts'
-import { checkMessage } from '../../src/mesh/wire.ts'
+import { checkMessage } from '../../src/mesh/messages/wire.ts'
 import { Prng } from '../sim/prng.ts'
 import { Arbitrary } from './arbitrary.ts'
 import { barrierSpec, planOf } from './plans.ts'

@@ -13,7 +13,7 @@ import {
   type PlanSpec,
   type ReadyStatus,
 } from '../../src/barrier/mod.ts'
-import { checkMessage } from '../../src/mesh/wire.ts'
+import { checkMessage } from '../../src/mesh/messages/wire.ts'
 import { Telling } from './telling.ts'
 
 const DELAY_MS = 1

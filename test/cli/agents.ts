@@ -1,7 +1,7 @@
 /** Runs the stages of a plan on several engines of this process, without a mesh. */
 
 import { parsePlan } from '../../src/cli/plan/mod.ts'
-import { aiSummaryOf } from '../../src/cli/results/ai-loads.ts'
+import { aiSummaryOf } from '../../src/cli/results/analysis/ai-loads.ts'
 import { decodeResult, encodeResult, now, resolveContainment } from '../../src/io/mod.ts'
 import { agentOf, startEngine } from '../io/helpers.ts'
 

@@ -1,8 +1,8 @@
 /** Results of made-up loads: rates and latencies like those of real storage, the same in each test run. */
 
 import { encodeHistogram, type OpName, type OpStats, type StageResult } from '../../src/io/mod.ts'
-import { HISTOGRAM_LENGTH, histogramIndex } from '../../src/io/shared/histogram.ts'
-import { BUCKET_LABELS, bucketOf } from '../../src/io/shared/sizes.ts'
+import { BUCKET_LABELS, bucketOf } from '../../src/io/shared/objects/sizes.ts'
+import { HISTOGRAM_LENGTH, histogramIndex } from '../../src/io/shared/results/histogram.ts'
 
 export interface Load {
   readonly op: OpName

@@ -6,7 +6,7 @@ import path from 'node:path'
 import { openResults, ResultsSoFar } from '../../src/cli/mod.ts'
 import { parsePlan } from '../../src/cli/plan/mod.ts'
 import { type ResultFolder, readResults } from '../../src/cli/results/mod.ts'
-import { diagnostic, withDiagnostics } from '../../src/io/shared/diagnostics.ts'
+import { diagnostic, withDiagnostics } from '../../src/io/shared/results/diagnostics.ts'
 import { type Load, resultOfLoads } from './loads.ts'
 import { madeUpRun, type RunSketch, STARTED_AT, type StageSketch, type Work } from './samples.ts'
 

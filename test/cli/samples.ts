@@ -2,9 +2,9 @@
 
 import { createHash } from 'node:crypto'
 import type { Decision, Exclusion, Member, Policy, StartDecision } from '../../src/barrier/mod.ts'
-import { encodeReport } from '../../src/cli/results/stage-report.ts'
+import { encodeReport } from '../../src/cli/results/analysis/stage-report.ts'
 import { encodeHistogram, type OpStats, plainResult, type StageResult } from '../../src/io/mod.ts'
-import { HISTOGRAM_LENGTH, histogramIndex } from '../../src/io/shared/histogram.ts'
+import { HISTOGRAM_LENGTH, histogramIndex } from '../../src/io/shared/results/histogram.ts'
 import { barrierSpec } from '../barrier/plans.ts'
 
 /** When the first stage of a made-up run starts, on the clock of its first leader. */

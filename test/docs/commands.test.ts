@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { parseCommandLine } from '../../src/cli/commands/args.ts'
+import { parseCommandLine } from '../../src/cli/arguments/parse-arguments.ts'
 import { pacelineArguments, pages, root, shellLines } from './pages.ts'
 
 const { scripts }: { scripts: Record<string, string> } = JSON.parse(

@@ -5,7 +5,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { expect, it } from 'vitest'
 import { readSummary } from '../../src/cli/results/mod.ts'
 import { planOf } from '../cli/agents.ts'
-import { startScript } from '../io/s3-servers.ts'
+import { startScript } from '../io/stores/s3-servers.ts'
 import { Cluster } from './cluster.ts'
 
 const NAMES = ['a', 'b', 'c']

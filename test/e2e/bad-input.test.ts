@@ -5,7 +5,7 @@ import { mkdir, readdir, truncate, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { rendezvousDir } from '../../src/cli/commands/mesh-options.ts'
+import { rendezvousDir } from '../../src/cli/session/mesh-options.ts'
 import { createMesh } from '../../src/mesh/mod.ts'
 import { Cluster } from './cluster.ts'
 

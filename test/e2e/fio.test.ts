@@ -3,7 +3,7 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { hasFio } from '../io/fio-program.ts'
+import { hasFio } from '../io/kinds/fio/fio-program.ts'
 import { Cluster, hasDeno } from './cluster.ts'
 
 const plan = (runtime: string, barrier = 'all_or_nothing') => `

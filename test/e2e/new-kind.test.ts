@@ -15,7 +15,7 @@ function addLookup(copy: string): void {
   const files = [...guide.matchAll(/```ts\n +\/\/ (src\/\S+\/lookup\.ts)\n(.*?)```/gs)]
   expect(files).toHaveLength(2)
   for (const [, name = '', code = ''] of files) writeFileSync(path.join(copy, name), code)
-  for (const table of ['src/cli/kinds/table.ts', 'src/io/stages/runners.ts']) {
+  for (const table of ['src/cli/kinds/table.ts', 'src/io/kinds/table.ts']) {
     const file = path.join(copy, table)
     const text = readFileSync(file, 'utf8').replace(/^const (table|runners)\b.* = \{/m, '$& lookup,')
     writeFileSync(file, `import { lookup } from './lookup.ts'\n${text}`)

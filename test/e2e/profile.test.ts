@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest'
 import { planOfProfile } from '../../src/cli/commands/profile-plan.ts'
 import type { RunSummary } from '../../src/cli/mod.ts'
 import { describePlan, parsePlan } from '../../src/cli/plan/mod.ts'
-import { hasProgram, hideClouds, startLog, startMinio } from '../io/store-servers.ts'
+import { hasProgram, hideClouds, startLog, startMinio } from '../io/stores/store-servers.ts'
 import { Cluster, hasDeno, type PeerOptions } from './cluster.ts'
 
 const STAGES = ['sequential-write', 'sequential-read', 'random-write', 'random-read', 'latency', 'sync', 'small-files']

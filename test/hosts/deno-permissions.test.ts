@@ -92,7 +92,10 @@ describe.skipIf(!hasDeno)('a peer on Deno', () => {
   it('does not get a folder of which a part is denied', async () => {
     await using cluster = await Cluster.create()
     const { folder } = cluster
-    const [script, module] = [path.join(folder, 'flags.ts'), path.join(root, 'src/cli/commands/deno-permissions.ts')]
+    const [script, module] = [
+      path.join(folder, 'flags.ts'),
+      path.join(root, 'src/cli/launch/local/deno-permissions.ts'),
+    ]
     const folders = JSON.stringify([`${folder}/data`, `${folder}/data/a/b`])
     await writeFile(
       script,

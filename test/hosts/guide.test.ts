@@ -6,7 +6,7 @@ import { copyFile, mkdtemp, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { parseCommandLine } from '../../src/cli/commands/args.ts'
+import { parseCommandLine } from '../../src/cli/arguments/parse-arguments.ts'
 import { whyNoNamespaces } from './netns.ts'
 import { root, StageSet } from './stage-set.ts'
 

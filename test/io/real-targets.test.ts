@@ -7,16 +7,16 @@ import { mkdirSync, readdirSync, symlinkSync, truncateSync, writeFileSync } from
 import os from 'node:os'
 import { describe, expect, it, vi } from 'vitest'
 import { parsePlan } from '../../src/cli/plan/mod.ts'
-import { percentileNote } from '../../src/io/fio/figures.ts'
-import type { FioDocument } from '../../src/io/fio/output.ts'
+import { afterDrop, ignoresDirect } from '../../src/io/engine/meters/own-caches.ts'
+import { percentileNote } from '../../src/io/kinds/fio/figures.ts'
+import type { FioDocument } from '../../src/io/kinds/fio/output.ts'
 import { allowPlan, resolveContainment, type StageResult } from '../../src/io/mod.ts'
 import { errnoName } from '../../src/io/shared/errno.ts'
 import { describeReason, messageOf } from '../../src/io/shared/errors.ts'
-import { afterDrop, ignoresDirect } from '../../src/io/stages/own-caches.ts'
 import * as mounts from '../../src/io/stores/mounts.ts'
 import { systemError } from '../../src/io/system/system-error.ts'
 import { context, countOf, isRoot, onCleanup, runStage, startEngine, tempFolder } from './helpers.ts'
-import { doing, hasProgram, planText } from './store-servers.ts'
+import { doing, hasProgram, planText } from './stores/store-servers.ts'
 
 vi.mock('../../src/io/stores/mounts.ts', { spy: true })
 

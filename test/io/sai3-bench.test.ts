@@ -2,10 +2,10 @@
 
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
+import { listObjects } from '../../src/io/engine/objects/listing.ts'
 import { decodeResult, encodeResult } from '../../src/io/mod.ts'
+import { sizeOf } from '../../src/io/shared/objects/sizes.ts'
 import { Random } from '../../src/io/shared/random.ts'
-import { sizeOf } from '../../src/io/shared/sizes.ts'
-import { listObjects } from '../../src/io/stages/listing.ts'
 import { Stores } from '../../src/io/stores/mod.ts'
 import { allowing, countOf, objectSet, onFiles, op, operations, prepare, runStage, tempFolder } from './helpers.ts'
 

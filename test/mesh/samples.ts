@@ -1,7 +1,7 @@
 /** One valid document of each kind that peers exchange. The fuzzer starts from these. */
 
 import type { Decision, Member, Message, MessageType, PlanSpec } from '../../src/barrier/mod.ts'
-import type { Hello } from '../../src/mesh/wire.ts'
+import type { Hello } from '../../src/mesh/messages/wire.ts'
 
 const ballot = { term: 7, peer: '12D3KooWA' }
 const plan = { number: 3, uid: '3/7/12D3KooWA' }

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { logEventSchema, logLineFields } from '../../src/cli/agent/events.ts'
-import { COMMANDS, type FlagSpec } from '../../src/cli/commands/commands.ts'
+import { COMMANDS, type FlagSpec } from '../../src/cli/arguments/command-table.ts'
 import { planSchema } from '../../src/cli/plan/mod.ts'
 import { EXIT_INTERRUPTED, EXIT_OF_STATUS, EXIT_TERMINATED } from '../../src/cli/shared/exit-codes.ts'
 import { commands, events, exitCodes, flagVariables, lineFields, planKeys } from './interface.ts'

@@ -9,14 +9,16 @@ export const liesOfAgreement: readonly Mutation[] = [
   },
   {
     name: 'a peer forgets its votes',
-    edits: [edit('voting.ts', '    promise(step, message.ballot)\n    state.electionAt', '    state.electionAt')],
+    edits: [
+      edit('leadership/voting.ts', '    promise(step, message.ballot)\n    state.electionAt', '    state.electionAt'),
+    ],
   },
   {
     name: 'a peer accepts a proposal below its promise',
     from: 400,
     edits: [
       edit(
-        'proposals.ts',
+        'agreement/proposals.ts',
         "  if (compareBallots(ballot, state.promised) < 0) {\n    rejectBallot(step, from, ballot, 'propose')\n    return\n  }\n",
         '',
       ),
@@ -25,7 +27,7 @@ export const liesOfAgreement: readonly Mutation[] = [
   {
     name: 'accepting a proposal is not a promise',
     edits: [
-      edit('proposals.ts', '  follow(step, ballot)\n  const { announced }', '  const { announced }'),
+      edit('agreement/proposals.ts', '  follow(step, ballot)\n  const { announced }', '  const { announced }'),
       // Turn off the core's own check, so that the outside rules must find it.
       edit('invariants.ts', 'compareBallots(plan.accepted.ballot, state.promised) <= 0', 'plan.accepted !== null'),
     ],
@@ -33,37 +35,53 @@ export const liesOfAgreement: readonly Mutation[] = [
   {
     name: 'every candidate gets the vote',
     edits: [
-      edit('voting.ts', '  if (!voteIsForUs(step, from, message)) return\n', '  voteIsForUs(step, from, message)\n'),
+      edit(
+        'leadership/voting.ts',
+        '  if (!voteIsForUs(step, from, message)) return\n',
+        '  voteIsForUs(step, from, message)\n',
+      ),
     ],
   },
   {
     name: 'a candidate that is behind gets the vote',
-    edits: [edit('voting.ts', 'if (message.sequence < plan.openSequence) {', 'if (message.sequence < 0) {')],
+    edits: [edit('leadership/voting.ts', 'if (message.sequence < plan.openSequence) {', 'if (message.sequence < 0) {')],
   },
   {
     name: 'a peer follows its old leader after voting for another one',
     edits: [
-      edit('voting.ts', 'else if (lead !== null) loseLeader(', 'else if (lead !== null && state.left) loseLeader('),
+      edit(
+        'leadership/voting.ts',
+        'else if (lead !== null) loseLeader(',
+        'else if (lead !== null && state.left) loseLeader(',
+      ),
     ],
   },
   {
     name: 'a vote does not say what was accepted',
     edits: [
-      edit('voting.ts', 'const own = plan?.accepted ?? null', 'const own = inFull ? (plan?.accepted ?? null) : null'),
+      edit(
+        'leadership/voting.ts',
+        'const own = plan?.accepted ?? null',
+        'const own = inFull ? (plan?.accepted ?? null) : null',
+      ),
     ],
   },
   {
     name: 'the accepted value of the lowest ballot is proposed again',
     from: 3400,
     edits: [
-      edit('consensus.ts', 'compareBallots(accepted.ballot, best) > 0', 'compareBallots(accepted.ballot, best) < 0'),
+      edit(
+        'agreement/consensus.ts',
+        'compareBallots(accepted.ballot, best) > 0',
+        'compareBallots(accepted.ballot, best) < 0',
+      ),
     ],
   },
   {
     name: 'the quorum is counted over the members of k instead of k-1',
     edits: [
       edit(
-        'consensus.ts',
+        'agreement/consensus.ts',
         'const members = plan.members.map((member) => member.peer)\n  if (mayAccept',
         'const members = proposal.members.map((member) => member.peer)\n  if (mayAccept',
       ),
@@ -73,7 +91,7 @@ export const liesOfAgreement: readonly Mutation[] = [
     name: 'a peer acts on the release of an older term',
     edits: [
       edit(
-        'proposals.ts',
+        'agreement/proposals.ts',
         'message.sequence === plan.openSequence ? valueAt(plan, message.ballot) : null',
         'message.sequence === plan.openSequence ? (plan.accepted?.decision ?? null) : null',
       ),
@@ -92,13 +110,13 @@ export const liesOfAgreement: readonly Mutation[] = [
   },
   {
     name: 'a release is announced before a majority has accepted it',
-    edits: [edit('consensus.ts', '  if (!chosen) return false\n', '')],
+    edits: [edit('agreement/consensus.ts', '  if (!chosen) return false\n', '')],
   },
   {
     name: 'a start needs only a majority',
     edits: [
       edit(
-        'consensus.ts',
+        'agreement/consensus.ts',
         "return decision.kind === 'start' && sameBallot(decision.ballot, lead.ballot)",
         'return decision.sequence < 0 && sameBallot(decision.ballot, lead.ballot)',
       ),
@@ -109,17 +127,17 @@ export const liesOfAgreement: readonly Mutation[] = [
     story: '56-refused-for-good.txt',
     edits: [
       edit(
-        'proposals.ts',
+        'agreement/proposals.ts',
         'state.joinedPlans.has(uid) || state.refusedPlans.includes(uid)',
         'state.joinedPlans.has(uid)',
       ),
-      edit('proposals.ts', ' || state.refusedPlans.includes(ref.uid)) refuse', ') refuse'),
+      edit('agreement/proposals.ts', ' || state.refusedPlans.includes(ref.uid)) refuse', ') refuse'),
     ],
   },
   {
     name: 'a refusal frees a start that the refuser had accepted',
     from: 2900,
-    edits: [edit('catchup.ts', 'joinedPlans.get(plan.uid) === true', 'false')],
+    edits: [edit('agreement/catchup.ts', 'joinedPlans.get(plan.uid) === true', 'false')],
   },
   {
     name: 'a peer that continued alone votes again',
@@ -127,47 +145,53 @@ export const liesOfAgreement: readonly Mutation[] = [
   },
   {
     name: 'lost proposals are not sent again',
-    edits: [edit('consensus.ts', '  for (const { peer } of attendees(plan)) remind(step, peer)\n}', '}')],
+    edits: [edit('agreement/consensus.ts', '  for (const { peer } of attendees(plan)) remind(step, peer)\n}', '}')],
   },
   {
     name: 'a peer supports a candidate although it has a leader',
     from: 13100,
-    edits: [edit('voting.ts', '&& !isLed', '')],
+    edits: [edit('leadership/voting.ts', '&& !isLed', '')],
   },
   {
     name: "a peer that is behind doesn't get the decisions",
-    edits: [edit('catchup.ts', 'for (const decision of list) {', 'for (const decision of list.slice(0, 0)) {')],
+    edits: [
+      edit('agreement/catchup.ts', 'for (const decision of list) {', 'for (const decision of list.slice(0, 0)) {'),
+    ],
   },
   {
     name: "a candidate doesn't count pre-votes",
-    edits: [edit('election.ts', '    campaign.granted.add(from)\n', '')],
+    edits: [edit('leadership/election.ts', '    campaign.granted.add(from)\n', '')],
   },
   {
     name: 'the value of one ballot is taken for that of another',
     edits: [
-      edit('recall.ts', 'if (held !== null && sameBallot(held.ballot, ballot)) return', 'if (held !== null) return'),
+      edit(
+        'agreement/recall.ts',
+        'if (held !== null && sameBallot(held.ballot, ballot)) return',
+        'if (held !== null) return',
+      ),
     ],
   },
   {
     name: "a peer doesn't send the value that it is asked for",
-    edits: [edit('voting.ts', 'own === null || inFull ? own :', 'own === null ? own :')],
+    edits: [edit('leadership/voting.ts', 'own === null || inFull ? own :', 'own === null ? own :')],
   },
   {
     name: "a peer that lacks a value doesn't ask for it",
     edits: [
       edit(
-        'proposals.ts',
+        'agreement/proposals.ts',
         '  else askDecisions(step, plan, from, sequence + 1)\n}\n\n/** Passes on',
         '}\n\n/** Passes on',
       ),
-      edit('proposals.ts', "    else step.send(from, { type: 'catchup', plan: ref, sequence: 0 })\n", ''),
+      edit('agreement/proposals.ts', "    else step.send(from, { type: 'catchup', plan: ref, sequence: 0 })\n", ''),
     ],
   },
   {
     name: 'a peer accepts a start before it has prepared for the plan',
     edits: [
       edit(
-        'accepting.ts',
+        'agreement/accepting.ts',
         "plan.arming !== null && proposal.decision.kind === 'start'",
         'plan.arming !== null && proposal.decision.sequence < 0',
       ),
@@ -175,13 +199,13 @@ export const liesOfAgreement: readonly Mutation[] = [
   },
   {
     name: 'a leader starts a plan before it has prepared for it',
-    edits: [edit('consensus.ts', 'if (plan.arming !== null || lead.accepts', 'if (lead.accepts')],
+    edits: [edit('agreement/consensus.ts', 'if (plan.arming !== null || lead.accepts', 'if (lead.accepts')],
   },
   {
     name: 'a peer that prepared slowly accepts a start below its promise',
     edits: [
       edit(
-        'accepting.ts',
+        'agreement/accepting.ts',
         'proposal !== null && sameBallot(proposal.ballot, step.state.promised)',
         'proposal !== null',
       ),
@@ -189,6 +213,6 @@ export const liesOfAgreement: readonly Mutation[] = [
   },
   {
     name: "the others wait for ever for a peer that can't prepare for the plan",
-    edits: [edit('accepting.ts', 'step.now >= plan.arming.until', 'step.now >= plan.arming.until + 1e12')],
+    edits: [edit('agreement/accepting.ts', 'step.now >= plan.arming.until', 'step.now >= plan.arming.until + 1e12')],
   },
 ]

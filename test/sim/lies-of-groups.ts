@@ -6,14 +6,18 @@ const lies: readonly Mutation[] = [
   {
     name: "a newcomer's accept counts",
     edits: [
-      edit('consensus.ts', ': hasMajority(members, lead.accepts)', ': lead.accepts.size >= majorityOf(members.length)'),
+      edit(
+        'agreement/consensus.ts',
+        ': hasMajority(members, lead.accepts)',
+        ': lead.accepts.size >= majorityOf(members.length)',
+      ),
     ],
   },
   {
     name: 'a newcomer votes before its first meeting',
     edits: [
       edit(
-        'course.ts',
+        'plan/course.ts',
         'plan.roster = rosterOf(decision)\n',
         'plan.roster = rosterOf(decision)\n  plan.members = plan.roster\n',
       ),
@@ -23,7 +27,7 @@ const lies: readonly Mutation[] = [
     name: 'lost members are dropped between two meetings',
     edits: [
       edit(
-        'meeting.ts',
+        'group/meeting.ts',
         '...round.members.filter(({ peer }) => leavers.has(peer))',
         '...round.members.filter((one) => !isHere(one))',
       ),
@@ -31,7 +35,10 @@ const lies: readonly Mutation[] = [
   },
   {
     name: 'a member that is behind skips a meeting that it took part in',
-    edits: [edit('proposals.ts', 'missed > 0 &&', 'missed > 1 &&'), edit('catchup.ts', 'group.lastMeeting, ', '')],
+    edits: [
+      edit('agreement/proposals.ts', 'missed > 0 &&', 'missed > 1 &&'),
+      edit('agreement/catchup.ts', 'group.lastMeeting, ', ''),
+    ],
   },
   {
     name: 'a ready of the last meeting counts for the next one',
@@ -43,11 +50,11 @@ const lies: readonly Mutation[] = [
   },
   {
     name: "a group is founded although a connected peer hasn't answered",
-    edits: [edit('admission.ts', '  if (volunteers.length < connected.length) return null\n', '')],
+    edits: [edit('group/admission.ts', '  if (volunteers.length < connected.length) return null\n', '')],
   },
   {
     name: 'two groups of one name go on side by side',
-    edits: [edit('joining.ts', 'own === undefined || own < message.foundedAt', 'own !== message.foundedAt')],
+    edits: [edit('group/joining.ts', 'own === undefined || own < message.foundedAt', 'own !== message.foundedAt')],
   },
 ]
 

@@ -5,18 +5,18 @@ import { edit, type Mutation } from './mutation.ts'
 export const liesOfPlans: readonly Mutation[] = [
   {
     name: 'half of an even number is a majority',
-    edits: [edit('policy.ts', 'Math.floor(count / 2) + 1', 'Math.floor((count + 1) / 2)')],
+    edits: [edit('plan/policy.ts', 'Math.floor(count / 2) + 1', 'Math.floor((count + 1) / 2)')],
   },
   {
     name: 'an accepted value is not proposed again',
-    edits: [edit('leader.ts', '  if (carried !== null) return carried.decision\n', '')],
+    edits: [edit('plan/leader.ts', '  if (carried !== null) return carried.decision\n', '')],
   },
   {
     name: 'a requested abort replaces an accepted value',
     from: 3100,
     edits: [
       edit(
-        'leader.ts',
+        'plan/leader.ts',
         '  if (carried !== null) return carried.decision\n  if (plan.abortReason !== null) return abort(step, plan, lead, plan.abortReason, [])\n',
         '  if (plan.abortReason !== null) return abort(step, plan, lead, plan.abortReason, [])\n  if (carried !== null) return carried.decision\n',
       ),
@@ -25,14 +25,14 @@ export const liesOfPlans: readonly Mutation[] = [
   {
     name: 'the members never change',
     from: 5730,
-    edits: [edit('course.ts', "  if (decision.kind !== 'abort') plan.members = decision.members\n", '')],
+    edits: [edit('plan/course.ts', "  if (decision.kind !== 'abort') plan.members = decision.members\n", '')],
   },
   {
     name: 'a ready of an earlier stage counts for the open one',
     edits: [
-      edit('member.ts', ' && !isLateReport(plan, from, message.sequence)) {', ' && message.sequence < 0) {'),
+      edit('plan/member.ts', ' && !isLateReport(plan, from, message.sequence)) {', ' && message.sequence < 0) {'),
       edit(
-        'member.ts',
+        'plan/member.ts',
         '  keepReport(step, plan, from, { ...message, sequence })\n}',
         '  keepReport(step, plan, from, { ...message, sequence: plan.openSequence })\n}',
       ),
@@ -42,7 +42,7 @@ export const liesOfPlans: readonly Mutation[] = [
     name: 'a straggler stays after its exclusion',
     edits: [
       edit(
-        'policy.ts',
+        'plan/policy.ts',
         "return release(ready, ready, exclusions(standings, ['dead', 'left', 'failed', 'waiting']))",
         "return release(standings, ready, exclusions(standings, ['dead', 'left', 'failed', 'waiting']))",
       ),
@@ -53,7 +53,7 @@ export const liesOfPlans: readonly Mutation[] = [
     from: 5000,
     edits: [
       edit(
-        'leader.ts',
+        'plan/leader.ts',
         "decision.kind !== 'start' || !sameBallot(ballot, decision.ballot)) return false",
         "decision.kind !== 'start') return false",
       ),
@@ -63,7 +63,7 @@ export const liesOfPlans: readonly Mutation[] = [
     name: 'majority does not wait for its stragglers',
     edits: [
       edit(
-        'policy.ts',
+        'plan/policy.ts',
         'waiting.length === 0 || overdue || now >= graceEnd',
         'waiting.length === 0 || overdue || now >= 0',
       ),
@@ -73,7 +73,7 @@ export const liesOfPlans: readonly Mutation[] = [
     name: 'all_or_nothing counts a failed member as ready',
     edits: [
       edit(
-        'policy.ts',
+        'plan/policy.ts',
         "const lost = exclusions(standings, ['dead', 'left', 'failed'])\n  if (lost.length > 0) return { kind: 'abort', reason: `all_or_nothing",
         "const lost = exclusions(standings, ['dead', 'left'])\n  if (lost.length > 0) return { kind: 'abort', reason: `all_or_nothing",
       ),
@@ -83,7 +83,7 @@ export const liesOfPlans: readonly Mutation[] = [
     name: 'best_effort waits for the dead',
     edits: [
       edit(
-        'policy.ts',
+        'plan/policy.ts',
         "const live = standings.filter((member) => member.state !== 'dead' && member.state !== 'left')",
         'const live = standings',
       ),
@@ -93,7 +93,7 @@ export const liesOfPlans: readonly Mutation[] = [
     name: 'a member that waits gives up at once when it has no leader',
     edits: [
       edit(
-        'member.ts',
+        'plan/member.ts',
         'return Math.max(plan.waitingSince + timeoutMs, state.leaderlessSince',
         'return Math.max(plan.waitingSince, state.leaderlessSince',
       ),
@@ -103,7 +103,7 @@ export const liesOfPlans: readonly Mutation[] = [
     name: 'a member that has waited long gives up as soon as it loses its leader',
     edits: [
       edit(
-        'member.ts',
+        'plan/member.ts',
         'return Math.max(plan.waitingSince + timeoutMs, state.leaderlessSince + Math.min(timeoutMs, silenceMs(state)))',
         'return plan.waitingSince + timeoutMs',
       ),
@@ -113,7 +113,7 @@ export const liesOfPlans: readonly Mutation[] = [
     name: 'a member uses the timeout of another stage',
     edits: [
       edit(
-        'member.ts',
+        'plan/member.ts',
         'const timeoutMs = stage?.barrier.barrierTimeoutMs ??',
         'const timeoutMs = stageAt(plan, 1)?.barrier.barrierTimeoutMs ??',
       ),
@@ -122,49 +122,59 @@ export const liesOfPlans: readonly Mutation[] = [
   {
     name: 'the others wait for a member that has left the plan',
     from: 3500,
-    edits: [edit('leader.ts', "(known?.verdict === 'left' || plan.gone.has(peer))", "known?.verdict === 'left'")],
+    edits: [edit('plan/leader.ts', "(known?.verdict === 'left' || plan.gone.has(peer))", "known?.verdict === 'left'")],
   },
   {
     name: 'a requested abort is lost with the leader',
     story: '29-abort-request.txt',
     edits: [
-      edit('member.ts', '  if (plan !== null && plan.abortReason !== null) askAbort(step, plan.abortReason)\n', ''),
+      edit(
+        'plan/member.ts',
+        '  if (plan !== null && plan.abortReason !== null) askAbort(step, plan.abortReason)\n',
+        '',
+      ),
     ],
   },
   {
     name: "a peer outside the plan can't request its abort",
     story: '29-abort-request.txt',
-    edits: [edit('aborting.ts', '?? plan?.ref ?? state.leaderPlan', '?? plan?.ref ?? null')],
+    edits: [edit('plan/aborting.ts', '?? plan?.ref ?? state.leaderPlan', '?? plan?.ref ?? null')],
   },
   {
     name: 'a late ping makes a free peer look busy',
     story: '43-late-ping.txt',
-    edits: [edit('member.ts', 'known.plan = planUnderWay(state, from, message.plan)', 'known.plan = message.plan')],
+    edits: [
+      edit('plan/member.ts', 'known.plan = planUnderWay(state, from, message.plan)', 'known.plan = message.plan'),
+    ],
   },
   {
     name: 'a busy peer needs a leader to say that it is busy',
     story: '44-busy-without-a-leader.txt',
-    edits: [edit('submission.ts', 'state.leader === null ? busyWith(state) : undefined', 'undefined')],
+    edits: [edit('plan/submission.ts', 'state.leader === null ? busyWith(state) : undefined', 'undefined')],
   },
   {
     name: 'a member of another plan without a leader counts as free',
     story: '44-busy-without-a-leader.txt',
     edits: [
-      edit('consensus.ts', 'if (known !== undefined && plan === null) known.plan', 'if (known?.plan) known.plan'),
+      edit(
+        'agreement/consensus.ts',
+        'if (known !== undefined && plan === null) known.plan',
+        'if (known?.plan) known.plan',
+      ),
     ],
   },
   {
     name: 'a leader keeps gathering agents for a withdrawn plan',
     story: '45-withdrawn.txt',
-    edits: [edit('submission.ts', '  if (gathers) closeGathering(step, lead, outcome)\n', '')],
+    edits: [edit('plan/submission.ts', '  if (gathers) closeGathering(step, lead, outcome)\n', '')],
   },
   {
     name: 'a withdrawn plan keeps running if it has begun',
     story: '45-withdrawn.txt',
     edits: [
-      edit('submission.ts', '  if (plan?.spec.submission === submission) plan.abortReason ??= reason\n', ''),
+      edit('plan/submission.ts', '  if (plan?.spec.submission === submission) plan.abortReason ??= reason\n', ''),
       edit(
-        'submission.ts',
+        'plan/submission.ts',
         '  if (state.plan?.spec.submission === submission) askAbort(step, reason, state.plan.ref)\n  else if (',
         '  if (',
       ),
@@ -174,19 +184,25 @@ export const liesOfPlans: readonly Mutation[] = [
     name: 'a leader never asks again for a ready that was lost',
     story: '28-lost-ready.txt',
     edits: [
-      edit('member.ts', 'lead.proposal !== null || isHeld\n', 'lead.proposal !== null || isHeld || known.connected\n'),
+      edit(
+        'plan/member.ts',
+        'lead.proposal !== null || isHeld\n',
+        'lead.proposal !== null || isHeld || known.connected\n',
+      ),
     ],
   },
   {
     name: 'the progress of another barrier is shown',
-    edits: [edit('member.ts', '  if (digest.sequence !== plan.openSequence) return\n  const held', '  const held')],
+    edits: [
+      edit('plan/member.ts', '  if (digest.sequence !== plan.openSequence) return\n  const held', '  const held'),
+    ],
   },
   {
     name: 'an answer from the leader of another plan proves that the own leader is alive',
     story: '27-unknown-outcome.txt',
     edits: [
       edit(
-        'member.ts',
+        'plan/member.ts',
         'if (plan === null || samePlan(plan.ref, message.plan)) state.leaderHeardAt = now',
         'state.leaderHeardAt = now',
       ),
@@ -196,12 +212,12 @@ export const liesOfPlans: readonly Mutation[] = [
     name: 'without a quorum, peers continue alone under every policy',
     edits: [
       edit(
-        'member.ts',
+        'plan/member.ts',
         "if (stage?.barrier.policy === 'best_effort') releaseAlone(step)",
         'if (stage !== undefined) releaseAlone(step)',
       ),
       edit(
-        'course.ts',
+        'plan/course.ts',
         "  assert(stage?.barrier.policy === 'best_effort', 'only best_effort is released without the others')\n",
         '',
       ),
@@ -209,30 +225,34 @@ export const liesOfPlans: readonly Mutation[] = [
   },
   {
     name: 'the end of a plan hides that a peer continued alone',
-    edits: [edit('course.ts', 'unilateral: plan.unilateral, reports })', 'unilateral: false, reports })')],
+    edits: [edit('plan/course.ts', 'unilateral: plan.unilateral, reports })', 'unilateral: false, reports })')],
   },
   {
     name: 'two decisions contain the same report',
-    edits: [edit('course.ts', '  dropCarried(plan, decision)\n  resetLead', '  resetLead')],
+    edits: [edit('plan/course.ts', '  dropCarried(plan, decision)\n  resetLead', '  resetLead')],
   },
   {
     name: 'a leader that cannot reach a majority keeps its place',
-    edits: [edit('leader.ts', 'if (!quorumReachable(step, plan)) {', 'if (state.left) {')],
+    edits: [edit('plan/leader.ts', 'if (!quorumReachable(step, plan)) {', 'if (state.left) {')],
   },
   {
     name: "members don't report again to a new leader",
     from: 1700,
     edits: [
       edit('core.ts', '      reportToNewLeader(step)\n', ''),
-      edit('member.ts', '  if (!message.readyKnown && isLost(plan, plan.openSequence, message)) sendReady(step)\n', ''),
-      edit('voting.ts', 'ready: smallReady(step), planMax', 'ready: null, planMax'),
+      edit(
+        'plan/member.ts',
+        '  if (!message.readyKnown && isLost(plan, plan.openSequence, message)) sendReady(step)\n',
+        '',
+      ),
+      edit('leadership/voting.ts', 'ready: smallReady(step), planMax', 'ready: null, planMax'),
     ],
   },
   {
     name: 'a stage starts late because a clock jumped',
     edits: [
       edit(
-        'course.ts',
+        'plan/course.ts',
         'Math.min(startAt - offset, now + limits.startLeadMaxMs), offset)',
         'startAt - offset, offset)',
       ),
@@ -246,7 +266,7 @@ export const liesOfPlans: readonly Mutation[] = [
     name: 'a peer without a leader waits for ever',
     edits: [
       edit(
-        'member.ts',
+        'plan/member.ts',
         'if (lostAt !== null && now >= lostAt) loseQuorum(step)',
         'if (lostAt !== null && now >= lostAt + 1e12) loseQuorum(step)',
       ),
@@ -256,14 +276,18 @@ export const liesOfPlans: readonly Mutation[] = [
     name: 'a leader counts as silent as soon as heartbeats get shorter',
     from: 4700,
     edits: [
-      edit('course.ts', '  if (silenceMs(state) >= silenceBeforeMs) return\n', '  if (silenceMs(state) >= 0) return\n'),
+      edit(
+        'plan/course.ts',
+        '  if (silenceMs(state) >= silenceBeforeMs) return\n',
+        '  if (silenceMs(state) >= 0) return\n',
+      ),
     ],
   },
   {
     name: 'excluded members continue',
     edits: [
       edit(
-        'course.ts',
+        'plan/course.ts',
         'else if (!isNamed(decision.members, state.self)) {',
         'else if (decision.members.length === 0) {',
       ),
@@ -271,15 +295,17 @@ export const liesOfPlans: readonly Mutation[] = [
   },
   {
     name: 'agent_barrier_timeout is counted from the last ready',
-    edits: [edit('policy.ts', 'first === null || readyAt < first', 'first === null || readyAt > first')],
+    edits: [edit('plan/policy.ts', 'first === null || readyAt < first', 'first === null || readyAt > first')],
   },
   {
     name: 'an optional failure counts as a failure',
-    edits: [edit('leader.ts', "report.status === 'failed' && stage?.optional !== true", "report.status === 'failed'")],
+    edits: [
+      edit('plan/leader.ts', "report.status === 'failed' && stage?.optional !== true", "report.status === 'failed'"),
+    ],
   },
   {
     name: 'a plan is called accepted before its start is decided',
-    edits: [edit('submission.ts', " || plan.decisions[0]?.kind !== 'start') return", ') return')],
+    edits: [edit('plan/submission.ts', " || plan.decisions[0]?.kind !== 'start') return", ') return')],
   },
   {
     name: 'a leader whose connection has closed is followed again by its last heartbeat',
@@ -289,7 +315,7 @@ export const liesOfPlans: readonly Mutation[] = [
   {
     name: 'the last heartbeat of a dead peer revives it',
     story: '32-late-heartbeat.txt',
-    edits: [edit('liveness.ts', '  if (!known.connected) return\n', '')],
+    edits: [edit('leadership/liveness.ts', '  if (!known.connected) return\n', '')],
   },
   {
     name: 'a leader that leaves begins its plan first',
@@ -305,13 +331,13 @@ export const liesOfPlans: readonly Mutation[] = [
   },
   {
     name: 'a busy peer is chosen again and again',
-    edits: [edit('consensus.ts', '  known.plan = message.busyWith\n', '')],
+    edits: [edit('agreement/consensus.ts', '  known.plan = message.busyWith\n', '')],
   },
   {
     name: 'a start that is only proposed counts as a running plan',
     edits: [
       edit(
-        'submission.ts',
+        'plan/submission.ts',
         "plan?.decisions[0]?.kind !== 'start') return undefined",
         'plan === null) return undefined',
       ),
@@ -320,29 +346,29 @@ export const liesOfPlans: readonly Mutation[] = [
   {
     name: 'a leader that hears late of a submission outwaits its submitter',
     story: '52-leader-hears-late.txt',
-    edits: [edit('submission.ts', 'agentReadyTimeoutMs: Math.max(0, deadlineAt - step.now)', '')],
+    edits: [edit('plan/submission.ts', 'agentReadyTimeoutMs: Math.max(0, deadlineAt - step.now)', '')],
   },
   {
     name: 'a member relies on its leader although that one stands for election',
     story: '53-leader-stands-again.txt',
-    edits: [edit('voting.ts', ' && state.leader?.peer !== from', '')],
+    edits: [edit('leadership/voting.ts', ' && state.leader?.peer !== from', '')],
   },
   {
     name: 'a new leader starts a plan without the word of the leader that proposed it',
     story: '54-given-up-start.txt',
     edits: [
-      edit('leader.ts', 'awaitsProposer(step, plan, lead, carried) ? null : carried.decision', 'carried.decision'),
+      edit('plan/leader.ts', 'awaitsProposer(step, plan, lead, carried) ? null : carried.decision', 'carried.decision'),
     ],
   },
   {
     name: 'a submission is accepted when another one is',
-    edits: [edit('submission.ts', ' && state.plan.spec.submission === submission) {', ') {')],
+    edits: [edit('plan/submission.ts', ' && state.plan.spec.submission === submission) {', ') {')],
   },
   {
     name: 'an abandoned start counts as a started plan',
     edits: [
       edit(
-        'submission.ts',
+        'plan/submission.ts',
         "ended.submission === submission && ended.decisions[0]?.kind === 'start')",
         'ended.submission === submission)',
       ),
@@ -351,18 +377,18 @@ export const liesOfPlans: readonly Mutation[] = [
   {
     name: 'the outcome of a submission is reported repeatedly',
     edits: [
-      edit('submission.ts', 'if (step.state.submits.delete(submission)', 'if (step.state.submits.has(submission)'),
+      edit('plan/submission.ts', 'if (step.state.submits.delete(submission)', 'if (step.state.submits.has(submission)'),
     ],
   },
   {
     name: 'a plan begins with one agent too few',
-    edits: [edit('submission.ts', 'present.length < wanted.count)', 'present.length < wanted.count - 1)')],
+    edits: [edit('plan/submission.ts', 'present.length < wanted.count)', 'present.length < wanted.count - 1)')],
   },
   {
     name: 'a stage is run with the members of the start',
     edits: [
       edit(
-        'course.ts',
+        'plan/course.ts',
         '(plan.decisions[plan.position - 1]?.members ?? plan.members)',
         '(plan.decisions[0]?.members ?? [])',
       ),
@@ -370,13 +396,13 @@ export const liesOfPlans: readonly Mutation[] = [
   },
   {
     name: 'a working peer reports a waiting time',
-    edits: [edit('course.ts', 'const waited = !plan.running && ', 'const waited = ')],
+    edits: [edit('plan/course.ts', 'const waited = !plan.running && ', 'const waited = ')],
   },
   {
     name: 'the stage of an excluded member keeps running',
     edits: [
       edit(
-        'course.ts',
+        'plan/course.ts',
         "    step.emit({ type: 'cancel_stage', plan: plan.ref, sequence: plan.position, reason })\n",
         '',
       ),
@@ -384,17 +410,17 @@ export const liesOfPlans: readonly Mutation[] = [
   },
   {
     name: 'a peer that continues alone repeats its reports',
-    edits: [edit('course.ts', '  dropCarried(plan, decision)\n  step.emit', '  step.emit')],
+    edits: [edit('plan/course.ts', '  dropCarried(plan, decision)\n  step.emit', '  step.emit')],
   },
   {
     name: 'results that no decision contains are dropped at the end',
-    edits: [edit('course.ts', 'heldReports(plan, Math.max(plan.openSequence, plan.position))', '[]')],
+    edits: [edit('plan/course.ts', 'heldReports(plan, Math.max(plan.openSequence, plan.position))', '[]')],
   },
   {
     name: 'a leader that lacks an accepted value chooses another one',
     edits: [
       edit(
-        'leader.ts',
+        'plan/leader.ts',
         'return recall(step, plan, lead, ballot) ? false : callVote(step)',
         'recall(step, plan, lead, ballot)',
       ),
@@ -404,7 +430,7 @@ export const liesOfPlans: readonly Mutation[] = [
     name: 'a leader waits for a value that nobody has',
     edits: [
       edit(
-        'leader.ts',
+        'plan/leader.ts',
         'recall(step, plan, lead, ballot) ? false : callVote(step)',
         'recall(step, plan, lead, ballot) && false',
       ),
@@ -413,34 +439,38 @@ export const liesOfPlans: readonly Mutation[] = [
   {
     name: 'an abort names another policy than that of its stage',
     edits: [
-      edit('leader.ts', "stageAt(plan, Math.max(1, plan.openSequence))?.barrier.policy ?? 'all", "undefined ?? 'all"),
+      edit(
+        'plan/leader.ts',
+        "stageAt(plan, Math.max(1, plan.openSequence))?.barrier.policy ?? 'all",
+        "undefined ?? 'all",
+      ),
     ],
   },
   {
     name: 'a release does not say how long members have waited',
-    edits: [edit('leader.ts', 'waitedMs: Math.max(0, now - (firstReady(standings) ?? now)),', 'waitedMs: 0,')],
+    edits: [edit('plan/leader.ts', 'waitedMs: Math.max(0, now - (firstReady(standings) ?? now)),', 'waitedMs: 0,')],
   },
   {
     name: 'a failed member is shown as ready',
     story: '30-progress.txt',
-    edits: [edit('leader.ts', "ready: inState('ready'),", "ready: inState('ready', 'failed'),")],
+    edits: [edit('plan/leader.ts', "ready: inState('ready'),", "ready: inState('ready', 'failed'),")],
   },
   {
     name: "a member that left isn't shown as lost",
     story: '30-progress.txt',
-    edits: [edit('leader.ts', "dead: inState('dead', 'left'),", "dead: inState('dead'),")],
+    edits: [edit('plan/leader.ts', "dead: inState('dead', 'left'),", "dead: inState('dead'),")],
   },
   {
     name: 'readiness is only reported with the next heartbeat',
     story: '30-progress.txt',
-    edits: [edit('leader.ts', '[lead.digestAt, lead.recheckAt,', '[lead.recheckAt,')],
+    edits: [edit('plan/leader.ts', '[lead.digestAt, lead.recheckAt,', '[lead.recheckAt,')],
   },
   {
     name: 'a value that was proposed for one sequence is kept for the next',
-    edits: [edit('course.ts', '  plan.known = null\n', '')],
+    edits: [edit('plan/course.ts', '  plan.known = null\n', '')],
   },
   {
     name: 'a peer keeps what it prepared for an abandoned start',
-    edits: [edit('course.ts', " else step.emit({ type: 'plan_withdrawn', plan: plan.ref })\n", '\n')],
+    edits: [edit('plan/course.ts', " else step.emit({ type: 'plan_withdrawn', plan: plan.ref })\n", '\n')],
   },
 ]

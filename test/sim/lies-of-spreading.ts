@@ -9,7 +9,7 @@ export const liesOfSpreading: readonly Mutation[] = [
     name: 'a member passes a value on without its results',
     edits: [
       edit(
-        'proposals.ts',
+        'agreement/proposals.ts',
         "{ type: 'relay', ballot, decision }",
         "{ type: 'relay', ballot, decision: { ...decision, reports: [] } }",
       ),
@@ -17,14 +17,16 @@ export const liesOfSpreading: readonly Mutation[] = [
   },
   {
     name: 'a copy that is under way counts as accepted',
-    edits: [edit('spreading.ts', 'spread.underWay.add(peer)', 'spread.underWay.add(peer)\n    accepts.add(peer)')],
+    edits: [
+      edit('agreement/spreading.ts', 'spread.underWay.add(peer)', 'spread.underWay.add(peer)\n    accepts.add(peer)'),
+    ],
   },
   {
     name: 'a member passes on whatever value it has',
     story: '55-passed-on.txt',
     edits: [
       edit(
-        'proposals.ts',
+        'agreement/proposals.ts',
         'const decision = valueAt(plan, ballot)',
         'const decision = plan.accepted?.decision ?? null',
       ),
@@ -33,29 +35,35 @@ export const liesOfSpreading: readonly Mutation[] = [
   {
     name: 'a member follows a dead leader whose proposal was passed on',
     story: '55-passed-on.txt',
-    edits: [edit('proposals.ts', 'if (isThere || isDecided)', 'if (true)')],
+    edits: [edit('agreement/proposals.ts', 'if (isThere || isDecided)', 'if (true)')],
   },
   {
     name: 'the leader sends large results to everybody itself',
-    edits: [edit('spreading.ts', 'chars <= limits.directCharsMax', 'true')],
+    edits: [edit('agreement/spreading.ts', 'chars <= limits.directCharsMax', 'true')],
   },
   {
     name: 'a release is announced while it is still spreading',
-    edits: [edit('consensus.ts', 'if (awaitsSpread(step, plan, lead)) return false', 'awaitsSpread(step, plan, lead)')],
+    edits: [
+      edit(
+        'agreement/consensus.ts',
+        'if (awaitsSpread(step, plan, lead)) return false',
+        'awaitsSpread(step, plan, lead)',
+      ),
+    ],
   },
   {
     name: 'the start time ignores how long the results took to spread',
     test: memberDies,
-    edits: [edit('consensus.ts', ' && lead.spread === null))', '))')],
+    edits: [edit('agreement/consensus.ts', ' && lead.spread === null))', '))')],
   },
   {
     name: 'nobody replaces a member that fails to pass results on',
     test: memberDies,
-    edits: [edit('spreading.ts', 'spread.stalls >= limits.spreadStallsMax', 'true')],
+    edits: [edit('agreement/spreading.ts', 'spread.stalls >= limits.spreadStallsMax', 'true')],
   },
   {
     name: 'the busiest members replace one that fails to pass results on',
     test: memberDies,
-    edits: [edit('spreading.ts', 'copies(peer) === fewest', 'true')],
+    edits: [edit('agreement/spreading.ts', 'copies(peer) === fewest', 'true')],
   },
 ]

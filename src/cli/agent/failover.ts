@@ -11,7 +11,7 @@ import {
   type TimedCommand,
 } from '../../io/mod.ts'
 import { type AgentLedger, agentLedgerSchema } from '../control/feed.ts'
-import { decodeReport } from '../results/stage-report.ts'
+import { decodeReport } from '../results/analysis/stage-report.ts'
 
 export class Ledgers implements LedgerLink {
   readonly id: string

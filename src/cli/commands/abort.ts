@@ -3,12 +3,12 @@
  * one that is waiting for agents.
  */
 
+import type { Options } from '../arguments/command-table.ts'
+import { type AskedMesh, askPeer, askPeers } from '../control/ask-peers.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'
+import { joinAsClient } from '../session/mesh-options.ts'
 import { printable } from '../shared/width.ts'
-import type { Options } from './commands.ts'
-import { printJson } from './json.ts'
-import { joinAsClient } from './mesh-options.ts'
-import { type AskedMesh, askPeer, askPeers } from './status.ts'
+import { printJson } from '../terminal/json.ts'
 
 /** The members have to agree on an abort, which takes a live majority far less than this. */
 const ABORT_TIMEOUT_MS = 10_000

@@ -4,13 +4,13 @@ import { lookup } from 'node:dns/promises'
 import { networkInterfaces } from 'node:os'
 import { text } from 'node:stream/consumers'
 import { type Group, GroupError, type GroupErrorCode, joinClosedGroup, MeshError } from '../../mesh/mod.ts'
+import type { Options } from '../arguments/command-table.ts'
+import { readSecret } from '../session/mesh-options.ts'
+import { watchSignals } from '../session/signals.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { EXIT_INTERRUPTED, EXIT_TERMINATED } from '../shared/exit-codes.ts'
 import { printable } from '../shared/width.ts'
-import type { Options } from './commands.ts'
-import { printJson } from './json.ts'
-import { readSecret } from './mesh-options.ts'
-import { watchSignals } from './signals.ts'
+import { printJson } from '../terminal/json.ts'
 
 const EXIT_OF_CODE: Readonly<Record<GroupErrorCode, number>> = {
   BAD_OPTION: 2,

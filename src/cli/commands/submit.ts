@@ -1,17 +1,17 @@
 /** `paceline submit`: submits a plan and follows it to its end, or follows one that was submitted before. */
 
 import type { Mesh } from '../../mesh/mod.ts'
+import { type Options, OUT_DEFAULT } from '../arguments/command-table.ts'
 import { hasOwnCommands } from '../control/timed-commands.ts'
 import { readPlanFile, skippedTypes } from '../plan/mod.ts'
 import { checkWritable } from '../results/mod.ts'
+import { tellEnd } from '../session/ending.ts'
+import { findPlan } from '../session/find-plan.ts'
+import { joinAsClient } from '../session/mesh-options.ts'
+import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../session/session.ts'
+import { watchSignals } from '../session/signals.ts'
 import { PacelineError } from '../shared/errors.ts'
-import { findPlan } from './attach.ts'
-import { type Options, OUT_DEFAULT } from './commands.ts'
-import { tellEnd } from './ending.ts'
-import { joinAsClient } from './mesh-options.ts'
-import { tellNotices } from './notices.ts'
-import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } from './session.ts'
-import { watchSignals } from './signals.ts'
+import { tellNotices } from '../terminal/notices.ts'
 
 type Task = Pick<SessionOptions, 'plan' | 'agents' | 'attachedTo'>
 

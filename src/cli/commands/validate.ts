@@ -1,9 +1,9 @@
 /** `paceline validate`: checks a plan and shows what it would do. Touches nothing. */
 
 import { ownAbout } from '../agent/own-about.ts'
+import type { Options } from '../arguments/command-table.ts'
 import { describePlan, readPlanFile, renderPlanDescription, skippedTypes } from '../plan/mod.ts'
-import type { Options } from './commands.ts'
-import { printJson } from './json.ts'
+import { printJson } from '../terminal/json.ts'
 
 export async function validatePlan(command: Options<'validate'>): Promise<number> {
   const plan = await readPlanFile(command.plan, skippedTypes(command))

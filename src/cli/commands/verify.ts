@@ -2,17 +2,17 @@
 
 import path from 'node:path'
 import { type IntegrityWork, IoError, type Ledger, uriFault, verifyLedgers } from '../../io/mod.ts'
+import type { Options } from '../arguments/command-table.ts'
+import { setEnvironment } from '../arguments/env-file.ts'
 import { asFolder } from '../language/storage.ts'
 import { describeAudit, describeFinding, type IntegritySummary, integritySummaryOf, VERDICTS } from '../model/mod.ts'
 import { type Plan, parsePlan } from '../plan/mod.ts'
+import { readText } from '../results/folder/reader.ts'
 import { readDecisions, readFailover } from '../results/mod.ts'
-import { readText } from '../results/read.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { paint, wantsColor } from '../shared/paint.ts'
 import { printable } from '../shared/width.ts'
-import type { Options } from './commands.ts'
-import { setEnvironment } from './env-file.ts'
-import { printJson } from './json.ts'
+import { printJson } from '../terminal/json.ts'
 
 interface Verified {
   readonly name: string

@@ -1,12 +1,12 @@
 /** The kinds of stages: their keys, the work of an agent, what they write and delete, and their metrics. */
 
-export { commandKeys } from './custom.ts'
-export { execute } from './execute.ts'
-export { variablesOf } from './fio.ts'
-export { hybrid } from './hybrid.ts'
+export { commandKeys } from './custom/stage.ts'
+export { execute } from './execute/stage.ts'
+export { variablesOf } from './fio/stage.ts'
+export { hybrid } from './hybrid/stage.ts'
 export * from './keys.ts'
 export type * from './kind.ts'
-export { isNamedLikeTrace } from './replay.ts'
+export { isNamedLikeTrace } from './replay/stage.ts'
 export { kinds, type StageType, stageTypes } from './table.ts'
-export { usedPlaces } from './validation.ts'
+export { usedPlaces } from './validation/stage.ts'
 export { isStored, placesText } from './work.ts'

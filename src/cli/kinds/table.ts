@@ -1,16 +1,16 @@
-/** All kinds of stages, by the `type` that plans use. How each runs is in src/io/stages/runners.ts. */
+/** All kinds of stages, by the `type` that plans use. How each runs is in src/io/kinds/table.ts. */
 
-import { checkpoint } from './checkpoint.ts'
-import { cleanup } from './cleanup.ts'
-import { custom } from './custom.ts'
-import { execute } from './execute.ts'
-import { fio } from './fio.ts'
-import { hybrid } from './hybrid.ts'
-import { integrity } from './integrity.ts'
+import { checkpoint } from './checkpoint/stage.ts'
+import { cleanup } from './cleanup/stage.ts'
+import { custom } from './custom/stage.ts'
+import { execute } from './execute/stage.ts'
+import { fio } from './fio/stage.ts'
+import { hybrid } from './hybrid/stage.ts'
+import { integrity } from './integrity/stage.ts'
 import type { StageKind } from './kind.ts'
-import { prepare } from './prepare.ts'
-import { replay } from './replay.ts'
-import { validation } from './validation.ts'
+import { prepare } from './prepare/stage.ts'
+import { replay } from './replay/stage.ts'
+import { validation } from './validation/stage.ts'
 
 const table = { validation, prepare, execute, hybrid, cleanup, custom, fio, replay, checkpoint, integrity }
 

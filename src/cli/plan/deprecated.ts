@@ -2,7 +2,7 @@
 
 import type { MeasuredOp } from '../../io/mod.ts'
 import type { IterationOutline, MetricExpectation } from '../model/mod.ts'
-import { curveName, type Iteration, NEVER, type Repeats, type StopRule } from './iterations.ts'
+import { curveName, type Iteration, NEVER, type Repeats, type StopRule } from './stages/iterations.ts'
 
 /** @deprecated Use `iterations` in the `outline` of a plan. */
 export interface LoadCurve {

@@ -2,7 +2,7 @@
 
 import type { ErrorLimitSpec, RetrySpec } from '../../io/mod.ts'
 import type { PlanSource } from '../language/source.ts'
-import type { WrittenErrorHandling } from './schema.ts'
+import type { WrittenErrorHandling } from './keys/schema.ts'
 
 /** Keys that only count with `retry_on_error: true`. */
 const RETRY_KEYS = [

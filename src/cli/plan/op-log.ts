@@ -1,7 +1,7 @@
 /** The file name of the operation log. */
 
 import type { PlanSource } from '../language/source.ts'
-import type { WrittenPlan } from './schema.ts'
+import type { WrittenPlan } from './keys/schema.ts'
 
 /** No other result file has this ending, so the log can't replace one. */
 const ending = '.tsv.zst'

@@ -6,8 +6,8 @@ import type { StageType } from '../kinds/mod.ts'
 import { PlanError } from '../language/errors.ts'
 import { jobFilesBeside } from '../language/job-files.ts'
 import { planBytesMax } from '../language/source.ts'
-import { planOfJob } from './one-stage.ts'
 import { parsePlan } from './parse.ts'
+import { planOfJob } from './stages/one-stage.ts'
 import type { Plan } from './types.ts'
 
 /** Names of standard input. We read the stream, as opening /dev/stdin fails if it is a socket. */

@@ -5,7 +5,7 @@ import type { StageWork, StoreOptions, TimedCommand, ValidationWork } from '../.
 import type { StageType } from '../kinds/mod.ts'
 import type { Outline } from '../model/mod.ts'
 import type { CurveStep, Expectation } from './deprecated.ts'
-import type { StopRule } from './iterations.ts'
+import type { StopRule } from './stages/iterations.ts'
 
 export type { AgentOverride } from '../language/places.ts'
 

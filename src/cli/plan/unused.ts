@@ -4,8 +4,8 @@ import { supports } from '../../io/mod.ts'
 import type { PlanContext } from '../kinds/mod.ts'
 import type { PlanSource } from '../language/source.ts'
 import { isBelow } from '../language/storage.ts'
-import { stageKeys, type WrittenPlan } from './schema.ts'
-import type { Stage } from './stages.ts'
+import { stageKeys, type WrittenPlan } from './keys/schema.ts'
+import type { Stage } from './stages/read-stages.ts'
 
 export function noteUnused(
   source: PlanSource,

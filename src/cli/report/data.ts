@@ -1,18 +1,18 @@
 /** Turns the results of a plan, finished or running, into what a report shows. Pure. */
 
 import { someOf } from '../../barrier/mod.ts'
+import { medianRate } from '../results/analysis/slow-agents.ts'
 import type { ResultFolder, RunSummary, StageSummary } from '../results/mod.ts'
-import { medianRate } from '../results/slow-agents.ts'
 import { formatDate, listed, plural } from '../shared/format.ts'
 import { AGENT_CURVES_MAX, curvesOf } from './curves.ts'
-import { eventsOf } from './events.ts'
-import { agentsOf } from './lanes.ts'
-import { leadersOf } from './leaders.ts'
 import { overviewInMarkdown } from './markdown.ts'
-import { type Moments, momentsOf } from './moments.ts'
 import { barrierWaitMs, overviewOf } from './overview.ts'
-import { samplesOf } from './samples.ts'
-import { seriesOf } from './series.ts'
+import { agentsOf } from './timeline/agent-rows.ts'
+import { eventsOf } from './timeline/event-log.ts'
+import { leadersOf } from './timeline/leaders.ts'
+import { type Moments, momentsOf } from './timeline/moments.ts'
+import { seriesOf } from './timeline/series.ts'
+import { samplesOf } from './timeline/stage-samples.ts'
 import type { ReportAgent, ReportData, ReportStage, StageSeries } from './types.ts'
 
 export interface ReportOptions {

@@ -2,9 +2,9 @@
 
 import { readingIn } from '../model/mod.ts'
 import type { ResultFolder, StageSummary } from '../results/mod.ts'
-import { partsOf, shownAnswer } from './answers.ts'
-import { type Curve, curvesOf } from './compare.ts'
+import { type Curve, curvesOf } from './compare/compare.ts'
 import { reportOf as currentReport, type ReportOptions } from './data.ts'
+import { partsOf, shownAnswer } from './shown-answers.ts'
 import { isUsual } from './tables.ts'
 import type * as current from './types.ts'
 

@@ -4,10 +4,9 @@ import { someOf } from '../../barrier/mod.ts'
 import { type RunSummary, type StageSummary, VERDICTS, verdictWords } from '../model/mod.ts'
 import { describeStorage } from '../results/mod.ts'
 import { formatMilliseconds, formatPercent, formatSeconds, listed, plural } from '../shared/format.ts'
-import { partsOf, ranOnce, shownAnswer } from './answers.ts'
 import type { Part } from './charts.ts'
-import { warningsOf } from './notes.ts'
 import type { Line, Overview } from './shown.ts'
+import { partsOf, ranOnce, shownAnswer } from './shown-answers.ts'
 import {
   actionsTable,
   endpointsTable,
@@ -16,6 +15,7 @@ import {
   firstByteTable,
   resultsTable,
 } from './tables.ts'
+import { warningsOf } from './warnings.ts'
 
 /** If less of the data came from the storage, a warning says so. */
 const REACHED_MIN = 0.9

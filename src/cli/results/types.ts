@@ -3,7 +3,7 @@
 import type { Decision, PlanStatus, StageReport, StartDecision } from '../../barrier/mod.ts'
 import type { Action, Ledger } from '../../io/mod.ts'
 import type { Outline, RunSummary } from '../model/mod.ts'
-import type { Observation } from './observed.ts'
+import type { Observation } from './folder/observed.ts'
 
 export interface ResultsInit {
   /** The parent of the result folder. */

@@ -1,7 +1,7 @@
 /** Messages between the engine and its lane threads. */
 
-import type { Diagnostic } from '../shared/diagnostics.ts'
-import type { Share } from '../shared/shares.ts'
+import type { Share } from '../shared/objects/shares.ts'
+import type { Diagnostic } from '../shared/results/diagnostics.ts'
 import type {
   CleanupWork,
   Containment,
@@ -14,7 +14,7 @@ import type {
   StageContext,
 } from '../shared/types.ts'
 import type { RemoteSettings } from '../stores/remote.ts'
-import type { BoardMemory } from './board.ts'
+import type { BoardMemory } from './counters/board.ts'
 
 /** Stages that need lanes: all but validation and commands. */
 export type LaneWork = PrepareWork | ExecuteWork | CleanupWork

@@ -1,16 +1,16 @@
 /** Computes what a stage needs: folders, lanes, threads, open files, and memory for its statistics. */
 
 import os from 'node:os'
-import { patternsOf, putPatternsOf } from '../shared/glob.ts'
 import { ASYNC_LANES_MIN, ASYNC_THREADS_MAX, CHUNK_BYTES, LANES_MAX, PAGE_BYTES } from '../shared/limits.ts'
+import { patternsOf, putPatternsOf } from '../shared/objects/glob.ts'
+import { BUCKETS, bucketOf, largestOf, smallestOf } from '../shared/objects/sizes.ts'
 import { supports } from '../shared/schemes.ts'
-import { BUCKETS, bucketOf, largestOf, smallestOf } from '../shared/sizes.ts'
 import type { ExecuteWork, RateSpec, WorkloadOp } from '../shared/types.ts'
 import { isRemote, parseUri } from '../shared/uri.ts'
 import { HELD_FOLDERS_MAX } from '../stores/mod.ts'
 import { hasOneQueue, isOnDevice } from '../stores/mounts.ts'
 import { openFilesMax } from '../system/open-files.ts'
-import { movesData } from './board.ts'
+import { movesData } from './counters/board.ts'
 import type { KeptFiles, LaneSeat, LaneWork } from './jobs.ts'
 
 export function needsRequests(work: LaneWork): boolean {

@@ -1,6 +1,6 @@
 /** Performs the operations of one lane as requests, one at a time. Many lanes share a thread. */
 
-import { contentKey } from '../shared/content.ts'
+import { contentKey } from '../shared/contents/content.ts'
 import { IoError } from '../shared/errors.ts'
 import { FileStore } from '../stores/file.ts'
 import type { HttpStore } from '../stores/http/store.ts'
@@ -8,10 +8,10 @@ import { Operation, type RowStore } from '../stores/operation.ts'
 import type { Verify } from '../stores/types.ts'
 import type { RowQueue } from '../system/queue.ts'
 import { HALT, MARK_TIME, RESULT, ROW } from '../system/rows.ts'
-import { CONTROL, HEAD } from './board.ts'
+import { Comparison, tooLong } from './compare-contents.ts'
+import { CONTROL, HEAD } from './counters/board.ts'
 import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
 import { errorOf } from './row-errors.ts'
-import { Comparison, tooLong } from './verify.ts'
 
 /** How often a lane looks whether it may continue, ms. */
 const LOOK_MS = 1

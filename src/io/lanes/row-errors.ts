@@ -4,7 +4,7 @@ import { IoError } from '../shared/errors.ts'
 import type { Operation } from '../stores/operation.ts'
 import { RESULT } from '../system/rows.ts'
 import { systemError } from '../system/system-error.ts'
-import { tooLong } from './verify.ts'
+import { tooLong } from './compare-contents.ts'
 
 /** `detail`: what else the row says, see native/lanes.h. */
 export function errorOf(op: Operation, result: number, detail: number): unknown {

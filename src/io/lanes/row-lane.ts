@@ -8,12 +8,12 @@ import { FileStore } from '../stores/file.ts'
 import { Operation, type RowStore } from '../stores/operation.ts'
 import type { RowQueue } from '../system/queue.ts'
 import { HALT, MARK, MARK_TIME, RESULT, ROW } from '../system/rows.ts'
-import { HEAD } from './board.ts'
+import { hasOtherContents } from './compare-contents.ts'
+import { HEAD } from './counters/board.ts'
 import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
-import { LoadReader } from './load-reader.ts'
+import { LoadReader } from './load/load-reader.ts'
+import type { RunningLoad } from './load/running-load.ts'
 import { errorOf } from './row-errors.ts'
-import type { RunningLoad } from './running-load.ts'
-import { hasOtherContents } from './verify.ts'
 
 /** How far ahead rows are written, ms: enough for a busy host to give this thread its turn. */
 const AHEAD_MS = 8

@@ -31,7 +31,7 @@ double next_gap(Chooser *c) {
   return s->interval * (s->arrivals == FIXED ? 1 : s->arrivals == UNIFORM ? 2 * fraction(c) : -logarithm(1 - fraction(c)));
 }
 
-/** The same order as Permutation in shared/permutation.ts, because agents with and without this module share an epoch. */
+/** The same order as Permutation in shared/objects/permutation.ts, because agents with and without this module share an epoch. */
 static Int shuffled(Int index, Int count, Int seed) {
   if (seed < 0) return index;
   uint64_t side = 0, value = index;

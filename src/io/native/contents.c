@@ -104,7 +104,7 @@ static size_t right_bytes(const char *data, size_t length, uint64_t offset, Cont
   return length;
 }
 
-/** As `findWrong` in shared/content.ts does it for files. */
+/** As `findWrong` in shared/contents/content.ts does it for files. */
 __attribute__((noinline)) int64_t find_wrong(const char *data, size_t length, uint64_t offset, Contents c) {
   uint32_t own = c.place;
   size_t skip = (PAGE - offset % PAGE) % PAGE;

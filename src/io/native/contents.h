@@ -1,4 +1,4 @@
-// The contents of files, as in shared/content.ts.
+// The contents of files, as in shared/contents/content.ts.
 #ifndef CONTENTS_H
 #define CONTENTS_H
 

@@ -1,5 +1,5 @@
-// The description of a load, from which each lane chooses its operations alone. lanes/load.ts explains the fields and lanes/picker.ts
-// chooses in the same way; lanes/load-memory.ts writes this layout, and a test compares the two.
+// The description of a load, from which each lane chooses its operations alone. lanes/load/load.ts explains the fields and lanes/load/picker.ts
+// chooses in the same way; lanes/load/load-memory.ts writes this layout, and a test compares the two.
 #ifndef LOAD_H
 #define LOAD_H
 

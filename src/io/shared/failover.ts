@@ -1,7 +1,7 @@
 /** Data of failover tests: the work of an integrity stage, what its writers acknowledge, what its audit finds, and timed commands. */
 
 import { z } from 'zod'
-import type { Pause } from './pauses.ts'
+import type { Pause } from './results/pauses.ts'
 import type { OnStores } from './store-options.ts'
 
 export const SECTOR_BYTES = 512

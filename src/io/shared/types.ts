@@ -2,13 +2,13 @@
 
 import type { AiWork } from './ai-loads.ts'
 import type { FailoverResults, IntegrityWork } from './failover.ts'
-import type { OpName } from './measuring.ts'
-import type { Waiting } from './pauses.ts'
-import type { CommonResults } from './result-schema.ts'
+import type { OpName } from './results/measuring.ts'
+import type { Waiting } from './results/pauses.ts'
+import type { CommonResults } from './results/result-schema.ts'
 import type { OnStores, OpOptions } from './store-options.ts'
 
-export type { GroupSample, MeasuredOp, OpName, PerfSample } from './measuring.ts'
-export type * from './result-schema.ts'
+export type { GroupSample, MeasuredOp, OpName, PerfSample } from './results/measuring.ts'
+export type * from './results/result-schema.ts'
 export type * from './store-options.ts'
 
 /** Object sizes in bytes. */

@@ -1,6 +1,6 @@
 /** Tells a row what contents its object has. */
 
-import { contentKey, formOf } from '../shared/content.ts'
+import { contentKey, formOf } from '../shared/contents/content.ts'
 import { ROW_WORD, UPPER_HALF } from '../system/rows.ts'
 import type { Operation } from './operation.ts'
 

@@ -1,7 +1,7 @@
 /** The way to object storage. The code of a service is only loaded when needed, because most plans use files. */
 
-import type { Diagnostic } from '../shared/diagnostics.ts'
 import { IoError, messageOf } from '../shared/errors.ts'
+import type { Diagnostic } from '../shared/results/diagnostics.ts'
 import { type RemoteScheme, SCHEMES, SERVICES, type ServiceTraits } from '../shared/schemes.ts'
 import type { StoreOptions } from '../shared/types.ts'
 import { isRemote } from '../shared/uri.ts'

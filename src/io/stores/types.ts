@@ -1,6 +1,6 @@
 /** What lanes expect from a storage backend. A store is one lane's view of one base URI. */
 
-import type { Collection, Place } from '../shared/collections.ts'
+import type { Collection, Place } from '../shared/objects/collections.ts'
 import type { OpOptions } from '../shared/types.ts'
 
 /** Compares the data of a get with what it should be; throws IoError CORRUPT. */

@@ -2,7 +2,7 @@
 
 import { IoError } from '../shared/errors.ts'
 import { OTHERS_BEGIN_MS } from '../shared/limits.ts'
-import { failResult, plainResult } from '../shared/result.ts'
+import { failResult, plainResult } from '../shared/results/result.ts'
 import type { RunOptions, StageResult } from '../shared/types.ts'
 import { now, sleep } from '../system/clock.ts'
 import { native } from '../system/native.ts'

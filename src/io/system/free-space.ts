@@ -2,9 +2,9 @@
 
 import { closeSync, existsSync, openSync, statfsSync, statSync } from 'node:fs'
 import path from 'node:path'
-import { type Diagnostic, diagnostic } from '../shared/diagnostics.ts'
 import { IoError, messageOf } from '../shared/errors.ts'
-import { readable } from '../shared/sizes.ts'
+import { readable } from '../shared/objects/sizes.ts'
+import { type Diagnostic, diagnostic } from '../shared/results/diagnostics.ts'
 import { native } from './native.ts'
 
 export interface SpaceNeed {

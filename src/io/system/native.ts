@@ -3,7 +3,7 @@
 import { createRequire } from 'node:module'
 import process from 'node:process'
 import { fileURLToPath } from 'node:url'
-import { basePage, type Fill } from '../shared/content.ts'
+import { basePage, type Fill } from '../shared/contents/content.ts'
 import { PAGE_BYTES } from '../shared/limits.ts'
 import { type LaneSizes, type LaneThreads, RowQueue } from './queue.ts'
 import { openWorkers } from './row-workers.ts'

@@ -20,7 +20,7 @@ import {
 } from 'node:fs'
 import os from 'node:os'
 import { workerData } from 'node:worker_threads'
-import { ContentPools, type Form, fillPages } from '../shared/content.ts'
+import { ContentPools, type Form, fillPages } from '../shared/contents/content.ts'
 import { errnoOf } from '../shared/errno.ts'
 import { codeOf } from '../shared/errors.ts'
 import { CHUNK_BYTES, PAGE_BYTES } from '../shared/limits.ts'

@@ -53,6 +53,7 @@ notices([
 
 it.each(reasonsInOrder)('the barrier core still gives the reason "%s"', (reason) => {
   const core = path.resolve(import.meta.dirname ?? '', '../../../src/barrier')
-  const code = readdirSync(core).map((file) => readFileSync(path.join(core, file), 'utf8'))
+  const files = readdirSync(core, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.ts'))
+  const code = files.map((file) => readFileSync(path.join(core, file), 'utf8'))
   expect(code.join('\n')).toContain(reason)
 })

@@ -2,7 +2,7 @@ import { readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { describePlan, parsePlan, renderPlanDescription } from '../../../src/cli/plan/mod.ts'
 import { countOf, tempFolder } from '../../io/helpers.ts'
-import { startScript } from '../../io/s3-servers.ts'
+import { startScript } from '../../io/stores/s3-servers.ts'
 import { planOf, startAgents } from '../agents.ts'
 
 const NAMES = ['a', 'b', 'c']

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { parsePlan, readPlanFile } from '../../../src/cli/plan/mod.ts'
-import { planOfJob } from '../../../src/cli/plan/one-stage.ts'
+import { planOfJob } from '../../../src/cli/plan/stages/one-stage.ts'
 
 const JOB = `[global]
 directory=\${DIR}

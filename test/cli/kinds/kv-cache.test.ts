@@ -1,11 +1,11 @@
 import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { scriptOfTrace } from '../../../src/io/kinds/kv-cache/operations.ts'
+import { readKvTrace } from '../../../src/io/kinds/kv-cache/trace.ts'
 import { plainResult } from '../../../src/io/mod.ts'
-import { scriptOfTrace } from '../../../src/io/stages/kv-cache.ts'
-import { readKvTrace } from '../../../src/io/stages/kv-trace.ts'
 import { context, countOf, execute, tempFolder } from '../../io/helpers.ts'
-import { startScript } from '../../io/s3-servers.ts'
+import { startScript } from '../../io/stores/s3-servers.ts'
 import { planOf, startAgents } from '../agents.ts'
 
 const jsonl = (requests: number[][]) =>

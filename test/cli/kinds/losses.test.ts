@@ -5,9 +5,9 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import { AgentRuntime } from '../../../src/cli/agent/agent-runtime.ts'
 import { parsePlan, toPlanSpec } from '../../../src/cli/plan/mod.ts'
 import { resolveContainment, type StageResult } from '../../../src/io/mod.ts'
-import { hasFio } from '../../io/fio-program.ts'
 import { tempFolder } from '../../io/helpers.ts'
-import { startStorage } from '../../io/s3-servers.ts'
+import { hasFio } from '../../io/kinds/fio/fio-program.ts'
+import { startStorage } from '../../io/stores/s3-servers.ts'
 
 let folder: string
 let target: string

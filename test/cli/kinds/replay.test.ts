@@ -1,7 +1,7 @@
 /** Plans that repeat an operation log, and the command that makes one. */
 
 import { expect, it } from 'vitest'
-import { parseCommandLine } from '../../../src/cli/commands/args.ts'
+import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
 import { describePlan, PlanError, parsePlan, planOfLog } from '../../../src/cli/plan/mod.ts'
 
 function planWith(stage: string): string {

@@ -1,10 +1,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { parsePlan } from '../../../src/cli/plan/mod.ts'
-import { Accelerators, acceleratorMemory } from '../../../src/io/lanes/accelerators.ts'
-import { Permutation } from '../../../src/io/shared/permutation.ts'
+import { Accelerators, acceleratorMemory } from '../../../src/io/kinds/accelerators/pace.ts'
+import { Permutation } from '../../../src/io/shared/objects/permutation.ts'
 import { countOf, tempFolder } from '../../io/helpers.ts'
-import { startScript } from '../../io/s3-servers.ts'
+import { startScript } from '../../io/stores/s3-servers.ts'
 import { planOf, startAgents } from '../agents.ts'
 
 const READS = 'type: execute, workload: [{ op: get, path: "data/*" }]'

@@ -2,9 +2,9 @@
 
 import { describe, expect, it } from 'vitest'
 import { judge, type Policy } from '../../../src/barrier/mod.ts'
-import { verdictOf } from '../../../src/cli/commands/ending.ts'
 import { adviceOnFailure, DIAGNOSTICS, type Rule } from '../../../src/cli/model/mod.ts'
 import { parsePlan } from '../../../src/cli/plan/mod.ts'
+import { verdictOf } from '../../../src/cli/session/ending.ts'
 import { failResult, IoError, plainResult } from '../../../src/io/mod.ts'
 import { barrierSpec } from '../../barrier/plans.ts'
 import { type Changes, gets, planOf, summaryOf } from '../results/runs.ts'

@@ -8,8 +8,8 @@ import type { ReleaseDecision } from '../../../src/barrier/mod.ts'
 import { StepWatch } from '../../../src/cli/agent/step-watch.ts'
 import { openResults, renderTable, reportOf } from '../../../src/cli/mod.ts'
 import { type Plan, PlanError, parsePlan } from '../../../src/cli/plan/mod.ts'
+import { decodeReport, encodeReport } from '../../../src/cli/results/analysis/stage-report.ts'
 import { type RunSummary, readResults, stepLoadOf } from '../../../src/cli/results/mod.ts'
-import { decodeReport, encodeReport } from '../../../src/cli/results/stage-report.ts'
 
 import { madeUpRun, type Work } from '../samples.ts'
 

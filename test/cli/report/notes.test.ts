@@ -1,8 +1,8 @@
 /** One cause gives one warning, however many agents and stages it concerns. */
 
 import { expect, it } from 'vitest'
-import { warningsOf } from '../../../src/cli/report/notes.ts'
-import { type Diagnostic, diagnostic, withDiagnostics } from '../../../src/io/shared/diagnostics.ts'
+import { warningsOf } from '../../../src/cli/report/warnings.ts'
+import { type Diagnostic, diagnostic, withDiagnostics } from '../../../src/io/shared/results/diagnostics.ts'
 import { gets, planOf, summaryOf } from '../results/runs.ts'
 
 const agents = Array.from({ length: 16 }, (_, at) => `agent-${at + 1}`)

@@ -1,6 +1,6 @@
 /** Google's XML API, which takes most requests of S3. */
 
-import { type Diagnostic, diagnostic } from '../../shared/diagnostics.ts'
+import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
 import type { OpOptions } from '../../shared/types.ts'
 import { type Header, withValues } from '../http/checksum.ts'
 import type { StoreParts } from '../http/store.ts'

@@ -3,7 +3,7 @@
 import { createHash, hash } from 'node:crypto'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
-import type { Content } from '../../shared/content.ts'
+import type { Content } from '../../shared/contents/content.ts'
 import { CHUNK_BYTES, PAGE_BYTES } from '../../shared/limits.ts'
 
 /** `crc32` is what AWS's own clients send. `md5` is for older servers, and takes several times as long. */

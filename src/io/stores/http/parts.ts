@@ -1,7 +1,7 @@
 /** Cuts a large object into parts, and sends several of them at a time. */
 
 import { getDefaultHighWaterMark } from 'node:stream'
-import type { Content } from '../../shared/content.ts'
+import type { Content } from '../../shared/contents/content.ts'
 import { IoError } from '../../shared/errors.ts'
 import { PAGE_BYTES } from '../../shared/limits.ts'
 import type { Call } from '../types.ts'

@@ -1,7 +1,7 @@
 /** Is a target there, and may this agent do there what the plan wants to do? */
 
-import type { Diagnostic } from '../../shared/diagnostics.ts'
 import { codeOf, describeOpError, IoError, type IoErrorCode } from '../../shared/errors.ts'
+import type { Diagnostic } from '../../shared/results/diagnostics.ts'
 import { serviceOf } from '../../shared/schemes.ts'
 import { ObjectRef } from '../types.ts'
 import type { HttpStore } from './store.ts'

@@ -1,9 +1,9 @@
 /** The objects of a bucket whose keys start with one prefix. A service adds the requests in which it differs from the others. */
 
-import type { Content } from '../../shared/content.ts'
-import type { Diagnostic } from '../../shared/diagnostics.ts'
+import type { Content } from '../../shared/contents/content.ts'
 import { codeOf, IoError } from '../../shared/errors.ts'
 import { CHUNK_BYTES, S3_PAGE_ENTRIES } from '../../shared/limits.ts'
+import type { Diagnostic } from '../../shared/results/diagnostics.ts'
 import type { OpOptions, StoreOptions } from '../../shared/types.ts'
 import { asFolder } from '../../shared/uri.ts'
 import type { Call, ObjectRef, Owned, Store, Verify } from '../types.ts'

@@ -1,9 +1,9 @@
 /** The requests of S3. */
 
 import { hash } from 'node:crypto'
-import type { Diagnostic } from '../../shared/diagnostics.ts'
 import { codeOf } from '../../shared/errors.ts'
 import { PAGE_BYTES, S3_PART_BYTES_MIN, S3_PARTS_MAX, S3_SINGLE_PUT_BYTES_MAX } from '../../shared/limits.ts'
+import type { Diagnostic } from '../../shared/results/diagnostics.ts'
 import type { OpOptions } from '../../shared/types.ts'
 import { type Header, md5Of, withValues } from '../http/checksum.ts'
 import { encodeKey, queryOf } from '../http/keys.ts'

@@ -1,0 +1,81 @@
+/** Sends missing decisions to members that are behind, and refusals to leaders of plans that this peer isn't part of. */
+
+import { limits } from '../limits.ts'
+import { announcedStart, groupOf, heartbeatSpec, samePlan } from '../membership.ts'
+import type { Decision } from '../protocol/decisions.ts'
+import type { Ballot, PeerId, PlanRef } from '../protocol/plans.ts'
+import type { CoreState, PlanState } from '../state.ts'
+import type { Step } from '../step.ts'
+
+export const NOT_IN_PLAN = "isn't taking part in this plan"
+
+/**
+ * Requests the decisions before `until` from `to`. Many peers may tell us that we are behind, so ask again only if nothing
+ * arrived for a heartbeat interval, and double that wait each time.
+ */
+export function askDecisions(step: Step, plan: PlanState, to: PeerId, until: number): void {
+  const { state, now } = step
+  const { catchup } = plan
+  if (catchup !== null && now < catchup.at + catchup.waitMs) return
+  const intervalMs = heartbeatSpec(state).heartbeatIntervalMs
+  const waitMs = catchup === null ? intervalMs : Math.min(2 * catchup.waitMs, limits.repeatIntervalsMax * intervalMs)
+  plan.catchup = { until, at: now, waitMs }
+  step.send(to, { type: 'catchup', plan: plan.ref, sequence: plan.openSequence })
+}
+
+/** The leader announced a decision whose value is probably on its way: wait as if we had just requested it. */
+export function awaitDecision({ state, now }: Step, plan: PlanState, until: number): void {
+  plan.catchup ??= { until, at: now, waitMs: heartbeatSpec(state).heartbeatIntervalMs }
+}
+
+/** Sends the decisions of a plan from `sequence` on. False if this peer has none. */
+export function giveDecisions(step: Step, to: PeerId, plan: PlanRef, sequence: number): boolean {
+  const { state } = step
+  const own = samePlan(state.plan?.ref ?? null, plan) ? state.plan : null
+  if (own !== null && groupOf(own) !== null && sequence === 0) return sendWelcome(step, own, to)
+  const list = decisionsFor(state, to, plan).filter((decision) => decision.sequence >= sequence)
+  for (const decision of list) {
+    step.send(to, { type: 'decision', decision, startAt: own === null ? null : announcedStart(own, decision.sequence) })
+  }
+  return list.length > 0
+}
+
+/** Sends what a peer needs to enter a running group. */
+export function sendWelcome(step: Step, plan: PlanState, to: PeerId): boolean {
+  const [start] = plan.decisions
+  if (start?.kind !== 'start' || plan.group === null) return false
+  step.send(to, { type: 'welcome', start, latest: plan.group.latest })
+  return true
+}
+
+/** The first sequence of the plan for which this peer has no decision to give to `to`. */
+export function knownUntil(state: CoreState, to: PeerId, plan: PlanRef): number {
+  return (decisionsFor(state, to, plan).at(-1)?.sequence ?? -1) + 1
+}
+
+/**
+ * The decisions of a plan that `to` may see: all if it was on the roster, else none, because they contain results. A group shows
+ * the two that it keeps to any peer, because it doesn't remember whom it has dropped.
+ */
+function decisionsFor(state: CoreState, to: PeerId, plan: PlanRef): readonly Decision[] {
+  const own = samePlan(state.plan?.ref ?? null, plan) ? state.plan : null
+  const group = groupOf(own)
+  if (own !== null && group !== null) {
+    return [...new Set([...own.decisions, group.lastMeeting, group.latest])].filter((decision) => decision !== null)
+  }
+  const held = own ?? state.archive.find((ended) => samePlan(ended.ref, plan))
+  return held?.roster.some((member) => member.peer === to) ? held.decisions : []
+}
+
+/**
+ * This peer will never accept anything of `plan`. If it hadn't accepted the start before, this proves that the start wasn't
+ * chosen.
+ */
+export function refuse(step: Step, to: PeerId, ballot: Ballot, plan: PlanRef, reason: string): void {
+  const { refusedPlans, joinedPlans, planMax } = step.state
+  const accepted = joinedPlans.get(plan.uid) === true
+  const busyWith = step.state.plan?.ref ?? null
+  if (!refusedPlans.includes(plan.uid)) refusedPlans.push(plan.uid)
+  if (refusedPlans.length > limits.refusedPlansMax) refusedPlans.shift()
+  step.send(to, { type: 'refuse', ballot, plan, reason, accepted, busyWith, planMax })
+}

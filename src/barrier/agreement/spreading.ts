@@ -1,0 +1,142 @@
+/**
+ * A large proposal spreads along a binary tree: when a member has accepted it, the leader asks that member to pass it on to two more.
+ * Only the leader keeps track. To the agreement this is a slow network, because nobody accepts without the whole value.
+ */
+
+import { limits } from '../limits.ts'
+import { attendees, isAlive, silenceMs } from '../membership.ts'
+import type { Decision } from '../protocol/decisions.ts'
+import type { Member, PeerId } from '../protocol/plans.ts'
+import type { LeaderState, PlanState, Spread } from '../state.ts'
+import type { Step } from '../step.ts'
+
+/** Null if the leader sends the value to everybody itself. `holders` have the value and only get a reminder. */
+export function newSpread(step: Step, plan: PlanState, decision: Decision, holders: readonly PeerId[]): Spread | null {
+  if (decision.kind === 'start' || attendees(plan).length <= 1 + limits.spreadCopies) return null
+  const listsChars = attendees(plan).length * limits.memberChars
+  const chars = decision.reports.reduce((sum, { payload }) => sum + payload.length, listsChars)
+  if (chars <= limits.directCharsMax) return null
+  const { state, now } = step
+  return {
+    decision,
+    chars,
+    isDirect: isCheaperDirect(step, plan, chars),
+    connectMs: state.crowd.connectMs,
+    tree: new Map(),
+    deliveries: new Map(holders.map((peer) => [peer, { from: state.self.peer, at: now, tries: 0 }])),
+    underWay: new Set(holders.filter((peer) => peer !== state.self.peer)),
+    copies: new Map(),
+    hops: { count: 0, ms: 0 },
+    movedAt: now,
+    stalls: 0,
+    isOver: false,
+  }
+}
+
+/** Members on the leader's crowded host share its cores, so a tree saves no time there. Its links would cost a handshake each. */
+function isCheaperDirect(step: Step, plan: PlanState, chars: number): boolean {
+  const { crowd, self } = step.state
+  const members = attendees(plan).filter((member) => isPresent(step, plan, member))
+  if (crowd.connectMs === 0 || chars * members.length > limits.crowdDirectCharsMax) return false
+  const near = new Set([self.peer, ...crowd.peers])
+  return members.every(({ peer }) => near.has(peer))
+}
+
+/** Leader: `peer` has accepted the value, so it can pass it on. */
+export function onHolder(step: Step, lead: LeaderState, peer: PeerId): void {
+  const { spread } = lead
+  if (spread === null || spread.isOver) return
+  const delivery = spread.deliveries.get(peer)
+  if (delivery?.tries === 1) spread.hops = { count: spread.hops.count + 1, ms: spread.hops.ms + step.now - delivery.at }
+  spread.underWay.delete(peer)
+  spread.movedAt = step.now
+  passOn(step, lead, spread, peer)
+}
+
+/** Leader: plans a new tree for the rest whenever the value has stopped moving. False once there is nothing left to try. */
+export function keepSpreading(step: Step, plan: PlanState, lead: LeaderState, spread: Spread): boolean {
+  if (isMoving(step, plan, spread)) {
+    if (step.now < stallsAt(spread)) return true
+    spread.stalls += 1
+    if (spread.stalls >= limits.spreadStallsMax) return false
+  }
+  while (planTree(step, plan, lead, spread)) if (isMoving(step, plan, spread)) return true
+  return false
+}
+
+/** When the leader stops waiting for the copies that are under way. If none of several has arrived, the network is probably slow. */
+export function stallsAt(spread: Spread): number {
+  const expectedMs = limits.spreadPatienceMs + spread.chars / limits.spreadCharsPerMs
+  const isUnknown = spread.hops.count === 0 && spread.underWay.size > 1
+  const waitMs = isUnknown ? expectedMs * limits.spreadFirstPatience : Math.max(expectedMs, 2 * hopMs(spread))
+  return spread.movedAt + waitMs + spread.connectMs
+}
+
+/** Mean time from the request for a copy to the accept of its receiver. */
+export function hopMs({ hops }: Spread): number {
+  return hops.ms / Math.max(1, hops.count)
+}
+
+/** The leader waits only for members that it hears. */
+export function isPresent({ state, now }: Step, plan: PlanState, { peer, incarnation }: Member): boolean {
+  if (peer === state.self.peer) return true
+  const known = state.peers.get(peer)
+  if (known === undefined || !known.connected || plan.gone.has(peer)) return false
+  return isAlive(known, incarnation) && now - known.silentSince < silenceMs(state)
+}
+
+/** A copy is under way between two members that are both present. */
+function isMoving(step: Step, plan: PlanState, { underWay, deliveries }: Spread): boolean {
+  return attendees(plan).some((to) => {
+    if (!underWay.has(to.peer) || !isPresent(step, plan, to)) return false
+    const from = deliveries.get(to.peer)?.from
+    return attendees(plan).some((member) => member.peer === from && isPresent(step, plan, member))
+  })
+}
+
+/**
+ * The roots are the holders that have sent the fewest copies, and doubtful members come last. Otherwise members keep their order, so
+ * each barrier uses the same connections. False if nobody is left to try.
+ */
+function planTree(step: Step, plan: PlanState, lead: LeaderState, spread: Spread): boolean {
+  const { state, now } = step
+  const present = new Set(
+    attendees(plan)
+      .filter((member) => isPresent(step, plan, member))
+      .map(({ peer }) => peer),
+  )
+  const tries = (peer: PeerId): number => spread.deliveries.get(peer)?.tries ?? 0
+  const copies = (peer: PeerId): number => spread.copies.get(peer) ?? 0
+  const ready = plan.reports.get(plan.openSequence)
+  const doubt = (peer: PeerId): number => (!present.has(peer) ? 3 : tries(peer) > 0 ? 2 : ready?.has(peer) ? 0 : 1)
+  const isPassedOn = (peer: PeerId): boolean => spread.deliveries.get(peer)?.from !== state.self.peer
+  // Another copy helps only if the sender may have failed. A silent member gets one, which it finds if it was only suspended.
+  const triesMax = (peer: PeerId): number => (present.has(peer) && isPassedOn(peer) ? limits.spreadTriesMax : 1)
+  const lacking = attendees(plan)
+    .map(({ peer }) => peer)
+    .filter((peer) => !lead.accepts.has(peer) && state.peers.get(peer)?.connected && tries(peer) < triesMax(peer))
+    .sort((a, b) => doubt(a) - doubt(b))
+  const holders = [...present].filter((peer) => lead.accepts.has(peer))
+  const fewest = Math.min(...holders.map(copies))
+  const roots = spread.isDirect ? [state.self.peer] : holders.filter((peer) => copies(peer) === fewest)
+  const width = spread.isDirect ? lacking.length : limits.spreadCopies
+  spread.tree = new Map([...roots, ...lacking].map((peer, at) => [peer, lacking.slice(at * width, (at + 1) * width)]))
+  spread.underWay.clear()
+  spread.movedAt = now
+  for (const root of roots) passOn(step, lead, spread, root)
+  return spread.underWay.size > 0
+}
+
+function passOn(step: Step, { ballot, accepts }: LeaderState, spread: Spread, from: PeerId): void {
+  const { decision, tree, deliveries, copies } = spread
+  const to = (tree.get(from) ?? []).filter((peer) => !accepts.has(peer))
+  tree.delete(from)
+  if (to.length === 0) return
+  copies.set(from, (copies.get(from) ?? 0) + to.length)
+  for (const peer of to) {
+    deliveries.set(peer, { from, at: step.now, tries: (deliveries.get(peer)?.tries ?? 0) + 1 })
+    spread.underWay.add(peer)
+  }
+  if (from === ballot.peer) step.sendEach(to, { type: 'propose', ballot, decision })
+  else step.send(from, { type: 'pass', ballot, plan: decision.plan, sequence: decision.sequence, to })
+}

@@ -1,0 +1,79 @@
+/** How a leader treats peers that ask to join: an idle leader founds a group with them, and a group's leader lets them in. */
+
+import { limits } from '../limits.ts'
+import { isAlive, runningGroup, silenceMs } from '../membership.ts'
+import { finishSeeking } from '../plan/course.ts'
+import type { Member, PeerId } from '../protocol/plans.ts'
+import type { Applicant, LeaderState, PlanState } from '../state.ts'
+import type { Step } from '../step.ts'
+
+/**
+ * Idle leader: the members of a new group; null while it can't be founded. A peer that is connected but hasn't asked to join may
+ * belong to a running group, so it has to answer first.
+ */
+export function founders(step: Step, lead: LeaderState): Member[] | null {
+  const { state, now } = step
+  const size = state.seeking?.spec.group?.size
+  if (size === undefined || state.departing !== null || state.leaving !== null) return null
+  if (state.isConnecting || runningGroup(state, now) !== null) return null
+  const volunteers = applicants(step, lead).filter(({ isFree }) => isFree)
+  const connected = [...state.peers.values()].filter((known) => known.connected && known.verdict !== 'left')
+  if (volunteers.length < connected.length) return null
+  const byName = new Map([[state.self.name, state.self]])
+  for (const { member } of volunteers) {
+    if (byName.has(member.name)) turnAway(step, lead, member.peer)
+    else if (byName.size < limits.membersMax) byName.set(member.name, member)
+  }
+  return byName.size < size ? null : [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
+}
+
+/** Leader of a group: the applicants that may become newcomers. `holders` are in the group and seem to be alive. */
+export function admit(
+  step: Step,
+  plan: PlanState,
+  lead: LeaderState,
+  holders: readonly Pick<Member, 'peer' | 'name'>[],
+): Member[] {
+  if (lead.applicants.size === 0 || plan.spec.group?.isOpen !== true) return []
+  const { peers, self } = step.state
+  const taken = new Map(holders.map(({ name, peer }) => [name, peer]))
+  const admitted: Member[] = []
+  for (const { member, since } of applicants(step, lead)) {
+    // Votes are counted by peer ID, so an earlier incarnation with this ID has to be dropped first.
+    if (plan.roster.some(({ peer }) => peer === member.peer)) continue
+    const holder = taken.get(member.name)
+    if (holder === undefined) {
+      if (plan.roster.length + admitted.length >= limits.membersMax) break
+      taken.set(member.name, member.peer)
+      admitted.push(member)
+    } else if (holders.some(({ peer }) => peer === holder)) {
+      // The applicant may be the holder's successor after a crash. Only a sign of life from the holder shows that it isn't.
+      const heardAt = holder === self.peer ? step.now + 1 : (peers.get(holder)?.lastHeardAt ?? since)
+      if (heardAt > since) turnAway(step, lead, member.peer)
+    }
+  }
+  return admitted
+}
+
+/** Forgets applicants that are gone or have stopped asking. */
+function applicants({ state, now }: Step, lead: LeaderState): Applicant[] {
+  for (const [peer, { member, at }] of lead.applicants) {
+    const known = state.peers.get(peer)
+    const isHere = known?.connected === true && isAlive(known, member.incarnation)
+    if (!isHere || now - at >= silenceMs(state)) lead.applicants.delete(peer)
+  }
+  return [...lead.applicants.values()]
+}
+
+function turnAway(step: Step, lead: LeaderState, peer: PeerId): void {
+  lead.applicants.delete(peer)
+  step.send(peer, { type: 'name_taken' })
+}
+
+export function onNameTaken(step: Step): void {
+  const { seeking, plan, self } = step.state
+  if (seeking === null || plan !== null) return
+  const outcome = { status: 'refused', detail: `another member is named "${self.name}"` } as const
+  step.emit({ type: 'submit_outcome', submission: seeking.spec.submission, outcome })
+  finishSeeking(step)
+}

@@ -1,0 +1,129 @@
+/** The leader that this peer follows, and the ballot that it promised. */
+
+import { assert } from '../assert.ts'
+import { limits } from '../limits.ts'
+import { electorate, heartbeatSpec, nameOf, openPlan } from '../membership.ts'
+import { compareBallots, sameBallot, showBallot } from '../protocol/ballot.ts'
+import type { Message } from '../protocol/messages.ts'
+import type { Ballot, PeerId } from '../protocol/plans.ts'
+import type { CoreState } from '../state.ts'
+import type { Step } from '../step.ts'
+
+/**
+ * Follows the sender of `ballot`, unless that leader fell silent or disconnected and hasn't answered a ping since. False if
+ * the ballot is older than this peer's promise.
+ */
+export function follow(step: Step, ballot: Ballot): boolean {
+  const { state, now } = step
+  sawTerm(step, ballot)
+  if (compareBallots(ballot, state.promised) < 0) return false
+  if (state.leader !== null && sameBallot(state.leader, ballot)) return true
+  if (state.silentLeader !== null && sameBallot(state.silentLeader, ballot)) return true
+  if (state.lead !== null) stepDown(step, `${nameOf(state, ballot.peer)} leads`)
+  if (state.leader !== null) loseLeader(step, `${nameOf(state, ballot.peer)} leads`)
+  promise(step, ballot)
+  state.campaign = null
+  state.electionAt = null
+  state.failedCampaigns = 0
+  state.leader = ballot
+  state.leaderHeardAt = now
+  measureClock(state, now)
+  step.emit({ type: 'leader_elected', ballot, name: nameOf(state, ballot.peer) })
+  return true
+}
+
+/** Measures the offset to the leader's clock with a few quick pings, of which the fastest round trip counts. */
+export function measureClock(state: CoreState, now: number): void {
+  state.pingAt = now
+  state.quickPings = limits.quickPings
+}
+
+/** leader -> follower. */
+export function stepDown(step: Step, reason: string): void {
+  step.state.lead = null
+  loseLeader(step, reason)
+}
+
+/** Stops following the leader. The caller schedules an election. */
+export function loseLeader(step: Step, reason: string): void {
+  const { state, now } = step
+  const { leader } = state
+  if (leader === null) return
+  state.leader = null
+  state.leaderPlan = null
+  state.leaderlessSince = now
+  step.emit({ type: 'leader_lost', ballot: leader, name: nameOf(state, leader.peer), reason })
+}
+
+/** The first in line stands at once, the others after their turn and a short random wait, so that candidates rarely collide. */
+export function scheduleElection(step: Step, headStartMs = 0): void {
+  const { state, now, dice } = step
+  const place = Math.min(placeInLine(state), limits.electionTurnsMax)
+  const waitMs = place === 0 ? 0 : place * limits.electionTurnMs + dice * limits.electionSpreadMs
+  state.electionAt = now + headStartMs + waitMs
+}
+
+/**
+ * When this peer stands for election. On a crowded host, each peer before it first gets the time to connect to all others. If several
+ * do that at once, no handshake ends in time, so nobody hears a leader, and still more peers stand.
+ */
+export function standsAt(state: CoreState, electionAt: number): number {
+  const turnMs = state.crowd.connectMs * (state.promised.term === 0 ? limits.crowdMeetingTurns : 1)
+  return turnMs === 0 ? electionAt : electionAt + placeInLine(state) * turnMs
+}
+
+/** How many connected voters come before this peer. All peers use the same order. */
+function placeInLine(state: CoreState): number {
+  return electorate(state).filter((peer) => peer < state.self.peer && state.peers.get(peer)?.connected).length
+}
+
+/** Asked for each peer that is met, so it stops at the first one that comes before this peer. */
+export function isFirstInLine(state: CoreState): boolean {
+  if (openPlan(state) !== null) return placeInLine(state) === 0
+  for (const [peer, { connected, verdict }] of state.peers) {
+    if (connected && verdict !== 'left' && peer < state.self.peer) return false
+  }
+  return true
+}
+
+/** Tells the sender of an outdated ballot which one this peer has promised. */
+export function rejectBallot(step: Step, from: PeerId, ballot: Ballot, type: Message['type']): void {
+  const { promised } = step.state
+  step.send(from, { type: 'reject', ballot, promised })
+  step.reject('stale_term', from, type, showBallot(promised), showBallot(ballot))
+}
+
+export function pingPeer(step: Step, to: PeerId): void {
+  const { state, now } = step
+  const plan = openPlan(state)
+  const { planMax } = state
+  const sequence = plan?.openSequence ?? 0
+  step.send(to, {
+    type: 'ping',
+    sentAt: now,
+    plan: state.plan?.ref ?? null,
+    sequence,
+    planMax,
+  })
+}
+
+export function promise(step: Step, ballot: Ballot): void {
+  assert(compareBallots(ballot, step.state.promised) >= 0, 'B1 a promise never falls')
+  step.state.promised = ballot
+  sawTerm(step, ballot)
+}
+
+export function sawTerm(step: Step, ballot: Ballot): void {
+  step.state.termSeen = Math.max(step.state.termSeen, ballot.term)
+}
+
+/** This peer has a leader that seems to be alive. */
+export function led(step: Step): boolean {
+  const { state, now } = step
+  if (state.lead !== null) return true
+  if (state.leader === null) return false
+  const spec = heartbeatSpec(state)
+  const fresh = spec.heartbeatIntervalMs * Math.max(1, spec.missedThreshold - 1)
+  const connected = state.peers.get(state.leader.peer)?.connected ?? false
+  return connected && now - state.leaderHeardAt < fresh
+}

@@ -1,0 +1,274 @@
+/**
+ * Decides who is alive, with the same patience for everybody: a member that was silent for too long is queried, and lost only if
+ * it doesn't answer. Any later message brings it back. A leader that doesn't hear a majority judges nobody.
+ */
+
+import { askPromise } from '../agreement/consensus.ts'
+import { limits } from '../limits.ts'
+import {
+  announcedStart,
+  attendees,
+  heartbeatSpec,
+  isAlive,
+  isMember,
+  openPlan,
+  plannedHeartbeats,
+  planUnderWay,
+  samePlan,
+  silenceMs,
+} from '../membership.ts'
+import { majorityOf } from '../plan/policy.ts'
+import type { Message } from '../protocol/messages.ts'
+import type { Member, PeerId } from '../protocol/plans.ts'
+import { type CoreState, newPeer, type PeerState, type PlanState, type Query } from '../state.ts'
+import type { Step } from '../step.ts'
+
+/** True if the peer was restarted: it is a new incarnation, without the promises of the old one. */
+export function onPeerUp(step: Step, member: Member): boolean {
+  const { state, now } = step
+  const known = state.peers.get(member.peer)
+  // Requested decisions may have been lost with the connection, so allow a new request at once.
+  if (state.plan !== null) state.plan.catchup = null
+  if (known !== undefined && known.member.incarnation === member.incarnation) {
+    known.connected = true
+    heard(step, known)
+    return false
+  }
+  if (known !== undefined) endQuery(state, known)
+  else forgetGone(state)
+  state.peers.set(member.peer, newPeer(member, now))
+  return known !== undefined
+}
+
+/** Makes room for a new peer by forgetting disconnected ones that aren't in the plan, the oldest first. */
+function forgetGone({ peers, plan }: CoreState): void {
+  if (peers.size < limits.peersMax) return
+  const roster = new Set(plan?.roster.map(({ peer }) => peer))
+  for (const [peer, { connected }] of peers) {
+    if (peers.size < limits.peersMax) return
+    if (!connected && !roster.has(peer)) peers.delete(peer)
+  }
+}
+
+/** Looks for a member as soon as its connection closes: if its process is gone, its host says so at once. */
+export function onPeerDown(step: Step, peer: PeerId): void {
+  const known = step.state.peers.get(peer)
+  if (known === undefined) return
+  known.connected = false
+  if (known.query !== null) step.emit({ type: 'probe', peer })
+  else if (known.verdict === 'alive' && openAttendees(step.state).some((member) => member.peer === peer)) {
+    ask(step, known, null)
+  }
+}
+
+/** The peer's host refused the connection: that is an answer, so ask again at once. After a few of them it is dead. */
+export function onUnreachable(step: Step, peer: PeerId): void {
+  const known = step.state.peers.get(peer)
+  if (known === undefined || known.connected || known.query === null) return
+  const { query } = known
+  if (query.attempts < attemptsMax(step.state)) ask(step, known, query)
+  else giveUp(step, known, 'dead')
+}
+
+export function heard({ state, now }: Step, known: PeerState): void {
+  // Gossip may deliver the last messages of a peer that is gone.
+  if (!known.connected) return
+  if (now - known.lastHeardAt >= silenceMs(state)) known.backAt = now
+  known.lastHeardAt = now
+  known.silentSince = now
+  if (known.verdict !== 'left') known.verdict = 'alive'
+  if (known.query !== null) endQuery(state, known)
+}
+
+export function endQuery(state: CoreState, known: PeerState): void {
+  known.query = null
+  state.asked.delete(known.member.peer)
+}
+
+export function onQuery(step: Step, from: PeerId, message: Extract<Message, { type: 'query' }>): void {
+  step.send(from, { type: 'answer', nonce: message.nonce, plan: openPlan(step.state)?.ref ?? null })
+}
+
+export function onAnswer(step: Step, known: PeerState, message: Extract<Message, { type: 'answer' }>): void {
+  if (known.query?.nonce !== message.nonce) return
+  known.plan = planUnderWay(step.state, known.member.peer, message.plan)
+  callIn(step, known)
+}
+
+/**
+ * Leader: a member that isn't in the started plan either missed the start or has given up. Send it the start and a vote:
+ * it then joins, or refuses for good.
+ */
+export function callIn(step: Step, known: PeerState): void {
+  const { state } = step
+  const plan = openPlan(state)
+  const start = plan?.decisions[0]
+  const { peer } = known.member
+  if (state.lead === null || plan === null || start === undefined || samePlan(known.plan, plan.ref)) return
+  // In a group, such a peer asks to join and gets a welcome.
+  if (plan.group !== null) return
+  if (plan.gone.has(peer) || !isMember(state, plan.members, peer)) return
+  step.send(peer, { type: 'decision', decision: start, startAt: announcedStart(plan, 0) })
+  askPromise(step, peer)
+}
+
+/** Leader: queries silent members. Everybody: follows up open queries. */
+export function tickLiveness(step: Step): void {
+  const { state, now } = step
+  checkOwnLine(step)
+  for (const known of watched(step)) {
+    if (known.query !== null) {
+      if (now >= known.query.deadlineAt) onNoAnswer(step, known, known.query)
+    } else if (state.lead !== null && known.verdict === 'alive' && now - known.silentSince >= silenceMs(state)) {
+      ask(step, known, null)
+    }
+  }
+}
+
+/** When `tickLiveness` next has something to do. */
+export function livenessWakeAt(step: Step): number | null {
+  const { state } = step
+  const { lead } = state
+  let wakeAt = lead === null || lead.deafSince === null ? null : lead.deafSince + silenceMs(state)
+  for (const known of watched(step)) {
+    if (known.verdict !== 'alive') continue
+    const at = known.query?.deadlineAt ?? (lead !== null ? known.silentSince + silenceMs(state) : null)
+    if (at !== null && (wakeAt === null || at < wakeAt)) wakeAt = at
+  }
+  return wakeAt
+}
+
+/**
+ * A new leader checks earlier verdicts again. It couldn't hear the other members before, but the last leader would have noticed a
+ * longer silence than its own. If there was no leader for a while, the network failed for everybody: all silence starts anew.
+ */
+export function recheckMembers(step: Step): void {
+  const { state, now } = step
+  const isOutage = now - state.leaderlessSince > heartbeatSpec(state).heartbeatIntervalMs
+  trustAgain(step, isOutage ? now : state.leaderHeardAt)
+}
+
+/** Leader: if many fall silent at once, it is this peer that is cut off. Their time starts anew when it hears a majority again. */
+function checkOwnLine(step: Step): void {
+  const { state, now } = step
+  const { lead } = state
+  const plan = openPlan(state)
+  if (lead === null) return
+  if (plan === null) {
+    lead.deafSince = null
+    return
+  }
+  const since = now - limits.deafIntervals * heartbeatSpec(state).heartbeatIntervalMs
+  if (countPresent(state, plan, since) < majorityOf(plan.members.length)) lead.deafSince ??= now
+  else if (lead.deafSince !== null) {
+    lead.deafSince = null
+    trustAgain(step, now)
+  }
+}
+
+/** Members count as silent since `since` at the earliest. */
+function trustAgain({ state }: Step, since: number): void {
+  for (const { peer } of openAttendees(state)) {
+    const known = state.peers.get(peer)
+    if (known === undefined) continue
+    if (known.verdict === 'silent') known.verdict = 'alive'
+    known.silentSince = Math.max(known.silentSince, since)
+  }
+}
+
+/** Members of the open sequence, this peer included, that are alive and were heard after `since`. */
+export function countPresent(state: CoreState, plan: PlanState, since: number): number {
+  let count = 0
+  for (const { peer, incarnation } of plan.members) {
+    const known = state.peers.get(peer)
+    const isHere = isAlive(known, incarnation) && !plan.gone.has(peer) && (known?.silentSince ?? 0) >= since
+    if (isHere || peer === state.self.peer) count += 1
+  }
+  return count
+}
+
+/**
+ * Leader: from when on a member that isn't ready may be called late. One that is silent or has just come back may have finished
+ * its stage long ago: it is lost or reports soon.
+ */
+export function lateFrom({ state, now }: Step, known: PeerState | undefined): number {
+  if (known === undefined || state.lead === null) return Number.NEGATIVE_INFINITY
+  if (now - known.lastHeardAt >= silenceMs(state)) return Number.POSITIVE_INFINITY
+  const reportMs = heartbeatSpec(state).heartbeatIntervalMs + limits.reportMs
+  return Math.max(state.lead.electedAt, known.backAt) + reportMs
+}
+
+/** This process couldn't hear the others for `excusedMs`: extend their silence limits and open queries by that time. */
+export function excuse({ state, now }: Step, excusedMs: number): void {
+  // The clock may have jumped by hours.
+  const latest = now + heartbeatSpec(state).queryTimeoutMs
+  for (const known of state.peers.values()) {
+    if (known.connected) known.silentSince = Math.min(now, known.silentSince + excusedMs)
+    if (known.query !== null) known.query.deadlineAt = Math.min(known.query.deadlineAt + excusedMs, latest)
+  }
+}
+
+/** After a suspension of this process, the others count as heard just now. */
+export function forgiveSilence({ state, now }: Step): void {
+  for (const known of state.peers.values()) if (known.connected) known.silentSince = now
+}
+
+/** Members that may need a query: all others if this peer leads, else those with an open query. */
+function watched(step: Step): PeerState[] {
+  const { state } = step
+  const list: PeerState[] = []
+  if (state.lead === null && state.asked.size === 0) return list
+  for (const { peer } of openAttendees(state)) {
+    const known = state.peers.get(peer)
+    if (known !== undefined && (state.lead !== null || state.asked.has(peer))) list.push(known)
+  }
+  return list
+}
+
+function openAttendees(state: CoreState): readonly Member[] {
+  const plan = openPlan(state)
+  return plan === null ? [] : attendees(plan)
+}
+
+/** `before`: the last query that counts, if any. */
+function ask(step: Step, known: PeerState, before: Query | null): void {
+  const { state, now } = step
+  const { peer } = known.member
+  // The first query that counts is sent as soon as the silence is long enough.
+  const countsAt = known.silentSince + silenceMs(state)
+  // A crowded host answers a probe as fast as any other: only processes lack time there.
+  const expiresAt = now + (known.connected ? heartbeatSpec(state) : plannedHeartbeats(state)).queryTimeoutMs
+  state.nonce += 1
+  known.query = {
+    nonce: state.nonce,
+    attempts: (before?.attempts ?? 0) + 1,
+    since: before?.since ?? now,
+    askedAt: now,
+    deadlineAt: countsAt > now ? Math.min(countsAt, expiresAt) : expiresAt,
+  }
+  state.asked.add(peer)
+  if (known.connected) step.send(peer, { type: 'query', nonce: state.nonce })
+  else step.emit({ type: 'probe', peer })
+}
+
+/** Only a leader judges others, by queries that follow a long silence, and while it hears a majority itself. */
+function onNoAnswer(step: Step, known: PeerState, query: Query): void {
+  const { state, now } = step
+  const { lead } = state
+  const plan = openPlan(state)
+  const counts = query.askedAt - known.silentSince >= silenceMs(state) && (lead === null || lead.deafSince === null)
+  if (!counts) ask(step, known, null)
+  else if (query.attempts < attemptsMax(state)) ask(step, known, query)
+  else if (lead === null || plan === null) endQuery(state, known)
+  else if (countPresent(state, plan, query.since) >= majorityOf(plan.members.length)) giveUp(step, known, 'silent')
+  else query.deadlineAt = now + limits.evidenceMs
+}
+
+function giveUp({ state }: Step, known: PeerState, verdict: 'silent' | 'dead'): void {
+  known.verdict = verdict
+  endQuery(state, known)
+}
+
+function attemptsMax(state: CoreState): number {
+  return Math.max(1, heartbeatSpec(state).queryRetries)
+}

@@ -1,0 +1,379 @@
+/** The leader: gathers peers for a plan, judges who is ready, proposes decisions and keeps the members informed. */
+
+import { armMsMax, beginArming } from '../agreement/accepting.ts'
+import {
+  askMissingPromises,
+  askPromises,
+  carriedOver,
+  decideIfChosen,
+  hasPromises,
+  needsEverybody,
+  proposalWakeAt,
+  propose,
+  tickProposal,
+} from '../agreement/consensus.ts'
+import { recall, valueAt } from '../agreement/recall.ts'
+import { assert } from '../assert.ts'
+import { founders } from '../group/admission.ts'
+import { nextInGroup } from '../group/meeting.ts'
+import { callVote } from '../leadership/election.ts'
+import { scheduleElection, stepDown } from '../leadership/following.ts'
+import { countPresent, lateFrom } from '../leadership/liveness.ts'
+import { bestKnownClock } from '../leadership/offset.ts'
+import { limits } from '../limits.ts'
+import { groupOf, heartbeatSpec, isAlive, isMember, nameOf, openPlan, silenceMs, stageAt } from '../membership.ts'
+import { sameBallot } from '../protocol/ballot.ts'
+import type { Accepted, Decision, Exclusion, StageReport, StartDecision } from '../protocol/decisions.ts'
+import type { ReadinessDigest } from '../protocol/messages.ts'
+import { someOf } from '../protocol/names.ts'
+import { encodedBytes, fitting } from '../protocol/payloads.ts'
+import type { Member, PeerId, StageSpec } from '../protocol/plans.ts'
+import type { Gathering, LeaderState, PlanState } from '../state.ts'
+import type { Step } from '../step.ts'
+import { bind, heldReports } from './course.ts'
+import { firstReady, judge, majorityOf, type Standing } from './policy.ts'
+import { closeGathering, wantedPeers } from './submission.ts'
+
+/** Does one step of what can be done now. True if something changed and there may be more to do. */
+export function advance(step: Step): boolean {
+  const { state } = step
+  const { lead } = state
+  if (lead === null) return false
+  const plan = openPlan(state)
+  if (plan === null) return state.plan === null && (startPlan(step, lead) || foundGroup(step, lead))
+  if (!quorumReachable(step, plan)) {
+    stepDown(step, 'it can no longer reach a majority of the members')
+    scheduleElection(step, limits.campaignRetryMs)
+    return false
+  }
+  if (lead.proposal !== null) return decideIfChosen(step) ? opened(step) : giveUpStart(step, plan, lead)
+  if (!hasPromises(plan, lead)) return false
+  const ballot = carriedOver(plan, lead)
+  const value = ballot === null ? null : valueAt(plan, ballot)
+  // If no holder sends the value, a new vote shows whether anybody still has it.
+  if (ballot !== null && value === null) return recall(step, plan, lead, ballot) ? false : callVote(step)
+  const carried = ballot === null || value === null ? null : { ballot, decision: value }
+  const decision = nextDecision(step, plan, lead, carried)
+  if (decision === null) return false
+  propose(step, decision, carried?.decision === decision ? carried.ballot : null)
+  return true
+}
+
+/** Sends heartbeats and digests, and repeats messages that may have been lost. */
+export function tickLeader(step: Step): void {
+  const { state, now } = step
+  const { lead } = state
+  if (lead === null) return
+  if (now >= lead.heartbeatAt) {
+    lead.heartbeatAt = now + heartbeatSpec(state).heartbeatIntervalMs
+    if (now - lead.proposedAt > limits.digestDelayMs || lead.proposal === null) askPromises(step)
+    sendHeartbeat(step, lead)
+  } else if (lead.digestAt !== null && now >= lead.digestAt) sendHeartbeat(step, lead)
+  tickProposal(step)
+}
+
+export function leaderWakeAt(step: Step): number | null {
+  const { lead } = step.state
+  if (lead === null) return null
+  let wakeAt = lead.heartbeatAt
+  const repeatAt = proposalWakeAt(lead)
+  const recallAt = lead.recall?.until ?? null
+  for (const at of [lead.digestAt, lead.recheckAt, repeatAt, recallAt, lead.gathering?.deadlineAt ?? null]) {
+    if (at !== null && at < wakeAt) wakeAt = at
+  }
+  return wakeAt
+}
+
+/** Readiness changed: schedule a digest that also covers the next changes. */
+export function digestSoon(step: Step): void {
+  const { lead } = step.state
+  const crowdMs = (step.state.plan?.members.length ?? 0) * limits.digestDelayEachMs
+  if (lead !== null) lead.digestAt ??= step.now + Math.max(limits.digestDelayMs, crowdMs, step.state.crowd.connectMs)
+}
+
+/** Announces this leader at once: to all members after an election, and to each newcomer. */
+export function greet(step: Step, to: Iterable<PeerId>): void {
+  const { state } = step
+  const { lead, planMax } = state
+  if (lead === null) return
+  const plan = openPlan(state)
+  const sequence = plan?.openSequence ?? 0
+  const measured = [...state.peers.values()].map(({ member: { peer }, offsets }) => ({ peer, offsets }))
+  const clock = bestKnownClock(measured, step.now)
+  const { ballot } = lead
+  step.sendEach(to, {
+    type: 'heartbeat',
+    ballot,
+    plan: plan?.ref ?? null,
+    sequence,
+    planMax,
+    digest: null,
+    clock,
+    ...founding(plan),
+  })
+}
+
+function sendHeartbeat(step: Step, lead: LeaderState): void {
+  const { state } = step
+  const plan = openPlan(state)
+  const digest = plan === null || plan.openSequence === 0 ? null : readinessDigest(step, plan, lead)
+  lead.digestAt = null
+  if (digest !== null && plan !== null) {
+    plan.digest = { ballot: lead.ballot, digest }
+    step.emit({ type: 'progress', digest })
+  }
+  const sequence = plan?.openSequence ?? 0
+  const { planMax } = state
+  const { ballot } = lead
+  step.broadcast({
+    type: 'heartbeat',
+    ballot,
+    plan: plan?.ref ?? null,
+    sequence,
+    planMax,
+    digest,
+    clock: null,
+    ...founding(plan),
+  })
+}
+
+function founding(plan: PlanState | null): { readonly foundedAt?: number } {
+  const group = groupOf(plan)
+  return group === null ? {} : { foundedAt: group.foundedAt }
+}
+
+function readinessDigest(step: Step, plan: PlanState, lead: LeaderState): ReadinessDigest {
+  lead.digestSequence += 1
+  const standings = standingsOf(step, plan)
+  const inState = (...states: Standing['state'][]) =>
+    standings.filter((member) => states.includes(member.state)).map((member) => member.peer)
+  return {
+    plan: plan.ref,
+    sequence: plan.openSequence,
+    digestSequence: lead.digestSequence,
+    ready: inState('ready'),
+    failed: inState('failed'),
+    waiting: inState('waiting'),
+    dead: inState('dead', 'left'),
+  }
+}
+
+function opened(step: Step): true {
+  askMissingPromises(step)
+  return true
+}
+
+/** The value for the open sequence: one that may have been chosen already, else the policy's verdict. Null: none yet. */
+function nextDecision(step: Step, plan: PlanState, lead: LeaderState, carried: Accepted | null): Decision | null {
+  if (plan.openSequence === 0) {
+    if (carried !== null && !startIsFree(plan, lead, carried.ballot, carried.decision)) {
+      return awaitsProposer(step, plan, lead, carried) ? null : carried.decision
+    }
+    return abort(step, plan, lead, startAbortReason(step, plan), [])
+  }
+  if (carried !== null) return carried.decision
+  if (plan.abortReason !== null) return abort(step, plan, lead, plan.abortReason, [])
+  const stage = stageAt(plan, plan.openSequence)
+  assert(stage !== undefined, 'an open sequence has a stage')
+  const { group } = plan
+  if (group === null) return judgeStage(step, plan, lead, stage)
+  const [members, newcomers] = [standingsOf(step, plan), standingsOf(step, plan, group.note.newcomers)]
+  return nextInGroup({ step, plan, group, lead, barrier: stage.barrier, members, newcomers })
+}
+
+function judgeStage(step: Step, plan: PlanState, lead: LeaderState, stage: StageSpec): Decision | null {
+  const { now, state } = step
+  const standings = standingsOf(step, plan)
+  const verdict = judge(stage.barrier, standings, now)
+  lead.recheckAt = verdict.kind === 'pending' ? verdict.recheckAt : null
+  if (verdict.kind === 'pending') return null
+  if (verdict.kind === 'abort') return abort(step, plan, lead, verdict.reason, verdict.excluded)
+  const reports = heldReports(plan, plan.openSequence)
+  if (fitting(reports).length < reports.length) return abort(step, plan, lead, tooLarge(stage, reports), [])
+  return {
+    kind: 'release',
+    plan: plan.ref,
+    sequence: plan.openSequence,
+    ballot: lead.ballot,
+    leader: state.self.name,
+    policy: stage.barrier.policy,
+    members: membersOf(plan, verdict.stay),
+    ready: verdict.ready,
+    excluded: verdict.excluded,
+    reports,
+    waitedMs: Math.max(0, now - (firstReady(standings) ?? now)),
+    startAt: now + startLeadMs(step, lead),
+  }
+}
+
+function membersOf(plan: PlanState, peers: readonly string[]): Member[] {
+  const stay = new Set(peers)
+  return plan.members.filter(({ peer }) => stay.has(peer))
+}
+
+function abort(
+  step: Step,
+  plan: PlanState,
+  lead: LeaderState,
+  reason: string,
+  excluded: readonly Exclusion[],
+): Decision {
+  return {
+    kind: 'abort',
+    plan: plan.ref,
+    sequence: plan.openSequence,
+    ballot: lead.ballot,
+    leader: step.state.self.name,
+    policy: stageAt(plan, Math.max(1, plan.openSequence))?.barrier.policy ?? 'all_or_nothing',
+    members: plan.members,
+    reason,
+    excluded,
+    reports: fitting(heldReports(plan, plan.openSequence)),
+  }
+}
+
+function tooLarge({ name }: StageSpec, reports: readonly StageReport[]): string {
+  const bytes = reports.reduce((sum, { payload }) => sum + encodedBytes(payload), 0)
+  return `the results of stage ${name} together have ${bytes} bytes, more than ${limits.reportsCharsMax}: use fewer agents or a shorter stage`
+}
+
+function standingsOf(step: Step, plan: PlanState, peers: readonly Member[] = plan.members): Standing[] {
+  const { state } = step
+  const stage = stageAt(plan, plan.openSequence)
+  return peers.map(({ peer, name, incarnation }) => {
+    const known = state.peers.get(peer)
+    const report = plan.reports.get(plan.openSequence)?.get(peer)
+    const readyAt = report?.readyAt ?? null
+    const here = peer === state.self.peer
+    if (!here && (known?.verdict === 'left' || plan.gone.has(peer))) return { peer, name, state: 'left', readyAt }
+    if (!here && !isAlive(known, incarnation)) return { peer, name, state: 'dead', readyAt }
+    if (report === undefined) return { peer, name, state: 'waiting', readyAt, lateFrom: lateFrom(step, known) }
+    const failed = report.status === 'failed' && stage?.optional !== true
+    return { peer, name, state: failed ? 'failed' : 'ready', readyAt }
+  })
+}
+
+/**
+ * True if the start can't have been chosen. It was proposed only at its own ballot, where every member must accept it, and
+ * a member has promised not to. That member may be the leader that proposed it, because a leader accepts its own start last.
+ */
+function startIsFree(plan: PlanState, lead: LeaderState, ballot: Decision['ballot'], decision: Decision): boolean {
+  if (decision.kind !== 'start' || !sameBallot(ballot, decision.ballot)) return false
+  if (sameBallot(lead.ballot, decision.ballot)) return false
+  return plan.members.some(({ peer }) => plan.refusals.has(peer) || lead.promises.get(peer) === null)
+}
+
+/**
+ * The leader that proposed the start accepts it last, and may have given it up. Its promise tells which, so wait for it while
+ * that peer can still answer. Otherwise the plan could begin without one of its members.
+ */
+function awaitsProposer({ state, now }: Step, plan: PlanState, lead: LeaderState, start: Accepted): boolean {
+  const { peer } = start.ballot
+  const known = state.peers.get(peer)
+  if (known === undefined || !known.connected || known.verdict !== 'alive') return false
+  if (!isMember(state, plan.members, peer) || plan.gone.has(peer) || lead.promises.has(peer)) return false
+  if (!sameBallot(start.ballot, start.decision.ballot)) return false
+  return now - known.silentSince < silenceMs(state)
+}
+
+/** Abandons a start with a new ballot if a member refused it, was lost, or took too long. */
+function giveUpStart(step: Step, plan: PlanState, lead: LeaderState): boolean {
+  if (lead.proposal === null || !needsEverybody(lead, lead.proposal)) return false
+  const lost = plan.members.some(({ peer }) => {
+    const known = step.state.peers.get(peer)
+    return plan.refusals.has(peer) || plan.gone.has(peer) || (known !== undefined && known.verdict !== 'alive')
+  })
+  const late = lead.gathering !== null && step.now >= lead.gathering.deadlineAt
+  // A group is founded without a gathering, so the time counts from the proposal.
+  const isStuck = plan.group !== null && step.now >= lead.proposedAt + plan.spec.agentReadyTimeoutMs
+  if (isStuck) return callVote(step)
+  if (!lost && !late && plan.abortReason === null) return false
+  return callVote(step)
+}
+
+function startAbortReason(step: Step, plan: PlanState): string {
+  if (plan.abortReason !== null) return plan.abortReason
+  const refusals = [...plan.refusals].map(([peer, reason]) => `${nameOf(step.state, peer)}: ${reason}`)
+  return refusals.length > 0 ? someOf(refusals) : 'not every wanted peer took part'
+}
+
+/** Idle leader: proposes the start as soon as the requested peers are present. */
+function startPlan(step: Step, lead: LeaderState): boolean {
+  const { state, now } = step
+  const { gathering } = lead
+  if (gathering === null || state.leaving !== null) return false
+  const wanted = wantedPeers(step, lead, gathering)
+  if (wanted.kind === 'missing') {
+    if (now >= gathering.deadlineAt) closeGathering(step, lead, { status: 'refused', detail: wanted.detail() })
+    return false
+  }
+  if (!wanted.members.some((member) => member.peer === state.self.peer)) {
+    const successor = wanted.members[0]
+    assert(successor !== undefined, 'a roster names somebody')
+    step.send(successor.peer, { type: 'handover', ballot: lead.ballot })
+    stepDown(step, `${successor.name} takes part in the plan and leads it`)
+    scheduleElection(step, limits.candidateGraceMs)
+    return false
+  }
+  const decision = startDecision(step, lead, gathering, wanted.members)
+  beginArming(step, bind(step, decision), decision)
+  propose(step, decision)
+  return true
+}
+
+/** Idle leader: proposes the start of a group as soon as enough peers want one. */
+function foundGroup(step: Step, lead: LeaderState): boolean {
+  const spec = step.state.seeking?.spec
+  const members = founders(step, lead)
+  if (spec === undefined || members === null) return false
+  // If this start fails, only peers that ask again are in the next one.
+  lead.applicants.clear()
+  const decision = startDecision(step, lead, { spec, deadlineAt: step.now }, members)
+  bind(step, decision)
+  propose(step, decision)
+  return true
+}
+
+function startDecision(
+  step: Step,
+  lead: LeaderState,
+  { spec, deadlineAt }: Pick<Gathering, 'spec' | 'deadlineAt'>,
+  members: readonly Member[],
+): StartDecision {
+  const { state, now } = step
+  const number = state.planMax + 1
+  state.startsMade += 1
+  // Includes the incarnation, because a restarted peer may win the same term again.
+  const uid = `${number}/${lead.ballot.term}/${lead.ballot.peer}/${state.self.incarnation}/${state.startsMade}`
+  return {
+    kind: 'start',
+    plan: { number, uid },
+    sequence: 0,
+    ballot: lead.ballot,
+    leader: state.self.name,
+    spec,
+    members,
+    // Leaves members time to measure the leader's clock. If preparing takes longer, a later start is announced.
+    startAt: now + (members.length === 1 ? limits.startLeadMinMs : limits.startLeadMaxMs),
+    // Leaves half of the remaining time to agree on the start.
+    armMs: Math.min(armMsMax(step), Math.max(0, deadlineAt - now) / 2),
+  }
+}
+
+/** Announce the start early enough that the slowest member hears of it in time. */
+function startLeadMs(step: Step, lead: LeaderState): number {
+  const stageMs = step.now - Math.max(lead.proposedAt, lead.electedAt)
+  const affordable = Math.min(limits.startLeadSharedMaxMs, stageMs * limits.startLeadShare)
+  // A new leader does not know yet how long accepts take.
+  const least = lead.proposedSequence < 0 ? limits.startLeadUnknownMs : limits.startLeadMinMs
+  const needed = Math.max(least, limits.startLeadAccepts * step.state.acceptSpreadMs, affordable)
+  return Math.min(limits.startLeadMaxMs, needed)
+}
+
+/** A leader that can't reach a majority of the members must step down, so that nobody waits for it. */
+function quorumReachable(step: Step, plan: PlanState): boolean {
+  const { state, now } = step
+  const deafSince = state.lead?.deafSince ?? null
+  if (deafSince !== null && now - deafSince >= silenceMs(state)) return false
+  return countPresent(state, plan, Number.NEGATIVE_INFINITY) >= majorityOf(plan.members.length)
+}

@@ -1,0 +1,372 @@
+/** How every peer deals with its leader: pings, ready messages, catching up, and what to do without one. */
+
+import { askDecisions, giveDecisions } from '../agreement/catchup.ts'
+import type { AbsenceReason, Leaderless } from '../interface.ts'
+import { follow, pingPeer, rejectBallot } from '../leadership/following.ts'
+import { callIn } from '../leadership/liveness.ts'
+import { addRelayed, addSample, bestSample, offsetSample } from '../leadership/offset.ts'
+import { ownReady } from '../leadership/voting.ts'
+import { limits } from '../limits.ts'
+import {
+  attendees,
+  countsFor,
+  groupOf,
+  isMember,
+  nameOf,
+  openPlan,
+  plannedHeartbeats,
+  planUnderWay,
+  samePlan,
+  showPlan,
+  silenceMs,
+  stageAt,
+} from '../membership.ts'
+import { sameBallot, showBallot } from '../protocol/ballot.ts'
+import type { Message } from '../protocol/messages.ts'
+import { someOf } from '../protocol/names.ts'
+import type { Member, PeerId } from '../protocol/plans.ts'
+import type { CoreState, PeerState, PlanState } from '../state.ts'
+import type { Step } from '../step.ts'
+import { askAbort } from './aborting.ts'
+import { finish, releaseAlone, reportsOf } from './course.ts'
+import { digestSoon, greet } from './leader.ts'
+import { majorityOf } from './policy.ts'
+
+type Of<T extends Message['type']> = Extract<Message, { type: T }>
+
+/** Leader: answers with the timestamps, and says which reports it has. */
+export function onPing(step: Step, known: PeerState, message: Of<'ping'>): void {
+  const { state, now } = step
+  const from = known.member.peer
+  known.plan = planUnderWay(state, from, message.plan)
+  state.planMax = Math.max(state.planMax, message.planMax)
+  const { lead, planMax } = state
+  const open = openPlan(state)
+  const isAhead = open !== null && samePlan(open.ref, message.plan) && message.sequence > open.openSequence
+  if (isAhead) askDecisions(step, open, from, message.sequence)
+  // The sender pings a former leader. It will hear of the new one by its heartbeat.
+  if (lead === null) return
+  callIn(step, known)
+  const plan = openPlan(state)
+  // Once a proposal is made, no more results can join it.
+  const isHeld = plan?.reports.get(plan.openSequence)?.has(from) ?? false
+  const readyKnown = plan === null || lead.proposal !== null || isHeld
+  step.send(from, {
+    type: 'pong',
+    ballot: lead.ballot,
+    pingSentAt: message.sentAt,
+    receivedAt: now,
+    sentAt: now,
+    plan: plan?.ref ?? null,
+    sequence: plan?.openSequence ?? 0,
+    planMax,
+    readyKnown,
+    lateKnown: plan === null ? [] : lateReports(plan, from),
+  })
+}
+
+/** Proof that the leader hears this peer. */
+export function onPong(step: Step, known: PeerState, message: Of<'pong'>): void {
+  const { state, now } = step
+  const { leader } = state
+  const sample = offsetSample(message.pingSentAt, message.receivedAt, message.sentAt, now)
+  if (sample !== undefined) known.offsets = addSample(known.offsets, sample)
+  if (!followFor(step, known.member.peer, message, 'pong')) return
+  state.leaderPlan = message.plan
+  const plan = openPlan(state)
+  // Only a leader of this peer's own plan counts.
+  if (plan === null || samePlan(plan.ref, message.plan)) state.leaderHeardAt = now
+  if (plan === null || !samePlan(plan.ref, message.plan) || plan.openSequence !== message.sequence) return
+  // A new leader gets the reports anyway.
+  if (state.leader !== leader) return
+  if (!message.readyKnown && isLost(plan, plan.openSequence, message)) sendReady(step)
+  for (const sequence of lateReports(plan, state.self.peer)) {
+    if (!message.lateKnown.includes(sequence) && isLost(plan, sequence, message)) sendLateReport(step, sequence)
+  }
+}
+
+/** The report was sent before the ping, but the leader doesn't have it. A report sent later may still be on its way. */
+function isLost(plan: PlanState, sequence: number, { pingSentAt }: Of<'pong'>): boolean {
+  const sentAt = plan.reportedAt.get(sequence)
+  return sentAt === undefined || pingSentAt > sentAt
+}
+
+/** Tells who leads, which sequence is open and who is ready. */
+export function onHeartbeat(step: Step, known: PeerState, message: Of<'heartbeat'>): void {
+  const { state } = step
+  const from = known.member.peer
+  if (!followFor(step, from, message, 'heartbeat')) return
+  const { clock } = message
+  if (clock !== null) {
+    const measured = bestSample(state.peers.get(clock.peer)?.offsets ?? [])
+    known.offsets = addRelayed(known.offsets, measured, clock, step.now)
+  }
+  state.leaderPlan = message.plan
+  const plan = openPlan(state)
+  const { digest } = message
+  // Without a plan the leader needn't hear this peer, so its heartbeat is proof enough.
+  if (plan === null) state.leaderHeardAt = step.now
+  if (digest === null || plan === null || !samePlan(plan.ref, digest.plan)) return
+  if (digest.sequence !== plan.openSequence) return
+  const held = plan.digest
+  const same = held !== null && sameBallot(held.ballot, message.ballot) && held.digest.sequence === digest.sequence
+  if (same && digest.digestSequence <= held.digest.digestSequence) {
+    step.reject('stale_digest', from, 'heartbeat', `${held.digest.digestSequence}`, `${digest.digestSequence}`)
+    return
+  }
+  plan.digest = { ballot: message.ballot, digest }
+  step.emit({ type: 'progress', digest })
+}
+
+/** A member finished a stage. The leader counts it; the others keep the leader's own report in case it dies. */
+export function onReady(step: Step, from: PeerId, message: Of<'ready'>): void {
+  const { state } = step
+  const plan = openPlan(state)
+  if (plan === null || !samePlan(plan.ref, message.plan)) {
+    giveDecisions(step, from, message.plan, message.sequence)
+    step.reject(
+      plan === null ? 'no_plan' : 'stale_plan',
+      from,
+      'ready',
+      showPlan(plan?.ref ?? null),
+      showPlan(message.plan),
+    )
+    return
+  }
+  if (!isMember(state, attendees(plan), from)) {
+    giveDecisions(step, from, plan.ref, message.sequence)
+    step.reject('not_member', from, 'ready', `a member of sequence ${plan.openSequence}`, nameOf(state, from))
+    return
+  }
+  if (message.sequence > plan.openSequence) {
+    askDecisions(step, plan, from, message.sequence)
+    return
+  }
+  const sequence = countsFor(plan, message.sequence)
+  if (sequence < plan.openSequence && !isLateReport(plan, from, message.sequence)) {
+    // It was probably just slow to arrive. If its sender is behind, our message makes it ask for what it lacks.
+    if (state.lead === null) pingPeer(step, from)
+    else greet(step, [from])
+    step.reject('stale_sequence', from, 'ready', `${plan.openSequence}`, `${message.sequence}`)
+    return
+  }
+  keepReport(step, plan, from, { ...message, sequence })
+}
+
+/** Keeps a ready; the first one counts. */
+export function keepReport(
+  step: Step,
+  plan: PlanState,
+  from: PeerId,
+  note: Pick<Of<'ready'>, 'sequence' | 'status' | 'payload' | 'waitedMs'>,
+): void {
+  const reports = reportsOf(plan, note.sequence)
+  if (reports.has(from)) return
+  reports.set(from, { status: note.status, payload: note.payload, readyAt: step.now - note.waitedMs })
+  digestSoon(step)
+}
+
+/** Tells the leader that this peer is ready. A leader tells its successors, who need its report if it dies. */
+export function sendReady(step: Step): void {
+  const { state } = step
+  const plan = openPlan(state)
+  const note = ownReady(step)
+  if (plan === null || note === null) return
+  const message = { type: 'ready', plan: plan.ref, ...note } as const
+  plan.reportedAt.set(note.sequence, step.now)
+  if (state.lead !== null) step.sendEach(successors(state, plan), message)
+  else if (state.leader !== null) step.send(state.leader.peer, message)
+}
+
+/** The members that stand first for election (`placeInLine`), and the one that a leader hands over to. */
+function successors(state: CoreState, plan: PlanState): PeerId[] {
+  // A meeting doesn't need the data of a leader that has died.
+  if (plan.group !== null) return []
+  const others = plan.members.filter(({ peer }) => peer !== state.self.peer)
+  if (others.length <= limits.successors) return others.map(({ peer }) => peer)
+  const present = others.filter((member) => absence(state, plan, member) === null).map(({ peer }) => peer)
+  return [...present.slice(0, 1), ...present.slice(1).sort()].slice(0, limits.successors)
+}
+
+/** Released sequences whose report by `peer` this peer holds and no decision has carried yet. */
+function lateReports(plan: PlanState, peer: PeerId): number[] {
+  const late: number[] = []
+  for (const [sequence, reports] of plan.reports)
+    if (sequence < plan.openSequence && reports.has(peer)) late.push(sequence)
+  return late
+}
+
+/** Reports a stage that this peer finished after the barrier was released. */
+export function sendLateReport(step: Step, sequence: number): void {
+  const { state } = step
+  const { plan } = state
+  const report = plan?.reports.get(sequence)?.get(state.self.peer)
+  if (plan === null || report === undefined || state.leader === null) return
+  const { status, payload } = report
+  plan.reportedAt.set(sequence, step.now)
+  step.send(state.leader.peer, { type: 'ready', plan: plan.ref, sequence, status, payload, waitedMs: 0 })
+}
+
+export function tickMember(step: Step): void {
+  const { state, now } = step
+  if (state.leader !== null && state.lead === null && now >= state.pingAt) {
+    const quick = state.quickPings > 0
+    if (quick) state.quickPings -= 1
+    state.pingAt = now + pingPauseMs(state, state.leader.peer, quick)
+    pingPeer(step, state.leader.peer)
+  }
+  const lostAt = quorumLostAt(state)
+  if (lostAt !== null && now >= lostAt) loseQuorum(step)
+}
+
+/** A leader on another host doesn't know that this one is crowded, and expects the usual pings. */
+function pingPauseMs(state: CoreState, leader: PeerId, isQuick: boolean): number {
+  const { connectMs, peers } = state.crowd
+  const crowdMs = peers.includes(leader) ? connectMs : 0
+  if (isQuick && crowdMs < limits.quickPingsCrowdMsMax) return limits.quickPingMs
+  return Math.max(plannedHeartbeats(state).heartbeatIntervalMs, crowdMs)
+}
+
+export function memberWakeAt(step: Step): number | null {
+  const { state } = step
+  const pingAt = state.leader !== null && state.lead === null ? state.pingAt : null
+  const lostAt = quorumLostAt(state)
+  if (pingAt === null || lostAt === null) return pingAt ?? lostAt
+  return Math.min(pingAt, lostAt)
+}
+
+/** Repeats to a new leader what only the old one may have known. */
+export function reportToNewLeader(step: Step): void {
+  const { state } = step
+  const plan = openPlan(state)
+  // An accepted value already contains the results. If the new leader needs them anyway, its pong asks for them.
+  if (plan !== null && plan.accepted === null) sendReady(step)
+  if (plan !== null && plan.abortReason !== null) askAbort(step, plan.abortReason)
+}
+
+/** Follows a leader of the same plan or, without a plan, any leader. Asks for missing decisions. */
+function followFor(
+  step: Step,
+  from: PeerId,
+  message: Of<'pong'> | Of<'heartbeat'>,
+  type: 'pong' | 'heartbeat',
+): boolean {
+  const { state } = step
+  if (message.ballot.peer !== from) {
+    step.reject('not_leader', from, type, from, message.ballot.peer)
+    return false
+  }
+  state.planMax = Math.max(state.planMax, message.planMax)
+  const plan = openPlan(state)
+  const foreign = plan !== null && !samePlan(plan.ref, message.plan)
+  // The leader of another plan may know how ours ended. Asks it directly, so that askDecisions can still ask others.
+  if (foreign) step.send(from, { type: 'catchup', plan: plan.ref, sequence: plan.openSequence })
+  else if (plan !== null && message.sequence > plan.openSequence) askDecisions(step, plan, from, message.sequence)
+  const same = state.leader !== null && sameBallot(state.leader, message.ballot)
+  // A pong that arrives after its connection has closed doesn't show that the leader is back.
+  if (type === 'pong' && state.peers.get(from)?.connected === true) state.silentLeader = null
+  if (foreign && !same) return false
+  if (state.leader === null || !same) {
+    const before = state.leader
+    if (!follow(step, message.ballot)) {
+      // Only a voter of the same plan may depose the sender.
+      if (samePlan(plan?.ref ?? null, message.plan)) rejectBallot(step, from, message.ballot, type)
+      else step.reject('stale_term', from, type, showBallot(state.promised), showBallot(message.ballot))
+      return false
+    }
+    if (before === null || !sameBallot(before, message.ballot)) pingPeer(step, from)
+  }
+  return true
+}
+
+/** True if `from` wasn't ready when the barrier was released, and its report is still missing. */
+function isLateReport(plan: PlanState, from: PeerId, sequence: number): boolean {
+  const decision = plan.decisions[sequence]
+  if (decision?.kind !== 'release' || decision.policy !== 'best_effort') return false
+  if (decision.reports.some((report) => report.peer === from && report.sequence === sequence)) return false
+  return !plan.decisions.some(
+    (later) =>
+      later.kind === 'release' && later.reports.some((report) => report.peer === from && report.sequence === sequence),
+  )
+}
+
+/**
+ * When this peer gives up on the others: after `agent_barrier_timeout`, and after an election had time to finish. Null
+ * while it has a leader or its stage is still running.
+ */
+function quorumLostAt(state: CoreState): number | null {
+  const { plan } = state
+  if (plan !== null && groupOf(plan) !== null) return groupLostAt(state, plan)
+  if (plan === null || plan.running) return null
+  const stage = stageAt(plan, plan.position)
+  const timeoutMs = stage?.barrier.barrierTimeoutMs ?? plan.spec.agentReadyTimeoutMs
+  // A peer that continues alone doesn't need a leader.
+  if (plan.unilateral) return plan.waitingSince + timeoutMs
+  if (state.lead !== null || state.leader !== null || plan.decisions[plan.position] !== undefined) return null
+  return Math.max(plan.waitingSince + timeoutMs, state.leaderlessSince + Math.min(timeoutMs, silenceMs(state)))
+}
+
+/** A group gives up soon if the processes of most members have ended, and else after a meeting has waited without a leader. */
+function groupLostAt(state: CoreState, plan: PlanState): number | null {
+  if (state.leader !== null) return null
+  const ended = missingMembers(state, plan).filter(({ reason }) => !['not connected', 'not answering'].includes(reason))
+  const isHopeless = plan.members.length - ended.length < majorityOf(plan.members.length)
+  if (isHopeless) return state.leaderlessSince + limits.hopelessMs
+  const patienceMs = stageAt(plan, plan.position)?.barrier.barrierTimeoutMs ?? 0
+  return plan.running ? null : Math.max(plan.waitingSince, state.leaderlessSince) + patienceMs
+}
+
+/** Which members are missing and how long this peer keeps waiting; null if it has a leader or needs none. */
+export function leaderless(state: CoreState, now: number): Leaderless | null {
+  const plan = openPlan(state)
+  if (plan === null || state.leader !== null || state.lead !== null) return null
+  const lostAt = quorumLostAt(state)
+  const policy = stageAt(plan, Math.max(1, plan.position))?.barrier.policy
+  return {
+    plan: plan.ref,
+    sinceMs: Math.max(0, now - state.leaderlessSince),
+    members: plan.members.length,
+    missing: missingMembers(state, plan),
+    givesUpInMs: lostAt === null ? null : Math.max(0, lostAt - now),
+    next: policy === 'best_effort' && plan.position > 0 ? 'unilateral' : 'quorum_lost',
+  }
+}
+
+function missingMembers(state: CoreState, plan: PlanState): Leaderless['missing'] {
+  return plan.members.flatMap((member) => {
+    const reason = member.peer === state.self.peer ? null : absence(state, plan, member)
+    return reason === null ? [] : [{ name: member.name, reason }]
+  })
+}
+
+/** Null if the member seems to be present. */
+function absence(state: CoreState, plan: PlanState, { peer, incarnation }: Member): AbsenceReason | null {
+  const known = state.peers.get(peer)
+  if (known === undefined) return 'not connected'
+  if (known.verdict === 'left') return 'left'
+  if (known.member.incarnation !== incarnation) return 'restarted'
+  if (plan.gone.has(peer)) return 'left the plan'
+  if (known.verdict === 'dead') return 'dead'
+  if (!known.connected) return 'not connected'
+  return known.verdict === 'silent' ? 'not answering' : null
+}
+
+function loseQuorum(step: Step): void {
+  const { state } = step
+  const { plan } = state
+  if (plan === null) return
+  const stage = stageAt(plan, plan.position)
+  const missing = missingMembers(state, plan)
+  const members = plan.members.length
+  const why = someOf(missing.map(({ name, reason }) => `${name}: ${reason}`))
+  const reason =
+    missing.length === 0
+      ? `no majority of ${members} members answered`
+      : `only ${members - missing.length} of ${members} members are reachable (${why})`
+  if (state.leader === null) {
+    state.campaign = null
+    state.electionAt = step.now + limits.campaignRetryMaxMs
+  }
+  if (stage?.barrier.policy === 'best_effort') releaseAlone(step)
+  else finish(step, 'quorum_lost', reason)
+}

@@ -1,0 +1,177 @@
+/** Decides when a barrier may be released: a pure function of the members' states. */
+
+import type { Decision, Exclusion } from '../protocol/decisions.ts'
+import { someOf } from '../protocol/names.ts'
+import type { BarrierSpec, PeerId, Policy } from '../protocol/plans.ts'
+
+export interface Standing {
+  readonly peer: PeerId
+  readonly name: string
+  /** `ready` includes failures of optional stages. `dead` and `left` override an earlier ready. */
+  readonly state: 'ready' | 'failed' | 'waiting' | 'dead' | 'left'
+  /** When it became ready (or failed), in the leader's clock; null if it hasn't yet. */
+  readonly readyAt: number | null
+  /** A waiting member isn't called late before this time, in the leader's clock; infinite while nobody hears it. */
+  readonly lateFrom?: number
+}
+
+export type Verdict =
+  /** `recheckAt`: when the verdict may change merely because time has passed; null: never. */
+  | { readonly kind: 'pending'; readonly recheckAt: number | null }
+  | {
+      readonly kind: 'release'
+      readonly stay: readonly PeerId[]
+      readonly ready: readonly PeerId[]
+      readonly excluded: readonly Exclusion[]
+    }
+  | { readonly kind: 'abort'; readonly reason: string; readonly excluded: readonly Exclusion[] }
+
+export function majorityOf(count: number): number {
+  return Math.floor(count / 2) + 1
+}
+
+export function judge(spec: BarrierSpec, standings: readonly Standing[], now: number): Verdict {
+  const firstReadyAt = firstReady(standings)
+  const isTimed = firstReadyAt !== null && spec.untimed !== true
+  const timeoutAt = isTimed ? dueAt(standings, firstReadyAt + spec.barrierTimeoutMs) : null
+  switch (spec.policy) {
+    case 'all_or_nothing':
+      return judgeAll(spec, standings, timeoutAt, now)
+    case 'majority':
+      return judgeMajority(spec, standings, timeoutAt, now)
+    case 'best_effort':
+      return judgeBestEffort(standings, timeoutAt, now)
+  }
+}
+
+/**
+ * The next meeting of a group. It waits for newcomers too, but only members count for the policy. The time for late peers
+ * (`stragglerGraceMs`) starts when a majority of the members is ready, so one early peer can't end the group.
+ */
+export function judgeMeeting(
+  spec: BarrierSpec,
+  members: readonly Standing[],
+  newcomers: readonly Standing[],
+  now: number,
+): Verdict {
+  const isStrict = spec.policy === 'all_or_nothing'
+  const majority = majorityOf(members.length)
+  const lost = exclusions(members, ['dead', 'left', 'failed'])
+  if (members.length - lost.length < (isStrict ? members.length : majority)) {
+    return { kind: 'abort', reason: describe(lost), excluded: lost }
+  }
+  const isReady = ({ state }: Standing): boolean => state === 'ready'
+  const times = members.filter(isReady).map(({ readyAt }) => readyAt ?? now)
+  const majorityAt = times.sort((a, b) => a - b)[majority - 1]
+  if (majorityAt === undefined) return pendingUntil(null)
+  const all = [...members, ...newcomers]
+  if (all.some(({ state }) => state === 'waiting')) {
+    const due = spec.untimed === true ? Number.POSITIVE_INFINITY : dueAt(all, majorityAt + spec.stragglerGraceMs)
+    if (now < due) return pendingUntil(due)
+    const late = exclusions(members, ['waiting'])
+    if (isStrict && late.length > 0) return { kind: 'abort', reason: describe(late), excluded: late }
+  }
+  return release(all.filter(isReady), all.filter(isReady), exclusions(all, ['dead', 'left', 'failed', 'waiting']))
+}
+
+/** A time limit, extended for members that had no chance to report by then. */
+function dueAt(standings: readonly Standing[], limitAt: number): number {
+  const waiting = standings.filter((member) => member.state === 'waiting')
+  return Math.max(limitAt, ...waiting.map(({ lateFrom = limitAt }) => lateFrom))
+}
+
+function pendingUntil(at: number | null): Verdict {
+  return { kind: 'pending', recheckAt: at === Number.POSITIVE_INFINITY ? null : at }
+}
+
+/** When the first member became ready, or null. */
+export function firstReady(standings: readonly Standing[]): number | null {
+  let first: number | null = null
+  for (const { readyAt } of standings) if (readyAt !== null && (first === null || readyAt < first)) first = readyAt
+  return first
+}
+
+function judgeAll(spec: BarrierSpec, standings: readonly Standing[], timeoutAt: number | null, now: number): Verdict {
+  const lost = exclusions(standings, ['dead', 'left', 'failed'])
+  if (lost.length > 0) return { kind: 'abort', reason: `all_or_nothing: ${describe(lost)}`, excluded: lost }
+  const waiting = standings.filter((member) => member.state === 'waiting')
+  if (waiting.length === 0) return release(standings, standings, [])
+  if (timeoutAt !== null && now >= timeoutAt) {
+    const late = exclusions(standings, ['waiting'])
+    return { kind: 'abort', reason: timedOut(spec, late), excluded: late }
+  }
+  return pendingUntil(timeoutAt)
+}
+
+function judgeMajority(
+  spec: BarrierSpec,
+  standings: readonly Standing[],
+  timeoutAt: number | null,
+  now: number,
+): Verdict {
+  const needed = majorityOf(standings.length)
+  const ready = standings.filter((member) => member.state === 'ready')
+  const waiting = standings.filter((member) => member.state === 'waiting')
+  if (ready.length + waiting.length < needed) {
+    const lost = exclusions(standings, ['dead', 'left', 'failed'])
+    const reason = `majority: ${needed} of ${standings.length} must be ready, but ${describe(lost)}`
+    return { kind: 'abort', reason, excluded: lost }
+  }
+  const overdue = timeoutAt !== null && now >= timeoutAt
+  if (ready.length < needed) {
+    if (!overdue) return pendingUntil(timeoutAt)
+    const late = exclusions(standings, ['dead', 'left', 'failed', 'waiting'])
+    return { kind: 'abort', reason: timedOut(spec, late), excluded: late }
+  }
+  if (spec.untimed === true && waiting.length > 0) return pendingUntil(null)
+  const times = ready.map((member) => member.readyAt ?? now).sort((a, b) => a - b)
+  const graceEnd = dueAt(standings, (times[needed - 1] ?? now) + spec.stragglerGraceMs)
+  if (waiting.length === 0 || overdue || now >= graceEnd) {
+    return release(ready, ready, exclusions(standings, ['dead', 'left', 'failed', 'waiting']))
+  }
+  return pendingUntil(timeoutAt === null ? graceEnd : Math.min(graceEnd, timeoutAt))
+}
+
+function judgeBestEffort(standings: readonly Standing[], timeoutAt: number | null, now: number): Verdict {
+  const live = standings.filter((member) => member.state !== 'dead' && member.state !== 'left')
+  const ready = live.filter((member) => member.state !== 'waiting')
+  const allDone = ready.length > 0 && ready.length === live.length
+  if (allDone || (timeoutAt !== null && now >= timeoutAt)) {
+    return release(live, ready, exclusions(standings, ['dead', 'left']))
+  }
+  return pendingUntil(timeoutAt)
+}
+
+function release(stay: readonly Standing[], ready: readonly Standing[], excluded: readonly Exclusion[]): Verdict {
+  return { kind: 'release', stay: stay.map((m) => m.peer), ready: ready.map((m) => m.peer), excluded }
+}
+
+/** The policy behind a decision. A start needs everybody that it names. */
+export function policyOf(decision: Decision): Policy {
+  return decision.kind === 'start' ? 'all_or_nothing' : decision.policy
+}
+
+function exclusions(standings: readonly Standing[], states: readonly Standing['state'][]): Exclusion[] {
+  const list: Exclusion[] = []
+  for (const { peer, name, state } of standings) {
+    if (!states.includes(state) || state === 'ready') continue
+    list.push({ peer, name, reason: state === 'waiting' ? 'straggler' : state })
+  }
+  return list
+}
+
+function describe(excluded: readonly Exclusion[]): string {
+  const words = {
+    dead: 'was lost',
+    failed: 'failed',
+    left: 'left',
+    straggler: 'is not ready',
+    unreachable: 'is not reachable',
+  } as const
+  return someOf(excluded.map(({ name, reason }) => `${name} ${words[reason]}`))
+}
+
+function timedOut(spec: BarrierSpec, late: readonly Exclusion[]): string {
+  const seconds = spec.barrierTimeoutMs / 1000
+  return `${spec.policy}: agent_barrier_timeout (${seconds} s) passed while ${describe(late)}`
+}

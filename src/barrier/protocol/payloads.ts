@@ -1,0 +1,30 @@
+/** The little that the core knows about payloads: how large they are in a message, and where a group's label is. */
+
+import { limits } from '../limits.ts'
+import type { StageReport } from './decisions.ts'
+
+/** `\u0000` is the longest form of one UTF-16 unit. */
+const BYTES_PER_CHAR_MAX = 6
+
+/** Bytes of the text inside a message: a JSON string in UTF-8, without its two quotes. */
+export function encodedBytes(text: string): number {
+  return new TextEncoder().encode(JSON.stringify(text)).length - 2
+}
+
+/** The reports that fit into one decision, in their order. */
+export function fitting(reports: readonly StageReport[]): readonly StageReport[] {
+  let left = limits.reportsCharsMax
+  if (reports.reduce((sum, { payload }) => sum + payload.length, 0) * BYTES_PER_CHAR_MAX <= left) return reports
+  return reports.filter(({ payload }) => {
+    const bytes = encodedBytes(payload)
+    if (bytes <= left) left -= bytes
+    else return false
+    return true
+  })
+}
+
+/** In a group, the first line of a payload is its label. Members with different labels aren't in step. */
+export function labelOf(payload: string): string {
+  const end = payload.indexOf('\n')
+  return end < 0 ? '' : payload.slice(0, end)
+}

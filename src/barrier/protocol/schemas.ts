@@ -1,0 +1,290 @@
+/**
+ * The one schema for the types of the agreement: plans, decisions, messages, status. Whatever reads them from outside uses it:
+ * the mesh, the commands, the result files. It refuses unknown fields, so a new field can't get lost on the way unnoticed.
+ */
+
+import { z } from 'zod'
+import type { CoreStatus, Leaderless, PlanStatus } from '../interface.ts'
+import { limits } from '../limits.ts'
+import type { Decision, StageReport } from './decisions.ts'
+import type { Message, ReadinessDigest, SubmitOutcome } from './messages.ts'
+import type { PlanRef } from './plans.ts'
+
+const id = z.string().min(1).max(128)
+const name = z.string().min(1).max(80)
+const text = z.string().max(4096)
+const time = z.number().finite()
+const duration = z.number().finite().min(0)
+const count = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)
+const term = z
+  .number()
+  .int()
+  .min(0)
+  .max(2 ** 48)
+// A group has no last sequence, but never gets this far.
+const sequence = term
+
+const ballot = z.strictObject({ term, peer: z.string().max(128) })
+const plan = z.strictObject({ number: count, uid: z.string().min(1).max(300) })
+const member = z.strictObject({ peer: id, name, incarnation: id })
+const members = z.array(member).max(limits.membersMax)
+const peers = z.array(id).max(limits.membersMax)
+const policy = z.enum(['all_or_nothing', 'majority', 'best_effort'])
+const readyStatus = z.enum(['ok', 'failed'])
+const payload = z.string().max(limits.payloadCharsMax)
+
+const barrier = z.strictObject({
+  policy,
+  heartbeatIntervalMs: duration,
+  missedThreshold: count,
+  queryTimeoutMs: duration,
+  queryRetries: count,
+  barrierTimeoutMs: duration,
+  stragglerGraceMs: duration,
+  untimed: z.boolean().optional(),
+})
+const stage = z.strictObject({
+  barrierName: z.string().max(300),
+  name: z.string().max(256),
+  optional: z.boolean(),
+  barrier,
+})
+const wanted = z.discriminatedUnion('kind', [
+  z.strictObject({ kind: z.literal('names'), names: z.array(name).max(limits.membersMax) }),
+  z.strictObject({ kind: z.literal('count'), count: z.number().int().min(1).max(limits.membersMax) }),
+  z.strictObject({ kind: z.literal('all') }),
+])
+const spec = z.strictObject({
+  submission: id,
+  hash: id,
+  yaml: z.string().max(limits.planCharsMax),
+  stages: z.array(stage).max(limits.stagesMax),
+  wanted,
+  agentReadyTimeoutMs: duration,
+  group: z.strictObject({ size: z.number().int().min(1).max(limits.membersMax), isOpen: z.boolean() }).optional(),
+})
+const exclusionReason = z.enum(['dead', 'failed', 'straggler', 'left', 'unreachable'])
+const exclusion = z.strictObject({ peer: id, name, reason: exclusionReason })
+const report = z.strictObject({ peer: id, name, sequence, status: readyStatus, payload })
+const decisionBase = { plan, sequence, ballot, leader: name }
+const names = z.array(name).max(limits.membersMax)
+const lost = z.strictObject({ name, reason: z.enum(['left', 'lost', 'late', 'out of step']) })
+const groupNote = z.strictObject({
+  meetings: count,
+  since: count,
+  newcomers: members,
+  attended: z.array(z.strictObject({ peer: id, name })).max(limits.membersMax),
+  left: names,
+  meeting: z
+    .strictObject({ label: payload.nullable(), joined: names, lost: z.array(lost).max(limits.membersMax) })
+    .nullable(),
+})
+const start = z.strictObject({
+  kind: z.literal('start'),
+  ...decisionBase,
+  spec,
+  members,
+  startAt: time,
+  armMs: duration,
+})
+const release = z.strictObject({
+  kind: z.literal('release'),
+  ...decisionBase,
+  policy,
+  members,
+  ready: peers,
+  excluded: z.array(exclusion).max(limits.membersMax),
+  reports: z.array(report).max(4 * limits.membersMax),
+  waitedMs: duration,
+  startAt: time,
+  group: groupNote.optional(),
+})
+const decision = z.discriminatedUnion('kind', [
+  start,
+  release,
+  z.strictObject({
+    kind: z.literal('abort'),
+    ...decisionBase,
+    policy,
+    members,
+    reason: text,
+    excluded: z.array(exclusion).max(limits.membersMax),
+    reports: z.array(report).max(4 * limits.membersMax),
+  }),
+])
+const accepted = z.strictObject({ ballot, decision: decision.nullable() })
+const readyNote = { sequence, status: readyStatus, payload, waitedMs: duration }
+const digest = z.strictObject({
+  plan,
+  sequence,
+  digestSequence: count,
+  ready: peers,
+  failed: peers,
+  waiting: peers,
+  dead: peers,
+})
+const outcome = z.discriminatedUnion('status', [
+  z.strictObject({ status: z.literal('accepted'), plan }),
+  z.strictObject({ status: z.literal('busy'), plan: plan.nullable(), detail: text }),
+  z.strictObject({ status: z.literal('refused'), detail: text }),
+])
+
+const electionMessages = [
+  z.strictObject({ type: z.literal('prevote'), ballot, plan: plan.nullable(), sequence }),
+  z.strictObject({
+    type: z.literal('prevote_reply'),
+    ballot,
+    granted: z.boolean(),
+    leader: ballot.nullable(),
+    promised: ballot,
+    known: count,
+  }),
+  z.strictObject({
+    type: z.literal('vote'),
+    ballot,
+    plan: plan.nullable(),
+    sequence,
+    inFull: z.boolean(),
+  }),
+  z.strictObject({
+    type: z.literal('promise'),
+    ballot,
+    plan: plan.nullable(),
+    sequence,
+    accepted: accepted.nullable(),
+    ready: z.strictObject(readyNote).nullable(),
+    planMax: count,
+  }),
+  z.strictObject({ type: z.literal('reject'), ballot, promised: ballot }),
+  z.strictObject({ type: z.literal('handover'), ballot }),
+  z.strictObject({ type: z.literal('leave') }),
+] as const
+
+const consensusMessages = [
+  z.strictObject({ type: z.literal('propose'), ballot, decision }),
+  z.strictObject({ type: z.literal('remind'), ballot, plan, sequence, origin: ballot }),
+  z.strictObject({ type: z.literal('pass'), ballot, plan, sequence, to: z.array(id).max(limits.spreadCopies) }),
+  z.strictObject({ type: z.literal('relay'), ballot, decision }),
+  z.strictObject({ type: z.literal('accept'), ballot, plan, sequence }),
+  z.strictObject({
+    type: z.literal('refuse'),
+    ballot,
+    plan,
+    reason: text,
+    accepted: z.boolean(),
+    busyWith: plan.nullable(),
+    planMax: count,
+  }),
+  z.strictObject({ type: z.literal('decided'), ballot, plan, sequence, startAt: time.nullable() }),
+  z.strictObject({ type: z.literal('catchup'), plan, sequence }),
+  z.strictObject({ type: z.literal('decision'), decision, startAt: time.nullable() }),
+] as const
+
+const memberMessages = [
+  z.strictObject({ type: z.literal('ping'), sentAt: time, plan: plan.nullable(), sequence, planMax: count }),
+  z.strictObject({
+    type: z.literal('pong'),
+    ballot,
+    pingSentAt: time,
+    receivedAt: time,
+    sentAt: time,
+    plan: plan.nullable(),
+    sequence,
+    planMax: count,
+    readyKnown: z.boolean(),
+    lateKnown: z.array(sequence).max(limits.stagesMax),
+  }),
+  z.strictObject({
+    type: z.literal('heartbeat'),
+    ballot,
+    plan: plan.nullable(),
+    sequence,
+    planMax: count,
+    digest: digest.nullable(),
+    clock: z.strictObject({ peer: id, offsetMs: time, errorMs: duration }).nullable(),
+    foundedAt: time.optional(),
+  }),
+  z.strictObject({ type: z.literal('ready'), plan, ...readyNote }),
+  z.strictObject({ type: z.literal('query'), nonce: count }),
+  z.strictObject({ type: z.literal('answer'), nonce: count, plan: plan.nullable() }),
+  z.strictObject({ type: z.literal('submit'), spec }),
+  z.strictObject({ type: z.literal('withdraw'), submission: id, reason: text }),
+  z.strictObject({ type: z.literal('submit_reply'), submission: id, outcome }),
+  z.strictObject({ type: z.literal('abort_request'), plan, reason: text }),
+] as const
+
+const groupMessages = [
+  z.strictObject({ type: z.literal('join'), isFree: z.boolean() }),
+  z.strictObject({ type: z.literal('welcome'), start, latest: release.nullable() }),
+  z.strictObject({ type: z.literal('name_taken') }),
+  z.strictObject({ type: z.literal('depart'), plan }),
+  z.strictObject({ type: z.literal('dissolve'), plan }),
+] as const
+
+const message: z.ZodType<Message> = z.discriminatedUnion('type', [
+  ...electionMessages,
+  ...consensusMessages,
+  ...memberMessages,
+  ...groupMessages,
+])
+
+const leaderless = z.strictObject({
+  plan,
+  sinceMs: time,
+  members: count,
+  missing: z.array(
+    z.strictObject({
+      name,
+      reason: z.enum(['left', 'left the plan', 'restarted', 'dead', 'not connected', 'not answering']),
+    }),
+  ),
+  givesUpInMs: time.nullable(),
+  next: z.enum(['quorum_lost', 'unilateral']),
+})
+
+const status = z.strictObject({
+  self: member,
+  role: z.enum(['leader', 'candidate', 'follower']),
+  term,
+  leader: z.strictObject({ peer: id, name }).nullable(),
+  plan: plan.nullable(),
+  sequence,
+  stage: z.string().nullable(),
+  members,
+  ready: peers,
+  submissions: z.array(id),
+  unilateral: z.boolean(),
+  leaderless: leaderless.nullable(),
+  peers: z.array(z.strictObject({ member, connected: z.boolean(), lastHeardMs: time })),
+  clock: z.strictObject({ offsetMs: time, roundTripMs: time }).nullable(),
+  rejected: z.record(z.string(), count),
+})
+
+/** Each is checked against the type that it stands for. */
+interface Schemas {
+  readonly plan: z.ZodType<PlanRef>
+  readonly policy: typeof policy
+  readonly exclusionReason: typeof exclusionReason
+  readonly report: z.ZodType<StageReport>
+  readonly decision: z.ZodType<Decision>
+  readonly digest: z.ZodType<ReadinessDigest>
+  readonly outcome: z.ZodType<SubmitOutcome>
+  readonly planStatus: z.ZodType<PlanStatus>
+  readonly leaderless: z.ZodType<Leaderless>
+  readonly status: z.ZodType<CoreStatus>
+  readonly message: z.ZodType<Message>
+}
+
+export const schemas: Schemas = {
+  plan,
+  policy,
+  exclusionReason,
+  report,
+  decision,
+  digest,
+  outcome,
+  planStatus: z.enum(['completed', 'aborted', 'quorum_lost', 'excluded']),
+  leaderless,
+  status,
+  message,
+}

@@ -1,0 +1,135 @@
+/** argv -> command. Pure: reads no file, looks at no network. */
+
+import { parseArgs } from 'node:util'
+import { PacelineError } from '../shared/errors.ts'
+import { nearestWord } from '../shared/nearest.ts'
+import { COMMANDS, type Command, type CommandSpec, type FlagSpec, type Options, type Rule } from './command-table.ts'
+import { flagName } from './flags.ts'
+
+type Values = Readonly<Record<string, string | boolean | readonly string[] | undefined>>
+type Environment = Readonly<Record<string, string | undefined>>
+
+function usageError(message: string): PacelineError {
+  return new PacelineError('USAGE', message, { exitCode: 2 })
+}
+
+export type CommandLine =
+  | Command
+  | { readonly name: 'help'; readonly topic: Command['name'] | null }
+  | { readonly name: 'version' }
+
+/** Throws a PacelineError with code `USAGE`, which suggests the nearest command or flag. */
+export function parseCommandLine(argv: readonly string[], env: Environment): CommandLine {
+  const [first, ...rest] = argv
+  if (first === undefined || first === '--help' || first === '-h') return { name: 'help', topic: null }
+  if (first === '--version' || first === '-V' || first === 'version') return { name: 'version' }
+  const topicName = first === 'help' ? rest[0] : first
+  if (topicName === undefined) return { name: 'help', topic: null }
+  const spec = COMMANDS.find((command) => command.name === topicName)
+  if (spec === undefined) throw unknownCommand(topicName)
+  const end = rest.indexOf('--')
+  const flags = end === -1 ? rest : rest.slice(0, end)
+  if (first === 'help' || flags.includes('--help') || flags.includes('-h')) return { name: 'help', topic: spec.name }
+  return readCommand(spec, rest, env)
+}
+
+/** The command line of a node that this program starts, and stops by closing its standard input. */
+export function nodeArguments(
+  options: {
+    readonly [K in keyof Options<'node'>]?: string | boolean | readonly string[] | null
+  },
+): string[] {
+  return ['node', '--stop-on-eof', '--log', 'json', '--no-mdns', ...flagWords(options)]
+}
+
+/** Options as words of a command line. */
+export function flagWords(options: Readonly<Record<string, string | boolean | readonly string[] | null>>): string[] {
+  return Object.entries(options).flatMap(([key, value]) => {
+    if (value === null || value === false) return []
+    const flag = `--${flagName(key)}`
+    return value === true ? [flag] : [value].flat().flatMap((one) => [flag, one])
+  })
+}
+
+function unknownCommand(word: string): PacelineError {
+  const names = COMMANDS.map((command) => command.name)
+  if (word.startsWith('-')) {
+    return usageError(`Put the command before its flags: got ${word}. Commands: ${names.join(', ')}`)
+  }
+  const near = nearestWord(word, names)
+  const hint = near === undefined ? `commands: ${names.join(', ')}` : `did you mean "${near}"?`
+  return usageError(`Unknown command "${word}": ${hint}`)
+}
+
+function readCommand(spec: CommandSpec, argv: readonly string[], env: Environment): Command {
+  const values = tokenize(spec, argv, env)
+  const parsed = spec.schema.safeParse(values)
+  if (!parsed.success) {
+    const [issue] = parsed.error.issues
+    const flag = spec.flags.find(({ key }) => key === issue?.path[0])
+    throw usageError(`${flag === undefined ? spec.operand?.value : `--${flag.name}`}: ${issue?.message}`)
+  }
+  const broken = spec.rules.find((rule) => isBroken(rule, values))
+  if (broken !== undefined) throw usageError(broken.error)
+  return parsed.data
+}
+
+function isBroken(rule: Rule, values: Values): boolean {
+  const hasAny = (keys: readonly string[]): boolean => keys.some((key) => values[key] !== undefined)
+  const { given, with: others, without } = rule
+  return (given === undefined || hasAny(given)) && (others === undefined || hasAny(others)) && !hasAny(without ?? [])
+}
+
+/** Splits argv into the operand and flags, by option. Throws on unknown ones. */
+function tokenize(spec: CommandSpec, argv: readonly string[], env: Environment): Values {
+  const { name: command, flags, operand, operands } = spec
+  const options: Record<string, { type: 'string' | 'boolean' }> = {}
+  for (const { name, value } of flags) options[name] = { type: value === null ? 'boolean' : 'string' }
+  const { tokens } = parseArgs({ args: [...argv], options, strict: false, allowPositionals: true, tokens: true })
+  const values: Record<string, string | boolean | string[]> = {}
+  for (const token of tokens) {
+    if (token.kind === 'option-terminator') continue
+    if (token.kind === 'positional') {
+      if (operand === null) throw usageError(`paceline ${command} takes no operand: got "${token.value}"`)
+      const next = operands.find(({ key }) => values[key] === undefined)
+      if (next === undefined) {
+        throw usageError(`paceline ${command} takes one ${operands.at(-1)?.value}: got "${token.value}" as well`)
+      }
+      values[next.key] = token.value
+      continue
+    }
+    const flag = flags.find(({ name }) => token.rawName === `--${name}`)
+    if (flag === undefined) throw unknownFlag(spec, token.rawName)
+    const value = flagValue(flag, token.value)
+    const before = values[flag.key]
+    if (flag.repeatable) values[flag.key] = [...(Array.isArray(before) ? before : []), String(value)]
+    else if (before === undefined) values[flag.key] = value
+    else throw usageError(`--${flag.name} was given twice`)
+  }
+  for (const { key, env: variable = '' } of flags) {
+    const fromEnv = env[variable] ?? ''
+    if (fromEnv !== '') values[key] ??= fromEnv
+  }
+  const missing = [...flags, ...(operand === null ? [] : [operand])].find(
+    ({ key, required }) => required && values[key] === undefined,
+  )
+  if (missing === undefined) return values
+  throw usageError(`paceline ${command} needs ${missing === operand ? '' : `--${missing.name} `}${missing.value}`)
+}
+
+function flagValue({ name, value: placeholder }: FlagSpec, value: string | undefined): string | boolean {
+  if (placeholder === null) {
+    if (value !== undefined) throw usageError(`--${name} takes no value: got "${value}"`)
+    return true
+  }
+  if (value === undefined || value === '') throw usageError(`--${name} needs a value: --${name} ${placeholder}`)
+  // parseArgs takes any next word as the value; if it is a flag, the value was forgotten.
+  if (value.startsWith('--')) throw usageError(`--${name} needs a value: --${name} ${placeholder}, got "${value}"`)
+  return value
+}
+
+function unknownFlag(spec: CommandSpec, raw: string): PacelineError {
+  const near = nearestWord(raw, [...spec.flags.map(({ name }) => `--${name}`), '--help'])
+  const hint = near === undefined ? `"paceline ${spec.name} --help" lists its flags` : `did you mean ${near}?`
+  return usageError(`paceline ${spec.name} has no flag ${raw}: ${hint}`)
+}

@@ -1,0 +1,21 @@
+/** Where a command runs its plan: on this machine, on the hosts of a launcher, or as one task of `srun`. */
+
+import type { Options } from './command-table.ts'
+
+type Where = Pick<Options<'run'>, 'hosts' | 'hostsFile' | 'slurm' | 'kubernetes' | 'agents'> & {
+  readonly ssh?: boolean
+}
+
+export function hasLauncher({ hosts, hostsFile, ssh = false, slurm, kubernetes }: Where): boolean {
+  return hosts !== null || hostsFile !== null || ssh || slurm || kubernetes
+}
+
+/** Slurm's own steps, such as the batch script, have IDs near 2^32. */
+const STEP_ID_MAX = 2 ** 31
+
+/** Whether srun has started this command on each node. `--agents` asks for local peers; a shell from `srun --pty` runs on one node. */
+export function isSlurmTask(command: Where): boolean {
+  const { SLURM_STEP_ID = '', SLURM_STEP_NODELIST, SLURM_PTY_PORT } = process.env
+  const isStep = Number.parseInt(SLURM_STEP_ID, 10) < STEP_ID_MAX && SLURM_STEP_NODELIST !== undefined
+  return isStep && SLURM_PTY_PORT === undefined && command.agents === null && !hasLauncher(command)
+}

@@ -1,0 +1,103 @@
+/** Checkpoint stages write the checkpoints of a model one after another, then read each of them. */
+
+import type { CheckpointSpec, ExecuteWork } from '../../../io/mod.ts'
+import type { Place } from '../../language/places.ts'
+import { lanesMax } from '../../language/schema-storage.ts'
+import { count, duration, oneOf, path, size } from '../../language/schema-values.ts'
+import { expandOps, type OpTemplate } from '../../language/storage.ts'
+import { formatGibibytes, plural } from '../../shared/format.ts'
+import { expectOf, workloadOps } from '../keys.ts'
+import { type Part, type Scene, stageKind } from '../kind.ts'
+import { agentsIn, notePlaceless, opIn, workloadOf } from '../work.ts'
+
+/** Ranks as in MLPerf Storage. */
+const models = {
+  'llama3-8b': { parameters: 8_030_261_248, ranks: 8 },
+  'llama3-70b': { parameters: 70_553_706_496, ranks: 64 },
+  'llama3-405b': { parameters: 405_853_388_800, ranks: 512 },
+} as const
+
+/** 2 for the weight, 12 for the state of the optimizer. */
+const bytesPerParameter = 14
+/** Without `timeout_secs`, a rank that hangs fails after this time. */
+const checkpointMsMax = 3_600_000
+
+export const checkpoint = stageKind({
+  about: 'All ranks write their part at the same moment, with fsync. Then other agents read the parts; see ai.md.',
+  keys: {
+    model: oneOf(Object.keys(models) as (keyof typeof models)[])
+      .optional()
+      .describe('Sets the size and the ranks.'),
+    size: size(1).optional().describe('Size of one checkpoint, all parts together, instead of a model.'),
+    ranks: count(1, lanesMax)
+      .optional()
+      .describe('Parts of a checkpoint, shared among the agents. Default: those of the model, or one for each agent.'),
+    count: count(1, 100).prefault(1).describe('Number of checkpoints. All of them stay until the cleanup.'),
+    every: duration().prefault(0).describe('Least time from the start of one checkpoint to the start of the next.'),
+    path: path().prefault('checkpoints/').describe('Folder of the parts: below the target, or a URI.'),
+    ...expectOf(workloadOps),
+  },
+  completion: 'tasks_done',
+  read(written, at) {
+    const { source, keys, name } = at
+    const model = written.model === undefined ? undefined : models[written.model]
+    if (model === undefined && written.size === undefined)
+      source.problem(keys, `: stage "${name}" needs a model or a size`)
+    if (model !== undefined && written.size !== undefined)
+      source.problem([...keys, 'size'], "can't be combined with model")
+    if (/[*?[{]/.test(written.path)) source.problem([...keys, 'path'], 'must be a folder, without wildcards')
+    notePlaceless(at, 'relative paths', [written.path])
+    const bytes = written.size ?? (model?.parameters ?? 0) * bytesPerParameter
+    const ranks = written.ranks ?? model?.ranks ?? null
+    const ops = [opIn(written.path, 'put', bytes), opIn(written.path, 'get', bytes)]
+    const parts = ops.map((op): Part<ExecuteWork> => {
+      const isWrite = op.op.op === 'put'
+      const everyMs = (number: number): number => (isWrite && number > 1 ? written.every : 0)
+      const timeoutMs = (number: number): number => everyMs(number) + (at.timeoutMs ?? checkpointMsMax)
+      const stagesAgo = isWrite ? null : written.count
+      return {
+        name: isWrite ? name : `${name}-read`,
+        times: { word: 'checkpoint', count: written.count },
+        judged: [op.op.op],
+        isUneven: true,
+        dropsCache: !isWrite,
+        timeoutMs,
+        work: (on) => workOf(on, op, { bytes, ranks, everyMs: everyMs(on.number), stagesAgo }, timeoutMs(on.number)),
+      }
+    })
+    return { metrics: ['checkpoint', 'throughput'], parts, ops }
+  },
+  describe({ checkpoint }) {
+    const { bytes = 0, ranks = null, stagesAgo } = checkpoint ?? {}
+    const who = ranks === null ? 'one rank per agent' : plural(ranks, 'rank')
+    return `${stagesAgo === null ? 'writes' : 'reads'} ${formatGibibytes(bytes)} by ${who}`
+  },
+  needs({ checkpoint, sharing, ops }, { members }) {
+    if (checkpoint?.stagesAgo !== null) return {}
+    const ranks = checkpoint.ranks ?? members.count
+    const bytes = checkpoint.bytes * (sharing === 'isolated' ? Math.ceil(ranks / members.count) / ranks : 1)
+    return { stores: { uris: ops.flatMap(({ uris }) => uris), bytes } }
+  },
+  effects: ({ iterations }) => ({
+    writes: iterations.flatMap((shares) => {
+      const spec = shares[0]?.work.checkpoint
+      if (spec?.stagesAgo !== null) return []
+      const places = shares.flatMap(({ work }) => work.ops.flatMap(({ uris }) => uris))
+      return { amount: { objects: spec.ranks ?? agentsIn(shares), bytes: spec.bytes }, places }
+    }),
+  }),
+})
+
+function workOf(on: Scene, op: OpTemplate, spec: CheckpointSpec, timeoutMs: number): ExecuteWork {
+  const { members } = on.place
+  const urisAt = (at: Place): string[] => expandOps([op], at).flatMap(({ uris }) => uris)
+  const sharers = members.sharersOf(on.place, `checkpoints ${op.path}`, urisAt)
+  return {
+    ...workloadOf(on, [op], Math.ceil((spec.ranks ?? 1) / members.count)),
+    ...(spec.stagesAgo === null ? {} : { dropsCache: true }),
+    // A part may take minutes, and a checkpoint needs all of them.
+    opTimeoutMs: timeoutMs,
+    errorShareMax: 0,
+    checkpoint: { ...spec, ...(sharers === undefined ? {} : { sharers }) },
+  }
+}

@@ -1,0 +1,71 @@
+/** Cleanup stages delete the objects that the plan's prepare names, and those that the run has put. */
+
+import { type CleanupWork, isRemote } from '../../../io/mod.ts'
+import type { Place } from '../../language/places.ts'
+import { flag } from '../../language/schema-values.ts'
+import { plural } from '../../shared/format.ts'
+import { lanes, uncounted } from '../keys.ts'
+import { type Scene, stageKind } from '../kind.ts'
+import { isStored, lanesOf, placesText, putUrisOf, setsOf, storeOf, urisOf } from '../work.ts'
+
+export const cleanup = stageKind({
+  about:
+    "Deletes the objects that the plan's prepare names, even if they were there before, and those that this run has put.",
+  keys: {
+    concurrency: lanes,
+    remove_folders: flag()
+      .prefault(false)
+      .describe('Also remove the folders of the objects and the target itself, if they are empty.'),
+    expected_objects: uncounted,
+  },
+  completion: 'tasks_done',
+  ends: 'when all objects are deleted, however long that takes',
+  read({ concurrency, remove_folders }) {
+    const work = (on: Scene): CleanupWork => ({
+      ...workOf(on, concurrency),
+      ...(remove_folders ? { removesFolders: true } : {}),
+    })
+    return { metrics: [], parts: [{ work }], cleans: true }
+  },
+  needs: ({ removesFolders }, { target }) => (removesFolders === true && target !== null ? { folders: [target] } : {}),
+  describe: ({ concurrency }) => `deletes prepared and put objects, ${plural(concurrency, 'lane')} per agent`,
+  effects({ iterations }) {
+    const works = iterations.flat().map(({ work }) => work)
+    const sets = works.flatMap(({ objects, trees }) => [...objects, ...trees])
+    const prepared = sets.flatMap(({ baseUris }) => baseUris).filter(isStored)
+    const puts = works.flatMap(({ putUris }) => putUris).filter(isStored)
+    const deleted = [
+      ...(puts.length === 0 ? [] : [`what this run puts into ${placesText(puts)}`]),
+      ...(prepared.length === 0
+        ? []
+        : [`the prepared objects in ${placesText(prepared)}, even if they were there before`]),
+    ]
+    if (deleted.length === 0) return {}
+    const versions = [...prepared, ...puts].some(isRemote) ? ' It deletes all their versions.' : ''
+    const folders = works.some(({ removesFolders }) => removesFolders)
+      ? ' It removes their folders if they are empty.'
+      : ''
+    return { sentences: [`The cleanup deletes ${deleted.join(', and ')}.${versions}${folders}`] }
+  },
+})
+
+function workOf(on: Scene, ownLanes: number | undefined): CleanupWork {
+  const { plan, whole, place } = on
+  const modes = [plan.prepare, ...whole.prepared].map((prepare) => prepare?.written.cleanup_mode ?? 'tolerant')
+  const urisAt = (at: Place): string[] => [...putUrisOf(whole, at), ...urisOf(whole.mayPut, at)]
+  const putSharers = place.members.sharersOf(place, 'puts', urisAt)
+  const putShards = Math.max(1, ...whole.puts.map(({ op }) => op.prefixShards ?? 1))
+  return {
+    type: 'cleanup',
+    ...storeOf(plan),
+    ...setsOf(whole.prepared, place),
+    putUris: urisAt(place),
+    putsAreLiteral: true,
+    ...(putShards > 1 ? { putShards } : {}),
+    ...(putSharers === undefined ? {} : { putSharers }),
+    sharing: plan.settings.sharing,
+    concurrency: lanesOf(on, ownLanes),
+    opTimeoutMs: on.plan.settings.opTimeoutMs,
+    mode: modes.find((mode) => mode !== 'tolerant') ?? 'tolerant',
+  }
+}

@@ -1,0 +1,228 @@
+/** What execute and hybrid stages have in common: a weighted mix of operations. */
+
+import {
+  type ExecuteWork,
+  isRemote,
+  listSchemes,
+  localPath,
+  meanBytes,
+  opEffects,
+  patternsOf,
+  type WorkloadOp,
+} from '../../../io/mod.ts'
+import { parseSize } from '../../language/quantities.ts'
+import { ioRate, workload } from '../../language/schema-storage.ts'
+import { count, duration } from '../../language/schema-values.ts'
+import { asFolder, isRelative, type OpTemplate, readWorkload } from '../../language/storage.ts'
+import { formatBytes, formatCount, formatSeconds, plural } from '../../shared/format.ts'
+import { cache, expectationsIn, expectOf, lanes, repeat, stepped, workloadOps } from '../keys.ts'
+import type { Effects, Reading, Scene, Shares, StageWorks, Written } from '../kind.ts'
+import { agentsIn, isStored, lanesOf, notePlaceless, placeOfStage, placesText, sizesText, workloadOf } from '../work.ts'
+
+export const workloadKeys = {
+  concurrency: lanes,
+  warmup_period: duration()
+    .optional()
+    .describe('Run this long before the measurement starts. Default: that of the plan.'),
+  workload: workload.optional().describe('Operations of this stage. Default: those of the plan.'),
+  io_rate: ioRate.optional().describe('Run at a fixed rate. Default: that of the plan.'),
+  shift: count(0, 100_000)
+    .optional()
+    .describe(
+      'Each agent works on the share of the agent this many places after it, so that no host reads its own cache.',
+    ),
+  cache,
+  ...stepped,
+  ...repeat,
+  ...expectOf(workloadOps),
+}
+
+type WrittenLoad = Written<typeof workloadKeys>
+
+export const workloadSettings = ['concurrency', 'io_rate', 'block_size', 'agents']
+
+/** The stage's own operations, or those of the plan. */
+export function readOps(written: WrittenLoad, at: Reading): readonly OpTemplate[] {
+  const { source, plan, name, keys } = at
+  const path = placeOfStage(at, 'workload')
+  const shards = plan.prepare?.prefixShards ?? 1
+  const ops =
+    written.workload === undefined
+      ? plan.workload
+      : readWorkload(source, written.workload, [...keys, 'workload'], shards)
+  if (ops.length === 0) source.problem(path, `: stage "${name}" needs a workload`)
+  else if (ops.every(({ op }) => op.weight === 0)) {
+    source.problem(path, `: stage "${name}": all weights are 0, so no operation would run`)
+  }
+  notePlaceless(
+    at,
+    'relative paths',
+    ops.map(({ path }) => path),
+  )
+  for (const op of ops) {
+    const fault = placeFault(op, plan.target)
+    if (fault !== null) source.problem(path, `: stage "${name}": ${fault}`)
+  }
+  const never = expectationsIn(written).find((one) => one.op !== null && !ops.some(({ op }) => op.op === one.op))
+  if (never !== undefined)
+    source.problem(
+      placeOfStage(at, 'expect', never.op ?? ''),
+      `: stage "${name}" expects ${never.op}s, but its workload has none`,
+    )
+  if (at.varied.includes('concurrency') && written.concurrency !== undefined) {
+    source.notice([...keys, 'concurrency'], 'has no effect: steps sets it')
+  }
+  if (at.varied.includes('block_size') && ops.every(({ op }) => op.blockBytes === undefined)) {
+    source.problem([...keys, 'steps', 'block_size'], 'needs a workload with op: read or write')
+  }
+  return ops
+}
+
+/** The operations with every block size of the steps, so that a validation stage checks each size. */
+export function opsOfAllSteps({ steps }: WrittenLoad, ops: readonly OpTemplate[]): OpTemplate[] {
+  const sizes = Array.isArray(steps?.block_size) ? steps.block_size : []
+  return [...new Set([...ops, ...sizes.flatMap((size) => withBlocks(ops, size))])]
+}
+
+function withBlocks(ops: readonly OpTemplate[], size: string | undefined): readonly OpTemplate[] {
+  const blockBytes = size === undefined ? undefined : parseSize(size)
+  if (blockBytes === undefined) return ops
+  return ops.map((one) => (one.op.blockBytes === undefined ? one : { ...one, op: { ...one.op, blockBytes } }))
+}
+
+/** Why an op can't work on its target; null if it can. */
+function placeFault({ op: { op }, path }: OpTemplate, target: string | null): string | null {
+  const uri = isRelative(path) ? asFolder(target ?? '') + path : path
+  if (opEffects[op].needsFiles === true && isRemote(uri)) {
+    if (op === 'write') return 'write needs files, because an object can only be replaced as a whole. Use put'
+    return `${op} needs files: ${listSchemes('files')}`
+  }
+  const isDevice = /^\/dev\/(?!shm\/)/.test(localPath(uri) ?? '')
+  return isDevice && (op === 'read' || op === 'write')
+    ? `${op} works on files. For a raw device, use a fio stage`
+    : null
+}
+
+/** `ownLanes`: instead of the plan's, if the stage has no `concurrency`. */
+export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate[], ownLanes?: number): ExecuteWork {
+  const own = written.io_rate
+  const rate: ExecuteWork['rate'] =
+    own === undefined ? on.plan.settings.rate : { opsPerSecond: own.iops, arrivals: own.distribution }
+  return {
+    ...workloadOf(on, withBlocks(ops, on.steps.block_size), lanesOf(on, written.concurrency ?? ownLanes)),
+    durationMs: on.durationMs,
+    warmupMs: written.warmup_period ?? on.plan.warmupMs,
+    rate: on.steps.io_rate === undefined ? rate : { ...rate, opsPerSecond: Number(on.steps.io_rate) },
+    ...(written.shift === undefined ? {} : { shift: written.shift }),
+    ...(written.cache === 'drop' ? { dropsCache: true } : {}),
+  }
+}
+
+export function describeLoad(work: ExecuteWork, shares: Shares<ExecuteWork>): string {
+  const ops = work.ops.map((op) => opText(op, work))
+  const rate = work.rate.opsPerSecond === null ? '' : `, ${rateText(work.rate.opsPerSecond, agentsIn(shares))}`
+  return `${ops.join(', ')}, ${plural(work.concurrency, 'lane')} per agent${rate}`
+}
+
+/** "logs: write 30% of 4 KiB (sequential, on agent-1)". */
+function opText(op: WorkloadOp, work: ExecuteWork): string {
+  const { name, blockBytes, order, agents, rate } = op
+  const size = blockBytes === undefined ? op.size : ({ kind: 'fixed', bytes: blockBytes } as const)
+  const share = rate === undefined ? ` ${Math.round(100 * shareOf(op, work))}%` : ''
+  const more = [
+    ...(order === undefined ? [] : [order]),
+    ...(agents === undefined ? [] : [`on ${agents.join(', ')}`]),
+    ...(rate?.opsPerSecond == null ? [] : [`${formatCount(rate.opsPerSecond)} ops/s`]),
+  ]
+  const what = `${name === undefined ? '' : `${name}: `}${op.op}${share}${sizesText(size === null ? [] : [size])}`
+  return more.length === 0 ? what : `${what} (${more.join(', ')})`
+}
+
+/** Among the ops that share its lanes on some agent. */
+function shareOf(op: WorkloadOp, { ops }: ExecuteWork): number {
+  const meets = ({ agents }: WorkloadOp): boolean =>
+    agents === undefined || (op.agents?.some((agent) => agents.includes(agent)) ?? false)
+  const rivals = op.rate === undefined ? ops.filter((other) => other.rate === undefined && meets(other)) : [op]
+  const weights = rivals.reduce((sum, { weight }) => sum + weight, 0)
+  return op.weight / Math.max(1, weights)
+}
+
+/** "3 agents × 500 = 1,500 ops/s". */
+function rateText(each: number, agents: number): string {
+  return `${agents === 1 ? '' : `${agents} agents × ${formatCount(each)} = `}${formatCount(agents * each)} ops/s`
+}
+
+export function loadEffects(stage: StageWorks<ExecuteWork>): Effects {
+  const ops = stage.iterations.flat().flatMap(({ work }) => work.ops.filter(({ weight }) => weight > 0))
+  const places = ops.filter(creates).flatMap((op) => patternsOf(op).map(({ folder }) => folder))
+  const changing = Map.groupBy(
+    ops.filter(({ op }) => opEffects[op].does === 'change'),
+    ({ op }) => op,
+  )
+  const sentences = [...changing].flatMap(([op, own]) => {
+    const uris = own.flatMap(({ uris }) => uris).filter(isStored)
+    const { destroys } = opEffects[op]
+    const does = destroys === undefined ? `uses ${op} on what this run has made` : `${destroys} objects`
+    return uris.length === 0 ? [] : [`The workload ${does} in ${placesText(uris)}.`]
+  })
+  return {
+    writes: places.length === 0 ? [] : [{ amount: createdText(stage), places }],
+    sentences: [...ratesText(stage), ...sentences],
+  }
+}
+
+/** The highest fixed rate of the stage, and of each entry that has its own. */
+function ratesText({ iterations }: StageWorks<ExecuteWork>): string[] {
+  const rates = iterations.flatMap((shares) =>
+    (shares[0]?.work.ops ?? []).flatMap(({ op, name, rate, agents: only }) => {
+      const each = (rate ?? shares[0]?.work.rate)?.opsPerSecond ?? null
+      const agents = Math.min(
+        agentsIn(shares),
+        (rate === undefined ? undefined : only?.length) ?? Number.POSITIVE_INFINITY,
+      )
+      return each === null
+        ? []
+        : { who: rate === undefined ? 'The workload' : `The entry "${name ?? op}"`, each, agents }
+    }),
+  )
+  return [...Map.groupBy(rates, ({ who }) => who)].map(([who, own]) => {
+    const texts = own.sort((a, b) => b.each * b.agents - a.each * a.agents).map((one) => rateText(one.each, one.agents))
+    return `${who} runs at ${new Set(texts).size > 1 ? 'up to ' : ''}${texts[0]}.`
+  })
+}
+
+function creates({ op, weight }: WorkloadOp): boolean {
+  return weight > 0 && opEffects[op].does === 'create'
+}
+
+/** How much a workload creates, as far as its rate, its time or its number of operations say. */
+function createdText({ iterations, mayEndEarly }: StageWorks<ExecuteWork>): string {
+  let [seconds, objects, bytes] = [0, 0, 0]
+  for (const shares of iterations) {
+    for (const [at, { work, agents }] of shares.entries()) {
+      const own = work.durationMs === null ? Number.POSITIVE_INFINITY : (work.durationMs + work.warmupMs) / 1000
+      // `opsMax` doesn't limit the warm-up.
+      const counted = work.warmupMs > 0 ? null : work.opsMax
+      if (at === 0) seconds += own
+      for (const op of work.ops.filter(creates)) {
+        const { opsPerSecond } = op.rate ?? work.rate
+        const most = Math.min(counted ?? Number.POSITIVE_INFINITY, own * (opsPerSecond ?? Number.POSITIVE_INFINITY))
+        const performers = Math.min(agentsIn(shares), op.agents?.length ?? Number.POSITIVE_INFINITY)
+        const count = ((agents * performers) / agentsIn(shares)) * most * shareOf(op, work)
+        objects += count
+        bytes += op.size === null ? 0 : count * meanBytes({ size: op.size })
+      }
+    }
+  }
+  const limit = iterations.flat()[0]?.work.opsMax ?? null
+  const ends = [
+    ...(Number.isFinite(seconds)
+      ? [`${mayEndEarly ? 'at most ' : ''}${formatSeconds(seconds).replace(/\.0+ /, ' ')}`]
+      : []),
+    ...(limit === null ? [] : [`${plural(limit * iterations.length, 'operation')} per agent`]),
+  ].join(' or ')
+  if (!Number.isFinite(objects)) return `as much as it can in ${ends}`
+  const areFolders = iterations.flat().every(({ work }) => work.ops.filter(creates).every(({ op }) => op === 'mkdir'))
+  const amount = `${plural(Math.round(objects), areFolders ? 'folder' : 'object')}${bytes === 0 ? '' : ` (${formatBytes(Math.round(bytes))})`}`
+  return `${mayEndEarly || (limit !== null && Number.isFinite(seconds)) ? 'up to ' : ''}about ${amount} in ${ends}`
+}

@@ -1,0 +1,101 @@
+/** fio stages run a job on all agents at once. Each group of the job is a part, whose files are laid out first. */
+
+import { describeJobs, type FioWork, IoError, jobGroups, jobNames, jobVariables, jobWrites } from '../../../io/mod.ts'
+import { scalarOf } from '../../language/job-files.ts'
+import { argument, text } from '../../language/schema-values.ts'
+import { cache, environment, expectOf, nameFrom, programOps, repeat, stepped, untilSteady } from '../keys.ts'
+import { type Part, type Reading, stageKind, type Written } from '../kind.ts'
+import { environmentOf, placesText } from '../work.ts'
+
+/** Variables that every command has; see `commandEnvironment` in src/io. */
+const ALWAYS_SET = /^(PATH|HOME|TMPDIR|PACELINE_(RUN_ID|PEER|PLAN|STAGE|SEQUENCE|MEMBERS))$/
+
+const keys = {
+  job: argument().optional().describe('Text of a fio job file. Sections after a stonewall get a barrier of their own.'),
+  job_file: text('the name of a job file').optional().describe('A job file, relative to the plan, instead of job.'),
+  env: environment.describe('Variables of the job. An agent can have values of its own.'),
+  cache,
+  ...stepped,
+  ...repeat,
+  ...untilSteady,
+  ...expectOf(programOps),
+}
+
+export const fio = stageKind({
+  about:
+    'Runs a fio job on every member at the same time; needs fio there. Nodes that you start yourself need --allow-exec.',
+  keys,
+  completion: 'script_exit',
+  ends: 'with fio; to limit the time, set runtime in the job',
+  varies: ['env', 'agents'],
+  programs: ['fio'],
+  read(written, at) {
+    if (written.until_steady?.round !== undefined) {
+      at.source.problem([...at.keys, 'until_steady', 'round'], 'has no effect on fio: set runtime in the job')
+    }
+    const groups = readGroups(written, at)
+    const dropsCache = written.cache === 'drop'
+    const parts = groups.map(
+      (group): Part<FioWork> => ({
+        name: groups.length === 1 ? at.name : `${at.name}-${nameFrom(group.first)}`,
+        setup: '-layout',
+        // The first groups may only prepare the disk.
+        ...(group === groups.at(-1) ? {} : { judged: [] }),
+        dropsCache,
+        work: (on) => ({
+          type: 'fio',
+          phase: on.isSetup ? 'layout' : 'run',
+          job: group.job,
+          env: environmentOf(on, written.env),
+          ...(dropsCache && !on.isSetup ? { dropsCache } : {}),
+        }),
+      }),
+    )
+    return { metrics: ['ops', 'throughput', 'p99'], parts }
+  },
+  describe: ({ phase, job, env }) =>
+    phase === 'layout'
+      ? 'creates the files of the next stage'
+      : `fio ${jobNames(job).join(', ')}: ${[...new Set(describeJobs(job, env))].join('; ')}`,
+  needs: (work) => (work.phase === 'layout' ? { jobs: [work] } : {}),
+  leaves: { what: 'Files that fio created', places: ({ job, env }) => jobWrites(job, env) },
+  effects({ iterations, isCleaned }) {
+    const places = iterations.flat().flatMap(({ work }) => jobWrites(work.job, work.env))
+    const where = places.length === 0 ? '' : ` They write to ${placesText(places)}.`
+    const end = isCleaned ? 'The cleanup deletes the data files that fio creates.' : 'Files that fio creates stay.'
+    return { sentences: [`This plan runs fio jobs on each agent.${where} ${end}`] }
+  },
+})
+
+/** The variables that a job needs from its plan. */
+export function variablesOf(job: string): string[] {
+  return jobVariables(job).filter((name) => !ALWAYS_SET.test(name))
+}
+
+function readGroups(written: Written<typeof keys>, at: Reading): ReturnType<typeof jobGroups> {
+  const { source } = at
+  if ((written.job === undefined) === (written.job_file === undefined)) {
+    const needs = 'needs either job, with the text of a fio job file, or job_file, with its name'
+    source.problem(at.keys, `: stage "${at.name}" ${needs}`)
+    return []
+  }
+  const job = written.job ?? at.jobFiles.get(written.job_file ?? '')
+  const key = [...at.keys, written.job === undefined ? 'job_file' : 'job']
+  if (job === undefined) {
+    source.problem(key, ': job files are read by run, submit and validate; put the text under job instead')
+    return []
+  }
+  // Other hosts don't have the file.
+  if (written.job === undefined) source.replace(key, (before) => `job: ${scalarOf(job, before)}`)
+  const isSet = (name: string): boolean =>
+    at.varied.includes(`env.${name}`) || [written, ...at.plan.agents].some(({ env }) => Object.hasOwn(env, name))
+  const unset = variablesOf(job).flatMap((name) => (isSet(name) ? [] : `\${${name}}`))
+  if (unset.length > 0) source.problem(key, `: ${unset.join(', ')} is not set; add it to env`)
+  try {
+    return jobGroups(job)
+  } catch (error) {
+    if (!(error instanceof IoError)) throw error
+    source.problem(key, `: ${error.message}`)
+    return []
+  }
+}

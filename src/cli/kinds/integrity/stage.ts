@@ -1,0 +1,117 @@
+/** Integrity stages overwrite objects with rising versions, read them between agents, and audit them at the end. */
+
+import { INTEGRITY_LANES_MAX, type IntegrityWork, SECTOR_BYTES } from '../../../io/mod.ts'
+import { ioRate } from '../../language/schema-storage.ts'
+import { count, duration, flag, size } from '../../language/schema-values.ts'
+import { formatBytes, formatCount, plural } from '../../shared/format.ts'
+import { expectOf, length, repeat } from '../keys.ts'
+import { type Part, type Reading, type Scene, stageKind, type Written } from '../kind.ts'
+import { isStored, opIn, storeOf, urisOf } from '../work.ts'
+
+const objectsMax = 100_000
+const sizeMax = 16 * 2 ** 20
+/** Direct writes need whole blocks, and no device has larger ones. */
+const directBytes = 4096
+const patienceMs = 120_000
+/** Both iterations end by their own rules. `timeout_secs` only says how long the audit waits for the storage. */
+const noLimitMs = 365 * 24 * 3600_000
+
+const keys = {
+  duration: length.optional().describe('How long to write and read. Default: that of the plan.'),
+  objects: count(1, objectsMax).prefault(1000).describe('Objects that each agent overwrites in turn.'),
+  size: size(SECTOR_BYTES)
+    .refine((bytes) => bytes % SECTOR_BYTES === 0 && bytes <= sizeMax, 'must be a multiple of 512 bytes, up to 16MiB')
+    .prefault('16KiB')
+    .describe('Size of each object.'),
+  concurrency: count(2, INTEGRITY_LANES_MAX).prefault(4).describe('Lanes per agent: half of them write, half read.'),
+  io_rate: ioRate
+    .optional()
+    .describe('Writes and reads of each agent together, at equal gaps. Default: that of the plan.'),
+  sync: flag()
+    .prefault(true)
+    .describe('On files, a write is acknowledged after fsync. With false, it is acknowledged after the write call.'),
+  settle: duration()
+    .prefault('10s')
+    .describe('How long an object must stay old or missing before the audit calls it lost and not stale.'),
+  ...repeat,
+  ...expectOf(['read', 'write']),
+}
+
+export const integrity = stageKind({
+  about:
+    'Checks that the storage keeps what it acknowledged, while something fails; see failover.md. Its audit waits for the storage for up to timeout_secs, by default 120.',
+  keys,
+  completion: 'duration',
+  ends: 'after its duration and its audit',
+  read(written, at) {
+    checkTargets(written, at)
+    const durationMs = written.duration ?? at.plan.durationMs
+    // An agent whose storage hangs ends late, and the audit needs its ledger.
+    const part = (phase: IntegrityWork['phase']): Part<IntegrityWork> => ({
+      isUneven: true,
+      timeoutMs: () => noLimitMs,
+      work: (on) => ({ ...workOf(on, written, at), phase, durationMs: phase === 'load' ? durationMs : 0 }),
+    })
+    const load = { ...part('load'), time: { durationMs, warmupMs: 0 } }
+    return {
+      metrics: ['lost', 'pause', 'stale', 'ops', 'p99'],
+      parts: [load, { ...part('audit'), name: `${at.name}-audit` }],
+    }
+  },
+  describe({ phase, objects, size, opsPerSecond, patienceMs }) {
+    if (phase === 'audit')
+      return `reads every object on another agent; waits up to ${patienceMs / 1000} s for the storage`
+    const rate = opsPerSecond === null ? '' : `, ${formatCount(opsPerSecond)} ops/s`
+    return `overwrites and reads ${plural(objects, 'object')} of ${formatBytes(size)} per agent${rate}`
+  },
+  needs: ({ phase, bases, objects, size }, { members }) =>
+    phase === 'audit' ? {} : { folders: bases, bytes: objects * size * members.count },
+  leaves: { what: 'Objects of the integrity stage', places: ({ bases }) => bases.map((base) => `${base}integrity-*/`) },
+  effects({ iterations, isCleaned }) {
+    const loads = iterations.flat().filter(({ work }) => work.phase === 'load')
+    const writes = loads.map(({ work, agents }) => {
+      return {
+        amount: { objects: agents * work.objects, bytes: agents * work.objects * work.size },
+        places: work.bases,
+      }
+    })
+    const more = 'An integrity stage overwrites its objects again and again, and adds one for each write that fails.'
+    const cleanup =
+      ' The cleanup deletes them with all their versions, except those that are lost, corrupt or unchecked.'
+    return { writes, sentences: loads.length === 0 ? [] : [more + (isCleaned ? cleanup : '')] }
+  },
+})
+
+function workOf(
+  { plan, place }: Scene,
+  written: Written<typeof keys>,
+  at: Reading,
+): Omit<IntegrityWork, 'phase' | 'durationMs'> {
+  const own = written.io_rate?.iops
+  return {
+    type: 'integrity',
+    ...storeOf(plan),
+    bases: urisOf([{ ...opIn('', 'put', 0), path: '' }], place),
+    objects: written.objects,
+    size: written.size,
+    concurrency: written.concurrency,
+    opsPerSecond: own === undefined ? plan.settings.rate.opsPerSecond : own,
+    syncs: written.sync,
+    opTimeoutMs: plan.settings.opTimeoutMs,
+    patienceMs: at.timeoutMs ?? patienceMs,
+    settleMs: written.settle,
+  }
+}
+
+function checkTargets(written: Written<typeof keys>, { source, plan, name, path, keys: own }: Reading): void {
+  const targets = [plan, ...plan.agents].flatMap(({ target, endpoints }) => endpoints ?? target ?? [])
+  if (targets.length === 0 || !targets.every(isStored)) {
+    source.problem(
+      path,
+      `: stage "${name}" needs a target that stores data, such as file:///mnt/test/ or s3://bucket/test/`,
+    )
+  }
+  if (written.size % directBytes !== 0 && targets.some((uri) => uri.startsWith('direct:'))) {
+    source.problem([...own, 'size'], 'must be a multiple of 4KiB on direct://')
+  }
+}

@@ -1,0 +1,91 @@
+/** Prepare stages create objects with fixed names, for workloads to use. */
+
+import { meanBytes, type PrepareWork, treeFiles } from '../../../io/mod.ts'
+import { prepareKeys, type WrittenPrepare } from '../../language/schema-storage.ts'
+import { type PrepareTemplate, readPrepare } from '../../language/storage.ts'
+import { formatBytes, plural } from '../../shared/format.ts'
+import { lanes, uncounted } from '../keys.ts'
+import { type Amount, type Reading, type Scene, type Shares, type StageDraft, stageKind } from '../kind.ts'
+import { lanesOf, notePlaceless, setsOf, sizesText, storeOf } from '../work.ts'
+
+export const prepare = stageKind({
+  about: 'Creates objects: those in its own ensure_objects, or else those of the plan.',
+  keys: { ...prepareKeys, concurrency: lanes, expected_objects: uncounted },
+  completion: 'tasks_done',
+  ends: 'when all objects exist, however long that takes',
+  read(written, at): StageDraft<PrepareWork> {
+    const prepares = ownObjects(written, at) ?? at.plan.prepare
+    if (prepares === null) {
+      at.source.problem(at.path, `: stage "${at.name}" needs a prepare section, or ensure_objects of its own`)
+      return { metrics: [], parts: [] }
+    }
+    const bases = [...prepares.objects, ...(prepares.tree === null ? [] : [prepares.tree])].map(
+      (one) => one.baseUri ?? '',
+    )
+    notePlaceless(at, 'objects without base_uri', bases)
+    return { metrics: [], parts: [{ work: (on) => workOf(on, prepares, written.concurrency) }], prepares }
+  },
+  describe(work, shares) {
+    const { objects, bytes } = amountOf(shares)
+    const sizes = sizesText([...work.objects, ...work.trees].map(({ size }) => size))
+    return `${objects} objects${sizes}, ${formatBytes(bytes)}, ${plural(work.concurrency, 'lane')} per agent`
+  },
+  effects: ({ iterations }) => ({
+    writes: iterations.map((shares) => ({
+      amount: amountOf(shares),
+      places: shares
+        .flatMap(({ work }) => (work.skipVerification && !work.forceOverwrite ? [] : [...work.objects, ...work.trees]))
+        .flatMap(({ baseUris }) => baseUris),
+    })),
+  }),
+})
+
+/** Null if the stage has none: it then creates those of the plan's prepare section. */
+function ownObjects(written: WrittenPrepare, { source, keys, path }: Reading): PrepareTemplate | null {
+  if (written.ensure_objects.length > 0 || written.directory_structure !== undefined) {
+    return readPrepare(source, written, keys)
+  }
+  // A plan without stages has no mapping for this stage.
+  for (const key of path.length === 0 ? [] : Object.keys(prepareKeys)) {
+    if (source.has([...keys, key])) source.problem([...keys, key], 'needs ensure_objects in the same stage')
+  }
+  return null
+}
+
+function workOf(on: Scene, template: PrepareTemplate, ownLanes: number | undefined): PrepareWork {
+  const { sharing, checksum } = on.plan.settings
+  const { written } = template
+  return {
+    type: 'prepare',
+    ...setsOf([template], on.place),
+    sharing,
+    concurrency: lanesOf(on, ownLanes),
+    opTimeoutMs: on.plan.settings.opTimeoutMs,
+    skipVerification: written.skip_verification,
+    forceOverwrite: written.force_overwrite,
+    strategy: written.prepare_strategy,
+    postDelayMs: written.post_prepare_delay,
+    ...storeOf(on.plan),
+    ...(checksum === undefined ? {} : { checksum }),
+  }
+}
+
+/** Agents that see the same objects share the work; isolated ones each create their own. */
+function amountOf(shares: Shares<PrepareWork>): Amount {
+  // Agents that share objects have one list of sharers, so it can be a key.
+  const known = new Map<unknown, Set<number>>()
+  let [objects, bytes] = [0, 0]
+  for (const { work, agents } of shares) {
+    const isolated = work.sharing === 'isolated'
+    const sets = [...work.objects, ...work.trees.map((tree) => ({ ...tree, count: treeFiles(tree) }))]
+    for (const [position, set] of sets.entries()) {
+      const seen = known.get(set.sharers) ?? new Set<number>()
+      if (!isolated && seen.has(position)) continue
+      known.set(set.sharers, seen.add(position))
+      const count = set.count * (isolated ? agents : 1)
+      objects += count
+      bytes += count * meanBytes(set)
+    }
+  }
+  return { objects, bytes: Math.round(bytes) }
+}

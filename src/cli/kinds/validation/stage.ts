@@ -1,0 +1,96 @@
+/** Validation stages check what the other stages need, before any of them starts. */
+
+import { meanBytes, opEffects, patternsOf, treeFiles, type ValidationWork, type WorkloadOp } from '../../../io/mod.ts'
+import type { AgentPlace } from '../../language/places.ts'
+import { expandOps, isBelow } from '../../language/storage.ts'
+import { plural } from '../../shared/format.ts'
+import { sum } from '../../shared/numbers.ts'
+import { timeoutSecs, uncounted } from '../keys.ts'
+import { type Scene, stageKind, type Whole } from '../kind.ts'
+import { putUrisOf, setsOf, storeOf, urisOf } from '../work.ts'
+
+export const validation = stageKind({
+  about:
+    'Checks that every target can be reached, permissions, free space, that the agents share the objects, and that all run the same version.',
+  aliases: ['preflight'],
+  keys: { timeout_secs: timeoutSecs, expected_objects: uncounted },
+  completion: 'validation_passed',
+  read: () => ({ metrics: [], parts: [{ work: workOf }], validates: true }),
+  describe: ({ targets }) => plural(targets.length, 'target'),
+  effects: () => ({}),
+})
+
+function workOf({ plan, whole, place }: Scene): ValidationWork {
+  const needs = whole.needs(place)
+  // An optional stage may fail, so its command or job isn't checked.
+  const required = needs.filter(({ optional }) => !optional)
+  // A command may still write the logs of later stages.
+  const firstCommand = needs.findIndex(({ commands }) => commands !== undefined)
+  const { objects, trees } = setsOf(whole.prepares, place)
+  const others = needs.flatMap(({ stores }) => stores ?? [])
+  const bytes = [
+    ...objects.map((set) => set.count * meanBytes(set)),
+    ...trees.map((tree) => treeFiles(tree) * meanBytes(tree)),
+    ...others.map((one) => one.bytes),
+  ]
+  const timed = required.flatMap(({ timed }) => timed)
+  const agents = [...new Set(timed.flatMap(({ on }) => on ?? []))]
+  const own = timed.filter(({ on }) => on === place.name).map(({ command }) => command)
+  return {
+    type: 'validation',
+    ...storeOf(plan),
+    targets: targetsOf(whole, place, needs),
+    bytesNeeded: Math.round(sum(bytes)),
+    space: { objects, trees, sharing: plan.settings.sharing, others },
+    opTimeoutMs: plan.settings.opTimeoutMs,
+    commands: [...required.flatMap(({ commands }) => commands ?? []), ...own],
+    ...(agents.length === 0 ? {} : { agents }),
+    logs: needs.slice(0, firstCommand < 0 ? undefined : firstCommand).flatMap(({ logs }) => logs ?? []),
+    jobs: required.flatMap(({ jobs }) => jobs ?? []),
+  }
+}
+
+function targetsOf(whole: Whole, place: AgentPlace, needs = whole.needs(place)): ValidationWork['targets'] {
+  // Objects that an earlier run has prepared may be on read-only storage.
+  const { objects, trees } = setsOf(whole.cleans ? whole.prepared : whole.prepares, place)
+  const targets = new Map<string, { writes: boolean; readonly ranges: Set<number>; readonly blocks: Set<number> }>()
+  const add = (uri: string, writes: boolean, op?: WorkloadOp): void => {
+    const target = targets.get(uri) ?? { writes: false, ranges: new Set(), blocks: new Set() }
+    targets.set(uri, target)
+    target.writes ||= writes
+    if (op?.op === 'get' && op.rangeBytes !== null) target.ranges.add(op.rangeBytes)
+    if (op?.blockBytes !== undefined) target.blocks.add(op.blockBytes)
+  }
+  for (const { baseUris } of [...objects, ...trees]) for (const uri of baseUris) add(uri, true)
+  for (const { folders = [] } of needs) for (const uri of folders) add(uri, true)
+  for (const op of expandOps(whole.ops, place)) {
+    const folders = patternsOf(op).map(({ folder }) => folder)
+    // A folder that prepare creates through one endpoint doesn't exist yet on the others either.
+    const isMade = folders.some((folder) => targets.get(folder)?.writes === true)
+    for (const folder of folders) add(folder, isMade || opEffects[op.op].does !== 'read', op)
+  }
+  if (whole.cleans) for (const uri of putUrisOf(whole, place)) add(uri.slice(0, uri.lastIndexOf('/') + 1), true)
+  return [...targets].map(([uri, { writes, ranges, blocks }]) => ({
+    uri,
+    writes,
+    ...(ranges.size === 0 ? {} : { ranges: [...ranges] }),
+    ...(blocks.size === 0 ? {} : { blocks: [...blocks] }),
+  }))
+}
+
+/** All places that a plan names for an agent, and the logs that it replays. */
+export function usedPlaces(whole: Whole, place: AgentPlace): ValidationWork['targets'] {
+  const targets = targetsOf(whole, place)
+  // A cleanup looks there even if the stage that puts there is skipped.
+  const others = urisOf(whole.mayPut, place).filter((uri) => !targets.some((one) => isBelow(uri, one.uri)))
+  const { objects, trees } = setsOf(whole.prepared, place)
+  const bases = [...objects, ...trees].flatMap(({ baseUris }) => baseUris)
+  const earlier = [...new Set(bases)].filter((uri) => !targets.some((one) => one.uri === uri))
+  const logs = whole.needs(place).flatMap(({ logs }) => logs ?? [])
+  return [
+    ...targets,
+    ...earlier.map((uri) => ({ uri, writes: false })),
+    ...others.map((uri) => ({ uri, writes: true })),
+    ...logs.map((log) => ({ uri: `file://${log}`, writes: false })),
+  ]
+}

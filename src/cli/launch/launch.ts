@@ -1,0 +1,44 @@
+/** Starts a plan in the place that the command line and the environment choose. */
+
+import { stat } from 'node:fs/promises'
+import path from 'node:path'
+import { type Options, PORT_DEFAULT, QUICKSTART } from '../arguments/command-table.ts'
+import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
+import { PlanError, parsePlan, readPlanFile, skippedTypes } from '../plan/mod.ts'
+import { type Launch, tellEnd } from '../session/ending.ts'
+import { PacelineError } from '../shared/errors.ts'
+import { shellWord } from '../shared/width.ts'
+import { fittedQuickstart } from './quickstart.ts'
+
+/** `text`: a plan that the command has made, instead of the file `command.plan`. Returns the exit code. */
+export async function launch(
+  command: Options<'run'>,
+  { text, inputs = [], tell = tellEnd }: Partial<Omit<Launch, 'plan'> & { readonly text: string }> = {},
+): Promise<number> {
+  const isTask = isSlurmTask(command)
+  if (isTask && command.kill !== null) throw usage('--kill: use "paceline run --slurm" instead of srun')
+  if (!isTask && !hasLauncher(command) && command.port !== PORT_DEFAULT) {
+    throw usage('--port needs --hosts, --slurm or --kubernetes')
+  }
+  if (text === undefined) await refuseTarget(command.plan)
+  const own = text ?? (path.resolve(command.plan) === QUICKSTART ? await fittedQuickstart(command) : null)
+  const skipped = skippedTypes(command)
+  const plan =
+    own === null ? await readPlanFile(command.plan, skipped) : parsePlan(own, command.plan, new Map(), skipped)
+  const launched = { plan, inputs, tell }
+  if (hasLauncher(command)) return await (await import('./remote/run-hosts.ts')).runOnHosts(command, launched)
+  if (isTask) return await (await import('./slurm/slurm-task.ts')).runAsTask(command, launched)
+  return await (await import('./local/run-local.ts')).runLocally(command, launched)
+}
+
+/** Users of other benchmarks name the storage where a plan belongs. */
+async function refuseTarget(plan: string): Promise<void> {
+  const isFolder = (await stat(plan).catch(() => null))?.isDirectory() === true
+  if (!isFolder && !/^(file|direct|s3|az|gs):\/\//.test(plan)) return
+  const advice = `name a plan in YAML. To measure this storage without a plan: paceline profile ${shellWord(plan)}`
+  throw new PlanError('PLAN_UNREADABLE', `${plan} is not a file: ${advice}`)
+}
+
+function usage(message: string): PacelineError {
+  return new PacelineError('USAGE', message, { exitCode: 2 })
+}

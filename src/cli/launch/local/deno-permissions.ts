@@ -1,0 +1,74 @@
+/** Deno starts a child process without permissions. A local peer gets those that this process has, and no more. */
+
+import { dirname } from 'node:path'
+import { node } from '../../arguments/command-table.ts'
+
+interface Question {
+  readonly name: 'read' | 'write' | 'net' | 'env' | 'sys' | 'run' | 'ffi'
+  readonly path?: string
+  readonly host?: string
+  readonly variable?: string
+  readonly kind?: string
+  readonly command?: string
+}
+
+declare const Deno: {
+  readonly build: { readonly standalone?: boolean }
+  readonly permissions: { querySync(question: Question): { readonly state: string; readonly partial?: boolean } }
+}
+
+const NAMES = ['read', 'write', 'net', 'env', 'sys', 'run', 'ffi'] as const
+
+/** What a peer may ask for apart from folders. Deno can't list its permissions; it only answers questions. */
+const ASKED: Readonly<Record<'net' | 'env' | 'sys' | 'run', readonly string[]>> = {
+  net: ['127.0.0.1', '0.0.0.0'],
+  env: [
+    ...node.flags.flatMap(({ env }) => env ?? []),
+    ...['HOME', 'PATH', 'TMPDIR', 'NO_COLOR', 'FORCE_COLOR'],
+    ...['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN', 'AWS_REGION', 'AWS_DEFAULT_REGION'],
+    ...['AWS_PROFILE', 'AWS_ENDPOINT_URL', 'AWS_ENDPOINT_URL_S3', 'AWS_CA_BUNDLE', 'AWS_CONFIG_FILE'],
+    ...['CONNECTION_STRING', 'ACCOUNT', 'KEY', 'ACCOUNT_KEY', 'SAS_TOKEN'].map((name) => `AZURE_STORAGE_${name}`),
+    ...['AZURE_STORAGE_SERVICE_ENDPOINT', 'AZURE_STORAGE_ENDPOINT', 'GCS_ENDPOINT_URL', 'STORAGE_EMULATOR_HOST'],
+    ...['GS_ACCESS_KEY_ID', 'GS_SECRET_ACCESS_KEY', 'GOOGLE_APPLICATION_CREDENTIALS', 'GOOGLE_CLOUD_PROJECT'],
+    ...['BOTO_CONFIG', 'PACELINE_SSE_C_KEY'],
+    ...['AWS_SHARED_CREDENTIALS_FILE', 'OTEL_EXPORTER_OTLP_ENDPOINT', 'OTEL_EXPORTER_OTLP_TRACES_ENDPOINT'],
+  ],
+  sys: ['hostname', 'uid', 'gid', 'networkInterfaces', 'statfs', 'cpus', 'osRelease', 'systemMemoryInfo', 'loadavg'],
+  run: ['sh', 'fio', 'mkfifo'],
+}
+const DETAIL = { net: 'host', env: 'variable', sys: 'kind', run: 'command' } as const
+
+/** Whether this is an executable made by `deno compile`. */
+export function isStandalone(): boolean {
+  return Deno.build.standalone === true
+}
+
+/** Flags of `deno run`. `folders`: files and folders that a peer uses. */
+export function ownPermissions(folders: readonly string[]): string[] {
+  const has = (question: Question): boolean => Deno.permissions.querySync(question).state === 'granted'
+  const partial = NAMES.filter((name) => !has({ name }))
+  if (partial.length === 0) return ['-A']
+  const flags = NAMES.filter((name) => !partial.includes(name)).map((name) => `--allow-${name}`)
+  for (const name of partial) {
+    if (name === 'ffi') continue
+    const granted =
+      name === 'read' || name === 'write'
+        ? [...new Set(folders.filter((path) => hasWhole(name, path)).map((path) => widest(name, path)))]
+        : ASKED[name].filter((value) => has({ name, [DETAIL[name]]: value }))
+    if (granted.length > 0) flags.push(`--allow-${name}=${granted.join(',')}`)
+  }
+  // A variable that may not be read counts as missing, instead of ending the peer.
+  return ['--no-prompt', ...flags, ...(partial.includes('env') ? ['--ignore-env'] : [])]
+}
+
+/** False if a part of the folder is denied: a peer wouldn't inherit that exception. */
+function hasWhole(name: 'read' | 'write', path: string): boolean {
+  const { state, partial } = Deno.permissions.querySync({ name, path })
+  return state === 'granted' && partial !== true
+}
+
+/** The highest granted folder that contains `path`. A peer has to create and check the parents of its folders. */
+function widest(name: 'read' | 'write', path: string): string {
+  const parent = dirname(path)
+  return parent !== path && hasWhole(name, parent) ? widest(name, parent) : path
+}

@@ -1,0 +1,277 @@
+/** The peers of `paceline run`: processes on this machine that end with the run. */
+
+import { type ChildProcess, spawn } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { open, readdir, readFile, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { z } from 'zod'
+import { localPath } from '../../../io/mod.ts'
+import type { Options } from '../../arguments/command-table.ts'
+import { nodeArguments } from '../../arguments/parse-arguments.ts'
+import type { Plan } from '../../plan/mod.ts'
+import { makeFolder } from '../../results/mod.ts'
+import { rendezvousDir } from '../../session/mesh-options.ts'
+import { atMost } from '../../shared/at-most.ts'
+import { PacelineError } from '../../shared/errors.ts'
+import { describeFailure } from '../../shared/failure.ts'
+import { isStandalone, ownPermissions } from './deno-permissions.ts'
+
+export interface LocalPeersOptions {
+  readonly runId: string
+  readonly names: readonly string[]
+  /** What the peers are started for. */
+  readonly plan: Plan
+  readonly command: Options<'run'>
+  readonly task?: SlurmTask | undefined
+}
+
+/** The one peer that a task of `srun` starts, and how it finds those on the other nodes. */
+export interface SlurmTask {
+  readonly name: string
+  /** The agents of all tasks. */
+  readonly all: readonly string[]
+  readonly listen: readonly string[]
+  readonly join: readonly string[]
+}
+
+/** Time for a peer to accept a plan that has already ended for the others. */
+const END_MS = 4000
+/** Longer than a node needs: it leaves the mesh within 3 s, and waits up to 2 s for a collector of traces. */
+const LEAVE_MS = 6000
+/** Most of a peer's standard error that is shown. */
+const STDERR_CHARS_MAX = 4000
+/** Time for a peer on a busy machine to write the results of a long plan. */
+const WRITE_RESULTS_MS = 60_000
+const POLL_MS = 100
+/** Nodes without readers end sooner. */
+const LINGER_TOLD_MS = 3000
+
+export interface PeerFailure {
+  readonly words: string
+  readonly exitCode: number
+}
+
+interface LocalPeer {
+  readonly name: string
+  readonly process: ChildProcess
+  readonly ended: Promise<void>
+}
+
+export class LocalPeers {
+  /** Folder for the peers' logs and result folders. */
+  readonly scratch: string
+  readonly #options: LocalPeersOptions
+  readonly #peers: LocalPeer[] = []
+  readonly #allEnded = Promise.withResolvers<void>()
+  readonly #firstFailure = Promise.withResolvers<PeerFailure>()
+
+  constructor(options: LocalPeersOptions) {
+    this.#options = options
+    this.scratch = path.join(
+      tmpdir(),
+      `paceline-run-${options.runId}${options.task === undefined ? '' : `-${options.task.name}`}-${process.pid}`,
+    )
+  }
+
+  async start(): Promise<void> {
+    await makeScratch(this.scratch)
+    for (const name of this.#options.names) this.#peers.push(await this.#spawn(name))
+    void Promise.all(this.#peers.map((peer) => peer.ended)).then(() => this.#allEnded.resolve())
+  }
+
+  /** Resolves when a peer couldn't start or crashed. The exit codes of a plan don't count. */
+  get firstFailure(): Promise<PeerFailure> {
+    return this.#firstFailure.promise
+  }
+
+  get ended(): Promise<void> {
+    return this.#allEnded.promise
+  }
+
+  /** Resolves after `ms` if no plan has started on the first peer by then. */
+  async isUnused(ms: number): Promise<void> {
+    await sleep(ms)
+    if ((await this.resultsOf(this.#options.names[0] ?? '')).length > 0) await this.ended
+  }
+
+  logOf(name: string): string {
+    return path.join(this.scratch, `${name}.jsonl`)
+  }
+
+  /** Its result folders. */
+  async resultsOf(name: string): Promise<string[]> {
+    const out = this.#outOf(name)
+    const names = existsSync(out) ? await readdir(out) : []
+    return names.map((folder) => path.join(out, folder))
+  }
+
+  /** Address of the live view, with its token if one was generated; '' if the first peer ended before it had one. */
+  async liveView(): Promise<string> {
+    const [first] = this.#peers
+    let isRunning = first !== undefined
+    void first?.ended.then(() => {
+      isRunning = false
+    })
+    while (first !== undefined && isRunning) {
+      const address = addressIn(await readFile(this.logOf(first.name), 'utf8'))
+      const words = address === null ? '' : await readFile(this.#wordsOf(first.name), 'utf8')
+      // A node that generated a token prints the whole address there before it listens for peers.
+      if (address !== null) return /the live view is at (\S+)/.exec(words)?.[1] ?? address
+      await sleep(POLL_MS)
+    }
+    return ''
+  }
+
+  /**
+   * Waits while the first peer still shows a finished plan, or until `stop`. Calls `onOpen` if that takes more than a
+   * moment.
+   */
+  async linger(stop: Promise<unknown>, onOpen: () => void): Promise<void> {
+    const [first] = this.#peers
+    if (first === undefined) return
+    const over = Promise.race([first.ended, stop])
+    const since = performance.now()
+    const hasLogged = async (event: string) =>
+      (await readFile(this.logOf(first.name), 'utf8')).includes(`"event":"${event}"`)
+    while (!(await hasLogged('run.finished'))) {
+      // A peer that had no part in a plan has nothing to show.
+      const limitMs = (await hasLogged('plan.accepted')) ? WRITE_RESULTS_MS : END_MS
+      if (performance.now() - since > limitMs || (await atMost(POLL_MS, over)) !== 'late') return
+    }
+    if ((await atMost(LINGER_TOLD_MS, over)) === 'late') onOpen()
+    await over
+  }
+
+  /** The message of a warning that any peer has logged; null if none has. */
+  async warningOf(code: string): Promise<string | null> {
+    for (const { name } of this.#peers) {
+      for (const line of (await readFile(this.logOf(name), 'utf8')).split('\n')) {
+        const parsed = line.includes(code) ? warning.safeParse(JSON.parse(line)) : null
+        if (parsed?.success && parsed.data.code === code) return parsed.data.message
+      }
+    }
+    return null
+  }
+
+  /** Asks the peers to leave, and kills those that don't. */
+  async stop(): Promise<void> {
+    // They leave when their standard input closes, which also happens if this process dies.
+    for (const { process: child } of this.#peers) child.stdin?.end()
+    await atMost(LEAVE_MS, this.#allEnded.promise)
+    this.kill()
+    await atMost(LEAVE_MS, this.#allEnded.promise)
+  }
+
+  kill(): void {
+    for (const { process: child } of this.#peers) if (child.exitCode === null) child.kill('SIGKILL')
+  }
+
+  async removeScratch(): Promise<void> {
+    await rm(this.scratch, { recursive: true, force: true })
+  }
+
+  #outOf(name: string): string {
+    return path.join(this.scratch, 'results', name)
+  }
+
+  /** Standard error of a peer. */
+  #wordsOf(name: string): string {
+    return path.join(this.scratch, `${name}.err`)
+  }
+
+  async #spawn(name: string): Promise<LocalPeer> {
+    const { runId, names, plan, command, task } = this.#options
+    const { secretFile, allow, endpoint, http, httpTokenFile, linger } = command
+    const log = await open(this.logOf(name), 'w')
+    const errors = await open(this.#wordsOf(name), 'w')
+    // The first peer serves the live view.
+    const isShown = http !== null && name === names[0]
+    const args = nodeArguments({
+      ...{ runId, name, once: true, out: this.#outOf(name), secretFile, allow, allowPlan: plan.hash, endpoint },
+      kill: command.kill,
+      results: 'reports',
+      ...(task === undefined ? {} : { listen: task.listen, join: task.join }),
+      ...(isShown ? { http, httpTokenFile, metrics: 'all', linger: String((linger ?? 0) / 1000) } : {}),
+    })
+    const [program, ...before] = ownProgram(this.#options, this.scratch)
+    const child = spawn(program, [...before, ...args], { stdio: ['pipe', log.fd, errors.fd] })
+    // Writing to a peer that has ended fails.
+    child.stdin?.on('error', () => {})
+    const ended = new Promise<void>((resolve) => {
+      child.on('error', (error) => {
+        this.#firstFailure.resolve({ words: `${name} could not be started: ${error.message}`, exitCode: 1 })
+        resolve()
+      })
+      child.on('exit', (code, signal) => {
+        const isPlanned = command.kill !== null && signal === 'SIGKILL'
+        if (code === 2 || (code === null && !isPlanned)) void this.#reportFailure(name, code ?? signal ?? 'unknown')
+        resolve()
+      })
+    })
+    await Promise.all([log.close(), errors.close()])
+    return { name, process: child, ended }
+  }
+
+  async #reportFailure(name: string, code: number | string): Promise<void> {
+    const text = await readFile(this.#wordsOf(name), 'utf8').catch(() => '')
+    const words = `${name} ended with ${code}${text === '' ? '' : `: ${text.slice(-STDERR_CHARS_MAX).trim()}`}`
+    this.#firstFailure.resolve({ words, exitCode: code === 2 ? 2 : 1 })
+  }
+}
+
+async function makeScratch(folder: string): Promise<void> {
+  try {
+    await makeFolder(folder)
+  } catch (error) {
+    const why = describeFailure(error).message
+    throw new PacelineError(
+      'SCRATCH_UNWRITABLE',
+      `Cannot create a folder for the logs of the local peers (${why}): set TMPDIR to a folder you can write to`,
+      { exitCode: 2, cause: error },
+    )
+  }
+}
+
+const listening = z.object({ event: z.literal('node.listening'), http: z.string() })
+const warning = z.object({ event: z.literal('node.warning'), code: z.string(), message: z.string() })
+
+/** Null until the log contains the address of the live view. The last line may be incomplete. */
+function addressIn(log: string): string | null {
+  for (const line of log.split('\n').slice(0, -1)) {
+    const parsed = listening.safeParse(JSON.parse(line))
+    if (parsed.success) return parsed.data.http
+  }
+  return null
+}
+
+/** This program on this runtime, as a command line. */
+function ownProgram(
+  { names, plan, command: { secretFile } }: LocalPeersOptions,
+  scratch: string,
+): [string, ...string[]] {
+  const place = (file: string) => fileURLToPath(new URL(file, import.meta.url))
+  const executable = process.env.PACELINE_EXECUTABLE
+  if (executable !== undefined && 'pacelineHome' in globalThis) return [executable]
+  if (process.versions.deno === undefined) return [process.execPath, place('../../../../bin/paceline.js')]
+  // An executable made by `deno compile` contains its permissions.
+  if (isStandalone()) return [process.execPath]
+  const storage = names
+    .flatMap((name) => [...plan.targetsFor(name), ...plan.placesFor(name).map(({ uri }) => uri)])
+    .map((uri) => localPath(uri) ?? uri)
+    .filter((path) => path.startsWith('/'))
+  const defaults = ['paceline', path.join(tmpdir(), 'paceline'), rendezvousDir(), tmpdir()].map((one) =>
+    path.resolve(one),
+  )
+  const folders = [
+    place('../../../../'),
+    scratch,
+    ...defaults,
+    ...storage,
+    ...(secretFile === null ? [] : [secretFile]),
+  ]
+  const main = place(import.meta.url.endsWith('.ts') ? '../../main.ts' : '../../main.js')
+  return [process.execPath, 'run', ...ownPermissions(folders), main]
+}

@@ -1,0 +1,116 @@
+/** `paceline run` for programs: docs/library.md. It prints no results, handles no signals and doesn't end the process. */
+
+import { z } from 'zod'
+import { AGENTS_MAX, run } from '../../arguments/command-table.ts'
+import { path } from '../../arguments/flags.ts'
+import { type AgentState, type PlanView, totalsOf } from '../../control/progress.ts'
+import type { RunSummary } from '../../model/summary-schema.ts'
+import { readPlanFile } from '../../plan/mod.ts'
+import { checkWritable } from '../../results/mod.ts'
+import { verdictOf } from '../../session/ending.ts'
+import type { StopSignal } from '../../session/signals.ts'
+import { PacelineError } from '../../shared/errors.ts'
+import { EXIT_EXPECTATION_NOT_MET } from '../../shared/exit-codes.ts'
+import { runOnLocalPeers } from './run-local.ts'
+
+export interface RunPlanOptions {
+  /** Number of local peers. Default: as in the plan, else 3. */
+  readonly agents?: number | undefined
+  /** Parent of the result folder. Default: ./results. */
+  readonly out?: string | undefined
+  /** Name of the run. Default: generated. */
+  readonly runId?: string | undefined
+  /** Only use storage with these prefixes. Default: all that the plan names. */
+  readonly allow?: readonly string[] | undefined
+  /** S3 endpoint for targets that name no host. */
+  readonly endpoint?: string | undefined
+  /** Aborts the plan. `runPlan` rejects with its reason once the results so far are written. */
+  readonly signal?: AbortSignal | undefined
+  /** Called when a stage starts and when an agent reports. If it throws, the plan is aborted with that error. */
+  readonly onProgress?: ((progress: RunProgress) => void) | undefined
+}
+
+/** The running stage, all agents together. */
+export interface RunProgress {
+  readonly stage: string
+  /** Position in the plan, from 1. */
+  readonly sequence: number
+  /** 0 to 1; null while unknown. */
+  readonly done: number | null
+  readonly ops: number
+  readonly bytes: number
+  readonly errors: number
+  readonly opsPerSecond: number
+  readonly bytesPerSecond: number
+  readonly agents: readonly { readonly name: string; readonly state: AgentState }[]
+}
+
+/** The content of summary.json, and two fields of `paceline run --json`. */
+export interface RunResult extends RunSummary {
+  /** The result folder; null if it couldn't be written. */
+  readonly results: string | null
+  /** Exit code of `paceline run`: 7 if an expectation isn't met. */
+  readonly exit: number
+}
+
+export class RunError extends PacelineError {
+  override readonly name = 'RunError'
+  /** What was measured; null if the plan didn't start. */
+  readonly result: RunResult | null
+
+  constructor(code: 'BAD_OPTION' | 'RUN_FAILED', message: string, exitCode: number, result: RunResult | null = null) {
+    super(code, message, { exitCode })
+    this.result = result
+  }
+}
+
+const { out, runId, allow, endpoint } = run.schema.in.shape
+const argumentsSchema = z.object({
+  file: path,
+  options: z.strictObject({
+    ...{ out, runId, allow, endpoint },
+    agents: z.int().min(1).max(AGENTS_MAX).optional(),
+    signal: z.instanceof(AbortSignal).optional(),
+    onProgress: z.instanceof(Function).optional(),
+  }),
+})
+
+/** Runs a plan or a fio job file on local peers, which have ended when it settles. Throws a PlanError or a RunError. */
+export async function runPlan(file: string, options: RunPlanOptions = {}): Promise<RunResult> {
+  const [issue] = argumentsSchema.safeParse({ file, options }).error?.issues ?? []
+  if (issue !== undefined) throw new RunError('BAD_OPTION', `${issue.path.join('.')}: ${issue.message}`, 2)
+  const command = run.schema.parse({ ...options, agents: options.agents?.toString(), json: true }).options
+  const plan = await readPlanFile(file)
+  options.signal?.throwIfAborted()
+  await checkWritable(command.out)
+  const thrown = new AbortController()
+  const signal = AbortSignal.any([thrown.signal, options.signal ?? thrown.signal])
+  signal.throwIfAborted()
+  const onView = async (view: PlanView) => {
+    const progress = progressOf(view)
+    if (progress !== null && !signal.aborted) await options.onProgress?.(progress)
+  }
+  const stopped = Promise.withResolvers<StopSignal>()
+  const stop = () => stopped.resolve('SIGTERM')
+  signal.addEventListener('abort', stop)
+  const end = await runOnLocalPeers(command, plan, null, {
+    signals: { first: stopped.promise, second: new Promise(() => {}) },
+    stopReason: 'cancelled by the program that started it',
+    onView: (view) => void onView(view).catch((error) => thrown.abort(error)),
+  }).finally(() => signal.removeEventListener('abort', stop))
+  signal.throwIfAborted()
+  const { summary, exit } = end
+  const result = summary === null ? null : { ...summary, results: end.results?.dir ?? null, exit }
+  if (result !== null && (exit === 0 || exit === EXIT_EXPECTATION_NOT_MET)) return result
+  throw new RunError('RUN_FAILED', `${file}: ${verdictOf(end)}`, exit, result)
+}
+
+/** Null while no stage runs. */
+function progressOf(view: PlanView): RunProgress | null {
+  const { sequence } = view
+  const stage = view.stages[sequence - 1]?.name
+  if (stage === undefined || view.end !== null) return null
+  const { done, ops, bytes, errors, opsPerSecond, bytesPerSecond } = totalsOf(view, Date.now())
+  const agents = view.agents.map(({ name, state }) => ({ name, state }))
+  return { stage, sequence, done, ops, bytes, errors, opsPerSecond, bytesPerSecond, agents }
+}

@@ -1,0 +1,84 @@
+/** Which hosts a run uses, and the names of their agents. Pure. */
+
+import { PacelineError } from '../../shared/errors.ts'
+import { plainName } from '../../shared/names.ts'
+
+export interface PlannedHost {
+  /** Its name for the launcher. */
+  readonly target: string
+  /** Name of its agent. */
+  readonly name: string
+}
+
+/** As many as a plan can have agents. */
+const HOSTS_MAX = 1000
+
+/** Lines or comma-separated words, with Slurm's ranges such as `node[01-16,20]`; `#` begins a comment. Throws `BAD_HOSTS`. */
+export function readHostList(text: string): string[] {
+  const hosts: string[] = []
+  for (const [word] of text.replaceAll(/#.*/g, '').matchAll(/(?:\[[\d,-]{1,8000}\]|[^\s,])+/g)) {
+    for (const host of expand(word)) {
+      if (hosts.push(host) > HOSTS_MAX) throw badHosts(`it has more than ${HOSTS_MAX} hosts`)
+    }
+  }
+  return hosts
+}
+
+function* expand(word: string): Generator<string> {
+  const [, before, ranges, after = ''] = /^([^[]*)\[([\d,-]+)\](.*)$/.exec(word) ?? []
+  if (ranges === undefined) {
+    // Brackets with colons hold an IPv6 address.
+    if (/[[\]]/.test(word) && !word.includes(':')) throw badHosts(`"${word}" is not a range such as node[01-16]`)
+    return yield word
+  }
+  for (const range of ranges.split(',')) {
+    const [, first = '', last = first] = /^(\d{1,9})(?:-(\d{1,9}))?$/.exec(range) ?? []
+    if (first === '' || Number(last) < Number(first)) throw badHosts(`"${range}" in ${word} is not a rising range`)
+    for (let number = Number(first); number <= Number(last); number++) {
+      yield* expand(`${before}${String(number).padStart(first.length, '0')}${after}`)
+    }
+  }
+}
+
+/**
+ * Agents that the plan names go to the hosts of the same name, the others to the remaining hosts in order. Without names in the plan,
+ * agents are named after their hosts. Throws a PacelineError `BAD_HOSTS`.
+ */
+export function planHosts(targets: readonly string[], agents: readonly string[]): PlannedHost[] {
+  const twice = targets.find((target, at) => targets.indexOf(target) !== at)
+  if (twice !== undefined) throw badHosts(`${twice} is listed twice`)
+  // A word that begins with a dash would be an option of ssh.
+  const wrong = targets.find((target) => !/^[^-\s][^\s]*$/.test(target))
+  if (wrong !== undefined) throw badHosts(`"${wrong}" is not the name of a host`)
+  if (targets.length === 0) throw badHosts('there are none')
+  if (agents.length === 0) {
+    const names = targets.map(nameOf)
+    return targets.map((target, at) => {
+      const name = names[at] ?? ''
+      return { target, name: names.indexOf(name) === at ? name : `${name.slice(0, 60)}-${at + 1}` }
+    })
+  }
+  if (agents.length > targets.length) {
+    throw badHosts(
+      `the plan names ${agents.length} agents (${agents.join(', ')}), but there are only ${targets.length} hosts`,
+    )
+  }
+  const own = new Map(targets.flatMap((target) => (agents.includes(nameOf(target)) ? [[target, nameOf(target)]] : [])))
+  const rest = agents.filter((agent) => ![...own.values()].includes(agent))
+  return targets.flatMap((target) => {
+    const name = own.get(target) ?? rest.shift()
+    return name === undefined ? [] : [{ target, name }]
+  })
+}
+
+/** `user@host1.example.com` becomes `host1`; an address stays whole. */
+function nameOf(target: string): string {
+  const host = target.replace(/^.*@/, '')
+  const short = /^[\d.]+$|:/.test(host) ? host : (host.split('.')[0] ?? '')
+  const name = short.replaceAll(/[^A-Za-z0-9._-]/g, '-').replace(/^[^A-Za-z0-9]+/, '')
+  return plainName.pattern.test(name) ? name : 'host'
+}
+
+function badHosts(what: string): PacelineError {
+  return new PacelineError('BAD_HOSTS', `Cannot use this list of hosts: ${what}`, { exitCode: 2 })
+}

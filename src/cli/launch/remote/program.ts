@@ -1,0 +1,123 @@
+/** The executable for the hosts, and how it gets there. */
+
+import { execFile } from 'node:child_process'
+import { createHash, randomUUID } from 'node:crypto'
+import { createReadStream, existsSync } from 'node:fs'
+import { readFile, stat } from 'node:fs/promises'
+import path from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { gzip } from 'node:zlib'
+import { PacelineError } from '../../shared/errors.ts'
+import { describeFailure } from '../../shared/failure.ts'
+import { ownVersion } from '../../shared/version.ts'
+import { type Host, whyFailed } from './host.ts'
+import type { HostFacts } from './survey.ts'
+
+/** On each host, this one included. The launcher keeps as many of what it unpacks. */
+const VERSIONS_KEPT = 3
+
+const run = promisify(execFile)
+const compress = promisify(gzip)
+
+export interface Program {
+  readonly file: string
+  /** Names the content, so that a host never runs another build of the same version. */
+  readonly version: string
+}
+
+const known = new Map<string, Promise<Program>>()
+
+/** Throws a PacelineError `NO_PROGRAM` if there is none for the platform, such as "linux-arm64". */
+export async function programFor(platform: string): Promise<Program> {
+  const found = known.get(platform) ?? findProgram(platform)
+  known.set(platform, found)
+  return await found
+}
+
+async function findProgram(platform: string): Promise<Program> {
+  const file = isExecutable() ? besideOwn(platform) : await builtFor(platform)
+  if (!existsSync(file)) {
+    const what = `There is no program for ${platform}: put paceline-${platform} into ${path.dirname(file)}`
+    throw new PacelineError('NO_PROGRAM', what)
+  }
+  const hash = createHash('sha256')
+  for await (const chunk of createReadStream(file)) hash.update(chunk)
+  return { file, version: `${ownVersion()}-${hash.digest('hex').slice(0, 12)}` }
+}
+
+/** Whether this process is the one-file executable. */
+function isExecutable(): boolean {
+  return 'pacelineHome' in globalThis
+}
+
+function besideOwn(platform: string): string {
+  const own = process.env.PACELINE_EXECUTABLE ?? process.execPath
+  return platform === `${process.platform}-${process.arch}` ? own : path.join(path.dirname(own), `paceline-${platform}`)
+}
+
+/** In a checkout. The script builds it again only if a source has changed. */
+async function builtFor(platform: string): Promise<string> {
+  const root = fileURLToPath(new URL('../../../..', import.meta.url))
+  const scripts = ['with-node.js', 'executable.js'].map((name) => path.join(root, 'scripts', name))
+  const node = process.versions.deno === undefined ? process.execPath : 'node'
+  try {
+    await run(node, [...scripts, '--if-changed', platform])
+  } catch (error) {
+    // The first line only repeats the command.
+    const why = describeFailure(error)
+      .message.replace(/^Command failed.*\n/, '')
+      .split('\n')
+      .slice(0, 2)
+      .join(' ')
+    const advice = `Run "npm run build:executable -- ${platform}" in ${root}; the first build needs the npm registry`
+    throw new PacelineError('NO_PROGRAM', `Cannot build the program for ${platform}: ${why}. ${advice}`, {
+      cause: error,
+    })
+  }
+  return path.join(root, 'artifacts', `paceline-${platform}`)
+}
+
+/**
+ * `$1`: folder for all versions, `$2`: this version, `$3`: "gzip" or "plain", `$4`: bytes, `$5`: a name that no other host uses,
+ * because hosts may share the folder. The file appears under its name when it is
+ * complete, and the versions that were used last stay.
+ */
+const SCRIPT = `
+umask 077
+mkdir -p "$1/$2" && cd "$1/$2" || exit 3
+[ -x paceline ] && exit 0
+new=paceline.$5
+if [ "$3" = gzip ]; then gzip -dc > "$new"; else cat > "$new"; fi
+[ "$(($(wc -c < "$new")))" = "$4" ] && chmod 700 "$new" && mv "$new" paceline || { rm -f "$new"; exit 4; }
+cd .. && ls -dt *-????????????/ | tail -n +${VERSIONS_KEPT + 1} | while read -r old; do
+  [ -f "$old/paceline" ] && rm -rf "./$old"
+done
+exit 0
+`
+
+const packed = new Map<string, Promise<Buffer>>()
+
+/** Copies the program to a host that doesn't have this version. Throws a PacelineError `NOT_INSTALLED`. */
+export async function installProgram(host: Host, facts: HostFacts, { file, version }: Program): Promise<void> {
+  const bytes = facts.hasGzip ? await compressed(file) : await readFile(file)
+  const { size } = await stat(file)
+  const args = [facts.home, version, facts.hasGzip ? 'gzip' : 'plain', String(size), randomUUID()]
+  const output = await host.run(SCRIPT, args, pieces(bytes))
+  if (output.code === 0) return
+  const text = `${host.target}: cannot copy the program to ${facts.home}/${version}: ${whyFailed(output)}`
+  throw new PacelineError('NOT_INSTALLED', text)
+}
+
+/** Once for all hosts. */
+function compressed(file: string): Promise<Buffer> {
+  const bytes = packed.get(file) ?? readFile(file).then((content) => compress(content, { level: 1 }))
+  packed.set(file, bytes)
+  return bytes
+}
+
+const PIECE_BYTES = 256 * 1024
+
+function* pieces(bytes: Buffer): Generator<Buffer> {
+  for (let at = 0; at < bytes.length; at += PIECE_BYTES) yield bytes.subarray(at, at + PIECE_BYTES)
+}

@@ -1,0 +1,124 @@
+/** `srun paceline run`: the task on each node starts one peer. The first task submits the plan and writes the results. */
+
+import { cp, readFile, rm } from 'node:fs/promises'
+import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Options } from '../../arguments/command-table.ts'
+import { setEnvironment } from '../../arguments/env-file.ts'
+import { REPEATS_MAX } from '../../arguments/flags.ts'
+import { checkWritable, newFolder } from '../../results/mod.ts'
+import { endOfFolder, folderOfSamePlan } from '../../session/earlier-results.ts'
+import type { Launch } from '../../session/ending.ts'
+import { readSecret } from '../../session/mesh-options.ts'
+import { watchSignals } from '../../session/signals.ts'
+import { PacelineError } from '../../shared/errors.ts'
+import { tellNotices } from '../../terminal/notices.ts'
+import { LocalPeers, type SlurmTask } from '../local/local-peers.ts'
+import { keepLogs, runOnLocalPeers } from '../local/run-local.ts'
+import {
+  endIfOrphaned,
+  forbidRequeue,
+  inCache,
+  multiaddrOf,
+  planHosts,
+  readHostList,
+  writePrivate,
+} from '../remote/mod.ts'
+
+/** A shared home may take a minute to show a new file on another node. */
+const KEY_WAIT_MS = 90_000
+const POLL_MS = 100
+
+export async function runAsTask(given: Options<'run'>, { plan, tell }: Launch): Promise<number> {
+  const { SLURM_JOB_ID = '', SLURM_STEP_ID, SLURM_STEP_NODELIST = '', SLURM_NODEID, SLURM_LOCALID } = process.env
+  // One agent on each node, however many tasks it has.
+  if (Number(SLURM_LOCALID) !== 0) return 0
+  const nodes = readHostList(SLURM_STEP_NODELIST)
+  const agents = planHosts(nodes, plan.wanted.kind === 'names' ? plan.wanted.names : [])
+  const own = agents.find(({ target }) => target === nodes[Number(SLURM_NODEID)])
+  if (own === undefined) return 0
+  if (given.envFile !== null) await setEnvironment(given.envFile)
+
+  const step = `slurm-${SLURM_JOB_ID}-${SLURM_STEP_ID}`
+  const keyFile = inCache(`${step}.key`)
+  const command = { ...given, runId: given.runId ?? step, secretFile: given.secretFile ?? keyFile }
+  const others = agents.filter((agent) => agent !== own).slice(0, REPEATS_MAX)
+  const task = {
+    name: own.name,
+    all: agents.map(({ name }) => name),
+    listen: [`/ip4/0.0.0.0/tcp/${command.port}`],
+    join: others.map(({ target }) => multiaddrOf(target, command.port)),
+  }
+  // One task looks after a batch job: the second, because the first runs on the batch node. Containers may lack Slurm's commands.
+  const batch = own === agents[1] ? await forbidRequeue(SLURM_JOB_ID).catch(() => null) : null
+  let removed: Promise<void> | undefined
+  const removeKey = () => (removed ??= rm(keyFile, { force: true }))
+  try {
+    if (own !== agents[0]) {
+      const { exit, isFirstLost } = await takePart(command, { plan, tell }, task)
+      if (isFirstLost && batch !== null) await removeKey().then(() => endIfOrphaned(SLURM_JOB_ID, batch))
+      return exit
+    }
+    if (given.secretFile === null) await writePrivate(keyFile, (await import('../../../mesh/mod.ts')).generateSecret())
+    tellNotices(plan, agents.length)
+    await checkWritable(command.out)
+    const end = await runOnLocalPeers(command, plan, await readSecret(command.secretFile), {
+      ...{ signals: watchSignals(), task },
+      // All peers have read the key by then, and srun answers Ctrl-C with SIGKILL.
+      onView: (view) => void (view.plan > 0 && removeKey().catch(() => {})),
+      onEnd: (end, run) => tell(end, run, given),
+    })
+    return end.exit
+  } finally {
+    // Every task does this, because the first one may have died.
+    await removeKey()
+  }
+}
+
+async function keyIsThere(file: string): Promise<void> {
+  for (const end = performance.now() + KEY_WAIT_MS; performance.now() < end; await sleep(POLL_MS)) {
+    if (await readFile(file).then(Boolean, () => false)) return
+  }
+  const text = `The key ${file} did not appear. If the nodes don't share a home, make one with "paceline keygen", copy it to each node and add --secret-file`
+  throw new PacelineError('SECRET_UNREADABLE', text, { exitCode: 2 })
+}
+
+/** Runs a peer until the plan ends. If the first task's agent was lost, the first remaining one writes the results instead. */
+async function takePart(
+  command: Options<'run'> & { runId: string; secretFile: string },
+  { plan, tell }: Pick<Launch, 'plan' | 'tell'>,
+  task: SlurmTask,
+): Promise<{ readonly exit: number; readonly isFirstLost: boolean }> {
+  const runId = command.cleanupRun ?? command.runId
+  await keyIsThere(command.secretFile)
+  const peers = new LocalPeers({ runId, names: [task.name], plan, command, task })
+  const signals = watchSignals()
+  await peers.start()
+  const failure = await Promise.race([
+    peers.firstFailure,
+    peers.ended,
+    signals.first,
+    peers.isUnused(plan.agentReadyTimeoutMs + KEY_WAIT_MS),
+  ])
+  await peers.stop()
+  try {
+    if (typeof failure === 'object') throw new PacelineError('PEER_NOT_STARTED', failure.words, failure)
+    const [folder] = await peers.resultsOf(task.name)
+    // The first task reports why no plan started.
+    if (folder === undefined) return { exit: 0, isFirstLost: true }
+    const end = await endOfFolder(folder)
+    const remaining = task.all.filter((name) => end.summary?.stages.at(-1)?.counted.includes(name))
+    const isWriter = end.status === 'completed' && remaining[0] === task.name
+    let dir = await folderOfSamePlan(command.out, folder)
+    if (isWriter) {
+      dir ??= await newFolder(path.resolve(command.out, path.basename(folder)))
+      await cp(folder, dir, { recursive: true })
+      tell({ ...end, results: { dir } }, runId, command)
+    }
+    if (dir !== null) await keepLogs(peers, [task.name], { ...end, results: { dir } })
+    // srun ends with the highest exit code of its tasks, and an excluded agent doesn't make the run fail.
+    return { exit: isWriter ? end.exit : 0, isFirstLost: remaining[0] !== task.all[0] }
+  } finally {
+    await peers.removeScratch()
+  }
+}

@@ -1,0 +1,121 @@
+/** Checks a plan against the table of its keys. */
+
+import type { z } from 'zod'
+import { listSchemes, schemeOf, serviceOf, uriFault } from '../../../io/mod.ts'
+import { asFlag, notThis } from '../../language/schema-values.ts'
+import { keysFor, knownKeysOf, meantOption, type Path, placesBelow, schemaAt } from '../../language/schema-walk.ts'
+import { type PlanSource, pathText } from '../../language/source.ts'
+import { isRelative } from '../../language/storage.ts'
+import { nearestWord } from '../../shared/nearest.ts'
+import { noteDecimalSizes, noteDoubtfulNumbers, noteEmptyLimits, notePastedCharacters } from '../pitfalls.ts'
+import { hintForStageKey, hintForWord } from './other-words.ts'
+import { planSchema, type WrittenPlan } from './schema.ts'
+
+/** Storage that sai3-bench or other tools support and Paceline doesn't. */
+const foreignSchemes = /^(gcs|https?):\/\//
+
+/** Unknown keys listed per mapping; the rest is counted. */
+const unknownKeysMax = 40
+
+/** Throws PlanError with every problem: unknown keys, wrong types, values out of bounds. */
+export function checkPlan(source: PlanSource): WrittenPlan {
+  const { value } = source
+  const checked = planSchema.safeParse(value, { error: messageOf })
+  if (!checked.success) for (const issue of checked.error.issues) report(source, issue, [])
+  const known = knownKeysOf(planSchema, value)
+  for (const { path, value: written, meta } of known) {
+    if (typeof meta.ignored === 'string' && asFlag(written) !== meta.anyway)
+      source.notice(path, `is ignored: ${meta.ignored}`)
+    if (meta.storage !== undefined && typeof written === 'string')
+      checkUri(source, path, written, meta.storage === 'relative')
+  }
+  source.finish()
+  notePastedCharacters(source, value)
+  noteDecimalSizes(source, known)
+  noteDoubtfulNumbers(source, known)
+  noteEmptyLimits(source, known)
+  if (!checked.success) throw new TypeError('A plan with problems got past the check')
+  return checked.data
+}
+
+/** Messages for values whose schema has none. */
+function messageOf(issue: z.core.$ZodRawIssue): string {
+  const { input } = issue
+  switch (issue.code) {
+    case 'invalid_type':
+      if (issue.expected === 'array') return notThis('a list', input)
+      return notThis(
+        issue.expected === 'object' || issue.expected === 'record' ? 'a mapping of keys to values' : issue.expected,
+        input,
+      )
+    case 'invalid_value':
+      return notThis(issue.values.map(String).join(' or '), input)
+    case 'too_big':
+      return `has more than ${issue.maximum} entries`
+    case 'too_small':
+      return `must have at least ${issue.minimum} entries`
+    default:
+      return 'is not allowed here'
+  }
+}
+
+function report(source: PlanSource, issue: z.core.$ZodIssue, above: Path): void {
+  const path = [...above, ...issue.path]
+  if (issue.code === 'unrecognized_keys') {
+    const shown = issue.keys.slice(0, unknownKeysMax)
+    for (const key of shown) source.keyProblem([...path, key], unknownKey(source, path, key))
+    const more = issue.keys.length - shown.length
+    if (more > 0) source.problem(path, `: ${more} more unknown keys`)
+    return
+  }
+  if (issue.code === 'invalid_key') {
+    source.keyProblem(path, `${pathText(path)}: ${issue.issues[0]?.message ?? 'is not allowed here'}`)
+    return
+  }
+  const at = issue.code === 'invalid_union' ? schemaAt(planSchema, source.value, path) : undefined
+  const option = issue.code !== 'invalid_union' || at === undefined ? -1 : meantOption(at.schema, at.value)
+  const inner = issue.code === 'invalid_union' ? issue.errors[option] : undefined
+  // If no alternative takes this kind of value, the union's own message lists them.
+  if (inner?.some(({ code, path: below }) => code !== 'invalid_type' || below.length > 0)) {
+    for (const one of inner) report(source, one, path)
+  } else source.problem(path, issue.message)
+}
+
+function unknownKey(source: PlanSource, path: Path, key: string): string {
+  const at = schemaAt(planSchema, source.value, path)
+  const hint = at === undefined ? 'no keys are allowed here' : hintFor(key, at.schema, at.value, path)
+  return `unknown key "${pathText([...path, key])}"; ${hint}`
+}
+
+function hintFor(key: string, schema: z.core.$ZodType, value: unknown, path: Path): string {
+  const places = placesBelow(schema, value, key).map((place) => `"${pathText([...path, ...place])}"`)
+  if (places.length > 0) return `it belongs in ${places.join(' or ')}`
+  const known = path.includes('expect')
+    ? undefined
+    : (hintForWord(key) ?? (isStage(path) ? hintForStageKey(key) : undefined))
+  if (known !== undefined) return known
+  const { all, used } = keysFor(schema, value)
+  const nearest = nearestWord(key, all)
+  return nearest === undefined ? `allowed here: ${used.sort().join(', ')}` : `did you mean "${nearest}"?`
+}
+
+/** The plan itself stands for a stage if it has none. */
+function isStage(path: Path): boolean {
+  return path.length === 0 || /^distributed\.stages\[\d+\](\.config)?$/.test(pathText(path))
+}
+
+function checkUri(source: PlanSource, path: Path, value: string, relative: boolean): void {
+  if (relative && isRelative(value)) return
+  if (schemeOf(value) !== null) {
+    const fault = uriFault(value)
+    if (fault !== null) source.problem(path, `: ${fault}`)
+    const caveat = serviceOf(value)?.caveats.ofUri?.(value) ?? null
+    if (caveat !== null) source.notice(path, `: ${caveat}`)
+    return
+  }
+  const supported = `use ${listSchemes()}`
+  if (foreignSchemes.test(value)) {
+    source.notice(path, `: Paceline can't reach ${value}, so the validation stage will fail; ${supported}`)
+  } else
+    source.problem(path, `must be a URI such as file:///tmp/paceline/x/, not ${JSON.stringify(value)}; ${supported}`)
+}

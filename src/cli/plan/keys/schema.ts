@@ -1,0 +1,194 @@
+/**
+ * Every key of a plan with its type, default, bounds and meaning. The parser, the plan reference and the schema for editors all
+ * use this table. The syntax is that of sai3-bench.
+ */
+
+import { z } from 'zod'
+import { barrierLimits } from '../../../barrier/mod.ts'
+import { agentsMax, environment, execute, hybrid, stageTypes } from '../../kinds/mod.ts'
+import { storeKeys } from '../../language/object-storage.ts'
+import { ioRate, lanesMax, multiEndpoint, prepareSection, workload } from '../../language/schema-storage.ts'
+import { amount, count, duration, flag, ignored, oneOf, peerName, text, uri } from '../../language/schema-values.ts'
+import { plainName } from '../../shared/names.ts'
+import { barrierSync, commonKeys, stage } from './schema-stages.ts'
+
+const agent = z.strictObject({
+  id: peerName().optional().describe('The --name of a peer. Default: any peer.'),
+  target_override: uri().optional().describe('Target for this agent.'),
+  concurrency_override: count(1, lanesMax).optional().describe('Lanes on this agent, in every stage.'),
+  multi_endpoint: multiEndpoint.optional().describe('Endpoints for this agent.'),
+  address: text('a host').optional().describe('Host of this agent, for paceline run --ssh.'),
+  listen_port: ignored('use --listen when you start the node'),
+  env: environment.describe('Environment variables for the fio and custom stages of this agent, such as its device.'),
+  volumes: ignored('Paceline does not start containers'),
+  path_template: ignored('use target_override'),
+  kv_cache_dir: ignored('there is no such cache'),
+})
+
+const ssh = z.strictObject({
+  user: text('a user name').optional().describe('Default: as in your SSH configuration.'),
+  key_path: text('a file').optional().describe('File with the private key.'),
+  known_hosts: text('a file').optional().describe('File with the keys of the hosts.'),
+  enabled: ignored('use paceline run --ssh', true),
+  timeout: ignored('connections time out after 10 s'),
+})
+
+const distributed = z.strictObject({
+  agents: z
+    .array(agent)
+    .max(agentsMax)
+    .prefault([])
+    .describe(
+      'Agents that take part: by name if each has an id, otherwise only their number counts. Default: all peers present.',
+    ),
+  stages: z
+    .array(stage)
+    .max(barrierLimits.stagesMax)
+    .optional()
+    .describe('The steps of the plan. Each ends at a barrier.'),
+  barrier_sync: barrierSync.optional().describe('Barrier settings for all stages.'),
+  agent_ready_timeout: duration({ min: 1 })
+    .prefault('30s')
+    .describe('How long to wait for the agents before the plan starts.'),
+  tree_creation_mode: oneOf(['isolated', 'coordinator', 'concurrent'])
+    .prefault('concurrent')
+    .describe(
+      'isolated: each agent creates its own objects, in a folder with its name. Others: each agent creates a share of them.',
+    ),
+  path_selection: oneOf(['random', 'partitioned', 'exclusive', 'weighted'])
+    .prefault('random')
+    .describe('Objects that an agent works on: any, mostly its own share, only its own share, or a mix.'),
+  partition_overlap: amount(0, 1).prefault(0.3).describe('Fraction of operations on objects outside the own share.'),
+  shared_filesystem: flag()
+    .optional()
+    .describe(
+      'true: agents share all objects, even through different endpoints or mounts. false: each has its own. Default: as tree_creation_mode says, by URI.',
+    ),
+  path_template: ignored(
+    'in isolated mode each agent uses a folder with its name; use agents[].target_override for another one',
+  ),
+  start_delay: ignored('all agents start together, at the start barrier'),
+  ssh: ssh.optional().describe('How paceline run --ssh connects to the agents.'),
+  deployment: ignored('Paceline does not start containers'),
+  grpc_keepalive_interval: ignored('there is no gRPC; see heartbeat_interval in barrier_sync'),
+  grpc_keepalive_timeout: ignored('there is no gRPC; see query_timeout in barrier_sync'),
+  kv_cache_dir: ignored('there is no such cache'),
+})
+
+const perfLog = z.strictObject({
+  interval: duration({ min: 100, max: 3_600_000 })
+    .prefault('1s')
+    .describe(
+      'Time per row of perf_log.tsv. It doubles whenever a stage reaches 3,600 rows per agent, or 40,000 rows in all.',
+    ),
+  path: ignored('perf_log.tsv is always in the result folder'),
+  enabled: ignored('perf_log.tsv is always written', true),
+  interval_seconds: ignored('use interval; until then there is one row per second'),
+})
+
+const retryDelayMsMax = 3_600_000
+
+const errorHandling = z.strictObject({
+  max_total_errors: count(1, 1_000_000_000)
+    .optional()
+    .describe('Fail an execute or hybrid stage after this many errors on one agent. Default: no limit.'),
+  max_error_share: amount(0, 1)
+    .prefault(0.1)
+    .describe(
+      'Fail an execute or hybrid stage if more than this share (0 to 1) of the operations on one agent failed.',
+    ),
+  error_rate_threshold: amount(0.001, 1_000_000)
+    .optional()
+    .describe('Above this many errors per second on one agent, a lane pauses after each error. Default: no pauses.'),
+  error_rate_window: amount(0.1, 3600).prefault(1).describe('Seconds over which that rate is measured.'),
+  backoff_duration: duration().prefault('5s').describe('Length of that pause.'),
+  retry_on_error: flag()
+    .prefault(false)
+    .describe('Repeat failed operations of a workload. All attempts count as one operation with one latency.'),
+  max_retries: count(0, 1000).prefault(3).describe('Attempts after the first.'),
+  initial_retry_delay_ms: count(0, retryDelayMsMax).prefault(100).describe('Pause before the second attempt.'),
+  max_retry_delay_ms: count(0, retryDelayMsMax).prefault(5000).describe('Longest pause between attempts.'),
+  retry_backoff_multiplier: amount(1, 1000)
+    .prefault(2)
+    .describe('Each pause is this many times as long as the one before.'),
+  retry_jitter_factor: amount(0, 1).prefault(0.25).describe('Fraction by which each pause varies at random.'),
+})
+
+/** Leaves out the keys that belong to the plan, and that its stages inherit. */
+export function withoutInherited<
+  Keys extends Record<'duration' | 'concurrency' | 'warmup_period' | 'workload', unknown> & { io_rate?: unknown },
+>(keys: Keys) {
+  const { duration, concurrency, warmup_period, workload, io_rate, ...own } = keys
+  return own
+}
+
+/** In a plan without stages, they belong to the stage that runs the workload. */
+export const stageKeys = { ...withoutInherited({ ...execute.keys, ...hybrid.keys }), ...commonKeys }
+
+export const planSchema = z.strictObject({
+  name: text('a name', 100).optional().describe('Name of the plan, for the title of its report.'),
+  target: uri()
+    .optional()
+    .describe('Where the objects are: file://, direct:// (O_DIRECT), s3://, az://, gs:// or null:// (no storage).'),
+  duration: duration().prefault('60s').describe('How long execute stages run, unless they have their own duration.'),
+  concurrency: count(1, lanesMax).prefault(16).describe('Lanes per agent: operations in progress at the same time.'),
+  warmup_period: duration()
+    .prefault(0)
+    .describe('Run the workload this long before the measurement starts. It comes on top of the duration.'),
+  prepare: prepareSection.optional().describe('Objects to create before the workload.'),
+  workload: workload.prefault([]).describe('Operations of execute stages.'),
+  io_rate: ioRate.optional().describe('Run at a fixed rate instead of as fast as possible.'),
+  ...stageKeys,
+  multi_endpoint: multiEndpoint
+    .optional()
+    .describe('Several endpoints of the same storage. Results also have totals per endpoint.'),
+  verify: flag().prefault(false).describe('Compare what gets read with what was written.'),
+  checksum: oneOf(['crc32', 'md5', 'none'])
+    .optional()
+    .describe('Checksum that S3 puts are sent with: crc32 like AWS clients, md5 for older servers, or none.'),
+  ...storeKeys,
+  dynamic_put_pool: flag()
+    .prefault(false)
+    .describe('Gets and stats also use objects that the same lane has put, if their path matches.'),
+  op_timeout: duration({ min: 1 })
+    .prefault('60s')
+    .describe(
+      'An operation that takes longer counts as an error. If a file operation hangs this long, a stage without a duration fails.',
+    ),
+  error_handling: errorHandling.prefault({}).describe('What to do about operations of a workload that fail.'),
+  perf_log: perfLog.prefault({}).describe('Settings of perf_log.tsv, which has one row per second.'),
+  op_log: flag().prefault(false).describe('Log every operation to agents/<name>/op_log.tsv.zst in the result folder.'),
+  op_log_path: text('a file name').optional().describe('The same with another file name. Folders in it are ignored.'),
+  skip: z
+    .array(oneOf(stageTypes))
+    .max(stageTypes.length)
+    .prefault([])
+    .describe('Types of stages to leave out. Objects of skipped prepare stages must exist.'),
+  cleanup_run: text('the ID of a run')
+    .refine((id) => plainName.pattern.test(id), `must be ${plainName.words}`)
+    .optional()
+    .describe('Only delete what the run with this ID has left behind, as --cleanup-run does.'),
+  distributed: distributed.prefault({}).describe('Agents, stages and barriers.'),
+  force_overwrite: ignored('use prepare.force_overwrite'),
+  backend: ignored('use target'),
+  objects: ignored('use prepare.ensure_objects'),
+  data_size: ignored('use prepare.ensure_objects'),
+  record_count: ignored('use prepare.ensure_objects'),
+  cleanup: ignored('use prepare.cleanup, or a cleanup stage'),
+  version: ignored('plans have no version'),
+  processes: ignored('each agent is one process with worker threads'),
+  processing_mode: ignored('each agent is one process with worker threads'),
+  page_cache_mode: ignored('the system manages the page cache; use direct:// to bypass it'),
+  enable_metadata_cache: ignored('there is no metadata cache', false),
+  cache_checkpoint_interval_secs: ignored('there is no metadata cache'),
+  range_engine: ignored('gets are not split; for ranged reads, use range_size'),
+  s3dlio_optimization: ignored('Paceline has its own S3 client'),
+  autotune: ignored('use steps'),
+  distributed_env: ignored('nodes keep the environment they were started in'),
+  live_stats_tracker: ignored('Paceline always shows progress'),
+})
+
+export type WrittenPlan = z.output<typeof planSchema>
+export type WrittenErrorHandling = z.output<typeof errorHandling>
+export type WrittenDistributed = z.output<typeof distributed>
+export type WrittenAgent = z.output<typeof agent>

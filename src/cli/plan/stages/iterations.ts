@@ -1,0 +1,217 @@
+/** Turns a stage into iterations, each of which ends at a barrier: steps, rounds, runs, and the repeats of its own parts. */
+
+import {
+  acceleratorsMax,
+  agentsMax,
+  nameFrom,
+  type Part,
+  type Reading,
+  type StageKind,
+  type WrittenRepeats,
+} from '../../kinds/mod.ts'
+import { durationText, sizeText } from '../../language/quantities.ts'
+import { blockSize, lanesMax } from '../../language/schema-storage.ts'
+import { count, rateMax } from '../../language/schema-values.ts'
+import type { Path } from '../../language/schema-walk.ts'
+import type { PlanSource } from '../../language/source.ts'
+import type { IterationOutline } from '../../model/mod.ts'
+
+/** The remaining steps are left out if one of these is true for a step. Null: never. */
+export interface StopRule {
+  readonly p99AboveMs: number | null
+  /** The rate grew by less than this share, 0..1, over the highest one before. */
+  readonly gainBelow: number | null
+  /** In this many steps in a row. One slow step may be chance. */
+  readonly gainSteps: number
+  readonly steady?: SteadyRule
+  /** The accelerators computed for less than this share of the time, 0..1. */
+  readonly busyBelow?: number
+}
+
+/** The last rounds are steady if their rates differ by at most `range`, and rise or fall by at most `slope`: shares of their mean. */
+export interface SteadyRule {
+  /** How many rounds count. */
+  readonly window: number
+  readonly range: number
+  readonly slope: number
+}
+
+/** How a stage asks to be repeated. */
+export interface Repeats {
+  /** The first one changes from step to step of a curve. With a second one, there is a curve for each of its values. */
+  readonly settings: readonly { readonly setting: string; readonly values: readonly string[] }[]
+  readonly stopWhen: StopRule | null
+  readonly rounds: { readonly count: number; readonly ms: number; readonly steady: SteadyRule } | null
+  readonly runs: number | null
+}
+
+export interface Iteration extends Pick<IterationOutline, 'name' | 'part' | 'steps' | 'repeat' | 'role'> {
+  readonly of: Part
+  /** Null if no duration ends it. */
+  readonly durationMs: number | null
+}
+
+const roundMs = 60_000
+/** `auto` doubles the lanes up to 256. More than that hardly ever helps, and each lane may need a thread. */
+const autoValues = [1, 2, 4, 8, 16, 32, 64, 128, 256].map(String)
+export const NEVER: StopRule = { p99AboveMs: null, gainBelow: null, gainSteps: 1 }
+/** Of a value in the name of an iteration, which is also a part of file names. */
+const valueCharsMax = 40
+
+/** With two settings, a part has one curve for each value of the second one. */
+export function curveName({ part, steps: [, other] }: Pick<Iteration, 'part' | 'steps'>): string {
+  return other === undefined ? part : `${part}-${valueName(other.value)}`
+}
+
+export function readRepeats(written: WrittenRepeats, type: string, kind: StageKind, at: Reading): Repeats {
+  const { source, keys } = at
+  const { steps, stop_when: rule, repeat: runs = null } = written
+  if (steps === undefined && rule !== undefined) source.problem([...keys, 'stop_when'], 'needs steps, which it ends')
+  if (steps !== undefined && (at.varied.length < 1 || at.varied.length > 2)) {
+    source.problem(
+      [...keys, 'steps'],
+      'must have one or two settings: concurrency, io_rate, block_size, agents or env.NAME',
+    )
+  }
+  const settings = Object.entries(steps ?? {}).map(([setting, listed]) => {
+    const path = [...keys, 'steps', setting]
+    const possible = kind.varies ?? []
+    if (!possible.includes(setting.replace(/\..*/, ''))) {
+      const names = possible.flatMap((one) => (one === 'accelerators' ? [] : one.replace(/^env$/, 'env.NAME')))
+      source.problem(
+        path,
+        `has no effect on stages of type ${type}: use ${names.slice(0, -1).join(', ')} or ${names.at(-1)}`,
+      )
+    } else if (setting === 'accelerators' && written.pace === undefined) {
+      source.problem(path, 'needs an execute stage with a pace, such as pace: { batch: 7, compute: 162ms }')
+    } else if (listed === 'auto' && setting !== 'concurrency' && setting !== 'accelerators') {
+      source.problem(path, 'must be a list of values: only concurrency can be auto, and accelerators with a pace')
+    }
+    return { setting, values: listed === 'auto' ? autoValues : readValues(source, setting, listed, path) }
+  })
+  // A rule ends a curve, so the setting that is `auto` must be the one that changes along it.
+  const rank = ({ setting }: (typeof settings)[number]): number =>
+    steps?.[setting] === 'auto' ? 0 : 1 + axisRank(setting)
+  settings.sort((a, b) => rank(a) - rank(b))
+  if (Object.values(steps ?? {}).filter((listed) => listed === 'auto').length > 1) {
+    source.problem([...keys, 'steps'], 'can have only one setting that is auto')
+  }
+  const most = Math.max(...(settings.find(({ setting }) => setting === 'agents')?.values.map(Number) ?? []))
+  if (at.plan.agents.length > 0 && most > at.plan.agents.length) {
+    source.problem(
+      [...keys, 'steps', 'agents'],
+      `goes up to ${most}, but distributed.agents has only ${at.plan.agents.length}`,
+    )
+  }
+  return { settings, stopWhen: stopRuleOf(written), rounds: readRounds(written, at), runs }
+}
+
+/** Of two settings, the one that says more about the load is the x axis. Of two variables, it is the first. */
+function axisRank(setting: string): number {
+  return ['accelerators', 'io_rate', 'concurrency', 'agents', 'env', 'block_size'].indexOf(setting.replace(/\..*/, ''))
+}
+
+function stopRuleOf({ steps, stop_when: rule, pace }: WrittenRepeats): StopRule | null {
+  const own = rule && { ...NEVER, p99AboveMs: rule.p99_above ?? null, gainBelow: rule.gain_below ?? null }
+  if (steps?.accelerators === 'auto') return { ...(own ?? NEVER), busyBelow: pace?.needed ?? 0 }
+  return own ?? (steps?.concurrency === 'auto' ? { ...NEVER, gainBelow: 0.05, gainSteps: 2 } : null)
+}
+
+function readRounds({ until_steady: written, repeat }: WrittenRepeats, { source, keys }: Reading): Repeats['rounds'] {
+  if (written === undefined) return null
+  const { round: ms = roundMs, at_most: most, ...steady } = written
+  if (steady.window > most) {
+    source.problem(
+      [...keys, 'until_steady', 'window'],
+      `: at most ${most} rounds never fill a window of ${steady.window}`,
+    )
+  }
+  if (repeat === undefined && source.has([...keys, 'duration'])) {
+    source.notice([...keys, 'duration'], `has no effect: each round takes ${durationText(ms)}`)
+  }
+  return { count: most, ms, steady }
+}
+
+function readValues(source: PlanSource, setting: string, written: readonly string[], path: Path): string[] {
+  const values = written.map((text, at) => readValue(source, setting, text, [...path, at]))
+  for (const [at, value] of values.entries()) {
+    if (values.indexOf(value) < at) source.problem([...path, at], `: ${value} is in the list twice`)
+  }
+  return values
+}
+
+/** Each value has one spelling: "1,000" is 1000, and 4096 bytes are 4KiB. */
+function readValue(source: PlanSource, setting: string, text: string, path: Path): string {
+  if (setting.startsWith('env.')) return text
+  const max = { concurrency: lanesMax, accelerators: acceleratorsMax, agents: agentsMax }[setting] ?? rateMax
+  const { data, error } = (
+    setting === 'block_size' ? blockSize.transform(sizeText) : count(1, max).transform(String)
+  ).safeParse(text)
+  for (const { message } of error?.issues ?? []) source.problem(path, message)
+  return data ?? text
+}
+
+/** One pass through some parts of a stage. */
+interface Pass {
+  readonly parts: readonly Part[]
+  readonly repeat: Iteration['repeat']
+  /** False for rounds that only lead up to the runs. */
+  readonly answers: boolean
+}
+
+/** The number of iterations. It is known before they are made, so a plan with too many is refused early. */
+export function countOf(parts: readonly Part[], repeats: Repeats): number {
+  const points = repeats.settings.reduce((product, { values }) => product * values.length, 1)
+  const passes = passesOf(parts, repeats).flatMap((pass) => pass.parts)
+  return points * passes.reduce((sum, { times, setup }) => sum + (times?.count ?? 1) * (setup === undefined ? 1 : 2), 0)
+}
+
+/** In the order in which they run. */
+export function* iterationsOf(stage: string, parts: readonly Part[], repeats: Repeats): Generator<Iteration> {
+  for (const steps of pointsOf(repeats)) {
+    for (const pass of passesOf(parts, repeats)) {
+      for (const of of pass.parts) {
+        const part = of.name ?? stage
+        for (const repeat of of.times === undefined ? [pass.repeat] : numbered(of.times.word, of.times.count)) {
+          const values = steps.toReversed().map(({ value }) => valueName(value))
+          // "save-1" says enough for a checkpoint.
+          const suffix = repeat === null ? [] : [...(repeat.word === 'checkpoint' ? [] : [repeat.word]), repeat.number]
+          const name = [part, ...values, ...suffix].join('-')
+          const ms = repeat?.word === 'round' ? repeats.rounds?.ms : of.time?.durationMs
+          const durationMs = of.time === undefined ? null : (ms ?? null)
+          const common = { of, part, steps, repeat, durationMs }
+          if (of.setup !== undefined) yield { ...common, name: name + of.setup, role: 'setup' }
+          yield { ...common, name, role: pass.answers && of.judged?.length !== 0 ? 'answer' : 'measured' }
+        }
+      }
+    }
+  }
+}
+
+/** Every combination of the values of the settings, one whole curve after another. */
+function pointsOf({ settings }: Repeats): Iteration['steps'][] {
+  return settings.reduce<Iteration['steps'][]>(
+    (points, { setting, values }) => values.flatMap((value) => points.map((point) => [...point, { setting, value }])),
+    [[]],
+  )
+}
+
+/** Only the last part runs in rounds: earlier ones prepare it. The runs that follow begin in the steady state. */
+function passesOf(parts: readonly Part[], { rounds, runs }: Repeats): Pass[] {
+  const once = (own: readonly Part[]): Pass => ({ parts: own, repeat: null, answers: true })
+  if (rounds === null && runs === null) return [once(parts)]
+  const own = rounds === null ? parts : parts.slice(-1)
+  return [
+    once(parts.slice(0, -own.length)),
+    ...numbered('round', rounds?.count ?? 0).map((repeat) => ({ parts: own, repeat, answers: runs === null })),
+    ...numbered('run', runs ?? 0).map((repeat) => ({ parts: own, repeat, answers: true })),
+  ]
+}
+
+function numbered(word: NonNullable<Iteration['repeat']>['word'], length: number): Iteration['repeat'][] {
+  return Array.from({ length }, (_, before) => ({ word, number: before + 1 }))
+}
+
+function valueName(value: string): string {
+  return nameFrom(value).slice(0, valueCharsMax)
+}

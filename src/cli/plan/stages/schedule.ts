@@ -1,0 +1,158 @@
+/** Lays out the iterations of all stages one after another, and gives each agent its work in them. */
+
+import { type BarrierSpec, barrierLimits } from '../../../barrier/mod.ts'
+import { opEffects, type StageWork } from '../../../io/mod.ts'
+import { kinds, type PlanContext, type Whole } from '../../kinds/mod.ts'
+import { type AgentPlace, Places } from '../../language/places.ts'
+import type { PlanSource } from '../../language/source.ts'
+import type { Outline } from '../../model/mod.ts'
+import { releasedExpectations, releasedStep } from '../deprecated.ts'
+import type { WrittenDistributed } from '../keys/schema.ts'
+import type { PlanStage } from '../types.ts'
+import { resolveBarrier } from './barriers.ts'
+import { countOf, type Iteration, iterationsOf } from './iterations.ts'
+import type { Stage } from './read-stages.ts'
+
+type Sync = WrittenDistributed['barrier_sync']
+
+interface Scheduled extends Iteration {
+  readonly stage: Stage
+  readonly sequence: number
+}
+
+export class Schedule {
+  readonly whole: Whole
+  readonly #plan: PlanContext
+  readonly #all: readonly Scheduled[]
+  /** Stages are asked for the work of one member after another, with the same list of members each time. */
+  readonly #places = new WeakMap<readonly string[], { all: Places; byAgent: Map<string, AgentPlace> }>()
+  /** Every validation stage asks for the same needs. */
+  readonly #needs = new WeakMap<AgentPlace, ReturnType<Whole['needs']>>()
+
+  /** `stages`: those that run. `written`: also the skipped ones. */
+  constructor(source: PlanSource, plan: PlanContext, stages: readonly Stage[], written: readonly Stage[]) {
+    const { stagesMax } = barrierLimits
+    const count = stages.reduce((sum, { parts, repeats }) => sum + countOf(parts, repeats), 0)
+    if (count > stagesMax) {
+      source.problem([], `this plan has ${count} stages with all its steps and runs; at most ${stagesMax} are possible`)
+    }
+    this.#all = (count > stagesMax ? [] : stages)
+      .flatMap((stage) => [...iterationsOf(stage.name, stage.parts, stage.repeats)].map((one) => ({ ...one, stage })))
+      .map((one, at) => ({ ...one, sequence: at + 1 }))
+    this.#plan = plan
+    const prepared = written.flatMap(({ prepares }) => prepares ?? [])
+    // Without stages that prepare or put, the plan's sections say what an earlier run has left.
+    const ops = written.some((stage) => stage.ops !== undefined)
+      ? written.flatMap(({ ops }) => ops ?? [])
+      : plan.workload
+    this.whole = {
+      prepared: [...new Set(prepared.length === 0 && plan.prepare !== null ? [plan.prepare] : prepared)],
+      prepares: [...new Set(stages.flatMap(({ prepares }) => prepares ?? []))],
+      ops: [...new Set(stages.flatMap(({ ops }) => ops ?? []))],
+      puts: [...new Set(ops)].filter(({ op }) => opEffects[op.op].does === 'create'),
+      mayPut: written.flatMap(({ mayPut }) => mayPut ?? []),
+      cleans: stages.some(({ cleans }) => cleans),
+      needs: (place) => {
+        const all =
+          this.#needs.get(place) ??
+          this.#all.flatMap((one) => {
+            const needs = kinds[one.stage.type].needs?.(this.#workOf(one, place), place)
+            const { during: timed, common } = one.stage
+            return needs === undefined && timed.length === 0 ? [] : { ...needs, optional: common.optional, timed }
+          })
+        this.#needs.set(place, all)
+        return all
+      },
+    }
+  }
+
+  placeOf(agent: string, members: readonly string[] = [agent]): AgentPlace {
+    const places = this.#places.get(members) ?? {
+      all: new Places(this.#plan, members),
+      byAgent: new Map<string, AgentPlace>(),
+    }
+    this.#places.set(members, places)
+    const place = places.byAgent.get(agent) ?? places.all.placeOf(agent)
+    places.byAgent.set(agent, place)
+    return place
+  }
+
+  #workOf({ of, steps, repeat, role, durationMs }: Iteration, place: AgentPlace): StageWork {
+    return of.work({
+      plan: this.#plan,
+      whole: this.whole,
+      place,
+      steps: Object.fromEntries(steps.map(({ setting, value }) => [setting, value])),
+      number: repeat?.number ?? 1,
+      isSetup: role === 'setup',
+      durationMs,
+    })
+  }
+
+  iterations(sync: Sync): PlanStage[] {
+    return this.#all.map((one) => {
+      const { stage, of, sequence, name, role } = one
+      return {
+        position: sequence,
+        type: stage.type,
+        name,
+        spec: {
+          barrierName: `stage-${sequence}-${name}`,
+          name,
+          optional: stage.common.optional,
+          barrier: barrierOf(one, sync),
+        },
+        timeoutMs: role === 'setup' ? null : (of.timeoutMs?.(one.repeat?.number ?? 1) ?? stage.timeoutMs),
+        workFor: (agent, members) => this.#workOf(one, this.placeOf(agent, members)),
+        dropsCache: role !== 'setup' && of.dropsCache === true,
+        validates: stage.validates === true,
+        during: commandsOf(one),
+        cleans: stage.cleans === true,
+        expectedSeconds: secondsOf(one),
+        ...agentsOf(one),
+        stopWhen: stage.repeats.stopWhen,
+        step: releasedStep(one, stage.repeats),
+        expect: releasedExpectations(one, stage.expect),
+      }
+    })
+  }
+
+  outline(name: string, sync: Sync): Outline {
+    const stages = [...Map.groupBy(this.#all, ({ stage }) => stage)].map(([stage, own]) => ({
+      name: stage.name,
+      type: stage.type,
+      metrics: [...stage.metrics],
+      steady: stage.repeats.rounds?.steady ?? null,
+      expect: [...stage.expect],
+      iterations: own.map((one) => {
+        const { sequence, name, part, steps, repeat, role } = one
+        const { policy } = barrierOf(one, sync)
+        const actions = commandsOf(one).map(({ name, on, atMs }) => ({ name, on, atMs }))
+        const shown = { expectedSeconds: secondsOf(one), isUneven: one.of.isUneven === true, description: '' }
+        return { sequence, name, optional: stage.common.optional, policy, part, steps, repeat, role, actions, ...shown }
+      }),
+    }))
+    return { name, stages }
+  }
+}
+
+function agentsOf({ steps }: Iteration): Pick<PlanStage, 'agents'> {
+  const value = steps.find(({ setting }) => setting === 'agents')?.value
+  return value === undefined ? {} : { agents: Number(value) }
+}
+
+function secondsOf({ of, durationMs }: Scheduled): number | null {
+  return durationMs === null ? null : (durationMs + (of.time?.warmupMs ?? 0)) / 1000
+}
+
+/** Commands run once in each step and each run of a stage: in its first part, and in the first of its rounds or epochs. */
+function commandsOf({ stage, of, role, repeat }: Scheduled): Stage['during'] {
+  const isFirst = of === stage.parts[0] && (repeat === null || repeat.word === 'run' || repeat.number === 1)
+  return isFirst && role !== 'setup' ? stage.during : []
+}
+
+function barrierOf({ stage, of, role }: Scheduled, sync: Sync): BarrierSpec {
+  const barrier = resolveBarrier(sync, stage.type, stage.common.barrier, of.isUneven === true)
+  // One agent may have more to set up. The others wait for it, however long it takes.
+  return role === 'setup' ? { ...barrier, untimed: true } : barrier
+}

@@ -1,0 +1,127 @@
+/** Each agent's lane of the timeline, and how the plan ended for it. Pure. */
+
+import type { DecisionLine, ResultFolder, RunSummary, StageSummary } from '../../results/mod.ts'
+import { compareNames } from '../../shared/names.ts'
+import type { Fate, Mark, ReportAgent, Span } from '../types.ts'
+import type { Moments } from './moments.ts'
+
+export function agentsOf(folder: ResultFolder, moments: Moments): ReportAgent[] {
+  const { summary } = folder
+  const machines = new Map(summary.machines.map(({ name, ...machine }) => [name, machine]))
+  return [...summary.agents].sort(compareNames).map((name) => {
+    const ending = endingOf(name, folder, moments)
+    return {
+      name,
+      fate: ending.fate,
+      fateText: ending.text,
+      delivered: summary.stages.filter(({ counted }) => counted.includes(name)).map(({ sequence }) => sequence),
+      machine: machines.get(name) ?? null,
+      ...laneOf(name, summary, moments, ending),
+    }
+  })
+}
+
+interface Ending {
+  readonly fate: Fate
+  readonly text: string
+  /** When it was lost or excluded; null if it wasn't. */
+  readonly at: number | null
+}
+
+const WORDS = {
+  dead: 'lost',
+  left: 'left the run',
+  failed: 'excluded because its stage failed',
+  straggler: 'excluded because it was too slow',
+  unreachable: 'not reachable',
+} as const
+
+function endingOf(name: string, { summary, decisions }: ResultFolder, moments: Moments): Ending {
+  for (const decision of decisions) {
+    const reason = decision.excluded.find((one) => one.name === name)?.reason
+    // An abort excludes nobody: it names the agents that caused it, and its stragglers were simply still running.
+    if (reason === undefined || (decision.kind === 'abort' && reason === 'straggler')) continue
+    return gone(name, reason, decision, moments)
+  }
+  const last = summary.stages.findLast(({ members }) => members.includes(name))
+  if (last === undefined || last.counted.includes(name) || summary.status === 'running') {
+    return { fate: 'took_part', text: '', at: null }
+  }
+  const where = `stage ${last.sequence} (${last.name})`
+  if (last.outcome === 'aborted') {
+    return { fate: 'stopped', text: `stopped during ${where} when the plan was aborted`, at: null }
+  }
+  if (last.partial.includes(name)) return { fate: 'stopped', text: `stopped during ${where}`, at: null }
+  return { fate: 'unknown', text: `sent no result for ${where}`, at: null }
+}
+
+function gone(name: string, reason: keyof typeof WORDS, decision: DecisionLine, moments: Moments): Ending {
+  const { kind, sequence, stage, unilateral } = decision
+  const where = stage === null || stage === undefined ? `stage ${sequence}` : `stage ${sequence} (${stage})`
+  if (kind === 'abort' && reason === 'failed') return { fate: 'failed', text: `failed during ${where}`, at: null }
+  const lost = reason === 'dead' || reason === 'left' || reason === 'unreachable'
+  const released = moments.endOf(sequence)
+  // When its connection last closed before the decision. A host that simply goes silent leaves no such event.
+  const seen = moments.observed.findLast((one) => one.event === 'peer.left' && one.name === name && one.at <= released)
+  const alone = unilateral === true ? ', as seen by this agent only' : ''
+  const when = moments.workOf(sequence, name) === undefined ? 'during' : 'after'
+  return {
+    fate: lost ? 'lost' : 'excluded',
+    text: `${WORDS[reason]} ${lost ? when : 'at the end of'} ${where}${alone}`,
+    at: lost ? (seen?.at ?? null) : released,
+  }
+}
+
+function laneOf(name: string, summary: RunSummary, moments: Moments, ending: Ending): { spans: Span[]; marks: Mark[] } {
+  const spans: Span[] = []
+  const marks: Mark[] = []
+  for (const stage of summary.stages) {
+    if (!stage.members.includes(name)) continue
+    const work = moments.workOf(stage.sequence, name)
+    if (work === undefined) spans.push(silence(stage, moments, ending))
+    else spans.push(...worked(name, stage, work, moments, ending))
+    const report = stage.agents.find((one) => one.name === name)
+    if (report?.status === 'failed' && !report.partial && work !== undefined) {
+      marks.push({ kind: 'failed', at: work.to, text: `failed: ${report.reason}` })
+    }
+    if (report?.late === true && work !== undefined) {
+      marks.push({ kind: 'late', at: work.to, text: `finished ${stage.name} after the others had moved on` })
+    }
+    const { fate, text } = ending
+    if ((fate !== 'lost' && fate !== 'excluded') || !stage.excluded.some((one) => one.name === name)) continue
+    marks.push({ kind: fate, at: ending.at ?? moments.endOf(stage.sequence), text })
+  }
+  return { spans, marks }
+}
+
+function silence(stage: StageSummary, moments: Moments, ending: Ending): Span {
+  const { sequence, name } = stage
+  const from = moments.startOf(sequence)
+  const released = moments.endOf(sequence)
+  const to = ending.at !== null && ending.at > from ? Math.min(ending.at, released) : released
+  const why = ending.fate === 'stopped' ? 'stopped when the plan was aborted' : 'no result'
+  return { kind: 'silent', sequence, from, to, text: `${name}: ${why}` }
+}
+
+function worked(
+  name: string,
+  stage: StageSummary,
+  work: { readonly from: number; readonly to: number },
+  moments: Moments,
+  ending: Ending,
+): Span[] {
+  const { sequence } = stage
+  const report = stage.agents.find((one) => one.name === name)
+  if (report?.partial === true) {
+    return [{ kind: 'partial', sequence, ...work, text: `${stage.name}: stopped early, ${report.reason}` }]
+  }
+  const failed = report?.status === 'failed'
+  const text = `${stage.name}: ${failed ? `failed, ${report.reason}` : 'done'}`
+  const spans: Span[] = [{ kind: failed ? 'failed' : 'work', sequence, ...work, text }]
+  const goneAt = ending.fate === 'lost' && stage.excluded.some((one) => one.name === name) ? ending.at : null
+  const until = goneAt ?? moments.workOf(sequence + 1, name)?.from ?? moments.endOf(sequence)
+  if (until > work.to) {
+    spans.push({ kind: 'wait', sequence, from: work.to, to: until, text: `waiting for the others after ${stage.name}` })
+  }
+  return spans
+}

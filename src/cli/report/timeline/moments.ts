@@ -1,0 +1,71 @@
+/** When things happened, in seconds after the start of the first stage, on the first leader's clock. Pure. */
+
+import type { Observation, ResultFolder } from '../../results/mod.ts'
+
+export interface Moments {
+  /** Name of the agent whose clock it is. */
+  readonly reference: string
+  /** Leaders and agents whose clock offset is unknown. */
+  readonly unknown: readonly string[]
+  /** Second 0: UTC, ms. */
+  readonly origin: number
+  /** Agreed start of a stage: the release of the barrier before it. */
+  startOf(sequence: number): number
+  /** When the barrier was released, or the plan aborted there. */
+  endOf(sequence: number): number
+  /** When an agent ran the stage; undefined without a report. */
+  workOf(sequence: number, agent: string): { readonly from: number; readonly to: number } | undefined
+  /** What peers saw, in order of time: `at` is in seconds here. */
+  readonly observed: readonly Observation[]
+}
+
+export function momentsOf({ summary, decisions, observed }: ResultFolder): Moments {
+  const leaderOf = new Map(decisions.map(({ sequence, leader }) => [sequence, leader]))
+  const reference = leaderOf.get(0) ?? summary.stages[0]?.leader ?? ''
+  // Agents report their offset to the leader whose decision started the stage. That leader's own offset links it to the first.
+  const offsets = new Map([[reference, 0]])
+  const inStage = new Map<string, number>()
+  for (const { sequence, agents } of summary.stages) {
+    const base = offsets.get(leaderOf.get(sequence - 1) ?? '')
+    if (base === undefined) continue
+    for (const { name, offsetMs } of agents) {
+      inStage.set(`${sequence} ${name}`, base + offsetMs)
+      if (!offsets.has(name)) offsets.set(name, base + offsetMs)
+    }
+  }
+  const offsetOf = (name: string, sequence = 0) => inStage.get(`${sequence} ${name}`) ?? offsets.get(name) ?? 0
+  const ms = new Map(
+    decisions.flatMap(({ sequence, startAt, leader }) =>
+      startAt === null ? [] : [[sequence, startAt + offsetOf(leader)]],
+    ),
+  )
+  const firstWork = summary.stages[0]?.agents.map(({ name, startedAt }) => startedAt + offsetOf(name, 1)) ?? []
+  // The start decision's time is only an announcement: a later start may have replaced it.
+  const origin = firstWork.length === 0 ? (ms.get(0) ?? 0) : Math.min(...firstWork)
+  const seconds = (time: number) => Math.round((time - origin) * 10) / 10_000
+  const seen = observed.map((one) => ({ ...one, at: seconds(one.at + offsetOf(one.by)) })).sort((a, b) => a.at - b.at)
+  const abortedAt = seen.find(({ event }) => event === 'barrier.aborted')?.at ?? 0
+  const works = new Map<string, { from: number; to: number }>()
+  const ends = new Map<number, number>([[0, 0]])
+  for (const { sequence, agents } of summary.stages) {
+    for (const { name, startedAt, endedAt } of agents) {
+      const time = (own: number) => seconds(own + offsetOf(name, sequence))
+      works.set(`${sequence} ${name}`, { from: time(startedAt), to: time(endedAt) })
+    }
+    const released = ms.get(sequence)
+    // An aborted stage has no release: it ends when a peer saw the abort, or with the last report.
+    const known = agents.map(({ name }) => works.get(`${sequence} ${name}`)?.to ?? 0)
+    const last = Math.max(ends.get(sequence - 1) ?? 0, abortedAt, ...known)
+    ends.set(sequence, released === undefined ? last : seconds(released))
+  }
+  const everybody = new Set([...leaderOf.values(), ...summary.stages.flatMap(({ counted }) => counted)])
+  return {
+    reference,
+    unknown: [...everybody].filter((name) => !offsets.has(name)),
+    origin,
+    startOf: (sequence) => ends.get(sequence - 1) ?? 0,
+    endOf: (sequence) => ends.get(sequence) ?? 0,
+    workOf: (sequence, agent) => works.get(`${sequence} ${agent}`),
+    observed: seen,
+  }
+}

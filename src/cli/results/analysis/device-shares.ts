@@ -1,0 +1,34 @@
+/** How much of the transferred data came from the storage or reached it. Pure. */
+
+import type { StageResult } from '../../../io/mod.ts'
+import type { StageSummary } from '../../model/mod.ts'
+import { sum } from '../../shared/numbers.ts'
+
+/** `results`: of all agents whose work counts. */
+export function deviceShares(
+  results: readonly Pick<StageResult, 'stats' | 'traffic'>[],
+): Pick<StageSummary, 'fromDevice' | 'toDevice'> {
+  const working = results.filter(({ stats }) => stats.some(({ bytes }) => bytes > 0))
+  const traffic = working.flatMap((result) => result.traffic ?? [])
+  if (traffic.length < working.length) return { fromDevice: null, toDevice: null }
+  // Agents on one host have seen the same device.
+  const devices = new Map<string, { read: number; written: number }>()
+  for (const { id, read, written } of traffic.flatMap((one) => one.devices)) {
+    const known = devices.get(id) ?? { read: 0, written: 0 }
+    devices.set(id, { read: Math.max(known.read, read), written: Math.max(known.written, written) })
+  }
+  const transferred = (ops: readonly string[]): number =>
+    sum(working.flatMap(({ stats }) => stats.filter(({ op }) => ops.includes(op)).map(({ bytes }) => bytes)))
+  // Other programs may have used the devices too.
+  const own = sum(traffic.map(({ ownRead }) => ownRead ?? Number.POSITIVE_INFINITY))
+  const read = Math.min(own, sum([...devices.values()].map((device) => device.read)))
+  const written = sum([...devices.values()].map((device) => device.written))
+  return {
+    fromDevice: share(read, transferred(['get', 'read'])),
+    toDevice: share(written, transferred(['put', 'write'])),
+  }
+}
+
+function share(onDevice: number, transferred: number): number | null {
+  return transferred === 0 ? null : Math.min(1, onDevice / transferred)
+}

@@ -1,0 +1,234 @@
+/** What the decisions of a plan contain about its stages so far. No I/O. */
+
+import { z } from 'zod'
+import {
+  type Decision,
+  type PeerId,
+  type Policy,
+  policyOf,
+  type StageReport,
+  type StartDecision,
+  schemas,
+} from '../../../barrier/mod.ts'
+import type { Action, StageResult } from '../../../io/mod.ts'
+import type { Outline } from '../../model/mod.ts'
+import type { About } from '../../shared/about.ts'
+import { compareNames } from '../../shared/names.ts'
+import { decodeReport, ifReadable, type ReportContent } from './stage-report.ts'
+import { isPartial } from './stage-result.ts'
+
+export interface AgentStage extends ReportContent {
+  readonly agent: string
+  /** Without samples and histograms once `forget` has dropped them. */
+  result: StageResult
+  /** Kept for stages with `during`, because a command may be reported after the stage, and gets the load around it from them. */
+  readonly samples?: StageResult['perf'] | undefined
+  /** It reported after the barrier had been released without it. */
+  readonly late: boolean
+  /** It was stopped before the end; these are its results up to then. */
+  readonly partial: boolean
+  /** A decision contained the report. Otherwise this peer got it from the agent itself. */
+  readonly delivered: boolean
+  /** The report as it was received. */
+  payload: string
+}
+
+export interface StageRecord {
+  /** The plan runs commands during it. */
+  readonly hasActions?: boolean
+  readonly sequence: number
+  readonly name: string
+  readonly optional: boolean
+  readonly policy: Policy
+  /** By name, sorted. */
+  readonly agents: AgentStage[]
+  /** Members of this stage, by name. */
+  readonly members: readonly string[]
+  decision: Exclude<Decision, StartDecision> | null
+  unilateral: boolean
+  waitedMs: number
+  readonly unreadable: string[]
+  /** Increases with each change of the above. */
+  version: number
+  /** `forget` has dropped the details of the results. */
+  isForgotten: boolean
+}
+
+const name = z.string().max(256)
+
+/** A line of decisions.jsonl. */
+export const decisionLineSchema = z.object({
+  plan: z.number(),
+  sequence: z.number().int().min(0),
+  kind: z.enum(['start', 'release', 'abort']),
+  stage: z.string().max(1000).nullable(),
+  term: z.number(),
+  leader: name,
+  policy: schemas.policy.nullable(),
+  members: z.array(name),
+  excluded: z.array(z.object({ name, reason: schemas.exclusionReason })),
+  /** In the leader's clock, ms; null if no stage starts. */
+  startAt: z.number().nullable(),
+  /** From the first ready to the proposal, ms; null if no agent waited. */
+  waitedMs: z.number().nullable().default(null),
+  reason: z.string().optional(),
+  unilateral: z.literal(true).optional(),
+})
+export type DecisionLine = z.infer<typeof decisionLineSchema>
+
+/** Reads the payload of a report; throws if it is damaged. */
+export type ReadReport = (payload: string) => ReportContent
+
+export class PlanRecord {
+  readonly start: StartDecision
+  outline: Outline
+  readonly stages: StageRecord[] = []
+  readonly lines: DecisionLine[] = []
+  /** By agent: what it runs on, from its first report. */
+  readonly machines = new Map<string, About>()
+  /** By sequence: commands that this process ran, as the one that submitted the plan. */
+  readonly actions = new Map<number, readonly Action[]>()
+  readonly #names: ReadonlyMap<PeerId, string>
+  #members: readonly string[]
+
+  constructor(start: StartDecision, outline: Outline) {
+    this.outline = outline
+    this.start = start
+    this.#names = new Map(start.members.map(({ peer, name }) => [peer, name]))
+    this.#members = start.members.map(({ name }) => name)
+  }
+
+  /** Call it in order of sequences. It decodes all reports, which takes time. Returns the sequences of the stages that changed. */
+  add(decision: Decision, unilateral: boolean, waitedMs: number, read: ReadReport = decodeReport): number[] {
+    this.lines.push(decisionLine(this.start, decision, unilateral))
+    if (decision.kind === 'start') return []
+    const changed = new Set([decision.sequence])
+    const stage = this.#stage(decision.sequence)
+    // Without the reports: they are kept by agent until they are written.
+    stage.decision = { ...decision, reports: [] }
+    stage.unilateral = unilateral
+    stage.waitedMs = waitedMs
+    stage.version += 1
+    for (const report of decision.reports) {
+      changed.add(report.sequence)
+      const how = { late: report.sequence < decision.sequence, delivered: true, read, payload: report.payload }
+      this.#addReport(report.sequence, this.#names.get(report.peer) ?? report.name, how)
+    }
+    if (decision.kind === 'release')
+      this.#members = decision.members.map(({ peer, name }) => this.#names.get(peer) ?? name)
+    return [...changed].sort((a, b) => a - b)
+  }
+
+  /** A report that no decision contained. False if it adds nothing, or isn't from a member of this plan. */
+  addUndelivered({ peer, sequence, payload }: StageReport): boolean {
+    const agent = this.#names.get(peer)
+    if (agent === undefined) return false
+    const known = this.stages.find((stage) => stage.sequence === sequence)
+    const how = { late: known?.decision?.kind === 'release', delivered: false }
+    return this.#addReport(sequence, agent, { ...how, read: decodeReport, payload })
+  }
+
+  addAction(sequence: number, action: Action): void {
+    this.actions.set(sequence, [...(this.actions.get(sequence) ?? []), action])
+  }
+
+  /** Drops the details of a stage, and keeps only its summary. */
+  forget(stage: StageRecord): void {
+    stage.isForgotten = true
+    for (const agent of stage.agents) {
+      const { fioJson: _, ...result } = agent.result
+      agent.result = { ...result, stats: [], perf: [], output: '' }
+      agent.payload = ''
+    }
+  }
+
+  /**
+   * Restores what `forget` dropped, unless some of it can't be read. `payloads`: the reports of its agents, by name.
+   */
+  remember(stage: StageRecord, payloads: ReadonlyMap<string, string>): void {
+    const results = stage.agents.map(({ agent }) => ifReadable(decodeReport, payloads.get(agent) ?? '')?.result)
+    if (results.includes(undefined)) return
+    for (const [at, agent] of stage.agents.entries()) {
+      agent.payload = payloads.get(agent.agent) ?? ''
+      agent.result = { ...(results[at] ?? agent.result), perf: [] }
+    }
+    stage.isForgotten = false
+  }
+
+  /** False if there is a report of this agent already. */
+  #addReport(
+    sequence: number,
+    agent: string,
+    { read, payload, ...how }: Pick<AgentStage, 'late' | 'delivered' | 'payload'> & { readonly read: ReadReport },
+  ): boolean {
+    const stage = this.#stage(sequence)
+    if (stage.isForgotten || stage.agents.some((one) => one.agent === agent)) return false
+    stage.version += 1
+    try {
+      const report = read(payload)
+      if (!this.machines.has(agent)) this.machines.set(agent, report.about)
+      const partial = isPartial(report.result)
+      const at = 1 + stage.agents.findLastIndex((one) => compareNames(one.agent, agent) <= 0)
+      const samples = stage.hasActions ? report.result.perf : undefined
+      stage.agents.splice(at, 0, { agent, ...report, samples, ...how, late: how.late && !partial, partial, payload })
+    } catch (error) {
+      // A damaged report must not cost the results of the other agents.
+      stage.unreadable.push(`${agent}: ${error instanceof Error ? error.message : String(error)}`)
+    }
+    return true
+  }
+
+  #stage(sequence: number): StageRecord {
+    const known = this.stages.find((stage) => stage.sequence === sequence)
+    if (known !== undefined) return known
+    const spec = this.start.spec.stages[sequence - 1]
+    const stage: StageRecord = {
+      sequence,
+      name: spec?.name ?? `stage-${sequence}`,
+      optional: spec?.optional ?? false,
+      policy: spec?.barrier.policy ?? 'all_or_nothing',
+      hasActions: this.outline.stages.some(({ iterations }) =>
+        iterations.some((one) => one.sequence === sequence && one.actions?.length),
+      ),
+      agents: [],
+      members: this.#members,
+      decision: null,
+      unilateral: false,
+      waitedMs: 0,
+      unreadable: [],
+      version: 0,
+      isForgotten: false,
+    }
+    this.stages.push(stage)
+    this.stages.sort((a, b) => a.sequence - b.sequence)
+    return stage
+  }
+}
+
+/**
+ * Agents whose work the results of a stage contain. For a released stage, those that decisions contain, so that all peers have
+ * the same results; for others, everything that was measured.
+ */
+export function figuredAgents({ agents, decision }: StageRecord): AgentStage[] {
+  return agents.filter(({ delivered }) => delivered || decision?.kind !== 'release')
+}
+
+/** One line of decisions.jsonl. It only depends on the decision, so that every peer writes the same line. */
+export function decisionLine(start: StartDecision, decision: Decision, unilateral: boolean): DecisionLine {
+  const spec = start.spec.stages[decision.sequence - 1]
+  return {
+    plan: decision.plan.number,
+    sequence: decision.sequence,
+    kind: decision.kind,
+    stage: spec?.name ?? null,
+    term: decision.ballot.term,
+    leader: decision.leader,
+    policy: policyOf(decision),
+    members: decision.members.map(({ name }) => name),
+    excluded: decision.kind === 'start' ? [] : decision.excluded.map(({ name, reason }) => ({ name, reason })),
+    startAt: decision.kind === 'abort' ? null : decision.startAt,
+    waitedMs: decision.kind === 'release' ? decision.waitedMs : null,
+    ...(decision.kind === 'abort' ? { reason: decision.reason } : {}),
+    ...(unilateral ? { unilateral } : {}),
+  }
+}

@@ -1,0 +1,105 @@
+/** The diagnostics of one iteration: what readers must know about its results. Pure. */
+
+import { describeDiagnostic } from '../../../io/mod.ts'
+import { type DiagnosticCode, diagnose, diagnosed, type StageDiagnostic, type StageSummary } from '../../model/mod.ts'
+import { failoverDiagnostics } from './failover.ts'
+import { failureDiagnostic } from './failures.ts'
+import { fioVersions } from './jobs.ts'
+import { type AgentStage, figuredAgents, type StageRecord } from './record.ts'
+
+type Facts = Omit<StageSummary, 'outcome' | 'metrics' | 'diagnostics' | 'notes'>
+
+export function diagnosticsOf(stage: StageRecord, facts: Facts): StageDiagnostic[] {
+  const { decision } = stage
+  const figured = figuredAgents(stage)
+  const found = aiDiagnostics(facts)
+  found.push(...failoverDiagnostics(facts, figured, decision?.kind !== 'release'))
+  if (decision === null) found.push(diagnose('NOT_RELEASED', {}))
+  if (stage.unilateral) found.push(diagnose('RELEASED_ALONE', {}))
+  for (const failure of facts.failures) found.push(failureDiagnostic(failure, figured.length))
+  const count = figured.reduce((sum, { result }) => sum + result.warmup.errors, 0)
+  if (count > 0) found.push(diagnose('WARMUP_FAILED', { count }))
+  found.push(...missingWork(stage, facts))
+  const versions = fioVersions(new Map(stage.agents.map(({ agent, result }) => [agent, result.output])))
+  if (versions !== null) found.push(diagnose('FIO_VERSIONS_DIFFER', { versions }))
+  found.push(...joinAgents(stage.agents.flatMap((one) => ofAgent(one, figured.includes(one)))))
+  for (const reason of stage.unreadable) found.push(diagnose('REPORT_UNREADABLE', { reason }))
+  if (decision?.kind === 'abort') found.push(diagnose('ABORTED', { reason: decision.reason }))
+  for (const { agent, from, until } of facts.outages) {
+    found.push(diagnose('AGENT_CUT_OFF', { from: timeOfDay(from), until: timeOfDay(until) }, [agent]))
+  }
+  return [...found, ...startsApart(facts)]
+}
+
+const EXCLUSIONS = {
+  dead: 'AGENT_LOST',
+  left: 'AGENT_LEFT',
+  failed: 'EXCLUDED_FAILED',
+  straggler: 'EXCLUDED_LATE',
+  unreachable: 'AGENT_UNREACHABLE',
+} as const
+
+function missingWork({ decision }: StageRecord, { missing, absent, partial }: Facts): StageDiagnostic[] {
+  // The reason of an abort names the agents that caused it.
+  const release = decision?.kind === 'release' ? decision : null
+  // A `best_effort` barrier stops waiting for some members, and they stay members.
+  const waitedFor = release?.policy === 'best_effort' ? release.members : []
+  const late = waitedFor.filter(({ peer, name }) => !release?.ready.includes(peer) && missing.includes(name))
+  const lateNames = late.map(({ name }) => name)
+  const lists: readonly (readonly [DiagnosticCode, readonly string[]])[] = [
+    ...(release?.excluded ?? []).map(({ name, reason }) => [EXCLUSIONS[reason], [name]] as const),
+    ['RESULTS_LACKING', missing.filter((name) => !lateNames.includes(name))],
+    ['RESULTS_TOO_LATE', lateNames],
+    ['AGENT_ABSENT', absent],
+    ['AGENT_STOPPED', partial],
+  ]
+  return lists.flatMap(([code, agents]) => (agents.length === 0 ? [] : [diagnosed(code, {}, agents)]))
+}
+
+function ofAgent({ agent, result, late, partial }: AgentStage, isCounted: boolean): StageDiagnostic[] {
+  const { diagnostics = [], warnings, limits, status, reason } = result
+  const found: StageDiagnostic[] = []
+  if (late) found.push(diagnose(isCounted ? 'AGENT_LATE' : 'AGENT_LATE_APART', {}, [agent]))
+  if (partial && !isCounted) found.push(diagnose('AGENT_STOPPED_APART', {}, [agent]))
+  if (status === 'failed' && !partial) found.push(diagnose('AGENT_FAILED', { reason }, [agent]))
+  const coded = new Map(diagnostics.map((one) => [describeDiagnostic(one), one]))
+  const withCode = (text: string, fallback: DiagnosticCode): StageDiagnostic => {
+    const { code, values } = coded.get(text) ?? { code: fallback, values: { text } }
+    return diagnosed(code, values, [agent])
+  }
+  found.push(...warnings.map((text) => withCode(text, 'OTHER_PROBLEM')))
+  return isCounted ? [...found, ...limits.map((text) => withCode(text, 'OTHER_LIMIT'))] : found
+}
+
+/** One entry for all agents that report the same. */
+function joinAgents(all: readonly StageDiagnostic[]): StageDiagnostic[] {
+  const groups = Map.groupBy(all, ({ code, values }) => JSON.stringify([code, values]))
+  return [...groups.values()].flatMap((group) => {
+    const agents = group.flatMap((one) => one.agents)
+    return group.slice(0, 1).map(({ code, values }) => diagnosed(code, values, agents))
+  })
+}
+
+function aiDiagnostics({ checkpoint, accelerators }: Facts): StageDiagnostic[] {
+  if (accelerators?.busy === null) return [diagnose('TOO_FEW_BATCHES', {})]
+  if (checkpoint === undefined || checkpoint.isComplete) return []
+  const { op, parts, ranks } = checkpoint
+  return [diagnose('CHECKPOINT_INCOMPLETE', { parts, ranks, done: op === 'put' ? 'saved' : 'read' })]
+}
+
+function timeOfDay(ms: number): string {
+  return new Date(ms).toISOString().slice(11, 19)
+}
+
+/** Shorter stages have no rates worth a warning. */
+const SKEW_STAGE_SECONDS_MIN = 1
+const SKEW_MS_MIN = 250
+const SKEW_SHARE_MIN = 0.1
+
+/** Agents that didn't work at the same time didn't load the storage together, so their total rate is too high. */
+export function startsApart({ startSpreadMs, seconds }: Pick<Facts, 'startSpreadMs' | 'seconds'>): StageDiagnostic[] {
+  if (startSpreadMs === null || seconds < SKEW_STAGE_SECONDS_MIN) return []
+  if (startSpreadMs < SKEW_MS_MIN || startSpreadMs / 1000 / seconds < SKEW_SHARE_MIN) return []
+  const tenths = (value: number): number => Number(value.toFixed(1))
+  return [diagnose('STARTS_APART', { apart: tenths(startSpreadMs / 1000), seconds: tenths(seconds) })]
+}

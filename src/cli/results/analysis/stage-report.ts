@@ -1,0 +1,151 @@
+/** What a member's READY contains: its result of the stage, its clock offset to the leader, and what it runs on. */
+
+import { z } from 'zod'
+import { barrierLimits } from '../../../barrier/mod.ts'
+import {
+  decodeResult,
+  encodeResult,
+  failResult,
+  IoError,
+  plainResult,
+  readResult,
+  type StageResult,
+} from '../../../io/mod.ts'
+import { type About, aboutSchema } from '../../shared/about.ts'
+import { PacelineError } from '../../shared/errors.ts'
+import type { Pauses } from '../../shared/yielding.ts'
+import { type StepLoad, stepLoadSchema } from './step-load.ts'
+
+export interface ReportContent {
+  readonly result: StageResult
+  /** Leader's clock minus the own one, as used for the start of the stage, ms. */
+  readonly offsetMs: number
+  readonly about: About
+  /** If a rule may end the load curve that the stage belongs to. */
+  readonly load?: StepLoad | undefined
+  /** Why this step of a load curve was left out. */
+  readonly skipped?: string | undefined
+  /** When the agent was cut off from the others, since its last report. */
+  readonly outages?: readonly Outage[] | undefined
+}
+
+/** Unix time in ms by the agent's clock. */
+export interface Outage {
+  readonly from: number
+  readonly until: number
+}
+
+const envelope = z.object({
+  /** Also in the result, which takes longer to read. Missing in reports of format 1. */
+  startedAt: z.number().optional(),
+  offsetMs: z.number(),
+  about: aboutSchema,
+  load: stepLoadSchema.optional(),
+  skipped: z.string().max(1000).optional(),
+  outages: z.array(z.object({ from: z.number(), until: z.number() })).optional(),
+  /** Text of `encodeResult`. */
+  result: z.string(),
+})
+
+/** Text of a report; `decodeReport` gives it back. */
+export function encodeReport({ result, ...more }: ReportContent): string {
+  return JSON.stringify({ startedAt: result.startedAt, ...more, result: encodeResult(result) })
+}
+
+export interface ToldReport {
+  /** The result of the stage for other peers. */
+  readonly result: StageResult
+  /** Text of `encodeReport`. */
+  readonly payload: string
+  /** The original report if it is too large to be sent; otherwise null. */
+  readonly whole: string | null
+}
+
+/**
+ * The report for other peers. They refuse reports above a certain size, so a result that is too large becomes a failure
+ * that says why.
+ */
+export function toldReport(report: ReportContent, charsMax: number = barrierLimits.payloadCharsMax): ToldReport {
+  const whole = encodeReport(report)
+  if (whole.length <= charsMax) return { result: report.result, payload: whole, whole: null }
+  const { stats, perf } = report.result
+  const parts = `${stats.length} histograms, ${perf.length} samples`
+  const sizes = `has ${whole.length} characters (${parts}), but at most ${charsMax} can be sent`
+  const advice = 'use fewer operations and object sizes in one stage, or a shorter one'
+  const error = new PacelineError(
+    'RESULT_TOO_LARGE',
+    `The result of this stage ${sizes}: it is only kept on this agent; ${advice}`,
+  )
+  const result = failResult(plainResult(report.result), error)
+  return { result, payload: encodeReport({ ...report, result }), whole }
+}
+
+/** Decodes reports one by one, with other work in between. The returned function gives each report, or throws its error. */
+export async function readAhead(
+  reports: readonly { readonly payload: string }[],
+  pauses: Pauses,
+): Promise<typeof decodeReport> {
+  const read = new Map<string, ReportContent>()
+  for (const { payload } of reports) {
+    await pauses.pause()
+    const opened = ifReadable(openEnvelope, payload)
+    const result = opened && (await readResult(opened.result).catch(() => undefined))
+    if (opened && result) read.set(payload, contentOf(opened, result))
+  }
+  return (payload) => read.get(payload) ?? decodeReport(payload)
+}
+
+/** Throws IoError BAD_RESULT for text that isn't a report. */
+export function decodeReport(payload: string): ReportContent {
+  const opened = openEnvelope(payload)
+  return contentOf(opened, decodeResult(opened.result))
+}
+
+function contentOf(
+  { offsetMs, about, skipped, outages }: z.infer<typeof envelope>,
+  result: StageResult,
+): ReportContent {
+  return { offsetMs, about, skipped, outages, result }
+}
+
+/** Undefined for a damaged report. The results of its stage say what is wrong with it. */
+export function ifReadable<T>(read: (payload: string) => T, payload: string): T | undefined {
+  try {
+    return read(payload)
+  } catch {
+    return undefined
+  }
+}
+
+/** When an agent started the stage, on its own clock, and its clock offset, ms. */
+export function beginningIn(payload: string): { startedAt: number; offsetMs: number } | undefined {
+  const opened = ifReadable(openEnvelope, payload)
+  const startedAt = opened && (opened.startedAt ?? ifReadable(decodeResult, opened.result)?.startedAt)
+  return opened === undefined || startedAt === undefined ? undefined : { startedAt, offsetMs: opened.offsetMs }
+}
+
+/** Reports of stages that were left out are short, so long ones needn't be read. */
+const SKIPPED_CHARS_MAX = 10_000
+
+/** Why the stage of a report was left out; undefined if it ran. */
+export function skippedIn(payload: string): string | undefined {
+  return payload.length > SKIPPED_CHARS_MAX ? undefined : ifReadable(openEnvelope, payload)?.skipped
+}
+
+/** Undefined if the report has none, or can't be read. */
+export function loadIn(payload: string): StepLoad | undefined {
+  return ifReadable(openEnvelope, payload)?.load
+}
+
+function openEnvelope(payload: string): z.infer<typeof envelope> {
+  let document: unknown
+  try {
+    document = JSON.parse(payload)
+  } catch (error) {
+    throw new IoError('BAD_RESULT', "Cannot read a report: it isn't JSON", { cause: error })
+  }
+  const parsed = envelope.safeParse(document)
+  if (parsed.success) return parsed.data
+  const [issue] = parsed.error.issues
+  throw new IoError('BAD_RESULT', `Cannot read a report: ${issue?.path.join('.')}: ${issue?.message}`)
+}

@@ -1,0 +1,35 @@
+/** What the targets of a plan are stored on, with the agents that agree about it. Pure. */
+
+import type { TargetOnStorage } from '../../model/mod.ts'
+import { memo } from './memo.ts'
+import type { PlanRecord, StageRecord } from './record.ts'
+
+const foundIn = memo(
+  ({ name, agents }: StageRecord) =>
+    agents.flatMap(({ agent, result }) =>
+      result.storage.map(({ created, ...storage }) => {
+        const target = { ...storage, createdBy: created ? name : null }
+        return { agent, target, key: JSON.stringify(target) }
+      }),
+    ),
+  (stage) => stage.version,
+)
+
+export function storageOf({ stages }: PlanRecord): TargetOnStorage[] {
+  const alike = Map.groupBy(
+    stages.flatMap((stage) => foundIn(stage)),
+    ({ key }) => key,
+  )
+  return [...alike.values()].flatMap((own) =>
+    own.slice(0, 1).map(({ target }) => ({ agents: [...new Set(own.map(({ agent }) => agent))], ...target })),
+  )
+}
+
+/** "/dev/sda1 (ext4, mounted at /mnt)". A folder that had to be created may mean that a disk isn't mounted. */
+export function describeStorage({ fileSystem, device, mountPoint, createdBy }: TargetOnStorage): string {
+  // For a disk such as /dev/sdb, the file system of /dev would be misleading.
+  if (fileSystem === 'devtmpfs') return 'devtmpfs: disks there are used directly, other files are in memory'
+  const mounted = mountPoint === '' ? '' : `, mounted at ${mountPoint}`
+  const place = fileSystem === '' ? 'an unknown file system' : `${device} (${fileSystem}${mounted})`
+  return createdBy === null ? place : `${place}; the folder was missing, and stage ${createdBy} created it`
+}

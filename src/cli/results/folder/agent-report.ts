@@ -1,0 +1,66 @@
+/** What an agent reported about a stage. All other results can be made from these files again. */
+
+import { readdir } from 'node:fs/promises'
+import path from 'node:path'
+import { z } from 'zod'
+import { describeFailure } from '../../shared/failure.ts'
+import { ResultsError } from './errors.ts'
+import { checkJson, readText } from './reader.ts'
+
+export interface AgentReport {
+  readonly agent: string
+  readonly sequence: number
+  /** It came after the barrier was released. */
+  readonly late: boolean
+  /** No decision contained it. */
+  readonly undelivered: boolean
+  /** Text of `encodeReport`. */
+  readonly payload: string
+}
+
+const agentReportSchema = z
+  .object({
+    agent: z.string().max(256),
+    sequence: z.number().int().min(1),
+    late: z.boolean(),
+    undelivered: z.literal(true).optional(),
+    report: z.unknown(),
+  })
+  .transform(
+    ({ report, undelivered = false, ...rest }): AgentReport => ({
+      ...rest,
+      undelivered,
+      payload: JSON.stringify(report),
+    }),
+  )
+
+export function agentReportText({ payload, undelivered, ...rest }: AgentReport): string {
+  const head = JSON.stringify({ ...rest, ...(undelivered ? { undelivered } : {}) })
+  // The payload is a large JSON document that was read before, so it is copied unchanged.
+  return `${head.slice(0, -1)},"report":${payload}}\n`
+}
+
+/** Paths in `dir` of all reports, by sequence: those of a long run don't fit into memory together. Throws ResultsError. */
+export async function reportFilesIn(dir: string): Promise<Map<number, string[]>> {
+  const agents = path.join(dir, 'agents')
+  const names = await readdir(agents, { recursive: true }).catch((error: unknown) => {
+    const { code, message } = describeFailure(error)
+    if (code === 'ENOENT') return []
+    throw new ResultsError('RESULTS_MISSING', `Cannot read ${agents}: ${message}`)
+  })
+  const files = names.filter((name) => /^\d+_.*_report\.json$/.test(path.basename(name))).sort()
+  return Map.groupBy(
+    files.map((name) => path.join('agents', name)),
+    (name) => Number.parseInt(path.basename(name), 10),
+  )
+}
+
+export async function readReports(dir: string, files: readonly string[]): Promise<AgentReport[]> {
+  return await Promise.all(
+    files.map(async (file) => checkJson(dir, file, agentReportSchema, await readText(path.join(dir, file), null))),
+  )
+}
+
+export async function readReportsOf(dir: string, sequence: number): Promise<AgentReport[]> {
+  return await readReports(dir, (await reportFilesIn(dir)).get(sequence) ?? [])
+}

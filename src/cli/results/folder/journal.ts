@@ -1,0 +1,200 @@
+/**
+ * What an agent writes while a plan runs: each decision with the reports as they arrived, appended to one file. It decodes
+ * nothing, so a barrier costs it next to no CPU time however many agents there are. All other files are made from the journal.
+ */
+
+import { rm, stat } from 'node:fs/promises'
+import path from 'node:path'
+import { z } from 'zod'
+import type { Decision, PeerId, StageReport, StartDecision } from '../../../barrier/mod.ts'
+import { type RunSummary, summarySchema } from '../../model/mod.ts'
+import { type DecisionLine, decisionLine, decisionLineSchema } from '../analysis/record.ts'
+import type { FailoverFolder, ResultsEnd, ResultsInit } from '../types.ts'
+import { agentReportText } from './agent-report.ts'
+import { agentFolder, stagePrefix, writeWhole } from './atomic-files.ts'
+import { JsonLog } from './growing-file.ts'
+import { OBSERVATIONS_MAX, type Observation, observationSchema } from './observed.ts'
+import {
+  checkJson,
+  linesIn,
+  type ResultFolder,
+  readDecisions,
+  readOutline,
+  readResults,
+  readSummary,
+  readText,
+} from './reader.ts'
+import { decisionOf, endOf, type Report, specOf, stageReport, startOf } from './restored.ts'
+import { ResultsSoFar } from './so-far.ts'
+import { openResults, ResultsFolder } from './writer.ts'
+
+const JOURNAL = 'journal.jsonl'
+
+const name = z.string().max(256)
+const report = z.object({ agent: name, sequence: z.number().int().min(1), payload: z.string() })
+
+/** One line. Reports stand before their decision, and only count once that is there too. */
+const entrySchema = z
+  .object({
+    run: z.string().max(1000),
+    report,
+    decision: decisionLineSchema.extend({ ready: z.array(name) }),
+    observation: observationSchema,
+    undelivered: report,
+    end: summarySchema.pick({ status: true, reason: true, unilateral: true }),
+  })
+  .partial()
+type Entry = z.infer<typeof entrySchema>
+
+export class Journal {
+  /** For the files that only this agent has. */
+  readonly folder: Pick<FailoverFolder, 'dir' | 'opLogFile' | 'keepWhole' | 'addLedger' | 'saveFailover'>
+  readonly #start: StartDecision
+  readonly #names: ReadonlyMap<PeerId, string>
+  readonly #journal: JsonLog<Entry>
+  /** Small, and read by those who only want to know how far a plan has come. */
+  readonly #decisionLog: JsonLog<DecisionLine>
+  #observations = 0
+
+  /** Creates the result folder. Throws ResultsError. */
+  static async open(init: ResultsInit): Promise<Journal> {
+    return new Journal(await openResults(init), init)
+  }
+
+  private constructor(folder: FailoverFolder, { runId, start }: ResultsInit) {
+    this.folder = folder
+    this.#start = start
+    this.#names = new Map(start.members.map(({ peer, name }) => [peer, name]))
+    this.#journal = new JsonLog(path.join(folder.dir, JOURNAL), true)
+    this.#decisionLog = new JsonLog(path.join(folder.dir, 'decisions.jsonl'), true)
+    this.#journal.waiting.push({ run: runId })
+  }
+
+  /** Call it in order of sequences, and wait for each call. Throws ResultsError. */
+  async record(decision: Decision, unilateral: boolean): Promise<void> {
+    const line = decisionLine(this.#start, decision, unilateral)
+    for (const one of decision.kind === 'start' ? [] : decision.reports)
+      this.#journal.waiting.push({ report: this.#reportOf(one) })
+    const ready = decision.kind === 'release' ? decision.ready.flatMap((peer) => this.#names.get(peer) ?? []) : []
+    this.#journal.waiting.push({ decision: { ...line, ready } })
+    this.#decisionLog.waiting.push(line)
+    await this.#save()
+  }
+
+  /** It is written with the next decision, or at the end. */
+  observe(observation: Observation): void {
+    this.#observations += 1
+    if (this.#observations <= OBSERVATIONS_MAX) this.#journal.waiting.push({ observation })
+  }
+
+  /** `undelivered`: reports that no decision contained. `self`: the name of this agent. Throws ResultsError. */
+  async end(end: ResultsEnd, undelivered: readonly StageReport[], self: string): Promise<void> {
+    const reports = undelivered.filter(({ peer }) => this.#names.has(peer)).map((one) => this.#reportOf(one))
+    this.#journal.waiting.push(...reports.map((one) => ({ undelivered: one })), { end })
+    await this.#save()
+    await this.folder.saveFailover()
+    // No other journal may have this report. As a file, it can be copied into the folder of any peer.
+    for (const own of reports.filter(({ agent }) => agent === self)) {
+      const prefix = stagePrefix(own.sequence, this.#start.spec.stages[own.sequence - 1]?.name ?? '')
+      const file = path.join(this.folder.dir, agentFolder(self), `${prefix}_report.json`)
+      await writeWhole(file, agentReportText({ ...own, late: false, undelivered: true }))
+    }
+  }
+
+  #reportOf({ peer, name, sequence, payload }: StageReport): Report {
+    return { agent: this.#names.get(peer) ?? name, sequence, payload }
+  }
+
+  async #save(): Promise<void> {
+    await this.#journal.flush()
+    await this.#decisionLog.flush()
+  }
+}
+
+interface Played {
+  readonly lines: readonly DecisionLine[]
+  readonly end: ResultsEnd
+  /** False if the agent was killed, or is still at work. */
+  readonly isClosed: boolean
+}
+
+async function* entriesIn(dir: string): AsyncGenerator<Entry> {
+  for await (const lines of linesIn(dir, JOURNAL))
+    for (const line of lines) yield checkJson(dir, JOURNAL, entrySchema, line)
+}
+
+/** Null if the folder has no journal with a start. */
+async function initOf(dir: string): Promise<ResultsInit | null> {
+  let runId = ''
+  for await (const { run, decision } of entriesIn(dir)) {
+    runId = run ?? runId
+    if (decision === undefined) continue
+    const yaml = await readText(path.join(dir, 'plan.yaml'), '')
+    const outline = await readOutline(dir, yaml, decision.members)
+    // Without an outline, only the decisions name the stages.
+    const spec = specOf(outline.stages.length === 0 ? await readDecisions(dir) : [], yaml, outline)
+    return { out: path.dirname(dir), runId, start: startOf(decision, spec), outline }
+  }
+  return null
+}
+
+/** One stage after another, because the reports of a long run don't fit into memory. */
+async function play(dir: string, { start }: ResultsInit, reader: ResultsFolder | ResultsSoFar): Promise<Played> {
+  const lines: DecisionLine[] = []
+  const reports: Report[] = []
+  for await (const entry of entriesIn(dir)) {
+    if (entry.report !== undefined) reports.push(entry.report)
+    if (entry.observation !== undefined) reader.observe(entry.observation)
+    if (entry.undelivered !== undefined) reader.addUndelivered(stageReport(entry.undelivered))
+    if (entry.end !== undefined) return { lines, end: entry.end, isClosed: true }
+    if (entry.decision === undefined) continue
+    const { ready, ...line } = entry.decision
+    lines.push(line)
+    const decision = line.sequence === 0 ? start : decisionOf(line, reports.splice(0), ready)
+    await reader.add(decision, line.unilateral === true, line.waitedMs ?? 0)
+  }
+  return { lines, end: endOf(dir, null, lines, start), isClosed: false }
+}
+
+/** Makes all files of a result folder but the page from its journal; null if it has none. Throws ResultsError. */
+export async function unpackJournal(dir: string): Promise<RunSummary | null> {
+  const init = await initOf(dir)
+  if (init === null) return null
+  const results = new ResultsFolder(dir, init)
+  try {
+    const { lines, end, isClosed } = await play(dir, init, results)
+    const summary = await results.finish(end)
+    // The agent may have been killed between its two files.
+    const logged = await readDecisions(dir).catch(() => [])
+    if (logged.length < lines.length)
+      await writeWhole(
+        path.join(dir, 'decisions.jsonl'),
+        lines.map((line) => `${JSON.stringify(line)}\n`),
+      )
+    if (isClosed) await rm(path.join(dir, JOURNAL), { force: true })
+    return summary
+  } finally {
+    await results.discardLogs()
+  }
+}
+
+/** The results of a folder that has a journal, and no summary or an older one; else null. It writes nothing. */
+async function inMemory(dir: string): Promise<{ results: ResultsSoFar; end: ResultsEnd } | null> {
+  const changed = async (file: string) => (await stat(path.join(dir, file)).catch(() => null))?.mtimeMs ?? 0
+  const init = (await changed(JOURNAL)) > (await changed('summary.json')) ? await initOf(dir) : null
+  if (init === null) return null
+  const results = new ResultsSoFar(init.runId, init.start, init.outline)
+  return { results, end: (await play(dir, init, results)).end }
+}
+
+/** The summary of a result folder, also if it only has a journal. Throws ResultsError. */
+export async function readAnySummary(dir: string): Promise<RunSummary> {
+  const read = await inMemory(dir)
+  return read === null ? await readSummary(dir) : read.results.summary(read.end)
+}
+
+/** The results in a folder, also if it only has a journal. Throws ResultsError. */
+export async function readAnyResults(dir: string): Promise<ResultFolder> {
+  const read = await inMemory(dir)
+  return read === null ? await readResults(dir) : read.results.folder(read.end)
+}

@@ -1,0 +1,174 @@
+/** Reads a result folder. Checks its files, which may be damaged, incomplete or malicious. */
+
+import { createReadStream } from 'node:fs'
+import { readFile, stat } from 'node:fs/promises'
+import path from 'node:path'
+import { setImmediate } from 'node:timers/promises'
+import { z } from 'zod'
+import { FORMAT, type Outline, outlineSchema, type RunSummary, summarySchema } from '../../model/mod.ts'
+import { describeFailure } from '../../shared/failure.ts'
+import { type DecisionLine, decisionLineSchema } from '../analysis/record.ts'
+import { isLatencyLogNote, type Latency, parseLatencyLine } from '../tables/latency-log.ts'
+import { PERF_LOG_HEAD, type PerfRow, perfRowReader } from '../tables/perf-log.ts'
+import { ResultsError } from './errors.ts'
+import { type Observation, observationSchema } from './observed.ts'
+import { outlineIn, upgraded } from './old-formats.ts'
+
+/** Of files that are kept in memory. */
+const FILE_BYTES_MAX = 256 * 1024 * 1024
+const CHUNK_BYTES = 1024 * 1024
+const LINE_CHARS_MAX = 16 * CHUNK_BYTES
+
+/** The results of a plan, as in its files. */
+export interface ResultFolder {
+  readonly summary: RunSummary
+  readonly decisions: readonly DecisionLine[]
+  readonly observed: readonly Observation[]
+  readonly perf: readonly PerfRow[]
+  readonly latencies: readonly Latency[]
+  /** YAML as submitted. */
+  readonly plan: string
+}
+
+/** All files except the summary may be missing: a plan that ended early has none. Throws ResultsError. */
+export async function readResults(dir: string): Promise<ResultFolder> {
+  const rest = await readRest(dir)
+  for (const name of ['perf_log.tsv', 'latency.hlog']) await checkSize(path.join(dir, name))
+  return {
+    ...rest,
+    perf: await all(perfRowsIn(dir, rest.summary.format)),
+    latencies: await all(latenciesIn(dir)),
+  }
+}
+
+/** Everything but the logs, which may be too large for memory. */
+export async function readRest(dir: string): Promise<Omit<ResultFolder, 'perf' | 'latencies'>> {
+  return {
+    summary: await readSummary(dir),
+    decisions: await readDecisions(dir),
+    observed: await readObserved(dir),
+    plan: await readText(path.join(dir, 'plan.yaml'), ''),
+  }
+}
+
+export async function all<T>(parts: AsyncIterable<readonly T[]>): Promise<T[]> {
+  const lists: (readonly T[])[] = []
+  for await (const part of parts) lists.push(part)
+  return lists.flat()
+}
+
+/** The rows of perf_log.tsv, some at a time. `format`: that of the folder. */
+export async function* perfRowsIn(dir: string, format: number): AsyncGenerator<PerfRow[]> {
+  const name = 'perf_log.tsv'
+  const read = perfRowReader(format)
+  let isHead = true
+  for await (const lines of linesIn(dir, name)) {
+    if (isHead && `${lines.shift()}\n` !== PERF_LOG_HEAD) damaged(dir, name, 'it is not a performance log')
+    isHead = false
+    yield lines.map((line) => read(line) ?? damaged(dir, name, 'a row is not complete'))
+  }
+}
+
+/** The histograms of latency.hlog, some at a time. */
+export async function* latenciesIn(dir: string): AsyncGenerator<Latency[]> {
+  const name = 'latency.hlog'
+  for await (const lines of linesIn(dir, name)) {
+    const entries = lines.filter((line) => !isLatencyLogNote(line))
+    yield entries.map((line) => parseLatencyLine(line) ?? damaged(dir, name, 'it is not a histogram log'))
+  }
+}
+
+/** About 1 MiB of lines at a time, without an incomplete last line. */
+export async function* linesIn(dir: string, name: string): AsyncGenerator<string[]> {
+  const file = path.join(dir, name)
+  let rest = ''
+  try {
+    for await (const chunk of createReadStream(file, { highWaterMark: CHUNK_BYTES, encoding: 'utf8' })) {
+      const lines = `${rest}${chunk}`.split('\n')
+      rest = lines.pop() ?? ''
+      if (rest.length > LINE_CHARS_MAX) damaged(dir, name, 'a line is too long')
+      if (lines.length > 0) yield lines
+      // Chunks of a cached file come without a pause.
+      await setImmediate()
+    }
+  } catch (error) {
+    if (describeFailure(error).code !== 'ENOENT') throw unreadable(file, error)
+  }
+}
+
+export async function readDecisions(dir: string): Promise<DecisionLine[]> {
+  return await readLines(dir, 'decisions.jsonl', decisionLineSchema)
+}
+
+export async function readObserved(dir: string): Promise<Observation[]> {
+  return await readLines(dir, 'observed.jsonl', observationSchema)
+}
+
+async function readLines<T>(dir: string, name: string, schema: z.ZodType<T>): Promise<T[]> {
+  const lines = (await readText(path.join(dir, name), '')).split('\n').slice(0, -1)
+  return lines.filter((line) => line !== '').map((line) => checkJson(dir, name, schema, line))
+}
+
+/** The summary in a result folder. Throws ResultsError if it isn't one, is damaged, or too new for this version. */
+export async function readSummary(dir: string): Promise<RunSummary> {
+  const text = await readText(path.join(dir, 'summary.json'), null)
+  const { format } = checkJson(dir, 'summary.json', z.object({ format: z.number() }), text)
+  if (format > FORMAT) {
+    throw new ResultsError('RESULTS_NEWER', `${dir} was written by a newer version of Paceline: update to open it`)
+  }
+  const summary = checkJson(dir, 'summary.json', summarySchema, text)
+  return format === FORMAT ? summary : upgraded(summary, text, await readText(path.join(dir, 'plan.yaml'), ''))
+}
+
+/** Folders of formats 1 and 2 have no such file. Then the outline is made from the plan and the names of its members. */
+export async function readOutline(dir: string, yaml: string, members: readonly string[]): Promise<Outline> {
+  const text = await readText(path.join(dir, 'outline.json'), '')
+  const agents = members.map((name) => ({ name }))
+  return text === '' ? outlineIn(yaml, agents) : checkJson(dir, 'outline.json', outlineSchema, text)
+}
+
+/** `absent`: returned if the file is missing; null if that is an error. */
+export async function readText(file: string, absent: string | null): Promise<string> {
+  await checkSize(file)
+  try {
+    return await readFile(file, 'utf8')
+  } catch (error) {
+    if (absent !== null && describeFailure(error).code === 'ENOENT') return absent
+    throw unreadable(file, error)
+  }
+}
+
+/** 0 if the system doesn't tell. Reading the file then says why. */
+export async function sizeOf(...file: string[]): Promise<number> {
+  return (await stat(path.join(...file)).catch(() => null))?.size ?? 0
+}
+
+async function checkSize(file: string): Promise<void> {
+  if ((await sizeOf(file)) <= FILE_BYTES_MAX) return
+  throw new ResultsError('RESULTS_DAMAGED', `${file} is too large to be a Paceline result file`)
+}
+
+function unreadable(file: string, error: unknown): ResultsError {
+  if (error instanceof ResultsError) return error
+  return new ResultsError(
+    'RESULTS_MISSING',
+    `${path.dirname(file)} is not a Paceline result folder (${describeFailure(error).message}): name the folder of one run, <out>/<run-id>-<plan>-<time>`,
+  )
+}
+
+export function checkJson<T>(dir: string, name: string, schema: z.ZodType<T>, text: string): T {
+  let document: unknown
+  try {
+    document = JSON.parse(text)
+  } catch (error) {
+    return damaged(dir, name, describeFailure(error).message)
+  }
+  const parsed = schema.safeParse(document)
+  if (parsed.success) return parsed.data
+  const [issue] = parsed.error.issues
+  return damaged(dir, name, `${issue?.path.join('.')}: ${issue?.message}`)
+}
+
+function damaged(dir: string, name: string, why: string): never {
+  throw new ResultsError('RESULTS_DAMAGED', `${path.join(dir, name)} is damaged: ${why}`)
+}

@@ -1,0 +1,37 @@
+/** The results of a running plan in memory, with the same content as its result folder. */
+
+import type { StartDecision } from '../../../barrier/mod.ts'
+import type { Outline, RunSummary } from '../../model/mod.ts'
+import { PlanRecord } from '../analysis/record.ts'
+import { summaryOf } from '../analysis/summary.ts'
+import { latenciesOf } from '../tables/latency-log.ts'
+import { perfRowsOf } from '../tables/perf-log.ts'
+import type { ResultsEnd } from '../types.ts'
+import { OBSERVATIONS_MAX, type Observation } from './observed.ts'
+import type { ResultFolder } from './reader.ts'
+
+export class ResultsSoFar extends PlanRecord {
+  readonly observed: Observation[] = []
+  readonly #runId: string
+
+  constructor(runId: string, start: StartDecision, outline: Outline) {
+    super(start, outline)
+    this.#runId = runId
+  }
+
+  /** False if there are too many already. */
+  observe(observation: Observation): boolean {
+    if (this.observed.length >= OBSERVATIONS_MAX) return false
+    this.observed.push(observation)
+    return true
+  }
+
+  summary(end: ResultsEnd): RunSummary {
+    return summaryOf(this, this.#runId, end)
+  }
+
+  folder(end: ResultsEnd, observed: readonly Observation[] = this.observed): ResultFolder {
+    const logs = { perf: perfRowsOf(this.stages), latencies: latenciesOf(this.stages) }
+    return { summary: this.summary(end), decisions: this.lines, observed, ...logs, plan: this.start.spec.yaml }
+  }
+}

@@ -1,0 +1,262 @@
+/**
+ * Writes the result folder of one plan while it runs. The work for each decision depends on its own stage only, not on the stages
+ * before it, and is done in short turns. What couldn't be written, because a disk was full, is written with the next decision.
+ */
+
+import path from 'node:path'
+import type { Decision, StageReport } from '../../../barrier/mod.ts'
+import type { Action, Ledger } from '../../../io/mod.ts'
+import type { Outline, RunSummary } from '../../model/mod.ts'
+import { Pauses } from '../../shared/yielding.ts'
+import { mergeAhead, mergedStats } from '../analysis/merged.ts'
+import {
+  type AgentStage,
+  type DecisionLine,
+  decisionLine,
+  figuredAgents,
+  type StageRecord,
+} from '../analysis/record.ts'
+import { readAhead } from '../analysis/stage-report.ts'
+import { secondsOf, summaryOfStage } from '../analysis/summary.ts'
+import { LATENCY_LOG_HEAD, latencyLines } from '../tables/latency-log.ts'
+import { PERF_LOG_HEAD, perfLines } from '../tables/perf-log.ts'
+import { totalLines } from '../tables/perf-total.ts'
+import { resultsTsv } from '../tables/tsv.ts'
+import type { FailoverFolder, PlanResults, ResultsEnd, ResultsInit } from '../types.ts'
+import { agentReportText, readReportsOf } from './agent-report.ts'
+import {
+  agentFolder,
+  type FileToWrite,
+  makeFolder,
+  newFolder,
+  safeName,
+  stagePrefix,
+  writeAllWhole,
+  writeWhole,
+} from './atomic-files.ts'
+import { FailoverLog } from './failover-log.ts'
+import { GrowingFile, JsonLog } from './growing-file.ts'
+import type { Observation } from './observed.ts'
+import { ResultsSoFar } from './so-far.ts'
+import { summaryText } from './summary-text.ts'
+
+/** Creates `<out>/<run-id>-<plan>-<UTC time>/` with the plan in it. Throws ResultsError. */
+export async function openResults(init: ResultsInit): Promise<FailoverFolder> {
+  const time = new Date().toISOString().replace(/[-:]|\.\d+/g, '')
+  const name = `${safeName(init.runId)}-${init.start.plan.number}-${time}`
+  const dir = await newFolder(path.resolve(init.out, name))
+  await writeWhole(path.join(dir, 'plan.yaml'), init.start.spec.yaml)
+  await writeOutline(dir, init.outline)
+  return new ResultsFolder(dir, init, true)
+}
+
+export async function writeOutline(dir: string, outline: Outline): Promise<void> {
+  await writeWhole(path.join(dir, 'outline.json'), `${JSON.stringify(outline)}\n`)
+}
+
+type How = Parameters<PlanResults['recordDecision']>[1]
+
+/** Reports of older stages are rare, so their results are read again if one comes. */
+const STAGES_REMEMBERED = 2
+
+/**
+ * summary.json contains all stages, so a large one is written less often: this many bytes per ms since the last time.
+ */
+const SUMMARY_BYTES_PER_MS = 2000
+
+export class ResultsFolder implements FailoverFolder {
+  readonly dir: string
+  readonly #record: ResultsSoFar
+  readonly #logs: Readonly<Record<'perf' | 'perfOfAll' | 'latencies', GrowingFile>> & {
+    readonly observed: JsonLog<Observation>
+    readonly decisions: JsonLog<DecisionLine>
+  }
+  readonly #failover: FailoverLog
+  readonly #undelivered: StageReport[] = []
+  /** Stages with results that aren't written yet. */
+  readonly #unsaved = new Set<StageRecord>()
+  /** Agents whose results are already in each log. */
+  readonly #logged = { perf: new WeakSet<AgentStage>(), latencies: new WeakSet<AgentStage>() }
+  /** Stages that are already in the log of all agents together. */
+  readonly #totalled = new WeakSet<StageRecord>()
+  readonly #saved = new WeakSet<AgentStage>()
+  #summaryDue = 0
+
+  /** Unless the folder `isNew`, its old logs stay until `finish` or `replaceLogs`. */
+  constructor(dir: string, { runId, start, outline }: ResultsInit, isNew = false) {
+    this.dir = dir
+    this.#record = new ResultsSoFar(runId, start, outline)
+    this.#logs = {
+      perf: new GrowingFile(path.join(dir, 'perf_log.tsv'), isNew, PERF_LOG_HEAD),
+      perfOfAll: new GrowingFile(path.join(dir, 'perf_log_all.tsv'), isNew, PERF_LOG_HEAD),
+      latencies: new GrowingFile(path.join(dir, 'latency.hlog'), isNew, LATENCY_LOG_HEAD),
+      observed: new JsonLog(path.join(dir, 'observed.jsonl'), isNew),
+      decisions: new JsonLog(path.join(dir, 'decisions.jsonl'), isNew),
+    }
+    this.#failover = new FailoverLog(dir)
+  }
+
+  async recordDecision(decision: Decision, { unilateral, waitedMs }: How): Promise<void> {
+    this.#logs.decisions.waiting.push(decisionLine(this.#record.start, decision, unilateral))
+    await this.add(decision, unilateral, waitedMs)
+    await this.#logs.observed.flush(true)
+    await this.#saveSummary({ status: 'running', reason: '', unilateral })
+    // Decisions are written last, so that the results of each recorded decision are complete.
+    await this.#logs.decisions.flush()
+  }
+
+  /** Only writes the files of stages: for a decision that is in decisions.jsonl already. */
+  async add(decision: Decision, unilateral: boolean, waitedMs: number): Promise<void> {
+    const reports = decision.kind === 'start' ? [] : decision.reports
+    await this.#remember(reports)
+    this.#changed(this.#record.add(decision, unilateral, waitedMs, await readAhead(reports, new Pauses())))
+    await this.#saveStages()
+  }
+
+  #changed(sequences: readonly number[]): void {
+    for (const stage of this.#record.stages) if (sequences.includes(stage.sequence)) this.#unsaved.add(stage)
+  }
+
+  /** Reads results again that were dropped from memory, for the stages of these reports. */
+  async #remember(reports: readonly StageReport[]): Promise<void> {
+    for (const sequence of new Set(reports.map((report) => report.sequence))) {
+      const stage = this.#record.stages.find((one) => one.sequence === sequence)
+      if (stage?.isForgotten !== true) continue
+      // If that fails, the late report is ignored: the results of the others matter more.
+      const kept = await readReportsOf(this.dir, sequence).catch(() => [])
+      this.#record.remember(stage, new Map(kept.map(({ agent, payload }) => [agent, payload])))
+    }
+  }
+
+  observe(observation: Observation): void {
+    if (this.#record.observe(observation)) this.#logs.observed.waiting.push(observation)
+  }
+
+  addUndelivered(report: StageReport): void {
+    this.#undelivered.push(report)
+  }
+
+  addLedger(ledger: Ledger): void {
+    this.#failover.addLedger(ledger)
+  }
+
+  addAction(sequence: number, action: Action): void {
+    this.#record.addAction(sequence, action)
+    this.#failover.addAction(sequence, action)
+  }
+
+  saveFailover(): Promise<void> {
+    return this.#failover.save()
+  }
+
+  async opLogFile(agent: string, name: string): Promise<string> {
+    const folder = path.join(this.dir, agentFolder(agent))
+    await makeFolder(folder)
+    return path.join(folder, name)
+  }
+
+  async keepWhole(agent: string, sequence: number, report: string): Promise<void> {
+    const name = `${stagePrefix(sequence, this.#record.start.spec.stages[sequence - 1]?.name ?? '')}_whole.json`
+    await writeWhole(path.join(this.dir, agentFolder(agent), name), report)
+  }
+
+  async finish(end: ResultsEnd): Promise<RunSummary> {
+    const undelivered = this.#undelivered.splice(0)
+    await this.#remember(undelivered)
+    this.#changed(undelivered.filter((report) => this.#record.addUndelivered(report)).map(({ sequence }) => sequence))
+    await this.#saveStages()
+    await this.#logs.observed.flush(true)
+    this.#summaryDue = 0
+    await this.#saveSummary(end)
+    await this.#failover.save()
+    await this.#logs.decisions.flush()
+    await this.replaceLogs()
+    return this.summary(end)
+  }
+
+  summary(end: ResultsEnd): RunSummary {
+    return this.#record.summary(end)
+  }
+
+  /** Replaces old logs with their new versions. */
+  async replaceLogs(): Promise<void> {
+    for (const log of Object.values(this.#logs)) await log.replace()
+  }
+
+  /** Removes new versions of logs that won't be finished. */
+  async discardLogs(): Promise<void> {
+    for (const log of Object.values(this.#logs)) await log.discard()
+  }
+
+  /** Stops at the first stage that can't be written, so that a full disk doesn't cost more time with each stage. */
+  async #saveStages(): Promise<void> {
+    for (const stage of this.#unsaved) {
+      await this.#saveStage(stage)
+      this.#unsaved.delete(stage)
+    }
+    const last = this.#record.stages.at(-1)?.sequence ?? 0
+    for (const stage of this.#record.stages.slice(-2 * STAGES_REMEMBERED)) {
+      const isOld = stage.sequence <= last - STAGES_REMEMBERED
+      if (isOld && !stage.isForgotten && !this.#unsaved.has(stage)) this.#record.forget(stage)
+    }
+  }
+
+  async #saveStage(stage: StageRecord): Promise<void> {
+    const pauses = new Pauses()
+    await mergeAhead(stage, pauses)
+    // The summary is kept, and needs data that is dropped below.
+    summaryOfStage(stage, this.#record)
+    for (const ledger of stage.agents.flatMap(({ result }) => result.ledgers ?? [])) this.addLedger(ledger)
+    await writeAllWhole(this.#stageFiles(stage), pauses)
+    for (const agent of stage.agents) this.#saved.add(agent)
+    const { perf, latencies } = this.#logged
+    const unlogged = (log: WeakSet<AgentStage>) => stage.agents.filter((agent) => !log.has(agent))
+    const [forPerf, forLatencies] = [unlogged(perf), unlogged(latencies)]
+    await this.#logs.perf.append(perfLines(stage.name, forPerf), pauses)
+    for (const agent of forPerf) perf.add(agent)
+    // Written only once, so an agent that reports later isn't included.
+    if (!this.#totalled.has(stage)) {
+      await this.#logs.perfOfAll.append(await totalLines(stage.name, figuredAgents(stage), pauses), pauses)
+    }
+    this.#totalled.add(stage)
+    await this.#logs.latencies.append(latencyLines(stage, forLatencies), pauses)
+    for (const agent of forLatencies) latencies.add(agent)
+    // Samples are the largest part of a result, and they are in the logs now.
+    for (const agent of stage.agents) agent.result = { ...agent.result, perf: [] }
+  }
+
+  *#stageFiles(stage: StageRecord): Generator<FileToWrite> {
+    const { sequence } = stage
+    const prefix = stagePrefix(sequence, stage.name)
+    yield this.#file(`${prefix}_results.tsv`, () => resultsTsv(mergedStats(stage), secondsOf(figuredAgents(stage))))
+    for (const one of stage.agents) {
+      if (this.#saved.has(one)) continue
+      const { agent, result, late, delivered, payload } = one
+      const name = `${agentFolder(agent)}/${prefix}`
+      yield this.#file(`${name}_report.json`, () =>
+        agentReportText({ agent, sequence, late, undelivered: !delivered, payload }),
+      )
+      yield this.#file(`${name}_results.tsv`, () => resultsTsv(result.stats, result.seconds))
+      if (result.fioJson) yield this.#file(`${name}_fio.json`, () => `${result.fioJson}\n`)
+      if (result.output !== '') yield this.#file(`${name}_output.txt`, () => result.output)
+    }
+  }
+
+  async #saveSummary(end: ResultsEnd): Promise<void> {
+    const now = performance.now()
+    if (now < this.#summaryDue) return
+    let bytes = 0
+    const parts = function* (summary: RunSummary): Generator<string> {
+      for (const part of summaryText(summary)) {
+        bytes += part.length
+        yield part
+      }
+    }
+    await writeWhole(path.join(this.dir, 'summary.json'), parts(this.summary(end)))
+    this.#summaryDue = now + bytes / SUMMARY_BYTES_PER_MS
+  }
+
+  #file(name: string, text: () => string): FileToWrite {
+    return { file: path.join(this.dir, name), text }
+  }
+}

@@ -1,0 +1,139 @@
+/** Says what a run that was cut short has left on the storage, and which command deletes it. Pure. */
+
+import path from 'node:path'
+import { someOf } from '../../barrier/mod.ts'
+import { kindOf } from '../../io/mod.ts'
+import { type Options, PORT_DEFAULT } from '../arguments/command-table.ts'
+import { flagWords } from '../arguments/parse-arguments.ts'
+import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
+import { kinds } from '../kinds/mod.ts'
+import type { Plan } from '../plan/mod.ts'
+import type { RunSummary, StageSummary } from '../results/mod.ts'
+import { EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
+import { formatBytes, plural } from '../shared/format.ts'
+import { printable, shellWord } from '../shared/width.ts'
+import type { SessionEnd } from './session.ts'
+
+/** The command line that started or followed the plan. */
+export type Started = Options<'run'> | Options<'submit'>
+
+/** Lines for people; none if the plan ended as it announced, or wrote nothing. */
+export function describeLeftovers(end: SessionEnd, runId: string, command: Started): string[] {
+  const { source: plan, summary } = end
+  const hasStarted = end.results !== null || summary !== null
+  if (plan === undefined || !hasStarted || end.exit === EXIT_OUT_OF_REACH) return []
+  // These volumes are deleted with their pods.
+  if ('storageClass' in command && command.storageClass !== null) return []
+  return [...leftToUser(plan, end), ...objectsLeft(plan, end, runId, command)]
+}
+
+/** What `--cleanup-run` can't find. */
+function leftToUser({ stages }: Plan, { status, summary }: SessionEnd): string[] {
+  if (status === 'completed' || summary === null) return []
+  const reached = stages.slice(0, summary.stages.length)
+  const uncleaned = reached.slice(reached.findLastIndex(({ cleans }) => cleans) + 1)
+  return [...Map.groupBy(uncleaned, ({ type }) => kinds[type].leaves)].flatMap(([leaves, own]) => {
+    const works = own.flatMap((stage) => summary.agents.map((agent) => stage.workFor(agent, summary.agents)))
+    const places = [...new Set(works.flatMap((work) => leaves?.places(work) ?? []))]
+    return places.length === 0 ? [] : printable(`${leaves?.what} stay: ${someOf(places)}. Delete them by hand.`)
+  })
+}
+
+function objectsLeft(plan: Plan, end: SessionEnd, runId: string, command: Started): string[] {
+  const { summary } = end
+  const agents = summary?.agents ?? ['']
+  const written = agents.flatMap((agent) => plan.placesFor(agent)).filter(({ writes }) => writes)
+  const places = [...new Set(written.map(({ uri }) => uri))].filter((uri) => kindOf(uri) !== 'nothing')
+  const amount = summary === null ? 'may have left objects' : amountLeft(plan, summary, end.status === 'completed')
+  if (places.length === 0 || amount === null) return []
+  const away = 'peer' in command && summary !== null && hasOwnFiles(plan, agents) ? lostAgents(summary) : []
+  const how = away.length === 0 ? 'To delete them:' : `To delete them, start ${someOf(away)} again, and run:`
+  const words = cleanupWords(end, runId, command, away.length > 0)
+  return [printable(`This run ${amount} in ${someOf(places)}. ${how}`), `  ${words.map(shellWord).join(' ')}`]
+}
+
+/** Null if nothing is left, or only what the plan was meant to leave. */
+function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): string | null {
+  // The plan has announced that these writes stay, or `leftToUser` names them.
+  const isKept = ({ sequence, kvCache }: StageSummary): boolean => {
+    const planned = plan.stages[sequence - 1]
+    const kind = planned && kinds[planned.type]
+    return kind?.leaves !== undefined || (kind?.keepsWrites === true && kvCache == null)
+  }
+  const cleanupAt = summary.stages.findLastIndex(
+    (stage) => plan.stages[stage.sequence - 1]?.cleans && hasCleaned(stage),
+  )
+  const sinceCleanup = summary.stages.slice(cleanupAt + 1).filter((stage) => !isKept(stage))
+  const cleans = plan.stages.slice(cleanupAt + 1).some(({ cleans }) => cleans)
+  if (!isCompleted || cleans) {
+    const hasWorked = sinceCleanup.some((stage) => !plan.stages[stage.sequence - 1]?.validates)
+    // Without a quorum, the stage that was running may be missing from the results.
+    const mayHaveWorked = summary.status === 'quorum_lost' && summary.stages.length > 0
+    if (hasWorked || mayHaveWorked) return amountOf(sinceCleanup, summary.agents, summary.status === 'quorum_lost')
+  }
+  // The others can't reach the files that a lost agent had on its own host.
+  const hostOf = (agent: string) => summary.machines.find(({ name }) => name === agent)?.host
+  const cleaners = summary.stages[cleanupAt]?.counted ?? []
+  const unreached = lostAgents(summary).filter((agent) => !cleaners.some((other) => hostOf(other) === hostOf(agent)))
+  if (cleanupAt < 0 || unreached.length === 0 || !hasOwnFiles(plan, summary.agents)) return null
+  return `${amountOf(summary.stages, unreached, true)} of ${someOf(unreached)}`
+}
+
+function hasCleaned({ outcome, agents, ops }: StageSummary): boolean {
+  const isWhole = agents.every(({ status, partial }) => status === 'ok' && !partial)
+  return outcome !== 'aborted' && outcome !== 'failed' && isWhole && ops.every(({ errors }) => errors === 0)
+}
+
+/** What these agents created and didn't delete. `hasGaps`: some of their work is in no result. */
+function amountOf(stages: readonly StageSummary[], names: readonly string[], hasGaps: boolean): string {
+  const figures = stages.flatMap(({ agents }) =>
+    agents.filter(({ name }) => names.includes(name)).flatMap(({ ops }) => ops),
+  )
+  const total = (kinds: readonly string[], field: 'count' | 'bytes'): number =>
+    figures.reduce((sum, one) => sum + (kinds.includes(one.op) ? one[field] : 0), 0)
+  const created = total(['put', 'copy'], 'count')
+  const objects = created - total(['delete'], 'count')
+  if (objects <= 0) return 'may have left objects'
+  const bytes = (total(['put', 'copy'], 'bytes') * objects) / created
+  const isShort = hasGaps || stages.some(({ missing }) => missing.length > 0)
+  return `has left ${isShort ? 'at least' : 'about'} ${plural(objects, 'object')} (${formatBytes(bytes)})`
+}
+
+function lostAgents({ stages }: RunSummary): string[] {
+  const names = stages.flatMap(({ excluded }) =>
+    excluded.filter(({ reason }) => reason !== 'failed' && reason !== 'straggler'),
+  )
+  const returned = stages.at(-1)?.counted ?? []
+  return [...new Set(names.map(({ name }) => name))].filter((name) => !returned.includes(name))
+}
+
+function hasOwnFiles({ stages }: Plan, [agent = '', ...others]: readonly string[]): boolean {
+  return stages.some((stage) => {
+    const work = stage.workFor(agent, [agent, ...others])
+    return 'sharing' in work && work.sharing === 'isolated'
+  })
+}
+
+/** It names the copy of the plan in the results, because the original may be a pipe, a temporary file, or edited by then. */
+function cleanupWords({ results, summary }: SessionEnd, runId: string, command: Started, needsAll: boolean): string[] {
+  const plan = results === null ? (command.plan ?? 'PLAN.yaml') : path.join(results.dir, 'plan.yaml')
+  const { secretFile } = command
+  const cleanupRun = command.cleanupRun ?? runId
+  const agents = summary?.agents.length.toString() ?? command.agents?.toString() ?? null
+  if ('peer' in command) {
+    const { peer, noMdns } = command
+    const flags = { cleanupRun, runId, peer, secretFile, noMdns, agents: needsAll ? agents : null }
+    return ['paceline', 'submit', plan, ...flagWords(flags)]
+  }
+  const { hosts, hostsFile, ssh, slurm, kubernetes, claim, mount, namespace, image, runAs } = command
+  const access = { secretFile, envFile: command.envFile, allow: command.allow, endpoint: command.endpoint }
+  const words = (where: object) => ['paceline', 'run', plan, ...flagWords({ cleanupRun, ...where, ...access })]
+  if (isSlurmTask(command)) return ['srun', `--nodes=${agents}`, ...words({})]
+  return words({
+    ...{ hosts, hostsFile, ssh, slurm, kubernetes, claim, mount, namespace, image },
+    nodes: slurm ? agents : null,
+    agents: kubernetes || !hasLauncher(command) ? agents : null,
+    runAs: runAs === null ? null : `${runAs.uid}:${runAs.gid}`,
+    port: command.port === PORT_DEFAULT ? null : `${command.port}`,
+  })
+}

@@ -1,0 +1,84 @@
+/** Shared by the commands that join a mesh. */
+
+import { stat } from 'node:fs/promises'
+import { tmpdir, userInfo } from 'node:os'
+import path from 'node:path'
+import { readText } from '../../io/mod.ts'
+import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
+import type { ClientFlags } from '../arguments/command-table.ts'
+import { waitForAgent } from '../control/follow.ts'
+import { PacelineError } from '../shared/errors.ts'
+import { describeFailure } from '../shared/failure.ts'
+import { ownVersion } from '../shared/version.ts'
+import { noPeerError } from './no-peer.ts'
+
+/** One folder per user: peers on one host find each other, but not those of other users. */
+export function rendezvousDir(): string {
+  // Not `userInfo`, which needs more of Deno's permissions.
+  return path.join(tmpdir(), `paceline-peers-${process.getuid?.() ?? userInfo().uid}`)
+}
+
+/**
+ * Null if `file` is null. Warns about a file that everybody can read. Throws a PacelineError `SECRET_UNREADABLE`, or a
+ * MeshError `MESH_SECRET` if the file doesn't contain a key.
+ */
+export async function readSecret(file: string | null): Promise<Uint8Array | null> {
+  if (file === null) return null
+  const { normalizeSecret } = await import('../../mesh/mod.ts')
+  return normalizeSecret(await readKeyFile(file), file)
+}
+
+async function readKeyFile(file: string): Promise<Uint8Array> {
+  try {
+    const { mode } = await stat(file)
+    if (process.getuid !== undefined && (mode & 0o004) !== 0) {
+      process.stderr.write(`warning: everybody on this host can read ${file}: run chmod 600 ${file}\n`)
+    }
+    return new TextEncoder().encode(await readText(file))
+  } catch (error) {
+    throw new PacelineError(
+      'SECRET_UNREADABLE',
+      `Cannot read the secret file: ${describeFailure(error).message}. "paceline keygen ${file}" creates one`,
+      { exitCode: 2 },
+    )
+  }
+}
+
+/**
+ * Joins a run as a client and waits until one of its peers is found; the caller closes the mesh. Throws a PacelineError
+ * with code `NO_PEER`. `secret`: its content, if it has been read already. `stop`: ends the search when it settles.
+ * `busyPeerMs`: further time for a peer of this host that is running but hasn't answered yet.
+ */
+export async function joinAsClient(
+  flags: ClientFlags & { readonly busyPeerMs?: number },
+  secret?: Uint8Array | null,
+  stop?: Promise<unknown>,
+): Promise<Mesh> {
+  const { createMesh } = await import('../../mesh/mod.ts')
+  const key = secret === undefined ? await readSecret(flags.secretFile) : secret
+  const mesh = await createMesh({
+    runId: flags.runId,
+    name: `client-${process.pid}`,
+    listen: [],
+    join: flags.peer,
+    secret: key,
+    insecure: false,
+    mdns: !flags.noMdns,
+    rendezvousDir: rendezvousDir(),
+    role: 'client',
+    version: ownVersion(),
+  })
+  const refused: Extract<MeshEvent, { type: 'refused' }>[] = []
+  const stopListening = mesh.onEvent((event) => {
+    if (event.type === 'trouble') process.stderr.write(`warning: ${event.error.message}\n`)
+    if (event.type === 'refused') refused.push(event)
+  })
+  const { wait, busyPeerMs = 0 } = flags
+  const isFound =
+    (await waitForAgent(mesh, wait, stop)) ||
+    (busyPeerMs > 0 && mesh.awaitsLocalPeer?.() === true && (await waitForAgent(mesh, busyPeerMs, stop)))
+  stopListening()
+  if (isFound) return mesh
+  await mesh.close()
+  throw noPeerError({ ...flags, hasSecret: key !== null, refused })
+}

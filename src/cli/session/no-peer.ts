@@ -1,0 +1,60 @@
+/** Explains why a command found no peer of its run: each address fails for a reason of its own, which needs its own remedy. */
+
+import type { MeshEvent } from '../../mesh/mod.ts'
+import type { ClientFlags } from '../arguments/command-table.ts'
+import { PacelineError } from '../shared/errors.ts'
+import { shortAddress } from './connection-problems.ts'
+
+type Refused = Extract<MeshEvent, { type: 'refused' }>
+type Problem = NonNullable<Refused['problem']>
+
+export interface Search extends Omit<ClientFlags, 'secretFile'> {
+  readonly hasSecret: boolean
+  /** What the mesh refused during the search. */
+  readonly refused: readonly Refused[]
+}
+
+export function noPeerError(search: Search): PacelineError {
+  return new PacelineError('NO_PEER', describeSearch(search), { exitCode: 4 })
+}
+
+/** Pure. */
+export function describeSearch(search: Search): string {
+  const { runId, peer: peers, wait, noMdns, refused } = search
+  const within = `within ${wait / 1000} s`
+  const otherRelease = refused.find(({ reason, expected }) => reason === 'hello' && expected.startsWith('Paceline '))
+  if (otherRelease !== undefined) {
+    return `A peer runs ${otherRelease.got}, but this command is ${otherRelease.expected}: install the same version everywhere`
+  }
+  const otherRun = refused.find(({ reason, expected }) => reason === 'hello' && expected === `run ${runId}`)
+  if (otherRun !== undefined) {
+    return `No peer of run "${runId}" found ${within}, but one of ${otherRun.got.replace(/^run (.*)$/, 'run "$1"')}: check --run-id`
+  }
+  if (peers.length === 0) {
+    const where = noMdns ? 'on this host' : 'on this host or by multicast DNS'
+    return (
+      `No peer of run "${runId}" found ${where} ${within}. Is a "paceline node --run-id ${runId}" running, by the same user, ` +
+      'with the same secret? Name a peer on another host with --peer HOST:PORT'
+    )
+  }
+  const reasons = peers.map((address) => {
+    const failure = refused.findLast(({ reason, from }) => reason === 'join' && from === address)
+    return `${shortAddress(address)}: ${remedies[failure?.problem ?? 'unknown'](search)}`
+  })
+  return `No peer of run "${runId}" found ${within}. ${reasons.join('; ')}`
+}
+
+const remedies: Readonly<Record<Problem, (search: Search) => string>> = {
+  refused: () => 'connection refused. Nothing listens there: start the node, or check the port',
+  no_answer: () => 'no answer. A firewall drops the packets, or the host is down',
+  no_route: () => 'no route to this address. Use one that this host can reach',
+  name_not_found: () => 'name not found. Check the spelling, or use the IP address',
+  other_peer: () =>
+    'this is the address of the command itself, or of a peer with another ID. Check the port and the ID',
+  handshake: ({ hasSecret }) =>
+    hasSecret
+      ? 'the peer has another secret, or none. Use the same --secret-file everywhere'
+      : 'the peer needs a secret. Use its --secret-file',
+  unknown: () =>
+    'it did not answer as a peer of this run. Is it overloaded, or does it have another secret or version?',
+}

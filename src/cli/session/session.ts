@@ -1,0 +1,436 @@
+/** Submits one plan for a person: shows its progress, writes the results, reports how it ended. */
+
+import { barrierLimits, type PeerId, type PlanStatus, type StageReport } from '../../barrier/mod.ts'
+import type { Action } from '../../io/mod.ts'
+import type { Mesh } from '../../mesh/mod.ts'
+import type { NodeDocument } from '../control/client-protocol.ts'
+import { Collector, stoppedBy } from '../control/collect.ts'
+import { type FollowEnd, followPlan } from '../control/follow.ts'
+import { describeGathering, type Gathering } from '../control/gathering.ts'
+import {
+  newPlanView,
+  type PlanView,
+  stageViews,
+  withDecision,
+  withDigest,
+  withEnd,
+  withLeader,
+  withLeaderless,
+  withProgress,
+} from '../control/progress.ts'
+import { TimedCommands } from '../control/timed-commands.ts'
+import { newSubmission } from '../control/trace-parent.ts'
+import { exitOf } from '../model/mod.ts'
+import { describedOutline, type Plan } from '../plan/mod.ts'
+import { writeReport } from '../report/mod.ts'
+import type { FailoverFolder } from '../results/mod.ts'
+import {
+  openResults,
+  type PlanEnd,
+  type PlanResults,
+  ResultsSoFar,
+  type RunSummary,
+  rewindResults,
+} from '../results/mod.ts'
+import { atMost } from '../shared/at-most.ts'
+import { PacelineError } from '../shared/errors.ts'
+import { EXIT_INTERRUPTED, EXIT_OF_STATUS, EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
+import { describeFailure } from '../shared/failure.ts'
+import { wantsColor } from '../shared/paint.ts'
+import { type ProgressDisplay, showProgress } from '../terminal/mod.ts'
+import type { Killed } from './kill.ts'
+import type { StopSignals } from './signals.ts'
+
+export interface SessionOptions {
+  readonly mesh: Mesh
+  readonly runId: string
+  readonly plan: Plan
+  readonly agents: number | null
+  /** Names of the agents that were started for this plan. */
+  readonly names?: readonly string[]
+  /** The submission of a plan that was submitted before, and is only followed; null: submit this one. */
+  readonly attachedTo: string | null
+  readonly detach: boolean
+  /** Parent of the result folder. Unused with `detach`. */
+  readonly out: string
+  /** Show no progress: the caller prints one document at the end. */
+  readonly quiet: boolean
+  /** The first aborts the plan cleanly, the second ends the session at once. */
+  readonly signals: Pick<StopSignals, 'first' | 'second'>
+  /** What the results say after the first one. Default: Ctrl-C. */
+  readonly stopReason?: string
+  readonly onView?: (view: PlanView) => void
+  /** Agents that can't be reached are looked for as long as the plan can run, not just for a minute. */
+  readonly isPatient: boolean
+  /** Ctrl-C before the plan is accepted quits at once (the peers are our own). */
+  readonly quitBeforeStart: boolean
+  /** Resolves if no agent can be reached any more, or all have ended. If it rejects, so does the session. */
+  readonly cutOff?: Promise<'unreachable' | 'ended'>
+  /** The command that fetches the results later. Default: `submit --attach`. */
+  readonly attachWith?: string
+  readonly onStarted: () => void
+}
+
+type DecisionDocument = Extract<NodeDocument, { type: 'decision' }>
+
+export interface SessionEnd {
+  readonly status: PlanStatus | 'accepted' | 'rejected' | 'lost' | 'interrupted'
+  readonly plan: number
+  readonly reason: string
+  readonly unilateral: boolean
+  readonly exit: number
+  /** Null with `detach`, or if none could be written. */
+  readonly results: Pick<PlanResults, 'dir'> | null
+  /** They contain all that is known of the plan, up to its end. */
+  readonly isWhole: boolean
+  readonly summary: RunSummary | null
+  readonly source?: Plan
+  /** Only with `--kill`. Null if nobody was killed. */
+  readonly killed?: Killed | null
+}
+
+/** The end of a session that was cancelled before a peer was asked for anything. */
+export const QUIT_BY_HAND: SessionEnd = {
+  plan: 0,
+  status: 'interrupted',
+  reason: 'cancelled (Ctrl-C)',
+  unilateral: false,
+  exit: EXIT_INTERRUPTED,
+  results: null,
+  isWhole: false,
+  summary: null,
+}
+
+/** A stage whose duration nobody knows is given this long. */
+const UNTIMED_STAGE_MS = 60 * 60 * 1000
+
+/** How long a plan can take until its end, as far as it says so. */
+function longestRunMs({ stages }: Plan): number {
+  return stages.reduce((sum, { expectedSeconds, timeoutMs, spec }) => {
+    const workMs = expectedSeconds === null ? (timeoutMs ?? UNTIMED_STAGE_MS) : expectedSeconds * 1000
+    return sum + workMs + spec.barrier.barrierTimeoutMs
+  }, 0)
+}
+
+export async function followSession(options: SessionOptions): Promise<SessionEnd> {
+  const session = new Session(options)
+  return { ...(await session.run()), source: options.plan }
+}
+
+class Session {
+  readonly #options: SessionOptions
+  readonly #display: ProgressDisplay
+  #view: PlanView
+  #results: FailoverFolder | null = null
+  readonly #commands: TimedCommands
+  /** What they did, by the sequence of their stage. */
+  readonly #actions: (readonly [number, Action])[] = []
+  #decisions: DecisionDocument[] = []
+  readonly #submission: string
+  readonly #collector: Collector
+  /** No stage will start any more. */
+  readonly #isOver = Promise.withResolvers<void>()
+  /** Reports that no decision contained, received from the agents themselves. */
+  #undelivered: StageReport[] = []
+  /** Number of the plan; 0 until it is accepted. */
+  #accepted = 0
+  #written: Promise<void> = Promise.resolve()
+  #isUnwritten = false
+  /** What was shown last about missing agents. */
+  #gathering: string | null = null
+  /** People were told that no agent answers. */
+  #isOutOfReach = false
+
+  constructor(options: SessionOptions) {
+    this.#options = options
+    this.#submission = options.attachedTo ?? newSubmission(process.env)
+    this.#commands = new TimedCommands(options.plan, options.runId, (...done) => this.#keepAction(...done))
+    this.#collector = new Collector(options.mesh, this.#submission, (report) => this.#keep(report))
+    this.#view = newPlanView(options.runId, stageViews(options.plan.outline), Date.now())
+    const isTerminal = process.stderr.isTTY === true && process.env.TERM !== 'dumb'
+    const mode = options.quiet ? 'silent' : isTerminal ? 'live' : 'plain'
+    this.#display = showProgress(process.stderr, this.#view, { mode, color: wantsColor(isTerminal, process.env) })
+  }
+
+  async run(): Promise<SessionEnd> {
+    const { mesh, plan, agents, detach, signals, attachedTo, isPatient } = this.#options
+    const abort = new AbortController()
+    let hasEnded = false
+    void signals.first.then(() => {
+      if (attachedTo !== null || hasEnded) return
+      this.#display.print('aborting the plan; press Ctrl-C again to quit at once')
+      this.#commands.cancel()
+      abort.abort(this.#options.stopReason ?? QUIT_BY_HAND.reason)
+    })
+    const following = followPlan({
+      mesh,
+      plan: { yaml: plan.yaml, agents, submission: this.#submission, isAccepted: attachedTo !== null },
+      ...(isPatient ? { patienceMs: longestRunMs(plan) } : {}),
+      detach,
+      abortPlan: abort.signal,
+      isUnwanted: () => hasEnded,
+      onDocument: (document, from) => this.#take(document, from.peerId),
+      onOverruled: (sequence) => this.#goBack(sequence),
+      onSilent: (names) => {
+        this.#isOutOfReach = true
+        this.#display.print(`no answer from ${names.join(', ')} (overloaded, or the network is down); still trying`)
+      },
+      onWaiting: (name) =>
+        this.#display.print(`${name} is still running the plan; waiting for the results of its group`),
+    })
+    try {
+      const ended = following.then((end) => this.#collector.done().then(() => end))
+      const end = await Promise.race([ended, signals.second, this.#earlyQuit(), this.#cutOffEnd()])
+      if (typeof end === 'string') return { ...QUIT_BY_HAND, plan: this.#accepted, results: this.#results }
+      await this.#commands.finish()
+      await this.#written
+      this.#askMembers()
+      const closed = await this.#close(end)
+      await Promise.race([this.#collector.done(), signals.second])
+      return abort.signal.aborted && closed.exit !== 0 ? { ...closed, exit: EXIT_INTERRUPTED } : closed
+    } finally {
+      hasEnded = true
+      this.#commands.cancel()
+      this.#display.close()
+    }
+  }
+
+  async #cutOffEnd(): Promise<FollowEnd> {
+    const how = await (this.#options.cutOff ?? new Promise<never>(() => {}))
+    return { kind: 'lost', silent: this.#accepted === 0 || how === 'ended' ? [] : (this.#options.names ?? []) }
+  }
+
+  /** Waits until the members have written their result folders. Their reports come too late for our own results. */
+  #askMembers(): void {
+    const members = new Set(this.#decisions[0]?.decision.members.map(({ peer }) => peer))
+    for (const { peerId, connected } of this.#options.mesh.peers()) {
+      if (connected && members.has(peerId)) this.#collector.ask(peerId)
+    }
+  }
+
+  #earlyQuit(): Promise<string> {
+    return new Promise((resolve) => {
+      void this.#options.signals.first.then((signal) => {
+        const { quitBeforeStart, attachedTo } = this.#options
+        if (attachedTo !== null || (quitBeforeStart && this.#view.plan === 0)) resolve(signal)
+      })
+    })
+  }
+
+  #take(document: NodeDocument, from: PeerId): void {
+    const now = Date.now()
+    if (this.#isOutOfReach) this.#display.print('connected again')
+    this.#isOutOfReach = false
+    switch (document.type) {
+      case 'outcome':
+        if (document.outcome.status === 'accepted') {
+          this.#options.onStarted()
+          this.#accepted = document.outcome.plan.number
+          this.#display.print(`plan ${document.outcome.plan.number} of ${this.#options.runId} accepted`)
+        }
+        return
+      case 'decision':
+        this.#accepted = document.decision.plan.number
+        this.#decisions.push(document)
+        // The process that submitted the plan may have run some of them already.
+        if (this.#options.attachedTo === null) this.#commands.decided(document.decision)
+        for (const peer of stoppedBy(document.decision)) this.#collector.ask(peer)
+        this.#show(withDecision(this.#view, document.decision, document.unilateral, now))
+        this.#write(document)
+        return
+      case 'digest':
+        return this.#show(withDigest(this.#view, document.digest))
+      case 'progress':
+        this.#commands.progressed(document.sequence, document.progress.seconds)
+        return this.#show(withProgress(this.#view, document.peer, document.sequence, document.progress))
+      case 'leader':
+        return this.#show(withLeader(this.#view, document.name))
+      case 'alive':
+        this.#showGathering(document.gathering)
+        return this.#show(withLeaderless(this.#view, document.leaderless))
+      case 'finished':
+        // Ask now: it may be gone by the time the others have reported how the plan ended.
+        if (document.status === 'quorum_lost') this.#collector.ask(from)
+        return
+      case 'ledger':
+        this.#written = this.#written.then(() => this.#results?.addLedger(document.ledger))
+        return
+      case 'observed':
+        this.#written = this.#written.then(() => this.#results?.observe(document.observation))
+        return
+      default:
+        return
+    }
+  }
+
+  /** Says who is missing, once per change. */
+  #showGathering(gathering: Gathering | undefined): void {
+    const text = gathering === undefined ? null : describeGathering(gathering, this.#options.names)
+    if (text !== null && text !== this.#gathering) this.#display.print(text)
+    this.#gathering = text ?? this.#gathering
+  }
+
+  #keepAction(sequence: number, action: Action): void {
+    this.#written = this.#written.then(() => {
+      this.#actions.push([sequence, action])
+      this.#results?.addAction(sequence, action)
+    })
+  }
+
+  #keep(report: StageReport): void {
+    if (report.sequence >= 1 && report.sequence <= this.#view.stages.length) this.#undelivered.push(report)
+  }
+
+  #show(view: PlanView): void {
+    if (view !== this.#view) this.#options.onView?.(view)
+    this.#view = view
+    this.#display.update(view)
+  }
+
+  /** Discards what one peer decided alone after `sequence`. */
+  #goBack(sequence: number): void {
+    this.#display.print(
+      'The other peers are back and continued as a group; discarding the results of the peer that ran alone',
+    )
+    this.#decisions = this.#decisions.filter(({ decision }) => decision.sequence <= sequence)
+    this.#undelivered = this.#undelivered.filter((report) => report.sequence <= sequence)
+    const kept = [...this.#decisions]
+    const now = Date.now()
+    let view = newPlanView(this.#options.runId, this.#view.stages, now)
+    for (const { decision, unilateral } of kept) view = withDecision(view, decision, unilateral, now)
+    this.#show(view)
+    const [start] = kept
+    if (start?.decision.kind !== 'start') return
+    const { out, runId, plan } = this.#options
+    const init = { out, runId, start: start.decision, outline: describedOutline(plan, start.decision.members) }
+    this.#written = this.#written.then(async () => {
+      try {
+        if (this.#results !== null) this.#results = await rewindResults(this.#results.dir, init, kept)
+      } catch (error) {
+        this.#unwritten('could not write the results', error)
+      }
+    })
+  }
+
+  #write(document: DecisionDocument): void {
+    const { decision } = document
+    // Agents on this host may be starting the next stage: leave them the disk and CPU.
+    const notBefore = performance.now() + barrierLimits.startLeadMaxMs
+    if (decision.kind === 'abort' || decision.sequence >= this.#options.plan.stages.length) this.#isOver.resolve()
+    this.#written = this.#written.then(async () => {
+      await atMost(Math.max(0, notBefore - performance.now()), this.#isOver.promise)
+      try {
+        if (this.#results === null) await this.#open(decision.sequence)
+        else await record(this.#results, document)
+      } catch (error) {
+        this.#unwritten('could not write the results', error)
+      }
+    })
+  }
+
+  /** Also after an earlier attempt failed, for example because the disk was full: with all decisions up to `sequence`. */
+  async #open(sequence: number): Promise<void> {
+    const { out, runId, plan } = this.#options
+    const documents = this.#decisions.filter(({ decision }) => decision.sequence <= sequence)
+    const start = documents[0]?.decision
+    if (start?.kind !== 'start') return
+    const results = await openResults({ out, runId, start, outline: describedOutline(plan, start.members) })
+    this.#results = results
+    for (const done of this.#actions) results.addAction(...done)
+    let failure: unknown = null
+    for (const document of documents) {
+      // Results that can't be written now are written with the next decision.
+      await record(results, document).catch((error: unknown) => {
+        failure = error
+      })
+    }
+    if (failure !== null) throw failure
+  }
+
+  /** The same results without a folder. */
+  #inMemory(end: PlanEnd): RunSummary | null {
+    const start = this.#decisions[0]?.decision
+    if (start?.kind !== 'start') return null
+    const results = new ResultsSoFar(this.#options.runId, start, describedOutline(this.#options.plan, start.members))
+    for (const { decision, unilateral, waitedMs } of this.#decisions) results.add(decision, unilateral, waitedMs)
+    for (const done of this.#actions) results.addAction(...done)
+    for (const report of this.#undelivered) results.addUndelivered(report)
+    return results.summary(end)
+  }
+
+  #unwritten(what: string, error: unknown): void {
+    const message = `${what}: ${describeFailure(error).message}`
+    if (this.#options.quiet) process.stderr.write(`paceline: ${message}\n`)
+    else this.#display.print(message)
+    this.#isUnwritten = true
+  }
+
+  async #close(end: FollowEnd): Promise<SessionEnd> {
+    const plan = this.#accepted
+    const { unilateral } = this.#view
+    const nothing = { plan, unilateral, results: this.#results, isWhole: false, summary: null }
+    switch (end.kind) {
+      case 'accepted':
+        return { ...nothing, status: 'accepted', reason: '', exit: 0 }
+      case 'rejected': {
+        const { outcome } = end
+        if (outcome.status !== 'busy') return { ...nothing, status: 'rejected', reason: outcome.detail, exit: 1 }
+        const what = outcome.plan === null ? outcome.detail : `busy with plan ${outcome.plan.number}`
+        const reason = `the run is ${what}; see "paceline status", and submit again once it has ended`
+        return { ...nothing, status: 'rejected', reason, exit: 4 }
+      }
+      case 'error':
+        throw new PacelineError(end.code, end.message, { exitCode: end.exit })
+      case 'lost': {
+        if (end.silent.length > 0 && plan !== 0) return { ...nothing, ...this.#outOfReach(end.silent) }
+        const reason =
+          end.silent.length === 0
+            ? 'lost all peers before the plan had ended'
+            : `no answer from ${end.silent.join(', ')} for a minute, although connected; see "paceline status"`
+        const summary = await this.#finish('quorum_lost', reason, unilateral)
+        return { ...nothing, status: 'lost', reason, exit: plan === 0 ? 4 : EXIT_OF_STATUS.quorum_lost, summary }
+      }
+      case 'finished': {
+        const { status, reason, unilateral } = end
+        this.#show(withEnd(this.#view, status, reason, unilateral))
+        const summary = await this.#finish(status, reason, unilateral)
+        // Missing results are a failure even if the plan completed.
+        const exit = status === 'completed' && this.#isUnwritten ? 1 : exitOf(status, summary?.verdict)
+        const isWhole = this.#results !== null && !this.#isUnwritten
+        return { plan, status, reason, unilateral, exit, results: this.#results, isWhole, summary }
+      }
+    }
+  }
+
+  /** The plan may well complete: its results aren't marked as ended. */
+  #outOfReach(names: readonly string[]): Pick<SessionEnd, 'status' | 'reason' | 'exit'> {
+    const { runId, attachWith = `paceline submit --attach --run-id ${runId}` } = this.#options
+    const reason = `no connection to ${names.join(', ')}; the plan may still be running. "${attachWith}" fetches its results`
+    return { status: 'lost', reason, exit: EXIT_OUT_OF_REACH }
+  }
+
+  async #finish(status: PlanStatus, reason: string, unilateral: boolean): Promise<RunSummary | null> {
+    const end = { status, reason, unilateral }
+    if (this.#results === null) {
+      await this.#open(Number.POSITIVE_INFINITY).catch((error) => {
+        this.#unwritten('could not write the results; every agent has them in its own result folder', error)
+      })
+    }
+    const results = this.#results
+    if (results === null) return this.#inMemory(end)
+    for (const report of this.#undelivered) results.addUndelivered(report)
+    try {
+      await results.finish(end)
+      await writeReport(results.dir)
+      // What failed earlier is written now.
+      this.#isUnwritten = false
+    } catch (error) {
+      this.#unwritten('could not complete the results', error)
+    }
+    return results.summary(end)
+  }
+}
+
+async function record(results: PlanResults, { decision, unilateral, waitedMs }: DecisionDocument): Promise<void> {
+  await results.recordDecision(decision, { unilateral, waitedMs })
+}

@@ -1,0 +1,68 @@
+/**
+ * Shows the progress of a plan on standard error: a live block on a terminal, else plain lines, or nothing if silent.
+ *
+ * ```ts
+ * const progress = showProgress(process.stderr, view, { mode: 'live', color: true })
+ * progress.update(nextView)
+ * progress.close()
+ * ```
+ */
+
+import type { PlanView } from '../control/progress.ts'
+import { LiveBlock, type TerminalStream } from './live-block.ts'
+import { renderBlock } from './live-lines.ts'
+import { PLAIN_INTERVAL_MS, plainChanges, plainPauseMs, plainStart, plainStatus } from './plain-lines.ts'
+
+export { showSpinner } from './spinner.ts'
+
+export interface ProgressDisplay {
+  update(view: PlanView): void
+  /** Prints a permanent line. */
+  print(text: string): void
+  close(): void
+}
+
+export interface DisplayOptions {
+  readonly mode: 'live' | 'plain' | 'silent'
+  readonly color: boolean
+}
+
+export function showProgress(stream: TerminalStream, first: PlanView, options: DisplayOptions): ProgressDisplay {
+  if (options.mode === 'silent') return { update: () => {}, print: () => {}, close: () => {} }
+  return options.mode === 'live' ? showLive(stream, first, options.color) : showPlain(stream, first)
+}
+
+function showLive(stream: TerminalStream, first: PlanView, color: boolean): ProgressDisplay {
+  let view = first
+  const block = new LiveBlock(stream, (width) => renderBlock(view, { width, color, now: Date.now() }))
+  return {
+    update: (next) => {
+      const notes = plainChanges(view, next)
+      view = next
+      if (notes.length > 0) block.print(notes.join('\n'))
+    },
+    print: (text) => block.print(text),
+    close: () => block.close(),
+  }
+}
+
+function showPlain(stream: TerminalStream, first: PlanView): ProgressDisplay {
+  let view = first
+  let written = { openedAt: 0, at: 0 }
+  const timer = setInterval(() => {
+    const now = Date.now()
+    const { openedAt } = view
+    if (written.openedAt === openedAt && now - written.at < plainPauseMs(now - openedAt)) return
+    written = { openedAt, at: now }
+    stream.write(`${plainStatus(view, now)}\n`)
+  }, PLAIN_INTERVAL_MS)
+  timer.unref()
+  return {
+    update: (next) => {
+      for (const line of [...plainChanges(view, next), ...plainStart(view, next)]) stream.write(`${line}\n`)
+      view = next
+    },
+    print: (text) => stream.write(`${text}\n`),
+    close: () => clearInterval(timer),
+  }
+}

@@ -1,0 +1,102 @@
+/** Progress as plain lines: when a stage starts or ends, and every few seconds in between. Pure. */
+
+import { someOf } from '../../barrier/mod.ts'
+import { describeLeaderless } from '../control/leaderless.ts'
+import { namesIn, type PlanView, type Totals, totalsOf } from '../control/progress.ts'
+import { slowAgentsNow } from '../report/mod.ts'
+import { formatBytes, formatCount, formatRate, formatSeconds } from '../shared/format.ts'
+import { printable } from '../shared/width.ts'
+
+/** Shown between the end of the last stage and the end of the plan. */
+export const AFTER_THE_LAST = 'All stages done. Writing results…'
+
+/** Between two status lines at first. */
+export const PLAIN_INTERVAL_MS = 5000
+const PLAIN_PAUSE_MAX_MS = 600_000
+/** More agents than this share a line. */
+const NAMED_MAX = 3
+
+/** Long stages get fewer lines: one each time that a twentieth more has passed, at least every 10 minutes. */
+export function plainPauseMs(elapsedMs: number): number {
+  // Timers come a little early or late.
+  return Math.min(PLAIN_PAUSE_MAX_MS, elapsedMs / 20) - PLAIN_INTERVAL_MS / 10
+}
+
+/** Lines about what changed between two views; empty if nothing important did. */
+export function plainChanges(before: PlanView, after: PlanView): string[] {
+  const lines: string[] = []
+  if (before.leader !== '' && after.leader !== '' && before.leader !== after.leader) {
+    lines.push(`${after.leader} took over from ${before.leader} as leader`)
+  }
+  if (after.leaderless !== null && before.leaderless === null) lines.push(describeLeaderless(after.leaderless))
+  if (after.unilateral && !before.unilateral) lines.push('Continuing without a quorum; the results will say so')
+  lines.push(...agentChanges(before, after))
+  if (after.sequence !== before.sequence && after.skipped !== '') {
+    lines.push(
+      `stage ${before.sequence} (${stageName(before, before.sequence)}): left out: ${printable(after.skipped)}`,
+    )
+  }
+  return lines
+}
+
+function agentChanges(before: PlanView, after: PlanView): string[] {
+  const old = new Map(before.agents.map(({ peer, state }) => [peer, state]))
+  const changed = after.agents.filter(({ peer, state }) => state !== old.get(peer))
+  const groups = [
+    ['was lost', 'were lost', changed.filter(({ state }) => state === 'dead')],
+    [
+      'is back',
+      'are back',
+      changed.filter(({ peer, state }) => old.get(peer) === 'dead' && (state === 'working' || state === 'ready')),
+    ],
+    ['was excluded', 'were excluded', changed.filter(({ state }) => state === 'excluded')],
+    ['failed', 'failed', changed.filter(({ state }) => state === 'failed')],
+  ] as const
+  return groups.flatMap(([one, many, agents]) => {
+    const names = agents.map(({ name }) => name)
+    return names.length > NAMED_MAX
+      ? `${names.length} agents ${many}: ${someOf(names)}`
+      : names.map((name) => `${name} ${one}`)
+  })
+}
+
+/** "a (-41%)" for each running agent that is far below the median, the slowest first. */
+export function slowIn({ agents, stages, sequence }: PlanView): string[] {
+  return slowAgentsNow(agents, stages[sequence - 1]?.isUneven).map(({ name, percent }) => `${name} (-${percent}%)`)
+}
+
+/** Says which stage has started, if another one has. */
+export function plainStart(before: PlanView, after: PlanView): string[] {
+  const name = stageName(after, after.sequence)
+  if (after.sequence === before.sequence || name === '') return []
+  const agents = before.sequence === 0 ? ` on ${someOf(after.agents.map((agent) => agent.name))}` : ''
+  return [`stage ${after.sequence} of ${after.stages.length} (${name}): started${agents}`]
+}
+
+export function ratesOf({ opsPerSecond, bytesPerSecond, silence }: Totals): string[] {
+  return silence === '' ? [`${formatRate(opsPerSecond)} IOPS`, `${formatBytes(bytesPerSecond)}/s`] : [silence]
+}
+
+/** One line about the running stage. */
+export function plainStatus(view: PlanView, now: number): string {
+  if (view.sequence === 0) return 'waiting for agents'
+  if (view.sequence > view.stages.length) return AFTER_THE_LAST
+  const totals = totalsOf(view, now)
+  const parts = [formatSeconds((now - view.openedAt) / 1000)]
+  // Before the first report, "0 ops" would look like a stage that does nothing.
+  const hasNews = view.agents.some(({ progress }) => progress !== null) || totals.silence !== ''
+  if (hasNews) parts.push(`${formatCount(totals.ops)} ops`, ...ratesOf(totals))
+  if (totals.done !== null) parts.push(`${Math.floor(totals.done * 100)}%`)
+  if (totals.pause !== '') parts.push(totals.pause)
+  if (totals.errors > 0) parts.push(totals.failures)
+  const [ready, working] = [namesIn(view, 'ready'), namesIn(view, 'working')]
+  if (view.leaderless !== null) parts.push(describeLeaderless(view.leaderless))
+  else if (ready.length > 0 && working.length > 0) parts.push(`waiting for ${someOf(working)}`)
+  const slow = slowIn(view)
+  if (slow.length > 0) parts.push(`slow: ${someOf(slow, NAMED_MAX)}`)
+  return `stage ${view.sequence} of ${view.stages.length} (${stageName(view, view.sequence)}): ${parts.join(', ')}`
+}
+
+function stageName(view: PlanView, sequence: number): string {
+  return printable(view.stages[sequence - 1]?.name ?? '')
+}

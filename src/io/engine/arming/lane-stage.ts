@@ -1,0 +1,150 @@
+/** What all stages on lanes do: they check their folders, set up their lanes, and start them together. */
+
+import { CONTROL, newBoard, newCounts, rowsOf } from '../../lanes/counters/board.ts'
+import type { LaneWork } from '../../lanes/jobs.ts'
+import {
+  keptFiles,
+  laneGroups,
+  lanesMax,
+  lanesOf,
+  needsRequests,
+  needsRows,
+  planningThreads,
+  slotsFor,
+  urisOf,
+} from '../../lanes/lane-plan.ts'
+import { checkAllowed, resolveUri } from '../../shared/containment.ts'
+import { IoError } from '../../shared/errors.ts'
+import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { kindOf, localPath } from '../../shared/schemes.ts'
+import type { Containment, RunOptions, StageContext, StageResult } from '../../shared/types.ts'
+import { isRemote } from '../../shared/uri.ts'
+import { RemoteProbe, type RemoteSettings, readSettings } from '../../stores/remote.ts'
+import { failedNow } from '../../system/begin.ts'
+import { moduleAdvice, native } from '../../system/native.ts'
+import { type Device, devicesOf } from '../meters/devices.ts'
+import type { Armed, PlanRuntime, Runner } from '../runtime.ts'
+import { LaneWatch, type WatchRules } from './lane-watch.ts'
+import { Launched, type LaunchedJob } from './launched.ts'
+
+/** The parts of a runner that are the same for all kinds on lanes. */
+export const onLanes = {
+  needsAnswer: (work) => ({ uris: urisOf(work), ms: work.opTimeoutMs }),
+  ahead: (_, { pool }) => pool.take(1),
+  losses: () => [],
+} satisfies Partial<Runner<LaneWork>>
+
+let nextJob = 1
+
+export class LaneStage {
+  readonly context: StageContext
+  readonly runtime: PlanRuntime
+  readonly warnings: Diagnostic[] = []
+  containment: Containment
+  /** Null if nothing is on object storage. */
+  remote: RemoteSettings | null = null
+  /** Null if some objects aren't files. */
+  #devices: readonly Device[] | null = null
+  #launched: Launched | null = null
+
+  constructor(context: StageContext, runtime: PlanRuntime) {
+    this.context = context
+    this.runtime = runtime
+    this.containment = runtime.containment
+  }
+
+  /** `setUp` gets the lanes ready and returns how to run them. If either throws, the result of the stage says why. */
+  async arm(setUp: () => Promise<Armed['run']>): Promise<Required<Armed>> {
+    const perform = await setUp().catch((error) => (): Promise<StageResult> => Promise.reject(error))
+    const disarm = async (): Promise<void> => await this.#launched?.cancel()
+    const run = async (options: RunOptions): Promise<StageResult> => {
+      let result: StageResult
+      try {
+        options.signal.throwIfAborted()
+        result = await perform(options)
+      } catch (error) {
+        await disarm()
+        const reason = options.signal.aborted
+          ? new IoError('CANCELLED', 'The stage was cancelled before it started')
+          : error
+        result = failedNow(reason, options.startAt)
+      }
+      return withDiagnostics(result, [(await this.runtime.opLog?.flush()) ?? null])
+    }
+    return { disarm, run }
+  }
+
+  /** Checks that the folders of the work are allowed, and finds their devices or credentials. Throws IoError. */
+  async connect(work: LaneWork, { createsBuckets }: { readonly createsBuckets: boolean }): Promise<void> {
+    const { places, endpoint, closing } = this.runtime
+    const uris = [...new Set(urisOf(work))]
+    const unused = uris.filter((uri) => !places.has(uri))
+    for (const uri of uris) checkAllowed(uri, this.containment)
+    for (const uri of unused) places.set(uri, resolveUri(uri))
+    const paths = uris.flatMap((uri) => localPath(uri) ?? [])
+    this.#devices = paths.length === uris.length ? devicesOf(paths) : null
+    if (!needsRequests(work)) return
+    const options = 'checksum' in work ? { ...work.store, checksum: work.checksum } : (work.store ?? {})
+    this.remote = await readSettings(uris, endpoint, options)
+    // The plan may have no validation stage.
+    const probe = new RemoteProbe(endpoint, options, closing)
+    if (createsBuckets) for (const uri of unused.filter(isRemote)) await probe.createBucket(uri)
+  }
+
+  /** Gives the lanes their job, so that they only wait for the start. `own` returns the parts of the job that only some kinds have. */
+  async launch(work: LaneWork, own: (lanes: number) => Partial<LaunchedJob> = () => ({})): Promise<Launched> {
+    const { pool, consumed, opLog } = this.runtime
+    const groups = laneGroups(work, this.context)
+    const [wanted, possible] = [groups.reduce((sum, { lanes }) => sum + lanes, 0), lanesMax(work)]
+    if (wanted > possible) this.warnings.push(diagnostic('FEWER_LANES', { wanted, possible }))
+    if (native() === null && urisOf(work).some((uri) => kindOf(uri) === 'files')) {
+      this.warnings.push(diagnostic('NO_NATIVE_MODULE', { reason: moduleAdvice() }))
+    }
+    const lanes = lanesOf(groups, possible)
+    const slots = slotsFor(work)
+    const rows = rowsOf('ops' in work ? work : {})
+    const threads = await pool.take(planningThreads(work, lanes.length))
+    const counts = threads.map(() => newCounts(slots, rows.length))
+    const seats = lanes.map((lane, index) => {
+      return {
+        ...lane,
+        index,
+        rows,
+        board: newBoard(slots),
+        counts: counts[index % threads.length] as SharedArrayBuffer,
+      }
+    })
+    const job: LaunchedJob = {
+      kind: 'job',
+      id: nextJob++,
+      work,
+      context: this.context,
+      containment: this.containment,
+      lanes: lanes.length,
+      threads: threads.length,
+      slots,
+      usesRows: needsRows(work),
+      remote: this.remote,
+      control: new SharedArrayBuffer(4 * CONTROL.LENGTH),
+      clock: new SharedArrayBuffer(8 * (1 + lanes.length)),
+      cursors: new SharedArrayBuffer(4 * 2),
+      sources: [],
+      listings: [],
+      replay: null,
+      accelerators: null,
+      consumed: Object.fromEntries(consumed),
+      unmade: [],
+      kept: keptFiles(work, lanes.length, threads.length),
+      ...own(lanes.length),
+    }
+    const launched = new Launched(job, seats, threads, opLog)
+    await launched.ready()
+    this.#launched = launched
+    return launched
+  }
+
+  /** Starts the lanes, and resolves when they have ended. */
+  async watch(launched: Launched, options: RunOptions, rules: WatchRules): Promise<StageResult> {
+    return withDiagnostics(await new LaneWatch(launched, this.#devices, rules).run(options), this.warnings)
+  }
+}

@@ -1,0 +1,227 @@
+/** Watches the lanes of a running stage (start, progress, cancellation, lanes that hang) and builds the result. */
+
+import { type Board, CONTROL, GIVE_UP, HEAD } from '../../lanes/counters/board.ts'
+import type { ErrorCount } from '../../lanes/jobs.ts'
+import { isPaced, UNTIMED, urisOf } from '../../lanes/lane-plan.ts'
+import { codeOf, IoError, type IoErrorCode, messageOf } from '../../shared/errors.ts'
+import { ABORT_GRACE_MS, QUIET_AFTER_START_MS } from '../../shared/limits.ts'
+import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { failResult, plainResult } from '../../shared/results/result.ts'
+import { addEndpoints, addFirstBytes } from '../../shared/results/stats.ts'
+import type { EndpointTotals, ExecuteWork, FirstByte, RunOptions, StageResult } from '../../shared/types.ts'
+import { now, sleep, within } from '../../system/clock.ts'
+import { clockReadNs } from '../../system/clock-cost.ts'
+import type { Device } from '../meters/devices.ts'
+import { activityOf, collectStats, headSum, loadOf, measuredSeconds, warmupOf } from '../meters/gauge.ts'
+import { StageMeter } from '../meters/meter.ts'
+import { measureTraffic } from '../meters/traffic.ts'
+import { cpuLimits } from '../meters/warnings.ts'
+import { untilHanging } from './hang-watch.ts'
+import type { Launched } from './launched.ts'
+
+/** At the end of a stage, running operations get this long in addition to their timeout, ms. */
+const LATE_GRACE_MS = 1000
+
+/** How long a thread may take to give up lanes that hang, ms. */
+const GIVE_UP_MS = 200
+const PLACES_NAMED_MAX = 3
+
+interface LaneFailure {
+  readonly code: string
+  readonly message: string
+}
+
+/** What the kind of stage says about its lanes. */
+export interface WatchRules {
+  /** The share of the stage that is done, 0..1. Null if that is unknown. */
+  done(seconds: number): number | null
+  /** The times of a stage that measures the storage. Only then are pauses looked for. */
+  readonly load?: Pick<ExecuteWork, 'warmupMs' | 'durationMs' | 'perfLogIntervalMs'>
+}
+
+export class LaneWatch {
+  readonly #launched: Launched
+  readonly #boards: readonly Board[]
+  readonly #devices: readonly Device[] | null
+  readonly #load: NonNullable<WatchRules['load']>
+  readonly #meter: StageMeter
+  readonly #diagnostics: Diagnostic[] = []
+  /** Errors by thread. While a thread is running: the first error of each kind in each of its lanes. */
+  readonly #errors: (readonly ErrorCount[])[]
+  readonly #firstBytes: FirstByte[] = []
+  readonly #endpoints: (readonly EndpointTotals[])[] = []
+  #failure: LaneFailure | null = null
+  #startSeen = false
+  /** The start as it was reported. The result has the same, even if a lane that had no core notes an earlier one later. */
+  #startedAt: number | null = null
+
+  /** `devices`: null if they aren't known. */
+  constructor(launched: Launched, devices: readonly Device[] | null, { done, load }: WatchRules) {
+    const { boards, threads, job } = launched
+    this.#launched = launched
+    this.#boards = boards
+    this.#devices = devices
+    this.#load = load ?? UNTIMED
+    this.#errors = threads.map(() => [])
+    this.#meter = new StageMeter({
+      boards,
+      agents: job.context.agents.length,
+      intervalSeconds: Math.max(100, this.#load.perfLogIntervalMs) / 1000,
+      warmupSeconds: this.#load.warmupMs / 1000,
+      errors: () => this.#errors,
+      done,
+      activity: load === undefined ? null : () => activityOf(boards),
+    })
+  }
+
+  async run(options: RunOptions): Promise<StageResult> {
+    const [launched, meter, { signal }] = [this.#launched, this.#meter, options]
+    launched.onError = (lane, error) => {
+      const thread = lane % launched.threads.length
+      this.#errors[thread] = [...(this.#errors[thread] ?? []), error]
+    }
+    let traffic = measureTraffic(this.#devices)
+    const onAbort = (): void => launched.stop()
+    signal.addEventListener('abort', onAbort, { once: true })
+    const startAt = Math.max(options.startAt, now())
+    launched.start(startAt)
+    meter.start(startAt, options)
+    meter.callAt(startAt + QUIET_AFTER_START_MS, (at) => (this.#tellStart(options) ? null : at + QUIET_AFTER_START_MS))
+    const since = startAt + this.#load.warmupMs
+    meter.callAt(since > startAt ? since : null, () => {
+      traffic = measureTraffic(this.#devices, { since })
+      return null
+    })
+    await this.#finish(startAt, signal)
+    signal.removeEventListener('abort', onAbort)
+    this.#tellStart(options, true)
+    const measured = meter.finish(() => ({ ...traffic(), ...this.#result(startAt) }))
+    const result = withDiagnostics(measured, [...this.#diagnostics, ...cpuLimits(measured)])
+    if (signal.aborted)
+      return failResult(result, new IoError('CANCELLED', `The stage was cancelled${reasonOf(signal)}`))
+    const failure = this.#failure
+    return failure === null ? result : failResult(result, new IoError(failure.code as IoErrorCode, failure.message))
+  }
+
+  /**
+   * Reports the start once, and returns whether that is done. Lanes send no message for it, because that would wake this thread while
+   * they need all cores.
+   */
+  #tellStart(options: RunOptions, isOver = false): boolean {
+    const starts = this.#boards.map(({ head }) => head[HEAD.STARTED_AT] ?? 0).filter((at) => at > 0)
+    if (this.#startedAt !== null || starts.length === 0) return this.#startedAt !== null
+    // Lanes note their starts one after another, so the earliest one may be missing at the first look.
+    const isKnown = isOver || this.#startSeen || starts.length === this.#boards.length
+    this.#startSeen = true
+    if (!isKnown) return false
+    this.#startedAt = Math.min(...starts)
+    options.onStarted?.(this.#startedAt)
+    return true
+  }
+
+  /** Resolves when all lanes have ended or were abandoned. */
+  async #finish(startAt: number, signal: AbortSignal): Promise<void> {
+    const ended = this.#launched.done.map((done, i) => this.#collect(done, i))
+    const all = Promise.all(ended).then(() => 'ended' as const)
+    const patience = new AbortController()
+    const late = this.#tooLate(startAt, signal, patience.signal).catch(() => 'ended' as const)
+    const outcome = await Promise.race([all, late])
+    patience.abort()
+    if (outcome === 'late') await this.#giveUp(all)
+  }
+
+  async #collect(done: Launched['done'][number], thread: number): Promise<void> {
+    try {
+      const { errors, diagnostics, endpoints, firstByte, failure } = await done
+      this.#errors[thread] = errors
+      this.#diagnostics.push(...diagnostics)
+      this.#endpoints.push(endpoints)
+      this.#firstBytes.push(...firstByte)
+      if (failure !== null) this.#failure ??= failure
+    } catch (error) {
+      // The lane is lost, but its results aren't. The stage has failed, so the other lanes can stop.
+      this.#failure ??= { code: codeOf(error), message: messageOf(error) }
+      this.#launched.stop()
+    }
+  }
+
+  /** Resolves some time after a cancellation or the end of the stage, when lanes should have ended long ago. */
+  async #tooLate(startAt: number, signal: AbortSignal, patience: AbortSignal): Promise<'late'> {
+    const aborted = new Promise<number>((resolve) => {
+      const grace = (): void => resolve(now() + ABORT_GRACE_MS)
+      if (signal.aborted) grace()
+      else signal.addEventListener('abort', grace, { once: true })
+      patience.addEventListener('abort', () => signal.removeEventListener('abort', grace), { once: true })
+    })
+    const candidates = [aborted.then((at) => sleep(at - now(), patience))]
+    const { job, control } = this.#launched
+    const [{ opTimeoutMs }, { warmupMs, durationMs }] = [job.work, this.#load]
+    if (durationMs !== null) {
+      const last = startAt + warmupMs + durationMs + (opTimeoutMs ?? 0) + LATE_GRACE_MS
+      candidates.push(sleep(last - now(), patience))
+    } else if (job.usesRows && opTimeoutMs !== undefined) {
+      const [beats, ms] = [job.remote === null ? control : null, opTimeoutMs + LATE_GRACE_MS]
+      candidates.push(sleep(startAt - now(), patience).then(() => untilHanging(this.#boards, beats, ms, patience)))
+    }
+    await Promise.race(candidates)
+    return 'late'
+  }
+
+  /** Ends the stage without the lanes that hang in the kernel. Their threads end as soon as the storage answers. */
+  async #giveUp(all: Promise<unknown>): Promise<void> {
+    const { threads, control, job } = this.#launched
+    const hanging = this.#boards.filter(({ head }) => head[HEAD.ENDED_AT] === 0)
+    for (const { head } of hanging) head[HEAD.ENDED_AT] = now()
+    const places = [...new Set(urisOf(job.work))].slice(0, PLACES_NAMED_MAX).join(', ')
+    const lost = { code: 'LANE_LOST', message: `A lane hangs in an operation: the storage does not answer (${places})` }
+    if (hanging.length > 0) {
+      this.#diagnostics.push(diagnostic('LANES_ABANDONED', { count: hanging.length }))
+      this.#failure ??= lost
+    }
+    Atomics.store(control, CONTROL.STOP, GIVE_UP)
+    if ((await within(GIVE_UP_MS, all).catch(() => null)) !== null) return
+    this.#failure ??= lost
+    for (const thread of threads) thread.abandon()
+  }
+
+  #result(startAt: number): StageResult {
+    const boards = this.#boards
+    const at = (position: number): number[] => boards.map(({ head }) => head[position] ?? 0).filter((time) => time > 0)
+    const endedAt = Math.max(startAt, ...at(HEAD.ENDED_AT))
+    const startedAt = Math.min(endedAt, this.#startedAt ?? endedAt)
+    const measuredAt = Math.min(endedAt, ...at(HEAD.MEASURED_AT))
+    const ends = at(HEAD.ENDED_AT).map((end) => Math.max(0, end - measuredAt) / 1000)
+    const seconds = measuredSeconds(boards)
+    const stats = collectStats(boards).map((one) => (one.job === undefined ? one : { ...one, seconds }))
+    const sum = (position: number): number => headSum(boards, position)
+    return {
+      ...plainResult({ startedAt, endedAt }),
+      seconds,
+      stats,
+      warmup: warmupOf(boards),
+      objects: {
+        created: sum(HEAD.CREATED),
+        existed: sum(HEAD.EXISTED),
+        deleted: sum(HEAD.DELETED),
+        missing: sum(HEAD.MISSING),
+      },
+      repeated: sum(HEAD.REPEATED),
+      measuring: {
+        latencyFrom: isPaced(this.#launched.job.work) ? 'intended_start' : 'start',
+        threads: this.#launched.job.remote !== null || sum(HEAD.IN_RING) > 0 ? 'shared' : 'own',
+        clockReadNs: clockReadNs(),
+        stalledMs: 0,
+        ...loadOf(boards, seconds),
+      },
+      firstLaneDoneSeconds: ends.length === 0 ? 0 : Math.min(...ends),
+      lastLaneDoneSeconds: ends.length === 0 ? 0 : Math.max(...ends),
+      ...(this.#firstBytes.length === 0 ? {} : { firstByte: addFirstBytes(this.#firstBytes) }),
+      ...(this.#endpoints.flat().length === 0 ? {} : { endpoints: addEndpoints(this.#endpoints) }),
+    }
+  }
+}
+
+function reasonOf(signal: AbortSignal): string {
+  const reason = messageOf(signal.reason)
+  return signal.reason instanceof DOMException || reason === '' ? '' : `: ${reason}`
+}

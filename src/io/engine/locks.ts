@@ -1,0 +1,299 @@
+/**
+ * Lock files. From the validation until the plan ends, a small file beside the prepared objects names the run that uses them, on file
+ * systems and in object storage alike. Other runs that would prepare or delete these objects stop with IN_USE.
+ *
+ * On file systems, each agent also writes a marker. An agent that finds no marker of any other agent has another storage.
+ */
+
+import { describeOpError, IoError } from '../shared/errors.ts'
+import { collectionsIn } from '../shared/objects/collections.ts'
+import { seatAmong } from '../shared/objects/shares.ts'
+import { hashHex } from '../shared/random.ts'
+import { kindOf } from '../shared/schemes.ts'
+import type {
+  CleanupWork,
+  PrepareWork,
+  StageContext,
+  StageWork,
+  StoreOptions,
+  ValidationWork,
+} from '../shared/types.ts'
+import { asFolder, levelsBelow } from '../shared/uri.ts'
+import { openSmallFiles, type SmallFiles, type StorageAccess } from '../stores/small-files.ts'
+import { now, sleep, within } from '../system/clock.ts'
+
+const LOCK = '.paceline-in-use'
+/** How often a run shows that it is alive. */
+const RENEW_MS = 2000
+/** A run that hasn't renewed its lock for this long was killed. */
+const SILENT_MS = 7000
+/** Time for another agent to write its marker, and for the storage to show it. */
+const FOUND_MS = 12_000
+const LOOK_MS = 100
+/** Shortest wait for the write of another run that has found the lock free at the same moment. */
+const SETTLE_MS = 20
+/** A storage that hangs delays a stage, or the end of the plan, by at most this time. */
+const PATIENCE_MS = 2000
+
+const markerOf = (agent: string): string => `${LOCK}-${hashHex(agent)}`
+
+/** A folder that a plan needs for itself. */
+interface Wanted {
+  readonly base: string
+  /** Null for checkpoints: their names contain the run, so other runs leave them alone. */
+  readonly lock: string | null
+  readonly sharers: readonly string[] | undefined
+  /** Whether this agent reads files that other agents write. */
+  readonly needsOthers: boolean
+  readonly store: StoreOptions | undefined
+}
+
+/** What a kind of stage says about the folders that it shares with other runs and agents. */
+export interface LockRules<Work extends StageWork = StageWork> {
+  /** `isRead`: some stage of the plan reads objects that other agents have prepared. */
+  locks?(work: Work, context: StageContext, isRead: boolean): Wanted[]
+  /** Whether it reads objects that other agents have prepared. */
+  readsShared?(work: Work): boolean
+}
+
+/** `isRead`: agents read each other's files there. */
+export function wantedFolder(
+  { sharing, store }: Pick<PrepareWork, 'sharing' | 'store'>,
+  [base = '']: readonly string[],
+  lock: string | null,
+  sharers: Wanted['sharers'],
+  isRead: boolean,
+): Wanted {
+  const needsOthers = isRead && sharing !== 'isolated' && kindOf(base) === 'files'
+  return { base: asFolder(base), lock, sharers, needsOthers, store }
+}
+
+/** For prepared objects. If each agent has its own, its marker is the lock. */
+export function locksOfObjects(work: PrepareWork | CleanupWork, context: StageContext, isRead: boolean): Wanted[] {
+  const lock = work.sharing === 'isolated' ? markerOf(context.agent) : LOCK
+  return collectionsIn(work, context).map(({ logicalBases, sharers }) =>
+    wantedFolder(work, logicalBases, lock, sharers, isRead),
+  )
+}
+
+interface Folder extends Wanted {
+  readonly files: SmallFiles
+  /** What this agent has written, or taken over from a lost one. */
+  readonly own: Set<string>
+  /** After a cleanup: the levels of empty folders that only the lock keeps from being removed. */
+  levels: number
+}
+
+export class Locks {
+  readonly #folders = new Map<string, Folder>()
+  #run = ''
+  #timer: NodeJS.Timeout | undefined
+  #renewal: Promise<unknown> | null = null
+  #isClosed = false
+  readonly #rulesOf: (work: StageWork) => LockRules
+
+  constructor(rulesOf: (work: StageWork) => LockRules) {
+    this.#rulesOf = rulesOf
+  }
+
+  #wantedBy(works: readonly StageWork[], context: StageContext): Wanted[] {
+    const isRead = works.some((work) => this.#rulesOf(work).readsShared?.(work))
+    const needed = works
+      .flatMap((work) => this.#rulesOf(work).locks?.(work, context, isRead) ?? [])
+      .filter(({ base, lock, needsOthers }) => kindOf(base) !== 'nothing' && (lock !== null || needsOthers))
+    return [...Map.groupBy(needed, keyOf).values()].flatMap(
+      (same) => same.find((one) => one.needsOthers) ?? same.slice(0, 1),
+    )
+  }
+
+  /** The folders of the plan's stages must exist. Throws IoError IN_USE, NOT_SHARED or NOT_WRITABLE. */
+  async make(
+    { works = [], isAlone = false }: Pick<ValidationWork, 'works' | 'isAlone'>,
+    context: StageContext,
+    access: StorageAccess,
+    signal: AbortSignal,
+  ): Promise<void> {
+    this.#run = context.run
+    await settleAll(
+      this.#wantedBy(works, context).map(async (wanted) => {
+        try {
+          const folder = await this.#open(isAlone ? { ...wanted, needsOthers: false } : wanted, access)
+          await this.#take(folder, context, signal)
+        } catch (error) {
+          if (error instanceof IoError && ['IN_USE', 'NOT_SHARED', 'NOT_ALLOWED'].includes(error.code)) throw error
+          throw new IoError('NOT_WRITABLE', describeOpError('lock', wanted.base, error), { cause: error })
+        }
+      }),
+    )
+  }
+
+  async #open(wanted: Wanted, access: StorageAccess): Promise<Folder> {
+    const known = this.#folders.get(keyOf(wanted))
+    if (known !== undefined) return known
+    const files = await openSmallFiles(wanted.base, access, wanted.store)
+    const folder = { ...wanted, files, own: new Set<string>(), levels: 0 }
+    this.#folders.set(keyOf(wanted), folder)
+    return folder
+  }
+
+  async #take(folder: Folder, context: StageContext, signal: AbortSignal): Promise<void> {
+    const { files, lock, sharers } = folder
+    if (lock !== null) {
+      const lookedAt = await untilFree(folder, context.run, signal)
+      if (isKeeper(folder, context)) {
+        await this.#write(folder, lock)
+        // Not every storage can create a file only if it is missing. So if two runs write at once, the later write wins.
+        await sleep(Math.max(SETTLE_MS, 2 * (now() - lookedAt)), signal)
+        await untilFree(folder, context.run, signal)
+      }
+    }
+    const others = (sharers ?? context.agents).filter((agent) => agent !== context.agent)
+    if (!folder.needsOthers || seatAmong(sharers, context).agents === 1) return
+    await this.#write(folder, markerOf(context.agent))
+    const giveUpAt = now() + FOUND_MS
+    for (;;) {
+      // One is enough: the others may be lost.
+      for (const other of others) if ((await files.read(markerOf(other)))?.text === context.run) return
+      if (now() > giveUpAt) throw notShared(folder, context)
+      // A network file system reads a folder again after it has changed the folder itself.
+      const look = `${markerOf(context.agent)}-look`
+      await files.write(look, context.run)
+      await files.remove(look)
+      await sleep(LOOK_MS, signal)
+    }
+  }
+
+  async #write(folder: Folder, name: string): Promise<void> {
+    if (this.#isClosed) return
+    folder.own.add(name)
+    await folder.files.write(name, this.#run)
+    this.#keepAlive()
+  }
+
+  #keepAlive(): void {
+    if (this.#isClosed) return
+    this.#timer ??= setInterval(() => {
+      this.#renewal ??= forEach([...this.#folders.values()], (folder) => this.#renew(folder)).then(() => {
+        this.#renewal = null
+      })
+    }, RENEW_MS).unref()
+  }
+
+  async #renew({ files, lock, own }: Folder): Promise<void> {
+    if (lock === null || !own.has(lock) || (await files.read(lock))?.text !== this.#run) return
+    if (!this.#isClosed) await files.touch(lock, this.#run)
+  }
+
+  /** Call it for each stage. Takes over the files of lost agents. */
+  inherit(context: StageContext): void {
+    for (const folder of this.#folders.values()) {
+      for (const agent of context.heirOf ?? []) folder.own.add(markerOf(agent))
+      if (folder.lock === null || !isKeeper(folder, context)) continue
+      folder.own.add(folder.lock)
+      this.#keepAlive()
+    }
+  }
+
+  /**
+   * Call it when a cleanup is armed. A plan without a validation, as with `--cleanup-run`, holds no locks. Its cleanup still has to wait
+   * for those of other runs, and removes those that its own run has left. Returns that wait, which throws IoError IN_USE.
+   */
+  async guard(
+    work: CleanupWork,
+    context: StageContext,
+    access: StorageAccess,
+  ): Promise<(signal: AbortSignal) => Promise<void>> {
+    this.#run = context.run
+    const contested: Folder[] = []
+    const looks = this.#wantedBy([work], context).map(async (wanted) => {
+      const isNew = !this.#folders.has(keyOf(wanted))
+      const folder = await this.#open(wanted, access)
+      folder.levels = levelsBelow(folder.base, context.targets ?? [])
+      if (isNew && isKeeper(folder, context)) folder.own.add(ALL)
+      if (isNew && ((await ownerOf(folder))?.run ?? context.run) !== context.run) contested.push(folder)
+    })
+    // If the storage fails, the cleanup itself reports that.
+    await patiently(Promise.allSettled(looks))
+    return async (signal) => {
+      await settleAll(contested.map((folder) => untilFree(folder, context.run, signal)))
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    clearInterval(this.#timer)
+    const folders = [...this.#folders.values()]
+    this.#folders.clear()
+    // A renewal under way would bring the lock back.
+    const renewed = this.#renewal ?? Promise.resolve()
+    await patiently(renewed.then(() => forEach(folders, (folder) => this.#release(folder))))
+    for (const { files } of folders) files.close()
+  }
+
+  async #release({ files, own, levels }: Folder): Promise<void> {
+    const names = own.has(ALL) ? await files.namesStartingWith(LOCK) : [...own]
+    for (const name of names) if ((await files.read(name))?.text === this.#run) await files.remove(name)
+    if (names.length > 0) await files.removeBase?.(levels)
+  }
+}
+
+/** In `Folder.own`: every lock file and marker of this run, whichever agents it had. */
+const ALL = '*'
+
+/** `file:` and `direct:` reach the same files. */
+function keyOf({ base, lock }: Wanted): string {
+  return `${lock} ${kindOf(base) === 'files' ? base.slice(base.indexOf(':')) : base}`
+}
+
+/** The first agent keeps the lock of shared objects. */
+function isKeeper({ lock, sharers }: Wanted, context: StageContext): boolean {
+  return lock !== LOCK || seatAmong(sharers, context).agentIndex === 0
+}
+
+/** Null if the folder is free. `run` is null while the lock is being written, or if another user hides it. */
+async function ownerOf({ files, lock }: Folder): Promise<{ run: string | null; stamp: string } | null> {
+  const file = lock === null ? null : await files.read(lock)
+  return file && { run: /^[\w.-]+/.exec(file.text ?? '')?.[0] ?? null, stamp: file.stamp }
+}
+
+/** Waits until a lock of another run is gone or proves dead. Returns when the last look began. Throws IoError IN_USE. */
+async function untilFree(folder: Folder, run: string, signal: AbortSignal): Promise<number> {
+  const giveUpAt = now() + SILENT_MS
+  const stamps = new Set<string>()
+  for (;;) {
+    const lookedAt = now()
+    const owner = await ownerOf(folder)
+    if (owner === null || owner.run === run) return lookedAt
+    stamps.add(owner.stamp)
+    // Writing a file changes its stamp once, before its text can be read.
+    if (stamps.size > (owner.run === null ? 2 : 1)) {
+      const what = `${owner.run === null ? 'Another run' : `Run ${owner.run}`} is using the objects in ${folder.base}`
+      throw new IoError('IN_USE', `${what}. Wait until it ends, or use another target`)
+    }
+    if (lookedAt >= giveUpAt) return lookedAt
+    await sleep(LOOK_MS, signal)
+  }
+}
+
+function notShared({ base }: Folder, { agent }: StageContext): IoError {
+  const what = `${agent} doesn't find the files of the other agents in ${base}`
+  const advice = 'If each host has its own storage, add "distributed: { shared_filesystem: false }" to the plan'
+  return new IoError('NOT_SHARED', `${what}. ${advice}`)
+}
+
+/** Like `Promise.all`, but nothing is still writing when it throws. */
+async function settleAll(all: readonly Promise<unknown>[]): Promise<void> {
+  for (const result of await Promise.allSettled(all)) if (result.status === 'rejected') throw result.reason
+}
+
+/** Ignores errors. Folders on file systems take turns: if a mount hangs, it then holds only one of the runtime's threads for files. */
+async function forEach(folders: readonly Folder[], action: (folder: Folder) => Promise<void>): Promise<void> {
+  const groups = Map.groupBy(folders, (folder) => (kindOf(folder.base) === 'files' ? null : folder))
+  await Promise.all(
+    [...groups.values()].map(async (group) => {
+      for (const folder of group) await action(folder).catch(() => {})
+    }),
+  )
+}
+
+const patiently = (work: Promise<unknown>): Promise<unknown> => within(PATIENCE_MS, work).catch(() => {})

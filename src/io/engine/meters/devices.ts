@@ -1,0 +1,62 @@
+/** Finds the devices on which files are stored, if the kernel counts what they transfer. */
+
+import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
+import path from 'node:path'
+import { resolvePath } from '../../shared/containment.ts'
+import { mountOf } from '../../stores/mounts.ts'
+
+export interface Disk {
+  /** As in /proc/diskstats. */
+  readonly name: string
+  /** Somebody may have switched its counters off. */
+  readonly isCounted: boolean
+  /** Disks that it consists of: those of an LVM volume, a RAID or a multipath device. */
+  readonly below: readonly Disk[]
+}
+
+/** `id`: the same for all processes of a host, and different on each host. */
+export type Device = { readonly id: string } & ({ readonly disk: Disk } | { readonly mountPoint: string })
+
+/** `files`: absolute paths, which need not exist yet. Null if one of them is somewhere else. */
+export function devicesOf(files: readonly string[]): readonly Device[] | null {
+  const devices = new Map<string, Device>()
+  try {
+    const host = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()
+    for (const place of new Set(files.map(resolvePath))) {
+      const device = deviceOf(place, host)
+      if (device === null) return null
+      devices.set(device.id, device)
+    }
+  } catch {
+    return null
+  }
+  return devices.size === 0 ? null : [...devices.values()]
+}
+
+function deviceOf(place: string, host: string): Device | null {
+  const mount = mountOf(place)
+  if (mount === null) return null
+  const { fileSystem, mountPoint, number } = mount
+  if (/^nfs4?$/.test(fileSystem)) return { id: `${host} ${mountPoint}`, mountPoint }
+  // With FUSE, another process does the reads.
+  if (fileSystem.startsWith('fuse')) return null
+  // /sys/dev/block has no entry for file systems that aren't on one disk. /dev is in memory, but its disks can be used directly.
+  const link = fileSystem === 'devtmpfs' ? place : `/sys/dev/block/${number}`
+  if (!existsSync(link)) return null
+  const name = path.basename(realpathSync(link))
+  return existsSync(`${SYSFS}/${name}`) ? { id: `${host} ${name}`, disk: diskCalled(name) } : null
+}
+
+const SYSFS = '/sys/class/block'
+
+export function diskCalled(name: string, sysfs = SYSFS): Disk {
+  const folder = realpathSync(`${sysfs}/${name}`)
+  // A partition has the settings of its disk, and counters of its own.
+  const settings = [`${folder}/queue/iostats`, `${path.dirname(folder)}/queue/iostats`].find(existsSync)
+  const slaves = existsSync(`${folder}/slaves`) ? readdirSync(`${folder}/slaves`) : []
+  return {
+    name,
+    isCounted: settings === undefined || readFileSync(settings, 'utf8').trim() !== '0',
+    below: slaves.sort().map((slave) => diskCalled(slave, sysfs)),
+  }
+}

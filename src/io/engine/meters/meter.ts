@@ -1,0 +1,130 @@
+/** Reads the counters of a running stage: for progress reports, for samples, and to find pauses and stalls. */
+
+import { type Board, HEAD } from '../../lanes/counters/board.ts'
+import { joinErrors, joinFailures } from '../../lanes/counters/error-counts.ts'
+import type { ErrorCount } from '../../lanes/jobs.ts'
+import { PROGRESS_INTERVAL_MS, READING_MS } from '../../shared/limits.ts'
+import { diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { type Activity, PauseDetector } from '../../shared/results/pauses.ts'
+import { StallMeter } from '../../shared/results/stalls.ts'
+import type { RunOptions, StageResult } from '../../shared/types.ts'
+import { now } from '../../system/clock.ts'
+import { measureCpu } from '../../system/cpu.ts'
+import { headSum, latenciesOf, totalsOf, warmupOf } from './gauge.ts'
+import { PerfLog, type PerfLogOptions, recentP99 } from './samples.ts'
+import { engineWarnings } from './warnings.ts'
+
+/** Once nothing has succeeded for CLOSE_AFTER_MS, readings follow more closely, to find the end of the pause. */
+const CLOSE_READING_MS = 20
+const CLOSE_AFTER_MS = 800
+
+export type Reporting = Pick<RunOptions, 'onProgress' | 'progressIntervalMs'>
+
+export interface MeterOptions extends PerfLogOptions {
+  readonly boards: readonly Board[]
+  errors(): readonly (readonly ErrorCount[])[]
+  /** The share of the stage that is done, 0..1. Null if that is unknown. */
+  done(seconds: number): number | null
+  /** Null if the stage doesn't look for pauses. */
+  readonly activity: (() => readonly Activity[]) | null
+}
+
+export class StageMeter {
+  readonly #options: MeterOptions
+  readonly #recentP99: () => number
+  readonly #perf: PerfLog
+  readonly #cpu = measureCpu()
+  readonly #timers = new Map<unknown, ReturnType<typeof setTimeout>>()
+  #startAt = 0
+  #reported = { seconds: 0, ops: 0, bytes: 0 }
+  #stalls = new StallMeter(0)
+  #pauses = new PauseDetector(0, READING_MS)
+
+  constructor(options: MeterOptions) {
+    this.#options = options
+    this.#recentP99 = recentP99(options.boards)
+    this.#perf = new PerfLog(options.boards, options)
+  }
+
+  /** Watches from `startAt` (the engine's clock, ms) until `finish`. */
+  start(startAt: number, { onProgress, progressIntervalMs = PROGRESS_INTERVAL_MS }: Reporting): void {
+    const { activity } = this.#options
+    this.#startAt = startAt
+    this.#stalls = new StallMeter(startAt)
+    this.#pauses = new PauseDetector(startAt, READING_MS)
+    let sampleAt = startAt + this.#perf.next(0) * 1000
+    this.callAt(sampleAt, (at) => {
+      // Timers may fire a little early. If this thread was stalled, take one long sample instead of several wrong ones.
+      if (at < sampleAt) return sampleAt
+      this.#perf.tick((at - startAt) / 1000)
+      sampleAt = startAt + this.#perf.next((at - startAt) / 1000) * 1000
+      return sampleAt
+    })
+    // One timer serves all: waking this thread costs more than a reading.
+    let reportAt = startAt + PROGRESS_INTERVAL_MS
+    const usualMs = activity === null ? PROGRESS_INTERVAL_MS : READING_MS
+    this.callAt(startAt + usualMs, (at) => {
+      this.#stalls.tick(at)
+      if (activity !== null) this.#pauses.read(at, activity())
+      if (at > reportAt - CLOSE_READING_MS / 2) {
+        this.#report(at, onProgress)
+        reportAt = this.#next(at, READING_MS) - READING_MS + progressIntervalMs
+      }
+      return this.#next(at, this.#pauses.gapMs > CLOSE_AFTER_MS ? CLOSE_READING_MS : usualMs)
+    })
+  }
+
+  /** The next multiple of `ms` after the start, at least half of it away. Lanes update their counters just before: see lanes/counters/beats.ts. */
+  #next(at: number, ms: number): number {
+    return this.#startAt + (Math.round((at - this.#startAt) / ms) + 1) * ms
+  }
+
+  /** Calls `act` at a time, and again at each time that it returns, until it returns null or the stage ends. */
+  callAt(at: number | null, act: (at: number) => number | null): void {
+    // Runtimes warn about negative timeouts.
+    if (at !== null)
+      this.#timers.set(
+        act,
+        setTimeout(() => this.callAt(act(now()), act), Math.max(0, at - now())),
+      )
+  }
+
+  #report(at: number, onProgress: RunOptions['onProgress']): void {
+    const { boards, errors, done } = this.#options
+    const [measured, warm, last] = [totalsOf(boards), warmupOf(boards), this.#reported]
+    const [seconds, ops, bytes] = [(at - this.#startAt) / 1000, measured.ops + warm.ops, measured.bytes + warm.bytes]
+    this.#reported = { seconds, ops, bytes }
+    onProgress?.({
+      ...this.#reported,
+      errors: measured.errors + warm.errors,
+      opsPerSecond: (ops - last.ops) / (seconds - last.seconds),
+      bytesPerSecond: (bytes - last.bytes) / (seconds - last.seconds),
+      p99Ns: this.#recentP99(),
+      done: done(seconds),
+      failure: joinFailures(errors())[0]?.reason ?? '',
+      latencies: latenciesOf(boards),
+      waiting: this.#pauses.waiting(),
+    })
+  }
+
+  /** Stops watching, and adds what it has seen to the result. `build` may take a while, so it is only called then. */
+  finish(build: () => StageResult): StageResult {
+    const { boards, errors, activity } = this.#options
+    for (const timer of this.#timers.values()) clearTimeout(timer)
+    this.#stalls.tick(now())
+    if (activity !== null) this.#pauses.read(now(), activity())
+    const [cpu, built] = [this.#cpu(), build()]
+    const result = {
+      ...built,
+      cpu,
+      perf: this.#perf.finish((built.endedAt - this.#startAt) / 1000),
+      measuring: { ...built.measuring, stalledMs: this.#stalls.totalMs },
+      errorSamples: joinErrors(errors()),
+      failures: joinFailures(errors()),
+      ...(activity === null ? {} : { pauses: this.#pauses.pauses() }),
+    }
+    const seconds = Math.round(this.#pauses.unsureMs / 100) / 10
+    const unsure = seconds === 0 ? null : diagnostic('PAUSE_UNSURE', { seconds })
+    return withDiagnostics(result, [...engineWarnings(result, headSum(boards, HEAD.THROTTLED)), unsure])
+  }
+}

@@ -1,0 +1,52 @@
+/** File systems on which `cache: drop` or `direct://` doesn't keep reads from coming out of memory. */
+
+import { resolvePath } from '../../shared/containment.ts'
+import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import { supports } from '../../shared/schemes.ts'
+import type { StageResult } from '../../shared/types.ts'
+import { parseUri } from '../../shared/uri.ts'
+import { mountOf } from '../../stores/mounts.ts'
+import { ownReadBytes, textOf } from './traffic.ts'
+
+/** Caches beside the page cache, which no program can empty. */
+const OWN_CACHES: Readonly<Record<string, string>> = { zfs: 'the ARC', gpfs: 'the pagepool' }
+/** A stage that read less isn't judged: small files are stored within the metadata. */
+const JUDGED_BYTES_MIN = 2 ** 20
+/** btrfs also uses the page cache for the first read into each buffer. */
+const REACHED_MIN = 0.5
+
+const fileSystemOf = (path: string): string => mountOf(resolvePath(path))?.fileSystem ?? ''
+
+/** What to say after the page cache was dropped for files in these folders. */
+export function afterDrop(folders: Iterable<string>): Diagnostic | null {
+  const fileSystems = [...new Set([...folders].map(fileSystemOf))]
+  const own = fileSystems.find((name) => Object.hasOwn(OWN_CACHES, name))
+  if (own !== undefined) {
+    return diagnostic('CACHE_NOT_DROPPED', { reason: `${own} keeps them in a cache of its own, ${OWN_CACHES[own]}` })
+  }
+  const fileSystem = fileSystems.find((name) => name.startsWith('fuse'))
+  return fileSystem === undefined ? null : diagnostic('CACHE_UNKNOWN', { fileSystem })
+}
+
+/** Call it before a workload on these URIs, and the returned function with its result. */
+export function watchDirectReads(uris: readonly string[]): (result: StageResult) => Diagnostic | null {
+  const direct = uris.filter((uri) => supports(uri, 'direct'))
+  const fileSystems = new Set(direct.map((uri) => fileSystemOf(parseUri(uri).path)))
+  if (fileSystems.has('zfs') && ignoresDirect(textOf('/sys/module/zfs/version')))
+    return () => diagnostic('DIRECT_IGNORED', {})
+  if (direct.length < uris.length || fileSystems.size !== 1 || !fileSystems.has('btrfs')) return () => null
+  // Whether a file is compressed only shows in what the process gets from the device.
+  const before = ownReadBytes()
+  return ({ stats }) => {
+    const bytes = stats.reduce((sum, one) => sum + (one.op === 'get' || one.op === 'read' ? one.bytes : 0), 0)
+    const share = (ownReadBytes() - before) / bytes
+    const isCached = bytes >= JUDGED_BYTES_MIN && share < REACHED_MIN
+    return isCached ? diagnostic('DIRECT_FROM_CACHE', { percent: Math.round(100 * share) }) : null
+  }
+}
+
+/** An unknown version counts as an old one. */
+export function ignoresDirect(zfsVersion: string): boolean {
+  const [major = 0, minor = 0] = /^(\d+)\.(\d+)/.exec(zfsVersion)?.slice(1).map(Number) ?? []
+  return (major - 2 || minor - 3) < 0
+}

@@ -1,0 +1,117 @@
+/** Warnings for results that don't show what the plan asked for, or that show the engine instead of the storage. Pure. */
+
+import { type Board, HEAD, OPS } from '../../lanes/counters/board.ts'
+import { isPaced } from '../../lanes/lane-plan.ts'
+import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import type { ExecuteWork, StageResult } from '../../shared/types.ts'
+import type { Launched } from '../arming/launched.ts'
+import { busyNs, headSum, totalsOf } from './gauge.ts'
+
+/** Without a fixed rate, lanes should spend at least this share of their time in operations. */
+const BUSY_SHARE_MIN = 0.8
+/** A fixed rate counts as reached from this share of it. */
+const RATE_SHARE_MIN = 0.95
+/** A lane counts as starved below this share of the average, if there are at least LANE_OPS_MIN operations per lane. */
+const LANE_SHARE_MIN = 0.1
+const LANE_OPS_MIN = 200
+const SECONDS_MIN = 0.5
+/** From this share of all cores, the CPU limits the number of operations. */
+const CPU_FULL = 0.95
+/** An operation held up the end of its stage if it took at least this many times as long as the others. */
+const LATE_FACTOR_MIN = 10
+
+/** For all stages that measure. `throttled`: attempts that were retried because the storage was too busy. */
+export function engineWarnings({ measuring, repeated }: StageResult, throttled: number): Diagnostic[] {
+  const found: Diagnostic[] = []
+  if (measuring.stalledMs > 0)
+    found.push(diagnostic('STALLED', { seconds: Math.round(measuring.stalledMs / 100) / 10 }))
+  if (repeated > 0 && throttled > 0) found.push(diagnostic('RETRIED_WHEN_BUSY', { count: repeated, busy: throttled }))
+  else if (repeated > 0) found.push(diagnostic('RETRIED', { count: repeated }))
+  return found
+}
+
+/** For workloads: operations that ended long after the stage's time, and a fixed rate that wasn't reached. */
+export function loadWarnings({ boards, seats, job }: Launched, result: StageResult): Diagnostic[] {
+  const late = describeLate(boards)
+  const found = late === '' ? [] : [diagnostic('SLOW_OPERATIONS', { operations: late })]
+  // Lanes plan ahead, so a stage that was cancelled has planned operations that were never due.
+  if (!isPaced(job.work) || result.code === 'CANCELLED') return found
+  const { ops, errors } = totalsOf(boards.filter((_, lane) => seats[lane]?.rate.opsPerSecond !== null))
+  return [...found, ...rateWarnings(headSum(boards, HEAD.PLANNED), ops + errors, result, late !== '')]
+}
+
+/** Such as "5 gets took 20 s". Empty if no operation held up the end. */
+function describeLate(boards: readonly Board[]): string {
+  const late = boards.map(({ head }) => ({ ms: head[HEAD.LATE_MS] ?? 0, op: OPS[head[HEAD.LATE_OP] ?? 0] }))
+  const lateMs = late.reduce((sum, { ms }) => sum + ms, 0)
+  const others = totalsOf(boards).ops - late.filter(({ ms }) => ms > 0).length
+  const othersMs = Math.max(0, busyNs(boards) / 1e6 - lateMs) / Math.max(1, others)
+  const slow = late.filter(({ ms }) => ms > 0 && ms >= LATE_FACTOR_MIN * othersMs)
+  const groups = [...Map.groupBy(slow, ({ op }) => op)].map(([op, group]) => {
+    const seconds = group.map(({ ms }) => Math.round(ms / 1000))
+    const [least, most] = [Math.min(...seconds), Math.max(...seconds)]
+    const noun = op === 'copy' || op === 'versions' ? `${op} operation` : op
+    return `${group.length} ${noun}${group.length > 1 ? 's' : ''} took ${least < most ? `${least} to ` : ''}${most} s`
+  })
+  return groups.join(', ')
+}
+
+/** What to say if more than `max` (0..1) of all operations failed; null otherwise. */
+export function errorShareFault({ stats, failures }: StageResult, max = 1): string | null {
+  const errors = stats.reduce((sum, one) => sum + one.errors, 0)
+  const share = errors / stats.reduce((sum, { count }) => sum + count, errors) || 0
+  if (share <= max) return null
+  const percent = (value: number): string => `${Number((100 * value).toFixed(1))} %`
+  const why = failures[0]?.reason ?? 'unknown reasons'
+  return `${percent(share)} of all operations failed; max_error_share allows ${percent(max)}: ${why}`
+}
+
+/** Gaps between operations are random by default, so the number of operations that were planned counts, not the plan's rate. */
+function rateWarnings(planned: number, ops: number, result: StageResult, isExplained: boolean): Diagnostic[] {
+  const { seconds, measuring } = result
+  const { lagMs, lanes } = measuring
+  // The end of the stage may cut off the last operation of each lane.
+  if (seconds < SECONDS_MIN || ops === 0 || ops + lanes >= planned || ops >= planned * RATE_SHARE_MIN) return []
+  const rates = { reached: Math.round(ops / seconds), planned: Math.round(planned / seconds) }
+  if (lagMs < 1 || isExplained) return [diagnostic('RATE_NOT_REACHED', rates)]
+  return [diagnostic('RATE_LAGGED', { ...rates, lagMs: Math.round(lagMs) })]
+}
+
+/** Reasons other than the storage that limited the speed. */
+export function engineLimits(work: ExecuteWork, result: StageResult): Diagnostic[] {
+  const { seconds, stats, measuring } = result
+  // These lanes wait on purpose.
+  if (isPaced(work) || work.pace !== undefined || work.checkpoint !== undefined) return []
+  // Operations that never ended aren't counted, so their lanes would look idle.
+  if (result.diagnostics?.some(({ code }) => code === 'LANES_ABANDONED')) return []
+  const { busyShare, lanes, laneOpsMin } = measuring
+  const ops = stats.reduce((sum, { count }) => sum + count, 0)
+  const errors = stats.reduce((sum, one) => sum + one.errors, 0)
+  if (seconds < SECONDS_MIN || ops === 0) return []
+  const limits: Diagnostic[] = []
+  // If the CPU was saturated, it was the limit.
+  if (busyShare < BUSY_SHARE_MIN && errors === 0 && cpuLimits(result).length === 0) {
+    limits.push(diagnostic('LANES_IDLE', { percent: Math.round(busyShare * 100) }))
+  }
+  const mean = ops / lanes
+  const sameWork = work.ops.every(({ concurrency }) => concurrency === null)
+  if (sameWork && mean >= LANE_OPS_MIN && laneOpsMin < mean * LANE_SHARE_MIN) {
+    limits.push(diagnostic('LANES_STARVED', { lanes, fewest: laneOpsMin, mean: Math.round(mean) }))
+  }
+  return limits
+}
+
+/** `cpu.host` includes other programs. */
+export function cpuLimits(result: StageResult): Diagnostic[] {
+  const { seconds, cpu } = result
+  if (seconds < SECONDS_MIN || cpu.host === null || cpu.host < CPU_FULL) return []
+  return [diagnostic(isFromMemory(result) ? 'CPU_SATURATED_BY_CACHE' : 'CPU_SATURATED', {})]
+}
+
+/** Whether the devices have transferred less than half of the data. */
+function isFromMemory({ stats, traffic }: StageResult): boolean {
+  if (traffic === undefined) return false
+  const sum = (what: 'read' | 'written'): number => traffic.devices.reduce((total, device) => total + device[what], 0)
+  const read = Math.min(traffic.ownRead ?? Number.POSITIVE_INFINITY, sum('read'))
+  return read + sum('written') < stats.reduce((total, { bytes }) => total + bytes, 0) / 2
+}

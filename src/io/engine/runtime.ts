@@ -1,0 +1,120 @@
+/** What the stages of one plan share on an agent, and what a kind of stage must provide to run. */
+
+import { ReplayLogs } from '../kinds/replay/log-cache.ts'
+import { checkLoss, type Loss } from '../shared/containment.ts'
+import type { LedgerLink } from '../shared/failover.ts'
+import type { Removed } from '../shared/results/result.ts'
+import type { ArmedStage, Containment, StageContext, StageWork, WorkloadOp } from '../shared/types.ts'
+import { type LockRules, Locks } from './locks.ts'
+import { Gaps } from './objects/gaps.ts'
+import { OpLog } from './op-log.ts'
+import { newPool } from './tasks/run-task.ts'
+
+export interface Armed extends ArmedStage {
+  /** Called instead of `run` if the members change or the plan ends first. */
+  disarm?(): Promise<void>
+}
+
+export interface Runner<Work extends StageWork = StageWork> extends LockRules<Work> {
+  /** It also works on the objects of lost agents. Only then does its context have `heirOf`. */
+  readonly inherits?: boolean
+  /** Called when the plan starts, for slow preparations. The first stage is armed when they are done. */
+  ahead?(work: Work, runtime: PlanRuntime): Promise<unknown>
+  /** Called by a validation stage. Throws if the work is impossible. */
+  check?(work: Work, context: StageContext): void
+  /**
+   * What the stage would destroy although the plan doesn't own it; nothing if it only uses the plan's own names. The stage is
+   * then only armed with `--allow` for these places. `isAhead`: a validation stage asks, before the plan has changed anything.
+   */
+  losses(
+    work: Work,
+    context: StageContext,
+    runtime: PlanRuntime,
+    isAhead: boolean,
+  ): Iterable<Loss> | AsyncIterable<Loss>
+  /** Folders that must answer before the stage is armed, and how long they may take, ms. */
+  needsAnswer?(work: Work): { readonly uris: readonly string[]; readonly ms: number | undefined }
+  /** URIs that the stage uses beside the plan's targets. Results say what they are stored on. */
+  targets?(work: Work, runtime: PlanRuntime): readonly string[]
+  /** Gets the stage ready, so that only its start is missing. If it can't run, the result of `run` says why. */
+  arm(work: Work, context: StageContext, runtime: PlanRuntime): Armed | Promise<Armed>
+}
+
+/** What one kind keeps from stage to stage. See `PlanRuntime.stateOf`. */
+export interface KindState {
+  /** Called by a cleanup stage. Deletes the data whose names only this kind knows. */
+  remove(signal: AbortSignal): Removed | Promise<Removed>
+  /** Called when the plan is over. */
+  close?(): Promise<void>
+}
+
+export interface EngineOptions {
+  /** The plan's stages. If they need lanes, the engine starts their thread before the first stage is armed. */
+  readonly works?: readonly StageWork[]
+  /** S3 endpoint for `s3:` targets without a host. Default: from the environment and `~/.aws`. */
+  readonly endpoint?: string | null
+  /** A new file for a log of every operation (TSV, zstd); its name may be given later. Default: no log. */
+  readonly opLog?: string | Promise<string | null> | null
+  /** Connects integrity stages with those of the other agents. Default: this agent is alone. */
+  readonly ledgers?: LedgerLink
+}
+
+export class PlanRuntime {
+  readonly containment: Containment
+  readonly endpoint: string | null
+  readonly ledgers: LedgerLink | undefined
+  readonly opLog: OpLog | null
+  readonly runnerOf: (work: StageWork) => Runner
+  /** Aborted when the plan is over. */
+  readonly closing: AbortSignal
+  readonly locks: Locks
+  readonly pool = newPool()
+  readonly logs = new ReplayLogs()
+  /** Objects that lost, late or failed agents haven't created. */
+  readonly gaps = new Gaps()
+  /** Number of objects that deletes have removed, by the collections' IDs. */
+  readonly consumed = new Map<string, number>()
+  /** Collections in which puts may have replaced objects. */
+  readonly overwritten = new Set<string>()
+  /** Collections in which an epoch has written every byte. */
+  readonly filled = new Set<string>()
+  /** The puts and writes of earlier stages. */
+  written: readonly WorkloadOp[] = []
+  /** Where each folder of the plan was, links resolved, when a stage first used it. */
+  readonly places = new Map<string, string>()
+  /** When the previous workload was to start, by the engine's clock, ms. */
+  lastStart = 0
+  /** Logs and files in which the check for losses has found nothing foreign. The plan's own stages may fill them afterwards. */
+  readonly harmless = new Set<string>()
+  /** Folders into which the stages that were checked so far put objects. */
+  readonly putFolders = new Set<string>()
+  readonly states = new Map<unknown, KindState>()
+
+  constructor(
+    containment: Containment,
+    options: EngineOptions,
+    runnerOf: PlanRuntime['runnerOf'],
+    closing: AbortSignal,
+  ) {
+    this.containment = containment
+    this.endpoint = options.endpoint ?? null
+    this.ledgers = options.ledgers
+    this.opLog = options.opLog == null ? null : new OpLog(options.opLog)
+    this.runnerOf = runnerOf
+    this.closing = closing
+    this.locks = new Locks(runnerOf)
+  }
+
+  /** The plan's only instance of this class. */
+  stateOf<State extends KindState>(State: new (runtime: PlanRuntime) => State): State {
+    if (!this.states.has(State)) this.states.set(State, new State(this))
+    return this.states.get(State) as State
+  }
+
+  /** The one check for everything that can destroy. Throws IoError NOT_ALLOWED, with the flags that would allow the stage. */
+  async checkConsent(work: StageWork, context: StageContext, isAhead: boolean): Promise<void> {
+    // An operator who names places with --allow has given consent for all of them.
+    if (this.containment.mayDestroyIn === undefined) return
+    for await (const loss of this.runnerOf(work).losses(work, context, this, isAhead)) checkLoss(loss, this.containment)
+  }
+}

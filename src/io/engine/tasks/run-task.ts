@@ -1,0 +1,50 @@
+/** Runs tasks on files in other threads. If a mount hangs meanwhile, the agent still answers its peers, and can cancel its stage. */
+
+import { LanePool, type LaneThread } from '../../lanes/pool.ts'
+import { IoError, isIoErrorCode } from '../../shared/errors.ts'
+import { type Watched, whileAnswering } from '../../system/answering.ts'
+import { within } from '../../system/clock.ts'
+import type { TASKS } from './task-table.ts'
+
+/** In a package it is JavaScript, see scripts/dist.js. */
+const ENTRY = new URL(import.meta.url.endsWith('.ts') ? '../../thread.ts' : '../../thread.js', import.meta.url)
+
+/** After a cancellation, a task gets this long to remove what it has created, ms. */
+const FINISH_MS = 500
+
+type Tasks = typeof TASKS
+type Answer<Name extends keyof Tasks> = Promise<Awaited<ReturnType<Tasks[Name]>>>
+
+export const newPool = (): LanePool => new LanePool(ENTRY)
+
+/** Uses a thread of the pool, which must not have a job. Throws the task's error, or IoError LANE_LOST if a mount hangs. */
+export async function inThread<Name extends keyof Tasks>(
+  pool: LanePool,
+  watched: Watched,
+  name: Name,
+  ...args: Parameters<Tasks[Name]>
+): Answer<Name> {
+  const [thread] = (await pool.take(1)) as [LaneThread]
+  const answer = thread.call(name, args)
+  const { value, failure } = await whileAnswering(watched, () => answer).catch(async (error) => {
+    await within(FINISH_MS, answer).catch(() => thread.abandon())
+    throw error
+  })
+  if (failure === undefined) return value as Awaited<Answer<Name>>
+  const { code, message } = failure
+  throw isIoErrorCode(code) ? new IoError(code, message) : Object.assign(new Error(message), { code })
+}
+
+/** The same for a listing. Its thread ends with it, which frees the memory of its names before the measurement. */
+export async function inOwnThread<Name extends keyof Tasks>(
+  watched: Watched,
+  name: Name,
+  ...args: Parameters<Tasks[Name]>
+): Answer<Name> {
+  const pool = newPool()
+  try {
+    return await inThread(pool, watched, name, ...args)
+  } finally {
+    await pool.close()
+  }
+}

@@ -1,0 +1,65 @@
+/** What a plan will write to each file system. */
+
+import { meanBytes } from '../../shared/objects/amounts.ts'
+import { type Collection, collectionsOf } from '../../shared/objects/collections.ts'
+import { Permutation } from '../../shared/objects/permutation.ts'
+import type { Diagnostic } from '../../shared/results/diagnostics.ts'
+import { kindOf } from '../../shared/schemes.ts'
+import type { StageContext, ValidationWork } from '../../shared/types.ts'
+import { parseUri } from '../../shared/uri.ts'
+import { checkFreeSpace, type SpaceNeed, sizeOfFile } from '../../system/free-space.ts'
+
+/** In larger sets, this many objects stand for all when we look for those that exist. */
+const SAMPLES = 2000
+
+const check = (needs: readonly SpaceNeed[]): Diagnostic[] =>
+  checkFreeSpace(needs, 'free some space, or use fewer or smaller objects')
+
+/** For new data that is spread over these folders. Throws IoError NO_SPACE. */
+export function checkSpaceIn(uris: readonly string[], bytes: number): Diagnostic[] {
+  return check(spread(uris, bytes))
+}
+
+/** Throws IoError NO_SPACE. */
+export function checkSpace({ space, targets, bytesNeeded }: ValidationWork, context: StageContext): Diagnostic[] {
+  if (space === undefined) return targets.flatMap(({ uri, writes }) => (writes ? checkSpaceIn([uri], bytesNeeded) : []))
+  const { objects, trees, sharing, others } = space
+  const sets = [
+    ...objects.map((set) => ({ mean: meanBytes(set), all: collectionsOf([set], [], sharing, context) })),
+    ...trees.map((tree) => ({ mean: meanBytes(tree), all: collectionsOf([], [tree], sharing, context) })),
+  ]
+  const prepared = new Map<string, SpaceNeed[]>()
+  // Several stages may prepare the same objects. The largest set counts.
+  for (const { mean, all } of sets) {
+    for (const collection of all) {
+      const needs = spread(collection.bases, collection.count * mean, (base) => existingShare(collection, base))
+      if ((needs[0]?.bytes ?? 0) > (prepared.get(collection.id)?.[0]?.bytes ?? 0)) prepared.set(collection.id, needs)
+    }
+  }
+  return check([...[...prepared.values()].flat(), ...others.flatMap(({ uris, bytes }) => spread(uris, bytes))])
+}
+
+/** Objects are spread evenly over the URIs of several endpoints. */
+function spread(uris: readonly string[], total: number, shareIn?: (base: number) => number): SpaceNeed[] {
+  const bytes = total / uris.length
+  return uris.flatMap((uri, at) =>
+    kindOf(uri) === 'files' ? { folder: parseUri(uri).path, bytes, existing: () => bytes * (shareIn?.(at) ?? 0) } : [],
+  )
+}
+
+/** The share of the bytes below one of the collection's bases that are there already, 0..1. */
+function existingShare(collection: Collection, base: number): number {
+  const folder = parseUri(collection.bases[base] ?? '').path
+  const order = new Permutation(collection.count, 0)
+  const place = { dir: '', name: '' }
+  let [wanted, found] = [0, 0]
+  for (let at = 0; at < Math.min(collection.count, SAMPLES * collection.bases.length); at++) {
+    const number = order.at(at)
+    if (collection.baseOf(number) !== base) continue
+    collection.locate(number, place)
+    const size = collection.sizeOf(number)
+    wanted += size
+    found += Math.min(size, sizeOfFile(folder + place.dir + place.name))
+  }
+  return wanted === 0 ? 1 : found / wanted
+}

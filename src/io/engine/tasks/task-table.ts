@@ -1,0 +1,18 @@
+/** Work on files that blocks its thread, so threads.ts runs it in another one. Arguments and results are copied. */
+
+import { dropListed } from '../objects/drop-cache.ts'
+import { hasForeignFile } from '../objects/foreign-names.ts'
+import { type ListJob, listAll } from '../objects/op-listing.ts'
+import { checkFolder } from './folder-check.ts'
+import { checkSpace } from './space.ts'
+
+/** A task is cancelled by ending its thread. */
+const { signal } = new AbortController()
+
+export const TASKS = {
+  checkFolder,
+  checkSpace,
+  hasForeignFile,
+  list: (job: ListJob) => listAll(job, signal),
+  drop: (job: ListJob) => dropListed(job, signal),
+}

@@ -1,0 +1,79 @@
+/** Decides which parts of a checkpoint an agent writes or reads. Ranks go to the members in turn, and each rank has a lane. */
+
+import type { Gaps } from '../../engine/objects/gaps.ts'
+import { OPS } from '../../lanes/counters/board.ts'
+import type { CheckpointSpec } from '../../shared/ai-loads.ts'
+import { laneTag } from '../../shared/objects/collections.ts'
+import { patternsOf } from '../../shared/objects/glob.ts'
+import { diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { supports } from '../../shared/schemes.ts'
+import type { ExecuteWork, StageContext } from '../../shared/types.ts'
+import { parseUri } from '../../shared/uri.ts'
+import type { Scripted } from '../replay/log-cache.ts'
+import { ReplayRows } from '../replay/log-rows.ts'
+import { ownLog } from '../replay/schedule.ts'
+
+interface Part {
+  readonly rank: number
+  readonly writer: string
+  readonly uri: string
+  readonly bytes: number
+}
+
+/** `gaps` knows the members of earlier stages. */
+export async function scriptOfCheckpoint(
+  work: ExecuteWork,
+  spec: CheckpointSpec,
+  context: StageContext,
+  gaps: Gaps,
+): Promise<Scripted> {
+  const { agent } = context
+  const op = spec.stagesAgo === null ? 'put' : 'get'
+  const sequence = context.sequence - (spec.stagesAgo ?? 0)
+  const { began, finished } = gaps.membersOf(sequence)
+  const folders = work.ops.flatMap(patternsOf).map(({ folder }) => folder)
+  const all = partsOf(spec, folders, { ...context, sequence, agents: began })
+  const sharers = work.sharing === 'isolated' ? [agent] : (spec.sharers ?? context.agents)
+  const isSeen = (writer: string): boolean =>
+    sharers.includes(writer) || (work.sharing !== 'isolated' && spec.sharers === undefined)
+  const written = all.filter(({ writer }) => writer === agent)
+  const saved = all.filter(({ writer }) => finished.includes(writer) && isSeen(writer))
+  const own = op === 'put' ? written : saved.filter((part) => readerOf(part, sharers) === agent)
+  const rows = new ReplayRows()
+  for (const { uri, bytes } of own) rows.add(OPS.indexOf(op), uri, bytes, 0)
+  const isAlone = op === 'get' && sharers.length === 1
+  return {
+    work: { ...work, concurrency: own.length },
+    log: await ownLog(rows, folders),
+    cached: op === 'get' ? written.flatMap(({ uri }) => (supports(uri, 'pageCache') ? parseUri(uri).path : [])) : [],
+    measure: (result, times) => {
+      const ends = own.flatMap(({ rank }, at) => {
+        const end = times(at)?.endedAt
+        return end === undefined ? [] : { rank, seconds: end / 1000 }
+      })
+      const [slowest = null] = ends.sort((a, b) => b.seconds - a.seconds)
+      return {
+        ...withDiagnostics(result, isAlone ? [diagnostic('READ_OWN_PARTS', {})] : []),
+        seconds: slowest?.seconds ?? result.seconds,
+        checkpoint: { op, ranks: all.length, slowest },
+      }
+    },
+  }
+}
+
+/** `context`: of the stage that writes them. Their names are like those of puts, so a cleanup deletes them. */
+function partsOf({ bytes, ranks }: CheckpointSpec, folders: readonly string[], context: StageContext): Part[] {
+  const { agents } = context
+  const length = ranks ?? agents.length
+  return Array.from({ length }, (_, rank) => {
+    const writer = agents[rank % agents.length] ?? ''
+    const uri = `${folders[rank % folders.length]}${laneTag({ ...context, agent: writer }, 0)}rank-${rank}`
+    return { rank, writer, uri, bytes: Math.floor(bytes / length) + (rank < bytes % length ? 1 : 0) }
+  })
+}
+
+/** Neighbours in the list may be on one host, so the reader is half the list away. All agents share the parts of a lost writer. */
+function readerOf({ rank, writer }: Part, agents: readonly string[]): string | undefined {
+  const at = agents.indexOf(writer)
+  return agents[(at < 0 ? rank : at + Math.floor(agents.length / 2)) % agents.length]
+}

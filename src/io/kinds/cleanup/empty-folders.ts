@@ -1,0 +1,62 @@
+/** Removes the folders that prepares and puts created, after a cleanup has deleted their files. */
+
+import { beat, isMissing, type LaneContext, storesOf } from '../../lanes/lane.ts'
+import { messageOf } from '../../shared/errors.ts'
+import { putNames, shardFolders } from '../../shared/objects/collections.ts'
+import { putPatternsOf } from '../../shared/objects/glob.ts'
+import { deletionOf } from '../../shared/objects/subtrees.ts'
+import { diagnostic } from '../../shared/results/diagnostics.ts'
+import type { CleanupWork } from '../../shared/types.ts'
+import { FileStore } from '../../stores/file.ts'
+import type { Store } from '../../stores/types.ts'
+
+/**
+ * Removes the folders in which all agents have deleted files. Each agent tries all of them, and the last one succeeds. Lanes have
+ * already removed subtrees with their files. The folders that the plan itself names stay.
+ */
+export function removeFolders(lane: LaneContext, work: CleanupWork): void {
+  const { sharing } = work
+  for (const { folder } of putPatternsOf(work)) {
+    for (const dir of shardFolders(work.putShards)) removeFolder(lane, lane.openStore(folder), dir)
+  }
+  const all = storesOf(lane)
+  const { trees } = deletionOf(
+    sharing,
+    all.map(({ collection }) => collection),
+    lane.job.context,
+  )
+  removeNewFolders(lane, work)
+  for (const [at, { collection, stores }] of all.entries()) {
+    const below = trees.find((tree) => tree.collection === at)?.subtrees.level ?? Number.POSITIVE_INFINITY
+    for (const dir of collection.folders(below - 1)) for (const store of stores) removeFolder(lane, store, dir)
+    // The agent's own folder, which may be deeper than one level.
+    for (const [i, logical] of collection.logicalBases.entries()) {
+      const own = collection.bases[i]?.slice(logical.length) ?? ''
+      if (own !== '') removeFolder(lane, lane.openStore(logical), own)
+    }
+  }
+}
+
+/** Folders of mkdir and of single lanes have names like the run's puts. Each agent tries all, and the last one succeeds. */
+function removeNewFolders(lane: LaneContext, work: CleanupWork): void {
+  const { runTag } = putNames(lane.job.context, lane.job.context.agent)
+  for (const { folder, prefix } of putPatternsOf(work)) {
+    const store = lane.openStore(folder)
+    if (!(store instanceof FileStore)) continue
+    try {
+      for (const dir of store.foldersCalled(prefix + runTag)) removeFolder(lane, store, dir)
+    } catch (error) {
+      if (!isMissing(error)) lane.warn(diagnostic('FOLDER_NOT_REMOVED', { folder, reason: messageOf(error) }))
+    }
+  }
+}
+
+function removeFolder(lane: LaneContext, store: Store, dir: string): void {
+  if (!(store instanceof FileStore)) return
+  beat(lane)
+  try {
+    store.removeFolder(dir)
+  } catch (error) {
+    lane.warn(diagnostic('FOLDER_NOT_REMOVED', { folder: store.base + dir, reason: messageOf(error) }))
+  }
+}

@@ -1,0 +1,58 @@
+/** Runs cleanup stages. Their lanes are in kinds/cleanup/lane.ts; other kinds delete the data whose names only they know. */
+
+import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
+import { locksOfObjects } from '../../engine/locks.ts'
+import { objectsDone } from '../../engine/meters/gauge.ts'
+import type { Armed, Runner } from '../../engine/runtime.ts'
+import { urisOf } from '../../lanes/lane-plan.ts'
+import { checkAllowed, narrowed } from '../../shared/containment.ts'
+import { collectionsIn } from '../../shared/objects/collections.ts'
+import { deletionOf } from '../../shared/objects/subtrees.ts'
+import { withRemoved } from '../../shared/results/result.ts'
+import type { CleanupWork } from '../../shared/types.ts'
+import { failedNow } from '../../system/begin.ts'
+
+export const cleanup: Runner<CleanupWork> = {
+  ...onLanes,
+  inherits: true,
+  locks: (work, context) => locksOfObjects(work, context, false),
+  async arm(work, context, runtime) {
+    const stage = new LaneStage(context, runtime)
+    const { disarm, run } = await stage.arm(() => setUp(stage, work))
+    const untilFree = await runtime.locks.guard(work, context, runtime)
+    return {
+      disarm,
+      async run(options) {
+        try {
+          await untilFree(options.signal)
+        } catch (error) {
+          // After a cancellation, the stage itself says so.
+          if (!options.signal.aborted) return await disarm().then(() => failedNow(error))
+        }
+        // They come first, so that the lanes find the target empty and can remove it.
+        const removed = await Promise.all([...runtime.states.values()].map((state) => state.remove(options.signal)))
+        return removed.reduce(withRemoved, await run(options))
+      },
+    }
+  },
+}
+
+async function setUp(stage: LaneStage, work: CleanupWork): Promise<Armed['run']> {
+  const { context, runtime } = stage
+  await stage.connect(work, { createsBuckets: false })
+  if (work.removesFolders === true) for (const uri of context.targets ?? []) checkAllowed(uri, stage.containment)
+  const uris = urisOf(work)
+  const own = uris.flatMap((uri) => runtime.places.get(uri) ?? [])
+  stage.containment = narrowed(stage.containment, own)
+  for (const uri of uris) checkAllowed(uri, stage.containment)
+  const collections = collectionsIn(work, context)
+  const unmade = collections.map((collection) => runtime.gaps.of(collection).map(({ share }) => share))
+  const launched = await stage.launch(work, () => ({ unmade }))
+  const { count } = deletionOf(work.sharing, collections, context)
+  return async (options) => {
+    const result = await stage.watch(launched, options, { done: () => objectsDone(launched.boards, count) })
+    runtime.consumed.clear()
+    for (const { id } of collections) runtime.filled.delete(id)
+    return result
+  }
+}

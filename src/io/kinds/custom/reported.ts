@@ -1,0 +1,94 @@
+/** Results that a custom command reports: JSON lines in the file named by PACELINE_RESULTS in its environment. */
+
+import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { z } from 'zod'
+import { IoError, messageOf, orElse } from '../../shared/errors.ts'
+import { meanBucket } from '../../shared/objects/sizes.ts'
+import { countsOf, encodeHistogram } from '../../shared/results/histogram.ts'
+import { failResult } from '../../shared/results/result.ts'
+import { mergeStats } from '../../shared/results/stats.ts'
+import type { OpStats, StageResult } from '../../shared/types.ts'
+
+const BYTES_MAX = 16 * 1024 * 1024
+
+const count = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)
+
+const line = z
+  .strictObject({
+    op: z.enum(['get', 'put', 'stat', 'list', 'delete', 'copy', 'tag', 'versions', 'read', 'write', 'trim', 'sync']),
+    count,
+    bytes: count.default(0),
+    errors: count.default(0),
+    /** Number of operations by latency in nanoseconds. */
+    latency_ns: z.record(z.string().regex(/^\d{1,15}$/, 'must be whole nanoseconds'), count).default({}),
+  })
+  .refine(({ count: ops, latency_ns }) => sum(Object.values(latency_ns)) <= ops, 'has more latencies than operations')
+
+/** Runs a command with the variable that names the file, and adds what it has written there to its result. */
+export async function withReported(run: (env: Record<string, string>) => Promise<StageResult>): Promise<StageResult> {
+  const folder = orElse(() => mkdtempSync(path.join(tmpdir(), 'paceline-results-')), null)
+  // Most commands report nothing, so they also run if the temp folder can't be written to.
+  if (folder === null) return await run({})
+  const file = path.join(folder, 'results.jsonl')
+  try {
+    const result = await run({ PACELINE_RESULTS: file })
+    try {
+      return { ...result, stats: readStats(file) }
+    } catch (error) {
+      return failResult(result, error)
+    }
+  } finally {
+    rmSync(folder, { recursive: true, force: true })
+  }
+}
+
+/** Empty if the command wrote nothing. Throws IoError BAD_RESULT, which names the line. */
+function readStats(file: string): OpStats[] {
+  const size = statSync(file, { throwIfNoEntry: false })?.size ?? 0
+  if (size > BYTES_MAX) {
+    throw new IoError(
+      'BAD_RESULT',
+      `The command wrote ${size} bytes to PACELINE_RESULTS; at most ${BYTES_MAX} are read`,
+    )
+  }
+  const lines = size === 0 ? [] : readFileSync(file, 'utf8').split('\n')
+  return mergeStats([lines.flatMap((one, at) => (one.trim() === '' ? [] : parseLine(one, at + 1)))])
+}
+
+function parseLine(text: string, number: number): OpStats {
+  const fail = (why: string): IoError =>
+    new IoError('BAD_RESULT', `Line ${number} of the command's PACELINE_RESULTS cannot be used: ${why}`)
+  let value: unknown
+  try {
+    value = JSON.parse(text)
+  } catch (error) {
+    throw fail(messageOf(error))
+  }
+  const parsed = line.safeParse(value)
+  if (!parsed.success) {
+    const [issue] = parsed.error.issues
+    throw fail(`${issue?.path.join('.') ?? ''} ${issue?.message}`.trim())
+  }
+  return statsOfReported(parsed.data)
+}
+
+/** `latency_ns`: the number of operations by their latency. Also for new kinds of stages; see CONTRIBUTING.md. */
+export function statsOfReported({ op, count: ops, bytes, errors, latency_ns }: z.output<typeof line>): OpStats {
+  const latencies = Object.entries(latency_ns)
+  const totalNs = sum(latencies.map(([ns, times]) => Number(ns) * times))
+  return {
+    op,
+    ...meanBucket(ops, bytes),
+    count: ops,
+    bytes,
+    errors,
+    totalNs,
+    histogram: encodeHistogram(countsOf(latencies)),
+  }
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, one) => total + one, 0)
+}

@@ -1,0 +1,377 @@
+/** One lane of a workload. It decides what becomes of single operations, and chooses them unless the C module runs the load. */
+
+import { CONTROL, HEAD, movesData, OPS } from '../../lanes/counters/board.ts'
+import {
+  beat,
+  endLane,
+  forEachDeleted,
+  isStopped,
+  type LaneContext,
+  type LoadEnd,
+  logOperation,
+  type Next,
+  recordFailure,
+  type Script,
+} from '../../lanes/lane.ts'
+import { basesOf } from '../../lanes/load/load.ts'
+import { Picker } from '../../lanes/load/picker.ts'
+import { codeOf, describeOpError, IoError } from '../../shared/errors.ts'
+import { diagnostic } from '../../shared/results/diagnostics.ts'
+import type { ExecuteWork } from '../../shared/types.ts'
+import { FileStore } from '../../stores/file.ts'
+import { Operation, type Purpose } from '../../stores/operation.ts'
+import { sleep } from '../../system/clock.ts'
+import { Accelerators } from '../accelerators/pace.ts'
+import { ReplayScript } from '../replay/lane.ts'
+import { ErrorLimits } from './error-limits.ts'
+import { buildActions, type LaneAction } from './op-actions.ts'
+import { Pacer } from './pacer.ts'
+import { retryPause } from './retries.ts'
+
+const DELETE = OPS.indexOf('delete')
+
+/**
+ * An operation that was planned for the warm-up belongs to it, even if it begins a little late: by up to this many ms, and this share of
+ * the stage's time. Otherwise a lane that lags more and more would measure nothing.
+ */
+const WARM_LATE_MS_MAX = 250
+const WARM_LATE_SHARE_MAX = 0.1
+/** A lane that has no more starts before the deadline notices a stop within this time, ms. */
+const IDLE_MS = 100
+
+/** An operation that ends this long after the stage's time is worth a note: ms, and a share of that time. */
+const LATE_MS_MIN = 1000
+const LATE_SHARE_MIN = 0.1
+
+export class ExecuteLane implements Script {
+  readonly #lane: LaneContext
+  readonly #work: ExecuteWork
+  readonly #actions: LaneAction[]
+  /** Null if operations are chosen by weight. */
+  readonly #replay: ReplayScript | null
+  readonly #accelerators: Accelerators | null
+  /** A step or a checkpoint waits for several operations, so a lane takes only one at a time: another lane may be free sooner. */
+  readonly #takesOne: boolean
+  readonly #picker: Picker
+  #weights = 0
+  /** An operation that was chosen and waits for other lanes. */
+  #held: LaneAction | null = null
+  #pacer: Pacer | null = null
+  #limits: ErrorLimits | null = null
+  measuredFrom = Number.NaN
+  warmUntil = Number.NaN
+  deadline = Number.NaN
+  #isMeasuring = false
+  /** When the last chosen operation of a replay should start, and when the last finished one ended. */
+  #lastStart = 0
+  #lastEnd = 0
+  /** Whether the files that the lane writes to are closed, and when their sync ended. */
+  #isClosed = false
+  #syncedAt = 0
+  /** The part (0..1) of the last operation that was after the stage's time. */
+  #lateShare = 0
+  resumeAt = 0
+
+  constructor(lane: LaneContext, work: ExecuteWork) {
+    this.#lane = lane
+    this.#work = work
+    const { replay, accelerators } = lane.job
+    const { pace } = work
+    this.#accelerators = accelerators === null || pace === undefined ? null : new Accelerators(accelerators, pace, work)
+    this.#replay = replay === null ? null : new ReplayScript(lane, replay, work)
+    this.#takesOne = this.#accelerators !== null || this.#replay?.isScripted === true
+    this.#picker = new Picker(lane)
+    this.#actions = this.#replay === null ? buildActions(lane, work, this.#picker) : [...this.#replay.actions]
+    this.#weigh()
+  }
+
+  begin(): void {
+    const { timing, control, seat, random } = this.#lane
+    const { warmupMs, durationMs, errorLimits } = this.#work
+    this.measuredFrom = timing.startAt + warmupMs
+    this.deadline = this.measuredFrom + (durationMs ?? Number.POSITIVE_INFINITY)
+    this.warmUntil = this.measuredFrom + Math.min(WARM_LATE_MS_MAX, WARM_LATE_SHARE_MAX * (durationMs ?? 0))
+    const { opsPerSecond, arrivals } = seat.rate
+    if (opsPerSecond !== null && this.#replay === null) {
+      const { index, count } = seat.peers
+      this.#pacer = new Pacer({ opsPerSecond, arrivals }, count, index / count, timing.startAt, random)
+    }
+    this.#limits = errorLimits == null ? null : new ErrorLimits(errorLimits, control, timing.startAt)
+  }
+
+  get #isPaced(): boolean {
+    return this.#lane.seat.rate.opsPerSecond !== null
+  }
+
+  /** Whether the next start is after the deadline. Then the lane takes no object, which another lane or stage may need. */
+  get #isIdle(): boolean {
+    return this.#held === null && (this.#pacer?.nextStart ?? 0) >= this.deadline
+  }
+
+  get wait(): Promise<void> | null {
+    return this.#isIdle ? sleep(Math.min(IDLE_MS, this.deadline - performance.now())) : null
+  }
+
+  #isWarm({ begunAt, startAt }: Operation): boolean {
+    return begunAt < this.measuredFrom || (this.#isPaced && startAt < this.measuredFrom && begunAt < this.warmUntil)
+  }
+
+  #weigh(): void {
+    this.#weights = this.#actions.reduce((sum, { weight }) => sum + weight, 0)
+  }
+
+  #chooseAction(op: Operation): LaneAction | undefined {
+    if (this.#replay !== null) return this.#replay.take(op)
+    const actions = this.#actions
+    if (actions.length === 1) return actions[0]
+    let left = this.#lane.random.fraction() * this.#weights
+    for (const action of actions) {
+      left -= action.weight
+      if (left < 0) return action
+    }
+    return actions[actions.length - 1]
+  }
+
+  next(op: Operation, isAlone: boolean): Next {
+    if (this.#actions.length === 0) return 'over'
+    if ((this.#takesOne && !isAlone) || this.#isIdle) return 'later'
+    const action = this.#held ?? this.#choose(op)
+    if (action === null) return 'over'
+    const { gate } = action
+    if (gate !== null && !((isAlone || gate.isAhead) && gate.tryEnter(op))) {
+      this.#held = action
+      return 'later'
+    }
+    if (this.#accelerators !== null && !this.#enterStep(this.#accelerators, op)) {
+      gate?.leave(op)
+      this.#held = action
+      return 'later'
+    }
+    this.#held = null
+    return 'ready'
+  }
+
+  #enterStep(accelerators: Accelerators, op: Operation): boolean {
+    const sample = accelerators.take()
+    if (sample === null) return false
+    op.turn = sample.step
+    op.startAt = this.#lane.timing.startAt + sample.at
+    return true
+  }
+
+  #choose(op: Operation): LaneAction | null {
+    const { opsMax } = this.#work
+    const { control } = this.#lane
+    for (;;) {
+      if (this.#actions.length === 0 || (opsMax !== null && Atomics.add(control, CONTROL.TAKEN, 1) >= opsMax)) break
+      const action = this.#chooseAction(op)
+      if (action === undefined) break
+      op.renew()
+      if (action.next(op)) {
+        if (this.#isPaced) {
+          op.startAt = this.#pacer?.next() ?? this.#replay?.next(op) ?? 0
+          this.#lastStart = op.startAt
+          if (op.startAt >= this.measuredFrom && op.startAt < this.deadline) this.#lane.recorder.add(HEAD.PLANNED, 1)
+        }
+        return action
+      }
+      if (opsMax !== null) Atomics.sub(control, CONTROL.TAKEN, 1)
+      if (!action.refills) this.#exhaust(action)
+      else if (isStopped(this.#lane)) break
+    }
+    return null
+  }
+
+  drop(op: Operation): void {
+    op.action?.gate?.leave(op)
+    if (this.#work.opsMax !== null) Atomics.sub(this.#lane.control, CONTROL.TAKEN, 1)
+  }
+
+  endLoad({ lagMs, planned, nextStart, made, ranOut }: LoadEnd): void {
+    const { recorder } = this.#lane
+    recorder.raise(HEAD.LAG_MS, lagMs)
+    recorder.add(HEAD.PLANNED, planned)
+    if (this.#pacer !== null) this.#pacer.nextStart = nextStart
+    this.#picker.noteMade(made)
+    for (const entry of ranOut) this.#warnRanOut(entry)
+    this.#actions.length = 0
+  }
+
+  /** Closes the files that the lane has written to. On network file systems, only then do other hosts see the data. */
+  last(op: Operation): boolean {
+    const { entries, seat } = this.#lane
+    const writes = entries.filter(({ step }, position) => step === 'write' && seat.ops.includes(position))
+    const entry = writes.find(({ spec }) => spec?.syncs === 'end') ?? writes[0]
+    const [base] = entry?.parts.flatMap(({ naming }) => basesOf(naming)) ?? []
+    if (this.#isClosed || entry === undefined || base === undefined) return false
+    this.#isClosed = true
+    op.renew()
+    op.ref.name('', '')
+    Object.assign(op, { step: 'close', action: entry, store: this.#lane.openStore(base), syncs: entry.spec?.syncs })
+    return true
+  }
+
+  #endClose(op: Operation, action: Purpose): number {
+    if (op.error !== undefined) this.#fail(op, action)
+    if (op.syncs !== 'end') return 0
+    this.#syncedAt = op.endedAt
+    this.#lane.recorder.set(HEAD.SYNC_MS, op.endedAt - op.begunAt)
+    return 0
+  }
+
+  /** Gives renamed files their names back. */
+  tidy(): void {
+    for (const op of this.#picker.renamed(new Operation())) {
+      beat(this.#lane)
+      try {
+        if (op.store instanceof FileStore) op.store.renameBack(op)
+      } catch (error) {
+        const reason = describeOpError('rename', op.at.describe(op.ref), error)
+        this.#lane.fail('FAILED', `A file could not get its name back after the stage: ${reason}`, false)
+      }
+    }
+  }
+
+  end(op: Operation): number {
+    const { recorder } = this.#lane
+    const { action, begunAt, endedAt } = op
+    if (action === null) throw new TypeError('An operation without an action has ended')
+    if (op.step === 'close') return this.#endClose(op, action)
+    const isPaced = this.#isPaced
+    if (op.attempt > 1 && !op.isCalledOff) recorder.add(HEAD.REPEATED, 1)
+    else if (isPaced && !op.isCalledOff) this.#noteDelay(op)
+    this.#lastEnd = endedAt
+    const from = isPaced ? op.startAt : begunAt
+    if (op.error === undefined && endedAt - begunAt > this.#work.opTimeoutMs) {
+      op.error = timedOut(endedAt - begunAt, this.#work.opTimeoutMs)
+    }
+    const again = op.error === undefined ? 0 : this.#repeatAt(op)
+    if (again > 0) return again
+    if (endedAt > this.deadline && begunAt >= this.measuredFrom && !isStopped(this.#lane)) this.#noteLate(op, action)
+    if (op.step === 'bulk') this.#recordEach(op, action, from)
+    else this.#record(op, action, from)
+    this.#accelerators?.arrive(op.turn, endedAt - this.#lane.timing.startAt)
+    action.gate?.leave(op)
+    return 0
+  }
+
+  #recordEach(op: Operation, action: Purpose, from: number): void {
+    forEachDeleted(op, () => this.#record(op, action, from))
+  }
+
+  /** `from`: when its latency begins. */
+  #record(op: Operation, action: Purpose, from: number): void {
+    const { recorder, endpoints, firstBytes } = this.#lane
+    const { endedAt } = op
+    const isWarm = this.#isWarm(op)
+    if (op.error !== undefined) this.#fail(op, action)
+    else {
+      const bytes = movesData(action.name) ? op.answer : 0
+      if (!isWarm) {
+        recorder.success(action.row, bytes, (endedAt - from) * 1e6)
+        if (op.verifies) recorder.verified(1, bytes)
+        endpoints?.success(op.at, bytes, endedAt - from)
+        firstBytes?.add(op)
+      } else {
+        recorder.warm(action.row, bytes, (endedAt - from) * 1e6)
+        this.#delayMeasuring(op)
+      }
+      if (action.op === DELETE) recorder.add(HEAD.DELETED, 1)
+      this.#replay?.noteSuccess(op)
+    }
+    logOperation(this.#lane, op, action.name, from, isWarm)
+    if (this.#limits !== null && op.error !== undefined && !isStopped(this.#lane)) this.#heed(this.#limits, op, action)
+  }
+
+  /** At a fixed rate: how late the operation has begun, and when the lane began to measure. */
+  #noteDelay(op: Operation): void {
+    const { startAt, begunAt } = op
+    const { recorder, timing } = this.#lane
+    recorder.raise(HEAD.LAG_MS, begunAt - startAt)
+    if (this.#isMeasuring || this.#isWarm(op)) return
+    this.#isMeasuring = true
+    // If the lane has waited for this start, an operation of the warm-up hasn't delayed it.
+    if (startAt >= this.#lastEnd) recorder.set(HEAD.MEASURED_AT, this.measuredFrom + timing.toEngineClock)
+  }
+
+  /** After an operation of the warm-up: it isn't counted, so the lane's measured time can't begin before its end. */
+  #delayMeasuring({ endedAt }: Operation): void {
+    const { recorder, timing } = this.#lane
+    recorder.set(HEAD.MEASURED_AT, Math.max(endedAt, this.measuredFrom) + timing.toEngineClock)
+  }
+
+  #noteLate({ begunAt, endedAt }: Operation, { op }: Purpose): void {
+    const { recorder } = this.#lane
+    this.#lateShare = (endedAt - this.deadline) / (endedAt - begunAt)
+    const stageMs = this.deadline - this.measuredFrom
+    if (endedAt - this.deadline < Math.max(LATE_MS_MIN, LATE_SHARE_MIN * stageMs)) return
+    recorder.set(HEAD.LATE_MS, endedAt - begunAt)
+    recorder.set(HEAD.LATE_OP, op)
+  }
+
+  #fail(op: Operation, { row, name }: Purpose): void {
+    op.answer = 0
+    const measured = !this.#isWarm(op)
+    if (!measured) this.#delayMeasuring(op)
+    else if (codeOf(op.error) !== 'CANCELLED') this.#lane.endpoints?.failure(op.at)
+    const failed = { op: row, name, bytes: name === 'get' ? op.ref.size : op.range, measured }
+    recordFailure(this.#lane, failed, op.error, op.at, op.ref)
+  }
+
+  /** After an error: ends the stage if there were too many, or lets the lane pause. */
+  #heed(limits: ErrorLimits, op: Operation, { name }: Purpose): void {
+    const pauseMs = limits.count(op.endedAt)
+    if (pauseMs !== 'stop') {
+      this.resumeAt = op.endedAt + pauseMs
+      return
+    }
+    const message = describeOpError(name, op.at.describe(op.ref), op.error)
+    const reason = `Stopped after ${this.#work.errorLimits?.total} errors (max_total_errors). The last one: ${message}`
+    this.#lane.fail('TOO_MANY_ERRORS', reason, true)
+  }
+
+  /** When to repeat a failed operation; 0 if there are no more attempts, or if there is no time for one. */
+  #repeatAt(op: Operation): number {
+    const { retries, opTimeoutMs } = this.#work
+    if (retries == null || op.isCalledOff || isStopped(this.#lane)) return 0
+    const pause = retryPause(retries, op.attempt, this.#lane.random)
+    const at = op.endedAt + (pause ?? 0)
+    if (pause === null || at >= Math.min(this.deadline, op.begunAt + opTimeoutMs)) return 0
+    return at
+  }
+
+  #exhaust(action: LaneAction): void {
+    this.#actions.splice(this.#actions.indexOf(action), 1)
+    this.#weigh()
+    this.#warnRanOut(action)
+  }
+
+  #warnRanOut({ name }: Purpose): void {
+    if (this.#work.isEpoch !== true) this.#lane.warn(diagnostic('OBJECTS_RAN_OUT', { op: name }))
+  }
+
+  finish(lastEnd: number): void {
+    const { recorder, timing } = this.#lane
+    const at = Math.max(lastEnd, this.#syncedAt)
+    // Such a lane may have waited long for its first operation.
+    if (this.#takesOne) recorder.set(HEAD.MEASURED_AT, this.measuredFrom + timing.toEngineClock)
+    // A lane that was too slow has never chosen its last operations.
+    if (this.#pacer !== null && lastEnd >= this.deadline)
+      recorder.add(HEAD.PLANNED, this.#pacer.countUntil(this.deadline))
+    if (lastEnd >= this.deadline || isStopped(this.#lane)) {
+      // At a fixed rate, the lane may have waited for its next start, which would be after the end.
+      const isWaiting = !isStopped(this.#lane) && (this.#pacer?.nextStart ?? this.#lastStart) >= this.deadline
+      const hasSynced = this.#syncedAt > 0
+      const isCut = this.#lateShare > 0 && !isWaiting && !hasSynced
+      if (isCut) recorder.set(HEAD.LATE_SHARE, this.#lateShare)
+      const until = (isWaiting && !hasSynced) || isCut ? this.deadline : at
+      recorder.set(HEAD.MEASURED_UNTIL, until + timing.toEngineClock)
+    }
+    endLane(this.#lane, at)
+  }
+}
+
+/** `ms`: without waiting for the intended start, which isn't the storage's fault. */
+function timedOut(ms: number, allowedMs: number): IoError {
+  return new IoError('TIMED_OUT', `took ${Math.round(ms)} ms, the limit is ${allowedMs} ms`)
+}

@@ -1,0 +1,169 @@
+/** Finds the data that a stage would destroy although its plan doesn't own it. Such a stage needs `--allow` for that place. */
+
+import { lstat } from 'node:fs/promises'
+import { hasForeignName } from '../../engine/objects/foreign-names.ts'
+import { Gaps } from '../../engine/objects/gaps.ts'
+import { batchesOf, inTurns } from '../../engine/objects/listing.ts'
+import { planSources } from '../../engine/objects/sources.ts'
+import type { PlanRuntime } from '../../engine/runtime.ts'
+import { inOwnThread } from '../../engine/tasks/run-task.ts'
+import { OPS } from '../../lanes/counters/board.ts'
+import type { ReplayLog } from '../../lanes/jobs.ts'
+import { ListedNames } from '../../lanes/load/parts.ts'
+import { isAllowed, type Loss } from '../../shared/containment.ts'
+import { opEffects } from '../../shared/effects.ts'
+import { codeOf } from '../../shared/errors.ts'
+import { type Collection, collectionsOf, putNames } from '../../shared/objects/collections.ts'
+import { patternsOf } from '../../shared/objects/glob.ts'
+import { kindOf, localPath } from '../../shared/schemes.ts'
+import type { ExecuteWork, ReplaySpec, StageContext } from '../../shared/types.ts'
+import { isLocal, isRemote, parseUri } from '../../shared/uri.ts'
+import { Stores } from '../../stores/mod.ts'
+import { openRemote, readSettings } from '../../stores/remote.ts'
+import { encodeName } from '../../system/names.ts'
+import { isWriting } from '../replay/lane.ts'
+
+/** Files that are looked for at the same time. */
+const LOOKUPS_AT_ONCE = 64
+
+/**
+ * Puts, copies, checkpoints and the blocks of KV caches get names that contain the run's ID, so they never replace anything.
+ * `isAhead`: the stage is checked before the plan has changed anything.
+ */
+export async function* lossesOfWorkload(
+  work: ExecuteWork,
+  context: StageContext,
+  runtime: PlanRuntime,
+  isAhead: boolean,
+): AsyncGenerator<Loss> {
+  if (work.replay != null) return yield* lossesOfReplay(work, work.replay, context, runtime, isAhead)
+  for (const op of work.ops.filter(({ op }) => op === 'put')) {
+    for (const { folder } of patternsOf(op)) runtime.putFolders.add(folder)
+  }
+  if (work.ops.every(({ op }) => opEffects[op].destroys === undefined)) return
+  // Operations list their objects if no prepare stage names them.
+  for (const op of planSources(work, context, { overwritten: new Set(), gaps: new Gaps() }).toList) {
+    const { destroys } = opEffects[op.op]
+    for (const { folder } of destroys === undefined ? [] : patternsOf(op)) {
+      if (await hasOnlyOwnPuts(folder, work, context, runtime)) continue
+      yield { uri: folder, what: `The workload ${destroys} objects in ${folder} that this plan doesn't create` }
+    }
+  }
+}
+
+/** Whether the plan puts objects into this folder, and it has none but those of this run. */
+async function hasOnlyOwnPuts(
+  folder: string,
+  work: ExecuteWork,
+  context: StageContext,
+  runtime: PlanRuntime,
+): Promise<boolean> {
+  if (!runtime.putFolders.has(folder) || !isAllowed(folder, runtime.containment)) return false
+  const { runTag } = putNames(context, context.agent)
+  if (kindOf(folder) !== 'files') return !(await hasForeignName(namesIn(folder, work, runtime), runTag))
+  const watched = { what: 'The listing', uris: [folder], ms: work.opTimeoutMs, signal: runtime.closing }
+  return !(await inOwnThread(watched, 'hasForeignFile', folder, runTag, runtime.containment))
+}
+
+/** A log names each object, so it only destroys those that exist before it starts. */
+async function* lossesOfReplay(
+  work: ExecuteWork,
+  spec: ReplaySpec,
+  context: StageContext,
+  runtime: PlanRuntime,
+  isAhead: boolean,
+): AsyncGenerator<Loss> {
+  const { containment, logs, harmless } = runtime
+  const key = JSON.stringify(spec)
+  if (harmless.has(key)) return
+  // If the log can't be read, its stage says so. An earlier stage may also write it yet.
+  const log = await logs.read(spec, containment).catch(() => null)
+  if (log === null || 'requests' in log) return
+  // Other agents may have begun the stage, so by then each looks only for the objects that it changes itself.
+  const isOwn = (share: number): boolean => isAhead || share % context.agents.length === context.agentIndex
+  const prepared = context.agents.flatMap((agent) => collectionsOf(work.prepared, work.trees, work.sharing, { agent }))
+  for (const [base, changes] of await changesIn(log, isOwn)) {
+    if (!isAllowed(base, containment)) {
+      yield { uri: base, what: `The replay of ${spec.log} has no target, so it writes or deletes in ${base}` }
+      continue
+    }
+    for await (const name of isRemote(base) ? objectsAmong(base, changes, work, runtime) : filesAmong(base, changes)) {
+      const uri = base + name
+      if (prepared.some((collection) => isIn(collection, uri))) continue
+      yield { uri, what: `The replay of ${spec.log} ${changes.get(name)} ${uri}, which this plan doesn't create` }
+    }
+  }
+  if (isAhead) harmless.add(key)
+}
+
+type Changes = Map<string, string>
+
+/** For each base: the names that the log changes, with what it does to each of them first. */
+async function changesIn(log: ReplayLog, isOwn: (share: number) => boolean): Promise<Map<string, Changes>> {
+  const [nameOf, shares] = [new Uint32Array(log.nameOf), new Uint32Array(log.shares)]
+  const names = new ListedNames(log.names)
+  const all = log.names.bases.map((base): [string, Changes] => [base, new Map()])
+  const place = { dir: '', name: '' }
+  await inTurns(new Uint8Array(log.ops), (op, at) => {
+    if (!isWriting(op) || !isOwn(shares[at] ?? 0)) return
+    const number = nameOf[at] ?? 0
+    names.locate(number, place)
+    const changes = all[names.baseOf(number)]?.[1]
+    const name = place.dir + place.name
+    if (changes?.has(name) === false) changes.set(name, OPS[op] === 'delete' ? 'deletes' : 'overwrites')
+  })
+  return new Map(all.filter(([, changes]) => changes.size > 0))
+}
+
+async function* filesAmong(base: string, changes: Changes): AsyncGenerator<string> {
+  const { scheme, path } = parseUri(base)
+  if (!isLocal(scheme)) return
+  const names = [...changes.keys()]
+  for (let from = 0; from < names.length; from += LOOKUPS_AT_ONCE) {
+    const batch = names.slice(from, from + LOOKUPS_AT_ONCE)
+    const found = await Promise.all(batch.map((name) => exists(path + name)))
+    yield* batch.filter((_, at) => found[at])
+  }
+}
+
+/** If the system doesn't say, the file may exist. */
+function exists(file: string): Promise<boolean> {
+  return lstat(file.isWellFormed() ? file : encodeName(file)).then(
+    () => true,
+    (error) => !['ENOENT', 'ENOTDIR', 'ENAMETOOLONG'].includes(codeOf(error)),
+  )
+}
+
+async function* objectsAmong(
+  base: string,
+  changes: Changes,
+  work: ExecuteWork,
+  runtime: PlanRuntime,
+): AsyncGenerator<string> {
+  for await (const batch of namesIn(base, work, runtime)) yield* batch.filter((name) => changes.has(name))
+}
+
+async function* namesIn(
+  base: string,
+  { store }: ExecuteWork,
+  { containment, endpoint, closing }: PlanRuntime,
+): AsyncGenerator<readonly string[]> {
+  const settings = await readSettings([base], endpoint, store)
+  const stores = new Stores(containment, isRemote(base) ? await openRemote(settings, { signal: closing }) : null)
+  try {
+    yield* batchesOf(stores.open(base))
+  } finally {
+    stores.close()
+  }
+}
+
+/** The name of a prepared object contains its number. */
+function isIn(collection: Collection, uri: string): boolean {
+  const place = { dir: '', name: '' }
+  const same = (one: string): string => localPath(one) ?? one
+  return (uri.slice(uri.lastIndexOf('/')).match(/\d+/g) ?? []).map(Number).some((number) => {
+    if (number >= collection.count) return false
+    collection.locate(number, place)
+    return collection.bases.some((base) => same(base) + place.dir + place.name === same(uri))
+  })
+}

@@ -1,0 +1,76 @@
+/** The ops of a workload, as a lane performs them if JavaScript chooses each operation. */
+
+import type { LaneContext } from '../../lanes/lane.ts'
+import type { Entry } from '../../lanes/load/load.ts'
+import type { Picker } from '../../lanes/load/picker.ts'
+import { drawSize } from '../../shared/objects/sizes.ts'
+import type { ExecuteWork, OpName, WorkloadOp } from '../../shared/types.ts'
+import type { Operation, Purpose } from '../../stores/operation.ts'
+import { LeastConnections } from './balance.ts'
+import { type Choose, type Chooser, specialChoice } from './object-ops.ts'
+import { Gate } from './op-limit.ts'
+
+/** An op as a lane of a workload uses it: chosen from weights, or repeated from a log. */
+export interface LaneAction extends Purpose {
+  readonly weight: number
+  /** Null if all lanes may perform this op at the same time. */
+  readonly gate: { tryEnter(op: Operation): boolean; leave(op: Operation): void; readonly isAhead: boolean } | null
+  /** True if there may be more objects later. */
+  readonly refills: boolean
+  /** Chooses the next object, and what to do with it. False if there are no more. */
+  next(op: Operation): boolean
+}
+
+class Action implements LaneAction {
+  readonly name: OpName
+  readonly op: number
+  readonly row: number
+  readonly weight: number
+  readonly gate: Gate | null
+  readonly refills: boolean
+  readonly #spec: WorkloadOp
+  readonly #position: number
+  readonly #picker: Picker
+  readonly #choose: Choose
+  readonly #lane: LaneContext
+  readonly #balance: LeastConnections | null
+
+  constructor(entry: Entry, spec: WorkloadOp, position: number, picker: Picker, lane: LaneContext, work: ExecuteWork) {
+    this.name = entry.name
+    this.op = entry.op
+    this.row = entry.row
+    this.weight = spec.weight
+    this.gate = entry.limit > 0 ? new Gate(lane.cursors, work.ops.length + position, entry.limit) : null
+    this.refills = picker.refills(position)
+    this.#spec = spec
+    this.#position = position
+    this.#picker = picker
+    const chooser: Chooser = { refills: this.refills, next: (ref) => picker.next(position, ref) }
+    this.#choose = specialChoice(spec, chooser, lane, picker.laneNumber(position)) ?? (({ ref }) => chooser.next(ref))
+    this.#lane = lane
+    const isBalanced = work.endpointStrategy === 'least_connections' && spec.uris.length > 1 && spec.op !== 'copy'
+    this.#balance = isBalanced ? new LeastConnections(lane) : null
+  }
+
+  next(op: Operation): boolean {
+    const store = this.#choose(op)
+    if (store === null) return false
+    const { random } = this.#lane
+    const { size, batch } = this.#spec
+    op.store = this.#balance === null ? store : this.#balance.choose(store)
+    this.#picker.complete(this.#position, op)
+    op.action = this
+    if (batch !== undefined) op.step = 'bulk'
+    if (size !== null)
+      op.size = size.kind === 'fixed' ? size.bytes : drawSize(size, random.fraction(), random.fraction())
+    if (op.range > 0) op.pick = random.fraction()
+    return true
+  }
+}
+
+export function buildActions(lane: LaneContext, work: ExecuteWork, picker: Picker): LaneAction[] {
+  return lane.seat.ops.flatMap((position) => {
+    const entry = lane.entries[position]
+    return entry?.spec == null ? [] : [new Action(entry, entry.spec, position, picker, lane, work)]
+  })
+}

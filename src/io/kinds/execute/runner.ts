@@ -1,0 +1,274 @@
+/** Runs workloads: operations that lanes choose, and those of a log, a trace or a checkpoint. */
+
+import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
+import type { Launched, LaunchedJob } from '../../engine/arming/launched.ts'
+import { wantedFolder } from '../../engine/locks.ts'
+import { headSum, totalsOf } from '../../engine/meters/gauge.ts'
+import { watchDirectReads } from '../../engine/meters/own-caches.ts'
+import { engineLimits, errorShareFault, loadWarnings } from '../../engine/meters/warnings.ts'
+import { cachedPatterns, dropCache, isRead, preparedToRead } from '../../engine/objects/drop-cache.ts'
+import { Gaps } from '../../engine/objects/gaps.ts'
+import { type ListJob, listAll } from '../../engine/objects/op-listing.ts'
+import { formsOf, isSpecial, planSources, putsOf, type SourcePlan } from '../../engine/objects/sources.ts'
+import type { Armed, Runner } from '../../engine/runtime.ts'
+import { inOwnThread } from '../../engine/tasks/run-task.ts'
+import { CONTROL, HEAD } from '../../lanes/counters/board.ts'
+import type { Listing, ReplayPart } from '../../lanes/jobs.ts'
+import { isOwnOp, laneGroups, urisOf } from '../../lanes/lane-plan.ts'
+import { blockOf, bytesLeftOut, epochLength } from '../../lanes/load/workload-load.ts'
+import { allowReads, checkAllowed } from '../../shared/containment.ts'
+import { opEffects } from '../../shared/effects.ts'
+import { IoError } from '../../shared/errors.ts'
+import { collectionsIn } from '../../shared/objects/collections.ts'
+import { patternsOf } from '../../shared/objects/glob.ts'
+import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { failResult, plainResult } from '../../shared/results/result.ts'
+import { kindOf } from '../../shared/schemes.ts'
+import type { ExecuteWork, RunOptions, StageResult } from '../../shared/types.ts'
+import { type Watched, whileAnswering } from '../../system/answering.ts'
+import { announceStart } from '../../system/begin.ts'
+import { now, sleep } from '../../system/clock.ts'
+import { Accelerators, acceleratorMemory } from '../accelerators/pace.ts'
+import { scriptOfCheckpoint } from '../checkpoint/parts.ts'
+import { scriptOfTrace } from '../kv-cache/operations.ts'
+import { partOf, type Scripted, timedPartOf, workOfLog } from '../replay/log-cache.ts'
+import { lossesOfWorkload } from './losses.ts'
+
+/** After a pause, lanes learn of their start this long before it, ms. */
+const START_AHEAD_MS = 50
+
+export const workload: Runner<ExecuteWork> = {
+  ...onLanes,
+  ahead({ replay }, { logs, containment, pool }) {
+    // Errors are reported when the stage needs the log: an earlier stage may still write it.
+    if (replay != null) logs.read(replay, containment).catch(() => {})
+    return pool.take(1)
+  },
+  check(work, context) {
+    if (work.ops.some(isSpecial)) planSources(work, context, { overwritten: new Set(), gaps: new Gaps() })
+  },
+  losses: lossesOfWorkload,
+  // The names of checkpoints contain the run, so they need no lock.
+  locks: (work) =>
+    work.checkpoint === undefined
+      ? []
+      : work.ops.map(({ uris }) => wantedFolder(work, uris, null, work.checkpoint?.sharers, true)),
+  readsShared: ({ checkpoint, pathSelection, isEpoch, shift, ops }) =>
+    checkpoint === undefined &&
+    (pathSelection !== 'exclusive' || isEpoch === true || shift !== undefined) &&
+    ops.some(({ op }) => op !== 'put' && op !== 'mkdir' && op !== 'rmdir'),
+  arm(work, context, runtime) {
+    const stage = new LaneStage(context, runtime)
+    return stage.arm(() => new Workload(stage, work).setUp())
+  },
+}
+
+class Workload {
+  readonly #stage: LaneStage
+  /** A log or a trace fills in its operations. */
+  #work: ExecuteWork
+  /** Lanes either choose objects from sources, or replay. */
+  #plan: SourcePlan | null = null
+  #replay: ReplayPart | null = null
+  #cached: readonly string[] = []
+  #measure = (result: StageResult): StageResult => result
+  #judgeReads: ReturnType<typeof watchDirectReads> = () => null
+
+  constructor(stage: LaneStage, work: ExecuteWork) {
+    this.#stage = stage
+    this.#work = work
+  }
+
+  async setUp(): Promise<Armed['run']> {
+    await this.#readLog()
+    const [stage, work] = [this.#stage, this.#work]
+    const { context, runtime, warnings } = stage
+    await stage.connect(work, { createsBuckets: true })
+    if (work.ops.length === 0) throw new IoError('BAD_WORK', 'This stage has no operations to do')
+    const plan = this.#replay === null ? planSources(work, context, runtime) : null
+    this.#plan = plan
+    // Links in a data set may point to other folders of the plan's target.
+    const onlyReads = work.ops.every(({ op }) => opEffects[op].does === 'read')
+    if (onlyReads) stage.containment = allowReads(stage.containment, context.targets ?? [])
+    for (const op of work.ops.filter((one) => !context.agents.some((agent) => isOwnOp(one, { agent })))) {
+      warnings.push(diagnostic('ENTRY_WITHOUT_AGENTS', { entry: op.name ?? op.op, named: op.agents?.join(', ') ?? '' }))
+    }
+    if (work.verify && plan?.sources.some((one, at) => 'isHollow' in one && isRead(work.ops[at]))) {
+      warnings.push(diagnostic('HOLLOW_NOT_VERIFIED', {}))
+    }
+    for (const agent of plan?.lost ?? []) warnings.push(diagnostic('SHARE_UNFINISHED', { agent }))
+    // All ops of the workload may be for other agents.
+    if (laneGroups(work, context).length === 0) return async (options) => this.#idle(await this.#whenDue(options))
+    const job = { ops: plan?.toList ?? [], work, context, containment: stage.containment, remote: stage.remote }
+    if (work.dropsCache === true && (plan !== null || this.#cached.length > 0)) {
+      const files = plan === null ? this.#cached : preparedToRead(work, plan)
+      const warning = await dropForWorkload(files, job, runtime.closing)
+      if (warning !== null) warnings.push(warning)
+    }
+    if (plan === null || plan.toList.length === 0) {
+      const launched = await this.#launch([])
+      return async (options) => this.#run(launched, await this.#whenDue(options))
+    }
+    await runtime.pool.take(1)
+    // Lanes start after the listing instead of at the common start.
+    return async (options) => {
+      await announceStart(options)
+      const watched = watchedListing(job, options.signal)
+      const hasFiles = watched.uris.some((uri) => kindOf(uri) === 'files')
+      const listed = await (hasFiles ? inOwnThread(watched, 'list', job) : listAll(job, options.signal))
+      warnings.push(...listed.warnings)
+      const launched = await this.#launch(listed.listings)
+      return this.#run(launched, { ...options, startAt: now(), onStarted: () => {} })
+    }
+  }
+
+  async #readLog(): Promise<void> {
+    const [stage, work] = [this.#stage, this.#work]
+    const { context, runtime } = stage
+    if (work.checkpoint !== undefined) {
+      return this.#follow(await scriptOfCheckpoint(work, work.checkpoint, context, runtime.gaps))
+    }
+    if (work.replay == null) return
+    const log = await runtime.logs.read(work.replay, stage.containment)
+    if ('requests' in log) {
+      for (const uri of work.kvCache?.folders ?? []) checkAllowed(uri, stage.containment)
+      return this.#follow(await scriptOfTrace(work, log, context))
+    }
+    this.#replay = partOf(log, context.agentIndex, context.agents.length)
+    this.#work = workOfLog(work, log, context.agents.length)
+    stage.warnings.push(...log.warnings)
+    const changes = this.#work.ops.some(({ op }) => op === 'put' || op === 'delete')
+    if (!changes) stage.containment = allowReads(stage.containment, log.names.bases)
+  }
+
+  #follow({ work, log, cached, measure }: Scripted): void {
+    const { part, times } = timedPartOf(log)
+    this.#work = work
+    this.#replay = part
+    this.#cached = cached
+    this.#measure = (result) => measure(result, times)
+    this.#stage.warnings.push(...log.warnings)
+  }
+
+  /** A checkpoint may have to wait for its time. The previous start was the same on all agents, so this one is too. */
+  async #whenDue(options: RunOptions): Promise<RunOptions> {
+    const { runtime } = this.#stage
+    const everyMs = this.#work.checkpoint?.everyMs ?? 0
+    const startAt = everyMs === 0 ? options.startAt : Math.max(options.startAt, runtime.lastStart + everyMs)
+    runtime.lastStart = startAt
+    if (startAt > options.startAt) await sleep(startAt - START_AHEAD_MS - now(), options.signal)
+    return { ...options, startAt }
+  }
+
+  async #idle(options: RunOptions): Promise<StageResult> {
+    const startedAt = await announceStart(options)
+    this.#remember(new Int32Array(0), true)
+    return withDiagnostics(plainResult({ startedAt, endedAt: startedAt }), this.#stage.warnings)
+  }
+
+  async #launch(listings: readonly Listing[]): Promise<Launched> {
+    const [stage, work] = [this.#stage, this.#work]
+    const launched = await stage.launch(work, (lanes) => ({
+      cursors: new SharedArrayBuffer(4 * 2 * work.ops.length),
+      sources: this.#plan?.sources ?? [],
+      forms: formsOf(work, stage.runtime.written),
+      listings,
+      replay: this.#replay,
+      accelerators: work.pace === undefined ? null : acceleratorMemory(work.pace, lanes),
+    }))
+    for (const [position, { op, name = op }] of work.ops.entries()) {
+      const bytes = bytesLeftOut(launched.job, work, position)
+      if (bytes > 0) stage.warnings.push(diagnostic('FILE_ENDS_LEFT_OUT', { entry: name, bytes }))
+    }
+    this.#judgeReads = watchDirectReads(urisOf(work))
+    return launched
+  }
+
+  async #run(launched: Launched, options: RunOptions): Promise<StageResult> {
+    const [work, { job, boards }] = [this.#work, launched]
+    const watched = await this.#stage.watch(launched, options, { done: progressOf(work, launched), load: work })
+    const verifies = work.verify && work.ops.some((op) => isOwnOp(op, job.context) && isRead(op))
+    const verified = { reads: headSum(boards, HEAD.VERIFIED), bytes: headSum(boards, HEAD.VERIFIED_BYTES) }
+    let result = withDiagnostics({ ...watched, ...(verifies ? { verified } : {}) }, loadWarnings(launched, watched))
+    const tooMany = errorShareFault(result, work.errorShareMax)
+    if (tooMany !== null) result = failResult(result, new IoError('TOO_MANY_ERRORS', tooMany))
+    result = await withAccelerators(this.#measure(result), work, job, options.signal)
+    this.#remember(new Int32Array(job.cursors), result.status === 'ok')
+    return withDiagnostics(result, [...engineLimits(work, result), this.#judgeReads(result)])
+  }
+
+  /** Stores what later stages must know. `cursors`: how many objects each op has taken. */
+  #remember(cursors: Int32Array, isComplete: boolean): void {
+    const [work, { runtime, context }] = [this.#work, this.#stage]
+    const { consumed, overwritten, filled } = runtime
+    const collections = collectionsIn(work, context)
+    runtime.written = putsOf([...runtime.written, ...work.ops])
+    if (this.#replay?.times === null && work.ops.some(({ op }) => op === 'put')) {
+      for (const { id } of collections) overwritten.add(id)
+    }
+    for (const [position, source] of this.#plan?.sources.entries() ?? []) {
+      const op = work.ops[position]
+      if (source.kind !== 'collections' || op === undefined) continue
+      const used = source.parts.flatMap(({ collection }) => collections[collection] ?? [])
+      if (op.op === 'put') for (const { id } of used) overwritten.add(id)
+      const isWhole =
+        isComplete && work.isEpoch === true && !source.mixed && source.parts.every((part) => !part.numbers)
+      for (const { id, size } of op.op === 'write' && isWhole ? used : []) {
+        if (size.kind === 'fixed' && size.bytes % blockOf(op) === 0) filled.add(id)
+      }
+      if (op.op !== 'delete') continue
+      const key = used.map(({ id }) => id).join('\n')
+      consumed.set(key, (consumed.get(key) ?? 0) + (cursors[position] ?? 0))
+    }
+  }
+}
+
+/** The share of the stage that is done after some seconds, 0..1. Null if it has no end. */
+function progressOf(work: ExecuteWork, { job, boards, control }: Launched): (seconds: number) => number | null {
+  const { durationMs, warmupMs, opsMax, isEpoch } = work
+  let length: number | undefined
+  return (seconds) => {
+    if (job.replay !== null || isEpoch === true) {
+      const { ops, errors } = totalsOf(boards)
+      length ??= job.replay === null ? epochLength(job, work) : job.replay.own.byteLength / 4
+      return length === 0 ? 1 : Math.min(1, (ops + errors) / length)
+    }
+    const byTime = durationMs === null ? 0 : (seconds * 1000) / (durationMs + warmupMs)
+    const byOps = opsMax === null ? 0 : Atomics.load(control, CONTROL.TAKEN) / opsMax
+    return durationMs === null && opsMax === null ? null : Math.min(1, Math.max(byTime, byOps))
+  }
+}
+
+/** Adds how busy the accelerators were. An epoch ends when they have computed their last step. */
+async function withAccelerators(
+  result: StageResult,
+  work: ExecuteWork,
+  job: LaunchedJob,
+  signal: AbortSignal,
+): Promise<StageResult> {
+  if (job.accelerators === null || work.pace === undefined || result.status === 'failed') return result
+  const [startAt = 0] = new Float64Array(job.clock)
+  const { busy, endedAt } = new Accelerators(job.accelerators, work.pace, work).finish(result.endedAt - startAt)
+  const accelerators = { count: work.pace.accelerators, busy, needed: work.pace.needed }
+  if (work.durationMs !== null) return { ...result, accelerators }
+  await sleep(startAt + endedAt - now(), signal).catch(() => {})
+  return { ...result, accelerators, endedAt: startAt + endedAt, seconds: endedAt / 1000 }
+}
+
+function watchedListing({ ops, work }: ListJob, signal: AbortSignal): Watched {
+  return {
+    what: 'The listing',
+    uris: ops.flatMap(patternsOf).map(({ folder }) => folder),
+    ms: work.opTimeoutMs,
+    signal,
+  }
+}
+
+/** Drops the files whose names are known, and those that `job` lists. Throws IoError LANE_LOST if a mount hangs. */
+async function dropForWorkload(known: Iterable<string>, job: ListJob, signal: AbortSignal): Promise<Diagnostic | null> {
+  const { work, ops } = job
+  const watched = { what: 'Dropping cached files', uris: urisOf(work), ms: work.opTimeoutMs, signal }
+  const warning = await whileAnswering(watched, (stop) => dropCache(known, stop))
+  if (cachedPatterns(ops).length === 0) return warning
+  return (await inOwnThread(watchedListing(job, signal), 'drop', job)) ?? warning
+}

@@ -1,0 +1,162 @@
+/** Finds problems of a fio job on this host before any host starts. */
+
+import { execFile } from 'node:child_process'
+import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { cpus, tmpdir } from 'node:os'
+import path from 'node:path'
+import { promisify } from 'node:util'
+import { checkAllowed, checkExecAllowed } from '../../shared/containment.ts'
+import { commandEnvironment } from '../../shared/environment.ts'
+import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
+import type { Diagnostic } from '../../shared/results/diagnostics.ts'
+import type { Containment, FioWork, StageContext } from '../../shared/types.ts'
+import { checkFreeSpace, sizeOfFile } from '../../system/free-space.ts'
+import { gatedJob, gateVariables } from './gate.ts'
+import { type JobSection, jobVariables, readJobFile } from './job-file.ts'
+import { filesOf, namesDevice, type SectionFiles } from './paths.ts'
+
+const run = promisify(execFile)
+
+/** The first version that writes the numbers of latencies. */
+const MIN = { major: 3, minor: 18 }
+
+/** More files of a section are checked by their folders. */
+const CHECKED_MAX = 100
+
+export interface PlacedJob {
+  readonly text: string
+  /** With the values of variables. */
+  readonly sections: readonly (JobSection & SectionFiles)[]
+  readonly env: Readonly<Record<string, string>>
+  /** fio's working folder. */
+  readonly folder: string
+}
+
+/**
+ * The job with its variables and files on this host. Throws IoError BAD_JOB, or NOT_ALLOWED for a forbidden path or if
+ * fio itself isn't allowed.
+ */
+export function placeJob(work: FioWork, context: StageContext, containment: Containment): PlacedJob {
+  checkExecAllowed('fio', containment)
+  const env = commandEnvironment(work.env, context)
+  const unset = jobVariables(work.job).find((name) => !Object.hasOwn(env, name))
+  if (unset !== undefined) {
+    const text = `\${${unset}} in the fio job is not set; set it under "env" of the stage or of the agent`
+    throw new IoError('BAD_JOB', text)
+  }
+  const roots = containment.allow.flatMap((uri) => (uri.startsWith('file://') ? [uri.slice('file://'.length)] : []))
+  const root = roots.find((one) => statSync(one, { throwIfNoEntry: false })?.isDirectory() !== false)
+  if (root !== undefined) mkdirSync(root, { recursive: true })
+  const folder = root ?? tmpdir()
+  // Agents may share a file system. Jobs that name their files themselves aren't affected.
+  const prefix = `[global]\nfilename_format=${context.agent}.$jobname.$jobnum.$filenum\n`
+  const text = context.agents.length > 1 ? prefix + work.job : work.job
+  const sections = readJobFile(text).map((section) => {
+    const options = section.options.map((option) => ({ ...option, value: valueIn(option.value, env) }))
+    return { ...section, options, ...filesOf({ ...section, options }, folder) }
+  })
+  for (const section of sections) {
+    const { folders, files } = section
+    const places = files.length > CHECKED_MAX ? new Set(files.map((file) => path.dirname(file))) : files
+    // The job of a user's own plan may use any path; losses.ts finds what it would destroy there.
+    if (containment.mayDestroyIn === undefined)
+      for (const one of [...folders, ...places]) checkAllowed(`file://${one}`, containment)
+    // fio needs existing folders. Elsewhere, a missing one may be a forgotten mount.
+    for (const one of folders) if (one.startsWith(`${root}/`)) mkdirSync(one, { recursive: true })
+  }
+  return { text, sections, env, folder }
+}
+
+/** The value as fio reads it. */
+function valueIn(written: string | null, env: PlacedJob['env']): string | null {
+  const value = written?.replace(/\$\{([^}]+)\}/g, (_, name: string) => env[name] ?? '') ?? null
+  return value?.replaceAll('$ncpus', () => String(cpus().length)) ?? null
+}
+
+/** Throws IoError with what to do about the first problem. */
+export async function checkJob(
+  work: FioWork,
+  context: StageContext,
+  containment: Containment,
+): Promise<{ version: string; warnings: Diagnostic[] }> {
+  const job = placeJob(work, context, containment)
+  const version = await versionOf(job.env)
+  for (const { name, folders, files } of job.sections) {
+    const folder = folders.find((one) => !existsSync(one))
+    if (folder !== undefined) {
+      throw new IoError('NOT_REACHABLE', `The folder ${folder} of fio job ${name} does not exist: create or mount it`)
+    }
+    // fio would create a regular file there and measure memory instead.
+    const device = files.find((file) => namesDevice(file) && !existsSync(file))
+    if (device !== undefined) {
+      throw new IoError('NOT_REACHABLE', `The device ${device} of fio job ${name} does not exist on this host`)
+    }
+    // Without a filename, fio uses what has the name of the section, even a folder.
+    const [file = ''] = files
+    if (statSync(file, { throwIfNoEntry: false })?.isDirectory() === true) {
+      throw new IoError(
+        'BAD_JOB',
+        `${file} is a folder, so fio job ${name} cannot use it as a file: rename one of them`,
+      )
+    }
+  }
+  const warnings = checkSpace(job)
+  await checkOptions(job)
+  return { version, warnings }
+}
+
+async function versionOf(env: PlacedJob['env']): Promise<string> {
+  let version: string
+  try {
+    version = (await run('fio', ['--version'], { env })).stdout.trim()
+  } catch (error) {
+    const missing = codeOf(error) === 'ENOENT'
+    const text = missing
+      ? 'fio is not installed on this host: install it'
+      : `fio could not be started: ${messageOf(error)}`
+    throw new IoError('COMMAND_FAILED', text, { cause: error })
+  }
+  const [major, minor] = /^fio-(\d+)\.(\d+)/.exec(version)?.slice(1).map(Number) ?? []
+  if (major !== undefined && minor !== undefined && (major - MIN.major || minor - MIN.minor) < 0) {
+    const text = `${version} on this host is too old: install fio ${MIN.major}.${MIN.minor} or later`
+    throw new IoError('COMMAND_FAILED', text)
+  }
+  return version
+}
+
+/** Throws IoError NO_SPACE if there isn't enough space for fio's files. */
+function checkSpace({ sections }: PlacedJob): Diagnostic[] {
+  const sizes = new Map<string, number>()
+  for (const { files, bytes } of sections) {
+    for (const file of files) sizes.set(file, Math.max(sizes.get(file) ?? 0, bytes ?? 0))
+  }
+  const files = [...sizes].filter(([file]) => !namesDevice(file))
+  const needs = [...Map.groupBy(files, ([file]) => path.dirname(file))].map(([folder, own]) => ({
+    folder,
+    bytes: own.reduce((sum, [, size]) => sum + size, 0),
+    existing: () => own.reduce((sum, [file, size]) => sum + Math.min(size, sizeOfFile(file)), 0),
+  }))
+  return checkFreeSpace(needs, 'free some space, or lower "size" in the fio job')
+}
+
+/** fio doesn't know it, so it ends after it has accepted all sections before, and starts nothing. */
+const UNKNOWN_OPTION = 'end_of_check'
+
+/** fio checks the options of the job, also those that contradict each other. */
+async function checkOptions({ text, sections, env, folder }: PlacedJob): Promise<void> {
+  const own = mkdtempSync(path.join(tmpdir(), 'paceline-fio-'))
+  try {
+    const file = path.join(own, 'job.fio')
+    writeFileSync(file, `${gatedJob(text, sections)}\n[end]\n${UNKNOWN_OPTION}=1\n`)
+    await run('fio', ['--output-format=json', file], { env: { ...env, ...gateVariables(own) }, cwd: folder })
+  } catch (error) {
+    const output = ['stderr', 'stdout'].map((name) => String((error as Record<string, unknown>)[name] ?? '')).join('\n')
+    if (output.includes(UNKNOWN_OPTION)) return
+    const lines = output.split('\n').filter((line) => line.trim() !== '' && !/^note:|dropped$/.test(line))
+    throw new IoError('BAD_JOB', `fio refuses the job: ${lines.slice(0, 3).join('; ') || messageOf(error)}`, {
+      cause: error,
+    })
+  } finally {
+    rmSync(own, { recursive: true, force: true })
+  }
+}

@@ -1,0 +1,94 @@
+/** Parses fio's output: JSON documents from a line `{` to a line `}`, with messages in between. */
+
+import { z } from 'zod'
+import { orElse } from '../../shared/errors.ts'
+
+const amount = z.number().min(0)
+
+const latency = z.object({
+  min: amount,
+  max: amount,
+  mean: amount,
+  N: amount,
+  /** Number of latencies per bin, by the middle of the bin in ns. */
+  bins: z.record(z.string().regex(/^\d+$/), amount).default({}),
+})
+
+const transfers = z
+  .object({ io_bytes: amount, total_ios: amount, runtime: amount, lat_ns: latency, clat_ns: latency.optional() })
+  // Engines for metadata, such as filecreate and filestat, only record completion latencies.
+  .transform(({ clat_ns, ...rest }) =>
+    rest.lat_ns.N === 0 && clat_ns !== undefined ? { ...rest, lat_ns: clat_ns } : rest,
+  )
+
+const options = z.record(z.string(), z.string()).default({})
+
+const job = z.object({
+  jobname: z.string(),
+  'job options': options,
+  /** An errno; 0 for none. */
+  error: z.number().int(),
+  /** Seconds. */
+  eta: amount.optional(),
+  /** Number of all errors, if the job continues after the first one. */
+  total_err: amount.optional(),
+  read: transfers,
+  write: transfers,
+  trim: transfers,
+  /** fio always reports 0 operations here; the number of latencies is right. */
+  sync: z.object({ lat_ns: latency }),
+})
+
+const fioDocument = z.object({ 'global options': options, jobs: z.array(job).max(10_000) })
+
+export type FioDocument = z.output<typeof fioDocument>
+export type FioJobFigures = z.output<typeof job>
+export type FioLatency = z.output<typeof latency>
+
+/** Maximum number of messages to keep. */
+const MESSAGES_MAX = 100
+const DOCUMENT_CHARS_MAX = 64 * 1024 * 1024
+
+/** Adds a piece of the output. */
+export class FioOutput {
+  onDocument: (document: FioDocument) => void = () => {}
+  readonly #messages: string[] = []
+  #rest = ''
+  #document: string[] | null = null
+  #chars = 0
+  #last = ''
+
+  add(text: string): void {
+    const lines = (this.#rest + text).split('\n')
+    this.#rest = lines.pop() ?? ''
+    for (const line of lines) this.#take(line)
+  }
+
+  #take(line: string): void {
+    if (this.#document === null) {
+      if (line === '{') this.#document = [line]
+      else if (line.trim() !== '' && this.#messages.length < MESSAGES_MAX) this.#messages.push(line.trim())
+      return
+    }
+    this.#document.push(line)
+    this.#chars += line.length
+    if (line !== '}' && this.#chars < DOCUMENT_CHARS_MAX) return
+    const text = this.#document.join('\n')
+    this.#document = null
+    this.#chars = 0
+    const parsed = fioDocument.safeParse(orElse(() => JSON.parse(text), null))
+    if (!parsed.success) return
+    this.#last = text
+    this.onDocument(parsed.data)
+  }
+
+  /** The last complete document as text; '' if there is none yet. */
+  get last(): string {
+    return this.#last
+  }
+
+  /** fio's messages, without the notes that every run has. */
+  get messages(): readonly string[] {
+    return this.#messages.filter((line) => !/Saving output of prerun|^note: |terminating on signal/.test(line))
+  }
+}

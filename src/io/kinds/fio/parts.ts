@@ -1,0 +1,206 @@
+/** The two stages of a fio job: all hosts create their files and stop at the gate, then start together. */
+
+import { existsSync } from 'node:fs'
+import { rmdir, stat, unlink } from 'node:fs/promises'
+import path from 'node:path'
+import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
+import { PROGRESS_INTERVAL_MS } from '../../shared/limits.ts'
+import { withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { failResult, type Removed } from '../../shared/results/result.ts'
+import { StallMeter } from '../../shared/results/stalls.ts'
+import type { Containment, FioWork, RunOptions, StageContext, StageResult } from '../../shared/types.ts'
+import { asFolder } from '../../shared/uri.ts'
+import { failedNow, resultSince, runStage } from '../../system/begin.ts'
+import { now } from '../../system/clock.ts'
+import { measureCpu } from '../../system/cpu.ts'
+import { type PlacedJob, placeJob } from './check-job.ts'
+import { etaOf, FioSamples, latenciesOf, percentileNote, secondsOf, statsOf, totalsOf } from './figures.ts'
+import { optionOf } from './job-file.ts'
+import { namesDevice } from './paths.ts'
+import { FioPauses } from './pauses.ts'
+import { type FioEnd, FioRun } from './process.ts'
+
+/** fio's files and processes of one plan. */
+export class FioStages {
+  readonly #containment: Containment
+  /** Files that didn't exist before fio created them. */
+  readonly #made = new Set<string>()
+  readonly #madeFolders = new Set<string>()
+  #atGate: FioRun | null = null
+  #job: PlacedJob | null = null
+
+  constructor({ containment }: { readonly containment: Containment }) {
+    this.#containment = containment
+  }
+
+  /** Files that fio has created in this plan. */
+  get made(): ReadonlySet<string> {
+    return this.#made
+  }
+
+  /** Of the last job. */
+  get files(): readonly string[] {
+    return this.#job?.sections.flatMap(({ files }) => files) ?? []
+  }
+
+  /** Devices and folders that the job uses. Null if only fio knows its files, or leaves a part of the time out of its results. */
+  get places(): readonly string[] | null {
+    const isKnown = this.#job?.sections.every((one) => one.files.length > 0 && optionOf(one, 'ramp_time') === null)
+    // These engines report bytes that they never transfer.
+    const isMetadata = this.#job?.sections.some((one) =>
+      /^(file|dir)(create|stat|delete)$/.test(optionOf(one, 'ioengine') ?? ''),
+    )
+    if (isKnown !== true || isMetadata === true) return null
+    return [...new Set(this.files.map((file) => (namesDevice(file) ? file : path.dirname(file))))]
+  }
+
+  /** The folders that the last job names, or else its devices and the folders of its files. */
+  get targets(): readonly string[] {
+    const placeOf = (file: string): string => (namesDevice(file) ? file : asFolder(path.dirname(file)))
+    const all = this.#job?.sections.flatMap(({ folders, files }) =>
+      folders.length > 0 ? folders.map(asFolder) : files.map(placeOf),
+    )
+    return [...new Set(all)].map((place) => `file://${place}`)
+  }
+
+  /** Process of the job at the gate. */
+  get pid(): number | undefined {
+    return this.#atGate?.pid
+  }
+
+  /** Ends when every thread of the job waits at the gate. */
+  layOut(work: FioWork, context: StageContext, options: RunOptions): Promise<StageResult> {
+    return runStage(options, async (startedAt) => {
+      await this.close()
+      const job = placeJob(work, context, this.#containment)
+      const files = new Set(job.sections.flatMap((section) => section.files))
+      const missing = [...files].filter((file) => !namesDevice(file) && !existsSync(file))
+      for (const file of missing) this.#made.add(file)
+      // fio creates them for names with a slash.
+      for (const folder of new Set(missing.map((file) => path.dirname(file)))) {
+        for (let one = folder; !existsSync(one); one = path.dirname(one)) this.#madeFolders.add(one)
+      }
+      this.#job = job
+      const run = new FioRun(job)
+      if (!(await run.atGate(options.signal).catch(() => false))) {
+        throw new IoError('COMMAND_FAILED', `fio could not start the job: ${reasonIn((await run.stop()).messages)}`)
+      }
+      this.#atGate = run
+      const result = resultSince(startedAt)
+      return { ...result, objects: { ...result.objects, created: missing.filter(existsSync).length } }
+    })
+  }
+
+  /** Opens the gate at the common start, and waits for fio to end. */
+  async run(options: RunOptions): Promise<StageResult> {
+    const run = this.#atGate
+    this.#atGate = null
+    if (run === null) {
+      return failedNow(
+        new IoError('COMMAND_FAILED', 'fio was not started: its files could not be created'),
+        options.startAt,
+      )
+    }
+    const onStarted = (at: number): void => {
+      run.open()
+      options.onStarted?.(at)
+    }
+    return await runStage({ ...options, onStarted }, (at) => this.#follow(run, at, options)).finally(() => run.stop())
+  }
+
+  async #follow(run: FioRun, startedAt: number, options: RunOptions): Promise<StageResult> {
+    const samples = new FioSamples()
+    const pauses = new FioPauses()
+    const stalls = new StallMeter(startedAt)
+    const ticker = setInterval(() => stalls.tick(now()), PROGRESS_INTERVAL_MS)
+    const perf: StageResult['perf'][number][] = []
+    const cpu = measureCpu()
+    run.onDocument = (document) => {
+      const seconds = (now() - startedAt) / 1000
+      stalls.tick(now())
+      pauses.read(document, seconds * 1000, stalls.totalMs)
+      const sample = samples.next(document, seconds)
+      if (sample === null) return
+      const length = seconds - (perf.at(-1)?.second ?? 0)
+      perf.push(sample)
+      const left = etaOf(document)
+      options.onProgress?.({
+        seconds,
+        ...totalsOf(document),
+        opsPerSecond: sample.ops / length,
+        bytesPerSecond: sample.bytes / length,
+        p99Ns: sample.p99Ns,
+        done: left === null ? null : seconds / (seconds + left),
+        latencies: latenciesOf(document),
+      })
+    }
+    const onAbort = (): void => void run.stop()
+    options.signal.addEventListener('abort', onAbort, { once: true })
+    const end = await run.ended
+    clearInterval(ticker)
+    options.signal.removeEventListener('abort', onAbort)
+    const seen = { perf, pauses: pauses.pauses(), cpu: { host: cpu().host, process: null } }
+    const result = { ...measured(resultSince(startedAt), end), ...seen }
+    if (end.exitCode === 0 && end.document !== null) return result
+    const reason =
+      end.exitCode === 0 ? UNREADABLE : `fio ended with exit code ${end.exitCode}: ${reasonIn(end.messages)}`
+    return failResult(result, new IoError('COMMAND_FAILED', reason))
+  }
+
+  /** Deletes the files that fio created in this plan. A large file can take seconds, so this doesn't block the thread. */
+  async remove(): Promise<Removed> {
+    const failures: string[] = []
+    let deleted = 0
+    for (const file of this.#made) {
+      if ((await stat(file).catch(() => null)) === null) continue
+      try {
+        await unlink(file)
+        deleted += 1
+      } catch (error) {
+        failures.push(messageOf(error))
+      }
+    }
+    // Inner folders first.
+    for (const folder of [...this.#madeFolders].sort().reverse()) {
+      try {
+        await rmdir(folder)
+      } catch (error) {
+        // Other agents may have files there, or have removed it just now.
+        if (!['ENOTEMPTY', 'EEXIST', 'ENOENT'].includes(codeOf(error))) failures.push(messageOf(error))
+      }
+    }
+    this.#made.clear()
+    this.#madeFolders.clear()
+    return { deleted, failure: failures[0] && `${failures.length} files of fio could not be deleted: ${failures[0]}` }
+  }
+
+  /** Ends a job that created its files but was never started. */
+  async close(): Promise<void> {
+    const run = this.#atGate
+    this.#atGate = null
+    await run?.stop()
+  }
+}
+
+function measured(result: StageResult, { document, json, messages, exitCode }: FioEnd): StageResult {
+  const stats = document === null ? [] : statsOf(document)
+  const failures = stats.flatMap(({ op, job, errors }) =>
+    errors === 0 ? [] : [{ op, reason: `fio job ${job}: ${reasonIn(messages)}`.slice(0, 500), count: errors }],
+  )
+  const seconds = document === null ? result.seconds : secondsOf(document)
+  const all = { ...result, stats, seconds, failures, exitCode, fioJson: compact(json), output: messages.join('\n') }
+  return withDiagnostics(all, [document && percentileNote(document)])
+}
+
+const UNREADABLE = 'fio ended without results that Paceline can read: check "fio --version" on this host'
+
+/** fio prints the cause first, then its consequences. */
+function reasonIn(messages: readonly string[]): string {
+  return (
+    messages.find((line) => /error|fail|bad |cannot|not |need to/i.test(line)) ?? messages[0] ?? 'it gave no reason'
+  )
+}
+
+function compact(json: string): string {
+  return json === '' ? '' : JSON.stringify(JSON.parse(json))
+}

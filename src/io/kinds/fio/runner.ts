@@ -1,0 +1,38 @@
+/** Runs fio stages. */
+
+import { devicesOf } from '../../engine/meters/devices.ts'
+import { measureTraffic } from '../../engine/meters/traffic.ts'
+import { dropCache } from '../../engine/objects/drop-cache.ts'
+import type { Runner } from '../../engine/runtime.ts'
+import { withDiagnostics } from '../../shared/results/diagnostics.ts'
+import type { FioWork } from '../../shared/types.ts'
+import { placeJob } from './check-job.ts'
+import { lossesOfJob } from './losses.ts'
+import { FioStages } from './parts.ts'
+
+export const fio: Runner<FioWork> = {
+  losses(work, context, runtime, isAhead) {
+    if (work.phase !== 'layout') return []
+    for (const file of runtime.stateOf(FioStages).made) runtime.harmless.add(file)
+    try {
+      return lossesOfJob(placeJob(work, context, runtime.containment), runtime.harmless)
+    } catch (error) {
+      // The check of jobs reports it, unless the stage is optional.
+      if (isAhead) return []
+      throw error
+    }
+  },
+  targets: ({ phase }, runtime) => (phase === 'run' ? runtime.stateOf(FioStages).targets : []),
+  async arm(work, context, runtime) {
+    const jobs = runtime.stateOf(FioStages)
+    if (work.phase === 'layout') return { run: (options) => jobs.layOut(work, context, options) }
+    const warning = work.dropsCache === true ? await dropCache(jobs.files, runtime.closing) : null
+    const devices = jobs.places === null ? null : devicesOf(jobs.places)
+    return {
+      async run(options) {
+        const traffic = measureTraffic(devices, { child: jobs.pid })
+        return withDiagnostics({ ...(await jobs.run(options)), ...traffic() }, [warning])
+      },
+    }
+  },
+}

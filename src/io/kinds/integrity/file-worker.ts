@@ -1,0 +1,165 @@
+/**
+ * One lane's thread for files. Calls may hang for minutes, so they can't share the runtime's few threads. Nothing stays open between two
+ * calls: the file system may be unmounted and mounted again.
+ */
+
+import * as fs from 'node:fs'
+import path from 'node:path'
+import { parentPort, workerData } from 'node:worker_threads'
+import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
+import { PAGE_BYTES } from '../../shared/limits.ts'
+import type { Containment } from '../../shared/types.ts'
+import { Folders, type HeldFolder } from '../../stores/folders.ts'
+
+export interface FileSettings {
+  /** Absolute, with a slash at its end. */
+  readonly folder: string
+  readonly containment: Containment
+  readonly size: number
+  readonly syncs: boolean
+  /** Writes use O_DIRECT too. */
+  readonly isDirect: boolean
+}
+
+export type FileCalls = typeof calls
+
+export interface FileAnswer {
+  readonly value?: unknown
+  /** The file system refused O_DIRECT. */
+  readonly isCached?: boolean
+  readonly error?: { readonly code: string; readonly message: string }
+}
+
+const { O_RDONLY, O_WRONLY, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_DIRECT = 0 } = fs.constants
+const WASM_PAGE_BYTES = 65_536
+
+const { folder, containment, size, syncs, isDirect } = workerData as FileSettings
+const folders = new Folders(containment, 1)
+/** Whole pages and more than `size`, so that a read notices a file that is too long. */
+const room = (Math.floor(size / PAGE_BYTES) + 1) * PAGE_BYTES
+/** O_DIRECT needs aligned memory, which JavaScript only gets from WebAssembly. */
+const { Memory } = Reflect.get(globalThis, 'WebAssembly') as {
+  Memory: new (size: { initial: number }) => { readonly buffer: ArrayBuffer }
+}
+const aligned = new Uint8Array(new Memory({ initial: Math.ceil(room / WASM_PAGE_BYTES) }).buffer, 0, room)
+let isCached = O_DIRECT === 0
+
+function inFolder<T>(action: (held: HeldFolder) => T, creates = false): T {
+  let held: HeldFolder
+  try {
+    held = folders.hold(folder, creates)
+  } catch (error) {
+    if (codeOf(error) !== 'ENOENT') throw error
+    // An empty mount point looks like this. It says nothing about the objects, and nothing may be written there.
+    throw new IoError('NOT_REACHABLE', `the folder ${folder} is missing: is its file system mounted?`)
+  }
+  try {
+    return action(held)
+  } finally {
+    folders.forget(folder)
+  }
+}
+
+function withFile<T>(file: string, flags: number, action: (fd: number) => T): T {
+  const fd = fs.openSync(file, flags | O_NOFOLLOW | O_NONBLOCK, 0o644)
+  try {
+    return action(fd)
+  } finally {
+    fs.closeSync(fd)
+  }
+}
+
+function syncFolder(place: string): void {
+  try {
+    withFile(`${place}/.`, O_RDONLY, fs.fsyncSync)
+  } catch (error) {
+    // Some network file systems have no fsync for folders: their servers store new names at once.
+    if (!['EINVAL', 'ENOTSUP'].includes(codeOf(error))) throw error
+  }
+}
+
+/** The folder must survive a power failure even with `sync: false`: without it, an audit can't tell a loss from a missing mount. */
+function create(): void {
+  inFolder(({ prefix }) => syncFolder(prefix), true)
+  for (let place = path.dirname(folder); place !== '/'; place = path.dirname(place)) {
+    try {
+      syncFolder(place)
+    } catch {
+      // This process may not open that folder, so it didn't create anything in it.
+      return
+    }
+  }
+}
+
+function readAll(fd: number): Uint8Array {
+  let length = 0
+  for (let more = 1; more > 0 && length < size; length += more)
+    more = fs.readSync(fd, aligned, length, room - length, length)
+  return aligned.slice(0, length)
+}
+
+function read({ prefix }: HeldFolder, name: string): Uint8Array | null {
+  try {
+    if (!isCached) return withFile(prefix + name, O_RDONLY | O_DIRECT, readAll)
+  } catch (error) {
+    if (codeOf(error) !== 'EINVAL' && codeOf(error) !== 'ENOENT') throw error
+  }
+  try {
+    const data = withFile(prefix + name, O_RDONLY, readAll)
+    // A file of an odd length can fail a direct read where others don't.
+    isCached ||= data.length === size && !readsDirectly(prefix + name)
+    return data
+  } catch (error) {
+    // If the folder has gone meanwhile, this throws.
+    if (codeOf(error) === 'ENOENT' && inFolder(() => true)) return null
+    throw error
+  }
+}
+
+function readsDirectly(file: string): boolean {
+  try {
+    withFile(file, O_RDONLY | O_DIRECT, readAll)
+    return true
+  } catch (error) {
+    return codeOf(error) !== 'EINVAL'
+  }
+}
+
+/** In place: after a truncation, a crash could leave less than the acknowledged version. */
+function write({ prefix }: HeldFolder, name: string, data: Uint8Array, isNew: boolean): void {
+  aligned.set(data)
+  withFile(prefix + name, O_WRONLY | (isNew ? O_CREAT : 0) | (isDirect ? O_DIRECT : 0), (fd) => {
+    for (let at = 0; at < size; ) at += fs.writeSync(fd, aligned, at, size - at, at)
+    if (syncs) fs.fsyncSync(fd)
+  })
+  if (syncs && isNew) syncFolder(prefix)
+}
+
+function remove(names: readonly string[]): void {
+  inFolder(({ prefix }) => {
+    for (const name of names) fs.rmSync(prefix + name, { force: true })
+  })
+  try {
+    fs.rmdirSync(folder)
+  } catch {
+    // It holds evidence, or objects of other agents. The last agent removes it.
+  }
+}
+
+const calls = {
+  ping: () => {},
+  create,
+  remove,
+  read: (name: string) => inFolder((held) => read(held, name)),
+  write: (name: string, data: Uint8Array, isNew: boolean) => inFolder((held) => write(held, name, data, isNew)),
+  list: () => inFolder(({ prefix }) => fs.readdirSync(prefix)),
+}
+
+parentPort?.on('message', ([name, args]: [keyof FileCalls, unknown[]]) => {
+  try {
+    parentPort?.postMessage({ value: Reflect.apply(calls[name], null, args), isCached: isCached && name === 'read' })
+  } catch (error) {
+    const message = messageOf(error).replace(/\/proc\/self\/fd\/\d+\//g, () => folder)
+    parentPort?.postMessage({ error: { code: codeOf(error), message } })
+  }
+})

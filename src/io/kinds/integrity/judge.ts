@@ -1,0 +1,100 @@
+/** The rules that judge one read. If an honest store can explain what was read, it is right. Pure. */
+
+import { SECTOR_BYTES } from '../../shared/failover.ts'
+import { claimedVersion, contentsOf, type Identity, labelOf } from './sectors.ts'
+
+/** What the reader knew before the read began. */
+export interface Known extends Identity {
+  readonly size: number
+  /** The last acknowledged version, at least 1. Later versions are right too. */
+  readonly version: number
+  /** Object stores replace an object as a whole. Files are overwritten in place. */
+  readonly isAtomic: boolean
+  /**
+   * What may have happened to the object since that version. `none`: nothing. `stopped`: a write failed, or its writer died, so a
+   * file may hold parts of it. `running`: writes may overlap with the read.
+   */
+  readonly writes: 'none' | 'stopped' | 'running'
+  /** The version of the write that failed, if that is known. */
+  readonly attempted?: number
+}
+
+export interface Wrong {
+  /** `old`: missing, incomplete, or older than acknowledged. */
+  readonly kind: 'old' | 'corrupt'
+  readonly offset: number
+  readonly found: number | null
+  readonly detail: string
+}
+
+/** A torn sector names only its first version. The other one is among this many, because writers skip versions of wrong objects. */
+const EARLIER_VERSIONS = 64
+
+/** `data`: null if the storage says that the object doesn't exist. Returns null if the read is right. */
+export function judge(data: Buffer | null, known: Known): Wrong | null {
+  if (data === null) return { kind: 'old', offset: 0, found: null, detail: 'no object' }
+  // File systems store a name and a size before the data, so a first write that is lost or late leaves zeros or a short file.
+  if (!known.isAtomic && data.length > 0 && data.every((byte) => byte === 0)) {
+    return { kind: 'old', offset: 0, found: null, detail: 'only zeros' }
+  }
+  if (data.length > known.size) return corrupt(known.size, `more than ${known.size} bytes`)
+  if (data.length < known.size) {
+    const detail = `${data.length} of ${known.size} bytes`
+    return { kind: known.isAtomic ? 'corrupt' : 'old', offset: data.length, found: null, detail }
+  }
+  const versions = new Map<number, number>()
+  const damaged: number[] = []
+  for (let offset = 0; offset < data.length; offset += SECTOR_BYTES) {
+    const label = labelOf(sectorAt(data, offset))
+    if (label === null) damaged.push(offset)
+    else if (label.run !== known.run || label.name !== known.name || label.offset !== offset) {
+      return corrupt(offset, `data of ${label.name}, offset ${label.offset}, run ${label.run}`.slice(0, 500))
+    } else if (!versions.has(label.version)) versions.set(label.version, offset)
+  }
+  const torn = damaged.flatMap(
+    (offset) => judgeDamaged(sectorAt(data, offset), offset, known, [...versions.keys()]) ?? [],
+  )
+  return torn.find(({ kind }) => kind === 'corrupt') ?? judgeVersions(versions, known) ?? torn[0] ?? null
+}
+
+/** `versions`: the first offset of each version that was found. */
+function judgeVersions(versions: ReadonlyMap<number, number>, known: Known): Wrong | null {
+  const [first, second] = versions
+  if (known.isAtomic && first !== undefined && second !== undefined) {
+    return corrupt(second[1], `a mix of the versions ${first[0]} and ${second[0]}`)
+  }
+  const old = [...versions].find(([version]) => version < known.version)
+  return old === undefined ? null : { kind: 'old', offset: old[1], found: old[0], detail: `version ${old[0]}` }
+}
+
+/** A sector with a wrong checksum. `found`: the versions of the other sectors. */
+function judgeDamaged(sector: Buffer, offset: number, known: Known, found: readonly number[]): Wrong | null {
+  if (known.isAtomic) return corrupt(offset, 'a wrong checksum')
+  // Any number of writes may have passed. The writer's own read and the audit find real damage.
+  if (known.writes === 'running') return null
+  const earlier = Array.from({ length: EARLIER_VERSIONS }, (_, back) => known.version - back)
+  const near = [...earlier, known.attempted ?? 0, claimedVersion(sector) ?? 0, ...found]
+  const versions = [...new Set(near.flatMap((version) => [version - 1, version, version + 1]))].filter((one) => one > 0)
+  const images = versions.map((version) => contentsOf(known, version, SECTOR_BYTES, offset))
+  const allowed = images.filter((_, at) => (versions[at] ?? 0) >= known.version)
+  if (known.writes === 'stopped' && isMixOf(sector, allowed)) return null
+  // A replica that lags behind may show an earlier write half done.
+  if (isMixOf(sector, images)) return { kind: 'old', offset, found: null, detail: 'a part of an older version' }
+  return corrupt(offset, 'a wrong checksum')
+}
+
+/** Each byte must match together with a neighbour: a single damaged byte may match another version by chance. */
+function isMixOf(sector: Buffer, images: readonly Buffer[]): boolean {
+  const fits = (image: Buffer, at: number): boolean => image[at] === sector[at]
+  return sector.every((_, at) =>
+    images.some((image) => fits(image, at) && (fits(image, at - 1) || fits(image, at + 1))),
+  )
+}
+
+function sectorAt(data: Buffer, offset: number): Buffer {
+  return data.subarray(offset, offset + SECTOR_BYTES)
+}
+
+function corrupt(offset: number, detail: string): Wrong {
+  return { kind: 'corrupt', offset, found: null, detail }
+}

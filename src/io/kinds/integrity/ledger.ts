@@ -1,0 +1,175 @@
+/** What one lane of a writer has had acknowledged: a counter and a few exceptions. Pure. */
+
+import type { LaneLedger, Ledger } from '../../shared/failover.ts'
+
+/** An object, and its last acknowledged write. */
+export interface Acknowledged {
+  readonly writer: string
+  readonly name: string
+  readonly version: number
+  /** The step that wrote this version. */
+  readonly step: number
+  /** When it was acknowledged, by the writer's clock, ms. Unless `isTimeExact`, it was at this time or before. */
+  readonly at: number
+  readonly isTimeExact: boolean
+  /** The version of a later write whose outcome is unknown. */
+  readonly attempted?: number
+}
+
+/** The folder of one run of a stage, below its base. */
+export function folderOf(run: string): string {
+  return `integrity-${run}/`
+}
+
+/** Null for a name that no writer has made. */
+export function writerOf(name: string): string | null {
+  return /^([^/]+)\.\d+\.\d+\.\d+\.dat$/.exec(name)?.[1] ?? null
+}
+
+export class LaneRecord {
+  readonly slots: number
+  readonly #writer: string
+  readonly #lane: number
+  #steps: number
+  readonly #replaced: Map<number, readonly [generation: number, firstVersion: number]>
+  readonly #aside: Map<number, readonly [version: number, at: number]>
+  readonly #retired: LaneLedger['retired']
+  /** When the latest step of each slot was completed. */
+  readonly #times = new Map<number, number>()
+  /** No step was completed after this time. */
+  readonly #until: number
+
+  /** `at`: the time of the ledger that `from` is a part of. */
+  constructor(writer: string, lane: number, from: LaneLedger, at: number) {
+    this.slots = from.slots
+    this.#writer = writer
+    this.#lane = lane
+    this.#steps = from.steps
+    this.#replaced = new Map(from.replaced.map(([slot, ...rest]) => [slot, rest]))
+    this.#aside = new Map(from.aside.map(([slot, ...rest]) => [slot, rest]))
+    this.#retired = [...from.retired]
+    const first = from.steps - from.ages.length
+    for (const [index, age] of from.ages.entries()) this.#times.set((first + index) % from.slots, at - age)
+    this.#until = at - (from.ages[0] ?? 0)
+  }
+
+  static empty(writer: string, lane: number, slots: number): LaneRecord {
+    return new LaneRecord(writer, lane, { slots, steps: 0, replaced: [], aside: [], retired: [], ages: [] }, 0)
+  }
+
+  get steps(): number {
+    return this.#steps
+  }
+
+  get exceptions(): number {
+    return this.#replaced.size + this.#aside.size + this.#retired.length
+  }
+
+  /** The write of the current step, and what it overwrites. */
+  next(): { readonly name: string; readonly version: number; readonly before: Acknowledged | null } {
+    const slot = this.#slot
+    return { name: this.#nameOf(slot, this.#generationOf(slot)), version: this.#version, before: this.objectAt(slot) }
+  }
+
+  /** The write of the current step was acknowledged. */
+  acknowledge(at: number): void {
+    this.#aside.delete(this.#slot)
+    this.#complete(at)
+  }
+
+  /** The object of the current step read wrong. It stays as it is, and the lane goes on. */
+  setAside(at: number): void {
+    const before = this.objectAt(this.#slot)
+    if (before !== null) this.#aside.set(this.#slot, [before.version, before.at])
+    this.#complete(at)
+  }
+
+  /** The write of the current step may still land, so nobody writes that object again. The step is repeated with a fresh one. */
+  retire(): void {
+    const slot = this.#slot
+    const [before, generation] = [this.objectAt(slot), this.#generationOf(slot)]
+    if (before !== null) this.#retired.push([slot, generation, before.version, before.at, this.#version])
+    this.#aside.delete(slot)
+    this.#replaced.set(slot, [generation + 1, this.#version])
+  }
+
+  /** Null if no write of the slot's current object was acknowledged. */
+  objectAt(slot: number): Acknowledged | null {
+    const [generation, firstVersion] = this.#replaced.get(slot) ?? [0, 1]
+    const rounds = Math.ceil((this.#steps - slot) / this.slots)
+    const [version, at] = this.#aside.get(slot) ?? [rounds, this.#times.get(slot)]
+    return version < firstVersion ? null : this.#describe(slot, generation, version, at)
+  }
+
+  /** All objects with an acknowledged write. */
+  objects(): Acknowledged[] {
+    const current = Array.from({ length: Math.min(this.slots, this.#steps) }, (_, slot) => this.objectAt(slot) ?? [])
+    const retired = this.#retired.map(([slot, generation, version, at, attempted]) => {
+      return { ...this.#describe(slot, generation, version, at), attempted }
+    })
+    return [...current.flat(), ...retired]
+  }
+
+  /** `at`: now. `times`: how many of the last steps get their time. */
+  snapshot(at: number, times: number): LaneLedger {
+    const length = Math.min(times, this.slots, this.#steps)
+    const ageOf = (step: number): number => Math.max(0, Math.round(at - (this.#times.get(step % this.slots) ?? at)))
+    return {
+      slots: this.slots,
+      steps: this.#steps,
+      replaced: [...this.#replaced].map(([slot, rest]) => [slot, ...rest]),
+      aside: [...this.#aside].map(([slot, rest]) => [slot, ...rest]),
+      retired: [...this.#retired],
+      ages: Array.from({ length }, (_, index) => ageOf(this.#steps - length + index)),
+    }
+  }
+
+  get #slot(): number {
+    return this.#steps % this.slots
+  }
+
+  get #version(): number {
+    return Math.floor(this.#steps / this.slots) + 1
+  }
+
+  #complete(at: number): void {
+    this.#times.set(this.#slot, Math.round(at))
+    this.#steps++
+  }
+
+  #generationOf(slot: number): number {
+    return this.#replaced.get(slot)?.[0] ?? 0
+  }
+
+  #nameOf(slot: number, generation: number): string {
+    return `${this.#writer}.${this.#lane}.${slot}.${generation}.dat`
+  }
+
+  #describe(slot: number, generation: number, version: number, at: number | undefined): Acknowledged {
+    const [name, step] = [this.#nameOf(slot, generation), (version - 1) * this.slots + slot]
+    return { writer: this.#writer, name, version, step, at: at ?? this.#until, isTimeExact: at !== undefined }
+  }
+}
+
+export function recordsOf({ writer, lanes, at }: Ledger): LaneRecord[] {
+  return lanes.map((lane, index) => new LaneRecord(writer, index, lane, at))
+}
+
+/** Entries of a HeardTimes. Older ones are dropped, which can only make a stale read look younger. */
+const HEARD_MAX = 20_000
+
+/** When this agent heard of the steps of one lane, by its own clock. */
+export class HeardTimes {
+  #entries: (readonly [steps: number, at: number])[] = []
+
+  note(steps: number, at: number): void {
+    if (steps <= (this.#entries.at(-1)?.[0] ?? 0)) return
+    this.#entries.push([steps, at])
+    if (this.#entries.length > HEARD_MAX) this.#entries = this.#entries.slice(HEARD_MAX / 2)
+  }
+
+  /** When it first heard that `step` was complete. */
+  of(step: number): number {
+    return this.#entries.find(([steps]) => steps > step)?.[1] ?? Number.POSITIVE_INFINITY
+  }
+}

@@ -1,0 +1,93 @@
+/** Measures the operations of an integrity stage, which run on the main thread, with the counters that lanes use. */
+
+import { collectStats } from '../../engine/meters/gauge.ts'
+import { type Reporting, StageMeter } from '../../engine/meters/meter.ts'
+import { newBoard, newCounts, OPS, openBoard, Recorder } from '../../lanes/counters/board.ts'
+import { ErrorCounter } from '../../lanes/counters/error-counts.ts'
+import type { Activity } from '../../shared/results/pauses.ts'
+import type { StageResult } from '../../shared/types.ts'
+import { ObjectRef } from '../../stores/types.ts'
+import { resultSince } from '../../system/begin.ts'
+import { now } from '../../system/clock.ts'
+
+type Op = 'read' | 'write'
+
+/** Boards count whole objects as gets and puts. Results call them reads and writes on every kind of storage. */
+const ON_BOARD = { read: OPS.indexOf('get'), write: OPS.indexOf('put') } as const
+const SLOTS = 2
+
+const renamed = <T extends { readonly op: string }>(one: T): T => ({ ...one, op: one.op === 'get' ? 'read' : 'write' })
+
+export interface MeterOptions extends Reporting {
+  readonly startedAt: number
+  readonly folder: string
+  readonly size: number
+  readonly lanes: number
+  readonly agents: number
+  /** 0..1. */
+  readonly done: () => number
+}
+
+export class IntegrityMeter {
+  readonly #options: MeterOptions
+  readonly #board = openBoard({ board: newBoard(SLOTS), counts: newCounts(SLOTS) }, SLOTS)
+  readonly #recorder = new Recorder(this.#board, SLOTS)
+  readonly #errors = new ErrorCounter(() => {})
+  readonly #counts = { read: { succeeded: 0, failed: 0 }, write: { succeeded: 0, failed: 0 } }
+  readonly #running = new Set<{ readonly ops: readonly Op[]; readonly since: number }>()
+  readonly #meter: StageMeter
+
+  /** Reports progress until `finish`. */
+  constructor(options: MeterOptions) {
+    const { startedAt, agents, done, onProgress } = options
+    this.#options = options
+    this.#meter = new StageMeter({
+      boards: [this.#board],
+      agents,
+      intervalSeconds: 1,
+      warmupSeconds: 0,
+      errors: () => [this.#errors.totals()],
+      done,
+      activity: () => [this.#activityOf('write'), this.#activityOf('read')],
+    })
+    this.#meter.start(startedAt, {
+      ...options,
+      onProgress: (progress) => onProgress?.({ ...progress, latencies: progress.latencies?.map(renamed) }),
+    })
+  }
+
+  /** A `check` is a read. While it hangs or fails, so does the write that waits for it. */
+  readonly measure = async <T>(kind: Op | 'check', name: string, perform: () => Promise<T>): Promise<T> => {
+    const { size, folder } = this.#options
+    const op = kind === 'write' ? 'write' : 'read'
+    const running = { ops: kind === 'check' ? (['read', 'write'] as const) : [kind], since: now() }
+    this.#running.add(running)
+    try {
+      const answer = await perform()
+      this.#counts[op].succeeded++
+      this.#recorder.success(ON_BOARD[op], size, (now() - running.since) * 1e6)
+      return answer
+    } catch (error) {
+      for (const one of running.ops) this.#counts[one].failed++
+      this.#recorder.failure(ON_BOARD[op], size)
+      this.#errors.add(op, error, { describe: () => folder + name }, new ObjectRef())
+      throw error
+    } finally {
+      this.#running.delete(running)
+    }
+  }
+
+  #activityOf(op: Op): Activity {
+    const starts = [...this.#running].flatMap(({ ops, since }) => (ops.includes(op) ? since : []))
+    const oldestAt = starts.length === 0 ? 0 : Math.min(...starts)
+    return { op, ...this.#counts[op], bytes: 0, waiting: starts.length, oldestAt }
+  }
+
+  finish(): StageResult {
+    return this.#meter.finish(() => {
+      const plain = resultSince(this.#options.startedAt)
+      const measuring = { ...plain.measuring, lanes: this.#options.lanes }
+      return { ...plain, measuring, stats: collectStats([this.#board]).map(renamed) }
+    })
+  }
+}

@@ -1,0 +1,53 @@
+/**
+ * The contents of an integrity stage's objects. Each sector begins with a line of text that `strings` shows, continues with bytes that
+ * depend only on that line, and ends with a CRC-32. Pure.
+ */
+
+import { crc32 } from 'node:zlib'
+import { SECTOR_BYTES } from '../../shared/failover.ts'
+import { hashNumbers, hashText, Random } from '../../shared/random.ts'
+
+export interface Identity {
+  readonly run: string
+  readonly name: string
+}
+
+/** What a sector with a right checksum says about itself. */
+export interface Label extends Identity {
+  readonly offset: number
+  readonly version: number
+}
+
+const CHECKSUM_AT = SECTOR_BYTES - 4
+const LINE = /^paceline version=(\d+) offset=(\d+) run=(\w+) object=([^\n]*)\n/
+
+/** The sectors of one version, from `from` on. `size` and `from` are multiples of SECTOR_BYTES. */
+export function contentsOf({ run, name }: Identity, version: number, size: number, from = 0): Buffer {
+  const words = new Uint32Array(size / 4)
+  const data = Buffer.from(words.buffer)
+  const seed = hashText(`${run} ${name}`)
+  // Numbers have a fixed width, so that all versions of a sector have the same layout.
+  const start = `paceline version=${String(version).padStart(10, '0')} offset=`
+  for (let at = 0; at < size; at += SECTOR_BYTES) {
+    const random = new Random(hashNumbers(seed, version, from + at))
+    for (let word = at / 4; word < (at + CHECKSUM_AT) / 4; word++) words[word] = random.next()
+    data.write(`${start}${from + at} run=${run} object=${name}\n`, at, CHECKSUM_AT)
+    data.writeUInt32LE(crc32(data.subarray(at, at + CHECKSUM_AT)), at + CHECKSUM_AT)
+  }
+  return data
+}
+
+/** Null if the checksum is wrong. */
+export function labelOf(sector: Buffer): Label | null {
+  if (crc32(sector.subarray(0, CHECKSUM_AT)) !== sector.readUInt32LE(CHECKSUM_AT)) return null
+  const [, version, offset, run, name] = LINE.exec(sector.toString('utf8', 0, sector.indexOf('\n') + 1)) ?? []
+  return run === undefined || name === undefined
+    ? null
+    : { run, name, offset: Number(offset), version: Number(version) }
+}
+
+/** The version that a sector claims, whatever its checksum; null if it claims none. */
+export function claimedVersion(sector: Buffer): number | null {
+  const [, digits] = /^paceline version=(\d{10})/.exec(sector.toString('latin1', 0, 32)) ?? []
+  return digits === undefined ? null : Number(digits)
+}

@@ -1,0 +1,147 @@
+/**
+ * Turns the requests of a trace into one agent's operations. A new block is put. A known block is a hit: in memory, or else a get.
+ * Each agent follows the whole cache, so the hits don't depend on the number of agents.
+ */
+
+import { inTurns } from '../../engine/objects/listing.ts'
+import { checkSpaceIn } from '../../engine/tasks/space.ts'
+import { OPS } from '../../lanes/counters/board.ts'
+import type { KvCacheSpec } from '../../shared/ai-loads.ts'
+import { IoError } from '../../shared/errors.ts'
+import { laneTag } from '../../shared/objects/collections.ts'
+import { countsOf, encodeHistogram } from '../../shared/results/histogram.ts'
+import type { ExecuteWork, StageContext } from '../../shared/types.ts'
+import { type Scripted, type Times, workOfLog } from '../replay/log-cache.ts'
+import { ReplayRows } from '../replay/log-rows.ts'
+import { ownLog } from '../replay/schedule.ts'
+import type { KvRequest, KvTrace } from './trace.ts'
+
+const GET = OPS.indexOf('get')
+const PUT = OPS.indexOf('put')
+
+/** Requests between two pauses, in which the agent answers other peers. */
+const REQUESTS_AT_ONCE = 500
+/** A block is common, like a system prompt, if this share of all requests and this many of them use it. */
+const COMMON_SHARE = 0.05
+const COMMON_USES = 100
+
+/** The gets of one request, as positions in the agent's log. */
+interface Prefix {
+  readonly at: number
+  readonly gets: readonly number[]
+}
+
+/** Throws IoError if the blocks have no place, or don't fit there. */
+export async function scriptOfTrace(work: ExecuteWork, trace: KvTrace, context: StageContext): Promise<Scripted> {
+  const spec = work.kvCache
+  if (spec === undefined || spec.folders.length === 0) {
+    const advice = 'add a target, such as file:///mnt/bench/, or null://x/ to count only the hits'
+    throw new IoError('BAD_LOG', `${work.replay?.log} is a trace of a KV cache, and its blocks need a place: ${advice}`)
+  }
+  const cache = new Cache(spec, trace.blocks, laneTag(context, 0))
+  const route = router(trace)
+  const isOwn = (request: KvRequest): boolean => route(request) % context.agents.length === context.agentIndex
+  await inTurns(trace.requests, (request) => cache.serve(request, isOwn(request)), REQUESTS_AT_ONCE)
+  const warnings = [...trace.warnings]
+  const bytes = (work.sharing === 'isolated' ? cache.own : cache.all).reduce((sum, size) => sum + Math.max(0, size), 0)
+  warnings.push(...checkSpaceIn(spec.folders, bytes))
+  const log = { ...(await ownLog(cache.rows, spec.folders)), warnings }
+  const { counts, prefixes } = cache
+  return {
+    work: workOfLog(work, log, 1, [GET, PUT]),
+    log,
+    cached: [],
+    measure: (result, times) => {
+      // The counts are those of the whole trace.
+      if (result.status === 'failed') return result
+      return { ...result, kvCache: { ...counts, histogram: loadTimes(prefixes, times, work.replay?.speed ?? null) } }
+    },
+  }
+}
+
+/** Numbers conversations, so that one agent serves all requests of each. Their first block that isn't common identifies them. */
+function router({ requests, blocks }: KvTrace): (request: KvRequest) => number {
+  const uses = new Uint32Array(blocks)
+  for (const request of requests) for (const block of request.blocks) uses[block] = (uses[block] ?? 0) + 1
+  const common = Math.max(COMMON_USES, COMMON_SHARE * requests.length)
+  const routes = new Map<number | undefined, number>()
+  return (request) => {
+    const key = request.blocks.find((block) => (uses[block] ?? 0) < common) ?? request.blocks.at(-1)
+    if (!routes.has(key)) routes.set(key, routes.size)
+    return routes.get(key) ?? 0
+  }
+}
+
+class Cache {
+  readonly rows = new ReplayRows()
+  readonly prefixes: Prefix[] = []
+  readonly counts = { requests: 0, blocks: 0, memoryHits: 0 }
+  /** Sizes of the blocks that any agent has put, and that this one has; -1 for the others. */
+  readonly all: Float64Array
+  readonly own: Float64Array
+  readonly #spec: KvCacheSpec
+  readonly #tag: string
+  /** Blocks in memory, the least recently used first. One iterator serves all evictions: a new one would pass every gap again. */
+  readonly #memory = new Set<number>()
+  readonly #oldest = this.#memory.values()
+
+  constructor(spec: KvCacheSpec, blocks: number, tag: string) {
+    this.#spec = spec
+    this.#tag = tag
+    this.all = new Float64Array(blocks).fill(-1)
+    this.own = new Float64Array(blocks).fill(-1)
+  }
+
+  serve({ at, blocks, access }: KvRequest, isOwn: boolean): void {
+    const followsTrace = access !== undefined && this.#spec.memoryBlocks === null
+    const isAsked = access?.isEviction !== true
+    if (!isAsked && !(followsTrace && access.isWrite)) return
+    const bytes = access?.bytes ?? this.#spec.blockBytes
+    const gets: number[] = []
+    for (const block of blocks) {
+      const isNew = access?.isWrite ?? this.all[block] === -1
+      const isInMemory = followsTrace ? !access.isOnStorage : this.#use(block) && !isNew
+      if (!isInMemory) this.all[block] = Math.max(bytes, this.all[block] ?? 0)
+      if (!isOwn) continue
+      if (isInMemory) {
+        if (!isNew) this.counts.memoryHits++
+        continue
+      }
+      // Only operations of one agent keep their order, so each agent puts its own copy of a common block.
+      if (isNew || (this.own[block] ?? 0) < bytes) this.#add(PUT, block, bytes, at)
+      if (!isNew) gets.push(this.#add(GET, block, bytes, at))
+    }
+    if (!isOwn || !isAsked) return
+    this.counts.requests++
+    this.counts.blocks += blocks.length
+    if (gets.length > 0) this.prefixes.push({ at, gets })
+  }
+
+  /** Returns whether the block was in memory. */
+  #use(block: number): boolean {
+    const wasThere = this.#memory.delete(block)
+    this.#memory.add(block)
+    if (this.#memory.size > (this.#spec.memoryBlocks ?? 0)) this.#memory.delete(this.#oldest.next().value ?? block)
+    return wasThere
+  }
+
+  /** Returns the position of the operation. Names are like those of other puts, so a cleanup deletes them. */
+  #add(op: number, block: number, bytes: number, at: number): number {
+    const { folders } = this.#spec
+    if (op === PUT) this.own[block] = bytes
+    this.rows.add(op, `${folders[block % folders.length]}${this.#tag}block-${block}`, bytes, at)
+    return this.rows.count - 1
+  }
+}
+
+/** From the arrival of a request, or from its first get if there are no pauses, to the end of its last get. */
+function loadTimes(prefixes: readonly Prefix[], times: Times, speed: number | null): string {
+  const loads = prefixes.flatMap(({ at, gets }) => {
+    const done = gets.flatMap((get) => times(get) ?? [])
+    if (done.length < gets.length) return []
+    const until = done.reduce((last, { endedAt }) => Math.max(last, endedAt), 0)
+    const from = done.reduce((first, { begunAt }) => Math.min(first, begunAt), speed === null ? until : at / speed)
+    return [[(until - from) * 1e6, 1] as const]
+  })
+  return encodeHistogram(countsOf(loads))
+}

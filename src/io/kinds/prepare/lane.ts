@@ -1,0 +1,227 @@
+/** One lane of a prepare. It takes objects from the agent's share and creates those that don't exist. */
+
+import { HEAD, OPS } from '../../lanes/counters/board.ts'
+import type { Job } from '../../lanes/jobs.ts'
+import {
+  endLane,
+  isStopped,
+  type LaneContext,
+  logOperation,
+  type Next,
+  recordFailure,
+  type Script,
+  storesOf,
+  takeNext,
+} from '../../lanes/lane.ts'
+import { type Entry, newEntry } from '../../lanes/load/load.ts'
+import { loadParts, type OwnPart, ownParts, pointIn, TAKEN_AT_ONCE } from '../../lanes/load/parts.ts'
+import { codeOf, describeOpError } from '../../shared/errors.ts'
+import { type Collection, collectionsIn } from '../../shared/objects/collections.ts'
+import { Permutation } from '../../shared/objects/permutation.ts'
+import { creationShares, objectsIn, type Share } from '../../shared/objects/shares.ts'
+import type { PrepareWork } from '../../shared/types.ts'
+import { FileStore } from '../../stores/file.ts'
+import type { Operation } from '../../stores/operation.ts'
+import { isLarge, LargeFiles } from './large-files.ts'
+
+/** Objects that a lane takes at once if JavaScript chooses them. */
+const CHOSEN_AT_ONCE = 16
+/** Attempts for one object, because some errors are temporary. */
+const ATTEMPTS = 3
+/** Errors that won't go away: the stage ends at once. */
+const HOPELESS = new Set([
+  'ENOSPC',
+  'EDQUOT',
+  'EROFS',
+  'EACCES',
+  'EPERM',
+  'ENOTDIR',
+  'EINVAL',
+  'NOT_ALLOWED',
+  'BAD_URI',
+  'FORBIDDEN',
+  'NO_SPACE',
+  // For a put, this means that the bucket is missing.
+  'NOT_FOUND',
+])
+/** The stage ends after this many failed objects in a row. */
+const FAILURES_MAX = 50
+
+const PUT = OPS.indexOf('put')
+const STAT = OPS.indexOf('stat')
+
+/** The shares that lanes take whole objects from, and those whose files all lanes write together. */
+function sharesOf(job: Job, work: PrepareWork): { collections: Collection[]; whole: Share[]; large: Share[] } {
+  const collections = collectionsIn(work, job.context)
+  const shares = creationShares(work.sharing, collections, job.context)
+  const isSplit = (share: Share, index: number): boolean => {
+    const collection = collections[index]
+    const writesFiles = job.remote === null && (work.forceOverwrite || !work.skipVerification)
+    return writesFiles && collection !== undefined && isLarge({ ...share, collection, index }, job.lanes)
+  }
+  const only = (split: boolean): Share[] =>
+    shares.map((share, index) => (isSplit(share, index) === split ? share : { ...share, count: 0 }))
+  return { collections, whole: only(false), large: only(true) }
+}
+
+const SHUFFLE_SEED = 0
+
+/** None if the objects are assumed to exist. */
+export function describePrepare(job: Job, work: PrepareWork): Entry[] {
+  if (work.skipVerification && !work.forceOverwrite) return []
+  const { collections, whole } = sharesOf(job, work)
+  const parts = loadParts(collections, whole, true)
+  const order = {
+    order: 'once',
+    batch: TAKEN_AT_ONCE,
+    shuffle: work.strategy === 'parallel' ? SHUFFLE_SEED : -1,
+  } as const
+  return [newEntry({ name: 'put', op: PUT, step: 'put', parts, keeps: !work.forceOverwrite, ...order })]
+}
+
+const largeFilesOf = new WeakMap<Job, LargeFiles>()
+
+export class PrepareLane implements Script {
+  readonly #lane: LaneContext
+  readonly #work: PrepareWork
+  readonly #parts: readonly OwnPart[]
+  /** Number of objects that JavaScript has to choose from `#parts`, and how many the lane takes at once. */
+  #count: number
+  readonly #taken: number
+  readonly #shuffle: Permutation | null
+  readonly #large: LargeFiles
+  /** The objects that the lane has taken and not yet chosen. */
+  #turn = 0
+  #end = 0
+  /** On object storage: turns of the objects that must be created, once all were looked at. */
+  readonly #missing: number[] = []
+  #isLooking: boolean
+  #failuresInARow = 0
+  /** Objects that the lane had created at its last failure. */
+  #createdBefore = 0
+  readonly resumeAt = 0
+  readonly deadline = Number.POSITIVE_INFINITY
+  readonly wait = null
+
+  constructor(lane: LaneContext, work: PrepareWork) {
+    this.#lane = lane
+    this.#work = work
+    const { job } = lane
+    const stores = storesOf(lane)
+    const { whole, large } = sharesOf(job, work)
+    this.#parts = ownParts(stores, whole)
+    this.#count = objectsIn(whole)
+    this.#large = largeFilesOf.get(job) ?? new LargeFiles(ownParts(stores, large), !work.forceOverwrite)
+    largeFilesOf.set(job, this.#large)
+    const isRemote = lane.job.remote !== null
+    // Requests take long: with several objects at once, some lanes would end long before others.
+    this.#taken = isRemote ? 1 : CHOSEN_AT_ONCE
+    // There, looking for an object takes about as long as a small put, so it mustn't be part of the rate of puts.
+    this.#isLooking = isRemote && !work.forceOverwrite && !work.skipVerification
+    this.#shuffle = work.strategy === 'parallel' ? new Permutation(this.#count, SHUFFLE_SEED) : null
+  }
+
+  get measuredFrom(): number {
+    return this.#lane.timing.startAt
+  }
+
+  begin(): void {}
+
+  next(op: Operation): Next {
+    while (!isStopped(this.#lane)) {
+      const turn = this.#nextTurn()
+      if (turn === null) return this.#large.next(op)
+      op.renew()
+      // The turn decides about the object, in order or shuffled.
+      op.store = pointIn(this.#parts, this.#shuffle === null ? turn : this.#shuffle.at(turn), op.ref)
+      if (op.store === null) continue
+      if (this.#work.skipVerification && !this.#work.forceOverwrite) {
+        this.#lane.recorder.add(HEAD.EXISTED, 1)
+        continue
+      }
+      op.step = this.#isLooking ? 'look' : 'put'
+      op.size = op.ref.size
+      op.data = op.ref.collection?.data ?? null
+      op.keeps = !this.#work.forceOverwrite
+      op.turn = turn
+      op.range = 0
+      if (op.ref.collection?.isHollow === true) op.hollow = op.size
+      return 'ready'
+    }
+    return 'over'
+  }
+
+  #nextTurn(): number | null {
+    if (this.#turn < this.#end) return this.#turn++
+    const { recorder, timing } = this.#lane
+    const taken = takeNext(this.#lane, this.#count, this.#taken)
+    if (taken !== null) {
+      this.#turn = taken.first + 1
+      this.#end = taken.end
+      return taken.first
+    }
+    if (this.#isLooking) {
+      this.#isLooking = false
+      recorder.set(HEAD.MEASURED_AT, performance.now() + timing.toEngineClock)
+    }
+    return this.#missing.shift() ?? null
+  }
+
+  drop(): void {}
+
+  endLoad(): void {
+    this.#count = 0
+  }
+
+  /** An incomplete file would be read as a good one later. */
+  tidy(): void {
+    if (this.#lane.seat.index > 0) return
+    for (const { store, ref } of this.#large.incomplete) if (store instanceof FileStore) store.discard(ref)
+  }
+
+  end(op: Operation): number {
+    const { recorder } = this.#lane
+    if (op.step === 'look') {
+      recorder.warm(STAT, 0, (op.endedAt - op.begunAt) * 1e6)
+      // Any other problem than a missing object will make the put fail too, which reports it.
+      if (op.error === undefined && op.answer === op.ref.size) recorder.add(HEAD.EXISTED, 1)
+      else this.#missing.push(op.turn)
+      return 0
+    }
+    const isHopeless = HOPELESS.has(codeOf(op.error))
+    if (op.error !== undefined && !isHopeless && op.attempt < ATTEMPTS && !isStopped(this.#lane)) return op.endedAt
+    const put = op.isPiece ? this.#large.end(op) : op
+    if (put !== null) this.#record(put, isHopeless)
+    return 0
+  }
+
+  #record(op: Operation, isHopeless: boolean): void {
+    const { recorder } = this.#lane
+    if (op.isKept) {
+      recorder.add(HEAD.EXISTED, 1)
+      return
+    }
+    if (op.error === undefined) {
+      recorder.success(PUT, op.answer, (op.endedAt - op.begunAt) * 1e6)
+      this.#lane.firstBytes?.add(op)
+      recorder.add(HEAD.CREATED, 1)
+    } else this.#giveUp(op, isHopeless)
+    logOperation(this.#lane, op, 'put', op.begunAt, false)
+  }
+
+  #giveUp(op: Operation, isHopeless: boolean): void {
+    const failed = { op: PUT, name: 'put', bytes: op.size, measured: true }
+    recordFailure(this.#lane, failed, op.error, op.at, op.ref)
+    const created = this.#lane.board.head[HEAD.CREATED] ?? 0
+    this.#failuresInARow = created === this.#createdBefore ? this.#failuresInARow + 1 : 1
+    this.#createdBefore = created
+    if (isHopeless || this.#failuresInARow >= FAILURES_MAX) {
+      const code = codeOf(op.error) === 'NOT_ALLOWED' ? 'NOT_ALLOWED' : 'PREPARE_INCOMPLETE'
+      this.#lane.fail(code, describeOpError('put', op.at.describe(op.ref), op.error), true)
+    }
+  }
+
+  finish(at: number): void {
+    endLane(this.#lane, at)
+  }
+}

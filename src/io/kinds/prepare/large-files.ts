@@ -1,0 +1,99 @@
+/**
+ * Lets all lanes of an agent write a few large files together. One lane creates a file, all write its pieces, and the last page comes
+ * last: only a complete file has the size by which a later prepare recognizes it.
+ */
+
+import type { Next } from '../../lanes/lane.ts'
+import { type OwnPart, pointIn } from '../../lanes/load/parts.ts'
+import { PAGE_BYTES } from '../../shared/limits.ts'
+import { kindOf } from '../../shared/schemes.ts'
+import { Operation } from '../../stores/operation.ts'
+
+const PIECE_BYTES = 8 * 1024 * 1024
+const LARGE_BYTES = 64 * 1024 * 1024
+
+/** Whether lanes would be idle if each file were written by one of them. */
+export function isLarge({ collection, count }: Omit<OwnPart, 'stores'>, lanes: number): boolean {
+  const { size, bases, isHollow } = collection
+  const areFiles = bases.every((base) => kindOf(base) === 'files')
+  return areFiles && !isHollow && size.kind === 'fixed' && size.bytes >= LARGE_BYTES && count < lanes
+}
+
+interface LargeFile {
+  /** The put that it counts as. */
+  readonly put: Operation
+  /** Where its last page begins. */
+  readonly tail: number
+  state: 'new' | 'creating' | 'filling' | 'finishing' | 'done'
+  /** Bytes that lanes have taken, and pieces that they are writing. */
+  taken: number
+  running: number
+}
+
+/** Shared by the lanes of one thread. */
+export class LargeFiles {
+  readonly #files: readonly LargeFile[]
+  #turn = 0
+
+  constructor(parts: readonly OwnPart[], keeps: boolean) {
+    const length = parts.reduce((sum, { count }) => sum + count, 0)
+    this.#files = Array.from({ length }, (_, turn) => {
+      const put = new Operation()
+      const store = pointIn(parts, turn, put.ref)
+      const { size, collection } = put.ref
+      Object.assign(put, { store, step: 'put', size, keeps, data: collection?.data ?? null })
+      return { put, tail: Math.floor((size - 1) / PAGE_BYTES) * PAGE_BYTES, state: 'new', taken: 0, running: 0 }
+    })
+  }
+
+  /** Files take turns, because many file systems let only one write into a file at a time. */
+  next(op: Operation): Next {
+    for (const _ of this.#files) {
+      const turn = this.#turn++ % this.#files.length
+      if (this.#take(turn, op)) return 'ready'
+    }
+    return this.#files.every(({ state }) => state === 'finishing' || state === 'done') ? 'over' : 'later'
+  }
+
+  #take(turn: number, op: Operation): boolean {
+    const file = this.#files[turn]
+    const isWaiting = file?.state === 'filling' && file.taken === file.tail && file.running > 0
+    if (file === undefined || isWaiting || (file.state !== 'new' && file.state !== 'filling')) return false
+    const { store, size, keeps, data, ref } = file.put
+    op.renew()
+    op.ref.copy(ref)
+    Object.assign(op, { store, size, keeps, data, turn, action: null, isPiece: true })
+    file.running++
+    if (file.state === 'new') {
+      file.state = 'creating'
+      Object.assign(op, { step: 'put', hollow: file.tail, range: 0 })
+      return true
+    }
+    if (file.taken === file.tail) file.state = 'finishing'
+    const end = file.state === 'finishing' ? size : Math.min(file.tail, file.taken + PIECE_BYTES)
+    Object.assign(op, { step: 'write', offset: file.taken, range: end - file.taken })
+    file.taken = end
+    return true
+  }
+
+  /** Call it when a piece has ended for good. Returns the put of the whole file if that has ended with it. */
+  end(op: Operation): Operation | null {
+    const file = this.#files[op.turn]
+    if (file === undefined || file.state === 'done') return null
+    const { put } = file
+    file.running--
+    if (file.state === 'creating') put.begunAt = op.begunAt
+    if (op.error === undefined && !op.isKept && file.state !== 'finishing') {
+      file.state = 'filling'
+      return null
+    }
+    file.state = 'done'
+    return Object.assign(put, { endedAt: op.endedAt, error: op.error, isKept: op.isKept, answer: put.size })
+  }
+
+  /** Files that were created and not completed. */
+  get incomplete(): Operation[] {
+    const isComplete = ({ put }: LargeFile): boolean => put.endedAt > 0 && put.error === undefined
+    return this.#files.filter((file) => file.taken > 0 && !isComplete(file)).map(({ put }) => put)
+  }
+}

@@ -1,0 +1,263 @@
+/**
+ * Reads the rows of operation logs. Paceline, sai3-bench and warp write the same table: one operation per row, with columns
+ * that the first row names. It is usually packed with zstd.
+ */
+
+import { readdir, readFile, stat } from 'node:fs/promises'
+import path from 'node:path'
+import { z } from 'zod'
+import { OPS } from '../../lanes/counters/board.ts'
+import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
+import { type Diagnostic, describeDiagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import { schemeOf } from '../../shared/schemes.ts'
+import type { OpName } from '../../shared/types.ts'
+import { asFolder } from '../../shared/uri.ts'
+import { isRow, Table } from './delimited.ts'
+import { ARRAY_ADVICE, eachLine, firstRow } from './log-lines.ts'
+
+/** About 2 GiB of memory, most of it for names. */
+export const REPLAYED_OPS_MAX = 10_000_000
+
+const NAMES: Readonly<Record<string, OpName>> = {
+  GET: 'get',
+  PUT: 'put',
+  HEAD: 'stat',
+  STAT: 'stat',
+  LIST: 'list',
+  DELETE: 'delete',
+}
+
+/** Operations that succeeded, in growing memory. */
+export class ReplayRows {
+  count = 0
+  /** Index in OPS. */
+  ops = new Uint8Array(1024)
+  /** Index in `uris`. */
+  names = new Uint32Array(1024)
+  bytes = new Float64Array(1024)
+  /** Milliseconds since 1970. */
+  starts = new Float64Array(1024)
+  /** Objects with their numbers. */
+  readonly uris = new Map<string, number>()
+  /** Rows that can't be repeated. */
+  readonly skipped = { failed: 0, nameless: 0, other: 0 }
+  /** Puts in files that have no column for sizes. */
+  sizeless = 0
+  /** Files without their end. */
+  readonly cut: string[] = []
+
+  add(op: number, uri: string, bytes: number, start: number): void {
+    const name = this.uris.get(uri) ?? this.uris.size
+    if (name === this.uris.size) this.uris.set(uri, name)
+    if (this.count === this.ops.length) this.#grow()
+    this.ops[this.count] = op
+    this.names[this.count] = name
+    this.bytes[this.count] = bytes
+    this.starts[this.count] = start
+    this.count += 1
+  }
+
+  get warnings(): Diagnostic[] {
+    const { failed, nameless, other } = this.skipped
+    const skipped = [
+      [failed, 'operation', 'that had failed'],
+      [nameless, 'operation', 'without the name of an object'],
+      [other, 'row', 'without a whole get, put, stat, list or delete'],
+    ] as const
+    const warnings = skipped.flatMap(([count, word, what]) =>
+      count === 0 ? [] : [diagnostic('ROWS_SKIPPED', { rows: `${plural(count, word)} ${what}` })],
+    )
+    if (this.sizeless > 0) warnings.push(diagnostic('LOG_WITHOUT_SIZES', { count: this.sizeless }))
+    const [cut, ...more] = this.cut
+    if (cut === undefined) return warnings
+    const where = more.length === 0 ? cut : `${cut} and ${plural(more.length, 'other file')}`
+    return [diagnostic('LOG_ENDS_EARLY', { where, count: this.count }), ...warnings]
+  }
+
+  #grow(): void {
+    const length = 2 * this.count
+    const [ops, names] = [new Uint8Array(length), new Uint32Array(length)]
+    const [bytes, starts] = [new Float64Array(length), new Float64Array(length)]
+    ops.set(this.ops)
+    names.set(this.names)
+    bytes.set(this.bytes)
+    starts.set(this.starts)
+    Object.assign(this, { ops, names, bytes, starts })
+  }
+}
+
+/** `log`: a file, or a result folder with a log of each agent. Throws IoError BAD_LOG. */
+export async function readReplayRows(log: string): Promise<ReplayRows> {
+  const rows = new ReplayRows()
+  try {
+    const offsets = await clockOffsets(log)
+    for (const file of await filesOf(log)) await readFileInto(rows, file, offsets)
+  } catch (error) {
+    throw unreadable(log, error)
+  }
+  if (rows.count === 0) {
+    throw new IoError(
+      'BAD_LOG',
+      [`${log} has no operations that could be repeated`, ...rows.warnings.map(describeDiagnostic)].join('. '),
+    )
+  }
+  return rows
+}
+
+function plural(count: number, word: string): string {
+  return `${count} ${word}${count === 1 ? '' : 's'}`
+}
+
+/** Reads only the first lines. Throws IoError if the log can't be read, or isn't one. */
+export async function checkReplayRows(log: string): Promise<void> {
+  try {
+    for (const file of await filesOf(log)) {
+      const first = await firstRow(file)
+      if (first === undefined) throw new IoError('BAD_LOG', `${file} is empty`)
+      tableOf(first, file)
+    }
+  } catch (error) {
+    throw unreadable(log, error)
+  }
+}
+
+export function unreadable(log: string, error: unknown): IoError {
+  if (error instanceof IoError) return error
+  const why = codeOf(error) === 'ENOENT' ? 'there is no such file on this host' : messageOf(error)
+  return new IoError('BAD_LOG', `Cannot read the operation log ${log}: ${why}`)
+}
+
+async function filesOf(log: string): Promise<string[]> {
+  if (!(await stat(log)).isDirectory()) return [log]
+  const names = (await readdir(log, { recursive: true })).filter((name) => name.endsWith('.tsv.zst')).sort()
+  if (names.length > 0) return names.map((name) => path.join(log, name))
+  throw new IoError(
+    'BAD_LOG',
+    `${log} has no operation log (*.tsv.zst): set op_log: true in the plan that is to be repeated`,
+  )
+}
+
+const summary = z.object({
+  stages: z.array(z.object({ agents: z.array(z.object({ name: z.string(), offsetMs: z.number().default(0) })) })),
+})
+
+/** What to add to the times of each agent, because their clocks differ, ms. Empty for a single file. */
+async function clockOffsets(log: string): Promise<ReadonlyMap<string, number>> {
+  const text = await readFile(path.join(log, 'summary.json'), 'utf8').catch(() => null)
+  const agents = text === null ? [] : summary.parse(JSON.parse(text)).stages.flatMap((stage) => stage.agents)
+  return new Map(agents.map(({ name, offsetMs }) => [name, offsetMs]))
+}
+
+async function readFileInto(rows: ReplayRows, file: string, offsets: ReadonlyMap<string, number>): Promise<void> {
+  let table: LogTable | null = null
+  let isRowWhole = true
+  const isWhole = await eachLine(file, (line, number) => {
+    if (!isRow(line)) return
+    if (table === null) table = tableOf(line, file)
+    else isRowWhole = readRow(rows, line, { table, file, number, offsets })
+  })
+  if (!isWhole || !isRowWhole) rows.cut.push(file)
+}
+
+interface Origin {
+  readonly table: LogTable
+  readonly file: string
+  /** Of the line. */
+  readonly number: number
+  readonly offsets: ReadonlyMap<string, number>
+}
+
+/** Returns false if the row has no end. */
+function readRow(rows: ReplayRows, line: string, origin: Origin): boolean {
+  const { table, file, number, offsets } = origin
+  const columns = table.at
+  const cells = table.cellsOf(line)
+  const fault = table.faultOf(cells)
+  if (fault !== null) throw new IoError('BAD_LOG', `${file}:${number}: ${fault}`)
+  const op = NAMES[(cells[columns.op] ?? '').trim().toUpperCase()]
+  if (op === undefined || cells.length < table.width) {
+    rows.skipped.other += 1
+    return cells.length >= table.width
+  }
+  const object = uriOf(cells[columns.endpoint]?.trim() ?? '', cells[columns.file] ?? '')
+  if ((cells[columns.error]?.trim() ?? '') !== '') rows.skipped.failed += 1
+  else if (op === 'list' ? cells[columns.file] === '' : NAMELESS.test(object)) rows.skipped.nameless += 1
+  else {
+    if (rows.count === REPLAYED_OPS_MAX) {
+      throw new IoError(
+        'BAD_LOG',
+        `${file} has too many operations: at most ${REPLAYED_OPS_MAX} can be repeated at once`,
+      )
+    }
+    const uri = op === 'list' ? asFolder(object) : object
+    const start = timeOf(cells[columns.start] ?? '')
+    if (Number.isNaN(start)) throw badCell(line, origin, 'start', "isn't a time")
+    const bytes = sizeOf(cells[columns.bytes]?.trim() ?? '')
+    if (Number.isNaN(bytes)) throw badCell(line, origin, 'bytes', "isn't a whole number")
+    if (op === 'put' && columns.bytes < 0) rows.sizeless += 1
+    rows.add(OPS.indexOf(op), uri, bytes, start + (offsets.get(cells[columns.client] ?? '') ?? 0))
+  }
+  return true
+}
+
+function badCell(line: string, { table, file, number }: Origin, name: 'bytes' | 'start', what: string): IoError {
+  const cells = table.cellsOf(line)
+  const text = (cells[table.at[name]] ?? '').trim()
+  const before = cells.slice(0, table.at[name]).reduce((sum, cell) => sum + cell.length + 1, 0)
+  const column = Math.max(before, line.indexOf(text, before)) + 1
+  return new IoError('BAD_LOG', `${file}:${number}:${column}: ${name} ${what}: ${text.slice(0, 100)}`)
+}
+
+const COLUMNS = {
+  op: ['op', 'operation'],
+  client: ['client_id'],
+  bytes: ['bytes', 'size', 'size_bytes', 'object_size', 'length'],
+  endpoint: ['endpoint'],
+  file: ['file', 'object', 'key', 'path', 'uri'],
+  error: ['error', 'err'],
+  start: ['start', 'start_time', 'timestamp', 'time'],
+} as const
+
+type LogTable = Table<keyof typeof COLUMNS>
+
+function tableOf(header: string, file: string): LogTable {
+  if (/^\s*\[\s*(\{|$)/.test(header)) throw new IoError('BAD_LOG', `${file} is a JSON array. ${ARRAY_ADVICE}`)
+  const table = Table.of(header, COLUMNS)
+  const missing = table.missing(['op', 'file', 'start'])
+  if (missing.length === 0) return table
+  const advice = table.width === 1 ? '. Separate the columns with tabs, commas or semicolons' : ''
+  const what = `its first line names no column ${missing.join(', ')}${advice}`
+  throw new IoError('BAD_LOG', `${file} isn't an operation log of Paceline, sai3-bench or warp: ${what}`)
+}
+
+/** `file` is a whole URI, a path after the scheme, or, in logs of warp, only the object's name. */
+function uriOf(endpoint: string, file: string): string {
+  if (/^\w+:\/\//.test(file)) return file
+  const scheme = schemeOf(endpoint) ?? undefined
+  return scheme === undefined ? file : `${scheme}://${file}`
+}
+
+/** Folders and buckets. Bulk deletes of warp have no name at all. */
+const NAMELESS = /^(?:(?:s3:\/|gs:\/|az:\/\/[^/]*)\/[^/]*|.*\/)?$/s
+
+/**
+ * NaN for anything but a whole number. Spreadsheets separate thousands, as in `4,096`, which is read. They also round large numbers,
+ * as in `1.05E+06`, which isn't.
+ */
+function sizeOf(text: string): number {
+  const plain = /^\d{1,3}(?:[,.'’\s]\d{3})+$/.test(text) ? text.replace(/\D/g, '') : text
+  return /^\d*(?:\.0)?$/.test(plain) ? Number(plain) : Number.NaN
+}
+
+let lastSecond = ''
+let lastMs = Number.NaN
+
+/** Milliseconds since 1970, with a fraction; NaN for anything but a time. Most rows start in the same second as the one before. */
+function timeOf(text: string): number {
+  const [, second = '', fraction = '', zone = ''] = /^(\d{4}-.{14})(?:[.,](\d+))?(.*)$/.exec(text.trim()) ?? []
+  if (second + zone !== lastSecond) {
+    lastMs = Date.parse(second + (zone === '' ? 'Z' : zone))
+    lastSecond = second + zone
+  }
+  return lastMs + 1000 * Number(`0.${fraction}`)
+}

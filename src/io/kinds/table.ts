@@ -1,0 +1,19 @@
+/** How each type of work runs. The kinds of stages that ask for this work are in src/cli/kinds. */
+
+import type { Runner } from '../engine/runtime.ts'
+import type { StageWork, Works } from '../shared/types.ts'
+import { cleanup } from './cleanup/runner.ts'
+import { custom } from './custom/runner.ts'
+import { workload } from './execute/runner.ts'
+import { fio } from './fio/runner.ts'
+import { integrity } from './integrity/runner.ts'
+import { prepare } from './prepare/runner.ts'
+import { validation } from './validation/runner.ts'
+
+type Runners = { readonly [Type in keyof Works]: Runner<Works[Type]> }
+
+const runners: Runners = { validation, prepare, execute: workload, hybrid: workload, cleanup, custom, fio, integrity }
+
+export function runnerOf({ type }: StageWork): Runner {
+  return runners[type]
+}

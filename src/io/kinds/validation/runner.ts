@@ -1,0 +1,128 @@
+/** Checks before the measurement that all targets are allowed, reachable, writable if necessary, and have enough free space. */
+
+import { totalmem } from 'node:os'
+import type { PlanRuntime, Runner } from '../../engine/runtime.ts'
+import { inThread } from '../../engine/tasks/run-task.ts'
+import { checkAllowed, checkExecAllowed } from '../../shared/containment.ts'
+import { codeOf, IoError, messageOf, orElse } from '../../shared/errors.ts'
+import { fitsInMemory } from '../../shared/objects/amounts.ts'
+import { collectionsIn } from '../../shared/objects/collections.ts'
+import { parsePattern } from '../../shared/objects/glob.ts'
+import { hashHex } from '../../shared/random.ts'
+import { type Diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { failResult } from '../../shared/results/result.ts'
+import { kindOf } from '../../shared/schemes.ts'
+import type { StageContext, StageResult, ValidationWork } from '../../shared/types.ts'
+import { asFolder, isRemote } from '../../shared/uri.ts'
+import { RemoteProbe } from '../../stores/remote.ts'
+import { resultSince, runStage } from '../../system/begin.ts'
+import { checkJob } from '../fio/check-job.ts'
+import { checkReplayLog } from '../replay/log-cache.ts'
+
+/** The check of a folder takes about ten calls, so it gets this long even if op_timeout is shorter, ms. */
+const CHECK_MS_MIN = 10_000
+
+/** Number of problems that are reported in full. The others are only counted. */
+const REASONS_MAX = 5
+
+export const validation: Runner<ValidationWork> = {
+  needsAnswer: ({ targets, opTimeoutMs }) => ({ uris: targets.map(({ uri }) => uri), ms: opTimeoutMs }),
+  losses: () => [],
+  arm: (work, context, runtime) => ({
+    run: (options) => runStage(options, (startedAt) => validate(work, context, runtime, startedAt, options.signal)),
+  }),
+}
+
+async function validate(
+  work: ValidationWork,
+  context: StageContext,
+  runtime: PlanRuntime,
+  startedAt: number,
+  signal: AbortSignal,
+): Promise<StageResult> {
+  const { containment, endpoint, locks, pool } = runtime
+  const { commands, jobs = [], works = [], logs = [], targets, opTimeoutMs: ms = Number.POSITIVE_INFINITY } = work
+  const failures: unknown[] = []
+  const warnings: Diagnostic[] = []
+  let fioVersion = ''
+  const attempt = async (check: () => unknown): Promise<void> => {
+    // Further checks would wait for the same mount.
+    if (failures.some((failure) => codeOf(failure) === 'LANE_LOST')) return
+    try {
+      signal.throwIfAborted()
+      await check()
+    } catch (error) {
+      failures.push(error)
+    }
+  }
+  for (const command of commands.slice(0, 1)) await attempt(() => checkExecAllowed(command, containment))
+  for (const agent of work.agents?.filter((name) => !context.agents.includes(name)) ?? []) {
+    const advice = `Write "on" with one of ${context.agents.slice(0, 10).join(', ')}`
+    failures.push(
+      new IoError('BAD_WORK', `A command of "during" runs on ${agent}, which isn't an agent of this run. ${advice}`),
+    )
+  }
+  for (const job of jobs) {
+    await attempt(async () => {
+      const checked = await checkJob(job, context, containment)
+      fioVersion = checked.version
+      warnings.push(...checked.warnings)
+    })
+  }
+  for (const one of works) {
+    await attempt(() => runtime.checkConsent(one, context, true))
+    await attempt(() => runtime.runnerOf(one).check?.(one, context))
+  }
+  for (const log of logs) await attempt(() => checkReplayLog(log, containment))
+  const remote = new RemoteProbe(endpoint, work.store ?? {}, signal)
+  // A folder that is written to may have to be created before it can be read.
+  for (const target of targets.toSorted((a, b) => Number(b.writes) - Number(a.writes))) {
+    await attempt(async () => {
+      const folder = target.uri.endsWith('/') ? target.uri : parsePattern(target.uri).folder
+      if (kindOf(folder) === 'files') {
+        const watched = { what: 'The validation', uris: [folder], ms, totalMs: Math.max(ms, CHECK_MS_MIN), signal }
+        return await inThread(pool, watched, 'checkFolder', { ...target, uri: folder }, probeName(context), containment)
+      }
+      checkAllowed(folder, containment)
+      if (isRemote(folder))
+        await remote.check(asFolder(folder), target.writes, probeName(context), sampleIn(folder, work, context))
+    })
+  }
+  warnings.push(...remote.notes)
+  const uris = targets.map(({ uri }) => uri).filter((uri) => kindOf(uri) === 'files')
+  if (failures.length === 0 && uris.length > 0) {
+    const watched = { what: 'The check of free space', uris, ms, signal }
+    await attempt(async () => warnings.push(...(await inThread(pool, watched, 'checkSpace', work, context))))
+  }
+  if (failures.length === 0) await attempt(() => locks.make(work, context, runtime, signal))
+  // Deno may hide the size of the memory.
+  const limits = works.map((one) => fitsInMemory(one, orElse(totalmem, null)))
+  const result = withDiagnostics({ ...resultSince(startedAt), output: fioVersion }, [...warnings, ...limits])
+  return failures.length === 0 ? result : failResult(result, joinFailures(failures))
+}
+
+/** The path of a prepared object below the folder. Null if the plan names none. */
+function sampleIn(folder: string, { works = [] }: ValidationWork, context: StageContext): string | null {
+  const place = { dir: '', name: '' }
+  for (const collection of works.flatMap((work) => ('ops' in work ? collectionsIn(work, context) : []))) {
+    collection.locate(0, place)
+    const uri = (collection.bases[0] ?? '') + place.dir + place.name
+    if (uri.startsWith(folder)) return uri.slice(folder.length)
+  }
+  return null
+}
+
+/** A name for each agent, because all agents check the same folder at the same time. */
+function probeName({ run, plan, agent }: StageContext): string {
+  return `.paceline-probe-${hashHex(`${run}\n${plan}\n${agent}`)}`
+}
+
+function joinFailures(failures: readonly unknown[]): IoError {
+  const [first] = failures
+  // The groups of a fio job often have the same problem.
+  const reasons = [...new Set(failures.map(messageOf))]
+  const told = reasons.slice(0, REASONS_MAX)
+  const rest = reasons.length - told.length
+  const text = rest > 0 ? `${told.join('; ')}; and ${rest} more` : told.join('; ')
+  return new IoError(first instanceof IoError ? first.code : 'FAILED', text, { cause: first })
+}

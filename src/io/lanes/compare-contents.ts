@@ -1,0 +1,59 @@
+/** Compares what an operation has read with the contents that its object may have. */
+
+import { type ContentKey, type ContentPool, type ContentPools, contentKey } from '../shared/contents/content.ts'
+import { IoError } from '../shared/errors.ts'
+import { kindOf } from '../shared/schemes.ts'
+import type { Operation } from '../stores/operation.ts'
+import type { Verify } from '../stores/types.ts'
+
+export function tooLong(found: number, written: number): IoError {
+  return new IoError('CORRUPT', `has ${found} bytes, but ${written} were written`)
+}
+
+export class Comparison {
+  /** Time for the last part, ms. Data keeps arriving while earlier parts are compared, so they don't delay the operation. */
+  ms = 0
+  readonly #key: ContentKey
+  readonly #rules: { readonly isFile: boolean }
+  /** The forms that all parts so far have matched. */
+  #candidates: readonly ContentPool[]
+
+  constructor({ ref, forms, at: store }: Operation, pools: ContentPools) {
+    this.#key = contentKey(store.base + ref.dir, ref.file)
+    this.#rules = { isFile: kindOf(store.base) === 'files' }
+    this.#candidates = forms.map((form) => pools.for(form))
+  }
+
+  /** Throws IoError CORRUPT. */
+  readonly verify: Verify = (offset, part) => {
+    const from = performance.now()
+    const wrong = this.#candidates.map((pool) => pool.findWrong(this.#key, offset, part, this.#rules))
+    this.#candidates = this.#candidates.filter((_, at) => wrong[at] === -1)
+    this.ms = performance.now() - from
+    if (this.#candidates.length > 0) return
+    throw new IoError('CORRUPT', `byte ${Math.max(...wrong)} is not what was written`)
+  }
+}
+
+/**
+ * Whether a file that a lane found wrong has contents that the lane didn't try: another form, or the format of older releases.
+ * `parts` reads it again from `offset`. Today's contents in the first form don't count: then the lane's own read was wrong.
+ */
+export function hasOtherContents(op: Operation, pools: ContentPools, offset: number, parts: Iterable<Buffer>): boolean {
+  const comparison = new Comparison(op, pools)
+  const key = contentKey(op.at.base + op.ref.dir, op.ref.file)
+  const [tried] = op.forms
+  let isOther = false
+  let at = offset
+  try {
+    for (const part of parts) {
+      comparison.verify(at, part)
+      isOther ||=
+        tried !== undefined && pools.for(tried).findWrong(key, at, part, { acceptsOld: false, isFile: true }) >= 0
+      at += part.length
+    }
+  } catch {
+    return false
+  }
+  return isOther && (op.range > 0 || op.ref.size < 0 || at === op.ref.size)
+}

@@ -1,0 +1,301 @@
+/**
+ * Shared memory in which a lane counts its operations and the engine reads them at any time. Progress needs no messages, and the
+ * results of a lane that hangs aren't lost.
+ */
+
+import { BUCKETS, bucketOf } from '../../shared/objects/sizes.ts'
+import { COARSE_LENGTH, HISTOGRAM_LENGTH, HISTOGRAM_MAX_NS, histogramIndex } from '../../shared/results/histogram.ts'
+import type { OpName, WorkloadOp } from '../../shared/types.ts'
+
+export const OPS: readonly OpName[] = [
+  ...(['get', 'put', 'stat', 'list', 'delete', 'copy', 'tag', 'versions'] as const),
+  ...(['read', 'write', 'mkdir', 'rmdir', 'rename', 'setattr'] as const),
+]
+
+export function movesData(op: OpName): boolean {
+  return op === 'get' || op === 'put' || op === 'read' || op === 'write'
+}
+
+/** Samples are kept for gets and reads, for puts and writes, and for all other ops together. */
+export const GROUPS = ['get', 'put', 'meta'] as const
+/** The position in GROUPS of each of OPS. */
+export const GROUP_OF: readonly number[] = OPS.map((op) => (!movesData(op) ? 2 : op === 'get' || op === 'read' ? 0 : 1))
+
+/** A row of the results. `op`: its position in OPS. */
+export interface ResultRow {
+  readonly op: number
+  readonly name?: string | undefined
+}
+
+const PLAIN_ROWS: readonly ResultRow[] = OPS.map((_, op) => ({ op }))
+
+/** One for each of OPS, then those of the named entries of a workload. */
+export function rowsOf({ ops = [] }: { readonly ops?: readonly WorkloadOp[] }): readonly ResultRow[] {
+  const named = ops.flatMap(({ op, name }) => (name === undefined ? [] : { op: OPS.indexOf(op), name }))
+  return [...PLAIN_ROWS, ...new Map(named.map((row) => [`${row.op} ${row.name}`, row])).values()]
+}
+
+/** Positions in `warm`, which has one row per group. */
+export const WARM = { OPS: 0, BYTES: 1, NS: 2, LENGTH: 3 } as const
+
+/** Positions in `control`, which all lanes of a stage share. */
+export const CONTROL = {
+  /** 0: wait. 1: start at `clock[0]`. 2: don't start. */
+  GO: 0,
+  /** If not 0: stop before the next operation. GIVE_UP: don't wait for lanes that hang. */
+  STOP: 1,
+  /** Operations started, for the limit of a hybrid stage. */
+  TAKEN: 2,
+  /** 1 once the first lane has ended. */
+  DONE: 3,
+  /** For `ErrorLimits`: all errors, errors in the current time window, and the number of that window. */
+  ERRORS: 4,
+  WINDOW_ERRORS: 5,
+  ERROR_WINDOW: 6,
+  /** Changes while the thread that looks after lanes on files is alive. It may hang in the storage too. */
+  BEAT: 7,
+  LENGTH: 16,
+} as const
+
+export const GIVE_UP = 2
+
+/** Positions in `head`, which each lane has. Times are by the engine's clock, ms. */
+export const HEAD = {
+  STARTED_AT: 0,
+  MEASURED_AT: 1,
+  ENDED_AT: 2,
+  WARM_ERRORS: 3,
+  CREATED: 4,
+  EXISTED: 5,
+  DELETED: 6,
+  MISSING: 7,
+  /** With a fixed rate: the longest delay of an operation after its intended start, ms. */
+  LAG_MS: 8,
+  /** Repeated requests, and how many of them because the storage was too busy. */
+  REPEATED: 9,
+  THROTTLED: 10,
+  TIMED_OUT: 11,
+  /** What this lane had done when the first lane ended: 1 once it is known, then operations and bytes. */
+  FIRST_DONE: 12,
+  FIRST_DONE_OPS: 13,
+  FIRST_DONE_BYTES: 14,
+  /** End of the lane's measured time. 0: it ran out of work before the stage ended. */
+  MEASURED_UNTIL: 15,
+  /** How long the lane has waited for its next operation, ms. */
+  TURN_MS: 16,
+  /** With a fixed rate: operations that should have started in the measured time. */
+  PLANNED: 17,
+  /** The part (0..1) of the lane's last operation that was after the measured time. */
+  LATE_SHARE: 18,
+  /** If the last operation ended long after the stage's time: how long it took, ms, and its position in OPS. */
+  LATE_MS: 19,
+  LATE_OP: 20,
+  /** When the operation in progress began (0: there is none), and its position in OPS (-1: in a prepare or cleanup). */
+  BUSY_SINCE: 21,
+  BUSY_OP: 22,
+  /** Measured reads whose data was compared and right, and their bytes. */
+  VERIFIED: 23,
+  VERIFIED_BYTES: 24,
+  /** On files: changes whenever the operation in progress moves on; 0 if there is none. */
+  MOVED_AT: 25,
+  /** Time in which the lane waited for its writes at its end, ms. */
+  SYNC_MS: 26,
+  /** 1 if the lane shares its thread through io_uring. */
+  IN_RING: 27,
+  /** From here on, for each of OPS: successes, failures and bytes. All include the warm-up. */
+  SUCCEEDED: 28,
+  FAILED: 28 + OPS.length,
+  BYTES: 28 + 2 * OPS.length,
+  LENGTH: 28 + 3 * OPS.length,
+} as const
+
+/** Positions in a slot of `sums`. */
+export const SUM = { COUNT: 0, BYTES: 1, ERRORS: 2, NS: 3, LENGTH: 4 } as const
+
+const WARM_SLOT = -1
+
+/** Memory of a lane, and what all lanes of its thread count together: histograms are too large for one per lane. */
+export interface BoardMemory {
+  readonly board: SharedArrayBuffer
+  readonly counts: SharedArrayBuffer
+  /** Default: one for each of OPS. */
+  readonly rows?: readonly ResultRow[]
+}
+
+/** A slot belongs to one row and size bucket. The last three arrays belong to all lanes of the thread. */
+export interface Board {
+  readonly rows: readonly ResultRow[]
+  readonly head: Float64Array
+  readonly sums: Float64Array
+  /** Sums of the warm-up by group. They aren't in any slot. */
+  readonly warm: Float64Array
+  /** Slot + 1 of each row and bucket; 0 if it has none yet. */
+  readonly slotOf: Float64Array
+  /** Coarse histograms by group, including the warm-up. */
+  readonly coarse: Float64Array
+  /** Counters of 32 bits would overflow within hours on a large host. */
+  readonly fine: Float64Array
+}
+
+export function newBoard(slots: number): SharedArrayBuffer {
+  return new SharedArrayBuffer(8 * (HEAD.LENGTH + SUM.LENGTH * slots + WARM.LENGTH * GROUPS.length))
+}
+
+export function newCounts(slots: number, rows = OPS.length): SharedArrayBuffer {
+  return new SharedArrayBuffer(8 * (rows * BUCKETS + COARSE_LENGTH * GROUPS.length + HISTOGRAM_LENGTH * slots))
+}
+
+export function openBoard({ board, counts, rows = PLAIN_ROWS }: BoardMemory, slots: number): Board {
+  const head = new Float64Array(board, 0, HEAD.LENGTH)
+  const sums = new Float64Array(board, head.byteLength, SUM.LENGTH * slots)
+  const warm = new Float64Array(board, head.byteLength + sums.byteLength)
+  const slotOf = new Float64Array(counts, 0, rows.length * BUCKETS)
+  const coarse = new Float64Array(counts, slotOf.byteLength, COARSE_LENGTH * GROUPS.length)
+  return {
+    rows,
+    head,
+    sums,
+    warm,
+    slotOf,
+    coarse,
+    fine: new Float64Array(counts, slotOf.byteLength + coarse.byteLength),
+  }
+}
+
+/** One board of each thread, for what its lanes count together. */
+export function onePerThread(boards: readonly Board[]): Iterable<Board> {
+  return new Map(boards.map((board) => [board.fine.buffer, board])).values()
+}
+
+/** Successes that a lane of the C module has counted. */
+export interface Counted {
+  readonly count: number
+  readonly bytes: number
+  readonly ns: number
+}
+
+/**
+ * Counts the operations of one lane. Elements are cast because their index is always valid, and this code runs a million times a
+ * second.
+ */
+export class Recorder {
+  readonly #board: Board
+  readonly #slots: number
+
+  constructor(board: Board, slots: number) {
+    this.#board = board
+    this.#slots = slots
+  }
+
+  /** `row`: a position in the board's rows, which begin with OPS. */
+  success(row: number, bytes: number, ns: number): void {
+    const slot = this.#slot(row * BUCKETS + bucketOf(bytes))
+    this.#addLatencies(row, slot, histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS)), 1)
+    this.#addSums(row, slot, 1, bytes, ns)
+  }
+
+  /** Counts an operation of the warm-up. */
+  warm(row: number, bytes: number, ns: number): void {
+    this.#addLatencies(row, WARM_SLOT, histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS)), 1)
+    this.#addSums(row, WARM_SLOT, 1, bytes, ns)
+  }
+
+  /** `bucket`: of their sizes; null for the warm-up. */
+  addCounted(row: number, bucket: number | null, { count, bytes, ns }: Counted): void {
+    this.#addSums(row, bucket === null ? WARM_SLOT : this.#slot(row * BUCKETS + bucket), count, bytes, ns)
+  }
+
+  /** The latencies of such successes, of all lanes of the thread. `pairs`: a counter of the histogram, and its increase. */
+  addCounters(row: number, bucket: number | null, pairs: Float64Array): void {
+    const slot = bucket === null ? WARM_SLOT : this.#slot(row * BUCKETS + bucket)
+    for (let at = 0; at < pairs.length; at += 2) {
+      this.#addLatencies(row, slot, (pairs[at] as number) | 0, pairs[at + 1] as number)
+    }
+  }
+
+  #opOf(row: number): number {
+    return (this.#board.rows[row] as ResultRow).op
+  }
+
+  #addLatencies(row: number, slot: number, index: number, count: number): void {
+    const { fine, coarse } = this.#board
+    const step = (GROUP_OF[this.#opOf(row)] as number) * COARSE_LENGTH + (index >> 3)
+    coarse[step] = (coarse[step] as number) + count
+    const counter = slot * HISTOGRAM_LENGTH + index
+    if (slot !== WARM_SLOT) fine[counter] = (fine[counter] as number) + count
+  }
+
+  #addSums(row: number, slot: number, count: number, bytes: number, ns: number): void {
+    const op = this.#opOf(row)
+    this.add(HEAD.SUCCEEDED + op, count)
+    this.add(HEAD.BYTES + op, bytes)
+    const isWarm = slot === WARM_SLOT
+    const sums = isWarm ? this.#board.warm : this.#board.sums
+    const at = isWarm ? (GROUP_OF[op] as number) * WARM.LENGTH : slot * SUM.LENGTH
+    const nsAt = at + (isWarm ? WARM.NS : SUM.NS)
+    // Both kinds of sums begin with operations and bytes.
+    sums[at] = (sums[at] as number) + count
+    sums[at + SUM.BYTES] = (sums[at + SUM.BYTES] as number) + bytes
+    sums[nsAt] = (sums[nsAt] as number) + ns
+  }
+
+  /** `bytes`: what the operation would have transferred, or 0. It only selects the size bucket. */
+  failure(row: number, bytes: number): void {
+    const at = this.#slot(row * BUCKETS + bucketOf(bytes)) * SUM.LENGTH + SUM.ERRORS
+    this.#board.sums[at] = (this.#board.sums[at] as number) + 1
+    this.add(HEAD.FAILED + this.#opOf(row), 1)
+  }
+
+  warmFailure(row: number): void {
+    this.add(HEAD.WARM_ERRORS, 1)
+    this.add(HEAD.FAILED + this.#opOf(row), 1)
+  }
+
+  /** Notes the operation in progress. `since`: by the engine's clock, ms; 0 if there is none. */
+  begin(op: number, since: number): void {
+    this.set(HEAD.BUSY_OP, op)
+    this.set(HEAD.BUSY_SINCE, since)
+  }
+
+  verified(reads: number, bytes: number): void {
+    this.add(HEAD.VERIFIED, reads)
+    this.add(HEAD.VERIFIED_BYTES, bytes)
+  }
+
+  add(position: number, amount: number): void {
+    const { head } = this.#board
+    head[position] = (head[position] as number) + amount
+  }
+
+  set(position: number, value: number): void {
+    this.#board.head[position] = value
+  }
+
+  raise(position: number, value: number): void {
+    if (value > (this.#board.head[position] as number)) this.#board.head[position] = value
+  }
+
+  /** Stores what this lane has done so far, the first time it is called: when the first lane has ended. */
+  noteFirstDone(): void {
+    const { head, sums } = this.#board
+    if (head[HEAD.FIRST_DONE] !== 0) return
+    head[HEAD.FIRST_DONE] = 1
+    for (let at = 0; at < sums.length; at += SUM.LENGTH) {
+      this.add(HEAD.FIRST_DONE_OPS, sums[at + SUM.COUNT] as number)
+      this.add(HEAD.FIRST_DONE_BYTES, sums[at + SUM.BYTES] as number)
+    }
+  }
+
+  #slot(key: number): number {
+    const slot = this.#board.slotOf[key] as number
+    return slot > 0 ? (slot - 1) | 0 : this.#addSlot(key)
+  }
+
+  #addSlot(key: number): number {
+    const { slotOf } = this.#board
+    const slot = slotOf.filter((taken) => taken > 0).length
+    if (slot === this.#slots) throw new RangeError(`Lanes can only count ${this.#slots} combinations of op and size`)
+    slotOf[key] = slot + 1
+    return slot
+  }
+}

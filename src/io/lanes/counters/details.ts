@@ -1,0 +1,101 @@
+/** What a thread measures besides the latencies by operation: results by endpoint, and times to the first byte. */
+
+import { encodeHistogram, HISTOGRAM_LENGTH, HISTOGRAM_MAX_NS, histogramIndex } from '../../shared/results/histogram.ts'
+import type { EndpointTotals, FirstByte, Times } from '../../shared/types.ts'
+import { asFolder } from '../../shared/uri.ts'
+import type { Operation } from '../../stores/operation.ts'
+import type { Store } from '../../stores/types.ts'
+import type { Counted } from './board.ts'
+
+class Tally {
+  ops = 0
+  bytes = 0
+  errors = 0
+  #totalNs = 0
+  #counts: Float64Array | null = null
+
+  add(ms: number): void {
+    const ns = Math.max(0, ms * 1e6)
+    // Only every eighth counter, so that results with many endpoints stay small. Percentiles are up to 0.8 % too low.
+    const index = histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS)) & ~7
+    this.#counts ??= new Float64Array(HISTOGRAM_LENGTH)
+    this.#counts[index] = (this.#counts[index] as number) + 1
+    this.#totalNs += ns
+    this.ops++
+  }
+
+  addCounters(counters: Float64Array): void {
+    this.#counts ??= new Float64Array(HISTOGRAM_LENGTH)
+    for (let at = 0; at < counters.length; at += 2) {
+      const index = (counters[at] as number) & ~7
+      this.#counts[index] = (this.#counts[index] as number) + (counters[at + 1] as number)
+    }
+  }
+
+  addCounted({ count, bytes, ns }: Counted): void {
+    this.#totalNs += ns
+    this.ops += count
+    this.bytes += bytes
+  }
+
+  get times(): Times {
+    return { totalNs: this.#totalNs, histogram: encodeHistogram(this.#counts ?? []) }
+  }
+}
+
+export class EndpointCounts {
+  readonly #tallies: readonly (readonly [string, Tally])[]
+  readonly #known = new Map<Store, Tally | undefined>()
+
+  constructor(endpoints: readonly string[]) {
+    this.#tallies = endpoints.map((uri) => [uri, new Tally()])
+  }
+
+  success(store: Store, bytes: number, ms: number): void {
+    const tally = this.#of(store)
+    if (tally === undefined) return
+    tally.add(ms)
+    tally.bytes += bytes
+  }
+
+  /** `endpoint`: its position in the list. */
+  addCounted(endpoint: number, counted: Counted): void {
+    this.#tallies[endpoint]?.[1].addCounted(counted)
+  }
+
+  addCounters(endpoint: number, pairs: Float64Array): void {
+    this.#tallies[endpoint]?.[1].addCounters(pairs)
+  }
+
+  failure(store: Store): void {
+    const tally = this.#of(store)
+    if (tally !== undefined) tally.errors++
+  }
+
+  totals(): readonly EndpointTotals[] {
+    return this.#tallies.map(([uri, { ops, bytes, errors, times }]) => ({ uri, ops, bytes, errors, times }))
+  }
+
+  /** Undefined for a store elsewhere. */
+  #of(store: Store): Tally | undefined {
+    if (!this.#known.has(store))
+      this.#known.set(store, this.#tallies.find(([uri]) => store.base.startsWith(asFolder(uri)))?.[1])
+    return this.#known.get(store)
+  }
+}
+
+export class FirstBytes {
+  readonly #tallies = { get: new Tally(), put: new Tally() }
+
+  /** Call it for each measured operation that has succeeded. The time that sending takes isn't the server's. */
+  add({ step, begunAt, sentAt, firstByteAt }: Operation): void {
+    if (firstByteAt > 0 && (step === 'get' || step === 'put'))
+      this.#tallies[step].add(firstByteAt - Math.max(begunAt, sentAt))
+  }
+
+  totals(): FirstByte[] {
+    return (['get', 'put'] as const).flatMap((op) =>
+      this.#tallies[op].ops === 0 ? [] : { op, ...this.#tallies[op].times },
+    )
+  }
+}

@@ -1,0 +1,233 @@
+/** Writes the description of a load into the memory that the C module reads: see native/load.h. */
+
+import { formOf } from '../../shared/contents/content.ts'
+import { flatLayout, stageTag } from '../../shared/objects/collections.ts'
+import { drawSize } from '../../shared/objects/sizes.ts'
+import { Random } from '../../shared/random.ts'
+import { supports } from '../../shared/schemes.ts'
+import type { SizeSpec } from '../../shared/types.ts'
+import { asFolder, parseUri } from '../../shared/uri.ts'
+import { flagsOf, kindOf } from '../../stores/file.ts'
+import { encodeName } from '../../system/names.ts'
+import { FLAG } from '../../system/rows.ts'
+import type { Job, LaneSeat } from '../jobs.ts'
+import { isWorkload } from '../lane-plan.ts'
+import { basesOf, type Entry, type Naming, type Part, turnsOf } from './load.ts'
+import { LAYOUT, LoadWriter, NAMINGS, ORDERS, offsetOf, type Values } from './load-layout.ts'
+import { laneSeed } from './parts.ts'
+
+/** Sizes that differ are passed as a table. With more objects than this, JavaScript chooses the operations. */
+const SIZES_MAX = 20_000_000
+/** Puts with lognormal sizes choose from this many. */
+const DRAWN_SIZES = 65_536
+/** The C module has one bit for each form. */
+const FORMS_MAX = 64
+const ARRIVALS = ['fixed', 'uniform', 'exponential'] as const
+
+export function fitsInMemory(entries: readonly Entry[]): boolean {
+  return entries
+    .flatMap(({ parts }) => parts)
+    .every(
+      ({ naming }) =>
+        naming.kind !== 'numbered' || naming.collection.size.kind === 'fixed' || naming.collection.count <= SIZES_MAX,
+    )
+}
+
+export class LoadMemory {
+  readonly entries: readonly Entry[]
+  /** Of all entries, as the C module numbers them. */
+  readonly parts: readonly Part[]
+  /** Folder URIs whose operations are counted separately. The C module counts the others after them. */
+  readonly endpoints: readonly string[]
+  readonly #job: Job
+  readonly #writer = new LoadWriter()
+  readonly #entriesAt: number
+  /** By lane. */
+  readonly #progressAt: readonly number[]
+  readonly #words: BigInt64Array
+
+  /** `allocate`: returns empty memory that the lanes will read. */
+  constructor(job: Job, entries: readonly Entry[], allocate: (bytes: number) => ArrayBuffer) {
+    const { work, containment, seats } = job
+    const workload = isWorkload(work) ? work : null
+    this.#job = job
+    this.entries = entries
+    this.parts = entries.flatMap(({ parts }) => parts)
+    this.endpoints = workload?.endpoints?.map(asFolder) ?? []
+    const writer = this.#writer
+    this.#entriesAt = writer.records(
+      'Entry',
+      entries.map((entry) => this.#entry(entry)),
+    )
+    this.#progressAt = seats.map((seat) => this.#progress(seat))
+    const roots = containment.allow.filter((uri) => uri.startsWith('file://')).map((uri) => uri.slice('file://'.length))
+    const memory = writer.finish(allocate, {
+      owners: 1,
+      entries: this.#entriesAt,
+      entry_count: entries.length,
+      parts: writer.records(
+        'Part',
+        this.parts.map((part) => this.#part(part)),
+      ),
+      seats: writer.records(
+        'Seat',
+        seats.map((seat) => this.#seat(seat)),
+      ),
+      lanes: seats.length,
+      allowed: this.#texts(roots),
+      allowed_count: roots.length,
+      ops_max: workload?.opsMax ?? -1,
+      endpoints: this.endpoints.length + 1,
+      tells_all: Number(job.opLog !== null),
+      held_folders: job.kept.laneFolders,
+      slow_ms: workload?.opTimeoutMs ?? Number.POSITIVE_INFINITY,
+    })
+    this.#words = new BigInt64Array(memory)
+  }
+
+  /** Operations that count against the stage's limit. */
+  get taken(): number {
+    return this.#read(offsetOf('Load', 'taken'))
+  }
+
+  /** Turns that the lanes have taken from an entry's cursor. */
+  cursorOf(entry: number): number {
+    return this.#read(this.#entriesAt + 8 * entry * LAYOUT.Entry.length + offsetOf('Entry', 'cursor'))
+  }
+
+  /** One value for each entry. Only after the lane's load has ended. */
+  progressOf(lane: number, field: 'made' | 'ran_out'): number[] {
+    const at = (this.#progressAt[lane] ?? 0) + offsetOf('Progress', field)
+    return this.entries.map((_, entry) => this.#read(at + 8 * entry * LAYOUT.Progress.length))
+  }
+
+  #read(at: number): number {
+    return Number(this.#words[at / 8])
+  }
+
+  #text(text: string): number {
+    return this.#writer.table(Buffer.concat([encodeName(text), Buffer.of(0)]))
+  }
+
+  #texts(texts: readonly string[]): number {
+    return this.#writer.integers(texts.map((text) => this.#text(text)))
+  }
+
+  #entry(entry: Entry): Values<'Entry'> {
+    const { spec, parts, own, step, block, skip, batch, shuffle, limit, op } = entry
+    return {
+      kind: kindOf(step, block),
+      flags: flagsOf({ ...entry, syncs: spec?.syncs ?? false }),
+      order: ORDERS.indexOf(entry.order),
+      is_epoch: Number(entry.isEpoch),
+      first_part: parts[0] === undefined ? 0 : this.parts.indexOf(parts[0]),
+      part_count: parts.length,
+      turns: turnsOf(entry),
+      ...{ op: spec === null ? -1 : op, skip, batch, shuffle, limit, block },
+      own: this.#writer.integers(own),
+      own_count: own.length,
+      ...this.#putSizes(spec?.size ?? null),
+      tag: this.#text(stageTag(this.#job.context)),
+    }
+  }
+
+  #putSizes(size: SizeSpec | null): Values<'Entry'> {
+    if (size === null) return { least: -1 }
+    if (size.kind === 'fixed') return { least: size.bytes, most: size.bytes }
+    if (size.kind === 'uniform') return { least: size.min, most: size.max }
+    const random = new Random(this.#job.context.seed)
+    const sizes = Float64Array.from({ length: DRAWN_SIZES }, () => drawSize(size, random.fraction(), random.fraction()))
+    return { sizes: this.#writer.table(sizes), size_count: DRAWN_SIZES }
+  }
+
+  #part(part: Part): Values<'Part'> {
+    const { naming, turns, first, step, count, low, end, run, foreign, shuffle, all, blocks, unmade } = part
+    const writer = this.#writer
+    const forms = part.forms.slice(0, FORMS_MAX).map(formOf)
+    const bases = basesOf(naming).map((uri, at) => this.#base(uri, prefixOf(naming, at, this.#job)))
+    return {
+      naming: NAMINGS.indexOf(naming.kind),
+      bases: writer.records('Base', bases),
+      base_count: bases.length,
+      size: -1,
+      ...this.#names(naming),
+      forms: writer.integers(forms.map(({ copies, filled }) => copies + filled * 2 ** 16)),
+      form_count: forms.length,
+      flags: part.isHollow ? FLAG.HOLLOW : 0,
+      ...{ turns, first, step, count, low, end, run, foreign, shuffle, all, blocks },
+      starts: writer.table(part.starts),
+      numbers: writer.table(part.numbers),
+      unmade: writer.table(Float64Array.from(unmade.flatMap((share) => [share.first, share.step, share.count]))),
+      unmade_count: unmade.length,
+    }
+  }
+
+  #base(uri: string, prefix: string): Values<'Base'> {
+    const base = asFolder(uri)
+    const { scheme, path } = parseUri(base)
+    const endpoint = this.endpoints.findIndex((folder) => base.startsWith(folder))
+    return {
+      path: scheme === 'null' ? 0 : this.#text(asFolder(path)),
+      uri: this.#text(base),
+      prefix: this.#text(prefix),
+      flags: supports(base, 'direct') ? FLAG.DIRECT : 0,
+      endpoint: endpoint < 0 ? this.endpoints.length : endpoint,
+    }
+  }
+
+  #names(naming: Naming): Values<'Part'> {
+    const writer = this.#writer
+    if (naming.kind === 'folders') return {}
+    if (naming.kind === 'listed') {
+      const { text, offsets, baseOf, sizes = null } = naming.listing
+      const tables = { text: writer.table(text), offsets: writer.table(offsets), base_of: writer.table(baseOf) }
+      return { ...tables, sizes: writer.table(sizes) }
+    }
+    const layout = naming.kind === 'new' ? flatLayout('', '', 0, naming.shards) : naming.collection.layout
+    const names = {
+      suffix: this.#text(layout.suffix),
+      digits: layout.digits,
+      padding: layout.padding.charCodeAt(0),
+      per_folder: layout.perFolder,
+      width: layout.width,
+      depth: layout.depth,
+      top_level: layout.topLevel,
+      folder_count: layout.folders,
+      dirs: this.#texts(layout.folderNames()),
+    }
+    if (naming.kind === 'new') return { ...names, maker: naming.maker, has_lane_folders: Number(naming.hasLaneFolders) }
+    const { collection, isSized } = naming
+    if (!isSized) return names
+    if (collection.size.kind === 'fixed') return { ...names, size: collection.size.bytes }
+    const sizes = new Float64Array(collection.count).map((_, number) => collection.sizeOf(number))
+    return { ...names, sizes: writer.table(sizes) }
+  }
+
+  #progress({ ops, peers }: LaneSeat): number {
+    const all = this.entries.map((entry, position): Values<'Progress'> => {
+      const weight = entry.spec === null ? 1 : ops.includes(position) ? entry.spec.weight : 0
+      return { weight, ...entry.stretchOf(peers.index, peers.count) }
+    })
+    // Weights are whole numbers in plans, but need not be in the work that a program passes.
+    const scale = all.every(({ weight }) => Number.isInteger(weight)) ? 1 : 2 ** 20
+    return this.#writer.records(
+      'Progress',
+      all.map((one) => ({ ...one, weight: Math.ceil(Math.max(0, one.weight ?? 0) * scale) })),
+    )
+  }
+
+  #seat({ index, rate, peers }: LaneSeat): Values<'Seat'> {
+    return {
+      interval: rate.opsPerSecond === null ? 0 : (1000 * peers.count) / rate.opsPerSecond,
+      phase: peers.index / peers.count,
+      arrivals: ARRIVALS.indexOf(rate.arrivals),
+      seed: laneSeed(this.#job.context, index),
+      progress: this.#progressAt[index] ?? 0,
+    }
+  }
+}
+
+function prefixOf(naming: Naming, base: number, { context }: Job): string {
+  if (naming.kind === 'numbered') return naming.collection.layout.prefix
+  return naming.kind === 'new' ? (naming.places[base]?.prefix ?? '') + stageTag(context) : ''
+}

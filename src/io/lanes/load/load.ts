@@ -1,0 +1,120 @@
+/**
+ * The description of a load: everything that a lane needs to choose its operations alone. Lanes on files read it in C (native/load.h),
+ * lanes on object storage through picker.ts.
+ *
+ * An entry is one kind of operation. It counts its files or blocks in turns, and its order says which turn comes next. A turn belongs to
+ * one part, which makes a position of it, then the number of an object, then its name.
+ */
+
+import type { Collection } from '../../shared/objects/collections.ts'
+import type { Pattern } from '../../shared/objects/glob.ts'
+import type { Partition, Share } from '../../shared/objects/shares.ts'
+import type { DataSpec, WorkloadOp } from '../../shared/types.ts'
+import type { Purpose, Step } from '../../stores/operation.ts'
+import type { Listing } from '../jobs.ts'
+
+export type Naming =
+  /** `isSized`: the objects have the sizes in the plan. */
+  | { readonly kind: 'numbered'; readonly collection: Collection; readonly index: number; readonly isSized: boolean }
+  | { readonly kind: 'listed'; readonly listing: Listing; readonly index: number }
+  /** `data/` gives `data/obj_…`, `data/new-*` gives `data/new-obj_…`. Endpoints take turns. `maker`: the entry that creates them. */
+  | {
+      readonly kind: 'new'
+      readonly places: readonly Pattern[]
+      readonly maker: number
+      readonly shards: number
+      readonly hasLaneFolders: boolean
+    }
+  /** The folders themselves, in turn. */
+  | { readonly kind: 'folders'; readonly places: readonly Pattern[] }
+
+/** In a random order, the partition chooses positions. In the others, its share (`first`, `step`, `count`) lists them. */
+export interface Part extends Partition {
+  readonly naming: Naming
+  /** The contents that the objects may have. Writes use the first. */
+  readonly forms: readonly DataSpec[]
+  /** Puts give the files their size without writing them. */
+  readonly isHollow: boolean
+  readonly turns: number
+  /** Positions are shuffled among `all` with this seed; -1: they aren't. */
+  readonly shuffle: number
+  readonly all: number
+  /** If turns are blocks: those of each file, or 0 and the first turn of each file. */
+  readonly blocks: number
+  readonly starts: Float64Array | null
+  /** The number at each position. Null: they are the same. */
+  readonly numbers: Uint32Array | null
+  /** Numbers that are left out, because a lost agent hasn't created them. */
+  readonly unmade: readonly Share[]
+}
+
+/**
+ * `random`: any turn. `once`: the lanes share a cursor. `stretch`: each lane goes through turns of its own, again and again unless it is
+ * an epoch. `fresh`: each lane counts up.
+ */
+export type Order = 'random' | 'once' | 'stretch' | 'fresh'
+
+export interface Entry extends Purpose {
+  readonly step: Step
+  /** Null in prepares and cleanups. */
+  readonly spec: WorkloadOp | null
+  readonly order: Order
+  readonly isEpoch: boolean
+  readonly parts: readonly Part[]
+  /** Turns that earlier stages have used up. */
+  readonly skip: number
+  /** Most turns that a lane takes from the cursor at once. */
+  readonly batch: number
+  /** Seed that shuffles the turns of the cursor or of a stretch; -1: they stay in order. */
+  readonly shuffle: number
+  /** Most lanes that perform it at the same time; 0: all. */
+  readonly limit: number
+  /** Bytes of a block or range; 0: whole objects. */
+  readonly block: number
+  /** Entries whose new objects it uses too, if the same lane has created them. */
+  readonly own: readonly number[]
+  readonly verifies: boolean
+  /** Puts leave objects that have the right size. */
+  readonly keeps: boolean
+  /** The turns of one of the lanes that perform it. */
+  stretchOf(lane: number, lanes: number): Share
+}
+
+const NO_SHARE: Share = { first: 0, step: 1, count: 0 }
+
+/** A part with the positions of a share, in order. */
+export function newPart(naming: Naming, forms: readonly DataSpec[], share = NO_SHARE, more: Partial<Part> = {}): Part {
+  const { first, step, count } = share
+  const plain = { isHollow: false, shuffle: -1, all: 0, blocks: 0, starts: null, numbers: null, unmade: [] }
+  const end = first + count * step
+  return { naming, forms, turns: count, first, step, count, low: 0, end, run: 1, foreign: 0, ...plain, ...more }
+}
+
+export function newEntry(given: Pick<Entry, 'name' | 'op' | 'step' | 'order' | 'parts'> & Partial<Entry>): Entry {
+  return {
+    row: given.op,
+    gate: null,
+    spec: null,
+    isEpoch: false,
+    skip: 0,
+    batch: 1,
+    shuffle: -1,
+    limit: 0,
+    block: 0,
+    own: [],
+    verifies: false,
+    keeps: false,
+    stretchOf: () => NO_SHARE,
+    ...given,
+  }
+}
+
+export function turnsOf({ parts }: Pick<Entry, 'parts'>): number {
+  return parts.reduce((sum, { turns }) => sum + turns, 0)
+}
+
+/** The folder URIs of a part, one per endpoint. */
+export function basesOf(naming: Naming): readonly string[] {
+  if (naming.kind === 'numbered') return naming.collection.bases
+  return naming.kind === 'listed' ? naming.listing.bases : naming.places.map(({ folder }) => folder)
+}

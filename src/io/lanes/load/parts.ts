@@ -1,0 +1,92 @@
+/** The objects that an agent works on: its shares of collections, and the names of listings. */
+
+import type { Collection, Place } from '../../shared/objects/collections.ts'
+import type { Share } from '../../shared/objects/shares.ts'
+import { hashNumbers } from '../../shared/random.ts'
+import type { StageContext } from '../../shared/types.ts'
+import type { Names, ObjectRef, Store } from '../../stores/types.ts'
+import { decodeName } from '../../system/names.ts'
+import type { Listing } from '../jobs.ts'
+import { newPart, type Part } from './load.ts'
+
+export interface CollectionStores {
+  readonly collection: Collection
+  readonly index: number
+  /** One per base. */
+  readonly stores: readonly Store[]
+}
+
+/** The objects of a collection that an agent creates or deletes. */
+export type OwnPart = CollectionStores & Share
+
+/** Combines stores with the agent's share of each, without empty shares. */
+export function ownParts(stores: readonly CollectionStores[], shares: readonly Share[]): OwnPart[] {
+  return stores.flatMap((from, at) => {
+    const share = shares[at]
+    return share === undefined || share.count === 0 ? [] : [{ ...from, ...share }]
+  })
+}
+
+/** Points to an object of the agent's share, and returns its store. */
+export function pointIn(parts: readonly OwnPart[], turn: number, ref: ObjectRef): Store | null {
+  let left = turn
+  for (const { collection, index, stores, first, step, count } of parts) {
+    if (left < count) {
+      const number = first + left * step
+      ref.point(collection, index, number)
+      ref.size = collection.sizeOf(number)
+      return stores[collection.baseOf(number)] ?? null
+    }
+    left -= count
+  }
+  return null
+}
+
+/** Most objects that a lane of a prepare or cleanup takes at once: lanes in different folders don't wait for each other. */
+export const TAKEN_AT_ONCE = 1024
+
+/** The agent's shares of the collections as parts of a load. `isSized`: their sizes matter. */
+export function loadParts(collections: readonly Collection[], shares: readonly Share[], isSized: boolean): Part[] {
+  return collections.flatMap((collection, index) => {
+    const naming = { kind: 'numbered', collection, index, isSized } as const
+    const part = newPart(naming, [collection.data], shares[index], { isHollow: collection.isHollow })
+    return part.count === 0 ? [] : [part]
+  })
+}
+
+/** The names of a listing. */
+export class ListedNames implements Names {
+  readonly #text: Buffer
+  readonly #offsets: Uint32Array
+  readonly #baseOf: Uint16Array
+  readonly #sizes: Float64Array | null
+
+  constructor({ text, offsets, baseOf, sizes }: Listing) {
+    this.#sizes = sizes === undefined ? null : new Float64Array(sizes)
+    this.#text = Buffer.from(text)
+    this.#offsets = new Uint32Array(offsets)
+    this.#baseOf = new Uint16Array(baseOf)
+  }
+
+  /** Index of an object's base. */
+  baseOf(number: number): number {
+    return this.#baseOf[number] ?? 0
+  }
+
+  /** -1 if it isn't known. */
+  sizeOf(number: number): number {
+    return this.#sizes?.[number] ?? -1
+  }
+
+  locate(number: number, into: Place): void {
+    const path = decodeName(this.#text, this.#offsets[number], this.#offsets[number + 1])
+    const cut = path.lastIndexOf('/') + 1
+    into.dir = path.slice(0, cut)
+    into.name = path.slice(cut)
+  }
+}
+
+/** The seed of one lane. Each lane, agent and stage has its own, and it is the same if the run is repeated. */
+export function laneSeed({ seed, sequence, agentIndex }: StageContext, lane: number): number {
+  return hashNumbers(seed, sequence, agentIndex, lane)
+}

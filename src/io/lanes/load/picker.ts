@@ -1,0 +1,278 @@
+/** Chooses the objects of one lane from its load, as native/choose.c does. It also names those that the C module has chosen. */
+
+import { laneTag, shardFolder } from '../../shared/objects/collections.ts'
+import { Permutation } from '../../shared/objects/permutation.ts'
+import { isIn, type Share, selectIn } from '../../shared/objects/shares.ts'
+import type { Operation } from '../../stores/operation.ts'
+import type { ObjectRef, Store } from '../../stores/types.ts'
+import type { LaneContext } from '../lane.ts'
+import { basesOf, type Entry, type Part, turnsOf } from './load.ts'
+import { ListedNames } from './parts.ts'
+
+/** An agent's own partition may have only missing objects. After this many choices, it uses all objects. */
+const OWN_CHOICES_MAX = 32
+
+/** One entry in one lane. */
+interface Progress {
+  readonly entry: Entry
+  readonly turns: number
+  readonly stretch: Share
+  /** Null if turns stay in order. */
+  readonly order: Permutation | null
+  made: number
+  removed: number
+}
+
+interface OpenPart {
+  readonly stores: readonly Store[]
+  readonly listed: ListedNames | null
+  readonly order: Permutation | null
+}
+
+export class Picker {
+  readonly #lane: LaneContext
+  readonly #progress: readonly Progress[]
+  readonly #open = new Map<Part, OpenPart>()
+  readonly #tags: string[] = []
+  // The last choice.
+  #part: Part | null = null
+  /** Of a block, -1 if it isn't chosen yet. Of a rename: its turn. */
+  #offset = -1
+  #isBack = false
+
+  constructor(lane: LaneContext) {
+    this.#lane = lane
+    const { index, count } = lane.seat.peers
+    this.#progress = lane.entries.map((entry) => {
+      const [turns, stretch] = [turnsOf(entry), entry.stretchOf(index, count)]
+      const order = entry.shuffle < 0 ? null : new Permutation(stretch.count || turns, entry.shuffle)
+      return { entry, turns, stretch, order, made: 0, removed: 0 }
+    })
+    for (const position of lane.seat.ops) for (const part of lane.entries[position]?.parts ?? []) this.#opened(part)
+  }
+
+  #opened(part: Part): OpenPart {
+    let open = this.#open.get(part)
+    if (open === undefined) {
+      const { naming, shuffle, all } = part
+      open = {
+        stores: basesOf(naming).map((base) => this.#lane.openStore(base)),
+        listed: naming.kind === 'listed' ? new ListedNames(naming.listing) : null,
+        order: shuffle < 0 ? null : new Permutation(all, shuffle),
+      }
+      this.#open.set(part, open)
+    }
+    return open
+  }
+
+  #at(position: number): Progress {
+    const progress = this.#progress[position]
+    if (progress === undefined) throw new RangeError(`Entry ${position} is missing`)
+    return progress
+  }
+
+  /** Whether this lane creates more objects for the entry. */
+  refills(position: number): boolean {
+    return this.#at(position).entry.own.some((maker) => this.#lane.seat.ops.includes(maker))
+  }
+
+  /** Points `ref` to the next object of an entry and returns its store, or null if none is left. */
+  next(position: number, ref: ObjectRef): Store | null {
+    const own = this.#at(position)
+    this.#offset = -1
+    switch (own.entry.order) {
+      case 'random':
+        return this.#nextAny(own, ref)
+      case 'once':
+        return this.#nextOnce(own, position, ref)
+      case 'stretch':
+        return this.#nextInStretch(own, ref)
+      case 'fresh':
+        return this.#pointToNew(own, own.made++, ref)
+    }
+  }
+
+  #nextAny({ entry, turns }: Progress, ref: ObjectRef): Store | null {
+    const { random } = this.#lane
+    let all = turns
+    for (const maker of entry.own) all += unremoved(this.#at(maker))
+    let turn = entry.parts.length === 1 && all === turns ? 0 : random.below(all)
+    for (const maker of entry.own) {
+      const made = this.#at(maker)
+      if (turn < unremoved(made)) return this.#pointToNew(made, made.removed + turn, ref)
+      turn -= unremoved(made)
+    }
+    const [part] = partOf(entry, turn)
+    for (let choice = 1; part !== undefined; choice++) {
+      const store = this.#pointToPosition(part, selectIn(part, random, choice < OWN_CHOICES_MAX), ref)
+      if (store !== null) return store
+    }
+    return null
+  }
+
+  #nextOnce({ entry, turns, order }: Progress, position: number, ref: ObjectRef): Store | null {
+    const { cursors } = this.#lane
+    while (Atomics.load(cursors, position) + entry.skip < turns) {
+      const turn = Atomics.add(cursors, position, 1) + entry.skip
+      const store = turn < turns ? this.#pointToTurn(entry, order?.at(turn) ?? turn, ref) : null
+      if (store !== null) return store
+    }
+    const made = entry.own.map((maker) => this.#at(maker)).find((maker) => unremoved(maker) > 0)
+    return made === undefined ? null : this.#pointToNew(made, made.removed++, ref)
+  }
+
+  #nextInStretch(own: Progress, ref: ObjectRef): Store | null {
+    const { entry, stretch } = own
+    const visits = visitsOf(entry)
+    for (let tries = 0; tries < stretch.count * visits && !(entry.isEpoch && own.made === stretch.count); tries++) {
+      const made = own.made++
+      const store = this.#pointInStretch(own, Math.floor(made / visits), ref)
+      this.#isBack = made % visits === 1
+      if (store !== null) return store
+    }
+    return null
+  }
+
+  #pointInStretch({ entry, stretch, order }: Progress, visit: number, ref: ObjectRef): Store | null {
+    const index = visit % stretch.count
+    const turn = stretch.first + stretch.step * (order?.at(index) ?? index)
+    if (entry.step === 'rename') this.#offset = turn
+    return this.#pointToTurn(entry, turn, ref)
+  }
+
+  #pointToTurn(entry: Entry, turn: number, ref: ObjectRef): Store | null {
+    const [part, within] = partOf(entry, turn)
+    if (part === undefined) return null
+    let index = within
+    if (part.starts !== null || part.blocks > 0) {
+      index = part.starts === null ? Math.floor(within / part.blocks) : lastUpTo(part.starts, within)
+      this.#offset = (within - (part.starts?.[index] ?? index * part.blocks)) * entry.block
+    }
+    const position = part.first + index * part.step
+    return this.#pointToPosition(part, this.#opened(part).order?.at(position) ?? position, ref)
+  }
+
+  /** Null if a lost agent hasn't created the object. */
+  #pointToPosition(part: Part, position: number, ref: ObjectRef): Store | null {
+    const number = part.numbers?.[position] ?? position
+    const isUnmade = part.unmade.length > 0 && part.unmade.some((share) => isIn(share, number))
+    return isUnmade ? null : this.#point(part, number, ref)
+  }
+
+  #pointToNew({ entry }: Progress, number: number, ref: ObjectRef): Store | null {
+    const [part] = entry.parts
+    return part === undefined ? null : this.#point(part, number, ref)
+  }
+
+  #point(part: Part, number: number, ref: ObjectRef): Store | null {
+    const { naming } = part
+    const { stores, listed } = this.#opened(part)
+    this.#part = part
+    ref.size = -1
+    if (naming.kind === 'numbered') {
+      ref.point(naming.collection, naming.index, number)
+      if (naming.isSized) ref.size = naming.collection.sizeOf(number)
+      return stores[naming.collection.baseOf(number)] ?? null
+    }
+    if (naming.kind === 'listed') {
+      if (listed === null) return null
+      ref.pointToListed(listed, naming.index, number)
+      ref.size = listed.sizeOf(number)
+      return stores[listed.baseOf(number)] ?? null
+    }
+    if (naming.kind === 'folders') {
+      ref.name('', '')
+      return stores[(this.#lane.seat.index + number) % stores.length] ?? null
+    }
+    const base = (this.laneNumber(naming.maker) + number) % stores.length
+    const start = (naming.places[base]?.prefix ?? '') + this.#tagOf(naming.maker)
+    ref.name((naming.hasLaneFolders ? `${start}d/` : '') + shardFolder(number, naming.shards), start + number)
+    return stores[base] ?? null
+  }
+
+  /** Each entry has a number of its own in each lane, so that their new names differ. */
+  laneNumber(position: number): number {
+    return this.#lane.seat.index * this.#progress.length + position
+  }
+
+  #tagOf(position: number): string {
+    this.#tags[position] ??= laneTag(this.#lane.job.context, this.laneNumber(position))
+    return this.#tags[position]
+  }
+
+  /** Fills in what to do with the object that was chosen last. */
+  complete(position: number, op: Operation): void {
+    const { entry } = this.#at(position)
+    const { spec, step } = entry
+    op.step = step
+    op.action = spec === null ? null : entry
+    op.size = op.ref.size
+    op.range = entry.block
+    op.offset = this.#offset
+    op.verifies = entry.verifies
+    op.forms = this.#part?.forms ?? []
+    op.data = op.forms[0] ?? null
+    op.keeps = entry.keeps
+    op.hollow = this.#part?.isHollow === true ? op.size : -1
+    op.syncs = spec?.syncs ?? false
+    op.options = spec?.options
+    op.partBytes = spec?.partBytes ?? null
+    op.renaming = step === 'rename' ? { other: this.#tagOf(position) + this.#offset, isBack: this.#isBack } : null
+  }
+
+  /** Fills in an operation that the C module has chosen. */
+  recall(op: Operation, told: { entry: number; part: Part; number: number; offset: number; pick: number }): void {
+    op.renew()
+    op.store = this.#point(told.part, told.number, op.ref)
+    const isRename = this.#at(told.entry).entry.step === 'rename'
+    this.#offset = isRename || op.ref.size >= 0 ? told.offset : -1
+    this.#isBack = told.pick === 1
+    this.complete(told.entry, op)
+    op.pick = told.pick
+  }
+
+  /** Tells it how many turns of its stretches the C module has taken. */
+  noteMade(made: readonly number[]): void {
+    for (const [position, progress] of this.#progress.entries()) progress.made = made[position] ?? 0
+  }
+
+  /** Points `op` to each file that a rename may have left with its other name. */
+  *renamed(op: Operation): Iterable<Operation> {
+    for (const [position, own] of this.#progress.entries()) {
+      if (own.entry.step !== 'rename') continue
+      const visits = Math.ceil(own.made / visitsOf(own.entry))
+      const unsure = own.entry.isEpoch ? visits : Math.min(visits, own.stretch.count, this.#lane.job.kept.rows)
+      for (let visit = visits - unsure; visit < visits; visit++) {
+        op.store = this.#pointInStretch(own, visit, op.ref)
+        this.complete(position, op)
+        if (op.store !== null) yield op
+      }
+    }
+  }
+}
+
+const unremoved = ({ made, removed }: Progress): number => made - removed
+
+/** Outside of epochs, each file is renamed and at once renamed back. */
+const visitsOf = ({ step, isEpoch }: Entry): number => (step === 'rename' && !isEpoch ? 2 : 1)
+
+/** The part of a turn, and the turn within it. */
+function partOf({ parts }: Entry, turn: number): [Part | undefined, number] {
+  let left = turn
+  for (const part of parts) {
+    if (left < part.turns) return [part, left]
+    left -= part.turns
+  }
+  return [undefined, left]
+}
+
+/** The position of the last of the sorted `values` that isn't above `value`. */
+function lastUpTo(values: Float64Array, value: number): number {
+  let [low, end] = [0, values.length]
+  while (end - low > 1) {
+    const middle = (low + end) >>> 1
+    if ((values[middle] as number) <= value) low = middle
+    else end = middle
+  }
+  return low
+}

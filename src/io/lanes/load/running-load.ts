@@ -1,0 +1,76 @@
+/** A load that lanes of the C module run: brings what they have counted (native/tally.h) to their boards. */
+
+import { BUCKETS } from '../../shared/objects/sizes.ts'
+import { HISTOGRAM_LENGTH } from '../../shared/results/histogram.ts'
+import type { Native } from '../../system/native.ts'
+import { HEAD } from '../counters/board.ts'
+import type { LaneContext } from '../lane.ts'
+import type { Entry } from './load.ts'
+import type { LoadMemory } from './load-memory.ts'
+
+/** Numbers for each key: the key, operations, bytes and ns. */
+const SUMS = 4
+
+/** What the lanes count under one key. `bucket`: null for the warm-up. */
+interface Key {
+  readonly entry: Entry
+  readonly endpoint: number
+  readonly bucket: number | null
+}
+
+export class RunningLoad {
+  readonly memory: LoadMemory
+  readonly #library: Native
+  readonly #news: Float64Array
+  /** Keys with successes whose latencies haven't been collected yet. */
+  readonly #changed = new Set<number>()
+
+  constructor(memory: LoadMemory, library: Native) {
+    this.memory = memory
+    this.#library = library
+    const keys = memory.entries.length * (memory.endpoints.length + 1) * (BUCKETS + 1)
+    this.#news = new Float64Array(Math.max(SUMS * keys, 2 * HISTOGRAM_LENGTH))
+  }
+
+  /** Adds the successes of a lane since the last call to its board. */
+  collectSums({ seat, recorder, endpoints }: LaneContext): void {
+    const news = this.#news
+    const length = this.#library.sums(seat.index, news)
+    for (let at = 0; at < length; at += SUMS) {
+      const key = news[at] as number
+      const counted = { count: news[at + 1] as number, bytes: news[at + 2] as number, ns: news[at + 3] as number }
+      const { entry, endpoint, bucket } = this.#meaningOf(key)
+      this.#changed.add(key)
+      recorder.addCounted(entry.row, bucket, counted)
+      if (entry.step === 'delete') recorder.add(HEAD.DELETED, counted.count)
+      if (entry.step === 'put' && entry.spec === null) recorder.add(HEAD.CREATED, counted.count)
+      if (bucket === null) continue
+      if (entry.verifies) recorder.verified(counted.count, counted.bytes)
+      endpoints?.addCounted(endpoint, counted)
+    }
+  }
+
+  /** Adds their latencies to the histograms, which all lanes of the thread share. Returns whether every entry had successes. */
+  collectLatencies({ recorder, endpoints }: LaneContext): boolean {
+    const entries = new Set<Entry>()
+    for (const key of this.#changed) {
+      const pairs = this.#news.subarray(0, this.#library.latencies(key, this.#news))
+      const { entry, endpoint, bucket } = this.#meaningOf(key)
+      entries.add(entry)
+      recorder.addCounters(entry.row, bucket, pairs)
+      if (bucket !== null) endpoints?.addCounters(endpoint, pairs)
+    }
+    this.#changed.clear()
+    return entries.size === this.memory.entries.length
+  }
+
+  #meaningOf(key: number): Key {
+    // The warm-up comes after the size buckets, and other places after the endpoints.
+    const place = Math.floor(key / (BUCKETS + 1))
+    const bucket = key % (BUCKETS + 1)
+    const places = this.memory.endpoints.length + 1
+    const entry = this.memory.entries[Math.floor(place / places)]
+    if (entry === undefined) throw new RangeError(`A lane has counted for the unknown key ${key}`)
+    return { entry, endpoint: place % places, bucket: bucket === BUCKETS ? null : bucket }
+  }
+}

@@ -1,0 +1,286 @@
+/** Describes the load of a workload on one agent: see load.ts. Pure. */
+
+import { type Collection, collectionsIn } from '../../shared/objects/collections.ts'
+import { patternsOf } from '../../shared/objects/glob.ts'
+import {
+  partitionOf,
+  rangeFor,
+  type Seat,
+  type Share,
+  seatAmong,
+  shareOf,
+  stretchOf,
+} from '../../shared/objects/shares.ts'
+import { hashNumbers } from '../../shared/random.ts'
+import type { DataSpec, ExecuteWork, OpName, WorkloadOp } from '../../shared/types.ts'
+import { OPS, rowsOf } from '../counters/board.ts'
+import type { Job, Source } from '../jobs.ts'
+import { isOwnOp } from '../lane-plan.ts'
+import { type Entry, type Naming, newEntry, newPart, type Part, turnsOf } from './load.ts'
+
+const ALONE: Seat = { agentIndex: 0, agents: 1 }
+const DEFAULT_OVERLAP = 0.3
+const DEFAULT_BLOCK_BYTES = 4096
+
+type Given = Pick<Job, 'context' | 'sources' | 'forms' | 'listings' | 'consumed' | 'lanes'>
+
+/** The objects of one collection or listing that an op may use: the positions from `low` to before `end`. */
+interface Group {
+  readonly naming: Naming
+  readonly forms: readonly DataSpec[]
+  readonly low: number
+  readonly end: number
+  /** This agent among those that perform the op on these objects. With a shift: the agent whose share it works on. */
+  readonly seat: Seat
+  /** The first position in the share of the first agent. */
+  readonly rotation: number
+  readonly run: number
+  readonly numbers: Uint32Array | null
+  readonly unmade: readonly Share[]
+}
+
+/** One entry for each op, also for those of other agents. */
+export function describeWorkload(job: Given, work: ExecuteWork): Entry[] {
+  const collections = collectionsIn(work, job.context)
+  const rows = rowsOf(work)
+  return work.ops.map((spec, position) => {
+    const op = OPS.indexOf(spec.op)
+    const source = job.sources[position] ?? { kind: 'fresh' }
+    const block = blockOf(spec)
+    const describer = new Describer(job, work, spec, position, collections)
+    return newEntry({
+      // Strings that came in a message are compared character by character, this constant isn't.
+      name: OPS[op] ?? spec.op,
+      op,
+      row: rows.findIndex((row) => row.op === op && row.name === spec.name),
+      step: spec.op === 'read' ? 'get' : (OPS[op] ?? spec.op),
+      spec,
+      block,
+      isEpoch: work.isEpoch === true,
+      limit: spec.concurrency !== null && spec.concurrency < job.lanes ? spec.concurrency : 0,
+      verifies: work.verify && (spec.op === 'get' || spec.op === 'read') && !('isHollow' in source),
+      ...(isOwnOp(spec, job.context) ? describer.describe(source) : { order: 'once', parts: [] }),
+    })
+  })
+}
+
+export function blockOf({ op, rangeBytes, blockBytes = DEFAULT_BLOCK_BYTES }: WorkloadOp): number {
+  return op === 'read' || op === 'write' ? blockBytes : op === 'get' ? (rangeBytes ?? 0) : 0
+}
+
+/** The operations of this agent in an epoch. */
+export function epochLength(job: Given, work: ExecuteWork): number {
+  const lengthOf = (entry: Entry): number =>
+    entry.order === 'stretch' ? entry.stretchOf(0, 1).count : Math.max(0, turnsOf(entry) - entry.skip)
+  return describeWorkload(job, work).reduce((sum, entry) => sum + lengthOf(entry), 0)
+}
+
+/** The bytes at the ends of files that an epoch leaves out, because they are less than a block. Of all agents' files. */
+export function bytesLeftOut(job: Given, work: ExecuteWork, position: number): number {
+  const [spec, source] = [work.ops[position], job.sources[position]]
+  if (work.isEpoch !== true || (spec?.op !== 'read' && spec?.op !== 'write') || !isOwnOp(spec, job.context)) return 0
+  const block = blockOf(spec)
+  const restOf = (size: number): number => (size > block ? size % block : 0)
+  if (source?.kind === 'listing') {
+    const sizes = new Float64Array(job.listings[source.listing]?.sizes ?? new ArrayBuffer(0))
+    return sizes.reduce((sum, size) => sum + restOf(size), 0)
+  }
+  const collections = collectionsIn(work, job.context)
+  let bytes = 0
+  for (const { collection: index, numbers } of source?.kind === 'collections' ? source.parts : []) {
+    const collection = collections[index]
+    if (collection === undefined) continue
+    const count = numbers?.length ?? collection.count
+    if (collection.size.kind === 'fixed') bytes += count * restOf(collection.size.bytes)
+    else for (let at = 0; at < count; at++) bytes += restOf(collection.sizeOf(numbers?.[at] ?? at))
+  }
+  return bytes
+}
+
+/** Whether each lane works on turns of its own, so that all agents need the same list of files, with their sizes. */
+export function hasStretches({ op, order = 'random' }: WorkloadOp, { isEpoch, shift }: ExecuteWork): boolean {
+  if (op !== 'read' && op !== 'write') return op === 'rename'
+  return order !== 'random' || isEpoch === true || shift !== undefined
+}
+
+/** The op that creates what an op removes. */
+export const MAKER: Readonly<Partial<Record<OpName, OpName>>> = { delete: 'put', rmdir: 'mkdir' }
+
+type Choice = Pick<Entry, 'order' | 'parts'> & Partial<Entry>
+
+class Describer {
+  readonly #job: Given
+  readonly #work: ExecuteWork
+  readonly #spec: WorkloadOp
+  readonly #position: number
+  readonly #collections: readonly Collection[]
+  /** For orders that differ from stage to stage. */
+  readonly #seed: number
+
+  constructor(job: Given, work: ExecuteWork, spec: WorkloadOp, position: number, collections: readonly Collection[]) {
+    this.#job = job
+    this.#work = work
+    this.#spec = spec
+    this.#position = position
+    this.#collections = collections
+    this.#seed = hashNumbers(job.context.seed, job.context.sequence)
+  }
+
+  describe(source: Source): Choice {
+    const { op } = this.#spec
+    if (source.kind === 'fresh' || source.kind === 'folders') return { order: 'fresh', parts: [this.#freshPart()] }
+    const groups = this.#groupsOf(source)
+    if (MAKER[op] !== undefined) return this.#removals(groups)
+    if (hasStretches(this.#spec, this.#work)) return this.#stretches(groups)
+    if (this.#work.isEpoch === true) return { order: 'once', parts: this.#epochParts(groups), shuffle: this.#seed }
+    const grows = this.#work.dynamicPutPool === true && op !== 'put' && op !== 'write'
+    const parts = groups.map((group) => this.#randomPart(group)).filter(({ turns }) => turns > 0)
+    return { order: 'random', parts, own: grows ? this.#makers('put') : [] }
+  }
+
+  #freshPart(): Part {
+    const { op, data, prefixShards = 1, hasLaneFolders = false } = this.#spec
+    const places = patternsOf(this.#spec)
+    if (op !== 'put' && op !== 'mkdir') return newPart({ kind: 'folders', places }, [data])
+    return newPart({ kind: 'new', places, maker: this.#position, shards: prefixShards, hasLaneFolders }, [data])
+  }
+
+  #groupsOf(source: Extract<Source, { kind: 'collections' | 'listing' }>): Group[] {
+    const { op, data } = this.#spec
+    const mayHave = op === 'put' || op === 'write' ? [data] : (this.#job.forms?.[this.#position] ?? [data])
+    if (source.kind === 'listing') {
+      const listing = this.#job.listings[source.listing]
+      if (listing === undefined) throw new RangeError(`Listing ${source.listing} is missing`)
+      const naming = { kind: 'listed', listing, index: source.listing } as const
+      const all = { low: 0, end: listing.count, rotation: 0, run: 1, numbers: null, unmade: [] }
+      return [{ naming, forms: mayHave, seat: listing.isDealt === true ? ALONE : this.#seatAmong(undefined), ...all }]
+    }
+    const isSized = source.sized || hasStretches(this.#spec, this.#work)
+    return source.parts.flatMap(({ collection: index, numbers, unmade = [], rotation = 0 }) => {
+      const collection = this.#collections[index]
+      if (collection === undefined) return []
+      const role = op === 'delete' || op === 'rename' ? 'delete' : 'read'
+      const { first, end } = rangeFor(numbers?.length ?? collection.count, role, source.mixed)
+      return {
+        naming: { kind: 'numbered', collection, index, isSized },
+        // Blocks get the contents that their file was prepared with, so that any read can be verified.
+        forms: op === 'write' || (source.sized && op !== 'put') ? [collection.data] : mayHave,
+        seat: this.#seatAmong(collection.sharers),
+        run: numbers === null ? collection.run : 1,
+        ...{ low: first, end, rotation, numbers, unmade },
+      }
+    })
+  }
+
+  #seatAmong(sharers: readonly string[] | undefined): Seat {
+    const { sharing, shift = 0 } = this.#work
+    if (sharing === 'isolated') return ALONE
+    const { context } = this.#job
+    const performers = (sharers ?? context.agents).filter((agent) => isOwnOp(this.#spec, { agent }))
+    const { agentIndex, agents } = seatAmong(performers, context)
+    return { agentIndex: (agentIndex + shift) % agents, agents }
+  }
+
+  #partOf({ naming, forms, numbers, unmade }: Group, share: Share, more: Partial<Part> = {}): Part {
+    return newPart(naming, forms, share, { numbers, unmade, ...more })
+  }
+
+  /** What the agent of the group's seat has created in the prepare. */
+  #sharePart(group: Group): Part {
+    return this.#partOf(group, shareOf(group.seat, group.rotation, group.low, group.end))
+  }
+
+  #wholePart(group: Group): Part {
+    return this.#partOf(group, { first: group.low, step: 1, count: group.end - group.low })
+  }
+
+  #randomPart(group: Group): Part {
+    const { pathSelection, partitionOverlap = DEFAULT_OVERLAP, shift } = this.#work
+    const shifted = shift === undefined ? null : this.#sharePart(group)
+    if (shifted !== null && shifted.count > 0) return shifted
+    const selection = group.naming.kind === 'listed' ? 'random' : pathSelection
+    const rule = { selection, overlap: partitionOverlap, ...group.seat }
+    return { ...this.#wholePart(group), ...partitionOf(group.run, { first: group.low, end: group.end }, rule) }
+  }
+
+  /** All agents shuffle the objects alike, and each takes its share. A shift needs the same shares as the stage before. */
+  #epochParts(groups: readonly Group[]): Part[] {
+    if (this.#work.shift !== undefined) return groups.map((group) => this.#sharePart(group))
+    let before = 0
+    return groups.map((group, at) => {
+      const share = shareOf(group.seat, -before, 0, group.end)
+      before += group.end
+      return this.#partOf(group, share, { all: group.end, shuffle: hashNumbers(this.#seed, at) })
+    })
+  }
+
+  /** Takes the existing objects first, then those that the lane itself has created. */
+  #removals(groups: readonly Group[]): Choice {
+    const { isEpoch = false } = this.#work
+    const { op } = this.#spec
+    const parts = groups.map((group) =>
+      group.naming.kind === 'listed' ? this.#wholePart(group) : this.#sharePart(group),
+    )
+    const key = groups.map(({ naming }) => (naming.kind === 'numbered' ? naming.collection.id : '')).join('\n')
+    const own = isEpoch ? [] : this.#makers(MAKER[op] ?? 'put')
+    return { order: 'once', parts, skip: this.#job.consumed[key] ?? 0, own }
+  }
+
+  /** The entries of this kind whose new objects match the op's pattern. */
+  #makers(kind: OpName): number[] {
+    const patterns = patternsOf(this.#spec)
+    const matches = (uri: string): boolean =>
+      patterns.some(({ folder, rest }) => uri.startsWith(folder) && rest.test(uri.slice(folder.length)))
+    return this.#work.ops.flatMap((maker, position) => {
+      if (maker.op !== kind || this.#job.sources[position]?.kind !== 'fresh') return []
+      const isUsed =
+        maker.uris[0] === this.#spec.uris[0] ||
+        patternsOf(maker).some(({ folder, prefix }) => matches(`${folder}${prefix}obj_0`))
+      return isUsed ? [position] : []
+    })
+  }
+
+  /** Agents divide the turns first, then each divides its own among its lanes: so shares don't depend on the number of lanes. */
+  #stretches(groups: readonly Group[]): Choice {
+    const { order = 'random', op } = this.#spec
+    const isEpoch = this.#work.isEpoch === true
+    // If the files can be dealt out evenly, an agent gets those that it has prepared.
+    const isDealt = order !== 'interleaved' && groups.every(({ low, end, seat }) => (end - low) % seat.agents === 0)
+    const parts = groups.map((group) => this.#inBlocks(isDealt ? this.#sharePart(group) : this.#wholePart(group)))
+    const all = { first: 0, step: 1, count: turnsOf({ parts }) }
+    const { agentIndex = 0, agents = 1 } = isDealt ? {} : (groups[0]?.seat ?? {})
+    const isInterleaved = order === 'interleaved'
+    const own = stretchOf(all, agentIndex, agents, isInterleaved)
+    return {
+      order: 'stretch',
+      parts,
+      shuffle: order === 'random' && op !== 'rename' ? this.#seed : -1,
+      stretchOf(lane, lanes) {
+        const stretch = stretchOf(own, lane, lanes, isInterleaved)
+        // With more lanes than blocks, they share some.
+        return stretch.count > 0 || isEpoch || op === 'rename' ? stretch : own.count > 0 ? own : all
+      },
+    }
+  }
+
+  /** A file that is smaller than a block has one short block. Other files have whole blocks only. */
+  #inBlocks(part: Part): Part {
+    const block = blockOf(this.#spec)
+    if (block === 0) return part
+    const blocksIn = (size: number): number => Math.max(1, Math.floor(size / block))
+    const { naming, first, step, count, numbers } = part
+    if (naming.kind === 'numbered' && naming.collection.size.kind === 'fixed') {
+      const blocks = blocksIn(naming.collection.size.bytes)
+      return { ...part, blocks, turns: blocks * count }
+    }
+    const listed = new Float64Array((naming.kind === 'listed' && naming.listing.sizes) || new ArrayBuffer(0))
+    const starts = new Float64Array(count)
+    let turns = 0
+    for (let at = 0; at < count; at++) {
+      const number = numbers?.[first + at * step] ?? first + at * step
+      starts[at] = turns
+      turns += blocksIn(naming.kind === 'numbered' ? naming.collection.sizeOf(number) : (listed[number] ?? 0))
+    }
+    return { ...part, starts, turns }
+  }
+}

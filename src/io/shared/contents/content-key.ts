@@ -1,0 +1,35 @@
+/** Identifies an object for its contents. Pure. */
+
+import { hashText, mix32 } from '../random.ts'
+
+/** Two hashes of an object's name: the second one includes its folder. */
+export interface ContentKey {
+  readonly name: number
+  readonly place: number
+}
+
+/** The name of a copy ends with the key of its source, whose contents it has. */
+const COPY = /_of([0-9a-f]{8})([0-9a-f]{8})$/
+
+export function copySuffix({ name, place }: ContentKey): string {
+  return `_of${name.toString(16).padStart(8, '0')}${place.toString(16).padStart(8, '0')}`
+}
+
+export function contentKey(dir: string, name: string): ContentKey {
+  const copy = name.at(-19) === '_' ? COPY.exec(name) : null
+  if (copy !== null) return { name: Number(`0x${copy[1]}`), place: Number(`0x${copy[2]}`) }
+  const own = hashText(name)
+  return { name: own, place: mix32(own ^ folderHash(dir)) }
+}
+
+let lastFolder = ''
+let lastHash = 0
+
+/** Keeps the last result, because objects of one folder usually follow one another. */
+function folderHash(dir: string): number {
+  if (dir !== lastFolder) {
+    lastHash = hashText(dir, 0x2545f491)
+    lastFolder = dir
+  }
+  return lastHash
+}

@@ -1,0 +1,60 @@
+/**
+ * The CRC32 of contents, twenty times faster than from the data. All pages are one page XORed with a key of 16 bytes. A CRC without
+ * its inversions is linear: that of a page is the one of the common page, XORed with what each byte of the key adds to it.
+ */
+
+import { crc32 } from 'node:zlib'
+import { PAGE_BYTES } from '../limits.ts'
+
+const KEY_BYTES = 16
+const ZEROS = new Uint8Array(PAGE_BYTES)
+
+export class PageCrc {
+  readonly #page: number
+  /** What each byte of a key adds, by its position and value. */
+  readonly #keys: Uint32Array
+  /** What each byte of the CRC so far becomes after a page, by its position and value. */
+  readonly #shifts = tableOf(4, (position, bit) => ~crc32(ZEROS, ~(bit << (8 * position)) >>> 0))
+
+  /** `page`: the common page. Keys only change its first `filled` bytes, and the rest is empty. */
+  constructor(page: Uint8Array, filled: number) {
+    const data = new Uint8Array(PAGE_BYTES)
+    data.set(page.subarray(0, filled))
+    this.#page = crc32(data) ^ crc32(ZEROS)
+    this.#keys = tableOf(KEY_BYTES, (position, bit) => {
+      data.fill(0)
+      for (let i = position; i < filled; i += KEY_BYTES) data[i] = bit
+      return crc32(data) ^ crc32(ZEROS)
+    })
+  }
+
+  /** The CRC32 of some data and the page with this key (four words) after it. `crc`: that of the data. */
+  add(crc: number, key: Uint32Array): number {
+    let next = this.#page ^ sumOf(this.#shifts, 0, ~crc)
+    for (let word = 0; word < 4; word++) next ^= sumOf(this.#keys, 1024 * word, key[word] as number)
+    return ~next >>> 0
+  }
+}
+
+/** Values for all bytes at `positions` positions. `valueFor` gives those for bytes with one bit. */
+function tableOf(positions: number, valueFor: (position: number, bit: number) => number): Uint32Array {
+  const table = new Uint32Array(256 * positions)
+  for (let at = 0; at < table.length; at += 256) {
+    for (let byte = 1; byte < 256; byte++) {
+      const rest = byte & (byte - 1)
+      table[at + byte] =
+        rest === 0 ? valueFor(at / 256, byte) : (table[at + rest] as number) ^ (table[at + byte - rest] as number)
+    }
+  }
+  return table
+}
+
+/** The values for the four bytes of a word, XORed. `at`: where those for its first byte are. */
+function sumOf(table: Uint32Array, at: number, word: number): number {
+  return (
+    (table[at + (word & 255)] as number) ^
+    (table[at + 256 + ((word >>> 8) & 255)] as number) ^
+    (table[at + 512 + ((word >>> 16) & 255)] as number) ^
+    (table[at + 768 + (word >>> 24)] as number)
+  )
+}

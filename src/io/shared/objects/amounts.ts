@@ -1,0 +1,52 @@
+/** How much data a plan creates and reads. Pure. */
+
+import { type Diagnostic, describeDiagnostic, diagnostic } from '../results/diagnostics.ts'
+import { supports } from '../schemes.ts'
+import type { ObjectSet, StageWork, TreeSpec } from '../types.ts'
+import { patternsOf } from './glob.ts'
+import { readable } from './sizes.ts'
+
+/** Number of files in a folder tree. */
+export function treeFiles({ width, depth, distribution, filesPerDir }: TreeShape): number {
+  let folders = 0
+  for (let level = 1; level <= depth; level++) folders = (distribution === 'all' ? folders : 0) + width ** level
+  return folders * filesPerDir
+}
+
+type TreeShape = Pick<TreeSpec, 'width' | 'depth' | 'distribution' | 'filesPerDir'>
+
+export function meanBytes({ size }: Pick<ObjectSet, 'size'>): number {
+  if (size.kind === 'fixed') return size.bytes
+  return size.kind === 'uniform' ? (size.min + size.max) / 2 : Math.min(size.max, Math.max(size.min, size.mean))
+}
+
+/** Null unless a workload reads so little data that it may come from the memory of the host. */
+export function fitsInMemory(work: StageWork, hostBytes: number | null): Diagnostic | null {
+  const bytes = cachedBytes(work)
+  if (bytes === 0 || hostBytes === null || bytes > hostBytes) return null
+  return diagnostic('FITS_IN_MEMORY', { size: readable(bytes), memory: readable(hostBytes) })
+}
+
+/** The same as a sentence. */
+export function cacheNote(work: StageWork, hostBytes: number | null): string | null {
+  const found = fitsInMemory(work, hostBytes)
+  return found === null ? null : describeDiagnostic(found)
+}
+
+/** Bytes of the prepared objects that a workload reads through the page cache, which nothing empties before. */
+function cachedBytes(work: StageWork): number {
+  if (!('ops' in work) || work.dropsCache === true) return 0
+  const folders = work.ops
+    .filter(({ op }) => op === 'get' || op === 'read')
+    .flatMap((op) => patternsOf(op).map(({ folder }) => folder))
+  const cached = folders.filter((uri) => supports(uri, 'pageCache')).map(placeOf)
+  const isCached = ({ baseUris }: Pick<ObjectSet, 'baseUris'>): boolean =>
+    baseUris.map(placeOf).some((base) => cached.some((folder) => base.startsWith(folder) || folder.startsWith(base)))
+  const inSets = work.prepared.filter(isCached).reduce((sum, set) => sum + set.count * meanBytes(set), 0)
+  return work.trees.filter(isCached).reduce((sum, tree) => sum + treeFiles(tree) * meanBytes(tree), inSets)
+}
+
+/** The same for `file:` and `direct:`. */
+function placeOf(uri: string): string {
+  return uri.slice(uri.indexOf(':'))
+}

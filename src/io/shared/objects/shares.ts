@@ -1,0 +1,130 @@
+/** Shares objects among agents: for prepare, for cleanup, and for the choices of a workload. Pure. */
+
+import type { Random } from '../random.ts'
+import type { PathSelection, SharingMode, StageContext } from '../types.ts'
+import type { Collection } from './collections.ts'
+
+/** `count` objects of a collection: every `step`-th one, starting with `first`. */
+export interface Share {
+  readonly first: number
+  readonly step: number
+  readonly count: number
+}
+
+/** The position of an agent among those that share objects, and the number of these agents. */
+export interface Seat {
+  readonly agentIndex: number
+  readonly agents: number
+}
+
+type Shared = Pick<Collection, 'count' | 'sharers'>
+
+/** `sharers`: the agents that see the same objects; undefined means all. */
+export function seatAmong(sharers: readonly string[] | undefined, context: Members): Seat {
+  const { agent, agentIndex, agents } = context
+  if (sharers === undefined) return { agentIndex, agents: agents.length }
+  const known = new Set(sharers)
+  const those = agents.filter((name) => name === agent || known.has(name))
+  return { agentIndex: those.indexOf(agent), agents: those.length }
+}
+
+type Members = Pick<StageContext, 'agent' | 'agentIndex' | 'agents'>
+
+/** The objects of each collection that this agent creates. Together, the agents that share a collection create each object once. */
+export function creationShares(sharing: SharingMode, collections: readonly Shared[], context: Members): Share[] {
+  if (sharing !== 'coordinator') return deletionShares(sharing, collections, context)
+  return collections.map(({ count, sharers }) => {
+    const isFirst = seatAmong(sharers, context).agentIndex === 0
+    return { first: 0, step: 1, count: isFirst ? count : 0 }
+  })
+}
+
+/** The objects of each collection that this agent deletes. All agents take part, even if one of them created everything. */
+export function deletionShares(sharing: SharingMode, collections: readonly Shared[], context: Members): Share[] {
+  let before = 0
+  return collections.map(({ count, sharers }) => {
+    if (sharing === 'isolated') return { first: 0, step: 1, count }
+    // Continues where the previous collection ended; otherwise the first agent would get all objects of many small ones.
+    const share = shareOf(seatAmong(sharers, context), -before, 0, count)
+    before += count
+    return share
+  })
+}
+
+const modulo = (value: number, by: number): number => ((value % by) + by) % by
+
+/** An agent's share of the numbers from `low` to before `end`. The first agent has the number `rotation`, the next one the next. */
+export function shareOf({ agentIndex, agents }: Seat, rotation: number, low: number, end: number): Share {
+  const first = low + modulo(agentIndex + rotation - low, agents)
+  return { first, step: agents, count: Math.max(0, Math.ceil((end - first) / agents)) }
+}
+
+/** Piece `index` of a share that is cut into `pieces`: in one stretch, or every `pieces`-th number. */
+export function stretchOf({ first, step, count }: Share, index: number, pieces: number, isInterleaved: boolean): Share {
+  const [each, rest] = [Math.floor(count / pieces), count % pieces]
+  const own = each + (index < rest ? 1 : 0)
+  if (isInterleaved) return { first: first + index * step, step: step * pieces, count: own }
+  return { first: first + (index * each + Math.min(index, rest)) * step, step, count: own }
+}
+
+export function isIn({ first, step, count }: Share, number: number): boolean {
+  return number >= first && number < first + count * step && (number - first) % step === 0
+}
+
+export function objectsIn(shares: readonly Share[]): number {
+  return shares.reduce((sum, { count }) => sum + count, 0)
+}
+
+/** Average number of parts that each lane takes of a share, so that all lanes finish at about the same time. */
+const PARTS_PER_LANE = 4
+
+/** How many objects of a share of `count` a lane takes at once: `most`, or fewer if there isn't enough for all lanes. */
+export function takenAtOnce(count: number, lanes: number, most: number): number {
+  return Math.max(1, Math.min(most, Math.floor(count / (lanes * PARTS_PER_LANE))))
+}
+
+/** Consecutive object numbers of one collection: `first` <= number < `end`. */
+export interface NumberRange {
+  readonly first: number
+  readonly end: number
+}
+
+/**
+ * Deletes must not remove objects that gets and stats need. If a stage does both on a collection, all agents read the lower half
+ * and delete the upper half.
+ */
+export function rangeFor(count: number, role: 'read' | 'delete', mixed: boolean): NumberRange {
+  const half = mixed ? Math.ceil(count / 2) : role === 'read' ? count : 0
+  return role === 'read' ? { first: 0, end: half } : { first: half, end: count }
+}
+
+export interface SelectionRule extends Seat {
+  readonly selection: PathSelection
+  /** Share of choices outside the agent's own partition. */
+  readonly overlap: number
+}
+
+/** How an agent chooses from the numbers `low` to before `end`. They come in units of `run`, and the share lists its own units. */
+export interface Partition extends Share {
+  readonly low: number
+  readonly end: number
+  readonly run: number
+  /** Share of choices among all numbers. */
+  readonly foreign: number
+}
+
+/** According to `path_selection`. `run`: the objects of one folder, which belong to one partition. */
+export function partitionOf(run: number, { first: low, end }: NumberRange, rule: SelectionRule): Partition {
+  const units = shareOf(rule, 0, Math.floor(low / run), Math.ceil(end / run))
+  const all = rule.selection === 'random' || rule.agents === 1 || units.count === 0
+  return { ...units, low, end, run, foreign: all ? 1 : rule.selection === 'exclusive' ? 0 : rule.overlap }
+}
+
+/** `prefersOwn` false: all numbers are equally likely. */
+export function selectIn(partition: Partition, random: Random, prefersOwn = true): number {
+  const { first, step, count, low, end, run, foreign } = partition
+  if (!prefersOwn || foreign === 1 || (foreign > 0 && random.fraction() < foreign)) return low + random.below(end - low)
+  const number = (first + random.below(count) * step) * run + (run === 1 ? 0 : random.below(run))
+  // The range may begin or end within a folder.
+  return Math.min(end - 1, Math.max(low, number))
+}

@@ -1,0 +1,197 @@
+/** The result of a stage on one agent. The schema checks results that arrive from other agents, and gives the types. */
+
+import { z } from 'zod'
+import { OUTPUT_BYTES_MAX, PERF_SAMPLES_MAX, RESULT_JSON_BYTES_MAX } from '../limits.ts'
+import { knownValues } from './diagnostics.ts'
+import { isPerfSample, OP_ORDER, type PerfSample } from './measuring.ts'
+
+/** Maximum number of warnings and limits in one result, and the length of each. */
+export const WARNINGS_MAX = 64
+export const LIMITS_MAX = 16
+export const NOTE_CHARS_MAX = 1000
+/** Operations times size buckets, or times sections of a fio job. */
+const STATS_MAX = 4000
+
+const amount = z.number().min(0).max(Number.MAX_SAFE_INTEGER)
+const count = amount.int()
+const text = (max: number): z.ZodString => z.string().max(max)
+const share = z.number().min(0).max(1)
+/** HDR histogram (V2, compressed, base64) of nanoseconds. */
+const histogram = text(1_000_000)
+
+/** `totalNs`: the sum of all latencies, for an exact mean. */
+const times = z.object({ totalNs: z.number().min(0), histogram })
+
+const opStats = times.extend({
+  op: z.enum(OP_ORDER),
+  /** Section of a fio job, or the name of a workload entry. */
+  job: text(1000).exactOptional(),
+  /** Label as sai3-bench prints it: "zero", "1B-8KiB", "8KiB-64KiB", ... */
+  bucket: text(32),
+  bucketIndex: count,
+  count,
+  bytes: count,
+  errors: count,
+  /** Exact, if they are known better than from the histogram. */
+  minNs: amount.exactOptional(),
+  maxNs: amount.exactOptional(),
+  /** Measured time of this job, if it differs from the stage's. */
+  seconds: amount.exactOptional(),
+})
+
+const measuring = z.object({
+  /** With a fixed rate, latencies count from the intended start, so that they include waiting for slow operations before. */
+  latencyFrom: z.enum(['start', 'intended_start']),
+  /** Time to read the clock, ns: included in every latency. 0 if nothing was measured. */
+  clockReadNs: amount,
+  lanes: count,
+  /** Whether each lane had its own thread, or several shared one: on S3, and through io_uring. Missing in format 1. */
+  threads: z.enum(['own', 'shared']).exactOptional(),
+  /** Share of the lanes' time spent in operations. The engine itself used the rest. */
+  busyShare: share,
+  /** Share of the lanes' time spent waiting for their next operation. Not part of any latency. Missing in format 1. */
+  turnShare: share.exactOptional(),
+  /** Operations of the slowest and of the fastest lane. */
+  laneOpsMin: count,
+  laneOpsMax: count,
+  /** Longest delay of an operation after its intended start, ms. 0 without a fixed rate. */
+  lagMs: amount,
+  /** Operations that took longer than allowed. They are included in the errors. */
+  timedOut: count,
+  /** How long this agent was stalled (suspended or starved of CPU), ms. */
+  stalledMs: amount,
+  /** What all lanes had done when the first one ended. After that, some lanes had nothing to do. */
+  firstDone: z.object({ ops: count, bytes: count }),
+})
+
+/** `ops` and `bytes` don't include errors. Older results have no `times`. */
+const endpointTotals = z.object({
+  uri: text(5000),
+  ops: count,
+  bytes: count,
+  errors: count,
+  times: times.exactOptional(),
+})
+
+const firstByte = times.extend({ op: z.enum(['get', 'put']) })
+
+const traffic = z.object({
+  /** Bytes, for all programs of the host. `id` is the same for all agents of a host. */
+  devices: z.array(z.object({ id: text(5000), read: count, written: count })).max(256),
+  /** Bytes that this agent itself has read from devices. Null if the system doesn't say. */
+  ownRead: count.nullable(),
+})
+
+const targetStorage = z.object({
+  uri: text(5000),
+  /** `ext4`, `nfs4`, …, or `S3`. */
+  fileSystem: text(100),
+  /** `/dev/sda1`, `server:/export` for network file systems, or the URL of an S3 server. */
+  device: text(5000),
+  mountPoint: text(5000),
+  /** The folder didn't exist before this stage. */
+  created: z.boolean(),
+})
+
+/** `reason`: "does not exist (ENOENT)", without the object's name. Results of formats 1 and 2 have no `code`. */
+const failure = z.object({ op: text(32), reason: text(1000), code: text(64).exactOptional(), count })
+
+const values = z.record(z.string(), z.union([text(NOTE_CHARS_MAX), z.number()]))
+const diagnostic = z.object({
+  code: text(64),
+  values: z.record(text(64), z.unknown()).transform(knownValues).pipe(values),
+})
+
+const aiResults = z.object({
+  /** `ranks`: of all agents. `slowest`: this agent's last part, and the time from the start to its end. Null if it finished none. */
+  checkpoint: z
+    .object({
+      op: z.enum(['put', 'get']),
+      ranks: count,
+      slowest: z.object({ rank: count, seconds: amount }).nullable(),
+    })
+    .exactOptional(),
+  /** `busy`: the share of the time in which they computed. Null if there was no second step. */
+  accelerators: z.object({ count, busy: share.nullable(), needed: share }).exactOptional(),
+  /** `histogram`: the times to load a prefix from the storage. */
+  kvCache: z.object({ requests: count, blocks: count, memoryHits: count, histogram }).exactOptional(),
+})
+
+export const resultSchema = aiResults.extend({
+  status: z.enum(['ok', 'failed']),
+  /** Why it failed, for people; empty when ok. */
+  reason: text(4000),
+  code: text(64),
+  /** The code of the error behind `code`, such as `ENOSPC`, if there is one. */
+  cause: text(64).exactOptional(),
+  /** When the work began and ended, by this agent's clock, ms. Waiting at barriers isn't included. */
+  startedAt: amount,
+  endedAt: amount,
+  /** Measured time in seconds, without the warm-up. */
+  seconds: amount,
+  stats: z.array(opStats).max(STATS_MAX),
+  /** Only if the plan has several endpoints. */
+  endpoints: z.array(endpointTotals).max(256).exactOptional(),
+  /** Only on object storage. */
+  firstByte: z.array(firstByte).max(2).exactOptional(),
+  /** Only with `verify`: measured reads whose data was compared and right, and their bytes. */
+  verified: z.object({ reads: count, bytes: count }).exactOptional(),
+  /** Missing if the devices of the workload's files are unknown. */
+  traffic: traffic.exactOptional(),
+  warmup: z.object({ ops: count, bytes: count, errors: count }),
+  perf: z.array(z.custom<PerfSample>(isPerfSample, 'is not a sample')).max(PERF_SAMPLES_MAX),
+  /** Objects that were created, found, deleted, and not found. */
+  objects: z.object({ created: count, existed: count, deleted: count, missing: count }),
+  /** Retries by the client of an object storage, and those that the plan asks for. Each operation is still counted once. */
+  repeated: count,
+  firstLaneDoneSeconds: amount,
+  lastLaneDoneSeconds: amount,
+  measuring,
+  /** CPU use of the host and of this process, as a share of all cores. Null if the system doesn't report it. */
+  cpu: z.object({ host: share.nullable(), process: share.nullable() }),
+  /** The most frequent errors, with their counts. */
+  errorSamples: z.array(z.object({ message: text(1000), count })).max(64),
+  /** Why operations failed, the most frequent reason first. Results of format 1 don't say. */
+  failures: z.array(failure).max(64).default([]),
+  /** What readers of the results must know. Add to it with `withDiagnostics`. Missing if there is nothing. */
+  diagnostics: z
+    .array(diagnostic)
+    .max(WARNINGS_MAX + LIMITS_MAX)
+    .exactOptional(),
+  /** The agent's values of metrics that have no field of their own, by the names in src/cli/model/metrics.ts. */
+  metrics: z.record(text(64), z.number()).exactOptional(),
+  /** The sentences of the diagnostics that aren't limits. */
+  warnings: z.array(text(NOTE_CHARS_MAX)).max(WARNINGS_MAX),
+  /** Reasons other than the storage that limited the speed. The results are complete, but may show this host. */
+  limits: z.array(text(NOTE_CHARS_MAX)).max(LIMITS_MAX),
+  /** Targets that no earlier stage of the plan has described. */
+  storage: z.array(targetStorage).max(64).default([]),
+  /** The last 64 KiB of a custom command's output. */
+  output: text(OUTPUT_BYTES_MAX),
+  exitCode: z.number().int().nullable(),
+  /** fio's last JSON document. */
+  fioJson: text(RESULT_JSON_BYTES_MAX).exactOptional(),
+})
+
+type Frozen<T> = T extends object ? { readonly [Key in keyof T]: Frozen<T[Key]> } : T
+type Data<Schema extends z.ZodType> = Frozen<z.output<Schema>>
+
+/** Statistics of one op in one size bucket, of one agent or several. Latencies are in nanoseconds. */
+export interface OpStats extends Data<typeof opStats> {}
+/** Latencies, with two significant digits. */
+export interface Times extends Data<typeof times> {}
+/** From the start of a get, or from sending the last chunk of a put, to the start of the answer. */
+export interface FirstByte extends Data<typeof firstByte> {}
+/** Measured operations through one endpoint. */
+export interface EndpointTotals extends Data<typeof endpointTotals> {}
+/** What a target is stored on. Texts are empty if the system doesn't say. */
+export interface TargetStorage extends Data<typeof targetStorage> {}
+/** What devices did while a stage was measured. */
+export interface DeviceTraffic extends Data<typeof traffic> {}
+/** Operations of one kind that failed for the same reason, those of the warm-up included. */
+export interface Failure extends Data<typeof failure> {}
+/** How the results were measured, and how busy the engine was. */
+export interface Measuring extends Data<typeof measuring> {}
+/** What one agent measured of checkpoints, training reads and KV caches. */
+export interface AiResults extends Data<typeof aiResults> {}
+export interface CommonResults extends Data<typeof resultSchema> {}

@@ -1,0 +1,133 @@
+/** Merges statistics of lanes, agents and stages exactly, and computes rates and percentiles from them. Pure. */
+
+import type { EndpointTotals, FirstByte, OpStats, Times } from '../types.ts'
+import { addHistogram, type Counts, encodeHistogram, HISTOGRAM_LENGTH, readPercentiles } from './histogram.ts'
+import { OP_ORDER } from './measuring.ts'
+
+/**
+ * Adds up statistics of the same op and size bucket, so that percentiles cover all latencies.
+ * Sorted by op, then bucket. Throws IoError BAD_RESULT for a damaged histogram.
+ */
+export function mergeStats(lists: readonly (readonly OpStats[])[]): OpStats[] {
+  const groups = Map.groupBy(lists.flat(), ({ op, bucketIndex, job = '' }) => `${op} ${bucketIndex} ${job}`)
+  return [...groups.values()].map(mergeGroup).sort(byOpAndBucket)
+}
+
+function mergeGroup(group: readonly OpStats[]): OpStats {
+  const [first, ...rest] = group
+  if (first === undefined) throw new RangeError('Nothing to merge')
+  if (rest.length === 0) return first
+  const sum = (key: 'count' | 'bytes' | 'errors'): number => group.reduce((total, one) => total + one[key], 0)
+  return {
+    ...first,
+    count: sum('count'),
+    bytes: sum('bytes'),
+    errors: sum('errors'),
+    ...addTimes(group),
+    ...extremesOf(group),
+  }
+}
+
+/** Exact minimum and maximum if every part has them; the longest time. */
+function extremesOf(group: readonly OpStats[]): Pick<OpStats, 'minNs' | 'maxNs' | 'seconds'> {
+  const known = group.filter(({ count }) => count > 0)
+  const minima = known.flatMap(({ minNs }) => minNs ?? [])
+  const maxima = known.flatMap(({ maxNs }) => maxNs ?? [])
+  const times = group.flatMap(({ seconds }) => seconds ?? [])
+  return {
+    ...(minima.length > 0 && minima.length === known.length ? { minNs: Math.min(...minima) } : {}),
+    ...(maxima.length > 0 && maxima.length === known.length ? { maxNs: Math.max(...maxima) } : {}),
+    ...(times.length > 0 ? { seconds: Math.max(...times) } : {}),
+  }
+}
+
+export function addCounts(into: Float64Array, counts: Counts): void {
+  for (let i = 0; i < into.length; i++) {
+    const more = counts[i]
+    if (more !== undefined && more !== 0) into[i] = (into[i] ?? 0) + more
+  }
+}
+
+export function byOpAndBucket(a: OpStats, b: OpStats): number {
+  return OP_ORDER.indexOf(a.op) - OP_ORDER.indexOf(b.op) || a.bucketIndex - b.bucketIndex
+}
+
+export interface Summary {
+  readonly count: number
+  readonly bytes: number
+  readonly errors: number
+  readonly opsPerSecond: number
+  readonly mibPerSecond: number
+  /** Exact mean in microseconds. The other latencies have the three significant digits of the histogram. */
+  readonly meanUs: number
+  readonly minUs: number
+  readonly p50Us: number
+  readonly p90Us: number
+  readonly p95Us: number
+  readonly p99Us: number
+  readonly p999Us: number
+  readonly maxUs: number
+}
+
+/** `seconds` is the measured time; if it is 0, so are the rates. Throws IoError BAD_RESULT for a damaged histogram. */
+export function summarize(stats: OpStats, seconds: number): Summary {
+  const values = readPercentiles(stats.histogram)
+  const at = (percent: number): number => values.at(percent) / 1000
+  const rate = (amount: number): number => (seconds > 0 ? amount / seconds : 0)
+  return {
+    count: stats.count,
+    bytes: stats.bytes,
+    errors: stats.errors,
+    opsPerSecond: rate(stats.count),
+    mibPerSecond: rate(stats.bytes) / 1048576,
+    meanUs: stats.count === 0 ? 0 : stats.totalNs / stats.count / 1000,
+    minUs: (stats.minNs ?? values.lowest) / 1000,
+    p50Us: at(50),
+    p90Us: at(90),
+    p95Us: at(95),
+    p99Us: at(99),
+    p999Us: at(99.9),
+    maxUs: (stats.maxNs ?? values.highest) / 1000,
+  }
+}
+
+/** Adds up totals, endpoint by endpoint. */
+export function addEndpoints(all: readonly (readonly EndpointTotals[])[]): EndpointTotals[] {
+  return [...Map.groupBy(all.flat(), ({ uri }) => uri)].map(([uri, group]) => {
+    const sum = (key: 'ops' | 'bytes' | 'errors'): number => group.reduce((total, one) => total + one[key], 0)
+    const times = group.flatMap((one) => one.times ?? [])
+    return {
+      uri,
+      ops: sum('ops'),
+      bytes: sum('bytes'),
+      errors: sum('errors'),
+      ...(times.length === 0 ? {} : { times: addTimes(times) }),
+    }
+  })
+}
+
+export function addFirstBytes(all: readonly FirstByte[]): FirstByte[] {
+  const sums = [...Map.groupBy(all, ({ op }) => op)].map(([op, group]) => ({ op, ...addTimes(group) }))
+  return sums.sort((a, b) => OP_ORDER.indexOf(a.op) - OP_ORDER.indexOf(b.op))
+}
+
+function addTimes(all: readonly Times[]): Times {
+  const counts = new Float64Array(HISTOGRAM_LENGTH)
+  for (const { histogram } of all) addHistogram(counts, histogram)
+  return { totalNs: all.reduce((sum, { totalNs }) => sum + totalNs, 0), histogram: encodeHistogram(counts) }
+}
+
+export function summarizeTimes({
+  totalNs,
+  histogram,
+}: Times): Pick<Summary, 'meanUs' | 'p50Us' | 'p90Us' | 'p99Us' | 'maxUs'> {
+  const values = readPercentiles(histogram)
+  const at = (percent: number): number => values.at(percent) / 1000
+  return {
+    meanUs: totalNs / Math.max(1, values.total) / 1000,
+    p50Us: at(50),
+    p90Us: at(90),
+    p99Us: at(99),
+    maxUs: at(100),
+  }
+}

@@ -1,0 +1,334 @@
+/** Sets up lanes and records their work, in the worker thread that imports this file. It runs the jobs of one stage after another. */
+
+import module from 'node:module'
+import { performance as eventLoop } from 'node:perf_hooks'
+import { parentPort } from 'node:worker_threads'
+import { removeFolders } from './kinds/cleanup/empty-folders.ts'
+import { leftovers } from './kinds/cleanup/hidden-objects.ts'
+import { CleanupLane, describeCleanup } from './kinds/cleanup/lane.ts'
+import { ExecuteLane } from './kinds/execute/lane.ts'
+import { describePrepare, PrepareLane } from './kinds/prepare/lane.ts'
+import { untilBeat } from './lanes/counters/beats.ts'
+import { CONTROL, GIVE_UP, HEAD, openBoard, Recorder, SUM, WARM } from './lanes/counters/board.ts'
+import { EndpointCounts, FirstBytes } from './lanes/counters/details.ts'
+import { ErrorCounter } from './lanes/counters/error-counts.ts'
+import { OpRows } from './lanes/counters/op-rows.ts'
+import type { FromThread, Job, LaneSeat, LaneWork, ToThread } from './lanes/jobs.ts'
+import { beat, type LaneContext, type Script } from './lanes/lane.ts'
+import { isPaced, isWorkload } from './lanes/lane-plan.ts'
+import type { Entry } from './lanes/load/load.ts'
+import { fitsInMemory, LoadMemory } from './lanes/load/load-memory.ts'
+import { laneSeed } from './lanes/load/parts.ts'
+import { RunningLoad } from './lanes/load/running-load.ts'
+import { describeWorkload } from './lanes/load/workload-load.ts'
+import { runRequests } from './lanes/request-lane.ts'
+import { RowLane } from './lanes/row-lane.ts'
+import { SharedWalks } from './lanes/shared-walk.ts'
+import type { Timing } from './lanes/timing.ts'
+import { ContentPools } from './shared/contents/content.ts'
+import { codeOf, type IoErrorCode, isIoErrorCode, messageOf } from './shared/errors.ts'
+import { Random } from './shared/random.ts'
+import { type Diagnostic, diagnostic } from './shared/results/diagnostics.ts'
+import type { CleanupWork, ExecuteWork, Works } from './shared/types.ts'
+import { Stores } from './stores/mod.ts'
+import { openRemote, type Remote } from './stores/remote.ts'
+import { now } from './system/clock.ts'
+import { native, nativeFill, openLanes } from './system/native.ts'
+import type { LaneThreads } from './system/queue.ts'
+
+if (parentPort === null) throw new Error('Only a worker thread can import this file')
+const port = parentPort
+// Later threads use the code that the first one has compiled.
+if ('flushCompileCache' in module) module.flushCompileCache()
+
+/** If a thread is busy for more than this share of its time, answers have to wait for it. */
+const UTILIZATION_MAX = 0.95
+/** Average number of running operations from which they count as simultaneous. */
+const TOGETHER_MIN = 1.2
+
+function send(message: FromThread): void {
+  port.postMessage(message)
+}
+
+port.on('message', (message: ToThread) => {
+  if (message.kind === 'ping') send({ kind: 'pong', at: now(), sentAt: message.sentAt })
+  if (message.kind === 'job') void runJob(message)
+  if (message.kind === 'stop' && running?.job.id === message.id) running.stores.cancel()
+})
+
+/** The current job. Messages only reach it if it waits for S3; otherwise lanes check `control`. */
+let running: JobState | null = null
+
+interface Outcome {
+  failure: { code: IoErrorCode; message: string } | null
+  readonly diagnostics: Diagnostic[]
+}
+
+/** What the lanes of a job share on this thread. */
+interface JobState {
+  readonly job: Job
+  entries: readonly Entry[]
+  load: RunningLoad | null
+  readonly control: Int32Array
+  readonly outcome: Outcome
+  readonly stores: Stores
+  readonly errors: ErrorCounter[]
+  readonly walks: SharedWalks
+  readonly timing: Timing
+  readonly rows: OpRows | null
+  readonly endpoints: EndpointCounts | null
+  readonly firstBytes: FirstBytes | null
+  readonly pools: ContentPools
+}
+
+interface Seated {
+  readonly lane: LaneContext
+  readonly script: Script
+}
+
+/** What the lanes of one kind of stage do. The rest of each kind is in src/io/kinds. */
+interface LaneKind<Work extends LaneWork = LaneWork> {
+  describe(job: Job, work: Work): Entry[]
+  script(lane: LaneContext, work: Work): Script
+  /** Called when the `lanes` of this thread have ended. */
+  end?(lane: LaneContext, work: Work, lanes: number, notes: Diagnostic[]): Promise<void>
+}
+
+const workload: LaneKind<ExecuteWork> = {
+  // Replays have no load: their log says what to do.
+  describe: (job, work) => (job.replay === null ? describeWorkload(job, work) : []),
+  script: (lane, work) => new ExecuteLane(lane, work),
+}
+
+const KINDS: { readonly [Type in LaneWork['type']]: LaneKind<Works[Type]> } = {
+  prepare: { describe: describePrepare, script: (lane, work) => new PrepareLane(lane, work) },
+  cleanup: { describe: describeCleanup, script: (lane, work) => new CleanupLane(lane, work), end: endCleanup },
+  execute: workload,
+  hybrid: workload,
+}
+
+const kindOf = ({ work }: Job): LaneKind => KINDS[work.type]
+
+async function runJob(job: Job): Promise<void> {
+  const receivedAt = now()
+  const state = openJob(job, new Stores(job.containment, await remoteFor(job), job.kept.folders))
+  const { outcome, control } = state
+  let threads: LaneThreads | null = null
+  running = state
+  try {
+    state.entries = kindOf(job).describe(job, job.work)
+    const lanes = job.seats.map((seat) => createLane(state, seat))
+    if (job.usesRows) {
+      state.load = startLoad(state)
+      threads = openLanes({ lanes: lanes.length, ...job.kept, shared: state.load === null ? 0 : job.kept.shared })
+    }
+    send({ kind: 'ready', id: job.id, at: now(), receivedAt })
+    Atomics.wait(control, CONTROL.GO, 0)
+    if (Atomics.load(control, CONTROL.GO) === 1) await runLanes(state, lanes, threads)
+  } catch (error) {
+    stopAll(control)
+    outcome.failure ??= { code: failureCode(error), message: messageOf(error) }
+  } finally {
+    running = null
+    // The C module may have a load even if its lanes could not be started.
+    ;(threads ?? native())?.close()
+    state.walks.close()
+    state.stores.close()
+    state.rows?.flush()
+  }
+  const errors = state.errors.flatMap((counter) => counter.totals())
+  const { diagnostics, failure } = outcome
+  const endpoints = state.endpoints?.totals() ?? []
+  send({
+    kind: 'done',
+    id: job.id,
+    errors,
+    diagnostics,
+    endpoints,
+    firstByte: state.firstBytes?.totals() ?? [],
+    failure,
+  })
+}
+
+function openJob(job: Job, stores: Stores): JobState {
+  const timing: Timing = { startAt: 0, toEngineClock: 0 }
+  const sendRows = (text: string): void => send({ kind: 'rows', id: job.id, text })
+  return {
+    job,
+    entries: [],
+    load: null,
+    control: new Int32Array(job.control),
+    outcome: { failure: null, diagnostics: [] },
+    stores,
+    errors: [],
+    walks: new SharedWalks(),
+    timing,
+    rows: job.opLog === null ? null : new OpRows(job, job.opLog, timing, sendRows),
+    endpoints: isWorkload(job.work) && job.work.endpoints !== undefined ? new EndpointCounts(job.work.endpoints) : null,
+    firstBytes: job.remote === null ? null : new FirstBytes(),
+    pools: new ContentPools(nativeFill()),
+  }
+}
+
+/** The client is only loaded if it is needed. */
+async function remoteFor(job: Job): Promise<Remote | null> {
+  const { remote, seats, slots, work } = job
+  const [first] = seats
+  if (remote === null || first === undefined) return null
+  const recorder = new Recorder(openBoard(first, slots), slots)
+  return await openRemote(remote, {
+    timeoutMs: isWorkload(work) ? work.opTimeoutMs : null,
+    onRepeat: (isThrottle) => {
+      recorder.add(HEAD.REPEATED, 1)
+      if (isThrottle) recorder.add(HEAD.THROTTLED, 1)
+    },
+  })
+}
+
+async function runLanes(state: JobState, lanes: readonly Seated[], threads: LaneThreads | null): Promise<void> {
+  const { job, timing } = state
+  const clock = new Float64Array(job.clock)
+  timing.toEngineClock = performance.timeOrigin + (clock[1 + (job.seats[0]?.index ?? 0)] ?? 0)
+  timing.startAt = (clock[0] ?? 0) - timing.toEngineClock
+  const [first] = lanes
+  if (first === undefined) return
+  if (job.remote === null && threads !== null) runRows(state, lanes, threads)
+  else await runTogether(state, lanes, threads)
+  if (Atomics.load(state.control, CONTROL.STOP) === GIVE_UP) return
+  for (const { script } of lanes) script.tidy?.()
+  await kindOf(job).end?.(first.lane, job.work, lanes.length, state.outcome.diagnostics)
+}
+
+/** Looks after the threads that work on files until all lanes are done. */
+function runRows(state: JobState, seated: readonly Seated[], threads: LaneThreads): void {
+  const { control, timing, job, load } = state
+  let open = seated.flatMap(({ lane, script }, at) => {
+    const queue = threads.queues[at]
+    lane.recorder.set(HEAD.IN_RING, Number(queue?.isInRing === true))
+    return queue === undefined ? [] : [new RowLane(lane, script, queue, load)]
+  })
+  for (const lane of open) lane.begin()
+  // On a busy host, lanes would run out of operations while this thread waits for its turn.
+  native()?.urgency(2)
+  native()?.urgency(1)
+  const cursors = new Int32Array(job.cursors)
+  let isFlowing = false
+  while (open.length > 0 && Atomics.load(control, CONTROL.STOP) !== GIVE_UP) {
+    let ms = untilBeat(performance.now() - timing.startAt, job.work, isFlowing)
+    for (const { halfMs } of open) ms = Math.min(ms, halfMs)
+    threads.turn(ms)
+    beat(state)
+    open = open.filter((lane) => lane.serve())
+    // They may have waited for operations that have just been recorded.
+    open = open.filter((lane) => !lane.isHeld || lane.serve())
+    if (Atomics.load(control, CONTROL.DONE) !== 0) for (const { lane } of open) lane.recorder.noteFirstDone()
+    if (load !== null && seated[0] !== undefined) isFlowing = load.collectLatencies(seated[0].lane)
+    if (load === null || !isWorkload(job.work)) continue
+    Atomics.store(control, CONTROL.TAKEN, load.memory.taken)
+    for (const position of state.entries.keys()) cursors[position] = load.memory.cursorOf(position)
+  }
+  native()?.urgency(0)
+}
+
+/** Hands the load to the C module. Null if JavaScript has to choose each operation. */
+function startLoad({ job, entries }: JobState): RunningLoad | null {
+  const library = native()
+  if (library === null || job.remote !== null || job.accelerators !== null) return null
+  if (entries.length === 0 || !fitsInMemory(entries)) return null
+  return new RunningLoad(new LoadMemory(job, entries, (bytes) => library.newLoad(bytes)), library)
+}
+
+async function runTogether(state: JobState, lanes: readonly Seated[], threads: LaneThreads | null): Promise<void> {
+  const { control, timing, outcome, job } = state
+  waitFor(timing.startAt, control)
+  if (Atomics.load(control, CONTROL.STOP) !== 0) return
+  const before = eventLoop.eventLoopUtilization()
+  await Promise.all(
+    lanes.map(({ lane, script }, at) => {
+      script.begin()
+      const queue = threads?.queues[at]
+      return runRequests(lane, script, queue === undefined ? null : { queue, wake: () => threads?.turn(0) })
+    }),
+  )
+  // Lanes wait for their next start by running the event loop, which would look like work.
+  if (isPaced(job.work) || job.accelerators !== null) return
+  // Deno doesn't measure this and returns 0.
+  const { active, idle, utilization } = eventLoop.eventLoopUtilization(before)
+  // If operations ran one after another, they didn't have to wait for the thread.
+  const areTogether = workedMs(lanes) > TOGETHER_MIN * (active + idle)
+  if (utilization > UTILIZATION_MAX && areTogether) {
+    outcome.diagnostics.push(diagnostic('THREAD_BUSY', { percent: Math.round(utilization * 100) }))
+  }
+}
+
+/** Sum of all latencies, ms. */
+function workedMs(lanes: readonly Seated[]): number {
+  let ns = 0
+  for (const { lane } of lanes) {
+    const { sums, warm } = lane.board
+    for (let at = SUM.NS; at < sums.length; at += SUM.LENGTH) ns += sums[at] ?? 0
+    for (let at = WARM.NS; at < warm.length; at += WARM.LENGTH) ns += warm[at] ?? 0
+  }
+  return ns / 1e6
+}
+
+/** Removes folders if this is the last thread: until then, others may still delete files in them. */
+async function endCleanup(lane: LaneContext, work: CleanupWork, lanes: number, notes: Diagnostic[]): Promise<void> {
+  if (Atomics.add(lane.control, CONTROL.TAKEN, lanes) + lanes !== lane.job.lanes) return
+  removeFolders(lane, work)
+  notes.push(...(await leftovers(lane, work)))
+}
+
+function createLane(state: JobState, seat: LaneSeat): Seated {
+  const { job, control, outcome, stores } = state
+  const { work, context, slots } = job
+  const board = openBoard(seat, slots)
+  const counter = new ErrorCounter((error) => send({ kind: 'error', id: job.id, lane: seat.index, error }))
+  state.errors.push(counter)
+  const tenant = (context.agentIndex * job.lanes + seat.index) % (work.store?.credentials?.length ?? 1)
+  const lane: LaneContext = {
+    job,
+    seat,
+    entries: state.entries,
+    board,
+    recorder: new Recorder(board, slots),
+    control,
+    cursors: new Int32Array(job.cursors),
+    errors: counter,
+    random: new Random(laneSeed(context, seat.index)),
+    pools: state.pools,
+    walks: state.walks,
+    rows: state.rows,
+    endpoints: state.endpoints,
+    firstBytes: state.firstBytes,
+    timing: state.timing,
+    openStore: (base) => stores.open(base, tenant),
+    alternativesTo: (store) => stores.alternativesTo(store),
+    warn: (found) => outcome.diagnostics.push(found),
+    fail: (code, message, stop) => {
+      outcome.failure ??= { code, message }
+      if (stop) stopAll(control)
+    },
+  }
+  return { lane, script: kindOf(job).script(lane, work) }
+}
+
+/** Blocks the thread until the common start, or until a stop. */
+function waitFor(startAt: number, control: Int32Array): void {
+  const library = native()
+  library?.urgency(2)
+  for (let left = startAt - performance.now(); left > 0; left = startAt - performance.now()) {
+    if (Atomics.wait(control, CONTROL.STOP, 0, left) === 'not-equal') break
+  }
+  library?.urgency(0)
+}
+
+function stopAll(control: Int32Array): void {
+  Atomics.store(control, CONTROL.STOP, 1)
+  Atomics.notify(control, CONTROL.STOP)
+}
+
+function failureCode(error: unknown): IoErrorCode {
+  const code = codeOf(error)
+  return isIoErrorCode(code) ? code : 'FAILED'
+}

@@ -1,0 +1,75 @@
+/** What the errors of a failed dial say about the other side. */
+
+import { allMessages } from '../errors.ts'
+import { limits } from '../limits.ts'
+
+/** Nothing answered at an address: the host is down, or a firewall drops the packets. */
+export class NoAnswerError extends Error {
+  override readonly name = 'NoAnswerError'
+
+  constructor(address: string) {
+    super(`no answer from ${address} within ${limits.connectMs / 1000} s`)
+  }
+}
+
+/** The connection is open, and the handshake hasn't ended: the other side may expect another secret, or be very busy. */
+export const NO_HANDSHAKE = 'no handshake'
+
+export type UnreachedKind =
+  /** The host answered: nothing listens on that port. */
+  | 'refused'
+  /** Nothing came back in time. */
+  | 'no_answer'
+  | 'no_route'
+  | 'name_not_found'
+  /** A peer with another ID answered. */
+  | 'other_peer'
+  /** The connection opened, and the handshake failed. */
+  | 'handshake'
+  | 'unknown'
+
+export interface Unreached {
+  readonly kind: UnreachedKind
+  /** For people. */
+  readonly words: string
+}
+
+/** Another peer than the expected one answered. libp2p drops the name of noise's error and keeps only its words. */
+const OTHER_PEER = /UnexpectedPeer|does not match expected remote identity key/
+
+const kinds: readonly { readonly kind: UnreachedKind; readonly pattern: RegExp; readonly words: string }[] = [
+  { kind: 'handshake', pattern: new RegExp(NO_HANDSHAKE), words: NO_HANDSHAKE },
+  { kind: 'refused', pattern: /ECONNREFUSED/, words: 'connection refused' },
+  { kind: 'no_route', pattern: /EHOSTUNREACH|ENETUNREACH|EADDRNOTAVAIL/, words: 'no route to this address' },
+  { kind: 'name_not_found', pattern: /ENOTFOUND|EAI_AGAIN|EAI_NONAME|failed to lookup/, words: 'name not found' },
+  { kind: 'no_answer', pattern: /NoAnswerError|ETIMEDOUT|timed? ?out|aborted/i, words: 'no answer' },
+  { kind: 'other_peer', pattern: new RegExp(`${OTHER_PEER.source}|dial self`), words: 'another peer answered' },
+  {
+    kind: 'handshake',
+    pattern: /InvalidCryptoExchange|EncryptionFailed|ECONNRESET|closed|reset|unexpected end/i,
+    words: 'the other side ended the handshake',
+  },
+]
+
+/** Reads the message of one attempt. */
+export function whyUnreached(error: unknown): Unreached {
+  const text = allMessages(error)
+  const known = kinds.find(({ pattern }) => pattern.test(text))
+  return known ?? { kind: 'unknown', words: text.slice(0, 200) }
+}
+
+/** The other side closed the connection before we had greeted it, such as a client that had finished. */
+export function isGone(error: unknown): boolean {
+  return /closed|reset/i.test(allMessages(error))
+}
+
+/**
+ * Nothing listens at any of the addresses, or somebody else does: the process that was there is gone. One address without
+ * an answer leaves it open.
+ */
+export function isRefusal(error: unknown): boolean {
+  if (error instanceof AggregateError && error.errors.length > 0) return error.errors.every(isRefusal)
+  const text = allMessages(error)
+  if (OTHER_PEER.test(text)) return true
+  return text.includes('ECONNREFUSED') && !/timed? ?out|EHOSTUNREACH|ENETUNREACH/i.test(text)
+}

@@ -1,0 +1,210 @@
+/** Connects to peers, and finds out whether a lost one is still there. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Connection } from '@libp2p/interface'
+import { multiaddr } from '@multiformats/multiaddr'
+import { limits } from '../limits.ts'
+import type { PeerRecord } from '../links/peer-records.ts'
+import type { Node } from '../transport/libp2p-node.ts'
+import type { AddressBook } from './address-book.ts'
+import { isLoopback, withPeer } from './addresses.ts'
+import { isRefusal } from './dial-errors.ts'
+import { knock } from './knock.ts'
+import { isAlive } from './rendezvous.ts'
+
+export interface DialerActs {
+  /** Says hello to a connected peer, unless that was done. */
+  greet(record: PeerRecord): Promise<void>
+  /** A dial found that its process has ended. */
+  onGone(record: PeerRecord): void
+  /** Nothing listens at its addresses any more. */
+  onUnreachable(peer: string): void
+}
+
+export interface DialerParts {
+  readonly node: Node
+  readonly book: AddressBook
+}
+
+export class Dialer {
+  readonly #node: Node
+  readonly #book: AddressBook
+  /** Dials at once, without waiting for the other side to do so. */
+  readonly #isEager: boolean
+  readonly #acts: DialerActs
+  /** Peers of this host that wait to be dialled, and how many are being dialled. */
+  readonly #waiting: PeerRecord[] = []
+  #nearDials = 0
+  #closed = false
+
+  constructor({ node, book }: DialerParts, isEager: boolean, acts: DialerActs) {
+    this.#node = node
+    this.#book = book
+    this.#isEager = isEager
+    this.#acts = acts
+  }
+
+  close(): void {
+    this.#closed = true
+  }
+
+  openTo({ id }: PeerRecord): Connection | undefined {
+    return this.#node.getConnections(id).find((connection) => connection.status === 'open')
+  }
+
+  isConnected(record: PeerRecord): boolean {
+    return this.openTo(record) !== undefined
+  }
+
+  /** Of two peers, the one with the lower ID dials first. */
+  goesFirst({ peer }: PeerRecord): boolean {
+    return this.#node.peerId.toString() < peer
+  }
+
+  /** `isOneSided`: the other peer has no reason to dial at the same time. */
+  dialSoon(record: PeerRecord, isOneSided = false): void {
+    if (this.#closed || record.dialing || record.guard.banned || this.isConnected(record)) return
+    record.dialing = true
+    const isFirst = isOneSided || this.#isEager || this.goesFirst(record)
+    setTimeout(
+      () => void (record.near ? this.#dialInTurn(record) : this.#dial(record)),
+      isFirst ? 0 : limits.dialCourtesyMs,
+    )
+  }
+
+  /** Drops the dials that still wait for their turn, and the messages that they were for. */
+  dropWaiting(): void {
+    for (const record of this.#waiting.splice(0)) {
+      record.dialing = false
+      record.unsent = []
+    }
+  }
+
+  /** Dials an address given by a person. Throws if nobody answers there. */
+  async join(address: string): Promise<string> {
+    const signal = AbortSignal.timeout(limits.dialMs)
+    try {
+      const connection = await this.#node.dial(multiaddr(address), { signal })
+      return connection.remotePeer.toString()
+    } catch (error) {
+      // The time is over; the book knows how far the dial has come.
+      const [failure] = signal.aborted ? this.#book.failures([address]) : []
+      throw failure === undefined ? error : new Error(failure.reason, { cause: error })
+    }
+  }
+
+  /** Returns a connection to a peer, a new one if needed. Throws if nobody answers at its addresses. */
+  async connect(record: PeerRecord, signal: AbortSignal): Promise<Connection> {
+    return this.openTo(record) ?? (await this.#node.dial(targets(record), { signal }))
+  }
+
+  /** A new connection to a peer, beside the old ones. Throws if nobody answers at its addresses. */
+  async connectBeside(record: PeerRecord, signal: AbortSignal): Promise<Connection> {
+    return await this.#node.dial(targets(record), { signal, force: true })
+  }
+
+  /** The same, for a peer that may be gone, or out of reach. Closes what earlier calls left unused. */
+  async connectAgain(record: PeerRecord): Promise<Connection | 'gone' | 'silent'> {
+    try {
+      const fresh = await this.connectBeside(record, patience(record, limits.dialMs))
+      // Gossip stays on the oldest one, and recovers with it.
+      const [_oldest, ...later] = this.#node.getConnections(record.id)
+      const isUnused = (one: Connection) => one !== fresh && one !== record.linkedOver && one.direction === 'outbound'
+      for (const one of later.filter(isUnused)) void one.close().catch(() => undefined)
+      return fresh
+    } catch (error) {
+      return isRefusal(error) ? 'gone' : 'silent'
+    }
+  }
+
+  /** Tries a new connection to find out whether a peer is there, even if old ones look open. */
+  async reach(record: PeerRecord): Promise<'there' | 'gone' | 'silent'> {
+    if (hasEnded(record)) return 'gone'
+    try {
+      await this.#node.dial(targets(record), { signal: patience(record, limits.dialMs), force: record.up })
+      return 'there'
+    } catch (error) {
+      return isRefusal(error) ? 'gone' : 'silent'
+    }
+  }
+
+  hangUp({ id }: PeerRecord, why: string): void {
+    for (const connection of this.#node.getConnections(id)) connection.abort(new Error(why))
+  }
+
+  /** Checks whether a peer is there. Links to it, or calls `onUnreachable`, or does nothing if it can't tell in time. */
+  async probe(record: PeerRecord): Promise<void> {
+    if (record.addrs.length === 0) return
+    const signal = AbortSignal.timeout(limits.probeMs)
+    for (let waitMs: number = limits.probeAgainMs; !record.up && !signal.aborted && !this.#closed; waitMs *= 2) {
+      if (await this.#isGone(record, waitMs >= limits.probeDialMs, signal)) {
+        if (!this.#closed) this.#acts.onUnreachable(record.peer)
+        return
+      }
+      if (!record.up) await sleep(waitMs, undefined, { ref: false })
+    }
+  }
+
+  /**
+   * True if nobody listens any more. A dying process closes its connections one by one, and its port last. A dial costs more than
+   * a look at the port, so only a peer whose port stays open is dialled.
+   */
+  async #isGone(record: PeerRecord, staysOpen: boolean, signal: AbortSignal): Promise<boolean> {
+    if (this.isConnected(record)) {
+      await this.#acts.greet(record)
+      return false
+    }
+    if (hasEnded(record)) return true
+    const knocked = await knock(record.addrs, limits.probeMs)
+    if (knocked === 'refused') return true
+    if (knocked === 'open' && !staysOpen) return false
+    try {
+      await this.#node.dial(targets(record), { signal })
+      return false
+    } catch (error) {
+      return isRefusal(error)
+    }
+  }
+
+  async #dialInTurn(record: PeerRecord): Promise<void> {
+    this.#waiting.push(record)
+    if (this.#nearDials >= limits.nearDialsMax) return
+    this.#nearDials += 1
+    for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) {
+      // Suspended peers must not hold up the others.
+      await Promise.race([this.#dial(next), sleep(limits.dialMs, undefined, { ref: false })])
+    }
+    this.#nearDials -= 1
+  }
+
+  async #dial(record: PeerRecord): Promise<void> {
+    try {
+      if (this.#closed || this.isConnected(record)) return
+      if (hasEnded(record)) return this.#acts.onGone(record)
+      const dialMs = record.near ? limits.patientDialMs : limits.dialMs
+      await this.#node.dial(targets(record), { signal: patience(record, dialMs) })
+    } catch (error) {
+      if (isRefusal(error)) this.#acts.onGone(record)
+      // A process of this host that is only too busy to answer is still there.
+      else if (!record.present) record.tending.seek()
+    } finally {
+      record.dialing = false
+    }
+  }
+}
+
+/** For a process of this host, this needs no connection, and can't time out while the host is busy. */
+function hasEnded({ near, pid }: PeerRecord): boolean {
+  return near && pid !== undefined && !isAlive(pid)
+}
+
+/** Loopback addresses of other hosts lead nowhere. */
+function targets({ peer, addrs, near: isNear }: PeerRecord): ReturnType<typeof multiaddr>[] {
+  const outside = isNear ? [] : addrs.filter((address) => !isLoopback(address))
+  return (outside.length === 0 ? addrs : outside).map((address) => multiaddr(withPeer(address, peer)))
+}
+
+/** Long enough for each address to have its turn, and for a handshake at the last one. */
+function patience(record: PeerRecord, dialMs: number): AbortSignal {
+  return AbortSignal.timeout(dialMs + limits.connectMs * Math.max(0, targets(record).length - 1))
+}

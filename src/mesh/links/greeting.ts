@@ -1,0 +1,39 @@
+/** Checks the hello of a peer: does the sender belong to this run? */
+
+import { checkHello, type Hello, type Identity, release, wireVersion } from '../messages/wire.ts'
+import type { PeerInfo } from '../types.ts'
+
+export type Greeting =
+  | { readonly ok: true; readonly hello: Hello }
+  | { readonly ok: false; readonly expected: string; readonly got: string }
+
+/** `before`: what the sender, identified by its peer ID, said about itself earlier. */
+export function judgeHello(
+  document: unknown,
+  { run, version }: Pick<Identity, 'run' | 'version'>,
+  before: PeerInfo | undefined,
+): Greeting {
+  // This comes first, because the rest of another release's hello may have any form.
+  const theirs = release.safeParse(document).data
+  if (theirs !== undefined && theirs.wire !== wireVersion) {
+    return refused(showRelease(version, wireVersion), showRelease(theirs.version, theirs.wire))
+  }
+  const checked = checkHello(document)
+  if (!checked.ok) return refused('a hello', checked.fault)
+  const hello = checked.value
+  if (hello.run !== run) return refused(`run ${run}`, `run ${hello.run}`)
+  // Each process makes its own peer ID, so the rest must not change either.
+  const { name, incarnation, role } = hello
+  if (before !== undefined && !(before.name === name && before.incarnation === incarnation && before.role === role)) {
+    return refused(`${before.role} ${before.name}, as before`, `${role} ${name}`)
+  }
+  return { ok: true, hello }
+}
+
+function refused(expected: string, got: string): Greeting {
+  return { ok: false, expected, got }
+}
+
+function showRelease(version: string, wire: number): string {
+  return `Paceline ${version.replace(/[^\w.+-]/g, '?')} (wire version ${wire})`
+}

@@ -1,0 +1,49 @@
+/** Limits what one peer can cost: budgets that refill, and a count of refused messages. */
+
+import { now } from '../clock.ts'
+import { limits } from '../limits.ts'
+
+/** A token bucket. */
+export class Budget {
+  readonly #perSecond: number
+  readonly #burst: number
+  #left: number
+  #filledAt = now()
+
+  constructor(perSecond: number, burst: number) {
+    this.#perSecond = perSecond
+    this.#burst = burst
+    this.#left = burst
+  }
+
+  /** Returns false, and takes nothing, if too little is left. */
+  take(amount = 1): boolean {
+    const at = now()
+    this.#left = Math.min(this.#burst, this.#left + ((at - this.#filledAt) / 1000) * this.#perSecond)
+    this.#filledAt = at
+    if (this.#left < amount) return false
+    this.#left -= amount
+    return true
+  }
+}
+
+export class Guard {
+  /** Everything that the peer sends, including what it passes on for others. */
+  readonly messages = new Budget(limits.messagesPerSecond, limits.messageBurst)
+  readonly bytes = new Budget(limits.bytesPerSecond, limits.bytesBurst)
+  /** Its own gossip. */
+  readonly gossip = new Budget(limits.gossipPerSecond, limits.gossipBurst)
+  readonly #refusals = new Budget(limits.refusalsForgivenPerSecond, limits.refusalsMax)
+  #bannedUntil = 0
+
+  /** Counts a refused message of `bytes`. Returns true if that was one too many. */
+  refuse(bytes = 0): boolean {
+    if (this.#refusals.take(1 + bytes / limits.refusedBytesPerRefusal)) return false
+    this.#bannedUntil = now() + limits.banMs
+    return true
+  }
+
+  get banned(): boolean {
+    return now() < this.#bannedUntil
+  }
+}

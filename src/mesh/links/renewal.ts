@@ -1,0 +1,94 @@
+/**
+ * Replaces a connection on which a peer no longer answers. After an outage TCP needs as long as it lasted to recover, and the peer
+ * would be taken for dead; a new connection works at once. Peers for which this happens often have a bad line.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Connection } from '@libp2p/interface'
+import { now } from '../clock.ts'
+import { limits } from '../limits.ts'
+
+/** What is remembered about each peer. */
+export class Answers {
+  /** When the peer was asked first since it was last heard; undefined if it has answered. */
+  unansweredSince: number | undefined
+  isRenewing = false
+  /** When the peer didn't answer for a while and then did, during the last `limits.dropoutsForgottenMs`. */
+  dropouts: number[] = []
+
+  /** Something arrived from the peer. */
+  heard(): void {
+    this.unansweredSince = undefined
+  }
+
+  recentDropouts(): number {
+    this.dropouts = this.dropouts.filter((at) => now() - at < limits.dropoutsForgottenMs)
+    return this.dropouts.length
+  }
+}
+
+export interface Answering {
+  readonly up: boolean
+  readonly addrs: readonly string[]
+  readonly answers: Answers
+}
+
+export interface RenewalActs<T extends Answering> {
+  /** Makes a new connection beside the old ones. */
+  connectAgain(peer: T): Promise<Connection | 'gone' | 'silent'>
+  /** Moves the messages for the peer to that connection. */
+  link(peer: T, connection: Connection): Promise<void>
+  hangUp(peer: T, why: string): void
+  /** The peer drops out and comes back again and again. */
+  onBadLine(peer: T, dropouts: number): void
+}
+
+export class Renewal<T extends Answering> {
+  readonly #acts: RenewalActs<T>
+  #closed = false
+
+  constructor(acts: RenewalActs<T>) {
+    this.#acts = acts
+  }
+
+  close(): void {
+    this.#closed = true
+  }
+
+  /** Call this after each message that the peer answers at once. */
+  onAsked(peer: T): void {
+    const { answers } = peer
+    const at = now()
+    answers.unansweredSince ??= at
+    const isSilent = at - answers.unansweredSince > limits.unansweredMs
+    if (isSilent && !answers.isRenewing && peer.addrs.length > 0) void this.#renew(peer)
+  }
+
+  async #renew(peer: T): Promise<void> {
+    const { answers } = peer
+    answers.isRenewing = true
+    const isSilent = () => peer.up && answers.unansweredSince !== undefined && !this.#closed
+    try {
+      while (isSilent()) {
+        const connection = await this.#acts.connectAgain(peer)
+        if (connection === 'gone') return this.#acts.hangUp(peer, 'its process is gone')
+        if (connection === 'silent') await sleep(limits.renewAgainMs, undefined, { ref: false })
+        else if (isSilent()) await this.#acts.link(peer, connection)
+        else await connection.close()
+        if (connection !== 'silent') break
+      }
+      if (peer.up && !this.#closed) this.#noteDropout(peer)
+    } catch {
+      // The new connection broke as well; the next message tries again.
+    } finally {
+      answers.isRenewing = false
+    }
+  }
+
+  #noteDropout(peer: T): void {
+    const before = peer.answers.recentDropouts()
+    peer.answers.dropouts.push(now())
+    // Once, until it has been quiet again.
+    if (before + 1 === limits.dropoutsMax) this.#acts.onBadLine(peer, before + 1)
+  }
+}

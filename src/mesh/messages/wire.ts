@@ -1,0 +1,97 @@
+/** The messages between peers. Each one is checked against these schemas and limits before anybody acts on it. */
+
+import { multiaddr } from '@multiformats/multiaddr'
+import { z } from 'zod'
+import { type Message, namePattern, schemas } from '../../barrier/mod.ts'
+import { limits } from '../limits.ts'
+
+/** Rises with every change of a message between releases, and the version of the package rises with it. */
+export const wireVersion = 10
+
+const id = z.string().min(1).max(128)
+const count = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)
+
+/** Where a peer can be dialled. Overlong text isn't parsed, because that would take long. */
+export const address = z.string().max(300, { abort: true }).refine(isMultiaddr, 'no multiaddr')
+
+/** Who a peer is. */
+export const identity = z.strictObject({
+  wire: z.number().int(),
+  run: z.string().max(128),
+  // The same rule as for --name: it is shown, logged and used as a folder's name.
+  name: z.string().regex(namePattern),
+  incarnation: id,
+  role: z.enum(['agent', 'client']),
+  version: z.string().max(40),
+  runtime: z.string().max(40),
+})
+
+/** The part of a hello that is the same in all releases. */
+export const release = identity.pick({ wire: true, version: true }).loose()
+
+export type Identity = z.infer<typeof identity>
+
+/** Other peers of the run that the sender knows. */
+const acquaintances = z
+  .array(z.strictObject({ peer: id, addrs: z.array(address).max(limits.addressesMax) }))
+  .max(limits.peersInHelloMax)
+
+const hello = z.strictObject({
+  type: z.literal('hello'),
+  ...identity.shape,
+  addrs: z.array(address).max(limits.addressesMax),
+  peers: acquaintances,
+})
+
+export type Hello = z.infer<typeof hello>
+
+/** Names peers that joined after the hello. */
+const introduction = z.strictObject({ type: z.literal('introduction'), peers: acquaintances })
+
+export type Introduction = z.infer<typeof introduction>
+
+/** Sent by a peer that has had nothing else to send for a while. */
+export const alive = { type: 'alive' } as const
+
+/** Checks the type only. */
+export function isOfType(document: unknown, type: string): boolean {
+  return typeof document === 'object' && document !== null && 'type' in document && document.type === type
+}
+
+/** `number` rises with each message of an incarnation, which exposes messages that others send again. */
+const envelope = { run: z.string().max(128), incarnation: id, number: count }
+const gossip = z.discriminatedUnion('type', [
+  z.strictObject({ type: z.literal('message'), ...envelope, message: schemas.message }),
+  z.strictObject({ type: z.literal('progress'), ...envelope, data: z.unknown() }),
+  z.strictObject({ type: z.literal('watching'), ...envelope }),
+])
+
+/** Progress that is sent directly, to a peer that is watching. */
+const progress = z.strictObject({ type: z.literal('progress'), data: z.unknown() })
+
+export type Gossip = z.infer<typeof gossip>
+
+function isMultiaddr(text: string): boolean {
+  try {
+    multiaddr(text)
+    return true
+  } catch {
+    return false
+  }
+}
+
+export type Checked<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly fault: string }
+
+export const checkMessage = (document: unknown): Checked<Message> => check(schemas.message, document)
+export const checkHello = (document: unknown): Checked<Hello> => check(hello, document)
+export const checkIntroduction = (document: unknown): Checked<Introduction> => check(introduction, document)
+export const checkProgress = (document: unknown): Checked<z.infer<typeof progress>> => check(progress, document)
+export const checkGossip = (document: unknown): Checked<Gossip> => check(gossip, document)
+
+function check<T>(schema: z.ZodType<T>, document: unknown): Checked<T> {
+  const result = schema.safeParse(document)
+  if (result.success) return { ok: true, value: result.data }
+  const issue = result.error.issues[0]
+  const where = issue === undefined || issue.path.length === 0 ? 'message' : issue.path.join('.')
+  return { ok: false, fault: `${where}: ${issue?.message ?? 'malformed'}`.slice(0, 300) }
+}

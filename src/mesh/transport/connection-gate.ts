@@ -1,0 +1,98 @@
+/** Decides who may connect: reports failed handshakes, keeps banned peers out, and limits connections per peer. */
+
+import type { Connection, ConnectionGater, ConnectionProtector, MultiaddrConnection } from '@libp2p/interface'
+import { limits } from '../limits.ts'
+import type { RefuseReason } from '../types.ts'
+
+export interface GateEvents {
+  /** This peer listens at that address. */
+  isOwn(address: string): boolean
+  isBanned(peer: string): boolean
+  onRefused(reason: RefuseReason, from: string, expected: string, got: string): void
+}
+
+export class Gate {
+  /** Passed to libp2p when it starts. */
+  readonly gater: ConnectionGater = {
+    // Some addresses are the same on every host, such as that of a container bridge: they lead back to this peer. libp2p
+    // by itself would also refuse loopback and private addresses in some set-ups; here they are the rule.
+    denyDialMultiaddr: (address) => this.#events?.isOwn(address.toString()) ?? false,
+    denyInboundConnection: (raw) => {
+      this.#watch(raw)
+      return false
+    },
+    denyInboundEncryptedConnection: (peer, raw) => {
+      this.#shaken.add(raw)
+      return this.#events?.isBanned(peer.toString()) ?? false
+    },
+  }
+  readonly #shaken = new WeakSet<MultiaddrConnection>()
+  /** Connections on which the other side has begun a handshake. */
+  readonly #begun = new WeakSet<object>()
+  readonly #isPrivate: boolean
+  #events: GateEvents | undefined
+  /** Connections whose peer hasn't said hello yet, and for how many looks. */
+  readonly #ungreeted = new Map<Connection, number>()
+
+  constructor(isPrivate: boolean) {
+    this.#isPrivate = isPrivate
+  }
+
+  open(events: GateEvents): void {
+    this.#events = events
+  }
+
+  /** Wraps the protector of a private network, and notes on which connections the other side has begun its handshake. */
+  watched(protector: ConnectionProtector): ConnectionProtector {
+    return {
+      protect: async (raw, options) => {
+        const sealed = await protector.protect(raw, options)
+        this.#begun.add(raw)
+        return sealed
+      },
+    }
+  }
+
+  onConnection(connection: Connection, ofSamePeer: number): void {
+    const peer = connection.remotePeer.toString()
+    if (ofSamePeer > limits.connectionsPerPeer) {
+      this.#events?.onRefused('connections', peer, `at most ${limits.connectionsPerPeer} connections`, 'more')
+      connection.abort(new Error('too many connections'))
+    } else this.#ungreeted.set(connection, 0)
+  }
+
+  onClosed(connection: Connection): void {
+    this.#ungreeted.delete(connection)
+  }
+
+  /** Closes connections whose peers don't say hello. Called regularly. */
+  look(isGreeted: (peer: string) => boolean): void {
+    for (const [connection, looks] of this.#ungreeted) {
+      const peer = connection.remotePeer.toString()
+      if (isGreeted(peer)) this.#ungreeted.delete(connection)
+      else if (looks < limits.helloLooks) this.#ungreeted.set(connection, looks + 1)
+      else {
+        this.#ungreeted.delete(connection)
+        this.#events?.onRefused('hello', peer, 'a hello at once', 'a connection without one')
+        connection.abort(new Error('no hello'))
+      }
+    }
+  }
+
+  #watch(raw: MultiaddrConnection): void {
+    raw.addEventListener('close', (event) => {
+      if (this.#shaken.has(raw)) return
+      const error = 'error' in event && event.error instanceof Error ? event.error : undefined
+      // A peer that only checks whether anybody listens here closes the connection without sending anything.
+      if (error === undefined && !this.#begun.has(raw)) return
+      const got = error?.message ?? 'a connection that was closed at once'
+      const expected = this.#isPrivate ? 'a peer with the secret of this run' : 'a peer without a secret'
+      this.#events?.onRefused('handshake', hostOf(raw), expected, got.slice(0, 300))
+    })
+  }
+}
+
+/** Without the port, which differs each time. */
+function hostOf(raw: MultiaddrConnection): string {
+  return raw.remoteAddr.toString().replace(/\/tcp\/.*$/, '')
+}

@@ -1,0 +1,186 @@
+/** The libp2p node: transport, encryption, gossip, and limits that suit many peers behind one address. */
+
+import { createHash } from 'node:crypto'
+import { type GossipSub, gossipsub } from '@chainsafe/libp2p-gossipsub'
+import type { FastMsgIdFn } from '@chainsafe/libp2p-gossipsub/types'
+import { type Identify, identify } from '@libp2p/identify'
+import type { Libp2p } from '@libp2p/interface'
+import { preSharedKey } from '@libp2p/pnet'
+import { tcp } from '@libp2p/tcp'
+import { createLibp2p, type Libp2pOptions } from 'libp2p'
+import type { AddressBook } from '../discovery/address-book.ts'
+import { allMessages, MeshError } from '../errors.ts'
+import { limits } from '../limits.ts'
+import type { MeshOptions } from '../types.ts'
+import type { Gate } from './connection-gate.ts'
+import { thriftyNoise } from './encryption.ts'
+import { thriftyYamux } from './muxer.ts'
+import { wholePackets } from './packets.ts'
+import { withQuietChannels } from './quiet-channels.ts'
+import { normalizeSecret } from './secret.ts'
+import { inTurns } from './turns.ts'
+
+export type Node = Libp2p<Services>
+type Settings = Libp2pOptions<Services>
+
+interface Services extends Record<string, unknown> {
+  readonly identify: Identify
+  readonly pubsub: GossipSub
+}
+
+const loopback = /^\/ip4\/127\.|^\/ip6\/::1\//
+
+/** The gossip topic of a run. */
+export function topicOf(runId: string): string {
+  return `/paceline/${runId}/1`
+}
+
+/** Starts a node. Throws MeshError if it can't listen at an address, or mustn't without a secret. */
+export async function startNode(options: MeshOptions, gate: Gate, book: AddressBook): Promise<Node> {
+  const listen = listenAddresses(options)
+  const idle = 24 * 60 * 60 * 1000
+  const { secret } = options
+  try {
+    const settings: Settings = {
+      addresses: { listen },
+      transports: [
+        inTurns(
+          wholePackets(
+            tcp({
+              inboundSocketInactivityTimeout: idle,
+              outboundSocketInactivityTimeout: idle,
+              dialOpts: { noDelay: true },
+              listenOpts: { noDelay: true },
+              backlog: 1024,
+            }),
+          ),
+          book,
+        ),
+      ],
+      connectionEncrypters: [thriftyNoise()],
+      streamMuxers: [thriftyYamux()],
+      ...(secret === null
+        ? {}
+        : { connectionProtector: () => gate.watched(preSharedKey({ psk: normalizeSecret(secret) })()) }),
+      connectionGater: gate.gater,
+      connectionManager: {
+        maxConnections: 4096,
+        maxParallelDials: 64,
+        maxDialQueueLength: 4096,
+        inboundConnectionThreshold: Number.POSITIVE_INFINITY,
+        maxIncomingPendingConnections: 1024,
+        dialTimeout: limits.patientDialMs,
+        addressDialTimeout: limits.patientDialMs,
+        inboundUpgradeTimeout: limits.patientDialMs,
+        inboundStreamProtocolNegotiationTimeout: limits.patientDialMs,
+        outboundStreamProtocolNegotiationTimeout: limits.patientDialMs,
+        addressSorter: (a, b) => book.compare(a.multiaddr.toString(), b.multiaddr.toString()),
+        reconnectRetries: 0,
+      },
+      connectionMonitor: { enabled: false },
+      peerDiscovery: await discovery(options),
+      services: {
+        // If it fails, there is never any gossip on that connection.
+        identify: identify({ timeout: limits.patientDialMs }),
+        pubsub: gossipsub({
+          emitSelf: false,
+          allowPublishToZeroTopicPeers: true,
+          // Each peer passes a message on to a few others, not to all.
+          floodPublish: false,
+          D: limits.gossipFanout,
+          Dlo: limits.gossipFanout - 1,
+          Dhi: limits.gossipFanout + 2,
+          Dscore: 1,
+          Dout: 1,
+          // It offers a message once, to one more peer. With the defaults, offers are most of the packets of a large run.
+          Dlazy: 1,
+          gossipFactor: 0,
+          mcacheGossip: 1,
+          fallbackToFloodsub: false,
+          maxInboundDataLength: limits.gossipBytesMax * 2,
+          allowedTopics: [topicOf(options.runId)],
+          decodeRpcLimits: gossipLimits,
+          // Recognises copies by their content, without checking the signature again.
+          fastMsgIdFn: contentId,
+          // "I don't want" messages pay off for large messages only; ours are small.
+          idontwantMinDataSize: limits.gossipBytesMax,
+          // Many peers behind one address are normal here, not an attack.
+          scoreParams: { IPColocationFactorWeight: 0 },
+        }),
+      },
+    }
+    return await withQuietChannels(() => createLibp2p(settings))
+  } catch (error) {
+    throw listenError(error, listen)
+  }
+}
+
+/** Per packet of gossip. What exceeds these is lost, which gossip may be. */
+const gossipLimits = {
+  maxSubscriptions: 16,
+  maxMessages: 256,
+  maxIhaveMessageIDs: 2048,
+  maxIwantMessageIDs: 2048,
+  maxControlMessages: 64,
+  maxIdontwantMessageIDs: 256,
+  maxPeerInfos: 16,
+}
+
+/** Doesn't cover the signature: only messages with a good one get into the cache. */
+function contentId({ from, seqno, topic, data }: Parameters<FastMsgIdFn>[0]): string {
+  const hash = createHash('sha1').update(topic)
+  for (const part of [from, seqno, data]) {
+    // With the length of each part, so that bytes can't move from one part to the next unnoticed.
+    hash.update(`/${part?.length ?? -1}/`)
+    if (part !== undefined) hash.update(part)
+  }
+  return hash.digest('base64')
+}
+
+/** Multicast DNS, if others can reach this node at all. */
+async function discovery(options: MeshOptions): Promise<ReturnType<typeof import('@libp2p/mdns')['mdns']>[]> {
+  if (!options.mdns || (options.secret === null && !options.insecure)) return []
+  const { mdns } = await import('@libp2p/mdns')
+  const tag = createHash('sha256').update(options.runId).digest('hex').slice(0, 16)
+  return [mdns({ serviceTag: `_pl-${tag}._udp.local`, interval: 10_000 })]
+}
+
+function listenAddresses(options: MeshOptions): string[] {
+  if (options.role === 'client') return []
+  const open = options.secret !== null || options.insecure
+  if (options.listen.length === 0) {
+    return open ? ['/ip4/0.0.0.0/tcp/0', '/ip6/::/tcp/0'] : ['/ip4/127.0.0.1/tcp/0']
+  }
+  const exposed = options.listen.find((address) => !loopback.test(address))
+  if (!open && exposed !== undefined) {
+    throw new MeshError(
+      'MESH_NOT_PRIVATE',
+      `Cannot listen on ${exposed} without a secret: anybody who reaches it could take part. ` +
+        'Use --secret-file (made with "paceline keygen"), or --insecure if you trust this network',
+    )
+  }
+  return [...options.listen]
+}
+
+function listenError(error: unknown, listen: readonly string[]): MeshError {
+  if (error instanceof MeshError) return error
+  const text = allMessages(error)
+  const where = listen.join(', ')
+  if (text.includes('EADDRINUSE')) {
+    return new MeshError(
+      'MESH_PORT_IN_USE',
+      `Cannot listen on ${where}: the port is in use; choose another with --listen`,
+      error,
+    )
+  }
+  if (text.includes('EADDRNOTAVAIL')) {
+    return new MeshError(
+      'MESH_LISTEN',
+      `Cannot listen on ${where}: this host does not have that address; use 0.0.0.0:PORT to listen on all interfaces`,
+      error,
+    )
+  }
+  // Only the system's own message, without the library's additions.
+  const [said = text] = /listen E[A-Z]+: .*?(?= at |;|$)/.exec(text) ?? []
+  return new MeshError('MESH_LISTEN', `Cannot listen on ${where} (${said}): choose another with --listen`, error)
+}

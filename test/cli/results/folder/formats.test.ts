@@ -1,0 +1,175 @@
+/**
+ * Result folders and key files of all formats open in every release. The samples in formats/ never change. Format 1: the
+ * quickstart, and a run under `majority` in which agent-3 was killed while it read. Format 2: failed operations, a fio job
+ * with two sections, and a command that reports results. Format 3: two runs that miss their expectation, and a checkpoint.
+ */
+
+import { execFile } from 'node:child_process'
+import { chmod, cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { deflateSync, inflateSync } from 'node:zlib'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import {
+  compareRuns,
+  type RunSummary,
+  readResults,
+  readSummary,
+  rebuildResults,
+  renderTable,
+  reportOf,
+} from '../../../../src/cli/mod.ts'
+import { readSecret } from '../../../../src/cli/session/mesh-options.ts'
+
+const samples = fileURLToPath(new URL('../../formats/', import.meta.url))
+const main = fileURLToPath(new URL('../../../../src/cli/main.ts', import.meta.url))
+
+let folder: string
+beforeEach(async () => {
+  folder = await mkdtemp(path.join(tmpdir(), 'paceline-formats-'))
+  await cp(samples, folder, { recursive: true })
+})
+afterEach(async () => {
+  await rm(folder, { recursive: true })
+})
+
+async function paceline(...args: readonly string[]): Promise<string> {
+  const { stdout } = await promisify(execFile)(process.execPath, [main, ...args], { cwd: folder })
+  return stdout
+}
+
+/** What no release may show differently: whose work the results contain, and every number. */
+function figuresOf({ run, plan, status, agents, stages }: RunSummary) {
+  const figures = stages.map(({ name, members, counted, missing, excluded, seconds, ops, agents: each }) => {
+    const byAgent = each.map((agent) => ({ name: agent.name, seconds: agent.seconds, ops: agent.ops }))
+    return { name, members, counted, missing, excluded, seconds, ops, byAgent }
+  })
+  return { run, plan, status, agents, figures }
+}
+
+async function original(name: string): Promise<RunSummary> {
+  return JSON.parse(await readFile(path.join(samples, name, 'summary.json'), 'utf8'))
+}
+
+/** Adds a key to every object, also in the packed result of a report. */
+function withLaterKeys(json: string): string {
+  const extended = JSON.parse(json, (key, value) => {
+    if (key !== 'result') return value?.constructor === Object ? { ...value, later: [1] } : value
+    return deflateSync(withLaterKeys(inflateSync(Buffer.from(value, 'base64')).toString())).toString('base64')
+  })
+  return JSON.stringify(extended)
+}
+
+const TWO = ['agent-1', 'agent-2']
+const THREE = [...TWO, 'agent-3']
+const USUAL = ['preflight', 'prepare', 'read', 'mixed', 'cleanup']
+const WITH_FIO = ['check', 'fill', 'mixed', 'fio-layout', 'fio', 'command', 'clean']
+const WITH_RUNS = ['fill', 'mixed-run-1', 'mixed-run-2', 'save-1', 'save-read-1', 'clean']
+
+describe.each([
+  { name: '1/quickstart', with: 'read', gets: 57_994, errors: 0, agents: THREE, rows: 28, stages: USUAL },
+  { name: '1/majority', with: 'read', gets: 50_792, errors: 0, agents: TWO, rows: 18, stages: USUAL },
+  { name: '2/mixed', with: 'mixed', gets: 115_131, errors: 1172, agents: TWO, rows: 16, stages: WITH_FIO },
+  { name: '3/answers', with: 'mixed-run-1', gets: 375, errors: 25, agents: TWO, rows: 16, stages: WITH_RUNS },
+])('the sample $name', ({ name, with: measured, gets, errors, agents, rows, stages }) => {
+  it('has the same results in "paceline report"', async () => {
+    const summary: RunSummary = JSON.parse(await paceline('report', name, '--json'))
+    expect(figuresOf(summary)).toEqual(figuresOf(await original(name)))
+    const stage = summary.stages.find((one) => one.name === measured)
+    expect(stage?.counted).toEqual(agents)
+    expect(stage?.ops[0]).toMatchObject({ op: 'get', count: gets, errors })
+    expect(await readFile(path.join(folder, name, 'report.html'), 'utf8')).toContain(`${summary.run} plan 1`)
+  })
+
+  it('has the same results if only decisions, reports and the plan are left', async () => {
+    const dir = path.join(folder, name)
+    const files = (await readdir(dir, { recursive: true, withFileTypes: true })).filter((entry) => entry.isFile())
+    for (const { name: file, parentPath } of files) {
+      if (!/_report\.json$|^decisions|^plan/.test(file)) await rm(path.join(parentPath, file))
+    }
+    const { figures } = figuresOf(JSON.parse(await paceline('report', name, '--json')))
+    expect(figures).toEqual(figuresOf(await original(name)).figures)
+  })
+
+  it('has the same results with keys that this version does not know', async () => {
+    const dir = path.join(folder, name)
+    const before = await readResults(dir)
+    for (const file of await readdir(dir, { recursive: true })) {
+      if (!/\.jsonl?$/.test(file)) continue
+      const text = await readFile(path.join(dir, file), 'utf8')
+      const extended = file.endsWith('.json') ? withLaterKeys(text) : text.replace(/.+/g, withLaterKeys)
+      await writeFile(path.join(dir, file), extended)
+    }
+    expect(await readResults(dir)).toEqual(before)
+    await rm(path.join(dir, 'summary.json'))
+    expect(figuresOf(await rebuildResults(dir)).figures).toEqual(figuresOf(before.summary).figures)
+  })
+
+  it('can be read with the exports of the package', async () => {
+    const dir = path.join(folder, name)
+    expect(figuresOf(await readSummary(dir))).toEqual(figuresOf(await original(name)))
+    const results = await readResults(dir)
+    expect(results.decisions).toHaveLength(stages.length + 1)
+    expect(results.perf).toHaveLength(rows)
+    const ofGets = results.perf.filter(({ stage }) => stage === measured).reduce((sum, { get }) => sum + get.ops, 0)
+    expect(ofGets).toBe(gets)
+    expect(reportOf(results, { madeBy: 'a test' }).stages.map((stage) => stage.name)).toEqual(stages)
+    expect(renderTable(results.summary)).toContain(` ${gets.toLocaleString('en-US')} `)
+  })
+})
+
+it('"paceline report --compare" compares the samples', async () => {
+  const { rows } = JSON.parse(await paceline('report', '--compare', '1/quickstart', '1/majority', '--json'))
+  const reads = rows.filter((row: { readonly stage: string }) => row.stage === 'read')
+  expect(reads.map(({ measure, base, other }: Record<string, unknown>) => [measure, base, other])).toEqual([
+    ['ops/s', expect.closeTo(11_551, 0), expect.closeTo(12_574, 0)],
+    ['MiB/s', expect.closeTo(722, 0), expect.closeTo(196, 0)],
+    ['p50 us', expect.closeTo(11, 0), expect.closeTo(7.4, 0)],
+    ['p99 us', expect.closeTo(34, 0), expect.closeTo(28, 0)],
+    ['errors', 0, 0],
+  ])
+})
+
+it.each([
+  ['1/quickstart', 'doubtful', ['read execute ops', 'mixed execute ops']],
+  ['1/majority', 'doubtful', ['read execute ops', 'mixed execute ops']],
+  ['2/mixed', 'doubtful', ['mixed execute ops', 'fio fio ops', 'command custom ops']],
+  ['3/answers', 'not_met', ['mixed execute ops', 'save checkpoint checkpoint']],
+])('the sample %s has the verdict %s, and an answer for each measured stage', async (name, verdict, answers) => {
+  const summary = await readSummary(path.join(folder, name))
+  expect(summary.verdict).toBe(verdict)
+  expect(summary.answers.map(({ name, type, metrics }) => `${name} ${type} ${metrics[0]?.name}`)).toEqual(answers)
+  for (const { notes, diagnostics } of summary.stages) expect(diagnostics.length).toBeGreaterThanOrEqual(notes.length)
+})
+
+it('a folder of format 3 has its answers without a plan that this version can parse', async () => {
+  const dir = path.join(folder, '3/answers')
+  const before = await readSummary(dir)
+  await writeFile(path.join(dir, 'plan.yaml'), 'a_later_key: true')
+  await rm(path.join(dir, 'summary.json'))
+  const { answers, verdict } = await rebuildResults(dir)
+  expect(verdict).toBe('not_met')
+  expect(answers.map(({ metrics }) => metrics[0])).toEqual(before.answers.map(({ metrics }) => metrics[0]))
+})
+
+it("a comparison says if only one run has fio's completion latencies", async () => {
+  const older = await readSummary(path.join(folder, '2/mixed'))
+  const warningsWith = (other: RunSummary) =>
+    compareRuns(older, other).warnings.filter((text) => text.includes('(clat)'))
+  expect(warningsWith(structuredClone(older))).toEqual([])
+  // The releases with total latencies are those that know expectations.
+  const written = await original('2/mixed')
+  const stages = written.stages.map((stage) => ({ ...stage, expectations: [] }))
+  await writeFile(path.join(folder, '2/mixed/summary.json'), JSON.stringify({ ...written, stages }))
+  expect(warningsWith(await readSummary(path.join(folder, '2/mixed')))).toEqual([expect.stringMatching(/^A /)])
+})
+
+it('the key file is accepted', async () => {
+  const file = path.join(folder, '1/private.key')
+  await chmod(file, 0o600)
+  const secret = await readSecret(file)
+  const text = await readFile(path.join(samples, '1/private.key'), 'utf8')
+  expect(Buffer.from(secret ?? []).toString()).toBe(text.trim())
+})

@@ -1,0 +1,185 @@
+/** The validation notices agents with another storage, and other runs that use the same objects. */
+
+import { mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { Locks } from '../../../src/io/engine/locks.ts'
+import { runnerOf } from '../../../src/io/kinds/table.ts'
+import { resolveContainment, type SharingMode, type StageWork } from '../../../src/io/mod.ts'
+import { agentOf, allowing, cleanup, execute, objectSet, onCleanup, op, prepare, tempFolder } from '../helpers.ts'
+import { keysBelow, startStorage } from '../stores/s3-servers.ts'
+
+let folder: string
+beforeEach(() => {
+  folder = tempFolder()
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
+})
+afterEach(() => vi.useRealTimers())
+
+const AGENTS = ['a', 'b', 'c']
+
+/** What the validation of an agent does in a storage, which is the folder `storage`. */
+function claim(
+  agentIndex: number,
+  run = 'own',
+  { storage = 'one', sharing = 'concurrent' as SharingMode, isAlone = false } = {},
+) {
+  const base = `file://${folder}/${storage}/data/`
+  const works = [prepare([objectSet(base)], { sharing }), execute([op('get', `${base}*`)], { sharing })]
+  mkdirSync(`${folder}/${storage}/data`, { recursive: true })
+  const locks = new Locks(runnerOf)
+  onCleanup(() => locks.close())
+  const signal = new AbortController().signal
+  const made = locks.make(
+    { works, isAlone },
+    agentOf(AGENTS, agentIndex, { run }),
+    { containment: allowing(folder), endpoint: null },
+    signal,
+  )
+  made.catch(() => {})
+  return { made, locks }
+}
+
+/** Lets time pass until all have ended, or for `ms`. The clock only moves while all of them sleep. */
+async function pass(all: readonly { readonly made: Promise<void> }[], ms = Number.POSITIVE_INFINITY): Promise<void> {
+  let open = all.length
+  for (const { made } of all) void made.catch(() => {}).then(() => open--)
+  for (let left = ms; open > 0 && left > 0; await nextTurn()) {
+    if (vi.getTimerCount() < open) continue
+    vi.advanceTimersByTime(500)
+    left -= 500
+  }
+}
+
+const ended = (...all: readonly { readonly made: Promise<void> }[]): Promise<void> => pass(all)
+
+const files = () => readdirSync(`${folder}/one/data`)
+const mark = () => `${folder}/one/data/.paceline-in-use`
+const leave = (run: string) => {
+  mkdirSync(`${folder}/one/data`, { recursive: true })
+  writeFileSync(mark(), run)
+}
+
+it('agents that share a storage find each other, whoever comes first, and leave no file', async () => {
+  const second = claim(1)
+  await pass([second], 3000)
+  const first = claim(0)
+  await ended(first, second)
+  await Promise.all([first.made, second.made])
+  expect(files()).toHaveLength(3)
+  await Promise.all([first.locks.close(), second.locks.close()])
+  expect(files()).toEqual([])
+})
+
+it('an agent with another storage says which line the plan needs', async () => {
+  const second = claim(1, 'own', { storage: 'another' })
+  await ended(second, claim(0))
+  await expect(second.made).rejects.toMatchObject({ code: 'NOT_SHARED' })
+  await expect(second.made).rejects.toThrow('add "distributed: { shared_filesystem: false }" to the plan')
+})
+
+it('agents continue if the first one is lost', async () => {
+  const others = [claim(1), claim(2)]
+  await ended(...others)
+  await Promise.all(others.map(({ made }) => made))
+})
+
+it('agents with objects of their own need no common storage', async () => {
+  const options = { sharing: 'isolated' } as const
+  vi.useRealTimers()
+  await claim(0, 'own', options).made
+  await claim(1, 'own', { ...options, storage: 'another' }).made
+})
+
+it('a best effort locks its objects without waiting for other agents', async () => {
+  const first = claim(0, 'own', { isAlone: true })
+  await ended(first)
+  await first.made
+  expect(files()).toEqual(['.paceline-in-use'])
+})
+
+it('a run that is under way keeps its objects', async () => {
+  leave('earlier')
+  const later = claim(0)
+  await pass([later], 1000)
+  utimesSync(mark(), 1, 1)
+  await ended(later)
+  await expect(later.made).rejects.toMatchObject({
+    code: 'IN_USE',
+    message: expect.stringContaining('Run earlier is using'),
+  })
+  expect(readFileSync(mark(), 'utf8')).toBe('earlier')
+})
+
+it('a run that was killed is replaced', async () => {
+  leave('killed')
+  const all = [claim(0), claim(1)]
+  await ended(...all)
+  await Promise.all(all.map(({ made }) => made))
+  expect(readFileSync(mark(), 'utf8')).toBe('own')
+})
+
+it('a run shows that it is alive', async () => {
+  vi.useRealTimers()
+  await Promise.all([claim(0, 'first').made, claim(1, 'first').made])
+  await expect(claim(0, 'second').made).rejects.toMatchObject({ code: 'IN_USE' })
+})
+
+it('the next agent takes over the files of a lost one, and leaves none', async () => {
+  vi.useRealTimers()
+  const [lost, heir] = [claim(0), claim(1)]
+  await Promise.all([lost.made, heir.made])
+  await heir.locks.inherit(agentOf(['b'], 0, { run: 'own', heirOf: ['a'] }))
+  expect(readFileSync(mark(), 'utf8')).toBe('own')
+  await heir.locks.close()
+  expect(files()).toEqual([])
+})
+
+describe.each(['files', 'object storage'])('on %s', (kind) => {
+  const { signal } = new AbortController()
+
+  async function start() {
+    vi.useRealTimers()
+    const bucket = kind === 'files' ? null : await startStorage()
+    const base = bucket?.base ?? `file://${folder}/`
+    const access = { containment: resolveContainment([base], false), endpoint: null }
+    const sets = [objectSet(base)]
+    const open = (): Locks => {
+      const locks = new Locks(runnerOf)
+      onCleanup(() => locks.close())
+      return locks
+    }
+    const lock = async (run: string, works: StageWork[] = [prepare(sets)], agents = ['a'], at = 0): Promise<Locks> => {
+      const locks = open()
+      await locks.make({ works }, agentOf(agents, at, { run }), access, signal)
+      return locks
+    }
+    const clean = async (run: string): Promise<void> => {
+      const locks = open()
+      await (await locks.guard(cleanup(sets), agentOf(['x'], 0, { run }), access))(signal)
+      await locks.close()
+    }
+    return { base, sets, lock, clean, names: async () => (bucket === null ? readdirSync(folder) : keysBelow(bucket)) }
+  }
+
+  it('no other run prepares or deletes the objects until the first one has ended', async () => {
+    const { sets, lock, clean, names } = await start()
+    const first = await lock('first')
+    const others = await Promise.allSettled([lock('second'), lock('third', [cleanup(sets)]), clean('fourth')])
+    expect(others).toMatchObject(Array(3).fill({ reason: { code: 'IN_USE' } }))
+    await first.close()
+    expect(await names()).toEqual([])
+    await lock('second')
+  })
+
+  it('the cleanup of a killed run removes the lock files of all its agents', async () => {
+    const { base, sets, lock, clean, names } = await start()
+    const works = [prepare(sets), execute([op('get', `${base}*`)])]
+    // They must not renew their lock.
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+    await Promise.all([0, 1].map((at) => lock('killed', works, ['a', 'b'], at)))
+    expect(await names()).toHaveLength(kind === 'files' ? 3 : 1)
+    await clean('killed')
+    expect(await names()).toEqual([])
+  })
+})

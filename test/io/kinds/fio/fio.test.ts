@@ -1,0 +1,354 @@
+/** fio stages with the real fio. */
+
+import {
+  chmodSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statfsSync,
+  writeFileSync,
+} from 'node:fs'
+import path from 'node:path'
+import { describe, expect, it } from 'vitest'
+import type { Engine, FioWork, RunOptions, StageResult } from '../../../../src/io/mod.ts'
+import { jobGroups, mergeStats, now, resolveContainment, summarize } from '../../../../src/io/mod.ts'
+import {
+  allowing,
+  cleanup,
+  context,
+  isRoot,
+  mountSmall,
+  onCleanup,
+  runStage,
+  startEngine,
+  tempFolder,
+} from '../../helpers.ts'
+import { hasFio } from './fio-program.ts'
+
+const TWO_JOBS = `[read4k]
+rw=randread
+bs=4k
+size=4m
+numjobs=2
+[mixed]
+rw=randrw
+bs=8k
+size=4m
+fsync=10
+ioengine=libaio
+`
+
+/** What the options of the examples are here. */
+const SMALL: Readonly<Record<string, string>> = { size: 'size=1m', runtime: 'runtime=1', ramp_time: '', direct: '' }
+
+/** Where submission takes long, as with buffered libaio, only fio's total latency contains it. */
+const LATENCY = 'lat_ns'
+
+async function runPhase(
+  engine: Engine,
+  phase: FioWork['phase'],
+  job: string,
+  options: Partial<RunOptions> = {},
+  env: FioWork['env'] = {},
+): Promise<StageResult> {
+  const stage = await engine.arm({ type: 'fio', phase, job, env }, context())
+  return await stage.run({ startAt: now(), signal: new AbortController().signal, ...options })
+}
+
+/** Every group of a job, one after another. Resolves to the results of the measured stages. */
+async function runWhole(engine: Engine, job: string, env: FioWork['env'] = {}): Promise<StageResult[]> {
+  const results: StageResult[] = []
+  for (const group of jobGroups(job)) {
+    expect(await runPhase(engine, 'layout', group.job, {}, env)).toMatchObject({ status: 'ok', reason: '' })
+    const result = await runPhase(engine, 'run', group.job, {}, env)
+    expect(result).toMatchObject({ status: 'ok', reason: '' })
+    results.push(result)
+  }
+  return results
+}
+
+/** A PATH on which `fio` is this shell script. `$FIO` in it is the real one. */
+function pathWith(script: string): string {
+  const folder = tempFolder()
+  const file = path.join(folder, 'fio')
+  writeFileSync(file, `#!/bin/sh\nFIO="$(PATH="\${PATH#*:}" command -v fio)"\n${script}\n`)
+  chmodSync(file, 0o755)
+  return `${folder}:${process.env.PATH}`
+}
+
+describe.skipIf(!hasFio)('a fio job', () => {
+  const allowed = () => {
+    const folder = tempFolder()
+    return { folder, containment: { ...allowing(folder), allowExec: true } }
+  }
+
+  it('does no I/O before the start, and has exactly the results that fio reports', async () => {
+    const { folder, containment } = allowed()
+    const engine = startEngine(containment)
+    const laidOut = await runPhase(engine, 'layout', TWO_JOBS)
+    expect(laidOut).toMatchObject({ status: 'ok', objects: { created: 3 } })
+    expect(readdirSync(folder).sort()).toEqual(['mixed.0.0', 'read4k.0.0', 'read4k.1.0'])
+    const result = await runPhase(engine, 'run', TWO_JOBS)
+    expect(result).toMatchObject({ status: 'ok', exitCode: 0 })
+    const fio = JSON.parse(result.fioJson ?? '')
+    for (const job of fio.jobs) {
+      for (const op of ['read', 'write'] as const) {
+        const stats = result.stats.find((one) => one.job === job.jobname && one.op === op)
+        const { total_ios, io_bytes, runtime, [LATENCY]: latency } = job[op]
+        if (total_ios === 0) {
+          expect(stats).toBeUndefined()
+          continue
+        }
+        if (stats === undefined) throw new Error(`no figures of ${op} in ${job.jobname}`)
+        const figures = summarize(stats, runtime / 1000)
+        expect(figures).toMatchObject({ count: total_ios, bytes: io_bytes, errors: 0 })
+        expect(figures.minUs).toBe(latency.min / 1000)
+        expect(figures.maxUs).toBe(latency.max / 1000)
+        expect(figures.meanUs).toBeCloseTo(latency.mean / 1000, 3)
+        const pairs = { '50.000000': figures.p50Us, '99.000000': figures.p99Us, '99.900000': figures.p999Us }
+        for (const [percent, us] of Object.entries(pairs)) {
+          const own = latency.percentile[percent] / 1000
+          expect(Math.abs(us - own) / own).toBeLessThan(0.002)
+        }
+      }
+    }
+    const syncs = fio.jobs.find(({ jobname }: { jobname: string }) => jobname === 'mixed').sync.lat_ns.N
+    expect(result.stats.find(({ op }) => op === 'sync')?.count).toBe(syncs)
+    const all = mergeStats([result.stats])
+    expect(all.reduce((sum, { count }) => sum + count, 0)).toBe(2 * 1024 + 512 + syncs)
+    const cleaned = await (await engine.arm(cleanup([]), context())).run({
+      startAt: now(),
+      signal: new AbortController().signal,
+    })
+    expect(cleaned).toMatchObject({ status: 'ok', objects: { deleted: 3 } })
+    expect(readdirSync(folder)).toEqual([])
+  })
+
+  it('keeps its results when it is cancelled, and ends within a second', async () => {
+    const { containment } = allowed()
+    const engine = startEngine(containment)
+    const job = '[a]\nrw=randread\nsize=1m\ntime_based\nruntime=1h\n'
+    expect((await runPhase(engine, 'layout', job)).status).toBe('ok')
+    const cancel = new AbortController()
+    const result = await runPhase(engine, 'run', job, { signal: cancel.signal, onProgress: () => cancel.abort() })
+    expect(result).toMatchObject({ status: 'failed', code: 'CANCELLED' })
+    expect(result.stats[0]?.count).toBeGreaterThan(0)
+    expect(result.perf.length).toBeGreaterThan(0)
+  })
+
+  it('that has created its files but never starts ends with its plan', async () => {
+    const { containment } = allowed()
+    const engine = startEngine(containment)
+    const before = fioProcesses()
+    expect((await runPhase(engine, 'layout', '[a]\nrw=read\nsize=1m\n')).status).toBe('ok')
+    expect(fioProcesses().length).toBe(before.length + 1)
+    await engine.close()
+    expect(fioProcesses()).toEqual(before)
+  })
+
+  it('that fio refuses fails with the message of fio', async () => {
+    const { containment } = allowed()
+    const result = await runPhase(startEngine(containment), 'layout', '[a]\nrw=read\nsise=1m\n')
+    expect(result).toMatchObject({ status: 'failed', code: 'COMMAND_FAILED' })
+    expect(result.reason).toContain('Bad option <sise=1m>')
+  })
+
+  it.each([
+    ['size=', '[shared]\nfilename_format=data-$filenum\nfilesize=1m\nnrfiles=2\nnumjobs=3\n'],
+    // fio reports no error code for this one.
+    ['valid offset=', '[good]\nsize=1m\n[bad]\nfilename=small\noffset=1m\n'],
+  ])('of which a thread ends before the start fails at once, with the message of fio: %s', async (message, job) => {
+    const { folder, containment } = allowed()
+    writeFileSync(path.join(folder, 'small'), 'x')
+    const result = await runPhase(startEngine(containment), 'layout', job)
+    expect(result).toMatchObject({ status: 'failed', code: 'COMMAND_FAILED' })
+    expect(result.reason).toContain(`you need to specify ${message}`)
+  })
+
+  it('may have sections with any name, and leaves nothing after a cleanup', async () => {
+    const { folder, containment } = allowed()
+    const engine = startEngine(containment)
+    const job = `[global]
+name=all
+size=1m
+ioengine=libaio
+userspace_reap
+[read (4k) $(touch here)]
+rw=randread
+[seq/4k/read]
+ioengine=psync
+nr_files=3
+[late]
+startdelay=200ms,300ms
+rw=write
+[after]
+stonewall
+wait_for=late
+`
+    const [first, second] = await runWhole(engine, job)
+    const jobsIn = (result: StageResult | undefined) => result?.stats.map((one) => one.job)
+    expect([jobsIn(first), jobsIn(second)]).toEqual([['read (4k) $(touch here)', 'seq/4k/read', 'late'], ['after']])
+    expect((first?.endedAt ?? 0) - (first?.startedAt ?? 0)).toBeGreaterThan(200)
+    const stage = await engine.arm(cleanup([]), context())
+    await stage.run({ startAt: now(), signal: new AbortController().signal })
+    expect(readdirSync(folder)).toEqual([])
+  })
+
+  it('uses the files that its filename_format names, also without a directory', async () => {
+    const { folder, containment } = allowed()
+    const other = path.join(folder, 'other')
+    await runWhole(startEngine(containment), `[a]\nsize=1m\nfilename_format=${other}/data$jobnum\n`)
+    expect(readdirSync(other)).toEqual(['data0'])
+  })
+
+  it('marks the samples of its ramp time as warm-up', async () => {
+    const { containment } = allowed()
+    const job = '[a]\nrw=randrw\nsize=1m\nrate_iops=200\nfsync=8\nramp_time=1500ms\nruntime=1500ms\ntime_based\n'
+    const [result] = await runWhole(startEngine(containment), job)
+    const perf = result?.perf ?? []
+    expect(perf.findIndex(({ warm }) => !warm)).toBeGreaterThan(0)
+    const measured = perf.filter(({ warm }) => !warm).reduce((sum, { ops }) => sum + ops, 0)
+    expect(measured).toBeGreaterThan(0)
+    expect(measured).toBeLessThanOrEqual(mergeStats([result?.stats ?? []]).reduce((sum, { count }) => sum + count, 0))
+  })
+
+  it('is observed while a section waits for its delay, and ends with the first section if it says so', async () => {
+    const { containment } = allowed()
+    const job = `[global]
+size=1m
+time_based
+exitall
+[a]
+runtime=3
+[b]
+startdelay=2
+runtime=1h
+`
+    const [result] = await runWhole(startEngine(containment), job)
+    expect(result?.stats.map((one) => one.job)).toEqual(['a', 'b'])
+    expect(result?.perf.filter(({ second }) => second < 2).length).toBeGreaterThan(0)
+  })
+
+  it('fails if the output of fio has no figures that are understood', async () => {
+    const { containment } = allowed()
+    const engine = startEngine(containment)
+    const env = { PATH: pathWith(`"$FIO" "$@" | sed 's/"N"/"n"/'`) }
+    const job = '[a]\nrw=read\nsize=1m\n'
+    expect(await runPhase(engine, 'layout', job, {}, env)).toMatchObject({ reason: '' })
+    const result = await runPhase(engine, 'run', job, {}, env)
+    expect(result).toMatchObject({ status: 'failed', code: 'COMMAND_FAILED' })
+    expect(result.reason).toContain('without results that Paceline can read')
+  })
+
+  const examples = path.resolve(import.meta.dirname ?? 'test/io/kinds/fio', '../../../../examples/fio')
+
+  it.each(readdirSync(examples))('from examples/fio/%s runs', async (name) => {
+    const text = readFileSync(path.join(examples, name), 'utf8')
+    expect(text).toContain(`paceline run examples/fio/${name} `)
+    const small = text.replace(/^(size|runtime|ramp_time|direct)=\S+/gm, (_, option: string) => SMALL[option] ?? '')
+    const results = await runWhole(startEngine(allowed().containment), small, { QD: '4' })
+    expect(results.every(({ stats }) => stats.length > 0)).toBe(true)
+  })
+
+  describe('is checked before any host starts:', () => {
+    const check = async (
+      job: string | readonly string[],
+      containment = allowed().containment,
+      env: FioWork['env'] = {},
+    ): Promise<StageResult> => {
+      const jobs = [job].flat().map((text) => ({ type: 'fio', phase: 'layout', job: text, env }) as const)
+      const work = { type: 'validation', targets: [], bytesNeeded: 0, commands: [], jobs } as const
+      const stage = await startEngine(containment).arm(work, context())
+      return await stage.run({ startAt: now(), signal: new AbortController().signal })
+    }
+
+    it('a good job passes and names the version of fio', async () => {
+      const result = await check('[a]\nrw=read\nsize=1m\n')
+      expect(result.reason).toBe('')
+      expect(result.output).toMatch(/^fio-\d/)
+    })
+
+    it.each([
+      ['an unknown option', 'sise=1m', 'BAD_JOB', 'Bad option <sise=1m>'],
+      ['a path that is not allowed', 'directory=/etc', 'NOT_ALLOWED', '--allow file:///etc'],
+      ['a variable that is not set', 'bs=${SIZE}', 'BAD_JOB', '${SIZE} in the fio job is not set'],
+      ['a folder in place of a file', 'filename=.', 'BAD_JOB', 'is a folder, so fio job a cannot use it'],
+      ['a missing device', 'filename=/dev/paceline-none', 'NOT_REACHABLE', 'does not exist on this host'],
+      ['too little space', 'size=4000t', 'NO_SPACE', 'free some space'],
+      ['a contradiction', 'rate=1m\nrate_iops=100', 'BAD_JOB', 'rate and rate_iops are mutually exclusive'],
+      ['a job that waits for nothing', 'wait_for=b', 'BAD_JOB', 'waitee job b unknown'],
+    ])('%s is reported', async (_, option, code, reason) => {
+      const containment = option.startsWith('filename=/dev')
+        ? resolveContainment(['file:///dev/'], true)
+        : allowed().containment
+      const result = await check(`[a]\nrw=read\n${option}\n`, containment)
+      expect(result).toMatchObject({ status: 'failed', code })
+      expect(result.reason).toContain(reason)
+      expect(existsSync('/dev/paceline-none')).toBe(false)
+    })
+
+    it.skipIf(!existsSync('/dev/shm'))('files in /dev/shm need space and are cleaned up, unlike devices', async () => {
+      const folder = mkdtempSync('/dev/shm/paceline-')
+      onCleanup(() => rmSync(folder, { recursive: true }))
+      const containment = { ...allowing(folder), allowExec: true }
+      expect(await check('[a]\nsize=4000t\n', containment)).toMatchObject({ code: 'NO_SPACE' })
+      expect(await check('[a]\nsize=64k\n', containment)).toMatchObject({ reason: '' })
+      const engine = startEngine(containment)
+      await runWhole(engine, '[a]\nsize=64k\n')
+      expect(await runStage(engine, cleanup([]))).toMatchObject({ objects: { deleted: 1 } })
+    })
+
+    it('a problem that several groups have is reported once', async () => {
+      const { reason } = await check(['[a]\nsise=1m\n', '[b]\nsise=1m\n'])
+      expect(reason.split('Bad option')).toHaveLength(2)
+    })
+
+    it('a version of fio without numbers of latencies is refused', async () => {
+      const env = { PATH: pathWith('echo fio-3.17') }
+      const result = await check('[a]\nsize=1m\n', allowed().containment, env)
+      expect(result.reason).toBe('fio-3.17 on this host is too old: install fio 3.18 or later')
+    })
+
+    it('metadata engines have latencies, and the results name the storage', async () => {
+      const { folder, containment } = allowed()
+      const job = `[a]\ndirectory=${folder}\nioengine=filecreate\nfallocate=none\nnrfiles=20\nfilesize=4k\nopenfiles=1\n`
+      const [result] = await runWhole(startEngine(containment), job)
+      const { clat_ns } = JSON.parse(result?.fioJson ?? '').jobs[0].read
+      expect(clat_ns.min).toBeGreaterThan(0)
+      expect(result?.stats).toMatchObject([{ count: 20, minNs: clat_ns.min, maxNs: clat_ns.max }])
+      expect(result?.traffic).toBeUndefined()
+      expect(result?.storage).toMatchObject([{ uri: `file://${folder}/`, fileSystem: expect.stringMatching(/\w/) }])
+    })
+
+    it('files that sections share need their space once', async () => {
+      const { folder, containment } = allowed()
+      const { bavail, bsize } = statfsSync(folder)
+      const size = `size=${Math.floor(bavail * bsize * 0.6)}`
+      expect(await check(`[global]\nfilename=x\n${size}\n[a]\n[b]\n`, containment)).toMatchObject({ reason: '' })
+      expect(await check(`[global]\n${size}\n[a]\n[b]\n`, containment)).toMatchObject({ code: 'NO_SPACE' })
+    })
+
+    it.skipIf(!isRoot)('files on several disks need the space of their own disk', async () => {
+      const [one, two] = [mountSmall(32e6), mountSmall(32e6)]
+      const containment = { ...allowing(one, two), allowExec: true }
+      expect(await check(`[a]\nfilename=${one}/x:${two}/x\nsize=40m\n`, containment)).toMatchObject({ reason: '' })
+      const jobs = `[a]\ndirectory=${one}:${two}\nsize=20m\n`
+      expect(await check(`${jobs}numjobs=2\n`, containment)).toMatchObject({ reason: '' })
+      expect(await check(`${jobs}numjobs=3\n`, containment)).toMatchObject({ code: 'NO_SPACE' })
+    })
+
+    it('a node that may not run commands refuses the job', async () => {
+      const result = await check('[a]\nrw=read\nsize=1m\n', allowing(tempFolder()))
+      expect(result).toMatchObject({ status: 'failed', code: 'NOT_ALLOWED' })
+      expect(result.reason).toContain('--allow-exec')
+    })
+  })
+})
+
+/** The fio processes that this process started. */
+function fioProcesses(): string[] {
+  const children = readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8').trim().split(' ')
+  return children.filter((pid) => pid !== '' && readFileSync(`/proc/${pid}/comm`, 'utf8').trim() === 'fio')
+}

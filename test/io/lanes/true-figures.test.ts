@@ -1,0 +1,127 @@
+/** Compares results with the real state: contents of folders, sizes of devices, and counted calls. */
+
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, readdirSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import { describe, expect, it } from 'vitest'
+import {
+  allowing,
+  countOf,
+  isRoot,
+  MANY_LANES,
+  mountSmall,
+  objectSet,
+  onCleanup,
+  onFiles,
+  op,
+  operations,
+  prepare,
+  runStage,
+  startEngine,
+  tempFolder,
+} from '../helpers.ts'
+
+const MIB = 2 ** 20
+
+/** Creates a disk of `bytes` from a file, with sectors of `sectorBytes`. Returns its device node. */
+function startDisk(bytes: number, sectorBytes: number): string {
+  const image = `${tempFolder()}/image`
+  writeFileSync(image, '')
+  truncateSync(image, bytes)
+  const args = ['--find', '--show', '--sector-size', `${sectorBytes}`, image]
+  const device = execFileSync('losetup', args, { encoding: 'utf8' }).trim()
+  onCleanup(() => execFileSync('losetup', ['--detach', device]))
+  return device
+}
+
+const LANES = [['own threads', 2] as const, ['shared threads', MANY_LANES] as const]
+
+describe.each(LANES)('lanes on %s', (_name, concurrency) => {
+  it.skipIf(!isRoot)(
+    'leave no object behind when a put fails, so the next stage reads only whole ones (needs root)',
+    async () => {
+      const size = { kind: 'fixed', bytes: MIB / 4 } as const
+      const { folder, base, engine } = onFiles('file', mountSmall(4 * MIB))
+      const puts = await runStage(engine, operations([op('put', base, { size })], 60, { concurrency }))
+      const { count, errors } = countOf(puts, 'put')
+      const left = readdirSync(`${folder}/data`)
+      expect([count + errors, errors > 0, left.length]).toEqual([60, true, count])
+      expect(new Set(left.map((name) => statSync(`${folder}/data/${name}`).size))).toEqual(new Set([size.bytes]))
+      const gets = await runStage(engine, operations([op('get', `${base}*`)], 40, { concurrency }))
+      expect(countOf(gets, 'get')).toEqual({ count: 40, bytes: 40 * size.bytes, errors: 0 })
+    },
+  )
+
+  it('count a range of an empty file as an error', async () => {
+    const { folder, base, engine } = onFiles()
+    mkdirSync(`${folder}/data`)
+    writeFileSync(`${folder}/data/empty`, '')
+    const gets = operations([op('get', `${base}*`, { rangeBytes: 4096 })], 20, { concurrency })
+    const ran = await runStage(engine, gets)
+    expect(countOf(ran, 'get')).toEqual({ count: 0, bytes: 0, errors: 20 })
+    expect(ran.errorSamples[0]?.message).toContain('is empty')
+  })
+
+  it.skipIf(!isRoot)('read all of a disk, and never write to it (needs root)', async () => {
+    const device = startDisk(3 * MIB, 512)
+    for (const scheme of ['file', 'direct']) {
+      const engine = startEngine(allowing('/dev'))
+      const uri = `${scheme}://${device}`
+      const ranges = await runStage(engine, operations([op('get', uri, { rangeBytes: 4096 })], 50, { concurrency }))
+      expect(countOf(ranges, 'get')).toEqual({ count: 50, bytes: 50 * 4096, errors: 0 })
+      const whole = await runStage(engine, operations([op('get', uri)], 5, { concurrency }))
+      expect(countOf(whole, 'get')).toEqual({ count: 5, bytes: 5 * 3 * MIB, errors: 0 })
+    }
+    const folder = tempFolder()
+    mkdirSync(`${folder}/data`)
+    const [major = '', minor = ''] = execFileSync('stat', ['-c', '%Hr %Lr', device], { encoding: 'utf8' }).split(' ')
+    execFileSync('mknod', [`${folder}/data/prepared-00000000.dat`, 'b', major, minor.trim()])
+    const { base, engine } = onFiles('file', folder)
+    const made = await runStage(engine, prepare([objectSet(base, { count: 1 })], { concurrency }))
+    expect(made).toMatchObject({ status: 'failed', code: 'NOT_ALLOWED' })
+    expect(made.reason).toContain('is not a regular file')
+  })
+})
+
+describe.skipIf(!isRoot)('direct I/O on a disk with sectors of 4 KiB (needs root)', () => {
+  function mountDisk(): string {
+    const [device, folder] = [startDisk(16 * MIB, 4096), tempFolder()]
+    execFileSync('mkfs.ext4', ['-q', '-O', '^has_journal', device])
+    execFileSync('mount', [device, folder])
+    onCleanup(() => execFileSync('umount', [folder]))
+    return folder
+  }
+
+  it('refuses a plan with ranges that do not fit, and names the alignment', async () => {
+    const { base, engine } = onFiles('direct', mountDisk())
+    const targets = [{ uri: base, writes: true, ranges: [512, 4096, 6000] }]
+    const checked = await runStage(engine, { type: 'validation', targets, bytesNeeded: 0, commands: [] })
+    expect(checked).toMatchObject({ status: 'failed', code: 'BAD_WORK' })
+    expect(checked.reason).toContain('multiples of 4096 bytes: range_size 512, 6000 does not fit')
+    const blocks = await runStage(engine, {
+      type: 'validation',
+      targets: [{ uri: base, writes: true, blocks: [512, 4096] }],
+      bytesNeeded: 0,
+      commands: [],
+    })
+    expect(blocks.reason).toContain('multiples of 4096 bytes: block_size 512 does not fit')
+    const fitting = [{ uri: base, writes: true, ranges: [4096, 8192] }]
+    const fine = await runStage(engine, { type: 'validation', targets: fitting, bytesNeeded: 0, commands: [] })
+    expect(fine).toMatchObject({ status: 'ok', reason: '' })
+  })
+
+  it.each(LANES)('reads objects of any size, and tells what is wrong with a range (%s)', async (_name, concurrency) => {
+    const { base, engine } = onFiles('direct', mountDisk())
+    const set = objectSet(base, { count: 10, size: { kind: 'fixed', bytes: 5000 } })
+    const known = { prepared: [set], verify: true, concurrency }
+    expect((await runStage(engine, prepare([set], { concurrency }))).status).toBe('ok')
+    for (const more of [known, { concurrency }]) {
+      const ran = await runStage(engine, operations([op('get', `${base}*`)], 50, more))
+      expect(countOf(ran, 'get')).toEqual({ count: 50, bytes: 50 * 5000, errors: 0 })
+    }
+    const ranges = await runStage(engine, operations([op('get', `${base}*`, { rangeBytes: 1000 })], 200, known))
+    const { count, bytes, errors } = countOf(ranges, 'get')
+    // One of the five ranges of each object begins at byte 0.
+    expect([count + errors, bytes, errors > count]).toEqual([200, count * 1000, true])
+    expect(ranges.errorSamples[0]?.message).toContain('direct I/O needs multiples of 4096 bytes here')
+  })
+})

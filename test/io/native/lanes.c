@@ -1,0 +1,509 @@
+// Tests lanes without JavaScript, so that sanitizers see everything. test/io/native/native-lanes.test.ts builds this program and runs it in an
+// empty folder. The linker replaces some functions by those below: transfers are cut short, or fail for a moment.
+#define _GNU_SOURCE
+#include "contents.h"
+#include "threads.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <math.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+enum { LANES = 64, ROWS = 16, BUFFER = 64 << 10, HANGS_AT = 12345, SLOW_AT = 15 * BUFFER, SLOW_MS = 20, FORM = 1 | 2048 << 16 };
+static const double ENDLESS = (double)((int64_t)1 << 40);
+
+#define CHECK(what) \
+  if (!(what)) { \
+    fprintf(stderr, "%s:%d: this isn't true: %s\n", __FILE__, __LINE__, #what); \
+    _exit(1); \
+  }
+
+static int folder, silent_pipe[2];
+static _Atomic uint32_t transfers;
+static _Atomic bool hangs;
+
+ssize_t __real_pread(int fd, void *into, size_t length, off_t offset);
+ssize_t __real_pwrite(int fd, const void *from, size_t length, off_t offset);
+double __real_end_block(Files *io, Row *r, int64_t got);
+long __real_syscall(long number, ...);
+
+static bool refuses_ring;
+
+ssize_t __wrap_pread(int fd, void *into, size_t length, off_t offset);
+ssize_t __wrap_pwrite(int fd, const void *from, size_t length, off_t offset);
+
+/** Most containers don't permit io_uring. Reads more arguments than some calls have. */
+__attribute__((no_sanitize_address)) long __wrap_syscall(long number, ...) {
+  long a[6];
+  va_list rest;
+  va_start(rest, number);
+  for (int i = 0; i < 6; i++) a[i] = va_arg(rest, long);
+  va_end(rest);
+  if (number == SYS_pread64) return __wrap_pread(a[0], (void *)a[1], a[2], a[3]);
+  if (number == SYS_pwrite64) return __wrap_pwrite(a[0], (void *)a[1], a[2], a[3]);
+  // The thread sanitizer must see these, or it takes a file for an earlier one with the same number.
+  if (number == SYS_openat) return openat(a[0], (char *)a[1], a[2], a[3]);
+  if (number == SYS_close) return close(a[0]);
+  if (number != SYS_io_uring_setup || !refuses_ring) return __real_syscall(number, a[0], a[1], a[2], a[3], a[4], a[5]);
+  errno = EPERM;
+  return -1;
+}
+
+/** How much of a transfer happens; if 0, it fails with `errno`. Direct I/O needs whole pages. */
+static size_t part_of(size_t length) {
+  uint32_t n = atomic_fetch_add(&transfers, 1);
+  errno = n % 2 ? EINTR : EAGAIN;
+  if (n % 7 == 3) return 0;
+  size_t half = length / 2 / PAGE * PAGE;
+  return n % 3 == 1 && half > 0 ? half : length;
+}
+
+ssize_t __wrap_pread(int fd, void *into, size_t length, off_t offset) {
+  if (offset == HANGS_AT) {
+    atomic_store(&hangs, true);
+    return read(silent_pipe[0], into, 1);
+  }
+  size_t part = part_of(length);
+  if (offset <= SLOW_AT && SLOW_AT < offset + (off_t)part) usleep(SLOW_MS * 1000);
+  return part > 0 ? __real_pread(fd, into, part, offset) : -1;
+}
+
+ssize_t __wrap_pwrite(int fd, const void *from, size_t length, off_t offset) {
+  size_t part = part_of(length);
+  return part > 0 ? __real_pwrite(fd, from, part, offset) : -1;
+}
+
+/** Gets what the first call has transferred, also through io_uring. */
+double __wrap_end_block(Files *io, Row *r, int64_t got) {
+  size_t part = got > 0 ? part_of(got) : 0;
+  return __real_end_block(io, r, got <= 0 ? got : part > 0 ? (int64_t)part : -errno);
+}
+
+typedef struct { Thread *threads[LANES]; Lane *queues[LANES]; uint32_t thread_count, lane_count, seen; } Group;
+
+static Group open_with(uint32_t threads, uint32_t lanes_each, Load *load) {
+  Group g = {.thread_count = threads};
+  Sizes sizes = {.rows = ROWS, .files = 4, .buffer_bytes = BUFFER + PAGE, .origin = now_ns() - 1e9};
+  for (uint32_t i = 0; i < threads; i++) {
+    g.threads[i] = open_thread(lanes_each, sizes, load, g.lane_count);
+    CHECK(g.threads[i]);
+    for (uint32_t n = 0; n < lanes_each; n++) g.queues[g.lane_count++] = g.threads[i]->lanes[n];
+  }
+  for (uint32_t n = 0; n < g.lane_count; n++) g.queues[n]->marks->deadline = INFINITY, g.queues[n]->marks->start = 1;
+  return g;
+}
+
+static Group open_group(uint32_t threads, uint32_t lanes_each) { return open_with(threads, lanes_each, 0); }
+
+static bool has_ring(void) {
+  Thread *thread = open_thread(2, (Sizes){.rows = ROWS, .files = 1, .buffer_bytes = BUFFER}, 0, 0);
+  if (thread) close_thread(thread);
+  CHECK(thread || errno == ENOSYS);
+  return thread;
+}
+
+static void close_group(Group *g) {
+  for (uint32_t i = 0; i < g->thread_count; i++) close_thread(g->threads[i]);
+}
+
+static void turn(Group *g) { g->seen = take_turns(g->threads, g->thread_count, g->seen, 10); }
+
+static Row row(enum Kind kind, double size, int flags) {
+  return (Row){.kind = kind, .size = size, .flags = flags, .folder = folder,
+    .name = 1, .place = 2, .form = FORM};
+}
+
+static Row range(double offset, double length, int flags) {
+  Row r = row(RANGE, ENDLESS, flags);
+  r.offset = offset, r.length = length;
+  return r;
+}
+
+static Row *put_at(Lane *q, uint32_t slot, Row r, const char *name) {
+  snprintf(q->names[slot], NAME, "%s", name);
+  q->rows[slot] = r;
+  return &q->rows[slot];
+}
+
+static Row *add(Lane *q, Row r, const char *name) {
+  uint32_t head = atomic_load(&q->marks->head);
+  Row *added = put_at(q, head & q->mask, r, name);
+  atomic_store(&q->marks->head, head + 1);
+  return added;
+}
+
+static void resume(Lane *q, enum Halt how) { atomic_store(&q->marks->halt, how); }
+static uint32_t done(Lane *q) { return atomic_load(&q->marks->tail); }
+
+/** Waits until `count` rows have ended since the beginning. */
+static void await_done(Group *g, Lane *q, uint32_t count) { while (done(q) < count) turn(g); }
+
+static void finish(Group *g, Lane *q) {
+  resume(q, RUNS);
+  await_done(g, q, atomic_load(&q->marks->head));
+}
+
+static double result_of(Group *g, Lane *q, Row r, const char *name) {
+  Row *added = add(q, r, name);
+  finish(g, q);
+  return added->result;
+}
+
+/** Performs the extra row of a lane that has halted. */
+static Row *repeat(Group *g, Lane *q, Row r, const char *name) {
+  Row *extra = put_at(q, ROWS, r, name);
+  resume(q, AGAIN);
+  while (atomic_load(&q->marks->halt) != HALTED) turn(g);
+  return extra;
+}
+
+static bool exists(const char *name) { return faccessat(folder, name, F_OK, 0) == 0; }
+
+static void make_large(const char *name) {
+  int fd = openat(folder, name, O_CREAT | O_WRONLY, 0600);
+  CHECK(fd >= 0 && ftruncate(fd, ENDLESS) == 0 && close(fd) == 0);
+}
+
+/** Each lane writes, reads and removes files of its own. */
+static void test_files(int direct) {
+  static const double sizes[] = {0, 1, 4095, 4096, 100000, 300001};
+  Group g = open_group(LANES, 1);
+  for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
+    double size = sizes[i];
+    Row *first[LANES];
+    for (int n = 0; n < LANES; n++) {
+      Lane *q = g.queues[n];
+      char name[NAME];
+      snprintf(name, sizeof name, "file-%d", n);
+      // Each round has eight rows, so they are side by side.
+      first[n] = add(q, row(PUT, size, direct | (n % 8 == 0 ? SYNC : 0)), name);
+      add(q, row(PUT, size, direct | KEEP), name);
+      add(q, row(STAT, 0, 0), name);
+      add(q, row(GET, size, direct | VERIFY), name);
+      add(q, row(GET, -1, direct | VERIFY), name);
+      Row part = row(RANGE, -1, direct | VERIFY);
+      part.length = 4096, part.pick = n / (double)LANES;
+      add(q, size > 0 ? part : row(STAT, 0, 0), name);
+      add(q, row(REMOVE, 0, 0), name);
+      add(q, row(NOTHING, size, 0), name);
+      resume(q, RUNS);
+    }
+    for (int n = 0; n < LANES; n++) {
+      finish(&g, g.queues[n]);
+      const double results[] = {size, KEPT, size, size, size, size < 4096 ? size : 4096, 0, 0};
+      for (int k = 0; k < 8; k++) CHECK(first[n][k].result == results[k]);
+    }
+  }
+  CHECK(result_of(&g, g.queues[0], row(LIST, 0, 0), "") == 0);
+  close_group(&g);
+}
+
+/** A load with one part of 50 files called item-00 to item-49, and one entry for each kind. */
+typedef struct {
+  Load load;
+  Entry entries[3];
+  Part part;
+  Base base;
+  Seat seats[LANES];
+  Progress progress[LANES][3];
+  Int form, root;
+  char prefix[8], nothing[1], slash[2], here[3];
+} Example;
+
+enum { FILES = 50, BLOCKS = 8 };
+#define PLACE(field) ((At)offsetof(Example, field))
+
+static Example *new_load(uint32_t lanes, int direct, Int ops_max, Int entry_count, const Entry *entries) {
+  Example *x = calloc(1, sizeof *x);
+  *x = (Example){
+    .load = {.owners = 1, .entries = PLACE(entries), .entry_count = entry_count, .parts = PLACE(part), .seats = PLACE(seats), .lanes = lanes,
+      .allowed = PLACE(root), .allowed_count = 1, .ops_max = ops_max, .endpoints = 1, .held_folders = 2, .slow_ms = INFINITY},
+    .part = {.bases = PLACE(base), .base_count = 1, .suffix = PLACE(nothing), .digits = 2, .padding = '0', .size = BLOCKS * PAGE,
+      .forms = PLACE(form), .form_count = 1, .turns = FILES, .step = 1, .count = FILES, .end = FILES, .run = 1, .foreign = 1, .shuffle = -1},
+    .base = {PLACE(here), PLACE(here), PLACE(prefix), direct, 0},
+    .form = FORM, .root = PLACE(slash), .prefix = "item-", .slash = "/", .here = "./"};
+  for (Int i = 0; i < entry_count; i++) {
+    Entry *e = memcpy(&x->entries[i], &entries[i], sizeof(Entry));
+    e->part_count = 1, e->turns = FILES, e->batch = 4, e->least = -1, e->tag = PLACE(prefix);
+  }
+  for (uint32_t n = 0; n < lanes; n++) {
+    x->seats[n] = (Seat){.seed = n, .progress = PLACE(progress) + n * sizeof x->progress[0]};
+    for (int i = 0; i < 3; i++) x->progress[n][i] = (Progress){.weight = 1, .first = n, .step = lanes};
+  }
+  return x;
+}
+
+typedef struct { double counted, bytes, in_histograms, told; } Outcome;
+
+/** Runs a load to its end, and collects its counters meanwhile. Rows that the lanes tell of must have the result `failure`. */
+static Outcome run_load(Example *x, uint32_t lanes_each, double failure) {
+  static double news[2 * COUNTERS];
+  static Increases increases;
+  Group g = open_with(x->load.lanes / lanes_each, lanes_each, &x->load);
+  leave_load(&x->load);
+  Outcome o = {0};
+  for (uint32_t n = 0; n < g.lane_count; n++) resume(g.queues[n], RUNS);
+  for (bool is_loading = true; is_loading; turn(&g)) {
+    is_loading = false;
+    for (uint32_t n = 0; n < g.lane_count; n++) {
+      Lane *q = g.queues[n];
+      is_loading |= atomic_load(&q->marks->loading);
+      for (double *at = news, *end = news + collect_sums(&q->tallies, news); at < end; at += SUMS) {
+        o.counted += at[1], o.bytes += at[2];
+        collect_counters(&q->tallies, at[0], &increases);
+      }
+      for (uint32_t i = 0, length = take_increases(&increases, news); i < length; i += 2) o.in_histograms += news[i + 1];
+      for (uint32_t heard; (heard = atomic_load(&q->marks->heard)) != atomic_load(&q->marks->told); o.told++) {
+        CHECK(q->rows[heard & q->mask].result == failure);
+        atomic_store(&q->marks->heard, heard + 1);
+        if (failure < 0) resume(q, RUNS);
+      }
+    }
+  }
+  close_group(&g);
+  CHECK(o.counted == o.in_histograms);
+  return o;
+}
+
+static void test_loads(int direct, uint32_t lanes_each) {
+  enum { ALL = 8, OPS = 2000 };
+  Entry put = {.kind = PUT, .flags = HOLLOW, .order = ONCE, .shuffle = 7};
+  Outcome o = run_load(new_load(ALL, direct, -1, 1, &put), 1, 0);
+  CHECK(o.counted == FILES && o.bytes == 0 && o.told == 0 && exists("item-00") && exists("item-49"));
+
+  Example *x = new_load(ALL, direct, -1, 1, &(Entry){.kind = WRITE, .order = STRETCH, .is_epoch = 1, .block = PAGE, .shuffle = 3});
+  x->part.blocks = BLOCKS, x->part.turns = FILES * BLOCKS;
+  for (int n = 0; n < ALL; n++) x->progress[n][0].count = FILES * BLOCKS / ALL;
+  o = run_load(x, lanes_each, 0);
+  CHECK(o.counted == FILES * BLOCKS && o.bytes == o.counted * PAGE && o.told == 0);
+
+  // Reads find the right contents only if the epoch has written every block.
+  Entry mix[] = {{.kind = RANGE, .flags = VERIFY, .block = PAGE}, {.kind = WRITE, .block = PAGE}, {.kind = GET, .flags = VERIFY, .limit = 2}};
+  o = run_load(new_load(ALL, direct, OPS, lanes_each > 1 ? 2 : 3, mix), lanes_each, 0);
+  CHECK(o.counted == OPS && o.told == 0);
+
+  // With an operation log, JavaScript hears of every row, and the lanes wait for it.
+  x = new_load(ALL, direct, OPS, 1, mix);
+  x->load.tells_all = 1;
+  o = run_load(x, lanes_each, PAGE);
+  CHECK(o.counted == 0 && o.told == OPS);
+
+  x = new_load(1, 0, 10, 1, &(Entry){.kind = RENAME, .order = STRETCH, .shuffle = -1});
+  x->progress[0][0].count = 3, x->seats[0].interval = 0.1, x->seats[0].arrivals = EXPONENTIAL;
+  o = run_load(x, 1, 0);
+  CHECK(o.counted + o.told == 10 && exists("item-00") && exists("item-01") && exists("item-02"));
+
+  CHECK(unlinkat(folder, "item-17", 0) == 0);
+  o = run_load(new_load(ALL, 0, -1, 1, &(Entry){.kind = REMOVE, .order = ONCE, .shuffle = -1}), 1, -ENOENT);
+  CHECK(o.counted == FILES - 1 && o.told == 1 && !exists("item-49"));
+}
+
+/** Blocks of one file may come through different paths. A wrong bit is still found, wherever it is. */
+static void test_two_writers(uint32_t filled) {
+  enum { SIZE = 3 * PAGE, FROM = 1001, TO = 5003 };
+  static char data[SIZE], other[SIZE];
+  Contents c = {1, 2, 1, filled};
+  fill_pages(data, c, 0, 3);
+  fill_pages(other, (Contents){1, 77, 1, filled}, 0, 3);
+  memcpy(data + FROM, other + FROM, TO - FROM);
+  CHECK(find_wrong(data, SIZE, 0, c) == -1 && find_wrong(data + FROM, 100, FROM, c) == -1);
+  for (int at = 0; at < SIZE; at += 101) {
+    data[at] ^= 1;
+    CHECK(find_wrong(data, SIZE, 0, c) >= 0);
+    data[at] ^= 1;
+  }
+  fill_pages(data + PAGE, (Contents){9, 2, 1, filled}, 1, 1);
+  CHECK(find_wrong(data, SIZE, 0, c) >= 0);
+}
+
+static void test_damage(void) {
+  Group g = open_group(1, 1);
+  Lane *q = g.queues[0];
+  CHECK(result_of(&g, q, row(PUT, 200000, 0), "damaged") == 200000);
+  int fd = openat(folder, "damaged", O_RDWR);
+  CHECK(__real_pwrite(fd, "?", 1, 123456) == 1);
+  CHECK(result_of(&g, q, row(GET, 200000, VERIFY), "damaged") == CORRUPT && q->rows[1].detail == 123456);
+  CHECK(ftruncate(fd, 100000) == 0 && close(fd) == 0);
+  CHECK(result_of(&g, q, row(GET, 200000, VERIFY), "damaged") == TRUNCATED && q->rows[2].detail == 100000);
+  CHECK(linkat(folder, "damaged", folder, "hard link", 0) == 0 && symlinkat("damaged", folder, "symbolic link") == 0);
+  CHECK(result_of(&g, q, row(PUT, 5, 0), "hard link") == OTHER_LINKS);
+  CHECK(result_of(&g, q, row(GET, -1, 0), "symbolic link") == -ELOOP);
+  CHECK(result_of(&g, q, row(STAT, 0, 0), "damaged") == 100000);
+  const char *names[] = {"damaged", "hard link", "symbolic link"};
+  for (int i = 0; i < 3; i++) CHECK(result_of(&g, q, row(REMOVE, 0, 0), names[i]) == 0);
+  close_group(&g);
+}
+
+/** After a failure, a lane waits until it is told to repeat the row or to go on, and when. */
+static void test_failures(Group g, Row bad, Row good) {
+  Lane *q = g.queues[0];
+  Row *failed = add(q, bad, "missing"), *next = add(q, good, "there");
+  resume(q, RUNS);
+  await_done(&g, q, 1);
+  CHECK(failed->result == -ENOENT && atomic_load(&q->marks->halt) == HALTED);
+  for (int i = 0; i < 3; i++) turn(&g);
+  CHECK(done(q) == 1);
+  q->marks->resume = clock_of(q) + 20;
+  Row *again = repeat(&g, q, bad, "missing");
+  CHECK(again->result == -ENOENT && again->begun >= q->marks->resume);
+  bad.start = clock_of(q) + 20;
+  again = repeat(&g, q, bad, "missing");
+  CHECK(again->result == -ENOENT && again->begun >= bad.start);
+  CHECK(repeat(&g, q, good, "there")->result == 4096 && done(q) == 1);
+  finish(&g, q);
+  CHECK(next->result == 4096);
+  // A stop ends the longest pause.
+  q->marks->resume = clock_of(q) + 1e9;
+  next = add(q, good, "there");
+  resume(q, RUNS);
+  turn(&g);
+  atomic_store(&q->marks->stop, 1);
+  finish(&g, q);
+  CHECK(next->result == NOT_DONE);
+  close_group(&g);
+}
+
+/** Rows are written while others are performed. `r` must give 4096. */
+static void test_stream(Group g, Row r) {
+  enum { ALL = 300 };
+  uint32_t seen[LANES] = {0}, left = g.lane_count * ALL;
+  double last[LANES] = {0};
+  for (uint32_t n = 0; n < g.lane_count; n++) resume(g.queues[n], RUNS);
+  for (; left > 0; turn(&g)) {
+    for (uint32_t n = 0; n < g.lane_count; n++) {
+      Lane *q = g.queues[n];
+      for (uint32_t to = done(q); seen[n] != to; seen[n]++, left--) {
+        const Row *ended = &q->rows[seen[n] & q->mask];
+        CHECK(ended->result == 4096 && ended->begun >= last[n] && ended->ended >= ended->begun);
+        last[n] = ended->ended;
+      }
+      while (atomic_load(&q->marks->head) < ALL && atomic_load(&q->marks->head) - seen[n] < ROWS) add(q, r, "there");
+    }
+  }
+  close_group(&g);
+}
+
+/** Rows with a start time wait for it. After the deadline, none begins. */
+static void test_pace(void) {
+  enum { ON_TIME = 5, ALL = 10 };
+  Group g = open_group(LANES, 1);
+  double from = clock_of(g.queues[0]) + 20, deadline = from + 10 * ON_TIME - 5;
+  for (int n = 0; n < LANES; n++) {
+    g.queues[n]->marks->start = from, g.queues[n]->marks->deadline = deadline;
+    for (int i = 0; i < ALL; i++) {
+      Row paced = row(NOTHING, 4096, 0);
+      paced.start = from + 10 * i, paced.length = 7;
+      add(g.queues[n], paced, "");
+    }
+    resume(g.queues[n], RUNS);
+  }
+  for (int n = 0; n < LANES; n++) {
+    finish(&g, g.queues[n]);
+    for (int i = 0; i < ALL; i++) {
+      const Row *r = &g.queues[n]->rows[i];
+      // A busy machine may be late.
+      CHECK(r->result == NOT_DONE || (i < ON_TIME && r->result == 7 && r->begun >= r->start && r->begun < deadline));
+    }
+  }
+  close_group(&g);
+}
+
+/** A stop ends long transfers. Nothing is left of an incomplete file. */
+static void test_stop(enum Kind kind) {
+  Group g = open_group(LANES, 1);
+  uint32_t from = atomic_load(&transfers), cancelled = 0;
+  for (int n = 0; n < LANES; n++) {
+    char name[NAME] = "large";
+    if (kind == PUT) snprintf(name, sizeof name, "stopped-%d", n);
+    add(g.queues[n], row(kind, ENDLESS, 0), name);
+    add(g.queues[n], row(PUT, 1, 0), "never");
+    resume(g.queues[n], RUNS);
+  }
+  while (atomic_load(&transfers) - from < 10 * LANES) turn(&g);
+  for (int n = 0; n < LANES; n++) atomic_store(&g.queues[n]->marks->stop, 1);
+  for (int n = 0; n < LANES; n++) {
+    await_done(&g, g.queues[n], 1);
+    finish(&g, g.queues[n]);
+    const Row *rows = g.queues[n]->rows;
+    CHECK(rows[0].result == CANCELLED || rows[0].result == NOT_DONE);
+    CHECK(rows[1].result == NOT_DONE);
+    cancelled += rows[0].result == CANCELLED;
+  }
+  CHECK(cancelled > 0 && !exists("never") && !exists("stopped-0") && !exists("stopped-63"));
+  close_group(&g);
+}
+
+/** Lanes that share a thread read ranges, each its own. */
+static void test_ring(int direct) {
+  enum { EACH = 16 };
+  Group g = open_group(2, EACH);
+  // Not all lanes need to have something to do.
+  CHECK(result_of(&g, g.queues[1], range(0, 4096, direct), "there") == 4096);
+  // A long row takes several reads, which all count.
+  Row *slow = add(g.queues[0], range(SLOW_AT - BUFFER, 2 * BUFFER, direct | VERIFY), "there");
+  Row *next = add(g.queues[0], range(0, 4096, direct), "there");
+  finish(&g, g.queues[0]);
+  CHECK(slow->result == 2 * BUFFER && slow->ended - slow->begun >= SLOW_MS && next->begun >= slow->ended);
+  for (int round = 0; round < 10; round++) {
+    Row *rows[2 * EACH][8];
+    for (uint32_t n = 0; n < g.lane_count; n++) {
+      for (int i = 0; i < 8; i++) rows[n][i] = add(g.queues[n], range(4096 * ((7 * n + i + round) % 60), 4096 << i % 4, direct | VERIFY), "there");
+      resume(g.queues[n], RUNS);
+    }
+    for (uint32_t n = 0; n < g.lane_count; n++) {
+      finish(&g, g.queues[n]);
+      for (int i = 0; i < 8; i++) CHECK(rows[n][i]->result == 4096 << i % 4 && (i == 0 || rows[n][i]->begun >= rows[n][i - 1]->ended));
+    }
+  }
+  close_group(&g);
+}
+
+/** A lane that hangs in the kernel is given up. The process must still end. */
+static void test_hang(void) {
+  Group g = open_group(1, 1);
+  add(g.queues[0], range(HANGS_AT, 1, 0), "there");
+  resume(g.queues[0], RUNS);
+  while (!atomic_load(&hangs)) turn(&g);
+  close_group(&g);
+}
+
+int main(void) {
+  folder = open(".", O_RDONLY | O_DIRECTORY);
+  CHECK(folder >= 0 && pipe(silent_pipe) == 0);
+  for (uint32_t i = 0; i < PAGE / 4; i++) base_page[i] = (i + 1) * 2654435761u;
+  int fd = open("there", O_CREAT | O_RDWR | O_DIRECT, 0600), direct = fd >= 0 ? DIRECT : 0;
+  if (!direct) puts("This file system has no direct I/O.");
+  close(fd);
+  unlink("there");
+
+  test_files(0);
+  test_files(direct);
+  test_loads(0, 1);
+  test_loads(direct, has_ring() ? 4 : 1);
+  test_damage();
+  test_two_writers(PAGE);
+  test_two_writers(PAGE / 2);
+  test_pace();
+  test_stop(PUT);
+  make_large("large");
+  test_stop(GET);
+
+  Group g = open_group(1, 1);
+  CHECK(result_of(&g, g.queues[0], row(PUT, 1 << 20, 0), "there") == 1 << 20);
+  close_group(&g);
+  test_failures(open_group(1, 1), row(GET, -1, 0), range(0, 4096, VERIFY));
+  test_stream(open_group(LANES, 1), range(8192, 4096, VERIFY));
+  if (has_ring()) {
+    test_ring(direct);
+    test_stream(open_group(4, LANES / 4), range(8192, 4096, direct));
+    test_failures(open_group(1, 2), range(0, 4096, direct), range(0, 4096, direct | VERIFY));
+  } else puts("This system doesn't permit io_uring.");
+  refuses_ring = true;
+  CHECK(!has_ring());
+  test_hang();
+  return 0;
+}

@@ -1,0 +1,90 @@
+import { describe, expect, it } from 'vitest'
+import { type Activity, PauseDetector } from '../../../src/io/shared/results/pauses.ts'
+
+type Step = Partial<Pick<Activity, 'succeeded' | 'failed' | 'waiting' | 'bytes'>> | 'suspended'
+
+/** Reads the counters every 100 ms. `step` says what has happened in the interval that ends at `ms`. */
+function watch(untilMs: number, step: (ms: number) => Step): PauseDetector {
+  const detector = new PauseDetector(5000, 100)
+  const sums = { succeeded: 0, failed: 0, bytes: 0 }
+  let oldestAt = 0
+  for (let ms = 100; ms <= untilMs; ms += 100) {
+    const now = step(ms)
+    if (now === 'suspended') continue
+    const { succeeded = 0, failed = 0, waiting = 0, bytes = succeeded * 4096 } = now
+    Object.assign(sums, {
+      succeeded: sums.succeeded + succeeded,
+      failed: sums.failed + failed,
+      bytes: sums.bytes + bytes,
+    })
+    if (waiting === 0) oldestAt = 0
+    else if (succeeded > 0 || oldestAt === 0) oldestAt = 5000 + ms - 50
+    detector.read(5000 + ms, [{ op: 'put', ...sums, waiting, oldestAt }])
+  }
+  return detector
+}
+
+const busy = { succeeded: 100, waiting: 4 }
+const between = (ms: number, from: number, until: number): boolean => ms > from && ms <= until
+
+describe('a pause', () => {
+  it('is a time in which operations hang', () => {
+    const pauses = watch(8000, (ms) => (between(ms, 2000, 5000) ? { waiting: 4 } : busy)).pauses()
+    expect(pauses).toEqual([{ op: 'put', fromMs: 1950, ms: 3100 }])
+  })
+
+  it('is a time in which operations fail, even if only one is tried each second', () => {
+    const step = (ms: number): Step =>
+      ms % 1000 !== 0 ? {} : between(ms, 3000, 7000) ? { failed: 1 } : { succeeded: 1 }
+    expect(watch(9000, step).pauses()).toEqual([{ op: 'put', fromMs: 3950, ms: 3050 }])
+  })
+
+  it('is open if the stage ends first, and shows what waits', () => {
+    const detector = watch(5000, (ms) => (ms > 2000 ? { waiting: 4 } : busy))
+    expect(detector.waiting()).toEqual({ kinds: ['put'], pausedMs: 3050, ops: 4, oldestMs: 3050 })
+    expect(detector.pauses()).toEqual([{ op: 'put', fromMs: 1950, ms: 3050, isOpen: true }])
+  })
+
+  it('leaves out the time in which the agent stood still', () => {
+    const step = (ms: number): Step =>
+      between(ms, 3000, 5000) ? 'suspended' : between(ms, 2000, 6000) ? { waiting: 4 } : busy
+    expect(watch(8000, step).pauses()).toEqual([{ op: 'put', fromMs: 1950, ms: 2100 }])
+  })
+})
+
+describe('it is no pause if', () => {
+  const cases: Record<string, (ms: number) => Step> = {
+    'it is shorter than a second': (ms) => (between(ms, 2000, 2800) ? { waiting: 4 } : busy),
+    'the agent was suspended': (ms) => (between(ms, 2000, 6000) ? 'suspended' : ms === 6100 ? { waiting: 4 } : busy),
+    'all operations take 3 s': (ms) => ({ waiting: 4, succeeded: ms % 3000 === 0 ? 4 : 0 }),
+    'nothing was asked of the storage': (ms) => (between(ms, 2000, 9000) ? {} : busy),
+    'one operation failed long before the next one': (ms) =>
+      ms === 2100 ? { failed: 1 } : ms === 9000 ? { waiting: 1 } : between(ms, 2000, 9000) ? {} : busy,
+    'a much larger object took its time': (ms) =>
+      ms === 4100
+        ? { succeeded: 1, waiting: 1, bytes: 2 ** 30 }
+        : between(ms, 2000, 4000)
+          ? { waiting: 1 }
+          : { ...busy, waiting: 1 },
+  }
+  it.each(Object.entries(cases))('%s', (_, step) => {
+    const detector = watch(12_000, step)
+    expect(detector.pauses()).toEqual([])
+    expect(detector.waiting()).toBeUndefined()
+  })
+})
+
+it.each([
+  ['are failing', 1, [1100, 1900, 2700], 1800],
+  ['hang', 0, [1100, 1200, 1300, 1400, 1500, 1600, 2700], 1800],
+  ['may have gone on', 0, [2700], 0],
+])('is unsure about a time in which the agent mostly stood still, if operations %s', (_, fails, times, unsureMs) => {
+  const detector = new PauseDetector(0, 100)
+  const read = (at: number, succeeded: number, failed: number): void =>
+    detector.read(at, [{ op: 'get', succeeded, failed, bytes: 0, waiting: 1, oldestAt: 0 }])
+  for (let at = 100; at <= 1000; at += 100) read(at, at, 0)
+  for (const at of times) read(at, 1000, fails * at)
+  read(2800, 1100, fails * 2700)
+  expect(detector.pauses()).toEqual([])
+  expect(detector.unsureMs).toBe(unsureMs)
+})

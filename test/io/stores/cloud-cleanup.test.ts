@@ -1,0 +1,234 @@
+/** A cleanup leaves nothing behind that listings hide, or says that it may have. */
+
+import { execFileSync } from 'node:child_process'
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import { text } from 'node:stream/consumers'
+import { CreateMultipartUploadCommand, ListMultipartUploadsCommand } from '@aws-sdk/client-s3'
+import { beforeEach, describe, expect, it } from 'vitest'
+import { putNames } from '../../../src/io/shared/objects/collections.ts'
+import { textOf } from '../../../src/io/stores/http/xml.ts'
+import { openRemote, readSettings } from '../../../src/io/stores/remote.ts'
+import { context, onCleanup } from '../helpers.ts'
+import { CREDENTIALS, sdk, sendError, setEnvironment } from './s3-servers.ts'
+import { AZURE_KEY, doing, hasProgram, hideClouds, listen, startMinio, stepThrough } from './store-servers.ts'
+
+beforeEach(hideClouds)
+
+const PREPARE = { name: 'prepare', type: 'prepare' }
+const CLEANUP = { name: 'cleanup', type: 'cleanup' }
+const prepare = { ensure_objects: [{ base_uri: 'set/', count: 3, size: 1 }] }
+const OWN = 'dir/set/prepared-00000001.dat'
+const FOREIGN = 'dir/set/prepared-00000003.dat'
+
+type Handler = (request: IncomingMessage, url: URL, body: string, response: ServerResponse) => unknown
+
+async function serve(handle: Handler): Promise<string> {
+  const server = createServer(async (request, response) =>
+    handle(request, new URL(request.url ?? '', 'http://x'), await text(request), response),
+  )
+  return `http://127.0.0.1:${await listen(server)}`
+}
+
+interface Entry {
+  readonly name: string
+  readonly id?: string
+  readonly kind: 'current' | 'old' | 'uncommitted' | 'folder'
+}
+
+/** Deletes as Azure and Google do: without an ID, the current version becomes an old one. */
+function without(entries: readonly Entry[], name: string, id: string | null): Entry[] {
+  return entries.flatMap((entry): Entry[] => {
+    if (entry.name !== name) return [entry]
+    if (id !== null) return entry.id === id ? [] : [entry]
+    return entry.id === undefined ? [] : [{ ...entry, kind: 'old' }]
+  })
+}
+
+const versioned = (): Entry[] =>
+  [FOREIGN, OWN].flatMap((name): Entry[] => [
+    { name, id: '1', kind: 'old' },
+    { name, id: '2', kind: 'current' },
+  ])
+
+describe('Azure', () => {
+  async function start(first: Entry[]) {
+    const state = { entries: first }
+    setEnvironment({ AZURE_STORAGE_KEY: AZURE_KEY })
+    const endpoint = await serve(({ method }, { pathname, searchParams: query }, _body, response) => {
+      const name = pathname.slice('/account/container/'.length)
+      if (method === 'POST') return sendError(response, 400, 'FeatureNotSupported')
+      if (method === 'DELETE') {
+        if (state.entries.some((one) => one.name.startsWith(`${name}/`)))
+          return sendError(response, 409, 'DirectoryIsNotEmpty')
+        state.entries = without(state.entries, name, query.get('versionid'))
+        return response.writeHead(202).end()
+      }
+      if (query.get('comp') !== 'list') return sendError(response, 404, 'BlobNotFound')
+      const include = query.get('include') ?? ''
+      const shown = {
+        current: true,
+        folder: true,
+        old: include.includes('versions'),
+        uncommitted: include.includes('uncommitted'),
+      }
+      const blobs = state.entries
+        .filter((one) => shown[one.kind] && one.name.startsWith(query.get('prefix') ?? ''))
+        .map(({ name, id, kind }) => [
+          `<Blob><Name>${name}</Name>`,
+          id === undefined ? '' : `<VersionId>${id}</VersionId>`,
+          kind === 'current' && id !== undefined ? '<IsCurrentVersion>true</IsCurrentVersion>' : '',
+          kind === 'uncommitted' ? '' : '<Last-Modified>today</Last-Modified>',
+          kind === 'folder' ? '<ResourceType>directory</ResourceType></Blob>' : '</Blob>',
+        ])
+      return response.end(`<EnumerationResults>${blobs.flat().join('')}</EnumerationResults>`)
+    })
+    return { state, endpoint }
+  }
+  const target = 'az://account/container/dir/'
+
+  it('deletes the versions of its own blobs, and their uncommitted blocks', async () => {
+    const killed = `dir/${putNames(context(), 'killed').agentTag}1`
+    const { state, endpoint } = await start([...versioned(), { name: killed, kind: 'uncommitted' }])
+    const result = await stepThrough(endpoint, { target, prepare, workload: [{ op: 'put', size: 1 }] }, [CLEANUP])()
+    expect(result).toMatchObject({ status: 'ok', warnings: [] })
+    expect(state.entries).toEqual(versioned().filter(({ name }) => name === FOREIGN))
+  })
+
+  it('removes the folders of a hierarchical namespace, but not those of others', async () => {
+    const folders = ['dir', 'dir/other', 'dir/set', 'dir/set/00', 'dir/set/01']
+    const { state, endpoint } = await start([
+      ...folders.map((name): Entry => ({ name, kind: 'folder' })),
+      { name: 'dir/set/01/prepared-00000001.dat', kind: 'current' },
+    ])
+    const result = await stepThrough(endpoint, { target, prepare: { ...prepare, key_prefix_shards: 2 } }, [CLEANUP])()
+    expect(result).toMatchObject({ status: 'ok', warnings: [] })
+    expect(state.entries.map(({ name }) => name)).toEqual(['dir', 'dir/other'])
+  })
+
+  it('gives a blob in blocks the content type of the plan', async () => {
+    const types: unknown[] = []
+    const endpoint = await serve(({ headers }, { search }, _body, response) => {
+      if (search.includes('blocklist')) types.push(headers['x-ms-blob-content-type'])
+      response.end()
+    })
+    setEnvironment({ AZURE_STORAGE_KEY: AZURE_KEY })
+    const keys = { target, part_size: '4KiB', headers: { 'Content-Type': 'text/plain' } }
+    await stepThrough(endpoint, keys, [doing('put', 1, { op: 'put', size: '9KiB' })])()
+    expect(types).toEqual(['text/plain'])
+  })
+})
+
+describe('Google', () => {
+  const target = 'gs://bucket/dir/'
+
+  it.each(['JSON', 'XML'])('deletes the generations of its own objects through the %s API', async (api) => {
+    let entries = versioned()
+    const endpoint = await serve(({ method, headers }, { pathname, searchParams: query }, _body, response) => {
+      if (method === 'POST') return sendError(response, 400, 'NotImplemented')
+      if (method === 'DELETE') {
+        entries = without(entries, decodeURIComponent(pathname).replace(/^.*?dir/, 'dir'), query.get('generation'))
+        return response.writeHead(204).end()
+      }
+      if (pathname.includes('paceline')) return sendError(response, 404, 'NoSuchKey')
+      if (query.has('versioning')) return response.end('<Status>Enabled</Status>')
+      if (api === 'JSON') {
+        const items = entries.map(({ name, id, kind }) => ({
+          name,
+          generation: id,
+          timeDeleted: kind === 'old' ? 'today' : undefined,
+        }))
+        return response.end(JSON.stringify({ items }))
+      }
+      if (headers['x-amz-interop-list-objects-format'] !== 'enabled') return response.end('<ListBucketResult/>')
+      const versions = entries.map(
+        ({ name, id, kind }) =>
+          `<Version><Key>${name}</Key><VersionId>${id}</VersionId><IsLatest>${kind === 'current'}</IsLatest></Version>`,
+      )
+      return response.end(`<ListVersionsResult>${versions.join('')}</ListVersionsResult>`)
+    })
+    setEnvironment(
+      api === 'JSON' ? { STORAGE_EMULATOR_HOST: endpoint } : { GS_ACCESS_KEY_ID: 'G', GS_SECRET_ACCESS_KEY: 'secret' },
+    )
+    const next = stepThrough(endpoint, { target, prepare }, [doing('versions', 1, { op: 'versions' }), CLEANUP])
+    expect((await next()).errorSamples).toEqual([])
+    expect(await next()).toMatchObject({ status: 'ok', warnings: [] })
+    expect(entries).toEqual(versioned().filter(({ name }) => name === FOREIGN))
+  })
+
+  it('creates buckets without soft delete', async () => {
+    const buckets: unknown[] = []
+    const endpoint = await serve((_request, { pathname }, body, response) => {
+      if (pathname === '/storage/v1/b') buckets.push(JSON.parse(body))
+      response.writeHead(buckets.length === 0 ? 404 : 200).end('{}')
+    })
+    setEnvironment({ STORAGE_EMULATOR_HOST: endpoint })
+    await stepThrough(endpoint, { target, create_bucket: true }, [doing('put', 1, { op: 'put', size: 1 })])()
+    expect(buckets).toMatchObject([{ softDeletePolicy: { retentionDurationSeconds: '0' } }])
+  })
+})
+
+it('a new S3 bucket allows SSE-C if the plan uses it', async () => {
+  const settings: string[] = []
+  const endpoint = await serve(({ method }, { search }, body, response) => {
+    if (search === '?encryption=') settings.push(body)
+    return method === 'GET' ? sendError(response, 404, 'NoSuchBucket') : response.end()
+  })
+  setEnvironment({
+    AWS_ACCESS_KEY_ID: 'A',
+    AWS_SECRET_ACCESS_KEY: 'secret',
+    PACELINE_SSE_C_KEY: Buffer.alloc(32).toString('base64'),
+  })
+  const keys = { target: 's3://bucket/', create_bucket: true, encryption: 'sse-c' }
+  await stepThrough(endpoint, keys, [doing('put', 1, { op: 'put', size: 1 })])()
+  expect(settings).toEqual([expect.stringContaining('<BlockedEncryptionTypes><EncryptionType>NONE<')])
+})
+
+describe.skipIf(!hasProgram('minio') || !hasProgram('curl'))('MinIO', { timeout: 120_000 }, () => {
+  it('leaves no version or upload with the rights that the manual lists, and says so if it lacks them', async () => {
+    const endpoint = await startMinio()
+    const keys = { target: 's3://bench/dir/', prepare }
+    const remote = await openRemote(await readSettings([keys.target], endpoint, { createBucket: 'versioned' }))
+    onCleanup(remote.close)
+    const store = remote.open(keys.target)
+    await store.createBucket(() => {})
+    const client = sdk({ endpoint, bucket: 'bench', base: keys.target })
+    const run = async (onBucket: string[], Condition?: object): Promise<string[]> => {
+      const onObjects = ['PutObject', 'GetObject', 'DeleteObject', 'DeleteObjectVersion', 'AbortMultipartUpload']
+      const allow = (actions: string[], resource: string, more = {}) => ({
+        Effect: 'Allow',
+        Action: actions.map((action) => `s3:${action}`),
+        Resource: [`arn:aws:s3:::${resource}`],
+        ...more,
+      })
+      const Statement = [
+        allow(onObjects, 'bench/dir/*'),
+        allow(['ListBucketMultipartUploads', ...(Condition === undefined ? [] : ['GetBucketVersioning'])], 'bench'),
+        ...(onBucket.length === 0 ? [] : [allow(onBucket, 'bench', { Condition })]),
+      ]
+      const policy = JSON.stringify({ Version: '2012-10-17', Statement })
+      const user = `${CREDENTIALS.accessKeyId}:${CREDENTIALS.secretAccessKey}`
+      const form = ['-d', 'Action=AssumeRole&Version=2011-06-15', '--data-urlencode', `Policy=${policy}`]
+      const role = `${execFileSync('curl', ['-s', '--aws-sigv4', 'aws:amz:us-east-1:sts', '-u', user, ...form, `${endpoint}/`])}`
+      setEnvironment({
+        AWS_ACCESS_KEY_ID: textOf(role, 'AccessKeyId') ?? role,
+        AWS_SECRET_ACCESS_KEY: textOf(role, 'SecretAccessKey') ?? '',
+        AWS_SESSION_TOKEN: textOf(role, 'SessionToken') ?? '',
+      })
+      const next = stepThrough(endpoint, keys, [PREPARE, CLEANUP])
+      await next()
+      const { reason, warnings } = await next()
+      return [reason, ...warnings].filter((one) => one !== '')
+    }
+    await client.send(new CreateMultipartUploadCommand({ Bucket: 'bench', Key: OWN }))
+    const lists = ['ListBucket', 'ListBucketVersions']
+    expect(await run(lists)).toEqual([])
+    expect(await store.list('', true)).toBe(0)
+    expect(
+      (await client.send(new ListMultipartUploadsCommand({ Bucket: 'bench', Prefix: OWN }))).Uploads,
+    ).toBeUndefined()
+    expect(await run(lists, { StringLike: { 's3:prefix': ['dir/*'] } })).toEqual([])
+    expect(await store.list('', true)).toBe(0)
+    expect(await run([])).toEqual([expect.stringContaining('Old versions may be left')])
+    expect(await store.list('')).toBe(0)
+  })
+})
