@@ -224,10 +224,18 @@ it('the barrier core is sans-IO', () => {
   expect(wrong).toEqual([])
 })
 
-it('test/cli has a folder for each folder of src/cli', () => {
+describe('test mirrors src', () => {
   const foldersOf = (folder: string) => readdirSync(path.join(root, folder)).filter((name) => !name.includes('.'))
-  // `formats` has samples of result folders.
-  expect(foldersOf('test/cli').sort()).toEqual([...foldersOf('src/cli'), 'formats'].sort())
+
+  it.each(['cli', 'io'])('test/%s has a folder for each folder of the sources', (part) => {
+    // `formats` has samples of result folders.
+    expect(foldersOf(`test/${part}`).filter((name) => name !== 'formats')).toEqual(foldersOf(`src/${part}`))
+  })
+})
+
+it('no folder of src has more than 24 files', () => {
+  const folders = Map.groupBy(source, ({ name }) => path.dirname(name))
+  expect([...folders].filter(([, files]) => files.length > 24).map(([folder]) => folder)).toEqual([])
 })
 
 it('no file has more than 500 lines', () => {

@@ -4,14 +4,14 @@
  */
 
 import type { Input, Output } from '../../src/barrier/mod.ts'
-import { AgreementRule } from './agreement-rule.ts'
-import { ArmingRule } from './arming-rule.ts'
 import { Books, type CheckerOptions, readyKey } from './books.ts'
-import { CourseRule } from './course-rule.ts'
 import type { Proc, Watcher } from './proc.ts'
-import { SpreadRule } from './spread-rule.ts'
+import { AgreementRule } from './rules/agreement-rule.ts'
+import { ArmingRule } from './rules/arming-rule.ts'
+import { CourseRule } from './rules/course-rule.ts'
+import { SpreadRule } from './rules/spread-rule.ts'
+import { WireRule } from './rules/wire-rule.ts'
 import { Tally } from './tally.ts'
-import { WireRule } from './wire-rule.ts'
 
 export class Checker implements Watcher {
   readonly tally = new Tally()

@@ -1,11 +1,11 @@
 /** All mutations. */
 
-import { liesOfAgreement } from './lies-of-agreement.ts'
-import { liesOfGroups } from './lies-of-groups.ts'
-import { liesOfLiveness } from './lies-of-liveness.ts'
-import { liesOfPlans } from './lies-of-plans.ts'
-import { liesOfSpreading } from './lies-of-spreading.ts'
 import type { Mutation } from './mutation.ts'
+import { liesOfAgreement } from './mutations/lies-of-agreement.ts'
+import { liesOfGroups } from './mutations/lies-of-groups.ts'
+import { liesOfLiveness } from './mutations/lies-of-liveness.ts'
+import { liesOfPlans } from './mutations/lies-of-plans.ts'
+import { liesOfSpreading } from './mutations/lies-of-spreading.ts'
 
 export const mutations: readonly Mutation[] = [
   ...liesOfAgreement,

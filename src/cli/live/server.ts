@@ -5,11 +5,10 @@
 
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import type { AddressInfo, Socket } from 'node:net'
 import { PacelineError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { type Gate, isLoopback, judge } from './access.ts'
-import { limitConnections } from './connections.ts'
 import { newToken, readToken } from './token.ts'
 
 export interface HttpOptions {
@@ -164,4 +163,29 @@ function send(request: IncomingMessage, response: ServerResponse, { status, type
   const bytes = typeof body === 'string' ? Buffer.from(body) : body
   response.writeHead(status, { ...headers, 'content-type': type, 'content-length': bytes.byteLength })
   response.end(request.method === 'HEAD' ? undefined : bytes)
+}
+
+/** Silent connections must not keep others out. At the limit, a new connection replaces the one that has been without a request for longest. */
+function limitConnections(server: Server, connectionsMax: number): void {
+  /** Connections without a running request, oldest first. */
+  const idle = new Set<Socket>()
+  let open = 0
+  server.on('connection', (socket: Socket) => {
+    open += 1
+    idle.add(socket)
+    socket.once('close', () => {
+      open -= 1
+      idle.delete(socket)
+    })
+    if (open <= connectionsMax) return
+    // If all others are busy, this is the new one.
+    const [oldest] = idle
+    oldest?.destroy()
+  })
+  server.on('request', ({ socket }, response) => {
+    idle.delete(socket)
+    response.once('close', () => {
+      if (!socket.destroyed) idle.add(socket)
+    })
+  })
 }

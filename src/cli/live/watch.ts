@@ -6,7 +6,7 @@ import type { AgentProgress } from '../control/feed.ts'
 import * as views from '../control/progress.ts'
 import { NO_OUTLINE, type Outline, type RunSummary } from '../model/mod.ts'
 import { observationOf, type ResultFolder, ResultsSoFar } from '../results/mod.ts'
-import { StageSamples } from './samples.ts'
+import { StageSamples } from './live-samples.ts'
 
 /** `results`: also a new leader or a lost agent. `progress`: news of the running stage. */
 type Change = 'results' | 'progress'

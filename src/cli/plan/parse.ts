@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import type { PlanSpec, Wanted } from '../../barrier/mod.ts'
+import type { ErrorLimitSpec, RetrySpec } from '../../io/mod.ts'
 import { orElse, type SharingMode } from '../../io/mod.ts'
 import { type PlanContext, type StageType, usedPlaces } from '../kinds/mod.ts'
 import type { JobFiles } from '../language/job-files.ts'
@@ -9,10 +10,8 @@ import { storeOptionsOf } from '../language/object-storage.ts'
 import { alikeAmong } from '../language/places.ts'
 import { PlanSource } from '../language/source.ts'
 import { isRelative, type PrepareTemplate, readPrepare, readWorkload } from '../language/storage.ts'
-import { errorLimitsOf, retriesOf } from './error-handling.ts'
 import { checkPlan } from './keys/check-keys.ts'
-import type { WrittenAgent, WrittenDistributed, WrittenPlan } from './keys/schema.ts'
-import { opLogName } from './op-log.ts'
+import type { WrittenAgent, WrittenDistributed, WrittenErrorHandling, WrittenPlan } from './keys/schema.ts'
 import { noteLargeCopies } from './pitfalls.ts'
 import { noteUnusedSettings } from './stages/barriers.ts'
 import { impliedStage, readStages } from './stages/read-stages.ts'
@@ -189,4 +188,58 @@ function wantedOf(agents: readonly AgentOverride[], needed: number): Wanted {
   if (agents.length === 0) return needed === 0 ? { kind: 'all' } : { kind: 'count', count: needed }
   if (agents.every(({ name }) => name !== '')) return { kind: 'names', names: agents.map(({ name }) => name) }
   return { kind: 'count', count: agents.length }
+}
+
+/** No other result file has this ending, so the log can't replace one. */
+const ending = '.tsv.zst'
+const nameDefault = `op_log${ending}`
+const nameCharsMax = 80
+
+/** A plan may come from someone else, so it can choose the name but not the folder. Null: no log. */
+function opLogName(source: PlanSource, { op_log, op_log_path }: WrittenPlan): string | null {
+  if (op_log_path === undefined) return op_log ? nameDefault : null
+  const file = op_log_path.slice(op_log_path.lastIndexOf('/') + 1)
+  const stem = file
+    .replace(/(\.tsv)?(\.zst)?$/, '')
+    .replace(/[^A-Za-z0-9._-]+/g, '_')
+    .replace(/^\.+/, '')
+    .slice(0, nameCharsMax)
+  const name = stem === '' ? nameDefault : `${stem}${ending}`
+  if (name !== op_log_path) {
+    source.notice(['op_log_path'], `: the log is written to agents/<name>/${name} in the result folder`)
+  }
+  return name
+}
+
+/** Keys that only count with `retry_on_error: true`. */
+const RETRY_KEYS = [
+  'max_retries',
+  'initial_retry_delay_ms',
+  'max_retry_delay_ms',
+  'retry_backoff_multiplier',
+  'retry_jitter_factor',
+] as const
+
+/** Null: errors are only counted. */
+function errorLimitsOf(written: WrittenErrorHandling): ErrorLimitSpec | null {
+  const { max_total_errors: total = null, error_rate_threshold: perSecond = null } = written
+  if (total === null && perSecond === null) return null
+  return { total, perSecond, windowMs: written.error_rate_window * 1000, backoffMs: written.backoff_duration }
+}
+
+function retriesOf(source: PlanSource, written: WrittenErrorHandling): RetrySpec | null {
+  if (!written.retry_on_error) {
+    for (const key of RETRY_KEYS) {
+      const path = ['error_handling', key]
+      if (source.has(path)) source.notice(path, 'has no effect without retry_on_error: true')
+    }
+    return null
+  }
+  return {
+    max: written.max_retries,
+    firstMs: written.initial_retry_delay_ms,
+    factor: written.retry_backoff_multiplier,
+    longestMs: written.max_retry_delay_ms,
+    jitter: written.retry_jitter_factor,
+  }
 }

@@ -28,7 +28,9 @@ export interface PageOptions {
 }
 
 export function renderPage({ title, main, data, text, styles: more = [], connect = "'none'" }: PageOptions): string {
-  const styles = [library('uPlot.min.css'), ...[...STYLES, ...more].map((name) => pageFile(`${name}.css`))].join('\n')
+  const styles = [library('uPlot.min.css'), ...[...STYLES, ...more].map((name) => pageFile(`styles/${name}.css`))].join(
+    '\n',
+  )
   const scripts = [chartLibrary(), bundle(main)]
   const policy = [
     "default-src 'none'",

@@ -7,7 +7,7 @@ export { type Judgement, judge, verdictOfJudgement } from './compare/regressions
 export { reportOf } from './data.ts'
 export { type PageOptions, renderPage } from './document.ts'
 export type * from './now.ts'
-export { renderTable, type TableOptions, textLines } from './text.ts'
+export { renderTable, type TableOptions, textLines } from './terminal-text.ts'
 export { type SeriesRow, stageSeries } from './timeline/series.ts'
 export type * from './types.ts'
 export { reportPage, writeComparison, writeReport } from './write.ts'

@@ -9,7 +9,7 @@ import { judgementLines, renderComparison, shownComparison } from './compare/com
 import type { Judgement } from './compare/regressions.ts'
 import { reportOf } from './data.ts'
 import { renderPage } from './document.ts'
-import { renderTable } from './text.ts'
+import { renderTable } from './terminal-text.ts'
 
 /** Writes `report.html` from the other files of the folder. Throws ResultsError. */
 export async function writeReport(dir: string): Promise<void> {

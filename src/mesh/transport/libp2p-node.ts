@@ -1,6 +1,7 @@
 /** The libp2p node: transport, encryption, gossip, and limits that suit many peers behind one address. */
 
 import { createHash } from 'node:crypto'
+import worker from 'node:worker_threads'
 import { type GossipSub, gossipsub } from '@chainsafe/libp2p-gossipsub'
 import type { FastMsgIdFn } from '@chainsafe/libp2p-gossipsub/types'
 import { type Identify, identify } from '@libp2p/identify'
@@ -16,7 +17,6 @@ import type { Gate } from './connection-gate.ts'
 import { thriftyNoise } from './encryption.ts'
 import { thriftyYamux } from './muxer.ts'
 import { wholePackets } from './packets.ts'
-import { withQuietChannels } from './quiet-channels.ts'
 import { normalizeSecret } from './secret.ts'
 import { inTurns } from './turns.ts'
 
@@ -183,4 +183,23 @@ function listenError(error: unknown, listen: readonly string[]): MeshError {
   // Only the system's own message, without the library's additions.
   const [said = text] = /listen E[A-Z]+: .*?(?= at |;|$)/.exec(text) ?? []
   return new MeshError('MESH_LISTEN', `Cannot listen on ${where} (${said}): choose another with --listen`, error)
+}
+
+const usual = globalThis.BroadcastChannel
+let starting = 0
+
+/**
+ * libp2p's peer store opens a `BroadcastChannel` that it never closes. On Node it doesn't keep the process alive. On Deno only the
+ * class of `node:worker_threads` behaves like that, so it replaces the global one while libp2p starts.
+ */
+async function withQuietChannels<T>(start: () => Promise<T>): Promise<T> {
+  if (process.versions.deno === undefined) return await start()
+  starting += 1
+  Object.assign(globalThis, { BroadcastChannel: worker.BroadcastChannel })
+  try {
+    return await start()
+  } finally {
+    starting -= 1
+    if (starting === 0) Object.assign(globalThis, { BroadcastChannel: usual })
+  }
 }

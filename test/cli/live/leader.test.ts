@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import type { CoreStatus } from '../../../src/barrier/mod.ts'
-import { leaderOf } from '../../../src/cli/live/live.ts'
+import { leaderOf } from '../../../src/cli/live/live-report.ts'
 import type { PeerInfo } from '../../../src/mesh/mod.ts'
 
 function peer(peerId: string, connected: boolean): PeerInfo {

@@ -1,8 +1,8 @@
 /** A new metric needs one row in the table, and a value from the engine. CONTRIBUTING.md walks through it. */
 
 import { expect, it, vi } from 'vitest'
-import type { LiveOptions } from '../../../src/cli/live/live.ts'
-import { Metrics } from '../../../src/cli/live/metrics.ts'
+import type { LiveOptions } from '../../../src/cli/live/live-report.ts'
+import { Metrics } from '../../../src/cli/live/prometheus.ts'
 import { ResultsSoFar } from '../../../src/cli/mod.ts'
 import { compareRuns, judge, renderComparison, renderTable, reportOf } from '../../../src/cli/report/mod.ts'
 import { gets, planOf, sketchOf } from '../results/runs.ts'

@@ -7,7 +7,7 @@ import { latencyChart } from '../charts.ts'
 import { tableInMarkdown } from '../markdown.ts'
 import type { Cell, Chart, Row, ShownComparison } from '../shown.ts'
 import { textColumns } from '../tables.ts'
-import { joinBlocks, tableLines, textLines, warningLines } from '../text.ts'
+import { joinBlocks, tableLines, textLines, warningLines } from '../terminal-text.ts'
 import { type ComparedCurve, type ComparedMeasure, type ComparedRun, type Comparison, letterOf } from './compare.ts'
 import { type JudgedChange, type Judgement, verdictOfJudgement } from './regressions.ts'
 

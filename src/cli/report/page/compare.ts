@@ -1,10 +1,10 @@
 /** The page that compares runs: the verdict, what became better or worse, and the load curves. */
 
 import type { ShownComparison } from '../shown.ts'
-import { topBar } from './bar.ts'
-import { curveChart } from './curve-chart.ts'
-import { withData } from './data.ts'
+import { topBar } from './charts/bar.ts'
+import { curveChart } from './charts/curve-chart.ts'
 import { type Child, h, list, section } from './dom.ts'
+import { withData } from './embedded-data.ts'
 import { badge } from './results.ts'
 import { resultsTable } from './table.ts'
 import { show } from './view.ts'

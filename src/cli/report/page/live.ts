@@ -2,8 +2,8 @@
 
 import type { RunNow } from '../now.ts'
 import type { ReportData } from '../types.ts'
-import { type Connection, nowSection } from './now.ts'
 import { reportPage } from './page.ts'
+import { type Connection, nowSection } from './running-stage.ts'
 import { show } from './view.ts'
 
 /** The server sends something at least every 10 s. After this silence the page connects again. */

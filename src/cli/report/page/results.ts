@@ -2,7 +2,7 @@
 
 import { formatCount, plural } from '../../shared/format.ts'
 import type { Badge, Line, Overview, ShownAnswer } from '../shown.ts'
-import { curveChart } from './curve-chart.ts'
+import { curveChart } from './charts/curve-chart.ts'
 import { type Child, h, list, muted, section, withUnit } from './dom.ts'
 import { resultsTable, toned } from './table.ts'
 import { firstOf, folded } from './view.ts'

@@ -9,9 +9,9 @@ import {
   withoutZeros,
 } from '../../shared/format.ts'
 import type { LeaderPeriod, Mark, ReportAgent, ReportData, ReportStage, Span } from '../types.ts'
+import { hasShortStages, type Scale, timeScale } from './charts/scale.ts'
 import { type Child, h, percent, section } from './dom.ts'
 import { slowHosts } from './hosts.ts'
-import { hasShortStages, type Scale, timeScale } from './scale.ts'
 import { cell, detailsTable } from './table.ts'
 import { buttons, firstOf, folded } from './view.ts'
 

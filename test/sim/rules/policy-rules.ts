@@ -10,10 +10,10 @@ import {
   type StageSpec,
   type StartDecision,
   showDecision,
-} from '../../src/barrier/mod.ts'
-import { majority } from './ballots.ts'
-import { type CheckerOptions, type GivenReady, type PlanBook, readyKey } from './books.ts'
-import { violated } from './failure.ts'
+} from '../../../src/barrier/mod.ts'
+import { majority } from '../ballots.ts'
+import { type CheckerOptions, type GivenReady, type PlanBook, readyKey } from '../books.ts'
+import { violated } from '../failure.ts'
 
 export interface ChosenCase {
   readonly book: PlanBook

@@ -1,12 +1,12 @@
 /** Latency by percentile, on a logarithmic scale: each further nine takes the same width. */
 
-import { formatCount, formatMicroseconds } from '../../shared/format.ts'
-import type { LatencyCurve, ReportData } from '../types.ts'
+import { formatCount, formatMicroseconds } from '../../../shared/format.ts'
+import type { LatencyCurve, ReportData } from '../../types.ts'
+import { type Child, h, muted, section } from '../dom.ts'
+import { stageName } from '../stages.ts'
+import { cell, type Detail, detailsTable } from '../table.ts'
+import { dropDown, folded } from '../view.ts'
 import { type ChartSpec, lineChart } from './chart.ts'
-import { type Child, h, muted, section } from './dom.ts'
-import { stageName } from './stages.ts'
-import { cell, type Detail, detailsTable } from './table.ts'
-import { dropDown, folded } from './view.ts'
 
 /** Points of a curve per nine: CURVE_STEPS of types.ts. */
 const STEPS = 10

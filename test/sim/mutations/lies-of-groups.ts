@@ -1,6 +1,6 @@
 /** Bugs in joining, leaving and catching up in groups. */
 
-import { edit, type Mutation } from './mutation.ts'
+import { edit, type Mutation } from '../mutation.ts'
 
 const lies: readonly Mutation[] = [
   {

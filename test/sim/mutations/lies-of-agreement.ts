@@ -1,6 +1,6 @@
 /** Bugs in elections, promises, proposals and catching up. */
 
-import { edit, type Mutation } from './mutation.ts'
+import { edit, type Mutation } from '../mutation.ts'
 
 export const liesOfAgreement: readonly Mutation[] = [
   {

@@ -1,7 +1,7 @@
 /** The bar at the top of every page: name, links to the sections, theme. */
 
-import { type Child, h } from './dom.ts'
-import { themeButton } from './theme.ts'
+import { type Child, h } from '../dom.ts'
+import { themeButton } from '../theme.ts'
 
 export function topBar(nav: Child = null, theme: Child = themeButton()): HTMLElement {
   const logo = h('span', { class: 'logo', 'aria-hidden': 'true' }, h('i'), h('i'), h('i'))

@@ -1,10 +1,10 @@
 /** Draws the chart of an answer: lines through a few points, with their names. A table with the same numbers follows it. */
 
-import { formatValue, withoutZeros } from '../../shared/format.ts'
-import type { Chart } from '../shown.ts'
-import { fill, h, isolated } from './dom.ts'
-import { dashOf, lineName, swatch } from './theme.ts'
-import { kept } from './view.ts'
+import { formatValue, withoutZeros } from '../../../shared/format.ts'
+import type { Chart } from '../../shown.ts'
+import { fill, h, isolated } from '../dom.ts'
+import { dashOf, lineName, swatch } from '../theme.ts'
+import { kept } from '../view.ts'
 
 const HEIGHT = 300
 const MARGIN = { top: 24, right: 36, bottom: 40, left: 76 }

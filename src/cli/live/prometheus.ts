@@ -7,7 +7,7 @@ import type { AgentProgress } from '../control/feed.ts'
 import type { AgentState } from '../control/progress.ts'
 import type { RunSummary } from '../results/mod.ts'
 import { type FamilyKey, families } from './families.ts'
-import { type LiveOptions, leaderOf } from './live.ts'
+import { type LiveOptions, leaderOf } from './live-report.ts'
 import type { WatchedPlan } from './watch.ts'
 import { AGENTS_MAX, type StageLatency, WorkTally } from './work.ts'
 

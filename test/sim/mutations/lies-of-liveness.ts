@@ -1,6 +1,6 @@
 /** Bugs in deciding who is alive and who is late. */
 
-import { edit, type Mutation } from './mutation.ts'
+import { edit, type Mutation } from '../mutation.ts'
 
 const outages = { file: 'outages.test.ts', name: 'nobody is lost' }
 

@@ -1,6 +1,6 @@
 /** The scale of the timeline. Pure. */
 
-import type { ReportData } from '../types.ts'
+import type { ReportData } from '../../types.ts'
 
 export interface Scale {
   readonly position: (seconds: number) => number

@@ -7,8 +7,8 @@ import {
   type Message,
   showBallot,
   showDecision,
-} from '../../src/barrier/mod.ts'
-import { isNewer, majority, sameBallot } from './ballots.ts'
+} from '../../../src/barrier/mod.ts'
+import { isNewer, majority, sameBallot } from '../ballots.ts'
 import {
   type Books,
   type CheckerOptions,
@@ -18,11 +18,11 @@ import {
   membersAt,
   type PlanBook,
   type Proposal,
-} from './books.ts'
-import { violated } from './failure.ts'
+} from '../books.ts'
+import { violated } from '../failure.ts'
+import type { Proc } from '../proc.ts'
+import type { Tally } from '../tally.ts'
 import { checkPolicy } from './policy-rules.ts'
-import type { Proc } from './proc.ts'
-import type { Tally } from './tally.ts'
 
 export class AgreementRule {
   readonly #books: Books

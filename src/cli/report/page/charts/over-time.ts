@@ -1,13 +1,13 @@
 /** Charts of IOPS, throughput and latency over time. */
 
-import { formatCount, formatMicroseconds, formatMoment, formatRate, formatThroughput } from '../../shared/format.ts'
-import { sum } from '../../shared/numbers.ts'
-import type { AgentSeries, ReportData, ReportStage, StageSeries } from '../types.ts'
+import { formatCount, formatMicroseconds, formatMoment, formatRate, formatThroughput } from '../../../shared/format.ts'
+import { sum } from '../../../shared/numbers.ts'
+import type { AgentSeries, ReportData, ReportStage, StageSeries } from '../../types.ts'
+import { type Child, h, muted, section } from '../dom.ts'
+import { stageName } from '../stages.ts'
+import { cell, compare, detailsTable } from '../table.ts'
+import { buttons, dropDown, folded } from '../view.ts'
 import { type ChartSpec, type Line, lineChart, type Shade } from './chart.ts'
-import { type Child, h, muted, section } from './dom.ts'
-import { stageName } from './stages.ts'
-import { cell, compare, detailsTable } from './table.ts'
-import { buttons, dropDown, folded } from './view.ts'
 
 /** With more agents than this, one line for each would be unreadable. */
 const AGENTS_EACH_MAX = 8

@@ -1,11 +1,17 @@
 /** Checks each peer's way through its plan: order, no early start, no lost results, honest reports. */
 
-import { barrierLimits, type Decision, type Output, type ReleaseDecision, showDecision } from '../../src/barrier/mod.ts'
+import {
+  barrierLimits,
+  type Decision,
+  type Output,
+  type ReleaseDecision,
+  showDecision,
+} from '../../../src/barrier/mod.ts'
+import { majority } from '../ballots.ts'
+import { type Books, type CheckerOptions, isSame, membersAt, type PlanBook, readyKey } from '../books.ts'
+import { violated } from '../failure.ts'
+import type { Proc } from '../proc.ts'
 import type { AgreementRule } from './agreement-rule.ts'
-import { majority } from './ballots.ts'
-import { type Books, type CheckerOptions, isSame, membersAt, type PlanBook, readyKey } from './books.ts'
-import { violated } from './failure.ts'
-import type { Proc } from './proc.ts'
 
 export class CourseRule {
   readonly #books: Books

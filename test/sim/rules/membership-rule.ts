@@ -3,15 +3,15 @@
  * member. The rule knows when hosts really could reach each other, and compares that with what leaders say.
  */
 
-import type { BarrierSpec, Decision, Exclusion, Member, Output } from '../../src/barrier/mod.ts'
-import { barrierLimits, showDecision } from '../../src/barrier/mod.ts'
-import { majority, sameBallot } from './ballots.ts'
-import { isSame, membersAt, readyKey } from './books.ts'
-import type { Checker } from './checker.ts'
-import type { Cluster } from './cluster.ts'
-import { violated } from './failure.ts'
-import type { Absence } from './network.ts'
-import type { Proc, Watcher } from './proc.ts'
+import type { BarrierSpec, Decision, Exclusion, Member, Output } from '../../../src/barrier/mod.ts'
+import { barrierLimits, showDecision } from '../../../src/barrier/mod.ts'
+import { majority, sameBallot } from '../ballots.ts'
+import { isSame, membersAt, readyKey } from '../books.ts'
+import type { Checker } from '../checker.ts'
+import type { Cluster } from '../cluster.ts'
+import { violated } from '../failure.ts'
+import type { Absence } from '../network.ts'
+import type { Proc, Watcher } from '../proc.ts'
 
 /** Two hosts that can reach each other again are connected again after this long, ms. */
 const RECONNECT_MS = 2200

@@ -1,10 +1,10 @@
 /** Stages begin together: a peer accepts a start only after it has prepared, and releases what it prepared in vain. */
 
-import type { Ballot, Message, Output, PlanRef } from '../../src/barrier/mod.ts'
-import { majority, sameBallot } from './ballots.ts'
-import { type Books, type CheckerOptions, idOf, keyOf, type Proposal } from './books.ts'
-import { violated } from './failure.ts'
-import type { Proc } from './proc.ts'
+import type { Ballot, Message, Output, PlanRef } from '../../../src/barrier/mod.ts'
+import { majority, sameBallot } from '../ballots.ts'
+import { type Books, type CheckerOptions, idOf, keyOf, type Proposal } from '../books.ts'
+import { violated } from '../failure.ts'
+import type { Proc } from '../proc.ts'
 
 export class ArmingRule {
   readonly #books: Books

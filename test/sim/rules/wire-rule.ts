@@ -1,9 +1,9 @@
 /** Every message fits the schema. Real peers drop one that doesn't, which to the simulator would look like a good one. */
 
 import { z } from 'zod'
-import { type Message, schemas } from '../../src/barrier/mod.ts'
-import { violated } from './failure.ts'
-import type { Proc } from './proc.ts'
+import { type Message, schemas } from '../../../src/barrier/mod.ts'
+import { violated } from '../failure.ts'
+import type { Proc } from '../proc.ts'
 
 const schema = z.compile(schemas.message)
 

@@ -1,6 +1,6 @@
 /** Bugs in policies, in a peer's way through its plan, and in how plans begin. */
 
-import { edit, type Mutation } from './mutation.ts'
+import { edit, type Mutation } from '../mutation.ts'
 
 export const liesOfPlans: readonly Mutation[] = [
   {

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { doneShare, newPlanView, timeShare, totalsOf, withProgress } from '../../../src/cli/control/progress.ts'
-import { StageSamples } from '../../../src/cli/live/samples.ts'
+import { StageSamples } from '../../../src/cli/live/live-samples.ts'
 
 const OPS = 5000
 const progress = (seconds: number, ops: number) => ({

@@ -1,12 +1,12 @@
 /** A line chart. Mouse and keyboard can hide its lines and read its points. */
 
 import type UPlot from 'uplot'
-import { formatAxisTime, withoutZeros } from '../../shared/format.ts'
-import { fill, h, isolated } from './dom.ts'
+import { formatAxisTime, withoutZeros } from '../../../shared/format.ts'
+import { fill, h, isolated } from '../dom.ts'
+import { download, fileName } from '../share.ts'
+import { colour, dashOf, lineName, swatch } from '../theme.ts'
+import { kept } from '../view.ts'
 import { TIME_STEPS } from './scale.ts'
-import { download, fileName } from './share.ts'
-import { colour, dashOf, lineName, swatch } from './theme.ts'
-import { kept } from './view.ts'
 
 /**
  * `values` are drawn; `shown`, if given, are the numbers at the cursor (stacked lines are drawn above their own value).

@@ -11,11 +11,11 @@ import {
   type Output,
   showBallot,
   showDecision,
-} from '../../src/barrier/mod.ts'
-import { majority } from './ballots.ts'
-import { type Books, keyOf, membersAt } from './books.ts'
-import { violated } from './failure.ts'
-import type { Proc } from './proc.ts'
+} from '../../../src/barrier/mod.ts'
+import { majority } from '../ballots.ts'
+import { type Books, keyOf, membersAt } from '../books.ts'
+import { violated } from '../failure.ts'
+import type { Proc } from '../proc.ts'
 
 const COPIES_MAX = 2
 

@@ -1,6 +1,6 @@
 /** Bugs in passing results on from member to member. */
 
-import { edit, type Mutation } from './mutation.ts'
+import { edit, type Mutation } from '../mutation.ts'
 
 const memberDies = { file: 'spreading.test.ts', name: 'a member dies' }
 
