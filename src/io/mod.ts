@@ -10,7 +10,7 @@
  * ```
  */
 
-export { type ActionOptions, runAction } from './kinds/custom/actions.ts'
+export { runAction, withCommands } from './engine/commands/during.ts'
 export { JobLineError } from './kinds/fio/job-file.ts'
 export { type Integrity, integrityOf } from './kinds/integrity/audit.ts'
 export { verifyLedgers } from './kinds/integrity/verify.ts'
@@ -18,7 +18,7 @@ export * from './public.ts'
 export type * from './shared/ai-loads.ts'
 export { opEffects } from './shared/effects.ts'
 export { orElse } from './shared/errors.ts'
-export * from './shared/failover.ts'
+export * from './shared/integrity.ts'
 export {
   type Diagnostic,
   type DiagnosticRule,
@@ -44,5 +44,6 @@ export {
   supports,
 } from './shared/schemes.ts'
 export { readText, readTextSync, readWithin } from './shared/text.ts'
+export * from './shared/timed-command.ts'
 export type * from './shared/types.ts'
 export { untilAnswering } from './system/answering.ts'

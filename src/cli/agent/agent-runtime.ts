@@ -12,10 +12,11 @@ import {
   type Engine,
   untilAnswering,
   uriFault,
+  withCommands,
 } from '../../io/mod.ts'
 import type { AgentLedger } from '../control/feed.ts'
 import { describedOutline, type Plan, parsePlan } from '../plan/mod.ts'
-import { Ledgers, withCommands } from './failover.ts'
+import { Ledgers } from './channel-end.ts'
 import { withSameVersion } from './same-version.ts'
 import { StepWatch, skippedStage } from './step-watch.ts'
 import { withTimeLimit } from './time-limit.ts'

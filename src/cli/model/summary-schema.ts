@@ -9,8 +9,10 @@ import {
   readingSchema,
   verdictSchema,
 } from './answer-schema.ts'
-import { failoverFields } from './failover.ts'
+import { commandFields } from './command-fields.ts'
+import { integrityFields } from './integrity.ts'
 import { outlineSchema } from './outline.ts'
+import { pauseFields } from './pause-fields.ts'
 
 /**
  * Of result folders. 2: text in TSV files is quoted like in CSV files, and kept from being read as a formula. 3: outline, metrics,
@@ -239,7 +241,9 @@ export const stageSchema = z.object({
     .object({ reads: number, bytes: number })
     .optional()
     .describe('with `verify`: the reads whose data was compared'),
-  ...failoverFields,
+  ...pauseFields,
+  ...commandFields,
+  ...integrityFields,
   ...aiFields,
   agents: z.array(agentSchema).describe('results by agent'),
   metrics: z.array(readingSchema).default([]).describe('all metrics that this iteration measured'),

@@ -5,11 +5,11 @@ import { setImmediate } from 'node:timers/promises'
 /** Maximum duration of a part, ms. Peers that answer more slowly may be considered lost. */
 const TURN_MS = 10
 
-export class Pauses {
+export class Yielder {
   #since = performance.now()
 
   /** Await this between pieces of work that take a few milliseconds each. */
-  async pause(): Promise<void> {
+  async yieldIfDue(): Promise<void> {
     if (performance.now() - this.#since < TURN_MS) return
     await setImmediate()
     this.#since = performance.now()

@@ -2,7 +2,7 @@
 
 import { ReplayLogs } from '../kinds/replay/log-cache.ts'
 import { checkLoss, type Loss } from '../shared/containment.ts'
-import type { LedgerLink } from '../shared/failover.ts'
+import type { LedgerLink } from '../shared/integrity.ts'
 import type { Removed } from '../shared/results/result.ts'
 import type { ArmedStage, Containment, StageContext, StageWork, WorkloadOp } from '../shared/types.ts'
 import { type LockRules, Locks } from './locks.ts'

@@ -1,11 +1,12 @@
 /** Data of the storage engine: the work of a stage, and its results. */
 
 import type { AiWork } from './ai-loads.ts'
-import type { FailoverResults, IntegrityWork } from './failover.ts'
+import type { IntegrityResults, IntegrityWork } from './integrity.ts'
 import type { OpName } from './results/measuring.ts'
-import type { Waiting } from './results/pauses.ts'
+import type { Pause, Waiting } from './results/pauses.ts'
 import type { CommonResults } from './results/result-schema.ts'
 import type { OnStores, OpOptions } from './store-options.ts'
+import type { Action } from './timed-command.ts'
 
 export type { GroupSample, MeasuredOp, OpName, PerfSample } from './results/measuring.ts'
 export type * from './results/result-schema.ts'
@@ -314,7 +315,12 @@ export interface StageContext {
   readonly targets?: readonly string[]
 }
 
-export interface StageResult extends CommonResults, FailoverResults {}
+export interface StageResult extends CommonResults, IntegrityResults {
+  /** Missing if the stage doesn't look for pauses. */
+  readonly pauses?: readonly Pause[]
+  /** The commands of `during` that name this agent. */
+  readonly actions?: readonly Action[]
+}
 
 /** Progress of a running stage, at most every 200 ms. */
 export interface StageProgress {

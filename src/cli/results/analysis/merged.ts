@@ -1,7 +1,7 @@
 /** The results of a stage, added up over the agents whose work they contain. */
 
 import { mergeStats, type OpStats } from '../../../io/mod.ts'
-import type { Pauses } from '../../shared/yielding.ts'
+import type { Yielder } from '../../shared/yielding.ts'
 import { byOp, summaryOfOp } from './by-op.ts'
 import { figuredAgents, type StageRecord } from './record.ts'
 
@@ -17,18 +17,18 @@ export function mergedStats(stage: StageRecord): readonly OpStats[] {
 }
 
 /** Does the expensive work for a stage's summary in small steps, so that other work can run in between. */
-export async function mergeAhead(stage: StageRecord, pauses: Pauses): Promise<void> {
+export async function mergeAhead(stage: StageRecord, yielder: Yielder): Promise<void> {
   for (const { result } of stage.agents) {
     for (const stats of byOp(result.stats)) {
       summaryOfOp(stats, result.seconds)
-      await pauses.pause()
+      await yielder.yieldIfDue()
     }
   }
   const all = figuredAgents(stage).flatMap(({ result }) => result.stats)
   const merged: OpStats[] = []
   for (const group of Map.groupBy(all, ({ op, bucketIndex }) => `${op} ${bucketIndex}`).values()) {
     merged.push(...mergeStats([group]))
-    await pauses.pause()
+    await yielder.yieldIfDue()
   }
   known.set(stage, { version: stage.version, merged: mergeStats([merged]) })
 }

@@ -2,10 +2,11 @@
 
 import { describeDiagnostic } from '../../../io/mod.ts'
 import { type DiagnosticCode, diagnose, diagnosed, type StageDiagnostic, type StageSummary } from '../../model/mod.ts'
-import { failoverDiagnostics } from './failover.ts'
+import { integrityDiagnostics } from './audits.ts'
 import { failureDiagnostic } from './failures.ts'
 import { fioVersions } from './jobs.ts'
 import { type AgentStage, figuredAgents, type StageRecord } from './record.ts'
+import { pauseDiagnostics } from './storage-pauses.ts'
 
 type Facts = Omit<StageSummary, 'outcome' | 'metrics' | 'diagnostics' | 'notes'>
 
@@ -13,7 +14,8 @@ export function diagnosticsOf(stage: StageRecord, facts: Facts): StageDiagnostic
   const { decision } = stage
   const figured = figuredAgents(stage)
   const found = aiDiagnostics(facts)
-  found.push(...failoverDiagnostics(facts, figured, decision?.kind !== 'release'))
+  found.push(...pauseDiagnostics(facts, figured))
+  found.push(...integrityDiagnostics(facts, figured, decision?.kind !== 'release'))
   if (decision === null) found.push(diagnose('NOT_RELEASED', {}))
   if (stage.unilateral) found.push(diagnose('RELEASED_ALONE', {}))
   for (const failure of facts.failures) found.push(failureDiagnostic(failure, figured.length))

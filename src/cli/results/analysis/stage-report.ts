@@ -13,7 +13,7 @@ import {
 } from '../../../io/mod.ts'
 import { type About, aboutSchema } from '../../shared/about.ts'
 import { PacelineError } from '../../shared/errors.ts'
-import type { Pauses } from '../../shared/yielding.ts'
+import type { Yielder } from '../../shared/yielding.ts'
 import { type StepLoad, stepLoadSchema } from './step-load.ts'
 
 export interface ReportContent {
@@ -83,11 +83,11 @@ export function toldReport(report: ReportContent, charsMax: number = barrierLimi
 /** Decodes reports one by one, with other work in between. The returned function gives each report, or throws its error. */
 export async function readAhead(
   reports: readonly { readonly payload: string }[],
-  pauses: Pauses,
+  yielder: Yielder,
 ): Promise<typeof decodeReport> {
   const read = new Map<string, ReportContent>()
   for (const { payload } of reports) {
-    await pauses.pause()
+    await yielder.yieldIfDue()
     const opened = ifReadable(openEnvelope, payload)
     const result = opened && (await readResult(opened.result).catch(() => undefined))
     if (opened && result) read.set(payload, contentOf(opened, result))

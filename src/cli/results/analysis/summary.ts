@@ -15,9 +15,10 @@ import { sum } from '../../shared/numbers.ts'
 import type { ResultsEnd } from '../types.ts'
 import { aiSummaryOf } from './ai-loads.ts'
 import { conclude } from './answers.ts'
+import { auditsOf } from './audits.ts'
 import { byOp, mergeIgnoringBucket, summaryOfOp } from './by-op.ts'
+import { actionsOf, withActions } from './command-results.ts'
 import { deviceShares } from './device-shares.ts'
-import { failoverOf, withActions } from './failover.ts'
 import { failuresOf } from './failures.ts'
 import { jobsIn } from './jobs.ts'
 import { memo } from './memo.ts'
@@ -26,6 +27,7 @@ import { type AgentStage, figuredAgents, type PlanRecord, type StageRecord } fro
 import { diagnosticsOf } from './stage-diagnostics.ts'
 import { sumOf } from './stage-result.ts'
 import { startSpread } from './start-spread.ts'
+import { pausesOf } from './storage-pauses.ts'
 import { storageOf } from './target-storage.ts'
 
 export function summaryOf(record: PlanRecord, runId: string, { status, reason, unilateral }: ResultsEnd): RunSummary {
@@ -129,7 +131,9 @@ function summarizeStage(stage: StageRecord, { start }: PlanRecord): StageSummary
     repeated: null,
     expectations: [],
     ...verifiedBy(figured),
-    ...failoverOf(figured),
+    ...pausesOf(figured),
+    actions: actionsOf(figured),
+    ...auditsOf(figured),
     ...ai,
     jobs: jobsIn(mergedStats(stage)).map((job) => ({
       name: job.name,

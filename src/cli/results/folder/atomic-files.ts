@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { type FileHandle, mkdir, open, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { Pauses } from '../../shared/yielding.ts'
+import { Yielder } from '../../shared/yielding.ts'
 import { ResultsError } from './errors.ts'
 
 /** `text`: all of it, or parts, between which other work can run. Throws ResultsError. */
@@ -30,11 +30,11 @@ export async function writeWhole(file: string, text: string | Iterable<string>):
 const PART_CHARS_MIN = 64 * 1024
 
 async function writeParts(handle: FileHandle, parts: Iterable<string>): Promise<void> {
-  const pauses = new Pauses()
+  const yielder = new Yielder()
   let text = ''
   for (const part of parts) {
     text += part
-    await pauses.pause()
+    await yielder.yieldIfDue()
     if (text.length < PART_CHARS_MIN) continue
     await handle.writeFile(text)
     text = ''
@@ -52,11 +52,11 @@ export interface FileToWrite {
 }
 
 /** Like `writeWhole`, for each file. Throws the first error after all writes have ended. */
-export async function writeAllWhole(files: Iterable<FileToWrite>, pauses: Pauses): Promise<void> {
+export async function writeAllWhole(files: Iterable<FileToWrite>, yielder: Yielder): Promise<void> {
   const writing = new Set<Promise<void>>()
   const errors: unknown[] = []
   for (const { file, text } of files) {
-    await pauses.pause()
+    await yielder.yieldIfDue()
     if (writing.size >= TOGETHER_MAX) await Promise.race(writing)
     if (errors.length > 0) break
     const write = writeWhole(file, text())

@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto'
 import { constants } from 'node:fs'
 import { type FileHandle, open, rename, rm } from 'node:fs/promises'
-import { Pauses } from '../../shared/yielding.ts'
+import { Yielder } from '../../shared/yielding.ts'
 import { unwritable } from './atomic-files.ts'
 
 const CHUNK_CHARS = 64 * 1024
@@ -27,11 +27,11 @@ export class GrowingFile {
   }
 
   /** Throws ResultsError. */
-  async append(lines: Iterable<string>, pauses: Pauses = new Pauses()): Promise<void> {
+  async append(lines: Iterable<string>, yielder: Yielder = new Yielder()): Promise<void> {
     try {
       const handle = await open(this.#temporary ?? this.#file, constants.O_WRONLY | constants.O_CREAT)
       try {
-        const length = await this.#write(handle, lines, pauses)
+        const length = await this.#write(handle, lines, yielder)
         await handle.datasync()
         this.#length = length
       } catch (error) {
@@ -45,7 +45,7 @@ export class GrowingFile {
     }
   }
 
-  async #write(handle: FileHandle, lines: Iterable<string>, pauses: Pauses): Promise<number> {
+  async #write(handle: FileHandle, lines: Iterable<string>, yielder: Yielder): Promise<number> {
     let length = this.#length ?? 0
     let text = this.#length === null ? this.#head : ''
     for (const line of lines) {
@@ -53,7 +53,7 @@ export class GrowingFile {
       if (text.length < CHUNK_CHARS) continue
       length = await writeAt(handle, text, length)
       text = ''
-      await pauses.pause()
+      await yielder.yieldIfDue()
     }
     return await writeAt(handle, text, length)
   }

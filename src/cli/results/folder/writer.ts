@@ -7,7 +7,7 @@ import path from 'node:path'
 import type { Decision, StageReport } from '../../../barrier/mod.ts'
 import type { Action, Ledger } from '../../../io/mod.ts'
 import type { Outline, RunSummary } from '../../model/mod.ts'
-import { Pauses } from '../../shared/yielding.ts'
+import { Yielder } from '../../shared/yielding.ts'
 import { mergeAhead, mergedStats } from '../analysis/merged.ts'
 import {
   type AgentStage,
@@ -34,8 +34,8 @@ import {
   writeAllWhole,
   writeWhole,
 } from './atomic-files.ts'
-import { FailoverLog } from './failover-log.ts'
 import { GrowingFile, JsonLog } from './growing-file.ts'
+import { FailoverLog } from './heard-log.ts'
 import type { Observation } from './observed.ts'
 import { ResultsSoFar } from './so-far.ts'
 import { summaryText } from './summary-text.ts'
@@ -109,7 +109,7 @@ export class ResultsFolder implements FailoverFolder {
   async add(decision: Decision, unilateral: boolean, waitedMs: number): Promise<void> {
     const reports = decision.kind === 'start' ? [] : decision.reports
     await this.#remember(reports)
-    this.#changed(this.#record.add(decision, unilateral, waitedMs, await readAhead(reports, new Pauses())))
+    this.#changed(this.#record.add(decision, unilateral, waitedMs, await readAhead(reports, new Yielder())))
     await this.#saveStages()
   }
 
@@ -202,24 +202,24 @@ export class ResultsFolder implements FailoverFolder {
   }
 
   async #saveStage(stage: StageRecord): Promise<void> {
-    const pauses = new Pauses()
-    await mergeAhead(stage, pauses)
+    const yielder = new Yielder()
+    await mergeAhead(stage, yielder)
     // The summary is kept, and needs data that is dropped below.
     summaryOfStage(stage, this.#record)
     for (const ledger of stage.agents.flatMap(({ result }) => result.ledgers ?? [])) this.addLedger(ledger)
-    await writeAllWhole(this.#stageFiles(stage), pauses)
+    await writeAllWhole(this.#stageFiles(stage), yielder)
     for (const agent of stage.agents) this.#saved.add(agent)
     const { perf, latencies } = this.#logged
     const unlogged = (log: WeakSet<AgentStage>) => stage.agents.filter((agent) => !log.has(agent))
     const [forPerf, forLatencies] = [unlogged(perf), unlogged(latencies)]
-    await this.#logs.perf.append(perfLines(stage.name, forPerf), pauses)
+    await this.#logs.perf.append(perfLines(stage.name, forPerf), yielder)
     for (const agent of forPerf) perf.add(agent)
     // Written only once, so an agent that reports later isn't included.
     if (!this.#totalled.has(stage)) {
-      await this.#logs.perfOfAll.append(await totalLines(stage.name, figuredAgents(stage), pauses), pauses)
+      await this.#logs.perfOfAll.append(await totalLines(stage.name, figuredAgents(stage), yielder), yielder)
     }
     this.#totalled.add(stage)
-    await this.#logs.latencies.append(latencyLines(stage, forLatencies), pauses)
+    await this.#logs.latencies.append(latencyLines(stage, forLatencies), yielder)
     for (const agent of forLatencies) latencies.add(agent)
     // Samples are the largest part of a result, and they are in the logs now.
     for (const agent of stage.agents) agent.result = { ...agent.result, perf: [] }

@@ -1,6 +1,6 @@
 /** perf_log_all.tsv has the columns of perf_log.tsv, with one row for all agents together. No I/O. */
 
-import type { Pauses } from '../../shared/yielding.ts'
+import type { Yielder } from '../../shared/yielding.ts'
 import type { AgentStage } from '../analysis/record.ts'
 import { type PerfGroup, type PerfRow, perfLine, rowsOf, volumeOf } from './perf-log.ts'
 
@@ -13,12 +13,12 @@ const ALL = 'all'
 export async function totalLines(
   stage: string,
   agents: readonly AgentStage[],
-  pauses: Pauses,
+  yielder: Yielder,
 ): Promise<Iterable<string>> {
   const totals = new Totals(agents.map(({ result }) => result.perf[0]?.second ?? 0))
   for (const agent of agents) {
     for (const row of rowsOf(stage, agent)) totals.add(row)
-    await pauses.pause()
+    await yielder.yieldIfDue()
   }
   // Each line is only formatted when it is written.
   return totals.rows().values().map(perfLine)

@@ -1,20 +1,8 @@
-/** Runs the commands of custom stages: without a shell, in a fixed environment, and in a process group that ends with the stage. */
+/** Runs the command of a custom stage. */
 
-import { type ChildProcess, spawn } from 'node:child_process'
+import { runCommand } from '../../engine/commands/run-command.ts'
 import type { Runner } from '../../engine/runtime.ts'
-import { checkExecAllowed } from '../../shared/containment.ts'
-import { commandEnvironment } from '../../shared/environment.ts'
-import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
-import { COMMAND_KILL_MS, OUTPUT_BYTES_MAX } from '../../shared/limits.ts'
-import { failResult } from '../../shared/results/result.ts'
-import type { Containment, CustomWork, RunOptions, StageContext, StageResult } from '../../shared/types.ts'
-import { resultSince, runStage } from '../../system/begin.ts'
-import { sleep } from '../../system/clock.ts'
-import { endProcesses, MARK_VARIABLE, newMark, startGuarded } from '../../system/processes.ts'
-import { withReported } from './reported.ts'
-
-/** How long to wait for the rest of a command's output, ms: child processes that it left behind may keep the pipe open. */
-const OUTPUT_GRACE_MS = 200
+import type { CustomWork } from '../../shared/types.ts'
 
 export const custom: Runner<CustomWork> = {
   // A user who allows commands allows all that they do.
@@ -22,85 +10,6 @@ export const custom: Runner<CustomWork> = {
   arm(work, context, { containment, harmless }) {
     // A command may mount or copy data, so later stages are checked again.
     harmless.clear()
-    return { run: (options) => runCustom(work, context, containment, options) }
+    return { run: (options) => runCommand(work, context, containment, options) }
   },
-}
-
-export function runCustom(
-  work: CustomWork,
-  context: StageContext,
-  containment: Containment,
-  options: RunOptions,
-): Promise<StageResult> {
-  return runStage(options, (startedAt) => {
-    checkExecAllowed(work.command, containment)
-    const env = commandEnvironment(work.env, context)
-    return withReported((more) => runCommand({ ...work, env: { ...env, ...more } }, startedAt, options.signal))
-  })
-}
-
-async function runCommand(
-  { command, args, env, timeoutMs }: CustomWork,
-  startedAt: number,
-  signal: AbortSignal,
-): Promise<StageResult> {
-  const mark = newMark()
-  const { child, endGuard } = startGuarded(mark, () =>
-    // Its own process group, so that everything it starts can be ended with it.
-    spawn(command, [...args], {
-      env: { ...env, [MARK_VARIABLE]: mark },
-      stdio: ['ignore', 'pipe', 'pipe'],
-      detached: true,
-    }),
-  )
-  let tail = Buffer.alloc(0)
-  for (const pipe of [child.stdout, child.stderr]) {
-    pipe.on('data', (chunk: Buffer) => {
-      tail = Buffer.concat([tail, chunk]).subarray(-OUTPUT_BYTES_MAX)
-    })
-  }
-  const [late, ended] = [new AbortController(), new AbortController()]
-  if (timeoutMs !== null)
-    sleep(timeoutMs, ended.signal).then(
-      () => late.abort(),
-      () => {},
-    )
-  const stop = AbortSignal.any([signal, late.signal])
-  stop.addEventListener('abort', () => endCommand(child, mark), { signal: ended.signal })
-  const { exitCode, fault } = await exitOf(child)
-  // This process may end before it has ended the whole group.
-  endGuard(!stop.aborted)
-  ended.abort()
-  // The tail may begin within a character.
-  const result = { ...resultSince(startedAt), output: tail.toString('utf8').replace(/^\uFFFD+/, '') }
-  if (late.signal.aborted)
-    return failResult(result, new IoError('TIMED_OUT', `${command} was stopped after ${timeoutMs} ms (its timeout)`))
-  if (exitCode === 0) return { ...result, exitCode }
-  return failResult({ ...result, exitCode }, new IoError('COMMAND_FAILED', `${command} ${fault}`))
-}
-
-/** `fault` says what happened, in case the exit code isn't 0. */
-function exitOf(child: ChildProcess): Promise<{ exitCode: number | null; fault: string }> {
-  return new Promise((resolve) => {
-    child.once('error', (error) => {
-      const hint =
-        codeOf(error) === 'ENOENT' ? 'program not found; give its full path, or check PATH' : messageOf(error)
-      resolve({ exitCode: null, fault: `could not be started: ${hint}` })
-    })
-    child.once('exit', (exitCode, killedBy) => {
-      const finish = (): void => {
-        clearTimeout(timer)
-        resolve({ exitCode, fault: `ended with ${killedBy === null ? `exit code ${exitCode}` : `signal ${killedBy}`}` })
-      }
-      const timer = setTimeout(finish, OUTPUT_GRACE_MS)
-      child.once('close', finish)
-    })
-  })
-}
-
-/** Asks the command and all that it started to end, then kills them. */
-function endCommand({ pid }: ChildProcess, mark: string): void {
-  if (pid === undefined) return
-  endProcesses(pid, mark, 'SIGTERM')
-  setTimeout(() => endProcesses(pid, mark, 'SIGKILL'), COMMAND_KILL_MS).unref()
 }

@@ -1,7 +1,7 @@
 /** Reads every object that a ledger names, and says what is lost, corrupt or unchecked. */
 
 import { describeReason } from '../../shared/errors.ts'
-import { type Audited, EXAMPLES_MAX, type Finding, type Ledger } from '../../shared/failover.ts'
+import { type Audited, EXAMPLES_MAX, type Finding, type Ledger } from '../../shared/integrity.ts'
 import type { Access, Place } from './access.ts'
 import { judge, type Wrong } from './judge.ts'
 import { type Acknowledged, recordsOf } from './ledger.ts'

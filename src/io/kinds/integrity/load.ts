@@ -8,7 +8,7 @@ import {
   type IntegrityWork,
   type Ledger,
   TIMES_MAX,
-} from '../../shared/failover.ts'
+} from '../../shared/integrity.ts'
 import { hashText, Random } from '../../shared/random.ts'
 import type { Access, Place } from './access.ts'
 import { judge, type Known, type Wrong } from './judge.ts'

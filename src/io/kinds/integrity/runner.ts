@@ -9,7 +9,7 @@ import {
   type IntegrityWork,
   type Ledger,
   type LedgerLink,
-} from '../../shared/failover.ts'
+} from '../../shared/integrity.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { failResult, type Removed } from '../../shared/results/result.ts'
 import type { RunOptions, StageContext, StageResult } from '../../shared/types.ts'

@@ -4,7 +4,7 @@
  */
 
 import { crc32 } from 'node:zlib'
-import { SECTOR_BYTES } from '../../shared/failover.ts'
+import { SECTOR_BYTES } from '../../shared/integrity.ts'
 import { hashNumbers, hashText, Random } from '../../shared/random.ts'
 
 export interface Identity {

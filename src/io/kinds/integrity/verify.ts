@@ -1,7 +1,7 @@
 /** Repeats the audit of one run of an integrity stage, from its ledgers alone. It only reads. */
 
 import { resolveContainment } from '../../shared/containment.ts'
-import type { IntegrityWork, Ledger } from '../../shared/failover.ts'
+import type { IntegrityWork, Ledger } from '../../shared/integrity.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { openPlace } from './access.ts'
 import { Audit, CLEANED, type Integrity, integrityOf, unshared } from './audit.ts'

@@ -4,7 +4,7 @@ import { setImmediate } from 'node:timers/promises'
 import type { Access } from '../../../../src/io/kinds/integrity/access.ts'
 import { Audit, type Integrity, integrityOf } from '../../../../src/io/kinds/integrity/audit.ts'
 import { type Clock, Load, type Measure } from '../../../../src/io/kinds/integrity/load.ts'
-import { type Ledger, ledgerSchema } from '../../../../src/io/shared/failover.ts'
+import { type Ledger, ledgerSchema } from '../../../../src/io/shared/integrity.ts'
 import { Random } from '../../../../src/io/shared/random.ts'
 
 const SIZE = 1536

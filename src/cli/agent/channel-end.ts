@@ -1,15 +1,7 @@
 /** An agent's part in failover tests: it exchanges ledgers with the other agents, and runs the commands of `during` that name it. */
 
 import type { Decision, PeerId, StartDecision } from '../../barrier/mod.ts'
-import {
-  type ActionOptions,
-  type ArmedStage,
-  type Ledger,
-  type LedgerLink,
-  now,
-  runAction,
-  type TimedCommand,
-} from '../../io/mod.ts'
+import type { Ledger, LedgerLink } from '../../io/mod.ts'
 import { type AgentLedger, agentLedgerSchema } from '../control/feed.ts'
 import { decodeReport } from '../results/analysis/stage-report.ts'
 
@@ -68,24 +60,5 @@ function ledgersIn(payload: string): readonly Ledger[] {
   } catch {
     // The results say that this report is damaged.
     return []
-  }
-}
-
-/** The stage ends when its work and its commands have ended. */
-export function withCommands(
-  stage: ArmedStage,
-  commands: readonly TimedCommand[],
-  place: Pick<ActionOptions, 'context' | 'containment'>,
-): ArmedStage {
-  if (commands.length === 0) return stage
-  return {
-    run: async (options) => {
-      const ended = new AbortController()
-      const startedAt = Math.max(options.startAt, now())
-      const timing = { startedAt: () => startedAt, ended: ended.signal, signal: options.signal }
-      const actions = Promise.all(commands.map((command) => runAction(command, { ...place, ...timing })))
-      const result = await stage.run(options).finally(() => ended.abort())
-      return { ...result, actions: await actions }
-    },
   }
 }

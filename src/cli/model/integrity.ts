@@ -1,14 +1,12 @@
-/** Pauses, timed commands and integrity in summary.json, and their sentences. Pure. */
+/** Integrity in summary.json, and its sentences. Pure. */
 
 import { z } from 'zod'
 import type { Integrity } from '../../io/mod.ts'
 import { plural } from '../shared/format.ts'
+import { tenths } from './pause-fields.ts'
 
 const text = z.string().max(100_000)
 const number = z.number()
-
-/** `on` of a command that runs where the plan was submitted. */
-export const SUBMITTER = 'submitter'
 
 const exampleSchema = z.object({
   kind: z.enum(['lost', 'corrupt', 'stale']),
@@ -39,36 +37,8 @@ const integritySchema = z.object({
 
 export type IntegritySummary = z.infer<typeof integritySchema>
 
-/** Missing without samples. `p99Us` is null if no operation succeeded. */
-const loadSchema = z.object({ opsPerSecond: number, p99Us: number.nullable() }).optional()
-
 /** Fields of an entry in `stages`. */
-export const failoverFields = {
-  watchesPauses: z.boolean().default(false).describe('whether this kind of stage looks for pauses'),
-  pauses: z
-    .array(z.object({ agents: z.array(text), op: text, fromMs: number, ms: number, isOpen: z.boolean() }))
-    .default([])
-    .describe(
-      'times in which operations of one kind waited or failed and none succeeded, from the start of the stage; `isOpen`: the stage ended first',
-    ),
-  longestPauseMs: number.default(0).describe('the longest of `pauses`; 0 without one'),
-  actions: z
-    .array(
-      z.object({
-        name: text,
-        on: text,
-        atMs: number,
-        ms: number,
-        exitCode: number.nullable(),
-        reason: text,
-        before: loadSchema,
-        after: loadSchema,
-      }),
-    )
-    .default([])
-    .describe(
-      'commands of `during`: where and when each ran, for how long, and why it failed; rate and highest p99 of a sample `before` and `after` it, up to the neighbouring commands',
-    ),
+export const integrityFields = {
   integrity: integritySchema
     .optional()
     .describe('in the audit of an integrity stage; see [failover tests](failover.md)'),
@@ -81,11 +51,6 @@ export function integritySummaryOf({ examples, unfinished, ...counts }: Integrit
     examples: examples.map((one) => ({ ...one, acknowledgedAt: iso(one.acknowledgedAt) })),
     unfinished: unfinished.map(({ writer, until }) => ({ writer, until: until === 0 ? null : iso(until) })),
   }
-}
-
-/** "8.1": pauses are measured to about a tenth of a second. */
-export function tenths(ms: number): number {
-  return Number((ms / 1000).toFixed(1))
 }
 
 /** "1,204,311 acknowledged writes: none lost, none corrupt". */

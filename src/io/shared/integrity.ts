@@ -1,7 +1,6 @@
-/** Data of failover tests: the work of an integrity stage, what its writers acknowledge, what its audit finds, and timed commands. */
+/** The work of an integrity stage, what its writers acknowledge, and what its audit finds. */
 
 import { z } from 'zod'
-import type { Pause } from './results/pauses.ts'
 import type { OnStores } from './store-options.ts'
 
 export const SECTOR_BYTES = 512
@@ -13,7 +12,6 @@ export const EXCEPTIONS_MAX = 3000
 export const DAMAGED_MAX = 500
 /** Times of acknowledgements in a writer's last ledger. */
 export const TIMES_MAX = 4096
-export const ACTIONS_MAX = 100
 
 /** An integrity stage has two iterations: `load` writes and reads, and `audit` follows it. */
 export interface IntegrityWork extends OnStores {
@@ -143,34 +141,8 @@ export const auditedSchema = z.object({
 })
 export type Audited = z.infer<typeof auditedSchema>
 
-/** A command of `during`. */
-export interface TimedCommand {
-  readonly name: string
-  /** From the start of the stage. */
-  readonly atMs: number
-  readonly command: string
-  readonly args: readonly string[]
-  readonly env: Readonly<Record<string, string>>
-  readonly timeoutMs: number | null
-}
-
-export const actionSchema = z.object({
-  name: z.string().max(256),
-  /** When it began, from the start of the stage, and how long it took. */
-  atMs: z.number().min(0),
-  ms: z.number().min(0),
-  /** Null if it never ran, or was killed. */
-  exitCode: z.number().int().nullable(),
-  /** Why it failed; empty if it didn't. */
-  reason: z.string().max(1000),
-})
-export type Action = z.infer<typeof actionSchema>
-
 /** A part of each result. */
-export interface FailoverResults {
-  /** Missing if the stage doesn't look for pauses. */
-  readonly pauses?: readonly Pause[]
-  readonly actions?: readonly Action[]
+export interface IntegrityResults {
   /** After the load of an integrity stage: this agent's ledger, and the last ones of writers that fell silent. */
   readonly ledgers?: readonly Ledger[]
   readonly audit?: readonly Audited[]

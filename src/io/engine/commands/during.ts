@@ -1,9 +1,9 @@
-/** Runs the commands of `during`, each at its time, in the way of custom stages. */
+/** Runs the commands of `during`, each at its time. */
 
-import type { Action, TimedCommand } from '../../shared/failover.ts'
-import type { Containment, StageContext } from '../../shared/types.ts'
+import type { Action, TimedCommand } from '../../shared/timed-command.ts'
+import type { ArmedStage, Containment, StageContext } from '../../shared/types.ts'
 import { now, sleep } from '../../system/clock.ts'
-import { runCustom } from './runner.ts'
+import { runCommand } from './run-command.ts'
 
 /** The end of a failed command's output that its reason quotes. */
 const OUTPUT_CHARS = 300
@@ -33,7 +33,7 @@ export async function runAction(timed: TimedCommand, options: ActionOptions): Pr
   } catch {
     return { name, atMs, ms: 0, exitCode: null, reason: 'it never ran, because the stage ended first' }
   }
-  const result = await runCustom({ type: 'custom', ...command }, context, containment, { startAt: now(), signal })
+  const result = await runCommand(command, context, containment, { startAt: now(), signal })
   const output = result.output.trim().replace(/\s+/g, ' ').slice(-OUTPUT_CHARS)
   const reason = result.status === 'ok' ? '' : `${result.reason}${output === '' ? '' : `: ${output}`}`
   return {
@@ -42,5 +42,24 @@ export async function runAction(timed: TimedCommand, options: ActionOptions): Pr
     ms: Math.round(result.endedAt - result.startedAt),
     exitCode: result.exitCode,
     reason: reason.slice(0, 1000),
+  }
+}
+
+/** The stage ends when its work and its commands have ended. */
+export function withCommands(
+  stage: ArmedStage,
+  commands: readonly TimedCommand[],
+  place: Pick<ActionOptions, 'context' | 'containment'>,
+): ArmedStage {
+  if (commands.length === 0) return stage
+  return {
+    run: async (options) => {
+      const ended = new AbortController()
+      const startedAt = Math.max(options.startAt, now())
+      const timing = { startedAt: () => startedAt, ended: ended.signal, signal: options.signal }
+      const actions = Promise.all(commands.map((command) => runAction(command, { ...place, ...timing })))
+      const result = await stage.run(options).finally(() => ended.abort())
+      return { ...result, actions: await actions }
+    },
   }
 }

@@ -1,0 +1,29 @@
+/** The commands of `during`, which any stage can have, and what became of each. */
+
+import { z } from 'zod'
+
+/** Commands in one stage. */
+export const ACTIONS_MAX = 100
+
+/** A command of `during`. */
+export interface TimedCommand {
+  readonly name: string
+  /** From the start of the stage. */
+  readonly atMs: number
+  readonly command: string
+  readonly args: readonly string[]
+  readonly env: Readonly<Record<string, string>>
+  readonly timeoutMs: number | null
+}
+
+export const actionSchema = z.object({
+  name: z.string().max(256),
+  /** When it began, from the start of the stage, and how long it took. */
+  atMs: z.number().min(0),
+  ms: z.number().min(0),
+  /** Null if it never ran, or was killed. */
+  exitCode: z.number().int().nullable(),
+  /** Why it failed; empty if it didn't. */
+  reason: z.string().max(1000),
+})
+export type Action = z.infer<typeof actionSchema>
