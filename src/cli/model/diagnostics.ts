@@ -162,10 +162,8 @@ export const DIAGNOSTICS = {
   CPU_SATURATED_BY_CACHE: { ...IO_DIAGNOSTICS.CPU_SATURATED_BY_CACHE, ...pageCache },
   FITS_IN_MEMORY: { ...IO_DIAGNOSTICS.FITS_IN_MEMORY, ...pageCache, isAboutRun: true },
   OBJECTS_STAY: { ...IO_DIAGNOSTICS.OBJECTS_STAY, isAboutRun: true },
-
-  // Sentences without a code, as in results of formats 1 and 2.
-  OTHER_PROBLEM: { severity: 'warning', effect: 'degraded', text: '{text}' },
-  OTHER_LIMIT: { severity: 'warning', isLimit: true, isAboutRun: true, text: '{text}' },
+  OTHER_LIMIT: { ...IO_DIAGNOSTICS.OTHER_LIMIT, isAboutRun: true },
+  // A note in a summary of format 1 or 2.
   OTHER_NOTE: { severity: 'warning', text: '{text}' },
 } as const satisfies Readonly<Record<string, Rule>>
 

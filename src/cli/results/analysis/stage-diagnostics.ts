@@ -1,7 +1,13 @@
 /** The diagnostics of one iteration: what readers must know about its results. Pure. */
 
-import { describeDiagnostic } from '../../../io/mod.ts'
-import { type DiagnosticCode, diagnose, diagnosed, type StageDiagnostic, type StageSummary } from '../../model/mod.ts'
+import {
+  type DiagnosticCode,
+  diagnose,
+  diagnosed,
+  ruleOf,
+  type StageDiagnostic,
+  type StageSummary,
+} from '../../model/mod.ts'
 import { integrityDiagnostics } from './audits.ts'
 import { failureDiagnostic } from './failures.ts'
 import { fioVersions } from './jobs.ts'
@@ -59,18 +65,20 @@ function missingWork({ decision }: StageRecord, { missing, absent, partial }: Fa
 }
 
 function ofAgent({ agent, result, late, partial }: AgentStage, isCounted: boolean): StageDiagnostic[] {
-  const { diagnostics = [], warnings, limits, status, reason } = result
+  const { diagnostics = [], status, reason } = result
   const found: StageDiagnostic[] = []
   if (late) found.push(diagnose(isCounted ? 'AGENT_LATE' : 'AGENT_LATE_APART', {}, [agent]))
   if (partial && !isCounted) found.push(diagnose('AGENT_STOPPED_APART', {}, [agent]))
   if (status === 'failed' && !partial) found.push(diagnose('AGENT_FAILED', { reason }, [agent]))
-  const coded = new Map(diagnostics.map((one) => [describeDiagnostic(one), one]))
-  const withCode = (text: string, fallback: DiagnosticCode): StageDiagnostic => {
-    const { code, values } = coded.get(text) ?? { code: fallback, values: { text } }
-    return diagnosed(code, values, [agent])
+  const limits: StageDiagnostic[] = []
+  for (const { code, values } of diagnostics) {
+    const rule = ruleOf(code)
+    // A code of a later release may mean that work is missing.
+    if (rule === undefined)
+      found.push(diagnose('OTHER_PROBLEM', { text: `${code} ${JSON.stringify(values)}` }, [agent]))
+    else (rule.isLimit ? limits : found).push(diagnosed(code, values, [agent]))
   }
-  found.push(...warnings.map((text) => withCode(text, 'OTHER_PROBLEM')))
-  return isCounted ? [...found, ...limits.map((text) => withCode(text, 'OTHER_LIMIT'))] : found
+  return isCounted ? [...found, ...limits] : found
 }
 
 /** One entry for all agents that report the same. */

@@ -162,6 +162,10 @@ export const IO_DIAGNOSTICS = {
     ...limit,
     text: '{count} objects stay in {folder}, because this run did not create them: {examples}',
   },
+
+  // Sentences without a code: those of formats 1 and 2, and those that a program puts into a result.
+  OTHER_PROBLEM: { ...missing, text: '{text}' },
+  OTHER_LIMIT: { ...limit, text: '{text}' },
 } as const satisfies Readonly<Record<string, DiagnosticRule>>
 
 export type DiagnosticValues = Readonly<Record<string, string | number>>
@@ -213,25 +217,31 @@ export function describeDiagnostic({ code, values }: Diagnostic): string {
   return fillIn(advice === undefined ? text : `${text}. ${advice}`, values)
 }
 
-interface Diagnosed {
+export function isLimit({ code }: Diagnostic): boolean {
+  return RULES[code]?.isLimit === true
+}
+
+export interface Diagnosed {
   readonly diagnostics?: readonly Diagnostic[]
   readonly warnings: readonly string[]
   readonly limits: readonly string[]
 }
 
-/** Adds diagnostics to a result, each one once. `warnings` and `limits` get their sentences. */
+/** The members of a result that show these diagnostics. `warnings` and `limits` are made only here. */
+export function diagnosedWith(diagnostics: readonly Diagnostic[]): Diagnosed {
+  return {
+    ...(diagnostics.length === 0 ? {} : { diagnostics }),
+    warnings: diagnostics.filter((one) => !isLimit(one)).map(describeDiagnostic),
+    limits: diagnostics.filter(isLimit).map(describeDiagnostic),
+  }
+}
+
+/** Adds diagnostics to a result, each one once. */
 export function withDiagnostics<Result extends Diagnosed>(
   result: Result,
   more: readonly (Diagnostic | null)[],
 ): Result {
-  const diagnostics = [...(result.diagnostics ?? [])]
-  const [warnings, limits] = [[...result.warnings], [...result.limits]]
-  for (const one of more) {
-    if (one === null) continue
-    const [text, texts] = [describeDiagnostic(one), RULES[one.code]?.isLimit ? limits : warnings]
-    if (texts.includes(text)) continue
-    texts.push(text)
-    diagnostics.push(one)
-  }
-  return diagnostics.length === 0 ? result : { ...result, diagnostics, warnings, limits }
+  const all = [...(result.diagnostics ?? []), ...more.filter((one) => one !== null)]
+  const unique = new Map(all.map((one) => [JSON.stringify([one.code, one.values]), one]))
+  return all.length === 0 ? result : { ...result, ...diagnosedWith([...unique.values()]) }
 }

@@ -9,33 +9,24 @@ import { RESULT_JSON_BYTES_MAX, RESULT_TEXT_CHARS_MAX } from '../limits.ts'
 import { BUCKET_LABELS } from '../objects/sizes.ts'
 import { ACTIONS_MAX, actionSchema } from '../timed-command.ts'
 import type { StageResult } from '../types.ts'
-import { describeDiagnostic } from './diagnostics.ts'
+import { diagnosticsToSend, receivedDiagnostics } from './diagnostics-codec.ts'
 import { readPercentiles } from './histogram.ts'
 import { PAUSES_MAX, pauseSchema } from './pauses.ts'
-import { LIMITS_MAX, NOTE_CHARS_MAX, resultSchema, WARNINGS_MAX } from './result-schema.ts'
+import { resultSchema } from './result-schema.ts'
 
 const stageResult = resultSchema.extend({
+  warnings: resultSchema.shape.warnings.exactOptional(),
+  limits: resultSchema.shape.limits.exactOptional(),
   pauses: z.array(pauseSchema).max(PAUSES_MAX).exactOptional(),
   actions: z.array(actionSchema).max(ACTIONS_MAX).exactOptional(),
   ledgers: z.array(ledgerSchema).exactOptional(),
   audit: z.array(auditedSchema).exactOptional(),
 })
 
-/** The result as text for `decodeResult`. Warnings are shortened to what `decodeResult` accepts. */
+/** The result as text for `decodeResult`. Diagnostics are shortened to what `decodeResult` accepts. */
 export function encodeResult(result: StageResult): string {
-  const warnings = fitted(result.warnings, WARNINGS_MAX)
-  const limits = fitted(result.limits, LIMITS_MAX)
-  // A diagnostic whose sentence was shortened or left out would pass the limits too. Its sentence stands for it.
-  const kept = new Set([...warnings, ...limits])
-  const diagnostics = result.diagnostics?.filter((one) => kept.has(describeDiagnostic(one)))
-  return deflateSync(JSON.stringify({ ...result, diagnostics, warnings, limits })).toString('base64')
-}
-
-/** If there are too many notes, the last one says how many are missing. */
-function fitted(notes: readonly string[], max: number): string[] {
-  const kept = notes.length <= max ? notes : notes.slice(0, max - 1)
-  const texts = kept.map((note) => (note.length <= NOTE_CHARS_MAX ? note : `${note.slice(0, NOTE_CHARS_MAX - 1)}…`))
-  return kept.length === notes.length ? texts : [...texts, `and ${notes.length - kept.length} more`]
+  const sent = { ...result, diagnostics: diagnosticsToSend(result), warnings: undefined, limits: undefined }
+  return deflateSync(JSON.stringify(sent)).toString('base64')
 }
 
 /** Throws IoError BAD_RESULT for text that is too long, damaged, or not a result. Histograms are checked too. */
@@ -66,14 +57,14 @@ function packed(payload: string): Buffer {
 }
 
 function check(document: unknown): StageResult {
-  const result = stageResult.parse(document)
+  const { diagnostics = [], warnings = [], limits = [], ...result } = stageResult.parse(document)
   const { stats, firstByte = [], endpoints = [] } = result
   if (stats.some(({ bucket, bucketIndex }) => bucket !== BUCKET_LABELS[bucketIndex]))
     throw new Error('bucket and bucketIndex disagree')
   for (const { histogram } of [...stats, ...firstByte, ...endpoints.flatMap((one) => one.times ?? [])])
     readPercentiles(histogram)
   if (result.kvCache !== undefined) readPercentiles(result.kvCache.histogram)
-  return result
+  return { ...result, ...receivedDiagnostics({ diagnostics, warnings, limits }) }
 }
 
 function checked<T>(read: () => T): T {

@@ -5,7 +5,7 @@ import { OUTPUT_BYTES_MAX, PERF_SAMPLES_MAX, RESULT_JSON_BYTES_MAX } from '../li
 import { knownValues } from './diagnostics.ts'
 import { isPerfSample, OP_ORDER, type PerfSample } from './measuring.ts'
 
-/** Maximum number of warnings and limits in one result, and the length of each. */
+/** Maximum number of warnings and limits in one result, and the length of each of their values. */
 export const WARNINGS_MAX = 64
 export const LIMITS_MAX = 16
 export const NOTE_CHARS_MAX = 1000
@@ -160,7 +160,7 @@ export const resultSchema = aiResults.extend({
     .exactOptional(),
   /** The agent's values of metrics that have no field of their own, by the names in src/cli/model/metrics.ts. */
   metrics: z.record(text(64), z.number()).exactOptional(),
-  /** The sentences of the diagnostics that aren't limits. */
+  /** The sentences of the diagnostics that aren't limits. They and `limits` are made from the codes, and aren't sent. */
   warnings: z.array(text(NOTE_CHARS_MAX)).max(WARNINGS_MAX),
   /** Reasons other than the storage that limited the speed. The results are complete, but may show this host. */
   limits: z.array(text(NOTE_CHARS_MAX)).max(LIMITS_MAX),

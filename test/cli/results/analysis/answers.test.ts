@@ -79,6 +79,7 @@ describe('the verdict', () => {
     ['completed', 'passed', 0, '', [gets(10)]],
     ['completed', 'passed', 0, '', [told(diagnostic('RETRIED', { count: 1 }))]],
     ['completed with problems', 'doubtful', 0, '', [told(diagnostic('STALLED', { seconds: 3 }))]],
+    ['completed with problems', 'doubtful', 0, '', [told({ code: 'OF_A_LATER_RELEASE', values: {} })]],
     ['completed with problems', 'doubtful', 0, '', [{ seconds: 1, latenciesNs: [1], failures: { gone: 1 } }]],
     ['completed with problems', 'doubtful', 0, ', until_steady: { window: 2, at_most: 2 }', [gets(100), gets(76)]],
     ['completed with problems', 'doubtful', 0, ', pace: { batch: 1, compute: 1ms }', [starved]],

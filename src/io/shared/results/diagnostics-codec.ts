@@ -1,0 +1,62 @@
+/** How the diagnostics of a result travel: once, as codes with values. Released forms with sentences are converted here. Pure. */
+
+import { isDeepStrictEqual } from 'node:util'
+import {
+  type Diagnosed,
+  type Diagnostic,
+  describeDiagnostic,
+  diagnosedWith,
+  diagnostic,
+  IO_DIAGNOSTICS,
+  isLimit,
+} from './diagnostics.ts'
+import { LIMITS_MAX, NOTE_CHARS_MAX, WARNINGS_MAX } from './result-schema.ts'
+
+/** The diagnostics to send. If a program has changed `warnings` or `limits`, its sentences count. */
+export function diagnosticsToSend(result: Diagnosed): readonly Diagnostic[] {
+  const { diagnostics = [] } = result
+  const { warnings, limits } = diagnosedWith(diagnostics)
+  const isUnchanged = isDeepStrictEqual([warnings, limits], [result.warnings, result.limits])
+  return fitted(isUnchanged ? diagnostics : ofSentences(result))
+}
+
+/** Reports of releases up to 0.2.0 have sentences. Those of format 3 have codes too, except for sentences that were shortened. */
+export function receivedDiagnostics({ diagnostics, warnings, limits }: Required<Diagnosed>): Diagnosed {
+  const sentences = warnings.length + limits.length
+  const known = diagnostics.filter(({ code }) => Object.hasOwn(IO_DIAGNOSTICS, code))
+  // Counting is enough to see that no code is missing, and still works after a sentence was reworded.
+  const isCoded = sentences === 0 || sentences === known.length
+  return diagnosedWith(fitted(isCoded ? diagnostics : ofSentences({ diagnostics: known, warnings, limits })))
+}
+
+function ofSentences({ diagnostics = [], warnings, limits }: Diagnosed): Diagnostic[] {
+  const coded = new Map(diagnostics.map((one) => [describeDiagnostic(one), one]))
+  return [
+    ...warnings.map((text) => coded.get(text) ?? diagnostic('OTHER_PROBLEM', { text })),
+    ...limits.map((text) => coded.get(text) ?? diagnostic('OTHER_LIMIT', { text })),
+  ]
+}
+
+/** Cuts diagnostics down to what a peer accepts. If there are too many warnings or limits, the last one says how many are missing. */
+function fitted(all: readonly Diagnostic[]): Diagnostic[] {
+  const surplus = (some: readonly Diagnostic[], max: number) => (some.length > max ? some.slice(max - 1) : [])
+  const warnings = surplus(
+    all.filter((one) => !isLimit(one)),
+    WARNINGS_MAX,
+  )
+  const limits = surplus(all.filter(isLimit), LIMITS_MAX)
+  const dropped = new Set([...warnings, ...limits])
+  const kept = all.filter((one) => !dropped.has(one)).map(shortened)
+  if (warnings.length > 0) kept.push(diagnostic('OTHER_PROBLEM', { text: `and ${warnings.length} more` }))
+  if (limits.length > 0) kept.push(diagnostic('OTHER_LIMIT', { text: `and ${limits.length} more` }))
+  return kept
+}
+
+function shortened({ code, values }: Diagnostic): Diagnostic {
+  const entries = Object.entries(values).map(([name, value]) => {
+    // JSON has no NaN or Infinity, so these travel as text.
+    if (typeof value === 'number') return [name, Number.isFinite(value) ? value : String(value)] as const
+    return [name, value.length <= NOTE_CHARS_MAX ? value : `${value.slice(0, NOTE_CHARS_MAX - 1)}…`] as const
+  })
+  return { code, values: Object.fromEntries(entries) }
+}
