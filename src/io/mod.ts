@@ -19,6 +19,7 @@ export type * from './shared/ai-loads.ts'
 export { opEffects } from './shared/effects.ts'
 export { orElse } from './shared/errors.ts'
 export * from './shared/integrity.ts'
+export { type Claim, foldersOf } from './shared/objects/ownership.ts'
 export {
   type Diagnostic,
   type DiagnosticRule,

@@ -27,6 +27,7 @@ import { SharedWalks } from './lanes/shared-walk.ts'
 import type { Timing } from './lanes/timing.ts'
 import { ContentPools } from './shared/contents/content.ts'
 import { codeOf, type IoErrorCode, isIoErrorCode, messageOf } from './shared/errors.ts'
+import { Ownership } from './shared/objects/ownership.ts'
 import { Random } from './shared/random.ts'
 import { type Diagnostic, diagnostic } from './shared/results/diagnostics.ts'
 import type { CleanupWork, ExecuteWork, Works } from './shared/types.ts'
@@ -275,8 +276,9 @@ function workedMs(lanes: readonly Seated[]): number {
 /** Removes folders if this is the last thread: until then, others may still delete files in them. */
 async function endCleanup(lane: LaneContext, work: CleanupWork, lanes: number, notes: Diagnostic[]): Promise<void> {
   if (Atomics.add(lane.control, CONTROL.TAKEN, lanes) + lanes !== lane.job.lanes) return
-  removeFolders(lane, work)
-  notes.push(...(await leftovers(lane, work)))
+  const owned = new Ownership([work], lane.job.context)
+  removeFolders(lane, work, owned)
+  notes.push(...(await leftovers(lane, work, owned)))
 }
 
 function createLane(state: JobState, seat: LaneSeat): Seated {

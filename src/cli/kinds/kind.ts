@@ -7,7 +7,7 @@ import type { AgentPlace, PlacesContext } from '../language/places.ts'
 import type { Path } from '../language/schema-walk.ts'
 import type { PlanSource } from '../language/source.ts'
 import type { OpTemplate, PrepareTemplate } from '../language/storage.ts'
-import type { MetricName } from '../model/mod.ts'
+import type { MetricName, StageSummary } from '../model/mod.ts'
 
 export type Written<Keys extends z.ZodRawShape> = z.output<z.ZodObject<Keys>>
 
@@ -26,15 +26,18 @@ export interface StageKind<Keys extends z.ZodRawShape = z.ZodRawShape, Work exte
   readonly varies?: readonly string[]
   /** Programs that must be installed on every host. */
   readonly programs?: readonly string[]
-  /** No cleanup deletes what it writes, except for the blocks of a KV cache. */
-  readonly keepsWrites?: boolean
+  /** True if the plan doesn't own what this iteration has written, so that no cleanup deletes it. Default: false. */
+  keepsWrites?(iteration: StageSummary): boolean
   /** Reports problems to `at.source`. */
   read(written: Written<Keys>, at: Reading): StageDraft<Work>
   /** Its line in `paceline validate`. `shares`: the work of all agents in this iteration. */
   describe(work: Work, shares: Shares<Work>): string
   /** What a validation stage checks for one iteration, besides the folders of the stage's `ops`. */
   needs?(work: Work, place: AgentPlace): Needs
-  /** What only the agents that ran it can tell from other data, so that no later run can delete it. `what` starts a sentence. */
+  /**
+   * Data that `--cleanup-run` can't delete, because only the agents that ran the stage know its names. After an interrupted run,
+   * the last lines name its places. `what` starts that sentence.
+   */
   readonly leaves?: { readonly what: string; places(work: Work): readonly string[] }
   /** Everything that the stage writes, deletes and runs. A run announces it before it starts. */
   effects(stage: StageWorks<Work>): Effects

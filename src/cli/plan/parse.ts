@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import type { PlanSpec, Wanted } from '../../barrier/mod.ts'
 import type { ErrorLimitSpec, RetrySpec } from '../../io/mod.ts'
 import { orElse, type SharingMode } from '../../io/mod.ts'
-import { type PlanContext, type StageType, usedPlaces } from '../kinds/mod.ts'
+import { claimOf, type PlanContext, type StageType, usedPlaces } from '../kinds/mod.ts'
 import type { JobFiles } from '../language/job-files.ts'
 import { storeOptionsOf } from '../language/object-storage.ts'
 import { alikeAmong } from '../language/places.ts'
@@ -66,6 +66,7 @@ export function parsePlan(
       return endpoints ?? (target === null ? [] : [target])
     },
     placesFor: (agentName) => usedPlaces(schedule.whole, schedule.placeOf(agentName)),
+    claimFor: (agentName) => claimOf(context, schedule.whole, schedule.placeOf(agentName)),
     wanted: wantedOf(context.agents, mostAgents(iterations)),
     alike: (members) => alikeAmong(context, members),
     agentReadyTimeoutMs: distributed.agent_ready_timeout,

@@ -1,7 +1,7 @@
 /** A validated plan. */
 
 import type { StageSpec, Wanted } from '../../barrier/mod.ts'
-import type { StageWork, StoreOptions, TimedCommand, ValidationWork } from '../../io/mod.ts'
+import type { Claim, StageWork, StoreOptions, TimedCommand, ValidationWork } from '../../io/mod.ts'
 import type { StageType } from '../kinds/mod.ts'
 import type { Outline } from '../model/mod.ts'
 import type { CurveStep, Expectation } from './deprecated.ts'
@@ -64,6 +64,8 @@ export interface Plan {
   readonly targetsFor: (agentName: string) => readonly string[]
   /** All places that the plan names for an agent, and the logs that it repeats. */
   readonly placesFor: (agentName: string) => ValidationWork['targets']
+  /** The data that the plan owns on an agent, which a cleanup deletes. */
+  readonly claimFor: (agentName: string) => Claim
   readonly wanted: Wanted
   /** Groups these members by equal work: `workFor` needs asking once for each group. */
   readonly alike: (members: readonly string[]) => readonly (readonly string[])[]

@@ -2,7 +2,7 @@
 
 import path from 'node:path'
 import { someOf } from '../../barrier/mod.ts'
-import { kindOf } from '../../io/mod.ts'
+import { foldersOf, kindOf } from '../../io/mod.ts'
 import { type Options, PORT_DEFAULT } from '../arguments/command-table.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
@@ -42,8 +42,7 @@ function leftToUser({ stages }: Plan, { status, summary }: SessionEnd): string[]
 function objectsLeft(plan: Plan, end: SessionEnd, runId: string, command: Started): string[] {
   const { summary } = end
   const agents = summary?.agents ?? ['']
-  const written = agents.flatMap((agent) => plan.placesFor(agent)).filter(({ writes }) => writes)
-  const places = [...new Set(written.map(({ uri }) => uri))].filter((uri) => kindOf(uri) !== 'nothing')
+  const places = [...new Set(agents.flatMap((agent) => ownedFolders(plan, agent)))]
   const amount = summary === null ? 'may have left objects' : amountLeft(plan, summary, end.status === 'completed')
   if (places.length === 0 || amount === null) return []
   const away = 'peer' in command && summary !== null && hasOwnFiles(plan, agents) ? lostAgents(summary) : []
@@ -52,13 +51,19 @@ function objectsLeft(plan: Plan, end: SessionEnd, runId: string, command: Starte
   return [printable(`This run ${amount} in ${someOf(places)}. ${how}`), `  ${words.map(shellWord).join(' ')}`]
 }
 
+/** The folders that `--cleanup-run` empties, except those that this run has only read. */
+function ownedFolders(plan: Plan, agent: string): string[] {
+  const written = plan.placesFor(agent).filter(({ uri, writes }) => writes && kindOf(uri) !== 'nothing')
+  return foldersOf(plan.claimFor(agent)).filter((folder) => written.some(({ uri }) => folder.startsWith(uri)))
+}
+
 /** Null if nothing is left, or only what the plan was meant to leave. */
 function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): string | null {
   // The plan has announced that these writes stay, or `leftToUser` names them.
-  const isKept = ({ sequence, kvCache }: StageSummary): boolean => {
-    const planned = plan.stages[sequence - 1]
+  const isKept = (stage: StageSummary): boolean => {
+    const planned = plan.stages[stage.sequence - 1]
     const kind = planned && kinds[planned.type]
-    return kind?.leaves !== undefined || (kind?.keepsWrites === true && kvCache == null)
+    return kind?.leaves !== undefined || kind?.keepsWrites?.(stage) === true
   }
   const cleanupAt = summary.stages.findLastIndex(
     (stage) => plan.stages[stage.sequence - 1]?.cleans && hasCleaned(stage),
@@ -107,11 +112,8 @@ function lostAgents({ stages }: RunSummary): string[] {
   return [...new Set(names.map(({ name }) => name))].filter((name) => !returned.includes(name))
 }
 
-function hasOwnFiles({ stages }: Plan, [agent = '', ...others]: readonly string[]): boolean {
-  return stages.some((stage) => {
-    const work = stage.workFor(agent, [agent, ...others])
-    return 'sharing' in work && work.sharing === 'isolated'
-  })
+function hasOwnFiles(plan: Plan, [agent = '']: readonly string[]): boolean {
+  return plan.claimFor(agent).sharing === 'isolated'
 }
 
 /** It names the copy of the plan in the results, because the original may be a pipe, a temporary file, or edited by then. */

@@ -2,7 +2,9 @@
 
 import { ReplayLogs } from '../kinds/replay/log-cache.ts'
 import { checkLoss, type Loss } from '../shared/containment.ts'
+import { orElse } from '../shared/errors.ts'
 import type { LedgerLink } from '../shared/integrity.ts'
+import { type Claim, type Owners, Ownership } from '../shared/objects/ownership.ts'
 import type { Removed } from '../shared/results/result.ts'
 import type { ArmedStage, Containment, StageContext, StageWork, WorkloadOp } from '../shared/types.ts'
 import { type LockRules, Locks } from './locks.ts'
@@ -22,6 +24,8 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
   ahead?(work: Work, runtime: PlanRuntime): Promise<unknown>
   /** Called by a validation stage. Throws if the work is impossible. */
   check?(work: Work, context: StageContext): void
+  /** The data that the stage makes the plan's own, so that other stages may destroy it without `--allow`. Default: none. */
+  owns?(work: Work): Claim
   /**
    * What the stage would destroy although the plan doesn't own it; nothing if it only uses the plan's own names. The stage is
    * then only armed with `--allow` for these places. `isAhead`: a validation stage asks, before the plan has changed anything.
@@ -86,9 +90,9 @@ export class PlanRuntime {
   lastStart = 0
   /** Logs and files in which the check for losses has found nothing foreign. The plan's own stages may fill them afterwards. */
   readonly harmless = new Set<string>()
-  /** Folders into which the stages that were checked so far put objects. */
-  readonly putFolders = new Set<string>()
   readonly states = new Map<unknown, KindState>()
+  /** What the plan's stages own, without repetitions. */
+  readonly #claims = new Map<string, Claim>()
 
   constructor(
     containment: Containment,
@@ -103,6 +107,18 @@ export class PlanRuntime {
     this.runnerOf = runnerOf
     this.closing = closing
     this.locks = new Locks(runnerOf)
+    // A stage with invalid work reports that when it is armed.
+    for (const work of options.works ?? []) orElse(() => this.#claim(work), undefined)
+  }
+
+  /** What the plan owns: the data of the stages in `EngineOptions.works`, and of all others that were checked for consent so far. */
+  ownership(owners: Owners): Ownership {
+    return new Ownership([...this.#claims.values()], owners)
+  }
+
+  #claim(work: StageWork): void {
+    const claim = this.runnerOf(work).owns?.(work)
+    if (claim !== undefined) this.#claims.set(JSON.stringify(claim), claim)
   }
 
   /** The plan's only instance of this class. */
@@ -115,6 +131,7 @@ export class PlanRuntime {
   async checkConsent(work: StageWork, context: StageContext, isAhead: boolean): Promise<void> {
     // An operator who names places with --allow has given consent for all of them.
     if (this.containment.mayDestroyIn === undefined) return
+    this.#claim(work)
     for await (const loss of this.runnerOf(work).losses(work, context, this, isAhead)) checkLoss(loss, this.containment)
   }
 }

@@ -2,7 +2,8 @@
 
 import os from 'node:os'
 import { ASYNC_LANES_MIN, ASYNC_THREADS_MAX, CHUNK_BYTES, LANES_MAX, PAGE_BYTES } from '../shared/limits.ts'
-import { patternsOf, putPatternsOf } from '../shared/objects/glob.ts'
+import { patternsOf } from '../shared/objects/glob.ts'
+import { putPatternsOf } from '../shared/objects/ownership.ts'
 import { BUCKETS, bucketOf, largestOf, smallestOf } from '../shared/objects/sizes.ts'
 import { supports } from '../shared/schemes.ts'
 import type { ExecuteWork, RateSpec, WorkloadOp } from '../shared/types.ts'

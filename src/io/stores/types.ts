@@ -1,6 +1,7 @@
 /** What lanes expect from a storage backend. A store is one lane's view of one base URI. */
 
 import type { Collection, Place } from '../shared/objects/collections.ts'
+import type { Owned } from '../shared/objects/ownership.ts'
 import type { OpOptions } from '../shared/types.ts'
 
 /** Compares the data of a get with what it should be; throws IoError CORRUPT. */
@@ -89,15 +90,6 @@ export class ObjectRef {
 }
 
 const place: Place = { dir: '', name: '' }
-
-/** What a run has created in a store. Paths are relative to the store's base. */
-export interface Owned {
-  /** All paths start with it. */
-  readonly start: string
-  hasObject(path: string): boolean
-  /** `path` ends with a slash. */
-  hasFolder?(path: string): boolean
-}
 
 /** One thread's view of one base URI. */
 export interface Store {

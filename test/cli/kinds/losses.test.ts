@@ -5,6 +5,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import { AgentRuntime } from '../../../src/cli/agent/agent-runtime.ts'
 import { parsePlan, toPlanSpec } from '../../../src/cli/plan/mod.ts'
 import { resolveContainment, type StageResult } from '../../../src/io/mod.ts'
+import { laneTag } from '../../../src/io/shared/objects/collections.ts'
 import { tempFolder } from '../../io/helpers.ts'
 import { hasFio } from '../../io/kinds/fio/fio-program.ts'
 import { startStorage } from '../../io/stores/s3-servers.ts'
@@ -58,6 +59,9 @@ function replay(lines: readonly string[], to = target): object {
   return { type: 'replay', log, speed: 'max', from: 'file:///old/', target: to }
 }
 
+/** A name that a put of these runs may have. */
+const PUT = `${laneTag({ run: 'r', plan: 1, sequence: 9, agent: 'a0' }, 0)}0`
+
 const OK = [{ status: 'ok' }]
 
 function expectRefusal(results: readonly StageResult[], reason: string | RegExp): void {
@@ -97,6 +101,32 @@ describe('a replay', () => {
     expect(await run([{ type: 'prepare' }, replay(['DELETE prepared-00000001.dat'])], { keys })).toMatchObject(OK)
     writeFileSync(`${folder}/data/prepared-00000002.dat`, '')
     expectRefusal(await run([replay(['DELETE prepared-00000002.dat'])], { keys }), 'prepared-00000002.dat')
+  })
+
+  it('may delete a prepared file whose mask has a digit beside the number', async () => {
+    const structure = { width: 1, depth: 1, files_per_dir: 1, dir_mask: 'd%d_%d', file_mask: 'v2%d' }
+    const keys = { target, prepare: { directory_structure: structure } }
+    expect(await run([{ type: 'prepare' }, replay(['DELETE d1_1/v20'])], { keys })).toMatchObject(OK)
+    expect(readdirSync(`${folder}/data/d1_1`)).not.toContain('v20')
+  })
+
+  it('may delete what the run has put', async () => {
+    writeFileSync(`${folder}/data/${PUT}`, '')
+    const put = { type: 'hybrid', expected_tasks: 1, workload: [{ op: 'put', size: 1 }] }
+    expect(await run([put, replay([`DELETE ${PUT}`])], { keys: { target } })).toMatchObject(OK)
+    expect(existsSync(`${folder}/data/${PUT}`)).toBe(false)
+  })
+
+  it('is refused for the name of an object that the plan prepares at another endpoint', async () => {
+    const file = `${folder}/data/prepared-00000001.dat`
+    writeFileSync(file, 'precious')
+    const endpoints = [target, `file://${folder}/second/`]
+    const keys = {
+      multi_endpoint: { endpoints },
+      prepare: { ensure_objects: [{ count: 2, size: 4, use_multi_endpoint: true }] },
+    }
+    expectRefusal(await run([{ type: 'prepare' }, replay(['DELETE prepared-00000001.dat'])], { keys }), file)
+    expect(readFileSync(file, 'utf8')).toBe('precious')
   })
 
   it('is refused without a target too, in a place that the plan names for other stages', async () => {
@@ -142,6 +172,27 @@ describe('a workload', () => {
     const stages = [validation, doing('put', 'new/'), { type: 'custom', command: 'true' }, doing(op, 'new/*')]
     expect(await run(stages, { keys: { target } })).toMatchObject(OK)
     expect(readdirSync(`${folder}/data/new`)).toHaveLength(op === 'delete' ? 0 : 2)
+  })
+
+  it.each([`copy-of-${PUT}`, `${PUT}/notes.txt`])(
+    "is refused for %s, which only contains the run's tag",
+    async (path) => {
+      const file = `${folder}/data/new/${path}`
+      mkdirSync(file.slice(0, file.lastIndexOf('/')), { recursive: true })
+      writeFileSync(file, 'precious')
+      expectRefusal(
+        await run([doing('put', 'new/'), doing('delete', 'new/**')], { keys: { target } }),
+        "doesn't create",
+      )
+      expect(readFileSync(file, 'utf8')).toBe('precious')
+    },
+  )
+
+  it('may delete what it has put beside the objects that it has prepared', async () => {
+    const keys = { target, prepare: { ensure_objects: [{ base_uri: 'own/', count: 1, size: 8 }] } }
+    const stages = [validation, { type: 'prepare' }, doing('put', 'own/new-*'), doing('delete', 'own/new-*')]
+    expect(await run(stages, { keys })).toMatchObject(OK)
+    expect(readdirSync(`${folder}/data/own`)).toEqual(['prepared-00000000.dat'])
   })
 
   it('on object storage may delete what it has put, but not beside other objects', async () => {

@@ -29,3 +29,13 @@ it('still offers it for the other objects of that plan', () => {
     expect.stringContaining('--cleanup-run r'),
   ])
 })
+
+it('names only the folders in which --cleanup-run deletes something', () => {
+  const workload = '[{ op: put, path: new/, size: 1 }, { op: setattr, path: theirs/* }]'
+  const [sentence] = linesAfter(`type: execute, workload: ${workload}`, 'type: integrity').slice(1)
+  expect(sentence).toMatch(/ in file:\/\/\/mnt\/test\/new\/\. To delete them:$/)
+})
+
+it("doesn't offer --cleanup-run for a plan that owns nothing", () => {
+  expect(linesAfter('type: execute, workload: [{ op: setattr, path: theirs/* }]')).toEqual([])
+})

@@ -1,11 +1,11 @@
 /** Cleanup stages delete the objects that the plan's prepare names, and those that the run has put. */
 
-import { type CleanupWork, isRemote } from '../../../io/mod.ts'
-import type { Place } from '../../language/places.ts'
+import { type Claim, type CleanupWork, isRemote } from '../../../io/mod.ts'
+import type { AgentPlace, Place } from '../../language/places.ts'
 import { flag } from '../../language/schema-values.ts'
 import { plural } from '../../shared/format.ts'
 import { lanes, uncounted } from '../keys.ts'
-import { type Scene, stageKind } from '../kind.ts'
+import { type PlanContext, type Scene, stageKind, type Whole } from '../kind.ts'
 import { isStored, lanesOf, placesText, putUrisOf, setsOf, storeOf, urisOf } from '../work.ts'
 
 export const cleanup = stageKind({
@@ -49,21 +49,31 @@ export const cleanup = stageKind({
   },
 })
 
+/** What the plan owns on one agent, with the data of skipped stages. A cleanup stage and `--cleanup-run` delete exactly this. */
+export function claimOf(plan: PlanContext, whole: Whole, place: AgentPlace): Claim {
+  const putShards = Math.max(1, ...whole.puts.map(({ op }) => op.prefixShards ?? 1))
+  return {
+    ...setsOf(whole.prepared, place),
+    putUris: allPutUris(whole, place),
+    putsAreLiteral: true,
+    ...(putShards > 1 ? { putShards } : {}),
+    sharing: plan.settings.sharing,
+  }
+}
+
+function allPutUris(whole: Whole, place: Place): string[] {
+  return [...putUrisOf(whole, place), ...urisOf(whole.mayPut, place)]
+}
+
 function workOf(on: Scene, ownLanes: number | undefined): CleanupWork {
   const { plan, whole, place } = on
   const modes = [plan.prepare, ...whole.prepared].map((prepare) => prepare?.written.cleanup_mode ?? 'tolerant')
-  const urisAt = (at: Place): string[] => [...putUrisOf(whole, at), ...urisOf(whole.mayPut, at)]
-  const putSharers = place.members.sharersOf(place, 'puts', urisAt)
-  const putShards = Math.max(1, ...whole.puts.map(({ op }) => op.prefixShards ?? 1))
+  const putSharers = place.members.sharersOf(place, 'puts', (at) => allPutUris(whole, at))
   return {
     type: 'cleanup',
     ...storeOf(plan),
-    ...setsOf(whole.prepared, place),
-    putUris: urisAt(place),
-    putsAreLiteral: true,
-    ...(putShards > 1 ? { putShards } : {}),
+    ...claimOf(plan, whole, place),
     ...(putSharers === undefined ? {} : { putSharers }),
-    sharing: plan.settings.sharing,
     concurrency: lanesOf(on, ownLanes),
     opTimeoutMs: on.plan.settings.opTimeoutMs,
     mode: modes.find((mode) => mode !== 'tolerant') ?? 'tolerant',

@@ -34,7 +34,8 @@ export const replay = stageKind({
   },
   completion: 'tasks_done',
   ends: 'with the log, however long that takes',
-  keepsWrites: true,
+  // The plan owns the blocks of a trace, but not the objects that a log names.
+  keepsWrites: ({ kvCache }) => kvCache == null,
   read(written, { source, keys }) {
     const { log, target = null, from = null, cache_blocks: memoryBlocks = null } = written
     if (!log.startsWith('/')) source.problem([...keys, 'log'], `must be a full path, such as /data/${log}`)

@@ -2,12 +2,12 @@
 
 import { realpathSync, statSync } from 'node:fs'
 import { relative } from 'node:path'
-import { isMark } from '../../kinds/cleanup/hidden-objects.ts'
 import type { Listing } from '../../lanes/jobs.ts'
 import { allowedRoot, resolvePath } from '../../shared/containment.ts'
 import { IoError } from '../../shared/errors.ts'
 import { LISTED_OBJECTS_MAX } from '../../shared/limits.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
+import { isMark } from '../../shared/objects/ownership.ts'
 import type { Random } from '../../shared/random.ts'
 import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
 import type { Containment, WorkloadOp } from '../../shared/types.ts'

@@ -2,8 +2,8 @@
 
 import { beat, isMissing, type LaneContext, storesOf } from '../../lanes/lane.ts'
 import { messageOf } from '../../shared/errors.ts'
-import { putNames, shardFolders } from '../../shared/objects/collections.ts'
-import { putPatternsOf } from '../../shared/objects/glob.ts'
+import { shardFolders } from '../../shared/objects/collections.ts'
+import type { Ownership } from '../../shared/objects/ownership.ts'
 import { deletionOf } from '../../shared/objects/subtrees.ts'
 import { diagnostic } from '../../shared/results/diagnostics.ts'
 import type { CleanupWork } from '../../shared/types.ts'
@@ -14,9 +14,9 @@ import type { Store } from '../../stores/types.ts'
  * Removes the folders in which all agents have deleted files. Each agent tries all of them, and the last one succeeds. Lanes have
  * already removed subtrees with their files. The folders that the plan itself names stay.
  */
-export function removeFolders(lane: LaneContext, work: CleanupWork): void {
+export function removeFolders(lane: LaneContext, work: CleanupWork, owned: Ownership): void {
   const { sharing } = work
-  for (const { folder } of putPatternsOf(work)) {
+  for (const { folder } of owned.puts) {
     for (const dir of shardFolders(work.putShards)) removeFolder(lane, lane.openStore(folder), dir)
   }
   const all = storesOf(lane)
@@ -25,7 +25,7 @@ export function removeFolders(lane: LaneContext, work: CleanupWork): void {
     all.map(({ collection }) => collection),
     lane.job.context,
   )
-  removeNewFolders(lane, work)
+  removeNewFolders(lane, owned)
   for (const [at, { collection, stores }] of all.entries()) {
     const below = trees.find((tree) => tree.collection === at)?.subtrees.level ?? Number.POSITIVE_INFINITY
     for (const dir of collection.folders(below - 1)) for (const store of stores) removeFolder(lane, store, dir)
@@ -38,13 +38,12 @@ export function removeFolders(lane: LaneContext, work: CleanupWork): void {
 }
 
 /** Folders of mkdir and of single lanes have names like the run's puts. Each agent tries all, and the last one succeeds. */
-function removeNewFolders(lane: LaneContext, work: CleanupWork): void {
-  const { runTag } = putNames(lane.job.context, lane.job.context.agent)
-  for (const { folder, prefix } of putPatternsOf(work)) {
+function removeNewFolders(lane: LaneContext, owned: Ownership): void {
+  for (const { folder, nameStart } of owned.puts) {
     const store = lane.openStore(folder)
     if (!(store instanceof FileStore)) continue
     try {
-      for (const dir of store.foldersCalled(prefix + runTag)) removeFolder(lane, store, dir)
+      for (const dir of store.foldersCalled(nameStart)) removeFolder(lane, store, dir)
     } catch (error) {
       if (!isMissing(error)) lane.warn(diagnostic('FOLDER_NOT_REMOVED', { folder, reason: messageOf(error) }))
     }

@@ -1,6 +1,6 @@
 /**
  * One lane of a cleanup. It only deletes objects that prepare stages and puts of this run created. On S3, a request deletes up to a
- * thousand objects with all their versions. leftovers.ts removes what listings don't show.
+ * thousand objects with all their versions. hidden-objects.ts removes what listings don't show.
  */
 
 import { HEAD, OPS } from '../../lanes/counters/board.ts'
@@ -30,7 +30,7 @@ import {
 } from '../../lanes/load/parts.ts'
 import { describeOpError, messageOf } from '../../shared/errors.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
-import { type Pattern, putPatternsOf } from '../../shared/objects/glob.ts'
+import { type OwnedPuts, Ownership } from '../../shared/objects/ownership.ts'
 import { isIn, objectsIn } from '../../shared/objects/shares.ts'
 import { deletionOf, type TreeShare } from '../../shared/objects/subtrees.ts'
 import { diagnostic } from '../../shared/results/diagnostics.ts'
@@ -40,7 +40,7 @@ import { isHarmlessRmdirError } from '../../stores/file.ts'
 import { Operation } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'
 import { sleep } from '../../system/clock.ts'
-import { OwnPuts } from './own-puts.ts'
+import { PutShare } from './put-share.ts'
 
 /** Objects that a lane takes at once if JavaScript chooses them. */
 const CHOSEN_AT_ONCE = 64
@@ -69,7 +69,7 @@ export class CleanupLane implements Script {
   /** Number of objects that JavaScript has to choose from `#parts`. */
   #count: number
   readonly #trees: readonly TreeShare[]
-  readonly #puts: OwnPuts
+  readonly #share: PutShare
   /** Number of collections that belong to this agent or are shared. The ones after them belonged to lost agents. */
   readonly #ownCollections: number
   readonly #steps: Iterator<Next>
@@ -97,7 +97,7 @@ export class CleanupLane implements Script {
     this.#parts = ownParts(stores, shares)
     this.#count = objectsIn(shares)
     this.#trees = trees
-    this.#puts = new OwnPuts(lane, work)
+    this.#share = new PutShare(lane, work)
     // A strict cleanup looks at each object, so batches would gain nothing.
     this.#batches = work.mode !== 'strict' && urisOf(work).every(isRemote) ? new Map() : null
     this.#steps = this.#plan()
@@ -125,10 +125,11 @@ export class CleanupLane implements Script {
   *#plan(): Generator<Next> {
     yield* this.#removePrepared()
     yield* this.#removeTrees()
-    const places = new Map(putPatternsOf(this.#work).map((place) => [place.folder + place.prefix, place]))
-    for (const [key, place] of places) {
+    const { puts } = new Ownership([this.#work], this.#lane.job.context)
+    for (const place of puts) {
+      const key = place.folder + place.prefix
       yield* this.#removePuts(key, place)
-      if (places.size > 1) yield* this.#meetOthers(key)
+      if (puts.length > 1) yield* this.#meetOthers(key)
     }
   }
 
@@ -205,7 +206,7 @@ export class CleanupLane implements Script {
   }
 
   /** Lists the folder, and takes this lane's share of the names, so that no list has to be kept. */
-  *#removePuts(key: string, { folder, prefix }: Pattern): Generator<Next> {
+  *#removePuts(key: string, { folder, prefix, hasObject }: OwnedPuts): Generator<Next> {
     const { walks } = this.#lane
     const store = this.#lane.openStore(folder)
     for (;;) {
@@ -226,7 +227,7 @@ export class CleanupLane implements Script {
       for (const path of names) {
         const cut = path.lastIndexOf('/') + 1
         const name = path.slice(cut)
-        if (!this.#puts.isOurs(name, prefix)) continue
+        if (!hasObject(path) || !this.#share.includes(name, prefix)) continue
         this.#op.store = store
         this.#op.ref.name(path.slice(0, cut), name)
         yield* this.#remove()

@@ -13,9 +13,9 @@ import { ListedNames } from '../../lanes/load/parts.ts'
 import { isAllowed, type Loss } from '../../shared/containment.ts'
 import { opEffects } from '../../shared/effects.ts'
 import { codeOf } from '../../shared/errors.ts'
-import { type Collection, collectionsOf, putNames } from '../../shared/objects/collections.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
-import { kindOf, localPath } from '../../shared/schemes.ts'
+import type { Claim } from '../../shared/objects/ownership.ts'
+import { kindOf } from '../../shared/schemes.ts'
 import type { ExecuteWork, ReplaySpec, StageContext } from '../../shared/types.ts'
 import { isLocal, isRemote, parseUri } from '../../shared/uri.ts'
 import { Stores } from '../../stores/mod.ts'
@@ -26,8 +26,15 @@ import { isWriting } from '../replay/lane.ts'
 /** Files that are looked for at the same time. */
 const LOOKUPS_AT_ONCE = 64
 
+/** The prepared objects that a workload knows of, and what its operations create. */
+export function claimOfWorkload({ ops, prepared, trees, sharing }: ExecuteWork): Claim {
+  const patterns = ops.filter(({ op }) => opEffects[op].does === 'create').flatMap(patternsOf)
+  const putUris = patterns.map(({ folder, prefix }) => folder + prefix)
+  return { objects: prepared, trees, sharing, putUris, putsAreLiteral: true }
+}
+
 /**
- * Puts, copies, checkpoints and the blocks of KV caches get names that contain the run's ID, so they never replace anything.
+ * New objects get names that contain the run's ID, so they never replace anything.
  * `isAhead`: the stage is checked before the plan has changed anything.
  */
 export async function* lossesOfWorkload(
@@ -37,32 +44,29 @@ export async function* lossesOfWorkload(
   isAhead: boolean,
 ): AsyncGenerator<Loss> {
   if (work.replay != null) return yield* lossesOfReplay(work, work.replay, context, runtime, isAhead)
-  for (const op of work.ops.filter(({ op }) => op === 'put')) {
-    for (const { folder } of patternsOf(op)) runtime.putFolders.add(folder)
-  }
   if (work.ops.every(({ op }) => opEffects[op].destroys === undefined)) return
   // Operations list their objects if no prepare stage names them.
   for (const op of planSources(work, context, { overwritten: new Set(), gaps: new Gaps() }).toList) {
     const { destroys } = opEffects[op.op]
     for (const { folder } of destroys === undefined ? [] : patternsOf(op)) {
-      if (await hasOnlyOwnPuts(folder, work, context, runtime)) continue
+      if (await hasOnlyOwnObjects(folder, work, context, runtime)) continue
       yield { uri: folder, what: `The workload ${destroys} objects in ${folder} that this plan doesn't create` }
     }
   }
 }
 
-/** Whether the plan puts objects into this folder, and it has none but those of this run. */
-async function hasOnlyOwnPuts(
+/** Whether the plan puts objects into this folder, and owns all that are there. */
+async function hasOnlyOwnObjects(
   folder: string,
   work: ExecuteWork,
   context: StageContext,
   runtime: PlanRuntime,
 ): Promise<boolean> {
-  if (!runtime.putFolders.has(folder) || !isAllowed(folder, runtime.containment)) return false
-  const { runTag } = putNames(context, context.agent)
-  if (kindOf(folder) !== 'files') return !(await hasForeignName(namesIn(folder, work, runtime), runTag))
+  const owned = runtime.ownership(context)
+  if (!owned.putsInto(folder) || !isAllowed(folder, runtime.containment)) return false
+  if (kindOf(folder) !== 'files') return !(await hasForeignName(folder, namesIn(folder, work, runtime), owned))
   const watched = { what: 'The listing', uris: [folder], ms: work.opTimeoutMs, signal: runtime.closing }
-  return !(await inOwnThread(watched, 'hasForeignFile', folder, runTag, runtime.containment))
+  return !(await inOwnThread(watched, 'hasForeignFile', folder, owned.claims, context, runtime.containment))
 }
 
 /** A log names each object, so it only destroys those that exist before it starts. */
@@ -81,7 +85,7 @@ async function* lossesOfReplay(
   if (log === null || 'requests' in log) return
   // Other agents may have begun the stage, so by then each looks only for the objects that it changes itself.
   const isOwn = (share: number): boolean => isAhead || share % context.agents.length === context.agentIndex
-  const prepared = context.agents.flatMap((agent) => collectionsOf(work.prepared, work.trees, work.sharing, { agent }))
+  const owned = runtime.ownership(context)
   for (const [base, changes] of await changesIn(log, isOwn)) {
     if (!isAllowed(base, containment)) {
       yield { uri: base, what: `The replay of ${spec.log} has no target, so it writes or deletes in ${base}` }
@@ -89,7 +93,7 @@ async function* lossesOfReplay(
     }
     for await (const name of isRemote(base) ? objectsAmong(base, changes, work, runtime) : filesAmong(base, changes)) {
       const uri = base + name
-      if (prepared.some((collection) => isIn(collection, uri))) continue
+      if (owned.has(uri)) continue
       yield { uri, what: `The replay of ${spec.log} ${changes.get(name)} ${uri}, which this plan doesn't create` }
     }
   }
@@ -155,15 +159,4 @@ async function* namesIn(
   } finally {
     stores.close()
   }
-}
-
-/** The name of a prepared object contains its number. */
-function isIn(collection: Collection, uri: string): boolean {
-  const place = { dir: '', name: '' }
-  const same = (one: string): string => localPath(one) ?? one
-  return (uri.slice(uri.lastIndexOf('/')).match(/\d+/g) ?? []).map(Number).some((number) => {
-    if (number >= collection.count) return false
-    collection.locate(number, place)
-    return collection.bases.some((base) => same(base) + place.dir + place.name === same(uri))
-  })
 }

@@ -32,7 +32,7 @@ import { Accelerators, acceleratorMemory } from '../accelerators/pace.ts'
 import { scriptOfCheckpoint } from '../checkpoint/parts.ts'
 import { scriptOfTrace } from '../kv-cache/operations.ts'
 import { partOf, type Scripted, timedPartOf, workOfLog } from '../replay/log-cache.ts'
-import { lossesOfWorkload } from './losses.ts'
+import { claimOfWorkload, lossesOfWorkload } from './losses.ts'
 
 /** After a pause, lanes learn of their start this long before it, ms. */
 const START_AHEAD_MS = 50
@@ -47,6 +47,7 @@ export const workload: Runner<ExecuteWork> = {
   check(work, context) {
     if (work.ops.some(isSpecial)) planSources(work, context, { overwritten: new Set(), gaps: new Gaps() })
   },
+  owns: claimOfWorkload,
   losses: lossesOfWorkload,
   // The names of checkpoints contain the run, so they need no lock.
   locks: (work) =>

@@ -5,7 +5,7 @@
  */
 
 import { IoError } from '../errors.ts'
-import type { CleanupWork, WorkloadOp } from '../types.ts'
+import type { WorkloadOp } from '../types.ts'
 import { splitName } from '../uri.ts'
 
 export interface Pattern {
@@ -47,11 +47,6 @@ export function parsePattern(uri: string, pattern = uri): Pattern {
 /** Where an op finds or puts its objects, one pattern per endpoint. */
 export function patternsOf({ uris, pattern }: Pick<WorkloadOp, 'uris' | 'pattern'>): Pattern[] {
   return uris.map((uri) => parsePattern(uri, pattern))
-}
-
-/** Where a cleanup looks for what the run has put. */
-export function putPatternsOf({ putUris, putsAreLiteral }: CleanupWork): Pattern[] {
-  return putUris.map((uri) => parsePattern(uri, putsAreLiteral === true ? '' : uri))
 }
 
 export function compileGlob(glob: string): Matcher {

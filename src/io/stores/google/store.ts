@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { IoError } from '../../shared/errors.ts'
 import { S3_PAGE_ENTRIES } from '../../shared/limits.ts'
+import type { Owned } from '../../shared/objects/ownership.ts'
 import { deleteInBatch } from '../http/batch.ts'
 import type { Header } from '../http/checksum.ts'
 import { encodePart, queryOf } from '../http/keys.ts'
@@ -11,7 +12,7 @@ import { bodyOf, type Upload } from '../http/parts.ts'
 import { type Failures, HttpStore, type Listing, type StoreParts, type Version } from '../http/store.ts'
 import { pagesOf, parse } from '../http/xml.ts'
 import { parsePlace } from '../s3/place.ts'
-import type { Call, ObjectRef, Owned } from '../types.ts'
+import type { Call, ObjectRef } from '../types.ts'
 
 const CHUNKS = {
   wholeMax: 5 * 2 ** 30,

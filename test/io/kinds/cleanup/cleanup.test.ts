@@ -5,6 +5,7 @@ import {
   allowing,
   cleanup,
   context,
+  objectSet,
   op,
   operations,
   prepare,
@@ -62,4 +63,20 @@ it('names what stays because this run did not create it', async () => {
   expect(readdirSync(`${folder}/data/up`)).toEqual(earlier)
   const named = limits[0]?.match(/[^ ,]+(?=,|$)/g) ?? []
   for (const name of named.filter((name) => name.startsWith('up/'))) expect(earlier).toContain(name.slice(3))
+})
+
+it("names a foreign file in an agent's own folder, and a copy of a put, and deletes neither", async () => {
+  const folder = tempFolder()
+  const base = `file://${folder}/`
+  const engine = startEngine(allowing(folder))
+  const objects = [objectSet(base, { count: 1 })]
+  await runStage(engine, prepare(objects, { sharing: 'isolated' }), context())
+  await runStage(engine, operations([op('put', `${base}up/`)], 1), context({ sequence: 2 }))
+  const foreign = ['agent-1/notes.txt', `up/copy-of-${readdirSync(`${folder}/up`)[0]}`]
+  for (const path of foreign) writeFileSync(`${folder}/${path}`, '')
+  const work = cleanup(objects, { sharing: 'isolated', putUris: [`${base}up/`] })
+  const result = await runStage(engine, work, context({ sequence: 3 }))
+  expect(result.objects.deleted).toBe(2)
+  for (const path of foreign) expect(result.limits.join()).toContain(path.split('/')[1])
+  expect(readdirSync(folder, { recursive: true }).sort()).toEqual(['agent-1', 'up', ...foreign].sort())
 })

@@ -1,0 +1,143 @@
+/**
+ * The one answer to "is this ours?". A plan owns the objects that its prepare names, and those that its run has put. Consent, the
+ * cleanup and the notes about leftovers all ask here. Pure.
+ */
+
+import { localPath } from '../schemes.ts'
+import type { CleanupWork, StageContext } from '../types.ts'
+import { asFolder } from '../uri.ts'
+import { type Collection, collectionsOf, putNames, shardFolders } from './collections.ts'
+import { type Pattern, parsePattern } from './glob.ts'
+
+/** The data that a stage or a whole plan calls its own. The work of a cleanup is the claim of its plan. */
+export type Claim = Pick<CleanupWork, 'objects' | 'trees' | 'sharing' | 'putUris' | 'putsAreLiteral' | 'putShards'>
+
+/** The run that puts, and the agents that may have prepared objects in folders of their own. */
+export type Owners = Pick<StageContext, 'run' | 'agent' | 'agents' | 'heirOf'>
+
+/** What a plan owns in one folder. Paths are relative to that folder. */
+export interface Owned {
+  /** All paths start with it. */
+  readonly start: string
+  hasObject(path: string): boolean
+  /** `path` ends with a slash. */
+  hasFolder?(path: string): boolean
+}
+
+/** What the puts with one path have created, at any depth below their folder. */
+export interface OwnedPuts extends Owned {
+  readonly folder: string
+  /** The plan's own start of the names, such as `new-` for the path `data/new-*`. */
+  readonly prefix: string
+  /** `prefix` and the tag of the run. The names of new objects and folders start with it. */
+  readonly nameStart: string
+}
+
+export class Ownership {
+  readonly puts: readonly OwnedPuts[]
+  readonly claims: readonly Claim[]
+  readonly #owners: Owners
+  readonly #runTag: string
+  /** By `placeOf` their folder. Built at the first question, because the lanes of a cleanup only need `puts`. */
+  #byFolder: ReadonlyMap<string, readonly (readonly [string, Owned])[]> | undefined
+
+  constructor(claims: readonly Claim[], owners: Owners) {
+    this.claims = claims
+    this.#owners = owners
+    this.#runTag = putNames(owners, owners.agent).runTag
+    const puts = claims.flatMap((claim) => ownedPuts(claim, this.#runTag))
+    this.puts = [...new Map(puts.map((one) => [one.folder + one.prefix, one])).values()]
+  }
+
+  /** Whether the plan prepares this object, or its run has put it. */
+  has(uri: string): boolean {
+    this.#byFolder ??= Map.groupBy(this.#places(), ([folder]) => placeOf(folder))
+    const place = placeOf(uri)
+    for (let end = place.indexOf('/') + 1; end > 0; end = place.indexOf('/', end) + 1) {
+      if (this.#byFolder.get(place.slice(0, end))?.some(([, owned]) => owned.hasObject(place.slice(end)))) return true
+    }
+    return false
+  }
+
+  /**
+   * Whether an object of a listing is somebody else's. Marks aren't, and neither is a file that a rename of this run has given the
+   * run's tag for a moment. The plan doesn't own these two: a cleanup must not delete them.
+   */
+  isForeign(uri: string): boolean {
+    return !hasNameStart(uri, this.#runTag) && !isMark(uri) && !this.has(uri)
+  }
+
+  putsInto(folder: string): boolean {
+    return this.puts.some((puts) => placeOf(puts.folder) === placeOf(folder))
+  }
+
+  *#places(): Iterable<readonly [string, Owned]> {
+    for (const puts of this.puts) yield [puts.folder, puts]
+    const { agent: self, agents, heirOf = [] } = this.#owners
+    const all = this.claims.flatMap(({ objects, trees, sharing }) =>
+      (sharing === 'isolated' ? [...agents, ...heirOf] : [self]).flatMap((agent) =>
+        collectionsOf(objects, trees, sharing, { agent }),
+      ),
+    )
+    for (const collection of all) {
+      for (const [at, base] of collection.bases.entries()) yield [base, ownedPrepared(collection, at)]
+    }
+  }
+}
+
+/** The objects of a collection in its base number `at`. Each object is in one base; the same name in another base isn't the plan's. */
+export function ownedPrepared(collection: Collection, at: number): Owned {
+  const { prefix, suffix } = collection.layout
+  const place = { dir: '', name: '' }
+  collection.locate(0, place)
+  let folders: ReadonlySet<string> | undefined
+  return {
+    // The names differ only in numbers, which may be padded with spaces.
+    start: (place.dir + place.name).replace(/[\d ].*/s, ''),
+    hasObject(path) {
+      const digits = path.slice(path.lastIndexOf('/') + 1 + prefix.length, path.length - suffix.length)
+      const number = Number(digits)
+      if (!/^ *\d+$/.test(digits) || number >= collection.count || collection.baseOf(number) !== at) return false
+      collection.locate(number, place)
+      return place.dir + place.name === path
+    },
+    hasFolder(path) {
+      folders ??= new Set(collection.folders(Number.POSITIVE_INFINITY))
+      return folders.has(path)
+    },
+  }
+}
+
+function ownedPuts(claim: Claim, runTag: string): OwnedPuts[] {
+  const shards = new Set(shardFolders(claim.putShards))
+  return putPatternsOf(claim).map(({ folder, prefix }) => {
+    const nameStart = prefix + runTag
+    const hasObject = (path: string): boolean => hasNameStart(path, nameStart)
+    return { folder, prefix, nameStart, start: '', hasObject, hasFolder: (path) => shards.has(path) }
+  })
+}
+
+/** Where the puts of a claim are. */
+export function putPatternsOf({ putUris, putsAreLiteral }: Claim): Pattern[] {
+  return putUris.map((uri) => parsePattern(uri, putsAreLiteral === true ? '' : uri))
+}
+
+/** All folders in which a claim has objects. */
+export function foldersOf(claim: Claim): string[] {
+  const bases = [...claim.objects, ...claim.trees].flatMap(({ baseUris }) => baseUris.map(asFolder))
+  return [...new Set([...bases, ...putPatternsOf(claim).map(({ folder }) => folder)])]
+}
+
+/** Lock files and the probes of a validation, of this run or another one. */
+export function isMark(path: string): boolean {
+  return hasNameStart(path, '.paceline-')
+}
+
+function hasNameStart(path: string, start: string): boolean {
+  return path.startsWith(start, path.lastIndexOf('/') + 1)
+}
+
+/** `file:` and `direct:` reach the same files. */
+function placeOf(uri: string): string {
+  return localPath(uri) ?? uri
+}
