@@ -67,8 +67,20 @@ export const rewindResults = (
 ): Promise<results.FailoverFolder> => results.rewindResults(dir, outlined(init), kept)
 
 export class PlanRecord extends results.PlanRecord {
+  #planned: readonly plan.PlanStage[] | null = null
+
   constructor(start: StartDecision, outline: Outline = outlineOf(start)) {
     super(start, outline)
+  }
+
+  /**
+   * The stages as the plan describes them; none if this version can't parse it.
+   *
+   * @deprecated Use `outline`.
+   */
+  get planned(): readonly plan.PlanStage[] {
+    this.#planned ??= plan.readablePlan(this.start.spec.yaml)?.stages ?? []
+    return this.#planned
   }
 }
 

@@ -11,11 +11,11 @@
  */
 
 export { now } from './clock.ts'
+export { meshLimits } from './deprecated.ts'
 export { MeshError, type MeshErrorCode } from './errors.ts'
 export { GroupError, type GroupErrorCode } from './group/errors.ts'
 export { joinClosedGroup } from './group/group.ts'
 export type { Group } from './group/types.ts'
-export { limits as meshLimits } from './limits.ts'
 export { createMesh } from './mesh.ts'
 export { generateSecret, normalizeSecret } from './transport/secret.ts'
 export type * from './types.ts'

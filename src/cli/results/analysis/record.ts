@@ -82,12 +82,12 @@ export type ReadReport = (payload: string) => ReportContent
 export class PlanRecord {
   readonly start: StartDecision
   outline: Outline
-  readonly stages: StageRecord[] = []
   readonly lines: DecisionLine[] = []
   /** By agent: what it runs on, from its first report. */
   readonly machines = new Map<string, About>()
   /** By sequence: commands that this process ran, as the one that submitted the plan. */
   readonly actions = new Map<number, readonly Action[]>()
+  readonly #stages: StageRecord[] = []
   readonly #names: ReadonlyMap<PeerId, string>
   #members: readonly string[]
 
@@ -96,6 +96,11 @@ export class PlanRecord {
     this.start = start
     this.#names = new Map(start.members.map(({ peer, name }) => [peer, name]))
     this.#members = start.members.map(({ name }) => name)
+  }
+
+  /** The stages that have a decision or a report, in order. */
+  get stages(): StageRecord[] {
+    return this.#stages
   }
 
   /** Call it in order of sequences. It decodes all reports, which takes time. Returns the sequences of the stages that changed. */
@@ -123,7 +128,7 @@ export class PlanRecord {
   addUndelivered({ peer, sequence, payload }: StageReport): boolean {
     const agent = this.#names.get(peer)
     if (agent === undefined) return false
-    const known = this.stages.find((stage) => stage.sequence === sequence)
+    const known = this.#stages.find((stage) => stage.sequence === sequence)
     const how = { late: known?.decision?.kind === 'release', delivered: false }
     return this.#addReport(sequence, agent, { ...how, read: decodeReport, payload })
   }
@@ -179,7 +184,7 @@ export class PlanRecord {
   }
 
   #stage(sequence: number): StageRecord {
-    const known = this.stages.find((stage) => stage.sequence === sequence)
+    const known = this.#stages.find((stage) => stage.sequence === sequence)
     if (known !== undefined) return known
     const spec = this.start.spec.stages[sequence - 1]
     const stage: StageRecord = {
@@ -199,8 +204,8 @@ export class PlanRecord {
       version: 0,
       isForgotten: false,
     }
-    this.stages.push(stage)
-    this.stages.sort((a, b) => a.sequence - b.sequence)
+    this.#stages.push(stage)
+    this.#stages.sort((a, b) => a.sequence - b.sequence)
     return stage
   }
 }
