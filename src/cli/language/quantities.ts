@@ -79,8 +79,6 @@ export interface Readings {
   /** As Paceline reads it. */
   readonly here: string
   readonly other: string
-  /** Hardly anyone who means `here` writes it this way: `10.000`, `0,500`. */
-  readonly isUnlikely: boolean
 }
 
 /** Undefined if the text has only one reading. In much of Europe, a point separates thousands and a comma begins the fraction. */
@@ -89,8 +87,8 @@ export function readingsOf(text: string): Readings | undefined {
   const [joined, fraction] = [`${whole}${digits}`, `${whole}.${digits}`].map((number) => `${Number(number)}${unit}`)
   if (mark === undefined || joined === undefined || fraction === undefined) return undefined
   const startsWithZero = whole.startsWith('0')
-  if (mark === '.') return startsWithZero ? undefined : { here: fraction, other: joined, isUnlikely: digits === '000' }
+  if (mark === '.') return startsWithZero ? undefined : { here: fraction, other: joined }
   // A count has no fraction, and nobody writes 1,000 for 1.
   const isClear = !startsWithZero && (unit === '' || digits === '000')
-  return isClear ? undefined : { here: joined, other: fraction, isUnlikely: startsWithZero }
+  return isClear ? undefined : { here: joined, other: fraction }
 }

@@ -69,10 +69,7 @@ function quantity<T>(
       const written = String(value).trim()
       const result = written.length > quantityCharsMax ? undefined : read(written)
       const readings = readingsOf(written)
-      if (
-        readings !== undefined &&
-        (readings.isUnlikely || (result === undefined && read(readings.other) !== undefined))
-      ) {
+      if (result === undefined && readings !== undefined && read(readings.other) !== undefined) {
         const message = `could mean ${readings.here} or ${readings.other}: write it without a separator for thousands, and with a point before a fraction`
         context.issues.push({ code: 'custom', message, input: value })
         return z.NEVER

@@ -27,6 +27,13 @@ function metaOf(schema: Schema): z.core.GlobalMeta {
   )
 }
 
+/** The kind of quantity that a schema takes, also as one alternative of several. */
+function quantityOf(schema: Schema): unknown {
+  const inner = bare(schema)
+  const options = inner instanceof z.ZodUnion ? inner._zod.def.options : []
+  return metaOf(schema).kind ?? options.map(quantityOf).find((kind) => kind !== undefined)
+}
+
 function alternatives(schema: Schema): readonly Schema[] {
   const inner = bare(schema)
   return inner instanceof z.ZodUnion ? inner._zod.def.options.flatMap(alternatives) : [inner]
@@ -104,7 +111,7 @@ export function knownKeysOf(schema: Schema, value: unknown, path: Path = []): Kn
     const entry = entryOf(inner, value, key)
     return entry === undefined ? [] : knownKeysOf(entry.schema, entry.value, [...path, key])
   })
-  return [{ path, value, meta: metaOf(schema) }, ...below]
+  return [{ path, value, meta: { ...metaOf(schema), kind: quantityOf(schema) } }, ...below]
 }
 
 interface Entry {

@@ -9,7 +9,7 @@ import { describeCharacter } from '../shared/width.ts'
 
 /** Says how `1.500 MB` is read, and that a plain number as the limit of a latency means seconds. */
 export function noteDoubtfulNumbers(source: PlanSource, values: readonly KnownKey[]): void {
-  for (const { path, value, meta } of values) {
+  for (const { path, value, meta } of [...values, ...values.flatMap(numbersOfSteps)]) {
     if (typeof value !== 'string' || meta.kind === undefined) continue
     const readings = readingsOf(value.trim())
     if (readings !== undefined) source.notice(path, `is ${readings.here}; if you mean ${readings.other}, write that`)
@@ -17,6 +17,16 @@ export function noteDoubtfulNumbers(source: PlanSource, values: readonly KnownKe
     if (isLimit && (parseNumber(value) ?? 0) > 0)
       source.notice(path, `has no unit, so it means ${value} s; for milliseconds, write ${value}ms`)
   }
+}
+
+/** The schema takes the values of steps as texts. All but those of variables are read as numbers later. */
+function numbersOfSteps({ path, value }: KnownKey): KnownKey[] {
+  if (path.at(-1) !== 'steps' || typeof value !== 'object' || value === null) return []
+  return Object.entries(value).flatMap(([setting, list]) =>
+    setting.startsWith('env.') || !Array.isArray(list)
+      ? []
+      : list.map((one: unknown, at) => ({ path: [...path, setting, at], value: one, meta: { kind: 'number' } })),
+  )
 }
 
 /** A limit without a value would never fail. */

@@ -12,11 +12,8 @@ const objects = (count: string, size: string): string =>
 const stagesOf = (keys: string) => parsePlan(PLAN + keys).stages.slice(1)
 
 it.each([
-  ['10.000', '1', 'could mean 10 or 10000'],
   ['1.500', '1', 'could mean 1.5 or 1500'],
-  ['1', '0,500 MB', 'could mean 500 MB or 0.5 MB'],
   ['1', '4.096', 'could mean 4.096 or 4096'],
-  ['1', '2.000 KiB', 'could mean 2 KiB or 2000 KiB'],
 ])('count %s with size %s is refused with both readings', (count, size, message) => {
   expect(refusal(objects(count, size)).message).toContain(message)
 })
@@ -26,10 +23,28 @@ it.each([
   ["10'000", '1\u202f000', 1e7, [expect.stringContaining('pasted')]],
   ['1', '1.500 MB', 1.5e6, [expect.stringContaining('is 1.5 MB; if you mean 1500 MB, write that')]],
   ['1', '1,500 MB', 1.5e9, [expect.stringContaining('is 1500 MB; if you mean 1.5 MB, write that')]],
+  ['10.000', '1', 10, [expect.stringContaining('is 10; if you mean 10000, write that')]],
+  ['1', '0,500 MB', 5e8, [expect.stringContaining('is 500 MB; if you mean 0.5 MB, write that')]],
+  ['1', '2.000 KiB', 2048, [expect.stringContaining('is 2 KiB; if you mean 2000 KiB, write that')]],
 ])('count %s with size %s is %d bytes', (count, size, bytes, notes) => {
   const plan = parsePlan(objects(count, size))
   expect(describePlan(plan).bytes).toBe(bytes)
   expect(notices(plan)).toEqual(notes)
+})
+
+it.each([
+  'duration: 2.000s',
+  'duration: 2.000',
+  'concurrency: 4.000',
+  'io_rate: 100.000',
+  'io_rate: { iops: 100.000 }',
+  'steps: { concurrency: [1, 2.000] }',
+  'expect: { p99_below: 10.000ms }',
+  'expect: { get: { errors_below: 1.000% } }',
+])('%s, as a script prints it, means the same without the zeros and gets a note', (keys) => {
+  const meaning = (text: string) => stagesOf(text).map(({ workFor, expect }) => [workFor('a'), expect])
+  expect(meaning(keys)).toEqual(meaning(keys.replace('.000', '')))
+  expect(notices(parsePlan(PLAN + keys))).toEqual([expect.stringMatching(/if you mean \d+000/)])
 })
 
 it.each(['500\u00b5s', '500\u03bcs', '500 us'])('%s is half a millisecond', (time) => {
