@@ -16,7 +16,7 @@ import { OpRows } from './lanes/counters/op-rows.ts'
 import type { FromThread, Job, LaneSeat, LaneWork, ToThread } from './lanes/jobs.ts'
 import { beat, type LaneContext, type Script } from './lanes/lane.ts'
 import { isPaced, isWorkload } from './lanes/lane-plan.ts'
-import type { Entry } from './lanes/load/load.ts'
+import type { LoadEntry } from './lanes/load/load.ts'
 import { fitsInMemory, LoadMemory } from './lanes/load/load-memory.ts'
 import { laneSeed } from './lanes/load/parts.ts'
 import { RunningLoad } from './lanes/load/running-load.ts'
@@ -68,7 +68,7 @@ interface Outcome {
 /** What the lanes of a job share on this thread. */
 interface JobState {
   readonly job: Job
-  entries: readonly Entry[]
+  entries: readonly LoadEntry[]
   load: RunningLoad | null
   readonly control: Int32Array
   readonly outcome: Outcome
@@ -89,7 +89,7 @@ interface Seated {
 
 /** What the lanes of one kind of stage do. The rest of each kind is in src/io/kinds. */
 interface LaneKind<Work extends LaneWork = LaneWork> {
-  describe(job: Job, work: Work): Entry[]
+  describe(job: Job, work: Work): LoadEntry[]
   script(lane: LaneContext, work: Work): Script
   /** Called when the `lanes` of this thread have ended. */
   end?(lane: LaneContext, work: Work, lanes: number, notes: Diagnostic[]): Promise<void>

@@ -15,7 +15,7 @@ import type { EndpointCounts, FirstBytes } from './counters/details.ts'
 import type { ErrorCounter } from './counters/error-counts.ts'
 import type { OpRows } from './counters/op-rows.ts'
 import type { Job, LaneSeat } from './jobs.ts'
-import type { Entry } from './load/load.ts'
+import type { LoadEntry } from './load/load.ts'
 import type { CollectionStores } from './load/parts.ts'
 import type { SharedWalks } from './shared-walk.ts'
 import type { Timing } from './timing.ts'
@@ -31,7 +31,7 @@ export interface LoadEnd {
   readonly nextStart: number
   /** Turns of each entry's stretch. */
   readonly made: readonly number[]
-  readonly ranOut: readonly Entry[]
+  readonly ranOut: readonly LoadEntry[]
 }
 
 /**
@@ -71,7 +71,7 @@ export interface LaneContext {
   readonly job: Job
   readonly seat: LaneSeat
   /** The load of the stage on this agent. */
-  readonly entries: readonly Entry[]
+  readonly entries: readonly LoadEntry[]
   readonly board: Board
   readonly recorder: Recorder
   readonly control: Int32Array

@@ -5,7 +5,7 @@ import { decodeName, fsPath } from '../system/names.ts'
 import { type Native, native } from '../system/native.ts'
 import { systemError } from '../system/system-error.ts'
 
-export interface Entry {
+export interface FolderEntry {
   /** See names.ts if it isn't UTF-8. */
   readonly name: string
   readonly kind: 'file' | 'folder' | 'link' | 'other'
@@ -20,12 +20,12 @@ const DIRENT_UNKNOWN = 0
 const DIRENTS_BYTES = 64 * 1024
 
 /** Reads a large folder in parts. */
-export function entriesOf({ prefix }: { readonly prefix: string }): Iterable<Entry> {
+export function entriesOf({ prefix }: { readonly prefix: string }): Iterable<FolderEntry> {
   const library = native()
   return library === null ? readByRuntime(prefix) : readFolder(library, prefix)
 }
 
-function* readFolder(library: Native, prefix: string): Iterable<Entry> {
+function* readFolder(library: Native, prefix: string): Iterable<FolderEntry> {
   const fd = openSync(fsPath(prefix), constants.O_RDONLY | constants.O_DIRECTORY)
   const buffer = Buffer.alloc(DIRENTS_BYTES)
   try {
@@ -50,13 +50,13 @@ function* readFolder(library: Native, prefix: string): Iterable<Entry> {
   }
 }
 
-function kindOf(stats: Pick<Dirent, 'isFile' | 'isDirectory' | 'isSymbolicLink'> | undefined): Entry['kind'] {
+function kindOf(stats: Pick<Dirent, 'isFile' | 'isDirectory' | 'isSymbolicLink'> | undefined): FolderEntry['kind'] {
   // Another agent has deleted it since the folder was read.
   if (stats === undefined) return 'other'
   return stats.isFile() ? 'file' : stats.isDirectory() ? 'folder' : stats.isSymbolicLink() ? 'link' : 'other'
 }
 
-function* readByRuntime(path: string): Iterable<Entry> {
+function* readByRuntime(path: string): Iterable<FolderEntry> {
   // Names come as bytes, though the types don't know that.
   const folder = opendirSync(path, { bufferSize: READ_AHEAD, encoding: 'buffer' as BufferEncoding })
   try {

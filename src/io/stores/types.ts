@@ -1,6 +1,6 @@
 /** What lanes expect from a storage backend. A store is one lane's view of one base URI. */
 
-import type { Collection, Place } from '../shared/objects/collections.ts'
+import type { Collection, ObjectPath } from '../shared/objects/collections.ts'
 import type { Owned } from '../shared/objects/ownership.ts'
 import type { OpOptions } from '../shared/types.ts'
 
@@ -9,7 +9,7 @@ export type Verify = (offset: number, data: Buffer) => void
 
 /** Finds the names of numbered objects. */
 export interface Names {
-  locate(number: number, into: Place): void
+  locate(number: number, into: ObjectPath): void
 }
 
 /**
@@ -89,7 +89,7 @@ export class ObjectRef {
   }
 }
 
-const place: Place = { dir: '', name: '' }
+const place: ObjectPath = { dir: '', name: '' }
 
 /** One thread's view of one base URI. */
 export interface Store {

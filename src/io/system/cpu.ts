@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import os from 'node:os'
 
-interface Reading {
+interface BusyTimes {
   /** Busy and total time of all cores, ms; null if the system doesn't say. */
   readonly host: { readonly busy: number; readonly total: number } | null
   /** CPU time of all threads of this process, ms. */
@@ -86,12 +86,12 @@ function clamp(share: number): number | null {
   return Number.isFinite(share) ? Math.min(1, Math.max(0, share)) : null
 }
 
-function read(): Reading {
+function read(): BusyTimes {
   return { host: readHost(), process: readProcess(), at: performance.now() }
 }
 
 /** Deno refuses this without permission. The stage then has no CPU figures, but it still runs. */
-function readHost(): Reading['host'] {
+function readHost(): BusyTimes['host'] {
   try {
     let busy = 0
     let total = 0

@@ -4,14 +4,20 @@ import { type Board, GROUP_OF, onePerThread, SUM, WARM } from '../../lanes/count
 import { PERF_SAMPLES_ALL_MAX, PERF_SAMPLES_MAX } from '../../shared/limits.ts'
 import { BUCKETS } from '../../shared/objects/sizes.ts'
 import { COARSE_LENGTH, totalOf, valueAtPercentile } from '../../shared/results/histogram.ts'
-import { addReading, emptyReading, type Interval, intervalOf, type Reading } from '../../shared/results/measuring.ts'
+import {
+  addReading,
+  type CounterReading,
+  emptyReading,
+  type Interval,
+  intervalOf,
+} from '../../shared/results/measuring.ts'
 import { addCounts } from '../../shared/results/stats.ts'
 import type { GroupSample, PerfSample } from '../../shared/types.ts'
 import { cpuMeter } from '../../system/cpu.ts'
 import { totalsOf, warmupOf } from './gauge.ts'
 
 /** What the lanes have counted so far. */
-function read(boards: readonly Board[]): { readonly groups: Reading; readonly errors: number } {
+function read(boards: readonly Board[]): { readonly groups: CounterReading; readonly errors: number } {
   const groups = emptyReading()
   const keys = new Set<number>()
   for (const { slotOf } of onePerThread(boards)) {

@@ -19,7 +19,7 @@ import {
   takeNext,
 } from '../../lanes/lane.ts'
 import { urisOf } from '../../lanes/lane-plan.ts'
-import { type Entry, newEntry } from '../../lanes/load/load.ts'
+import { type LoadEntry, newEntry } from '../../lanes/load/load.ts'
 import {
   type CollectionStores,
   loadParts,
@@ -55,7 +55,7 @@ const DELETE = OPS.indexOf('delete')
 const LIST = OPS.indexOf('list')
 
 /** The prepared objects, except for subtrees. Those are scripted like the run's puts, because their folders must follow their files. */
-export function describeCleanup({ context }: Job, work: CleanupWork): Entry[] {
+export function describeCleanup({ context }: Job, work: CleanupWork): LoadEntry[] {
   const collections = collectionsIn(work, context)
   const parts = loadParts(collections, deletionOf(work.sharing, collections, context).shares, false)
   return [newEntry({ name: 'delete', op: DELETE, step: 'delete', order: 'once', batch: TAKEN_AT_ONCE, parts })]

@@ -1,7 +1,7 @@
 /** The ops of a workload, as a lane performs them if JavaScript chooses each operation. */
 
 import type { LaneContext } from '../../lanes/lane.ts'
-import type { Entry } from '../../lanes/load/load.ts'
+import type { LoadEntry } from '../../lanes/load/load.ts'
 import type { Picker } from '../../lanes/load/picker.ts'
 import { drawSize } from '../../shared/objects/sizes.ts'
 import type { ExecuteWork, OpName, WorkloadOp } from '../../shared/types.ts'
@@ -35,7 +35,14 @@ class Action implements LaneAction {
   readonly #lane: LaneContext
   readonly #balance: LeastConnections | null
 
-  constructor(entry: Entry, spec: WorkloadOp, position: number, picker: Picker, lane: LaneContext, work: ExecuteWork) {
+  constructor(
+    entry: LoadEntry,
+    spec: WorkloadOp,
+    position: number,
+    picker: Picker,
+    lane: LaneContext,
+    work: ExecuteWork,
+  ) {
     this.name = entry.name
     this.op = entry.op
     this.row = entry.row

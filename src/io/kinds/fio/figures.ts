@@ -4,7 +4,7 @@ import { meanBucket } from '../../shared/objects/sizes.ts'
 import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
 import { countsOf, encodeHistogram, HISTOGRAM_MAX_NS, histogramIndex } from '../../shared/results/histogram.ts'
 import { binsByOp } from '../../shared/results/latency-bins.ts'
-import { addReading, emptyReading, intervalOf, type Reading } from '../../shared/results/measuring.ts'
+import { addReading, type CounterReading, emptyReading, intervalOf } from '../../shared/results/measuring.ts'
 import type { LatencyBins, OpStats, PerfSample } from '../../shared/types.ts'
 import type { FioDocument, FioJobFigures, FioLatency } from './output.ts'
 
@@ -98,7 +98,7 @@ export function etaOf({ jobs }: FioDocument): number | null {
 /** perf_log.tsv has columns for reads, writes, and everything else. */
 const GROUP_OF = { read: 0, write: 1, trim: 2, sync: 2 } as const
 
-function readingOf(job: FioJobFigures): Reading {
+function readingOf(job: FioJobFigures): CounterReading {
   const groups = emptyReading()
   for (const { op, count, bytes, latency } of opsOf(job)) {
     const group = groups[GROUP_OF[op]]
@@ -124,7 +124,7 @@ function measuredSeconds(job: FioJobFigures): number {
 
 /** fio's counters only grow, so a sample is the difference between two documents. They start again after a ramp time. */
 export class FioSamples {
-  #before: readonly Reading[] = []
+  #before: readonly CounterReading[] = []
   #second = 0
   #errors = 0
   /** Positions of jobs whose ramp time is over. */

@@ -13,7 +13,7 @@ import {
   storesOf,
   takeNext,
 } from '../../lanes/lane.ts'
-import { type Entry, newEntry } from '../../lanes/load/load.ts'
+import { type LoadEntry, newEntry } from '../../lanes/load/load.ts'
 import { loadParts, type OwnPart, ownParts, pointIn, TAKEN_AT_ONCE } from '../../lanes/load/parts.ts'
 import { codeOf, describeOpError } from '../../shared/errors.ts'
 import { type Collection, collectionsIn } from '../../shared/objects/collections.ts'
@@ -67,7 +67,7 @@ function sharesOf(job: Job, work: PrepareWork): { collections: Collection[]; who
 const SHUFFLE_SEED = 0
 
 /** None if the objects are assumed to exist. */
-export function describePrepare(job: Job, work: PrepareWork): Entry[] {
+export function describePrepare(job: Job, work: PrepareWork): LoadEntry[] {
   if (work.skipVerification && !work.forceOverwrite) return []
   const { collections, whole } = sharesOf(job, work)
   const parts = loadParts(collections, whole, true)

@@ -12,7 +12,7 @@ import { encodeName } from '../../system/names.ts'
 import { FLAG } from '../../system/rows.ts'
 import type { Job, LaneSeat } from '../jobs.ts'
 import { isWorkload } from '../lane-plan.ts'
-import { basesOf, type Entry, type Naming, type Part, turnsOf } from './load.ts'
+import { basesOf, type LoadEntry, type LoadPart, type Naming, turnsOf } from './load.ts'
 import { LAYOUT, LoadWriter, NAMINGS, ORDERS, offsetOf, type Values } from './load-layout.ts'
 import { laneSeed } from './parts.ts'
 
@@ -24,7 +24,7 @@ const DRAWN_SIZES = 65_536
 const FORMS_MAX = 64
 const ARRIVALS = ['fixed', 'uniform', 'exponential'] as const
 
-export function fitsInMemory(entries: readonly Entry[]): boolean {
+export function fitsInMemory(entries: readonly LoadEntry[]): boolean {
   return entries
     .flatMap(({ parts }) => parts)
     .every(
@@ -34,9 +34,9 @@ export function fitsInMemory(entries: readonly Entry[]): boolean {
 }
 
 export class LoadMemory {
-  readonly entries: readonly Entry[]
+  readonly entries: readonly LoadEntry[]
   /** Of all entries, as the C module numbers them. */
-  readonly parts: readonly Part[]
+  readonly parts: readonly LoadPart[]
   /** Folder URIs whose operations are counted separately. The C module counts the others after them. */
   readonly endpoints: readonly string[]
   readonly #job: Job
@@ -47,7 +47,7 @@ export class LoadMemory {
   readonly #words: BigInt64Array
 
   /** `allocate`: returns empty memory that the lanes will read. */
-  constructor(job: Job, entries: readonly Entry[], allocate: (bytes: number) => ArrayBuffer) {
+  constructor(job: Job, entries: readonly LoadEntry[], allocate: (bytes: number) => ArrayBuffer) {
     const { work, containment, seats } = job
     const workload = isWorkload(work) ? work : null
     this.#job = job
@@ -113,7 +113,7 @@ export class LoadMemory {
     return this.#writer.integers(texts.map((text) => this.#text(text)))
   }
 
-  #entry(entry: Entry): Values<'Entry'> {
+  #entry(entry: LoadEntry): Values<'Entry'> {
     const { spec, parts, own, step, block, skip, batch, shuffle, limit, op } = entry
     return {
       kind: kindOf(step, block),
@@ -140,7 +140,7 @@ export class LoadMemory {
     return { sizes: this.#writer.table(sizes), size_count: DRAWN_SIZES }
   }
 
-  #part(part: Part): Values<'Part'> {
+  #part(part: LoadPart): Values<'Part'> {
     const { naming, turns, first, step, count, low, end, run, foreign, shuffle, all, blocks, unmade } = part
     const writer = this.#writer
     const forms = part.forms.slice(0, FORMS_MAX).map(formOf)

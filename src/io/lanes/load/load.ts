@@ -2,8 +2,11 @@
  * The description of a load: everything that a lane needs to choose its operations alone. Lanes on files read it in C (native/load.h),
  * lanes on object storage through picker.ts.
  *
- * An entry is one kind of operation. It counts its files or blocks in turns, and its order says which turn comes next. A turn belongs to
- * one part, which makes a position of it, then the number of an object, then its name.
+ * An entry is one kind of operation, and its parts are the sets of objects that it works on. C calls them `Entry` and `Part`. An entry
+ * numbers the files or blocks of all its parts in a row; these numbers are its turns, and its order says which turn comes next.
+ *
+ * Example: with two parts of 100 and 50 turns, turn 103 is turn 3 of the second part. If this agent's share of that part is every second
+ * object from 1, that is position 1 + 2 * 3 = 7. Unless the part shuffles or lists its numbers, the object is `prepared-00000007.dat`.
  */
 
 import type { Collection } from '../../shared/objects/collections.ts'
@@ -29,7 +32,7 @@ export type Naming =
   | { readonly kind: 'folders'; readonly places: readonly Pattern[] }
 
 /** In a random order, the partition chooses positions. In the others, its share (`first`, `step`, `count`) lists them. */
-export interface Part extends Partition {
+export interface LoadPart extends Partition {
   readonly naming: Naming
   /** The contents that the objects may have. Writes use the first. */
   readonly forms: readonly DataSpec[]
@@ -54,13 +57,13 @@ export interface Part extends Partition {
  */
 export type Order = 'random' | 'once' | 'stretch' | 'fresh'
 
-export interface Entry extends Purpose {
+export interface LoadEntry extends Purpose {
   readonly step: Step
   /** Null in prepares and cleanups. */
   readonly spec: WorkloadOp | null
   readonly order: Order
   readonly isEpoch: boolean
-  readonly parts: readonly Part[]
+  readonly parts: readonly LoadPart[]
   /** Turns that earlier stages have used up. */
   readonly skip: number
   /** Most turns that a lane takes from the cursor at once. */
@@ -83,14 +86,21 @@ export interface Entry extends Purpose {
 const NO_SHARE: Share = { first: 0, step: 1, count: 0 }
 
 /** A part with the positions of a share, in order. */
-export function newPart(naming: Naming, forms: readonly DataSpec[], share = NO_SHARE, more: Partial<Part> = {}): Part {
+export function newPart(
+  naming: Naming,
+  forms: readonly DataSpec[],
+  share = NO_SHARE,
+  more: Partial<LoadPart> = {},
+): LoadPart {
   const { first, step, count } = share
   const plain = { isHollow: false, shuffle: -1, all: 0, blocks: 0, starts: null, numbers: null, unmade: [] }
   const end = first + count * step
   return { naming, forms, turns: count, first, step, count, low: 0, end, run: 1, foreign: 0, ...plain, ...more }
 }
 
-export function newEntry(given: Pick<Entry, 'name' | 'op' | 'step' | 'order' | 'parts'> & Partial<Entry>): Entry {
+export function newEntry(
+  given: Pick<LoadEntry, 'name' | 'op' | 'step' | 'order' | 'parts'> & Partial<LoadEntry>,
+): LoadEntry {
   return {
     row: given.op,
     gate: null,
@@ -109,7 +119,7 @@ export function newEntry(given: Pick<Entry, 'name' | 'op' | 'step' | 'order' | '
   }
 }
 
-export function turnsOf({ parts }: Pick<Entry, 'parts'>): number {
+export function turnsOf({ parts }: Pick<LoadEntry, 'parts'>): number {
   return parts.reduce((sum, { turns }) => sum + turns, 0)
 }
 

@@ -1,13 +1,13 @@
 /** The objects that an agent works on: its shares of collections, and the names of listings. */
 
-import type { Collection, Place } from '../../shared/objects/collections.ts'
+import type { Collection, ObjectPath } from '../../shared/objects/collections.ts'
 import type { Share } from '../../shared/objects/shares.ts'
 import { hashNumbers } from '../../shared/random.ts'
 import type { StageContext } from '../../shared/types.ts'
 import type { Names, ObjectRef, Store } from '../../stores/types.ts'
 import { decodeName } from '../../system/names.ts'
 import type { Listing } from '../jobs.ts'
-import { newPart, type Part } from './load.ts'
+import { type LoadPart, newPart } from './load.ts'
 
 export interface CollectionStores {
   readonly collection: Collection
@@ -46,7 +46,7 @@ export function pointIn(parts: readonly OwnPart[], turn: number, ref: ObjectRef)
 export const TAKEN_AT_ONCE = 1024
 
 /** The agent's shares of the collections as parts of a load. `isSized`: their sizes matter. */
-export function loadParts(collections: readonly Collection[], shares: readonly Share[], isSized: boolean): Part[] {
+export function loadParts(collections: readonly Collection[], shares: readonly Share[], isSized: boolean): LoadPart[] {
   return collections.flatMap((collection, index) => {
     const naming = { kind: 'numbered', collection, index, isSized } as const
     const part = newPart(naming, [collection.data], shares[index], { isHollow: collection.isHollow })
@@ -78,7 +78,7 @@ export class ListedNames implements Names {
     return this.#sizes?.[number] ?? -1
   }
 
-  locate(number: number, into: Place): void {
+  locate(number: number, into: ObjectPath): void {
     const path = decodeName(this.#text, this.#offsets[number], this.#offsets[number + 1])
     const cut = path.lastIndexOf('/') + 1
     into.dir = path.slice(0, cut)

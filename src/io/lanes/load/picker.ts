@@ -6,7 +6,7 @@ import { isIn, type Share, selectIn } from '../../shared/objects/shares.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { ObjectRef, Store } from '../../stores/types.ts'
 import type { LaneContext } from '../lane.ts'
-import { basesOf, type Entry, type Part, turnsOf } from './load.ts'
+import { basesOf, type LoadEntry, type LoadPart, turnsOf } from './load.ts'
 import { ListedNames } from './parts.ts'
 
 /** An agent's own partition may have only missing objects. After this many choices, it uses all objects. */
@@ -14,7 +14,7 @@ const OWN_CHOICES_MAX = 32
 
 /** One entry in one lane. */
 interface Progress {
-  readonly entry: Entry
+  readonly entry: LoadEntry
   readonly turns: number
   readonly stretch: Share
   /** Null if turns stay in order. */
@@ -32,10 +32,10 @@ interface OpenPart {
 export class Picker {
   readonly #lane: LaneContext
   readonly #progress: readonly Progress[]
-  readonly #open = new Map<Part, OpenPart>()
+  readonly #open = new Map<LoadPart, OpenPart>()
   readonly #tags: string[] = []
   // The last choice.
-  #part: Part | null = null
+  #part: LoadPart | null = null
   /** Of a block, -1 if it isn't chosen yet. Of a rename: its turn. */
   #offset = -1
   #isBack = false
@@ -51,7 +51,7 @@ export class Picker {
     for (const position of lane.seat.ops) for (const part of lane.entries[position]?.parts ?? []) this.#opened(part)
   }
 
-  #opened(part: Part): OpenPart {
+  #opened(part: LoadPart): OpenPart {
     let open = this.#open.get(part)
     if (open === undefined) {
       const { naming, shuffle, all } = part
@@ -67,7 +67,7 @@ export class Picker {
 
   #at(position: number): Progress {
     const progress = this.#progress[position]
-    if (progress === undefined) throw new RangeError(`Entry ${position} is missing`)
+    if (progress === undefined) throw new RangeError(`LoadEntry ${position} is missing`)
     return progress
   }
 
@@ -140,7 +140,7 @@ export class Picker {
     return this.#pointToTurn(entry, turn, ref)
   }
 
-  #pointToTurn(entry: Entry, turn: number, ref: ObjectRef): Store | null {
+  #pointToTurn(entry: LoadEntry, turn: number, ref: ObjectRef): Store | null {
     const [part, within] = partOf(entry, turn)
     if (part === undefined) return null
     let index = within
@@ -153,7 +153,7 @@ export class Picker {
   }
 
   /** Null if a lost agent hasn't created the object. */
-  #pointToPosition(part: Part, position: number, ref: ObjectRef): Store | null {
+  #pointToPosition(part: LoadPart, position: number, ref: ObjectRef): Store | null {
     const number = part.numbers?.[position] ?? position
     const isUnmade = part.unmade.length > 0 && part.unmade.some((share) => isIn(share, number))
     return isUnmade ? null : this.#point(part, number, ref)
@@ -164,7 +164,7 @@ export class Picker {
     return part === undefined ? null : this.#point(part, number, ref)
   }
 
-  #point(part: Part, number: number, ref: ObjectRef): Store | null {
+  #point(part: LoadPart, number: number, ref: ObjectRef): Store | null {
     const { naming } = part
     const { stores, listed } = this.#opened(part)
     this.#part = part
@@ -221,7 +221,7 @@ export class Picker {
   }
 
   /** Fills in an operation that the C module has chosen. */
-  recall(op: Operation, told: { entry: number; part: Part; number: number; offset: number; pick: number }): void {
+  recall(op: Operation, told: { entry: number; part: LoadPart; number: number; offset: number; pick: number }): void {
     op.renew()
     op.store = this.#point(told.part, told.number, op.ref)
     const isRename = this.#at(told.entry).entry.step === 'rename'
@@ -254,10 +254,10 @@ export class Picker {
 const unremoved = ({ made, removed }: Progress): number => made - removed
 
 /** Outside of epochs, each file is renamed and at once renamed back. */
-const visitsOf = ({ step, isEpoch }: Entry): number => (step === 'rename' && !isEpoch ? 2 : 1)
+const visitsOf = ({ step, isEpoch }: LoadEntry): number => (step === 'rename' && !isEpoch ? 2 : 1)
 
 /** The part of a turn, and the turn within it. */
-function partOf({ parts }: Entry, turn: number): [Part | undefined, number] {
+function partOf({ parts }: LoadEntry, turn: number): [LoadPart | undefined, number] {
   let left = turn
   for (const part of parts) {
     if (left < part.turns) return [part, left]

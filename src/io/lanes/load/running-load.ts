@@ -5,7 +5,7 @@ import { HISTOGRAM_LENGTH } from '../../shared/results/histogram.ts'
 import type { Native } from '../../system/native.ts'
 import { HEAD } from '../counters/board.ts'
 import type { LaneContext } from '../lane.ts'
-import type { Entry } from './load.ts'
+import type { LoadEntry } from './load.ts'
 import type { LoadMemory } from './load-memory.ts'
 
 /** Numbers for each key: the key, operations, bytes and ns. */
@@ -13,7 +13,7 @@ const SUMS = 4
 
 /** What the lanes count under one key. `bucket`: null for the warm-up. */
 interface Key {
-  readonly entry: Entry
+  readonly entry: LoadEntry
   readonly endpoint: number
   readonly bucket: number | null
 }
@@ -52,7 +52,7 @@ export class RunningLoad {
 
   /** Adds their latencies to the histograms, which all lanes of the thread share. Returns whether every entry had successes. */
   collectLatencies({ recorder, endpoints }: LaneContext): boolean {
-    const entries = new Set<Entry>()
+    const entries = new Set<LoadEntry>()
     for (const key of this.#changed) {
       const pairs = this.#news.subarray(0, this.#library.latencies(key, this.#news))
       const { entry, endpoint, bucket } = this.#meaningOf(key)

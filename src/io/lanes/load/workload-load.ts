@@ -16,7 +16,7 @@ import type { DataSpec, ExecuteWork, OpName, WorkloadOp } from '../../shared/typ
 import { OPS, rowsOf } from '../counters/board.ts'
 import type { Job, Source } from '../jobs.ts'
 import { isOwnOp } from '../lane-plan.ts'
-import { type Entry, type Naming, newEntry, newPart, type Part, turnsOf } from './load.ts'
+import { type LoadEntry, type LoadPart, type Naming, newEntry, newPart, turnsOf } from './load.ts'
 
 const ALONE: Seat = { agentIndex: 0, agents: 1 }
 const DEFAULT_OVERLAP = 0.3
@@ -40,7 +40,7 @@ interface Group {
 }
 
 /** One entry for each op, also for those of other agents. */
-export function describeWorkload(job: Given, work: ExecuteWork): Entry[] {
+export function describeWorkload(job: Given, work: ExecuteWork): LoadEntry[] {
   const collections = collectionsIn(work, job.context)
   const rows = rowsOf(work)
   return work.ops.map((spec, position) => {
@@ -70,7 +70,7 @@ export function blockOf({ op, rangeBytes, blockBytes = DEFAULT_BLOCK_BYTES }: Wo
 
 /** The operations of this agent in an epoch. */
 export function epochLength(job: Given, work: ExecuteWork): number {
-  const lengthOf = (entry: Entry): number =>
+  const lengthOf = (entry: LoadEntry): number =>
     entry.order === 'stretch' ? entry.stretchOf(0, 1).count : Math.max(0, turnsOf(entry) - entry.skip)
   return describeWorkload(job, work).reduce((sum, entry) => sum + lengthOf(entry), 0)
 }
@@ -106,7 +106,7 @@ export function hasStretches({ op, order = 'random' }: WorkloadOp, { isEpoch, sh
 /** The op that creates what an op removes. */
 export const MAKER: Readonly<Partial<Record<OpName, OpName>>> = { delete: 'put', rmdir: 'mkdir' }
 
-type Choice = Pick<Entry, 'order' | 'parts'> & Partial<Entry>
+type Choice = Pick<LoadEntry, 'order' | 'parts'> & Partial<LoadEntry>
 
 class Describer {
   readonly #job: Given
@@ -138,7 +138,7 @@ class Describer {
     return { order: 'random', parts, own: grows ? this.#makers('put') : [] }
   }
 
-  #freshPart(): Part {
+  #freshPart(): LoadPart {
     const { op, data, prefixShards = 1, hasLaneFolders = false } = this.#spec
     const places = patternsOf(this.#spec)
     if (op !== 'put' && op !== 'mkdir') return newPart({ kind: 'folders', places }, [data])
@@ -181,20 +181,20 @@ class Describer {
     return { agentIndex: (agentIndex + shift) % agents, agents }
   }
 
-  #partOf({ naming, forms, numbers, unmade }: Group, share: Share, more: Partial<Part> = {}): Part {
+  #partOf({ naming, forms, numbers, unmade }: Group, share: Share, more: Partial<LoadPart> = {}): LoadPart {
     return newPart(naming, forms, share, { numbers, unmade, ...more })
   }
 
   /** What the agent of the group's seat has created in the prepare. */
-  #sharePart(group: Group): Part {
+  #sharePart(group: Group): LoadPart {
     return this.#partOf(group, shareOf(group.seat, group.rotation, group.low, group.end))
   }
 
-  #wholePart(group: Group): Part {
+  #wholePart(group: Group): LoadPart {
     return this.#partOf(group, { first: group.low, step: 1, count: group.end - group.low })
   }
 
-  #randomPart(group: Group): Part {
+  #randomPart(group: Group): LoadPart {
     const { pathSelection, partitionOverlap = DEFAULT_OVERLAP, shift } = this.#work
     const shifted = shift === undefined ? null : this.#sharePart(group)
     if (shifted !== null && shifted.count > 0) return shifted
@@ -204,7 +204,7 @@ class Describer {
   }
 
   /** All agents shuffle the objects alike, and each takes its share. A shift needs the same shares as the stage before. */
-  #epochParts(groups: readonly Group[]): Part[] {
+  #epochParts(groups: readonly Group[]): LoadPart[] {
     if (this.#work.shift !== undefined) return groups.map((group) => this.#sharePart(group))
     let before = 0
     return groups.map((group, at) => {
@@ -264,7 +264,7 @@ class Describer {
   }
 
   /** A file that is smaller than a block has one short block. Other files have whole blocks only. */
-  #inBlocks(part: Part): Part {
+  #inBlocks(part: LoadPart): LoadPart {
     const block = blockOf(this.#spec)
     if (block === 0) return part
     const blocksIn = (size: number): number => Math.max(1, Math.floor(size / block))

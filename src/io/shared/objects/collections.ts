@@ -19,7 +19,7 @@ import { asFolder } from '../uri.ts'
 import { sizeOf } from './sizes.ts'
 
 /** Where an object is below its base. Filled in by `locate`. */
-export interface Place {
+export interface ObjectPath {
   /** '' or with a slash at its end. */
   dir: string
   name: string
@@ -65,7 +65,7 @@ export abstract class Collection {
     return this.bases.length === 1 ? 0 : number % this.bases.length
   }
 
-  abstract locate(number: number, into: Place): void
+  abstract locate(number: number, into: ObjectPath): void
   /** Paths of the folders down to a level (1 is the top), the deepest first. */
   abstract folders(levels: number): Iterable<string>
 }
@@ -125,7 +125,7 @@ export class FlatSet extends Collection {
     this.layout = flatLayout(prefix, '.dat', DIGITS, set.prefixShards)
   }
 
-  locate(number: number, into: Place): void {
+  locate(number: number, into: ObjectPath): void {
     into.dir = shardFolder(number, this.layout.folders)
     into.name = `${this.layout.prefix}${String(number).padStart(DIGITS, '0')}.dat`
   }
@@ -167,7 +167,7 @@ export class Tree extends Collection {
     }
   }
 
-  locate(number: number, into: Place): void {
+  locate(number: number, into: ObjectPath): void {
     into.dir = this.#folder(Math.floor(number / this.run))
     into.name = fillMask(this.#spec.fileMask, [number])
   }

@@ -50,14 +50,14 @@ export interface GroupCounts {
 }
 
 /** Gets, puts and the others, in this order. */
-export type Reading = readonly GroupCounts[]
+export type CounterReading = readonly GroupCounts[]
 
-export function emptyReading(): Reading {
+export function emptyReading(): CounterReading {
   return GROUPS.map(() => ({ ops: 0, bytes: 0, ns: 0, counts: new Float64Array(COARSE_LENGTH) }))
 }
 
 /** Adds `factor` times another reading. Nothing falls below 0. Groups without operations are skipped: most stages use only one. */
-export function addReading(sum: Reading, more: Reading, factor: number): Reading {
+export function addReading(sum: CounterReading, more: CounterReading, factor: number): CounterReading {
   for (const [group, to] of sum.entries()) {
     const from = more[group]
     if (from === undefined || from.ops === 0) continue
@@ -74,7 +74,7 @@ function addTimes(to: Float64Array, from: Float64Array, factor: number): void {
 export type Interval = Omit<PerfSample, 'second' | 'cpu' | 'warm'>
 
 /** `reading`: what has happened within the interval. */
-export function intervalOf(reading: Reading, errors: number): Interval {
+export function intervalOf(reading: CounterReading, errors: number): Interval {
   const all = { ops: 0, bytes: 0, ns: 0, counts: new Float64Array(COARSE_LENGTH) }
   for (const group of reading) addReading([all], [group], 1)
   const { p50Ns, p99Ns } = sampleOf(all)

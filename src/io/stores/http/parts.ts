@@ -48,7 +48,7 @@ export interface Upload {
   readonly call: Call | undefined
 }
 
-export interface Part {
+export interface UploadPart {
   /** From 0. */
   readonly index: number
   readonly body: BodyStream
@@ -56,7 +56,7 @@ export interface Part {
 }
 
 /** Returns the results in the order of the parts. After an error, it waits for the parts under way, and starts no others. */
-export async function sendParts<T>(upload: Upload, send: (part: Part) => Promise<T>): Promise<T[]> {
+export async function sendParts<T>(upload: Upload, send: (part: UploadPart) => Promise<T>): Promise<T[]> {
   const { size, partBytes, content } = upload
   const count = Math.max(1, Math.ceil(size / partBytes))
   const results: T[] = []
