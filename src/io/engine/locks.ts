@@ -40,7 +40,7 @@ const markerOf = (agent: string): string => `${LOCK}-${hashHex(agent)}`
 /** A folder that a plan needs for itself. */
 interface Wanted {
   readonly base: string
-  /** Null for checkpoints: their names contain the run, so other runs leave them alone. */
+  /** Null if the names contain the run, so that other runs leave the objects alone. */
   readonly lock: string | null
   readonly sharers: readonly string[] | undefined
   /** Whether this agent reads files that other agents write. */

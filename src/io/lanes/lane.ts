@@ -14,11 +14,10 @@ import { type Board, CONTROL, HEAD, type Recorder } from './counters/board.ts'
 import type { EndpointCounts, FirstBytes } from './counters/details.ts'
 import type { ErrorCounter } from './counters/error-counts.ts'
 import type { OpRows } from './counters/op-rows.ts'
-import type { Job, LaneSeat } from './jobs.ts'
+import type { Job, LaneSeat, Timing } from './jobs.ts'
 import type { LoadEntry } from './load/load.ts'
 import type { CollectionStores } from './load/parts.ts'
 import type { SharedWalks } from './shared-walk.ts'
-import type { Timing } from './timing.ts'
 
 /** Whether a lane has another operation: one is `ready`, others must end before (`later`), or there are no more (`over`). */
 export type Next = 'ready' | 'later' | 'over'

@@ -11,8 +11,8 @@ import { HALT, MARK, MARK_TIME, RESULT, ROW } from '../system/rows.ts'
 import { hasOtherContents } from './compare-contents.ts'
 import { HEAD } from './counters/board.ts'
 import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
-import { LoadReader } from './load/load-reader.ts'
 import type { RunningLoad } from './load/running-load.ts'
+import { LoadReader } from './load/running-load.ts'
 import { errorOf } from './row-errors.ts'
 
 /** How far ahead rows are written, ms: enough for a busy host to give this thread its turn. */

@@ -16,7 +16,6 @@ import { activityOf, collectStats, headSum, loadOf, measuredSeconds, warmupOf } 
 import { StageMeter } from '../meters/meter.ts'
 import { measureTraffic } from '../meters/traffic.ts'
 import { cpuLimits } from '../meters/warnings.ts'
-import { untilHanging } from './hang-watch.ts'
 import type { Launched } from './launched.ts'
 
 /** At the end of a stage, running operations get this long in addition to their timeout, ms. */
@@ -224,4 +223,30 @@ export class LaneWatch {
 function reasonOf(signal: AbortSignal): string {
   const reason = messageOf(signal.reason)
   return signal.reason instanceof DOMException || reason === '' ? '' : `: ${reason}`
+}
+
+/** How often `untilHanging` looks for progress, ms. */
+const HANG_LOOK_MS = 200
+
+/**
+ * Resolves when a lane on files, or the thread that looks after these lanes, has made no progress for `ms`. It counts its own looks
+ * instead of reading the clock, so that time in which this process was suspended doesn't count. `control`: null if that thread also
+ * sends requests, and so has no beat.
+ */
+async function untilHanging(
+  boards: readonly Board[],
+  control: Int32Array | null,
+  ms: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const signs = boards.map(({ head }) => ({ read: () => head[HEAD.MOVED_AT] ?? 0, last: 0, stillMs: 0 }))
+  if (control !== null) signs.push({ read: () => Atomics.load(control, CONTROL.BEAT) || -1, last: 0, stillMs: 0 })
+  while (signs.every(({ stillMs }) => stillMs < ms)) {
+    await sleep(HANG_LOOK_MS, signal)
+    for (const sign of signs) {
+      const value = sign.read()
+      sign.stillMs = value !== 0 && value === sign.last ? sign.stillMs + HANG_LOOK_MS : 0
+      sign.last = value
+    }
+  }
 }

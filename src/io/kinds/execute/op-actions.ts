@@ -4,11 +4,11 @@ import type { LaneContext } from '../../lanes/lane.ts'
 import type { LoadEntry } from '../../lanes/load/load.ts'
 import type { Picker } from '../../lanes/load/picker.ts'
 import { drawSize } from '../../shared/objects/sizes.ts'
+import { diagnostic } from '../../shared/results/diagnostics.ts'
 import type { ExecuteWork, OpName, WorkloadOp } from '../../shared/types.ts'
 import type { Operation, Purpose } from '../../stores/operation.ts'
-import { LeastConnections } from './balance.ts'
+import type { Store } from '../../stores/types.ts'
 import { type Choose, type Chooser, specialChoice } from './object-ops.ts'
-import { Gate } from './op-limit.ts'
 
 /** An op as a lane of a workload uses it: chosen from weights, or repeated from a log. */
 export interface LaneAction extends Purpose {
@@ -80,4 +80,60 @@ export function buildActions(lane: LaneContext, work: ExecuteWork, picker: Picke
     const entry = lane.entries[position]
     return entry?.spec == null ? [] : [new Action(entry, entry.spec, position, picker, lane, work)]
   })
+}
+
+/** `least_connections`: each operation goes to the endpoint with the fewest running operations. */
+class LeastConnections {
+  readonly #lane: LaneContext
+  readonly #alternatives = new Map<Store, readonly Store[]>()
+
+  constructor(lane: LaneContext) {
+    this.#lane = lane
+  }
+
+  /** `store` is next by round robin. It is also chosen if others are equally busy, so that all get their share. */
+  choose(store: Store): Store {
+    let best = store
+    for (const other of this.#alternativesTo(store)) if ((other.active ?? 0) < (best.active ?? 0)) best = other
+    return best
+  }
+
+  #alternativesTo(store: Store): readonly Store[] {
+    let stores = this.#alternatives.get(store)
+    if (stores === undefined) {
+      stores = this.#lane.alternativesTo(store)
+      if (stores.length === 1) {
+        this.#lane.warn(diagnostic('ONLY_ONE_ENDPOINT', { uri: store.base }))
+      }
+      this.#alternatives.set(store, stores)
+    }
+    return stores
+  }
+}
+
+/** Limits how many lanes perform an op at the same time. `inUse[at]`, in memory that all lanes share, counts the lanes that have entered. */
+class Gate {
+  /** An operation that has entered must begin at once. */
+  readonly isAhead = false
+  readonly #inUse: Int32Array
+  readonly #at: number
+  readonly #max: number
+
+  constructor(inUse: Int32Array, at: number, max: number) {
+    this.#inUse = inUse
+    this.#at = at
+    this.#max = max
+  }
+
+  tryEnter(): boolean {
+    for (;;) {
+      const used = Atomics.load(this.#inUse, this.#at)
+      if (used >= this.#max) return false
+      if (Atomics.compareExchange(this.#inUse, this.#at, used, used + 1) === used) return true
+    }
+  }
+
+  leave(): void {
+    Atomics.sub(this.#inUse, this.#at, 1)
+  }
 }

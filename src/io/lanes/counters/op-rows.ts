@@ -4,8 +4,7 @@ import { codeOf, describeReason } from '../../shared/errors.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import type { OpName } from '../../shared/types.ts'
 import type { ObjectRef, Store } from '../../stores/types.ts'
-import type { Job } from '../jobs.ts'
-import type { Timing } from '../timing.ts'
+import type { Job, Timing } from '../jobs.ts'
 import { movesData } from './board.ts'
 
 /** The columns of s3dlio and warp, then two of our own. Readers find columns by name. */

@@ -1,15 +1,19 @@
 /** `gs://`: Google Cloud Storage. HMAC keys use its XML API through the S3 client, and accounts use its JSON API. */
 
+import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import type { OpOptions } from '../../shared/types.ts'
+import { type Header, withValues } from '../http/checksum.ts'
 import type { Access } from '../http/endpoint.ts'
 import { checkEndpoint } from '../http/keys.ts'
 import type { Choice, Server, Service } from '../http/service.ts'
+import type { StoreParts } from '../http/store.ts'
 import { Variables } from '../http/variables.ts'
 import { findCredentials } from '../s3/credentials.ts'
 import { service as s3, withAddressing } from '../s3/mod.ts'
 import type { S3Settings } from '../s3/settings.ts'
+import { type Dialect, S3Store } from '../s3/store.ts'
 import { findGoogleCredentials, type Token } from './credentials.ts'
 import { JsonStore } from './store.ts'
-import { XmlStore } from './xml-store.ts'
 
 type GoogleSettings = S3Settings | (Token & Access & { readonly endpoint: string })
 
@@ -57,4 +61,32 @@ export const service: Service<GoogleSettings> = {
   },
   open: (parts, settings) =>
     'token' in settings ? new JsonStore(parts, settings.project) : new XmlStore(parts, withAddressing(parts, settings)),
+}
+
+const GOOGLE: Dialect = {
+  mayRefuseBatches: true,
+  versionKey: 'generation',
+  // Without it, Google lists versions in a format of its own, with other markers for the next page.
+  versionHeaders: [['x-amz-interop-list-objects-format', 'enabled']],
+}
+
+/** Google's XML API, which takes most requests of S3. */
+class XmlStore extends S3Store {
+  constructor(parts: StoreParts, settings: S3Settings) {
+    super(parts, settings, GOOGLE)
+  }
+
+  protected override headersToCreate({ storageClass }: OpOptions): Header[] {
+    return withValues({ 'x-amz-storage-class': storageClass })
+  }
+
+  /** Google has no delete markers. */
+  protected override mayKeepVersions(): boolean {
+    return true
+  }
+
+  override async createBucket(note: (found: Diagnostic) => void): Promise<void> {
+    await super.createBucket(note)
+    note(diagnostic('SOFT_DELETE', { bucket: `gs://${this.layout.bucket}` }))
+  }
 }

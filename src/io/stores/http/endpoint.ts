@@ -5,7 +5,6 @@ import { IoError, messageOf } from '../../shared/errors.ts'
 import type { Header } from './checksum.ts'
 import { Connections } from './connections.ts'
 import { type HttpRequest, type HttpResponse, Operation, type OperationHost, type RepeatRules } from './operation.ts'
-import { RepeatBudget } from './repeats.ts'
 
 /** How long an answer may make no progress, if there is no limit for whole operations. */
 const STALL_MS = 60_000
@@ -201,4 +200,28 @@ function readCertificates({ caFile: file }: Access, origin: string): string | nu
 
 function cancelled(): IoError {
   return new IoError('CANCELLED', 'the stage was cancelled')
+}
+
+/** The budget of repetitions, in tokens. */
+const REPEAT_TOKENS_MAX = 500
+const REPEAT_COST = 5
+const REPEAT_TIMEOUT_COST = 10
+const REPEAT_REFUND = 1
+
+/** Limits repetitions like AWS's clients, so that overloaded storage doesn't get a multiple of the load. */
+class RepeatBudget {
+  #tokens = REPEAT_TOKENS_MAX
+
+  /** Returns what the repetition costs; 0 if nothing may be repeated now. */
+  take(isTimeout: boolean): number {
+    const cost = isTimeout ? REPEAT_TIMEOUT_COST : REPEAT_COST
+    if (this.#tokens < cost) return 0
+    this.#tokens -= cost
+    return cost
+  }
+
+  /** Call it after each success. `cost`: of the repetition that succeeded; 0 for a first attempt. */
+  give(cost: number): void {
+    this.#tokens = Math.min(REPEAT_TOKENS_MAX, this.#tokens + (cost === 0 ? REPEAT_REFUND : cost))
+  }
 }
