@@ -58,13 +58,13 @@ export type ResultsInit = Omit<results.ResultsInit, 'outline'> & { readonly outl
 const outlineOf = ({ spec, members }: StartDecision): Outline => results.outlineIn(spec.yaml, members)
 const outlined = (init: ResultsInit) => ({ ...init, outline: init.outline ?? outlineOf(init.start) })
 
-export const openResults = (init: ResultsInit): Promise<results.FailoverFolder> => results.openResults(outlined(init))
+export const openResults = (init: ResultsInit): Promise<results.OpenFolder> => results.openResults(outlined(init))
 
 export const rewindResults = (
   dir: string,
   init: ResultsInit,
   kept: Parameters<typeof results.rewindResults>[2],
-): Promise<results.FailoverFolder> => results.rewindResults(dir, outlined(init), kept)
+): Promise<results.OpenFolder> => results.rewindResults(dir, outlined(init), kept)
 
 export class PlanRecord extends results.PlanRecord {
   #planned: readonly plan.PlanStage[] | null = null

@@ -5,7 +5,8 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, write
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { type RunSummary, readFailover } from '../../src/cli/results/mod.ts'
+import { type RunSummary, readHeard } from '../../src/cli/results/mod.ts'
+import { ledgerTopic } from '../../src/io/mod.ts'
 import { Cluster, type Program } from './cluster.ts'
 import { type Lies, LyingS3 } from './lying-s3.ts'
 
@@ -38,7 +39,7 @@ async function verify(cluster: Cluster, results: string, ...flags: readonly stri
 /** Resolves when the submitter's folder knows of writes of this many agents. */
 async function heard(cluster: Cluster, writers: number): Promise<void> {
   const read = async () =>
-    (await readFailover(await cluster.results())).ledgers.filter(({ acknowledged }) => acknowledged > 0)
+    (await readHeard(await cluster.results())).statesOf(ledgerTopic).filter(({ acknowledged }) => acknowledged > 0)
   while ((await read().catch(() => [])).length < writers) await sleep(50)
 }
 

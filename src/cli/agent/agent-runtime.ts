@@ -14,9 +14,9 @@ import {
   uriFault,
   withCommands,
 } from '../../io/mod.ts'
-import type { AgentLedger } from '../control/feed.ts'
+import type { AgentPost } from '../control/feed.ts'
 import { describedOutline, type Plan, parsePlan } from '../plan/mod.ts'
-import { Ledgers } from './channel-end.ts'
+import { ChannelEnd } from './channel-end.ts'
 import { withSameVersion } from './same-version.ts'
 import { StepWatch, skippedStage } from './step-watch.ts'
 import { withTimeLimit } from './time-limit.ts'
@@ -32,8 +32,8 @@ export interface AgentRuntimeOptions {
   readonly start: StartDecision
   /** Paceline's version on a peer; undefined if unknown. */
   readonly versionOf: (peer: PeerId) => string | undefined
-  /** Sends a ledger to the other agents and to the submitter. */
-  readonly publish?: (message: AgentLedger) => void
+  /** Sends a post of the channel to the other agents and to the submitter. */
+  readonly publish?: (message: AgentPost) => void
 }
 
 interface Prepared {
@@ -46,7 +46,7 @@ export class AgentRuntime {
   readonly start: StartDecision
   /** Name on the roster, which differs from the peer's own if another peer has the same. */
   readonly agent: string
-  readonly ledgers: Ledgers
+  readonly channelEnd: ChannelEnd
   readonly #options: AgentRuntimeOptions
   readonly #opLog = Promise.withResolvers<string | null>()
   readonly #prepared: Promise<Prepared>
@@ -62,7 +62,7 @@ export class AgentRuntime {
     this.#options = options
     this.start = start
     this.agent = start.members.find(({ peer }) => peer === self.peer)?.name ?? self.name
-    this.ledgers = new Ledgers(start, options.publish ?? (() => {}))
+    this.channelEnd = new ChannelEnd(start, options.publish ?? (() => {}))
     this.#prepared = this.#prepare()
     this.arm(1, start.members)
   }
@@ -80,7 +80,8 @@ export class AgentRuntime {
     if (plan.hash === ownPlan) await untilAnswering(named, Math.min(plan.agentReadyTimeoutMs / 2, ...new Set(timeouts)))
     const containment = plan.hash === ownPlan ? allowPlan(general, named) : general
     const opLog = plan.opLog === null ? null : this.#opLog.promise
-    return { plan, containment, engine: createEngine(containment, { endpoint, ledgers: this.ledgers, works, opLog }) }
+    const { channel } = this.channelEnd
+    return { plan, containment, engine: createEngine(containment, { endpoint, channel, works, opLog }) }
   }
 
   /** Resolves when the first stage is armed. If that failed, the stage reports why when it runs. */
@@ -101,7 +102,7 @@ export class AgentRuntime {
 
   /** Call for each decision, before the next stage runs. */
   note(decision: Decision): void {
-    this.ledgers.note(decision)
+    this.channelEnd.note(decision)
     if (decision.kind !== 'release') return
     this.#unfinished.set(decision.sequence, unfinishedIn(decision))
     this.#steps.note(decision)

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Member, Output, PeerId, PlanStatus, StageReport, StartDecision } from '../../barrier/mod.ts'
 import { type Containment, now, type StageResult } from '../../io/mod.ts'
 import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
-import type { AgentLedger } from '../control/feed.ts'
+import type { AgentPost } from '../control/feed.ts'
 import { PROGRESS_INTERVAL_SECONDS } from '../control/feed.ts'
 import type { HandedPlan, HandIn } from '../control/hand-in.ts'
 import { exitOf, NO_OUTLINE, type Verdict } from '../model/mod.ts'
@@ -65,7 +65,7 @@ export function startAgent(options: AgentOptions): Agent {
   const { mesh } = options
   let proposed: AgentRuntime | null = null
   let work: PlanWork | null = null
-  const publish = (data: AgentLedger): void => {
+  const publish = (data: AgentPost): void => {
     mesh.publishProgress(data, true)
     // The mesh doesn't deliver a peer's own messages, and the submitter may follow this peer.
     options.observers.meshEvent({ type: 'agent_progress', from: mesh.peerId, name: mesh.name, data })
@@ -152,7 +152,7 @@ class PlanWork {
     this.agent = runtime.agent
     this.#handed = options.handIn.begin(runtime.start.spec.submission)
     this.#results = this.#open()
-    runtime.ledgers.onLedger = (ledger) => void this.#results.then((results) => results?.folder.addLedger(ledger))
+    runtime.channelEnd.onPost = (post) => void this.#results.then((results) => results?.folder.addPost(post))
     void runtime.logOperations((name) => this.#opLogFile(name))
   }
 
@@ -295,7 +295,7 @@ class PlanWork {
   }
 
   hear({ from, data }: Extract<MeshEvent, { type: 'agent_progress' }>): void {
-    if (this.#finished === null) this.#runtime.ledgers.receive(from, data)
+    if (this.#finished === null) this.#runtime.channelEnd.receive(from, data)
   }
 
   noteOutage(event: MeshEvent): void {

@@ -1,14 +1,14 @@
 /** `paceline verify`: repeats the audits of a result folder. It only reads, and needs no peers. */
 
 import path from 'node:path'
-import { type IntegrityWork, IoError, type Ledger, uriFault, verifyLedgers } from '../../io/mod.ts'
+import { type IntegrityWork, IoError, type Ledger, ledgerTopic, uriFault, verifyLedgers } from '../../io/mod.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { setEnvironment } from '../arguments/env-file.ts'
 import { asFolder } from '../language/storage.ts'
 import { describeAudit, describeFinding, type IntegritySummary, integritySummaryOf, VERDICTS } from '../model/mod.ts'
 import { type Plan, parsePlan } from '../plan/mod.ts'
 import { readText } from '../results/folder/reader.ts'
-import { readDecisions, readFailover } from '../results/mod.ts'
+import { readDecisions, readHeard } from '../results/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { paint, wantsColor } from '../shared/paint.ts'
 import { printable } from '../shared/width.ts'
@@ -27,7 +27,9 @@ export async function verifyResults(command: Options<'verify'>): Promise<number>
   if (fault !== null) throw new PacelineError('USAGE', `--target: ${fault}`, { exitCode: 2 })
   if (command.envFile !== null) await setEnvironment(command.envFile)
   const plan = parsePlan(await readText(path.join(dir, 'plan.yaml'), null), path.join(dir, 'plan.yaml'))
-  const runs = [...Map.groupBy((await readFailover(dir)).ledgers, ({ sequence }) => sequence)].sort(([a], [b]) => a - b)
+  const runs = [...Map.groupBy((await readHeard(dir)).statesOf(ledgerTopic), ({ sequence }) => sequence)].sort(
+    ([a], [b]) => a - b,
+  )
   if (runs.length === 0) {
     throw new PacelineError(
       'NOTHING_TO_VERIFY',

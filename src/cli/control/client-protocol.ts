@@ -17,7 +17,7 @@ import {
   schemas,
 } from '../../barrier/mod.ts'
 import type { StageProgress } from '../../io/mod.ts'
-import { type Ledger, ledgerSchema, waitingSchema } from '../../io/mod.ts'
+import { type Post, postSchema, topicOf, waitingSchema } from '../../io/mod.ts'
 import type { PeerInfo } from '../../mesh/mod.ts'
 import { type Observation, observationSchema } from '../results/mod.ts'
 import { type Gathering, gatheringSchema } from './gathering.ts'
@@ -100,7 +100,7 @@ export type NodeDocument =
       readonly sequence: number
       readonly progress: StageProgress
     }
-  | { readonly type: 'ledger'; readonly ledger: Ledger }
+  | { readonly type: 'post'; readonly post: Post }
   | { readonly type: 'leader'; readonly name: string }
   | { readonly type: 'observed'; readonly observation: Observation }
   /** `leaderless`: null if the node has a leader, or lost it only a moment ago. */
@@ -174,7 +174,7 @@ const documentSchema: z.ZodType<NodeDocument> = z.discriminatedUnion('type', [
   z.object({ type: z.literal('decision'), decision: schemas.decision, unilateral: z.boolean(), waitedMs: z.number() }),
   z.object({ type: z.literal('digest'), digest: schemas.digest }),
   z.object({ type: z.literal('progress'), peer: z.string(), sequence, progress: progressSchema }),
-  z.object({ type: z.literal('ledger'), ledger: ledgerSchema }),
+  z.object({ type: z.literal('post'), post: postSchema }),
   z.object({ type: z.literal('leader'), name }),
   z.object({ type: z.literal('observed'), observation: observationSchema }),
   z.object({
@@ -197,9 +197,11 @@ const documentSchema: z.ZodType<NodeDocument> = z.discriminatedUnion('type', [
   z.object({ type: z.literal('error'), code: z.string(), message: z.string(), exit: z.number().int() }),
 ])
 
-/** Whether the next document of the same type replaces this one. */
-export function isPassing({ type }: NodeDocument): boolean {
-  return type === 'progress' || type === 'ledger' || type === 'alive' || type === 'digest'
+/** Whether a later document replaces this one, so that a slow reader may miss it. */
+export function isPassing(document: NodeDocument): boolean {
+  const { type } = document
+  if (type === 'post') return topicOf(document.post)?.state !== undefined
+  return type === 'progress' || type === 'alive' || type === 'digest'
 }
 
 /** Null for a document that this version doesn't know; clients ignore those. */

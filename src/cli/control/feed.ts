@@ -5,7 +5,7 @@
 
 import { z } from 'zod'
 import type { Leaderless, PlanRef, StartDecision } from '../../barrier/mod.ts'
-import { ledgerSchema } from '../../io/mod.ts'
+import { postSchema } from '../../io/mod.ts'
 import { type ClientChannel, type MeshEvent, now } from '../../mesh/mod.ts'
 import { OBSERVATIONS_MAX, observationOf } from '../results/mod.ts'
 import { atMost } from '../shared/at-most.ts'
@@ -50,9 +50,9 @@ export const agentProgressSchema = z.object({
 })
 export type AgentProgress = z.infer<typeof agentProgressSchema>
 
-/** Sent in the same way by the writers of an integrity stage, to every agent. */
-export const agentLedgerSchema = z.object({ uid: z.string().max(256), ledger: ledgerSchema })
-export type AgentLedger = z.infer<typeof agentLedgerSchema>
+/** A message on the channel of a plan's stages. It travels like progress, but to every agent. */
+export const agentPostSchema = z.object({ uid: z.string().max(256), post: postSchema })
+export type AgentPost = z.infer<typeof agentPostSchema>
 
 export class PlanFeed {
   readonly #name: string
@@ -128,7 +128,7 @@ export class PlanFeed {
       case 'agent_progress': {
         const parsed = agentProgressSchema.safeParse(event.data)
         if (parsed.success) this.onProgress(event.from, parsed.data)
-        else if (this.#followers.size > 0) this.#onLedger(agentLedgerSchema.safeParse(event.data).data)
+        else if (this.#followers.size > 0) this.#onPost(agentPostSchema.safeParse(event.data).data)
         return
       }
       default:
@@ -144,9 +144,9 @@ export class PlanFeed {
     }
   }
 
-  #onLedger(message: AgentLedger | undefined): void {
+  #onPost(message: AgentPost | undefined): void {
     const plan = this.latest?.plan
-    if (plan !== undefined && message?.uid === plan.uid) this.#tell(plan, { type: 'ledger', ledger: message.ledger })
+    if (plan !== undefined && message?.uid === plan.uid) this.#tell(plan, { type: 'post', post: message.post })
   }
 
   /** Sends all decisions after sequence `after`, then everything new, until the plan ends or the client disconnects. */

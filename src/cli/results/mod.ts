@@ -15,7 +15,7 @@ export { startSpreadOf } from './analysis/start-spread.ts'
 export { reasonToStop, type StepRate, stepLoadOf, stepRateOf } from './analysis/step-load.ts'
 export { describeStorage } from './analysis/target-storage.ts'
 export { agentFolder, checkWritable, makeFolder, newFolder, safeName, writeWhole } from './folder/atomic-files.ts'
-export { readFailover } from './folder/heard-log.ts'
+export { readHeard } from './folder/heard-log.ts'
 export {
   Journal,
   readAnyResults as readResults,

@@ -1,7 +1,7 @@
 /** Types for writing the results of a run. */
 
 import type { Decision, PlanStatus, StageReport, StartDecision } from '../../barrier/mod.ts'
-import type { Action, Ledger } from '../../io/mod.ts'
+import type { Action, Post } from '../../io/mod.ts'
 import type { Outline, RunSummary } from '../model/mod.ts'
 import type { Observation } from './folder/observed.ts'
 
@@ -45,11 +45,12 @@ export interface PlanResults {
   summary(end: ResultsEnd): RunSummary
 }
 
-/** A result folder that also keeps what a failover test needs. Both are written within a second. */
-export interface FailoverFolder extends PlanResults {
-  addLedger(ledger: Ledger): void
+/** A result folder that also keeps what no decision contains. It writes that within a second. */
+export interface OpenFolder extends PlanResults {
+  /** A message on the channel. Its topic says whether it is kept. */
+  addPost(post: Post): void
   /** A command that ran where the plan was submitted. */
   addAction(sequence: number, action: Action): void
-  /** Writes them now. Throws ResultsError. */
-  saveFailover(): Promise<void>
+  /** Writes both now. Throws ResultsError. */
+  saveHeard(): Promise<void>
 }

@@ -23,7 +23,7 @@ import { newSubmission } from '../control/trace-parent.ts'
 import { exitOf } from '../model/mod.ts'
 import { describedOutline, type Plan } from '../plan/mod.ts'
 import { writeReport } from '../report/mod.ts'
-import type { FailoverFolder } from '../results/mod.ts'
+import type { OpenFolder } from '../results/mod.ts'
 import {
   openResults,
   type PlanEnd,
@@ -121,7 +121,7 @@ class Session {
   readonly #options: SessionOptions
   readonly #display: ProgressDisplay
   #view: PlanView
-  #results: FailoverFolder | null = null
+  #results: OpenFolder | null = null
   readonly #commands: TimedCommands
   /** What they did, by the sequence of their stage. */
   readonly #actions: (readonly [number, Action])[] = []
@@ -252,8 +252,8 @@ class Session {
         // Ask now: it may be gone by the time the others have reported how the plan ended.
         if (document.status === 'quorum_lost') this.#collector.ask(from)
         return
-      case 'ledger':
-        this.#written = this.#written.then(() => this.#results?.addLedger(document.ledger))
+      case 'post':
+        this.#written = this.#written.then(() => this.#results?.addPost(document.post))
         return
       case 'observed':
         this.#written = this.#written.then(() => this.#results?.observe(document.observation))

@@ -3,10 +3,10 @@
 import { ReplayLogs } from '../kinds/replay/log-cache.ts'
 import { checkLoss, type Loss } from '../shared/containment.ts'
 import { orElse } from '../shared/errors.ts'
-import type { LedgerLink } from '../shared/integrity.ts'
 import { type Claim, type Owners, Ownership } from '../shared/objects/ownership.ts'
 import type { Removed } from '../shared/results/result.ts'
 import type { ArmedStage, Containment, StageContext, StageWork, WorkloadOp } from '../shared/types.ts'
+import { Channel } from './channel.ts'
 import { type LockRules, Locks } from './locks.ts'
 import { Gaps } from './objects/gaps.ts'
 import { OpLog } from './op-log.ts'
@@ -59,14 +59,14 @@ export interface EngineOptions {
   readonly endpoint?: string | null
   /** A new file for a log of every operation (TSV, zstd); its name may be given later. Default: no log. */
   readonly opLog?: string | Promise<string | null> | null
-  /** Connects integrity stages with those of the other agents. Default: this agent is alone. */
-  readonly ledgers?: LedgerLink
+  /** Connects the stages with those of the other agents. Default: this agent is alone. */
+  readonly channel?: Channel
 }
 
 export class PlanRuntime {
   readonly containment: Containment
   readonly endpoint: string | null
-  readonly ledgers: LedgerLink | undefined
+  readonly channel: Channel
   readonly opLog: OpLog | null
   readonly runnerOf: (work: StageWork) => Runner
   /** Aborted when the plan is over. */
@@ -102,7 +102,7 @@ export class PlanRuntime {
   ) {
     this.containment = containment
     this.endpoint = options.endpoint ?? null
-    this.ledgers = options.ledgers
+    this.channel = options.channel ?? new Channel()
     this.opLog = options.opLog == null ? null : new OpLog(options.opLog)
     this.runnerOf = runnerOf
     this.closing = closing

@@ -107,15 +107,6 @@ export const ledgerSchema = z.object({
 })
 export type Ledger = z.infer<typeof ledgerSchema>
 
-/** Carries ledgers between the agents of a plan. */
-export interface LedgerLink {
-  /** Differs for every plan that is run. */
-  readonly id: string
-  tell(ledger: Ledger): void
-  /** Passes on the latest ledger of each writer, then those that arrive, until the returned function is called. */
-  listen(hear: (ledger: Ledger) => void): () => void
-}
-
 /** What an auditor knows of one writer. */
 export const auditedSchema = z.object({
   writer: agent,

@@ -9,7 +9,7 @@ import { z } from 'zod'
 import type { Decision, PeerId, StageReport, StartDecision } from '../../../barrier/mod.ts'
 import { type RunSummary, summarySchema } from '../../model/mod.ts'
 import { type DecisionLine, decisionLine, decisionLineSchema } from '../analysis/record.ts'
-import type { FailoverFolder, ResultsEnd, ResultsInit } from '../types.ts'
+import type { OpenFolder, ResultsEnd, ResultsInit } from '../types.ts'
 import { agentReportText } from './agent-report.ts'
 import { agentFolder, stagePrefix, writeWhole } from './atomic-files.ts'
 import { JsonLog } from './growing-file.ts'
@@ -48,7 +48,7 @@ type Entry = z.infer<typeof entrySchema>
 
 export class Journal {
   /** For the files that only this agent has. */
-  readonly folder: Pick<FailoverFolder, 'dir' | 'opLogFile' | 'keepWhole' | 'addLedger' | 'saveFailover'>
+  readonly folder: Pick<OpenFolder, 'dir' | 'opLogFile' | 'keepWhole' | 'addPost' | 'saveHeard'>
   readonly #start: StartDecision
   readonly #names: ReadonlyMap<PeerId, string>
   readonly #journal: JsonLog<Entry>
@@ -61,7 +61,7 @@ export class Journal {
     return new Journal(await openResults(init), init)
   }
 
-  private constructor(folder: FailoverFolder, { runId, start }: ResultsInit) {
+  private constructor(folder: OpenFolder, { runId, start }: ResultsInit) {
     this.folder = folder
     this.#start = start
     this.#names = new Map(start.members.map(({ peer, name }) => [peer, name]))
@@ -92,7 +92,7 @@ export class Journal {
     const reports = undelivered.filter(({ peer }) => this.#names.has(peer)).map((one) => this.#reportOf(one))
     this.#journal.waiting.push(...reports.map((one) => ({ undelivered: one })), { end })
     await this.#save()
-    await this.folder.saveFailover()
+    await this.folder.saveHeard()
     // No other journal may have this report. As a file, it can be copied into the folder of any peer.
     for (const own of reports.filter(({ agent }) => agent === self)) {
       const prefix = stagePrefix(own.sequence, this.#start.spec.stages[own.sequence - 1]?.name ?? '')

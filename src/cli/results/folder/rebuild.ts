@@ -5,11 +5,11 @@ import path from 'node:path'
 import type { Decision, StartDecision } from '../../../barrier/mod.ts'
 import type { RunSummary, StageSummary } from '../../model/mod.ts'
 import type { DecisionLine } from '../analysis/record.ts'
-import type { FailoverFolder, ResultsInit } from '../types.ts'
+import type { OpenFolder, ResultsInit } from '../types.ts'
 import { type AgentReport, readReports, reportFilesIn } from './agent-report.ts'
 import { agentFolder, stagePrefix } from './atomic-files.ts'
 import { ResultsError } from './errors.ts'
-import { readFailover } from './heard-log.ts'
+import { readHeard } from './heard-log.ts'
 import { unpackJournal } from './journal.ts'
 import { readDecisions, readObserved, readOutline, readSummary, readText } from './reader.ts'
 import { decisionOf, endOf, specOf, stageReport, startOf } from './restored.ts'
@@ -56,7 +56,7 @@ export async function rebuildResults(
 /** What only this peer knows: no decision contains it. */
 async function restoreOwn(results: ResultsFolder): Promise<void> {
   for (const observation of await readObserved(results.dir)) results.observe(observation)
-  const { actions } = await readFailover(results.dir)
+  const { actions } = await readHeard(results.dir)
   for (const { sequence, action } of actions) results.addAction(sequence, action)
 }
 
@@ -135,7 +135,7 @@ export async function rewindResults(
   dir: string,
   init: ResultsInit,
   kept: readonly { readonly decision: Decision; readonly unilateral: boolean; readonly waitedMs: number }[],
-): Promise<FailoverFolder> {
+): Promise<OpenFolder> {
   const results = new ResultsFolder(dir, init)
   await restoreOwn(results)
   for (const { decision, ...how } of kept) await results.recordDecision(decision, how)

@@ -5,7 +5,7 @@
 
 import path from 'node:path'
 import type { Decision, StageReport } from '../../../barrier/mod.ts'
-import type { Action, Ledger } from '../../../io/mod.ts'
+import type { Action, Post } from '../../../io/mod.ts'
 import type { Outline, RunSummary } from '../../model/mod.ts'
 import { Yielder } from '../../shared/yielding.ts'
 import { mergeAhead, mergedStats } from '../analysis/merged.ts'
@@ -22,7 +22,7 @@ import { LATENCY_LOG_HEAD, latencyLines } from '../tables/latency-log.ts'
 import { PERF_LOG_HEAD, perfLines } from '../tables/perf-log.ts'
 import { totalLines } from '../tables/perf-total.ts'
 import { resultsTsv } from '../tables/tsv.ts'
-import type { FailoverFolder, PlanResults, ResultsEnd, ResultsInit } from '../types.ts'
+import type { OpenFolder, PlanResults, ResultsEnd, ResultsInit } from '../types.ts'
 import { agentReportText, readReportsOf } from './agent-report.ts'
 import {
   agentFolder,
@@ -35,13 +35,13 @@ import {
   writeWhole,
 } from './atomic-files.ts'
 import { GrowingFile, JsonLog } from './growing-file.ts'
-import { FailoverLog } from './heard-log.ts'
+import { HeardLog } from './heard-log.ts'
 import type { Observation } from './observed.ts'
 import { ResultsSoFar } from './so-far.ts'
 import { summaryText } from './summary-text.ts'
 
 /** Creates `<out>/<run-id>-<plan>-<UTC time>/` with the plan in it. Throws ResultsError. */
-export async function openResults(init: ResultsInit): Promise<FailoverFolder> {
+export async function openResults(init: ResultsInit): Promise<OpenFolder> {
   const time = new Date().toISOString().replace(/[-:]|\.\d+/g, '')
   const name = `${safeName(init.runId)}-${init.start.plan.number}-${time}`
   const dir = await newFolder(path.resolve(init.out, name))
@@ -64,14 +64,14 @@ const STAGES_REMEMBERED = 2
  */
 const SUMMARY_BYTES_PER_MS = 2000
 
-export class ResultsFolder implements FailoverFolder {
+export class ResultsFolder implements OpenFolder {
   readonly dir: string
   readonly #record: ResultsSoFar
   readonly #logs: Readonly<Record<'perf' | 'perfOfAll' | 'latencies', GrowingFile>> & {
     readonly observed: JsonLog<Observation>
     readonly decisions: JsonLog<DecisionLine>
   }
-  readonly #failover: FailoverLog
+  readonly #heard: HeardLog
   readonly #undelivered: StageReport[] = []
   /** Stages with results that aren't written yet. */
   readonly #unsaved = new Set<StageRecord>()
@@ -93,7 +93,7 @@ export class ResultsFolder implements FailoverFolder {
       observed: new JsonLog(path.join(dir, 'observed.jsonl'), isNew),
       decisions: new JsonLog(path.join(dir, 'decisions.jsonl'), isNew),
     }
-    this.#failover = new FailoverLog(dir)
+    this.#heard = new HeardLog(dir)
   }
 
   async recordDecision(decision: Decision, { unilateral, waitedMs }: How): Promise<void> {
@@ -136,17 +136,17 @@ export class ResultsFolder implements FailoverFolder {
     this.#undelivered.push(report)
   }
 
-  addLedger(ledger: Ledger): void {
-    this.#failover.addLedger(ledger)
+  addPost(post: Post): void {
+    this.#heard.addPost(post)
   }
 
   addAction(sequence: number, action: Action): void {
     this.#record.addAction(sequence, action)
-    this.#failover.addAction(sequence, action)
+    this.#heard.addAction(sequence, action)
   }
 
-  saveFailover(): Promise<void> {
-    return this.#failover.save()
+  saveHeard(): Promise<void> {
+    return this.#heard.save()
   }
 
   async opLogFile(agent: string, name: string): Promise<string> {
@@ -168,7 +168,7 @@ export class ResultsFolder implements FailoverFolder {
     await this.#logs.observed.flush(true)
     this.#summaryDue = 0
     await this.#saveSummary(end)
-    await this.#failover.save()
+    await this.#heard.save()
     await this.#logs.decisions.flush()
     await this.replaceLogs()
     return this.summary(end)
@@ -206,7 +206,7 @@ export class ResultsFolder implements FailoverFolder {
     await mergeAhead(stage, yielder)
     // The summary is kept, and needs data that is dropped below.
     summaryOfStage(stage, this.#record)
-    for (const ledger of stage.agents.flatMap(({ result }) => result.ledgers ?? [])) this.addLedger(ledger)
+    for (const { result } of stage.agents) this.#heard.addResult(result)
     await writeAllWhole(this.#stageFiles(stage), yielder)
     for (const agent of stage.agents) this.#saved.add(agent)
     const { perf, latencies } = this.#logged

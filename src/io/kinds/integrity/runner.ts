@@ -1,15 +1,10 @@
 /** Runs the load and the audit of integrity stages, and removes their objects in a cleanup. */
 
-import { createHash, randomUUID } from 'node:crypto'
+import { createHash } from 'node:crypto'
+import type { Channel } from '../../engine/channel.ts'
 import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
 import { describeReason, IoError } from '../../shared/errors.ts'
-import {
-  type Audited,
-  EXCEPTIONS_MAX,
-  type IntegrityWork,
-  type Ledger,
-  type LedgerLink,
-} from '../../shared/integrity.ts'
+import { type Audited, EXCEPTIONS_MAX, type IntegrityWork, type Ledger } from '../../shared/integrity.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { failResult, type Removed } from '../../shared/results/result.ts'
 import type { RunOptions, StageContext, StageResult } from '../../shared/types.ts'
@@ -20,6 +15,7 @@ import { Audit, CLEANED, unaudited, unshared } from './audit.ts'
 import { folderOf, writerOf } from './ledger.ts'
 import { Load } from './load.ts'
 import { IntegrityMeter } from './meter.ts'
+import { ledgerTopic } from './topic.ts'
 
 /** Time between two ledgers of a writer. Every agent reads all of them, so many agents and long ledgers get more time. */
 const TELL_MS = 200
@@ -57,19 +53,17 @@ export const integrity: Runner<IntegrityWork> = {
 
 class IntegrityStages {
   readonly #runtime: PlanRuntime
-  readonly #link: LedgerLink
-  /** This agent's last ledger of the latest load. */
-  #own: Ledger | null = null
+  readonly #channel: Channel
   readonly #removable: Removable[] = []
 
   constructor(runtime: PlanRuntime) {
     this.#runtime = runtime
-    this.#link = runtime.ledgers ?? { id: randomUUID(), tell: () => {}, listen: () => () => {} }
+    this.#channel = runtime.channel
   }
 
   async arm(work: IntegrityWork, context: StageContext): Promise<Armed> {
     const loadSequence = work.phase === 'load' ? context.sequence : context.sequence - 1
-    const run = createHash('sha256').update(`${this.#link.id} ${loadSequence}`).digest('hex').slice(0, 12)
+    const run = createHash('sha256').update(`${this.#channel.id} ${loadSequence}`).digest('hex').slice(0, 12)
     const base = work.bases[context.agentIndex % work.bases.length] ?? ''
     let place: Place
     try {
@@ -104,11 +98,12 @@ class IntegrityStages {
     const { agent, sequence } = context
     const load = new Load({ work: { ...work, base }, run, sequence, agent, place, clock, measure: meter.measure })
     const heard = new Map<string, { readonly ledger: Ledger; readonly at: number }>()
-    const stopListening = this.#link.listen((ledger) => {
+    const hear = (ledger: Ledger): void => {
       load.hear(ledger)
-      const isNewer = ledger.run === run && ledger.serial > (heard.get(ledger.writer)?.ledger.serial ?? -1)
-      if (isNewer && ledger.writer !== context.agent) heard.set(ledger.writer, { ledger, at: now() })
-    })
+      if (ledger.run === run && ledger.writer !== agent) heard.set(ledger.writer, { ledger, at: now() })
+    }
+    for (const ledger of this.#channel.snapshot(ledgerTopic)) hear(ledger)
+    const stopListening = this.#channel.listen(ledgerTopic, hear)
     const stop = new AbortController()
     const over = new AbortController()
     void this.#keepTelling(load, context.agents.length, over.signal).catch(() => {})
@@ -123,8 +118,7 @@ class IntegrityStages {
     over.abort()
     stopListening()
     const own = load.finish()
-    this.#own = own
-    this.#link.tell(own)
+    this.#channel.send(ledgerTopic, own)
     const silent = [...heard.values()].flatMap(({ ledger, at }) =>
       ledger.isFinal || now() - at < SILENT_MS ? [] : ledger,
     )
@@ -140,20 +134,15 @@ class IntegrityStages {
     const usualMs = Math.min(TELL_MS_MAX, TELL_MS * Math.ceil(agents / AGENTS_PER_TELL_MS))
     while (true) {
       await sleep(load.exceptions > SHORT_EXCEPTIONS_MAX ? TELL_MS_MAX : usualMs, signal)
-      this.#link.tell(load.ledger())
+      this.#channel.send(ledgerTopic, load.ledger())
     }
   }
 
   /** `writers`: the agents that began the load. */
   async #audit(running: Running, writers: readonly string[]): Promise<StageResult> {
     const { work, context, run, place, startedAt, options } = running
-    const known = new Map<string, Ledger>()
-    const hear = (ledger: Ledger): void => {
-      const isNewer = ledger.run === run && ledger.serial > (known.get(ledger.writer)?.serial ?? -1)
-      if (isNewer && writers.includes(ledger.writer)) known.set(ledger.writer, ledger)
-    }
-    this.#link.listen(hear)()
-    if (this.#own !== null) hear(this.#own)
+    const ledgers = this.#channel.snapshot(ledgerTopic).filter((one) => one.run === run && writers.includes(one.writer))
+    const known = new Map(ledgers.map((ledger) => [ledger.writer, ledger]))
     const mine = auditedBy(context, writers)
     const meter = meterOf(running, () => audit.done)
     // After a network split, the agents that are gone may be alive, and audit and clean up on their own side.
@@ -166,7 +155,7 @@ class IntegrityStages {
       measure: meter.measure,
       signal: options.signal,
       ledgers: mine.flatMap((writer) => known.get(writer) ?? []),
-      readers: [...known.values()],
+      readers: ledgers,
       excuse: (ledger) => (gone > context.agents.length ? CLEANED : unshared(ledger, reader)),
     })
     const audited = await audit.run().finally(() => meter.finish())

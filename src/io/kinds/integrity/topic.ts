@@ -1,0 +1,16 @@
+/** Writers tell the other agents and the submitter what the storage has acknowledged. */
+
+import type { Topic } from '../../engine/channel.ts'
+import { type Ledger, ledgerSchema } from '../../shared/integrity.ts'
+
+export const ledgerTopic: Topic<Ledger> = {
+  name: 'ledger',
+  schema: ledgerSchema,
+  authorOf: ({ writer }) => writer,
+  state: {
+    keyOf: ({ run, writer }) => `${run} ${writer}`,
+    serialOf: ({ serial }) => serial,
+    inResult: ({ ledgers = [] }) => ledgers,
+    keptAs: 'ledgers',
+  },
+}

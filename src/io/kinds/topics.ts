@@ -1,0 +1,16 @@
+/** The table of the topics on which kinds send messages. The channel itself is src/io/engine/channel.ts. */
+
+import { z } from 'zod'
+import type { Post, Topic } from '../engine/channel.ts'
+import { ledgerTopic } from './integrity/topic.ts'
+
+export const TOPICS: readonly Topic[] = [ledgerTopic]
+
+/** A post whose topic is in the table, and whose message fits that topic. */
+export const postSchema: z.ZodType<Post> = z.union(
+  TOPICS.map(({ name, schema }) => z.object({ topic: z.literal(name), message: schema })),
+)
+
+export function topicOf(post: Post): Topic | undefined {
+  return TOPICS.find(({ name }) => name === post.topic)
+}
