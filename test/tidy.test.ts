@@ -136,8 +136,10 @@ it('there are no import cycles, not even of types', () => {
   expect(circles).toEqual([])
 })
 
-/** `plan` for src/cli/plan/yaml.ts. */
+/** `plan` for src/cli/plan/yaml.ts. The findings and data of kinds count as the layer that they extend. */
 function subfolderOf({ name }: { readonly name: string }): string {
+  if (/^src\/cli\/kinds\/([\w-]+\/)?findings\.ts$/.test(name)) return 'model'
+  if (/^src\/io\/kinds\/([\w-]+\/)?data\.ts$/.test(name)) return 'shared'
   return name.split('/')[2] ?? ''
 }
 
@@ -183,7 +185,7 @@ describe('each thing has one mechanism', () => {
 
   it('results, reports and live views read the outline instead of parsing a plan', () => {
     // Results may use the types of plans. Only the reader of formats 1 and 2 calls the parser, or has it called.
-    const parses = /^import (?!type)[^']* from '(yaml|[./]+\/(plan|language|kinds)\/[^']*)'|\bimport\(/m
+    const parses = /^import (?!type)[^']* from '(yaml|[./]+\/(plan|language|kinds)\/(?!findings\.ts)[^']*)'|\bimport\(/m
     const below = /^src\/cli\/(model|results|report|live)\//
     expect(filesWith(parses, below)).toEqual(['src/cli/results/folder/old-formats.ts'])
     expect(filesWith(/\boutlineIn\(/, below)).toEqual([

@@ -1,11 +1,13 @@
 /** What `paceline/io` exports: the released names, and those that docs/library.md describes. */
 
 export { createEngine } from './create-engine.ts'
+export type { AiResults, AiWork } from './deprecated.ts'
 export type { EngineOptions } from './engine/runtime.ts'
 export { describeJobs, jobGroups, jobNames, jobWrites } from './kinds/fio/groups.ts'
 export { isJobFile, jobVariables } from './kinds/fio/job-file.ts'
+export type { KvCacheSpec } from './kinds/kv-cache/data.ts'
 export { isKvTrace } from './kinds/kv-cache/trace.ts'
-export type { AiWork, CheckpointSpec, KvCacheSpec, PaceSpec } from './shared/ai-loads.ts'
+export type { CheckpointSpec, PaceSpec } from './shared/ai-loads.ts'
 export { allowPlan, resolveContainment } from './shared/containment.ts'
 export { IO_ERROR_CODES, IoError, type IoErrorCode } from './shared/errors.ts'
 export { QUIET_AFTER_START_MS } from './shared/limits.ts'
@@ -18,7 +20,6 @@ export type { GroupSample, MeasuredOp, OpName, PerfSample } from './shared/resul
 export { failResult, plainResult } from './shared/results/result.ts'
 export { decodeResult, encodeResult, readResult } from './shared/results/result-codec.ts'
 export type {
-  AiResults,
   DeviceTraffic,
   EndpointTotals,
   Failure,

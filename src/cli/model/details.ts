@@ -1,7 +1,7 @@
 /** What some metrics say beyond their value. Reports add it to the answers that have the metric; most metrics need none. Pure. */
 
-import { formatGibibytes, formatMicroseconds, formatShare, plural } from '../shared/format.ts'
-import type { MetricName } from './metrics.ts'
+import { formatGibibytes, formatShare, plural } from '../shared/format.ts'
+import { type MetricName, metricOf } from './metrics.ts'
 import type { StageSummary } from './summary-schema.ts'
 
 export interface Details {
@@ -22,12 +22,10 @@ const DETAILS: Partial<Record<MetricName, Details>> = {
         : [`${plural(all.count, 'accelerator')}, which must be busy ${formatShare(all.needed)} of the time`]
     },
   },
-  hits: { sentences: ofHits },
-  prefix_load: { sentences: ofPrefixes },
 }
 
 export function detailsOf(metric: string): Details {
-  return (Object.hasOwn(DETAILS, metric) ? DETAILS[metric as MetricName] : undefined) ?? {}
+  return (Object.hasOwn(DETAILS, metric) ? DETAILS[metric as MetricName] : metricOf(metric)) ?? {}
 }
 
 function ofCheckpoints(_: readonly StageSummary[], stages: readonly StageSummary[]): string[] {
@@ -56,21 +54,5 @@ function ofAccelerators(_: readonly StageSummary[], stages: readonly StageSummar
   if (fed === 0) return [`the storage can't feed ${plural(starved, 'accelerator')}`]
   return [
     `the storage feeds ${plural(fed, 'accelerator')}, ${Number.isFinite(starved) ? `but not ${starved}` : 'and maybe more'}`,
-  ]
-}
-
-function ofHits([first]: readonly StageSummary[]): string[] {
-  if (first?.kvCache === undefined) return []
-  const { requests, blocks, memoryHitShare, storageHitShare } = first.kvCache
-  const hits = `${formatShare(memoryHitShare)} hits in memory, ${formatShare(storageHitShare)} from the storage`
-  return [`${plural(requests, 'request')}, ${plural(blocks, 'block')}: ${hits}`]
-}
-
-function ofPrefixes([first]: readonly StageSummary[]): string[] {
-  if (first?.kvCache === undefined || first.kvCache.prefixes.count === 0) return []
-  const { count, p50Us, p99Us } = first.kvCache.prefixes
-  const mean = formatGibibytes((first.ops.find(({ op }) => op === 'get')?.bytes ?? 0) / count)
-  return [
-    `a prefix of ${mean} on average loads in ${formatMicroseconds(p50Us)} (p50), ${formatMicroseconds(p99Us)} (p99)`,
   ]
 }

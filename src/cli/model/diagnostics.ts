@@ -1,30 +1,12 @@
 /** The table of diagnostics: those that the engine reports, and those that only the results of all agents show. Pure. */
 
-import { type DiagnosticRule, type DiagnosticValues, fillIn, IO_DIAGNOSTICS, type ValuesOf } from '../../io/mod.ts'
+import { type DiagnosticValues, IO_DIAGNOSTICS } from '../../io/mod.ts'
+import { KIND_RULES } from '../kinds/findings.ts'
 import { formatShare } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import type { StageDiagnostic } from './answer-schema.ts'
+import { type Diagnose, diagnoserOf, diagnosticOf, failure, type Rule } from './rules.ts'
 
-export interface Rule extends DiagnosticRule {
-  /** Diagnostics with the same cause make one warning: the one that stands first in the table. */
-  readonly cause?: string
-  /** Its numbers only make sense together, so those of several stages aren't joined into ranges. */
-  readonly isExact?: true
-  /** If it is about the same agents as a diagnostic with this code, it only adds a sentence to that warning. */
-  readonly follows?: string
-  /** That sentence, in the row of the cause. `{them}` agrees with the agents. */
-  readonly consequence?: string
-  /** Its numbers add up over stages, instead of becoming ranges. `keys`: the values that must be equal for that. */
-  readonly total?: { readonly keys: readonly string[]; of(all: readonly DiagnosticValues[]): DiagnosticValues }
-  /** If its agents are too many to name, the warning lists those with the highest of this value. */
-  readonly worstBy?: string
-  /** A limit that is shown even for a stage that only sets up, because it isn't about the speed of that stage. */
-  readonly isAboutRun?: true
-  /** A figure means something else than usual, so comparisons with other runs say it. */
-  readonly changesMeaning?: true
-}
-
-const failure = { severity: 'error', effect: 'degraded', isExact: true } as const
 const finding = { ...failure, effect: 'data_lost' } as const
 const afterLoss = { ...failure, follows: 'AGENT_LOST' } as const
 const pageCache = { cause: 'page cache' } as const
@@ -157,6 +139,8 @@ export const DIAGNOSTICS = {
     text: 'At most {percent} % of the data written had reached the storage when the stage ended, the rest was in the page cache',
   },
 
+  ...KIND_RULES,
+
   ...IO_DIAGNOSTICS,
   STALLED: { ...IO_DIAGNOSTICS.STALLED, text: '{agents} {was} stalled for {seconds} s (suspended or starved of CPU)' },
   CPU_SATURATED_BY_CACHE: { ...IO_DIAGNOSTICS.CPU_SATURATED_BY_CACHE, ...pageCache },
@@ -175,25 +159,16 @@ export function ruleOf(code: string): Rule | undefined {
 }
 
 /** An entry of `stages[].diagnostics`. */
-export function diagnose<Code extends DiagnosticCode>(
-  code: Code,
-  values: Omit<ValuesOf<(typeof DIAGNOSTICS)[Code]>, 'agents' | 'was'>,
-  agents: readonly string[] = [],
-): StageDiagnostic {
-  return diagnosed(code, values as DiagnosticValues, agents)
-}
+export const diagnose: Diagnose<typeof DIAGNOSTICS> = diagnoserOf(DIAGNOSTICS)
 
 /** The same for a code that is only known at run time. `who`: how to name the agents. */
 export function diagnosed(
   code: string,
   values: DiagnosticValues,
   agents: readonly string[],
-  who: string = agents.join(', '),
+  who?: string,
 ): StageDiagnostic {
-  const { severity, text, advice = '' } = ruleOf(code) ?? { severity: 'warning', text: code }
-  const template = agents.length === 0 || text.includes('{agents}') ? text : `{agents}: ${text}`
-  const all = { ...values, agents: who, was: agents.length === 1 ? 'was' : 'were' }
-  return { code, severity, agents: [...agents], values, text: fillIn(template, all), advice: fillIn(advice, all) }
+  return diagnosticOf(ruleOf(code), code, values, agents, who)
 }
 
 /** The sentence with its advice. */

@@ -1,42 +1,21 @@
 /** The table of metrics. A row here reaches the terminal, the page, summary.json, `expect`, comparisons and /metrics. Pure. */
 
+import { FINDINGS, KIND_METRICS } from '../kinds/findings.ts'
 import { sum } from '../shared/numbers.ts'
-import type { Reading, Unit } from './answer-schema.ts'
-import type { Figures, StageSummary } from './summary-schema.ts'
+import type { Reading } from './answer-schema.ts'
+import { type Measured, type MetricOf, whole } from './findings.ts'
+import type { Figures } from './stage-schema.ts'
+import type { StageSummary } from './summary-schema.ts'
 
-/** An iteration, before anything is concluded from it. */
-export type Measured = Omit<StageSummary, 'metrics'>
-
-export interface Metric {
-  /** As in "p99 below 10 ms". */
-  readonly title: string
-  readonly description: string
-  readonly unit: Unit
-  readonly better: 'higher' | 'lower'
-  /** Its value for one operation or for all together. Every stage with operations has these; its kind says which count. */
-  readonly ofOp?: (figures: Figures) => number | null
-  /** Its value for one operation or, with null, for the stage. Every stage that has a value is judged by it. */
-  readonly ofStage?: (stage: Measured, op: string | null) => number | null | undefined
-  /** Instead of these: agents report it in `StageResult.metrics`, and this says how their values add up. */
-  readonly agents?: 'sum' | 'mean' | 'max'
-  /** Of several iterations, the worst one counts instead of the median. */
-  readonly takesWorst?: true
-  /** Although a stage has a value, it is only judged by it if its kind says so. */
-  readonly isSecondary?: true
-}
+export type Metric = MetricOf<StageSummary>
 
 function latency(title: string, description: string, key: keyof Figures & `${string}Us`): Metric {
   return { title, description, unit: 'us', better: 'lower', ofOp: (one) => (one.count === 0 ? null : one[key]) }
 }
 
-/** For a value that the stage has only as a whole. */
-function whole(read: (stage: Measured) => number | null | undefined): NonNullable<Metric['ofStage']> {
-  return (stage, op) => (op === null ? read(stage) : null)
-}
-
 const percent = (share: number | null | undefined): number | null => (share == null ? null : 100 * share)
 
-export const METRICS = {
+const COMMON_METRICS = {
   ops: {
     title: 'ops/s',
     description: 'operations per second, of all agents together',
@@ -95,20 +74,9 @@ export const METRICS = {
     takesWorst: true,
     ofStage: whole(({ accelerators }) => percent(accelerators?.busy)),
   },
-  prefix_load: {
-    title: 'time to load a prefix',
-    description: '99th percentile of the time to load a prefix of a KV cache from the storage',
-    unit: 'us',
-    better: 'lower',
-    ofStage: whole(({ kvCache }) => (kvCache?.prefixes.count ? kvCache.prefixes.p99Us : null)),
-  },
-  hits: {
-    title: 'cache hits',
-    description: 'share of the blocks that a KV cache had, in memory or on the storage',
-    unit: '%',
-    better: 'higher',
-    ofStage: whole(({ kvCache }) => percent(kvCache?.hitShare)),
-  },
+} as const satisfies Readonly<Record<string, Metric>>
+
+const PAUSE_METRICS = {
   pause: {
     title: 'longest pause',
     description:
@@ -144,6 +112,14 @@ export const METRICS = {
   },
 } as const satisfies Readonly<Record<string, Metric>>
 
+/** In the order in which results list them. A key keeps the place of its first mention. */
+export const METRICS = {
+  ...COMMON_METRICS,
+  ...(Object.assign({}, ...FINDINGS.map((kind) => (kind.isAfterPauses ? {} : kind.metrics))) as object),
+  ...PAUSE_METRICS,
+  ...KIND_METRICS,
+}
+
 export type MetricName = keyof typeof METRICS
 
 /** Undefined for a metric of a later release. */
@@ -162,7 +138,7 @@ const ADD: Readonly<Record<NonNullable<Metric['agents']>, (values: readonly numb
  * each agent.
  */
 export function readingsOf(
-  stage: Measured,
+  stage: Measured<StageSummary>,
   together: Figures | null,
   reported: readonly Readonly<Record<string, number>>[] = [],
 ): Reading[] {

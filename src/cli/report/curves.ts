@@ -1,9 +1,8 @@
 /** Latency by percentile for each stage and operation: all agents together, and each agent. Pure. */
 
 import { decodeHistogram, highestAt } from '../../io/mod.ts'
-import { sumOfCounts } from '../results/analysis/by-op.ts'
 import type { Latency } from '../results/mod.ts'
-import { sum } from '../shared/numbers.ts'
+import { sum, sumOfCounts } from '../shared/numbers.ts'
 import { CURVE_STEPS, type LatencyCurve } from './types.ts'
 
 /** Above this many, the page shows no curves of single agents, so that it stays small. */

@@ -3,7 +3,8 @@
  * against it. Times are seconds after `origin` on one clock, unless the name says otherwise.
  */
 
-import type { Figures, RunSummary, StageSummary } from '../model/summary-schema.ts'
+import type { Figures } from '../model/stage-schema.ts'
+import type { RunSummary, StageSummary } from '../model/summary-schema.ts'
 import type { About } from '../shared/about.ts'
 import type { Overview } from './shown.ts'
 

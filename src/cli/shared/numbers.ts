@@ -13,3 +13,10 @@ export function medianOf(values: readonly number[]): number {
   const middle = sorted.length / 2
   return ((sorted[Math.ceil(middle) - 1] ?? 0) + (sorted[Math.floor(middle)] ?? 0)) / 2
 }
+
+/** Adds up decoded histograms. */
+export function sumOfCounts(histograms: readonly Float64Array[]): Float64Array {
+  const sum = new Float64Array(Math.max(0, ...histograms.map(({ length }) => length)))
+  for (const counts of histograms) for (let i = 0; i < counts.length; i++) sum[i] = (sum[i] ?? 0) + (counts[i] ?? 0)
+  return sum
+}

@@ -26,20 +26,9 @@ export interface PaceSpec {
   readonly needed: number
 }
 
-/** Applies if the log of a replay is a trace of a KV cache. */
-export interface KvCacheSpec {
-  /** Folders for the blocks, one per endpoint. None if the plan names no target. */
-  readonly folders: readonly string[]
-  /** For traces without sizes. */
-  readonly blockBytes: number
-  /** Blocks that stay in memory. Null: those that the trace found there, if it says so. */
-  readonly memoryBlocks: number | null
-}
-
 export interface AiWork {
   readonly checkpoint?: CheckpointSpec
   readonly pace?: PaceSpec
   /** The agents read each object once, in an order that differs from stage to stage. */
   readonly isEpoch?: boolean
-  readonly kvCache?: KvCacheSpec
 }

@@ -1,5 +1,6 @@
 /** Data of the storage engine: the work of a stage, and its results. */
 
+import type { KindWork } from '../kinds/data.ts'
 import type { AiWork } from './ai-loads.ts'
 import type { IntegrityResults, IntegrityWork } from './integrity.ts'
 import type { OpName } from './results/measuring.ts'
@@ -197,7 +198,7 @@ export interface ReplaySpec {
   readonly from: string | null
 }
 
-export interface ExecuteWork extends AiWork, OnStores {
+export interface ExecuteWork extends AiWork, KindWork, OnStores {
   readonly type: 'execute' | 'hybrid'
   readonly ops: readonly WorkloadOp[]
   readonly concurrency: number

@@ -1,8 +1,7 @@
 /** Results of checkpoints, trainings and KV caches, for all agents together. Pure. */
 
-import { type AiResults, decodeHistogram, type StageResult, valueAtPercentile } from '../../../io/mod.ts'
-import type { StageSummary } from '../../model/mod.ts'
-import { sumOfCounts } from './by-op.ts'
+import type { StageResult } from '../../../io/mod.ts'
+import { joinFindings, type StageSummary } from '../../model/mod.ts'
 import { sumOf } from './stage-result.ts'
 
 type AiSummary = Pick<StageSummary, 'checkpoint' | 'accelerators' | 'kvCache'>
@@ -10,7 +9,7 @@ type AiSummary = Pick<StageSummary, 'checkpoint' | 'accelerators' | 'kvCache'>
 type Agents = readonly { readonly agent: string; readonly result: StageResult }[]
 
 export function aiSummaryOf(agents: Agents): AiSummary {
-  return { ...checkpointOf(agents), ...acceleratorsOf(agents), ...kvCacheOf(agents) }
+  return { ...checkpointOf(agents), ...acceleratorsOf(agents), ...joinFindings(agents) }
 }
 
 function checkpointOf(agents: Agents): AiSummary {
@@ -44,28 +43,5 @@ function acceleratorsOf(agents: Agents): AiSummary {
   const { errors } = sumOf(agents.flatMap(({ result }) => result.stats))
   return {
     accelerators: { count: count * all.length, busy, needed, isFed: busy !== null && busy >= needed && errors === 0 },
-  }
-}
-
-function kvCacheOf(agents: Agents): AiSummary {
-  const results = agents.map(({ result }) => result).filter(({ kvCache }) => kvCache !== undefined)
-  const all = results.flatMap(({ kvCache }) => kvCache ?? [])
-  const sum = (key: Exclude<keyof NonNullable<AiResults['kvCache']>, 'histogram'>): number =>
-    all.reduce((total, one) => total + one[key], 0)
-  const blocks = sum('blocks')
-  if (blocks === 0) return {}
-  const gets = sumOf(results.flatMap(({ stats }) => stats.filter(({ op }) => op === 'get'))).ops
-  const counts = sumOfCounts(all.map(({ histogram }) => decodeHistogram(histogram)))
-  const count = counts.reduce((total, one) => total + one, 0)
-  const us = (percent: number): number => valueAtPercentile(counts, percent, count) / 1000
-  return {
-    kvCache: {
-      requests: sum('requests'),
-      blocks,
-      hitShare: (sum('memoryHits') + gets) / blocks,
-      memoryHitShare: sum('memoryHits') / blocks,
-      storageHitShare: gets / blocks,
-      prefixes: { count, p50Us: us(50), p99Us: us(99), maxUs: us(100) },
-    },
   }
 }

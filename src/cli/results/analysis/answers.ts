@@ -4,6 +4,7 @@ import {
   type Answer,
   type AnswerPoint,
   diagnose,
+  FINDINGS,
   type IterationOutline,
   integrityLine,
   metricOf,
@@ -77,7 +78,9 @@ function answerOf(stage: StageOutline, iterations: readonly Iteration[]): Answer
     const last = point.results.at(-1)
     if (last !== undefined) last.expectations = expectations
   }
-  for (const { results } of chosen) for (const one of results) one.diagnostics.push(...starvedIn(one))
+  for (const one of chosen.flatMap(({ results }) => results)) {
+    one.diagnostics.push(...starvedIn(one), ...FINDINGS.flatMap((kind) => kind.diagnoseChosen?.(one) ?? []))
+  }
   const ran = iterations.filter(({ result }) => result.skipped === '').map(({ result }) => result)
   const expectations = ran.flatMap((one) => one.expectations)
   const readings = chosen.flatMap(({ metrics }) => metrics)
@@ -92,7 +95,7 @@ function answerOf(stage: StageOutline, iterations: readonly Iteration[]): Answer
     sequences: ran.map(({ sequence }) => sequence),
     verdict: worstOf(ran.map(verdictOfStage)),
     metrics: readings.toSorted((a, b) => rank(a) - rank(b)),
-    text: integrityLine(ran),
+    text: integrityLine(ran) + FINDINGS.map((kind) => kind.answer?.(ran) ?? '').join(''),
     main,
     expectations,
     points: points.map(({ role: _, results: __, ...point }) => point),

@@ -17,10 +17,3 @@ export function mergeIgnoringBucket(stats: readonly OpStats[]): OpStats | undefi
   const { op, bucket, bucketIndex } = first
   return mergeStats([stats.map(({ job: _, ...one }) => ({ ...one, op, bucket, bucketIndex }))])[0]
 }
-
-/** Adds up decoded histograms. */
-export function sumOfCounts(histograms: readonly Float64Array[]): Float64Array {
-  const sum = new Float64Array(Math.max(0, ...histograms.map(({ length }) => length)))
-  for (const counts of histograms) for (let i = 0; i < counts.length; i++) sum[i] = (sum[i] ?? 0) + (counts[i] ?? 0)
-  return sum
-}

@@ -1,6 +1,6 @@
 /** Compares the agents of a stage, to find slow hosts. Pure. */
 
-import type { StageSummary } from '../../model/mod.ts'
+import { FINDINGS, type KindValues, type StageSummary } from '../../model/mod.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
 
 /** An agent that is slower than the median by this share gets a warning. */
@@ -12,7 +12,7 @@ const RUNNING_MIN = 9
 /** The operations of one second vary by chance: by up to this many standard deviations. */
 const NOISE = 4
 
-type Compared = Pick<StageSummary, 'seconds' | 'agents' | 'counted' | 'checkpoint' | 'kvCache'>
+type Compared = Pick<StageSummary, 'seconds' | 'agents' | 'counted' | 'checkpoint'> & KindValues
 
 interface Rated {
   readonly name: string
@@ -58,9 +58,9 @@ export function slowAgentsNow(agents: readonly Running[], isUneven = false): { n
   return isUneven || rates.length < RUNNING_MIN ? [] : slowAgents(rates, NOISE)
 }
 
-function ratesOf({ agents, counted, checkpoint, kvCache }: Compared): Rated[] {
-  // There, some agents get more work than others.
-  if (checkpoint !== undefined || kvCache !== undefined) return []
+function ratesOf(stage: Compared): Rated[] {
+  const { agents, counted } = stage
+  if (stage.checkpoint !== undefined || FINDINGS.some((kind) => kind.isUneven?.(stage))) return []
   return agents
     .filter(({ name, ops }) => counted.includes(name) && ops.length > 0)
     .map(({ name, ops }) => ({ name, rate: sum(ops, (one) => one.opsPerSecond) }))

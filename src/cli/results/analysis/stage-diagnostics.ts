@@ -4,6 +4,8 @@ import {
   type DiagnosticCode,
   diagnose,
   diagnosed,
+  type Facts as FactsOf,
+  FINDINGS,
   ruleOf,
   type StageDiagnostic,
   type StageSummary,
@@ -14,14 +16,18 @@ import { fioVersions } from './jobs.ts'
 import { type AgentStage, figuredAgents, type StageRecord } from './record.ts'
 import { pauseDiagnostics } from './storage-pauses.ts'
 
-type Facts = Omit<StageSummary, 'outcome' | 'metrics' | 'diagnostics' | 'notes'>
+type Facts = FactsOf<StageSummary>
 
 export function diagnosticsOf(stage: StageRecord, facts: Facts): StageDiagnostic[] {
   const { decision } = stage
   const figured = figuredAgents(stage)
-  const found = aiDiagnostics(facts)
+  const reports = { figured, all: stage.agents, isReleased: decision?.kind === 'release' }
+  const ofKinds = (isAfterPauses: true | undefined): StageDiagnostic[] =>
+    FINDINGS.flatMap((kind) => (kind.isAfterPauses === isAfterPauses ? (kind.diagnose?.(facts, reports) ?? []) : []))
+  const found = [...aiDiagnostics(facts), ...ofKinds(undefined)]
   found.push(...pauseDiagnostics(facts, figured))
   found.push(...integrityDiagnostics(facts, figured, decision?.kind !== 'release'))
+  found.push(...ofKinds(true))
   if (decision === null) found.push(diagnose('NOT_RELEASED', {}))
   if (stage.unilateral) found.push(diagnose('RELEASED_ALONE', {}))
   for (const failure of facts.failures) found.push(failureDiagnostic(failure, figured.length))

@@ -4,8 +4,9 @@ import { z } from 'zod'
 import { decodeHistogram, type StageResult, valueAtPercentile } from '../../../io/mod.ts'
 import type { StopRule } from '../../plan/mod.ts'
 import { formatNanoseconds, formatShare } from '../../shared/format.ts'
+import { sumOfCounts } from '../../shared/numbers.ts'
 import { meanBusy } from './ai-loads.ts'
-import { mergeIgnoringBucket, sumOfCounts } from './by-op.ts'
+import { mergeIgnoringBucket } from './by-op.ts'
 import { steadinessOf } from './steady.ts'
 
 /** One agent's part. It is in its report beside the whole result, which takes longer to read. */

@@ -5,7 +5,7 @@
 
 import { decodeHistogram, encodeHistogram } from '../../../io/mod.ts'
 import type { RunSummary } from '../../model/mod.ts'
-import { sumOfCounts } from '../analysis/by-op.ts'
+import { sumOfCounts } from '../../shared/numbers.ts'
 import type { Latency } from '../tables/latency-log.ts'
 import type { PerfRow } from '../tables/perf-log.ts'
 import { together } from '../tables/perf-total.ts'

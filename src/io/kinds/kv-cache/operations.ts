@@ -6,7 +6,6 @@
 import { inTurns } from '../../engine/objects/listing.ts'
 import { checkSpaceIn } from '../../engine/tasks/space.ts'
 import { OPS } from '../../lanes/counters/board.ts'
-import type { KvCacheSpec } from '../../shared/ai-loads.ts'
 import { IoError } from '../../shared/errors.ts'
 import { laneTag } from '../../shared/objects/collections.ts'
 import { countsOf, encodeHistogram } from '../../shared/results/histogram.ts'
@@ -14,6 +13,7 @@ import type { ExecuteWork, StageContext } from '../../shared/types.ts'
 import { type Scripted, type Times, workOfLog } from '../replay/log-cache.ts'
 import { ReplayRows } from '../replay/log-rows.ts'
 import { ownLog } from '../replay/schedule.ts'
+import type { KvCacheSpec } from './data.ts'
 import type { KvRequest, KvTrace } from './trace.ts'
 
 const GET = OPS.indexOf('get')

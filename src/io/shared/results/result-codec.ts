@@ -63,7 +63,6 @@ function check(document: unknown): StageResult {
     throw new Error('bucket and bucketIndex disagree')
   for (const { histogram } of [...stats, ...firstByte, ...endpoints.flatMap((one) => one.times ?? [])])
     readPercentiles(histogram)
-  if (result.kvCache !== undefined) readPercentiles(result.kvCache.histogram)
   return { ...result, ...receivedDiagnostics({ diagnostics, warnings, limits }) }
 }
 

@@ -1,9 +1,11 @@
 /** The result of a stage on one agent. The schema checks results that arrive from other agents, and gives the types. */
 
 import { z } from 'zod'
+import { KIND_RESULTS } from '../../kinds/data.ts'
 import { OUTPUT_BYTES_MAX, PERF_SAMPLES_MAX, RESULT_JSON_BYTES_MAX } from '../limits.ts'
 import { knownValues } from './diagnostics.ts'
 import { isPerfSample, OP_ORDER, type PerfSample } from './measuring.ts'
+import { amount, count, histogram, share, text } from './result-values.ts'
 
 /** Maximum number of warnings and limits in one result, and the length of each of their values. */
 export const WARNINGS_MAX = 64
@@ -11,13 +13,6 @@ export const LIMITS_MAX = 16
 export const NOTE_CHARS_MAX = 1000
 /** Operations times size buckets, or times sections of a fio job. */
 const STATS_MAX = 4000
-
-const amount = z.number().min(0).max(Number.MAX_SAFE_INTEGER)
-const count = amount.int()
-const text = (max: number): z.ZodString => z.string().max(max)
-const share = z.number().min(0).max(1)
-/** HDR histogram (V2, compressed, base64) of nanoseconds. */
-const histogram = text(1_000_000)
 
 /** `totalNs`: the sum of all latencies, for an exact mean. */
 const times = z.object({ totalNs: z.number().min(0), histogram })
@@ -113,11 +108,10 @@ const aiResults = z.object({
     .exactOptional(),
   /** `busy`: the share of the time in which they computed. Null if there was no second step. */
   accelerators: z.object({ count, busy: share.nullable(), needed: share }).exactOptional(),
-  /** `histogram`: the times to load a prefix from the storage. */
-  kvCache: z.object({ requests: count, blocks: count, memoryHits: count, histogram }).exactOptional(),
 })
 
 export const resultSchema = aiResults.extend({
+  ...KIND_RESULTS,
   status: z.enum(['ok', 'failed']),
   /** Why it failed, for people; empty when ok. */
   reason: text(4000),
@@ -192,6 +186,4 @@ export interface DeviceTraffic extends Data<typeof traffic> {}
 export interface Failure extends Data<typeof failure> {}
 /** How the results were measured, and how busy the engine was. */
 export interface Measuring extends Data<typeof measuring> {}
-/** What one agent measured of checkpoints, training reads and KV caches. */
-export interface AiResults extends Data<typeof aiResults> {}
 export interface CommonResults extends Data<typeof resultSchema> {}

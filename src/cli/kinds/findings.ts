@@ -1,0 +1,28 @@
+/** The findings of all kinds. Unlike table.ts, this table loads no plan parser, so results and reports can use it. Pure. */
+
+import type { AgentResult, Findings, ValuesIn } from '../model/findings.ts'
+import { kvCache } from './kv-cache/findings.ts'
+
+const table = [kvCache] as const
+
+/** The intersection of one member of all findings that have it. */
+type Merged<Key extends string, List = typeof table> = List extends readonly [infer First, ...infer Rest]
+  ? (First extends Record<Key, infer Member> ? Member : unknown) & Merged<Key, Rest>
+  : unknown
+
+function merged<Key extends 'fields' | 'metrics' | 'rules'>(key: Key): Merged<Key> & object {
+  return Object.assign({}, ...table.map((kind) => (kind as Partial<Record<Key, object>>)[key]))
+}
+
+export const KIND_FIELDS = merged('fields')
+export const KIND_METRICS = merged('metrics')
+export const KIND_RULES = merged('rules')
+
+export type KindValues = ValuesIn<typeof KIND_FIELDS>
+
+export const FINDINGS: readonly Findings<KindValues>[] = table
+
+/** The kinds' fields of one iteration. */
+export function joinFindings(agents: readonly AgentResult[]): KindValues {
+  return Object.assign({}, ...FINDINGS.map((kind) => kind.join?.(agents)))
+}

@@ -1,0 +1,98 @@
+/**
+ * What a kind of stage provides for its results: its findings. They are in src/cli/kinds/KIND/findings.ts, and their table is
+ * src/cli/kinds/findings.ts. Findings are pure, and of the model they import only this file.
+ */
+
+import type { z } from 'zod'
+import type { StageResult } from '../../io/mod.ts'
+import type { StageDiagnostic, Unit } from './answer-schema.ts'
+import type { Rule } from './rules.ts'
+import type { CommonStage, Figures } from './stage-schema.ts'
+
+export type { StageDiagnostic } from './answer-schema.ts'
+export { diagnoserOf, failure, type Rule } from './rules.ts'
+
+/** The values of a kind's `fields`. */
+export type ValuesIn<Fields extends z.ZodRawShape> = z.infer<z.ZodObject<Fields>>
+
+/** An entry of `stages` in summary.json, with the fields of one kind. */
+export type StageWith<Own> = CommonStage & Own
+
+/** An iteration before its metrics are read. */
+export type Measured<Stage> = Omit<Stage, 'metrics'>
+
+/** An iteration before anything is concluded from it. */
+export type Facts<Stage> = Omit<Stage, 'outcome' | 'metrics' | 'diagnostics' | 'notes'>
+
+export interface AgentResult {
+  readonly agent: string
+  readonly result: StageResult
+}
+
+/** What the agents reported about one iteration. */
+export interface Reports {
+  /** The agents whose work is in the figures. */
+  readonly figured: readonly AgentResult[]
+  /** Also those that were too late, or whose work is listed separately. */
+  readonly all: readonly AgentResult[]
+  /** False if the run ended before its barrier was released. */
+  readonly isReleased: boolean
+}
+
+/**
+ * `Own`: the values of its `fields`. Old result folders don't know the kind of an iteration, so every function is called for
+ * iterations of all kinds. It returns nothing unless it finds its own fields.
+ */
+export interface Findings<Own = object> {
+  /** Its fields in an entry of `stages` in summary.json. All are optional, and have a description for the manual. */
+  readonly fields?: z.ZodRawShape
+  /** Joins the results of the agents whose work is in the figures. The schema of their fields is in src/io/kinds/KIND/data.ts. */
+  join?(agents: readonly AgentResult[]): Own
+  /** Its rows in the table of metrics. Each row says how iterations are joined. */
+  readonly metrics?: Readonly<Record<string, MetricOf<StageWith<Own>>>>
+  /** Its rows in the table of diagnostics. The `effect` of a row lowers the verdict. */
+  readonly rules?: Readonly<Record<string, Rule>>
+  /** The diagnostics of one iteration. */
+  diagnose?(stage: Facts<StageWith<Own>>, reports: Reports): StageDiagnostic[]
+  /** More diagnostics for the iterations that the answer is made from, and not for the other steps of a curve. */
+  diagnoseChosen?(stage: StageWith<Own>): StageDiagnostic[]
+  /** `text` of the stage's answer, from all its iterations that ran: for an answer that is a sentence and not a number. */
+  answer?(iterations: readonly StageWith<Own>[]): string
+  /** Results list its metrics and diagnostics after those about pauses. Default: before them. */
+  readonly isAfterPauses?: true
+  /** Some agents got more work than others, so a lower rate doesn't mean a slow agent. */
+  isUneven?(stage: Own): boolean
+}
+
+/** A row of the table of metrics. It reaches the terminal, the page, summary.json, `expect`, comparisons and /metrics. */
+export interface MetricOf<Stage> {
+  /** As in "p99 below 10 ms". */
+  readonly title: string
+  readonly description: string
+  readonly unit: Unit
+  readonly better: 'higher' | 'lower'
+  /** Its value for one operation or for all together. Every stage with operations has these; its kind says which count. */
+  ofOp?(figures: Figures): number | null
+  /** Its value for one operation or, with null, for the stage. Every stage that has a value is judged by it. */
+  ofStage?(stage: Measured<Stage>, op: string | null): number | null | undefined
+  /** Instead of these: agents report it in `StageResult.metrics`, and this says how their values add up. */
+  readonly agents?: 'sum' | 'mean' | 'max'
+  /** Of several iterations, the worst one counts instead of the median. */
+  readonly takesWorst?: true
+  /** Although a stage has a value, it is only judged by it if its kind says so. */
+  readonly isSecondary?: true
+  /**
+   * What reports add to an answer that has this metric. `counted`: the iterations that the answer is made from. `all`: every
+   * iteration of that part of the stage.
+   */
+  sentences?(counted: readonly Stage[], all: readonly Stage[]): string[]
+  /** More cells for an iteration's row in tables, by the title of their column. */
+  cells?(stage: Stage): Record<string, string>
+}
+
+/** `ofStage` for a value that the stage has only as a whole. */
+export function whole<Stage>(
+  read: (stage: Stage) => number | null | undefined,
+): (stage: Stage, op: string | null) => number | null | undefined {
+  return (stage, op) => (op === null ? read(stage) : null)
+}

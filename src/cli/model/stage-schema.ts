@@ -1,0 +1,198 @@
+/** The fields that an entry of `stages` in summary.json has for every kind of stage. */
+
+import { z } from 'zod'
+import { diagnosticSchema, expectationResultSchema, readingSchema } from './answer-schema.ts'
+import { commandFields } from './command-fields.ts'
+import { integrityFields } from './integrity.ts'
+import { pauseFields } from './pause-fields.ts'
+
+const number = z.number()
+const text = z.string().max(100_000)
+const names = z.array(text)
+
+export const figuresSchema = z.object({
+  op: z.string().max(20).describe('the `op` of a workload entry; fio has `read`, `write`, `trim` and `sync`'),
+  count: number.describe('operations that succeeded'),
+  bytes: number.describe('bytes transferred by them'),
+  errors: number.describe('failed operations, not included in rates and latencies'),
+  opsPerSecond: number.describe('`count` / `seconds` of the stage'),
+  mibPerSecond: number.describe('MiB/s: `bytes` / 1,048,576 / `seconds`'),
+  meanUs: number.describe('mean latency, µs (exact)'),
+  minUs: number.describe('lowest latency, µs; this and the following have three significant digits'),
+  p50Us: number.describe('median latency, µs'),
+  p90Us: number.describe('90th percentile, µs'),
+  p95Us: number.describe('95th percentile, µs'),
+  p99Us: number.describe('99th percentile, µs'),
+  p999Us: number.describe('99.9th percentile, µs'),
+  maxUs: number.describe('highest latency, µs'),
+})
+
+const times = z.object({ meanUs: number, p50Us: number, p90Us: number, p99Us: number, maxUs: number })
+
+const spread = z.object({ median: number, lowest: number, highest: number })
+
+const warmup = z.object({ ops: number, bytes: number, errors: number })
+const done = z.object({ seconds: number, ops: number, bytes: number })
+
+/** How results were measured. Folders of format 1 may not have these. */
+const measured = {
+  warmup: warmup.optional().describe('operations during the warm-up; of the results, only perf_log.tsv includes them'),
+  latencyFrom: z
+    .enum(['start', 'intended_start'])
+    .optional()
+    .describe('with a fixed rate (`intended_start`), latencies include the wait for slow operations before'),
+  clockReadNs: number.optional().describe('time to read the clock, ns; part of each latency'),
+  lanes: number.optional().describe('lanes that ran'),
+  threads: z.enum(['own', 'shared']).optional().describe('whether each lane had its own thread, or several shared one'),
+  busyShare: number.optional().describe('share of the time that lanes spent in operations, 0 to 1'),
+  turnShare: number
+    .optional()
+    .describe('share of the time that lanes waited for their next operation; not part of any latency'),
+  laneOpsMin: number.optional().describe('operations of the lane that did the fewest'),
+  laneOpsMax: number.optional().describe('operations of the lane that did the most'),
+  lagMs: number.optional().describe('longest delay of an operation after its intended start, ms'),
+  timedOut: number.optional().describe('operations that took longer than `op_timeout`; they are among the errors'),
+  stalledMs: number.optional().describe('time for which the agent was suspended or got no CPU, ms'),
+  firstDone: done.optional().describe('what all lanes had done when the first one ended'),
+  lastDone: done.optional().describe('what all lanes had done when the last one ended'),
+}
+
+export const agentSchema = z.object({
+  name: text.describe('name of the agent'),
+  status: z.enum(['ok', 'failed']).describe('whether its stage succeeded'),
+  reason: text.describe('why it failed'),
+  code: text.optional().describe('the [code](troubleshooting.md) of that reason'),
+  cause: text.optional().describe('the code of the error behind it, such as `ENOSPC`'),
+  late: z.boolean().describe('it finished after the barrier was released'),
+  partial: z.boolean().default(false).describe('it was stopped before the end'),
+  startedAt: number.describe("start of its work, Unix time in ms by the agent's clock"),
+  endedAt: number.describe("end of its work, Unix time in ms by the agent's clock"),
+  offsetMs: number.default(0).describe("add this to get the leader's clock, ms"),
+  seconds: number.describe('measured time, without warm-up and waiting'),
+  waitedMs: number
+    .nullable()
+    .default(null)
+    .describe('from the end of its work to the start of the next stage, ms; null if there was none'),
+  ops: z.array(figuresSchema).describe('results by operation'),
+  warnings: z.array(text).describe('problems that make the results doubtful'),
+  errors: z.array(z.object({ message: text, count: number })).describe('an example of each kind of error'),
+  exitCode: number.nullable().describe('of a custom command'),
+  cpu: z
+    .object({ host: number.nullable(), process: number.nullable() })
+    .describe('CPU use of the host and of the agent, 0 to 1 of all cores'),
+  limits: z.array(text).default([]).describe('what limited the speed other than the storage'),
+  ...measured,
+})
+
+/** Operations of one kind that failed, all agents together. */
+const failures = z.object({
+  op: z.string().max(20),
+  failed: number,
+  /** Operations that succeeded or failed. */
+  of: number,
+  /** Agents on which some failed. */
+  agents: names,
+  /** The most frequent first. */
+  reasons: names,
+})
+
+/** The fields before those of the kinds. */
+export const firstFields = {
+  sequence: number.describe('position in the plan, from 1'),
+  name: text.describe('name of the stage, with the number or the value of its iteration'),
+  type: text.default('').describe('kind of the stage'),
+  policy: z.enum(['all_or_nothing', 'majority', 'best_effort']).describe('policy of its barrier'),
+  outcome: z
+    .enum(['complete', 'degraded', 'failed', 'aborted'])
+    .describe('`degraded`: operations failed, or work of an agent is missing; `diagnostics` says what'),
+  skipped: text.default('').describe('why this step of a load curve, or this round, was left out; empty if it ran'),
+  unilateral: z.boolean().describe('released by this peer alone, without a quorum'),
+  leader: text.describe('leader that released it'),
+  term: number.describe('term of that leader'),
+  members: names.describe('agents that took part'),
+  counted: names.describe('agents whose whole work is in the results'),
+  partial: names.default([]).describe('agents that were stopped early; their work up to then is in the results'),
+  missing: names.describe('members whose work is not in the results'),
+  absent: names.default([]).describe('agents that were lost or excluded in an earlier stage'),
+  excluded: z
+    .array(z.object({ name: text, reason: text }))
+    .describe('agents excluded at its barrier: `dead`, `failed`, `straggler` or `left`'),
+  seconds: number.describe('measured time of the slowest agent; all rates are based on it'),
+  waitedMs: number.describe('time from the first ready agent to the release, ms; not included in other results'),
+  startSpreadMs: number
+    .nullable()
+    .default(null)
+    .describe('time between the first and the last start, ms; null for one agent'),
+  outages: z
+    .array(z.object({ agent: text, from: number, until: number }))
+    .default([])
+    .describe(
+      "agents that were cut off from the others, and when: Unix time in ms by the leader's clock; up to their report",
+    ),
+  ops: z.array(figuresSchema).describe('results by operation, all agents together'),
+  fromDevice: number
+    .nullable()
+    .default(null)
+    .describe(
+      'share of the data read that came from the storage and not from the memory of the hosts, 0 to 1; null if unknown',
+    ),
+  toDevice: number
+    .nullable()
+    .default(null)
+    .describe('share of the data written that had reached the storage when the stage ended, 0 to 1; null if unknown'),
+  endpoints: z
+    .array(z.object({ uri: text, ops: number, bytes: number, errors: number, ...times.partial().shape }))
+    .default([])
+    .describe('operations and their latencies (µs) by endpoint, if the plan has several'),
+  firstByte: z
+    .array(z.object({ op: z.string().max(20), ...times.shape }))
+    .default([])
+    .describe('time to first byte of gets and puts on object storage, µs'),
+  failures: z.array(failures).default([]).describe('operations that failed, with the most frequent reasons'),
+  jobs: z
+    .array(z.object({ name: text, seconds: number, ops: z.array(figuresSchema) }))
+    .default([])
+    .describe('results by section of a fio job'),
+  steady: z
+    .object({ rounds: number, window: number, isSteady: z.boolean() })
+    .nullable()
+    .default(null)
+    .describe(
+      'with `until_steady`, in the last round: rounds so far, how many were compared, whether their rate was steady',
+    ),
+  repeated: z
+    .object({
+      runs: number,
+      ops: z.array(z.object({ op: z.string().max(20), opsPerSecond: spread, p99Us: spread })),
+    })
+    .nullable()
+    .default(null)
+    .describe(
+      'with `repeat` or `until_steady`, in the last run: median and range of all runs, or of the rounds compared',
+    ),
+  expectations: z
+    .array(expectationResultSchema)
+    .default([])
+    .describe(
+      'what the plan expects, what was reached, and whether that is enough; in the last run if there are several',
+    ),
+  verified: z
+    .object({ reads: number, bytes: number })
+    .optional()
+    .describe('with `verify`: the reads whose data was compared'),
+  ...pauseFields,
+  ...commandFields,
+  ...integrityFields,
+}
+
+/** The fields after those of the kinds. */
+export const lastFields = {
+  agents: z.array(agentSchema).describe('results by agent'),
+  metrics: z.array(readingSchema).default([]).describe('all metrics that this iteration measured'),
+  diagnostics: z.array(diagnosticSchema).default([]).describe('what you should know before you trust the results'),
+  notes: z.array(text).describe('sentences of the diagnostics about failures, missing work and limits'),
+}
+
+export type CommonStage = z.infer<z.ZodObject<typeof firstFields & typeof lastFields>>
+export type Figures = z.infer<typeof figuresSchema>
+export type OpFailures = z.infer<typeof failures>

@@ -1,0 +1,10 @@
+/** Schemas of the plain values in the result of a stage. */
+
+import { z } from 'zod'
+
+export const amount = z.number().min(0).max(Number.MAX_SAFE_INTEGER)
+export const count = amount.int()
+export const text = (max: number): z.ZodString => z.string().max(max)
+export const share = z.number().min(0).max(1)
+/** HDR histogram (V2, compressed, base64) of nanoseconds. */
+export const histogram = text(1_000_000)
