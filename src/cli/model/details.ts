@@ -1,6 +1,6 @@
 /** What some metrics say beyond their value. Reports add it to the answers that have the metric; most metrics need none. Pure. */
 
-import { formatGibibytes, formatShare, plural } from '../shared/format.ts'
+import { formatShare, plural } from '../shared/format.ts'
 import { type MetricName, metricOf } from './metrics.ts'
 import type { StageSummary } from './summary-schema.ts'
 
@@ -12,7 +12,6 @@ export interface Details {
 }
 
 const DETAILS: Partial<Record<MetricName, Details>> = {
-  checkpoint: { sentences: ofCheckpoints, cells: checkpointCells },
   accelerators: { sentences: ofAccelerators },
   busy: {
     sentences: ([first]) => {
@@ -26,24 +25,6 @@ const DETAILS: Partial<Record<MetricName, Details>> = {
 
 export function detailsOf(metric: string): Details {
   return (Object.hasOwn(DETAILS, metric) ? DETAILS[metric as MetricName] : metricOf(metric)) ?? {}
-}
-
-function ofCheckpoints(_: readonly StageSummary[], stages: readonly StageSummary[]): string[] {
-  const all = stages.flatMap(({ checkpoint }) => checkpoint ?? [])
-  const whole = all.filter(({ isComplete }) => isComplete)
-  const what = whole
-    .slice(0, 1)
-    .map(
-      ({ op, bytes, ranks }) =>
-        `${formatGibibytes(bytes)} ${op === 'put' ? 'saved' : 'read'} by ${plural(ranks, 'rank')}`,
-    )
-  const lacking = all.length - whole.length
-  return lacking === 0 ? what : [...what, `${lacking} of ${plural(all.length, 'checkpoint')} incomplete`]
-}
-
-function checkpointCells({ checkpoint }: StageSummary): Record<string, string> {
-  const slowest = checkpoint?.slowest ?? null
-  return slowest === null ? {} : { 'slowest rank': `${slowest.rank} on ${slowest.agent}` }
 }
 
 function ofAccelerators(_: readonly StageSummary[], stages: readonly StageSummary[]): string[] {

@@ -27,10 +27,6 @@ export const DIAGNOSTICS = {
     total: { keys: ['op', 'details'], of: failedInAll },
   },
   WARMUP_FAILED: { ...failure, text: '{count:operation} failed during the warm-up' },
-  CHECKPOINT_INCOMPLETE: {
-    ...failure,
-    text: 'The checkpoint is incomplete: only {parts} of {ranks} parts were {done}',
-  },
   TOO_FEW_BATCHES: {
     ...failure,
     text: 'The accelerators got fewer than two batches, too few to measure them',

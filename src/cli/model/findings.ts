@@ -62,6 +62,8 @@ export interface Findings<Own = object> {
   readonly isAfterPauses?: true
   /** Some agents got more work than others, so a lower rate doesn't mean a slow agent. */
   isUneven?(stage: Own): boolean
+  /** Its operations all end at about the same moment, so its samples don't show how much its rate varies. */
+  endsAtOnce?(stage: Own): boolean
 }
 
 /** A row of the table of metrics. It reaches the terminal, the page, summary.json, `expect`, comparisons and /metrics. */

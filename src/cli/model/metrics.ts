@@ -51,13 +51,6 @@ const COMMON_METRICS = {
     better: 'lower',
     ofStage: ({ firstByte }, op) => firstByte.find((one) => one.op === op)?.p50Us,
   },
-  checkpoint: {
-    title: 'time per checkpoint',
-    description: 'time until the slowest rank has saved (`put`) or read (`get`) its part of a checkpoint',
-    unit: 's',
-    better: 'lower',
-    ofStage: ({ checkpoint }, op) => (checkpoint?.op === op && checkpoint.isComplete ? checkpoint.seconds : null),
-  },
   accelerators: {
     title: 'accelerators fed',
     description: 'number of accelerators if they were as busy as `pace` needs, else 0',

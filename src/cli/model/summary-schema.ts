@@ -31,21 +31,6 @@ const storageSchema = z.object({
 
 /** Results of checkpoints, trainings and KV caches. */
 const aiFields = {
-  checkpoint: z
-    .object({
-      op: z.enum(['put', 'get']),
-      ranks: number,
-      parts: number,
-      isComplete: z.boolean(),
-      bytes: number,
-      seconds: number,
-      gibPerSecond: number,
-      slowest: z.object({ rank: number, agent: z.string().max(1000) }).nullable(),
-    })
-    .optional()
-    .describe(
-      'of a [checkpoint](ai.md#checkpoints): parts that were written or read, the time of the slowest rank, and its agent',
-    ),
   accelerators: z
     .object({ count: number, busy: number.nullable(), needed: number, isFed: z.boolean() })
     .optional()

@@ -2,6 +2,7 @@
 
 import {
   type AnswerPoint,
+  FINDINGS,
   type Figures,
   metricOf,
   type Reading,
@@ -194,8 +195,8 @@ function subjectsOf({ stages, answers }: RunSummary, log: readonly PerfRow[] = [
     let name = title
     for (let nth = 2; subjects.has(name); nth += 1) name = `${title} (${nth})`
     const results = stages.filter(({ sequence }) => counted.includes(sequence))
-    // Logs only stand for a single iteration. The parts of a checkpoint all end at once, so its log says nothing.
-    const [only] = results.length === 1 && results[0]?.checkpoint === undefined ? results : []
+    // Logs only stand for a single iteration.
+    const [only] = results.length === 1 ? results.filter((one) => !FINDINGS.some((kind) => kind.endsAtOnce?.(one))) : []
     const own = samples.filter(({ sequence, agent }) => sequence === only?.sequence && only.counted.includes(agent))
     subjects.set(name, { part, main, metrics, results, samples: own })
     const ofOps = main.filter((metric) => metricOf(metric)?.ofOp !== undefined)

@@ -9,23 +9,7 @@ type AiSummary = Pick<StageSummary, 'checkpoint' | 'accelerators' | 'kvCache'>
 type Agents = readonly { readonly agent: string; readonly result: StageResult }[]
 
 export function aiSummaryOf(agents: Agents): AiSummary {
-  return { ...checkpointOf(agents), ...acceleratorsOf(agents), ...joinFindings(agents) }
-}
-
-function checkpointOf(agents: Agents): AiSummary {
-  const [first] = agents.flatMap(({ result }) => result.checkpoint ?? [])
-  if (first === undefined) return {}
-  const { op, ranks } = first
-  const [last] = agents
-    .flatMap(({ agent, result: { checkpoint } }) =>
-      checkpoint?.slowest == null ? [] : { agent, ...checkpoint.slowest },
-    )
-    .sort((a, b) => b.seconds - a.seconds)
-  const { ops: parts, bytes } = sumOf(agents.flatMap(({ result }) => result.stats))
-  const seconds = last?.seconds ?? 0
-  const gibPerSecond = seconds === 0 ? 0 : bytes / 2 ** 30 / seconds
-  const slowest = last === undefined ? null : { rank: last.rank, agent: last.agent }
-  return { checkpoint: { op, ranks, parts, isComplete: parts === ranks, bytes, seconds, gibPerSecond, slowest } }
+  return { ...acceleratorsOf(agents), ...joinFindings(agents) }
 }
 
 /** The mean of all agents, which have the same number of accelerators. Null if one doesn't know. */

@@ -12,7 +12,7 @@ const RUNNING_MIN = 9
 /** The operations of one second vary by chance: by up to this many standard deviations. */
 const NOISE = 4
 
-type Compared = Pick<StageSummary, 'seconds' | 'agents' | 'counted' | 'checkpoint'> & KindValues
+type Compared = Pick<StageSummary, 'seconds' | 'agents' | 'counted'> & KindValues
 
 interface Rated {
   readonly name: string
@@ -60,7 +60,7 @@ export function slowAgentsNow(agents: readonly Running[], isUneven = false): { n
 
 function ratesOf(stage: Compared): Rated[] {
   const { agents, counted } = stage
-  if (stage.checkpoint !== undefined || FINDINGS.some((kind) => kind.isUneven?.(stage))) return []
+  if (FINDINGS.some((kind) => kind.isUneven?.(stage))) return []
   return agents
     .filter(({ name, ops }) => counted.includes(name) && ops.length > 0)
     .map(({ name, ops }) => ({ name, rate: sum(ops, (one) => one.opsPerSecond) }))

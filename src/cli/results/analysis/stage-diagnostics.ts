@@ -96,11 +96,9 @@ function joinAgents(all: readonly StageDiagnostic[]): StageDiagnostic[] {
   })
 }
 
-function aiDiagnostics({ checkpoint, accelerators }: Facts): StageDiagnostic[] {
+function aiDiagnostics({ accelerators }: Facts): StageDiagnostic[] {
   if (accelerators?.busy === null) return [diagnose('TOO_FEW_BATCHES', {})]
-  if (checkpoint === undefined || checkpoint.isComplete) return []
-  const { op, parts, ranks } = checkpoint
-  return [diagnose('CHECKPOINT_INCOMPLETE', { parts, ranks, done: op === 'put' ? 'saved' : 'read' })]
+  return []
 }
 
 function timeOfDay(ms: number): string {

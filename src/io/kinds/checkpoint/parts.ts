@@ -2,7 +2,6 @@
 
 import type { Gaps } from '../../engine/objects/gaps.ts'
 import { OPS } from '../../lanes/counters/board.ts'
-import type { CheckpointSpec } from '../../shared/ai-loads.ts'
 import { laneTag } from '../../shared/objects/collections.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
 import { diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
@@ -12,6 +11,7 @@ import { parseUri } from '../../shared/uri.ts'
 import type { Scripted } from '../replay/log-cache.ts'
 import { ReplayRows } from '../replay/log-rows.ts'
 import { ownLog } from '../replay/schedule.ts'
+import type { CheckpointSpec } from './data.ts'
 
 interface Part {
   readonly rank: number

@@ -98,14 +98,6 @@ const diagnostic = z.object({
 })
 
 const aiResults = z.object({
-  /** `ranks`: of all agents. `slowest`: this agent's last part, and the time from the start to its end. Null if it finished none. */
-  checkpoint: z
-    .object({
-      op: z.enum(['put', 'get']),
-      ranks: count,
-      slowest: z.object({ rank: count, seconds: amount }).nullable(),
-    })
-    .exactOptional(),
   /** `busy`: the share of the time in which they computed. Null if there was no second step. */
   accelerators: z.object({ count, busy: share.nullable(), needed: share }).exactOptional(),
 })
