@@ -1,7 +1,7 @@
 /** Runs the stages of a plan on several engines of this process, without a mesh. */
 
+import { joinFindings } from '../../src/cli/model/mod.ts'
 import { parsePlan } from '../../src/cli/plan/mod.ts'
-import { aiSummaryOf } from '../../src/cli/results/analysis/ai-loads.ts'
 import { decodeResult, encodeResult, now, resolveContainment } from '../../src/io/mod.ts'
 import { agentOf, startEngine } from '../io/helpers.ts'
 
@@ -41,6 +41,6 @@ export function startAgents(yaml: string, names: readonly string[]) {
         result: decodeResult(encodeResult(await own.run({ startAt, signal }))),
       })),
     )
-    return { startAt, results: agents.map(({ result }) => result), ...aiSummaryOf(agents) }
+    return { startAt, results: agents.map(({ result }) => result), ...joinFindings(agents) }
   }
 }

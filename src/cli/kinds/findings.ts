@@ -1,10 +1,11 @@
 /** The findings of all kinds. Unlike table.ts, this table loads no plan parser, so results and reports can use it. Pure. */
 
 import type { AgentResult, Findings, ValuesIn } from '../model/findings.ts'
+import { accelerators } from './accelerators/findings.ts'
 import { checkpoint } from './checkpoint/findings.ts'
 import { kvCache } from './kv-cache/findings.ts'
 
-const table = [checkpoint, kvCache] as const
+const table = [checkpoint, accelerators, kvCache] as const
 
 /** The intersection of one member of all findings that have it. */
 type Merged<Key extends string, List = typeof table> = List extends readonly [infer First, ...infer Rest]

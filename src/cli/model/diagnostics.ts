@@ -27,11 +27,6 @@ export const DIAGNOSTICS = {
     total: { keys: ['op', 'details'], of: failedInAll },
   },
   WARMUP_FAILED: { ...failure, text: '{count:operation} failed during the warm-up' },
-  TOO_FEW_BATCHES: {
-    ...failure,
-    text: 'The accelerators got fewer than two batches, too few to measure them',
-    advice: 'Use more samples, or a longer duration',
-  },
   AGENT_FAILED: { ...failure, text: '{agents} failed: {reason}' },
   AGENT_LOST: { ...failure, text: '{agents} {was} lost', consequence: "Results don't include {them}" },
   AGENT_LEFT: { ...failure, text: '{agents} left the run' },
@@ -97,11 +92,6 @@ export const DIAGNOSTICS = {
     isExact: true,
     text: 'Not steady after {rounds:round}: {reason}',
     advice: 'Raise until_steady.at_most, or make the rounds longer',
-  },
-  ACCELERATORS_STARVED: {
-    severity: 'warning',
-    effect: 'doubtful',
-    text: 'The storage did not feed {count:accelerator}: busy {busy} % of the time, needed {needed} %',
   },
   NOTHING_VERIFIED: {
     severity: 'warning',

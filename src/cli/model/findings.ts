@@ -62,6 +62,12 @@ export interface Findings<Own = object> {
   readonly isAfterPauses?: true
   /** Some agents got more work than others, so a lower rate doesn't mean a slow agent. */
   isUneven?(stage: Own): boolean
+  /** For a kind whose reads feed consumers. A load curve can end when they wait too much. Shares are 0..1 of the time. */
+  readonly consumers?: {
+    busyIn(result: StageResult): number | null | undefined
+    /** Why the curve ends; null if it goes on. */
+    tooIdle(busy: number | undefined, needed: number): string | null
+  }
   /** Its operations all end at about the same moment, so its samples don't show how much its rate varies. */
   endsAtOnce?(stage: Own): boolean
 }

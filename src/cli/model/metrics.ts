@@ -13,8 +13,6 @@ function latency(title: string, description: string, key: keyof Figures & `${str
   return { title, description, unit: 'us', better: 'lower', ofOp: (one) => (one.count === 0 ? null : one[key]) }
 }
 
-const percent = (share: number | null | undefined): number | null => (share == null ? null : 100 * share)
-
 const COMMON_METRICS = {
   ops: {
     title: 'ops/s',
@@ -50,22 +48,6 @@ const COMMON_METRICS = {
     unit: 'us',
     better: 'lower',
     ofStage: ({ firstByte }, op) => firstByte.find((one) => one.op === op)?.p50Us,
-  },
-  accelerators: {
-    title: 'accelerators fed',
-    description: 'number of accelerators if they were as busy as `pace` needs, else 0',
-    unit: 'count',
-    better: 'higher',
-    takesWorst: true,
-    ofStage: whole(({ accelerators: all }) => (all?.busy == null ? null : all.isFed ? all.count : 0)),
-  },
-  busy: {
-    title: 'accelerators busy',
-    description: 'share of the time that accelerators computed',
-    unit: '%',
-    better: 'higher',
-    takesWorst: true,
-    ofStage: whole(({ accelerators }) => percent(accelerators?.busy)),
   },
 } as const satisfies Readonly<Record<string, Metric>>
 

@@ -29,15 +29,7 @@ const storageSchema = z.object({
   createdBy: text.nullable(),
 })
 
-/** Results of checkpoints, trainings and KV caches. */
-const aiFields = {
-  accelerators: z
-    .object({ count: number, busy: number.nullable(), needed: number, isFed: z.boolean() })
-    .optional()
-    .describe('with [`pace`](ai.md#training-reads): those of all agents, how busy they were and must be, 0 to 1'),
-}
-
-export const stageSchema = z.object({ ...firstFields, ...aiFields, ...KIND_FIELDS, ...lastFields })
+export const stageSchema = z.object({ ...firstFields, ...KIND_FIELDS, ...lastFields })
 
 export const summarySchema = z.object({
   format: z.literal([1, 2, FORMAT]).describe('format of the folder; later releases open all older ones'),

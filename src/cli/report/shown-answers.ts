@@ -2,7 +2,6 @@
 
 import {
   type AnswerPoint,
-  detailsOf,
   metricOf,
   type Reading,
   type RunSummary,
@@ -61,7 +60,7 @@ export function shownAnswer(part: Part): ShownAnswer {
   const { name, description, points, chosen } = part
   const all = points.flatMap((point) => point.all)
   const readings = mainReadings(part.main, chosen)
-  const details = part.explained.flatMap((metric) => detailsOf(metric).sentences?.(chosen.results, all) ?? [])
+  const details = part.explained.flatMap((metric) => metricOf(metric)?.sentences?.(chosen.results, all) ?? [])
   const sentences = [...details.map((text) => ({ text })), ...stepLines(part), ...repeatLines(part, readings[0])]
   return {
     name,

@@ -2,7 +2,6 @@
 
 import {
   type Answer,
-  detailsOf,
   type Figures,
   METRICS,
   metricOf,
@@ -162,7 +161,7 @@ function detailColumns(all: readonly Measurement[], own: readonly string[]): Mad
   const cellsOf = ({ stages: [only, ...others] }: Measurement): Record<string, string> =>
     only === undefined || others.length > 0
       ? {}
-      : Object.assign({}, ...own.map((name) => detailsOf(name).cells?.(only)))
+      : Object.assign({}, ...own.map((name) => metricOf(name)?.cells?.(only)))
   const titles = new Set(all.flatMap((one) => Object.keys(cellsOf(one))))
   return [...titles].map((title) => once({ title, isText: true, spare: 3 }, (of) => cellsOf(of)[title]))
 }

@@ -20,3 +20,9 @@ export function sumOfCounts(histograms: readonly Float64Array[]): Float64Array {
   for (const counts of histograms) for (let i = 0; i < counts.length; i++) sum[i] = (sum[i] ?? 0) + (counts[i] ?? 0)
   return sum
 }
+
+/** Null if one of the values is unknown. */
+export function meanOfAll(values: readonly (number | null | undefined)[]): number | null {
+  const known = values.flatMap((value) => value ?? [])
+  return known.length < values.length ? null : sum(known) / known.length
+}

@@ -1,10 +1,11 @@
 /** What the kinds add to the general data of the engine. Unlike the table of runners, this table loads no code that runs a stage. */
 
+import { acceleratorsResult, type PacedWork } from './accelerators/data.ts'
 import { type CheckpointWork, checkpointResult } from './checkpoint/data.ts'
 import { type KvCacheWork, kvCacheResult } from './kv-cache/data.ts'
 
 /** Fields of `ExecuteWork` that turn a workload into another kind. */
-export interface KindWork extends CheckpointWork, KvCacheWork {}
+export interface KindWork extends CheckpointWork, PacedWork, KvCacheWork {}
 
 /** Fields of `StageResult`. All are optional. The findings in src/cli/kinds/KIND join those of all agents. */
-export const KIND_RESULTS = { ...checkpointResult, ...kvCacheResult }
+export const KIND_RESULTS = { ...checkpointResult, ...acceleratorsResult, ...kvCacheResult }

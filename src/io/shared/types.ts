@@ -1,7 +1,6 @@
 /** Data of the storage engine: the work of a stage, and its results. */
 
 import type { KindWork } from '../kinds/data.ts'
-import type { AiWork } from './ai-loads.ts'
 import type { IntegrityResults, IntegrityWork } from './integrity.ts'
 import type { OpName } from './results/measuring.ts'
 import type { Pause, Waiting } from './results/pauses.ts'
@@ -198,7 +197,7 @@ export interface ReplaySpec {
   readonly from: string | null
 }
 
-export interface ExecuteWork extends AiWork, KindWork, OnStores {
+export interface ExecuteWork extends KindWork, OnStores {
   readonly type: 'execute' | 'hybrid'
   readonly ops: readonly WorkloadOp[]
   readonly concurrency: number
@@ -236,6 +235,8 @@ export interface ExecuteWork extends AiWork, KindWork, OnStores {
   readonly checksum?: 'crc32' | 'md5' | 'none'
   /** Drop the cached pages of the files before the start. Default: no. */
   readonly dropsCache?: boolean
+  /** The agents read each object once, in an order that differs from stage to stage. */
+  readonly isEpoch?: boolean
   /** Repeat a log instead of choosing from `ops`. Default: null. */
   readonly replay?: ReplaySpec | null
 }

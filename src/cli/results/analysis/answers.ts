@@ -18,7 +18,7 @@ import {
   worstOf,
 } from '../../model/mod.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
-import { measuredDiagnostics, starvedIn } from './doubts.ts'
+import { measuredDiagnostics } from './doubts.ts'
 import { judgeExpectations } from './expectations.ts'
 import { describeUnsteady, steadinessOf } from './steady.ts'
 
@@ -79,7 +79,7 @@ function answerOf(stage: StageOutline, iterations: readonly Iteration[]): Answer
     if (last !== undefined) last.expectations = expectations
   }
   for (const one of chosen.flatMap(({ results }) => results)) {
-    one.diagnostics.push(...starvedIn(one), ...FINDINGS.flatMap((kind) => kind.diagnoseChosen?.(one) ?? []))
+    one.diagnostics.push(...FINDINGS.flatMap((kind) => kind.diagnoseChosen?.(one) ?? []))
   }
   const ran = iterations.filter(({ result }) => result.skipped === '').map(({ result }) => result)
   const expectations = ran.flatMap((one) => one.expectations)

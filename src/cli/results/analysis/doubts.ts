@@ -29,12 +29,3 @@ function verifiedIn({ verified }: StageSummary): StageDiagnostic[] {
       : diagnose('VERIFIED', { reads, mib: Number((bytes / 2 ** 20).toFixed(2)) }),
   ]
 }
-
-/** Only for the chosen point: a curve goes on until accelerators starve. */
-export function starvedIn({ accelerators }: StageSummary): StageDiagnostic[] {
-  if (accelerators?.busy == null || accelerators.busy >= accelerators.needed) return []
-  // Rounded down, so that 89.99 % doesn't look like enough.
-  const percent = (share: number): number => Math.floor(share * 1000 + 1e-6) / 10
-  const { count, busy, needed } = accelerators
-  return [diagnose('ACCELERATORS_STARVED', { count, busy: percent(busy), needed: percent(needed) })]
-}

@@ -24,7 +24,7 @@ export function diagnosticsOf(stage: StageRecord, facts: Facts): StageDiagnostic
   const reports = { figured, all: stage.agents, isReleased: decision?.kind === 'release' }
   const ofKinds = (isAfterPauses: true | undefined): StageDiagnostic[] =>
     FINDINGS.flatMap((kind) => (kind.isAfterPauses === isAfterPauses ? (kind.diagnose?.(facts, reports) ?? []) : []))
-  const found = [...aiDiagnostics(facts), ...ofKinds(undefined)]
+  const found = ofKinds(undefined)
   found.push(...pauseDiagnostics(facts, figured))
   found.push(...integrityDiagnostics(facts, figured, decision?.kind !== 'release'))
   found.push(...ofKinds(true))
@@ -94,11 +94,6 @@ function joinAgents(all: readonly StageDiagnostic[]): StageDiagnostic[] {
     const agents = group.flatMap((one) => one.agents)
     return group.slice(0, 1).map(({ code, values }) => diagnosed(code, values, agents))
   })
-}
-
-function aiDiagnostics({ accelerators }: Facts): StageDiagnostic[] {
-  if (accelerators?.busy === null) return [diagnose('TOO_FEW_BATCHES', {})]
-  return []
 }
 
 function timeOfDay(ms: number): string {

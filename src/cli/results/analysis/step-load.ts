@@ -2,10 +2,10 @@
 
 import { z } from 'zod'
 import { decodeHistogram, type StageResult, valueAtPercentile } from '../../../io/mod.ts'
+import { FINDINGS } from '../../model/mod.ts'
 import type { StopRule } from '../../plan/mod.ts'
 import { formatNanoseconds, formatShare } from '../../shared/format.ts'
-import { sumOfCounts } from '../../shared/numbers.ts'
-import { meanBusy } from './ai-loads.ts'
+import { meanOfAll, sumOfCounts } from '../../shared/numbers.ts'
 import { mergeIgnoringBucket } from './by-op.ts'
 import { steadinessOf } from './steady.ts'
 
@@ -15,22 +15,19 @@ export const stepLoadSchema = z.object({
   seconds: z.number(),
   /** Of all operations, see OpStats. */
   histogram: z.string(),
-  /** Of its accelerators, 0..1. */
+  /** Share of the time in which the consumers of its reads were busy, 0..1. */
   busy: z.number().optional(),
 })
 export type StepLoad = z.infer<typeof stepLoadSchema>
 
 /** Undefined if nothing was measured. */
-export function stepLoadOf({ stats, seconds, accelerators }: StageResult): StepLoad | undefined {
+export function stepLoadOf(result: StageResult): StepLoad | undefined {
+  const { stats, seconds } = result
   // A sync of fio belongs to the writes before it.
   const all = mergeIgnoringBucket(stats.filter(({ op }) => op !== 'sync'))
   if (all === undefined || all.count === 0) return undefined
-  return {
-    ops: all.count,
-    seconds,
-    histogram: all.histogram,
-    ...(accelerators?.busy == null ? {} : { busy: accelerators.busy }),
-  }
+  const [busy] = FINDINGS.flatMap((kind) => kind.consumers?.busyIn(result) ?? [])
+  return { ops: all.count, seconds, histogram: all.histogram, ...(busy === undefined ? {} : { busy }) }
 }
 
 export interface StepRate {
@@ -46,7 +43,7 @@ export function stepRateOf(loads: readonly StepLoad[]): StepRate | null {
   const ops = loads.reduce((sum, load) => sum + load.ops, 0)
   const seconds = loads.reduce((longest, load) => Math.max(longest, load.seconds), 0)
   const counts = sumOfCounts(loads.map(({ histogram }) => decodeHistogram(histogram)))
-  const busy = meanBusy(loads)
+  const busy = meanOfAll(loads.map((load) => load.busy))
   return {
     opsPerSecond: ops / seconds / loads.length,
     p99Ns: valueAtPercentile(counts, 99, ops),
@@ -63,8 +60,10 @@ export function reasonToStop(
   if (last === undefined) return null
   const rates = steps.map(({ opsPerSecond }) => opsPerSecond)
   if (steady !== undefined && steadinessOf(rates, steady).isSteady) return 'steady'
-  if (busyBelow !== undefined && last.busy === undefined) return 'the accelerators got fewer than two batches'
-  if ((last.busy ?? 1) < (busyBelow ?? 0)) return `the accelerators were only ${formatShare(last.busy ?? 0)} busy`
+  const [idle] = FINDINGS.flatMap((kind) =>
+    busyBelow === undefined ? [] : (kind.consumers?.tooIdle(last.busy, busyBelow) ?? []),
+  )
+  if (idle !== undefined) return idle
   if (p99AboveMs !== null && last.p99Ns > p99AboveMs * 1e6) {
     return `p99 was ${formatNanoseconds(last.p99Ns)}, above ${formatNanoseconds(p99AboveMs * 1e6)}`
   }

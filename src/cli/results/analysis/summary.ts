@@ -4,6 +4,7 @@ import { addEndpoints, addFirstBytes, type OpStats, type StageResult, summarizeT
 import {
   type Figures,
   FORMAT,
+  joinFindings,
   type Rule,
   type RunSummary,
   readingsOf,
@@ -13,7 +14,6 @@ import {
 } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import type { ResultsEnd } from '../types.ts'
-import { aiSummaryOf } from './ai-loads.ts'
 import { conclude } from './answers.ts'
 import { auditsOf } from './audits.ts'
 import { byOp, mergeIgnoringBucket, summaryOfOp } from './by-op.ts'
@@ -91,7 +91,6 @@ function summarizeStage(stage: StageRecord, { start }: PlanRecord): StageSummary
   const excluded = (decision?.excluded ?? []).map(({ name, reason }) => ({ name, reason }))
   const absent = start.members.map(({ name }) => name).filter((name) => !stage.members.includes(name))
   const failures = failuresOf(figured)
-  const ai = aiSummaryOf(figured)
   const seconds = secondsOf(figured)
   const startSpreadMs = startSpread(beginnings(figured))
   const outages = outagesOf(agents)
@@ -134,7 +133,7 @@ function summarizeStage(stage: StageRecord, { start }: PlanRecord): StageSummary
     ...pausesOf(figured),
     actions: actionsOf(figured),
     ...auditsOf(figured),
-    ...ai,
+    ...joinFindings(figured),
     jobs: jobsIn(mergedStats(stage)).map((job) => ({
       name: job.name,
       seconds: job.seconds,

@@ -97,12 +97,7 @@ const diagnostic = z.object({
   values: z.record(text(64), z.unknown()).transform(knownValues).pipe(values),
 })
 
-const aiResults = z.object({
-  /** `busy`: the share of the time in which they computed. Null if there was no second step. */
-  accelerators: z.object({ count, busy: share.nullable(), needed: share }).exactOptional(),
-})
-
-export const resultSchema = aiResults.extend({
+export const resultSchema = z.object({
   ...KIND_RESULTS,
   status: z.enum(['ok', 'failed']),
   /** Why it failed, for people; empty when ok. */

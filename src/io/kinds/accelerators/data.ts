@@ -1,4 +1,7 @@
-/** Work of the loads of AI clusters: checkpoints, training reads and KV caches. See docs/ai.md. */
+/** The work and the result of a workload that reads at the pace of accelerators. See docs/ai.md. */
+
+import { z } from 'zod'
+import { count, share } from '../../shared/results/result-values.ts'
 
 /** The accelerators of one agent. In each step, all of them compute on one batch each. */
 export interface PaceSpec {
@@ -12,8 +15,11 @@ export interface PaceSpec {
   readonly needed: number
 }
 
-export interface AiWork {
+export interface PacedWork {
   readonly pace?: PaceSpec
-  /** The agents read each object once, in an order that differs from stage to stage. */
-  readonly isEpoch?: boolean
+}
+
+export const acceleratorsResult = {
+  /** `busy`: the share of the time in which they computed. Null if there was no second step. */
+  accelerators: z.object({ count, busy: share.nullable(), needed: share }).exactOptional(),
 }

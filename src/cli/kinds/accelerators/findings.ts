@@ -1,0 +1,115 @@
+/** Findings of a workload with a `pace`: how busy its accelerators were, and how many the storage can feed. Pure. */
+
+import { z } from 'zod'
+import {
+  type AgentResult,
+  diagnoserOf,
+  type Findings,
+  failure,
+  type StageDiagnostic,
+  type StageWith,
+  type ValuesIn,
+  whole,
+} from '../../model/findings.ts'
+import { formatShare, plural } from '../../shared/format.ts'
+import { meanOfAll } from '../../shared/numbers.ts'
+
+const number = z.number()
+
+const fields = {
+  accelerators: z
+    .object({ count: number, busy: number.nullable(), needed: number, isFed: z.boolean() })
+    .optional()
+    .describe('with [`pace`](ai.md#training-reads): those of all agents, how busy they were and must be, 0 to 1'),
+}
+
+type Own = ValuesIn<typeof fields>
+type Stage = StageWith<Own>
+
+const rules = {
+  TOO_FEW_BATCHES: {
+    ...failure,
+    text: 'The accelerators got fewer than two batches, too few to measure them',
+    advice: 'Use more samples, or a longer duration',
+  },
+  ACCELERATORS_STARVED: {
+    severity: 'warning',
+    effect: 'doubtful',
+    text: 'The storage did not feed {count:accelerator}: busy {busy} % of the time, needed {needed} %',
+  },
+} as const
+
+const diagnose = diagnoserOf(rules)
+
+export const accelerators = {
+  fields,
+  join,
+  metrics: {
+    accelerators: {
+      title: 'accelerators fed',
+      description: 'number of accelerators if they were as busy as `pace` needs, else 0',
+      unit: 'count',
+      better: 'higher',
+      takesWorst: true,
+      ofStage: whole(({ accelerators: all }) => (all?.busy == null ? null : all.isFed ? all.count : 0)),
+      sentences: ofCurve,
+    },
+    busy: {
+      title: 'accelerators busy',
+      description: 'share of the time that accelerators computed',
+      unit: '%',
+      better: 'higher',
+      takesWorst: true,
+      ofStage: whole(({ accelerators }) => (accelerators?.busy == null ? null : 100 * accelerators.busy)),
+      sentences: ofNeed,
+    },
+  },
+  rules,
+  diagnose: ({ accelerators }) => (accelerators?.busy === null ? [diagnose('TOO_FEW_BATCHES', {})] : []),
+  diagnoseChosen,
+  consumers: {
+    busyIn: ({ accelerators }) => accelerators?.busy,
+    tooIdle(busy, needed) {
+      if (busy === undefined) return 'the accelerators got fewer than two batches'
+      return busy < needed ? `the accelerators were only ${formatShare(busy)} busy` : null
+    },
+  },
+} as const satisfies Findings<Own>
+
+/** All agents have the same number of accelerators. */
+function join(agents: readonly AgentResult[]): Own {
+  const all = agents.flatMap(({ result }) => result.accelerators ?? [])
+  if (all[0] === undefined) return {}
+  const { count, needed } = all[0]
+  const busy = meanOfAll(all.map((one) => one.busy))
+  // A read that fails may be quick, but feeds nobody.
+  const hasErrors = agents.some(({ result }) => result.stats.some(({ errors }) => errors > 0))
+  const isFed = busy !== null && busy >= needed && !hasErrors
+  return { accelerators: { count: count * all.length, busy, needed, isFed } }
+}
+
+/** Only for the chosen point: a curve goes on until accelerators starve. */
+function diagnoseChosen({ accelerators }: Stage): StageDiagnostic[] {
+  if (accelerators?.busy == null || accelerators.busy >= accelerators.needed) return []
+  // Rounded down, so that 89.99 % doesn't look like enough.
+  const percent = (share: number): number => Math.floor(share * 1000 + 1e-6) / 10
+  const { count, busy, needed } = accelerators
+  return [diagnose('ACCELERATORS_STARVED', { count, busy: percent(busy), needed: percent(needed) })]
+}
+
+function ofNeed([first]: readonly Stage[]): string[] {
+  if (first?.accelerators === undefined) return []
+  const { count, needed } = first.accelerators
+  return [`${plural(count, 'accelerator')}, which must be busy ${formatShare(needed)} of the time`]
+}
+
+function ofCurve(_: readonly Stage[], stages: readonly Stage[]): string[] {
+  const known = stages.flatMap(({ accelerators }) => (accelerators?.busy == null ? [] : accelerators))
+  if (new Set(known.map(({ count }) => count)).size < 2 && known.every(({ isFed }) => isFed)) return []
+  const starved = Math.min(...known.filter(({ isFed }) => !isFed).map(({ count }) => count))
+  const fed = Math.max(0, ...known.map(({ count }) => count).filter((count) => count < starved))
+  if (fed === 0) return [`the storage can't feed ${plural(starved, 'accelerator')}`]
+  return [
+    `the storage feeds ${plural(fed, 'accelerator')}, ${Number.isFinite(starved) ? `but not ${starved}` : 'and maybe more'}`,
+  ]
+}
