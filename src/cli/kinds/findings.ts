@@ -3,9 +3,10 @@
 import type { AgentResult, Findings, ValuesIn } from '../model/findings.ts'
 import { accelerators } from './accelerators/findings.ts'
 import { checkpoint } from './checkpoint/findings.ts'
+import { fio } from './fio/findings.ts'
 import { kvCache } from './kv-cache/findings.ts'
 
-const table = [checkpoint, accelerators, kvCache] as const
+const table = [checkpoint, accelerators, kvCache, fio] as const
 
 /** The intersection of one member of all findings that have it. */
 type Merged<Key extends string, List = typeof table> = List extends readonly [infer First, ...infer Rest]
@@ -18,6 +19,7 @@ function merged<Key extends 'fields' | 'metrics' | 'rules'>(key: Key): Merged<Ke
 
 export const KIND_FIELDS = merged('fields')
 export const KIND_METRICS = merged('metrics')
+export const KIND_FILES = table.flatMap((kind) => ('files' in kind ? kind.files : []))
 export const KIND_RULES = merged('rules')
 
 export type KindValues = ValuesIn<typeof KIND_FIELDS>

@@ -98,12 +98,6 @@ export const DIAGNOSTICS = {
     text: 'Nothing was verified: the stage read no object whose contents Paceline knows',
   },
   VERIFIED: { severity: 'note', text: 'Verified {reads:read} ({mib} MiB)' },
-  FIO_VERSIONS_DIFFER: { severity: 'warning', isExact: true, text: 'Agents run different versions of fio: {versions}' },
-  FIO_COMPLETION_LATENCY: {
-    severity: 'note',
-    changesMeaning: true,
-    text: "The latencies of fio are completion latencies (clat) here. Later releases show fio's total latency (lat), which includes the time to submit an operation",
-  },
   AGENT_CUT_OFF: { severity: 'warning', text: '{agents} {was} cut off from {from} to {until} UTC, and is back' },
   STARTS_APART: {
     severity: 'warning',

@@ -58,6 +58,8 @@ export interface Findings<Own = object> {
   diagnoseChosen?(stage: StageWith<Own>): StageDiagnostic[]
   /** `text` of the stage's answer, from all its iterations that ran: for an answer that is a sentence and not a number. */
   answer?(iterations: readonly StageWith<Own>[]): string
+  /** Long texts in an agent's result. Each is saved in the agent's folder as `STAGE_<ending>`, and then dropped from memory. */
+  readonly files?: readonly { readonly field: keyof StageResult; readonly ending: string }[]
   /** Results list its metrics and diagnostics after those about pauses. Default: before them. */
   readonly isAfterPauses?: true
   /** Some agents got more work than others, so a lower rate doesn't mean a slow agent. */

@@ -1,15 +1,15 @@
 /** The model of results, which plans, result folders and reports share: metrics, diagnostics, answers and the verdict. No I/O. */
 
-export { FINDINGS, joinFindings, type KindValues } from '../kinds/findings.ts'
+export { FINDINGS, joinFindings, KIND_FILES, type KindValues } from '../kinds/findings.ts'
 export * from './advice.ts'
 export * from './answer-schema.ts'
 export { SUBMITTER } from './command-fields.ts'
 export * from './diagnostics.ts'
-export * from './integrity.ts'
-export { tenths } from './pause-fields.ts'
 export type { Facts, Reports } from './findings.ts'
+export * from './integrity.ts'
 export * from './metrics.ts'
 export * from './outline.ts'
+export { tenths } from './pause-fields.ts'
 export type { Rule } from './rules.ts'
 export { agentSchema, type Figures, figuresSchema, type OpFailures } from './stage-schema.ts'
 export * from './summary-schema.ts'

@@ -2,10 +2,13 @@
 
 import { acceleratorsResult, type PacedWork } from './accelerators/data.ts'
 import { type CheckpointWork, checkpointResult } from './checkpoint/data.ts'
+import { fioResult } from './fio/data.ts'
 import { type KvCacheWork, kvCacheResult } from './kv-cache/data.ts'
+
+export type { FioWork } from './fio/data.ts'
 
 /** Fields of `ExecuteWork` that turn a workload into another kind. */
 export interface KindWork extends CheckpointWork, PacedWork, KvCacheWork {}
 
 /** Fields of `StageResult`. All are optional. The findings in src/cli/kinds/KIND join those of all agents. */
-export const KIND_RESULTS = { ...checkpointResult, ...acceleratorsResult, ...kvCacheResult }
+export const KIND_RESULTS = { ...checkpointResult, ...acceleratorsResult, ...kvCacheResult, ...fioResult }

@@ -1,6 +1,6 @@
 /** Data of the storage engine: the work of a stage, and its results. */
 
-import type { KindWork } from '../kinds/data.ts'
+import type { FioWork, KindWork } from '../kinds/data.ts'
 import type { IntegrityResults, IntegrityWork } from './integrity.ts'
 import type { OpName } from './results/measuring.ts'
 import type { Pause, Waiting } from './results/pauses.ts'
@@ -8,6 +8,7 @@ import type { CommonResults } from './results/result-schema.ts'
 import type { OnStores, OpOptions } from './store-options.ts'
 import type { Action } from './timed-command.ts'
 
+export type { FioWork } from '../kinds/data.ts'
 export type { GroupSample, MeasuredOp, OpName, PerfSample } from './results/measuring.ts'
 export type * from './results/result-schema.ts'
 export type * from './store-options.ts'
@@ -268,17 +269,6 @@ export interface CustomWork {
   readonly args: readonly string[]
   readonly env: Readonly<Record<string, string>>
   readonly timeoutMs: number | null
-}
-
-/** A fio job takes two stages: `layout` creates its files and starts fio's threads, and `run` starts their I/O. */
-export interface FioWork {
-  readonly type: 'fio'
-  readonly phase: 'layout' | 'run'
-  /** Text of a job file whose sections run at the same time. */
-  readonly job: string
-  readonly env: Readonly<Record<string, string>>
-  /** Drop the cached pages of the job's files before the start. Default: no. */
-  readonly dropsCache?: boolean
 }
 
 /** Work by its `type`. A runner with a new type of work can add it from its own file, with `declare module`. */

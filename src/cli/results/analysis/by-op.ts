@@ -17,3 +17,25 @@ export function mergeIgnoringBucket(stats: readonly OpStats[]): OpStats | undefi
   const { op, bucket, bucketIndex } = first
   return mergeStats([stats.map(({ job: _, ...one }) => ({ ...one, op, bucket, bucketIndex }))])[0]
 }
+
+/** The results of an operation with all named parts added up. */
+export function withoutJobs(stats: readonly OpStats[]): readonly OpStats[] {
+  if (stats.every(({ job }) => job === undefined)) return stats
+  return mergeStats([stats.map(({ job: _, ...rest }) => rest)])
+}
+
+export interface JobStats {
+  readonly name: string
+  /** Measured time of the part on its slowest agent. */
+  readonly seconds: number
+  readonly stats: readonly OpStats[]
+}
+
+/** The named parts of a stage, such as workload entries with a name, in the order of their names. */
+export function jobsIn(stats: readonly OpStats[]): JobStats[] {
+  const names = [...new Set(stats.flatMap(({ job }) => job ?? []))].sort()
+  return names.map((name) => {
+    const own = stats.filter(({ job }) => job === name)
+    return { name, seconds: Math.max(0, ...own.map(({ seconds }) => seconds ?? 0)), stats: withoutJobs(own) }
+  })
+}

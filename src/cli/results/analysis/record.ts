@@ -12,6 +12,7 @@ import {
 } from '../../../barrier/mod.ts'
 import type { Action, StageResult } from '../../../io/mod.ts'
 import type { Outline } from '../../model/mod.ts'
+import { KIND_FILES } from '../../model/mod.ts'
 import type { About } from '../../shared/about.ts'
 import { compareNames } from '../../shared/names.ts'
 import { decodeReport, ifReadable, type ReportContent } from './stage-report.ts'
@@ -141,8 +142,9 @@ export class PlanRecord {
   forget(stage: StageRecord): void {
     stage.isForgotten = true
     for (const agent of stage.agents) {
-      const { fioJson: _, ...result } = agent.result
-      agent.result = { ...result, stats: [], perf: [], output: '' }
+      const result = { ...agent.result, stats: [], perf: [], output: '' }
+      for (const { field } of KIND_FILES) delete result[field]
+      agent.result = result
       agent.payload = ''
     }
   }

@@ -12,7 +12,6 @@ import {
 } from '../../model/mod.ts'
 import { integrityDiagnostics } from './audits.ts'
 import { failureDiagnostic } from './failures.ts'
-import { fioVersions } from './jobs.ts'
 import { type AgentStage, figuredAgents, type StageRecord } from './record.ts'
 import { pauseDiagnostics } from './storage-pauses.ts'
 
@@ -34,8 +33,6 @@ export function diagnosticsOf(stage: StageRecord, facts: Facts): StageDiagnostic
   const count = figured.reduce((sum, { result }) => sum + result.warmup.errors, 0)
   if (count > 0) found.push(diagnose('WARMUP_FAILED', { count }))
   found.push(...missingWork(stage, facts))
-  const versions = fioVersions(new Map(stage.agents.map(({ agent, result }) => [agent, result.output])))
-  if (versions !== null) found.push(diagnose('FIO_VERSIONS_DIFFER', { versions }))
   found.push(...joinAgents(stage.agents.flatMap((one) => ofAgent(one, figured.includes(one)))))
   for (const reason of stage.unreadable) found.push(diagnose('REPORT_UNREADABLE', { reason }))
   if (decision?.kind === 'abort') found.push(diagnose('ABORTED', { reason: decision.reason }))

@@ -6,7 +6,7 @@
 import path from 'node:path'
 import type { Decision, StageReport } from '../../../barrier/mod.ts'
 import type { Action, Post } from '../../../io/mod.ts'
-import type { Outline, RunSummary } from '../../model/mod.ts'
+import { KIND_FILES, type Outline, type RunSummary } from '../../model/mod.ts'
 import { Yielder } from '../../shared/yielding.ts'
 import { mergeAhead, mergedStats } from '../analysis/merged.ts'
 import {
@@ -237,7 +237,9 @@ export class ResultsFolder implements OpenFolder {
         agentReportText({ agent, sequence, late, undelivered: !delivered, payload }),
       )
       yield this.#file(`${name}_results.tsv`, () => resultsTsv(result.stats, result.seconds))
-      if (result.fioJson) yield this.#file(`${name}_fio.json`, () => `${result.fioJson}\n`)
+      for (const { field, ending } of KIND_FILES) {
+        if (result[field]) yield this.#file(`${name}_${ending}`, () => `${result[field]}\n`)
+      }
       if (result.output !== '') yield this.#file(`${name}_output.txt`, () => result.output)
     }
   }

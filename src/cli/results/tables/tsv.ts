@@ -1,8 +1,7 @@
 /** Tables with the columns of sai3-bench, for its users' tools. Pure. */
 
 import type { OpStats } from '../../../io/mod.ts'
-import { mergeIgnoringBucket, summaryOfOp } from '../analysis/by-op.ts'
-import { withoutJobs } from '../analysis/jobs.ts'
+import { mergeIgnoringBucket, summaryOfOp, withoutJobs } from '../analysis/by-op.ts'
 
 const resultColumns = [
   'operation',

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { KIND_RESULTS } from '../../kinds/data.ts'
-import { OUTPUT_BYTES_MAX, PERF_SAMPLES_MAX, RESULT_JSON_BYTES_MAX } from '../limits.ts'
+import { OUTPUT_BYTES_MAX, PERF_SAMPLES_MAX } from '../limits.ts'
 import { knownValues } from './diagnostics.ts'
 import { isPerfSample, OP_ORDER, type PerfSample } from './measuring.ts'
 import { amount, count, histogram, share, text } from './result-values.ts'
@@ -150,8 +150,6 @@ export const resultSchema = z.object({
   /** The last 64 KiB of a custom command's output. */
   output: text(OUTPUT_BYTES_MAX),
   exitCode: z.number().int().nullable(),
-  /** fio's last JSON document. */
-  fioJson: text(RESULT_JSON_BYTES_MAX).exactOptional(),
 })
 
 type Frozen<T> = T extends object ? { readonly [Key in keyof T]: Frozen<T[Key]> } : T

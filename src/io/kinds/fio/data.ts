@@ -1,0 +1,20 @@
+/** The work and the result of a fio job. */
+
+import { RESULT_JSON_BYTES_MAX } from '../../shared/limits.ts'
+import { text } from '../../shared/results/result-values.ts'
+
+/** A fio job takes two stages: `layout` creates its files and starts fio's threads, and `run` starts their I/O. */
+export interface FioWork {
+  readonly type: 'fio'
+  readonly phase: 'layout' | 'run'
+  /** Text of a job file whose sections run at the same time. */
+  readonly job: string
+  readonly env: Readonly<Record<string, string>>
+  /** Drop the cached pages of the job's files before the start. Default: no. */
+  readonly dropsCache?: boolean
+}
+
+export const fioResult = {
+  /** fio's last JSON document. */
+  fioJson: text(RESULT_JSON_BYTES_MAX).exactOptional(),
+}
