@@ -1,9 +1,9 @@
 /** What the kinds add to the general data of the engine. Unlike the table of runners, this table loads no code that runs a stage. */
 
 import { acceleratorsResult, type PacedWork } from './accelerators/data.ts'
-import { type CheckpointWork, checkpointResult } from './checkpoint/data.ts'
-import { fioResult } from './fio/data.ts'
-import { type KvCacheWork, kvCacheResult } from './kv-cache/data.ts'
+import { type CheckpointWork, checkpointDiagnostics, checkpointResult } from './checkpoint/data.ts'
+import { fioDiagnostics, fioResult } from './fio/data.ts'
+import { type KvCacheWork, kvCacheDiagnostics, kvCacheResult } from './kv-cache/data.ts'
 
 export type { FioWork } from './fio/data.ts'
 
@@ -12,3 +12,6 @@ export interface KindWork extends CheckpointWork, PacedWork, KvCacheWork {}
 
 /** Fields of `StageResult`. All are optional. The findings in src/cli/kinds/KIND join those of all agents. */
 export const KIND_RESULTS = { ...checkpointResult, ...acceleratorsResult, ...kvCacheResult, ...fioResult }
+
+/** Rows of the table of diagnostics that an agent reports. */
+export const KIND_DIAGNOSTICS = { ...checkpointDiagnostics, ...kvCacheDiagnostics, ...fioDiagnostics }

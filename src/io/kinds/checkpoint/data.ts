@@ -31,3 +31,11 @@ export const checkpointResult = {
     })
     .exactOptional(),
 }
+
+export const checkpointDiagnostics = {
+  READ_OWN_PARTS: {
+    severity: 'warning',
+    isLimit: true,
+    text: 'No other agent shares this storage, so the writer read its own parts',
+  },
+} as const

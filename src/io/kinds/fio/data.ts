@@ -18,3 +18,10 @@ export const fioResult = {
   /** fio's last JSON document. */
   fioJson: text(RESULT_JSON_BYTES_MAX).exactOptional(),
 }
+
+export const fioDiagnostics = {
+  FIO_PERCENTILES_END: {
+    severity: 'note',
+    text: "fio's percentiles end at 17.1 s, but the slowest operation took {seconds} s. Only mean and max include longer times",
+  },
+} as const

@@ -25,3 +25,16 @@ export const kvCacheResult = {
     .check(({ value }) => void readPercentiles(value.histogram))
     .exactOptional(),
 }
+
+export const kvCacheDiagnostics = {
+  TRACE_ENDS_EARLY: {
+    severity: 'warning',
+    effect: 'degraded',
+    text: 'The trace ends early: only {count:request} can be repeated',
+  },
+  TRACE_UNIT_UNSURE: {
+    severity: 'warning',
+    text: 'The timestamps of the trace were read as milliseconds, but they look like seconds',
+    advice: 'If they are, replay it with speed 0.001',
+  },
+} as const

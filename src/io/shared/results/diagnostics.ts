@@ -3,6 +3,8 @@
  * read English. This file has the codes that the engine reports; src/cli/model/diagnostics.ts adds those about several agents.
  */
 
+import { KIND_DIAGNOSTICS } from '../../kinds/data.ts'
+
 export interface DiagnosticRule {
   readonly severity: 'error' | 'warning' | 'note'
   /** `{name}` stands for a value, `{name:}` for "1,000", and `{name:lane}` for "1 lane" or "3 lanes". */
@@ -51,13 +53,7 @@ export const IO_DIAGNOSTICS = {
     advice: 'Choose a block_size that divides the size of the files',
   },
   LOG_ENDS_EARLY: { ...missing, text: 'The log ends early, in {where}: only {count:operation} can be repeated' },
-  TRACE_ENDS_EARLY: { ...missing, text: 'The trace ends early: only {count:request} can be repeated' },
   LOG_WITHOUT_SIZES: { ...missing, text: 'The log has no column "bytes", so {count:put} wrote 0 bytes' },
-  TRACE_UNIT_UNSURE: {
-    severity: 'warning',
-    text: 'The timestamps of the trace were read as milliseconds, but they look like seconds',
-    advice: 'If they are, replay it with speed 0.001',
-  },
   OP_LOG_INCOMPLETE: { ...missing, text: 'The operation log {file} is incomplete: {reason}' },
   CACHE_NOT_DROPPED: { ...missing, text: 'Cached files were not dropped, so reads may come from memory: {reason}' },
   OBJECTS_NOT_DELETED: { ...missing, text: 'Could not delete {objects}' },
@@ -106,10 +102,6 @@ export const IO_DIAGNOSTICS = {
     severity: 'note',
     text: 'The page cache was dropped, but the program behind this mount ({fileSystem}) may have a cache of its own',
   },
-  FIO_PERCENTILES_END: {
-    severity: 'note',
-    text: "fio's percentiles end at 17.1 s, but the slowest operation took {seconds} s. Only mean and max include longer times",
-  },
   SOFT_DELETE: {
     severity: 'warning',
     text: "Google keeps and bills deleted objects of the new bucket {bucket} for 7 days, and an HMAC key can't turn this soft delete off",
@@ -157,7 +149,6 @@ export const IO_DIAGNOSTICS = {
     ...limit,
     text: "Files were reached through the runtime, which is several times slower than Paceline's own module: {reason}",
   },
-  READ_OWN_PARTS: { ...limit, text: 'No other agent shares this storage, so the writer read its own parts' },
   OBJECTS_STAY: {
     ...limit,
     text: '{count} objects stay in {folder}, because this run did not create them: {examples}',
@@ -166,6 +157,8 @@ export const IO_DIAGNOSTICS = {
   // Sentences without a code: those of formats 1 and 2, and those that a program puts into a result.
   OTHER_PROBLEM: { ...missing, text: '{text}' },
   OTHER_LIMIT: { ...limit, text: '{text}' },
+
+  ...KIND_DIAGNOSTICS,
 } as const satisfies Readonly<Record<string, DiagnosticRule>>
 
 export type DiagnosticValues = Readonly<Record<string, string | number>>
