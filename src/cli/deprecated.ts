@@ -1,6 +1,7 @@
 /** Released names and forms of `paceline/cli` that Paceline itself no longer uses. */
 
 import type { StartDecision } from '../barrier/mod.ts'
+import { type Ledger, ledgerTopic } from '../io/mod.ts'
 import type { Outline } from './model/mod.ts'
 import * as plan from './plan/mod.ts'
 import * as report from './report/mod.ts'
@@ -58,13 +59,28 @@ export type ResultsInit = Omit<results.ResultsInit, 'outline'> & { readonly outl
 const outlineOf = ({ spec, members }: StartDecision): Outline => results.outlineIn(spec.yaml, members)
 const outlined = (init: ResultsInit) => ({ ...init, outline: init.outline ?? outlineOf(init.start) })
 
-export const openResults = (init: ResultsInit): Promise<results.OpenFolder> => results.openResults(outlined(init))
+interface FailoverFolder extends results.OpenFolder {
+  /** @deprecated Use `addPost`. */
+  addLedger(ledger: Ledger): void
+  /** @deprecated Use `saveHeard`. */
+  saveFailover(): Promise<void>
+}
+
+function withReleasedMembers(folder: results.OpenFolder): FailoverFolder {
+  return Object.assign(folder, {
+    addLedger: (ledger: Ledger) => folder.addPost({ topic: ledgerTopic.name, message: ledger }),
+    saveFailover: () => folder.saveHeard(),
+  })
+}
+
+export const openResults = (init: ResultsInit): Promise<FailoverFolder> =>
+  results.openResults(outlined(init)).then(withReleasedMembers)
 
 export const rewindResults = (
   dir: string,
   init: ResultsInit,
   kept: Parameters<typeof results.rewindResults>[2],
-): Promise<results.OpenFolder> => results.rewindResults(dir, outlined(init), kept)
+): Promise<FailoverFolder> => results.rewindResults(dir, outlined(init), kept).then(withReleasedMembers)
 
 export class PlanRecord extends results.PlanRecord {
   #planned: readonly plan.PlanStage[] | null = null

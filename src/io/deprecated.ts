@@ -1,9 +1,37 @@
-/** Released types that Paceline itself no longer uses. */
+/** Released names and forms of `paceline/io` that Paceline itself no longer uses. */
 
-import type { ExecuteWork, StageResult } from './shared/types.ts'
+import { createEngine as create } from './create-engine.ts'
+import { Channel } from './engine/channel.ts'
+import type { EngineOptions as Options } from './engine/runtime.ts'
+import type { Ledger } from './kinds/integrity/data.ts'
+import { ledgerTopic } from './kinds/integrity/topic.ts'
+import type { Containment, Engine, ExecuteWork, StageResult } from './shared/types.ts'
 
 /** @deprecated Use `ExecuteWork`, which has these fields. */
 export interface AiWork extends Pick<ExecuteWork, 'checkpoint' | 'pace' | 'isEpoch' | 'kvCache'> {}
 
 /** @deprecated Use `StageResult`, which has these fields. */
 export interface AiResults extends Pick<StageResult, 'checkpoint' | 'accelerators' | 'kvCache'> {}
+
+export interface EngineOptions extends Options {
+  /** @deprecated Use `channel`. */
+  readonly ledgers?: {
+    readonly id: string
+    tell(ledger: Ledger): void
+    listen(hear: (ledger: Ledger) => void): () => void
+  }
+}
+
+/** `containment` applies to every stage. Close the engine, or its threads keep the process alive. */
+export function createEngine(containment: Containment, { ledgers, ...options }: EngineOptions = {}): Engine {
+  if (ledgers === undefined) return create(containment, options)
+  const channel = new Channel({
+    id: ledgers.id,
+    publish: ({ topic, message }) => {
+      if (topic === ledgerTopic.name) ledgers.tell(message as Ledger)
+    },
+  })
+  const stopListening = ledgers.listen((ledger) => channel.receive(ledgerTopic, ledger, ledger.writer))
+  const engine = create(containment, { ...options, channel })
+  return { arm: (work, context) => engine.arm(work, context), close: () => engine.close().finally(stopListening) }
+}

@@ -13,14 +13,13 @@
 export { Channel, type Post, States, type Topic } from './engine/channel.ts'
 export { runAction, withCommands } from './engine/commands/during.ts'
 export { JobLineError } from './kinds/fio/job-file.ts'
-export { type Integrity, integrityOf } from './kinds/integrity/audit.ts'
+export * from './kinds/integrity/data.ts'
 export { ledgerTopic } from './kinds/integrity/topic.ts'
 export { verifyLedgers } from './kinds/integrity/verify.ts'
 export { postSchema, TOPICS, topicOf } from './kinds/topics.ts'
 export * from './public.ts'
 export { opEffects } from './shared/effects.ts'
 export { orElse } from './shared/errors.ts'
-export * from './shared/integrity.ts'
 export { type Claim, foldersOf } from './shared/objects/ownership.ts'
 export {
   type Diagnostic,

@@ -1,8 +1,6 @@
 /** What `paceline/io` exports: the released names, and those that docs/library.md describes. */
 
-export { createEngine } from './create-engine.ts'
-export type { AiResults, AiWork } from './deprecated.ts'
-export type { EngineOptions } from './engine/runtime.ts'
+export { type AiResults, type AiWork, createEngine, type EngineOptions } from './deprecated.ts'
 export type { PaceSpec } from './kinds/accelerators/data.ts'
 export type { CheckpointSpec } from './kinds/checkpoint/data.ts'
 export { describeJobs, jobGroups, jobNames, jobWrites } from './kinds/fio/groups.ts'

@@ -71,7 +71,9 @@ export const answerSchema = z.object({
   sequences: z.array(number).describe('its iterations that ran: entries of `stages`'),
   verdict: verdictSchema.describe('verdict of this stage'),
   metrics: z.array(readingSchema).describe('the result of the stage, its headline first'),
-  text: text.default('').describe('the answer in one line, for integrity stages; otherwise empty'),
+  text: text
+    .default('')
+    .describe('the answer in one line, if it is a sentence as in a [failover test](failover.md); otherwise empty'),
   main: z.array(text).describe('names of the metrics by which comparisons judge it'),
   expectations: z.array(expectationResultSchema).describe('what the plan expects, and what was reached'),
   points: z

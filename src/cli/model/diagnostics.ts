@@ -7,7 +7,6 @@ import { sum } from '../shared/numbers.ts'
 import type { StageDiagnostic } from './answer-schema.ts'
 import { type Diagnose, diagnoserOf, diagnosticOf, failure, type Rule } from './rules.ts'
 
-const finding = { ...failure, effect: 'data_lost' } as const
 const afterLoss = { ...failure, follows: 'AGENT_LOST' } as const
 const pageCache = { cause: 'page cache' } as const
 
@@ -48,19 +47,6 @@ export const DIAGNOSTICS = {
   },
   REPORT_UNREADABLE: { ...failure, text: 'Cannot read the report of {reason}' },
 
-  DATA_LOST: { ...finding, text: '{count:object} lost what the storage had acknowledged{example}' },
-  DATA_CORRUPT: { ...finding, text: '{count:object} returned corrupt data{example}' },
-  UNCHECKED: {
-    ...failure,
-    effect: 'failed',
-    text: 'The audit could not check {count:object}: {reason}',
-    advice: 'When the storage is back, run "paceline verify" on the result folder',
-  },
-  NOT_AUDITED: {
-    ...failure,
-    text: 'The run ended before the audit',
-    advice: 'Run "paceline verify" on the result folder',
-  },
   ACTION_FAILED: {
     ...failure,
     effect: 'failed',
@@ -71,8 +57,6 @@ export const DIAGNOSTICS = {
     effect: 'doubtful',
     text: 'Only the results of the process that submitted the plan say whether "{name}" ran',
   },
-  WRITER_UNFINISHED: { ...failure, text: '{agents} did not finish: its writes up to {until} were audited' },
-  WRITER_UNHEARD: { ...failure, text: 'Nothing was heard of {agents}, so its writes were not audited' },
   PAUSED: {
     severity: 'warning',
     effect: 'doubtful',
@@ -80,11 +64,6 @@ export const DIAGNOSTICS = {
     text: 'No {ops} succeeded on {agents} for {seconds} s, from second {from} ({time} UTC){rest}',
   },
   MORE_PAUSES: { severity: 'warning', text: 'summary.json lists {count:shorter pause} too' },
-  STALE_READS: {
-    severity: 'warning',
-    isExact: true,
-    text: '{count:read} returned old data, up to {seconds} s after the reader had heard of a newer version',
-  },
 
   NOT_STEADY: {
     severity: 'warning',

@@ -8,9 +8,12 @@ import type { StageResult } from '../../io/mod.ts'
 import type { StageDiagnostic, Unit } from './answer-schema.ts'
 import type { Rule } from './rules.ts'
 import type { CommonStage, Figures } from './stage-schema.ts'
+import type { Table } from './table.ts'
 
 export type { StageDiagnostic } from './answer-schema.ts'
+export { tenths } from './pause-fields.ts'
 export { diagnoserOf, failure, type Rule } from './rules.ts'
+export type { Column, Row, Table } from './table.ts'
 
 /** The values of a kind's `fields`. */
 export type ValuesIn<Fields extends z.ZodRawShape> = z.infer<z.ZodObject<Fields>>
@@ -60,6 +63,8 @@ export interface Findings<Own = object> {
   answer?(iterations: readonly StageWith<Own>[]): string
   /** Long texts in an agent's result. Each is saved in the agent's folder as `STAGE_<ending>`, and then dropped from memory. */
   readonly files?: readonly { readonly field: keyof StageResult; readonly ending: string }[]
+  /** A table that reports show before the general ones, from all iterations of the run. Without rows it is left out. */
+  table?(iterations: readonly StageWith<Own>[]): Table
   /** Results list its metrics and diagnostics after those about pauses. Default: before them. */
   readonly isAfterPauses?: true
   /** Some agents got more work than others, so a lower rate doesn't mean a slow agent. */

@@ -3,7 +3,7 @@
 import { FINDINGS, KIND_METRICS } from '../kinds/findings.ts'
 import { sum } from '../shared/numbers.ts'
 import type { Reading } from './answer-schema.ts'
-import { type Measured, type MetricOf, whole } from './findings.ts'
+import type { Measured, MetricOf } from './findings.ts'
 import type { Figures } from './stage-schema.ts'
 import type { StageSummary } from './summary-schema.ts'
 
@@ -68,22 +68,6 @@ const PAUSE_METRICS = {
       )
       return watchesPauses && !mayHide && !own.some(({ isOpen }) => isOpen) ? longest : null
     },
-  },
-  stale: {
-    title: 'stale data',
-    description: 'longest time for which a read returned old data after its reader had heard of a newer version',
-    unit: 's',
-    better: 'lower',
-    takesWorst: true,
-    ofStage: whole(({ integrity }) => integrity && integrity.staleMsMax / 1000),
-  },
-  lost: {
-    title: 'objects lost or corrupt',
-    description: 'number of objects that the audit of an integrity stage found lost or corrupt',
-    unit: 'count',
-    better: 'lower',
-    takesWorst: true,
-    ofStage: whole(({ integrity }) => (integrity?.unchecked === 0 ? integrity.lost + integrity.corrupt : null)),
   },
 } as const satisfies Readonly<Record<string, Metric>>
 

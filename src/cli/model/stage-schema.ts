@@ -3,7 +3,6 @@
 import { z } from 'zod'
 import { diagnosticSchema, expectationResultSchema, readingSchema } from './answer-schema.ts'
 import { commandFields } from './command-fields.ts'
-import { integrityFields } from './integrity.ts'
 import { pauseFields } from './pause-fields.ts'
 
 const number = z.number()
@@ -182,7 +181,6 @@ export const firstFields = {
     .describe('with `verify`: the reads whose data was compared'),
   ...pauseFields,
   ...commandFields,
-  ...integrityFields,
 }
 
 /** The fields after those of the kinds. */

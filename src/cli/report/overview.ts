@@ -1,20 +1,13 @@
 /** Makes the tables and sentences of a run once, from its summary. The terminal, the page and Markdown show them. Pure. */
 
 import { someOf } from '../../barrier/mod.ts'
-import { type RunSummary, type StageSummary, VERDICTS, verdictWords } from '../model/mod.ts'
+import { FINDINGS, type RunSummary, type StageSummary, VERDICTS, verdictWords } from '../model/mod.ts'
 import { describeStorage } from '../results/mod.ts'
 import { formatMilliseconds, formatPercent, formatSeconds, listed, plural } from '../shared/format.ts'
 import type { Part } from './charts.ts'
 import type { Line, Overview } from './shown.ts'
 import { partsOf, ranOnce, shownAnswer } from './shown-answers.ts'
-import {
-  actionsTable,
-  endpointsTable,
-  expectationsTable,
-  findingsTable,
-  firstByteTable,
-  resultsTable,
-} from './tables.ts'
+import { actionsTable, endpointsTable, expectationsTable, firstByteTable, resultsTable } from './tables.ts'
 import { warningsOf } from './warnings.ts'
 
 /** If less of the data came from the storage, a warning says so. */
@@ -46,7 +39,7 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
     answers: parts.map(shownAnswer),
     stages: resultsTable('Stages', ['stage'], rows),
     tables: [
-      findingsTable(ran),
+      ...FINDINGS.flatMap((kind) => kind.table?.(ran) ?? []),
       expectationsTable(summary.answers),
       actionsTable(ran),
       endpointsTable(chosen),

@@ -269,31 +269,3 @@ export function actionsTable(stages: readonly StageSummary[]): Table {
   ]
   return { title: 'Commands during the load', columns, rows }
 }
-
-/** Objects that an audit found lost, corrupt or stale, with all that a vendor needs to look for them in logs. */
-export function findingsTable(stages: readonly StageSummary[]): Table {
-  const rows = stages.flatMap(({ integrity }) =>
-    (integrity?.examples ?? []).map(
-      ({ kind, object, offset, expected, detail, writer, acknowledgedAt, isTimeExact }): Row => {
-        const texts = [
-          object,
-          `${offset}`,
-          `${expected}`,
-          detail,
-          writer,
-          `${isTimeExact ? '' : 'by '}${acknowledgedAt}`,
-        ]
-        return {
-          cells: [{ text: kind, tone: kind === 'stale' ? 'warning' : 'bad' }, ...texts.map((text) => ({ text }))],
-        }
-      },
-    ),
-  )
-  const columns = [
-    ...textColumns('finding', 'object'),
-    { title: 'offset' },
-    { title: 'expected version' },
-    ...textColumns('found', 'writer', 'acknowledged'),
-  ]
-  return { title: 'Examples from the audit', columns, rows, isExact: true }
-}

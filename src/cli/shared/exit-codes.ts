@@ -9,7 +9,7 @@ export const EXIT_OUT_OF_REACH = 6
 /** The run is good, and an expectation isn't met, or a comparison found a change for the worse. */
 export const EXIT_EXPECTATION_NOT_MET = 7
 
-/** An integrity stage found objects that are lost or corrupt. */
+/** The storage has lost or corrupted data that it had acknowledged. */
 export const EXIT_DATA_LOST = 8
 
 /** What shells report for SIGINT and SIGTERM. */

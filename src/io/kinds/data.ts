@@ -3,15 +3,32 @@
 import { acceleratorsResult, type PacedWork } from './accelerators/data.ts'
 import { type CheckpointWork, checkpointDiagnostics, checkpointResult } from './checkpoint/data.ts'
 import { fioDiagnostics, fioResult } from './fio/data.ts'
+import { type IntegrityWork, integrityDiagnostics, integrityResult } from './integrity/data.ts'
 import { type KvCacheWork, kvCacheDiagnostics, kvCacheResult } from './kv-cache/data.ts'
 
 export type { FioWork } from './fio/data.ts'
+
+/** More types of work, by their `type`. */
+export interface KindWorks {
+  integrity: IntegrityWork
+}
 
 /** Fields of `ExecuteWork` that turn a workload into another kind. */
 export interface KindWork extends CheckpointWork, PacedWork, KvCacheWork {}
 
 /** Fields of `StageResult`. All are optional. The findings in src/cli/kinds/KIND join those of all agents. */
-export const KIND_RESULTS = { ...checkpointResult, ...acceleratorsResult, ...kvCacheResult, ...fioResult }
+export const KIND_RESULTS = {
+  ...checkpointResult,
+  ...acceleratorsResult,
+  ...kvCacheResult,
+  ...fioResult,
+  ...integrityResult,
+}
 
 /** Rows of the table of diagnostics that an agent reports. */
-export const KIND_DIAGNOSTICS = { ...checkpointDiagnostics, ...kvCacheDiagnostics, ...fioDiagnostics }
+export const KIND_DIAGNOSTICS = {
+  ...checkpointDiagnostics,
+  ...kvCacheDiagnostics,
+  ...fioDiagnostics,
+  ...integrityDiagnostics,
+}

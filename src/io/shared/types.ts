@@ -1,7 +1,6 @@
 /** Data of the storage engine: the work of a stage, and its results. */
 
-import type { FioWork, KindWork } from '../kinds/data.ts'
-import type { IntegrityResults, IntegrityWork } from './integrity.ts'
+import type { FioWork, KindWork, KindWorks } from '../kinds/data.ts'
 import type { OpName } from './results/measuring.ts'
 import type { Pause, Waiting } from './results/pauses.ts'
 import type { CommonResults } from './results/result-schema.ts'
@@ -272,7 +271,7 @@ export interface CustomWork {
 }
 
 /** Work by its `type`. A runner with a new type of work can add it from its own file, with `declare module`. */
-export interface Works {
+export interface Works extends KindWorks {
   validation: ValidationWork
   prepare: PrepareWork
   execute: ExecuteWork
@@ -280,7 +279,6 @@ export interface Works {
   cleanup: CleanupWork
   custom: CustomWork
   fio: FioWork
-  integrity: IntegrityWork
 }
 
 export type StageWork = Works[keyof Works]
@@ -307,7 +305,7 @@ export interface StageContext {
   readonly targets?: readonly string[]
 }
 
-export interface StageResult extends CommonResults, IntegrityResults {
+export interface StageResult extends CommonResults {
   /** Missing if the stage doesn't look for pauses. */
   readonly pauses?: readonly Pause[]
   /** The commands of `during` that name this agent. */

@@ -10,7 +10,6 @@ import {
   type StageDiagnostic,
   type StageSummary,
 } from '../../model/mod.ts'
-import { integrityDiagnostics } from './audits.ts'
 import { failureDiagnostic } from './failures.ts'
 import { type AgentStage, figuredAgents, type StageRecord } from './record.ts'
 import { pauseDiagnostics } from './storage-pauses.ts'
@@ -25,7 +24,6 @@ export function diagnosticsOf(stage: StageRecord, facts: Facts): StageDiagnostic
     FINDINGS.flatMap((kind) => (kind.isAfterPauses === isAfterPauses ? (kind.diagnose?.(facts, reports) ?? []) : []))
   const found = ofKinds(undefined)
   found.push(...pauseDiagnostics(facts, figured))
-  found.push(...integrityDiagnostics(facts, figured, decision?.kind !== 'release'))
   found.push(...ofKinds(true))
   if (decision === null) found.push(diagnose('NOT_RELEASED', {}))
   if (stage.unilateral) found.push(diagnose('RELEASED_ALONE', {}))

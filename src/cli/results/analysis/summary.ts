@@ -15,7 +15,6 @@ import {
 import { sum } from '../../shared/numbers.ts'
 import type { ResultsEnd } from '../types.ts'
 import { conclude } from './answers.ts'
-import { auditsOf } from './audits.ts'
 import { byOp, jobsIn, mergeIgnoringBucket, summaryOfOp } from './by-op.ts'
 import { actionsOf, withActions } from './command-results.ts'
 import { deviceShares } from './device-shares.ts'
@@ -131,7 +130,6 @@ function summarizeStage(stage: StageRecord, { start }: PlanRecord): StageSummary
     ...verifiedBy(figured),
     ...pausesOf(figured),
     actions: actionsOf(figured),
-    ...auditsOf(figured),
     ...joinFindings(figured),
     jobs: jobsIn(mergedStats(stage)).map((job) => ({
       name: job.name,

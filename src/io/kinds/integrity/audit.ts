@@ -1,8 +1,8 @@
 /** Reads every object that a ledger names, and says what is lost, corrupt or unchecked. */
 
 import { describeReason } from '../../shared/errors.ts'
-import { type Audited, EXAMPLES_MAX, type Finding, type Ledger } from '../../shared/integrity.ts'
 import type { Access, Place } from './access.ts'
+import { type Audited, EXAMPLES_MAX, type Finding, type Ledger } from './data.ts'
 import { judge, type Wrong } from './judge.ts'
 import { type Acknowledged, recordsOf } from './ledger.ts'
 import { type Clock, findingOf, type Measure, RETRY_MS } from './load.ts'
@@ -12,7 +12,7 @@ export interface AuditOptions {
   readonly ledgers: readonly Ledger[]
   /** All ledgers that are known: their agents may have read damaged objects during the load. */
   readonly readers: readonly Ledger[]
-  /** What, other than a loss, can explain that no object of a writer exists; null if nothing can. */
+  /** Asked if no object of a writer exists. If it names a cause other than a loss, the objects count as unchecked. */
   readonly excuse: (ledger: Ledger) => string | null
   readonly place: Pick<Place, 'uri' | 'isAtomic' | 'lanes'>
   readonly patienceMs: number
@@ -41,14 +41,17 @@ interface Item {
   failure: string
 }
 
-/** An excuse: the writer finds its objects, and none of `readers` has ever found one. */
+/**
+ * Explains why all objects of a writer are missing although none was lost: the agents don't share the storage. That is likely if the
+ * writer finds its objects, and none of `readers` has ever found one. Null otherwise.
+ */
 export function unshared({ writer, seen }: Ledger, readers: readonly Ledger[]): string | null {
   const isUnseen = readers.length > 0 && !readers.some((reader) => reader.seen.includes(writer))
   if (!isUnseen || !seen.includes(writer)) return null
   return `no other agent has ever seen an object of ${writer}: all agents must use the same storage`
 }
 
-/** An excuse. */
+/** Explains why all objects of a writer are missing although none was lost, if a cleanup may have run. */
 export const CLEANED = 'all objects of a writer are gone, and agents that went on without this one may have cleaned up'
 
 /** What a ledger says without an audit. */
@@ -200,49 +203,5 @@ export class Audit {
     // It was damaged in a read of the load.
     const isIt = ({ kind, object: uri }: Finding): boolean => kind === 'corrupt' && uri.endsWith(`/${object.name}`)
     return readers.flatMap(({ examples }) => examples.filter(isIt)).slice(0, 1)
-  }
-}
-
-/** The answer of an integrity stage. */
-export interface Integrity {
-  readonly acknowledged: number
-  readonly unknown: number
-  readonly lost: number
-  readonly corrupt: number
-  readonly stale: number
-  readonly staleMsMax: number
-  readonly unchecked: number
-  /** Why objects are unchecked; empty if none are. */
-  readonly reason: string
-  readonly examples: Finding[]
-  /** Writers that didn't finish: only their writes up to `until` (Unix time, ms) were checked. 0: nothing was heard of them. */
-  readonly unfinished: { readonly writer: string; readonly until: number }[]
-}
-
-/** Adds up what all auditors found. The objects of a writer whose auditor is missing are unchecked. */
-export function integrityOf(audited: readonly Audited[]): Integrity {
-  const writers = [...Map.groupBy(audited, ({ writer }) => writer).values()].flatMap((views) => {
-    const [best] = views.toSorted(
-      (a, b) => Number('found' in b) - Number('found' in a) || b.acknowledged - a.acknowledged,
-    )
-    if (best === undefined) return []
-    const reason = `no agent completed the audit of ${best.writer}`
-    return { found: { lost: 0, corrupt: 0, unchecked: best.objects, reason, examples: [] }, ...best }
-  })
-  const sum = (of: (writer: (typeof writers)[number]) => number): number =>
-    writers.reduce((all, one) => all + of(one), 0)
-  const examples = writers.flatMap(({ found }) => found.examples)
-  const serious = examples.filter(({ kind }) => kind !== 'stale')
-  return {
-    acknowledged: sum(({ acknowledged }) => acknowledged),
-    unknown: sum(({ unknown }) => unknown),
-    lost: sum(({ found }) => found.lost),
-    corrupt: sum(({ found }) => found.corrupt),
-    stale: sum(({ stale }) => stale),
-    staleMsMax: Math.round(Math.max(0, ...writers.map(({ staleMsMax }) => staleMsMax))),
-    unchecked: sum(({ found }) => found.unchecked),
-    reason: writers.find(({ found }) => found.unchecked > 0)?.found.reason ?? '',
-    examples: (serious.length > 0 ? serious : examples).slice(0, EXAMPLES_MAX),
-    unfinished: writers.flatMap(({ writer, heardUntil }) => (heardUntil === null ? [] : { writer, until: heardUntil })),
   }
 }

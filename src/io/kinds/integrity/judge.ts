@@ -1,6 +1,6 @@
 /** The rules that judge one read. If an honest store can explain what was read, it is right. Pure. */
 
-import { SECTOR_BYTES } from '../../shared/integrity.ts'
+import { SECTOR_BYTES } from './data.ts'
 import { claimedVersion, contentsOf, type Identity, labelOf } from './sectors.ts'
 
 /** What the reader knew before the read began. */

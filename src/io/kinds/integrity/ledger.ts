@@ -1,6 +1,6 @@
 /** What one lane of a writer has had acknowledged: a counter and a few exceptions. Pure. */
 
-import type { LaneLedger, Ledger } from '../../shared/integrity.ts'
+import type { LaneLedger, Ledger } from './data.ts'
 
 /** An object, and its last acknowledged write. */
 export interface Acknowledged {
@@ -33,7 +33,7 @@ export class LaneRecord {
   #steps: number
   readonly #replaced: Map<number, readonly [generation: number, firstVersion: number]>
   readonly #aside: Map<number, readonly [version: number, at: number]>
-  readonly #retired: LaneLedger['retired']
+  readonly #retired: LaneLedger['retired'][number][]
   /** When the latest step of each slot was completed. */
   readonly #times = new Map<number, number>()
   /** No step was completed after this time. */

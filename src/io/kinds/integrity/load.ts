@@ -1,5 +1,7 @@
 /** The load of an integrity stage on one agent: lanes that overwrite its objects, and lanes that read those of all agents. */
 
+import { hashText, Random } from '../../shared/random.ts'
+import type { Access, Place } from './access.ts'
 import {
   DAMAGED_MAX,
   EXAMPLES_MAX,
@@ -8,9 +10,7 @@ import {
   type IntegrityWork,
   type Ledger,
   TIMES_MAX,
-} from '../../shared/integrity.ts'
-import { hashText, Random } from '../../shared/random.ts'
-import type { Access, Place } from './access.ts'
+} from './data.ts'
 import { judge, type Known, type Wrong } from './judge.ts'
 import { type Acknowledged, HeardTimes, LaneRecord, recordsOf } from './ledger.ts'
 import { contentsOf } from './sectors.ts'

@@ -1,7 +1,7 @@
 /** Writers tell the other agents and the submitter what the storage has acknowledged. */
 
 import type { Topic } from '../../engine/channel.ts'
-import { type Ledger, ledgerSchema } from '../../shared/integrity.ts'
+import { type Ledger, ledgerSchema } from './data.ts'
 
 export const ledgerTopic: Topic<Ledger> = {
   name: 'ledger',

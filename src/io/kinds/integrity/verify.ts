@@ -1,10 +1,10 @@
 /** Repeats the audit of one run of an integrity stage, from its ledgers alone. It only reads. */
 
 import { resolveContainment } from '../../shared/containment.ts'
-import type { IntegrityWork, Ledger } from '../../shared/integrity.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { openPlace } from './access.ts'
-import { Audit, CLEANED, type Integrity, integrityOf, unshared } from './audit.ts'
+import { Audit, CLEANED, unshared } from './audit.ts'
+import type { Audited, IntegrityWork, Ledger } from './data.ts'
 import { folderOf } from './ledger.ts'
 
 export interface VerifyOptions extends Pick<IntegrityWork, 'patienceMs' | 'settleMs' | 'opTimeoutMs' | 'store'> {
@@ -22,7 +22,7 @@ const LANES = 4
 export async function verifyLedgers(
   ledgers: readonly [Ledger, ...Ledger[]],
   { base, mayBeCleaned, endpoint, store, opTimeoutMs: timeoutMs, ...options }: VerifyOptions,
-): Promise<Integrity & { readonly folder: string; readonly isCached: boolean }> {
+): Promise<{ readonly audited: readonly Audited[]; readonly folder: string; readonly isCached: boolean }> {
   const [{ run, size }] = ledgers
   const uri = base + folderOf(run)
   const containment = resolveContainment([base], false)
@@ -44,7 +44,7 @@ export async function verifyLedgers(
       clock: { now, sleep },
       measure: (_op, _name, perform) => perform(),
     })
-    return { ...integrityOf(await audit.run()), folder: uri, isCached: place.isCached() }
+    return { audited: await audit.run(), folder: uri, isCached: place.isCached() }
   } finally {
     place.close()
   }

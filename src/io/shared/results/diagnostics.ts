@@ -61,24 +61,11 @@ export const IO_DIAGNOSTICS = {
   UPLOADS_LEFT: { ...missing, text: 'Unfinished uploads may be left: {reason}' },
   VERSIONS_LEFT: { ...missing, text: 'Old versions may be left: {reason}' },
 
-  WRITING_STOPPED: {
-    ...missing,
-    text: 'Writing stopped early, because {count} objects had failed writes or read wrong. All acknowledged writes are audited',
-  },
-  READS_CACHED: {
-    severity: 'warning',
-    effect: 'doubtful',
-    text: '{uri} has no direct I/O, so reads may have come from the page cache and hidden a loss',
-  },
   PAUSE_UNSURE: {
     severity: 'warning',
     effect: 'doubtful',
     text: 'No operation of one kind succeeded for {seconds} s, but this agent or its usual operations were too slow to tell whether the storage paused',
     advice: 'Repeat the test with less load on the host',
-  },
-  EVIDENCE_KEPT: {
-    severity: 'note',
-    text: 'The cleanup left {count:object} in {folder} untouched, as evidence: lost, corrupt or unchecked',
   },
   SLOW_OPERATIONS: { severity: 'warning', effect: 'doubtful', text: '{operations}' },
   RETRIED: { severity: 'warning', text: '{count} failed attempts were repeated. The latencies include this' },

@@ -4,7 +4,6 @@ import { setImmediate } from 'node:timers/promises'
 import { deflateSync, inflate, inflateSync } from 'node:zlib'
 import { z } from 'zod'
 import { IoError, messageOf } from '../errors.ts'
-import { auditedSchema, ledgerSchema } from '../integrity.ts'
 import { RESULT_JSON_BYTES_MAX, RESULT_TEXT_CHARS_MAX } from '../limits.ts'
 import { BUCKET_LABELS } from '../objects/sizes.ts'
 import { ACTIONS_MAX, actionSchema } from '../timed-command.ts'
@@ -19,8 +18,6 @@ const stageResult = resultSchema.extend({
   limits: resultSchema.shape.limits.exactOptional(),
   pauses: z.array(pauseSchema).max(PAUSES_MAX).exactOptional(),
   actions: z.array(actionSchema).max(ACTIONS_MAX).exactOptional(),
-  ledgers: z.array(ledgerSchema).exactOptional(),
-  audit: z.array(auditedSchema).exactOptional(),
 })
 
 /** The result as text for `decodeResult`. Diagnostics are shortened to what `decodeResult` accepts. */

@@ -5,7 +5,7 @@ import { KIND_RESULTS } from '../../kinds/data.ts'
 import { OUTPUT_BYTES_MAX, PERF_SAMPLES_MAX } from '../limits.ts'
 import { knownValues } from './diagnostics.ts'
 import { isPerfSample, OP_ORDER, type PerfSample } from './measuring.ts'
-import { amount, count, histogram, share, text } from './result-values.ts'
+import { amount, count, type Data, histogram, share, text } from './result-values.ts'
 
 /** Maximum number of warnings and limits in one result, and the length of each of their values. */
 export const WARNINGS_MAX = 64
@@ -151,9 +151,6 @@ export const resultSchema = z.object({
   output: text(OUTPUT_BYTES_MAX),
   exitCode: z.number().int().nullable(),
 })
-
-type Frozen<T> = T extends object ? { readonly [Key in keyof T]: Frozen<T[Key]> } : T
-type Data<Schema extends z.ZodType> = Frozen<z.output<Schema>>
 
 /** Statistics of one op in one size bucket, of one agent or several. Latencies are in nanoseconds. */
 export interface OpStats extends Data<typeof opStats> {}

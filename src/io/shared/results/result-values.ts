@@ -8,3 +8,8 @@ export const text = (max: number): z.ZodString => z.string().max(max)
 export const share = z.number().min(0).max(1)
 /** HDR histogram (V2, compressed, base64) of nanoseconds. */
 export const histogram = text(1_000_000)
+
+type Frozen<T> = T extends object ? { readonly [Key in keyof T]: Frozen<T[Key]> } : T
+
+/** The values of a schema, read-only at every depth. */
+export type Data<Schema extends z.ZodType> = Frozen<z.output<Schema>>

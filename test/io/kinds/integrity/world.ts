@@ -1,10 +1,11 @@
 /** Runs real loads and audits in simulated time, against a store that is unreliable but honest, or that lies. */
 
 import { setImmediate } from 'node:timers/promises'
+import { type IntegritySummary, integrityOf } from '../../../../src/cli/kinds/integrity/findings.ts'
 import type { Access } from '../../../../src/io/kinds/integrity/access.ts'
-import { Audit, type Integrity, integrityOf } from '../../../../src/io/kinds/integrity/audit.ts'
+import { Audit } from '../../../../src/io/kinds/integrity/audit.ts'
+import { type Ledger, ledgerSchema } from '../../../../src/io/kinds/integrity/data.ts'
 import { type Clock, Load, type Measure } from '../../../../src/io/kinds/integrity/load.ts'
-import { type Ledger, ledgerSchema } from '../../../../src/io/shared/integrity.ts'
 import { Random } from '../../../../src/io/shared/random.ts'
 
 const SIZE = 1536
@@ -136,7 +137,7 @@ class Store {
 }
 
 /** Three agents, whose ledgers arrive late, out of order, or not at all. */
-export async function play(scenario: Scenario): Promise<{ integrity: Integrity; liedAbout: string[] }> {
+export async function play(scenario: Scenario): Promise<{ integrity: IntegritySummary; liedAbout: string[] }> {
   const clock = new SimulatedClock()
   const store = new Store(scenario, clock)
   const random = new Random(scenario.seed + 1)
@@ -158,7 +159,7 @@ export async function play(scenario: Scenario): Promise<{ integrity: Integrity; 
     for (const { load } of agents)
       if (random.below(5) > 0) void clock.sleep(random.below(300)).then(() => load.hear(ledger))
   }
-  const run = async (): Promise<Integrity> => {
+  const run = async (): Promise<IntegritySummary> => {
     const stop = new AbortController()
     for (const { load } of agents) void load.run(stop.signal)
     for (let ms = 0; ms < DURATION_MS; ms += 100) {

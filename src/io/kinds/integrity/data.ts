@@ -1,7 +1,8 @@
 /** The work of an integrity stage, what its writers acknowledge, and what its audit finds. */
 
 import { z } from 'zod'
-import type { OnStores } from './store-options.ts'
+import type { Data } from '../../shared/results/result-values.ts'
+import type { OnStores } from '../../shared/store-options.ts'
 
 export const SECTOR_BYTES = 512
 export const INTEGRITY_LANES_MAX = 64
@@ -58,7 +59,7 @@ const findingSchema = z.object({
   acknowledgedAt: time,
   isTimeExact: z.boolean(),
 })
-export type Finding = z.infer<typeof findingSchema>
+export type Finding = Data<typeof findingSchema>
 
 /** A lane writes its slots in turn: step n writes version floor(n / slots) + 1 to slot n % slots. The lists are the exceptions. */
 const laneLedgerSchema = z.object({
@@ -74,7 +75,7 @@ const laneLedgerSchema = z.object({
   /** When the last steps were completed, in ms before the ledger's time; only in the last ledger. */
   ages: z.array(count).max(TIMES_MAX),
 })
-export type LaneLedger = z.infer<typeof laneLedgerSchema>
+export type LaneLedger = Data<typeof laneLedgerSchema>
 
 /** What one writer's storage has acknowledged, and what this agent has seen as a reader. */
 export const ledgerSchema = z.object({
@@ -105,7 +106,7 @@ export const ledgerSchema = z.object({
   damaged: z.array(objectName).max(DAMAGED_MAX),
   examples: z.array(findingSchema).max(EXAMPLES_MAX + 1),
 })
-export type Ledger = z.infer<typeof ledgerSchema>
+export type Ledger = Data<typeof ledgerSchema>
 
 /** What an auditor knows of one writer. */
 export const auditedSchema = z.object({
@@ -130,11 +131,28 @@ export const auditedSchema = z.object({
     })
     .exactOptional(),
 })
-export type Audited = z.infer<typeof auditedSchema>
+export type Audited = Data<typeof auditedSchema>
 
-/** A part of each result. */
-export interface IntegrityResults {
-  /** After the load of an integrity stage: this agent's ledger, and the last ones of writers that fell silent. */
-  readonly ledgers?: readonly Ledger[]
-  readonly audit?: readonly Audited[]
+export const integrityResult = {
+  /** After the load: this agent's ledger, and the last ones of writers that fell silent. */
+  ledgers: z.array(ledgerSchema).exactOptional(),
+  /** After the audit: one entry for each writer. */
+  audit: z.array(auditedSchema).exactOptional(),
 }
+
+export const integrityDiagnostics = {
+  WRITING_STOPPED: {
+    severity: 'warning',
+    effect: 'degraded',
+    text: 'Writing stopped early, because {count} objects had failed writes or read wrong. All acknowledged writes are audited',
+  },
+  READS_CACHED: {
+    severity: 'warning',
+    effect: 'doubtful',
+    text: '{uri} has no direct I/O, so reads may have come from the page cache and hidden a loss',
+  },
+  EVIDENCE_KEPT: {
+    severity: 'note',
+    text: 'The cleanup left {count:object} in {folder} untouched, as evidence: lost, corrupt or unchecked',
+  },
+} as const

@@ -1,0 +1,127 @@
+/** What `paceline verify` does: it repeats the audits of a run from the ledgers in a result folder. It only reads. */
+
+import { IoError, type Ledger, ledgerTopic, type StageWork, type Topic, verifyLedgers } from '../../../io/mod.ts'
+import { PacelineError } from '../../shared/errors.ts'
+import { describeAudit, describeFinding, type IntegritySummary, integrityOf } from './findings.ts'
+
+/** What a result folder says about its run. */
+export interface PastRun {
+  readonly dir: string
+  readonly iterations: readonly {
+    readonly name: string
+    readonly position: number
+    readonly cleans?: boolean | undefined
+    workFor(agent: string): StageWork
+  }[]
+  readonly decisions: readonly {
+    readonly kind: string
+    readonly sequence: number
+    readonly members: readonly string[]
+  }[]
+  /** The messages that the folder has kept from the channel. */
+  statesOf<Message>(topic: Topic<Message>): readonly Message[]
+}
+
+export interface VerifyOptions {
+  /** URI of a copy that takes the place of the plan's target, with a slash at its end. Null: check the original. */
+  readonly target: string | null
+  readonly endpoint: string | null
+  /** How long to wait for storage that doesn't answer. */
+  readonly patienceMs: number
+}
+
+/** One run of an integrity stage, as `--json` prints it. */
+interface VerifiedStage {
+  readonly name: string
+  readonly folder: string
+  readonly integrity: IntegritySummary
+  readonly notes: readonly string[]
+}
+
+const WORDS = { data_lost: 'data was lost', failed: 'not everything could be checked', passed: 'verified' } as const
+
+export interface Verified {
+  readonly verdict: keyof typeof WORDS
+  /** The verdict, for the last line. */
+  readonly words: string
+  readonly stages: readonly VerifiedStage[]
+  /** The same as `stages`, for people. */
+  readonly lines: readonly string[]
+}
+
+/** Throws PacelineError if there is nothing to check, or the storage can't be used at all. */
+export async function verifyRun(run: PastRun, options: VerifyOptions): Promise<Verified> {
+  const { dir, iterations, decisions } = run
+  const loads = [...Map.groupBy(run.statesOf(ledgerTopic), ({ sequence }) => sequence)].sort(([a], [b]) => a - b)
+  if (loads.length === 0) {
+    throw new PacelineError(
+      'NOTHING_TO_VERIFY',
+      `${dir} knows of no acknowledged writes: only integrity stages record them`,
+    )
+  }
+  const begun = 1 + Math.max(0, ...decisions.flatMap(({ kind, sequence }) => (kind === 'abort' ? [] : sequence)))
+  const isOver = decisions.some(({ kind }) => kind === 'abort')
+  const isOriginal = options.target === null
+  const stages: VerifiedStage[] = []
+  for (const [sequence, [first, ...others]] of loads) {
+    const cleanup = iterations.find(({ position, cleans }) => cleans && position > sequence)?.position ?? Number.NaN
+    // Objects that a cleanup has deleted would look lost.
+    if (first === undefined || (isOriginal && cleanup <= begun)) continue
+    const mayBeCleaned = isOriginal && cleanup > begun && !isOver
+    stages.push(await verifyLoad([first, ...others], run, { ...options, mayBeCleaned }))
+  }
+  if (stages.length === 0) {
+    const advice = 'leave the cleanup out of the plan, or name a copy with --target'
+    throw new PacelineError('NOTHING_TO_VERIFY', `The cleanup of this run has deleted its objects: ${advice}`)
+  }
+  const has = (key: 'lost' | 'corrupt' | 'unchecked'): boolean => stages.some(({ integrity }) => integrity[key] > 0)
+  const verdict = has('lost') || has('corrupt') ? 'data_lost' : has('unchecked') ? 'failed' : 'passed'
+  return { verdict, words: WORDS[verdict], stages, lines: stages.flatMap(linesOf) }
+}
+
+/** `mayBeCleaned`: the folder doesn't know whether the cleanup began. */
+async function verifyLoad(
+  ledgers: readonly [Ledger, ...Ledger[]],
+  { dir, iterations, decisions }: PastRun,
+  { target, ...options }: VerifyOptions & { readonly mayBeCleaned: boolean },
+): Promise<VerifiedStage> {
+  const [{ sequence, writer, base }] = ledgers.toSorted((a, b) => a.writer.localeCompare(b.writer)) as [Ledger]
+  const stage = iterations[sequence - 1]
+  const work = stage?.workFor(writer)
+  if (stage === undefined || work?.type !== 'integrity') {
+    throw new PacelineError('RESULTS_DAMAGED', `plan.yaml in ${dir} is not the plan of this run`)
+  }
+  const { settleMs, opTimeoutMs, store } = work
+  const { folder, isCached, audited } = await verifyLedgers(ledgers, {
+    ...options,
+    ...{ settleMs, opTimeoutMs, ...(store === undefined ? {} : { store }) },
+    base: target ?? base,
+    signal: new AbortController().signal,
+  }).catch((error) => {
+    throw error instanceof IoError ? new PacelineError(error.code, error.message, { cause: error }) : error
+  })
+  const began = decisions.find((line) => line.sequence === sequence - 1)?.members ?? []
+  const unheard = began.flatMap((name) =>
+    ledgers.some((one) => one.writer === name) ? [] : { writer: name, until: null },
+  )
+  const found = integrityOf(audited)
+  const integrity = { ...found, unfinished: [...found.unfinished, ...unheard] }
+  const notes = [
+    ...integrity.unfinished.map(({ writer, until }) =>
+      until === null
+        ? `Nothing was heard of ${writer}, so its writes were not checked`
+        : `${writer} did not finish: its writes up to ${until} were checked`,
+    ),
+    ...(integrity.unchecked === 0 ? [] : [`Objects could not be read: ${integrity.reason}`]),
+    ...(isCached ? ['This file system has no direct I/O, so reads may have come from the page cache'] : []),
+  ]
+  return { name: stage.name, folder, integrity, notes }
+}
+
+function linesOf({ name, folder, integrity, notes }: VerifiedStage): string[] {
+  const findings = integrity.examples.map((example) => `${example.kind}: ${describeFinding(example)}`)
+  return [
+    `${name}: ${describeAudit(integrity)}.`,
+    ...[`in ${folder}`, ...notes, ...findings].map((line) => `  ${line}`),
+  ]
+}
