@@ -1,6 +1,5 @@
 /** What the stages of one plan share on an agent, and what a kind of stage must provide to run. */
 
-import { ReplayLogs } from '../kinds/replay/log-cache.ts'
 import { checkLoss, type Loss } from '../shared/containment.ts'
 import { orElse } from '../shared/errors.ts'
 import { type Claim, type Owners, Ownership } from '../shared/objects/ownership.ts'
@@ -47,7 +46,7 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
 /** What one kind keeps from stage to stage. See `PlanRuntime.stateOf`. */
 export interface KindState {
   /** Called by a cleanup stage. Deletes the data whose names only this kind knows. */
-  remove(signal: AbortSignal): Removed | Promise<Removed>
+  remove?(signal: AbortSignal): Removed | Promise<Removed>
   /** Called when the plan is over. */
   close?(): Promise<void>
 }
@@ -73,7 +72,6 @@ export class PlanRuntime {
   readonly closing: AbortSignal
   readonly locks: Locks
   readonly pool = newPool()
-  readonly logs = new ReplayLogs()
   /** Objects that lost, late or failed agents haven't created. */
   readonly gaps = new Gaps()
   /** Number of objects that deletes have removed, by the collections' IDs. */

@@ -2,6 +2,7 @@
 
 import type { Runner } from '../engine/runtime.ts'
 import type { StageWork, Works } from '../shared/types.ts'
+import { checkpoint, isCheckpoint } from './checkpoint/runner.ts'
 import { cleanup } from './cleanup/runner.ts'
 import { custom } from './custom/runner.ts'
 import { workload } from './execute/runner.ts'
@@ -14,6 +15,7 @@ type Runners = { readonly [Type in keyof Works]: Runner<Works[Type]> }
 
 const runners: Runners = { validation, prepare, execute: workload, hybrid: workload, cleanup, custom, fio, integrity }
 
-export function runnerOf({ type }: StageWork): Runner {
-  return runners[type]
+export function runnerOf(work: StageWork): Runner {
+  // Released programs give a checkpoint the type `execute`.
+  return isCheckpoint(work) ? checkpoint : runners[work.type]
 }

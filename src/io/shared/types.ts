@@ -237,6 +237,8 @@ export interface ExecuteWork extends KindWork, OnStores {
   readonly dropsCache?: boolean
   /** The agents read each object once, in an order that differs from stage to stage. */
   readonly isEpoch?: boolean
+  /** The puts of a script are synced before they count as done. The kind that makes the script sets this. Default: no. */
+  readonly syncsScripted?: boolean
   /** Repeat a log instead of choosing from `ops`. Default: null. */
   readonly replay?: ReplaySpec | null
 }

@@ -81,7 +81,7 @@ function rateWarnings(planned: number, ops: number, result: StageResult, isExpla
 export function engineLimits(work: ExecuteWork, result: StageResult): Diagnostic[] {
   const { seconds, stats, measuring } = result
   // These lanes wait on purpose.
-  if (isPaced(work) || work.pace !== undefined || work.checkpoint !== undefined) return []
+  if (isPaced(work) || work.pace !== undefined) return []
   // Operations that never ended aren't counted, so their lanes would look idle.
   if (result.diagnostics?.some(({ code }) => code === 'LANES_ABANDONED')) return []
   const { busyShare, lanes, laneOpsMin } = measuring

@@ -8,9 +8,9 @@ import { diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts
 import { supports } from '../../shared/schemes.ts'
 import type { ExecuteWork, StageContext } from '../../shared/types.ts'
 import { parseUri } from '../../shared/uri.ts'
-import type { Scripted } from '../replay/log-cache.ts'
 import { ReplayRows } from '../replay/log-rows.ts'
 import { ownLog } from '../replay/schedule.ts'
+import type { Scripted } from '../replay/scripts.ts'
 import type { CheckpointSpec } from './data.ts'
 
 interface Part {
@@ -43,7 +43,9 @@ export async function scriptOfCheckpoint(
   for (const { uri, bytes } of own) rows.add(OPS.indexOf(op), uri, bytes, 0)
   const isAlone = op === 'get' && sharers.length === 1
   return {
-    work: { ...work, concurrency: own.length },
+    work: { ...work, concurrency: own.length, syncsScripted: true },
+    everyMs: spec.everyMs,
+    isBurst: true,
     log: await ownLog(rows, folders),
     cached: op === 'get' ? written.flatMap(({ uri }) => (supports(uri, 'pageCache') ? parseUri(uri).path : [])) : [],
     measure: (result, times) => {

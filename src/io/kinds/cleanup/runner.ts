@@ -31,7 +31,9 @@ export const cleanup: Runner<CleanupWork> = {
           if (!options.signal.aborted) return await disarm().then(() => failedNow(error))
         }
         // They come first, so that the lanes find the target empty and can remove it.
-        const removed = await Promise.all([...runtime.states.values()].map((state) => state.remove(options.signal)))
+        const removed = await Promise.all(
+          [...runtime.states.values()].flatMap((state) => state.remove?.(options.signal) ?? []),
+        )
         return removed.reduce(withRemoved, await run(options))
       },
     }

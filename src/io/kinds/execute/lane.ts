@@ -50,7 +50,7 @@ export class ExecuteLane implements Script {
   /** Null if operations are chosen by weight. */
   readonly #replay: ReplayScript | null
   readonly #accelerators: Accelerators | null
-  /** A step or a checkpoint waits for several operations, so a lane takes only one at a time: another lane may be free sooner. */
+  /** A step or a script waits for several operations, so a lane takes only one at a time: another lane may be free sooner. */
   readonly #takesOne: boolean
   readonly #picker: Picker
   #weights = 0

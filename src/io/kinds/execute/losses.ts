@@ -22,6 +22,7 @@ import { Stores } from '../../stores/mod.ts'
 import { openRemote, readSettings } from '../../stores/remote.ts'
 import { encodeName } from '../../system/names.ts'
 import { isWriting } from '../replay/lane.ts'
+import { ReplayLogs } from '../replay/log-cache.ts'
 
 /** Files that are looked for at the same time. */
 const LOOKUPS_AT_ONCE = 64
@@ -77,12 +78,15 @@ async function* lossesOfReplay(
   runtime: PlanRuntime,
   isAhead: boolean,
 ): AsyncGenerator<Loss> {
-  const { containment, logs, harmless } = runtime
+  const { containment, harmless } = runtime
   const key = JSON.stringify(spec)
   if (harmless.has(key)) return
   // If the log can't be read, its stage says so. An earlier stage may also write it yet.
-  const log = await logs.read(spec, containment).catch(() => null)
-  if (log === null || 'requests' in log) return
+  const log = await runtime
+    .stateOf(ReplayLogs)
+    .read(spec, containment)
+    .catch(() => null)
+  if (log === null || 'arrivals' in log) return
   // Other agents may have begun the stage, so by then each looks only for the objects that it changes itself.
   const isOwn = (share: number): boolean => isAhead || share % context.agents.length === context.agentIndex
   const owned = runtime.ownership(context)

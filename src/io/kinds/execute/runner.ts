@@ -1,8 +1,7 @@
-/** Runs workloads: operations that lanes choose, and those of a log, a trace or a checkpoint. */
+/** Runs workloads: operations that lanes choose, and those of a log or a script. */
 
 import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
-import type { Launched, LaunchedJob } from '../../engine/arming/launched.ts'
-import { wantedFolder } from '../../engine/locks.ts'
+import type { Launched } from '../../engine/arming/launched.ts'
 import { headSum, totalsOf } from '../../engine/meters/gauge.ts'
 import { watchDirectReads } from '../../engine/meters/own-caches.ts'
 import { engineLimits, errorShareFault, loadWarnings } from '../../engine/meters/warnings.ts'
@@ -16,7 +15,7 @@ import { CONTROL, HEAD } from '../../lanes/counters/board.ts'
 import type { Listing, ReplayPart } from '../../lanes/jobs.ts'
 import { isOwnOp, laneGroups, urisOf } from '../../lanes/lane-plan.ts'
 import { blockOf, bytesLeftOut, epochLength } from '../../lanes/load/workload-load.ts'
-import { allowReads, checkAllowed } from '../../shared/containment.ts'
+import { allowReads } from '../../shared/containment.ts'
 import { opEffects } from '../../shared/effects.ts'
 import { IoError } from '../../shared/errors.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
@@ -28,10 +27,10 @@ import type { ExecuteWork, RunOptions, StageResult } from '../../shared/types.ts
 import { type Watched, whileAnswering } from '../../system/answering.ts'
 import { announceStart } from '../../system/begin.ts'
 import { now, sleep } from '../../system/clock.ts'
-import { Accelerators, acceleratorMemory } from '../accelerators/pace.ts'
-import { scriptOfCheckpoint } from '../checkpoint/parts.ts'
-import { scriptOfTrace } from '../kv-cache/operations.ts'
-import { partOf, type Scripted, timedPartOf, workOfLog } from '../replay/log-cache.ts'
+import { withAccelerators } from '../accelerators/measure.ts'
+import { acceleratorMemory } from '../accelerators/pace.ts'
+import { ReplayLogs } from '../replay/log-cache.ts'
+import { partOf, type Scripted, timedPartOf, workOfLog } from '../replay/scripts.ts'
 import { claimOfWorkload, lossesOfWorkload } from './losses.ts'
 
 /** After a pause, lanes learn of their start this long before it, ms. */
@@ -39,29 +38,29 @@ const START_AHEAD_MS = 50
 
 export const workload: Runner<ExecuteWork> = {
   ...onLanes,
-  ahead({ replay }, { logs, containment, pool }) {
+  ahead({ replay }, runtime) {
     // Errors are reported when the stage needs the log: an earlier stage may still write it.
-    if (replay != null) logs.read(replay, containment).catch(() => {})
-    return pool.take(1)
+    if (replay != null)
+      runtime
+        .stateOf(ReplayLogs)
+        .read(replay, runtime.containment)
+        .catch(() => {})
+    return runtime.pool.take(1)
   },
   check(work, context) {
     if (work.ops.some(isSpecial)) planSources(work, context, { overwritten: new Set(), gaps: new Gaps() })
   },
   owns: claimOfWorkload,
   losses: lossesOfWorkload,
-  // The names of checkpoints contain the run, so they need no lock.
-  locks: (work) =>
-    work.checkpoint === undefined
-      ? []
-      : work.ops.map(({ uris }) => wantedFolder(work, uris, null, work.checkpoint?.sharers, true)),
-  readsShared: ({ checkpoint, pathSelection, isEpoch, shift, ops }) =>
-    checkpoint === undefined &&
+  readsShared: ({ pathSelection, isEpoch, shift, ops }) =>
     (pathSelection !== 'exclusive' || isEpoch === true || shift !== undefined) &&
     ops.some(({ op }) => op !== 'put' && op !== 'mkdir' && op !== 'rmdir'),
-  arm(work, context, runtime) {
-    const stage = new LaneStage(context, runtime)
-    return stage.arm(() => new Workload(stage, work).setUp())
-  },
+  arm: (work, context, runtime) => armWorkload(work, new LaneStage(context, runtime)),
+}
+
+/** `script`: for a kind that chooses all operations before the start. */
+export function armWorkload(work: ExecuteWork, stage: LaneStage, script?: () => Promise<Scripted>): Promise<Armed> {
+  return stage.arm(async () => new Workload(stage, work).setUp(await script?.()))
 }
 
 class Workload {
@@ -71,7 +70,7 @@ class Workload {
   /** Lanes either choose objects from sources, or replay. */
   #plan: SourcePlan | null = null
   #replay: ReplayPart | null = null
-  #cached: readonly string[] = []
+  #script: Scripted | null = null
   #measure = (result: StageResult): StageResult => result
   #judgeReads: ReturnType<typeof watchDirectReads> = () => null
 
@@ -80,8 +79,9 @@ class Workload {
     this.#work = work
   }
 
-  async setUp(): Promise<Armed['run']> {
-    await this.#readLog()
+  async setUp(script: Scripted | undefined): Promise<Armed['run']> {
+    if (script === undefined) await this.#readLog()
+    else this.#follow(script)
     const [stage, work] = [this.#stage, this.#work]
     const { context, runtime, warnings } = stage
     await stage.connect(work, { createsBuckets: true })
@@ -101,8 +101,9 @@ class Workload {
     // All ops of the workload may be for other agents.
     if (laneGroups(work, context).length === 0) return async (options) => this.#idle(await this.#whenDue(options))
     const job = { ops: plan?.toList ?? [], work, context, containment: stage.containment, remote: stage.remote }
-    if (work.dropsCache === true && (plan !== null || this.#cached.length > 0)) {
-      const files = plan === null ? this.#cached : preparedToRead(work, plan)
+    const cached = this.#script?.cached ?? []
+    if (work.dropsCache === true && (plan !== null || cached.length > 0)) {
+      const files = plan === null ? cached : preparedToRead(work, plan)
       const warning = await dropForWorkload(files, job, runtime.closing)
       if (warning !== null) warnings.push(warning)
     }
@@ -126,15 +127,9 @@ class Workload {
   async #readLog(): Promise<void> {
     const [stage, work] = [this.#stage, this.#work]
     const { context, runtime } = stage
-    if (work.checkpoint !== undefined) {
-      return this.#follow(await scriptOfCheckpoint(work, work.checkpoint, context, runtime.gaps))
-    }
     if (work.replay == null) return
-    const log = await runtime.logs.read(work.replay, stage.containment)
-    if ('requests' in log) {
-      for (const uri of work.kvCache?.folders ?? []) checkAllowed(uri, stage.containment)
-      return this.#follow(await scriptOfTrace(work, log, context))
-    }
+    const log = await runtime.stateOf(ReplayLogs).read(work.replay, stage.containment)
+    if ('arrivals' in log) return this.#follow(await log.script(work, stage))
     this.#replay = partOf(log, context.agentIndex, context.agents.length)
     this.#work = workOfLog(work, log, context.agents.length)
     stage.warnings.push(...log.warnings)
@@ -142,19 +137,20 @@ class Workload {
     if (!changes) stage.containment = allowReads(stage.containment, log.names.bases)
   }
 
-  #follow({ work, log, cached, measure }: Scripted): void {
+  #follow(script: Scripted): void {
+    const { work, log, measure } = script
     const { part, times } = timedPartOf(log)
     this.#work = work
     this.#replay = part
-    this.#cached = cached
+    this.#script = script
     this.#measure = (result) => measure(result, times)
     this.#stage.warnings.push(...log.warnings)
   }
 
-  /** A checkpoint may have to wait for its time. The previous start was the same on all agents, so this one is too. */
+  /** A script may have to wait for its time. The previous start was the same on all agents, so this one is too. */
   async #whenDue(options: RunOptions): Promise<RunOptions> {
     const { runtime } = this.#stage
-    const everyMs = this.#work.checkpoint?.everyMs ?? 0
+    const everyMs = this.#script?.everyMs ?? 0
     const startAt = everyMs === 0 ? options.startAt : Math.max(options.startAt, runtime.lastStart + everyMs)
     runtime.lastStart = startAt
     if (startAt > options.startAt) await sleep(startAt - START_AHEAD_MS - now(), options.signal)
@@ -195,7 +191,8 @@ class Workload {
     if (tooMany !== null) result = failResult(result, new IoError('TOO_MANY_ERRORS', tooMany))
     result = await withAccelerators(this.#measure(result), work, job, options.signal)
     this.#remember(new Int32Array(job.cursors), result.status === 'ok')
-    return withDiagnostics(result, [...engineLimits(work, result), this.#judgeReads(result)])
+    const limits = this.#script?.isBurst ? [] : engineLimits(work, result)
+    return withDiagnostics(result, [...limits, this.#judgeReads(result)])
   }
 
   /** Stores what later stages must know. `cursors`: how many objects each op has taken. */
@@ -238,22 +235,6 @@ function progressOf(work: ExecuteWork, { job, boards, control }: Launched): (sec
     const byOps = opsMax === null ? 0 : Atomics.load(control, CONTROL.TAKEN) / opsMax
     return durationMs === null && opsMax === null ? null : Math.min(1, Math.max(byTime, byOps))
   }
-}
-
-/** Adds how busy the accelerators were. An epoch ends when they have computed their last step. */
-async function withAccelerators(
-  result: StageResult,
-  work: ExecuteWork,
-  job: LaunchedJob,
-  signal: AbortSignal,
-): Promise<StageResult> {
-  if (job.accelerators === null || work.pace === undefined || result.status === 'failed') return result
-  const [startAt = 0] = new Float64Array(job.clock)
-  const { busy, endedAt } = new Accelerators(job.accelerators, work.pace, work).finish(result.endedAt - startAt)
-  const accelerators = { count: work.pace.accelerators, busy, needed: work.pace.needed }
-  if (work.durationMs !== null) return { ...result, accelerators }
-  await sleep(startAt + endedAt - now(), signal).catch(() => {})
-  return { ...result, accelerators, endedAt: startAt + endedAt, seconds: endedAt / 1000 }
 }
 
 function watchedListing({ ops, work }: ListJob, signal: AbortSignal): Watched {

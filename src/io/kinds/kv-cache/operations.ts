@@ -6,15 +6,16 @@
 import { inTurns } from '../../engine/objects/listing.ts'
 import { checkSpaceIn } from '../../engine/tasks/space.ts'
 import { OPS } from '../../lanes/counters/board.ts'
+import { checkAllowed } from '../../shared/containment.ts'
 import { IoError } from '../../shared/errors.ts'
 import { laneTag } from '../../shared/objects/collections.ts'
 import { countsOf, encodeHistogram } from '../../shared/results/histogram.ts'
 import type { ExecuteWork, StageContext } from '../../shared/types.ts'
-import { type Scripted, type Times, workOfLog } from '../replay/log-cache.ts'
 import { ReplayRows } from '../replay/log-rows.ts'
 import { ownLog } from '../replay/schedule.ts'
+import { type Scripted, type Times, type TraceFormat, workOfLog } from '../replay/scripts.ts'
 import type { KvCacheSpec } from './data.ts'
-import type { KvRequest, KvTrace } from './trace.ts'
+import { isKvTrace, type KvRequest, type KvTrace, readKvTrace } from './trace.ts'
 
 const GET = OPS.indexOf('get')
 const PUT = OPS.indexOf('put')
@@ -29,6 +30,21 @@ const COMMON_USES = 100
 interface Prefix {
   readonly at: number
   readonly gets: readonly number[]
+}
+
+export const kvCacheTraces: TraceFormat = {
+  matches: isKvTrace,
+  async read(file) {
+    const trace = await readKvTrace(file)
+    const arrivals = Float64Array.from(trace.requests, ({ at }) => at)
+    return {
+      arrivals,
+      script(work, { context, containment }) {
+        for (const uri of work.kvCache?.folders ?? []) checkAllowed(uri, containment)
+        return scriptOfTrace(work, trace, context)
+      },
+    }
+  },
 }
 
 /** Throws IoError if the blocks have no place, or don't fit there. */

@@ -154,7 +154,7 @@ class ReplayAction implements LaneAction {
     op.range = 0
     op.verifies = false
     op.partBytes = null
-    op.syncs = this.#work.checkpoint !== undefined
+    op.syncs = this.#work.syncsScripted === true
     if (this.name === 'get' && script.isScripted && script.bytesOf(op) >= op.size) {
       op.ref.size = script.bytesOf(op)
       op.verifies = this.#work.verify
