@@ -108,12 +108,12 @@ export interface StageDraft<Work extends StageWork = StageWork> {
   readonly validates?: boolean
 }
 
-/** Most stages have one part. A checkpoint has a writing and a reading one, and a fio job has one for each group. */
+/** Most stages have one part. A stage that measures several things, such as writing and then reading, has one for each. */
 export interface Part<Work extends StageWork = StageWork> {
   /** Default: the stage's name. */
   readonly name?: string
-  /** How often the part itself runs in a row, and what each time is called. */
-  readonly times?: { readonly word: 'epoch' | 'checkpoint'; readonly count: number }
+  /** How often the part itself runs in a row, and what each time is called. `isImplied`: names leave the word out, as in "save-1". */
+  readonly times?: { readonly word: string; readonly count: number; readonly isImplied?: true }
   /** An iteration that isn't measured comes before each measured one. Its name ends with this text. */
   readonly setup?: string
   /** The operations whose expectations it is judged by. Default: all. None: it only prepares a later part. */

@@ -8,8 +8,8 @@ import { fio } from './fio/stage.ts'
 import { hybrid } from './hybrid/stage.ts'
 import { integrity } from './integrity/stage.ts'
 import type { StageKind } from './kind.ts'
+import { replayWithTraces as replay } from './kv-cache/stage.ts'
 import { prepare } from './prepare/stage.ts'
-import { replay } from './replay/stage.ts'
 import { validation } from './validation/stage.ts'
 
 const table = { validation, prepare, execute, hybrid, cleanup, custom, fio, replay, checkpoint, integrity }

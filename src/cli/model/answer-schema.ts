@@ -36,7 +36,7 @@ export const expectationResultSchema = z.object({ text, value: text, isMet: z.bo
 const pointSchema = z.object({
   part: text,
   steps: stepsSchema,
-  /** What one of its iterations is called: run, round, epoch or checkpoint. Null if there is only one. */
+  /** What one of its iterations is called: run, round, or a word of its kind, such as epoch. Null if there is only one. */
   repeat: text.nullable(),
   /** Iterations that ran. */
   sequences: z.array(number),

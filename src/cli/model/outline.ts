@@ -23,10 +23,10 @@ const iterationSchema = z.object({
   name: text,
   optional: z.boolean(),
   policy: z.enum(['all_or_nothing', 'majority', 'best_effort']),
-  /** The name of the stage, or of its part: the reads of a checkpoint, a group of a fio job. */
+  /** The name of the stage, or of its part if it measures several things. */
   part: text,
   steps: stepsSchema,
-  /** Which one it is of several with the same settings. `word`: run, round, epoch or checkpoint. */
+  /** Which one it is of several with the same settings. `word`: run, round, or a word of its kind, such as epoch. */
   repeat: z.object({ word: text, number }).nullable(),
   /** `setup` isn't measured. `measured` is shown and compared, but isn't part of the answer: rounds before runs. */
   role: z.enum(['setup', 'measured', 'answer']),

@@ -46,7 +46,7 @@ export const summarySchema = z.object({
   unilateral: z.boolean().describe('this peer continued alone, without a quorum'),
   agents: names.describe('agents that began the run'),
   answers: z.array(answerSchema).default([]).describe('the answer of each measured stage of the plan'),
-  stages: z.array(stageSchema).describe('results by iteration: each step, run, round, epoch or checkpoint of a stage'),
+  stages: z.array(stageSchema).describe('results by iteration: each step, run, round, epoch or other pass of a stage'),
   notReached: names.default([]).describe('stages that never started'),
   leaders: z
     .array(z.object({ fromSequence: number, term: number, name: text }))

@@ -16,7 +16,7 @@ import { chartOf, type Part } from './charts.ts'
 import type { Figure, Line, ShownAnswer, Table } from './shown.ts'
 import { isInTables, isNothing, isUsual, type Measurement, resultsTable } from './tables.ts'
 
-/** A stage has several parts if it measures several things: saving and reading a checkpoint, the groups of a fio job. */
+/** A stage has several parts if it measures several things, such as writing and then reading. */
 export function partsOf({ answers, stages, outline }: RunSummary): Part[] {
   const bySequence = new Map(stages.map((stage) => [stage.sequence, stage]))
   const planned = new Map(

@@ -29,7 +29,7 @@ export interface ChartPoint {
   readonly isStrong: boolean
 }
 
-/** A value with its meaning: "2.06 s", "time per checkpoint". */
+/** A value with its meaning: "2.06 s", "longest pause". */
 export interface Figure {
   readonly value: string
   readonly label: string

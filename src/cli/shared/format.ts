@@ -34,7 +34,7 @@ export function formatBytes(bytes: number): string {
   return `${unit === 0 ? String(Math.round(value)) : threeDigits(value)} ${units[unit]}`
 }
 
-/** "104.70 GiB", as sizes of checkpoints are published. */
+/** "104.70 GiB", as the sizes of models are published. */
 export function formatGibibytes(bytes: number): string {
   return bytes < 2 ** 30 ? formatBytes(bytes) : `${(bytes / 2 ** 30).toFixed(2)} GiB`
 }

@@ -57,7 +57,7 @@ export const checkpoint = stageKind({
       const stagesAgo = isWrite ? null : written.count
       return {
         name: isWrite ? name : `${name}-read`,
-        times: { word: 'checkpoint', count: written.count },
+        times: { word: 'checkpoint', count: written.count, isImplied: true },
         judged: [op.op.op],
         isUneven: true,
         dropsCache: !isWrite,

@@ -174,8 +174,7 @@ export function* iterationsOf(stage: string, parts: readonly Part[], repeats: Re
         const part = of.name ?? stage
         for (const repeat of of.times === undefined ? [pass.repeat] : numbered(of.times.word, of.times.count)) {
           const values = steps.toReversed().map(({ value }) => valueName(value))
-          // "save-1" says enough for a checkpoint.
-          const suffix = repeat === null ? [] : [...(repeat.word === 'checkpoint' ? [] : [repeat.word]), repeat.number]
+          const suffix = repeat === null ? [] : [...(of.times?.isImplied ? [] : [repeat.word]), repeat.number]
           const name = [part, ...values, ...suffix].join('-')
           const ms = repeat?.word === 'round' ? repeats.rounds?.ms : of.time?.durationMs
           const durationMs = of.time === undefined ? null : (ms ?? null)

@@ -21,7 +21,7 @@ export function judgeExpectations<P extends Point>(
     const lacking = whole.length === chosen.length ? whole.slice(-1) : []
     for (const point of concerned.length > 0 ? concerned : lacking) {
       const result = judge(expectation, point)
-      // Saving and reading a checkpoint have the same metrics, so each result names its part.
+      // Several parts may have the same metrics, so each result names its part.
       if (concerned.length > 1) result.value += ` in ${point.part}`
       judged.set(point, [...(judged.get(point) ?? []), result])
     }

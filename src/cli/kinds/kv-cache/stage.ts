@@ -1,0 +1,63 @@
+/** Extends replay stages to traces of KV caches. Only the agents can look into a log, so each replay is ready for a trace. */
+
+import type { ExecuteWork } from '../../../io/mod.ts'
+import { count, size } from '../../language/schema-values.ts'
+import { asFolder } from '../../language/storage.ts'
+import { type Effects, type Part, type StageWorks, stageKind } from '../kind.ts'
+import { replay } from '../replay/stage.ts'
+import { isStored, opIn, placesText, urisOf } from '../work.ts'
+
+const cacheBlocksMax = 1_000_000_000
+
+const { expect, ...replayKeys } = replay.keys
+
+export const replayWithTraces = stageKind({
+  ...replay,
+  keys: {
+    ...replayKeys,
+    log: replayKeys.log.describe(
+      'A log of Paceline, sai3-bench or warp, a result folder with the logs of all agents, or a trace of a KV cache. The same path on every host.',
+    ),
+    cache_blocks: count(0, cacheBlocksMax)
+      .optional()
+      .describe(
+        'For traces of KV caches: blocks that stay in memory. Other hits are read from the storage; see ai.md.',
+      ),
+    block_size: size(1).prefault('64KiB').describe('For traces of KV caches without sizes: the size of a block.'),
+    expect,
+  },
+  // The plan owns the blocks of a trace.
+  keepsWrites: ({ kvCache }) => kvCache == null,
+  read(written, at) {
+    const { log, target = null, block_size: blockBytes, cache_blocks: memoryBlocks = null } = written
+    const isTrace = memoryBlocks !== null || at.source.has([...at.keys, 'block_size']) || isNamedLikeTrace(log)
+    // Blocks go below the stage's target, or else below the plan's, which replays of other logs don't touch.
+    const mayPut = target === null && !isTrace ? [] : [opIn(`${asFolder(target ?? '')}kv-cache/`, 'put', 0)]
+    const { metrics, parts } = replay.read(written, at)
+    const withBlocks = (part: Part<ExecuteWork>): Part<ExecuteWork> => ({
+      ...part,
+      work: (on) => ({ ...part.work(on), kvCache: { folders: urisOf(mayPut, on.place), blockBytes, memoryBlocks } }),
+    })
+    return { metrics: ['prefix_load', ...metrics], parts: parts.map(withBlocks), mayPut }
+  },
+  needs: (work, place) => ({
+    ...replay.needs?.(work, place),
+    ...(work.replay?.target == null ? { folders: work.kvCache?.folders ?? [] } : {}),
+  }),
+  effects: effectsOf,
+})
+
+export function isNamedLikeTrace(log: string): boolean {
+  return /\.(jsonl?|csv)(\.(gz|zst))?$/i.test(log)
+}
+
+function effectsOf(stage: StageWorks<ExecuteWork>): Effects {
+  const effects = replay.effects(stage)
+  const works = stage.iterations.flat().map(({ work }) => work)
+  const { log = '', target = null } = works[0]?.replay ?? {}
+  const blocks = works.flatMap(({ kvCache }) => kvCache?.folders ?? []).filter(isStored)
+  if (effects.sentences === undefined || blocks.length === 0) return effects
+  if (target !== null && !isNamedLikeTrace(log)) return effects
+  const asTrace = `A trace of a KV cache only writes new blocks, to ${placesText(blocks)}.`
+  return { sentences: [[...effects.sentences, asTrace].join(' ')] }
+}
