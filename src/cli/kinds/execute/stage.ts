@@ -1,11 +1,18 @@
-/** Execute stages run a workload for a given time or in epochs, also at the pace of accelerators that train a model. */
+/** Execute stages run a workload for a given time or in epochs. */
 
-import { z } from 'zod'
 import type { ExecuteWork } from '../../../io/mod.ts'
-import { count, duration, percentage } from '../../language/schema-values.ts'
+import { count } from '../../language/schema-values.ts'
 import type { OpTemplate } from '../../language/storage.ts'
-import { formatNanoseconds, plural } from '../../shared/format.ts'
-import { acceleratorsMax, length, uncounted, untilSteady } from '../keys.ts'
+import {
+  defaultLanes,
+  describePace,
+  paceFault,
+  paceKeys,
+  paceMetrics,
+  paceOf,
+  paceSettings,
+} from '../accelerators/stage.ts'
+import { length, uncounted, untilSteady } from '../keys.ts'
 import { type Part, type Reading, type Scene, stageKind, type Written } from '../kind.ts'
 import { placeOfStage } from '../work.ts'
 import {
@@ -18,29 +25,11 @@ import {
   workloadSettings,
 } from './workload.ts'
 
-/** Lanes of a training whose plan names none. */
-const lanesPerAccelerator = 4
-const lanesMin = 16
-
 const keys = {
   duration: length.optional().describe('How long to measure. Default: that of the plan.'),
   ...workloadKeys,
   ...untilSteady,
-  pace: z
-    .strictObject({
-      batch: count(1, 1_000_000).describe('Samples in one batch. Each get is a sample.'),
-      compute: duration({ min: 0.001 }).describe('How long an accelerator computes on one batch.'),
-      accelerators: count(1, acceleratorsMax).prefault(1).describe('Accelerators per agent.'),
-      prefetch: count(1, 10_000)
-        .optional()
-        .describe('Batches that each accelerator reads ahead. Default: enough for all lanes, and at least 2.'),
-      needed: percentage()
-        .refine((share) => share <= 1, 'must be at most 100%')
-        .prefault('90%')
-        .describe('How busy the accelerators must be.'),
-    })
-    .optional()
-    .describe('Read at the pace of accelerators that train a model; see ai.md.'),
+  ...paceKeys,
   epochs: count(1, 100)
     .optional()
     .describe('Instead of a duration: go through all objects or blocks this many times, each time up to a barrier.'),
@@ -54,7 +43,7 @@ export const execute = stageKind({
   keys,
   completion: 'duration',
   ends: 'after its duration; to end after a number of operations, use type: hybrid with expected_tasks',
-  varies: [...workloadSettings, 'accelerators'],
+  varies: [...workloadSettings, ...paceSettings],
   read(written, at) {
     const { pace, epochs } = written
     const ops = readOps(written, at)
@@ -67,43 +56,29 @@ export const execute = stageKind({
       durationMs: written.duration ?? at.plan.durationMs,
       warmupMs: written.warmup_period ?? at.plan.warmupMs,
     }
+    const loadIn = (on: Scene): ExecuteWork => {
+      if (pace === undefined) return loadOf(on, written, ops)
+      const own = paceOf(pace, on)
+      return { ...loadOf(on, written, ops, hasLanes ? undefined : defaultLanes(own)), pace: own }
+    }
     const part: Part<ExecuteWork> = {
       ...(epochs === undefined ? { time } : { times: { word: 'epoch', count: epochs }, isUneven: true }),
       dropsCache: written.cache === 'drop',
       work: (on) => ({
-        ...(pace === undefined ? loadOf(on, written, ops) : pacedLoad(on, written, ops, pace, hasLanes)),
+        ...loadIn(on),
         ...(epochs === undefined ? {} : { isEpoch: true, warmupMs: 0 }),
       }),
     }
-    const training = at.varied.includes('accelerators') ? (['accelerators', 'busy'] as const) : (['busy'] as const)
     return {
-      metrics: [...(pace === undefined ? [] : training), 'ops', 'throughput', 'p99'],
+      metrics: [...(pace === undefined ? [] : paceMetrics(at)), 'ops', 'throughput', 'p99'],
       parts: [part],
       ops: opsOfAllSteps(written, ops),
     }
   },
-  describe(work, shares) {
-    if (work.pace === undefined) return describeLoad(work, shares)
-    const { accelerators, batch, computeMs } = work.pace
-    const each = `${plural(accelerators, 'accelerator')} and ${plural(work.concurrency, 'lane')} per agent`
-    return `batches of ${plural(batch, 'get')}, ${formatNanoseconds(computeMs * 1e6)} of computing each, ${each}`
-  },
+  describe: (work, shares) =>
+    work.pace === undefined ? describeLoad(work, shares) : describePace(work.pace, work.concurrency),
   effects: loadEffects,
 })
-
-/** `hasLanes`: the plan has a `concurrency`. */
-function pacedLoad(
-  on: Scene,
-  written: WrittenExecute,
-  ops: readonly OpTemplate[],
-  { batch, compute, prefetch, needed, accelerators: usual }: NonNullable<WrittenExecute['pace']>,
-  hasLanes: boolean,
-): ExecuteWork {
-  const accelerators = Number(on.steps.accelerators ?? usual)
-  const lanes = hasLanes ? undefined : Math.max(lanesMin, lanesPerAccelerator * accelerators)
-  const pace = { accelerators, batch, computeMs: compute, prefetch: prefetch ?? null, needed }
-  return { ...loadOf(on, written, ops, lanes), pace }
-}
 
 /** Why a training or an epoch can't run this workload; null if it can. */
 function trainingFault(
@@ -115,11 +90,8 @@ function trainingFault(
   const hasRate =
     at.varied.includes('io_rate') ||
     (io_rate === undefined ? at.plan.settings.rate.opsPerSecond : io_rate.iops) !== null
-  if (pace !== undefined && (hasRate || ops.some(({ op }) => op.rate !== undefined))) {
-    return "pace can't be combined with io_rate"
-  }
-  if (pace !== undefined && ops.some(({ op }) => op.op !== 'get')) return 'with pace, the workload can only have gets'
-  if (epochs === undefined) return null
+  const fault = pace === undefined ? null : paceFault(ops, hasRate)
+  if (fault !== null || epochs === undefined) return fault
   const endless = ops.find(({ op }) => /^(put|mkdir|list|versions)$/.test(op.op))?.op.op
   if (endless !== undefined) {
     return `an epoch goes through existing objects, so it can't have ${endless}. Use type: hybrid with expected_tasks`

@@ -1,0 +1,68 @@
+/** The key `pace` of execute stages: gets at the pace of accelerators that train a model. */
+
+import { z } from 'zod'
+import type { PaceSpec } from '../../../io/mod.ts'
+import { count, duration, percentage } from '../../language/schema-values.ts'
+import type { OpTemplate } from '../../language/storage.ts'
+import type { MetricName } from '../../model/mod.ts'
+import { formatNanoseconds, plural } from '../../shared/format.ts'
+import { acceleratorsMax } from '../keys.ts'
+import type { Reading, Scene, Written } from '../kind.ts'
+
+/** Lanes of a training whose plan names none. */
+const lanesPerAccelerator = 4
+const lanesMin = 16
+
+export const paceKeys = {
+  pace: z
+    .strictObject({
+      batch: count(1, 1_000_000).describe('Samples in one batch. Each get is a sample.'),
+      compute: duration({ min: 0.001 }).describe('How long an accelerator computes on one batch.'),
+      accelerators: count(1, acceleratorsMax).prefault(1).describe('Accelerators per agent.'),
+      prefetch: count(1, 10_000)
+        .optional()
+        .describe('Batches that each accelerator reads ahead. Default: enough for all lanes, and at least 2.'),
+      needed: percentage()
+        .refine((share) => share <= 1, 'must be at most 100%')
+        .prefault('90%')
+        .describe('How busy the accelerators must be.'),
+    })
+    .optional()
+    .describe('Read at the pace of accelerators that train a model; see ai.md.'),
+}
+
+/** What `steps` may change in a stage with a pace. */
+export const paceSettings = ['accelerators']
+
+type WrittenPace = NonNullable<Written<typeof paceKeys>['pace']>
+
+/** The pace of one agent in one iteration. */
+export function paceOf({ batch, compute, prefetch, needed, accelerators }: WrittenPace, { steps }: Scene): PaceSpec {
+  return {
+    accelerators: Number(steps.accelerators ?? accelerators),
+    batch,
+    computeMs: compute,
+    prefetch: prefetch ?? null,
+    needed,
+  }
+}
+
+export function defaultLanes({ accelerators }: PaceSpec): number {
+  return Math.max(lanesMin, lanesPerAccelerator * accelerators)
+}
+
+/** The headline first. */
+export function paceMetrics({ varied }: Reading): MetricName[] {
+  return varied.includes('accelerators') ? ['accelerators', 'busy'] : ['busy']
+}
+
+/** Why this workload can't have a pace; null if it can. `hasRate`: the stage or the plan has an `io_rate`. */
+export function paceFault(ops: readonly OpTemplate[], hasRate: boolean): string | null {
+  if (hasRate || ops.some(({ op }) => op.rate !== undefined)) return "pace can't be combined with io_rate"
+  return ops.some(({ op }) => op.op !== 'get') ? 'with pace, the workload can only have gets' : null
+}
+
+export function describePace({ accelerators, batch, computeMs }: PaceSpec, lanes: number): string {
+  const each = `${plural(accelerators, 'accelerator')} and ${plural(lanes, 'lane')} per agent`
+  return `batches of ${plural(batch, 'get')}, ${formatNanoseconds(computeMs * 1e6)} of computing each, ${each}`
+}
