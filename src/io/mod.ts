@@ -18,9 +18,9 @@ export { ledgerTopic } from './kinds/integrity/topic.ts'
 export { verifyLedgers } from './kinds/integrity/verify.ts'
 export { postSchema, TOPICS, topicOf } from './kinds/topics.ts'
 export * from './public.ts'
-export { opEffects } from './shared/effects.ts'
 export { orElse } from './shared/errors.ts'
 export { type Claim, foldersOf } from './shared/objects/ownership.ts'
+export { countsInTotals, MEASURED_OPS, OPERATIONS, OPS, transferOf } from './shared/operations.ts'
 export {
   type Diagnostic,
   type DiagnosticRule,

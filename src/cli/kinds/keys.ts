@@ -1,7 +1,8 @@
 /** Keys that several kinds of stages have. */
 
 import { z } from 'zod'
-import { lanesMax, workload } from '../language/schema-storage.ts'
+import { MEASURED_OPS, OPERATIONS, OPS } from '../../io/mod.ts'
+import { lanesMax } from '../language/schema-storage.ts'
 import {
   amount,
   argument,
@@ -118,8 +119,8 @@ const limits = Object.fromEntries(
 const limitsOfOp = z.strictObject(limits).optional()
 
 /** Results count a multi_delete as deletes. */
-export const workloadOps = workload.element.shape.op.options.filter((op) => op !== 'multi_delete')
-export const programOps = ['read', 'write', 'trim', 'sync']
+export const workloadOps = OPS
+export const programOps = MEASURED_OPS.filter((op) => OPERATIONS[op].fio !== undefined)
 
 /** The key `expect`, with limits for all operations together and for each of `ops`. */
 export function expectOf(ops: readonly string[]): { readonly expect: z.ZodOptional<z.ZodType<Limits>> } {

@@ -1,7 +1,7 @@
 /** The keys about storage: objects to create, and the workload. */
 
 import { z } from 'zod'
-import type { SizeSpec } from '../../io/mod.ts'
+import { OPERATIONS, OPS, type OpName, type SizeSpec } from '../../io/mod.ts'
 import {
   count,
   duration,
@@ -198,15 +198,18 @@ export const ioRate = z.union([rateKeys, rate().transform((iops) => ({ ...rateKe
   error: ({ input }) => notThis('operations per second, or a mapping with iops', input),
 })
 
+const blockOps = OPS.filter((op) => OPERATIONS[op].isOnBlocks)
+const dataOps = OPS.filter((op) => OPERATIONS[op].group !== 'meta')
+
 /** Keys that only some operations use. With others, validation says that they have no effect. */
 export const opsOfKey: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(
     [...Object.keys(sizes), 'part_size', 'part_concurrency', 'versions'].map((key) => [key, ['put']]),
   ),
-  ...Object.fromEntries(Object.keys(content).map((key) => [key, ['put', 'write', 'get', 'read']])),
+  ...Object.fromEntries(Object.keys(content).map((key) => [key, dataOps])),
   sync: ['put', 'write'],
-  block_size: ['read', 'write'],
-  pattern: ['read', 'write'],
+  block_size: blockOps,
+  pattern: blockOps,
   folder: ['put', 'mkdir'],
   storage_class: ['put', 'copy'],
   tags: ['put', 'copy', 'tag'],
@@ -215,29 +218,26 @@ export const opsOfKey: Readonly<Record<string, readonly string[]>> = {
   recursive: ['rmdir'],
 }
 
+/** A multi_delete is a delete of many objects with one request. */
+const writtenOps = OPS.flatMap((op): (OpName | 'multi_delete')[] => (op === 'delete' ? [op, 'multi_delete'] : [op]))
+
+/** The only kind of storage on which an operation of a plan works; undefined if it works on both. */
+export function storageOfOp(op: OpName | 'multi_delete'): 'files' | 'objects' | undefined {
+  return op === 'multi_delete' ? 'objects' : OPERATIONS[op].needs
+}
+
+function opsThatNeed(storage: 'files' | 'objects'): string {
+  const ops = writtenOps.filter((op) => storageOfOp(op) === storage)
+  return `${ops.slice(0, -1).join(', ')} and ${ops.at(-1)}`
+}
+
 const agent = z.union([z.number().int().min(1), text('the name of an agent', 200)])
 
 export const workload = z
   .array(
     z.strictObject({
-      op: oneOf([
-        'get',
-        'put',
-        'stat',
-        'list',
-        'delete',
-        'copy',
-        'multi_delete',
-        'tag',
-        'versions',
-        'mkdir',
-        'rmdir',
-        'read',
-        'write',
-        'rename',
-        'setattr',
-      ]).describe(
-        'The operation. read and write work on one block of a file. copy, multi_delete, tag and versions need object storage; write, mkdir, rmdir, rename and setattr need files. See blocks.md.',
+      op: oneOf(writtenOps).describe(
+        `The operation. read and write work on one block of a file. ${opsThatNeed('objects')} need object storage; ${opsThatNeed('files')} need files. See blocks.md.`,
       ),
       path: path()
         .prefault('')

@@ -5,6 +5,7 @@ import {
   isRemote,
   listSchemes,
   type ObjectSet,
+  OPERATIONS,
   type OpName,
   type SizeSpec,
   schemesWith,
@@ -14,6 +15,7 @@ import {
 } from '../../io/mod.ts'
 import {
   opsOfKey,
+  storageOfOp,
   type WrittenObjects,
   type WrittenOp,
   type WrittenPrepare,
@@ -157,7 +159,7 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
     source.notice([...path, key], `has no effect on ${op}, only on ${ops.join(' and ')}`)
   }
   const options = opOptionsOf(source, written, path)
-  if (/^(copy|multi_delete|tag|versions)$/.test(op) && servicesIn(source).length === 0) {
+  if (storageOfOp(op) === 'objects' && servicesIn(source).length === 0) {
     source.problem([...path, 'op'], `: ${op} needs object storage: ${listSchemes('objects')}`)
   }
   if (op === 'put' && written.versions > 1) noteCaveat(source, [...path, 'versions'], 'rewrites')
@@ -181,7 +183,9 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
         rangeBytes: written.range_size ?? null,
         partBytes: written.part_size ?? null,
         ...(written.sync === false ? {} : { syncs: written.sync }),
-        ...(op === 'read' || op === 'write' ? { blockBytes: written.block_size, order: written.pattern } : {}),
+        ...(op !== 'multi_delete' && OPERATIONS[op].isOnBlocks
+          ? { blockBytes: written.block_size, order: written.pattern }
+          : {}),
         ...(written.folder === 'per_lane' ? { hasLaneFolders: true } : {}),
         ...(written.name === undefined ? {} : { name: written.name }),
         ...(rate === undefined ? {} : { rate: { opsPerSecond: rate.iops, arrivals: rate.distribution } }),

@@ -1,5 +1,6 @@
 /** The table of metrics. A row here reaches the terminal, the page, summary.json, `expect`, comparisons and /metrics. Pure. */
 
+import { countsInTotals } from '../../io/mod.ts'
 import { FINDINGS, KIND_METRICS } from '../kinds/findings.ts'
 import { sum } from '../shared/numbers.ts'
 import type { Reading } from './answer-schema.ts'
@@ -116,8 +117,7 @@ export function readingsOf(
 /** The value for one operation. Without one: the value of all together, or else that of the only operation that has one. */
 export function readingIn(readings: readonly Reading[], name: string, op: string | null = null): Reading | undefined {
   const named = readings.filter((one) => one.name === name)
-  // A sync of fio belongs to the writes before it.
-  const ops = named.filter((one) => one.op !== 'sync')
+  const ops = named.filter((one) => countsInTotals(one.op ?? ''))
   const stands = op === null && (ops.length === 1 || metricOf(name)?.ofOp === undefined)
   return named.find((one) => one.op === op) ?? (stands ? ops[0] : undefined)
 }

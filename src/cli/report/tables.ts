@@ -1,5 +1,6 @@
 /** The tables of a run. Their columns come from the metrics that the rows have. Pure. */
 
+import { countsInTotals } from '../../io/mod.ts'
 import {
   type Answer,
   type Figures,
@@ -112,8 +113,7 @@ function sourcesOf(of: Measurement): Source[] {
     counts,
     value: (name: string) => readingIn(metrics, name, op)?.value,
   }))
-  // A sync of fio belongs to the writes before it.
-  const loads = each.filter(({ op }) => op !== 'sync')
+  const loads = each.filter(({ op }) => countsInTotals(op))
   const together = {
     op: 'all',
     counts: loads.flatMap(({ counts }) => counts),

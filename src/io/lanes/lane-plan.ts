@@ -5,13 +5,13 @@ import { ASYNC_LANES_MIN, ASYNC_THREADS_MAX, CHUNK_BYTES, LANES_MAX, PAGE_BYTES 
 import { patternsOf } from '../shared/objects/glob.ts'
 import { putPatternsOf } from '../shared/objects/ownership.ts'
 import { BUCKETS, bucketOf, largestOf, smallestOf } from '../shared/objects/sizes.ts'
+import { movesData } from '../shared/operations.ts'
 import { supports } from '../shared/schemes.ts'
 import type { ExecuteWork, RateSpec, WorkloadOp } from '../shared/types.ts'
 import { isRemote, parseUri } from '../shared/uri.ts'
 import { HELD_FOLDERS_MAX } from '../stores/mod.ts'
 import { hasOneQueue, isOnDevice } from '../stores/mounts.ts'
 import { openFilesMax } from '../system/open-files.ts'
-import { movesData } from './counters/board.ts'
 import type { KeptFiles, LaneSeat, LaneWork } from './jobs.ts'
 
 export function needsRequests(work: LaneWork): boolean {

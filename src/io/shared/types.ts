@@ -1,14 +1,15 @@
 /** Data of the storage engine: the work of a stage, and its results. */
 
 import type { FioWork, KindWork, KindWorks } from '../kinds/data.ts'
-import type { OpName } from './results/measuring.ts'
+import type { OpName } from './operations.ts'
 import type { Pause, Waiting } from './results/pauses.ts'
 import type { CommonResults } from './results/result-schema.ts'
 import type { OnStores, OpOptions } from './store-options.ts'
 import type { Action } from './timed-command.ts'
 
 export type { FioWork } from '../kinds/data.ts'
-export type { GroupSample, MeasuredOp, OpName, PerfSample } from './results/measuring.ts'
+export type { MeasuredOp, OpName } from './operations.ts'
+export type { GroupSample, PerfSample } from './results/measuring.ts'
 export type * from './results/result-schema.ts'
 export type * from './store-options.ts'
 

@@ -3,6 +3,7 @@
 import { closeSync, constants, lstatSync, openSync, readSync, renameSync, rmdirSync, unlinkSync } from 'node:fs'
 import { codeOf, IoError } from '../shared/errors.ts'
 import { CHUNK_BYTES, PAGE_BYTES } from '../shared/limits.ts'
+import { OPERATIONS, OPS } from '../shared/operations.ts'
 import { supports } from '../shared/schemes.ts'
 import { asFolder, parseUri } from '../shared/uri.ts'
 import { fsPath, showName } from '../system/names.ts'
@@ -18,17 +19,8 @@ import type { ObjectRef } from './types.ts'
 const BATCH = 1024
 
 const KINDS: Readonly<Partial<Record<Step, number>>> = {
-  get: KIND.GET,
-  put: KIND.PUT,
-  stat: KIND.STAT,
+  ...Object.fromEntries(OPS.map((op) => [op, KIND[OPERATIONS[op].row ?? 'REFUSED']])),
   look: KIND.STAT,
-  list: KIND.LIST,
-  delete: KIND.REMOVE,
-  rmdir: KIND.RMDIR,
-  write: KIND.WRITE,
-  mkdir: KIND.MKDIR,
-  rename: KIND.RENAME,
-  setattr: KIND.SETATTR,
   close: KIND.CLOSE,
 }
 

@@ -2,8 +2,9 @@ import { describe, expect, it } from 'vitest'
 import { collectStats } from '../../../src/io/engine/meters/gauge.ts'
 import { PerfLog, recentP99, samplesMax } from '../../../src/io/engine/meters/samples.ts'
 import { untilBeat } from '../../../src/io/lanes/counters/beats.ts'
-import { newBoard, newCounts, OPS, openBoard, Recorder } from '../../../src/io/lanes/counters/board.ts'
+import { newBoard, newCounts, openBoard, Recorder } from '../../../src/io/lanes/counters/board.ts'
 import type { PerfSample } from '../../../src/io/mod.ts'
+import { OPS } from '../../../src/io/shared/operations.ts'
 import { execute } from '../helpers.ts'
 
 const PUT = OPS.indexOf('put')

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest'
 import { latenciesOf } from '../../../src/io/engine/meters/gauge.ts'
-import { newBoard, newCounts, OPS, openBoard, Recorder } from '../../../src/io/lanes/counters/board.ts'
+import { newBoard, newCounts, openBoard, Recorder } from '../../../src/io/lanes/counters/board.ts'
 import { BIN_BOUNDS_NS } from '../../../src/io/mod.ts'
+import { OPS } from '../../../src/io/shared/operations.ts'
 
 function lane(counts = newCounts(3)) {
   const board = openBoard({ board: newBoard(3), counts }, 3)

@@ -6,7 +6,7 @@ import {
   listSchemes,
   localPath,
   meanBytes,
-  opEffects,
+  OPERATIONS,
   patternsOf,
   type WorkloadOp,
 } from '../../../io/mod.ts'
@@ -93,12 +93,12 @@ function withBlocks(ops: readonly OpTemplate[], size: string | undefined): reado
 /** Why an op can't work on its target; null if it can. */
 function placeFault({ op: { op }, path }: OpTemplate, target: string | null): string | null {
   const uri = isRelative(path) ? asFolder(target ?? '') + path : path
-  if (opEffects[op].needsFiles === true && isRemote(uri)) {
+  if (OPERATIONS[op].needs === 'files' && isRemote(uri)) {
     if (op === 'write') return 'write needs files, because an object can only be replaced as a whole. Use put'
     return `${op} needs files: ${listSchemes('files')}`
   }
   const isDevice = /^\/dev\/(?!shm\/)/.test(localPath(uri) ?? '')
-  return isDevice && (op === 'read' || op === 'write')
+  return isDevice && OPERATIONS[op].isOnBlocks === true
     ? `${op} works on files. For a raw device, use a fio stage`
     : null
 }
@@ -156,12 +156,12 @@ export function loadEffects(stage: StageWorks<ExecuteWork>): Effects {
   const ops = stage.iterations.flat().flatMap(({ work }) => work.ops.filter(({ weight }) => weight > 0))
   const places = ops.filter(creates).flatMap((op) => patternsOf(op).map(({ folder }) => folder))
   const changing = Map.groupBy(
-    ops.filter(({ op }) => opEffects[op].does === 'change'),
+    ops.filter(({ op }) => OPERATIONS[op].does === 'change'),
     ({ op }) => op,
   )
   const sentences = [...changing].flatMap(([op, own]) => {
     const uris = own.flatMap(({ uris }) => uris).filter(isStored)
-    const { destroys } = opEffects[op]
+    const { destroys } = OPERATIONS[op]
     const does = destroys === undefined ? `uses ${op} on what this run has made` : `${destroys} objects`
     return uris.length === 0 ? [] : [`The workload ${does} in ${placesText(uris)}.`]
   })
@@ -192,7 +192,7 @@ function ratesText({ iterations }: StageWorks<ExecuteWork>): string[] {
 }
 
 function creates({ op, weight }: WorkloadOp): boolean {
-  return weight > 0 && opEffects[op].does === 'create'
+  return weight > 0 && OPERATIONS[op].does === 'create'
 }
 
 /** How much a workload creates, as far as its rate, its time or its number of operations say. */

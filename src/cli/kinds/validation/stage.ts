@@ -1,6 +1,6 @@
 /** Validation stages check what the other stages need, before any of them starts. */
 
-import { meanBytes, opEffects, patternsOf, treeFiles, type ValidationWork, type WorkloadOp } from '../../../io/mod.ts'
+import { meanBytes, OPERATIONS, patternsOf, treeFiles, type ValidationWork, type WorkloadOp } from '../../../io/mod.ts'
 import type { AgentPlace } from '../../language/places.ts'
 import { expandOps, isBelow } from '../../language/storage.ts'
 import { plural } from '../../shared/format.ts'
@@ -67,7 +67,7 @@ function targetsOf(whole: Whole, place: AgentPlace, needs = whole.needs(place)):
     const folders = patternsOf(op).map(({ folder }) => folder)
     // A folder that prepare creates through one endpoint doesn't exist yet on the others either.
     const isMade = folders.some((folder) => targets.get(folder)?.writes === true)
-    for (const folder of folders) add(folder, isMade || opEffects[op.op].does !== 'read', op)
+    for (const folder of folders) add(folder, isMade || OPERATIONS[op.op].does !== 'read', op)
   }
   if (whole.cleans) for (const uri of putUrisOf(whole, place)) add(uri.slice(0, uri.lastIndexOf('/') + 1), true)
   return [...targets].map(([uri, { writes, ranges, blocks }]) => ({

@@ -1,7 +1,7 @@
 /** Lays out the iterations of all stages one after another, and gives each agent its work in them. */
 
 import { type BarrierSpec, barrierLimits } from '../../../barrier/mod.ts'
-import { opEffects, type StageWork } from '../../../io/mod.ts'
+import { OPERATIONS, type StageWork } from '../../../io/mod.ts'
 import { kinds, type PlanContext, type Whole } from '../../kinds/mod.ts'
 import { type AgentPlace, Places } from '../../language/places.ts'
 import type { PlanSource } from '../../language/source.ts'
@@ -49,7 +49,7 @@ export class Schedule {
       prepared: [...new Set(prepared.length === 0 && plan.prepare !== null ? [plan.prepare] : prepared)],
       prepares: [...new Set(stages.flatMap(({ prepares }) => prepares ?? []))],
       ops: [...new Set(stages.flatMap(({ ops }) => ops ?? []))],
-      puts: [...new Set(ops)].filter(({ op }) => opEffects[op.op].does === 'create'),
+      puts: [...new Set(ops)].filter(({ op }) => OPERATIONS[op.op].does === 'create'),
       mayPut: written.flatMap(({ mayPut }) => mayPut ?? []),
       cleans: stages.some(({ cleans }) => cleans),
       needs: (place) => {

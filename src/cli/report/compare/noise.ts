@@ -1,5 +1,6 @@
 /** How much equal runs vary, estimated from the iterations of two runs, or from what their agents logged every second. Pure. */
 
+import { transferOf } from '../../../io/mod.ts'
 import type { PerfRow } from '../../results/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import type { Samples } from '../timeline/stage-samples.ts'
@@ -76,16 +77,13 @@ type Interval = Readonly<Record<Sampled | 'seconds', number>>
 
 /** After the warm-up. */
 function intervalsOf(rows: readonly PerfRow[], op: string): Interval[] {
-  const group = GROUPS[op] ?? 'meta'
+  const group = transferOf(op) ?? 'meta'
   const isLogged = rows.some((row) => row[group].ops > 0)
   return rows.flatMap((row, at) => {
     const { ops, bytes, p50Us, p99Us } = isLogged ? row[group] : row
     return row.warm ? [] : [{ seconds: row.second - (rows[at - 1]?.second ?? 0), ops, bytes, p50Us, p99Us }]
   })
 }
-
-/** Columns of the log that contain an operation. */
-const GROUPS: Readonly<Record<string, 'get' | 'put'>> = { get: 'get', read: 'get', put: 'put', write: 'put' }
 
 /** A figure in consecutive parts of a stage, all agents together. */
 function partsOf(logs: readonly (readonly Interval[])[], count: number, of: Sampled): number[] {

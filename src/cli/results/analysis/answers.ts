@@ -1,5 +1,6 @@
 /** Makes the answer of each stage from its iterations: the median, the steady window, the knee. Then the verdict. Pure. */
 
+import { countsInTotals } from '../../../io/mod.ts'
 import {
   type Answer,
   type AnswerPoint,
@@ -163,7 +164,7 @@ function isSamePoint(a: IterationOutline, b: IterationOutline | undefined): bool
 function rateOf({ agents, counted, partial }: StageSummary): number[] {
   const loads = agents
     .filter(({ name, late }) => !late && (counted.includes(name) || partial.includes(name)))
-    .map(({ ops, seconds }) => ({ seconds, ops: sum(ops, ({ op, count }) => (op === 'sync' ? 0 : count)) }))
+    .map(({ ops, seconds }) => ({ seconds, ops: sum(ops, ({ op, count }) => (countsInTotals(op) ? count : 0)) }))
     .filter(({ ops }) => ops > 0)
   if (loads.length === 0) return []
   return [sum(loads, ({ ops }) => ops) / Math.max(...loads.map(({ seconds }) => seconds)) / loads.length]

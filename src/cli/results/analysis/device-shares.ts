@@ -1,6 +1,6 @@
 /** How much of the transferred data came from the storage or reached it. Pure. */
 
-import type { StageResult } from '../../../io/mod.ts'
+import { type StageResult, transferOf } from '../../../io/mod.ts'
 import type { StageSummary } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 
@@ -17,15 +17,15 @@ export function deviceShares(
     const known = devices.get(id) ?? { read: 0, written: 0 }
     devices.set(id, { read: Math.max(known.read, read), written: Math.max(known.written, written) })
   }
-  const transferred = (ops: readonly string[]): number =>
-    sum(working.flatMap(({ stats }) => stats.filter(({ op }) => ops.includes(op)).map(({ bytes }) => bytes)))
+  const transferred = (group: 'get' | 'put'): number =>
+    sum(working.flatMap(({ stats }) => stats.filter(({ op }) => transferOf(op) === group).map(({ bytes }) => bytes)))
   // Other programs may have used the devices too.
   const own = sum(traffic.map(({ ownRead }) => ownRead ?? Number.POSITIVE_INFINITY))
   const read = Math.min(own, sum([...devices.values()].map((device) => device.read)))
   const written = sum([...devices.values()].map((device) => device.written))
   return {
-    fromDevice: share(read, transferred(['get', 'read'])),
-    toDevice: share(written, transferred(['put', 'write'])),
+    fromDevice: share(read, transferred('get')),
+    toDevice: share(written, transferred('put')),
   }
 }
 

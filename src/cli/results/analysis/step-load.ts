@@ -1,7 +1,7 @@
 /** What a step of a load curve reached, and whether the curve should go on. Pure. */
 
 import { z } from 'zod'
-import { decodeHistogram, type StageResult, valueAtPercentile } from '../../../io/mod.ts'
+import { countsInTotals, decodeHistogram, type StageResult, valueAtPercentile } from '../../../io/mod.ts'
 import { FINDINGS } from '../../model/mod.ts'
 import type { StopRule } from '../../plan/mod.ts'
 import { formatNanoseconds, formatShare } from '../../shared/format.ts'
@@ -23,8 +23,7 @@ export type StepLoad = z.infer<typeof stepLoadSchema>
 /** Undefined if nothing was measured. */
 export function stepLoadOf(result: StageResult): StepLoad | undefined {
   const { stats, seconds } = result
-  // A sync of fio belongs to the writes before it.
-  const all = mergeIgnoringBucket(stats.filter(({ op }) => op !== 'sync'))
+  const all = mergeIgnoringBucket(stats.filter(({ op }) => countsInTotals(op)))
   if (all === undefined || all.count === 0) return undefined
   const [busy] = FINDINGS.flatMap((kind) => kind.consumers?.busyIn(result) ?? [])
   return { ops: all.count, seconds, histogram: all.histogram, ...(busy === undefined ? {} : { busy }) }

@@ -1,6 +1,6 @@
 /** Joins the pauses of the storage that all agents saw in one iteration, and describes them. Pure. */
 
-import type { Pause } from '../../../io/mod.ts'
+import { type Pause, transferOf } from '../../../io/mod.ts'
 import { diagnose, diagnosed, type StageDiagnostic, type StageSummary, tenths } from '../../model/mod.ts'
 import { listed } from '../../shared/format.ts'
 import type { AgentStage } from './record.ts'
@@ -82,12 +82,9 @@ function describePause(
   return diagnosed('PAUSED', values, agents, isEverywhere ? 'any agent' : agents.join(', '))
 }
 
-/** Samples only know reads, writes, and all other operations together. */
-const SAMPLED: Readonly<Record<string, 'get' | 'put'>> = { get: 'get', read: 'get', put: 'put', write: 'put' }
-
 /** Whether these operations succeeded in a sample that lies within the pause, or else in its middle. */
 function wentOn(op: string, { fromMs, ms }: Span, agents: readonly AgentStage[]): boolean {
-  const group = SAMPLED[op]
+  const group = transferOf(op)
   return agents.some(({ result: { perf } }) =>
     perf.some((sample, at) => {
       const isWithin = (perf[at - 1]?.second ?? 0) * 1000 >= fromMs && sample.second * 1000 <= fromMs + ms

@@ -1,6 +1,13 @@
 /** Creates the content of summary.json: the results, the agents that they include, and what is missing. */
 
-import { addEndpoints, addFirstBytes, type OpStats, type StageResult, summarizeTimes } from '../../../io/mod.ts'
+import {
+  addEndpoints,
+  addFirstBytes,
+  countsInTotals,
+  type OpStats,
+  type StageResult,
+  summarizeTimes,
+} from '../../../io/mod.ts'
 import {
   type Figures,
   FORMAT,
@@ -75,7 +82,7 @@ export const summaryOfStage: (stage: StageRecord, record: PlanRecord) => StageSu
 
 /** All operations as one; null if there is only one kind. A sync of fio belongs to the writes before it. */
 function togetherOf(stats: readonly OpStats[], seconds: number): Figures | null {
-  const ops = byOp(stats).filter(({ op }) => op !== 'sync')
+  const ops = byOp(stats).filter(({ op }) => countsInTotals(op))
   const all = ops.length < 2 ? undefined : mergeIgnoringBucket(ops)
   return all === undefined ? null : { op: '', ...summaryOfOp(all, seconds) }
 }

@@ -1,6 +1,7 @@
 /** Reads results of formats 1 and 2 into today's model. They have no outline, so this is the one place that parses their plan. */
 
 import { z } from 'zod'
+import { countsInTotals } from '../../../io/mod.ts'
 import {
   diagnose,
   type Figures,
@@ -58,7 +59,7 @@ function upgradedStage(stage: StageSummary): StageSummary {
 
 /** Percentiles can't be added up, so all operations together have none. */
 function together(all: readonly Figures[]): Figures | null {
-  const ops = all.filter(({ op }) => op !== 'sync')
+  const ops = all.filter(({ op }) => countsInTotals(op))
   if (ops.length < 2) return null
   const sum = (of: (one: Figures) => number): number => ops.reduce((total, one) => total + of(one), 0)
   const count = sum((one) => one.count)

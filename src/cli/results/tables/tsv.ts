@@ -1,6 +1,6 @@
 /** Tables with the columns of sai3-bench, for its users' tools. Pure. */
 
-import type { OpStats } from '../../../io/mod.ts'
+import { OPERATIONS, OPS, type OpStats } from '../../../io/mod.ts'
 import { mergeIgnoringBucket, summaryOfOp, withoutJobs } from '../analysis/by-op.ts'
 
 const resultColumns = [
@@ -20,12 +20,8 @@ const resultColumns = [
 ]
 
 /** sai3-bench gives its aggregate rows these numbers, which sort them after the buckets. */
-const aggregates = [
-  {
-    operation: 'META',
-    index: 97,
-    ops: ['stat', 'list', 'delete', 'copy', 'tag', 'versions', 'mkdir', 'rmdir', 'rename', 'setattr'],
-  },
+const aggregates: readonly { operation: string; index: number; ops: readonly string[] }[] = [
+  { operation: 'META', index: 97, ops: OPS.filter((op) => OPERATIONS[op].group === 'meta') },
   { operation: 'GET', index: 98, ops: ['get'] },
   { operation: 'PUT', index: 99, ops: ['put'] },
 ]

@@ -6,6 +6,7 @@ import path from 'node:path'
 import { z } from 'zod'
 import { IoError, messageOf, orElse } from '../../shared/errors.ts'
 import { meanBucket } from '../../shared/objects/sizes.ts'
+import { MEASURED_OPS, OPERATIONS } from '../../shared/operations.ts'
 import { countsOf, encodeHistogram } from '../../shared/results/histogram.ts'
 import { failResult } from '../../shared/results/result.ts'
 import { mergeStats } from '../../shared/results/stats.ts'
@@ -17,7 +18,7 @@ const count = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)
 
 const line = z
   .strictObject({
-    op: z.enum(['get', 'put', 'stat', 'list', 'delete', 'copy', 'tag', 'versions', 'read', 'write', 'trim', 'sync']),
+    op: z.enum(MEASURED_OPS.filter((op) => OPERATIONS[op].isReported)),
     count,
     bytes: count.default(0),
     errors: count.default(0),

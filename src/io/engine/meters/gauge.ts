@@ -1,7 +1,8 @@
 /** Adds up the boards of all lanes of a stage, for progress while they work and for the result at the end. */
 
-import { type Board, HEAD, OPS, onePerThread, SUM, WARM } from '../../lanes/counters/board.ts'
+import { type Board, HEAD, onePerThread, SUM, WARM } from '../../lanes/counters/board.ts'
 import { BUCKET_LABELS, BUCKETS } from '../../shared/objects/sizes.ts'
+import { OPS } from '../../shared/operations.ts'
 import { encodeHistogram, HISTOGRAM_LENGTH, totalOf } from '../../shared/results/histogram.ts'
 import { binsByOp } from '../../shared/results/latency-bins.ts'
 import type { Activity } from '../../shared/results/pauses.ts'

@@ -1,6 +1,7 @@
 /** File systems on which `cache: drop` or `direct://` doesn't keep reads from coming out of memory. */
 
 import { resolvePath } from '../../shared/containment.ts'
+import { transferOf } from '../../shared/operations.ts'
 import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
 import { supports } from '../../shared/schemes.ts'
 import type { StageResult } from '../../shared/types.ts'
@@ -38,7 +39,7 @@ export function watchDirectReads(uris: readonly string[]): (result: StageResult)
   // Whether a file is compressed only shows in what the process gets from the device.
   const before = ownReadBytes()
   return ({ stats }) => {
-    const bytes = stats.reduce((sum, one) => sum + (one.op === 'get' || one.op === 'read' ? one.bytes : 0), 0)
+    const bytes = stats.reduce((sum, one) => sum + (transferOf(one.op) === 'get' ? one.bytes : 0), 0)
     const share = (ownReadBytes() - before) / bytes
     const isCached = bytes >= JUDGED_BYTES_MIN && share < REACHED_MIN
     return isCached ? diagnostic('DIRECT_FROM_CACHE', { percent: Math.round(100 * share) }) : null

@@ -1,7 +1,8 @@
 /** Warnings for results that don't show what the plan asked for, or that show the engine instead of the storage. Pure. */
 
-import { type Board, HEAD, OPS } from '../../lanes/counters/board.ts'
+import { type Board, HEAD } from '../../lanes/counters/board.ts'
 import { isPaced } from '../../lanes/lane-plan.ts'
+import { OPS } from '../../shared/operations.ts'
 import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
 import type { ExecuteWork, StageResult } from '../../shared/types.ts'
 import type { Launched } from '../arming/launched.ts'

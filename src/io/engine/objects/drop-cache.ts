@@ -3,6 +3,7 @@
 import { dirname } from 'node:path'
 import { IoError } from '../../shared/errors.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
+import { transferOf } from '../../shared/operations.ts'
 import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
 import { supports } from '../../shared/schemes.ts'
 import type { Containment, ExecuteWork } from '../../shared/types.ts'
@@ -109,5 +110,5 @@ function* listed(
 }
 
 export function isRead(entry: { readonly op: string } | undefined): boolean {
-  return entry?.op === 'get' || entry?.op === 'read'
+  return entry !== undefined && transferOf(entry.op) === 'get'
 }

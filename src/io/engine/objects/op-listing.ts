@@ -3,12 +3,12 @@
 import type { Listing } from '../../lanes/jobs.ts'
 import { isOwnOp } from '../../lanes/lane-plan.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
-import { hasStretches, MAKER } from '../../lanes/load/workload-load.ts'
-import { opEffects } from '../../shared/effects.ts'
+import { hasStretches } from '../../lanes/load/workload-load.ts'
 import { codeOf } from '../../shared/errors.ts'
 import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../../shared/limits.ts'
 import { putNames } from '../../shared/objects/collections.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
+import { OPERATIONS } from '../../shared/operations.ts'
 import { hashNumbers, hashText, Random } from '../../shared/random.ts'
 import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
 import type { Containment, ExecuteWork, StageContext, WorkloadOp } from '../../shared/types.ts'
@@ -60,7 +60,7 @@ async function listFor(op: WorkloadOp, lister: Lister): Promise<Listing> {
   if (!isOwnOp(op, context)) return await packNames([], [])
   const { listing, found, warnings } = await (op.op === 'rmdir' ? listFolders(op, lister) : listFiles(op, lister))
   lister.warnings.push(...warnings)
-  const isFed = work.ops.some((other) => other.op === MAKER[op.op])
+  const isFed = work.ops.some((other) => other.op === OPERATIONS[op.op].maker)
   if (listing.count === 0 && !isFed) failEmpty(op, warnings)
   if (found > listing.count) {
     lister.warnings.push(diagnostic('LISTING_SAMPLED', { uri: op.uris.join(', '), found, used: listing.count }))
@@ -110,7 +110,7 @@ function listFiles(op: WorkloadOp, { work, context, containment, stores, signal 
   const random = new Random(hashNumbers(context.seed, context.sequence))
   const isShared = work.isEpoch === true || work.shift !== undefined || hasStretches(op, work)
   const keepMax = isShared ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX
-  const linksTo = opEffects[op.op].does === 'read' ? containment : null
+  const linksTo = OPERATIONS[op.op].does === 'read' ? containment : null
   return listObjects(op, (base) => stores.open(base), random, signal, keepMax, isShared, linksTo)
 }
 

@@ -2,11 +2,11 @@
 
 import type { Source, SourcePart } from '../../lanes/jobs.ts'
 import { formOf } from '../../shared/contents/content.ts'
-import { opEffects } from '../../shared/effects.ts'
 import { IoError } from '../../shared/errors.ts'
 import { type Collection, collectionsOf, FlatSet } from '../../shared/objects/collections.ts'
 import { type Pattern, patternsOf } from '../../shared/objects/glob.ts'
 import { isIn, objectsIn } from '../../shared/objects/shares.ts'
+import { OPERATIONS, transferOf } from '../../shared/operations.ts'
 import { type Diagnostic, describeDiagnostic } from '../../shared/results/diagnostics.ts'
 import { kindOf, listSchemes, supports } from '../../shared/schemes.ts'
 import type { DataSpec, ExecuteWork, StageContext, WorkloadOp } from '../../shared/types.ts'
@@ -38,7 +38,7 @@ interface Past {
 
 /** Whether only object storage can do this. */
 export function isSpecial({ op, batch, versions }: WorkloadOp): boolean {
-  return op === 'copy' || op === 'tag' || op === 'versions' || batch !== undefined || versions !== undefined
+  return OPERATIONS[op].needs === 'objects' || batch !== undefined || versions !== undefined
 }
 
 /** Throws IoError BAD_WORK. */
@@ -54,14 +54,11 @@ function checkPossible({ op, batch, uris }: WorkloadOp): void {
 
 /** Throws IoError BAD_WORK if the op needs files, but its target is object storage. */
 function checkOnFiles({ op, uris }: WorkloadOp): void {
-  const wrong = opEffects[op].needsFiles === true ? uris.find(isRemote) : undefined
+  const wrong = OPERATIONS[op].needs === 'files' ? uris.find(isRemote) : undefined
   if (wrong === undefined) return
   const advice = op === 'write' ? 'an object can only be replaced as a whole. Use put' : 'it needs file:// or direct://'
   throw new IoError('BAD_WORK', `${op} isn't possible on ${wrong}: ${advice}`)
 }
-
-/** Ops that work on folders, so that prepared objects mean nothing to them. */
-const ON_FOLDERS: ReadonlySet<string> = new Set(['list', 'versions', 'mkdir', 'rmdir'])
 
 export function planSources(work: ExecuteWork, context: StageContext, past: Past): SourcePlan {
   const { overwritten, filled, gaps } = past
@@ -70,7 +67,7 @@ export function planSources(work: ExecuteWork, context: StageContext, past: Past
   for (const op of work.ops.filter(isSpecial)) checkPossible(op)
   const lost = new Set<string>()
   const matched = work.ops.map((op) => {
-    const parts = ON_FOLDERS.has(op.op) ? [] : matchOp(op, collections)
+    const parts = OPERATIONS[op.op].isOnFolders ? [] : matchOp(op, collections)
     // A put creates missing objects.
     if (op.op === 'put') return parts
     return parts.flatMap((part) => {
@@ -188,7 +185,7 @@ export function failEmpty(op: WorkloadOp, causes: readonly Diagnostic[] = []): n
 
 /** The puts and writes among `ops`, without those that write the same contents to the same place. */
 export function putsOf(ops: readonly WorkloadOp[]): WorkloadOp[] {
-  const puts = ops.filter(({ op }) => op === 'put' || op === 'write')
+  const puts = ops.filter(({ op }) => transferOf(op) === 'put')
   return [...new Map(puts.map((put) => [JSON.stringify([put.uris, put.data]), put])).values()]
 }
 

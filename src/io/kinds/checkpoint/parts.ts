@@ -1,9 +1,9 @@
 /** Decides which parts of a checkpoint an agent writes or reads. Ranks go to the members in turn, and each rank has a lane. */
 
 import type { Gaps } from '../../engine/objects/gaps.ts'
-import { OPS } from '../../lanes/counters/board.ts'
 import { laneTag } from '../../shared/objects/collections.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
+import { OPS } from '../../shared/operations.ts'
 import { diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { supports } from '../../shared/schemes.ts'
 import type { ExecuteWork, StageContext } from '../../shared/types.ts'

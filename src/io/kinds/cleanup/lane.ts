@@ -3,7 +3,7 @@
  * thousand objects with all their versions. hidden-objects.ts removes what listings don't show.
  */
 
-import { HEAD, OPS } from '../../lanes/counters/board.ts'
+import { HEAD } from '../../lanes/counters/board.ts'
 import type { Job } from '../../lanes/jobs.ts'
 import {
   endLane,
@@ -33,6 +33,7 @@ import { collectionsIn } from '../../shared/objects/collections.ts'
 import { type OwnedPuts, Ownership } from '../../shared/objects/ownership.ts'
 import { isIn, objectsIn } from '../../shared/objects/shares.ts'
 import { deletionOf, type TreeShare } from '../../shared/objects/subtrees.ts'
+import { OPS } from '../../shared/operations.ts'
 import { diagnostic } from '../../shared/results/diagnostics.ts'
 import type { CleanupWork } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'

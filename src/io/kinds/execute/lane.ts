@@ -1,6 +1,6 @@
 /** One lane of a workload. It decides what becomes of single operations, and chooses them unless the C module runs the load. */
 
-import { CONTROL, HEAD, movesData, OPS } from '../../lanes/counters/board.ts'
+import { CONTROL, HEAD } from '../../lanes/counters/board.ts'
 import {
   beat,
   endLane,
@@ -16,6 +16,7 @@ import {
 import { basesOf } from '../../lanes/load/load.ts'
 import { Picker } from '../../lanes/load/picker.ts'
 import { codeOf, describeOpError, IoError } from '../../shared/errors.ts'
+import { movesData, OPS } from '../../shared/operations.ts'
 import { diagnostic } from '../../shared/results/diagnostics.ts'
 import type { ExecuteWork } from '../../shared/types.ts'
 import { FileStore } from '../../stores/file.ts'

@@ -7,14 +7,13 @@ import { batchesOf, inTurns } from '../../engine/objects/listing.ts'
 import { planSources } from '../../engine/objects/sources.ts'
 import type { PlanRuntime } from '../../engine/runtime.ts'
 import { inOwnThread } from '../../engine/tasks/run-task.ts'
-import { OPS } from '../../lanes/counters/board.ts'
 import type { ReplayLog } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
 import { isAllowed, type Loss } from '../../shared/containment.ts'
-import { opEffects } from '../../shared/effects.ts'
 import { codeOf } from '../../shared/errors.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
 import type { Claim } from '../../shared/objects/ownership.ts'
+import { OPERATIONS, OPS } from '../../shared/operations.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import type { ExecuteWork, ReplaySpec, StageContext } from '../../shared/types.ts'
 import { isLocal, isRemote, parseUri } from '../../shared/uri.ts'
@@ -29,7 +28,7 @@ const LOOKUPS_AT_ONCE = 64
 
 /** The prepared objects that a workload knows of, and what its operations create. */
 export function claimOfWorkload({ ops, prepared, trees, sharing }: ExecuteWork): Claim {
-  const patterns = ops.filter(({ op }) => opEffects[op].does === 'create').flatMap(patternsOf)
+  const patterns = ops.filter(({ op }) => OPERATIONS[op].does === 'create').flatMap(patternsOf)
   const putUris = patterns.map(({ folder, prefix }) => folder + prefix)
   return { objects: prepared, trees, sharing, putUris, putsAreLiteral: true }
 }
@@ -45,10 +44,10 @@ export async function* lossesOfWorkload(
   isAhead: boolean,
 ): AsyncGenerator<Loss> {
   if (work.replay != null) return yield* lossesOfReplay(work, work.replay, context, runtime, isAhead)
-  if (work.ops.every(({ op }) => opEffects[op].destroys === undefined)) return
+  if (work.ops.every(({ op }) => OPERATIONS[op].destroys === undefined)) return
   // Operations list their objects if no prepare stage names them.
   for (const op of planSources(work, context, { overwritten: new Set(), gaps: new Gaps() }).toList) {
-    const { destroys } = opEffects[op.op]
+    const { destroys } = OPERATIONS[op.op]
     for (const { folder } of destroys === undefined ? [] : patternsOf(op)) {
       if (await hasOnlyOwnObjects(folder, work, context, runtime)) continue
       yield { uri: folder, what: `The workload ${destroys} objects in ${folder} that this plan doesn't create` }

@@ -16,10 +16,10 @@ import type { Listing, ReplayPart } from '../../lanes/jobs.ts'
 import { isOwnOp, laneGroups, urisOf } from '../../lanes/lane-plan.ts'
 import { blockOf, bytesLeftOut, epochLength } from '../../lanes/load/workload-load.ts'
 import { allowReads } from '../../shared/containment.ts'
-import { opEffects } from '../../shared/effects.ts'
 import { IoError } from '../../shared/errors.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
+import { OPERATIONS } from '../../shared/operations.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { failResult, plainResult } from '../../shared/results/result.ts'
 import { kindOf } from '../../shared/schemes.ts'
@@ -89,7 +89,7 @@ class Workload {
     const plan = this.#replay === null ? planSources(work, context, runtime) : null
     this.#plan = plan
     // Links in a data set may point to other folders of the plan's target.
-    const onlyReads = work.ops.every(({ op }) => opEffects[op].does === 'read')
+    const onlyReads = work.ops.every(({ op }) => OPERATIONS[op].does === 'read')
     if (onlyReads) stage.containment = allowReads(stage.containment, context.targets ?? [])
     for (const op of work.ops.filter((one) => !context.agents.some((agent) => isOwnOp(one, { agent })))) {
       warnings.push(diagnostic('ENTRY_WITHOUT_AGENTS', { entry: op.name ?? op.op, named: op.agents?.join(', ') ?? '' }))

@@ -1,6 +1,7 @@
 /** Converts fio's output to the results of a stage. Pure. */
 
 import { meanBucket } from '../../shared/objects/sizes.ts'
+import { GROUPS, OPERATIONS } from '../../shared/operations.ts'
 import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
 import { countsOf, encodeHistogram, HISTOGRAM_MAX_NS, histogramIndex } from '../../shared/results/histogram.ts'
 import { binsByOp } from '../../shared/results/latency-bins.ts'
@@ -95,13 +96,10 @@ export function etaOf({ jobs }: FioDocument): number | null {
   return isKnown ? longest : null
 }
 
-/** perf_log.tsv has columns for reads, writes, and everything else. */
-const GROUP_OF = { read: 0, write: 1, trim: 2, sync: 2 } as const
-
 function readingOf(job: FioJobFigures): CounterReading {
   const groups = emptyReading()
   for (const { op, count, bytes, latency } of opsOf(job)) {
-    const group = groups[GROUP_OF[op]]
+    const group = groups[GROUPS.indexOf(OPERATIONS[op].group)]
     if (group === undefined) continue
     group.ops += count
     group.bytes += bytes

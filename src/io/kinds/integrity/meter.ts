@@ -2,8 +2,9 @@
 
 import { collectStats } from '../../engine/meters/gauge.ts'
 import { type Reporting, StageMeter } from '../../engine/meters/meter.ts'
-import { newBoard, newCounts, OPS, openBoard, Recorder } from '../../lanes/counters/board.ts'
+import { newBoard, newCounts, openBoard, Recorder } from '../../lanes/counters/board.ts'
 import { ErrorCounter } from '../../lanes/counters/error-counts.ts'
+import { OPS } from '../../shared/operations.ts'
 import type { Activity } from '../../shared/results/pauses.ts'
 import type { StageResult } from '../../shared/types.ts'
 import { ObjectRef } from '../../stores/types.ts'

@@ -5,10 +5,10 @@
 
 import { inTurns } from '../../engine/objects/listing.ts'
 import { checkSpaceIn } from '../../engine/tasks/space.ts'
-import { OPS } from '../../lanes/counters/board.ts'
 import { checkAllowed } from '../../shared/containment.ts'
 import { IoError } from '../../shared/errors.ts'
 import { laneTag } from '../../shared/objects/collections.ts'
+import { OPS } from '../../shared/operations.ts'
 import { countsOf, encodeHistogram } from '../../shared/results/histogram.ts'
 import type { ExecuteWork, StageContext } from '../../shared/types.ts'
 import { ReplayRows } from '../replay/log-rows.ts'

@@ -1,6 +1,6 @@
 /** One lane of a prepare. It takes objects from the agent's share and creates those that don't exist. */
 
-import { HEAD, OPS } from '../../lanes/counters/board.ts'
+import { HEAD } from '../../lanes/counters/board.ts'
 import type { Job } from '../../lanes/jobs.ts'
 import {
   endLane,
@@ -19,6 +19,7 @@ import { codeOf, describeOpError } from '../../shared/errors.ts'
 import { type Collection, collectionsIn } from '../../shared/objects/collections.ts'
 import { Permutation } from '../../shared/objects/permutation.ts'
 import { creationShares, objectsIn, type Share } from '../../shared/objects/shares.ts'
+import { OPS } from '../../shared/operations.ts'
 import type { PrepareWork } from '../../shared/types.ts'
 import { FileStore } from '../../stores/file.ts'
 import type { Operation } from '../../stores/operation.ts'

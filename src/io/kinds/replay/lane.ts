@@ -3,10 +3,10 @@
  * earlier ones, so that the storage sees the same objects as before.
  */
 
-import { OPS } from '../../lanes/counters/board.ts'
 import type { ReplayPart } from '../../lanes/jobs.ts'
 import type { LaneContext } from '../../lanes/lane.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
+import { OPS } from '../../shared/operations.ts'
 import type { DataSpec, ExecuteWork, OpName } from '../../shared/types.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'

@@ -6,8 +6,8 @@
 import { readdir, readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
-import { OPS } from '../../lanes/counters/board.ts'
 import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
+import { logNameOf, OPERATIONS, OPS } from '../../shared/operations.ts'
 import { type Diagnostic, describeDiagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
 import { schemeOf } from '../../shared/schemes.ts'
 import type { OpName } from '../../shared/types.ts'
@@ -18,14 +18,13 @@ import { ARRAY_ADVICE, eachLine, firstRow } from './log-lines.ts'
 /** About 2 GiB of memory, most of it for names. */
 export const REPLAYED_OPS_MAX = 10_000_000
 
-const NAMES: Readonly<Record<string, OpName>> = {
-  GET: 'get',
-  PUT: 'put',
-  HEAD: 'stat',
-  STAT: 'stat',
-  LIST: 'list',
-  DELETE: 'delete',
-}
+/** Operations by their names in logs. A stat has two: HEAD and STAT. */
+const REPLAYED: ReadonlyMap<string, OpName> = new Map(
+  OPS.filter((op) => OPERATIONS[op].isReplayed).flatMap((op) => [
+    [logNameOf(op), op],
+    [op.toUpperCase(), op],
+  ]),
+)
 
 /** Operations that succeeded, in growing memory. */
 export class ReplayRows {
@@ -174,7 +173,7 @@ function readRow(rows: ReplayRows, line: string, origin: Origin): boolean {
   const cells = table.cellsOf(line)
   const fault = table.faultOf(cells)
   if (fault !== null) throw new IoError('BAD_LOG', `${file}:${number}: ${fault}`)
-  const op = NAMES[(cells[columns.op] ?? '').trim().toUpperCase()]
+  const op = REPLAYED.get((cells[columns.op] ?? '').trim().toUpperCase())
   if (op === undefined || cells.length < table.width) {
     rows.skipped.other += 1
     return cells.length >= table.width

@@ -1,8 +1,8 @@
 /** Turns a log, or operations that a kind has chosen before the start, into the work of one agent. */
 
 import type { LaneStage } from '../../engine/arming/lane-stage.ts'
-import { OPS } from '../../lanes/counters/board.ts'
 import type { ReplayLog, ReplayPart } from '../../lanes/jobs.ts'
+import { OPS } from '../../shared/operations.ts'
 import type { ExecuteWork, OpName, StageResult, WorkloadOp } from '../../shared/types.ts'
 
 /** When the operation at a position of the log began and ended, in ms since the start. Null unless it succeeded. */

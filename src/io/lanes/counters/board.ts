@@ -4,22 +4,12 @@
  */
 
 import { BUCKETS, bucketOf } from '../../shared/objects/sizes.ts'
+import { GROUPS, OPERATIONS, OPS } from '../../shared/operations.ts'
 import { COARSE_LENGTH, HISTOGRAM_LENGTH, HISTOGRAM_MAX_NS, histogramIndex } from '../../shared/results/histogram.ts'
-import type { OpName, WorkloadOp } from '../../shared/types.ts'
+import type { WorkloadOp } from '../../shared/types.ts'
 
-export const OPS: readonly OpName[] = [
-  ...(['get', 'put', 'stat', 'list', 'delete', 'copy', 'tag', 'versions'] as const),
-  ...(['read', 'write', 'mkdir', 'rmdir', 'rename', 'setattr'] as const),
-]
-
-export function movesData(op: OpName): boolean {
-  return op === 'get' || op === 'put' || op === 'read' || op === 'write'
-}
-
-/** Samples are kept for gets and reads, for puts and writes, and for all other ops together. */
-export const GROUPS = ['get', 'put', 'meta'] as const
 /** The position in GROUPS of each of OPS. */
-export const GROUP_OF: readonly number[] = OPS.map((op) => (!movesData(op) ? 2 : op === 'get' || op === 'read' ? 0 : 1))
+export const GROUP_OF: readonly number[] = OPS.map((op) => GROUPS.indexOf(OPERATIONS[op].group))
 
 /** A row of the results. `op`: its position in OPS. */
 export interface ResultRow {

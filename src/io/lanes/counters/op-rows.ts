@@ -1,11 +1,11 @@
 /** Writes the rows of the operation log on a lane's thread, and sends them to the main thread in chunks. */
 
 import { codeOf, describeReason } from '../../shared/errors.ts'
+import { logNameOf, movesData, OPS } from '../../shared/operations.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import type { OpName } from '../../shared/types.ts'
 import type { ObjectRef, Store } from '../../stores/types.ts'
 import type { Job, Timing } from '../jobs.ts'
-import { movesData } from './board.ts'
 
 /** The columns of s3dlio and warp, then two of our own. Readers find columns by name. */
 export const OP_COLUMNS = [
@@ -19,22 +19,7 @@ const CHUNK_CHARS = 256 * 1024
 const PENDING_MAX = 4
 const ERROR_CHARS_MAX = 200
 
-const NAMES: Readonly<Record<OpName, string>> = {
-  get: 'GET',
-  put: 'PUT',
-  stat: 'HEAD',
-  list: 'LIST',
-  delete: 'DELETE',
-  copy: 'COPY',
-  tag: 'TAG',
-  versions: 'VERSIONS',
-  read: 'READ',
-  write: 'WRITE',
-  mkdir: 'MKDIR',
-  rmdir: 'RMDIR',
-  rename: 'RENAME',
-  setattr: 'SETATTR',
-}
+const LOG_NAMES: ReadonlyMap<OpName, string> = new Map(OPS.map((op) => [op, logNameOf(op)]))
 
 export interface DoneOp {
   readonly lane: number
@@ -84,7 +69,7 @@ export class OpRows {
     const uri = store.describe(ref)
     const path = uri.indexOf('://') + 3
     const why = error === undefined ? '' : cell(describeReason(error)).slice(0, ERROR_CHARS_MAX)
-    const what = `${index}\t${lane}\t${NAMES[op]}\t${this.#agent}\t${objects}\t${bytes}`
+    const what = `${index}\t${lane}\t${LOG_NAMES.get(op)}\t${this.#agent}\t${objects}\t${bytes}`
     const where = `${endpointOf(uri, path)}\t${cell(uri.slice(path))}\t${why}`
     const first = firstByteAt > 0 ? this.#time(Math.min(firstByteAt, to)) : ''
     const when = `${this.#time(from)}\t${first}\t${this.#time(to)}\t${Math.round((to - from) * 1e6)}`

@@ -11,9 +11,10 @@ import {
   shareOf,
   stretchOf,
 } from '../../shared/objects/shares.ts'
+import { OPERATIONS, OPS, transferOf } from '../../shared/operations.ts'
 import { hashNumbers } from '../../shared/random.ts'
 import type { DataSpec, ExecuteWork, OpName, WorkloadOp } from '../../shared/types.ts'
-import { OPS, rowsOf } from '../counters/board.ts'
+import { rowsOf } from '../counters/board.ts'
 import type { Job, Source } from '../jobs.ts'
 import { isOwnOp } from '../lane-plan.ts'
 import { type LoadEntry, type LoadPart, type Naming, newEntry, newPart, turnsOf } from './load.ts'
@@ -58,14 +59,14 @@ export function describeWorkload(job: Given, work: ExecuteWork): LoadEntry[] {
       block,
       isEpoch: work.isEpoch === true,
       limit: spec.concurrency !== null && spec.concurrency < job.lanes ? spec.concurrency : 0,
-      verifies: work.verify && (spec.op === 'get' || spec.op === 'read') && !('isHollow' in source),
+      verifies: work.verify && transferOf(spec.op) === 'get' && !('isHollow' in source),
       ...(isOwnOp(spec, job.context) ? describer.describe(source) : { order: 'once', parts: [] }),
     })
   })
 }
 
 export function blockOf({ op, rangeBytes, blockBytes = DEFAULT_BLOCK_BYTES }: WorkloadOp): number {
-  return op === 'read' || op === 'write' ? blockBytes : op === 'get' ? (rangeBytes ?? 0) : 0
+  return OPERATIONS[op].isOnBlocks ? blockBytes : op === 'get' ? (rangeBytes ?? 0) : 0
 }
 
 /** The operations of this agent in an epoch. */
@@ -78,7 +79,8 @@ export function epochLength(job: Given, work: ExecuteWork): number {
 /** The bytes at the ends of files that an epoch leaves out, because they are less than a block. Of all agents' files. */
 export function bytesLeftOut(job: Given, work: ExecuteWork, position: number): number {
   const [spec, source] = [work.ops[position], job.sources[position]]
-  if (work.isEpoch !== true || (spec?.op !== 'read' && spec?.op !== 'write') || !isOwnOp(spec, job.context)) return 0
+  if (work.isEpoch !== true || spec === undefined || !OPERATIONS[spec.op].isOnBlocks || !isOwnOp(spec, job.context))
+    return 0
   const block = blockOf(spec)
   const restOf = (size: number): number => (size > block ? size % block : 0)
   if (source?.kind === 'listing') {
@@ -99,12 +101,9 @@ export function bytesLeftOut(job: Given, work: ExecuteWork, position: number): n
 
 /** Whether each lane works on turns of its own, so that all agents need the same list of files, with their sizes. */
 export function hasStretches({ op, order = 'random' }: WorkloadOp, { isEpoch, shift }: ExecuteWork): boolean {
-  if (op !== 'read' && op !== 'write') return op === 'rename'
+  if (!OPERATIONS[op].isOnBlocks) return op === 'rename'
   return order !== 'random' || isEpoch === true || shift !== undefined
 }
-
-/** The op that creates what an op removes. */
-export const MAKER: Readonly<Partial<Record<OpName, OpName>>> = { delete: 'put', rmdir: 'mkdir' }
 
 type Choice = Pick<LoadEntry, 'order' | 'parts'> & Partial<LoadEntry>
 
@@ -130,10 +129,10 @@ class Describer {
     const { op } = this.#spec
     if (source.kind === 'fresh' || source.kind === 'folders') return { order: 'fresh', parts: [this.#freshPart()] }
     const groups = this.#groupsOf(source)
-    if (MAKER[op] !== undefined) return this.#removals(groups)
+    if (OPERATIONS[op].maker !== undefined) return this.#removals(groups)
     if (hasStretches(this.#spec, this.#work)) return this.#stretches(groups)
     if (this.#work.isEpoch === true) return { order: 'once', parts: this.#epochParts(groups), shuffle: this.#seed }
-    const grows = this.#work.dynamicPutPool === true && op !== 'put' && op !== 'write'
+    const grows = this.#work.dynamicPutPool === true && transferOf(op) !== 'put'
     const parts = groups.map((group) => this.#randomPart(group)).filter(({ turns }) => turns > 0)
     return { order: 'random', parts, own: grows ? this.#makers('put') : [] }
   }
@@ -147,7 +146,7 @@ class Describer {
 
   #groupsOf(source: Extract<Source, { kind: 'collections' | 'listing' }>): Group[] {
     const { op, data } = this.#spec
-    const mayHave = op === 'put' || op === 'write' ? [data] : (this.#job.forms?.[this.#position] ?? [data])
+    const mayHave = transferOf(op) === 'put' ? [data] : (this.#job.forms?.[this.#position] ?? [data])
     if (source.kind === 'listing') {
       const listing = this.#job.listings[source.listing]
       if (listing === undefined) throw new RangeError(`Listing ${source.listing} is missing`)
@@ -222,7 +221,7 @@ class Describer {
       group.naming.kind === 'listed' ? this.#wholePart(group) : this.#sharePart(group),
     )
     const key = groups.map(({ naming }) => (naming.kind === 'numbered' ? naming.collection.id : '')).join('\n')
-    const own = isEpoch ? [] : this.#makers(MAKER[op] ?? 'put')
+    const own = isEpoch ? [] : this.#makers(OPERATIONS[op].maker ?? 'put')
     return { order: 'once', parts, skip: this.#job.consumed[key] ?? 0, own }
   }
 

@@ -1,5 +1,6 @@
 /** How much data a plan creates and reads. Pure. */
 
+import { transferOf } from '../operations.ts'
 import { type Diagnostic, describeDiagnostic, diagnostic } from '../results/diagnostics.ts'
 import { supports } from '../schemes.ts'
 import type { ObjectSet, StageWork, TreeSpec } from '../types.ts'
@@ -37,7 +38,7 @@ export function cacheNote(work: StageWork, hostBytes: number | null): string | n
 function cachedBytes(work: StageWork): number {
   if (!('ops' in work) || work.dropsCache === true) return 0
   const folders = work.ops
-    .filter(({ op }) => op === 'get' || op === 'read')
+    .filter(({ op }) => transferOf(op) === 'get')
     .flatMap((op) => patternsOf(op).map(({ folder }) => folder))
   const cached = folders.filter((uri) => supports(uri, 'pageCache')).map(placeOf)
   const isCached = ({ baseUris }: Pick<ObjectSet, 'baseUris'>): boolean =>

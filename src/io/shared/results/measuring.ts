@@ -1,16 +1,7 @@
-/** The operations that results have, and the samples that show how a stage went over time. Pure. */
+/** The samples that show how a stage went over time. Pure. */
 
+import { GROUPS } from '../operations.ts'
 import { COARSE_LENGTH, totalOf, valueAtPercentile } from './histogram.ts'
-
-/** Every operation that a result can have, in the order in which results list them. */
-export const OP_ORDER = [
-  ...(['get', 'put', 'stat', 'list', 'delete', 'copy', 'tag', 'versions'] as const),
-  ...(['read', 'write', 'trim', 'sync', 'mkdir', 'rmdir', 'rename', 'setattr'] as const),
-] as const
-
-/** Operations in results: those of the engine, and those of programs such as fio. */
-export type MeasuredOp = (typeof OP_ORDER)[number]
-export type OpName = Exclude<MeasuredOp, 'trim' | 'sync'>
 
 /** Operations of one kind in one interval. */
 export interface GroupSample {
@@ -108,7 +99,6 @@ function sampleOf(group: GroupCounts | undefined): GroupSample {
 
 const COUNTS = ['ops', 'bytes', 'errors']
 const AMOUNTS = ['second', 'p50Ns', 'p99Ns']
-const GROUPS = ['get', 'put', 'meta']
 const GROUP_COUNTS = ['ops', 'bytes']
 const GROUP_AMOUNTS = ['meanNs', 'p50Ns', 'p90Ns', 'p99Ns']
 const SHARES = ['user', 'system', 'iowait']

@@ -3,8 +3,9 @@
 import { z } from 'zod'
 import { KIND_RESULTS } from '../../kinds/data.ts'
 import { OUTPUT_BYTES_MAX, PERF_SAMPLES_MAX } from '../limits.ts'
+import { MEASURED_OPS } from '../operations.ts'
 import { knownValues } from './diagnostics.ts'
-import { isPerfSample, OP_ORDER, type PerfSample } from './measuring.ts'
+import { isPerfSample, type PerfSample } from './measuring.ts'
 import { amount, count, type Data, histogram, share, text } from './result-values.ts'
 
 /** Maximum number of warnings and limits in one result, and the length of each of their values. */
@@ -18,7 +19,7 @@ const STATS_MAX = 4000
 const times = z.object({ totalNs: z.number().min(0), histogram })
 
 const opStats = times.extend({
-  op: z.enum(OP_ORDER),
+  op: z.enum(MEASURED_OPS),
   /** Section of a fio job, or the name of a workload entry. */
   job: text(1000).exactOptional(),
   /** Label as sai3-bench prints it: "zero", "1B-8KiB", "8KiB-64KiB", ... */

@@ -1,8 +1,8 @@
 /** Merges statistics of lanes, agents and stages exactly, and computes rates and percentiles from them. Pure. */
 
+import { MEASURED_OPS } from '../operations.ts'
 import type { EndpointTotals, FirstByte, OpStats, Times } from '../types.ts'
 import { addHistogram, type Counts, encodeHistogram, HISTOGRAM_LENGTH, readPercentiles } from './histogram.ts'
-import { OP_ORDER } from './measuring.ts'
 
 /**
  * Adds up statistics of the same op and size bucket, so that percentiles cover all latencies.
@@ -49,7 +49,7 @@ export function addCounts(into: Float64Array, counts: Counts): void {
 }
 
 export function byOpAndBucket(a: OpStats, b: OpStats): number {
-  return OP_ORDER.indexOf(a.op) - OP_ORDER.indexOf(b.op) || a.bucketIndex - b.bucketIndex
+  return MEASURED_OPS.indexOf(a.op) - MEASURED_OPS.indexOf(b.op) || a.bucketIndex - b.bucketIndex
 }
 
 export interface Summary {
@@ -108,7 +108,7 @@ export function addEndpoints(all: readonly (readonly EndpointTotals[])[]): Endpo
 
 export function addFirstBytes(all: readonly FirstByte[]): FirstByte[] {
   const sums = [...Map.groupBy(all, ({ op }) => op)].map(([op, group]) => ({ op, ...addTimes(group) }))
-  return sums.sort((a, b) => OP_ORDER.indexOf(a.op) - OP_ORDER.indexOf(b.op))
+  return sums.sort((a, b) => MEASURED_OPS.indexOf(a.op) - MEASURED_OPS.indexOf(b.op))
 }
 
 function addTimes(all: readonly Times[]): Times {

@@ -1,0 +1,100 @@
+/** The table of operations. Plans, the engine, logs and results ask it what each one is. Pure. */
+
+/** Samples and perf_log.tsv count reads of data, writes of data, and all other operations together. */
+export const GROUPS = ['get', 'put', 'meta'] as const
+export type OpGroup = (typeof GROUPS)[number]
+
+export interface OpTraits {
+  readonly group: OpGroup
+  /** `create`: it makes objects under names of the run, which a cleanup deletes. `change`: it works on existing ones. */
+  readonly does: 'read' | 'create' | 'change'
+  /** What it does to an existing object that can't be undone, as in "The workload deletes objects in …". It then needs `--allow`. */
+  readonly destroys?: string
+  /** Only this kind of storage can do it. */
+  readonly needs?: 'files' | 'objects'
+  /** Its path names a folder, so prepared objects mean nothing to it. */
+  readonly isOnFolders?: true
+  /** It works on one block of a file. */
+  readonly isOnBlocks?: true
+  /** The operation that creates what this one removes. */
+  readonly maker?: 'put' | 'mkdir'
+  /** The kind of row that performs it on files: a key of `KIND` in system/rows.ts. */
+  readonly row?: string
+  /** Its name in operation logs, if that isn't its own name in capitals. */
+  readonly logName?: string
+  /** A replay repeats it. */
+  readonly isReplayed?: true
+  /** Whether fio reports it. `only`: the engine can't perform it, so a workload can't name it. */
+  readonly fio?: 'too' | 'only'
+  /** A custom command may report it. */
+  readonly isReported?: true
+  /** It completes the writes before it, so totals of all operations leave it out. */
+  readonly isPartOfWrites?: true
+}
+
+const common = { isReported: true, isReplayed: true } as const
+const onObjects = { group: 'meta', needs: 'objects', isReported: true } as const
+const onBlocks = { isOnBlocks: true, fio: 'too', isReported: true } as const
+const ofFio = { group: 'meta', does: 'change', fio: 'only', isReported: true } as const
+const onFiles = { group: 'meta', needs: 'files' } as const
+
+/** In the order in which results list them. */
+const TABLE = {
+  get: { ...common, group: 'get', does: 'read', row: 'GET' },
+  put: { ...common, group: 'put', does: 'create', row: 'PUT' },
+  stat: { ...common, group: 'meta', does: 'read', row: 'STAT', logName: 'HEAD' },
+  list: { ...common, group: 'meta', does: 'read', row: 'LIST', isOnFolders: true },
+  delete: { ...common, group: 'meta', does: 'change', destroys: 'deletes', row: 'REMOVE', maker: 'put' },
+  copy: { ...onObjects, does: 'create' },
+  tag: { ...onObjects, does: 'change', destroys: 'replaces the tags of' },
+  versions: { ...onObjects, does: 'read', isOnFolders: true },
+  // Lanes perform it as a get with a range.
+  read: { ...onBlocks, group: 'get', does: 'read' },
+  write: { ...onBlocks, group: 'put', does: 'change', destroys: 'overwrites blocks of', needs: 'files', row: 'WRITE' },
+  trim: ofFio,
+  sync: { ...ofFio, isPartOfWrites: true },
+  mkdir: { ...onFiles, does: 'create', row: 'MKDIR', isOnFolders: true },
+  // It only removes empty folders that a mkdir of the same run has made.
+  rmdir: { ...onFiles, does: 'change', row: 'RMDIR', isOnFolders: true, maker: 'mkdir' },
+  rename: { ...onFiles, does: 'change', destroys: 'renames', row: 'RENAME' },
+  setattr: { ...onFiles, does: 'change', destroys: 'changes the times of', row: 'SETATTR' },
+} as const satisfies Readonly<Record<string, OpTraits>>
+
+type Table = typeof TABLE
+
+/** Operations in results: those of the engine, and those of programs such as fio. */
+export type MeasuredOp = keyof Table
+/** Operations that the engine performs. */
+export type OpName = { [Op in MeasuredOp]: Table[Op] extends { fio: 'only' } ? never : Op }[MeasuredOp]
+type RowName = Extract<Table[MeasuredOp], { row: string }>['row']
+
+export const OPERATIONS: Readonly<Record<MeasuredOp, OpTraits & { readonly row?: RowName }>> = TABLE
+
+export const MEASURED_OPS = Object.keys(TABLE) as readonly MeasuredOp[]
+
+/** Shared memory names an operation by its position in this list. */
+export const OPS = MEASURED_OPS.filter((op) => OPERATIONS[op].fio !== 'only') as readonly OpName[]
+
+/** For a name that was read from results. Undefined for an operation of a later release. */
+export function traitsOf(op: string): OpTraits | undefined {
+  return Object.hasOwn(TABLE, op) ? OPERATIONS[op as MeasuredOp] : undefined
+}
+
+/** `get` if it reads data, `put` if it writes data, and otherwise undefined. */
+export function transferOf(op: string): 'get' | 'put' | undefined {
+  const group = traitsOf(op)?.group
+  return group === 'meta' ? undefined : group
+}
+
+export function movesData(op: OpName): boolean {
+  return OPERATIONS[op].group !== 'meta'
+}
+
+/** Whether totals of all operations include it. */
+export function countsInTotals(op: string): boolean {
+  return traitsOf(op)?.isPartOfWrites !== true
+}
+
+export function logNameOf(op: OpName): string {
+  return OPERATIONS[op].logName ?? op.toUpperCase()
+}
