@@ -4,7 +4,6 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, realpathSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
-import { afterEach } from 'vitest'
 import {
   type Containment,
   createEngine,
@@ -16,19 +15,12 @@ import {
   type StageWork,
   type WorkloadOp,
 } from '../../src/io/mod.ts'
+import { onCleanup } from '../cleanups.ts'
 import { context } from './works.ts'
 
 export * from './works.ts'
 
-const cleanups: (() => unknown)[] = []
-
-afterEach(async () => {
-  for (const cleanup of cleanups.splice(0).reverse()) await cleanup()
-})
-
-export function onCleanup(cleanup: () => unknown): void {
-  cleanups.push(cleanup)
-}
+export { onCleanup }
 
 export function tempFolder(): string {
   const folder = realpathSync(mkdtempSync(path.join(os.tmpdir(), 'paceline-io-')))

@@ -1,4 +1,4 @@
-// Tests lanes without JavaScript, so that sanitizers see everything. test/io/native/native-lanes.test.ts builds this program and runs it in an
+// Tests lanes without JavaScript, so that sanitizers see everything. test/io/native/native-lanes.long.test.ts builds this program and runs it in an
 // empty folder. The linker replaces some functions by those below: transfers are cut short, or fail for a moment.
 #define _GNU_SOURCE
 #include "contents.h"
