@@ -195,6 +195,15 @@ describe('a workload', () => {
     expect(readdirSync(`${folder}/data/own`)).toEqual(['prepared-00000000.dat'])
   })
 
+  it('may delete the blocks that a trace has put', async () => {
+    const log = `${folder}/trace.jsonl`
+    writeFileSync(log, '{"timestamp":0,"input_length":512,"output_length":1,"hash_ids":[0,1]}\n')
+    const trace = { type: 'replay', log, cache_blocks: 0, block_size: 100 }
+    const [deleted] = await run([validation, trace, doing('delete', 'kv-cache/*')], { keys: { target } })
+    expect(deleted?.stats).toMatchObject([{ op: 'delete', count: 2 }])
+    expect(readdirSync(`${folder}/data/kv-cache`)).toEqual([])
+  })
+
   it('on object storage may delete what it has put, but not beside other objects', async () => {
     const { base } = await startStorage()
     const stages = [validation, doing('put', 'new/'), doing('delete', 'new/*')]

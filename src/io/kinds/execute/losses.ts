@@ -22,14 +22,17 @@ import { openRemote, readSettings } from '../../stores/remote.ts'
 import { encodeName } from '../../system/names.ts'
 import { isWriting } from '../replay/lane.ts'
 import { ReplayLogs } from '../replay/log-cache.ts'
+import { TRACE_FORMATS } from '../traces.ts'
 
 /** Files that are looked for at the same time. */
 const LOOKUPS_AT_ONCE = 64
 
-/** The prepared objects that a workload knows of, and what its operations create. */
-export function claimOfWorkload({ ops, prepared, trees, sharing }: ExecuteWork): Claim {
+/** The prepared objects that a workload knows of, and what its operations or its trace create. */
+export function claimOfWorkload(work: ExecuteWork): Claim {
+  const { ops, prepared, trees, sharing } = work
   const patterns = ops.filter(({ op }) => OPERATIONS[op].does === 'create').flatMap(patternsOf)
-  const putUris = patterns.map(({ folder, prefix }) => folder + prefix)
+  const traced = TRACE_FORMATS.flatMap((format) => format.putFolders(work))
+  const putUris = [...patterns.map(({ folder, prefix }) => folder + prefix), ...traced]
   return { objects: prepared, trees, sharing, putUris, putsAreLiteral: true }
 }
 

@@ -34,6 +34,7 @@ interface Prefix {
 
 export const kvCacheTraces: TraceFormat = {
   matches: isKvTrace,
+  putFolders: ({ kvCache }) => kvCache?.folders ?? [],
   async read(file) {
     const trace = await readKvTrace(file)
     const arrivals = Float64Array.from(trace.requests, ({ at }) => at)

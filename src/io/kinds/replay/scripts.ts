@@ -33,6 +33,8 @@ export interface TraceFormat {
   /** Reads only the first lines. */
   matches(file: string): Promise<boolean>
   read(file: string): Promise<Trace>
+  /** Folders into which this stage may put objects with the names of puts. The plan owns these objects. */
+  putFolders(work: ExecuteWork): readonly string[]
 }
 
 /** `agentIndex` of `agents`. */
