@@ -215,6 +215,34 @@ describe('each thing has one mechanism', () => {
   })
 })
 
+describe('a kind of stage lives in two folders', () => {
+  const tables = /^src\/(cli|io)\/kinds\/(table|findings|data|topics|traces|mod)\.ts$|\/command-table\.ts$/
+  const released = /\/(public|deprecated)\.ts$|^src\/(cli\/|io\/)?mod\.ts$/
+  /** Keys of sai3-bench that mean something else, and that plans ignore. */
+  const foreignKeys = /kv_cache_dir|cache_checkpoint_interval_secs/g
+
+  it.each([
+    ['integrity', /integrity|ledger/i],
+    ['checkpoint', /checkpoint/i],
+    ['kv-cache', /kv.?cache/i],
+  ])('only its folders, the tables and the released exports name %s', (kind, words) => {
+    const naming = source.filter(({ text }) => words.test(text.replace(foreignKeys, ''))).map(({ name }) => name)
+    const own = naming.filter((name) => name.includes(`/kinds/${kind}/`))
+    expect(own.length).toBeGreaterThan(1)
+    expect(naming.filter((name) => !own.includes(name) && !tables.test(name) && !released.test(name))).toEqual([])
+  })
+})
+
+it('documents name only files of the sources that exist', () => {
+  const names = source.map(({ name }) => name)
+  const missing = ['ARCHITECTURE.md', 'src/cli/report/README.md'].flatMap((page) =>
+    [...readFileSync(path.join(root, page), 'utf8').matchAll(/`([a-z][a-z/-]*\.ts)`/g)]
+      .map(([, file]) => file ?? '')
+      .filter((file) => !file.startsWith('test/') && !names.some((name) => `/${name}`.endsWith(`/${file}`))),
+  )
+  expect(missing).toEqual([])
+})
+
 it('the barrier core is sans-IO', () => {
   const forbidden =
     /\bDate\b|\bMath\.random\b|\bperformance\b|\bsetTimeout\b|\bsetInterval\b|\basync\b|\bawait\b|\bPromise\b|\bconsole\b|\bprocess\b|node:/
