@@ -2,7 +2,7 @@
 
 import { acceleratorsResult, type PacedWork } from './accelerators/data.ts'
 import { type CheckpointWork, checkpointDiagnostics, checkpointResult } from './checkpoint/data.ts'
-import { fioDiagnostics, fioResult } from './fio/data.ts'
+import { type FioWork, fioDiagnostics, fioResult } from './fio/data.ts'
 import { type IntegrityWork, integrityDiagnostics, integrityResult } from './integrity/data.ts'
 import { type KvCacheWork, kvCacheDiagnostics, kvCacheResult } from './kv-cache/data.ts'
 
@@ -10,6 +10,7 @@ export type { FioWork } from './fio/data.ts'
 
 /** More types of work, by their `type`. */
 export interface KindWorks {
+  fio: FioWork
   integrity: IntegrityWork
 }
 

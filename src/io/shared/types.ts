@@ -273,7 +273,7 @@ export interface CustomWork {
   readonly timeoutMs: number | null
 }
 
-/** Work by its `type`. A runner with a new type of work can add it from its own file, with `declare module`. */
+/** Work by its `type`. New types go into `KindWorks`. */
 export interface Works extends KindWorks {
   validation: ValidationWork
   prepare: PrepareWork
@@ -281,7 +281,6 @@ export interface Works extends KindWorks {
   hybrid: ExecuteWork
   cleanup: CleanupWork
   custom: CustomWork
-  fio: FioWork
 }
 
 export type StageWork = Works[keyof Works]

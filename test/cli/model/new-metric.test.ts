@@ -1,10 +1,11 @@
-/** A new metric needs one row in the table, and a value from the engine. CONTRIBUTING.md walks through it. */
+/** One row and a value from the engine bring a metric everywhere. CONTRIBUTING.md describes both ways to report the value. */
 
-import { expect, it, vi } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import type { LiveOptions } from '../../../src/cli/live/live-report.ts'
 import { Metrics } from '../../../src/cli/live/prometheus.ts'
 import { ResultsSoFar } from '../../../src/cli/mod.ts'
 import { compareRuns, judge, renderComparison, renderTable, reportOf } from '../../../src/cli/report/mod.ts'
+import type { StageResult } from '../../../src/io/mod.ts'
 import { gets, planOf, sketchOf } from '../results/runs.ts'
 
 vi.mock('../../../src/cli/model/metrics.ts', async (original) => {
@@ -18,50 +19,78 @@ vi.mock('../../../src/cli/model/metrics.ts', async (original) => {
 
 const END = { status: 'completed', reason: '', unilateral: false } as const
 
-/** Two agents, each of which reports this count. */
-function resultsWith(reconnects: number, keys = ''): ResultsSoFar {
+/** Two agents, each of which reports this. */
+function resultsWith(reported: Partial<StageResult>, keys = ''): ResultsSoFar {
   const plan = planOf(`name: read, type: execute${keys}`)
-  const { start, decisions } = sketchOf(plan, [gets(10, 1, { metrics: { reconnects } })], { agents: ['a', 'b'] })
+  const { start, decisions } = sketchOf(plan, [gets(10, 1, reported)], { agents: ['a', 'b'] })
   const results = new ResultsSoFar('made-up', start)
   for (const decision of decisions) results.add(decision, false, 0)
   return results
 }
 
-it('is in summary.json, added up over the agents', () => {
-  const [answer] = resultsWith(21).summary(END).answers
-  expect(answer?.metrics).toContainEqual({ name: 'reconnects', op: null, value: 42, unit: 'count' })
-})
+describe.each([
+  {
+    name: 'busy',
+    title: 'accelerators busy',
+    way: "a kind's findings",
+    better: { accelerators: { count: 1, busy: 1, needed: 0.25 } },
+    worse: { accelerators: { count: 1, busy: 0.5, needed: 0.25 } },
+    value: 50,
+    unit: '%',
+    shown: /accelerators busy\W+50/,
+    limit: 'busy_above: 95%',
+    expectation: { text: 'accelerators busy above 95 %', value: '50 %' },
+    change: /accelerators busy +100.* → 50/,
+  },
+  {
+    name: 'reconnects',
+    title: 'reconnects',
+    way: 'a plain count',
+    better: { metrics: { reconnects: 1 } },
+    worse: { metrics: { reconnects: 21 } },
+    value: 42,
+    unit: 'count',
+    shown: /reconnects\W+42|42 reconnects/,
+    limit: 'reconnects_below: 5',
+    expectation: { text: 'reconnects below 5', value: '42' },
+    change: /reconnects +2 → 42/,
+  },
+])('the metric $name, from $way', ({ name, title, better, worse, value, unit, shown, limit, expectation, change }) => {
+  it('is in summary.json, joined over the agents', () => {
+    const [answer] = resultsWith(worse).summary(END).answers
+    expect(answer?.metrics).toContainEqual({ name, op: null, value, unit })
+  })
 
-it('is in the terminal and in the page', () => {
-  const results = resultsWith(21)
-  const shown = /reconnects\W+42|42 reconnects/
-  expect(renderTable(results.summary(END))).toMatch(shown)
-  expect(JSON.stringify(reportOf(results.folder(END, []), { madeBy: 'a test' }).overview)).toMatch(shown)
-})
+  it('is in the terminal and in the page', () => {
+    const results = resultsWith(worse)
+    expect(renderTable(results.summary(END))).toMatch(shown)
+    expect(JSON.stringify(reportOf(results.folder(END, []), { madeBy: 'a test' }).overview)).toMatch(shown)
+  })
 
-it('can be expected', () => {
-  const { answers, verdict } = resultsWith(21, ', expect: { reconnects_below: 5 }').summary(END)
-  expect(answers[0]?.expectations).toEqual([{ text: 'reconnects below 5', value: '42', isMet: false }])
-  expect(verdict).toBe('not_met')
-})
+  it('can be expected', () => {
+    const { answers, verdict } = resultsWith(worse, `, expect: { ${limit} }`).summary(END)
+    expect(answers[0]?.expectations).toEqual([{ ...expectation, isMet: false }])
+    expect(verdict).toBe('not_met')
+  })
 
-it('is compared and judged', () => {
-  const comparison = compareRuns(resultsWith(1).summary(END), resultsWith(21).summary(END))
-  expect(renderComparison(comparison)).toMatch(/reconnects +2 → 42/)
-  expect(judge(comparison, 0.1).changes).toMatchObject([{ stage: 'read', name: 'reconnects', verdict: 'worse' }])
-})
+  it('is compared and judged', () => {
+    const comparison = compareRuns(resultsWith(better).summary(END), resultsWith(worse).summary(END))
+    expect(renderComparison(comparison)).toMatch(change)
+    expect(judge(comparison, 0.1).changes).toMatchObject([{ stage: 'read', name: title, verdict: 'worse' }])
+  })
 
-it('is in /metrics', async () => {
-  const results = resultsWith(21)
-  const status = () => ({ role: 'leader', term: 1, plan: null, clock: null, leader: null })
-  const view = { plan: 1, sequence: 1, stages: [], agents: [], end: null }
-  const node = {
-    mesh: { name: 'a', peerId: 'peer-a', status, peers: () => [] },
-    watch: { plan: { uid: 'made-up', view, summary: () => results.summary(END) } },
-    runId: 'made-up',
-    version: '',
-  }
-  const { body } = await new Metrics(node as unknown as LiveOptions).text('', { agents: 'own', stages: 'recent' })
-  expect(body).toContain('paceline_answer{plan="1",stage="read",metric="reconnects",op="all",unit="count"} 42')
-  expect(body).toContain('paceline_verdict{plan="1",verdict="passed"} 1')
+  it('is in /metrics', async () => {
+    const results = resultsWith(worse)
+    const status = () => ({ role: 'leader', term: 1, plan: null, clock: null, leader: null })
+    const view = { plan: 1, sequence: 1, stages: [], agents: [], end: null }
+    const node = {
+      mesh: { name: 'a', peerId: 'peer-a', status, peers: () => [] },
+      watch: { plan: { uid: 'made-up', view, summary: () => results.summary(END) } },
+      runId: 'made-up',
+      version: '',
+    }
+    const { body } = await new Metrics(node as unknown as LiveOptions).text('', { agents: 'own', stages: 'recent' })
+    expect(body).toContain(`paceline_answer{plan="1",stage="read",metric="${name}",op="all",unit="${unit}"} ${value}`)
+    expect(body).toContain('paceline_verdict{plan="1",verdict="passed"} 1')
+  })
 })

@@ -1,0 +1,48 @@
+/**
+ * The summaries of the sample folders are byte for byte those of release fee0bd6, in the same order of keys. The digests (SHA-256)
+ * were made with that release. To see a difference, rebuild a sample in a checkout of each version, and compare the two files.
+ */
+
+import { createHash } from 'node:crypto'
+import { cp, readFile, rm } from 'node:fs/promises'
+import path from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { expect, it } from 'vitest'
+import { readSummary, rebuildResults } from '../../../../src/cli/mod.ts'
+import { tempFolder } from '../../../io/helpers.ts'
+
+const samples = fileURLToPath(new URL('../../formats/', import.meta.url))
+
+const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex')
+
+it.each([
+  {
+    name: '1/quickstart',
+    read: '624f0761f3ee405e876b86aaf219454a80ccd8a46131af571e922a56da8da130',
+    rebuilt: '8d91ef58aaa4f04aa3e516c4961f36b2b350d85a4851aaa37e5c92821c0d0328',
+  },
+  {
+    name: '1/majority',
+    read: '2af6031462a7695c4b09a72cc06be9fbb62f42c9bba8de693ede837ad6e8fae9',
+    rebuilt: '61a57a85cc83336bca94564d5236fffeca2d4e636a5116ea8d0addfe7f00c6f0',
+  },
+  {
+    name: '2/mixed',
+    read: 'c27ec8940df6139cff4c1586c2beb6e9f4bbd482f53f37588c0af34f47e06ccf',
+    rebuilt: '16e8e8965553cacbd70e2ef5f046cadc408dcd184ef26ae6f86b222e78894933',
+  },
+  {
+    name: '3/answers',
+    read: 'd96b78371d9b31de01f16b394c686206635d5fb80ec7193742cb8b0aa6781776',
+    rebuilt: 'bfec3513722cb10db814e1ee92e349dda66e6861320f32f947b3d2a3bcd29f17',
+  },
+])('the sample $name has the released summary, read or rebuilt', async ({ name, read, rebuilt }) => {
+  // Without its summary, a folder's name gives the ID of the run.
+  const dir = path.join(tempFolder(), path.basename(name))
+  await cp(path.join(samples, name), dir, { recursive: true })
+  expect(digestOf(JSON.stringify(await readSummary(dir)))).toBe(read)
+  const file = path.join(dir, 'summary.json')
+  await rm(file)
+  await rebuildResults(dir)
+  expect(digestOf(await readFile(file, 'utf8'))).toBe(rebuilt)
+})
