@@ -10,8 +10,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { PacelineError } from '../../shared/errors.ts'
 import { describeFailure } from '../../shared/failure.ts'
 import { plural, renderColumns } from '../../shared/format.ts'
+import { shellWord } from '../../shared/width.ts'
 import { Host, WHILE_INPUT_IS_OPEN, whyFailed } from '../remote/host.ts'
-import { type Launcher, runClient, type Site, say } from '../remote/launcher.ts'
+import { attachCommand, type HostFlags, type Launcher, runClient, type Site, say } from '../remote/launcher.ts'
 import { inputsToCopy, type Pod, type PodOptions, podList, RUN_LABEL, readPods, runLabel } from './pods.ts'
 
 const POLL_MS = 500
@@ -36,7 +37,6 @@ export interface KubernetesOptions {
 
 export class KubernetesLauncher implements Launcher {
   readonly isQueued = false
-  readonly keepsFiles = false
   readonly #options: KubernetesOptions
   readonly #selector: string
   #context: string | null
@@ -77,7 +77,7 @@ export class KubernetesLauncher implements Launcher {
     const { agents, volume } = pods
     await this.#keepContext()
     if ((await this.#list()).length > 0) {
-      const text = `Run "${runId}" still has pods. Fetch its results with "paceline run --attach ${runId} ${this.attachFlags()}", or choose another --run-id`
+      const text = `Run "${runId}" still has pods. Fetch its results with "${attachCommand(runId, this.flagsFor())}", or choose another --run-id`
       throw new PacelineError('KUBERNETES_FAILED', text, { exitCode: 4 })
     }
     if (volume !== null && 'claim' in volume) await this.#kubectl('use the claim', ['get', 'pvc', volume.claim])
@@ -155,18 +155,31 @@ export class KubernetesLauncher implements Launcher {
     throw failed(`${target}: the pod ${pod === undefined ? 'is gone' : `is not running: ${pod.reason}`}`)
   }
 
-  async release(): Promise<void> {
+  async release(kept: readonly string[]): Promise<void> {
     this.#isReleased = true
     if (this.#created === null) return
     await this.#created.catch(() => {})
     const args = ['delete', 'pods', this.#selector]
+    if (kept.length > 0) args.push(`--field-selector=${kept.map((pod) => `metadata.name!=${pod}`).join(',')}`)
     await this.#kubectl('delete the pods', [...args, '--timeout=20s']).catch((error: unknown) => {
-      say(`warning: ${describeFailure(error).message}. Run "kubectl ${[...this.#flags, ...args].join(' ')}"`)
+      say(
+        `warning: ${describeFailure(error).message}. Run "kubectl ${[...this.#flags, ...args].map(shellWord).join(' ')}"`,
+      )
     })
   }
 
-  attachFlags(): string {
-    return `--kubernetes${this.#namespace === null ? '' : ` --namespace ${this.#namespace}`}`
+  async goneOf(targets: readonly string[]): Promise<readonly string[]> {
+    const pods = await this.#list().catch(() => null)
+    if (pods === null) return []
+    return targets.filter((target) => !pods.some(({ name, state }) => name === target && state !== 'failed'))
+  }
+
+  async whyEnded(): Promise<string | null> {
+    return null
+  }
+
+  flagsFor(): HostFlags {
+    return { kubernetes: true, namespace: this.#namespace }
   }
 }
 

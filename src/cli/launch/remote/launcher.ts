@@ -2,7 +2,11 @@
 
 import { spawn } from 'node:child_process'
 import { z } from 'zod'
+import { type Options, OUT_DEFAULT } from '../../arguments/command-table.ts'
+import { flagWords } from '../../arguments/parse-arguments.ts'
+import type { Plan } from '../../plan/mod.ts'
 import { PacelineError } from '../../shared/errors.ts'
+import { shellWord } from '../../shared/width.ts'
 import { type Host, type Output, outputOf } from './host.ts'
 
 /** What `--attach` needs to find the hosts of a run again. */
@@ -19,21 +23,58 @@ export const siteSchema = z.discriminatedUnion('kind', [
 
 export type Site = z.output<typeof siteSchema>
 
+/** A host or a scheduler may not answer. Nothing is removed or given back on `unknown`. */
+export type Answer = 'yes' | 'no' | 'unknown'
+
+/** The flags of `paceline run` that name hosts. */
+export type HostFlags = Partial<Pick<Options<'run'>, 'hosts' | 'slurm' | 'kubernetes' | 'namespace'>>
+
+/** How long a plan needs its hosts, without the time to start the peers and to fetch the results. */
+export interface PlanTime {
+  /** The sum of the durations that the plan states. */
+  readonly expectedMs: number
+  /** With every barrier's timeout, and an hour for each stage that has neither a duration nor a timeout. */
+  readonly longestMs: number
+}
+
 export interface Launcher {
   readonly site: Site
   /** The hosts come from a queue, so the peers of a detached run end with their plan. */
   readonly isQueued: boolean
   /** Gets hosts for a new run and returns their names. `release` may be called while it waits. */
-  acquire(): Promise<readonly string[]>
-  /** The hosts that an earlier command got for this run. */
+  acquire(time: PlanTime): Promise<readonly string[]>
+  /** The hosts that an earlier command got for this run. Throws if that is unknown. */
   find(): Promise<readonly string[]>
   connect(target: string): Promise<Host>
-  /** Gives back all hosts and removes what `acquire` made. */
-  release(): Promise<void>
-  /** Whether the files of the peers are still there after `release`. */
-  readonly keepsFiles: boolean
-  /** The flags with which `--attach` finds these hosts. */
-  attachFlags(targets: readonly string[]): string
+  /** Those of these hosts that are known to be gone with their files, as a deleted pod is. Empty if that is unknown. */
+  goneOf(targets: readonly string[]): Promise<readonly string[]>
+  /** Why these hosts have ended, as a sentence without a period: a time limit, scancel, an eviction. Null if they haven't, or nobody knows. */
+  whyEnded(targets: readonly string[]): Promise<string | null>
+  /** Gives back the hosts and removes what `acquire` made. The files on the hosts in `kept` haven't arrived, so they must survive. */
+  release(kept: readonly string[]): Promise<void>
+  /** The flags with which another command finds these hosts. */
+  flagsFor(targets: readonly string[]): HostFlags
+}
+
+export interface NewRun {
+  readonly command: Options<'run'>
+  readonly runId: string
+  readonly plan: Plan
+  /** Absolute paths of local files that the agents read. */
+  readonly inputs: readonly string[]
+}
+
+/** Makes the launcher of one kind from a command line. */
+export interface LauncherMaker {
+  forRun(run: NewRun): Promise<Launcher>
+  /** For `--attach`. `site`: what this machine has saved about the run; it may be of another kind. */
+  forAttach(command: Options<'run'>, runId: string, site: Site | null): Promise<Launcher>
+}
+
+/** The command that fetches the results of a run, for a shell. */
+export function attachCommand(runId: string, flags: HostFlags, out: string = OUT_DEFAULT): string {
+  const words = flagWords({ attach: runId, ...flags, out: out === OUT_DEFAULT ? null : out })
+  return ['paceline', 'run', ...words].map(shellWord).join(' ')
 }
 
 /** Tells the user what a launcher is doing or waiting for. */

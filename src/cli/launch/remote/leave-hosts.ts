@@ -4,7 +4,7 @@ import path from 'node:path'
 import { agentFolder } from '../../results/mod.ts'
 import { atMost } from '../../shared/at-most.ts'
 import { describeFailure } from '../../shared/failure.ts'
-import { fetchFiles, type Launcher, type PeerFolder, removeRun, say } from './mod.ts'
+import { attachCommand, fetchFiles, type Launcher, type PeerFolder, removeRun, say } from './mod.ts'
 
 /** A host that hasn't stopped its peer by then doesn't answer any more. */
 const STOP_MS = 20_000
@@ -47,11 +47,13 @@ export async function leaveHosts(peers: readonly PeerToLeave[], leaving: Leaving
   await Promise.race([Promise.all(leaveAll), leaving.quit])
   clearTimeout(patience)
   for (const warning of warnings) say(`warning: ${warning}`)
-  await leaving.launcher.release()
-  if (left.size === 0 || !leaving.launcher.keepsFiles) return true
-  const flags = leaving.launcher.attachFlags([...left].map(({ host }) => host.target))
-  if (leaving.isStarted)
-    say(`"paceline run --attach ${leaving.runId} ${flags}" fetches what is still on ${namesOf(left)}`)
+  const { launcher, isStarted, runId } = leaving
+  const gone = left.size === 0 ? [] : await launcher.goneOf([...left].map(({ host }) => host.target))
+  for (const at of left) if (gone.includes(at.host.target)) left.delete(at)
+  const kept = [...left].map(({ host }) => host.target)
+  await launcher.release(isStarted ? kept : [])
+  if (left.size === 0) return true
+  if (isStarted) say(`"${attachCommand(runId, launcher.flagsFor(kept))}" fetches what is still on ${namesOf(left)}`)
   return false
 }
 

@@ -3,14 +3,10 @@
  * and stops the peers.
  */
 
-export { KubernetesLauncher } from '../kubernetes/kubernetes.ts'
-export type { Volume } from '../kubernetes/pods.ts'
-export { endIfOrphaned, forbidRequeue, SlurmLauncher } from '../slurm/slurm.ts'
-export { sshLauncher, USUAL_SSH } from '../ssh/ssh.ts'
 export { checkHosts, type ReadyHost } from './check-hosts.ts'
 export { type Host, multiaddrOf } from './host.ts'
 export { planHosts, readHostList } from './host-list.ts'
-export { type Launcher, say } from './launcher.ts'
+export { attachCommand, type Launcher, say } from './launcher.ts'
 export { installProgram } from './program.ts'
 export {
   fetchFiles,

@@ -16,7 +16,13 @@ import { describeConnections } from '../../session/connection-problems.ts'
 import type { Launch } from '../../session/ending.ts'
 import { killedIn, killOfPeers } from '../../session/kill.ts'
 import { joinAsClient, readSecret } from '../../session/mesh-options.ts'
-import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../../session/session.ts'
+import {
+  followSession,
+  longestRunMs,
+  QUIT_BY_HAND,
+  type SessionEnd,
+  type SessionOptions,
+} from '../../session/session.ts'
 import { type StopSignals, watchSignals } from '../../session/signals.ts'
 import { EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
 import { plural } from '../../shared/format.ts'
@@ -24,6 +30,7 @@ import { tellNotices } from '../../terminal/notices.ts'
 import { launcherFor } from '../launchers.ts'
 import { leaveHosts, placeIn } from './leave-hosts.ts'
 import {
+  attachCommand,
   checkHosts,
   type Host,
   installProgram,
@@ -106,8 +113,9 @@ class HostRun {
   async #start(): Promise<void> {
     const { port, allow, secretFile, envFile } = this.#command
     const environment = envFile === null ? {} : await readEnvironment(envFile)
-    const { wanted } = this.#plan
-    const targets = await this.#launcher.acquire()
+    const { wanted, stages } = this.#plan
+    const expectedMs = stages.reduce((sum, { expectedSeconds }) => sum + (expectedSeconds ?? 0) * 1000, 0)
+    const targets = await this.#launcher.acquire({ expectedMs, longestMs: longestRunMs(this.#plan) })
     if (this.#isCancelled) return
     const planned = planHosts(targets, wanted.kind === 'names' ? wanted.names : [])
     const names = planned.map(({ name }) => name)
@@ -169,7 +177,7 @@ class HostRun {
         attachedTo: null,
         detach: this.#command.detach,
         cutOff: this.#cutOff(),
-        attachWith: `paceline run --attach ${runId} ${this.#launcher.attachFlags(this.#hosts.map(({ target }) => target))}`,
+        attachWith: attachCommand(runId, this.#launcher.flagsFor(this.#hosts.map(({ target }) => target))),
         onStarted: () => {
           this.#isStarted = true
         },

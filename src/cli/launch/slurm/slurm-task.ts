@@ -15,15 +15,10 @@ import { PacelineError } from '../../shared/errors.ts'
 import { tellNotices } from '../../terminal/notices.ts'
 import { LocalPeers, type SlurmTask } from '../local/local-peers.ts'
 import { keepLogs, runOnLocalPeers } from '../local/run-local.ts'
-import {
-  endIfOrphaned,
-  forbidRequeue,
-  inCache,
-  multiaddrOf,
-  planHosts,
-  readHostList,
-  writePrivate,
-} from '../remote/mod.ts'
+import { multiaddrOf } from '../remote/host.ts'
+import { planHosts, readHostList } from '../remote/host-list.ts'
+import { inCache, writePrivate } from '../remote/run-state.ts'
+import { endIfOrphaned, forbidRequeue } from './slurm.ts'
 
 /** A shared home may take a minute to show a new file on another node. */
 const KEY_WAIT_MS = 90_000

@@ -8,7 +8,7 @@ import { PacelineError } from '../../shared/errors.ts'
 import { plural } from '../../shared/format.ts'
 import { Host, multiaddrOf, WHILE_INPUT_IS_OPEN, whyFailed } from '../remote/host.ts'
 import { readHostList } from '../remote/host-list.ts'
-import { type Launcher, runClient, type Site, say } from '../remote/launcher.ts'
+import { type HostFlags, type Launcher, runClient, type Site, say } from '../remote/launcher.ts'
 
 const STEP_NAME = 'paceline'
 /** Time for salloc to give its job back. */
@@ -70,7 +70,6 @@ export interface SlurmOptions {
 
 export class SlurmLauncher implements Launcher {
   readonly isQueued = true
-  readonly keepsFiles = true
   readonly #options: SlurmOptions
   #job: string | null
   #salloc: ChildProcess | null = null
@@ -169,8 +168,17 @@ export class SlurmLauncher implements Launcher {
     say(`warning: could not end the job: ${whyFailed(cancelled)}. Run "scancel ${this.#job}"`)
   }
 
-  attachFlags(): string {
-    return '--slurm'
+  /** The files of a node outlive its job. */
+  async goneOf(): Promise<readonly string[]> {
+    return []
+  }
+
+  async whyEnded(): Promise<string | null> {
+    return null
+  }
+
+  flagsFor(): HostFlags {
+    return { slurm: true }
   }
 }
 

@@ -28,12 +28,13 @@ export function sshLauncher(targets: readonly string[], settings: SshSettings): 
   return {
     site: { kind: 'ssh', ...settings },
     isQueued: false,
-    keepsFiles: true,
     acquire: async () => targets,
     find: async () => targets,
     connect: (target) => SshHost.connect(target, settings),
     release: async () => {},
-    attachFlags: (some) => `--hosts ${some.join(',')}`,
+    goneOf: async () => [],
+    whyEnded: async () => null,
+    flagsFor: (some) => ({ hosts: some.join(',') }),
   }
 }
 

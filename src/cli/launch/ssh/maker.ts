@@ -1,0 +1,36 @@
+/** Turns the flags of a command into the launcher for its SSH hosts. */
+
+import { readText } from '../../../io/mod.ts'
+import type { Options } from '../../arguments/command-table.ts'
+import { PacelineError } from '../../shared/errors.ts'
+import { readHostList } from '../remote/host-list.ts'
+import type { LauncherMaker } from '../remote/launcher.ts'
+import { sshLauncher, USUAL_SSH } from './ssh.ts'
+
+export const ssh: LauncherMaker = {
+  async forRun({ command, plan }) {
+    const targets = (await listedHosts(command)) ?? plan.hosts
+    if (command.ssh && targets.length === 0) {
+      const text = 'The plan has no agents with an address: list the hosts with --hosts'
+      throw new PacelineError('BAD_HOSTS', text, { exitCode: 2 })
+    }
+    return sshLauncher(targets, plan.ssh ?? USUAL_SSH)
+  },
+  // Without a list, the saved run names the hosts.
+  async forAttach(command, _runId, site) {
+    return sshLauncher((await listedHosts(command)) ?? [], site?.kind === 'ssh' ? site : USUAL_SSH)
+  },
+}
+
+/** Null if the command line lists none. */
+export async function listedHosts({
+  hosts,
+  hostsFile,
+}: Pick<Options<'run'>, 'hosts' | 'hostsFile'>): Promise<readonly string[] | null> {
+  if (hosts !== null) return readHostList(hosts)
+  if (hostsFile === null) return null
+  const text = await readText(hostsFile).catch((error: Error) => {
+    throw new PacelineError('BAD_HOSTS', `Cannot read the list of hosts: ${error.message}`, { exitCode: 2 })
+  })
+  return readHostList(text)
+}
