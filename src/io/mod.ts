@@ -31,7 +31,7 @@ export {
   knownValues,
   type ValuesOf,
 } from './shared/results/diagnostics.ts'
-export { type Pause, type Waiting, waitingSchema } from './shared/results/pauses.ts'
+export { PAUSE_MS_MIN, type Pause, type Waiting, waitingSchema } from './shared/results/pauses.ts'
 export {
   type Feature,
   kindOf,

@@ -39,6 +39,8 @@ export interface AgentOptions {
    * results. `nothing`: the exit code only says how the plan ended.
    */
   readonly atEnd: 'all' | 'verdict' | 'nothing'
+  /** The flag `--kill`. Reports carry it, so that every result folder knows that a loss was asked for. */
+  readonly kill?: string | undefined
   readonly handIn: HandIn
   readonly observers: Required<Observer>
 }
@@ -197,6 +199,7 @@ class PlanWork {
         load,
         skipped,
         outages: outages.length > 0 ? outages : undefined,
+        kill: this.#options.kill,
       })
       const { result, payload } = told
       if (told.whole !== null) await this.#keepWhole(sequence, told.whole)

@@ -139,6 +139,7 @@ async function takePart({ command, mesh, observers, containment, signals, look }
     out: command.out,
     // A parent that holds our standard input follows the plan itself.
     atEnd: command.results !== 'reports' ? 'all' : command.once && !command.stopOnEof ? 'verdict' : 'nothing',
+    kill: command.kill ?? undefined,
     handIn,
     observers,
   })

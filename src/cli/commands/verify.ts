@@ -24,12 +24,12 @@ export async function verifyResults(command: Options<'verify'>): Promise<number>
   const plan = parsePlan(await readText(path.join(dir, 'plan.yaml'), null), path.join(dir, 'plan.yaml'))
   const { statesOf } = await readHeard(dir)
   const run = { dir, iterations: plan.stages, decisions: await readDecisions(dir), statesOf }
-  const { verdict, words, stages, lines } = await verifyRun(run, { target, endpoint, patienceMs: command.wait })
+  const { verdict, words, checks, stages, lines } = await verifyRun(run, { target, endpoint, patienceMs: command.wait })
   const { exit, mark } = VERDICTS[verdict]
-  if (command.json) printJson({ verdict, exit, stages })
+  if (command.json) printJson({ verdict, exit, stages, checks })
   else {
     const hasColor = wantsColor(process.stdout.isTTY === true, process.env)
-    const last = paint(exit === 0 ? 'green' : 'red', `${mark} ${words}`, hasColor)
+    const last = paint(exit !== 0 ? 'red' : verdict === 'passed' ? 'green' : 'yellow', `${mark} ${words}`, hasColor)
     process.stdout.write(`${[...lines.map(printable), last].join('\n')}\n`)
   }
   return exit

@@ -10,7 +10,11 @@ const number = z.number()
 /** From the best to the worst. */
 export const verdictSchema = z.enum(['passed', 'doubtful', 'not_met', 'unfinished', 'failed', 'data_lost'])
 
-const unitSchema = z.enum(['ops/s', 'MiB/s', 'us', 's', '%', 'count'])
+export function worstOf(verdicts: readonly Verdict[]): Verdict {
+  return verdictSchema.options.findLast((verdict) => verdicts.includes(verdict)) ?? 'passed'
+}
+
+export const unitSchema = z.enum(['ops/s', 'MiB/s', 'us', 's', '%', 'count'])
 
 export const readingSchema = z.object({
   name: text.describe('name of the [metric](#metrics)'),
@@ -19,6 +23,7 @@ export const readingSchema = z.object({
   unit: unitSchema.describe('unit of the value'),
   lowest: number.optional().describe('of several iterations'),
   highest: number.optional().describe('of several iterations'),
+  unknown: number.optional().describe('number of iterations that have no value; a limit for it is then unchecked'),
 })
 
 export const diagnosticSchema = z.object({

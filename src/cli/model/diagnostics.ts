@@ -22,10 +22,11 @@ export const DIAGNOSTICS = {
   ABORTED: { ...failure, text: 'aborted: {reason}' },
   OPERATIONS_FAILED: {
     ...failure,
+    breaks: ['no_errors'],
     text: '{failed:} of {of:} {op}s failed ({share}){details}',
     total: { keys: ['op', 'details'], of: failedInAll },
   },
-  WARMUP_FAILED: { ...failure, text: '{count:operation} failed during the warm-up' },
+  WARMUP_FAILED: { ...failure, breaks: ['no_errors'], text: '{count:operation} failed during the warm-up' },
   AGENT_FAILED: { ...failure, text: '{agents} failed: {reason}' },
   AGENT_LOST: { ...failure, text: '{agents} {was} lost', consequence: "Results don't include {them}" },
   AGENT_LEFT: { ...failure, text: '{agents} left the run' },
@@ -50,16 +51,17 @@ export const DIAGNOSTICS = {
   ACTION_FAILED: {
     ...failure,
     effect: 'failed',
+    breaks: ['commands_ran'],
     text: 'The test did not take place, because "{name}" failed: {reason}',
   },
   ACTION_ELSEWHERE: {
     severity: 'warning',
-    effect: 'doubtful',
+    doubts: ['commands_ran'],
     text: 'Only the results of the process that submitted the plan say whether "{name}" ran',
   },
   PAUSED: {
     severity: 'warning',
-    effect: 'doubtful',
+    breaks: ['no_pause'],
     isExact: true,
     text: 'No {ops} succeeded on {agents} for {seconds} s, from second {from} ({time} UTC){rest}',
   },
@@ -67,7 +69,7 @@ export const DIAGNOSTICS = {
 
   NOT_STEADY: {
     severity: 'warning',
-    effect: 'doubtful',
+    breaks: ['steady'],
     isExact: true,
     text: 'Not steady after {rounds:round}: {reason}',
     advice: 'Raise until_steady.at_most, or make the rounds longer',
@@ -80,6 +82,7 @@ export const DIAGNOSTICS = {
   AGENT_CUT_OFF: { severity: 'warning', text: '{agents} {was} cut off from {from} to {until} UTC, and is back' },
   STARTS_APART: {
     severity: 'warning',
+    breaks: ['in_step'],
     text: "Agents started up to {apart} s apart in a stage of {seconds} s: they didn't load the storage together all the time",
   },
   SLOW_AGENT: {

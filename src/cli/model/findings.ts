@@ -6,11 +6,13 @@
 import type { z } from 'zod'
 import type { StageResult } from '../../io/mod.ts'
 import type { StageDiagnostic, Unit } from './answer-schema.ts'
+import type { CheckRule, Claim } from './check-schema.ts'
 import type { Rule } from './rules.ts'
 import type { CommonStage, Figures } from './stage-schema.ts'
 import type { Table } from './table.ts'
 
 export type { StageDiagnostic } from './answer-schema.ts'
+export type { Claim } from './check-schema.ts'
 export { tenths } from './pause-fields.ts'
 export { diagnoserOf, failure, type Rule } from './rules.ts'
 export type { Column, Row, Table } from './table.ts'
@@ -42,6 +44,13 @@ export interface Reports {
   readonly isReleased: boolean
 }
 
+export interface StageFacts {
+  /** The kind of the stage; empty if the plan is unknown. */
+  readonly type: string
+  /** The plan has iterations of it that have no results. */
+  readonly isCutShort: boolean
+}
+
 /**
  * `Own`: the values of its `fields`. Old result folders don't know the kind of an iteration, so every function is called for
  * iterations of all kinds. It returns nothing unless it finds its own fields.
@@ -53,8 +62,12 @@ export interface Findings<Own = object> {
   join?(agents: readonly AgentResult[]): Own
   /** Its rows in the table of metrics. Each row says how iterations are joined. */
   readonly metrics?: Readonly<Record<string, MetricOf<StageWith<Own>>>>
-  /** Its rows in the table of diagnostics. The `effect` of a row lowers the verdict. */
+  /** Its rows in the table of diagnostics. A row says which checks it `breaks` or `doubts`. */
   readonly rules?: Readonly<Record<string, Rule>>
+  /** Its rows in the table of checks. */
+  readonly checks?: Readonly<Record<string, CheckRule>>
+  /** What its figures say about checks, besides the claims of its diagnostics. `iterations`: those of one stage that ran. */
+  claims?(iterations: readonly StageWith<Own>[], stage: StageFacts): Claim[]
   /** The diagnostics of one iteration. */
   diagnose?(stage: Facts<StageWith<Own>>, reports: Reports): StageDiagnostic[]
   /** More diagnostics for the iterations that the answer is made from, and not for the other steps of a curve. */
@@ -94,6 +107,13 @@ export interface MetricOf<Stage> {
   readonly agents?: 'sum' | 'mean' | 'max'
   /** Of several iterations, the worst one counts instead of the median. */
   readonly takesWorst?: true
+  /**
+   * For a metric that counts faults: what is certain if `ofStage` has no value. Null if the iteration doesn't look for this fault.
+   * A limit for such a metric applies to every run and round.
+   */
+  atLeast?(stage: Stage, op: string | null): number | null
+  /** Values up to this one aren't noticed, so they show as 0 and a lower limit can't be checked. */
+  readonly resolution?: number
   /** Although a stage has a value, it is only judged by it if its kind says so. */
   readonly isSecondary?: true
   /**

@@ -1,6 +1,6 @@
 /** The table of metrics. A row here reaches the terminal, the page, summary.json, `expect`, comparisons and /metrics. Pure. */
 
-import { countsInTotals } from '../../io/mod.ts'
+import { countsInTotals, PAUSE_MS_MIN } from '../../io/mod.ts'
 import { FINDINGS, KIND_METRICS } from '../kinds/findings.ts'
 import { sum } from '../shared/numbers.ts'
 import type { Reading } from './answer-schema.ts'
@@ -61,6 +61,9 @@ const PAUSE_METRICS = {
     better: 'lower',
     takesWorst: true,
     isSecondary: true,
+    resolution: PAUSE_MS_MIN / 1000,
+    atLeast: ({ watchesPauses, pauses }, op) =>
+      watchesPauses ? Math.max(0, ...pauses.map((one) => (op === null || one.op === op ? one.ms : 0))) / 1000 : null,
     ofStage: ({ watchesPauses, pauses, diagnostics }, op) => {
       const own = pauses.filter((pause) => op === null || pause.op === op)
       const longest = Math.max(0, ...own.map(({ ms }) => ms)) / 1000

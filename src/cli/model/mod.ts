@@ -3,6 +3,8 @@
 export { FINDINGS, joinFindings, KIND_FILES, type KindValues } from '../kinds/findings.ts'
 export * from './advice.ts'
 export * from './answer-schema.ts'
+export * from './check-schema.ts'
+export * from './checks.ts'
 export { SUBMITTER } from './command-fields.ts'
 export * from './diagnostics.ts'
 export type { Facts, Reports } from './findings.ts'

@@ -93,6 +93,8 @@ const failures = z.object({
   agents: names,
   /** The most frequent first. */
   reasons: names,
+  /** Some of them read wrong data. */
+  hasWrongData: z.boolean().optional(),
 })
 
 /** The fields before those of the kinds. */
@@ -113,6 +115,7 @@ export const firstFields = {
   partial: names.default([]).describe('agents that were stopped early; their work up to then is in the results'),
   missing: names.describe('members whose work is not in the results'),
   absent: names.default([]).describe('agents that were lost or excluded in an earlier stage'),
+  killed: names.optional().describe('agents that `--kill` ended at its barrier'),
   excluded: z
     .array(z.object({ name: text, reason: text }))
     .describe('agents excluded at its barrier: `dead`, `failed`, `straggler` or `left`'),

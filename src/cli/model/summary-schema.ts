@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { KIND_FIELDS } from '../kinds/findings.ts'
 import { aboutSchema } from '../shared/about.ts'
 import { answerSchema, verdictSchema } from './answer-schema.ts'
+import { checkSchema } from './check-schema.ts'
 import { outlineSchema } from './outline.ts'
 import { firstFields, lastFields } from './stage-schema.ts'
 
@@ -41,11 +42,12 @@ export const summarySchema = z.object({
     .describe('how the plan ended for this peer; `running` if the peer was killed before the end'),
   verdict: verdictSchema
     .default('unfinished')
-    .describe('the [verdict](#the-verdict) of the run: the worst of its stages'),
+    .describe('the [verdict](#the-verdict) of the run: the worst of its checks, and of how the plan ended'),
   reason: text.describe('why it did not complete'),
   unilateral: z.boolean().describe('this peer continued alone, without a quorum'),
   agents: names.describe('agents that began the run'),
   answers: z.array(answerSchema).default([]).describe('the answer of each measured stage of the plan'),
+  checks: z.array(checkSchema).default([]).describe('the [checks](#checks) that the verdict comes from'),
   stages: z.array(stageSchema).describe('results by iteration: each step, run, round, epoch or other pass of a stage'),
   notReached: names.default([]).describe('stages that never started'),
   leaders: z

@@ -1,6 +1,6 @@
 /** The chart of an answer: its steps, or its rounds and runs. Pure. */
 
-import { type AnswerPoint, metricOf, type Reading, readingIn, type StageSummary } from '../model/mod.ts'
+import { type AnswerPoint, metricOf, type Reading, readingIn, type StageSummary, type Verdict } from '../model/mod.ts'
 import { formatShare } from '../shared/format.ts'
 import type { Chart, ChartPoint } from './shown.ts'
 
@@ -10,6 +10,8 @@ export interface Part {
   readonly description: string
   /** Its stage answers with a sentence. */
   readonly isStated: boolean
+  /** Of its stage. */
+  readonly verdict: Verdict
   /** Names of the metrics that matter for it, its headline first. */
   readonly main: readonly string[]
   /** Names of the metrics whose details are shown. */

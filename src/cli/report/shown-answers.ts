@@ -8,8 +8,6 @@ import {
   readingIn,
   type StageSummary,
   VERDICTS,
-  verdictOfStage,
-  worstOf,
 } from '../model/mod.ts'
 import { formatShare, formatValue, plural } from '../shared/format.ts'
 import { chartOf, type Part } from './charts.ts'
@@ -42,6 +40,7 @@ export function partsOf({ answers, stages, outline }: RunSummary): Part[] {
           name,
           description,
           main: answer.main,
+          verdict: answer.verdict,
           isStated: answer.text !== '',
           explained: [...new Set([...answer.main, ...metrics])],
           points,
@@ -65,7 +64,7 @@ export function shownAnswer(part: Part): ShownAnswer {
   return {
     name,
     description,
-    tone: VERDICTS[worstOf(all.map(verdictOfStage))].tone,
+    tone: VERDICTS[part.verdict].tone,
     figures: readings.map(figureOf),
     sentences,
     table: ranOnce(part) ? null : tableOf(part),

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import {
   type AgentResult,
+  type Claim,
   diagnoserOf,
   type Findings,
   failure,
@@ -29,12 +30,13 @@ type Stage = StageWith<Own>
 const rules = {
   TOO_FEW_BATCHES: {
     ...failure,
+    doubts: ['accelerators_fed'],
     text: 'The accelerators got fewer than two batches, too few to measure them',
     advice: 'Use more samples, or a longer duration',
   },
   ACCELERATORS_STARVED: {
     severity: 'warning',
-    effect: 'doubtful',
+    breaks: ['accelerators_fed'],
     text: 'The storage did not feed {count:accelerator}: busy {busy} % of the time, needed {needed} %',
   },
 } as const
@@ -65,6 +67,14 @@ export const accelerators = {
     },
   },
   rules,
+  checks: {
+    accelerators_fed: {
+      claim: 'the accelerators were as busy as `pace` needs',
+      broken: 'doubtful',
+      unchecked: 'doubtful',
+    },
+  },
+  claims,
   diagnose: ({ accelerators }) => (accelerators?.busy === null ? [diagnose('TOO_FEW_BATCHES', {})] : []),
   diagnoseChosen,
   consumers: {
@@ -86,6 +96,14 @@ function join(agents: readonly AgentResult[]): Own {
   const hasErrors = agents.some(({ result }) => result.stats.some(({ errors }) => errors > 0))
   const isFed = busy !== null && busy >= needed && !hasErrors
   return { accelerators: { count: count * all.length, busy, needed, isFed } }
+}
+
+function claims(iterations: readonly Stage[]): Claim[] {
+  const fed = iterations.flatMap(({ accelerators }) => (accelerators?.isFed ? accelerators.count : []))
+  if (fed.length === 0) return []
+  return [
+    { name: 'accelerators_fed', result: 'held', text: `The storage fed ${plural(Math.max(...fed), 'accelerator')}` },
+  ]
 }
 
 /** Only for the chosen point: a curve goes on until accelerators starve. */

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import {
   type AgentResult,
+  type Claim,
   diagnoserOf,
   type Findings,
   failure,
@@ -38,6 +39,7 @@ type Stage = StageWith<Own>
 const rules = {
   CHECKPOINT_INCOMPLETE: {
     ...failure,
+    breaks: ['whole_checkpoints'],
     text: 'The checkpoint is incomplete: only {parts} of {ranks} parts were {done}',
   },
 } as const
@@ -59,6 +61,14 @@ export const checkpoint = {
     },
   },
   rules,
+  checks: {
+    whole_checkpoints: {
+      claim: 'every rank saved or read its part of each checkpoint',
+      broken: 'doubtful',
+      unchecked: 'passed',
+    },
+  },
+  claims,
   diagnose({ checkpoint }) {
     if (checkpoint === undefined || checkpoint.isComplete) return []
     const { op, parts, ranks } = checkpoint
@@ -83,6 +93,12 @@ function join(agents: readonly AgentResult[]): Own {
   const gibPerSecond = seconds === 0 ? 0 : bytes / 2 ** 30 / seconds
   const slowest = last === undefined ? null : { rank: last.rank, agent: last.agent }
   return { checkpoint: { op, ranks, parts, isComplete: parts === ranks, bytes, seconds, gibPerSecond, slowest } }
+}
+
+function claims(iterations: readonly Stage[]): Claim[] {
+  const parts = sum(iterations, ({ checkpoint }) => (checkpoint?.isComplete ? checkpoint.parts : 0))
+  const text = `The ranks saved or read all ${plural(parts, 'part')}`
+  return parts === 0 ? [] : [{ name: 'whole_checkpoints', result: 'held', text }]
 }
 
 function sentences(_: readonly Stage[], stages: readonly Stage[]): string[] {

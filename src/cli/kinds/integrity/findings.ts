@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { type Audited, EXAMPLES_MAX } from '../../../io/mod.ts'
 import {
   type AgentResult,
+  type Claim,
   type Column,
   diagnoserOf,
   type Findings,
@@ -11,6 +12,7 @@ import {
   type Reports,
   type Row,
   type StageDiagnostic,
+  type StageFacts,
   type StageWith,
   type Table,
   tenths,
@@ -18,6 +20,7 @@ import {
   whole,
 } from '../../model/findings.ts'
 import { plural } from '../../shared/format.ts'
+import { sum } from '../../shared/numbers.ts'
 
 const text = z.string().max(100_000)
 const number = z.number()
@@ -59,24 +62,35 @@ const fields = {
 
 type Own = ValuesIn<typeof fields>
 
-const dataLost = { ...failure, effect: 'data_lost' } as const
+const CLAIMED = ['no_loss', 'no_corruption'] as const
+const unsure = { ...failure, doubts: CLAIMED } as const
+const ofData = { broken: 'data_lost', unchecked: 'failed', survivesLoss: true } as const
 
 const rules = {
-  DATA_LOST: { ...dataLost, text: '{count:object} lost what the storage had acknowledged{example}' },
-  DATA_CORRUPT: { ...dataLost, text: '{count:object} returned corrupt data{example}' },
-  UNCHECKED: {
+  DATA_LOST: {
     ...failure,
+    breaks: ['no_loss'],
+    text: '{count:object} lost what the storage had acknowledged{example}',
+  },
+  DATA_CORRUPT: { ...failure, breaks: ['no_corruption'], text: '{count:object} returned corrupt data{example}' },
+  UNCHECKED: {
+    ...unsure,
     effect: 'failed',
     text: 'The audit could not check {count:object}: {reason}',
     advice: 'When the storage is back, run "paceline verify" on the result folder',
   },
   NOT_AUDITED: {
-    ...failure,
+    ...unsure,
+    verdict: 'unfinished',
     text: 'The run ended before the audit',
     advice: 'Run "paceline verify" on the result folder',
   },
-  WRITER_UNFINISHED: { ...failure, text: '{agents} did not finish: its writes up to {until} were audited' },
-  WRITER_UNHEARD: { ...failure, text: 'Nothing was heard of {agents}, so its writes were not audited' },
+  WRITER_UNFINISHED: {
+    ...unsure,
+    verdict: 'doubtful',
+    text: '{agents} did not finish: its writes up to {until} were audited',
+  },
+  WRITER_UNHEARD: { ...unsure, text: 'Nothing was heard of {agents}, so its writes were not audited' },
   STALE_READS: {
     severity: 'warning',
     isExact: true,
@@ -97,6 +111,7 @@ export const integrity = {
       better: 'lower',
       takesWorst: true,
       ofStage: whole(({ integrity }) => integrity && integrity.staleMsMax / 1000),
+      atLeast: ({ integrity }, op) => (integrity === undefined || op !== null ? null : integrity.staleMsMax / 1000),
     },
     lost: {
       title: 'objects lost or corrupt',
@@ -104,10 +119,19 @@ export const integrity = {
       unit: 'count',
       better: 'lower',
       takesWorst: true,
-      ofStage: whole(({ integrity }) => (integrity?.unchecked === 0 ? integrity.lost + integrity.corrupt : null)),
+      ofStage: whole(({ integrity }) =>
+        integrity && isAudited(integrity) ? integrity.lost + integrity.corrupt : null,
+      ),
+      atLeast: ({ integrity }, op) =>
+        integrity === undefined || op !== null ? null : integrity.lost + integrity.corrupt,
     },
   },
   rules,
+  checks: {
+    no_loss: { ...ofData, claim: 'the storage has every write that it acknowledged' },
+    no_corruption: { ...ofData, claim: 'every object has the contents that were written' },
+  },
+  claims,
   diagnose: diagnosticsOf,
   answer,
   table: examplesTable,
@@ -129,19 +153,18 @@ export function integrityOf(audited: readonly Audited[]): IntegritySummary {
     const reason = `no agent completed the audit of ${best.writer}`
     return { found: { lost: 0, corrupt: 0, unchecked: best.objects, reason, examples: [] }, ...best }
   })
-  const sum = (of: (writer: (typeof writers)[number]) => number): number =>
-    writers.reduce((all, one) => all + of(one), 0)
+  const total = (of: (writer: (typeof writers)[number]) => number): number => sum(writers, of)
   const examples = writers.flatMap(({ found }) => found.examples)
   const serious = examples.filter(({ kind }) => kind !== 'stale')
   const iso = (ms: number): string => new Date(ms).toISOString()
   return {
-    acknowledged: sum(({ acknowledged }) => acknowledged),
-    unknown: sum(({ unknown }) => unknown),
-    lost: sum(({ found }) => found.lost),
-    corrupt: sum(({ found }) => found.corrupt),
-    stale: sum(({ stale }) => stale),
+    acknowledged: total(({ acknowledged }) => acknowledged),
+    unknown: total(({ unknown }) => unknown),
+    lost: total(({ found }) => found.lost),
+    corrupt: total(({ found }) => found.corrupt),
+    stale: total(({ stale }) => stale),
     staleMsMax: Math.round(Math.max(0, ...writers.map(({ staleMsMax }) => staleMsMax))),
-    unchecked: sum(({ found }) => found.unchecked),
+    unchecked: total(({ found }) => found.unchecked),
     reason: writers.find(({ found }) => found.unchecked > 0)?.found.reason ?? '',
     examples: (serious.length > 0 ? serious : examples)
       .slice(0, EXAMPLES_MAX)
@@ -159,7 +182,38 @@ function diagnosticsOf({ integrity }: Own, { figured, isReleased }: Reports): St
   return isLoad && !isReleased ? [diagnose('NOT_AUDITED', {})] : []
 }
 
-function auditDiagnostics(integrity: IntegritySummary): StageDiagnostic[] {
+function isAudited({ acknowledged, unchecked, unfinished }: IntegritySummary): boolean {
+  return acknowledged > 0 && unchecked === 0 && unfinished.every(({ until }) => until !== null)
+}
+
+/** Each run has two iterations, and the second one is its audit. */
+function claims(iterations: readonly StageWith<Own>[], { type, isCutShort }: StageFacts): Claim[] {
+  const audits = iterations.flatMap(({ integrity }) => integrity ?? [])
+  if (type !== 'integrity' && audits.length === 0) return []
+  const endpoints = new Set(iterations.flatMap((one) => (one.integrity ? one.endpoints.map(({ uri }) => uri) : [])))
+  const found = audits.length === 0 ? [] : auditClaims(audits, endpoints.size)
+  const isStopped = isCutShort || iterations.some(({ outcome }) => outcome === 'aborted')
+  if (!isCutShort && 2 * audits.length >= iterations.length) return found
+  const text = 'An audit has no results. Run "paceline verify" on the result folder'
+  const verdict = isStopped ? 'unfinished' : 'failed'
+  return [...found, ...CLAIMED.map((name): Claim => ({ name, result: 'unchecked', text, verdict }))]
+}
+
+/** How much the audits checked. Their diagnostics say what they found wrong, or left open. */
+export function auditClaims(audits: readonly IntegritySummary[], endpoints = 1): Claim[] {
+  if (audits.some(({ acknowledged }) => acknowledged === 0)) {
+    const text = 'The storage acknowledged no write, so there was nothing to read back. Check that the agents can write'
+    return CLAIMED.map((name) => ({ name, result: 'unchecked', text }))
+  }
+  const writes = plural(
+    sum(audits, ({ acknowledged }) => acknowledged),
+    'acknowledged write',
+  )
+  const text = `The latest versions of ${writes} were read back${endpoints > 1 ? ` through ${endpoints} endpoints` : ''}`
+  return CLAIMED.map((name) => ({ name, result: 'held', text }))
+}
+
+export function auditDiagnostics(integrity: IntegritySummary): StageDiagnostic[] {
   const { lost, corrupt, stale, staleMsMax, unchecked, reason, examples, unfinished } = integrity
   const example = (kind: string): string => {
     const first = examples.find((one) => one.kind === kind)

@@ -1,8 +1,16 @@
 /** What `paceline verify` does: it repeats the audits of a run from the ledgers in a result folder. It only reads. */
 
 import { IoError, type Ledger, ledgerTopic, type StageWork, type Topic, verifyLedgers } from '../../../io/mod.ts'
+import { type Check, claimsIn, diagnose, joinClaims, type Verdict, verdictOf } from '../../model/mod.ts'
 import { PacelineError } from '../../shared/errors.ts'
-import { describeAudit, describeFinding, type IntegritySummary, integrityOf } from './findings.ts'
+import {
+  auditClaims,
+  auditDiagnostics,
+  describeAudit,
+  describeFinding,
+  type IntegritySummary,
+  integrityOf,
+} from './findings.ts'
 
 /** What a result folder says about its run. */
 export interface PastRun {
@@ -38,10 +46,15 @@ interface VerifiedStage {
   readonly notes: readonly string[]
 }
 
-const WORDS = { data_lost: 'data was lost', failed: 'not everything could be checked', passed: 'verified' } as const
+const WORDS: Partial<Record<Verdict, string>> = {
+  data_lost: 'data was lost',
+  doubtful: 'verified with doubts',
+  passed: 'verified',
+}
 
 export interface Verified {
-  readonly verdict: keyof typeof WORDS
+  readonly verdict: Verdict
+  readonly checks: readonly Check[]
   /** The verdict, for the last line. */
   readonly words: string
   readonly stages: readonly VerifiedStage[]
@@ -63,20 +76,23 @@ export async function verifyRun(run: PastRun, options: VerifyOptions): Promise<V
   const isOver = decisions.some(({ kind }) => kind === 'abort')
   const isOriginal = options.target === null
   const stages: VerifiedStage[] = []
+  const checks: Check[] = []
   for (const [sequence, [first, ...others]] of loads) {
     const cleanup = iterations.find(({ position, cleans }) => cleans && position > sequence)?.position ?? Number.NaN
     // Objects that a cleanup has deleted would look lost.
     if (first === undefined || (isOriginal && cleanup <= begun)) continue
     const mayBeCleaned = isOriginal && cleanup > begun && !isOver
-    stages.push(await verifyLoad([first, ...others], run, { ...options, mayBeCleaned }))
+    const verified = await verifyLoad([first, ...others], run, { ...options, mayBeCleaned })
+    stages.push(verified.stage)
+    checks.push(...verified.checks)
   }
   if (stages.length === 0) {
     const advice = 'leave the cleanup out of the plan, or name a copy with --target'
     throw new PacelineError('NOTHING_TO_VERIFY', `The cleanup of this run has deleted its objects: ${advice}`)
   }
-  const has = (key: 'lost' | 'corrupt' | 'unchecked'): boolean => stages.some(({ integrity }) => integrity[key] > 0)
-  const verdict = has('lost') || has('corrupt') ? 'data_lost' : has('unchecked') ? 'failed' : 'passed'
-  return { verdict, words: WORDS[verdict], stages, lines: stages.flatMap(linesOf) }
+  const verdict = verdictOf(checks)
+  const words = WORDS[verdict] ?? 'not everything could be checked'
+  return { verdict, words, checks, stages, lines: stages.flatMap(linesOf) }
 }
 
 /** `mayBeCleaned`: the folder doesn't know whether the cleanup began. */
@@ -84,7 +100,7 @@ async function verifyLoad(
   ledgers: readonly [Ledger, ...Ledger[]],
   { dir, iterations, decisions }: PastRun,
   { target, ...options }: VerifyOptions & { readonly mayBeCleaned: boolean },
-): Promise<VerifiedStage> {
+): Promise<{ readonly stage: VerifiedStage; readonly checks: Check[] }> {
   const [{ sequence, writer, base }] = ledgers.toSorted((a, b) => a.writer.localeCompare(b.writer)) as [Ledger]
   const stage = iterations[sequence - 1]
   const work = stage?.workFor(writer)
@@ -115,7 +131,9 @@ async function verifyLoad(
     ...(integrity.unchecked === 0 ? [] : [`Objects could not be read: ${integrity.reason}`]),
     ...(isCached ? ['This file system has no direct I/O, so reads may have come from the page cache'] : []),
   ]
-  return { name: stage.name, folder, integrity, notes }
+  const diagnostics = [...auditDiagnostics(integrity), ...(isCached ? [diagnose('READS_CACHED', { uri: folder })] : [])]
+  const checks = joinClaims(stage.name, [...auditClaims([integrity]), ...claimsIn(diagnostics)])
+  return { stage: { name: stage.name, folder, integrity, notes }, checks }
 }
 
 function linesOf({ name, folder, integrity, notes }: VerifiedStage): string[] {

@@ -394,8 +394,10 @@ function doubts(runs: readonly RunSummary[], called: readonly string[]): string[
     const told = own
       .flatMap(({ group }) => group)
       .filter(({ code }) => {
-        const { isLimit, effect, changesMeaning } = ruleOf(code) ?? {}
-        return changesMeaning ? own.length < runs.length : isLimit || effect === 'doubtful'
+        const { isLimit, effect, breaks, doubts, changesMeaning } = ruleOf(code) ?? {}
+        return changesMeaning
+          ? own.length < runs.length
+          : isLimit || (effect === undefined && (breaks ?? doubts) !== undefined)
       })
     const agents = [...new Set(own.flatMap(({ run }) => run.agents))]
     const letters = listed(own.map(({ at }) => (own.length === 1 && called[at]) || letterOf(at)))

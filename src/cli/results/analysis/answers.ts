@@ -4,22 +4,28 @@ import { countsInTotals } from '../../../io/mod.ts'
 import {
   type Answer,
   type AnswerPoint,
+  type Claim,
   diagnose,
   FINDINGS,
   type IterationOutline,
+  joinClaims,
   metricOf,
   type Reading,
   type RunSummary,
   readingIn,
+  type StageDiagnostic,
   type StageOutline,
   type StageSummary,
-  verdictOfRun,
-  verdictOfStage,
-  worstOf,
+  type Verdict,
+  verdictOf,
 } from '../../model/mod.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
+import { isDisturbed, killedUpTo, problemsOf } from '../checks/asked-for.ts'
+import { completeRun } from '../checks/complete.ts'
+import { type Gaps, judgeExpectations, recordedClaims } from '../checks/expectations.ts'
+import type { Checked } from '../checks/iteration.ts'
+import { checksOfStage } from '../checks/stage-checks.ts'
 import { measuredDiagnostics } from './doubts.ts'
-import { judgeExpectations } from './expectations.ts'
 import { describeUnsteady, steadinessOf } from './steady.ts'
 
 /** For a stage that the outline doesn't know, and for a plan that only prepares or cleans up. */
@@ -36,25 +42,93 @@ interface Point extends AnswerPoint {
   readonly role: IterationOutline['role']
   /** The iterations in `counted`. */
   readonly results: readonly StageSummary[]
+  /** All iterations of its part and step that ran, as rounds or as runs. */
+  readonly all: readonly StageSummary[]
 }
 
-/** Adds what follows from the measurements: answers, expectations, the diagnostics of whole stages, and the verdict. */
-export function conclude(run: Omit<RunSummary, 'answers' | 'verdict'>): RunSummary {
+/**
+ * Adds what follows from the measurements: answers, the diagnostics of whole stages, checks, and the verdict. It also takes a
+ * summary that has these already, and makes them again.
+ */
+export function conclude(run: Omit<RunSummary, 'answers' | 'checks' | 'verdict'>): RunSummary {
   const stages = run.stages.map((stage) => ({ ...stage, diagnostics: [...stage.diagnostics] }))
-  const bySequence = new Map(stages.map((stage) => [stage.sequence, stage]))
   const outlined = new Set(run.outline.stages.flatMap(({ iterations }) => iterations.map(({ sequence }) => sequence)))
   const planned = [...run.outline.stages, ...stages.filter(({ sequence }) => !outlined.has(sequence)).map(outlineOf)]
   const hasLoad = planned.some(({ metrics }) => metrics.length > 0)
-  const answers = planned.flatMap((stage) => {
-    const iterations = stage.iterations.flatMap((one) => {
-      const result = bySequence.get(one.sequence)
-      return result === undefined ? [] : [{ ...one, result }]
-    })
-    for (const { result } of iterations) result.type = stage.type
-    if (hasLoad) return stage.metrics.length === 0 ? [] : answerOf(stage, iterations)
-    return answerOf({ ...stage, metrics: USUAL_METRICS }, iterations)
+  const whole: Run = {
+    bySequence: new Map(stages.map((stage) => [stage.sequence, stage])),
+    kills: stages.filter(({ killed }) => killed !== undefined),
+    isRecorded: run.format < 3,
+  }
+  const concluded = planned.map((stage) => concludeStage(stage, hasLoad ? stage.metrics : USUAL_METRICS, whole))
+  const ofStages = concluded.flatMap(({ checks }) => checks)
+  const checks = [...joinClaims(null, completeRun({ ...run, stages }, ofStages)), ...ofStages]
+  const answers = concluded.flatMap(({ answers }) => answers)
+  return { ...run, stages, verdict: verdictOf(checks, run.status), answers, checks }
+}
+
+interface Run {
+  readonly bySequence: ReadonlyMap<number, StageSummary>
+  /** The iterations at whose barrier `--kill` ended an agent. */
+  readonly kills: readonly StageSummary[]
+  /** Its expectations can't be judged again. */
+  readonly isRecorded: boolean
+}
+
+/** `metrics`: those that the stage is judged by; none if it only sets up. */
+function concludeStage(stage: StageOutline, metrics: string[], run: Run): Pick<RunSummary, 'answers' | 'checks'> {
+  const iterations = stage.iterations.flatMap((one) => {
+    const result = run.bySequence.get(one.sequence)
+    return result === undefined ? [] : [{ ...one, result }]
   })
-  return { ...run, stages, verdict: verdictOfRun({ ...run, stages }), answers }
+  for (const { result } of iterations) result.type = stage.type
+  const lacking = stage.iterations.filter(({ sequence }) => !run.bySequence.has(sequence)).map(({ name }) => name)
+  const ran = iterations.filter(({ result }) => result.skipped === '')
+  const results = ran.map(({ result }) => result)
+  const points = metrics.length === 0 ? [] : pointsOf(stage, iterations)
+  const wanted = chooseAmong(points, metrics)
+  const chosen = points.filter(({ isChosen }) => isChosen)
+  const answering = new Set(chosen.flatMap((point) => point.results))
+  for (const one of answering)
+    note(
+      one,
+      FINDINGS.flatMap((kind) => kind.diagnoseChosen?.(one) ?? []),
+    )
+  const gaps = { lacking, killed: killedUpTo(Number.POSITIVE_INFINITY, run.kills) }
+  const expected = run.isRecorded ? recordedClaims(stage.expect, results) : judgeInto(results, stage, chosen, gaps)
+  const checked = ran.map(({ result, ...planned }): Checked => {
+    const killed = killedUpTo(result.sequence, run.kills)
+    const disturbed = isDisturbed(result, stage, expected)
+    return {
+      ...{ result, stage, planned, killed },
+      isMeasured: metrics.length > 0 && planned.role !== 'setup',
+      isChosen: answering.has(result),
+      isDisturbed: disturbed,
+      problems: problemsOf(result, killed, disturbed),
+    }
+  })
+  const checks = checksOfStage({ stage, iterations: checked, lacking, expected })
+  return { answers: answerOf(stage, { points, wanted, results, verdict: verdictOf(checks) }), checks }
+}
+
+/** Returns the claims of the stage's expectations, and writes the same into `expectations` of its iterations. */
+function judgeInto(
+  results: readonly StageSummary[],
+  stage: StageOutline,
+  chosen: readonly Point[],
+  gaps: Gaps,
+): Claim[] {
+  const judged = judgeExpectations(stage.expect, chosen, gaps)
+  for (const result of results)
+    result.expectations = judged.filter(({ into }) => into === result).map(({ entry }) => entry)
+  return judged.map(({ claim }) => claim)
+}
+
+/** Adds diagnostics that the iteration doesn't have yet. */
+function note({ diagnostics }: StageSummary, found: readonly StageDiagnostic[]): void {
+  const keyOf = ({ code, agents }: StageDiagnostic): string => JSON.stringify([code, agents])
+  const known = new Set(diagnostics.map(keyOf))
+  diagnostics.push(...found.filter((one) => !known.has(keyOf(one))))
 }
 
 function outlineOf({ sequence, name, policy }: StageSummary): StageOutline {
@@ -65,23 +139,27 @@ function outlineOf({ sequence, name, policy }: StageSummary): StageOutline {
   return { name, type: '', metrics: USUAL_METRICS, steady: null, expect: [], iterations }
 }
 
-/** None if nothing was measured and nothing is expected. */
-function answerOf(stage: StageOutline, iterations: readonly Iteration[]): Answer[] {
-  const points = pointsOf(stage, iterations)
+/** Marks the points that answer for the stage. Returns its metrics, with those first that can be its headline. */
+function chooseAmong(points: readonly Point[], metrics: readonly string[]): readonly string[] {
   // The smallest block nearly always has the most operations per second, so block sizes are compared by their throughput.
   const variesSize = points.some(({ steps }) => steps.some(({ setting }) => setting === 'block_size'))
-  const wanted = variesSize && stage.metrics[0] === 'ops' ? ['throughput', ...stage.metrics] : stage.metrics
+  const wanted = variesSize && metrics[0] === 'ops' ? ['throughput', ...metrics] : metrics
   const headline = wanted.find((name) => points.some(({ metrics }) => readingIn(metrics, name) !== undefined))
   for (const part of Map.groupBy(points, ({ part }) => part).values()) choose(part, headline ?? '')
+  return wanted
+}
+
+interface Concluded {
+  readonly points: readonly Point[]
+  readonly wanted: readonly string[]
+  /** The iterations that ran. */
+  readonly results: readonly StageSummary[]
+  readonly verdict: Verdict
+}
+
+/** None if nothing was measured and nothing is expected. */
+function answerOf(stage: StageOutline, { points, wanted, results: ran, verdict }: Concluded): Answer[] {
   const chosen = points.filter(({ isChosen }) => isChosen)
-  for (const [point, expectations] of judgeExpectations(stage.expect, chosen)) {
-    const last = point.results.at(-1)
-    if (last !== undefined) last.expectations = expectations
-  }
-  for (const one of chosen.flatMap(({ results }) => results)) {
-    one.diagnostics.push(...FINDINGS.flatMap((kind) => kind.diagnoseChosen?.(one) ?? []))
-  }
-  const ran = iterations.filter(({ result }) => result.skipped === '').map(({ result }) => result)
   const expectations = ran.flatMap((one) => one.expectations)
   const readings = chosen.flatMap(({ metrics }) => metrics)
   if (points.every(({ metrics }) => metrics.length === 0) && expectations.length === 0) return []
@@ -93,12 +171,12 @@ function answerOf(stage: StageOutline, iterations: readonly Iteration[]): Answer
     name: stage.name,
     type: stage.type,
     sequences: ran.map(({ sequence }) => sequence),
-    verdict: worstOf(ran.map(verdictOfStage)),
+    verdict,
     metrics: readings.toSorted((a, b) => rank(a) - rank(b)),
     text: FINDINGS.map((kind) => kind.answer?.(ran) ?? '').join(''),
     main,
     expectations,
-    points: points.map(({ role: _, results: __, ...point }) => point),
+    points: points.map(({ role: _, results: __, all: ___, ...point }) => point),
   }
   return [answer]
 }
@@ -111,7 +189,7 @@ function pointsOf(stage: StageOutline, iterations: readonly Iteration[]): Point[
   const points: Point[] = []
   for (const group of groups.values()) {
     const [first] = group.filter(({ result }) => result.skipped === '')
-    if (first !== undefined) points.push(pointOf(stage, first, group))
+    if (first !== undefined) points.push({ ...pointOf(stage, first, group), all: ranAt(first, iterations) })
     // In a curve, `ended` is about its steps, not about the rounds of one step.
     if (first?.repeat?.word === 'round' && first.steps.length > 0) continue
     const last = points.findLast(({ part }) => part === group[0]?.part)
@@ -120,9 +198,21 @@ function pointsOf(stage: StageOutline, iterations: readonly Iteration[]): Point[
   return points
 }
 
-function pointOf(stage: StageOutline, { part, steps, repeat, role }: Iteration, group: readonly Iteration[]): Point {
+function ranAt({ part, steps }: Iteration, iterations: readonly Iteration[]): StageSummary[] {
+  const step = JSON.stringify(steps)
+  const same = iterations.filter(
+    (one) => one.part === part && one.role !== 'setup' && JSON.stringify(one.steps) === step,
+  )
+  return same.map(({ result }) => result).filter(({ skipped }) => skipped === '')
+}
+
+function pointOf(
+  stage: StageOutline,
+  { part, steps, repeat, role }: Iteration,
+  group: readonly Iteration[],
+): Omit<Point, 'all'> {
   const ran = group.map(({ result }) => result).filter(({ skipped }) => skipped === '')
-  for (const one of ran) one.diagnostics.push(...measuredDiagnostics(one))
+  for (const one of ran) note(one, measuredDiagnostics(one))
   const whole = ran.filter(({ outcome }) => outcome === 'complete' || outcome === 'degraded')
   const rule = repeat?.word === 'round' && whole.length > 0 ? stage.steady : null
   // Before it is steady, storage is often faster than it can stay.
@@ -136,7 +226,7 @@ function pointOf(stage: StageOutline, { part, steps, repeat, role }: Iteration, 
     // Until the last round has run, it may still become steady.
     const isOver = stage.iterations.findLast((one) => isSamePoint(one, group[0]))?.sequence === group.at(-1)?.sequence
     if (isOver && !steady.isSteady) {
-      last.diagnostics.push(diagnose('NOT_STEADY', { rounds: whole.length, reason: describeUnsteady(steady) }))
+      note(last, [diagnose('NOT_STEADY', { rounds: whole.length, reason: describeUnsteady(steady) })])
     }
   }
   return {
@@ -178,11 +268,16 @@ export function joinReadings(results: readonly StageSummary[]): Reading[] {
   )
   return [...groups.values()].flatMap((readings) => {
     const [first] = readings
-    if (first === undefined || readings.length === 1) return readings
+    if (first === undefined || results.length === 1) return readings
     const { median, lowest, highest } = spreadOf(readings.map(({ value }) => value))
     const metric = metricOf(first.name)
+    const unknown = results.length - readings.length
+    // The iteration without a value may have been the worst.
+    if (unknown > 0 && metric?.takesWorst) return []
     const worst = metric?.better === 'higher' ? lowest : highest
-    return [{ ...first, value: metric?.takesWorst ? worst : median, lowest, highest }]
+    return [
+      { ...first, value: metric?.takesWorst ? worst : median, lowest, highest, ...(unknown > 0 ? { unknown } : {}) },
+    ]
   })
 }
 

@@ -26,7 +26,9 @@ export function failuresOf(agents: readonly AgentResult[]): OpFailures[] {
     )
     const countOf = (reason: string) => sum(counts.get(reason) ?? [], ({ count }) => count)
     const reasons = [...counts.keys()].sort((a, b) => countOf(b) - countOf(a))
-    return { op, failed, of: failed + sum(all, ({ count }) => count), agents: names, reasons }
+    const isWrong = agents.some(({ result }) => result.failures.some((one) => one.op === op && one.code === 'CORRUPT'))
+    const of = failed + sum(all, ({ count }) => count)
+    return { op, failed, of, agents: names, reasons, ...(isWrong ? { hasWrongData: true } : {}) }
   })
 }
 

@@ -86,6 +86,8 @@ export class PlanRecord {
   readonly lines: DecisionLine[] = []
   /** By agent: what it runs on, from its first report. */
   readonly machines = new Map<string, About>()
+  /** By agent: the flag `--kill` of its node. */
+  readonly kills = new Map<string, string>()
   /** By sequence: commands that this process ran, as the one that submitted the plan. */
   readonly actions = new Map<number, readonly Action[]>()
   readonly #stages: StageRecord[] = []
@@ -174,6 +176,7 @@ export class PlanRecord {
     try {
       const report = read(payload)
       if (!this.machines.has(agent)) this.machines.set(agent, report.about)
+      if (report.kill !== undefined) this.kills.set(agent, report.kill)
       const partial = isPartial(report.result)
       const at = 1 + stage.agents.findLastIndex((one) => compareNames(one.agent, agent) <= 0)
       const samples = stage.hasActions ? report.result.perf : undefined

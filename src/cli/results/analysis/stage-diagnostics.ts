@@ -10,6 +10,7 @@ import {
   type StageDiagnostic,
   type StageSummary,
 } from '../../model/mod.ts'
+import { startsApart } from '../checks/in-step.ts'
 import { failureDiagnostic } from './failures.ts'
 import { type AgentStage, figuredAgents, type StageRecord } from './record.ts'
 import { pauseDiagnostics } from './storage-pauses.ts'
@@ -93,17 +94,4 @@ function joinAgents(all: readonly StageDiagnostic[]): StageDiagnostic[] {
 
 function timeOfDay(ms: number): string {
   return new Date(ms).toISOString().slice(11, 19)
-}
-
-/** Shorter stages have no rates worth a warning. */
-const SKEW_STAGE_SECONDS_MIN = 1
-const SKEW_MS_MIN = 250
-const SKEW_SHARE_MIN = 0.1
-
-/** Agents that didn't work at the same time didn't load the storage together, so their total rate is too high. */
-export function startsApart({ startSpreadMs, seconds }: Pick<Facts, 'startSpreadMs' | 'seconds'>): StageDiagnostic[] {
-  if (startSpreadMs === null || seconds < SKEW_STAGE_SECONDS_MIN) return []
-  if (startSpreadMs < SKEW_MS_MIN || startSpreadMs / 1000 / seconds < SKEW_SHARE_MIN) return []
-  const tenths = (value: number): number => Number(value.toFixed(1))
-  return [diagnose('STARTS_APART', { apart: tenths(startSpreadMs / 1000), seconds: tenths(seconds) })]
 }

@@ -27,6 +27,8 @@ export interface ReportContent {
   readonly skipped?: string | undefined
   /** When the agent was cut off from the others, since its last report. */
   readonly outages?: readonly Outage[] | undefined
+  /** The flag `--kill` of its node: WHO@STAGE. */
+  readonly kill?: string | undefined
 }
 
 /** Unix time in ms by the agent's clock. */
@@ -43,6 +45,7 @@ const envelope = z.object({
   load: stepLoadSchema.optional(),
   skipped: z.string().max(1000).optional(),
   outages: z.array(z.object({ from: z.number(), until: z.number() })).optional(),
+  kill: z.string().max(2000).optional(),
   /** Text of `encodeResult`. */
   result: z.string(),
 })
@@ -102,10 +105,10 @@ export function decodeReport(payload: string): ReportContent {
 }
 
 function contentOf(
-  { offsetMs, about, skipped, outages }: z.infer<typeof envelope>,
+  { offsetMs, about, skipped, outages, kill }: z.infer<typeof envelope>,
   result: StageResult,
 ): ReportContent {
-  return { offsetMs, about, skipped, outages, result }
+  return { offsetMs, about, skipped, outages, kill, result }
 }
 
 /** Undefined for a damaged report. The results of its stage say what is wrong with it. */

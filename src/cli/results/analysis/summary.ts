@@ -87,7 +87,8 @@ function togetherOf(stats: readonly OpStats[], seconds: number): Figures | null 
   return all === undefined ? null : { op: '', ...summaryOfOp(all, seconds) }
 }
 
-function summarizeStage(stage: StageRecord, { start }: PlanRecord): StageSummary {
+function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
+  const { start } = record
   const { agents, decision } = stage
   const figured = figuredAgents(stage)
   const counted = figured.filter((one) => !one.partial).map(({ agent }) => agent)
@@ -115,6 +116,7 @@ function summarizeStage(stage: StageRecord, { start }: PlanRecord): StageSummary
     partial,
     missing,
     absent,
+    ...killedAt(stage, record, [...missing, ...excluded.map(({ name }) => name)]),
     excluded,
     seconds,
     waitedMs: decision?.kind === 'release' ? decision.waitedMs : 0,
@@ -155,6 +157,22 @@ function summarizeStage(stage: StageRecord, { start }: PlanRecord): StageSummary
   }
   const reported = figured.map(({ result }) => result.metrics ?? {})
   return { ...measured, metrics: readingsOf(measured, togetherOf(mergedStats(stage), seconds), reported) }
+}
+
+/** A killed agent can't say why it died, so reports carry the flag `--kill` of their node. `gone`: agents that this barrier lacks. */
+function killedAt(
+  stage: StageRecord,
+  { kills, machines, lines }: PlanRecord,
+  gone: readonly string[],
+): Pick<StageSummary, 'killed'> {
+  const starter = lines.find(({ sequence }) => sequence === stage.sequence - 1)?.leader
+  const killed = [...new Set(gone)].filter((name) => {
+    // Before its first report, only the flags of the other agents are known.
+    const flags = machines.has(name) ? [kills.get(name)] : [...kills.values()]
+    const whos = name === starter ? [name, 'leader'] : [name]
+    return whos.some((who) => flags.includes(`${who}@${stage.sequence}`) || flags.includes(`${who}@${stage.name}`))
+  })
+  return killed.length === 0 ? {} : { killed }
 }
 
 function verifiedBy(agents: readonly AgentStage[]): Pick<StageSummary, 'verified'> {
@@ -221,7 +239,7 @@ function outcomeOf(
   const whole = figured.filter(({ partial }) => !partial)
   const isFailed = whole.length > 0 && whole.every(({ result }) => result.status === 'failed')
   if ((isFailed && !stage.optional) || effects.includes('failed')) return 'failed'
-  return effects.includes('degraded') || effects.includes('data_lost') ? 'degraded' : 'complete'
+  return effects.includes('degraded') ? 'degraded' : 'complete'
 }
 
 function leadersOf(record: PlanRecord): RunSummary['leaders'] {

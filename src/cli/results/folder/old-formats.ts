@@ -33,9 +33,7 @@ export function upgraded(summary: RunSummary, text: string, yaml: string): RunSu
     for (const { jobs, diagnostics } of stages)
       if (jobs.length > 0) diagnostics.push(diagnose('FIO_COMPLETION_LATENCY', {}))
   }
-  // The run has judged its expectations, with percentiles that its summary doesn't have.
-  const judged = { ...outline, stages: outline.stages.map((stage) => ({ ...stage, expect: [] })) }
-  return { ...conclude({ ...summary, outline: judged, stages }), outline }
+  return conclude({ ...summary, outline, stages })
 }
 
 function upgradedStage(stage: StageSummary): StageSummary {

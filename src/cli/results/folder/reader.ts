@@ -7,6 +7,7 @@ import { setImmediate } from 'node:timers/promises'
 import { z } from 'zod'
 import { FORMAT, type Outline, outlineSchema, type RunSummary, summarySchema } from '../../model/mod.ts'
 import { describeFailure } from '../../shared/failure.ts'
+import { conclude } from '../analysis/answers.ts'
 import { type DecisionLine, decisionLineSchema } from '../analysis/record.ts'
 import { isLatencyLogNote, type Latency, parseLatencyLine } from '../tables/latency-log.ts'
 import { PERF_LOG_HEAD, type PerfRow, perfRowReader } from '../tables/perf-log.ts'
@@ -117,7 +118,9 @@ export async function readSummary(dir: string): Promise<RunSummary> {
     throw new ResultsError('RESULTS_NEWER', `${dir} was written by a newer version of Paceline: update to open it`)
   }
   const summary = checkJson(dir, 'summary.json', summarySchema, text)
-  return format === FORMAT ? summary : upgraded(summary, text, await readText(path.join(dir, 'plan.yaml'), ''))
+  if (format < FORMAT) return upgraded(summary, text, await readText(path.join(dir, 'plan.yaml'), ''))
+  // Earlier releases wrote this format without checks.
+  return summary.checks.length > 0 ? summary : conclude(summary)
 }
 
 /** Folders of formats 1 and 2 have no such file. Then the outline is made from the plan and the names of its members. */

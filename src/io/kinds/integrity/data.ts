@@ -148,7 +148,8 @@ export const integrityDiagnostics = {
   },
   READS_CACHED: {
     severity: 'warning',
-    effect: 'doubtful',
+    doubts: ['no_loss', 'no_corruption'],
+    verdict: 'doubtful',
     text: '{uri} has no direct I/O, so reads may have come from the page cache and hidden a loss',
   },
   EVIDENCE_KEPT: {

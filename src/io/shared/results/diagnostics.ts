@@ -10,22 +10,32 @@ export interface DiagnosticRule {
   /** `{name}` stands for a value, `{name:}` for "1,000", and `{name:lane}` for "1 lane" or "3 lanes". */
   readonly text: string
   readonly advice?: string
-  /**
-   * `degraded`: operations failed or work is missing, so the stage isn't complete. The others only lower the verdict of the run.
-   */
-  readonly effect?: 'degraded' | 'doubtful' | 'data_lost' | 'failed'
+  /** The `outcome` of its iteration. `degraded`: operations failed or work is missing. */
+  readonly effect?: 'degraded' | 'failed'
+  /** The checks that it is evidence against. Default for a row with an `effect` and without `doubts`: `complete`. */
+  readonly breaks?: readonly string[]
+  /** The checks that it leaves unchecked. */
+  readonly doubts?: readonly string[]
+  /** What those checks then mean for the verdict. Default: what the table of checks says. */
+  readonly verdict?: 'doubtful' | 'unfinished' | 'failed'
   /** Something other than the storage limited the speed. */
   readonly isLimit?: true
 }
 
 const missing = { severity: 'warning', effect: 'degraded' } as const
+const belowRate = { ...missing, breaks: ['rate_reached'] } as const
+const leftOver = { ...missing, breaks: ['cleaned_up'] } as const
 const limit = { severity: 'warning', isLimit: true } as const
 
 export const IO_DIAGNOSTICS = {
-  STALLED: { ...missing, text: 'This agent was stalled for {seconds} s (suspended or starved of CPU)' },
-  RATE_NOT_REACHED: { ...missing, text: 'Only {reached} of {planned} ops/s were reached' },
-  RATE_LAGGED: {
+  STALLED: {
     ...missing,
+    breaks: ['client_had_room'],
+    text: 'This agent was stalled for {seconds} s (suspended or starved of CPU)',
+  },
+  RATE_NOT_REACHED: { ...belowRate, text: 'Only {reached} of {planned} ops/s were reached' },
+  RATE_LAGGED: {
+    ...belowRate,
     text: 'Only {reached} of {planned} ops/s were reached. Operations started up to {lagMs} ms late',
   },
   LANES_ABANDONED: { ...missing, text: '{count} lanes hang in an operation and were abandoned' },
@@ -55,19 +65,24 @@ export const IO_DIAGNOSTICS = {
   LOG_ENDS_EARLY: { ...missing, text: 'The log ends early, in {where}: only {count:operation} can be repeated' },
   LOG_WITHOUT_SIZES: { ...missing, text: 'The log has no column "bytes", so {count:put} wrote 0 bytes' },
   OP_LOG_INCOMPLETE: { ...missing, text: 'The operation log {file} is incomplete: {reason}' },
-  CACHE_NOT_DROPPED: { ...missing, text: 'Cached files were not dropped, so reads may come from memory: {reason}' },
-  OBJECTS_NOT_DELETED: { ...missing, text: 'Could not delete {objects}' },
-  FOLDER_NOT_REMOVED: { ...missing, text: 'Could not remove the empty folder {folder}: {reason}' },
-  UPLOADS_LEFT: { ...missing, text: 'Unfinished uploads may be left: {reason}' },
-  VERSIONS_LEFT: { ...missing, text: 'Old versions may be left: {reason}' },
+  CACHE_NOT_DROPPED: {
+    ...missing,
+    doubts: ['reached_storage'],
+    verdict: 'doubtful',
+    text: 'Cached files were not dropped, so reads may come from memory: {reason}',
+  },
+  OBJECTS_NOT_DELETED: { ...leftOver, text: 'Could not delete {objects}' },
+  FOLDER_NOT_REMOVED: { ...leftOver, text: 'Could not remove the empty folder {folder}: {reason}' },
+  UPLOADS_LEFT: { ...leftOver, text: 'Unfinished uploads may be left: {reason}' },
+  VERSIONS_LEFT: { ...leftOver, text: 'Old versions may be left: {reason}' },
 
   PAUSE_UNSURE: {
     severity: 'warning',
-    effect: 'doubtful',
+    doubts: ['no_pause'],
     text: 'No operation of one kind succeeded for {seconds} s, but this agent or its usual operations were too slow to tell whether the storage paused',
     advice: 'Repeat the test with less load on the host',
   },
-  SLOW_OPERATIONS: { severity: 'warning', effect: 'doubtful', text: '{operations}' },
+  SLOW_OPERATIONS: { severity: 'warning', breaks: ['no_pause'], text: '{operations}' },
   RETRIED: { severity: 'warning', text: '{count} failed attempts were repeated. The latencies include this' },
   RETRIED_WHEN_BUSY: {
     severity: 'warning',

@@ -1,7 +1,7 @@
 /** Notes of a stage name the agents that started late. */
 
 import { expect, it } from 'vitest'
-import { startsApart } from '../../../../src/cli/results/analysis/stage-diagnostics.ts'
+import { startsApart } from '../../../../src/cli/results/checks/in-step.ts'
 
 const skewNotes = (startSpreadMs: number | null, seconds: number) =>
   startsApart({ startSpreadMs, seconds }).map(({ text }) => text)

@@ -1,0 +1,41 @@
+/** A check is one claim about a stage, with what the evidence says about it. These are its fields in summary.json. */
+
+import { z } from 'zod'
+import { unitSchema, type Verdict, verdictSchema } from './answer-schema.ts'
+
+const text = z.string().max(100_000)
+
+/** From the best to the worst. */
+export const checkResultSchema = z.enum(['held', 'unchecked', 'broken'])
+
+export const checkSchema = z.object({
+  stage: text.nullable().describe('name of the stage in the plan; null for the whole run'),
+  name: text.describe('name of the [check](#checks), or the key of `expect`, such as `get.p99_below`'),
+  result: checkResultSchema.describe('`held`: there is evidence for it; `broken`: against it; `unchecked`: neither'),
+  text: text.describe('a sentence for people, which may change between releases'),
+  verdict: verdictSchema.describe('what it means for the verdict; `passed` if it held or is only listed'),
+  limit: z.number().optional().describe('the limit, if it has one'),
+  value: z.number().optional().describe('the value that was reached; missing if it is unknown'),
+  isLowerBound: z.boolean().optional().describe('the true value is `value` or more'),
+  unit: unitSchema.optional().describe('unit of the limit and the value'),
+  agents: z.array(text).optional().describe('agents that it is about; missing if it is about all'),
+})
+
+export type Check = z.infer<typeof checkSchema>
+
+/** What one piece of evidence says about a check. All claims with one name are joined into the check of their stage. */
+export interface Claim extends Omit<Check, 'stage' | 'verdict'> {
+  /** Only for an exception. Default: what the table of checks says for this result. */
+  readonly verdict?: Verdict | undefined
+}
+
+/** A row of the table of checks. */
+export interface CheckRule {
+  /** What is true if it held. */
+  readonly claim: string
+  /** The verdict if it is broken, and if it is unchecked. With `passed` it is only listed. */
+  readonly broken: Verdict
+  readonly unchecked: Verdict
+  /** Other agents can prove it for an agent whose report is missing. */
+  readonly survivesLoss?: true
+}

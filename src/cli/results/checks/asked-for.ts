@@ -1,0 +1,52 @@
+/** Faults that the user asked for are results, not problems: what `--kill` and the commands of `during` cause. Pure. */
+
+import type { Claim, StageDiagnostic, StageOutline, StageSummary } from '../../model/mod.ts'
+import { keyOf } from './expectations.ts'
+
+/** What the loss of an agent causes. */
+const OF_A_LOSS = [
+  'AGENT_LOST',
+  'AGENT_UNREACHABLE',
+  'EXCLUDED_LATE',
+  'RESULTS_LACKING',
+  'RESULTS_TOO_LATE',
+  'AGENT_ABSENT',
+]
+/** What a pause of the storage causes, besides failed operations. */
+const OF_A_PAUSE = ['PAUSED', 'PAUSE_UNSURE', 'SLOW_OPERATIONS', 'RATE_NOT_REACHED', 'RATE_LAGGED', 'WARMUP_FAILED']
+
+/** Agents that `--kill` ended up to the barrier of this iteration. */
+export function killedUpTo(sequence: number, stages: readonly StageSummary[]): string[] {
+  return stages.flatMap((one) => (one.sequence <= sequence ? (one.killed ?? []) : []))
+}
+
+/**
+ * Whether the stage has commands, and limits that are met cover all pauses and failed operations of this iteration.
+ * `expected`: the claims of its expectations.
+ */
+export function isDisturbed(result: StageSummary, stage: StageOutline, expected: readonly Claim[]): boolean {
+  if (!stage.iterations.some(({ actions = [] }) => actions.length > 0)) return false
+  const met = stage.expect.filter((one) => {
+    const own = expected.filter(({ name }) => name === keyOf(one))
+    const isHeld = own.length > 0 && own.every((claim) => claim.result === 'held')
+    return one.metric === 'pause' && one.side === 'below' && isHeld
+  })
+  // A limit is judged at one step of a curve, so the pauses of other steps may be longer.
+  const covers = (op: string, ms: number): boolean => met.some((one) => (one.op ?? op) === op && ms < 1000 * one.limit)
+  return (
+    met.length > 0 &&
+    result.pauses.every(({ op, ms, isOpen }) => !isOpen && covers(op, ms)) &&
+    result.failures.every(({ op }) => covers(op, 0))
+  )
+}
+
+export function problemsOf(result: StageSummary, killed: readonly string[], isDisturbed: boolean): StageDiagnostic[] {
+  const isAskedFor = ({ code, agents, values }: StageDiagnostic): boolean => {
+    if (OF_A_LOSS.includes(code)) return agents.length > 0 && agents.every((name) => killed.includes(name))
+    if (code === 'SHARE_UNFINISHED') return killed.includes(String(values.agent))
+    if (code !== 'OPERATIONS_FAILED') return isDisturbed && OF_A_PAUSE.includes(code)
+    // An outage explains errors, but never wrong data.
+    return isDisturbed && !result.failures.some(({ op, hasWrongData }) => op === values.op && hasWrongData)
+  }
+  return result.diagnostics.filter((one) => !isAskedFor(one))
+}

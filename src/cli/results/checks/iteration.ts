@@ -1,0 +1,37 @@
+/** What a check is made from. */
+
+import {
+  type Claim,
+  claimsIn,
+  type IterationOutline,
+  type StageDiagnostic,
+  type StageOutline,
+  type StageSummary,
+} from '../../model/mod.ts'
+
+/** An iteration that ran. Checks only read the summary, so that old result folders get them too. */
+export interface Checked {
+  readonly result: StageSummary
+  readonly stage: StageOutline
+  readonly planned: IterationOutline
+  /** Its figures are shown as results: it doesn't only set up or clean up. */
+  readonly isMeasured: boolean
+  /** The answer of the stage is made from it. */
+  readonly isChosen: boolean
+  /** Its diagnostics, without those about faults that the user asked for. */
+  readonly problems: readonly StageDiagnostic[]
+  /** Agents that `--kill` ended, up to its barrier. */
+  readonly killed: readonly string[]
+  /** Commands of `during` disturbed it, and its pauses were within `pause_below`. */
+  readonly isDisturbed: boolean
+}
+
+/** What the problems of an iteration say about one check. */
+export function claimsAbout(name: string, { problems }: Checked): Claim[] {
+  return claimsIn(problems).filter((claim) => claim.name === name)
+}
+
+/** Members whose work is missing from an iteration in whole or in part, although nobody asked for that. */
+export function unreported({ missing, partial }: StageSummary, killed: readonly string[]): string[] {
+  return [...missing, ...partial].filter((name) => !killed.includes(name))
+}
