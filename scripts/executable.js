@@ -55,9 +55,10 @@ async function makeExecutable(platform, work) {
   // Threads are started from these names. Each thread has its own globals.
   for (const entry of ['io/thread', 'io/kinds/integrity/file-worker']) {
     await bundle(`${entry}.ts`, path.join(home, `dist/${entry}.cjs`))
+    const up = path.relative(path.dirname(`dist/${entry}`), '.')
     writeFileSync(
       path.join(home, `dist/${entry}.js`),
-      `globalThis.pacelineHome = require('node:path').resolve(__dirname, '../../..')\nrequire('./${path.basename(entry)}.cjs')\n`,
+      `globalThis.pacelineHome = require('node:path').resolve(__dirname, '${up}')\nrequire('./${path.basename(entry)}.cjs')\n`,
     )
   }
   writeFileSync(path.join(home, 'dist/package.json'), '{ "type": "commonjs" }')
