@@ -17,7 +17,7 @@ export function createEngine(containment: Containment, options: EngineOptions = 
 
 class PlanEngine implements Engine {
   readonly #runtime: PlanRuntime
-  readonly #targets = new TargetLog()
+  readonly #targets: TargetLog
   #armed: Armed | null = null
   /** Settles when the last requested stage is armed. Stages are armed one after another. */
   #arming: Promise<unknown>
@@ -25,6 +25,7 @@ class PlanEngine implements Engine {
 
   constructor(containment: Containment, options: EngineOptions) {
     this.#runtime = new PlanRuntime(containment, options, runnerOf, this.#closing.signal)
+    this.#targets = new TargetLog(this.#runtime.mounts)
     // If a preparation fails, the stage that needs it reports that.
     this.#arming = Promise.allSettled((options.works ?? []).map((work) => runnerOf(work).ahead?.(work, this.#runtime)))
   }

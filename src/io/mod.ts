@@ -31,6 +31,7 @@ export {
   knownValues,
   type ValuesOf,
 } from './shared/results/diagnostics.ts'
+export * from './shared/results/evidence.ts'
 export { PAUSE_MS_MIN, type Pause, type Waiting, waitingSchema } from './shared/results/pauses.ts'
 export {
   type Feature,
@@ -49,3 +50,4 @@ export { readText, readTextSync, readWithin } from './shared/text.ts'
 export * from './shared/timed-command.ts'
 export type * from './shared/types.ts'
 export { untilAnswering } from './system/answering.ts'
+export { usableCpus } from './system/cpu.ts'

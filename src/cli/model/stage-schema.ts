@@ -1,6 +1,7 @@
 /** The fields that an entry of `stages` in summary.json has for every kind of stage. */
 
 import { z } from 'zod'
+import { reachSchema, roomSchema } from '../../io/mod.ts'
 import { diagnosticSchema, expectationResultSchema, readingSchema } from './answer-schema.ts'
 import { commandFields } from './command-fields.ts'
 import { pauseFields } from './pause-fields.ts'
@@ -79,6 +80,12 @@ export const agentSchema = z.object({
   cpu: z
     .object({ host: number.nullable(), process: number.nullable() })
     .describe('CPU use of the host and of the agent, 0 to 1 of all cores'),
+  room: roomSchema
+    .optional()
+    .describe('the CPU time that it had: the evidence of [client_had_room](checks.md#client_had_room)'),
+  reach: reachSchema
+    .optional()
+    .describe('how its load goes to the storage: the evidence of [reached_storage](checks.md#reached_storage)'),
   limits: z.array(text).default([]).describe('what limited the speed other than the storage'),
   ...measured,
 })

@@ -7,6 +7,7 @@ import type { Removed } from '../shared/results/result.ts'
 import type { ArmedStage, Containment, StageContext, StageWork, WorkloadOp } from '../shared/types.ts'
 import { Channel } from './channel.ts'
 import { type LockRules, Locks } from './locks.ts'
+import { MissingMounts } from './meters/missing-mounts.ts'
 import { Gaps } from './objects/gaps.ts'
 import { OpLog } from './op-log.ts'
 import { newPool } from './tasks/run-task.ts'
@@ -72,6 +73,7 @@ export class PlanRuntime {
   readonly closing: AbortSignal
   readonly locks: Locks
   readonly pool = newPool()
+  readonly mounts = new MissingMounts()
   /** Objects that lost, late or failed agents haven't created. */
   readonly gaps = new Gaps()
   /** Number of objects that deletes have removed, by the collections' IDs. */

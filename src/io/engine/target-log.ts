@@ -7,6 +7,7 @@ import { isLocal, isRemote, parseUri } from '../shared/uri.ts'
 import { mountOf } from '../stores/mounts.ts'
 import { serversOf } from '../stores/remote.ts'
 import { untilAnswering } from '../system/answering.ts'
+import type { MissingMounts } from './meters/missing-mounts.ts'
 
 /** Targets of one result, at most. */
 const TARGETS_MAX = 32
@@ -15,6 +16,11 @@ const PATIENCE_MS = 2000
 
 export class TargetLog {
   readonly #known = new Set<string>()
+  readonly #mounts: MissingMounts
+
+  constructor(mounts: MissingMounts) {
+    this.#mounts = mounts
+  }
 
   /** Call it before a stage, and the returned function after it. `endpoint`: from the command line. */
   async watch(
@@ -24,6 +30,7 @@ export class TargetLog {
   ): Promise<() => Promise<readonly TargetStorage[]>> {
     const fresh = [...new Set(uris)].filter((uri) => !this.#known.has(uri)).slice(0, TARGETS_MAX)
     const onFiles = await ifAnswering(fresh.filter((uri) => isLocal(parseUri(uri).scheme)))
+    this.#mounts.look(onFiles.map(pathOf))
     const missing = new Set(onFiles.filter((uri) => !existsSync(pathOf(uri))))
     const onServers = await Promise.all(fresh.filter(isRemote).map((uri) => onServer(uri, endpoint, options)))
     return async () => {

@@ -37,3 +37,8 @@ export async function readText(file: string): Promise<string> {
   if (bytes === null) throw new Error(`${file} is larger than 1 MiB, so it is probably the wrong file`)
   return decoderFor(bytes).decode(bytes)
 }
+
+/** In the tables of mounts, spaces, tabs, line breaks and backslashes are written as `\040`, … */
+export function unescaped(text: string): string {
+  return text.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8)))
+}

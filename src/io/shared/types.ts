@@ -9,6 +9,7 @@ import type { Action } from './timed-command.ts'
 
 export type { FioWork } from '../kinds/data.ts'
 export type { MeasuredOp, OpName } from './operations.ts'
+export type { CpuRoom, MissingMount, Reach } from './results/evidence.ts'
 export type { GroupSample, PerfSample } from './results/measuring.ts'
 export type * from './results/result-schema.ts'
 export type * from './store-options.ts'

@@ -3,6 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { resolvePath } from '../shared/containment.ts'
 import { orElse } from '../shared/errors.ts'
+import { unescaped } from '../shared/text.ts'
 
 export interface Mount {
   /** `ext4`, `nfs4`, … */
@@ -45,9 +46,4 @@ export function findMount(path: string, mountinfo: string): Mount | null {
     found = { fileSystem, device: unescaped(device), mountPoint, number }
   }
   return found
-}
-
-/** Spaces, tabs, line breaks and backslashes are written as `\040`, … */
-export function unescaped(text: string): string {
-  return text.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8)))
 }

@@ -2,13 +2,35 @@
 
 import { readFileSync } from 'node:fs'
 import os from 'node:os'
+import { orElse } from '../shared/errors.ts'
+import type { CpuRoom } from '../shared/types.ts'
+import { cpuGroups, quotaOf, type ReadText, throttledShare } from './cgroups.ts'
 
-interface BusyTimes {
-  /** Busy and total time of all cores, ms; null if the system doesn't say. */
-  readonly host: { readonly busy: number; readonly total: number } | null
-  /** CPU time of all threads of this process, ms. */
-  readonly process: number | null
-  readonly at: number
+/** Empty if the system doesn't have the file, or hides it. */
+export const textOf: ReadText = (file) => orElse(() => readFileSync(file, 'utf8'), '')
+
+export interface CpuTimes {
+  readonly user: number
+  readonly system: number
+  readonly iowait: number
+}
+
+/** Counters of one or more CPUs. `busy` includes the time that a hypervisor gave to others, but not `iowait`. */
+interface Ticks extends CpuTimes {
+  readonly busy: number
+  readonly total: number
+}
+
+/** The ticks of each CPU, by its number. Empty if the system doesn't say. */
+type Cores = ReadonlyMap<number, Ticks>
+
+/**
+ * How many CPUs this process may use: those of its affinity and cpuset, or its CPU quota if that is less. A quota may be a fraction,
+ * such as 0.5.
+ */
+export function usableCpus(read: ReadText = textOf): number {
+  const cpus = allowedOf(readCores(read), read)?.length ?? orElse(os.availableParallelism, 1)
+  return Math.min(cpus, quotaOf(cpuGroups(read)) ?? cpus)
 }
 
 export interface CpuShare {
@@ -19,98 +41,106 @@ export interface CpuShare {
 
 /** Starts a measurement. Call the returned function to end it. */
 export function measureCpu(): () => CpuShare {
-  const before = read()
+  const [before, used] = [readCores(textOf), measureProcess()]
   return () => {
-    const after = read()
-    const elapsed = (after.at - before.at) * Math.max(1, os.availableParallelism())
-    const { host: h0, process: p0 } = before
-    const { host: h1, process: p1 } = after
+    const cpus = used()
     return {
-      host: h0 === null || h1 === null ? null : clamp((h1.busy - h0.busy) / (h1.total - h0.total)),
-      process: p0 === null || p1 === null ? null : clamp((p1 - p0) / elapsed),
+      host: shareOf('busy', before, readCores(textOf)),
+      process: cpus === null ? null : clamp(cpus / Math.max(1, os.availableParallelism())),
     }
   }
 }
 
-export interface CpuTimes {
-  readonly user: number
-  readonly system: number
-  readonly iowait: number
+/** The same for the CPUs that this process may use, and for its quota. Child processes have the same ones. */
+export function measureRoom(read: ReadText = textOf, clock = (): number => performance.now()): () => CpuRoom {
+  const [cores, groups, at] = [readCores(read), cpuGroups(read), clock()]
+  return () => {
+    const [coresAfter, groupsAfter, ms] = [readCores(read), cpuGroups(read), clock() - at]
+    const allowed = allowedOf(coresAfter, read)
+    return {
+      cpus: allowed?.length ?? null,
+      hostCpus: coresAfter.size === 0 ? null : coresAfter.size,
+      busy: allowed === null ? null : shareOf('busy', cores, coresAfter, allowed),
+      quota: quotaOf(groupsAfter),
+      throttled: throttledShare(groups, groupsAfter, { ms, cpus: allowed?.length ?? 1 }),
+    }
+  }
+}
+
+/** The returned function says how many CPUs all threads of this process have kept busy since the call. Null if unknown. */
+export function measureProcess(): () => number | null {
+  const usedMs = (): number => {
+    const { user, system } = process.cpuUsage()
+    return (user + system) / 1000
+  }
+  const [before, at] = [orElse(usedMs, Number.NaN), performance.now()]
+  return () => {
+    const cpus = (orElse(usedMs, Number.NaN) - before) / (performance.now() - at)
+    return Number.isFinite(cpus) ? cpus : null
+  }
 }
 
 /** Shares of the machine's time since the last call, 0..1 of all cores; null if unknown. */
 export function cpuMeter(): () => CpuTimes | null {
-  let before = readTimes()
+  let before = readCores(textOf)
   return () => {
-    const after = readTimes()
-    const [from, to] = [before, after]
-    before = after
-    if (from === null || to === null) return null
-    const total = to.total - from.total
-    const part = (key: keyof CpuTimes): number => clamp((to[key] - from[key]) / total) ?? 0
-    return total <= 0 ? null : { user: part('user'), system: part('system'), iowait: part('iowait') }
+    const [from, to] = [before, readCores(textOf)]
+    before = to
+    const [user, system, iowait] = [shareOf('user', from, to), shareOf('system', from, to), shareOf('iowait', from, to)]
+    return user === null || system === null || iowait === null ? null : { user, system, iowait }
   }
 }
 
-/** Only Linux separates waiting for storage from idling; elsewhere `iowait` is 0. */
-function readTimes(): (CpuTimes & { readonly total: number }) | null {
-  try {
-    const [, user = 0, nice = 0, system = 0, idle = 0, iowait = 0, irq = 0, softirq = 0, steal = 0] = (
-      readFileSync('/proc/stat', 'utf8').split('\n')[0] ?? ''
-    )
-      .split(/\s+/)
-      .map(Number)
-    const total = user + nice + system + idle + iowait + irq + softirq + steal
-    return total > 0 ? { user: user + nice, system: system + irq + softirq, iowait, total } : null
-  } catch {
-    return readPortableTimes()
+/** Null if no tick has passed. */
+function shareOf(key: keyof Ticks, before: Cores, after: Cores, cpus: Iterable<number> = after.keys()): number | null {
+  let [part, total] = [0, 0]
+  for (const cpu of cpus) {
+    const [from, to] = [before.get(cpu), after.get(cpu)]
+    if (from === undefined || to === undefined) continue
+    part += to[key] - from[key]
+    total += to.total - from.total
   }
+  return clamp(part / total)
 }
 
-function readPortableTimes(): (CpuTimes & { readonly total: number }) | null {
-  try {
-    const sum = { user: 0, system: 0, iowait: 0, total: 0 }
-    for (const { times } of os.cpus()) {
-      sum.user += times.user + times.nice
-      sum.system += times.sys + times.irq
-      sum.total += times.user + times.nice + times.sys + times.irq + times.idle
-    }
-    return sum.total > 0 ? sum : null
-  } catch {
-    return null
-  }
-}
-
-/** Null if the measurement was too short. */
 function clamp(share: number): number | null {
   return Number.isFinite(share) ? Math.min(1, Math.max(0, share)) : null
 }
 
-function read(): BusyTimes {
-  return { host: readHost(), process: readProcess(), at: performance.now() }
+/** The numbers of the CPUs that affinity and cpuset leave to this process. Null if the system doesn't say. */
+function allowedOf(cores: Cores, read: ReadText): number[] | null {
+  const list = /^Cpus_allowed_list:\s*(\S+)/m.exec(read('/proc/self/status'))?.[1]
+  if (list === undefined || cores.size === 0) return null
+  const ranges = list.split(',').map((range) => range.split('-').map(Number))
+  const all = [...cores.keys()]
+  const count = ranges.reduce((sum, [first = 0, last = first]) => sum + last - first + 1, 0)
+  const allowed = all.filter((cpu) => ranges.some(([first = 0, last = first]) => cpu >= first && cpu <= last))
+  // LXC shows a container only its own CPUs, and numbers them from 0.
+  return count === all.length || allowed.length === 0 ? all : allowed
 }
 
-/** Deno refuses this without permission. The stage then has no CPU figures, but it still runs. */
-function readHost(): BusyTimes['host'] {
-  try {
-    let busy = 0
-    let total = 0
-    for (const { times } of os.cpus()) {
-      const all = times.user + times.nice + times.sys + times.irq + times.idle
-      busy += all - times.idle
-      total += all
-    }
-    return total > 0 ? { busy, total } : null
-  } catch {
-    return null
-  }
+function readCores(read: ReadText): Cores {
+  const rows = [...read('/proc/stat').matchAll(/^cpu(\d+) +(.*)$/gm)]
+  // Deno refuses both without permission. The stage then has no CPU figures, but it still runs.
+  if (rows.length === 0) return orElse(readPortableCores, new Map())
+  return new Map(
+    rows.map(([, cpu, ticks = '']) => {
+      const [user = 0, nice = 0, kernel = 0, idle = 0, iowait = 0, irq = 0, softirq = 0, steal = 0] = ticks
+        .split(' ')
+        .map(Number)
+      const busy = user + nice + kernel + irq + softirq + steal
+      const system = kernel + irq + softirq
+      return [Number(cpu), { user: user + nice, system, iowait, busy, total: busy + idle + iowait }]
+    }),
+  )
 }
 
-function readProcess(): number | null {
-  try {
-    const { user, system } = process.cpuUsage()
-    return (user + system) / 1000
-  } catch {
-    return null
-  }
+/** These times lack `iowait`, so on Linux a host that waits for its storage looks busier than it is. */
+function readPortableCores(): Cores {
+  return new Map(
+    os.cpus().map(({ times }, cpu) => {
+      const [user, system] = [times.user + times.nice, times.sys + times.irq]
+      return [cpu, { user, system, iowait: 0, busy: user + system, total: user + system + times.idle }]
+    }),
+  )
 }

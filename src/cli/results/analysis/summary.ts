@@ -214,6 +214,8 @@ function agentOf(
     errors: result.errorSamples.map(({ message, count }) => ({ message, count })),
     exitCode: result.exitCode,
     cpu: { ...result.cpu },
+    ...(result.room && { room: result.room }),
+    ...(result.reach && { reach: { ...result.reach, fileSystems: [...result.reach.fileSystems] } }),
     limits: [...result.limits],
     warmup: { ...result.warmup },
     ...measuredOf(result),

@@ -11,11 +11,12 @@ import { addEndpoints, addFirstBytes } from '../../shared/results/stats.ts'
 import type { EndpointTotals, ExecuteWork, FirstByte, RunOptions, StageResult } from '../../shared/types.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import { clockReadNs } from '../../system/clock-cost.ts'
+import { measureProcess, measureRoom } from '../../system/cpu.ts'
 import type { Device } from '../meters/devices.ts'
 import { activityOf, collectStats, headSum, loadOf, measuredSeconds, warmupOf } from '../meters/gauge.ts'
 import { StageMeter } from '../meters/meter.ts'
 import { measureTraffic } from '../meters/traffic.ts'
-import { cpuLimits } from '../meters/warnings.ts'
+import { busyPercent, cpuLimits } from '../meters/warnings.ts'
 import type { Launched } from './launched.ts'
 
 /** At the end of a stage, running operations get this long in addition to their timeout, ms. */
@@ -36,6 +37,8 @@ export interface WatchRules {
   done(seconds: number): number | null
   /** The times of a stage that measures the storage. Only then are pauses looked for. */
   readonly load?: Pick<ExecuteWork, 'warmupMs' | 'durationMs' | 'perfLogIntervalMs'>
+  /** Adds what may have kept the load from the storage: see `watchReach`. */
+  readonly addReach?: (result: StageResult) => Promise<StageResult>
 }
 
 export class LaneWatch {
@@ -44,6 +47,7 @@ export class LaneWatch {
   readonly #devices: readonly Device[] | null
   readonly #load: NonNullable<WatchRules['load']>
   readonly #meter: StageMeter
+  readonly #addReach: NonNullable<WatchRules['addReach']>
   readonly #diagnostics: Diagnostic[] = []
   /** Errors by thread. While a thread is running: the first error of each kind in each of its lanes. */
   readonly #errors: (readonly ErrorCount[])[]
@@ -55,12 +59,13 @@ export class LaneWatch {
   #startedAt: number | null = null
 
   /** `devices`: null if they aren't known. */
-  constructor(launched: Launched, devices: readonly Device[] | null, { done, load }: WatchRules) {
+  constructor(launched: Launched, devices: readonly Device[] | null, { done, load, addReach }: WatchRules) {
     const { boards, threads, job } = launched
     this.#launched = launched
     this.#boards = boards
     this.#devices = devices
     this.#load = load ?? UNTIMED
+    this.#addReach = addReach ?? (async (result) => result)
     this.#errors = threads.map(() => [])
     this.#meter = new StageMeter({
       boards,
@@ -79,7 +84,7 @@ export class LaneWatch {
       const thread = lane % launched.threads.length
       this.#errors[thread] = [...(this.#errors[thread] ?? []), error]
     }
-    let traffic = measureTraffic(this.#devices)
+    let [traffic, room, used] = [measureTraffic(this.#devices), measureRoom(), measureProcess()]
     const onAbort = (): void => launched.stop()
     signal.addEventListener('abort', onAbort, { once: true })
     const startAt = Math.max(options.startAt, now())
@@ -91,15 +96,33 @@ export class LaneWatch {
       traffic = measureTraffic(this.#devices, { since })
       return null
     })
+    // The CPUs are idle until the start, which would hide that they are saturated afterwards.
+    meter.callAt(Math.max(since, startAt + QUIET_AFTER_START_MS), () => {
+      room = measureRoom()
+      used = measureProcess()
+      return null
+    })
     await this.#finish(startAt, signal)
+    const [cpu, cpus] = [room(), used()]
     signal.removeEventListener('abort', onAbort)
     this.#tellStart(options, true)
-    const measured = meter.finish(() => ({ ...traffic(), ...this.#result(startAt) }))
-    const result = withDiagnostics(measured, [...this.#diagnostics, ...cpuLimits(measured)])
+    const measured = meter.finish(() => ({ ...traffic(), ...this.#result(startAt), room: cpu }))
+    const result = await this.#addReach(this.#withFailure(measured, signal))
+    return withDiagnostics(result, [...this.#diagnostics, ...cpuLimits(result), this.#ringLimit(result, cpus)])
+  }
+
+  #withFailure(result: StageResult, signal: AbortSignal): StageResult {
     if (signal.aborted)
       return failResult(result, new IoError('CANCELLED', `The stage was cancelled${reasonOf(signal)}`))
     const failure = this.#failure
     return failure === null ? result : failResult(result, new IoError(failure.code as IoErrorCode, failure.message))
+  }
+
+  /** Lanes in a ring share threads, which use nearly all of the `cpus` that the process has kept busy. */
+  #ringLimit(result: StageResult, cpus: number | null): Diagnostic | null {
+    const [lanes, threads] = [headSum(this.#boards, HEAD.IN_RING), this.#launched.job.kept.shared]
+    const busy = cpus === null || lanes <= threads ? null : busyPercent(result, cpus / threads)
+    return busy && diagnostic('THREAD_BUSY', busy)
   }
 
   /**

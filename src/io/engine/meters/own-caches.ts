@@ -7,7 +7,8 @@ import { supports } from '../../shared/schemes.ts'
 import type { StageResult } from '../../shared/types.ts'
 import { parseUri } from '../../shared/uri.ts'
 import { mountOf } from '../../stores/mounts.ts'
-import { ownReadBytes, textOf } from './traffic.ts'
+import { textOf } from '../../system/cpu.ts'
+import { ownReadBytes } from './traffic.ts'
 
 /** Caches beside the page cache, which no program can empty. */
 const OWN_CACHES: Readonly<Record<string, string>> = { zfs: 'the ARC', gpfs: 'the pagepool' }

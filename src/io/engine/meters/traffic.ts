@@ -1,10 +1,10 @@
 /** Counts what devices do during a stage, to tell whether the load reached them. */
 
 import { readFileSync } from 'node:fs'
-import { orElse } from '../../shared/errors.ts'
+import { unescaped } from '../../shared/text.ts'
 import type { StageResult } from '../../shared/types.ts'
-import { unescaped } from '../../stores/mounts.ts'
 import { now } from '../../system/clock.ts'
+import { textOf } from '../../system/cpu.ts'
 import type { Device, Disk } from './devices.ts'
 
 export interface Bytes {
@@ -71,9 +71,6 @@ function countersOf(devices: readonly Device[] | null): Counters | null {
 }
 
 export const ownReadBytes = (): number => ownReadIn(textOf('/proc/self/io'))
-
-/** Empty if the system doesn't have the file, or hides it. */
-export const textOf = (file: string): string => orElse(() => readFileSync(file, 'utf8'), '')
 
 /** What the threads of a process, and its children that have ended, have read from disks. Not a number if the system doesn't say. */
 function ownReadIn(io: string): number {

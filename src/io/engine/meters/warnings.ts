@@ -2,8 +2,9 @@
 
 import { type Board, HEAD } from '../../lanes/counters/board.ts'
 import { isPaced } from '../../lanes/lane-plan.ts'
-import { OPS } from '../../shared/operations.ts'
+import { OPS, transferOf } from '../../shared/operations.ts'
 import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import { CPU_FULL, JUDGED_SECONDS_MIN, THROTTLED_MAX } from '../../shared/results/evidence.ts'
 import type { ExecuteWork, StageResult } from '../../shared/types.ts'
 import type { Launched } from '../arming/launched.ts'
 import { busyNs, headSum, totalsOf } from './gauge.ts'
@@ -11,13 +12,10 @@ import { busyNs, headSum, totalsOf } from './gauge.ts'
 /** Without a fixed rate, lanes should spend at least this share of their time in operations. */
 const BUSY_SHARE_MIN = 0.8
 /** A fixed rate counts as reached from this share of it. */
-const RATE_SHARE_MIN = 0.95
+export const RATE_SHARE_MIN = 0.95
 /** A lane counts as starved below this share of the average, if there are at least LANE_OPS_MIN operations per lane. */
 const LANE_SHARE_MIN = 0.1
 const LANE_OPS_MIN = 200
-const SECONDS_MIN = 0.5
-/** From this share of all cores, the CPU limits the number of operations. */
-const CPU_FULL = 0.95
 /** An operation held up the end of its stage if it took at least this many times as long as the others. */
 const LATE_FACTOR_MIN = 10
 
@@ -72,7 +70,7 @@ function rateWarnings(planned: number, ops: number, result: StageResult, isExpla
   const { seconds, measuring } = result
   const { lagMs, lanes } = measuring
   // The end of the stage may cut off the last operation of each lane.
-  if (seconds < SECONDS_MIN || ops === 0 || ops + lanes >= planned || ops >= planned * RATE_SHARE_MIN) return []
+  if (seconds < JUDGED_SECONDS_MIN || ops === 0 || ops + lanes >= planned || ops >= planned * RATE_SHARE_MIN) return []
   const rates = { reached: Math.round(ops / seconds), planned: Math.round(planned / seconds) }
   if (lagMs < 1 || isExplained) return [diagnostic('RATE_NOT_REACHED', rates)]
   return [diagnostic('RATE_LAGGED', { ...rates, lagMs: Math.round(lagMs) })]
@@ -88,7 +86,7 @@ export function engineLimits(work: ExecuteWork, result: StageResult): Diagnostic
   const { busyShare, lanes, laneOpsMin } = measuring
   const ops = stats.reduce((sum, { count }) => sum + count, 0)
   const errors = stats.reduce((sum, one) => sum + one.errors, 0)
-  if (seconds < SECONDS_MIN || ops === 0) return []
+  if (seconds < JUDGED_SECONDS_MIN || ops === 0) return []
   const limits: Diagnostic[] = []
   // If the CPU was saturated, it was the limit.
   if (busyShare < BUSY_SHARE_MIN && errors === 0 && cpuLimits(result).length === 0) {
@@ -102,16 +100,41 @@ export function engineLimits(work: ExecuteWork, result: StageResult): Diagnostic
   return limits
 }
 
-/** `cpu.host` includes other programs. */
+/** The CPUs that the agent may use were saturated, also by other programs, or its quota was used up. */
 export function cpuLimits(result: StageResult): Diagnostic[] {
-  const { seconds, cpu } = result
-  if (seconds < SECONDS_MIN || cpu.host === null || cpu.host < CPU_FULL) return []
-  return [diagnostic(isFromMemory(result) ? 'CPU_SATURATED_BY_CACHE' : 'CPU_SATURATED', {})]
+  const { seconds, room, cpu } = result
+  if (seconds < JUDGED_SECONDS_MIN) return []
+  const [busy, throttled] = [room?.busy ?? cpu.host, room?.throttled ?? null]
+  const limits: Diagnostic[] = []
+  if (busy !== null && busy >= CPU_FULL) {
+    limits.push(diagnostic(isFromCache(result) ? 'CPU_SATURATED_BY_CACHE' : 'CPU_SATURATED', {}))
+  }
+  if (throttled !== null && throttled >= THROTTLED_MAX) {
+    limits.push(diagnostic('CPU_THROTTLED', { percent: Math.round(100 * throttled) }))
+  }
+  return limits
 }
 
-/** Whether the devices have transferred less than half of the data. */
-function isFromMemory({ stats, traffic }: StageResult): boolean {
-  if (traffic === undefined) return false
+/** For a thread that keeps several operations in flight, and ran for the share `busy` of the time. Null if it had time to spare. */
+export function busyPercent({ seconds }: StageResult, busy: number): { percent: number } | null {
+  return seconds < JUDGED_SECONDS_MIN || busy < CPU_FULL ? null : { percent: Math.round(100 * Math.min(1, busy)) }
+}
+
+/** `waitedMs`: see `CpuRoom`. Null if the load had no fixed rate, or didn't reach it. */
+export function withWait(result: StageResult, waitedMs: number | null): StageResult {
+  return result.room === undefined || waitedMs === null ? result : { ...result, room: { ...result.room, waitedMs } }
+}
+
+/** The longest wait of a workload whose lanes all had a fixed rate and reached it, ms. Otherwise null. */
+export function waitOfLanes({ seats }: Launched, { diagnostics = [], measuring }: StageResult): number | null {
+  const isReached = !diagnostics.some(({ code }) => code === 'RATE_NOT_REACHED' || code === 'RATE_LAGGED')
+  return isReached && seats.every(({ rate }) => rate.opsPerSecond !== null) ? measuring.lagMs : null
+}
+
+/** Whether the load may use the page cache, and the devices have transferred less than half of the data. */
+function isFromCache({ stats, traffic, reach }: StageResult): boolean {
+  const isDirect = reach?.reads === 'direct' && stats.some(({ op }) => transferOf(op) === 'get')
+  if (traffic === undefined || isDirect || reach?.hollowFile != null) return false
   const sum = (what: 'read' | 'written'): number => traffic.devices.reduce((total, device) => total + device[what], 0)
   const read = Math.min(traffic.ownRead ?? Number.POSITIVE_INFINITY, sum('read'))
   return read + sum('written') < stats.reduce((total, { bytes }) => total + bytes, 0) / 2

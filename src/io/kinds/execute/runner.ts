@@ -4,7 +4,8 @@ import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
 import type { Launched } from '../../engine/arming/launched.ts'
 import { headSum, totalsOf } from '../../engine/meters/gauge.ts'
 import { watchDirectReads } from '../../engine/meters/own-caches.ts'
-import { engineLimits, errorShareFault, loadWarnings } from '../../engine/meters/warnings.ts'
+import { watchReach } from '../../engine/meters/reach.ts'
+import { engineLimits, errorShareFault, loadWarnings, waitOfLanes, withWait } from '../../engine/meters/warnings.ts'
 import { cachedPatterns, dropCache, isRead, preparedToRead } from '../../engine/objects/drop-cache.ts'
 import { Gaps } from '../../engine/objects/gaps.ts'
 import { type ListJob, listAll } from '../../engine/objects/op-listing.ts'
@@ -31,6 +32,7 @@ import { withAccelerators } from '../accelerators/measure.ts'
 import { acceleratorMemory } from '../accelerators/pace.ts'
 import { ReplayLogs } from '../replay/log-cache.ts'
 import { partOf, type Scripted, timedPartOf, workOfLog } from '../replay/scripts.ts'
+import { loadPathOf } from './load-path.ts'
 import { claimOfWorkload, lossesOfWorkload } from './losses.ts'
 
 /** After a pause, lanes learn of their start this long before it, ms. */
@@ -73,6 +75,7 @@ class Workload {
   #script: Scripted | null = null
   #measure = (result: StageResult): StageResult => result
   #judgeReads: ReturnType<typeof watchDirectReads> = () => null
+  #addReach: ReturnType<typeof watchReach> = async (result) => result
 
   constructor(stage: LaneStage, work: ExecuteWork) {
     this.#stage = stage
@@ -178,15 +181,18 @@ class Workload {
       if (bytes > 0) stage.warnings.push(diagnostic('FILE_ENDS_LEFT_OUT', { entry: name, bytes }))
     }
     this.#judgeReads = watchDirectReads(urisOf(work))
+    this.#addReach = watchReach(loadPathOf(work, this.#plan, listings), stage.runtime.mounts)
     return launched
   }
 
   async #run(launched: Launched, options: RunOptions): Promise<StageResult> {
     const [work, { job, boards }] = [this.#work, launched]
-    const watched = await this.#stage.watch(launched, options, { done: progressOf(work, launched), load: work })
+    const rules = { done: progressOf(work, launched), load: work, addReach: this.#addReach }
+    const watched = await this.#stage.watch(launched, options, rules)
     const verifies = work.verify && work.ops.some((op) => isOwnOp(op, job.context) && isRead(op))
     const verified = { reads: headSum(boards, HEAD.VERIFIED), bytes: headSum(boards, HEAD.VERIFIED_BYTES) }
     let result = withDiagnostics({ ...watched, ...(verifies ? { verified } : {}) }, loadWarnings(launched, watched))
+    result = withWait(result, waitOfLanes(launched, result))
     const tooMany = errorShareFault(result, work.errorShareMax)
     if (tooMany !== null) result = failResult(result, new IoError('TOO_MANY_ERRORS', tooMany))
     result = await withAccelerators(this.#measure(result), work, job, options.signal)

@@ -20,6 +20,11 @@ export const fioResult = {
 }
 
 export const fioDiagnostics = {
+  FIO_THREAD_BUSY: {
+    severity: 'warning',
+    isLimit: true,
+    text: 'fio was the limit, not the storage: a thread was busy for {percent} % of the time, and latencies include waiting for it',
+  },
   FIO_PERCENTILES_END: {
     severity: 'note',
     text: "fio's percentiles end at 17.1 s, but the slowest operation took {seconds} s. Only mean and max include longer times",

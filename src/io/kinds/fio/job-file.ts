@@ -110,7 +110,7 @@ export function groupsOf(sections: readonly JobSection[]): JobSection[][] {
   return groups
 }
 
-function isOn({ options }: JobSection, name: string): boolean {
+export function isOn({ options }: JobSection, name: string): boolean {
   const last = options.findLast((option) => option.name === name)
   return last !== undefined && last.value !== '0'
 }

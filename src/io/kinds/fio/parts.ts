@@ -38,6 +38,11 @@ export class FioStages {
     return this.#made
   }
 
+  /** The job that was laid out last. */
+  get job(): PlacedJob | null {
+    return this.#job
+  }
+
   /** Of the last job. */
   get files(): readonly string[] {
     return this.#job?.sections.flatMap(({ files }) => files) ?? []

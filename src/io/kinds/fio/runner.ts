@@ -4,9 +4,12 @@ import { devicesOf } from '../../engine/meters/devices.ts'
 import { measureTraffic } from '../../engine/meters/traffic.ts'
 import { dropCache } from '../../engine/objects/drop-cache.ts'
 import type { Runner } from '../../engine/runtime.ts'
+import { orElse } from '../../shared/errors.ts'
 import { withDiagnostics } from '../../shared/results/diagnostics.ts'
 import type { FioWork } from '../../shared/types.ts'
+import { measureRoom } from '../../system/cpu.ts'
 import { placeJob } from './check-job.ts'
+import { placesOf, watchJob } from './evidence.ts'
 import { lossesOfJob } from './losses.ts'
 import { FioStages } from './parts.ts'
 
@@ -25,13 +28,20 @@ export const fio: Runner<FioWork> = {
   targets: ({ phase }, runtime) => (phase === 'run' ? runtime.stateOf(FioStages).targets : []),
   async arm(work, context, runtime) {
     const jobs = runtime.stateOf(FioStages)
-    if (work.phase === 'layout') return { run: (options) => jobs.layOut(work, context, options) }
+    if (work.phase === 'layout') {
+      // The stage itself reports a job that is wrong.
+      runtime.mounts.look(orElse(() => placesOf(placeJob(work, context, runtime.containment)), []))
+      return { run: (options) => jobs.layOut(work, context, options) }
+    }
     const warning = work.dropsCache === true ? await dropCache(jobs.files, runtime.closing) : null
     const devices = jobs.places === null ? null : devicesOf(jobs.places)
+    const addEvidence = jobs.job && watchJob(jobs.job, work.dropsCache === true, runtime.mounts)
     return {
       async run(options) {
         const traffic = measureTraffic(devices, { child: jobs.pid })
-        return withDiagnostics({ ...(await jobs.run(options)), ...traffic() }, [warning])
+        const room = measureRoom()
+        const result = withDiagnostics({ ...(await jobs.run(options)), ...traffic(), room: room() }, [warning])
+        return (await addEvidence?.(result)) ?? result
       },
     }
   },

@@ -132,6 +132,10 @@ export const IO_DIAGNOSTICS = {
     ...limit,
     text: 'Client CPU was saturated: mostly the page cache was measured, not the storage',
   },
+  CPU_THROTTLED: {
+    ...limit,
+    text: 'A CPU quota held the client back for {percent} % of the time; the storage may be faster than these results',
+  },
   DIRECT_FROM_CACHE: {
     ...limit,
     text: 'The device delivered only {percent} % of the data read: btrfs serves compressed files from the page cache, even with direct://',

@@ -5,6 +5,7 @@ import { KIND_RESULTS } from '../../kinds/data.ts'
 import { OUTPUT_BYTES_MAX, PERF_SAMPLES_MAX } from '../limits.ts'
 import { MEASURED_OPS } from '../operations.ts'
 import { knownValues } from './diagnostics.ts'
+import { reachSchema, roomSchema } from './evidence.ts'
 import { isPerfSample, type PerfSample } from './measuring.ts'
 import { amount, count, type Data, histogram, share, text } from './result-values.ts'
 
@@ -120,6 +121,9 @@ export const resultSchema = z.object({
   verified: z.object({ reads: count, bytes: count }).exactOptional(),
   /** Missing if the devices of the workload's files are unknown. */
   traffic: traffic.exactOptional(),
+  /** Only stages that measure have these two. Missing in formats 1 to 3. */
+  reach: reachSchema.exactOptional(),
+  room: roomSchema.exactOptional(),
   warmup: z.object({ ops: count, bytes: count, errors: count }),
   perf: z.array(z.custom<PerfSample>(isPerfSample, 'is not a sample')).max(PERF_SAMPLES_MAX),
   /** Objects that were created, found, deleted, and not found. */

@@ -1,0 +1,93 @@
+/** Finds signs that a target is on the root file system only because somebody forgot a mount. */
+
+import { existsSync, opendirSync } from 'node:fs'
+import os from 'node:os'
+import path from 'node:path'
+import { resolvePath } from '../../shared/containment.ts'
+import { orElse } from '../../shared/errors.ts'
+import { unescaped } from '../../shared/text.ts'
+import type { MissingMount } from '../../shared/types.ts'
+import { mountOf } from '../../stores/mounts.ts'
+import { textOf } from '../../system/cpu.ts'
+
+export interface HostView {
+  readonly fstab: string
+  /** Folders in which people create subfolders on purpose: the working, temp and home folders. */
+  readonly usual: readonly string[]
+  /** Of the file system that has this path. Null if the system doesn't say. */
+  mountPointOf(place: string): string | null
+  exists(place: string): boolean
+  isEmptyFolder(place: string): boolean
+}
+
+/** Folders that only exist to hold mount points. */
+const FOR_MOUNTS = ['/mnt', '/media', '/run/media']
+
+const isIn = (place: string, folder: string): boolean => place === folder || place.startsWith(`${folder}/`)
+
+/** `folder`: absolute, without links, as it is before the plan changes it. Null if nothing suggests a missing mount. */
+export function signOfMissingMount(folder: string, host: HostView): MissingMount | null {
+  const mounted = host.mountPointOf(folder)
+  if (mounted === null) return null
+  const listed = mountPointsIn(host.fstab).find((one) => isIn(folder, one) && one.length > mounted.length)
+  if (listed !== undefined) return { sign: 'fstab', folder, mountPoint: listed }
+  if (mounted !== '/' || host.usual.some((one) => isIn(folder, one))) return null
+  let [existing, firstMissing] = [folder, folder]
+  while (existing !== '/' && !host.exists(existing)) [existing, firstMissing] = [path.dirname(existing), existing]
+  if (existing !== folder && ['/', ...FOR_MOUNTS].includes(existing)) {
+    return { sign: 'created', folder, mountPoint: firstMissing }
+  }
+  // A folder with contents is in use as it is. An empty one, such as /mnt/nas or /scratch, waits for its mount.
+  const isPlaceForMounts = path.dirname(existing) === '/' || FOR_MOUNTS.some((one) => isIn(existing, one))
+  if (!isPlaceForMounts || !host.isEmptyFolder(existing)) return null
+  return { sign: existing === folder ? 'empty' : 'created', folder, mountPoint: existing }
+}
+
+function mountPointsIn(fstab: string): string[] {
+  const fields = [...fstab.matchAll(/^[ \t]*[^#\s]\S*[ \t]+(\/\S*)/gm)]
+  return fields.map(([, mountPoint = '']) => path.resolve(unescaped(mountPoint)))
+}
+
+function thisHost(): HostView {
+  const usual = [process.cwd, os.tmpdir, os.homedir].flatMap((folder) => orElse(() => [resolvePath(folder())], []))
+  return {
+    fstab: textOf('/etc/fstab'),
+    usual: [...usual, '/tmp', '/var/tmp'],
+    mountPointOf: (place) => mountOf(place)?.mountPoint ?? null,
+    exists: existsSync,
+    isEmptyFolder: (place) => orElse(() => hasNoEntry(place), false),
+  }
+}
+
+function hasNoEntry(folder: string): boolean {
+  const entries = opendirSync(folder)
+  try {
+    return entries.readSync() === null
+  } finally {
+    entries.closeSync()
+  }
+}
+
+/** Remembers the signs for the later stages of a plan, because its first stage creates the folders. */
+export class MissingMounts {
+  readonly #signs = new Map<string, MissingMount | null>()
+
+  /** Call it before the plan creates anything in these folders. Their mounts must answer. */
+  look(folders: readonly string[]): void {
+    for (const folder of folders.map(resolvePath)) {
+      if ([...this.#signs.keys()].some((known) => isIn(folder, known))) continue
+      // Deno may forbid a look at the folders above the target.
+      const sign = orElse(() => signOfMissingMount(folder, thisHost()), null)
+      this.#signs.set(folder, sign)
+    }
+  }
+
+  /** `places`: absolute, without links. */
+  signFor(places: readonly string[]): MissingMount | null {
+    const signs = [...this.#signs.values()].filter((sign) => sign !== null)
+    // A command of the plan may have mounted it since.
+    const isStillMissing = (place: string, { mountPoint }: MissingMount): boolean =>
+      (mountOf(place)?.mountPoint.length ?? 0) < mountPoint.length
+    return signs.find((sign) => places.some((place) => isIn(place, sign.folder) && isStillMissing(place, sign))) ?? null
+  }
+}

@@ -1,0 +1,66 @@
+/** Collects what may keep the load of a stage from reaching the storage: memory, a missing mount, holes. */
+
+import { resolvePath } from '../../shared/containment.ts'
+import { transferOf } from '../../shared/operations.ts'
+import { REACHED_MIN } from '../../shared/results/evidence.ts'
+import { kindOf, localPath } from '../../shared/schemes.ts'
+import type { Reach, StageResult } from '../../shared/types.ts'
+import { type Mount, mountOf } from '../../stores/mounts.ts'
+import { within } from '../../system/clock.ts'
+import { devicesOf } from './devices.ts'
+import { findHollowFile } from './holes.ts'
+import type { MissingMounts } from './missing-mounts.ts'
+
+export interface LoadPath extends Pick<Reach, 'reads' | 'syncs'> {
+  /** The folders and devices that the stage uses. */
+  readonly uris: readonly string[]
+  /** Default: what `uris` say. */
+  readonly on?: Reach['on']
+  /** Paths of a few files that it reads. */
+  readonly samples?: readonly string[]
+}
+
+/** Folders whose file system is looked up, and files that are searched for holes. */
+const PLACES_MAX = 32
+export const SAMPLES_MAX = 4
+const FILE_SYSTEMS_MAX = 8
+/** The search for holes delays the barrier by at most this time, ms. */
+const SEARCH_MS = 1000
+
+/** Call it when the stage is armed and its mounts answer. The returned function adds the evidence to its result. */
+export function watchReach(load: LoadPath, mounts: MissingMounts): (result: StageResult) => Promise<StageResult> {
+  const { uris, reads, syncs, samples = [] } = load
+  const paths = [...new Set(uris.flatMap((uri) => localPath(uri) ?? []))].slice(0, PLACES_MAX).map(resolvePath)
+  const places = paths.map((folder) => ({ folder, mount: mountOf(folder) }))
+  const fileSystems = [...new Set(places.flatMap(({ mount }) => mount?.fileSystem ?? []))].slice(0, FILE_SYSTEMS_MAX)
+  const [inMemory = null] = places.flatMap(({ folder, mount }) =>
+    mount !== null && isInMemory(folder, mount) ? { folder, fileSystem: mount.fileSystem } : [],
+  )
+  const missingMount = mounts.signFor(paths)
+  const on =
+    load.on ?? (['files', 'objects'] as const).find((kind) => uris.some((uri) => kindOf(uri) === kind)) ?? 'nothing'
+  const reach: Reach = { on, reads, syncs, fileSystems, inMemory, missingMount, hollowFile: null }
+  // The program behind a FUSE mount may report any number of blocks.
+  const showsHoles = inMemory === null && !fileSystems.some((name) => name.startsWith('fuse'))
+  return async (result) => {
+    // After a failure the mount may hang, and after Ctrl-C nobody wants to wait.
+    const isSearched = showsHoles && result.status === 'ok' && mayHaveReadHoles(result)
+    const search = findHollowFile(isSearched ? samples : [], result.traffic?.ownRead != null)
+    const hollowFile = await within(SEARCH_MS, search).catch(() => null)
+    return { ...result, reach: { ...reach, hollowFile } }
+  }
+}
+
+function isInMemory(place: string, { fileSystem, device }: Mount): boolean {
+  const isRamDisk = (name: string): boolean => /^\/dev\/(z?ram|nullb)\d/.test(name)
+  // /dev is in memory, but its disks aren't.
+  if (place.startsWith('/dev/') && devicesOf([place]) !== null) return isRamDisk(place)
+  // In a container, /dev is a tmpfs whose devices can't be looked up.
+  if (/^\/dev\/(?!shm(\/|$)|hugepages(\/|$)|null$|zero$|u?random$)/.test(place)) return false
+  return ['tmpfs', 'ramfs', 'devtmpfs', 'hugetlbfs'].includes(fileSystem) || isRamDisk(device)
+}
+
+function mayHaveReadHoles({ stats, traffic }: StageResult): boolean {
+  const bytes = stats.reduce((sum, one) => sum + (transferOf(one.op) === 'get' ? one.bytes : 0), 0)
+  return (traffic?.ownRead ?? 0) < REACHED_MIN * bytes
+}

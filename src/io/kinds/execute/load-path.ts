@@ -1,0 +1,58 @@
+/** Says how the operations of a workload go to the storage, for `watchReach`. */
+
+import { type LoadPath, SAMPLES_MAX } from '../../engine/meters/reach.ts'
+import { isRead } from '../../engine/objects/drop-cache.ts'
+import type { SourcePlan } from '../../engine/objects/sources.ts'
+import type { Listing } from '../../lanes/jobs.ts'
+import { patternsOf } from '../../shared/objects/glob.ts'
+import { transferOf } from '../../shared/operations.ts'
+import { localPath, supports } from '../../shared/schemes.ts'
+import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
+
+const foldersOf = (op: WorkloadOp): string[] => patternsOf(op).map(({ folder }) => folder)
+const isBuffered = (op: WorkloadOp): boolean => foldersOf(op).some((uri) => supports(uri, 'pageCache'))
+
+/** `plan`: null for a log or a script, whose files aren't searched for holes. */
+export function loadPathOf(work: ExecuteWork, plan: SourcePlan | null, listings: readonly Listing[]): LoadPath {
+  const writes = work.ops.filter(({ op }) => transferOf(op) === 'put')
+  const isSynced = (op: WorkloadOp): boolean => op.syncs === true || work.syncsScripted === true || !isBuffered(op)
+  const hasSyncs = writes.some((op) => isSynced(op) || op.syncs === 'end')
+  return {
+    uris: work.ops.flatMap(foldersOf),
+    reads: !work.ops.filter(isRead).some(isBuffered) ? 'direct' : work.dropsCache === true ? 'dropped' : 'cached',
+    syncs: !hasSyncs ? 'none' : writes.every(isSynced) ? 'each' : 'some',
+    samples: plan === null ? [] : samplesOf(work, plan, listings).flatMap((uri) => localPath(uri) ?? []),
+  }
+}
+
+/** Up to SAMPLES_MAX numbers below `count`, evenly spread. */
+function spread(count: number): number[] {
+  const length = Math.min(count, SAMPLES_MAX)
+  return Array.from({ length }, (_, at) => Math.floor((at * count) / length))
+}
+
+/** URIs of a few objects of each entry that reads. */
+function samplesOf({ ops }: ExecuteWork, { sources, collections }: SourcePlan, listings: readonly Listing[]): string[] {
+  const uris = sources.flatMap((source, position) => {
+    if (!isRead(ops[position])) return []
+    if (source.kind === 'listing') return listedIn(listings[source.listing])
+    if (source.kind !== 'collections') return []
+    return source.parts.slice(0, SAMPLES_MAX).flatMap(({ collection, numbers }) => {
+      const all = collections[collection]
+      if (all === undefined) return []
+      return spread(numbers?.length ?? all.count).map((at) => {
+        const [number, place] = [numbers?.[at] ?? at, { dir: '', name: '' }]
+        all.locate(number, place)
+        return all.bases[all.baseOf(number)] + place.dir + place.name
+      })
+    })
+  })
+  return [...new Set(uris)].slice(0, 4 * SAMPLES_MAX)
+}
+
+function listedIn(listing: Listing | undefined): string[] {
+  if (listing === undefined) return []
+  const [offsets, baseOf] = [new Uint32Array(listing.offsets), new Uint16Array(listing.baseOf)]
+  const nameAt = (at: number): string => Buffer.from(listing.text).toString('utf8', offsets[at], offsets[at + 1])
+  return spread(listing.count).map((at) => listing.bases[baseOf[at] ?? 0] + nameAt(at))
+}

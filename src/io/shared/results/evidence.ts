@@ -1,0 +1,57 @@
+/** What an agent has seen of the conditions of its measurement. The checks `reached_storage` and `client_had_room` judge it. */
+
+import { z } from 'zod'
+import { amount, count, type Data, share, text } from './result-values.ts'
+
+/** From this share of their time, the CPUs or a thread limit the number of operations. */
+export const CPU_FULL = 0.95
+/** A quota that is used up in fewer periods than this share hardly changes the results. */
+export const THROTTLED_MAX = 0.1
+/** The counters of the CPUs are too coarse for shorter stages. */
+export const JUDGED_SECONDS_MIN = 0.5
+/** From this share of the data, the load counts as having reached the storage. */
+export const REACHED_MIN = 0.9
+
+export const roomSchema = z.object({
+  /** The CPUs that affinity and cpuset leave to the agent, and those of its host. Null if the system doesn't say. */
+  cpus: count.nullable(),
+  hostCpus: count.nullable(),
+  /** How busy the agent's CPUs were, with the work of other programs. Null if the system doesn't say. */
+  busy: share.nullable(),
+  /** The smallest quota of its control groups, in CPUs. Null if it can see none. */
+  quota: amount.nullable(),
+  /** Share of the time in which a quota held it back. Null if the system doesn't say. */
+  throttled: share.nullable(),
+  /** Only if its whole load had a fixed rate and reached it: no operation waited longer for its start, ms. */
+  waitedMs: amount.exactOptional(),
+})
+
+const folder = text(5000)
+
+/**
+ * `fstab`: /etc/fstab lists `mountPoint`, and nothing is mounted there. `created`: the target had to be created on the root file
+ * system, in a place for mounts. `empty`: the target is an empty folder in such a place.
+ */
+const missingMount = z.object({ sign: z.enum(['fstab', 'created', 'empty']), folder, mountPoint: folder })
+
+export const reachSchema = z.object({
+  /** `files` if any target is on a file system. `nothing`: null://. */
+  on: z.enum(['files', 'objects', 'nothing']),
+  /** `cached`: some reads may use the page cache, and the plan doesn't empty it. `dropped`: it does, before the start. */
+  reads: z.enum(['direct', 'dropped', 'cached']),
+  /** `each` write must reach the device before it ends, or only `some`, as with a sync at the end. */
+  syncs: z.enum(['each', 'some', 'none']),
+  /** Of the files. Empty if the system doesn't say. */
+  fileSystems: z.array(text(100)).max(8),
+  /** A target whose file system or device is in memory. */
+  inMemory: z.object({ folder, fileSystem: text(100) }).nullable(),
+  missingMount: missingMount.nullable(),
+  /** A file that the stage reads, and that has blocks which were never written. */
+  hollowFile: folder.nullable(),
+})
+
+/** The CPU time that an agent had. */
+export interface CpuRoom extends Data<typeof roomSchema> {}
+/** How the load of an agent goes to the storage, and what is in its way. */
+export interface Reach extends Data<typeof reachSchema> {}
+export interface MissingMount extends Data<typeof missingMount> {}
