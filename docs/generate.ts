@@ -9,7 +9,7 @@ import { commandsTable } from './sections/commands.ts'
 import { eventsTable } from './sections/events.ts'
 import { metricsTable } from './sections/metrics.ts'
 import { ignoredKeys, planJsonSchema, planReference } from './sections/plan.ts'
-import { diagnosticsTable, resultsTable, stageMetricsTable } from './sections/results.ts'
+import { checksTable, diagnosticsTable, resultsTable, stageMetricsTable } from './sections/results.ts'
 
 const folder = import.meta.dirname ?? 'docs'
 
@@ -22,6 +22,7 @@ const sections: Readonly<Record<string, () => string>> = {
   plan: planReference,
   results: resultsTable,
   stageMetrics: stageMetricsTable,
+  checks: checksTable,
 }
 
 export interface Page {

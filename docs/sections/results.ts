@@ -2,8 +2,14 @@ import type { z } from 'zod'
 import {
   agentSchema,
   answerSchema,
+  CHECKS,
+  type CheckRule,
+  checkSchema,
+  claimsIn,
   DIAGNOSTICS,
+  diagnosed,
   diagnosticSchema,
+  EXPECTATION,
   figuresSchema,
   METRICS,
   type Metric,
@@ -17,6 +23,7 @@ import { markdownTable } from './table.ts'
 const parts: readonly (readonly [title: string, fields: Readonly<Record<string, z.ZodType>>])[] = [
   ['The run', summarySchema.shape],
   ['answers[]', answerSchema.shape],
+  ['checks[]', checkSchema.shape],
   ['metrics[]', readingSchema.shape],
   ['stages[]', stageSchema.shape],
   ['stages[].diagnostics[]', diagnosticSchema.shape],
@@ -43,12 +50,22 @@ export function stageMetricsTable(): string {
   return `${markdownTable(['metric', 'unit', 'better', 'meaning'], rows)}\n`
 }
 
+export function checksTable(): string {
+  const word = (verdict: string): string => (verdict === 'passed' ? 'listed' : `\`${verdict}\``)
+  const rules = Object.entries<CheckRule>(CHECKS).map(([name, rule]) => [`\`${name}\``, rule] as const)
+  const rows = [['a key of `expect`, such as `get.p99_below`', EXPECTATION] as const, ...rules].map(
+    ([name, { claim, broken, unchecked }]) => [name, claim, word(broken), word(unchecked)],
+  )
+  return `${markdownTable(['name', 'claim', 'if broken', 'if unchecked'], rows)}\n`
+}
+
 export function diagnosticsTable(): string {
   const rows = Object.entries<Rule>(DIAGNOSTICS).map(([code, { severity, effect = '', text }]) => {
     const sentence = text
       .replace('{was}', 'was')
       .replace(/\{(\w+)(?::([\w ]*))?\}/g, (_, name, noun) => `\`${name}\`${noun ? ` ${noun}s` : ''}`)
-    return [`\`${code}\``, severity, effect, sentence]
+    const checks = claimsIn([diagnosed(code, {}, [])]).map(({ name }) => `\`${name}\``)
+    return [`\`${code}\``, severity, effect, checks.join(', '), sentence]
   })
-  return `${markdownTable(['code', 'severity', 'effect', 'text, with the names of its values'], rows)}\n`
+  return `${markdownTable(['code', 'severity', 'effect', 'check', 'text, with the names of its values'], rows)}\n`
 }

@@ -41,6 +41,8 @@ export interface RunSketch {
   readonly agents: readonly string[]
   readonly stages: readonly StageSketch[]
   readonly yaml?: string
+  /** The flag `--kill` of all nodes. */
+  readonly kill?: string | undefined
   /** Difference of each agent's clock to that of the run, ms. */
   readonly skewMs?: Readonly<Record<string, number>>
 }
@@ -81,6 +83,7 @@ export function madeUpRun(sketch: RunSketch): { start: StartDecision; decisions:
       payload: encodeReport({
         offsetMs: skewOf(startedBy) - skewOf(name),
         about: { ...MACHINE, host: `host-of-${name}` },
+        kill: sketch.kill,
         result: resultOf(work, startAt + skewOf(name)),
       }),
     }))

@@ -1,7 +1,7 @@
 /** The table of checks, and how claims are joined into checks. Pure. */
 
 import { KIND_CHECKS } from '../kinds/findings.ts'
-import { type StageDiagnostic, type Verdict, worstOf } from './answer-schema.ts'
+import { type StageDiagnostic, type Verdict, verdictSchema, worstOf } from './answer-schema.ts'
 import { type Check, type CheckRule, type Claim, checkResultSchema } from './check-schema.ts'
 import { ruleOf, withAdvice } from './diagnostics.ts'
 
@@ -73,7 +73,9 @@ export function joinClaims(stage: string | null, claims: readonly Claim[]): Chec
   return [...Map.groupBy(claims, ({ name }) => name)].flatMap(([name, all]) => {
     const result = checkResultSchema.options.findLast((one) => all.some((claim) => claim.result === one))
     const verdict = worstOf(all.map(verdictOfClaim))
-    const deciding = all.filter((one) => one.result === result).sort((a, b) => badness(b) - badness(a))
+    const deciding = all
+      .filter((one) => one.result === result)
+      .sort((a, b) => weight(b) - weight(a) || badness(b) - badness(a))
     const [first] = deciding
     if (first === undefined) return []
     const weighty = all.filter((one) => verdict !== 'passed' && verdictOfClaim(one) === verdict).slice(0, 1)
@@ -87,6 +89,10 @@ export function joinClaims(stage: string | null, claims: readonly Claim[]): Chec
     const check: Check = { stage, name, result: first.result, text: shown.join('; ') + more, verdict }
     return [{ ...check, ...Object.fromEntries(known), ...(agents.length === 0 ? {} : { agents }) }]
   })
+}
+
+function weight(claim: Claim): number {
+  return verdictSchema.options.indexOf(verdictOfClaim(claim))
 }
 
 /** Among claims with one result: the furthest beyond its limit, or the closest to it, is the worst. */

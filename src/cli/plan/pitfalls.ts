@@ -3,8 +3,10 @@
 import type { Whole } from '../kinds/kind.ts'
 import { servicesIn } from '../language/object-storage.ts'
 import { parseNumber, readingsOf } from '../language/quantities.ts'
+import { duration } from '../language/schema-values.ts'
 import type { KnownKey, Path } from '../language/schema-walk.ts'
 import type { PlanSource } from '../language/source.ts'
+import { metricOf } from '../model/mod.ts'
 import { describeCharacter } from '../shared/width.ts'
 
 /** Says how `1.500 MB` is read, and that a plain number as the limit of a latency means seconds. */
@@ -29,12 +31,20 @@ function numbersOfSteps({ path, value }: KnownKey): KnownKey[] {
   )
 }
 
-/** A limit without a value would never fail. */
-export function noteEmptyLimits(source: PlanSource, values: readonly KnownKey[]): void {
+/** A limit without a value would never fail, and one that is finer than the measurement would never be met. */
+export function noteUselessLimits(source: PlanSource, values: readonly KnownKey[]): void {
   for (const { path, value } of values.filter(({ path }) => path.includes('expect'))) {
     for (const [key, limit] of Object.entries(typeof value === 'object' ? (value ?? {}) : {})) {
       if (limit === undefined) source.notice([...path, key], 'has no value, so nothing is expected')
     }
+  }
+  for (const { path, value } of values.filter(({ path }) => path.includes('expect'))) {
+    const [, name = ''] = /^(.*)_below$/.exec(String(path.at(-1))) ?? []
+    const { resolution } = metricOf(name) ?? {}
+    const ms = resolution === undefined ? undefined : duration({ min: 0.001 }).safeParse(value).data
+    if (resolution === undefined || ms === undefined || ms >= 1000 * resolution) continue
+    const advice = `write ${resolution}s or more, or limit the slowest operation with max_below`
+    source.notice(path, `can't be met, because only a ${name} of more than ${resolution} s is measured; ${advice}`)
   }
 }
 

@@ -7,7 +7,7 @@ import { formatMilliseconds, formatPercent, formatSeconds, listed, plural } from
 import type { Part } from './charts.ts'
 import type { Line, Overview } from './shown.ts'
 import { partsOf, ranOnce, shownAnswer } from './shown-answers.ts'
-import { actionsTable, endpointsTable, expectationsTable, firstByteTable, resultsTable } from './tables.ts'
+import { actionsTable, checksTable, endpointsTable, expectationsTable, firstByteTable, resultsTable } from './tables.ts'
 import { warningsOf } from './warnings.ts'
 
 /** If less of the data came from the storage, a warning says so. */
@@ -41,6 +41,7 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
     tables: [
       ...FINDINGS.flatMap((kind) => kind.table?.(ran) ?? []),
       expectationsTable(summary.answers),
+      checksTable(summary, isRunning),
       actionsTable(ran),
       endpointsTable(chosen),
       firstByteTable(chosen),

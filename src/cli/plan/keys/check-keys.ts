@@ -7,7 +7,7 @@ import { keysFor, knownKeysOf, meantOption, type Path, placesBelow, schemaAt } f
 import { type PlanSource, pathText } from '../../language/source.ts'
 import { isRelative } from '../../language/storage.ts'
 import { nearestWord } from '../../shared/nearest.ts'
-import { noteDecimalSizes, noteDoubtfulNumbers, noteEmptyLimits, notePastedCharacters } from '../pitfalls.ts'
+import { noteDecimalSizes, noteDoubtfulNumbers, notePastedCharacters, noteUselessLimits } from '../pitfalls.ts'
 import { hintForStageKey, hintForWord } from './other-words.ts'
 import { planSchema, type WrittenPlan } from './schema.ts'
 
@@ -33,7 +33,7 @@ export function checkPlan(source: PlanSource): WrittenPlan {
   notePastedCharacters(source, value)
   noteDecimalSizes(source, known)
   noteDoubtfulNumbers(source, known)
-  noteEmptyLimits(source, known)
+  noteUselessLimits(source, known)
   if (!checked.success) throw new TypeError('A plan with problems got past the check')
   return checked.data
 }

@@ -9,6 +9,7 @@ import {
   joinClaims,
   type StageOutline,
 } from '../../model/mod.ts'
+import { plural } from '../../shared/format.ts'
 import { clientHadRoom } from './client-had-room.ts'
 import { complete, notRun } from './complete.ts'
 import { conditionsMet } from './conditions.ts'
@@ -61,16 +62,11 @@ function named(claim: Claim, { result, stage }: Checked): Claim {
  */
 function unseen(claims: readonly Claim[], iterations: readonly Checked[], lacking: readonly string[]): Claim[] {
   const agents = [...new Set(iterations.flatMap(({ result, killed }) => unreported(result, killed)))]
-  const what = lacking[0] ?? agents.join(', ')
-  if (what === '') return []
+  if (lacking.length + agents.length === 0) return []
   const held = claims.filter(({ name, result }) => result === 'held' && name !== 'complete')
-  const names = new Set(
-    held.map(({ name }) => name).filter((name) => lacking.length > 0 || !checkRuleOf(name).survivesLoss),
-  )
-  return [...names].map((name) => ({
-    name,
-    result: 'unchecked',
-    text: `There are no results of ${what}`,
-    verdict: 'passed',
-  }))
+  const names = [...new Set(held.map(({ name }) => name))]
+  const said = { result: 'unchecked', verdict: 'passed' } as const
+  if (lacking.length > 0) return names.map((name) => ({ name, ...said, text: `There are no results of ${lacking[0]}` }))
+  const text = `The work of ${plural(agents.length, 'agent')} is missing. Repeat the test with all agents`
+  return names.filter((name) => !checkRuleOf(name).survivesLoss).map((name) => ({ name, ...said, text, agents }))
 }
