@@ -32,7 +32,7 @@ export {
   type ValuesOf,
 } from './shared/results/diagnostics.ts'
 export * from './shared/results/evidence.ts'
-export { PAUSE_MS_MIN, type Pause, type Waiting, waitingSchema } from './shared/results/pauses.ts'
+export { PAUSE_MS_MIN, type Pause, USUAL_TIMES, type Waiting, waitingSchema } from './shared/results/pauses.ts'
 export {
   type Feature,
   kindOf,

@@ -114,6 +114,8 @@ export interface MetricOf<Stage> {
   atLeast?(stage: Stage, op: string | null): number | null
   /** Values up to this one aren't noticed, so they show as 0 and a lower limit can't be checked. */
   readonly resolution?: number
+  /** The highest value that this iteration may have missed, if that can be more than `resolution`. */
+  unnoticed?(stage: Stage, op: string | null): number
   /** Although a stage has a value, it is only judged by it if its kind says so. */
   readonly isSecondary?: true
   /**

@@ -1,6 +1,6 @@
 /** The table of metrics. A row here reaches the terminal, the page, summary.json, `expect`, comparisons and /metrics. Pure. */
 
-import { countsInTotals, PAUSE_MS_MIN } from '../../io/mod.ts'
+import { countsInTotals, PAUSE_MS_MIN, USUAL_TIMES } from '../../io/mod.ts'
 import { FINDINGS, KIND_METRICS } from '../kinds/findings.ts'
 import { sum } from '../shared/numbers.ts'
 import type { Reading } from './answer-schema.ts'
@@ -62,6 +62,13 @@ const PAUSE_METRICS = {
     takesWorst: true,
     isSecondary: true,
     resolution: PAUSE_MS_MIN / 1000,
+    // A pause must be longer than several usual operations. At a fixed rate, latencies don't say how long those take.
+    unnoticed: ({ ops, agents }, op) => {
+      const own = agents.some(({ latencyFrom }) => latencyFrom === 'intended_start')
+        ? []
+        : ops.filter((one) => (op ?? one.op) === one.op)
+      return Math.max(0, ...own.map(({ p90Us, maxUs }) => Math.min(maxUs, USUAL_TIMES * p90Us))) / 1e6
+    },
     atLeast: ({ watchesPauses, pauses }, op) =>
       watchesPauses ? Math.max(0, ...pauses.map((one) => (op === null || one.op === op ? one.ms : 0))) / 1000 : null,
     ofStage: ({ watchesPauses, pauses, diagnostics }, op) => {

@@ -55,7 +55,8 @@ export const checkpoint = {
       description: 'time until the slowest rank has saved (`put`) or read (`get`) its part of a checkpoint',
       unit: 's',
       better: 'lower',
-      ofStage: ({ checkpoint }, op) => (checkpoint?.op === op && checkpoint.isComplete ? checkpoint.seconds : null),
+      ofStage: ({ checkpoint }, op) =>
+        checkpoint?.op === op && checkpoint.isComplete && checkpoint.slowest !== null ? checkpoint.seconds : null,
       sentences,
       cells,
     },

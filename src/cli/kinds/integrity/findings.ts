@@ -110,7 +110,7 @@ export const integrity = {
       unit: 's',
       better: 'lower',
       takesWorst: true,
-      ofStage: whole(({ integrity }) => integrity && integrity.staleMsMax / 1000),
+      ofStage: whole(({ integrity }) => (integrity && isAudited(integrity) ? integrity.staleMsMax / 1000 : null)),
       atLeast: ({ integrity }, op) => (integrity === undefined || op !== null ? null : integrity.staleMsMax / 1000),
     },
     lost: {
@@ -195,15 +195,18 @@ function claims(iterations: readonly StageWith<Own>[], { type, isCutShort }: Sta
   const isStopped = isCutShort || iterations.some(({ outcome }) => outcome === 'aborted')
   if (!isCutShort && 2 * audits.length >= iterations.length) return found
   const text = 'An audit has no results. Run "paceline verify" on the result folder'
-  const verdict = isStopped ? 'unfinished' : 'failed'
-  return [...found, ...CLAIMED.map((name): Claim => ({ name, result: 'unchecked', text, verdict }))]
+  return [...found, ...uncheckedClaims(text, isStopped ? 'unfinished' : 'failed')]
+}
+
+export function uncheckedClaims(text: string, verdict?: Claim['verdict']): Claim[] {
+  return CLAIMED.map((name) => ({ name, result: 'unchecked', text, verdict }))
 }
 
 /** How much the audits checked. Their diagnostics say what they found wrong, or left open. */
 export function auditClaims(audits: readonly IntegritySummary[], endpoints = 1): Claim[] {
   if (audits.some(({ acknowledged }) => acknowledged === 0)) {
     const text = 'The storage acknowledged no write, so there was nothing to read back. Check that the agents can write'
-    return CLAIMED.map((name) => ({ name, result: 'unchecked', text }))
+    return uncheckedClaims(text)
   }
   const writes = plural(
     sum(audits, ({ acknowledged }) => acknowledged),
@@ -250,9 +253,18 @@ function answer(iterations: readonly StageWith<Own>[]): string {
   }
   const seconds = Number((all.staleMsMax / 1000).toFixed(2))
   const stale = all.stale === 0 ? 'no stale read' : `${plural(all.stale, 'stale read')} for up to ${seconds} s`
+  const unaudited = Math.ceil(iterations.length / 2) - 1 - later.length
+  const lacking = unaudited > 0 ? ` No audit of ${plural(unaudited, 'more run')}.` : ''
+  return `${describeAudit(all)}, ${stale}. ${describePauses(iterations)}.${lacking}`
+}
+
+function describePauses(iterations: readonly StageWith<Own>[]): string {
   const longest = Math.max(...iterations.map(({ longestPauseMs }) => longestPauseMs))
-  const atLeast = iterations.some(({ pauses }) => pauses.some(({ isOpen }) => isOpen)) ? 'at least ' : ''
-  return `${describeAudit(all)}, ${stale}. ${longest === 0 ? 'No pause' : `Longest pause ${atLeast}${tenths(longest)} s`}.`
+  const isUnknown = iterations.some(
+    ({ watchesPauses, metrics }) => watchesPauses && !metrics.some(({ name, op }) => name === 'pause' && op === null),
+  )
+  if (longest === 0) return isUnknown ? 'Longest pause unknown' : 'No pause'
+  return `Longest pause ${isUnknown ? 'at least ' : ''}${tenths(longest)} s`
 }
 
 /** One finding, with all that a vendor needs to look for it in logs. */

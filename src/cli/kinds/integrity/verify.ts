@@ -10,6 +10,7 @@ import {
   describeFinding,
   type IntegritySummary,
   integrityOf,
+  uncheckedClaims,
 } from './findings.ts'
 
 /** What a result folder says about its run. */
@@ -51,6 +52,9 @@ const WORDS: Partial<Record<Verdict, string>> = {
   doubtful: 'verified with doubts',
   passed: 'verified',
 }
+
+const WRITERS_UNKNOWN =
+  "decisions.jsonl doesn't say which agents wrote, so some may be missing. Copy the whole result folder"
 
 export interface Verified {
   readonly verdict: Verdict
@@ -116,8 +120,8 @@ async function verifyLoad(
   }).catch((error) => {
     throw error instanceof IoError ? new PacelineError(error.code, error.message, { cause: error }) : error
   })
-  const began = decisions.find((line) => line.sequence === sequence - 1)?.members ?? []
-  const unheard = began.flatMap((name) =>
+  const began = decisions.find((line) => line.sequence === sequence - 1)?.members
+  const unheard = (began ?? []).flatMap((name) =>
     ledgers.some((one) => one.writer === name) ? [] : { writer: name, until: null },
   )
   const found = integrityOf(audited)
@@ -129,10 +133,15 @@ async function verifyLoad(
         : `${writer} did not finish: its writes up to ${until} were checked`,
     ),
     ...(integrity.unchecked === 0 ? [] : [`Objects could not be read: ${integrity.reason}`]),
+    ...(began === undefined ? [WRITERS_UNKNOWN] : []),
     ...(isCached ? ['This file system has no direct I/O, so reads may have come from the page cache'] : []),
   ]
   const diagnostics = [...auditDiagnostics(integrity), ...(isCached ? [diagnose('READS_CACHED', { uri: folder })] : [])]
-  const checks = joinClaims(stage.name, [...auditClaims([integrity]), ...claimsIn(diagnostics)])
+  const checks = joinClaims(stage.name, [
+    ...auditClaims([integrity]),
+    ...claimsIn(diagnostics),
+    ...(began === undefined ? uncheckedClaims(WRITERS_UNKNOWN, 'doubtful') : []),
+  ])
   return { stage: { name: stage.name, folder, integrity, notes }, checks }
 }
 

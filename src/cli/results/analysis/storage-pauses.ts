@@ -21,10 +21,15 @@ export function pausesOf(figured: readonly AgentStage[]): Facts {
     return { agents, op, fromMs, ms, isOpen: group.some(({ isOpen }) => isOpen) }
   })
   return {
-    watchesPauses: figured.some(({ result }) => result.pauses !== undefined),
+    // An agent that worked without watching may have had the longest pause.
+    watchesPauses: figured.some(watches) && figured.every((one) => watches(one) || one.result.stats.length === 0),
     pauses: pauses.sort((a, b) => a.fromMs - b.fromMs),
     longestPauseMs: Math.max(0, ...pauses.map(({ ms }) => ms)),
   }
+}
+
+function watches({ result }: AgentStage): boolean {
+  return result.pauses !== undefined
 }
 
 type Span = Pick<Pause, 'fromMs' | 'ms'>

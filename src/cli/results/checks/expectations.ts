@@ -114,14 +114,14 @@ function evidenceOf(expectation: MetricExpectation, point: Chosen): Evidence {
     const without = point.results.find(({ metrics }) => readingIn(metrics, metric, own) === undefined)
     return { value: reading.value, ...named, doubt: without && `${without.name} has no value for it` }
   })
-  const [worst] = found.filter(({ value }) => value !== undefined).sort((a, b) => (b.value ?? 0) - (a.value ?? 0))
+  const [worst] = found.filter(({ value }) => value !== undefined).sort((a, b) => Number(b.value) - Number(a.value))
   return { ...worst, doubt: found.find(({ doubt }) => doubt !== undefined)?.doubt }
 }
 
 /** The worst of all iterations. One that doesn't know its value still gives a lower bound. */
 function faultsIn(expectation: MetricExpectation, all: readonly StageSummary[]): Evidence {
   const { metric, op, side, limit } = expectation
-  const { atLeast, resolution = 0, ofStage } = metricOf(metric) ?? {}
+  const { atLeast, resolution = 0, unnoticed, ofStage } = metricOf(metric) ?? {}
   const value = Math.max(...all.map((one) => atLeast?.(one, op) ?? 0))
   const open = all.find((one) => (ofStage?.(one, op) ?? null) === null)
   if (open !== undefined) {
@@ -132,9 +132,10 @@ function faultsIn(expectation: MetricExpectation, all: readonly StageSummary[]):
     }
   }
   if (op !== null && !all.some(({ ops }) => ops.some((one) => one.op === op))) return { doubt: `there was no ${op}` }
-  if (side === 'below' && limit < resolution && value === 0) {
-    const least = shown(resolution, expectation)
-    return { doubt: `only values above ${least} are measured. Raise the limit to ${least}, or limit max instead` }
+  const missed = Math.max(resolution, ...all.map((one) => unnoticed?.(one, op) ?? 0))
+  if (side === 'below' && value < limit && limit < missed) {
+    const least = shown(missed, expectation)
+    return { doubt: `only values above ${least} are measured. Raise the limit, or limit max instead` }
   }
   return { value }
 }

@@ -32,6 +32,7 @@ export function claimsAbout(name: string, { problems }: Checked): Claim[] {
 }
 
 /** Members whose work is missing from an iteration in whole or in part, although nobody asked for that. */
-export function unreported({ missing, partial }: StageSummary, killed: readonly string[]): string[] {
-  return [...missing, ...partial].filter((name) => !killed.includes(name))
+export function unreported({ missing, partial, agents }: StageSummary, killed: readonly string[]): string[] {
+  const failed = agents.filter(({ status }) => status === 'failed').map(({ name }) => name)
+  return [...new Set([...missing, ...partial, ...failed])].filter((name) => !killed.includes(name))
 }

@@ -133,3 +133,17 @@ it('the limits of runs and stages that were not reached are unchecked', () => {
   ])
   expect(checks.filter(({ result }) => result === 'held')).toEqual([])
 })
+
+it('a pause limit is unchecked if operations are too slow to notice such a pause', () => {
+  const slow = {
+    seconds: 14,
+    result: { stats: [statsOf('get', [...Array(10).fill(1000 * MS), 4000 * MS])], pauses: [] },
+  }
+  expect(checkOf('type: execute, expect: { pause_below: 2s }', [slow]).result).toBe('unchecked')
+  expect(checkOf('type: execute, expect: { pause_below: 5s }', [slow]).result).toBe('held')
+})
+
+it('a pause limit is unchecked if one agent did not look for pauses', () => {
+  const check = checkOf('type: execute, expect: { pause_below: 2s }', [[paused(0), gets(10)]], { agents: ['a', 'b'] })
+  expect(check.result).toBe('unchecked')
+})
