@@ -1,6 +1,7 @@
 /**
- * The summaries of the sample folders are byte for byte those of release fee0bd6, in the same order of keys. The digests (SHA-256)
- * were made with that release. To see a difference, rebuild a sample in a checkout of each version, and compare the two files.
+ * The summaries of the sample folders are byte for byte those of release fee0bd6, in the same order of keys, except
+ * for the checks that they get. The digests (SHA-256) were made with that release. To see a difference,
+ * rebuild a sample in a checkout of each version, and compare the two files.
  */
 
 import { createHash } from 'node:crypto'
@@ -9,6 +10,7 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import { readSummary, rebuildResults } from '../../../../src/cli/mod.ts'
+import { verdictOf } from '../../../../src/cli/model/mod.ts'
 import { tempFolder } from '../../../io/helpers.ts'
 
 const samples = fileURLToPath(new URL('../../formats/', import.meta.url))
@@ -40,9 +42,12 @@ it.each([
   // Without its summary, a folder's name gives the ID of the run.
   const dir = path.join(tempFolder(), path.basename(name))
   await cp(path.join(samples, name), dir, { recursive: true })
-  expect(digestOf(JSON.stringify(await readSummary(dir)))).toBe(read)
+  const { checks, ...released } = await readSummary(dir)
+  expect(digestOf(JSON.stringify(released))).toBe(read)
+  expect(verdictOf(checks)).toBe(released.verdict)
   const file = path.join(dir, 'summary.json')
   await rm(file)
   await rebuildResults(dir)
-  expect(digestOf(await readFile(file, 'utf8'))).toBe(rebuilt)
+  const text = await readFile(file, 'utf8')
+  expect(digestOf(text.replace(/,\n {2}"checks": \[\n.*?\n {2}\]/s, ''))).toBe(rebuilt)
 })
