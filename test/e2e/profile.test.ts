@@ -80,12 +80,26 @@ describe('a folder', { timeout: 180_000 }, () => {
     expect(readFileSync(path.join(cluster.folder, 'data/large/theirs')).some(Boolean)).toBe(false)
   })
 
-  it('is as it was after Ctrl-C', async () => {
+  /** The only task of a step of srun. */
+  const task = {
+    SLURM_JOB_ID: '1',
+    SLURM_STEP_ID: '0',
+    SLURM_STEP_NODELIST: 'n1',
+    SLURM_NODEID: '0',
+    SLURM_LOCALID: '0',
+  }
+
+  it.each([
+    ['Ctrl-C', 'SIGINT', {}],
+    ['SIGUSR1, as a task of srun', 'SIGUSR1', task],
+  ] as const)('is as it was after %s', async (_, signal, variables) => {
     await using cluster = await withData()
-    const program = cluster.command(['profile', cluster.target, '--time', '8m', '--size', '16MiB', '--buffered'])
+    const program = cluster.command(['profile', cluster.target, '--time', '8m', '--size', '16MiB', '--buffered'], {
+      env: { ...variables, XDG_CACHE_HOME: cluster.folder },
+    })
     await program.says('(sequential-read): started')
     expect(namesIn(cluster).length).toBeGreaterThan(10)
-    program.kill('SIGINT')
+    program.kill(signal)
     expect((await program.ended).code).toBe(130)
     expect(namesIn(cluster)).toEqual(['mine'])
     expect(program.stderr).not.toContain('--cleanup-run')

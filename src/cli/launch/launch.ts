@@ -8,12 +8,20 @@ import { PlanError, parsePlan, readPlanFile, skippedTypes } from '../plan/mod.ts
 import { type Launch, tellEnd } from '../session/ending.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { shellWord } from '../shared/width.ts'
+import { runWithLauncher } from './launchers.ts'
 import { fittedQuickstart } from './quickstart.ts'
 
-/** `text`: a plan that the command has made, instead of the file `command.plan`. Returns the exit code. */
+interface Generated {
+  /** A plan that the command has made, instead of the file `command.plan`. */
+  readonly text: string
+  /** A folder that only this run uses. The hosts of a launcher remove it at the end. */
+  readonly ownFolder: string
+}
+
+/** Returns the exit code. */
 export async function launch(
   command: Options<'run'>,
-  { text, inputs = [], tell = tellEnd }: Partial<Omit<Launch, 'plan'> & { readonly text: string }> = {},
+  { text, inputs = [], tell = tellEnd, ownFolder }: Partial<Omit<Launch, 'plan'> & Generated> = {},
 ): Promise<number> {
   const isTask = isSlurmTask(command)
   if (isTask && command.kill !== null) throw usage('--kill: use "paceline run --slurm" instead of srun')
@@ -26,9 +34,8 @@ export async function launch(
   const plan =
     own === null ? await readPlanFile(command.plan, skipped) : parsePlan(own, command.plan, new Map(), skipped)
   const launched = { plan, inputs, tell }
-  if (hasLauncher(command)) return await (await import('./remote/run-hosts.ts')).runOnHosts(command, launched)
   if (isTask) return await (await import('./slurm/slurm-task.ts')).runAsTask(command, launched)
-  return await (await import('./local/run-local.ts')).runLocally(command, launched)
+  return await runWithLauncher(command, launched, ownFolder ?? null)
 }
 
 /** Users of other benchmarks name the storage where a plan belongs. */

@@ -1,27 +1,84 @@
-/** Turns the flags of a command into the launcher for its hosts. */
+/** The table of launchers: all ways in which `paceline run` gets peers. */
 
+import { randomBytes } from 'node:crypto'
 import type { Options } from '../arguments/command-table.ts'
-import type { Plan } from '../plan/mod.ts'
+import { checkWritable } from '../results/mod.ts'
+import type { Launch } from '../session/ending.ts'
+import type { SessionEnd } from '../session/session.ts'
+import { watchSignals } from '../session/signals.ts'
 import { PacelineError } from '../shared/errors.ts'
-import { kubernetes } from './kubernetes/maker.ts'
-import type { Launcher, RunState } from './remote/mod.ts'
-import { slurm } from './slurm/maker.ts'
-import { ssh } from './ssh/maker.ts'
+import { type PeerSet, runOnPeers } from './flow.ts'
+import type { Launcher, LauncherMaker, NewRun, Site } from './remote/launcher.ts'
 
-export async function launcherFor(
-  command: Options<'run'>,
-  runId: string,
-  plan: Plan,
-  inputs: readonly string[],
-): Promise<Launcher> {
-  return await (command.slurm ? slurm : command.kubernetes ? kubernetes : ssh).forRun({ command, runId, plan, inputs })
+/** A run as a launcher gets it. */
+interface Start extends NewRun {
+  /** A folder on the storage that only this run uses, and that its hosts remove at the end. */
+  readonly ownFolder: string | null
 }
 
-/** For `--attach`: the flags count first, then what `--detach` has saved. */
-export async function launcherOfRun(command: Options<'run'>, runId: string, state: RunState | null): Promise<Launcher> {
-  const isListed = command.hosts !== null || command.hostsFile !== null
-  const kind = isListed ? 'ssh' : command.slurm ? 'slurm' : command.kubernetes ? 'kubernetes' : state?.site.kind
-  if (kind !== undefined) return await { ssh, slurm, kubernetes }[kind].forAttach(command, runId, state?.site ?? null)
-  const text = `This machine has not detached a run "${runId}": name its hosts with --hosts, or add --slurm or --kubernetes`
+/** Each row loads its code when it is needed. */
+interface Row {
+  readonly isChosen: (command: Options<'run'>) => boolean
+  /** Start of a generated run ID. */
+  readonly idPrefix: string
+  readonly peersFor: (start: Start) => Promise<PeerSet>
+  /** For `--attach`. Null: the peers end with their command. */
+  readonly maker: (() => Promise<LauncherMaker>) | null
+}
+
+/** The row of a launcher whose hosts run shell scripts. */
+function onHosts(isChosen: Row['isChosen'], maker: () => Promise<LauncherMaker>): Row {
+  const peersFor = async (start: Start): Promise<PeerSet> => {
+    const { HostPeers } = await import('./remote/run-hosts.ts')
+    return new HostPeers(start, await (await maker()).forRun(start), start.ownFolder)
+  }
+  return { isChosen, idPrefix: 'run', peersFor, maker }
+}
+
+const LAUNCHERS: Readonly<Record<Site['kind'] | 'local', Row>> = {
+  ssh: onHosts(
+    ({ hosts, hostsFile, ssh }) => hosts !== null || hostsFile !== null || ssh,
+    async () => (await import('./ssh/maker.ts')).ssh,
+  ),
+  slurm: onHosts(
+    ({ slurm }) => slurm,
+    async () => (await import('./slurm/maker.ts')).slurm,
+  ),
+  kubernetes: onHosts(
+    ({ kubernetes }) => kubernetes,
+    async () => (await import('./kubernetes/maker.ts')).kubernetes,
+  ),
+  local: {
+    isChosen: () => false,
+    idPrefix: 'local',
+    peersFor: async (start) => await (await import('./local/run-local.ts')).localPeersFor(start),
+    maker: null,
+  },
+}
+
+function chosenBy(command: Options<'run'>): Row | undefined {
+  return Object.values(LAUNCHERS).find(({ isChosen }) => isChosen(command))
+}
+
+/** Runs a plan with the launcher that the flags choose, else on local peers. Returns the exit code. */
+export async function runWithLauncher(
+  command: Options<'run'>,
+  { plan, inputs, tell }: Launch,
+  ownFolder: string | null,
+): Promise<number> {
+  const { idPrefix, peersFor } = chosenBy(command) ?? LAUNCHERS.local
+  const runId = command.cleanupRun ?? command.runId ?? `${idPrefix}-${randomBytes(4).toString('hex')}`
+  const start = { command, runId, plan, inputs, ownFolder }
+  const peers = await peersFor(start)
+  await checkWritable(command.out)
+  const onEnd = (end: SessionEnd): void => tell(end, runId, { ...command, ...peers.flags() })
+  return (await runOnPeers(peers, start, { signals: watchSignals(), onEnd })).exit
+}
+
+/** For `--attach`: the flags count first, then the `site` that this machine has saved. */
+export async function launcherOfRun(command: Options<'run'>, runId: string, site: Site | null): Promise<Launcher> {
+  const maker = (chosenBy(command) ?? LAUNCHERS[site?.kind ?? 'local']).maker
+  if (maker !== null) return await (await maker()).forAttach(command, runId, site)
+  const text = `This machine knows no run "${runId}": name its hosts with --hosts, or add --slurm or --kubernetes`
   throw new PacelineError('RUN_UNKNOWN', text, { exitCode: 4 })
 }

@@ -2,8 +2,9 @@
 
 import path from 'node:path'
 import { someOf } from '../../barrier/mod.ts'
-import { foldersOf, kindOf } from '../../io/mod.ts'
-import { type Options, PORT_DEFAULT } from '../arguments/command-table.ts'
+import { foldersOf, isRemote, kindOf } from '../../io/mod.ts'
+import { type Options, PORT_DEFAULT, run } from '../arguments/command-table.ts'
+import { hosts } from '../arguments/common-flags.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
 import { kinds } from '../kinds/mod.ts'
@@ -23,26 +24,33 @@ export function describeLeftovers(end: SessionEnd, runId: string, command: Start
   const hasStarted = end.results !== null || summary !== null
   if (plan === undefined || !hasStarted || end.exit === EXIT_OUT_OF_REACH) return []
   // These volumes are deleted with their pods.
-  if ('storageClass' in command && command.storageClass !== null) return []
-  return [...leftToUser(plan, end), ...objectsLeft(plan, end, runId, command)]
+  const hasOwnVolumes = 'storageClass' in command && command.storageClass !== null
+  const outlives = (place: string): boolean => !hasOwnVolumes || isRemote(place)
+  return [...leftToUser(plan, end, outlives), ...objectsLeft(plan, end, runId, command, outlives)]
 }
 
 /** What `--cleanup-run` can't find. */
-function leftToUser({ stages }: Plan, { status, summary }: SessionEnd): string[] {
+function leftToUser({ stages }: Plan, { status, summary }: SessionEnd, outlives: (place: string) => boolean): string[] {
   if (status === 'completed' || summary === null) return []
   const reached = stages.slice(0, summary.stages.length)
   const uncleaned = reached.slice(reached.findLastIndex(({ cleans }) => cleans) + 1)
   return [...Map.groupBy(uncleaned, ({ type }) => kinds[type].leaves)].flatMap(([leaves, own]) => {
     const works = own.flatMap((stage) => summary.agents.map((agent) => stage.workFor(agent, summary.agents)))
-    const places = [...new Set(works.flatMap((work) => leaves?.places(work) ?? []))]
+    const places = [...new Set(works.flatMap((work) => leaves?.places(work) ?? []))].filter(outlives)
     return places.length === 0 ? [] : printable(`${leaves?.what} stay: ${someOf(places)}. Delete them by hand.`)
   })
 }
 
-function objectsLeft(plan: Plan, end: SessionEnd, runId: string, command: Started): string[] {
+function objectsLeft(
+  plan: Plan,
+  end: SessionEnd,
+  runId: string,
+  command: Started,
+  outlives: (place: string) => boolean,
+): string[] {
   const { summary } = end
   const agents = summary?.agents ?? ['']
-  const places = [...new Set(agents.flatMap((agent) => ownedFolders(plan, agent)))]
+  const places = [...new Set(agents.flatMap((agent) => ownedFolders(plan, agent)))].filter(outlives)
   const amount = summary === null ? 'may have left objects' : amountLeft(plan, summary, end.status === 'completed')
   if (places.length === 0 || amount === null) return []
   const away = 'peer' in command && summary !== null && hasOwnFiles(plan, agents) ? lostAgents(summary) : []
@@ -127,15 +135,37 @@ function cleanupWords({ results, summary }: SessionEnd, runId: string, command: 
     const flags = { cleanupRun, runId, peer, secretFile, noMdns, agents: needsAll ? agents : null }
     return ['paceline', 'submit', plan, ...flagWords(flags)]
   }
-  const { hosts, hostsFile, ssh, slurm, kubernetes, claim, mount, namespace, image, runAs } = command
-  const access = { secretFile, envFile: command.envFile, allow: command.allow, endpoint: command.endpoint }
-  const words = (where: object) => ['paceline', 'run', plan, ...flagWords({ cleanupRun, ...where, ...access })]
-  if (isSlurmTask(command)) return ['srun', `--nodes=${agents}`, ...words({})]
-  return words({
-    ...{ hosts, hostsFile, ssh, slurm, kubernetes, claim, mount, namespace, image },
-    nodes: slurm ? agents : null,
-    agents: kubernetes || !hasLauncher(command) ? agents : null,
+  const words = (count: object) => [
+    'paceline',
+    'run',
+    plan,
+    ...flagWords({ cleanupRun, ...placeFlags(command), ...count }),
+  ]
+  // Other nodes would have other local disks.
+  if (isSlurmTask(command))
+    return ['srun', `--nodelist=${process.env.SLURM_STEP_NODELIST}`, '--ntasks-per-node=1', ...words({})]
+  return words(command.slurm ? { nodes: agents } : command.kubernetes || !hasLauncher(command) ? { agents } : {})
+}
+
+/** The flags that choose the hosts and the storage of a run, and give access to them. */
+const PLACE_FLAGS = [...Object.keys(hosts), 'ssh', 'secretFile', 'envFile', 'allow', 'endpoint']
+
+/** The flags with which another run gets to the same storage, from any folder of this machine. */
+export function placeFlags(command: Options<'run'>): Parameters<typeof flagWords>[0] {
+  const { runAs, port, nodes, claim, storageClass, mount } = command
+  const given: Readonly<Record<string, unknown>> = command
+  const flags = run.flags
+    .filter(({ key }) => PLACE_FLAGS.includes(key))
+    .map(({ key, value }) => [
+      key,
+      value === 'FILE' && typeof given[key] === 'string' ? path.resolve(given[key]) : given[key],
+    ])
+  return {
+    ...Object.fromEntries(flags),
+    detach: false,
+    nodes: nodes?.toString() ?? null,
+    mount: claim === null && storageClass === null ? null : mount,
     runAs: runAs === null ? null : `${runAs.uid}:${runAs.gid}`,
-    port: command.port === PORT_DEFAULT ? null : `${command.port}`,
-  })
+    port: port === PORT_DEFAULT ? null : `${port}`,
+  }
 }

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
 import { podList, readPods, runLabel } from '../../../src/cli/launch/kubernetes/pods.ts'
-import { readHostList } from '../../../src/cli/launch/remote/mod.ts'
+import { planHosts, readHostList, readHostsFile } from '../../../src/cli/launch/remote/host-list.ts'
 
 describe('a list of hosts', () => {
   it.each([
@@ -18,9 +18,24 @@ describe('a list of hosts', () => {
   it.each([
     ['n[3-1]', 'not a rising range'],
     ['n[a-c]', 'not a range'],
+    ['a port=2222', 'not the name of a host'],
     ['n[1-999999999]', 'more than 1000 hosts'],
   ])('%s is refused', (text, why) => {
     expect(() => readHostList(text)).toThrow(why)
+  })
+
+  it('may be a file of MPI or PBS', () => {
+    const lines = ['a slots=4', 'b slots = 2 max_slots=8 # c', 'd:16', 'e', 'e', 'fd00::1']
+    expect(readHostsFile(lines.join('\r\n'))).toEqual(['a', 'b', 'd', 'e', 'fd00::1'])
+  })
+
+  it.each([
+    ['n1.east n1.west n1-2', '', 'n1 n1-3 n1-2'],
+    ['n1.east n1.west', 'n1 n2', 'n1 n2'],
+    ['n1.east n1.west', 'n1.west n1', 'n1 n1.west'],
+  ])('%s with the agents "%s" has the agents %s', (hosts, agents, names) => {
+    const planned = planHosts(hosts.split(' '), agents.split(' ').filter(Boolean))
+    expect(planned.map(({ name }) => name).join(' ')).toBe(names)
   })
 })
 

@@ -8,71 +8,96 @@ import { agentFolder, checkWritable, newFolder, readDecisions } from '../../resu
 import { endOfFolder, folderOfSamePlan } from '../../session/earlier-results.ts'
 import { tellEnd } from '../../session/ending.ts'
 import { findPlan } from '../../session/find-plan.ts'
-import { QUIT_BY_HAND, type SessionEnd } from '../../session/session.ts'
+import { followSession, QUIT_BY_HAND, type SessionEnd } from '../../session/session.ts'
 import { type StopSignals, watchSignals } from '../../session/signals.ts'
 import { PacelineError } from '../../shared/errors.ts'
+import { EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
 import { describeFailure } from '../../shared/failure.ts'
+import { whileJoined } from '../flow.ts'
 import { launcherOfRun } from '../launchers.ts'
+import type { Host } from './host.ts'
+import { attachCommand, type Launcher, say } from './launcher.ts'
 import { leaveHosts, placeIn } from './leave-hosts.ts'
-import {
-  fetchFiles,
-  findPeers,
-  forgetRun,
-  type Host,
-  type Launcher,
-  leaveRun,
-  loadRun,
-  type PeerFolder,
-  type RunState,
-  say,
-  stateOf,
-} from './mod.ts'
-import { followOnHosts } from './run-hosts.ts'
+import { fetchFiles, findPeers, leaveRun, type PeerFolder, type PeerState, startedOn, stateOf } from './remote-peer.ts'
+import { joinOnHosts } from './run-hosts.ts'
+import { forgetPeers, loadRun, type RunState } from './run-state.ts'
+import { type HowStarted, readStarted } from './started.ts'
 
 const LOOK_EVERY_MS = 2000
+/** A peer that was working is given up after this many looks in a row without an answer. */
+const SILENT_LOOKS_MAX = 10
 
 /** Returns the exit code. */
 export async function attachToRun(command: Options<'run'>, runId: string): Promise<number> {
-  const signals = watchSignals()
   const state = await loadRun(runId)
-  const launcher = await launcherOfRun(command, runId, state)
+  const launcher = await launcherOfRun(command, runId, state?.site ?? null)
+  return await attachWith(launcher, { command, runId, state, signals: watchSignals() })
+}
+
+interface Attaching {
+  readonly command: Options<'run'>
+  readonly runId: string
+  readonly state: RunState | null
+  readonly signals: StopSignals
+}
+
+export async function attachWith(launcher: Launcher, attaching: Attaching): Promise<number> {
+  const { command, runId, state, signals } = attaching
   const isListed = command.hosts !== null || command.hostsFile !== null
+  const saved = !isListed && state?.site.kind === launcher.site.kind ? state : null
   const found = await launcher.find()
-  const targets = isListed || state === null ? found : state.hosts.map(({ target }) => target)
+  const targets = saved?.hosts.map(({ target }) => target) ?? found
   await checkWritable(command.out)
   const hosts = await connectAgain(targets, launcher)
   try {
-    const peers = !isListed && state !== null ? peersOf(state, hosts) : await findPeers(hosts, runId)
-    const states = await Promise.all(peers.map(stateOf))
-    const there = peers.filter((_, at) => states[at] !== 'gone')
-    if (there.length === 0) {
-      const what = `Run "${runId}" has left nothing on ${hosts.map(({ target }) => target).join(', ')}`
-      throw new PacelineError('RUN_UNKNOWN', what, { exitCode: 4 })
+    const { peers, silent } = saved === null ? await findPeers(hosts, runId) : peersOf(saved, hosts)
+    const states = new Map(await Promise.all(peers.map(async (at) => [at, await stateOf(at)] as const)))
+    const unreached = targets.filter((target) => !hosts.some((host) => host.target === target))
+    const withState = (...wanted: readonly PeerState[]) =>
+      peers.filter((at) => wanted.includes(states.get(at) ?? 'unknown'))
+    const unknown = () => [
+      ...new Set([...unreached, ...silent, ...withState('unknown').map(({ host }) => host.target)]),
+    ]
+    const answering = () => withState('working', 'idle', 'ended')
+    const gone = unknown().length === 0 ? [] : await launcher.goneOf(unknown())
+    const missing = () => unknown().filter((target) => !gone.includes(target))
+    const again = attachCommand(runId, launcher.flagsFor(targets), command.out)
+
+    // The key of a detached run doesn't fit a later run with the same ID.
+    const isSame = peers.some((at) => state?.hosts.some(({ folder }) => folder === at.folder))
+    const secret = isSame && withState('working', 'idle').length > 0 ? (state?.secret ?? null) : null
+    if (secret === null && (await Promise.race([haveEnded(states), signals.first])) !== undefined) {
+      tellEnd(QUIT_BY_HAND, runId, command)
+      return QUIT_BY_HAND.exit
     }
-    const isAlive = states.includes('working') || states.includes('idle')
+    await forgetPeers(
+      runId,
+      withState('gone').map(({ folder }) => folder),
+      gone,
+    )
+    if (answering().length === 0) throw nothingFound(runId, targets, missing(), again)
+    const started = await howStarted(answering(), runId)
     const end =
-      state !== null && isAlive
-        ? await followOnHosts(there, state, command, signals, async (mesh, follow) => {
-            const { plan, submission } = await findPlan(mesh, runId)
-            return await follow({ plan, attachedTo: submission, attachWith: `paceline run --attach ${runId}` })
-          })
-        : await collect(there, runId, command.out, signals)
-    const all = state?.hosts.map(({ target }) => target) ?? targets
-    const { site } = launcher
-    const where = {
-      hosts: site.kind === 'ssh' ? all.join(',') : null,
-      slurm: site.kind === 'slurm',
-      kubernetes: site.kind === 'kubernetes',
-      namespace: site.kind === 'kubernetes' ? site.namespace : null,
+      state !== null && secret !== null
+        ? await followAgain(answering(), { ...state, secret }, attaching, again)
+        : unlessStillRunning(await collect(answering(), runId, command.out), missing(), again)
+    // A run of an earlier release has left no flags.
+    const where = started?.command ?? {
+      ...command,
+      hostsFile: null,
+      ...launcher.flagsFor(targets),
+      port: state?.port ?? command.port,
     }
-    tellEnd(end, runId, { ...command, ...where, hostsFile: null, port: state?.port ?? command.port })
+    const ownFolder = started?.ownFolder ?? null
+    const { source: _, ...withoutCleanup } = end
+    tellEnd(ownFolder === null ? end : withoutCleanup, runId, { ...where, json: command.json })
     // Somebody who stops watching leaves the run alone.
     if (end.results === null || !end.isWhole) return end.exit
-    const isTidy = await leaveHosts(
-      there.map((at) => ({ at, stop: () => leaveRun(at) })),
-      { runId, launcher, isStarted: true, dir: end.results.dir, quit: signals.next() },
+    await leaveHosts(
+      answering().map((at) => ({ at, stop: () => leaveRun(at) })),
+      { runId, launcher, out: command.out, ownFolder, silent: missing() },
+      { started: 'yes', end, quit: signals.next() },
     )
-    if (isTidy && hosts.length >= (state?.hosts.length ?? 0)) await forgetRun(runId)
     return end.exit
   } finally {
     await Promise.all(hosts.map((host) => host.close()))
@@ -83,26 +108,67 @@ export async function attachToRun(command: Options<'run'>, runId: string): Promi
 async function connectAgain(targets: readonly string[], launcher: Launcher): Promise<Host[]> {
   const warn = (error: unknown) => say(`warning: ${describeFailure(error).message}`)
   const connected = await Promise.all(targets.map((target) => launcher.connect(target).catch(warn)))
-  const hosts = connected.filter((one) => one !== undefined)
-  if (hosts.length === 0) throw new PacelineError('NO_PEER', 'No host of this run can be reached', { exitCode: 4 })
-  return hosts
+  return connected.filter((one) => one !== undefined)
 }
 
-function peersOf(state: RunState, hosts: readonly Host[]): PeerFolder[] {
-  return state.hosts.flatMap(({ target, name, folder }) => {
+function peersOf(state: RunState, hosts: readonly Host[]): { peers: PeerFolder[]; silent: string[] } {
+  const peers = state.hosts.flatMap(({ target, name, folder }) => {
     const host = hosts.find((one) => one.target === target)
     return host === undefined ? [] : [{ host, name, folder }]
   })
+  return { peers, silent: [] }
+}
+
+function nothingFound(
+  runId: string,
+  targets: readonly string[],
+  silent: readonly string[],
+  again: string,
+): PacelineError {
+  if (silent.length === 0) {
+    const text = `Run "${runId}" has left nothing on ${targets.join(', ') || 'any host'}`
+    return new PacelineError('RUN_UNKNOWN', text, { exitCode: 4 })
+  }
+  const text = `No answer from ${silent.join(', ')}, so run "${runId}" may still be there. Nothing was removed. Try "${again}" later`
+  return new PacelineError('NO_PEER', text, { exitCode: 4 })
+}
+
+/** Null for a run of an earlier release. Throws if it is unknown: a printed cleanup could then go to another server. */
+async function howStarted(peers: readonly PeerFolder[], runId: string): Promise<HowStarted | null> {
+  let hasAnswer = false
+  for (const at of peers) {
+    const text = await startedOn(at)
+    const started = readStarted(text ?? '', runId)
+    if (started !== null) return started
+    hasAnswer ||= text !== null
+  }
+  if (hasAnswer) return null
+  throw new PacelineError('NOT_FETCHED', `No host has said how run "${runId}" was started. Try again later`)
+}
+
+async function followAgain(
+  peers: readonly PeerFolder[],
+  state: RunState & { readonly secret: string },
+  { command: { out, json: quiet }, runId, signals }: Attaching,
+  attachWith: string,
+): Promise<SessionEnd> {
+  return await whileJoined(joinOnHosts(peers, state, signals.first), signals.first, async (mesh) => {
+    const { plan, submission: attachedTo } = await findPlan(mesh, runId)
+    const usual = { agents: null, detach: false, isPatient: true, quitBeforeStart: true, onStarted: () => {} }
+    return await followSession({ mesh, runId, plan, attachedTo, attachWith, out, quiet, signals, ...usual })
+  })
+}
+
+/** Unless the group has decided the end, the peers on silent hosts may be continuing without the others. */
+function unlessStillRunning(end: SessionEnd, silent: readonly string[], again: string): SessionEnd {
+  const isDecided = (end.status === 'completed' || end.status === 'aborted') && !end.unilateral
+  if (isDecided || silent.length === 0) return end
+  const reason = `no answer from ${silent.join(', ')}; the plan may still be running, so nothing was removed. "${again}" tries again`
+  return { ...end, status: 'lost', reason, exit: EXIT_OUT_OF_REACH, isWhole: false }
 }
 
 /** Peers that nobody can ask any more have written their results: makes one result folder from them. */
-async function collect(
-  peers: readonly PeerFolder[],
-  runId: string,
-  out: string,
-  signals: StopSignals,
-): Promise<SessionEnd> {
-  if ((await Promise.race([haveEnded(peers), signals.first])) !== undefined) return QUIT_BY_HAND
+async function collect(peers: readonly PeerFolder[], runId: string, out: string): Promise<SessionEnd> {
   const written = await writtenBy(peers, out)
   const [most] = written
   if (most === undefined) {
@@ -119,16 +185,23 @@ async function collect(
   return await endOfFolder(dir)
 }
 
-/** Resolves once no peer works on a plan any more. */
-async function haveEnded(peers: readonly PeerFolder[]): Promise<void> {
-  for (let isTold = false; ; isTold = true) {
-    const states = await Promise.all(peers.map(stateOf))
-    const working = peers.filter((_, at) => states[at] === 'working').map(({ name }) => name)
-    if (working.length === 0) return
-    if (!isTold)
-      say(`${working.join(', ')} still ${working.length === 1 ? 'works' : 'work'} on the plan; waiting for its end`)
-    await sleep(LOOK_EVERY_MS)
-  }
+/** Updates `states` until no peer works on a plan any more. */
+async function haveEnded(states: Map<PeerFolder, PeerState>): Promise<void> {
+  const working = [...states].filter(([, state]) => state === 'working').map(([at]) => at)
+  if (working.length === 0) return
+  const names = working.map(({ name }) => name).join(', ')
+  say(`${names} still ${working.length === 1 ? 'works' : 'work'} on the plan; waiting for its end`)
+  await Promise.all(
+    working.map(async (at) => {
+      let state: PeerState = 'working'
+      for (let silent = 0; state === 'working' || (state === 'unknown' && silent < SILENT_LOOKS_MAX); ) {
+        await sleep(LOOK_EVERY_MS)
+        state = await stateOf(at)
+        silent = state === 'unknown' ? silent + 1 : 0
+      }
+      states.set(at, state)
+    }),
+  )
 }
 
 interface Written {

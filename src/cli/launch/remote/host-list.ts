@@ -13,10 +13,23 @@ export interface PlannedHost {
 /** As many as a plan can have agents. */
 const HOSTS_MAX = 1000
 
+/** In the hosts files of MPI, these say how many processes a host runs. It gets one agent anyway. */
+const SLOTS = /[ \t](?:slots|max[_-]slots|count|cpus?)[ \t]*=[ \t]*\d+/g
+
+/** Also takes MPICH's `host:4`, and a host on several lines, as PBS and LSF list it for each slot. */
+export function readHostsFile(text: string): string[] {
+  const lines = text.split('\n').map((line) => line.trim().replace(/^([^\s:]+):\d{1,3}(?=\s|$)/, '$1'))
+  return [...new Set(readHostList([...new Set(lines)].join('\n')))]
+}
+
 /** Lines or comma-separated words, with Slurm's ranges such as `node[01-16,20]`; `#` begins a comment. Throws `BAD_HOSTS`. */
 export function readHostList(text: string): string[] {
   const hosts: string[] = []
-  for (const [word] of text.replaceAll(/#.*/g, '').matchAll(/(?:\[[\d,-]{1,8000}\]|[^\s,])+/g)) {
+  for (const [word] of text
+    .replaceAll(/#.*/g, '')
+    .replaceAll(SLOTS, '')
+    .matchAll(/(?:\[[\d,-]{1,8000}\]|[^\s,])+/g)) {
+    if (word.includes('=')) throw badHosts(`"${word}" is not the name of a host; put options of SSH into ~/.ssh/config`)
     for (const host of expand(word)) {
       if (hosts.push(host) > HOSTS_MAX) throw badHosts(`it has more than ${HOSTS_MAX} hosts`)
     }
@@ -53,9 +66,14 @@ export function planHosts(targets: readonly string[], agents: readonly string[])
   if (targets.length === 0) throw badHosts('there are none')
   if (agents.length === 0) {
     const names = targets.map(nameOf)
+    const taken = new Set(names)
     return targets.map((target, at) => {
-      const name = names[at] ?? ''
-      return { target, name: names.indexOf(name) === at ? name : `${name.slice(0, 60)}-${at + 1}` }
+      const short = names[at] ?? ''
+      if (names.indexOf(short) === at) return { target, name: short }
+      let name = short
+      for (let number = at + 1; taken.has(name); number++) name = `${short.slice(0, 59)}-${number}`
+      taken.add(name)
+      return { target, name }
     })
   }
   if (agents.length > targets.length) {
@@ -63,7 +81,14 @@ export function planHosts(targets: readonly string[], agents: readonly string[])
       `the plan names ${agents.length} agents (${agents.join(', ')}), but there are only ${targets.length} hosts`,
     )
   }
-  const own = new Map(targets.flatMap((target) => (agents.includes(nameOf(target)) ? [[target, nameOf(target)]] : [])))
+  const own = new Map<string, string>()
+  // A whole name counts first, because n1.east and n1.west have the same short one.
+  for (const named of [(target: string) => target.replace(/^.*@/, ''), nameOf]) {
+    for (const agent of agents.filter((one) => ![...own.values()].includes(one))) {
+      const target = targets.find((one) => !own.has(one) && named(one) === agent)
+      if (target !== undefined) own.set(target, agent)
+    }
+  }
   const rest = agents.filter((agent) => ![...own.values()].includes(agent))
   return targets.flatMap((target) => {
     const name = own.get(target) ?? rest.shift()

@@ -52,7 +52,7 @@ export abstract class Host {
   /** Starts a POSIX shell script on the host. `args` become `$1`, `$2`, … */
   start(script: string, args: readonly string[] = []): ChildProcess {
     // Some login shells end a quoted word at a line break, so the script is sent as one line.
-    const line = `${BEGIN}${script.trim()}`.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')
+    const line = escapedLine(`${BEGIN}${script.trim()}`)
     return this.spawn(['sh', '-c', 'eval "$(printf %b "$0")"', line, ...args])
   }
 
@@ -83,6 +83,11 @@ export abstract class Host {
   async close(): Promise<void> {
     for (const server of this.#servers) server.close()
   }
+}
+
+/** One line, from which `printf %b` makes the text again. */
+export function escapedLine(text: string): string {
+  return text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')
 }
 
 /** `address`: an IP address or a host name. */

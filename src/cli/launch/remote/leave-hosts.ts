@@ -1,78 +1,76 @@
-/** The end of a run on other hosts: stops its peers, fetches their logs, and removes their files once those have arrived. */
+/** The end of a run on other hosts: leaves its peers, and gives back the hosts whose files have arrived. */
 
 import path from 'node:path'
 import { agentFolder } from '../../results/mod.ts'
-import { atMost } from '../../shared/at-most.ts'
 import { describeFailure } from '../../shared/failure.ts'
-import { attachCommand, fetchFiles, type Launcher, type PeerFolder, removeRun, say } from './mod.ts'
+import { type Leaving, leavePeers, type PeerToLeave } from '../leave.ts'
+import { attachCommand, type Launcher, say } from './launcher.ts'
+import { fetchFiles, hasResults, type PeerFolder, removeFolder } from './remote-peer.ts'
+import { forgetPeers } from './run-state.ts'
+import { removalCommand } from './started.ts'
 
-/** A host that hasn't stopped its peer by then doesn't answer any more. */
-const STOP_MS = 20_000
-/** People are told why the command hasn't ended yet. */
-const TELL_AFTER_MS = 5000
-
-export interface PeerToLeave {
-  readonly at: PeerFolder
-  /** Resolves to false if it may still run. */
-  readonly stop: () => Promise<boolean>
-}
-
-export interface Leaving {
+export interface RunOnHosts {
   readonly runId: string
   readonly launcher: Launcher
-  /** Whether the plan has started, so that there are results. */
-  readonly isStarted: boolean
-  /** The folder with all results, which gets the logs. Null: there is none here, so everything stays on the hosts. */
-  readonly dir: string | null
-  /** Ends the wait. */
-  readonly quit: Promise<unknown>
+  /** Parent of the result folder. */
+  readonly out: string
+  /** A folder on the storage that only this run uses. */
+  readonly ownFolder: string | null
+  /** Hosts that may have files of the run, but haven't answered. */
+  readonly silent: readonly string[]
 }
 
-/** Gives the hosts back to their launcher. Resolves to false if something stays on a host, and says how to fetch it. */
-export async function leaveHosts(peers: readonly PeerToLeave[], leaving: Leaving): Promise<boolean> {
-  const left = new Set(peers.map(({ at }) => at))
-  const awaited = new Set(left)
-  const warnings: string[] = []
-  const leaveAll = peers.map(async (peer) => {
-    try {
-      const why = await leaveHost(peer, leaving)
-      if (why === null) left.delete(peer.at)
-      else warnings.push(`${peer.at.host.target} ${why}`)
-    } catch (error) {
-      warnings.push(describeFailure(error).message)
-    }
-    awaited.delete(peer.at)
-  })
-  const patience = setTimeout(() => say(`waiting for ${namesOf(awaited)}; press Ctrl-C to quit now`), TELL_AFTER_MS)
-  await Promise.race([Promise.all(leaveAll), leaving.quit])
-  clearTimeout(patience)
-  for (const warning of warnings) say(`warning: ${warning}`)
-  const { launcher, isStarted, runId } = leaving
-  const gone = left.size === 0 ? [] : await launcher.goneOf([...left].map(({ host }) => host.target))
-  for (const at of left) if (gone.includes(at.host.target)) left.delete(at)
-  const kept = [...left].map(({ host }) => host.target)
-  await launcher.release(isStarted ? kept : [])
-  if (left.size === 0) return true
-  if (isStarted) say(`"${attachCommand(runId, launcher.flagsFor(kept))}" fetches what is still on ${namesOf(left)}`)
-  return false
+export interface HostPeer {
+  readonly at: PeerFolder
+  /** Resolves to false if it may still run. */
+  stop(): Promise<boolean>
 }
 
-function namesOf(peers: ReadonlySet<PeerFolder>): string {
-  return [...peers].map(({ host }) => host.target).join(', ')
-}
-
-/** Null, or why its files stay. */
-async function leaveHost({ at, stop }: PeerToLeave, { isStarted, dir }: Leaving): Promise<string | null> {
-  const isStopped = await atMost(STOP_MS, stop())
-  if (isStopped === 'late') return 'does not answer'
-  if (!isStopped) return `could not stop its peer: see ${at.folder}/pid`
-  if (isStarted && dir === null) return 'keeps its results, because those on this machine are not complete'
-  if (dir !== null) {
+/** Says how to fetch or remove whatever stays on a host. */
+export async function leaveHosts(peers: readonly HostPeer[], run: RunOnHosts, leaving: Leaving): Promise<void> {
+  const { runId, launcher, ownFolder } = run
+  const cleared = new Set<string>()
+  const toLeave = peers.map((peer): PeerToLeave => {
+    const { at } = peer
+    const { host, folder } = at
     const own = `results/*/${agentFolder(at.name)}`
-    await fetchFiles(at, ['log.jsonl', `${own}/*.tsv.zst`, `${own}/*_whole.json`], placeIn(dir, at))
+    return {
+      target: host.target,
+      async stop() {
+        if (!(await peer.stop())) throw new Error(`${host.target} could not stop its peer: see ${folder}/pid`)
+        if (ownFolder === null) return
+        // The results don't depend on this.
+        await removeFolder(host, ownFolder).then(
+          () => cleared.add(host.target),
+          (error: unknown) => say(`warning: ${describeFailure(error).message}`),
+        )
+      },
+      hasResults: () => hasResults(at),
+      fetch: (dir) => fetchFiles(at, ['log.jsonl', `${own}/*.tsv.zst`, `${own}/*_whole.json`], placeIn(dir, at)),
+      remove: () => removeFolder(host, folder),
+    }
+  })
+  const left = [...(await leavePeers(toLeave, leaving)).map(({ target }) => target), ...run.silent]
+  const gone = left.length === 0 ? [] : await launcher.goneOf(left)
+  const kept = left.filter((target) => !gone.includes(target))
+  const targets = peers.map(({ at }) => at.host.target)
+  await launcher.release(kept)
+  await forgetPeers(
+    runId,
+    peers.filter(({ at }) => !kept.includes(at.host.target)).map(({ at }) => at.folder),
+    gone,
+  )
+  if (kept.length > 0) {
+    say(`"${attachCommand(runId, launcher.flagsFor(kept), run.out)}" fetches what is still on ${kept.join(', ')}`)
   }
-  await removeRun(at)
-  return null
+  // A pod that is gone had the same volume as the others, or took its own with it.
+  const isCleared = (target: string) => cleared.has(target) || (gone.includes(target) && cleared.size > 0)
+  const uncleared = [...targets, ...run.silent].filter((target) => !isCleared(target))
+  if (ownFolder !== null && leaving.started !== 'no' && uncleared.length > 0) {
+    say(
+      `The storage of ${uncleared.join(', ')} may still have this run's folder. Run "${removalCommand(ownFolder)}" there`,
+    )
+  }
 }
 
 /** Where a file from the folder of a peer belongs in a result folder. */

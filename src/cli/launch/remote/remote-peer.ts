@@ -7,7 +7,8 @@ import path from 'node:path'
 import { atMost } from '../../shared/at-most.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import { HERE, HERE_EVERY_MS, STAY } from '../../shared/parent.ts'
-import { type Host, printedBy } from './host.ts'
+import { escapedLine, type Host, printedBy, whyFailed } from './host.ts'
+import { type Answer, say } from './launcher.ts'
 import { HOME } from './survey.ts'
 
 /** Time for a peer to leave the run and complete its results. */
@@ -15,30 +16,45 @@ const LEAVE_MS = 10_000
 
 /**
  * `$1`: folder of the peer, others: the program and its arguments. The key comes through standard input and goes to the program
- * through a file descriptor: it is never on a command line or on the disk. Environment variables follow it, up to an empty line.
+ * through a file descriptor: it is never on a command line or on the disk. A line for started.json follows it, then environment
+ * variables with escaped line breaks, up to an empty line. Only the folder is private: the peer keeps the user's umask for its data.
  */
 const START = `
-umask 077
-mkdir -p "$1" && cd "$1" || exit 3
+(umask 077; mkdir -p "$1") && cd "$1" || exit 3
 shift
-read -r a; read -r b; read -r c
-while read -r setting && [ -n "$setting" ]; do export "$setting"; done
-{ echo $$; uname -n; } > pid
+read -r paceline_a; read -r paceline_b; read -r paceline_c
 exec 3<<END
-$a
-$b
-$c
+$paceline_a
+$paceline_b
+$paceline_c
 END
-exec "$@" --secret-file /dev/fd/3 > log.jsonl 2> errors.txt
+read -r paceline_a
+printf '%s\\n' "$paceline_a" > started.json
+{ echo $$; uname -n; } > pid
+exec > log.jsonl 2> errors.txt
+while IFS= read -r paceline_a && [ -n "$paceline_a" ]; do
+  paceline_a=$(printf %b. "$paceline_a")
+  command export "\${paceline_a%.}" || exit 2
+done
+exec "$@" --secret-file /dev/fd/3
 `
 
 /** `$1`: folder of the peer. Prints why the program ended. */
 const ERRORS = 'tail -c 2000 "$1/errors.txt" 2> /dev/null'
 
-/** After a restart of the host, another program may have the peer's number: only the peer works in its folder. */
+/** Ends a script without an answer if the folder of all runs is missing: the home may not be mounted. */
+const HAS_HOME = '[ -d "${1%/*}" ] || exit 3'
+
+/**
+ * After a restart of the host, another program may have the peer's number: only the peer works in its folder. That number means nothing
+ * on another host with the same home, so the script ends there without an answer. Slurm sets `every_host` if the peer's job has ended.
+ */
 const IS_ALIVE = `
+${HAS_HOME}
 is_alive() {
-  pid=$(head -n 1 "$1/pid" 2> /dev/null) &&
+  [ -e "$1/pid" ] || return 1
+  { read -r pid && read -r node; } < "$1/pid" && [ -d /proc/self ] || exit 4
+  [ -n "$every_host" ] || [ "$node" = "$(uname -n)" ] || exit 5
   [ "$(cd "/proc/$pid/cwd" 2> /dev/null && pwd -P)" = "$(cd "$1" && pwd -P)" ]
 }
 `
@@ -67,6 +83,18 @@ elif ! is_alive "$1"; then echo ended
 elif grep -q '"run.finished"' "$1/log.jsonl"; then echo idle
 else echo working; fi
 `
+
+const HAS_RESULTS = `
+${HAS_HOME}
+for file in "$1"/results/*/decisions.jsonl; do [ -e "$file" ] && echo yes && exit; done
+echo no
+`
+
+/** Prints nothing for the peers of releases that didn't write the file. */
+const STARTED = 'cd "$1" && { [ ! -e started.json ] || cat started.json; }'
+
+/** On shared storage, other hosts may still write into the folder, or remove it too. */
+const REMOVE = 'for pause in 0 1 2; do sleep $pause; rm -rf -- "$1"; [ -e "$1" ] || exit 0; done; exit 1'
 
 /** `$1`: run. Prints the folders of this host's peers: other hosts may share its home. Slurm sets `every_host` to get them all. */
 const FIND = `
@@ -105,17 +133,48 @@ export function peerFolder(home: string, run: string, startedAt: Date, name: str
   return `${home}/runs/${run}@${startedAt.toISOString().replace(/[-:]|\.\d+/g, '')}@${name}`
 }
 
-/** The peers of a run on these hosts. If there were several runs with this ID: those of the last one. */
-export async function findPeers(hosts: readonly Host[], run: string): Promise<PeerFolder[]> {
-  const found = await Promise.all(
-    hosts.map(async (host) => {
-      const lines = (await host.run(FIND, [run])).stdout.toString('utf8').matchAll(/^.*@(.+)@(.+)$/gm)
-      return [...lines].map(([folder, startedAt = '', name = '']) => ({ host, folder, startedAt, name }))
-    }),
-  )
-  const peers = found.flat()
-  const times = peers.map(({ startedAt }) => startedAt).sort()
-  return peers.filter(({ startedAt }) => startedAt === times.at(-1))
+/** What a script has printed; null if it has failed or its host hasn't answered. */
+async function ask(host: Host, script: string, argument: string): Promise<string | null> {
+  const output = await host.run(script, [argument]).catch(() => null)
+  return output?.code === 0 ? output.stdout.toString('utf8').trim() : null
+}
+
+/** The peers of a run on these hosts, and the hosts that haven't answered. If several runs had this ID: the peers of the last one. */
+export async function findPeers(
+  hosts: readonly Host[],
+  run: string,
+): Promise<{ readonly peers: PeerFolder[]; readonly silent: string[] }> {
+  const answers = await Promise.all(hosts.map((host) => ask(host, FIND, run)))
+  const found = hosts.flatMap((host, at) => {
+    const lines = (answers[at] ?? '').matchAll(/^.*@(.+)@(.+)$/gm)
+    return [...lines].map(([folder, startedAt = '', name = '']) => ({ host, folder, startedAt, name }))
+  })
+  const times = found.map(({ startedAt }) => startedAt).sort()
+  // Hosts with `every_host` list the same folders.
+  const last = new Map(found.filter(({ startedAt }) => startedAt === times.at(-1)).map((peer) => [peer.folder, peer]))
+  return {
+    peers: [...last.values()],
+    silent: hosts.filter((_, at) => answers[at] === null).map(({ target }) => target),
+  }
+}
+
+type Variables = Readonly<Record<string, string | undefined>>
+
+/** A shell can't set other names than these. Paceline reads no others, so they are left out with a warning. */
+export function shellVariables(variables: Variables): Variables {
+  const others = Object.keys(variables).filter((name) => !/^[A-Za-z_]\w*$/.test(name))
+  if (others.length > 0) {
+    say(`warning: --env-file: the hosts don't get ${others.join(', ')}, because a shell can't set such a name`)
+  }
+  return Object.fromEntries(Object.entries(variables).filter(([name]) => !others.includes(name)))
+}
+
+interface PeerInput {
+  /** Text of a key file. */
+  readonly secret: string
+  /** One line for started.json. */
+  readonly started: string
+  readonly environment: Variables
 }
 
 export class RemotePeer {
@@ -124,18 +183,13 @@ export class RemotePeer {
   readonly #ended: Promise<number | null>
   readonly #signs: NodeJS.Timeout
 
-  /** `words`: the program with its arguments. `secret`: text of a key file. `env`: variables that it gets, one line each. */
-  constructor(
-    at: PeerFolder,
-    words: readonly string[],
-    secret: string,
-    env: Readonly<Record<string, string | undefined>>,
-  ) {
+  /** `words`: the program with its arguments. */
+  constructor(at: PeerFolder, words: readonly string[], { secret, started, environment }: PeerInput) {
     this.at = at
     this.#child = at.host.start(START, [at.folder, ...words])
     this.#child.stdin?.on('error', () => {})
-    const settings = Object.entries(env).map(([name, value]) => `${name}=${(value ?? '').replaceAll('\n', ' ')}\n`)
-    this.#child.stdin?.write(`${secret}${settings.join('')}\n${HERE}\n`)
+    const settings = Object.entries(environment).map(([name, value = '']) => `${name}=${escapedLine(value)}\n`)
+    this.#child.stdin?.write(`${secret}${started}\n${settings.join('')}\n${HERE}\n`)
     this.#signs = setInterval(() => this.#child.stdin?.write(`${HERE}\n`), HERE_EVERY_MS)
     this.#ended = new Promise((resolve) => {
       this.#child.once('error', () => resolve(null))
@@ -148,7 +202,7 @@ export class RemotePeer {
   async failure(): Promise<PacelineError> {
     const code = await this.#ended
     const { host, name, folder } = this.at
-    const words = await host.run(ERRORS, [folder]).then(({ stdout }) => stdout.toString('utf8').trim())
+    const words = (await ask(host, ERRORS, folder)) ?? ''
     const text = `${name} ended with exit code ${code}${words === '' ? '' : `: ${words}`}`
     return new PacelineError('PEER_NOT_STARTED', text, { exitCode: code === 2 ? 2 : 1 })
   }
@@ -164,7 +218,8 @@ export class RemotePeer {
     clearInterval(this.#signs)
     await new Promise<void>((resolve) => this.#child.stdin?.write(`${STAY}\n`, () => resolve()))
     // The line has arrived by the time a later command has been answered.
-    await this.at.host.run('exit 0')
+    if ((await ask(this.at.host, 'exit 0', '')) !== null) return
+    say(`warning: ${this.at.host.target} does not answer, so its peer may end with this command`)
   }
 
   /** Asks it to leave. Resolves to false if it may still run. */
@@ -177,19 +232,33 @@ export class RemotePeer {
 
 /** False if it can't be ended, or its host can't be reached. */
 export async function leaveRun({ host, folder }: PeerFolder): Promise<boolean> {
-  const { code, stdout } = await host.run(LEAVE, [folder])
-  return code === 0 && !stdout.toString('utf8').includes('alive')
+  return (await ask(host, LEAVE, folder)) === ''
 }
 
-/** `idle`: its plan has ended, and it waits for another one. `gone`: nothing is left of it, or its host can't be reached. */
-export async function stateOf({ host, folder }: PeerFolder): Promise<'working' | 'idle' | 'ended' | 'gone'> {
-  const { stdout } = await host.run(STATE, [folder])
-  const word = stdout.toString('utf8').trim()
-  return word === 'working' || word === 'idle' || word === 'ended' ? word : 'gone'
+/** `idle`: its plan has ended, and it waits for another one. `gone`: its host says that nothing is left of it. */
+const PEER_STATES = ['working', 'idle', 'ended', 'gone'] as const
+
+export type PeerState = (typeof PEER_STATES)[number] | 'unknown'
+
+export async function stateOf({ host, folder }: PeerFolder): Promise<PeerState> {
+  const word = await ask(host, STATE, folder)
+  return PEER_STATES.find((state) => state === word) ?? 'unknown'
 }
 
-export async function removeRun({ host, folder }: PeerFolder): Promise<void> {
-  await host.run('rm -rf -- "$1"', [folder])
+export async function hasResults({ host, folder }: PeerFolder): Promise<Answer> {
+  const word = await ask(host, HAS_RESULTS, folder)
+  return word === 'yes' || word === 'no' ? word : 'unknown'
+}
+
+/** The content of started.json; null if the host hasn't answered. */
+export async function startedOn({ host, folder }: PeerFolder): Promise<string | null> {
+  return await ask(host, STARTED, folder)
+}
+
+/** Rejects if the folder may still be there. */
+export async function removeFolder(host: Host, folder: string): Promise<void> {
+  const output = await host.run(REMOVE, [folder])
+  if (output.code !== 0) throw new Error(`${host.target}: cannot remove ${folder}: ${whyFailed(output)}`)
 }
 
 /**
@@ -202,6 +271,8 @@ export async function fetchFiles(
   placeOf: (name: string) => string,
 ): Promise<void> {
   const child = host.start(FETCH, [folder, ...patterns])
+  // A client that can't be started prints nothing.
+  child.on('error', () => {})
   child.stdin?.on('error', () => {}).end()
   const parcel = new Parcel(host, printedBy(child))
   for (let line = await parcel.line(); line !== 'end'; line = await parcel.line()) {

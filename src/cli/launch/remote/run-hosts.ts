@@ -1,6 +1,5 @@
-/** Runs a plan on the hosts of a launcher: checks them, starts peers, follows the plan, fetches the results and tidies up. */
+/** The peers of a run on the hosts of a launcher: checks the hosts, installs the program, and starts and leaves the peers. */
 
-import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { localPath } from '../../../io/mod.ts'
 import type { Mesh } from '../../../mesh/mod.ts'
@@ -11,113 +10,69 @@ import { nodeArguments } from '../../arguments/parse-arguments.ts'
 import { askPeers } from '../../control/ask-peers.ts'
 import { kinds } from '../../kinds/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
-import { checkWritable } from '../../results/mod.ts'
 import { describeConnections } from '../../session/connection-problems.ts'
-import type { Launch } from '../../session/ending.ts'
-import { killedIn, killOfPeers } from '../../session/kill.ts'
+import { killOfPeers } from '../../session/kill.ts'
 import { joinAsClient, readSecret } from '../../session/mesh-options.ts'
-import {
-  followSession,
-  longestRunMs,
-  QUIT_BY_HAND,
-  type SessionEnd,
-  type SessionOptions,
-} from '../../session/session.ts'
-import { type StopSignals, watchSignals } from '../../session/signals.ts'
-import { EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
+import { longestRunMs, type SessionEnd } from '../../session/session.ts'
+import { atMost } from '../../shared/at-most.ts'
+import { EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
 import { plural } from '../../shared/format.ts'
 import { tellNotices } from '../../terminal/notices.ts'
-import { launcherFor } from '../launchers.ts'
+import { FIND_PEER_MS, type PeerSet, type StartedPeers } from '../flow.ts'
+import type { Leaving } from '../leave.ts'
+import { checkHosts, type ReadyHost } from './check-hosts.ts'
+import { type Host, multiaddrOf } from './host.ts'
+import { planHosts } from './host-list.ts'
+import { attachCommand, type Launcher, type NewRun, say } from './launcher.ts'
 import { leaveHosts, placeIn } from './leave-hosts.ts'
-import {
-  attachCommand,
-  checkHosts,
-  type Host,
-  installProgram,
-  type Launcher,
-  multiaddrOf,
-  peerFolder,
-  planHosts,
-  type ReadyHost,
-  RemotePeer,
-  type RunState,
-  saveRun,
-  say,
-} from './mod.ts'
-
-const FIND_PEER_MS = 30_000
+import { installProgram } from './program.ts'
+import { peerFolder, RemotePeer, shellVariables } from './remote-peer.ts'
+import { saveRun } from './run-state.ts'
+import { startedText } from './started.ts'
 
 /** Time for the last messages of peers that have ended. */
 const LAST_WORDS_MS = 3000
+/** The results don't wait longer for a scheduler. */
+const WHY_ENDED_MS = 10_000
 
-export async function runOnHosts(command: Options<'run'>, { plan, inputs, tell }: Launch): Promise<number> {
-  const signals = watchSignals()
-  await checkWritable(command.out)
-  const runId = command.cleanupRun ?? command.runId ?? `run-${randomBytes(4).toString('hex')}`
-  return await new HostRun(command, runId, plan, await launcherFor(command, runId, plan, inputs), signals).run(tell)
-}
-
-class HostRun {
-  readonly runId: string
+export class HostPeers implements PeerSet {
+  readonly isHere = false
+  readonly linger = null
+  readonly #runId: string
   readonly #command: Options<'run'>
   readonly #plan: Plan
   readonly #launcher: Launcher
-  readonly #signals: StopSignals
+  readonly #ownFolder: string | null
   readonly #startedAt = new Date()
+  #targets: readonly string[] = []
   #hosts: readonly ReadyHost[] = []
   #peers: readonly RemotePeer[] = []
   #secret = ''
-  #isStarted = false
   #isCancelled = false
-  #isTidy = false
   #kill: string | null = null
 
-  constructor(command: Options<'run'>, runId: string, plan: Plan, launcher: Launcher, signals: StopSignals) {
-    this.runId = runId
+  constructor({ command, runId, plan }: NewRun, launcher: Launcher, ownFolder: string | null) {
+    this.#runId = runId
     this.#command = command
     this.#plan = plan
     this.#launcher = launcher
-    this.#signals = signals
+    this.#ownFolder = ownFolder
   }
 
-  /** Returns the exit code. */
-  async run(tell: Launch['tell']): Promise<number> {
-    const { runId } = this
-    let end: SessionEnd | null = null
-    try {
-      end = await this.#work()
-      if (this.#kill !== null) end = await this.#withKilled(end)
-      // Before the hosts are tidied up: one that is gone would delay the results.
-      tell(end, runId, this.#command)
-      if (end.status === 'accepted') {
-        say(
-          `The run continues without this machine. "paceline run --attach ${runId}" shows it and fetches the results.`,
-        )
-      }
-      return end.exit
-    } finally {
-      if (end?.status !== 'accepted' && end?.exit !== EXIT_OUT_OF_REACH) await this.#tidy(end)
-      await Promise.all(this.#hosts.map(({ host }) => host.close()))
-    }
+  /** A file of hosts may be a pipe, or be edited by then. With `--ssh`, the plan names them. */
+  flags(): Partial<Options<'run'>> {
+    return this.#command.ssh ? {} : { hostsFile: null, ...this.#launcher.flagsFor(this.#targets) }
   }
 
-  async #work(): Promise<SessionEnd> {
-    const started = await Promise.race([this.#start(), this.#signals.first])
-    this.#isCancelled = typeof started === 'string'
-    if (this.#isCancelled) return QUIT_BY_HAND
-    const end = await this.#follow()
-    if (end.status === 'accepted') await this.#letGo()
-    return end
-  }
-
-  async #start(): Promise<void> {
+  async start(): Promise<StartedPeers | null> {
     const { port, allow, secretFile, envFile } = this.#command
-    const environment = envFile === null ? {} : await readEnvironment(envFile)
+    const environment = envFile === null ? {} : shellVariables(await readEnvironment(envFile))
     const { wanted, stages } = this.#plan
     const expectedMs = stages.reduce((sum, { expectedSeconds }) => sum + (expectedSeconds ?? 0) * 1000, 0)
     const targets = await this.#launcher.acquire({ expectedMs, longestMs: longestRunMs(this.#plan) })
-    if (this.#isCancelled) return
+    if (this.#isCancelled) return null
     const planned = planHosts(targets, wanted.kind === 'names' ? wanted.names : [])
+    this.#targets = planned.map(({ target }) => target)
     const names = planned.map(({ name }) => name)
     this.#kill = killOfPeers(this.#command.kill, this.#plan, names)
     tellNotices(this.#plan, planned.length)
@@ -135,18 +90,31 @@ class HostRun {
     this.#secret =
       secretFile === null ? generateSecret() : new TextDecoder().decode((await readSecret(secretFile)) ?? undefined)
     if (!this.#secret.endsWith('\n')) this.#secret += '\n'
-    if (!this.#isCancelled) this.#peers = this.#hosts.map((ready) => this.#startPeer(ready, environment))
+    if (this.#isCancelled) return null
+    this.#peers = this.#hosts.map((ready) => this.#startPeer(ready, environment))
+    const failure = Promise.race(this.#peers.map(async (peer) => Promise.reject(await peer.failure())))
+    failure.catch(() => {})
+    // Without the saved run, --attach needs the flags that name the hosts. A cleanup has the ID of another run.
+    if (this.#command.cleanupRun === null) await this.#save(null).catch(() => {})
+    const attachWith = attachCommand(this.#runId, this.#launcher.flagsFor(this.#targets), this.#command.out)
+    return {
+      names,
+      failure,
+      session: { isPatient: true, cutOff: this.#cutOff(), attachWith },
+      join: (stop) => joinOnHosts(this.#hosts, { run: this.#runId, port, secret: this.#secret }, stop),
+      conclude: (end, mesh) => this.#conclude(end, mesh),
+    }
   }
 
   #startPeer({ host, name, facts, program }: ReadyHost, environment: NodeJS.ProcessEnv): RemotePeer {
     const { port, allow, endpoint } = this.#command
     const others = this.#hosts.filter((other) => other.name !== name).flatMap((other) => other.facts.addresses)
     const options = nodeArguments({
-      runId: this.runId,
+      runId: this.#runId,
       name,
       out: 'results',
       results: 'reports',
-      listen: [`/ip4/0.0.0.0/tcp/${port}`],
+      listen: ['0.0.0.0', ...(facts.addresses[0]?.includes(':') ? ['::'] : [])].map((ip) => multiaddrOf(ip, port)),
       // A peer learns the remaining addresses from these.
       join: others.slice(0, REPEATS_MAX).map((ip) => multiaddrOf(ip, port)),
       allow,
@@ -156,35 +124,31 @@ class HostRun {
       endpoint,
     })
     const words = [`${facts.home}/${program.version}/paceline`, ...options]
-    const folder = peerFolder(facts.home, this.runId, this.#startedAt, name)
-    return new RemotePeer({ host, name, folder }, words, this.#secret, environment)
+    const folder = peerFolder(facts.home, this.#runId, this.#startedAt, name)
+    const started = startedText({ command: { ...this.#command, ...this.flags() }, ownFolder: this.#ownFolder })
+    return new RemotePeer({ host, name, folder }, words, { secret: this.#secret, started, environment })
   }
 
-  /** A peer that can't start ends the run. Once the plan has started, its policy decides about lost peers. */
-  async #follow(): Promise<SessionEnd> {
-    const failed = Promise.withResolvers<never>()
-    for (const peer of this.#peers) {
-      void peer.failure().then((error) => (this.#isStarted ? undefined : failed.reject(error)), failed.reject)
+  async #conclude(end: SessionEnd, mesh: Mesh): Promise<SessionEnd> {
+    if (end.status === 'accepted') {
+      await this.#save(this.#secret)
+      await Promise.all(this.#peers.map((peer) => peer.detach()))
+      return end
     }
-    failed.promise.catch(() => {})
-    const { runId } = this
-    const run = { run: runId, port: this.#command.port, secret: this.#secret }
-    const following = followOnHosts(this.#hosts, run, this.#command, this.#signals, async (mesh, follow) => {
-      const end = await follow({
-        plan: this.#plan,
-        agents: this.#hosts.length,
-        names: this.#hosts.map(({ name }) => name),
-        attachedTo: null,
-        detach: this.#command.detach,
-        cutOff: this.#cutOff(),
-        attachWith: attachCommand(runId, this.#launcher.flagsFor(this.#hosts.map(({ target }) => target))),
-        onStarted: () => {
-          this.#isStarted = true
-        },
-      })
-      return end.status === 'rejected' ? { ...end, reason: `${end.reason}${await this.#whyApart(mesh)}` } : end
-    })
-    return await Promise.race([following, failed.promise])
+    const reason = end.status === 'rejected' ? `${end.reason}${await this.#whyApart(mesh)}` : end.reason
+    const isCompleted = end.status === 'completed'
+    const hasAll = isCompleted && end.summary?.stages.every(({ excluded }) => excluded.length === 0) === true
+    if (hasAll || end.exit === EXIT_INTERRUPTED) return { ...end, reason }
+    const why = await this.#whyEnded()
+    if (why === null) return { ...end, reason }
+    if (!isCompleted) return { ...end, reason: `${reason}. ${why}` }
+    say(`note: ${why}`)
+    return end
+  }
+
+  async #whyEnded(): Promise<string | null> {
+    const why = await atMost(WHY_ENDED_MS, this.#launcher.whyEnded(this.#targets)).catch(() => null)
+    return why === 'late' ? null : why
   }
 
   /** The hosts may reach this machine but not each other: then a plan waits for its agents in vain. */
@@ -203,61 +167,46 @@ class HostRun {
     return cutOff.includes(true) ? 'unreachable' : await sleep(LAST_WORDS_MS, 'ended' as const)
   }
 
-  async #letGo(): Promise<void> {
+  /** `secret`: only for a detached run. */
+  async #save(secret: string | null): Promise<void> {
     const hosts = this.#peers.map(({ at }) => ({ target: at.host.target, name: at.name, folder: at.folder }))
-    const { port } = this.#command
-    await saveRun({ run: this.runId, secret: this.#secret, port, site: this.#launcher.site, hosts })
-    await Promise.all(this.#peers.map((peer) => peer.detach()))
+    await saveRun({ run: this.#runId, secret, port: this.#command.port, site: this.#launcher.site, hosts })
   }
 
-  /** The logs of the peers say what `--kill` did, so they are fetched first. */
-  async #withKilled(end: SessionEnd): Promise<SessionEnd> {
-    const { results, isWhole } = end
-    if (results === null || !isWhole) return end
-    await this.#tidy(end)
-    const logs = this.#peers.map(({ at }) => placeIn(results.dir, at)('log.jsonl'))
-    return { ...end, killed: await killedIn(logs) }
+  async logs({ results, isWhole }: SessionEnd, leave: () => Promise<void>): Promise<readonly string[] | null> {
+    if (results === null || !isWhole) return null
+    await leave()
+    return this.#peers.map(({ at }) => placeIn(results.dir, at)('log.jsonl'))
   }
 
-  async #tidy(end: SessionEnd | null): Promise<void> {
-    if (this.#isTidy) return
-    this.#isTidy = true
-    // The second Ctrl-C ends a started plan, and this command too.
-    const isHurried = this.#isStarted && end?.status === 'interrupted'
-    await leaveHosts(
-      this.#peers.map((peer) => ({ at: peer.at, stop: () => peer.stop() })),
-      {
-        runId: this.runId,
-        launcher: this.#launcher,
-        isStarted: this.#isStarted,
-        dir: end?.isWhole === true ? (end.results?.dir ?? null) : null,
-        quit: isHurried ? Promise.resolve() : this.#signals.next(),
-      },
-    )
+  async leave(leaving: Leaving): Promise<void> {
+    this.#isCancelled = true
+    const { out } = this.#command
+    const run = { runId: this.#runId, launcher: this.#launcher, out, ownFolder: this.#ownFolder, silent: [] }
+    try {
+      const why = leaving.end === null && this.#targets.length > 0 ? await this.#whyEnded() : null
+      if (why !== null) say(`note: ${why}`)
+      if (leaving.end?.status === 'accepted') {
+        const attach = attachCommand(this.#runId, {}, out)
+        say(`The run continues without this machine. "${attach}" shows it and fetches the results.`)
+      } else if (leaving.end?.exit !== EXIT_OUT_OF_REACH) await leaveHosts(this.#peers, run, leaving)
+      else if (this.#ownFolder !== null) say(`That command also removes ${this.#ownFolder}`)
+    } finally {
+      await Promise.all(this.#hosts.map(({ host }) => host.close()))
+    }
   }
 }
 
-type Follow = (options: Pick<SessionOptions, 'plan' | 'attachedTo'> & Partial<SessionOptions>) => Promise<SessionEnd>
-
-/** Joins a run as a client while `use` follows its plan. Connections go through the launcher: this machine may not reach the peers. */
-export async function followOnHosts(
+/** Joins a run as a client. Connections go through the launcher, because this machine may not reach the peers. */
+export async function joinOnHosts(
   hosts: readonly { readonly host: Host }[],
-  { run: runId, port, secret }: Pick<RunState, 'run' | 'port' | 'secret'>,
-  { out, json: quiet }: Options<'run'>,
-  signals: StopSignals,
-  use: (mesh: Mesh, follow: Follow) => Promise<SessionEnd>,
-): Promise<SessionEnd> {
+  { run: runId, port, secret }: { readonly run: string; readonly port: number; readonly secret: string },
+  stop: Promise<unknown>,
+): Promise<Mesh> {
   const { normalizeSecret } = await import('../../../mesh/mod.ts')
   const peer = await Promise.all(hosts.map(({ host }) => host.reach(port)))
   const flags = { runId, secretFile: null, noMdns: true, peer, wait: FIND_PEER_MS }
-  const mesh = await Promise.race([joinAsClient(flags, normalizeSecret(Buffer.from(secret))), signals.first])
-  if (typeof mesh === 'string') return QUIT_BY_HAND
-  const usual = { agents: null, detach: false, isPatient: true, quitBeforeStart: true, onStarted: () => {} }
-  try {
-    return await use(mesh, (options) => followSession({ mesh, runId, out, quiet, signals, ...usual, ...options }))
-  } finally {
-    await mesh.close()
-  }
+  return await joinAsClient(flags, normalizeSecret(Buffer.from(secret)), stop)
 }
 
 /**

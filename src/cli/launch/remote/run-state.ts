@@ -1,6 +1,6 @@
 /**
- * What this machine remembers about a run that continues without it. This includes the key, so only its user can read
- * it.
+ * What this machine remembers about a run until its results have arrived. This includes the key of a detached run, so only its
+ * user can read it.
  */
 
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
@@ -11,7 +11,7 @@ import { siteSchema } from './launcher.ts'
 
 const stateSchema = z.object({
   run: z.string(),
-  secret: z.string(),
+  secret: z.string().nullable(),
   port: z.number().int(),
   site: siteSchema,
   /** `folder`: of the peer on the host. */
@@ -38,7 +38,7 @@ export async function saveRun(state: RunState): Promise<void> {
   await writePrivate(fileOf(state.run), JSON.stringify(state))
 }
 
-/** Null if this user hasn't detached it here. */
+/** Null if this user hasn't started it here. */
 export async function loadRun(run: string): Promise<RunState | null> {
   try {
     // Release 0.1.0 saved `ssh` instead of `site`.
@@ -49,6 +49,12 @@ export async function loadRun(run: string): Promise<RunState | null> {
   }
 }
 
-export async function forgetRun(run: string): Promise<void> {
-  await rm(fileOf(run), { force: true })
+/** Forgets the peers with these folders and those on the hosts that are `gone`, and with the last peer the run. */
+export async function forgetPeers(run: string, folders: readonly string[], gone: readonly string[]): Promise<void> {
+  const state = await loadRun(run)
+  if (state === null) return
+  const hosts = state.hosts.filter(({ folder, target }) => !folders.includes(folder) && !gone.includes(target))
+  if (hosts.length === 0) await rm(fileOf(run), { force: true })
+  // A peer that stays in the file is only asked once more.
+  else if (hosts.length < state.hosts.length) await saveRun({ ...state, hosts }).catch(() => {})
 }

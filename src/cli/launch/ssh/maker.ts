@@ -3,7 +3,7 @@
 import { readText } from '../../../io/mod.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { PacelineError } from '../../shared/errors.ts'
-import { readHostList } from '../remote/host-list.ts'
+import { readHostList, readHostsFile } from '../remote/host-list.ts'
 import type { LauncherMaker } from '../remote/launcher.ts'
 import { sshLauncher, USUAL_SSH } from './ssh.ts'
 
@@ -32,5 +32,5 @@ export async function listedHosts({
   const text = await readText(hostsFile).catch((error: Error) => {
     throw new PacelineError('BAD_HOSTS', `Cannot read the list of hosts: ${error.message}`, { exitCode: 2 })
   })
-  return readHostList(text)
+  return readHostsFile(text)
 }

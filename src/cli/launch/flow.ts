@@ -1,0 +1,126 @@
+/** The one way in which every launcher runs a plan: it starts peers, follows the plan, tells its end and leaves. */
+
+import type { Mesh } from '../../mesh/mod.ts'
+import type { Options } from '../arguments/command-table.ts'
+import type { Plan } from '../plan/mod.ts'
+import { killedIn } from '../session/kill.ts'
+import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../session/session.ts'
+import type { StopSignals } from '../session/signals.ts'
+import type { Leaving } from './leave.ts'
+import type { Answer } from './remote/launcher.ts'
+
+/** Long, because the hosts may be busy starting all the peers. */
+export const FIND_PEER_MS = 30_000
+
+/** The peers that a launcher has started for one run. */
+export interface StartedPeers {
+  /** Of all agents of the plan. */
+  readonly names: readonly string[]
+  /** Rejects when a peer has failed. */
+  readonly failure: Promise<never>
+  readonly session: Pick<SessionOptions, 'isPatient' | 'cutOff' | 'attachWith'>
+  /** Joins their mesh as a client. `stop` ends the search. */
+  join(stop: Promise<unknown>): Promise<Mesh>
+  /** Adds what the launcher knows about an end, while the mesh is open. Lets go of a detached run. */
+  conclude(end: SessionEnd, mesh: Mesh): Promise<SessionEnd>
+}
+
+/** The part of a run that differs among launchers. */
+export interface PeerSet {
+  /** On this machine, leaving is quick. Other hosts may be gone, so the user gets the results first. */
+  readonly isHere: boolean
+  /** The flags with which another command gets the same hosts. */
+  flags(): Partial<Options<'run'>>
+  /** Resolves to null if `leave` was called meanwhile. */
+  start(): Promise<StartedPeers | null>
+  /** The logs that say what `--kill` did; null if they can't be read. `leave` fetches them from other hosts. */
+  logs(end: SessionEnd, leave: () => Promise<void>): Promise<readonly string[] | null>
+  /** Waits while a peer shows the live view. Null if there is none. */
+  readonly linger: ((stop: Promise<unknown>) => Promise<void>) | null
+  /** Called once, also after an error. */
+  leave(leaving: Leaving): Promise<void>
+}
+
+/** The command line, or a program. */
+export interface Caller extends Pick<SessionOptions, 'stopReason' | 'onView'> {
+  readonly signals: SessionOptions['signals'] & Partial<StopSignals>
+  readonly onEnd?: (end: SessionEnd, runId: string) => void
+}
+
+interface Run {
+  readonly command: Options<'run'>
+  readonly runId: string
+  readonly plan: Plan
+}
+
+/** Settles when the peers have been left. */
+export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promise<SessionEnd> {
+  const { signals } = caller
+  const plan: { started: Answer } = { started: 'no' }
+  const tellsFirst = !set.isHere || set.linger !== null
+  let end: SessionEnd | null = null
+  let left: Promise<void> | undefined
+  const leave = (): Promise<void> => {
+    // The second Ctrl-C ends a started plan, and this command too.
+    const isHurried = plan.started === 'yes' && end?.status === 'interrupted'
+    const quit = set.isHere ? null : isHurried ? Promise.resolve() : (signals.next?.() ?? null)
+    left ??= set.leave({ started: plan.started, end, quit })
+    return left
+  }
+  try {
+    const peers = await Promise.race([set.start(), signals.first])
+    end = peers === null || typeof peers === 'string' ? QUIT_BY_HAND : await follow(peers, run, caller, plan)
+    const logs = run.command.kill === null || plan.started === 'no' ? null : await set.logs(end, leave)
+    if (logs !== null) end = { ...end, killed: await killedIn(logs) }
+    if (tellsFirst) caller.onEnd?.(end, run.runId)
+    await set.linger?.(signals.first)
+  } finally {
+    await leave()
+  }
+  if (!tellsFirst) caller.onEnd?.(end, run.runId)
+  return end
+}
+
+/** A peer that can't start ends the run at once. Once the plan has started, its policy decides about lost peers. */
+async function follow(
+  peers: StartedPeers,
+  { command, runId, plan }: Run,
+  caller: Caller,
+  known: { started: Answer },
+): Promise<SessionEnd> {
+  const failed = new Promise<never>((_, reject) => {
+    peers.failure.catch((error: unknown) => known.started !== 'yes' && reject(error))
+  })
+  // Ctrl-C while the peers are starting doesn't wait for them.
+  const stop = Promise.race([caller.signals.first, failed])
+  return await whileJoined(peers.join(stop), stop, async (mesh) => {
+    known.started = 'unknown'
+    const end = await followSession({
+      ...{ mesh, runId, plan, agents: peers.names.length, names: peers.names, attachedTo: null },
+      ...{ detach: command.detach, out: command.out, quiet: command.json, quitBeforeStart: true },
+      ...caller,
+      ...peers.session,
+      cutOff: Promise.race([failed, peers.session.cutOff ?? failed]),
+      onStarted: () => {
+        known.started = 'yes'
+      },
+    })
+    if (end.status === 'rejected') known.started = 'no'
+    else if (end.plan > 0) known.started = 'yes'
+    return await peers.conclude(end, mesh)
+  })
+}
+
+/** Closes the mesh afterwards. `stop` may come before a peer is found. */
+export async function whileJoined(
+  joining: Promise<Mesh>,
+  stop: Promise<string>,
+  use: (mesh: Mesh) => Promise<SessionEnd>,
+): Promise<SessionEnd> {
+  try {
+    const mesh = await Promise.race([joining, stop])
+    return typeof mesh === 'string' ? QUIT_BY_HAND : await use(mesh)
+  } finally {
+    await (await joining.catch(() => null))?.close()
+  }
+}

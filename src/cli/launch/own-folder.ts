@@ -1,0 +1,104 @@
+/** Runs a generated plan in a new folder or prefix, and removes that however the run ends, or else says how. */
+
+import { randomBytes } from 'node:crypto'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { type Options, PORT_DEFAULT } from '../arguments/command-table.ts'
+import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
+import { tellEnd } from '../session/ending.ts'
+import { describeLeftovers, type Started } from '../session/leftovers.ts'
+import type { SessionEnd } from '../session/session.ts'
+import { describeFailure } from '../shared/failure.ts'
+import { launch } from './launch.ts'
+import { say } from './remote/launcher.ts'
+import { ownFolderName, removalCommand } from './remote/started.ts'
+
+/** Other signals that end a process and can be caught. Schedulers send some of them before a time limit. */
+const RARE_SIGNALS = ['SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGALRM', 'SIGVTALRM', 'SIGXCPU', 'SIGABRT'] as const
+
+/** `name`: of the command. All tasks of srun get the same ID, because they must make the same plan. */
+export function newRunId(name: string, isTask: boolean): string {
+  const { SLURM_JOB_ID, SLURM_STEP_ID } = process.env
+  return `${name}-${isTask ? `${SLURM_JOB_ID}-${SLURM_STEP_ID}` : randomBytes(4).toString('hex')}`
+}
+
+/** `parent`: a full path, or a URI of object storage. */
+export function ownFolderIn(parent: string, runId: string): string {
+  return `${parent.replace(/\/+$/, '')}/${ownFolderName(runId)}`
+}
+
+/** `text`: a plan with a cleanup, which works only in `ownFolderIn(parent, command.runId)`. Returns the exit code. */
+export async function launchInOwnFolder(
+  command: Options<'run'> & { readonly runId: string },
+  text: string,
+  parent: string,
+): Promise<number> {
+  for (const signal of RARE_SIGNALS) {
+    // Without a listener for SIGTERM, nothing has been started yet.
+    process.on(signal, () => process.emit('SIGTERM') || process.kill(process.pid, 'SIGTERM'))
+  }
+  const own = ownFolderIn(parent, command.runId)
+  const isFolder = path.isAbsolute(own)
+  const isTask = isSlurmTask(command)
+  if (isTask && Number(process.env.SLURM_PROCID) === 0) {
+    const how = isFolder ? `run "${removalCommand(own)}" on the nodes` : `delete the objects below ${own}/`
+    say(`note: srun answers a second Ctrl-C with SIGKILL. In that case, ${how}`)
+  }
+  if (!isFolder) return await launchWithObjects(command, text)
+  // Without its plan, an end offers no --cleanup-run.
+  const tell: typeof tellEnd = ({ source: _, ...end }, ...rest) => tellEnd(end, ...rest)
+  if (hasLauncher(command)) return await launch(command, { text, tell, ownFolder: own })
+  try {
+    return await launch(command, { text, tell })
+  } finally {
+    // Further tasks on a node start no peer, and end while the plan runs.
+    if (!isTask || Number(process.env.SLURM_LOCALID) === 0) await removeHere(own)
+  }
+}
+
+/** Tasks on other nodes may still write there. The last task removes the rest. */
+async function removeHere(folder: string): Promise<void> {
+  await rm(folder, { recursive: true, force: true, maxRetries: 5 }).catch((error: unknown) => {
+    say(`warning: cannot remove ${folder}: ${describeFailure(error).message}. Run "${removalCommand(folder)}"`)
+  })
+}
+
+/** Only agents can delete objects, so a second run does that. */
+async function launchWithObjects(command: Options<'run'> & { readonly runId: string }, text: string): Promise<number> {
+  const unfinished: [SessionEnd, Started][] = []
+  const tell: typeof tellEnd = (end, runId, started) => {
+    if (end.status === 'accepted' || describeLeftovers(end, runId, started).length === 0) tellEnd(end, runId, started)
+    else unfinished.push([end, started])
+  }
+  const exit = await launch(command, { text, tell })
+  for (const [end, started] of unfinished) {
+    const { source: _, ...tidy } = end
+    // After a second Ctrl-C, the user doesn't want to wait for another run.
+    const isTidy = end.status !== 'interrupted' && (await cleanUp(command, text))
+    tellEnd(isTidy ? tidy : end, command.runId, started)
+  }
+  return exit
+}
+
+/** Runs the plan's cleanup alone. False if that failed. */
+async function cleanUp(command: Options<'run'>, text: string): Promise<boolean> {
+  say('Removing what this run has written; press Ctrl-C to quit now')
+  const out = await mkdtemp(path.join(tmpdir(), 'paceline-cleanup-'))
+  try {
+    // The other tasks of srun have ended.
+    const where = isSlurmTask(command) ? { agents: 1, port: PORT_DEFAULT } : {}
+    const quiet = { out, json: true, http: null, linger: null, detach: false }
+    let isClean = false
+    const tell = ({ summary }: SessionEnd): void => {
+      isClean = summary?.verdict === 'passed'
+    }
+    await launch({ ...command, ...where, ...quiet, cleanupRun: command.runId, runId: null }, { text, tell })
+    return isClean
+  } catch (error) {
+    say(`warning: ${describeFailure(error).message}`)
+    return false
+  } finally {
+    await rm(out, { recursive: true, force: true })
+  }
+}

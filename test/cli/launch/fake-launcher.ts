@@ -1,0 +1,106 @@
+/** A launcher whose hosts are folders of this machine. It runs the real scripts, and deletes what it releases, as with pods. */
+
+import { type ChildProcess, spawn } from 'node:child_process'
+import { mkdirSync, rmSync } from 'node:fs'
+import path from 'node:path'
+import { Host } from '../../../src/cli/launch/remote/host.ts'
+import type { HostFlags, Launcher } from '../../../src/cli/launch/remote/launcher.ts'
+
+export const TARGETS = ['agent-1', 'agent-2']
+
+/** `lost`: one script runs, but most of its answer is lost. `silent`: nothing answers from that step on. */
+export interface Fault {
+  readonly kind: 'lost' | 'silent'
+  /** Counts from 1 what the launcher and its second host are asked. */
+  readonly step: number
+}
+
+export class FakeLauncher implements Launcher {
+  readonly site = { kind: 'kubernetes', context: null, namespace: 'bench' } as const
+  readonly isQueued = false
+  readonly #folder: string
+  readonly #fault: Fault | null
+  steps = 0
+  gone: readonly string[] = []
+  why: string | null = null
+  /** Null until `release` is called. */
+  kept: readonly string[] | null = null
+
+  constructor(folder: string, fault: Fault | null = null) {
+    this.#folder = folder
+    this.#fault = fault
+  }
+
+  /** The fault of the next step, if it has one. */
+  #step(): Fault['kind'] | null {
+    const { kind, step } = this.#fault ?? { kind: null, step: 0 }
+    this.steps += 1
+    return this.steps === step || (kind === 'silent' && this.steps > step) ? kind : null
+  }
+
+  #answer<T>(answer: T): T {
+    if (this.#step() !== null) throw new Error('the scheduler does not answer')
+    return answer
+  }
+
+  async acquire(): Promise<readonly string[]> {
+    return this.#answer(TARGETS)
+  }
+
+  async find(): Promise<readonly string[]> {
+    return this.#answer(TARGETS)
+  }
+
+  async connect(target: string): Promise<Host> {
+    const home = path.join(this.#folder, target)
+    if (this.gone.includes(target)) throw new Error(`${target} is gone`)
+    mkdirSync(home, { recursive: true })
+    if (target === TARGETS[0]) return new FakeHost(target, home, () => null)
+    return this.#answer(new FakeHost(target, home, () => this.#step()))
+  }
+
+  async goneOf(targets: readonly string[]): Promise<readonly string[]> {
+    return targets.filter((target) => this.gone.includes(target))
+  }
+
+  async whyEnded(): Promise<string | null> {
+    return this.#answer(this.why)
+  }
+
+  async release(kept: readonly string[]): Promise<void> {
+    this.kept = kept
+    for (const target of TARGETS.filter((one) => !kept.includes(one))) {
+      rmSync(path.join(this.#folder, target), { recursive: true, force: true })
+    }
+  }
+
+  flagsFor(): HostFlags {
+    return { kubernetes: true, namespace: 'bench' }
+  }
+}
+
+const SHELLS = { whole: 'umask 022; exec "$@"', lost: '"$@" | head -c 12; exit 255', silent: 'exit 255' }
+
+class FakeHost extends Host {
+  readonly #home: string
+  readonly #fault: () => Fault['kind'] | null
+
+  constructor(target: string, home: string, fault: () => Fault['kind'] | null) {
+    super(target, ['127.0.0.1'])
+    this.#home = home
+    this.#fault = fault
+  }
+
+  protected spawn(words: readonly string[]): ChildProcess {
+    const env = { PATH: process.env.PATH, XDG_CACHE_HOME: this.#home }
+    return spawn('sh', ['-c', SHELLS[this.#fault() ?? 'whole'], 'sh', ...words], { env })
+  }
+
+  isDisconnect(code: number): boolean {
+    return code === 255
+  }
+
+  async reach(): Promise<string> {
+    return ''
+  }
+}
