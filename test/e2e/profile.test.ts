@@ -1,6 +1,8 @@
 /** `paceline profile` measures a folder or a bucket, and leaves it as it was. */
 
+import { once } from 'node:events'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
 import path from 'node:path'
 import { CreateBucketCommand, ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3'
 import { describe, expect, it } from 'vitest'
@@ -28,6 +30,13 @@ async function withData(): Promise<Cluster> {
   const cluster = await Cluster.create()
   writeFileSync(path.join(cluster.folder, 'data/mine'), 'data')
   return cluster
+}
+
+/** --port doesn't take 0. */
+async function unusedPort(): Promise<string> {
+  await using server = createServer()
+  await once(server.listen(0), 'listening')
+  return `${(server.address() as AddressInfo).port}`
 }
 
 const namesIn = ({ folder }: Cluster) => readdirSync(path.join(folder, 'data'), { recursive: true })
@@ -94,7 +103,15 @@ describe('a folder', { timeout: 180_000 }, () => {
     ['SIGUSR1, as a task of srun', 'SIGUSR1', task],
   ] as const)('is as it was after %s', async (_, signal, variables) => {
     await using cluster = await withData()
-    const program = cluster.command(['profile', cluster.target, '--time', '8m', '--size', '16MiB', '--buffered'], {
+    const flags = [
+      '--time',
+      '8m',
+      '--size',
+      '16MiB',
+      '--buffered',
+      ...(variables === task ? ['--port', await unusedPort()] : []),
+    ]
+    const program = cluster.command(['profile', cluster.target, ...flags], {
       env: { ...variables, XDG_CACHE_HOME: cluster.folder },
     })
     await program.says('(sequential-read): started')

@@ -81,19 +81,18 @@ export class FakeLauncher implements Launcher {
 
 const SHELLS = { whole: 'umask 022; exec "$@"', lost: '"$@" | head -c 12; exit 255', silent: 'exit 255' }
 
-class FakeHost extends Host {
-  readonly #home: string
+export class FakeHost extends Host {
+  readonly #env: NodeJS.ProcessEnv
   readonly #fault: () => Fault['kind'] | null
 
-  constructor(target: string, home: string, fault: () => Fault['kind'] | null) {
+  constructor(target: string, home: string, fault: () => Fault['kind'] | null, env: NodeJS.ProcessEnv = {}) {
     super(target, ['127.0.0.1'])
-    this.#home = home
+    this.#env = { PATH: process.env.PATH, XDG_CACHE_HOME: home, ...env }
     this.#fault = fault
   }
 
   protected spawn(words: readonly string[]): ChildProcess {
-    const env = { PATH: process.env.PATH, XDG_CACHE_HOME: this.#home }
-    return spawn('sh', ['-c', SHELLS[this.#fault() ?? 'whole'], 'sh', ...words], { env })
+    return spawn('sh', ['-c', SHELLS[this.#fault() ?? 'whole'], 'sh', ...words], { env: this.#env })
   }
 
   isDisconnect(code: number): boolean {

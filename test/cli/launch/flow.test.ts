@@ -7,6 +7,7 @@ import {
   mkdirSync,
   mkdtempSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -19,11 +20,12 @@ import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
 import { runOnPeers } from '../../../src/cli/launch/flow.ts'
 import { attachWith } from '../../../src/cli/launch/remote/attach-hosts.ts'
 import { programFor } from '../../../src/cli/launch/remote/program.ts'
+import { findPeers } from '../../../src/cli/launch/remote/remote-peer.ts'
 import { HostPeers } from '../../../src/cli/launch/remote/run-hosts.ts'
 import { loadRun } from '../../../src/cli/launch/remote/run-state.ts'
 import { parsePlan } from '../../../src/cli/plan/mod.ts'
 import { followSession, QUIT_BY_HAND, type SessionEnd } from '../../../src/cli/session/session.ts'
-import { FakeLauncher, type Fault, TARGETS } from './fake-launcher.ts'
+import { FakeHost, FakeLauncher, type Fault, TARGETS } from './fake-launcher.ts'
 
 vi.mock('../../../src/mesh/mod.ts', () => ({ generateSecret: () => 'a\nb\nc\n', normalizeSecret: () => null }))
 vi.mock('../../../src/cli/report/write.ts', () => ({ writeReport: async () => {} }))
@@ -224,6 +226,25 @@ it("--attach doesn't take a peer for ended if its process is on another host", a
   for (const peer of peerFolders()) writeFileSync(`${peer}/pid`, `4194303\nnot-${hostname()}\n`)
   await expect(attach(new FakeLauncher(folder))).rejects.toMatchObject({ code: 'NO_PEER' })
   expect(onHosts()).toEqual(TARGETS)
+})
+
+it('a node that has left its job claims only the folders that no other node may have', async () => {
+  await abandon()
+  const [first = '', second = ''] = peerFolders()
+  const home = `${folder}/agent-1`
+  const moved = `${path.dirname(first)}/${path.basename(second)}`
+  renameSync(second, moved)
+  writeFileSync(`${moved}/pid`, `1\nnot-${hostname()}\n`)
+  const find = async (fault: Fault['kind'] | null) => {
+    const hosts = [
+      new FakeHost('live', home, () => fault),
+      new FakeHost('dead', home, () => null, { every_host: 'yes' }),
+    ]
+    const { peers, silent } = await findPeers(hosts, 'sample', [])
+    return [peers.map(({ name, host }) => `${name} on ${host.target}`), new Set(silent)]
+  }
+  expect(await find(null)).toEqual([['agent-1 on live', 'agent-2 on dead'], new Set()])
+  expect(await find('silent')).toEqual([[], new Set(['live', 'dead'])])
 })
 
 it('--attach from another machine prints a cleanup with the flags of the start', async () => {

@@ -50,9 +50,9 @@ export async function attachWith(launcher: Launcher, attaching: Attaching): Prom
   await checkWritable(command.out)
   const hosts = await connectAgain(targets, launcher)
   try {
-    const { peers, silent } = saved === null ? await findPeers(hosts, runId) : peersOf(saved, hosts)
-    const states = new Map(await Promise.all(peers.map(async (at) => [at, await stateOf(at)] as const)))
     const unreached = targets.filter((target) => !hosts.some((host) => host.target === target))
+    const { peers, silent } = saved === null ? await findPeers(hosts, runId, unreached) : peersOf(saved, hosts)
+    const states = new Map(await Promise.all(peers.map(async (at) => [at, await stateOf(at)] as const)))
     const withState = (...wanted: readonly PeerState[]) =>
       peers.filter((at) => wanted.includes(states.get(at) ?? 'unknown'))
     const unknown = () => [

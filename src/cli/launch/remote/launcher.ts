@@ -29,20 +29,12 @@ export type Answer = 'yes' | 'no' | 'unknown'
 /** The flags of `paceline run` that name hosts. */
 export type HostFlags = Partial<Pick<Options<'run'>, 'hosts' | 'slurm' | 'kubernetes' | 'namespace'>>
 
-/** How long a plan needs its hosts, without the time to start the peers and to fetch the results. */
-export interface PlanTime {
-  /** The sum of the durations that the plan states. */
-  readonly expectedMs: number
-  /** With every barrier's timeout, and an hour for each stage that has neither a duration nor a timeout. */
-  readonly longestMs: number
-}
-
 export interface Launcher {
   readonly site: Site
   /** The hosts come from a queue, so the peers of a detached run end with their plan. */
   readonly isQueued: boolean
   /** Gets hosts for a new run and returns their names. `release` may be called while it waits. */
-  acquire(time: PlanTime): Promise<readonly string[]>
+  acquire(): Promise<readonly string[]>
   /** The hosts that an earlier command got for this run. Throws if that is unknown. */
   find(): Promise<readonly string[]>
   connect(target: string): Promise<Host>

@@ -96,13 +96,14 @@ const STARTED = 'cd "$1" && { [ ! -e started.json ] || cat started.json; }'
 /** On shared storage, other hosts may still write into the folder, or remove it too. */
 const REMOVE = 'for pause in 0 1 2; do sleep $pause; rm -rf -- "$1"; [ -e "$1" ] || exit 0; done; exit 1'
 
-/** `$1`: run. Prints the folders of this host's peers: other hosts may share its home. Slurm sets `every_host` to get them all. */
+/** `$1`: run. Prints the folders of this host's peers: other hosts may share its home. With `every_host`, it prints all as "any". */
 const FIND = `
 ${HOME}
 for folder in "$home/runs/$1"@*; do
-  [ -f "$folder/pid" ] && { [ -n "$every_host" ] || [ "$(tail -n 1 "$folder/pid")" = "$(uname -n)" ]; } && echo "$folder"
+  [ -f "$folder/pid" ] || continue
+  node=$(tail -n 1 "$folder/pid") || exit 4
+  if [ -n "$every_host" ]; then echo "any $folder"; elif [ "$node" = "$(uname -n)" ]; then echo "own $folder"; fi
 done
-exit 0
 `
 
 /** Each file: a line with its length and name, then its content. `$1`: folder of the peer, others: patterns of names. */
@@ -139,23 +140,38 @@ async function ask(host: Host, script: string, argument: string): Promise<string
   return output?.code === 0 ? output.stdout.toString('utf8').trim() : null
 }
 
-/** The peers of a run on these hosts, and the hosts that haven't answered. If several runs had this ID: the peers of the last one. */
+/**
+ * The peers of a run on these hosts, and the hosts about which that is unknown. If several runs had this ID: the peers of the last one.
+ * `unreached`: further hosts of the run.
+ */
 export async function findPeers(
   hosts: readonly Host[],
   run: string,
+  unreached: readonly string[],
 ): Promise<{ readonly peers: PeerFolder[]; readonly silent: string[] }> {
   const answers = await Promise.all(hosts.map((host) => ask(host, FIND, run)))
   const found = hosts.flatMap((host, at) => {
-    const lines = (answers[at] ?? '').matchAll(/^.*@(.+)@(.+)$/gm)
-    return [...lines].map(([folder, startedAt = '', name = '']) => ({ host, folder, startedAt, name }))
+    const lines = (answers[at] ?? '').matchAll(/^(own|any) (.*@(.+)@(.+))$/gm)
+    return [...lines].map(([, whose, folder = '', startedAt = '', name = '']) => ({
+      host,
+      folder,
+      startedAt,
+      name,
+      isOwn: whose === 'own',
+    }))
   })
-  const times = found.map(({ startedAt }) => startedAt).sort()
-  // Hosts with `every_host` list the same folders.
-  const last = new Map(found.filter(({ startedAt }) => startedAt === times.at(-1)).map((peer) => [peer.folder, peer]))
-  return {
-    peers: [...last.values()],
-    silent: hosts.filter((_, at) => answers[at] === null).map(({ target }) => target),
-  }
+  const lastStart = found
+    .map(({ startedAt }) => startedAt)
+    .sort()
+    .at(-1)
+  const last = found.filter(({ startedAt }) => startedAt === lastStart)
+  const own = last.filter(({ isOwn }) => isOwn)
+  const unclaimed = last.filter(({ folder }) => !own.some((peer) => peer.folder === folder))
+  const others = [...new Map(unclaimed.map((peer) => [peer.folder, peer])).values()]
+  const silent = hosts.filter((_, at) => answers[at] === null).map(({ target }) => target)
+  if (silent.length + unreached.length === 0) return { peers: [...own, ...others], silent }
+  // These may be the folders of peers that still run on a silent host.
+  return { peers: own, silent: [...silent, ...others.map(({ host }) => host.target)] }
 }
 
 type Variables = Readonly<Record<string, string | undefined>>

@@ -13,7 +13,7 @@ import type { Plan } from '../../plan/mod.ts'
 import { describeConnections } from '../../session/connection-problems.ts'
 import { killOfPeers } from '../../session/kill.ts'
 import { joinAsClient, readSecret } from '../../session/mesh-options.ts'
-import { longestRunMs, type SessionEnd } from '../../session/session.ts'
+import type { SessionEnd } from '../../session/session.ts'
 import { atMost } from '../../shared/at-most.ts'
 import { EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
 import { plural } from '../../shared/format.ts'
@@ -67,9 +67,8 @@ export class HostPeers implements PeerSet {
   async start(): Promise<StartedPeers | null> {
     const { port, allow, secretFile, envFile } = this.#command
     const environment = envFile === null ? {} : shellVariables(await readEnvironment(envFile))
-    const { wanted, stages } = this.#plan
-    const expectedMs = stages.reduce((sum, { expectedSeconds }) => sum + (expectedSeconds ?? 0) * 1000, 0)
-    const targets = await this.#launcher.acquire({ expectedMs, longestMs: longestRunMs(this.#plan) })
+    const { wanted } = this.#plan
+    const targets = await this.#launcher.acquire()
     if (this.#isCancelled) return null
     const planned = planHosts(targets, wanted.kind === 'names' ? wanted.names : [])
     this.#targets = planned.map(({ target }) => target)
