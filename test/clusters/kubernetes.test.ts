@@ -1,4 +1,4 @@
-/** `paceline run --kubernetes` on a real Kubernetes with three nodes, in a namespace that enforces `restricted`. */
+/** `paceline run --kubernetes` on a real Kubernetes with three tainted nodes, in a namespace that has a quota and enforces `restricted`. */
 
 import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -6,7 +6,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { readmeArguments } from '../docs/readme.ts'
 import { endsWith, hasStarted, Lab, noLab, planOn, UP_MS, WAIT } from './lab.ts'
 
-const IMAGE = ['--image', 'localhost/busybox:lab']
+const LIMITS = 'containers: [{ resources: { limits: { memory: 512Mi } } }]'
+const FITTING = ['--image', 'localhost/busybox:lab', '--pod-template', 'pod.yaml']
 
 describe.skipIf(noLab !== null)('Kubernetes', { timeout: 240_000 }, () => {
   let lab: Lab
@@ -26,6 +27,10 @@ describe.skipIf(noLab !== null)('Kubernetes', { timeout: 240_000 }, () => {
     await create({ kind: 'PersistentVolume', metadata: { name }, spec })
     return folder
   }
+  const makeClaim = async (name: string, storageClassName: string, mode: string) => {
+    const spec = { storageClassName, accessModes: [mode], resources: { requests: { storage: '1Gi' } } }
+    await create({ kind: 'PersistentVolumeClaim', metadata: { name }, spec })
+  }
   let shared: string
 
   beforeAll(async () => {
@@ -33,13 +38,15 @@ describe.skipIf(noLab !== null)('Kubernetes', { timeout: 240_000 }, () => {
     await lab.do('up')
     const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' }
     await create({ kind: 'Namespace', metadata: { name: 'bench', labels } })
+    await kubectl('create', 'quota', 'memory', '--hard=limits.memory=4Gi')
+    await kubectl('taint', 'nodes', '--all', 'dedicated=bench:NoSchedule')
+    writeFileSync(path.join(lab.folder, 'limits.yaml'), `spec: { ${LIMITS} }`)
+    writeFileSync(
+      path.join(lab.folder, 'pod.yaml'),
+      `spec: { ${LIMITS}, tolerations: [{ key: dedicated, operator: Exists }] }`,
+    )
     shared = await makeVolume('shared', 'shared', 'ReadWriteMany')
-    const spec = {
-      storageClassName: 'shared',
-      accessModes: ['ReadWriteMany'],
-      resources: { requests: { storage: '1Gi' } },
-    }
-    await create({ kind: 'PersistentVolumeClaim', metadata: { name: 'data' }, spec })
+    await makeClaim('data', 'shared', 'ReadWriteMany')
     await vi.waitFor(() => kubectl('get', 'serviceaccount', 'default'), WAIT)
   }, UP_MS)
   afterAll(async () => await lab?.down())
@@ -54,13 +61,14 @@ describe.skipIf(noLab !== null)('Kubernetes', { timeout: 240_000 }, () => {
   it('runs on a shared claim with one pod per node, and completes under majority if a pod is deleted', async () => {
     writeFileSync(path.join(shared, 'theirs'), '')
     const plan = planOn('file:///mnt/bench/sub/', '6s', 'majority')
-    const ofLab = ['--namespace', 'bench', ...IMAGE, '--run-id', 'a']
+    const ofLab = ['--namespace', 'bench', ...FITTING, '--run-id', 'a']
     const started = lab.start(plan, [lab.executable, ...readmeArguments('--kubernetes'), ...ofLab])
     await hasStarted(started)
     const nodes = await kubectl('get', 'pods', '-o', 'jsonpath={.items[*].spec.nodeName}')
     expect(nodes.split(' ').sort()).toEqual(['node1', 'node2', 'node3'])
     await kubectl('delete', 'pod', 'paceline-a-1')
     await endsWith(started, 0)
+    expect(started.stderr).toContain('paceline-a-1 was deleted')
     expect(started.stderr).not.toMatch(/is back|--attach/)
     expect(lab.summary().stages.at(-1)?.counted).toEqual(['paceline-a-2', 'paceline-a-3'])
     expect(readFileSync(path.join(lab.results(), 'agents/paceline-a-2/events.jsonl'), 'utf8')).toContain('run.finished')
@@ -74,7 +82,7 @@ describe.skipIf(noLab !== null)('Kubernetes', { timeout: 240_000 }, () => {
       await makeVolume('own-2', 'own', 'ReadWriteOnce'),
     ]
     const plan = planOn('file:///data/', '1h').replace('distributed:', 'distributed:\n  shared_filesystem: false')
-    const started = run(plan, ...IMAGE, '--agents', '2', '--storage-class', 'own')
+    const started = run(plan, ...FITTING, '--agents', '2', '--storage-class', 'own')
     await hasStarted(started)
     await vi.waitFor(
       () => expect(folders.map((folder) => readdirSync(folder).includes('a'))).toEqual([true, true]),
@@ -85,14 +93,21 @@ describe.skipIf(noLab !== null)('Kubernetes', { timeout: 240_000 }, () => {
     expect(lab.summary().status).toBe('aborted')
   })
 
-  it('continues after --detach; --attach fetches the results and removes the pods', async () => {
-    await endsWith(run(planOn('null://x/', '3s'), ...IMAGE, '--agents', '2', '--detach', '--run-id', 'Night_1'), 0)
+  it('continues after --detach, on one node for a ReadWriteOnce claim; --attach fetches the results and removes the pods', async () => {
+    await makeVolume('once', 'once', 'ReadWriteOnce')
+    await makeClaim('once', 'once', 'ReadWriteOnce')
+    const flags = ['--claim', 'once', '--agents', '2', '--detach', '--run-id', 'Night_1']
+    const detached = run(planOn('file:///data/', '3s'), ...FITTING, ...flags)
+    await endsWith(detached, 0)
+    expect(detached.stderr).toContain('is ReadWriteOnce, so all 2 pods must run on one node')
+    expect(await kubectl('get', 'pods', '-o', 'jsonpath={.items[*].spec.nodeName}')).toMatch(/^(node\d) \1$/)
     await endsWith(lab.start('', [lab.executable, 'run', '--attach', 'Night_1']), 0)
     expect(lab.summary()).toMatchObject({ status: 'completed' })
+    await kubectl('delete', 'pvc', 'once')
   })
 
   it('profiles a claim', async () => {
-    const flags = ['--kubernetes', '--namespace', 'bench', ...IMAGE, '--claim', 'data', '--agents', '1']
+    const flags = ['--kubernetes', '--namespace', 'bench', ...FITTING, '--claim', 'data', '--agents', '1']
     const small = ['--time', '4s', '--size', '64MiB']
     await endsWith(lab.start('', [lab.executable, 'profile', '/mnt/bench', ...flags, ...small]), 0)
     expect(lab.summary()).toMatchObject({ status: 'completed' })
@@ -104,16 +119,35 @@ describe.skipIf(noLab !== null)('Kubernetes', { timeout: 240_000 }, () => {
       'idx\tthread\top\tclient_id\tn_objects\tbytes\tendpoint\tfile\terror\tstart\tfirst_byte\tend\tduration_ns'
     const row = '0\t0\tPUT\tc\t1\t4096\tnull://\tx/a\t\t2026-01-01T00:00:00Z\t\t2026-01-01T00:00:00.001Z\t1000000'
     writeFileSync(path.join(lab.folder, 'ops.tsv'), `${header}\n${row}\n`)
-    const flags = ['--kubernetes', '--namespace', 'bench', ...IMAGE, '--agents', '1']
+    const flags = ['--kubernetes', '--namespace', 'bench', ...FITTING, '--agents', '1']
     await endsWith(lab.start('', [lab.executable, 'replay', 'ops.tsv', ...flags]), 0)
     expect(lab.summary()).toMatchObject({ status: 'completed' })
   })
 
   it("reports Kubernetes' reason for a pod that can't start", async () => {
-    const noImage = run(planOn('null://x/', '1s'), '--image', 'localhost/missing:1', '--agents', '1')
+    const noImage = run(
+      planOn('null://x/', '1s'),
+      '--image',
+      'localhost/missing:1',
+      '--pod-template',
+      'pod.yaml',
+      '--agents',
+      '1',
+    )
     await endsWith(noImage, 1)
     expect(noImage.stderr).toMatch(/paceline-\S+-1 +(ErrImagePull|ImagePullBackOff).*localhost\/missing/)
-    const noClaim = run(planOn('file:///data/', '1s'), ...IMAGE, '--claim', 'other')
+    expect(noImage.stderr).toContain('"imagePullSecrets" with --pod-template')
+    const noLimits = run(planOn('null://x/', '1s'), '--agents', '1')
+    await endsWith(noLimits, 1)
+    expect(noLimits.stderr).toMatch(/failed quota.*"resources".*--pod-template/)
+    const tainted = run(planOn('null://x/', '1s'), '--agents', '1', '--pod-template', 'limits.yaml')
+    await vi.waitFor(
+      () => expect(tainted.stderr).toMatch(/waiting for .*taint.*"tolerations" with --pod-template/),
+      WAIT,
+    )
+    await lab.interrupt()
+    await endsWith(tainted, 130)
+    const noClaim = run(planOn('file:///data/', '1s'), ...FITTING, '--claim', 'other')
     await endsWith(noClaim, 1)
     expect(noClaim.stderr).toContain('persistentvolumeclaims "other" not found')
   })

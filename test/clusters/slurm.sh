@@ -54,14 +54,14 @@ SlurmdTimeout=${NODE_TIMEOUT:-20}
 SlurmdParameters=config_overrides
 ReturnToService=2
 ProctrackType=proctrack/pgid
-TaskPlugin=task/none
+TaskPlugin=task/affinity
 SelectType=select/cons_tres
 MpiDefault=none
 MailProg=/bin/true
 JobCompType=jobcomp/filetxt
 JobCompLoc=$dir/jobs
 NodeName=node[1-$nodes] CPUs=$(nproc) RealMemory=2048
-PartitionName=main Nodes=ALL Default=YES MaxTime=INFINITE State=UP
+PartitionName=main Nodes=ALL Default=YES DefaultTime=5 MaxTime=600 State=UP
 E
     for i in $login $(seq "$nodes"); do power_on "$i"; done
     await idle "$nodes" ;;

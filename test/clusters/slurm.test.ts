@@ -28,6 +28,14 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
     }
   }
 
+  /** The agents may use all CPUs of their nodes, although the cluster binds tasks. */
+  const expectAllCpus = async () => {
+    const script =
+      'for file in $(grep -l -e "--stop-on-e[o]f" /proc/[0-9]*/cmdline); do grep Cpus_allowed_list "${file%/*}/status"; done'
+    const all = await lab.do('run', 'grep', 'Cpus_allowed_list', '/proc/self/status')
+    expect(new Set((await lab.do('on', '2', 'sh', '-c', `${script}; true`)).split('\n'))).toEqual(new Set([all]))
+  }
+
   beforeAll(async () => {
     lab = new Lab('slurm')
     await lab.do('up')
@@ -49,7 +57,7 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
   it('asks for whole nodes, runs a plan and gives them back', async () => {
     const started = lab.start(plan('1s'), [lab.executable, ...readmeArguments('--slurm')])
     await hasStarted(started)
-    expect(await lab.do('run', 'scontrol', 'show', 'job')).toMatch(/BatchFlag=0.*OverSubscribe=NO/s)
+    expect(await lab.do('run', 'scontrol', 'show', 'job')).toMatch(/BatchFlag=0.*TimeLimit=00:11:00.*OverSubscribe=NO/s)
     await endsWith(started, 0)
     expect(lab.summary()).toMatchObject({ status: 'completed', agents: NODES })
     expectLogs(NODES)
@@ -94,17 +102,29 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
     expect(refused.stderr).toMatch(/Slurm refused the job: .*invalid partition/i)
   })
 
-  it('uses the batch job that it runs in, and switches off requeueing', async () => {
+  it('uses the task of a job array that it runs in, and switches off requeueing', async () => {
     const script = `srun ${lab.executable} run plan.yaml --out other && ${lab.executable} run plan.yaml --slurm && scontrol show job $SLURM_JOB_ID`
-    await endsWith(lab.start(plan('1s'), ['sbatch', '--nodes=2', '--output=job.txt', '--wrap', script]), 0)
+    // The last task has the number of the whole array. The other one ends when the results are there.
+    const other = '[ $SLURM_ARRAY_TASK_ID = 2 ] || { until [ -f results/*/summary.json ]; do sleep 1; done; exit; }'
+    const sbatch = [
+      'sbatch',
+      '--array=1-2',
+      '--nodes=2',
+      '--mem=100',
+      '--output=job%a.txt',
+      '--wrap',
+      `${other}; ${script}`,
+    ]
+    await endsWith(lab.start(plan('1s'), sbatch), 0)
     await vi.waitFor(async () => expect(await jobs()).toBe(''), WAIT)
     expect(lab.summary().agents).toHaveLength(2)
-    expect(readFileSync(path.join(lab.folder, 'job.txt'), 'utf8')).toMatch(/JobState=RUNNING.*Requeue=0/s)
+    expect(readFileSync(path.join(lab.folder, 'job2.txt'), 'utf8')).toMatch(/ArrayTaskId=2 (?:.+\n)+ +Requeue=0/)
   })
 
   it('leaves nothing running after Ctrl-C or scancel', async () => {
     const interrupted = run(plan('1h'), 'plan.yaml', '--slurm')
     await hasStarted(interrupted)
+    await expectAllCpus()
     await lab.interrupt()
     await endsWith(interrupted, 130)
     expect(await jobs()).toBe('')
@@ -113,6 +133,18 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
     await hasStarted(cancelled)
     await lab.do('run', 'scancel', await jobs())
     expect([1, 3], cancelled.stderr).toContain((await cancelled.ended).code)
+    expect(cancelled.stderr).toContain('scancel')
+    expect(cancelled.stderr).not.toContain('reaches its time limit')
+  })
+
+  it('uses all components of a heterogeneous job, warns of its time limit, and names that limit as the cause', async () => {
+    const job = ['salloc', '--nodes=1', '--exclusive', ':', '--nodes=1', '--exclusive']
+    const started = lab.start(plan('1h'), [...job, lab.executable, 'run', 'plan.yaml', '--slurm'])
+    await hasStarted(started)
+    expect(started.stderr).toMatch(/reaches its time limit in [45]m.*Checking 2 hosts/s)
+    await lab.do('run', 'scontrol', 'update', `JobId=${(await jobs()).split('+')[0]}`, 'EndTime=now')
+    await started.ended
+    expect(started.stderr).toMatch(/Slurm ended job \d+ at its time limit/)
   })
 
   it('frees the nodes of a detached run when its plan ends; --attach then reads the shared home', async () => {
@@ -135,9 +167,12 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
     expect(existsSync(path.join(lab.results(), 'agents/node1/events.jsonl'))).toBe(true)
   })
 
-  it('runs one agent on each node under srun', async () => {
-    const words = ['srun', '--nodes=3', '--ntasks-per-node=2', lab.executable, 'run', 'plan.yaml']
-    await endsWith(lab.start(plan('1s'), words), 0)
+  it('runs one agent with all CPUs on each node under srun', async () => {
+    const srun = ['srun', '--nodes=3', '--exclusive', '--ntasks-per-node=2', lab.executable, 'run', 'plan.yaml']
+    const started = lab.start(plan('3s'), ['salloc', '--nodes=3', '--exclusive', ...srun])
+    await hasStarted(started)
+    await expectAllCpus()
+    await endsWith(started, 0)
     expect(lab.summary()).toMatchObject({ status: 'completed', agents: NODES })
     expectLogs(NODES)
   })

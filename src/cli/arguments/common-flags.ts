@@ -149,6 +149,11 @@ export const hosts = {
   ),
   image: optional('IMAGE', path, 'with --kubernetes: any image with glibc and sh (default: debian:12-slim)'),
   runAs: optional('UID[:GID]', userAndGroup, 'with --kubernetes: user of the pods (default: 1000)'),
+  podTemplate: optional(
+    'FILE',
+    path,
+    'with --kubernetes: YAML that is merged into each pod, such as resources and tolerations',
+  ),
   detach: toggle('leave the run to the hosts once it has started'),
 }
 export const PORT_DEFAULT = 4001
@@ -180,6 +185,7 @@ export function hostRules<const K extends string>(sshFlags: readonly K[], attach
       without: ['kubernetes'],
       error: '--claim, --storage-class, --namespace, --image and --run-as need --kubernetes',
     },
+    { given: ['podTemplate'], without: ['kubernetes'], error: '--pod-template needs --kubernetes' },
     { given: ['claim'], with: ['storageClass'], error: '--claim: cannot be combined with --storage-class' },
     { given: ['volumeSize'], without: ['storageClass'], error: '--volume-size needs --storage-class' },
     { given: ['mount'], without: volumes, error: '--mount needs --claim or --storage-class' },

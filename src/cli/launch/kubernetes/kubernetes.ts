@@ -9,17 +9,17 @@ import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { PacelineError } from '../../shared/errors.ts'
 import { describeFailure } from '../../shared/failure.ts'
-import { plural, renderColumns } from '../../shared/format.ts'
-import { shellWord } from '../../shared/width.ts'
+import { listed, plural, renderColumns } from '../../shared/format.ts'
+import { printable, shellWord } from '../../shared/width.ts'
 import { Host, WHILE_INPUT_IS_OPEN, whyFailed } from '../remote/host.ts'
 import { attachCommand, type HostFlags, type Launcher, runClient, type Site, say } from '../remote/launcher.ts'
-import { inputsToCopy, type Pod, type PodOptions, podList, RUN_LABEL, readPods, runLabel } from './pods.ts'
+import { adviceOn, type ClusterEvent, reachOfClaim, readEvents, waitOf } from './pod-start.ts'
+import { CONTAINER, RUN_LABEL } from './pod-template.ts'
+import { inputsToCopy, type Pod, type PodOptions, podList, readPods, runLabel } from './pods.ts'
 
 const POLL_MS = 500
-/** Time for pulling an image and attaching volumes. */
-const START_MS = 300_000
-/** Time for new volumes to be bound, or for other pods to make room. */
-const SCHEDULE_MS = 60_000
+/** A busy API server may fail to list the pods for this long while they start. */
+const NO_ANSWER_MS = 60_000
 /** After this time, the user is told what the pods are waiting for. */
 const TELL_AFTER_MS = 5000
 
@@ -68,7 +68,8 @@ export class KubernetesLauncher implements Launcher {
   async #kubectl(purpose: string, args: readonly string[], input?: string): Promise<string> {
     const output = await runClient('kubectl', [...this.#flags, ...args], input)
     if (output.code === 0) return output.stdout.toString('utf8')
-    throw failed(`Cannot ${purpose}: ${whyFailed(output)}`)
+    const advice = args[0] === 'create' ? adviceOn(output.stderr) : []
+    throw failed([`Cannot ${purpose}: ${whyFailed(output)}`, ...advice].join('. '))
   }
 
   async acquire(): Promise<readonly string[]> {
@@ -80,18 +81,38 @@ export class KubernetesLauncher implements Launcher {
       const text = `Run "${runId}" still has pods. Fetch its results with "${attachCommand(runId, this.flagsFor())}", or choose another --run-id`
       throw new PacelineError('KUBERNETES_FAILED', text, { exitCode: 4 })
     }
-    if (volume !== null && 'claim' in volume) await this.#kubectl('use the claim', ['get', 'pvc', volume.claim])
+    const isOnOneNode = volume !== null && 'claim' in volume && (await this.#needsOneNode(volume.claim, agents))
     if (this.#isReleased) return []
     say(`Starting ${plural(agents, 'pod')}${volume === null ? '' : `, with the volume at ${volume.path}`}`)
-    this.#created = this.#kubectl('create the pods', ['create', '-f', '-'], JSON.stringify(podList(runId, pods)))
+    this.#created = this.#kubectl(
+      'create the pods',
+      ['create', '-f', '-'],
+      JSON.stringify(podList(runId, pods, isOnOneNode)),
+    )
     await this.#created
-    await this.#started()
+    await this.#started(agents)
     if (this.#isReleased) return []
     const nodes = new Set(this.#pods.map(({ node }) => node)).size
-    if (nodes < agents)
+    if (nodes < agents && !isOnOneNode)
       say(`warning: ${agents} pods run on ${plural(nodes, 'node')}, so some share processors and network`)
     await Promise.all(this.#pods.map(async ({ name }) => await copyTo(await this.connect(name), inputsToCopy(pods))))
     return this.#pods.map(({ name }) => name)
+  }
+
+  /** Pods on a second node would wait forever for a volume that only one node can attach. */
+  async #needsOneNode(claim: string, agents: number): Promise<boolean> {
+    const reach = reachOfClaim(await this.#kubectl('use the claim', ['get', 'pvc', claim, '-o', 'json']))
+    if (agents === 1 || reach === 'all nodes') return false
+    const advice = 'use a ReadWriteMany claim, or --storage-class for one volume per pod'
+    if (reach === 'one pod') {
+      throw failed(
+        `The claim "${claim}" is ReadWriteOncePod, so only one of ${agents} pods could mount it. Use --agents 1, or ${advice}`,
+      )
+    }
+    say(
+      `warning: the claim "${claim}" is ReadWriteOnce, so all ${agents} pods must run on one node. To measure several nodes, ${advice}`,
+    )
+    return true
   }
 
   /** The user may switch to another context during the run. Inside a cluster there is none. */
@@ -109,38 +130,48 @@ export class KubernetesLauncher implements Launcher {
   }
 
   /** Throws a PacelineError `PODS_NOT_STARTED` with the reason for each pod. */
-  async #started(): Promise<void> {
+  async #started(count: number): Promise<void> {
     const since = performance.now()
+    let answeredAt = since
+    /** When each pod entered each of its states. */
+    const entered = new Map<string, number>()
     const told = new Set<string>()
-    while (!this.#isReleased) {
-      const waiting = (await this.#list()).filter(({ state }) => state !== 'running')
+    for (; !this.#isReleased; await sleep(POLL_MS + Math.min(answeredAt - since, NO_ANSWER_MS) / 20)) {
+      const pods = await this.#list().catch((error: unknown) => {
+        if (performance.now() - answeredAt > NO_ANSWER_MS) throw error
+        return null
+      })
+      if (pods === null || this.#isReleased) continue
+      answeredAt = performance.now()
+      if (pods.length < count) throw notStarted(count - pods.length, count, ['They were deleted while they started'])
+      const waiting = pods.filter(({ state }) => state !== 'running')
       if (waiting.length === 0) return
-      const waitedMs = performance.now() - since
-      const limits = { running: 0, failed: 0, unschedulable: SCHEDULE_MS, starting: START_MS }
-      if (waiting.some(({ state }) => waitedMs > limits[state])) throw await this.#notStarted(waiting)
-      for (const { name, reason } of waitedMs > TELL_AFTER_MS ? waiting : []) {
-        if (!told.has(reason)) say(`waiting for ${name}: ${reason}`)
+      if (answeredAt - since < TELL_AFTER_MS && !waiting.some(({ state }) => state === 'failed')) continue
+      const events = await this.#events()
+      const waits = waiting.map((pod) => {
+        const key = `${pod.name} ${pod.state}`
+        const enteredAt = entered.get(key) ?? answeredAt
+        entered.set(key, enteredAt)
+        const { reason, limitMs } = waitOf(pod, events)
+        return { name: pod.name, reason: printable(reason), isLate: answeredAt - enteredAt >= limitMs }
+      })
+      if (waits.some(({ isLate }) => isLate)) {
+        const table = renderColumns([['pod', 'problem'], ...waits.map(({ name, reason }) => [name, reason])])
+        throw notStarted(waits.length, count, [...table, ...adviceOn(table.join('\n'))])
+      }
+      for (const { name, reason } of waits) {
+        if (!told.has(reason))
+          say([`waiting for ${name}: ${reason.replace(/\.$/, '')}`, ...adviceOn(reason)].join('. '))
         told.add(reason)
       }
-      await sleep(POLL_MS + waitedMs / 20)
     }
   }
 
-  async #notStarted(pods: readonly Pod[]): Promise<PacelineError> {
-    // Only events say why a volume can't be mounted or created.
-    const format = 'jsonpath={range .items[*]}{.involvedObject.name}{"\\t"}{.reason}{": "}{.message}{"\\n"}{end}'
-    const args = ['get', 'events', '--field-selector=type=Warning', '-o', format]
-    const events = (await this.#kubectl('list events', args).catch(() => ''))
-      .split('\n')
-      .map((line) => line.split('\t'))
-    const rows = pods.map(({ name, state, reason }) => {
-      const event = events.findLast(([object]) => object === name || object === `${name}-storage`)?.[1]
-      const isNews = state !== 'failed' && event !== undefined && !reason.endsWith(event.slice(-40))
-      return [name, isNews ? `${reason}; ${event}` : reason]
-    })
-    const table = renderColumns([['pod', 'problem'], ...rows]).join('\n')
-    const text = `Cannot start: ${pods.length} of ${this.#pods.length} pods did not start\n${table}`
-    return new PacelineError('PODS_NOT_STARTED', text)
+  /** Null if they can't be read. */
+  async #events(): Promise<ClusterEvent[] | null> {
+    return await this.#kubectl('list events', ['get', 'events', '-o', 'json'])
+      .then(readEvents)
+      .catch(() => null)
   }
 
   async find(): Promise<readonly string[]> {
@@ -171,11 +202,16 @@ export class KubernetesLauncher implements Launcher {
   async goneOf(targets: readonly string[]): Promise<readonly string[]> {
     const pods = await this.#list().catch(() => null)
     if (pods === null) return []
-    return targets.filter((target) => !pods.some(({ name, state }) => name === target && state !== 'failed'))
+    return targets.filter((target) => !pods.some(({ name, hasEnded }) => name === target && !hasEnded))
   }
 
-  async whyEnded(): Promise<string | null> {
-    return null
+  async whyEnded(targets: readonly string[]): Promise<string | null> {
+    const gone = await this.goneOf(targets)
+    const causes = gone.map((target) => {
+      const pod = this.#pods.find(({ name }) => name === target)
+      return pod === undefined ? `${target} was deleted` : `${target} has ended (${printable(pod.reason)})`
+    })
+    return causes.length === 0 ? null : `The pod ${listed(causes)}`
   }
 
   flagsFor(): HostFlags {
@@ -185,6 +221,13 @@ export class KubernetesLauncher implements Launcher {
 
 function failed(text: string): PacelineError {
   return new PacelineError('KUBERNETES_FAILED', text)
+}
+
+function notStarted(count: number, all: number, lines: readonly string[]): PacelineError {
+  return new PacelineError(
+    'PODS_NOT_STARTED',
+    [`Cannot start: ${count} of ${all} pods did not start`, ...lines].join('\n'),
+  )
 }
 
 async function filesOf(input: string): Promise<string[]> {
@@ -209,7 +252,7 @@ class PodHost extends Host {
   }
 
   protected spawn(words: readonly string[]): ChildProcess {
-    const exec = ['exec', '-i', this.target, '-c', 'peer', '--', 'sh', '-c', IN_BACKGROUND, 'sh']
+    const exec = ['exec', '-i', this.target, '-c', CONTAINER, '--', 'sh', '-c', IN_BACKGROUND, 'sh']
     return spawn('kubectl', [...this.#flags, ...exec, ...words], { stdio: 'pipe', detached: true })
   }
 

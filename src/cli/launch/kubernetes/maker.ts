@@ -7,21 +7,24 @@ import { localPeerNames, type Plan } from '../../plan/mod.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import type { LauncherMaker } from '../remote/launcher.ts'
 import { KubernetesLauncher } from './kubernetes.ts'
+import { peerOf, readPodTemplate } from './pod-template.ts'
 import type { Volume } from './pods.ts'
 
-const USUAL_IMAGE = 'docker.io/library/debian:12-slim'
 const USUAL_MOUNT = '/mnt/bench'
-const USUAL_USER = { uid: 1000, gid: 1000 }
 const USUAL_VOLUME_SIZE = '20Gi'
 
 export const kubernetes: LauncherMaker = {
   async forRun({ command, runId, plan, inputs }) {
     const names = localPeerNames(plan, command.agents)
+    const template = command.podTemplate === null ? {} : await readPodTemplate(command.podTemplate)
+    const mounted = (peerOf(template).volumeMounts ?? []).map(({ mountPath }) => path.resolve(mountPath))
+    const folders = foldersOf(plan, names, inputs).filter((folder) => !mounted.some((top) => isBelow(folder, top)))
     const pods = {
       agents: names.length,
-      image: command.image ?? USUAL_IMAGE,
-      user: command.runAs ?? USUAL_USER,
-      volume: volumeOf(command, foldersOf(plan, names, inputs)),
+      image: command.image,
+      user: command.runAs,
+      template,
+      volume: volumeOf(command, folders),
       inputs,
     }
     return new KubernetesLauncher({ runId, pods, context: null, namespace: command.namespace })
@@ -31,6 +34,8 @@ export const kubernetes: LauncherMaker = {
     return new KubernetesLauncher({ runId, pods: null, ...where })
   },
 }
+
+const isBelow = (folder: string, top: string): boolean => `${folder}/`.startsWith(`${top}/`)
 
 /** The local paths that a plan works in. */
 function foldersOf(plan: Plan, agents: readonly string[], inputs: readonly string[]): string[] {
@@ -46,12 +51,12 @@ function volumeOf(
   { claim, storageClass, volumeSize, mount }: Options<'run'>,
   folders: readonly string[],
 ): Volume | null {
-  const allBelow = (top: string) => folders.every((folder) => `${folder}/`.startsWith(`${top}/`))
+  const allBelow = (top: string) => folders.every((folder) => isBelow(folder, top))
   const source =
     claim !== null ? { claim } : storageClass !== null ? { storageClass, size: volumeSize ?? USUAL_VOLUME_SIZE } : null
   if (source === null) {
     if (allBelow('/tmp')) return null
-    const text = `The plan uses ${folders[0]}, but the pods have no volume: add --claim NAME or --storage-class NAME`
+    const text = `The plan uses ${folders[0]}, but the pods have no volume: add --claim NAME or --storage-class NAME, or mount one with --pod-template FILE`
     throw new PacelineError('USAGE', text, { exitCode: 2 })
   }
   let top = mount === null ? (allBelow(USUAL_MOUNT) ? USUAL_MOUNT : (folders[0] ?? '/')) : path.resolve(mount)

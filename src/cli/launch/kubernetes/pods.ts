@@ -3,8 +3,12 @@
 import { createHash } from 'node:crypto'
 import path from 'node:path'
 import { z } from 'zod'
+import { CONTAINER, merged, type PodTemplate, peerOf, RUN_LABEL } from './pod-template.ts'
 
-export const RUN_LABEL = 'paceline/run'
+const USUAL_IMAGE = 'docker.io/library/debian:12-slim'
+const USUAL_USER = 1000
+/** No limits: a throttled agent would measure its CPU quota. */
+const USUAL_REQUESTS = { cpu: '500m', memory: '512Mi' }
 /** Holds the program and the peer's results. */
 const CACHE = '/paceline'
 
@@ -28,8 +32,10 @@ export type Volume =
 
 export interface PodOptions {
   readonly agents: number
-  readonly image: string
-  readonly user: { readonly uid: number; readonly gid: number }
+  /** The image and the user come before those of the template. Null: the command line names none. */
+  readonly image: string | null
+  readonly user: { readonly uid: number; readonly gid: number } | null
+  readonly template: PodTemplate
   /** Null for object storage. */
   readonly volume: Volume | null
   /** Absolute paths of files or folders on this machine that are copied to the same place in each pod. */
@@ -48,9 +54,12 @@ export function inputsToCopy({ inputs, volume }: PodOptions): string[] {
   return inputs.filter((input) => volume === null || !input.startsWith(`${volume.path}/`))
 }
 
-/** A list for `kubectl create`. The pods pass the `restricted` level of Pod Security. */
-export function podList(runId: string, options: PodOptions): object {
-  const { agents, image, user, volume } = options
+/** A list for `kubectl create`. Unless the template changes that, the pods pass the `restricted` level of Pod Security. */
+export function podList(runId: string, options: PodOptions, isOnOneNode = false): object {
+  const { agents, image, user, volume, template } = options
+  const limits = peerOf(template).resources?.limits ?? {}
+  // Our request could be above the template's limit. Without a request, Kubernetes requests the limit.
+  const requests = Object.fromEntries(Object.entries(USUAL_REQUESTS).filter(([name]) => !(name in limits)))
   const run = runLabel(runId)
   const writable = new Set(['/tmp', ...inputsToCopy(options).map((input) => path.dirname(input))])
   writable.delete(volume?.path ?? '')
@@ -68,26 +77,27 @@ export function podList(runId: string, options: PodOptions): object {
     terminationGracePeriodSeconds: 10,
     securityContext: {
       runAsNonRoot: true,
-      runAsUser: user.uid,
-      runAsGroup: user.gid,
+      runAsUser: USUAL_USER,
+      runAsGroup: USUAL_USER,
       seccompProfile: { type: 'RuntimeDefault' },
       // fsGroup changes the owner of every file on a volume, so only new volumes get it.
-      ...(volume !== null && 'storageClass' in volume ? { fsGroup: user.gid } : {}),
+      ...(volume !== null && 'storageClass' in volume ? { fsGroup: user?.gid ?? USUAL_USER } : {}),
     },
-    affinity: {
-      podAntiAffinity: {
-        preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: otherPods }],
-      },
-    },
+    affinity: isOnOneNode
+      ? { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [otherPods] } }
+      : {
+          podAntiAffinity: {
+            preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: otherPods }],
+          },
+        },
     containers: [
       {
-        name: 'peer',
-        image,
+        name: CONTAINER,
+        image: USUAL_IMAGE,
         // Kubernetes reads `$$` as an escaped `$`.
         command: ['sh', '-c', WAIT.replaceAll('$', () => '$$')],
         env: [{ name: 'XDG_CACHE_HOME', value: CACHE }],
-        // No limits: a throttled agent would measure its CPU quota.
-        resources: { requests: { cpu: '500m', memory: '512Mi' } },
+        resources: { requests },
         securityContext: {
           allowPrivilegeEscalation: false,
           readOnlyRootFilesystem: true,
@@ -98,12 +108,14 @@ export function podList(runId: string, options: PodOptions): object {
     ],
     volumes: mounts.map(({ name, source }) => ({ name, ...source })),
   }
-  const items = Array.from({ length: agents }, (_, at) => ({
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { name: `paceline-${run}-${at + 1}`, labels },
-    spec,
-  }))
+  const ofFlags = {
+    securityContext: { runAsUser: user?.uid, runAsGroup: user?.gid },
+    containers: [{ name: CONTAINER, image: image ?? undefined }],
+  }
+  const pod = merged(merged({ apiVersion: 'v1', kind: 'Pod', spec }, template), { spec: ofFlags })
+  const items = Array.from({ length: agents }, (_, at) =>
+    merged(pod, { metadata: { name: `paceline-${run}-${at + 1}`, labels } }),
+  )
   return { apiVersion: 'v1', kind: 'List', items }
 }
 
@@ -120,23 +132,31 @@ function sourceOf(volume: Volume, labels: Readonly<Record<string, string>>): obj
 
 const why = z.object({ reason: z.string().optional(), message: z.string().optional() })
 const podSchema = z.object({
-  metadata: z.object({ name: z.string() }),
+  metadata: z.object({ name: z.string(), uid: z.string().optional() }),
   spec: z.object({ nodeName: z.string().optional() }),
   status: why.extend({
     phase: z.string(),
     podIP: z.string().optional(),
     conditions: z.array(why.extend({ type: z.string(), status: z.string() })).default([]),
     containerStatuses: z
-      .array(z.object({ state: z.object({ waiting: why.optional(), terminated: why.optional() }) }))
+      .array(
+        z.object({
+          name: z.string().optional(),
+          state: z.object({ waiting: why.optional(), terminated: why.optional() }),
+        }),
+      )
       .default([]),
   }),
 })
 
 export interface Pod {
   readonly name: string
+  readonly uid: string | null
   readonly node: string | null
   readonly address: string | null
   readonly state: 'running' | 'starting' | 'unschedulable' | 'failed'
+  /** Its container has ended for good, so nobody can read its files any more. */
+  readonly hasEnded: boolean
   /** Why it isn't running, in Kubernetes' words. */
   readonly reason: string
 }
@@ -148,16 +168,22 @@ const HOPELESS = /ImagePull|NeverPull|InvalidImageName|ContainerConfigError|Cont
 export function readPods(json: string): Pod[] {
   const { items } = z.object({ items: z.array(podSchema) }).parse(JSON.parse(json))
   const pods = items.map(({ metadata, spec, status }): Pod => {
-    const { waiting, terminated } = status.containerStatuses[0]?.state ?? {}
+    // The template may add containers, and any of them makes the pod's phase Running.
+    const { waiting, terminated } =
+      status.containerStatuses.find(({ name = CONTAINER }) => name === CONTAINER)?.state ?? {}
+    const isRunning = status.phase === 'Running' && status.podIP !== undefined && waiting === undefined
     const unscheduled = status.conditions.find((one) => one.type === 'PodScheduled' && one.status === 'False')
-    const { reason, message } = waiting ?? terminated ?? unscheduled ?? status
-    const hasFailed = status.phase === 'Failed' || status.phase === 'Succeeded' || HOPELESS.test(reason ?? '')
+    const { reason, message } = status.reason === 'Evicted' ? status : (waiting ?? terminated ?? unscheduled ?? status)
+    const hasEnded = ['Failed', 'Succeeded'].includes(status.phase) || terminated !== undefined
+    const hasFailed = hasEnded || HOPELESS.test(reason ?? '')
     const waits = unscheduled === undefined ? 'starting' : 'unschedulable'
     return {
       name: metadata.name,
+      uid: metadata.uid ?? null,
+      hasEnded,
       node: spec.nodeName ?? null,
       address: status.podIP ?? null,
-      state: hasFailed ? 'failed' : status.phase === 'Running' && status.podIP !== undefined ? 'running' : waits,
+      state: hasFailed ? 'failed' : isRunning ? 'running' : waits,
       reason: [reason ?? status.phase, message].filter(Boolean).join(': '),
     }
   })

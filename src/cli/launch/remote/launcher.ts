@@ -74,10 +74,21 @@ export function say(text: string): void {
   process.stderr.write(`${text}\n`)
 }
 
+/** kubectl waits forever for a server that has accepted its connection. This is enough to create 1,000 pods. */
+const CLIENT_MS = 300_000
+
 /** Runs a client such as kubectl or squeue. Ctrl-C doesn't reach it, so that tidying up can finish. */
-export async function runClient(program: string, args: readonly string[], input = ''): Promise<Output> {
+export async function runClient(
+  program: string,
+  args: readonly string[],
+  input = '',
+  env = process.env,
+): Promise<Output> {
   try {
-    return await outputOf(spawn(program, args, { stdio: 'pipe', detached: true }), [Buffer.from(input)])
+    const client = spawn(program, args, { stdio: 'pipe', detached: true, env })
+    const timer = setTimeout(() => client.kill('SIGKILL'), CLIENT_MS)
+    const output = await outputOf(client, [Buffer.from(input)]).finally(() => clearTimeout(timer))
+    return client.killed ? { ...output, stderr: `${program} got no answer within ${CLIENT_MS / 1000} s` } : output
   } catch (error) {
     const text = `Cannot run ${program}: install it, or add its folder to PATH`
     throw new PacelineError('NO_CLIENT', text, { exitCode: 2, cause: error })

@@ -1,6 +1,7 @@
 /** `srun paceline run`: the task on each node starts one peer. The first task submits the plan and writes the results. */
 
 import { cp, readFile, rm } from 'node:fs/promises'
+import { networkInterfaces } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Options } from '../../arguments/command-table.ts'
@@ -17,8 +18,12 @@ import { LocalPeers, type SlurmTask } from '../local/local-peers.ts'
 import { keepLogs, runOnLocalPeers } from '../local/run-local.ts'
 import { multiaddrOf } from '../remote/host.ts'
 import { planHosts, readHostList } from '../remote/host-list.ts'
+import { say } from '../remote/launcher.ts'
 import { inCache, writePrivate } from '../remote/run-state.ts'
+import { askAboutJob, askWhyEnded } from './ask.ts'
+import { timeNeeded, timeWarning } from './job.ts'
 import { endIfOrphaned, forbidRequeue } from './slurm.ts'
+import { useCpusOfJob } from './task-cpus.ts'
 
 /** A shared home may take a minute to show a new file on another node. */
 const KEY_WAIT_MS = 90_000
@@ -33,29 +38,36 @@ export async function runAsTask(given: Options<'run'>, { plan, tell }: Launch): 
   const own = agents.find(({ target }) => target === nodes[Number(SLURM_NODEID)])
   if (own === undefined) return 0
   if (given.envFile !== null) await setEnvironment(given.envFile)
+  await useCpusOfJob(own.target)
 
   const step = `slurm-${SLURM_JOB_ID}-${SLURM_STEP_ID}`
   const keyFile = inCache(`${step}.key`)
   const command = { ...given, runId: given.runId ?? step, secretFile: given.secretFile ?? keyFile }
   const others = agents.filter((agent) => agent !== own).slice(0, REPEATS_MAX)
+  const addresses = Object.values(networkInterfaces()).flatMap((all) => all ?? [])
+  const hasIp6 = addresses.some((one) => one.family === 'IPv6' && !one.internal && one.scopeid === 0)
   const task = {
     name: own.name,
     all: agents.map(({ name }) => name),
-    listen: [`/ip4/0.0.0.0/tcp/${command.port}`],
+    listen: ['0.0.0.0', ...(hasIp6 ? ['::'] : [])].map((any) => multiaddrOf(any, command.port)),
     join: others.map(({ target }) => multiaddrOf(target, command.port)),
   }
-  // One task looks after a batch job: the second, because the first runs on the batch node. Containers may lack Slurm's commands.
-  const batch = own === agents[1] ? await forbidRequeue(SLURM_JOB_ID).catch(() => null) : null
+  // Only two tasks ask, to spare the controller. Containers may lack Slurm's commands.
+  const job = agents.indexOf(own) < 2 ? await askAboutJob(SLURM_JOB_ID).catch(() => null) : null
+  // One task looks after a batch job: the second, because the first runs on the batch node.
+  const batch = job !== null && own === agents[1] ? await forbidRequeue(job) : null
   let removed: Promise<void> | undefined
   const removeKey = () => (removed ??= rm(keyFile, { force: true }))
   try {
     if (own !== agents[0]) {
       const { exit, isFirstLost } = await takePart(command, { plan, tell }, task)
-      if (isFirstLost && batch !== null) await removeKey().then(() => endIfOrphaned(SLURM_JOB_ID, batch))
+      if (isFirstLost && job !== null && batch !== null) await removeKey().then(() => endIfOrphaned(job, batch))
       return exit
     }
     if (given.secretFile === null) await writePrivate(keyFile, (await import('../../../mesh/mod.ts')).generateSecret())
     tellNotices(plan, agents.length)
+    const warning = job && timeWarning(job, timeNeeded(plan))
+    if (warning !== null) say(warning)
     await checkWritable(command.out)
     const end = await runOnLocalPeers(command, plan, await readSecret(command.secretFile), {
       ...{ signals: watchSignals(), task },
@@ -63,6 +75,8 @@ export async function runAsTask(given: Options<'run'>, { plan, tell }: Launch): 
       onView: (view) => void (view.plan > 0 && removeKey().catch(() => {})),
       onEnd: (end, run) => tell(end, run, given),
     })
+    const why = job === null || end.status === 'completed' ? null : await askWhyEnded(job.id)
+    if (why !== null) say(why)
     return end.exit
   } finally {
     // Every task does this, because the first one may have died.
@@ -96,11 +110,13 @@ async function takePart(
     peers.isUnused(plan.agentReadyTimeoutMs + KEY_WAIT_MS),
   ])
   await peers.stop()
+  let isNeeded = false
   try {
     if (typeof failure === 'object') throw new PacelineError('PEER_NOT_STARTED', failure.words, failure)
     const [folder] = await peers.resultsOf(task.name)
     // The first task reports why no plan started.
     if (folder === undefined) return { exit: 0, isFirstLost: true }
+    isNeeded = true
     const end = await endOfFolder(folder)
     const remaining = task.all.filter((name) => end.summary?.stages.at(-1)?.counted.includes(name))
     const isWriter = end.status === 'completed' && remaining[0] === task.name
@@ -110,10 +126,11 @@ async function takePart(
       await cp(folder, dir, { recursive: true })
       tell({ ...end, results: { dir } }, runId, command)
     }
-    if (dir !== null) await keepLogs(peers, [task.name], { ...end, results: { dir } })
+    if (dir !== null) isNeeded = !(await keepLogs(peers, [task.name], { ...end, results: { dir } }))
     // srun ends with the highest exit code of its tasks, and an excluded agent doesn't make the run fail.
     return { exit: isWriter ? end.exit : 0, isFirstLost: remaining[0] !== task.all[0] }
   } finally {
-    await peers.removeScratch()
+    if (isNeeded) say(`The results and the log of ${task.name} stay on its node, in ${peers.scratch}`)
+    else await peers.removeScratch()
   }
 }

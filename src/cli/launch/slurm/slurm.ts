@@ -5,31 +5,48 @@ import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { atMost } from '../../shared/at-most.ts'
 import { PacelineError } from '../../shared/errors.ts'
+import { describeFailure } from '../../shared/failure.ts'
 import { plural } from '../../shared/format.ts'
-import { Host, multiaddrOf, WHILE_INPUT_IS_OPEN, whyFailed } from '../remote/host.ts'
-import { readHostList } from '../remote/host-list.ts'
+import { Host, multiaddrOf, WHILE_INPUT_IS_OPEN } from '../remote/host.ts'
 import { type HostFlags, type Launcher, runClient, type Site, say } from '../remote/launcher.ts'
+import { ask, askAboutJob, askWhyEnded, FORGOTTEN, plainEnvironment } from './ask.ts'
+import { ENDED, hasEnded, type Job, minutesToAsk, type TimeNeeded, timeWarning } from './job.ts'
 
-const STEP_NAME = 'paceline'
 /** Time for salloc to give its job back. */
 const RELEASE_MS = 5000
+/** By then the scheduler has looked at a new job. */
+const QUEUED_MS = 10_000
 /** Three times as long as Slurm waits for a silent node by default. */
 const NODE_DOWN_MS = 900_000
 
 /**
  * Runs under salloc on this machine, so the job has no batch node that could die, and can't be requeued. A line of input ends it.
- * If this command ends without one, it keeps the job until no step has run for 10 s.
+ * If this command ends without one, it keeps the job until no step named `$1` has run for 10 s.
  */
 const HOLD_JOB = `
 echo "granted $SLURM_JOB_ID"
 exec > /dev/null 2>&1
 read -r _ && exit 0
+unset $(env | grep -o '^SQUEUE_[A-Z_0-9]*')
 idle=0
 while [ $idle -lt 2 ]; do
   sleep 5
-  steps=$(squeue -h -s -j "$SLURM_JOB_ID" -o %j) || { squeue -h -o %i -j "$SLURM_JOB_ID" 2>&1 | grep -q Invalid && exit; continue; }
-  if echo "$steps" | grep -qx ${STEP_NAME}; then idle=0; else idle=$((idle + 1)); fi
+  steps=$(squeue -h -a -s -j "$SLURM_JOB_ID" -o %j) || { squeue -h -o %i -j "$SLURM_JOB_ID" 2>&1 | grep -q '${FORGOTTEN}' && exit; continue; }
+  if echo "$steps" | grep -qxF "$1"; then idle=0; else idle=$((idle + 1)); fi
 done
+`
+
+/** `state_on JOB NODE` prints the state of the job if it has that node, and nothing if it hasn't. It fails if Slurm doesn't answer. */
+const STATE_ON = `
+state_on() {
+  rows=$(squeue -h -a -t all -o '%T %N' -j "$1" 2>&1) || case $rows in *'${FORGOTTEN}'*) return 0;; *) echo "$rows" >&2; return 1;; esac
+  echo "$rows" | while read -r state nodes; do
+    case $state in ${ENDED}) continue;; esac
+    [ -n "$nodes" ] || continue
+    names=$(scontrol show hostnames "$nodes") || exit 1
+    if echo "$names" | grep -qxF "$2"; then echo "$state"; fi
+  done
+}
 `
 
 /**
@@ -37,25 +54,29 @@ done
  * limit. This ends the job once Slurm has taken that node from it.
  */
 const END_ORPHAN = `
+${STATE_ON}
+unset $(env | grep -o '^SQUEUE_[A-Z_0-9]*')
 while sleep 10; do
-  nodes=$(squeue -h -t running -o %N -j "$1") || continue
-  [ -n "$nodes" ] || exit
-  names=$(scontrol show hostnames "$nodes") || continue
-  echo "$names" | grep -qxF "$2" || exec scancel "$1"
+  state=$(state_on "$1" "$2") && [ -z "$state" ] && exec scancel "$1"
 done > /dev/null 2>&1
 `
 
 /**
- * `$1`: job, `$2`: node, others: the program. If the job has lost the node or has ended, the program runs on this machine instead,
- * where a shared home still has the node's files.
+ * If Slurm says that the job has lost the node or has ended, the program runs on this machine instead, where a shared home still has
+ * the node's files. Slurm gives the processes of a job that ends 30 s by default, and they may still write.
  */
-const STEP_OR_HERE = `
-job=$1 node=$2; shift 2
-nodes=$(squeue -h -t running -o %N -j "$job" 2> /dev/null)
-[ -n "$nodes" ] && scontrol show hostnames "$nodes" | grep -qxF "$node" || { export every_host=yes; exec "$@"; }
+const OR_HERE = `
+${STATE_ON}
+state= tries=0
+while [ -z "$job" ] || state=$(state_on "$job" "$node") || exit 1; [ "$state" = COMPLETING ] && [ $tries -lt 20 ]; do
+  sleep 2
+  tries=$((tries + 1))
+done
+[ -n "$state" ] || { export every_host=yes; exec "$@"; }
 `
+/** Slurm 21.08 lets steps overlap only with `--mem=0`, which gives each step all memory of the job. */
 const STEP = `
-exec srun --jobid="$job" --nodelist="$node" --nodes=1 --ntasks=1 --job-name=${STEP_NAME} --overlap --whole --cpu-bind=none \
+exec srun $flags --nodelist="$node" --nodes=1 --ntasks=1 --job-name="$name" --overlap --whole --mem=0 --cpu-bind=none \
   --no-kill --kill-on-bad-exit=0 --mpi=none --export=ALL --quiet "$@"
 `
 
@@ -64,7 +85,8 @@ export interface SlurmOptions {
   /** Null: all nodes of the job that this command runs in, else `usualNodes`. */
   readonly nodes: number | null
   readonly usualNodes: number
-  /** The job of a detached run. */
+  readonly time: TimeNeeded
+  /** The job of an earlier command. */
   readonly job: string | null
 }
 
@@ -72,9 +94,11 @@ export class SlurmLauncher implements Launcher {
   readonly isQueued = true
   readonly #options: SlurmOptions
   #job: string | null
+  #nodes: Job['nodes'] = new Map()
   #salloc: ChildProcess | null = null
   #watcher: ChildProcess | null = null
   #isAttached = false
+  #isReleased = false
 
   constructor(options: SlurmOptions) {
     this.#options = options
@@ -85,36 +109,50 @@ export class SlurmLauncher implements Launcher {
     return { kind: 'slurm', job: this.#job }
   }
 
+  /** Also the name of its steps, by which `find` knows the run in a job of the user. */
   get #jobName(): string {
     return `paceline-${this.#options.runId}`
   }
 
   async acquire(): Promise<readonly string[]> {
-    const { nodes: wanted, usualNodes } = this.#options
+    const { nodes: wanted, usualNodes, time } = this.#options
     this.#job = process.env.SLURM_JOB_ID || (await this.#allocate(wanted ?? usualNodes))
-    const nodes = await this.#nodes()
-    if (nodes.length < (wanted ?? 1)) {
+    const job = await this.#look()
+    const nodes = [...this.#nodes.keys()]
+    if (job === null || nodes.length < (wanted ?? 1)) {
       const has =
         nodes.length === 0 ? 'is not running' : `has only ${nodes.length} of the ${wanted} nodes that you asked for`
       const text = `Slurm job ${this.#job} ${has}. Without SLURM_JOB_ID, Paceline asks for a new job`
       throw new PacelineError('SLURM_FAILED', text)
     }
-    const batch = await forbidRequeue(this.#job)
+    const warning = timeWarning(job, time)
+    if (warning !== null) say(warning)
+    const batch = await forbidRequeue(job)
     const other = nodes.findLast((node) => node !== batch)
     if (batch !== null && other !== undefined) {
-      this.#watcher = (await this.connect(other)).start(END_ORPHAN, [this.#job, batch])
+      this.#watcher = (await this.connect(other)).start(END_ORPHAN, [job.id, batch])
     }
     return nodes.slice(0, wanted ?? undefined)
   }
 
   async #allocate(nodes: number): Promise<string> {
-    say(`Asking Slurm for ${plural(nodes, 'node')}`)
     await runClient('salloc', ['--version'])
+    const { SALLOC_TIMELIMIT, SALLOC_PARTITION = '' } = process.env
+    const partitions = await ask('scontrol', '-a', '-o', 'show', 'partition').catch(() => '')
+    const minutes = SALLOC_TIMELIMIT ? null : minutesToAsk(this.#options.time, partitions, SALLOC_PARTITION)
+    if (this.#isReleased) throw new PacelineError('SLURM_FAILED', 'The run was cancelled before it had a job')
+    say(`Asking Slurm for ${plural(nodes, 'node')}${minutes === null ? '' : ` for ${plural(minutes, 'minute')}`}`)
     const flags = [`--job-name=${this.#jobName}`, `--nodes=${nodes}`, '--exclusive', '--mem=0', '--no-kill']
-    const salloc = spawn('salloc', [...flags, 'sh', '-c', HOLD_JOB], { stdio: 'pipe', detached: true })
+    if (minutes !== null) flags.push(`--time=${minutes}`)
+    const salloc = spawn('salloc', [...flags, 'sh', '-c', HOLD_JOB, 'sh', this.#jobName], {
+      stdio: 'pipe',
+      detached: true,
+    })
     this.#salloc = salloc
     const errors: string[] = []
     createInterface(salloc.stderr).on('line', (line) => {
+      const queued = /job (\d+) queued/.exec(line)?.[1]
+      if (queued !== undefined) setTimeout(() => void this.#tellWhyQueued(queued), QUEUED_MS).unref()
       if (this.#job === null && /queued|not available|not in available/.test(line)) say(line)
       else errors.push(line.replace(/^salloc: (error: )?/, ''))
     })
@@ -130,30 +168,51 @@ export class SlurmLauncher implements Launcher {
     })
   }
 
-  /** Empty if the job has ended. */
-  async #nodes(): Promise<string[]> {
-    if (this.#job === null) return []
-    return readHostList(await ask('squeue', '-h', '-t', 'running,configuring', '-o', '%N', '-j', this.#job))
+  /** An account may allow less time than the partition, and then the job waits forever. */
+  async #tellWhyQueued(id: string): Promise<void> {
+    const job = this.#job === null ? await askAboutJob(id).catch(() => null) : null
+    if (job?.state !== 'PENDING') return
+    const advice = /TimeLimit|Wall/.test(job.reason) ? `. Set SALLOC_TIMELIMIT to less than ${job.limit}` : ''
+    say(`Slurm job ${id} waits with the reason ${job.reason}${advice}`)
+  }
+
+  /** Null if the job has ended. */
+  async #look(): Promise<Job | null> {
+    const job = this.#job === null ? null : await askAboutJob(this.#job)
+    if (job === null || hasEnded(job)) return null
+    this.#job = job.id
+    this.#nodes = job.nodes
+    return job
   }
 
   async find(): Promise<readonly string[]> {
     this.#isAttached = true
-    this.#job ??= (await this.#ownJobs())[0] ?? null
-    const nodes = await this.#nodes()
-    return nodes.length > 0 ? nodes : ['localhost']
+    this.#job ??= (await this.#ownJobs())[0] ?? (await this.#jobWithSteps())
+    await this.#look()
+    return this.#nodes.size > 0 ? [...this.#nodes.keys()] : ['localhost']
   }
 
   /** Jobs that `acquire` has made for this run; never the user's own job. */
   async #ownJobs(): Promise<string[]> {
-    return (await ask('squeue', '-h', '--me', '-o', '%i', `--name=${this.#jobName}`)).split('\n').filter(Boolean)
+    return (await ask('squeue', '-h', '-a', '--me', '-o', '%i', `--name=${this.#jobName}`)).split('\n').filter(Boolean)
+  }
+
+  /** A step is written as `12.0`, as `12_3.0` in an array, and by some versions as `12+1.0` in a heterogeneous job. */
+  async #jobWithSteps(): Promise<string | null> {
+    const steps = (await ask('squeue', '-h', '-a', '-s', '--me', '-o', '%i %j')).split('\n')
+    return steps.find((step) => step.endsWith(` ${this.#jobName}`))?.split(/[+.]/)[0] ?? null
   }
 
   async connect(target: string): Promise<Host> {
-    const address = /\bNodeAddr=(\S+)/.exec(await ask('scontrol', '-o', 'show', 'node', target))?.[1] ?? target
-    return new SlurmNode(target, { job: this.#job ?? '0', address, mayRunHere: this.#isAttached })
+    // The name of a node is its address unless the site says otherwise.
+    const shown = await ask('scontrol', '-o', 'show', 'node', target).catch(() => '')
+    const address = /\bNodeAddr=(\S+)/.exec(shown)?.[1] ?? target
+    const step = { job: this.#job, flags: this.#nodes.get(target) ?? [`--jobid=${this.#job}`], name: this.#jobName }
+    return new SlurmNode(target, { ...step, address, mayRunHere: this.#isAttached })
   }
 
   async release(): Promise<void> {
+    this.#isReleased = true
     this.#watcher?.kill('SIGTERM')
     // salloc withdraws a request that is still waiting.
     if (this.#job === null) return void this.#salloc?.kill('SIGTERM')
@@ -162,10 +221,14 @@ export class SlurmLauncher implements Launcher {
       this.#salloc.stdin?.on('error', () => {}).end('\n')
       await atMost(RELEASE_MS, once(this.#salloc, 'exit'))
     }
-    if (!(await this.#ownJobs()).includes(this.#job)) return
-    const cancelled = await runClient('scancel', [this.#job])
-    if (cancelled.code === 0) return
-    say(`warning: could not end the job: ${whyFailed(cancelled)}. Run "scancel ${this.#job}"`)
+    try {
+      if ((await this.#ownJobs()).includes(this.#job)) await ask('scancel', this.#job)
+    } catch (error) {
+      // A job of the user is not ours to end.
+      if (this.#salloc === null && !this.#isAttached) return
+      const advice = `"scancel --me --name=${this.#jobName}" ends the job if Paceline asked for it`
+      say(`warning: ${describeFailure(error).message}: ${advice}`)
+    }
   }
 
   /** The files of a node outlive its job. */
@@ -174,7 +237,7 @@ export class SlurmLauncher implements Launcher {
   }
 
   async whyEnded(): Promise<string | null> {
-    return null
+    return this.#job === null ? null : await askWhyEnded(this.#job)
   }
 
   flagsFor(): HostFlags {
@@ -182,36 +245,43 @@ export class SlurmLauncher implements Launcher {
   }
 }
 
-async function ask(program: string, ...args: readonly string[]): Promise<string> {
-  return (await runClient(program, args)).stdout.toString('utf8')
-}
-
 /** After a node has died, Slurm would run a batch job again, over its first output. Returns its batch node; null for other jobs. */
-export async function forbidRequeue(job: string): Promise<string | null> {
-  const shown = await ask('scontrol', '-o', 'show', 'job', job)
-  if (!/\bBatchFlag=[1-9]/.test(shown)) return null
-  if (
-    /\bRequeue=1\b/.test(shown) &&
-    (await runClient('scontrol', ['update', `JobId=${job}`, 'Requeue=0'])).code === 0
-  ) {
-    say(`Switched off requeueing for Slurm job ${job}`)
+export async function forbidRequeue({ id, nodes }: Job): Promise<string | null> {
+  try {
+    const shown = await ask('scontrol', '-o', 'show', 'job', id)
+    if (!/\bBatchFlag=[1-9]/.test(shown)) return null
+    if (
+      /\bRequeue=1\b/.test(shown) &&
+      (await runClient('scontrol', ['update', `JobId=${id}`, 'Requeue=0'])).code === 0
+    ) {
+      say(`Switched off requeueing for Slurm job ${id}`)
+    }
+    // Some clusters run batch scripts on a front end, which is none of the job's nodes.
+    const batch = /\bBatchHost=(\S+)/.exec(shown)?.[1] ?? ''
+    return nodes.has(batch) ? batch : null
+  } catch {
+    say(`warning: scontrol did not answer, so Slurm may requeue job ${id} if a node dies`)
+    return null
   }
-  // Some clusters run batch scripts on a front end, which is none of the job's nodes.
-  const batch = /\bBatchHost=(\S+)/.exec(shown)?.[1]
-  return readHostList(/ NodeList=(\S+)/.exec(shown)?.[1] ?? '').find((node) => node === batch) ?? null
 }
 
 /** For a task of srun: resolves when the batch node answers, or ends the job when Slurm has given that node up. */
-export async function endIfOrphaned(job: string, batch: string): Promise<void> {
-  const words = ['-c', WHILE_INPUT_IS_OPEN, 'sh', 'sh', '-c', END_ORPHAN, 'sh', job, batch]
+export async function endIfOrphaned({ id, nodes }: Job, batch: string): Promise<void> {
+  const words = ['-c', WHILE_INPUT_IS_OPEN, 'sh', 'sh', '-c', END_ORPHAN, 'sh', id, batch]
   const watcher = spawn('sh', words, { stdio: ['pipe', 'ignore', 'ignore'] })
-  const probe = new SlurmNode(batch, { job, address: batch, mayRunHere: false }).run('exit 0')
+  const step = { job: id, flags: nodes.get(batch) ?? [], name: 'paceline' }
+  const probe = new SlurmNode(batch, { ...step, address: batch, mayRunHere: false }).run('exit 0')
   void probe.then(({ code }) => code === 0 && watcher.stdin.end())
   await atMost(NODE_DOWN_MS, once(watcher, 'exit'))
 }
 
 interface NodeOptions {
-  readonly job: string
+  /** Null if Slurm has no job for the run. */
+  readonly job: string | null
+  /** They name the job for srun. */
+  readonly flags: readonly string[]
+  /** Of the steps. */
+  readonly name: string
   /** A host name or an IP address. */
   readonly address: string
   /** Scripts only read and remove files, so they may run on this machine if the node is gone. */
@@ -227,11 +297,10 @@ class SlurmNode extends Host {
   }
 
   protected spawn(words: readonly string[]): ChildProcess {
-    const { job, mayRunHere } = this.#options
-    const script = `${mayRunHere ? STEP_OR_HERE : 'job=$1 node=$2; shift 2'}${STEP}`
-    // srun would take the task counts and output files of the surrounding job from these.
-    const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !JOB_VARIABLE.test(name)))
-    return spawn('sh', ['-c', script, 'srun', job, this.target, ...words], { stdio: 'pipe', detached: true, env })
+    const { job, flags, name, mayRunHere } = this.#options
+    const script = `job=$1 flags=$2 name=$3 node=$4; shift 4${mayRunHere ? OR_HERE : ''}${STEP}`
+    const args = ['-c', script, 'srun', job ?? '', flags.join(' '), name, this.target, ...words]
+    return spawn('sh', args, { stdio: 'pipe', detached: true, env: plainEnvironment() })
   }
 
   /** A step never outlives its srun. */
@@ -243,5 +312,3 @@ class SlurmNode extends Host {
     return multiaddrOf(this.#options.address, port)
   }
 }
-
-const JOB_VARIABLE = /^(SRUN_|SLURM_(?!CONF|CLUSTERS|JWT))/

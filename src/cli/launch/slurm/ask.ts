@@ -1,0 +1,42 @@
+/** Asks Slurm's commands. A controller that doesn't answer is an error here, never an empty answer. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { PacelineError } from '../../shared/errors.ts'
+import { whyFailed } from '../remote/host.ts'
+import { runClient } from '../remote/launcher.ts'
+import { JOB_FORMAT, type Job, readJob, whyEnded } from './job.ts'
+
+/** What squeue says about a job that has ended so long ago that Slurm has forgotten it. */
+export const FORGOTTEN = 'Invalid job id'
+
+/** srun would take the task counts and output files of the surrounding job from these, and squeue would hide jobs. */
+const SETTING = /^(SRUN_|SQUEUE_|SLURM_(?!CONF|CLUSTERS|JWT))/
+
+export function plainEnvironment(): NodeJS.ProcessEnv {
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !SETTING.test(name)))
+}
+
+/** Throws a PacelineError `SLURM_FAILED` if the answer is unknown. */
+export async function ask(program: string, ...args: readonly string[]): Promise<string> {
+  const output = await runClient(program, args, '', plainEnvironment())
+  if (output.code === 0 || output.stderr.includes(FORGOTTEN)) return output.stdout.toString('utf8')
+  const text = `Slurm did not answer: ${program} failed with "${whyFailed(output)}". Try again when it works`
+  throw new PacelineError('SLURM_FAILED', text)
+}
+
+/** Null if Slurm has forgotten it. */
+export async function askAboutJob(id: string): Promise<Job | null> {
+  const job = readJob(await ask('squeue', '-h', '-a', '-t', 'all', '-o', JOB_FORMAT, '-j', id), id)
+  // Only the number of its first component names a whole heterogeneous job.
+  return job === null || job.id === id || job.id.includes('_') ? job : await askAboutJob(job.id)
+}
+
+/** Null if Slurm hasn't ended the job, or doesn't answer. */
+export async function askWhyEnded(id: string): Promise<string | null> {
+  // A job that is COMPLETING usually shows its final state within seconds.
+  for (let tries = 4; ; tries--) {
+    const job = await askAboutJob(id).catch(() => null)
+    if (job?.state !== 'COMPLETING' || job.reason === 'TimeLimit' || tries === 0) return job && whyEnded(job)
+    await sleep(500)
+  }
+}

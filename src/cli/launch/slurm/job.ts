@@ -1,0 +1,134 @@
+/** What Slurm says about a job, and how much time a plan needs. Pure. */
+
+import type { Plan } from '../../plan/mod.ts'
+import { formatSeconds } from '../../shared/format.ts'
+import { readHostList } from '../remote/host-list.ts'
+
+/** The format of `squeue` that `readJob` reads. The reason is last, because it is free text. */
+export const JOB_FORMAT = '%A|%i|%T|%l|%L|%N|%r'
+
+export interface Job {
+  /** Names exactly this job: `12_3` for a task of an array, whose number may also stand for the whole array. */
+  readonly id: string
+  readonly state: string
+  readonly reason: string
+  /** As Slurm writes it. */
+  readonly limit: string
+  /** Infinity if it has no time limit. */
+  readonly secondsLeft: number
+  /** For each node, the flags with which srun starts a step there. */
+  readonly nodes: ReadonlyMap<string, readonly string[]>
+}
+
+/** Null if the output of `squeue` doesn't list the job. */
+export function readJob(text: string, job: string): Job | null {
+  const rows = text.split('\n').map((line) => line.split('|'))
+  const own = rows.filter(([number, id]) => number === job || id === job || id?.startsWith(`${job}+`))
+  if (own[0] === undefined) return null
+  const [, id = '', state = '', limit = '', , , reason = ''] = own[0]
+  const nodes = own.flatMap(([number, name = '', , , , list = '']) => {
+    // `12+1` is the second component of the heterogeneous job 12.
+    const [leader, group] = name.split('+')
+    const flags = group === undefined ? [`--jobid=${number}`] : [`--jobid=${leader}`, `--het-group=${group}`]
+    return readHostList(list).map((node) => [node, flags] as const)
+  })
+  return {
+    ...{ id: id.replace(/\+.*/, ''), state, reason, limit },
+    secondsLeft: Math.min(...own.map(([, , , , left = '']) => secondsOf(left) ?? Number.POSITIVE_INFINITY)),
+    nodes: new Map(nodes),
+  }
+}
+
+/** Slurm prints `[[days-]hours:]minutes:seconds`. Null for words such as UNLIMITED and NONE. */
+function secondsOf(time: string): number | null {
+  const match = /^(?:(?:(\d+)-)?(\d+):)?(\d+):(\d+)$/.exec(time)
+  if (match === null) return null
+  const [, days = 0, hours = 0, minutes = 0, seconds = 0] = match
+  return ((Number(days) * 24 + Number(hours)) * 60 + Number(minutes)) * 60 + Number(seconds)
+}
+
+/** The states in which a job has given up its nodes. In all others, such as COMPLETING, its processes may still exist. */
+export const ENDED = 'COMPLETED|CANCELLED|TIMEOUT|FAILED|NODE_FAIL|PREEMPTED|BOOT_FAIL|DEADLINE|OUT_OF_MEMORY'
+
+export function hasEnded({ state }: Job): boolean {
+  return ENDED.split('|').includes(state)
+}
+
+/** Null if Slurm hasn't ended the job. */
+export function whyEnded(job: Job): string | null {
+  const { id, state, reason, limit } = job
+  if (state === 'COMPLETED' || !(hasEnded(job) || state === 'COMPLETING')) return null
+  if (state === 'TIMEOUT' || reason === 'TimeLimit') {
+    return `Slurm ended job ${id} at its time limit of ${limit}. ${MORE_TIME}`
+  }
+  if (state === 'CANCELLED') return `Slurm job ${id} was cancelled with scancel`
+  // Slurm shows the real state only once all processes of the job have ended, and this one may be among them.
+  if (state === 'COMPLETING') return `Slurm is ending job ${id} before its time limit, as after scancel or preemption`
+  return `Slurm ended job ${id} with the state ${state}`
+}
+
+export const MORE_TIME = 'Ask for more with SALLOC_TIMELIMIT, or with --time for a job of your own'
+
+export interface TimeNeeded {
+  /** The sum of the stages that have a duration. */
+  readonly seconds: number
+  /** For each stage that runs until its work is done: its timeout in seconds, or null. */
+  readonly untimed: readonly (number | null)[]
+}
+
+export function timeNeeded({ stages }: Pick<Plan, 'stages'>): TimeNeeded {
+  const untimed = stages.filter(({ expectedSeconds, validates }) => expectedSeconds === null && validates !== true)
+  return {
+    seconds: stages.reduce((sum, { expectedSeconds }) => sum + (expectedSeconds ?? 0), 0),
+    untimed: untimed.map(({ timeoutMs }) => (timeoutMs === null ? null : timeoutMs / 1000)),
+  }
+}
+
+/** For copying the program, starting the peers and fetching the results. */
+const AROUND_SECONDS = 600
+/** For barriers, and for stages that end late. */
+const MARGIN_PERCENT = 10
+/** For each stage with neither a duration nor a timeout. */
+const UNTIMED_SECONDS = 3600
+
+/**
+ * The time limit to ask for. `partitions`: the output of `scontrol -o show partition`, or '' if that is unknown. `chosen`: the names in
+ * SALLOC_PARTITION. Null leaves the limit to the partition, if its default is longer and the plan doesn't say how long it takes.
+ */
+export function minutesToAsk({ seconds, untimed }: TimeNeeded, partitions: string, chosen: string): number | null {
+  const work = untimed.reduce<number>((sum, timeout) => sum + (timeout ?? UNTIMED_SECONDS), seconds)
+  const wanted = work + (work * MARGIN_PERCENT) / 100 + AROUND_SECONDS
+  const field = (line: string, name: string) => new RegExp(`\\b${name}=(\\S+)`).exec(line)?.[1] ?? ''
+  const lines = partitions
+    .split('\n')
+    .filter((line) =>
+      chosen === '' ? field(line, 'Default') === 'YES' : chosen.split(',').includes(field(line, 'PartitionName')),
+    )
+  const mostOf = (line: string) => secondsOf(field(line, 'MaxTime')) ?? Number.POSITIVE_INFINITY
+  const usual = lines.map((line) => secondsOf(field(line, 'DefaultTime')) ?? mostOf(line))
+  if (untimed.includes(null) && usual.length > 0 && Math.min(...usual) >= wanted) return null
+  // A job that asks for more than its partition allows would wait forever.
+  const most = lines.length === 0 ? wanted : Math.max(...lines.map(mostOf))
+  return Math.ceil(Math.min(wanted, most) / 60)
+}
+
+/** The least time for starting the peers and fetching the results. */
+const START_SECONDS = 30
+
+/** Null if the job has time for all stages that have a duration. */
+export function timeWarning({ id, secondsLeft }: Job, { seconds, untimed }: TimeNeeded): string | null {
+  if (secondsLeft >= seconds + START_SECONDS) return null
+  const takes = `${untimed.length > 0 ? 'more than ' : ''}${formatSeconds(seconds)}`
+  return `warning: Slurm job ${id} reaches its time limit in ${formatSeconds(secondsLeft)}, and the plan takes ${takes} after its start. ${MORE_TIME}`
+}
+
+/** How many CPUs a job has on a node. `counts` is written as `72(x2),36`, in the order of `nodes`. Null if they don't say. */
+export function cpusOn(node: string, nodes: string, counts: string): number | null {
+  let at = readHostList(nodes).indexOf(node)
+  if (at === -1) return null
+  for (const [, count, times = 1] of counts.matchAll(/(\d+)(?:\(x(\d+)\))?/g)) {
+    at -= Number(times)
+    if (at < 0) return Number(count)
+  }
+  return null
+}

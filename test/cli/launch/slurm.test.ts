@@ -1,0 +1,86 @@
+/** What Paceline reads from Slurm, and the time that it asks for. test/clusters runs it on a real Slurm. */
+
+import { describe, expect, it } from 'vitest'
+import {
+  cpusOn,
+  type Job,
+  minutesToAsk,
+  readJob,
+  timeNeeded,
+  timeWarning,
+  whyEnded,
+} from '../../../src/cli/launch/slurm/job.ts'
+import { parsePlan } from '../../../src/cli/plan/mod.ts'
+
+const jobOf = (text: string, id = '7') => readJob(text, id) as Job
+
+describe('a job', () => {
+  it('in an array is only that task, also if it has the number of the array', () => {
+    const text = '8|7_1|RUNNING|5:00|4:00|n1|None\n7|7_2|RUNNING|5:00|4:30|n[2-3]|None\n'
+    const task = { id: '7_2', secondsLeft: 270, nodes: new Map(['n2', 'n3'].map((node) => [node, ['--jobid=7']])) }
+    expect([jobOf(text), jobOf(text, '7_2')]).toMatchObject([task, task])
+    expect(readJob(text, '9')).toBeNull()
+  })
+
+  it('that is heterogeneous has the nodes of all components, and the shortest time', () => {
+    const job = jobOf('7|7+0|RUNNING|UNLIMITED|UNLIMITED|n1|None\n8|7+1|RUNNING|2-00:00:00|1-01:00:01|n2|None\n')
+    expect(job).toMatchObject({
+      id: '7',
+      secondsLeft: 90_001,
+      nodes: new Map([0, 1].map((at) => [`n${at + 1}`, ['--jobid=7', `--het-group=${at}`]])),
+    })
+  })
+
+  it.each([
+    ['TIMEOUT', 'TimeLimit', /time limit of 5:00.*SALLOC_TIMELIMIT/],
+    ['COMPLETING', 'TimeLimit', /time limit of 5:00/],
+    ['CANCELLED', 'None', /cancelled with scancel/],
+    ['COMPLETING', 'None', /scancel or preemption/],
+    ['NODE_FAIL', 'NodeDown', /NODE_FAIL/],
+    ['RUNNING', 'None', /^null$/],
+    ['SUSPENDED', 'None', /^null$/],
+  ])('in the state %s with the reason %s is explained as %s', (state, reason, words) => {
+    expect(String(whyEnded(jobOf(`7|7|${state}|5:00|0:00|n1|${reason}`)))).toMatch(words)
+  })
+
+  it('has its own number of CPUs on each node', () => {
+    const counts = ['n1', 'n2', 'n3', 'other'].map((node) => cpusOn(node, 'n[1-3]', '72(x2),36'))
+    expect(counts).toEqual([72, 72, 36, null])
+  })
+})
+
+describe('the time limit', () => {
+  const timed = { seconds: 1800, untimed: [] }
+  const open = { seconds: 1800, untimed: [null] }
+  const partitions = [
+    'PartitionName=main Default=YES DefaultTime=00:10:00 MaxTime=10:00:00',
+    'PartitionName=debug Default=NO DefaultTime=NONE MaxTime=00:20:00',
+    'PartitionName=long Default=NO DefaultTime=NONE MaxTime=UNLIMITED',
+  ].join('\n')
+
+  it('counts every run of a stage', () => {
+    const stage =
+      '{ name: a, order: 1, type: execute, duration: 10m, repeat: 3, workload: [{ op: put, path: a/, size: 1 }] }'
+    const plan = parsePlan(`target: null://x/\ndistributed: { stages: [${stage}] }`, 'plan.yaml')
+    expect(timeNeeded(plan)).toEqual(timed)
+  })
+
+  it.each([
+    ['covers the plan', timed, '', 43],
+    ['covers the timeouts of stages without a duration', { seconds: 0, untimed: [60] }, '', 12],
+    ['has an hour for a stage without either', open, '', 109],
+    ['stays within the partition', timed, 'debug', 20],
+    ['is short if the plan says how long it takes', timed, 'long', 43],
+    ["is the partition's if that is longer and the plan doesn't say", open, 'long', null],
+    ['covers the plan in an unknown partition', open, 'other', 109],
+  ])('%s', (_, needed, chosen, minutes) => {
+    expect(minutesToAsk(needed, partitions, chosen)).toBe(minutes)
+  })
+
+  it('causes a warning only if it comes before the end of the plan', () => {
+    const warnings = ['10:00', '31:00', 'UNLIMITED'].map((left) =>
+      timeWarning(jobOf(`7|7|RUNNING|x|${left}|n1|None`), timed),
+    )
+    expect(warnings).toEqual([expect.stringMatching(/time limit in 10m 00s.*takes 30m 00s/), null, null])
+  })
+})
