@@ -15,7 +15,7 @@ import { killOfPeers } from '../../session/kill.ts'
 import { joinAsClient, readSecret } from '../../session/mesh-options.ts'
 import type { SessionEnd } from '../../session/session.ts'
 import { atMost } from '../../shared/at-most.ts'
-import { EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
+import { EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
 import { plural } from '../../shared/format.ts'
 import { tellNotices } from '../../terminal/notices.ts'
 import { FIND_PEER_MS, type PeerSet, type StartedPeers } from '../flow.ts'
@@ -137,7 +137,8 @@ export class HostPeers implements PeerSet {
     const reason = end.status === 'rejected' ? `${end.reason}${await this.#whyApart(mesh)}` : end.reason
     const isCompleted = end.status === 'completed'
     const hasAll = isCompleted && end.summary?.stages.every(({ excluded }) => excluded.length === 0) === true
-    if (hasAll || end.exit === EXIT_INTERRUPTED) return { ...end, reason }
+    // Inside a batch job, the time limit and scancel arrive as SIGTERM, so an aborted plan needs the cause too.
+    if (hasAll || end.status === 'interrupted') return { ...end, reason }
     const why = await this.#whyEnded()
     if (why === null) return { ...end, reason }
     if (!isCompleted) return { ...end, reason: `${reason}. ${why}` }
