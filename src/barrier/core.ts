@@ -6,6 +6,14 @@
 import { armingWakeAt, onArmed, tickArming } from './agreement/accepting.ts'
 import { refuse } from './agreement/catchup.ts'
 import { needsEverybody, onAccept, onCatchup, onRefuse, remind } from './agreement/consensus.ts'
+import {
+  awaitsFarewell,
+  farewellWakeAt,
+  onFarewell,
+  onFarewellReply,
+  probeAwaited,
+  stopAwaiting,
+} from './agreement/farewell.ts'
 import { onDecided, onDecision, onPass, onPropose, onRelay, onRemind } from './agreement/proposals.ts'
 import { assert } from './assert.ts'
 import { onNameTaken } from './group/admission.ts'
@@ -154,10 +162,12 @@ function take(step: Step, input: Input): void {
       return
     case 'peer_down':
       onPeerDown(step, input.peer)
+      probeAwaited(step, input.peer)
       if (step.state.leader?.peer === input.peer) leaderGone(step, 'its connection closed', 0)
       return
     case 'unreachable':
       onUnreachable(step, input.peer)
+      if (step.state.peers.get(input.peer)?.connected === false) stopAwaiting(step, input.peer)
       return
     case 'crowd':
       onCrowd(step, input.crowd)
@@ -184,10 +194,15 @@ function take(step: Step, input: Input): void {
       step.state.isConnecting = input.isConnecting
       return
     case 'leave':
-      if (step.state.plan?.group != null) step.state.departing ??= { since: step.now, to: null, askAt: step.now }
-      else if (step.state.leaving === null) step.state.leaving = { since: step.now }
+      beginLeaving(step, input.isPatient === true)
       return
   }
+}
+
+function beginLeaving({ state, now }: Step, isPatient: boolean): void {
+  if (state.plan?.group != null) state.departing ??= { since: now, to: null, askAt: now }
+  else state.leaving ??= { since: now }
+  if (state.farewell !== null) state.farewell.isPatient = isPatient
 }
 
 function takeOwnReady(step: Step, input: Extract<Input, { type: 'ready' }>): void {
@@ -261,6 +276,10 @@ function dispatch(step: Step, known: PeerState, message: Message): void {
       return
     case 'leave':
       return onLeave(step, known)
+    case 'farewell':
+      return onFarewell(step, from, message)
+    case 'farewell_reply':
+      return onFarewellReply(step, from, message)
     case 'handover':
       return onHandover(step, from, message)
     case 'submit':
@@ -377,7 +396,7 @@ function afterPause(step: Step): void {
 function leaveInOrder(step: Step): void {
   const { state, now } = step
   const { leaving, lead } = state
-  if (leaving === null || state.left) return
+  if (leaving === null || state.left || awaitsFarewell(step)) return
   const proposal = lead?.proposal ?? null
   if (lead !== null && proposal !== null) {
     // Don't start a plan that would lose this member at once: another peer may take its place.
@@ -416,7 +435,7 @@ function wakeAt(step: Step): number | null {
     leaderWakeAt(step),
     submitsWakeAt(step),
     joiningWakeAt(step),
-    leaveAt,
+    farewellWakeAt(step) ?? leaveAt,
   ]
   let earliest: number | null = null
   for (const at of times) if (at !== null && (earliest === null || at < earliest)) earliest = at

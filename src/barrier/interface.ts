@@ -41,8 +41,11 @@ export type Input =
   | { readonly type: 'join'; readonly spec: PlanSpec }
   /** Whether a peer has accepted a connection but hasn't identified itself yet. It may be a busy member of a group. */
   | { readonly type: 'connecting'; readonly isConnecting: boolean }
-  /** Leave the run cleanly. A member of a group first waits for the decision that drops it. */
-  | { readonly type: 'leave' }
+  /**
+   * Leave the run cleanly. A member of a group first waits for the decision that drops it. In a group, or with `isPatient`, the leader
+   * of the last decision then waits until the members have it. Outside a group, a second `leave` without `isPatient` ends that wait.
+   */
+  | { readonly type: 'leave'; readonly isPatient?: boolean }
 
 export type RejectReason =
   | 'stale_term'

@@ -103,6 +103,11 @@ export const limits = {
   leaveWaitMs: 500,
   /** A member that leaves a group waits this long for the decision that drops it: enough to replace a silent leader. */
   departMs: 5000,
+  /** The leader of the last decision waits this much longer for a member than a barrier does, up to the maximum. */
+  reconnectMs: 2000,
+  farewellMaxMs: 60_000,
+  /** Interval at which it asks members whether they have the decision. */
+  farewellAgainMs: 250,
   /** A leader that leaves a group waits this long for others that leave too. */
   lingerMs: 50,
   /** A group whose majority has ended gives up after this time, in which a newer list of members may still arrive. */

@@ -34,6 +34,8 @@ export interface PeerState {
   query: Query | null
   /** The plan it last said it takes part in; null when idle. */
   plan: PlanRef | null
+  /** When it last told this candidate that it has no newer decision; null if it never did. */
+  noNewsAt: number | null
   /** Offsets to its clock, the best sample first. */
   offsets: readonly OffsetSample[]
 }
@@ -124,6 +126,21 @@ export interface ArchivedPlan {
   readonly roster: readonly Member[]
   readonly decisions: readonly Decision[]
   readonly status: PlanStatus
+}
+
+/** The newest decision, if this peer made it. */
+export interface Farewell {
+  readonly plan: PlanRef
+  readonly sequence: number
+  /** In a group: this decision and those that a member needs before it. Plans have the archive for that. */
+  readonly decisions: readonly Decision[]
+  /** The members and newcomers that may lack it. */
+  awaited: readonly Member[]
+  /** This peer waits for them before it leaves: always in a group, and after a plan if `leave` asks for it. */
+  readonly isInGroup: boolean
+  isPatient: boolean
+  askAt: number
+  readonly until: number
 }
 
 export interface Gathering {
@@ -286,6 +303,7 @@ export interface CoreState {
   /** It waits for the decision that drops it from its group. `to`: the leader that it last told. */
   departing: { readonly since: number; to: PeerId | null; askAt: number } | null
   leaving: { readonly since: number } | null
+  farewell: Farewell | null
   left: boolean
   /** When this core asked to be woken. If it is called much later, the process had been suspended. */
   expectedWakeAt: number | null
@@ -329,6 +347,7 @@ export function initialState(self: Member, now: number, dice: number): CoreState
     isConnecting: false,
     departing: null,
     leaving: null,
+    farewell: null,
     left: false,
     expectedWakeAt: null,
     starvedUntil: now,
@@ -348,6 +367,7 @@ export function newPeer(member: Member, now: number): PeerState {
     verdict: 'alive',
     query: null,
     plan: null,
+    noNewsAt: null,
     offsets: [],
   }
 }

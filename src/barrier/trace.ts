@@ -121,6 +121,8 @@ function details(message: Message): string[] {
     case 'refuse':
       return [showBallot(message.ballot), message.plan.uid, `"${message.reason}"`]
     case 'catchup':
+    case 'farewell':
+    case 'farewell_reply':
       return [at(message.plan, message.sequence)]
     case 'decision':
       return [showDecision(message.decision), ...showStart(message.startAt)]

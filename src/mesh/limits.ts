@@ -98,6 +98,8 @@ export const limits = {
   joinRetryMaxMs: 5000,
   /** The members of a group wait for this dial, and `paceline meet` does so at each barrier. */
   groupJoinRetryMaxMs: 1000,
+  /** How often a peer checks whether the port that it wants has become free. */
+  busyPortMs: 250,
   rendezvousRescanMs: 5000,
   /** Time between two looks at links and lost peers; other limits count these looks. */
   lookMs: 2500,

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Stream } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import {
+  barrierLimits,
   type CoreStatus,
   type Member,
   type Message,
@@ -19,7 +20,7 @@ import {
 import { clientChannel, requestBudget } from './client.ts'
 import { now } from './clock.ts'
 import { CrowdWatch } from './crowd.ts'
-import { AddressBook } from './discovery/address-book.ts'
+import { AddressBook, type FailedAddress } from './discovery/address-book.ts'
 import { whyUnreached } from './discovery/dial-errors.ts'
 import { keepJoining } from './discovery/join.ts'
 import { type Entry, Rendezvous, sealOf } from './discovery/rendezvous.ts'
@@ -28,8 +29,10 @@ import { allMessages, MeshError } from './errors.ts'
 import { limits, protocols } from './limits.ts'
 import { Peers, type PeersParts } from './links/peers.ts'
 import { GossipTopic } from './messages/gossip.ts'
+import { answeredAtOnce, isForLinked } from './messages/handling.ts'
 import { Subscribers } from './messages/subscribers.ts'
 import { checkMessage, checkProgress, isOfType } from './messages/wire.ts'
+import { listenWhenFree } from './transport/busy-port.ts'
 import { Gate } from './transport/connection-gate.ts'
 import { type Node, startNode } from './transport/libp2p-node.ts'
 import type { ClientChannel, Mesh, MeshEvent, MeshOptions, PeerInfo, RefuseReason } from './types.ts'
@@ -104,6 +107,8 @@ class RunningMesh implements Mesh {
   })
   readonly #closing = new AbortController()
   readonly #refusedAt = new Map<string, number>()
+  /** Addresses of `join` that don't answer. */
+  readonly #unjoined = new Map<string, FailedAddress>()
   /** Resolves when the core has left the run cleanly. */
   readonly #left = Promise.withResolvers<void>()
   /** Events from before the first listener was added: all listeners of the same turn get them. */
@@ -136,7 +141,9 @@ class RunningMesh implements Mesh {
     if (this.#driver !== undefined) await this.#openAgent()
     await this.#openRendezvous()
     this.#meetDiscovered()
-    if (this.#options.join.length > 0) void this.#join()
+    const { join, listenLater } = this.#options
+    if (join.length > 0) void this.#join()
+    if (listenLater !== undefined) void listenWhenFree(this.#node, listenLater, this.#closing.signal)
     if (this.#driver !== undefined) {
       this.#emit({ type: 'listening', addrs: this.addrs() })
       if (this.#options.group !== undefined) this.#seekGroup(this.#driver, this.#options.group)
@@ -167,6 +174,10 @@ class RunningMesh implements Mesh {
     const { peerId, name, incarnation } = this
     const self: PeerInfo = { peerId, name, incarnation, role, version, runtime, addrs: this.addrs(), connected: true }
     return [self, ...this.#peers.list()]
+  }
+
+  unreached(): readonly FailedAddress[] {
+    return [...this.#unjoined.values(), ...this.#peers.unreached()]
   }
 
   awaitsLocalPeer(): boolean {
@@ -235,10 +246,10 @@ class RunningMesh implements Mesh {
     }
   }
 
-  async leave(timeoutMs: number = limits.leaveMs): Promise<void> {
+  async leave(timeoutMs: number = limits.leaveMs, { isPatient = false } = {}): Promise<void> {
     if (this.#driver !== undefined && !this.#closing.signal.aborted) {
-      this.#driver.feed({ type: 'leave' })
-      await atMost(timeoutMs, this.#left.promise)
+      this.#driver.feed({ type: 'leave', isPatient })
+      await atMost(timeoutMs + (isPatient ? barrierLimits.farewellMaxMs : 0), this.#left.promise)
       await atMost(limits.streamOpenMs, this.#peers.flush())
     }
     await this.close()
@@ -340,8 +351,10 @@ class RunningMesh implements Mesh {
       dial: (address: string) => this.#peers.join(address),
       isConnected: (peer: string) => this.#peers.list().some((one) => one.peerId === peer && one.connected),
       isOwn: (address: string) => this.#peers.where.isOwn(address),
+      onReached: (address: string) => void this.#unjoined.delete(address),
       onFailure: (address: string, error: unknown) => {
         const { kind, words } = whyUnreached(error)
+        this.#unjoined.set(address, { address, reason: words })
         const event = { reason: 'join', from: address, expected: 'a peer of this run', got: words } as const
         this.#emit({ type: 'refused', ...event, problem: kind })
       },
@@ -463,20 +476,6 @@ class RunningMesh implements Mesh {
 function checkOwn(message: Message): void {
   const checked = checkMessage(message)
   if (!checked.ok) throw new MeshError('MESH_VALUE', `Wrong value: ${checked.fault}`)
-}
-
-/** Members ping their leader, and silent members are queried. */
-const answeredAtOnce: ReadonlySet<Message['type']> = new Set(['ping', 'query'])
-
-/**
- * Messages that aren't worth a new connection. A peer without one hears from others that somebody left, or that a newer leader exists.
- * In an election without a plan no answer counts as consent, and many peers that start together would otherwise all connect to each other.
- * Several of them may win, so on a very crowded host an idle leader doesn't dial either: the others hear its gossip.
- */
-function isForLinked(message: Message, crowdedMs: number): boolean {
-  const { type } = message
-  if (type === 'heartbeat') return message.plan === null && crowdedMs > limits.greetedCrowdMsMax
-  return type === 'leave' || type === 'reject' || ((type === 'prevote' || type === 'vote') && message.plan === null)
 }
 
 /** Waits for something, at most `ms`. Leaves no timer that would keep the process running. */

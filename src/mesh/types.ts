@@ -11,6 +11,8 @@ export interface MeshOptions {
   readonly name: string
   /** Multiaddrs to listen on; empty: loopback port 0, or all interfaces when there is a secret or `insecure`. */
   readonly listen: readonly string[]
+  /** A multiaddr whose port is in use now. The peer also listens there as soon as the port is free. */
+  readonly listenLater?: string
   readonly join: readonly string[]
   /** Pre-shared key file content (libp2p pnet, /key/swarm/psk/1.0.0/ format); null for none. */
   readonly secret: Uint8Array | null
@@ -105,6 +107,8 @@ export interface Mesh {
   addrs(): readonly string[]
   /** Known peers of this run, self first. */
   peers(): readonly PeerInfo[]
+  /** Addresses that can't be reached at present: those of `join`, and those of peers that only others have met. */
+  unreached?(): readonly FailedAddress[]
   /** True while a process of this run on this host is being dialled or greeted: it exists, but may lack CPU time. */
   awaitsLocalPeer?(): boolean
   /** How long a peer of this host may be silent because so many share its cores; 0 if there are few. */
@@ -135,8 +139,11 @@ export interface Mesh {
    * `MESH_CHANNEL` if it can't be reached.
    */
   openClient(peerId: string, signal: AbortSignal, addrs?: readonly string[]): Promise<ClientChannel>
-  /** Leaves the run cleanly (a leader hands over), for which it takes at most `timeoutMs`, then closes everything. */
-  leave(timeoutMs?: number): Promise<void>
+  /**
+   * Leaves the run cleanly (a leader hands over), for which it takes at most `timeoutMs`, then closes everything. With `isPatient`,
+   * the leader of the last decision first waits until all members have it, which may take a minute more. A plain `leave` ends that wait.
+   */
+  leave(timeoutMs?: number, options?: { readonly isPatient?: boolean }): Promise<void>
   /** Closes everything at once. */
   close(): Promise<void>
 }

@@ -138,6 +138,8 @@ export class Arbitrary {
       return { type: 'welcome', start, latest: latest.kind === 'release' ? latest : null }
     },
     name_taken: () => ({ type: 'name_taken' }),
+    farewell: () => ({ type: 'farewell', plan: this.#plan(), sequence: this.#sequence() }),
+    farewell_reply: () => ({ type: 'farewell_reply', plan: this.#plan(), sequence: this.#sequence() }),
     depart: () => ({ type: 'depart', plan: this.#plan() }),
     dissolve: () => ({ type: 'dissolve', plan: this.#plan() }),
   }

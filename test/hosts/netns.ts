@@ -128,6 +128,11 @@ export class HostNetwork implements AsyncDisposable {
     nft(to, `add rule ${TABLE} cuts ${saddr} ${from.address} drop`)
   }
 
+  /** A firewall: drops new connections from other hosts to any port but this one. */
+  admitOnly(host: Host, port: number): void {
+    nft(host, `add rule ${TABLE} cuts iifname != "lo" tcp flags & (syn|ack) == syn tcp dport != ${port} drop`)
+  }
+
   /** Cuts two groups of hosts off from each other, in both directions. */
   split(one: readonly Host[], other: readonly Host[]): void {
     for (const a of one) {

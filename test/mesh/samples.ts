@@ -134,6 +134,8 @@ const byType: { readonly [T in MessageType]: Extract<Message, { type: T }> } = {
     },
   },
   name_taken: { type: 'name_taken' },
+  farewell: { type: 'farewell', plan, sequence: 2 },
+  farewell_reply: { type: 'farewell_reply', plan, sequence: 2 },
   depart: { type: 'depart', plan },
   dissolve: { type: 'dissolve', plan },
 }

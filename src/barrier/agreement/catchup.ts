@@ -4,7 +4,7 @@ import { limits } from '../limits.ts'
 import { announcedStart, groupOf, heartbeatSpec, samePlan } from '../membership.ts'
 import type { Decision } from '../protocol/decisions.ts'
 import type { Ballot, PeerId, PlanRef } from '../protocol/plans.ts'
-import type { CoreState, PlanState } from '../state.ts'
+import type { CoreState, GroupState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 
 export const NOT_IN_PLAN = "isn't taking part in this plan"
@@ -60,11 +60,15 @@ export function knownUntil(state: CoreState, to: PeerId, plan: PlanRef): number 
 function decisionsFor(state: CoreState, to: PeerId, plan: PlanRef): readonly Decision[] {
   const own = samePlan(state.plan?.ref ?? null, plan) ? state.plan : null
   const group = groupOf(own)
-  if (own !== null && group !== null) {
-    return [...new Set([...own.decisions, group.lastMeeting, group.latest])].filter((decision) => decision !== null)
-  }
+  if (own !== null && group !== null) return groupDecisions(own, group)
+  if (state.farewell?.isInGroup && samePlan(state.farewell.plan, plan)) return state.farewell.decisions
   const held = own ?? state.archive.find((ended) => samePlan(ended.ref, plan))
   return held?.roster.some((member) => member.peer === to) ? held.decisions : []
+}
+
+/** The start, the last meeting and the newest decision, each once. */
+export function groupDecisions(plan: PlanState, group: GroupState): Decision[] {
+  return [...new Set([...plan.decisions, group.lastMeeting, group.latest])].filter((decision) => decision !== null)
 }
 
 /**

@@ -26,6 +26,7 @@ import type { LeaderState, PeerState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 import { accept } from './accepting.ts'
 import { giveDecisions, NOT_IN_PLAN, refuse, sendWelcome } from './catchup.ts'
+import { noteFarewell } from './farewell.ts'
 import { hasAccepted } from './recall.ts'
 import { hopMs, isPresent, keepSpreading, newSpread, onHolder, stallsAt } from './spreading.ts'
 
@@ -104,31 +105,14 @@ export function decideIfChosen(step: Step): boolean {
     ? members.every((peer) => lead.accepts.has(peer))
     : hasMajority(members, lead.accepts)
   if (!chosen) return false
-  if (awaitsLastAccepts(step, plan, lead, proposal)) return false
   const startAt = freshStart(step, lead, proposal)
   announce(step, plan, lead, proposal, startAt)
   for (const peer of lead.accepts) {
     if (!lead.promises.has(peer)) lead.promises.set(peer, null)
   }
+  noteFarewell(step, plan, proposal)
   applyDecision(step, proposal, startAt)
   return true
-}
-
-/**
- * A leader that leaves a group can't help members catch up afterwards. So it briefly waits for the accepts of all that it hears,
- * and sends its decisions to the rest.
- */
-function awaitsLastAccepts(step: Step, plan: PlanState, lead: LeaderState, decision: Decision): boolean {
-  if (plan.group === null || decision.members.some(({ peer }) => peer === step.state.self.peer)) return false
-  const until = lead.proposedAt + limits.leaveWaitMs
-  const waits = step.now < until && plan.roster.some((one) => !lead.accepts.has(one.peer) && isPresent(step, plan, one))
-  lead.recheckAt = waits ? until : null
-  if (waits) return true
-  for (const { peer } of plan.roster.filter(({ peer }) => !lead.accepts.has(peer))) {
-    giveDecisions(step, peer, plan.ref, 1)
-    step.send(peer, { type: 'decision', decision, startAt: null })
-  }
-  return false
 }
 
 /** A leader accepts a start only after it has prepared for the plan, and its own start only after everybody else. */

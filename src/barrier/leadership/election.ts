@@ -88,7 +88,9 @@ export function onPrevoteReply(step: Step, from: PeerId, message: Of<'prevote_re
   const { state, now } = step
   const { campaign } = state
   const plan = openPlan(state)
+  const known = state.peers.get(from)
   if (plan !== null && message.known > plan.openSequence) askDecisions(step, plan, from, message.known)
+  else if (known !== undefined) known.noNewsAt = now
   if (campaign === null || campaign.phase !== 'prevote' || !sameBallot(campaign.ballot, message.ballot)) return
   sawTerm(step, message.promised)
   if (message.granted) {

@@ -120,6 +120,8 @@ export function applyDecision(
   assert(decision.sequence === plan.openSequence || maySkip, 'sequences are decided in order')
   const silence = silenceMs(state)
   if (plan.group === null || decision.kind === 'start') plan.decisions.push(decision)
+  // The leader of a newer decision looks after the members from now on.
+  if (state.farewell?.sequence !== decision.sequence || !samePlan(state.farewell.plan, plan.ref)) state.farewell = null
   plan.openSequence = decision.sequence + 1
   plan.accepted = null
   plan.known = null

@@ -1,6 +1,7 @@
 /** How every peer deals with its leader: pings, ready messages, catching up, and what to do without one. */
 
 import { askDecisions, giveDecisions } from '../agreement/catchup.ts'
+import { farewellMs } from '../agreement/farewell.ts'
 import type { AbsenceReason, Leaderless } from '../interface.ts'
 import { follow, pingPeer, rejectBallot } from '../leadership/following.ts'
 import { callIn } from '../leadership/liveness.ts'
@@ -309,11 +310,23 @@ function quorumLostAt(state: CoreState): number | null {
 /** A group gives up soon if the processes of most members have ended, and else after a meeting has waited without a leader. */
 function groupLostAt(state: CoreState, plan: PlanState): number | null {
   if (state.leader !== null) return null
-  const ended = missingMembers(state, plan).filter(({ reason }) => !['not connected', 'not answering'].includes(reason))
+  const ended = missingMembers(state, plan).filter(({ reason }) => hasEnded(reason))
   const isHopeless = plan.members.length - ended.length < majorityOf(plan.members.length)
-  if (isHopeless) return state.leaderlessSince + limits.hopelessMs
+  if (isHopeless) return state.leaderlessSince + (mayLackDecision(state, plan) ? farewellMs(state) : limits.hopelessMs)
   const patienceMs = stageAt(plan, plan.position)?.barrier.barrierTimeoutMs ?? 0
   return plan.running ? null : Math.max(plan.waitingSince, state.leaderlessSince) + patienceMs
+}
+
+/** The members that have ended may have left in order. Then one that is still there has the decision, and waits for this peer. */
+function mayLackDecision(state: CoreState, plan: PlanState): boolean {
+  return plan.members.some((member) => {
+    if (member.peer === state.self.peer || hasEnded(absence(state, plan, member))) return false
+    return (state.peers.get(member.peer)?.noNewsAt ?? Number.NEGATIVE_INFINITY) < state.leaderlessSince
+  })
+}
+
+function hasEnded(reason: AbsenceReason | null): boolean {
+  return reason !== null && reason !== 'not connected' && reason !== 'not answering'
 }
 
 /** Which members are missing and how long this peer keeps waiting; null if it has a leader or needs none. */

@@ -158,6 +158,9 @@ export type Message =
   | { readonly type: 'query'; readonly nonce: number }
   | { readonly type: 'answer'; readonly nonce: number; readonly plan: PlanRef | null }
   | { readonly type: 'leave' }
+  /** The sender made the decision of `sequence`, and is about to leave. The receiver replies if it needs nothing more. */
+  | { readonly type: 'farewell'; readonly plan: PlanRef; readonly sequence: number }
+  | { readonly type: 'farewell_reply'; readonly plan: PlanRef; readonly sequence: number }
   /** The leader is leaving or was excluded: the receiver should stand for election at once. */
   | { readonly type: 'handover'; readonly ballot: Ballot }
   | { readonly type: 'submit'; readonly spec: PlanSpec }

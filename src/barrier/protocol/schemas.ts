@@ -217,6 +217,8 @@ const groupMessages = [
   z.strictObject({ type: z.literal('join'), isFree: z.boolean() }),
   z.strictObject({ type: z.literal('welcome'), start, latest: release.nullable() }),
   z.strictObject({ type: z.literal('name_taken') }),
+  z.strictObject({ type: z.literal('farewell'), plan, sequence }),
+  z.strictObject({ type: z.literal('farewell_reply'), plan, sequence }),
   z.strictObject({ type: z.literal('depart'), plan }),
   z.strictObject({ type: z.literal('dissolve'), plan }),
 ] as const

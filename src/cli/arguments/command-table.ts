@@ -351,11 +351,7 @@ const meet = command({
     size: flag('N', count(4096), 'how many processes meet; give all of them the same number'),
     name: optional('NAME', peerName, 'name of this process in the output (default: <hostname>-<pid>)'),
     peer: repeatable('ADDRESS', address, 'HOST:PORT of a process on another host; may be repeated'),
-    listen: optional(
-      'ADDRESS',
-      address,
-      'HOST:PORT to listen on (default: the port of a --peer that names this host, else any free port)',
-    ),
+    listen: optional('ADDRESS', address, 'HOST:PORT to listen on (default: the port of a --peer, else any free port)'),
     secretFile,
     timeout: optional(
       'SECONDS',

@@ -69,27 +69,50 @@ async function join(command: Options<'meet'>, data: string | null, signal: Abort
     signal,
   } as const
   const onWaiting = (why: string): void => void process.stderr.write(`paceline: still waiting. ${printable(why)}\n`)
-  const attempt = (listen?: string) => joinClosedGroup(command.group, { ...options, listen }, { data, onWaiting })
+  const attempt = (listen?: string, listenLater?: string) =>
+    joinClosedGroup(command.group, { ...options, listen }, { data, onWaiting, listenLater })
   if (command.listen !== null) return await attempt(command.listen)
+  const wanted = await wantedAddress(command.peer, secret !== undefined)
+  if (wanted === undefined) return await attempt()
   try {
-    return await attempt(await ownAddress(command.peer, secret !== undefined))
+    return await attempt(wanted.address)
   } catch (error) {
-    // Another process of this host has the port, and introduces this one.
-    if (error instanceof MeshError && error.code === 'MESH_PORT_IN_USE') return await attempt()
+    if (!(error instanceof MeshError)) throw error
+    // The process that has the port may be a member, which introduces this one, or the last barrier's, which is about to end.
+    if (error.code === 'MESH_PORT_IN_USE') return await attempt(undefined, wanted.address)
+    if (error.code === 'MESH_LISTEN' && !wanted.isNamed) return await attempt()
     throw error
   }
 }
 
-/** Where to listen if one of the peers names this host, so that all hosts can run the same command. */
-async function ownAddress(peers: readonly string[], hasSecret: boolean): Promise<string | undefined> {
+interface Wanted {
+  readonly address: string
+  /** A --peer names this host, so the others depend on this address. */
+  readonly isNamed: boolean
+}
+
+/**
+ * Where to listen, so that all hosts can run the same command: at the port of the peer that names this host, else at that of the
+ * first peer. All members connect to each other, and a firewall may admit only that port.
+ */
+async function wantedAddress(peers: readonly string[], hasSecret: boolean): Promise<Wanted | undefined> {
   const own = Object.values(networkInterfaces()).flatMap((list) => list?.map(({ address }) => address) ?? [])
+  let samePort: Wanted | undefined
   for (const peer of peers) {
     const [, host, port] = /^\/[^/]+\/([^/]+)\/tcp\/([0-9]+)$/.exec(peer) ?? []
     const found = host === undefined ? [] : await lookup(host, { all: true }).catch(() => [])
     const here = found.find(({ address }) => own.includes(address) || address.startsWith('127.'))
-    if (here === undefined) continue
-    const everywhere = here.family === 6 ? '::' : '0.0.0.0'
-    return `/ip${here.family}/${hasSecret ? everywhere : here.address}/tcp/${port}`
+    if (here !== undefined) {
+      const address = hasSecret ? everywhere(here.family, port) : `/ip${here.family}/${here.address}/tcp/${port}`
+      return { address, isNamed: true }
+    }
+    // An IPv6 listener would announce only its IPv6 addresses.
+    const family = found.some((one) => one.family === 4) ? 4 : found[0]?.family
+    if (hasSecret && family !== undefined) samePort ??= { address: everywhere(family, port), isNamed: false }
   }
-  return undefined
+  return samePort
+}
+
+function everywhere(family: number, port: string | undefined): string {
+  return family === 6 ? `/ip6/::/tcp/${port}` : `/ip4/0.0.0.0/tcp/${port}`
 }

@@ -70,7 +70,7 @@ interface Part {
   readonly look: Look | null
 }
 
-interface Leaving extends Pick<Part, 'command' | 'mesh' | 'observers'> {
+interface Leaving extends Pick<Part, 'command' | 'mesh' | 'observers' | 'signals'> {
   readonly agent: Agent
 }
 
@@ -148,11 +148,11 @@ async function takePart({ command, mesh, observers, containment, signals, look }
   const inputEnded = command.stopOnEof ? parentEnd() : new Promise<never>(() => {})
   const ends = [signals.first, planEnded.promise, broken.promise, inputEnded]
   const why = await Promise.race(ends)
-  const exit = typeof why === 'string' ? await leaveRun(why, { command, mesh, observers, agent }) : why
+  const exit = typeof why === 'string' ? await leaveRun(why, { command, mesh, observers, signals, agent }) : why
   if (typeof why === 'number') {
     const drained = Promise.all([feed.drain(DRAIN_MS), handIn.drain(DRAIN_MS)])
     await Promise.race([drained, signals.first, inputEnded])
-    await mesh.leave(LEAVE_MS)
+    await leaveAfterPlan(mesh, signals)
     const { linger } = command
     if (linger !== null) await Promise.race([pages?.unread(linger), signals.first, inputEnded])
   }
@@ -161,13 +161,20 @@ async function takePart({ command, mesh, observers, containment, signals, look }
   return exit
 }
 
+/** An agent that is cut off may still need the last decision from this node. A signal ends the wait for it. */
+async function leaveAfterPlan(mesh: Mesh, signals: StopSignals): Promise<void> {
+  const left = mesh.leave(LEAVE_MS, { isPatient: true })
+  await Promise.race([left, signals.first.then(() => mesh.leave(LEAVE_MS))])
+}
+
 /** A leader hands over, the other peers learn of it at once, and the results so far are completed. */
-async function leaveRun(why: string, { command, mesh, observers, agent }: Leaving): Promise<number> {
+async function leaveRun(why: string, { command, mesh, observers, signals, agent }: Leaving): Promise<number> {
   const isUnderWay = mesh.status().plan !== null
   const isByHand = why === 'SIGINT'
   observers.log({ event: 'node.leaving', reason: why })
   // A broken core can't say goodbye.
-  await (why === 'a defect' ? mesh.close() : mesh.leave(LEAVE_MS))
+  if (why === 'a defect') await mesh.close()
+  else await (command.once && !isUnderWay ? leaveAfterPlan(mesh, signals) : mesh.leave(LEAVE_MS))
   const exit = await agent.leave(isByHand ? EXIT_INTERRUPTED : EXIT_OF_STATUS.excluded)
   // Its state may be wrong: exit with an error, so that a service manager restarts it.
   if (why === 'a defect') return 1

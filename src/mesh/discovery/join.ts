@@ -11,6 +11,8 @@ export interface JoinEvents {
   isConnected(peer: string): boolean
   /** This peer listens at that address. */
   isOwn(address: string): boolean
+  /** A peer has answered there, or this one listens there. */
+  onReached?(address: string): void
   /** Called once each time that an address stops answering. */
   onFailure(address: string, error: unknown): void
 }
@@ -28,15 +30,16 @@ async function keepOne(address: string, events: JoinEvents, signal: AbortSignal,
   let wait: number = limits.joinRetryMs
   let reported = false
   let peer: string | undefined
-  // Often all hosts are given the same list.
-  if (await isOwn(address, events)) return
   while (!signal.aborted) {
     if (peer !== undefined && events.isConnected(peer)) {
       wait = limits.joinRetryMs
       reported = false
     } else {
+      // Often all hosts are given the same list. A peer may also begin to listen there later.
+      if (await isOwn(address, events)) return events.onReached?.(address)
       try {
         peer = await events.dial(address)
+        events.onReached?.(address)
       } catch (error) {
         if (!reported && !signal.aborted) events.onFailure(address, error)
         reported = true

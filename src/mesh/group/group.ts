@@ -1,6 +1,7 @@
 /** One member of a group: turns calls into inputs of the barrier core, and its outputs into results. The core decides everything. */
 
 import { barrierLimits, type Decision, type PlanRef, rosterOf } from '../../barrier/mod.ts'
+import { endpointOf, withoutPeer } from '../discovery/addresses.ts'
 import { createMesh } from '../mesh.ts'
 import type { Mesh, MeshEvent } from '../types.ts'
 import { meetingOf, payloadOf } from './data.ts'
@@ -14,6 +15,12 @@ const REJECT_MS = 500
 /** More would make a message unreadable. */
 const FAILURES_MAX = 4
 
+interface ClosedGroupOptions {
+  readonly data: unknown
+  readonly onWaiting: (why: string) => void
+  readonly listenLater?: string | undefined
+}
+
 /** Resolves when `size` members are there, or when a running group has let this one in. Throws a GroupError or a MeshError. */
 export async function joinGroup(name: string, options: GroupOptions): Promise<Group> {
   return await enter(settingsOf(name, options, true), options.signal)
@@ -21,16 +28,18 @@ export async function joinGroup(name: string, options: GroupOptions): Promise<Gr
 
 /**
  * The same for a group that takes no newcomers. Processes that come later wait until it has ended, and found the next one. `data`
- * is checked before anybody counts on this process. `onWaiting` is told once why joining takes long.
+ * is checked before anybody counts on this process. `onWaiting` is told once why joining takes long. `listenLater` is an address
+ * whose port is in use: this process takes it when it is free.
  */
 export async function joinClosedGroup(
   name: string,
   options: GroupOptions,
-  { data, onWaiting }: { readonly data: unknown; readonly onWaiting: (why: string) => void },
+  { data, onWaiting, listenLater }: ClosedGroupOptions,
 ): Promise<Group> {
   const settings = settingsOf(name, options, false)
   payloadOf(data, undefined, settings.size)
-  return await enter(settings, options.signal, onWaiting)
+  const mesh = listenLater === undefined ? settings.mesh : { ...settings.mesh, listenLater }
+  return await enter({ ...settings, mesh }, options.signal, onWaiting)
 }
 
 async function enter(settings: Settings, signal?: AbortSignal, onWaiting?: (why: string) => void): Promise<Group> {
@@ -53,7 +62,7 @@ class Membership implements Group {
   #next: { readonly plan: PlanRef; readonly sequence: number } | undefined
   #count = 1
   #waiting: PromiseWithResolvers<Meeting<unknown>> | null = null
-  /** Why peers couldn't be connected, by address or name. */
+  /** Why peers were refused, by address or name. */
   readonly #failures = new Map<string, string>()
 
   constructor(mesh: Mesh, settings: Settings) {
@@ -108,11 +117,13 @@ class Membership implements Group {
     this.#mesh.ready(this.#next.plan, this.#next.sequence, 'ok', payload)
   }
 
-  /** The mesh stays open until the others have agreed that this process leaves. */
+  /** The mesh stays open until the others have agreed that this process leaves, and have its last decision. */
   #end(reason: unknown): void {
     if (this.#ended.signal.aborted) return
     this.#ended.abort(reason)
-    this.#closed = this.#mesh.leave(barrierLimits.departMs + barrierLimits.leaveWaitMs).catch(() => undefined)
+    this.#closed = this.#mesh
+      .leave(barrierLimits.departMs + barrierLimits.leaveWaitMs, { isPatient: true })
+      .catch(() => undefined)
     this.#joined.reject(reason)
     const waiting = this.#waiting
     if (waiting === null) return
@@ -163,7 +174,6 @@ class Membership implements Group {
     if (reason === 'handshake' || problem === 'handshake') {
       this.#failures.set(from, `The handshake with ${from} failed: check that all members have the same secret`)
     } else if (reason === 'hello') this.#failures.set(from, `A peer was refused: expected ${expected}, got ${got}`)
-    else if (reason === 'join') this.#failures.set(from, `${from} can't be reached: ${got}`)
   }
 
   whyWaiting(waitedMs: number): string {
@@ -174,6 +184,24 @@ class Membership implements Group {
       here.length < size
         ? `The group needs ${size} members, and ${within} there were only ${here.join(', ')}`
         : `No group let this process in ${within}: a peer doesn't answer. Connected are ${here.join(', ')}`
-    return [what, ...new Set(this.#failures.values())].join('. ')
+    return [what, ...new Set(this.#failures.values()), ...this.#networkProblems()].join('. ')
+  }
+
+  #networkProblems(): string[] {
+    const unreached = (this.#mesh.unreached?.() ?? []).filter(({ address }) => !this.#failures.has(address))
+    const problems = unreached
+      .slice(0, FAILURES_MAX)
+      .map(({ address, reason }) => `From ${this.name}, ${withoutPeer(address)} can't be reached: ${reason}`)
+    if (problems.length > 0) {
+      problems.push('Start the process there, or set the port that it listens on to one that the firewall admits')
+    }
+    const { listenLater } = this.#settings.mesh
+    const port = listenLater === undefined ? undefined : endpointOf(listenLater)?.port
+    if (port !== undefined && !this.#mesh.addrs().some((address) => endpointOf(address)?.port === port)) {
+      problems.push(
+        `Another process has port ${port} on the host of ${this.name}. Unless it is a member, end it or use another port`,
+      )
+    }
+    return problems
   }
 }

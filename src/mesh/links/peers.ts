@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Connection, Stream } from '@libp2p/interface'
 import { now } from '../clock.ts'
-import type { AddressBook } from '../discovery/address-book.ts'
+import type { AddressBook, FailedAddress } from '../discovery/address-book.ts'
 import { isGone } from '../discovery/dial-errors.ts'
 import { Dialer } from '../discovery/dialer.ts'
 import { type Acquaintance, Introductions } from '../discovery/introductions.ts'
@@ -163,6 +163,12 @@ export class Peers {
       const unreachable = this.where.failures(addrs)
       return unreachable.length === 0 ? { ...info, addrs } : { ...info, addrs, unreachable }
     })
+  }
+
+  /** For each peer that others have named and this one can't reach: its best address. */
+  unreached(): FailedAddress[] {
+    const unmet = [...this.#records.all()].filter(({ info }) => info === undefined)
+    return unmet.flatMap(({ addrs }) => this.where.failures(this.where.bestFirst(addrs)).slice(0, 1))
   }
 
   /** The name of an agent that is here, in this incarnation. */

@@ -8,6 +8,7 @@ import { type Identify, identify } from '@libp2p/identify'
 import type { Libp2p } from '@libp2p/interface'
 import { preSharedKey } from '@libp2p/pnet'
 import { tcp } from '@libp2p/tcp'
+import type { Multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p, type Libp2pOptions } from 'libp2p'
 import type { AddressBook } from '../discovery/address-book.ts'
 import { allMessages, MeshError } from '../errors.ts'
@@ -26,6 +27,7 @@ type Settings = Libp2pOptions<Services>
 interface Services extends Record<string, unknown> {
   readonly identify: Identify
   readonly pubsub: GossipSub
+  readonly listeners: { add(address: Multiaddr): Promise<void> }
 }
 
 const loopback = /^\/ip4\/127\.|^\/ip6\/::1\//
@@ -82,6 +84,7 @@ export async function startNode(options: MeshOptions, gate: Gate, book: AddressB
       services: {
         // If it fails, there is never any gossip on that connection.
         identify: identify({ timeout: limits.patientDialMs }),
+        listeners: ({ transportManager }) => ({ add: (address) => transportManager.listen([address]) }),
         pubsub: gossipsub({
           emitSelf: false,
           allowPublishToZeroTopicPeers: true,

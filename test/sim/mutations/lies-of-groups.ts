@@ -49,6 +49,16 @@ const lies: readonly Mutation[] = [
     edits: [edit('core.ts', 'step.state.plan?.group != null', 'step.state.left')],
   },
   {
+    name: 'a leader leaves before the members have its last decision',
+    edits: [edit('core.ts', ' || awaitsFarewell(step)', '')],
+    test: { file: 'farewell.test.ts', name: 'gets the last decision' },
+  },
+  {
+    name: 'a member gives up while a leader still holds the last decision for it',
+    edits: [edit('plan/member.ts', 'mayLackDecision(state, plan) ?', 'false ?')],
+    test: { file: 'farewell.test.ts', name: 'gets the last decision' },
+  },
+  {
     name: "a group is founded although a connected peer hasn't answered",
     edits: [edit('group/admission.ts', '  if (volunteers.length < connected.length) return null\n', '')],
   },

@@ -1,0 +1,89 @@
+/**
+ * A decision needs only a majority, so a member may lack it when the others leave, and could then never learn it. So the leader
+ * that made the last decision stays until each member has confirmed it, is gone, or has had the time to come back from an outage.
+ */
+
+import { limits } from '../limits.ts'
+import { attendees, heartbeatSpec, isAlive, openPlan, samePlan, silenceMs } from '../membership.ts'
+import type { Decision } from '../protocol/decisions.ts'
+import type { Message } from '../protocol/messages.ts'
+import type { PeerId } from '../protocol/plans.ts'
+import type { CoreState, Farewell, PlanState } from '../state.ts'
+import type { Step } from '../step.ts'
+import { askDecisions, groupDecisions } from './catchup.ts'
+
+/** The time after which a silent member is lost, and the time that it needs to connect again: 7 s by default. */
+export function farewellMs(state: CoreState): number {
+  const { queryRetries, queryTimeoutMs } = heartbeatSpec(state)
+  return Math.min(silenceMs(state) + queryRetries * queryTimeoutMs + limits.reconnectMs, limits.farewellMaxMs)
+}
+
+/** Leader: notes who needs the decision of the open sequence. An abandoned start concerns nobody. */
+export function noteFarewell({ state, now }: Step, plan: PlanState, decision: Decision): void {
+  if (plan.openSequence === 0) return
+  state.farewell = {
+    plan: plan.ref,
+    sequence: plan.openSequence,
+    decisions: plan.group === null ? [] : [...groupDecisions(plan, plan.group), decision],
+    awaited: attendees(plan),
+    isInGroup: plan.group !== null,
+    isPatient: false,
+    askAt: now,
+    until: now + farewellMs(state),
+  }
+}
+
+/** True while this leaving peer waits for members to confirm its last decision. */
+export function awaitsFarewell(step: Step): boolean {
+  const { state, now } = step
+  const { peers } = state
+  const farewell = dueFarewell(step)
+  if (farewell === null) return false
+  farewell.awaited = farewell.awaited.filter(({ peer, incarnation }) => isAlive(peers.get(peer), incarnation))
+  if (now >= farewell.askAt) ask(step, farewell)
+  return farewell.awaited.length > 0
+}
+
+/** Null unless this peer is leaving, and still has members to wait for. */
+function dueFarewell({ state: { farewell, leaving }, now }: Step): Farewell | null {
+  if (leaving === null || farewell === null || !(farewell.isInGroup || farewell.isPatient)) return null
+  return now < farewell.until && farewell.awaited.length > 0 ? farewell : null
+}
+
+function ask(step: Step, farewell: Farewell): void {
+  const message = { type: 'farewell', plan: farewell.plan, sequence: farewell.sequence } as const
+  farewell.askAt = step.now + limits.farewellAgainMs
+  for (const { peer } of farewell.awaited) {
+    if (step.state.peers.get(peer)?.connected === true) step.send(peer, message)
+    else step.emit({ type: 'probe', peer })
+  }
+}
+
+/** When a leaving peer next asks the members, or stops waiting for them. Null if it waits for none. */
+export function farewellWakeAt(step: Step): number | null {
+  const farewell = dueFarewell(step)
+  return farewell === null ? null : Math.min(farewell.askAt, farewell.until)
+}
+
+/** A member that lacks the decision requests it, and confirms it when it is asked again. */
+export function onFarewell(step: Step, from: PeerId, message: Extract<Message, { type: 'farewell' }>): void {
+  const plan = openPlan(step.state)
+  if (plan !== null && samePlan(plan.ref, message.plan) && plan.openSequence <= message.sequence) {
+    askDecisions(step, plan, from, message.sequence + 1)
+  } else step.send(from, { type: 'farewell_reply', plan: message.plan, sequence: message.sequence })
+}
+
+export function onFarewellReply(step: Step, from: PeerId, message: Extract<Message, { type: 'farewell_reply' }>): void {
+  const { farewell } = step.state
+  if (farewell?.sequence === message.sequence && samePlan(farewell.plan, message.plan)) stopAwaiting(step, from)
+}
+
+/** The member has the decision, or its process has ended. */
+export function stopAwaiting({ state: { farewell } }: Step, member: PeerId): void {
+  if (farewell !== null) farewell.awaited = farewell.awaited.filter(({ peer }) => peer !== member)
+}
+
+/** If the process of an awaited member has ended, its host says so at once. */
+export function probeAwaited(step: Step, member: PeerId): void {
+  if (dueFarewell(step)?.awaited.some(({ peer }) => peer === member)) step.emit({ type: 'probe', peer: member })
+}
