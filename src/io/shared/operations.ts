@@ -41,10 +41,10 @@ const onFiles = { group: 'meta', needs: 'files' } as const
 /** In the order in which results list them. */
 const TABLE = {
   get: { ...common, group: 'get', does: 'read', row: 'GET' },
-  put: { ...common, group: 'put', does: 'create', row: 'PUT' },
-  stat: { ...common, group: 'meta', does: 'read', row: 'STAT', logName: 'HEAD' },
+  put: { ...common, group: 'put', does: 'create', row: 'PUT', fio: 'too' },
+  stat: { ...common, group: 'meta', does: 'read', row: 'STAT', logName: 'HEAD', fio: 'too' },
   list: { ...common, group: 'meta', does: 'read', row: 'LIST', isOnFolders: true },
-  delete: { ...common, group: 'meta', does: 'change', destroys: 'deletes', row: 'REMOVE', maker: 'put' },
+  delete: { ...common, group: 'meta', does: 'change', destroys: 'deletes', row: 'REMOVE', maker: 'put', fio: 'too' },
   copy: { ...onObjects, does: 'create' },
   tag: { ...onObjects, does: 'change', destroys: 'replaces the tags of' },
   versions: { ...onObjects, does: 'read', isOnFolders: true },
@@ -53,11 +53,13 @@ const TABLE = {
   write: { ...onBlocks, group: 'put', does: 'change', destroys: 'overwrites blocks of', needs: 'files', row: 'WRITE' },
   trim: ofFio,
   sync: { ...ofFio, isPartOfWrites: true },
-  mkdir: { ...onFiles, does: 'create', row: 'MKDIR', isOnFolders: true },
+  mkdir: { ...onFiles, does: 'create', row: 'MKDIR', isOnFolders: true, fio: 'too' },
   // It only removes empty folders that a mkdir of the same run has made.
-  rmdir: { ...onFiles, does: 'change', row: 'RMDIR', isOnFolders: true, maker: 'mkdir' },
+  rmdir: { ...onFiles, does: 'change', row: 'RMDIR', isOnFolders: true, maker: 'mkdir', fio: 'too' },
   rename: { ...onFiles, does: 'change', destroys: 'renames', row: 'RENAME' },
   setattr: { ...onFiles, does: 'change', destroys: 'changes the times of', row: 'SETATTR' },
+  truncate: ofFio,
+  allocate: ofFio,
 } as const satisfies Readonly<Record<string, OpTraits>>
 
 type Table = typeof TABLE

@@ -8,12 +8,14 @@ import { promisify } from 'node:util'
 import { checkAllowed, checkExecAllowed } from '../../shared/containment.ts'
 import { commandEnvironment } from '../../shared/environment.ts'
 import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
-import type { Diagnostic } from '../../shared/results/diagnostics.ts'
+import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
 import type { Containment, FioWork, StageContext } from '../../shared/types.ts'
 import { checkFreeSpace, sizeOfFile } from '../../system/free-space.ts'
+import { datalessEngine } from './engines.ts'
 import { gatedJob, gateVariables } from './gate.ts'
-import { type JobSection, jobVariables, readJobFile } from './job-file.ts'
+import { type JobSection, jobVariables, optionOf, readJobFile } from './job-file.ts'
 import { filesOf, namesDevice, type SectionFiles } from './paths.ts'
+import { spaceOfEach } from './space.ts'
 
 const run = promisify(execFile)
 
@@ -81,7 +83,8 @@ export async function checkJob(
 ): Promise<{ version: string; warnings: Diagnostic[] }> {
   const job = placeJob(work, context, containment)
   const version = await versionOf(job.env)
-  for (const { name, folders, files } of job.sections) {
+  for (const section of job.sections) {
+    const { name, folders, files } = section
     const folder = folders.find((one) => !existsSync(one))
     if (folder !== undefined) {
       throw new IoError('NOT_REACHABLE', `The folder ${folder} of fio job ${name} does not exist: create or mount it`)
@@ -93,7 +96,8 @@ export async function checkJob(
     }
     // Without a filename, fio uses what has the name of the section, even a folder.
     const [file = ''] = files
-    if (statSync(file, { throwIfNoEntry: false })?.isDirectory() === true) {
+    const needsFiles = datalessEngine(optionOf(section, 'ioengine'))?.on !== 'folders'
+    if (needsFiles && statSync(file, { throwIfNoEntry: false })?.isDirectory() === true) {
       throw new IoError(
         'BAD_JOB',
         `${file} is a folder, so fio job ${name} cannot use it as a file: rename one of them`,
@@ -127,8 +131,13 @@ async function versionOf(env: PlacedJob['env']): Promise<string> {
 /** Throws IoError NO_SPACE if there isn't enough space for fio's files. */
 function checkSpace({ sections }: PlacedJob): Diagnostic[] {
   const sizes = new Map<string, number>()
-  for (const { files, bytes } of sections) {
-    for (const file of files) sizes.set(file, Math.max(sizes.get(file) ?? 0, bytes ?? 0))
+  const open: Diagnostic[] = []
+  for (const section of sections) {
+    const bytes = spaceOfEach(section)
+    if (bytes === null && section.bytes !== null && !section.files.every(namesDevice)) {
+      open.push(diagnostic('FIO_SPACE_UNCHECKED', { job: section.name }))
+    }
+    for (const file of section.files) sizes.set(file, Math.max(sizes.get(file) ?? 0, bytes ?? 0))
   }
   const files = [...sizes].filter(([file]) => !namesDevice(file))
   const needs = [...Map.groupBy(files, ([file]) => path.dirname(file))].map(([folder, own]) => ({
@@ -136,7 +145,7 @@ function checkSpace({ sections }: PlacedJob): Diagnostic[] {
     bytes: own.reduce((sum, [, size]) => sum + size, 0),
     existing: () => own.reduce((sum, [file, size]) => sum + Math.min(size, sizeOfFile(file)), 0),
   }))
-  return checkFreeSpace(needs, 'free some space, or lower "size" in the fio job')
+  return [...open, ...checkFreeSpace(needs, 'free some space, or lower "size" in the fio job')]
 }
 
 /** fio doesn't know it, so it ends after it has accepted all sections before, and starts nothing. */

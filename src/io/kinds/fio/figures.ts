@@ -1,58 +1,77 @@
 /** Converts fio's output to the results of a stage. Pure. */
 
 import { meanBucket } from '../../shared/objects/sizes.ts'
-import { GROUPS, OPERATIONS } from '../../shared/operations.ts'
+import { GROUPS, type MeasuredOp, OPERATIONS } from '../../shared/operations.ts'
 import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
 import { countsOf, encodeHistogram, HISTOGRAM_MAX_NS, histogramIndex } from '../../shared/results/histogram.ts'
 import { binsByOp } from '../../shared/results/latency-bins.ts'
 import { addReading, type CounterReading, emptyReading, intervalOf } from '../../shared/results/measuring.ts'
 import type { LatencyBins, OpStats, PerfSample } from '../../shared/types.ts'
+import { datalessEngine } from './engines.ts'
 import type { FioDocument, FioJobFigures, FioLatency } from './output.ts'
 
 const TRANSFERS = ['read', 'write', 'trim'] as const
-export type FioOp = (typeof TRANSFERS)[number] | 'sync'
 
 interface OpFigures {
-  readonly op: FioOp
+  readonly op: MeasuredOp
   readonly count: number
   readonly bytes: number
   readonly runtimeMs: number
   readonly latency: FioLatency
 }
 
+/** What a job has done so far, also during its ramp time. */
 export function opsOf(job: FioJobFigures): OpFigures[] {
-  const transfers = TRANSFERS.map((op): OpFigures => {
+  const { ioengine, verify_only } = job['job options']
+  const engine = datalessEngine(ioengine)
+  // With verify_only, fio counts the writes that it only pretends to do.
+  const performed = TRANSFERS.filter((op) => op !== 'write' || verify_only !== '1')
+  const transfers = performed.map((op): OpFigures => {
     const { total_ios: count, io_bytes: bytes, runtime: runtimeMs, lat_ns: latency } = job[op]
-    return { op, count, bytes, runtimeMs, latency }
+    if (engine === undefined) return { op, count, bytes, runtimeMs, latency }
+    const real = op === 'trim' && engine.on === undefined ? op : (engine.op ?? op)
+    return { op: real, count: engine.on === undefined ? count : latency.N, bytes: 0, runtimeMs, latency }
   })
   const runtimeMs = Math.max(...transfers.map((one) => one.runtimeMs))
   const { lat_ns: latency } = job.sync
   return [...transfers, { op: 'sync', count: latency.N, bytes: 0, runtimeMs, latency }]
 }
 
-/** One entry for each job section and operation that did something or failed. */
-export function statsOf({ jobs }: FioDocument): OpStats[] {
-  return jobs.flatMap((job) => {
-    const failedOp = job.error === 0 ? null : failedOpOf(job)
-    return opsOf(job).flatMap((figures): OpStats[] => {
-      const { op, count, bytes, runtimeMs, latency } = figures
-      const errors = op === failedOp ? Math.max(1, job.total_err ?? 1) : 0
-      if (count === 0 && errors === 0) return []
-      const times = {
-        seconds: runtimeMs / 1000,
-        totalNs: latency.mean * latency.N,
-        minNs: latency.min,
-        maxNs: latency.max,
-      }
-      const histogram = encodeHistogram(binsOf(latency))
-      return [{ op, job: job.jobname, ...meanBucket(count, bytes), count, bytes, errors, ...times, histogram }]
-    })
+const hasRamp = (job: FioJobFigures): boolean => !/^0\D*$/.test(job['job options'].ramp_time ?? '0')
+
+/** fio counts the operations of a ramp time until it ends, but records no latencies. */
+const isInRamp = (job: FioJobFigures): boolean =>
+  hasRamp(job) && TRANSFERS.every((op) => job[op].lat_ns.N === 0) && TRANSFERS.some((op) => job[op].total_ios > 0)
+
+/** The same as `opsOf`, but a job that is still in its ramp time has done nothing. */
+export function measuredOpsOf(job: FioJobFigures): OpFigures[] {
+  return isInRamp(job) ? opsOf(job).map((one) => ({ ...one, count: 0, bytes: 0, runtimeMs: 0 })) : opsOf(job)
+}
+
+/** The entries of one job section, for each operation that did something or failed. `ms`: its measured time, if known. */
+export function statsOf(job: FioJobFigures, ms: number | undefined): OpStats[] {
+  const ops = measuredOpsOf(job)
+  // Threads that start one after another take longer than fio says.
+  const laterMs = ms === undefined ? 0 : ms - Math.max(...ops.map(({ runtimeMs }) => runtimeMs))
+  const failed = job.error === 0 ? undefined : failedOf(ops)
+  return ops.flatMap((figures): OpStats[] => {
+    const { op, count, bytes, runtimeMs, latency } = figures
+    const errors = figures === failed ? Math.max(1, job.total_err ?? 1) : 0
+    if (count === 0 && errors === 0) return []
+    const times = {
+      seconds: (runtimeMs + laterMs) / 1000,
+      totalNs: latency.mean * latency.N,
+      minNs: latency.min,
+      maxNs: latency.max,
+    }
+    const histogram = encodeHistogram(binsOf(latency))
+    return [{ op, job: job.jobname, ...meanBucket(count, bytes), count, bytes, errors, ...times, histogram }]
   })
 }
 
 /** fio reports that a job failed, but not in which operation. In a job that writes, it was probably a write. */
-function failedOpOf(job: FioJobFigures): FioOp {
-  return TRANSFERS.findLast((op) => job[op].total_ios > 0) ?? 'read'
+function failedOf(ops: readonly OpFigures[]): OpFigures | undefined {
+  return ops.findLast(({ op, count }) => op !== 'sync' && count > 0) ?? ops[0]
 }
 
 /** Each bin is represented by its middle, which fio also prints as a percentile. */
@@ -61,7 +80,22 @@ const binsOf = ({ bins }: FioLatency): Float64Array => countsOf(Object.entries(b
 /** fio counts all longer latencies in the bin that ends here. */
 const LAST_BIN_END_NS = 2 ** 34
 
-export function percentileNote({ jobs }: FioDocument): Diagnostic | null {
+/** What a reader has to know about the figures. */
+export function notesOf(document: FioDocument): (Diagnostic | null)[] {
+  const ofJobs = document.jobs.flatMap((figures) => {
+    const { ioengine: engine = '' } = figures['job options']
+    const job = figures.jobname
+    return [
+      datalessEngine(engine) === undefined ? null : diagnostic('FIO_MOVES_NO_DATA', { job, engine }),
+      isInRamp(figures) && figures.error === 0 ? diagnostic('FIO_ENDED_IN_RAMP', { job }) : null,
+    ]
+  })
+  return [percentileNote(document), ...ofJobs.filter((note) => note !== null).slice(0, NOTES_MAX)]
+}
+
+const NOTES_MAX = 10
+
+function percentileNote({ jobs }: FioDocument): Diagnostic | null {
   const cut = jobs
     .flatMap(opsOf)
     .map(({ latency }) => latency)
@@ -73,11 +107,6 @@ export function percentileNote({ jobs }: FioDocument): Diagnostic | null {
 export function latenciesOf({ jobs }: FioDocument): LatencyBins[] {
   const ops = jobs.flatMap(opsOf).filter(({ latency }) => latency.N > 0)
   return binsByOp(ops.map(({ op, latency }) => ({ op, totalNs: latency.mean * latency.N, counts: binsOf(latency) })))
-}
-
-/** The longest measured time of any operation, in seconds. */
-export function secondsOf({ jobs }: FioDocument): number {
-  return Math.max(0, ...jobs.flatMap(opsOf).map(({ runtimeMs }) => runtimeMs)) / 1000
 }
 
 export function totalsOf({ jobs }: FioDocument): { ops: number; bytes: number; errors: number } {
@@ -136,8 +165,7 @@ export class FioSamples {
     for (const [at, job] of document.jobs.entries()) {
       const [now, before] = [readings[at], this.#before[at]]
       if (now === undefined) continue
-      const { ramp_time: ramp = '0' } = { ...document['global options'], ...job['job options'] }
-      const isRamping = !/^0\D*$/.test(ramp) && !this.#ramped.has(at)
+      const isRamping = hasRamp(job) && !this.#ramped.has(at)
       const measured = isRamping ? measuredSeconds(job) : 0
       if (measured > 0) {
         // What the job did between the last document and the end of its ramp time is unknown, so the rest stands for it.

@@ -1,10 +1,12 @@
 /**
  * Lets a fio job wait for all hosts. fio creates its files and starts its threads; then each thread runs the command of
- * `exec_prerun`, which reports its arrival and waits until a FIFO is opened.
+ * `exec_prerun`, which reports its arrival and waits until a FIFO is opened. Each `startdelay` has a FIFO of its own, because
+ * delays count from the common start, and fio would count them from its own.
  */
 
-import { type JobSection, jobWithLines, optionOf } from './job-file.ts'
-import { bytesIn } from './paths.ts'
+import { isOn, type JobSection, jobWithLines, optionOf } from './job-file.ts'
+import { bytesIn, jobsOf } from './paths.ts'
+import { delayOf, fixedDelayOf, msIn } from './timing.ts'
 
 /** What the job's lines expect in fio's environment. `folder`: of the gate. */
 export const gateVariables = (folder: string): Record<string, string> => ({
@@ -14,54 +16,80 @@ export const gateVariables = (folder: string): Record<string, string> => ({
 })
 
 /**
- * `$1`: the file that counts the threads like this one. `$2`: its delay in seconds. fio counts delays from its own start,
- * so the time from there to the common start is added, which is in the file `lead`.
+ * `$1`: the position of the section. `$2`: its FIFO. `$3`: the width of its range of delays in ms. `$4`: the number of threads
+ * in the sections before it. Multiples of the golden ratio spread threads over the range, in the same way on every host.
  */
 export const WAIT_SCRIPT = `cd "$PACELINE_GATE" || exit
-echo . >> "$1"
-: < go
-[ "$2" = 0 ] || sleep "$(awk -v delay="$2" '{ print delay < $1 ? delay : $1 }' lead)"
-echo . >> gone
+echo "$1 $$" >> came
+: < "$2"
+[ "$3" = 0 ] || sleep "$(LC_ALL=C awk -v section="$1" -v pid=$$ -v ms="$3" -v thread="$4" '
+  $1 == section { thread++; if ($2 == pid) { printf "%.3f", (thread * 0.618034 % 1) * ms / 1000; exit } }' came)"
+: > "gone/$1.$$"
 `
 
-/** fio ends other threads after 5 s. */
-const SLOW_SECONDS = 3
+/** How a section passes the gate. */
+export interface Passage {
+  readonly threads: number
+  /** fio starts its threads as soon as the files are created, so the barrier waits for them. */
+  readonly isFirst: boolean
+  /** Its FIFO is opened this long after the common start. */
+  readonly opensMs: number
+  readonly spreadMs: number
+  /**
+   * The delay that fio gets. fio can't report while a thread waits at the gate, so later threads should arrive late. Null if
+   * only fio can read the delay, which then stays as it is.
+   */
+  readonly arrivesMs: number | null
+}
+
+/** One for each section. At least one is first. */
+export function passagesOf(sections: readonly JobSection[]): Passage[] {
+  const fixed = sections.flatMap((section) => fixedDelayOf(section)?.ms ?? [])
+  const shortest = fixed.length === 0 ? 0 : Math.min(...fixed)
+  return sections.map((section) => {
+    const delay = delayOf(section)
+    const arrivesMs = delay === null ? null : Math.max(0, delay.ms - shortest)
+    const isFirst = optionOf(section, 'wait_for') === null && (arrivesMs === 0 || fixed.length === 0)
+    return { threads: jobsOf(section), isFirst, opensMs: delay?.ms ?? 0, spreadMs: delay?.spreadMs ?? 0, arrivesMs }
+  })
+}
+
+export const fifoOf = (opensMs: number): string => `go-${opensMs}`
 
 /** The job with what the gate and the results need. */
 export function gatedJob(text: string, sections: readonly JobSection[]): string {
-  return jobWithLines(text, sections, (section) => {
-    const delay = optionOf(section, 'wait_for') === null ? delayOf(section) : 0
-    const wait = `sh "$PACELINE_GATE/wait" ${isFirst(section) ? 'first' : 'later'} ${delay}`
+  let threadsBefore = 0
+  const gateLines = passagesOf(sections).map(({ threads, opensMs, spreadMs, arrivesMs }, at) => {
+    const wait = `sh "$PACELINE_GATE/wait" ${at} ${fifoOf(opensMs)} ${spreadMs} ${threadsBefore}`
+    threadsBefore += threads
     return [
-      ...['thread=1', 'group_reporting=1', 'new_group=1', 'lat_percentiles=1'],
-      // `exitall` ends the group of a section, which is now the section alone.
-      ...(optionOf(section, 'exit_what') === null ? ['exit_what=all'] : []),
+      ...(arrivesMs === null ? [] : [`startdelay=${Math.floor(arrivesMs)}ms`]),
       // fio writes the output to a file that it names after the section, in the shell. The comment sign prevents that.
       `exec_prerun=${wait} > /dev/null 2>&1 \${PACELINE_COMMENT}`,
     ]
   })
+  return jobWithLines(text, sections, (section) => [
+    ...['thread=1', 'group_reporting=1', 'new_group=1', 'lat_percentiles=1'],
+    // Without completion latencies, fio counts neither syncs nor the operations of engines such as filestat.
+    'disable_clat=0',
+    // `exitall` ends the group of a section, which is now the section alone.
+    ...(optionOf(section, 'exit_what') === null ? ['exit_what=all'] : []),
+    ...(gateLines[sections.indexOf(section)] ?? []),
+  ])
 }
+
+/** fio ends other threads after 5 s. */
+const SLOW_MS = 3000
+/** With `rate_process=poisson`, one gap in 20,000 is this many times as long as the mean. */
+const POISSON_TIMES = 10
 
 /** Whether a section may do nothing for seconds between two operations. fio can't report its figures in such a time. */
 export function isSlow(section: JobSection): boolean {
-  const rate = (optionOf(section, 'rate') ?? '').split(',').map(bytesIn)
-  const size = bytesIn(optionOf(section, 'bs') ?? '4k')
-  const gaps = rate.flatMap((bytes) => (bytes === null || size === null ? [] : size / bytes))
-  return Math.max(secondsIn(optionOf(section, 'thinktime') ?? '0', 'us'), ...gaps) >= SLOW_SECONDS
-}
-
-/** False for sections that fio starts after others, so they don't wait at the gate with them. */
-export function isFirst(section: JobSection): boolean {
-  return optionOf(section, 'wait_for') === null && delayOf(section) === 0
-}
-
-/** The shortest delay of a section after the others, in seconds. */
-const delayOf = (section: JobSection): number => secondsIn(optionOf(section, 'startdelay') ?? '0', 's')
-
-const UNITS: Readonly<Record<string, number>> = { us: 1e-6, ms: 1e-3, s: 1, m: 60, h: 3600, d: 86_400 }
-
-/** A long time if only fio can read it. */
-function secondsIn(value: string, usualUnit: string): number {
-  const [, digits, unit] = /^(\d+)(us|ms|s|m|h|d)?(,|$)/i.exec(value) ?? []
-  return digits === undefined ? 1e9 : Number(digits) * (UNITS[(unit ?? usualUnit).toLowerCase()] ?? 1)
+  const valuesOf = (name: string): number[] =>
+    (optionOf(section, name) ?? '').split(',').flatMap((one) => bytesIn(one) || [])
+  const size = bytesIn(optionOf(section, 'bs') ?? '4k') ?? 0
+  const gaps = [...valuesOf('rate').map((bytes) => size / bytes), ...valuesOf('rate_iops').map((count) => 1 / count)]
+  const gapMs = Math.max(0, ...gaps) * 1000 * (optionOf(section, 'rate_process') === 'poisson' ? POISSON_TIMES : 1)
+  const thinkMs = msIn(optionOf(section, 'thinktime') ?? '0', 'us') ?? SLOW_MS
+  return Math.max(thinkMs, gapMs) >= SLOW_MS || isOn(section, 'pre_read')
 }

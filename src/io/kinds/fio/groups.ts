@@ -1,5 +1,6 @@
 /** The parts of a fio job that a plan has to know. */
 
+import { datalessEngine } from './engines.ts'
 import { groupsOf, type JobSection, jobOfGroup, optionOf, readJobFile, writes } from './job-file.ts'
 import { checkOptions } from './refused.ts'
 
@@ -26,7 +27,9 @@ export function jobGroups(text: string): { readonly job: string; readonly first:
 export function describeJobs(text: string, env: Readonly<Record<string, string>>): string[] {
   const writtenIn = optionsWith(env)
   return readJobFile(text).map((section) => {
-    const access = `${writtenIn(section, 'rw') ?? 'read'} ${writtenIn(section, 'bs') ?? '4k'}`
+    const engine = writtenIn(section, 'ioengine')
+    const blocks = `${writtenIn(section, 'rw') ?? 'read'} ${writtenIn(section, 'bs') ?? '4k'}`
+    const access = datalessEngine(engine) === undefined ? blocks : `engine ${engine}`
     const more = ['iodepth', 'numjobs'].flatMap((name) => {
       const value = writtenIn(section, name) ?? '1'
       return value === '1' ? [] : [`${name} ${value}`]
@@ -39,7 +42,7 @@ export function describeJobs(text: string, env: Readonly<Record<string, string>>
 export function jobWrites(text: string, env: Readonly<Record<string, string>>): string[] {
   const writtenIn = optionsWith(env)
   return readJobFile(text)
-    .filter(writes)
+    .filter((section) => writes(section) || datalessEngine(writtenIn(section, 'ioengine'))?.does !== undefined)
     .map((section) => {
       const folder = writtenIn(section, 'directory') ?? writtenIn(section, 'opendir')
       const device = section.heading.startsWith('/') ? section.heading : null

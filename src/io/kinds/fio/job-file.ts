@@ -33,6 +33,9 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
   ['blocksize', 'bs'],
   ['nr_files', 'nrfiles'],
   ['wait_for_previous', 'stonewall'],
+  ['io_limit', 'io_size'],
+  ['fill_fs', 'fill_device'],
+  ['timeout', 'runtime'],
 ])
 
 /** A line without its comment. fio ends a line at either character, even inside a value. */
@@ -119,6 +122,9 @@ export function isOn({ options }: JobSection, name: string): boolean {
 export function optionOf({ options }: JobSection, name: string): string | null {
   return options.findLast((option) => option.name === name)?.value ?? null
 }
+
+/** fio's output has one job for each such section, in their order. */
+export const isReported = (section: JobSection): boolean => optionOf(section, 'stats') !== '0'
 
 export function writes(section: JobSection): boolean {
   return !/^(rand)?read(:|$)/.test(optionOf(section, 'rw') ?? 'read')

@@ -4,6 +4,7 @@ import { statSync } from 'node:fs'
 import path from 'node:path'
 import type { Loss } from '../../shared/containment.ts'
 import type { PlacedJob } from './check-job.ts'
+import { datalessEngine } from './engines.ts'
 import { optionOf, writes } from './job-file.ts'
 import { bytesIn } from './paths.ts'
 
@@ -18,7 +19,8 @@ export function* lossesOfJob({ sections, folder }: PlacedJob, own: Set<string>):
     const log = option('read_iolog')
     if (log !== null) yield loss(path.resolve(folder, log), `The I/O log ${log} may write to any file or device`)
     const unlinks = section.options.some(({ name, value }) => /^unlink(_each_loop)?$/.test(name) && value !== '0')
-    const does = writes(section) ? 'overwrites' : unlinks ? 'deletes' : null
+    const engineDeletes = datalessEngine(option('ioengine'))?.does === 'delete'
+    const does = writes(section) && !engineDeletes ? 'overwrites' : unlinks || engineDeletes ? 'deletes' : null
     if (does !== null && option('opendir') !== null) {
       for (const one of section.folders) yield loss(one, `This fio job ${does} the files in ${one}`)
     }

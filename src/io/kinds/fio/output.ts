@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import { orElse } from '../../shared/errors.ts'
+import { isOn, isReported, type JobSection, optionOf } from './job-file.ts'
 
 const amount = z.number().min(0)
 
@@ -21,11 +22,9 @@ const transfers = z
     rest.lat_ns.N === 0 && clat_ns !== undefined ? { ...rest, lat_ns: clat_ns } : rest,
   )
 
-const options = z.record(z.string(), z.string()).default({})
-
 const job = z.object({
   jobname: z.string(),
-  'job options': options,
+  'job options': z.record(z.string(), z.string()).default({}),
   /** An errno; 0 for none. */
   error: z.number().int(),
   /** Seconds. */
@@ -39,11 +38,27 @@ const job = z.object({
   sync: z.object({ lat_ns: latency }),
 })
 
-const fioDocument = z.object({ 'global options': options, jobs: z.array(job).max(10_000) })
+const fioDocument = z.object({ jobs: z.array(job).max(10_000) })
 
 export type FioDocument = z.output<typeof fioDocument>
 export type FioJobFigures = z.output<typeof job>
 export type FioLatency = z.output<typeof latency>
+
+/** The document with the options that say what its figures mean. fio lists only those that a section sets itself. */
+export function withOptions(document: FioDocument, sections: readonly JobSection[]): FioDocument {
+  const reported = sections.filter(isReported)
+  const jobs = document.jobs.map((job, at) => {
+    const section = reported[at]
+    if (section === undefined) return job
+    const options = {
+      ioengine: optionOf(section, 'ioengine') ?? '',
+      ramp_time: optionOf(section, 'ramp_time') ?? '0',
+      verify_only: isOn(section, 'verify_only') ? '1' : '0',
+    }
+    return { ...job, 'job options': options }
+  })
+  return { jobs }
+}
 
 /** Maximum number of messages to keep. */
 const MESSAGES_MAX = 100

@@ -6,19 +6,24 @@ import path from 'node:path'
 import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
 import { PROGRESS_INTERVAL_MS } from '../../shared/limits.ts'
 import { withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { PAUSE_MS_MIN } from '../../shared/results/pauses.ts'
 import { failResult, type Removed } from '../../shared/results/result.ts'
 import { StallMeter } from '../../shared/results/stalls.ts'
 import type { Containment, FioWork, RunOptions, StageContext, StageResult } from '../../shared/types.ts'
 import { asFolder } from '../../shared/uri.ts'
 import { failedNow, resultSince, runStage } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
-import { measureCpu } from '../../system/cpu.ts'
 import { type PlacedJob, placeJob } from './check-job.ts'
-import { etaOf, FioSamples, latenciesOf, percentileNote, secondsOf, statsOf, totalsOf } from './figures.ts'
-import { optionOf } from './job-file.ts'
+import { datalessEngine } from './engines.ts'
+import { etaOf, FioSamples, latenciesOf, notesOf, opsOf, statsOf, totalsOf } from './figures.ts'
+import { isOn, isReported, type JobSection, optionOf } from './job-file.ts'
 import { namesDevice } from './paths.ts'
 import { FioPauses } from './pauses.ts'
 import { type FioEnd, FioRun } from './process.ts'
+import { firstMeasuredMs, secondsOfSpans, spansOf, trafficOfSpans } from './timing.ts'
+
+/** Starts meters. The returned function ends them. */
+type StartMeters = () => () => Partial<StageResult>
 
 /** fio's files and processes of one plan. */
 export class FioStages {
@@ -48,15 +53,15 @@ export class FioStages {
     return this.#job?.sections.flatMap(({ files }) => files) ?? []
   }
 
-  /** Devices and folders that the job uses. Null if only fio knows its files, or leaves a part of the time out of its results. */
+  /** Devices and folders that the job transfers data to or from. Null if there are none, or its figures can't be compared with them. */
   get places(): readonly string[] | null {
-    const isKnown = this.#job?.sections.every((one) => one.files.length > 0 && optionOf(one, 'ramp_time') === null)
-    // These engines report bytes that they never transfer.
-    const isMetadata = this.#job?.sections.some((one) =>
-      /^(file|dir)(create|stat|delete)$/.test(optionOf(one, 'ioengine') ?? ''),
-    )
-    if (isKnown !== true || isMetadata === true) return null
-    return [...new Set(this.files.map((file) => (namesDevice(file) ? file : path.dirname(file))))]
+    const moving = this.#job?.sections.filter((one) => datalessEngine(optionOf(one, 'ioengine')) === undefined) ?? []
+    const places = moving.map((section) => {
+      const { files, folders } = section
+      if (!isReported(section) || optionOf(section, 'read_iolog') !== null) return []
+      return files.length === 0 ? folders : files.map((file) => (namesDevice(file) ? file : path.dirname(file)))
+    })
+    return places.length === 0 || places.some((own) => own.length === 0) ? null : [...new Set(places.flat())]
   }
 
   /** The folders that the last job names, or else its devices and the folders of its files. */
@@ -96,8 +101,8 @@ export class FioStages {
     })
   }
 
-  /** Opens the gate at the common start, and waits for fio to end. */
-  async run(options: RunOptions): Promise<StageResult> {
+  /** Opens the gate at the common start, and waits for fio to end. The meters start with the measured time. */
+  async run(options: RunOptions, startMeters: StartMeters): Promise<StageResult> {
     const run = this.#atGate
     this.#atGate = null
     if (run === null) {
@@ -106,20 +111,27 @@ export class FioStages {
         options.startAt,
       )
     }
+    const sections = this.#job?.sections ?? []
+    const meters = new DelayedMeters(startMeters, firstMeasuredMs(sections))
     const onStarted = (at: number): void => {
       run.open()
+      meters.startAfterDelay(at)
       options.onStarted?.(at)
     }
-    return await runStage({ ...options, onStarted }, (at) => this.#follow(run, at, options)).finally(() => run.stop())
+    try {
+      return await runStage({ ...options, onStarted }, (at) => this.#follow(run, at, options, meters))
+    } finally {
+      meters.cancel()
+      await run.stop()
+    }
   }
 
-  async #follow(run: FioRun, startedAt: number, options: RunOptions): Promise<StageResult> {
+  async #follow(run: FioRun, startedAt: number, options: RunOptions, meters: DelayedMeters): Promise<StageResult> {
     const samples = new FioSamples()
     const pauses = new FioPauses()
     const stalls = new StallMeter(startedAt)
     const ticker = setInterval(() => stalls.tick(now()), PROGRESS_INTERVAL_MS)
     const perf: StageResult['perf'][number][] = []
-    const cpu = measureCpu()
     run.onDocument = (document) => {
       const seconds = (now() - startedAt) / 1000
       stalls.tick(now())
@@ -144,8 +156,12 @@ export class FioStages {
     const end = await run.ended
     clearInterval(ticker)
     options.signal.removeEventListener('abort', onAbort)
-    const seen = { perf, pauses: pauses.pauses(), cpu: { host: cpu().host, process: null } }
-    const result = { ...measured(resultSince(startedAt), end), ...seen }
+    const figures = measured(resultSince(startedAt), end, this.#job?.sections ?? [], meters)
+    // A single report can't tell a pause from a slow operation.
+    const seesPauses = end.document?.jobs
+      .flatMap(opsOf)
+      .every(({ latency }) => !run.isSlow || latency.max / 1e6 <= PAUSE_MS_MIN)
+    const result = { ...figures, perf, ...(seesPauses === true ? { pauses: pauses.pauses() } : {}) }
     if (end.exitCode === 0 && end.document !== null) return result
     const reason =
       end.exitCode === 0 ? UNREADABLE : `fio ended with exit code ${end.exitCode}: ${reasonIn(end.messages)}`
@@ -157,9 +173,11 @@ export class FioStages {
     const failures: string[] = []
     let deleted = 0
     for (const file of this.#made) {
-      if ((await stat(file).catch(() => null)) === null) continue
+      const stats = await stat(file).catch(() => null)
+      if (stats === null) continue
       try {
-        await unlink(file)
+        // The engine dircreate makes folders in place of files.
+        await (stats.isDirectory() ? rmdir(file) : unlink(file))
         deleted += 1
       } catch (error) {
         failures.push(messageOf(error))
@@ -187,14 +205,64 @@ export class FioStages {
   }
 }
 
-function measured(result: StageResult, { document, json, messages, exitCode }: FioEnd): StageResult {
-  const stats = document === null ? [] : statsOf(document)
+/** Meters that leave out the delay and the ramp time of a job. */
+class DelayedMeters {
+  /** When they started, in ms after the common start. */
+  sinceMs = 0
+  /** What they have measured; nothing if they never started. */
+  read: () => Partial<StageResult> = () => ({})
+  readonly #startMeters: StartMeters
+  readonly #delayMs: number
+  #timer: NodeJS.Timeout | undefined
+
+  constructor(startMeters: StartMeters, delayMs: number) {
+    this.#startMeters = startMeters
+    this.#delayMs = delayMs
+    // Meters need some time to start, in which a short job could end.
+    if (delayMs === 0) this.read = startMeters()
+  }
+
+  startAfterDelay(startedAt: number): void {
+    if (this.#delayMs === 0) return
+    this.#timer = setTimeout(() => {
+      this.sinceMs = now() - startedAt
+      this.read = this.#startMeters()
+    }, this.#delayMs)
+  }
+
+  cancel(): void {
+    clearTimeout(this.#timer)
+  }
+}
+
+function measured(
+  result: StageResult,
+  end: FioEnd,
+  sections: readonly JobSection[],
+  meters: DelayedMeters,
+): StageResult {
+  const { document, json, messages, exitCode } = end
+  const { traffic: seen, ...metered } = meters.read()
+  const ended = { ...result, ...metered, exitCode, fioJson: compact(json), output: messages.join('\n') }
+  if (document === null) return ended
+  const spans = spansOf(document, sections, end.departures, result.endedAt - result.startedAt)
+  const stats = document.jobs.flatMap((job) => statsOf(job, spans?.find((span) => span.job === job)?.ms))
   const failures = stats.flatMap(({ op, job, errors }) =>
     errors === 0 ? [] : [{ op, reason: `fio job ${job}: ${reasonIn(messages)}`.slice(0, 500), count: errors }],
   )
-  const seconds = document === null ? result.seconds : secondsOf(document)
-  const all = { ...result, stats, seconds, failures, exitCode, fioJson: compact(json), output: messages.join('\n') }
-  return withDiagnostics(all, [document && percentileNote(document)])
+  const traffic = seen && spans && trafficOfSpans(seen, spans, meters.sinceMs)
+  const hasHiddenStarts = sections.length > 1 && sections.some((section) => isOn(section, 'pre_read'))
+  const parts = spans?.map(({ job, beganMs, ms }) => ({ name: job.jobname.slice(0, 1000), afterMs: beganMs, ms }))
+  const all = {
+    ...ended,
+    stats,
+    failures,
+    // Without spans, sections may have taken turns, and only the whole time is sure not to overstate the rates.
+    seconds: spans === null || spans.length === 0 ? result.seconds : secondsOfSpans(spans),
+    ...(traffic ? { traffic } : {}),
+    ...(parts === undefined || hasHiddenStarts ? {} : { parts }),
+  }
+  return withDiagnostics(all, notesOf(document))
 }
 
 const UNREADABLE = 'fio ended without results that Paceline can read: check "fio --version" on this host'

@@ -1,21 +1,32 @@
 /** Runs one fio process that waits at the gate. */
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
-import { closeSync, constants, mkdtempSync, openSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import {
+  closeSync,
+  constants,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
+import { codeOf, IoError, messageOf, orElse } from '../../shared/errors.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { endProcesses, MARK_VARIABLE, newMark, startGuarded } from '../../system/processes.ts'
 import type { PlacedJob } from './check-job.ts'
-import { gatedJob, gateVariables, isFirst, isSlow, WAIT_SCRIPT } from './gate.ts'
-import { type FioDocument, FioOutput } from './output.ts'
-import { jobsOf } from './paths.ts'
+import { fifoOf, gatedJob, gateVariables, isSlow, type Passage, passagesOf, WAIT_SCRIPT } from './gate.ts'
+import type { JobSection } from './job-file.ts'
+import { type FioDocument, FioOutput, withOptions } from './output.ts'
 
 /** How often arrivals at the gate are counted, ms. */
 const GATE_POLL_MS = 20
-/** fio begins to count delays this long before the first thread arrives at the gate. */
-const START_MS = 100
+/** A later thread is on its way to the gate within this time of when it is due. */
+const ARRIVING_MS = 700
 const REPORT_MS = 1000
 /** After a stop, fio writes its results within 35 ms, unless its storage hangs. */
 const STOP_MS = 700
@@ -30,6 +41,8 @@ export interface FioEnd {
   /** The last document as text. */
   readonly json: string
   readonly messages: readonly string[]
+  /** By position of the section: when its threads left the gate, in ms after the common start. */
+  readonly departures: ReadonlyMap<number, readonly number[]>
 }
 
 export class FioRun {
@@ -40,23 +53,32 @@ export class FioRun {
   readonly #endGuard: (mayContinue: boolean) => void
   readonly #child: ChildProcess
   readonly #mark = newMark()
-  readonly #threads: number
+  readonly #sections: readonly JobSection[]
+  readonly #passages: readonly Passage[]
   readonly #output = new FioOutput()
   readonly #errors = new FioOutput()
-  #gate: number | null = null
+  readonly #fifos: number[] = []
+  readonly #timers: NodeJS.Timeout[] = []
   #isOver = false
   /** When the first thread arrived at the gate. */
   #firstAt: number | null = null
-  readonly #isSlow: boolean
+  /** fio isn't asked for reports while it runs. */
+  readonly isSlow: boolean
   #report: NodeJS.Timeout | undefined
 
   /** Throws IoError COMMAND_FAILED if fio can't be started. */
   constructor({ text, sections, env, folder }: PlacedJob) {
     this.#folder = mkdtempSync(path.join(tmpdir(), 'paceline-fio-'))
-    this.#isSlow = sections.some(isSlow)
-    this.#threads = sections.filter(isFirst).reduce((sum, section) => sum + jobsOf(section), 0)
+    this.isSlow = sections.some(isSlow)
+    this.#sections = sections
+    this.#passages = passagesOf(sections)
     try {
-      execFileSync('mkfifo', [this.#path('go')])
+      execFileSync(
+        'mkfifo',
+        this.#openings().map((ms) => this.#path(fifoOf(ms))),
+      )
+      mkdirSync(this.#path('gone'))
+      writeFileSync(this.#path('came'), '')
       writeFileSync(this.#path('wait'), WAIT_SCRIPT)
       writeFileSync(this.#path('job.fio'), gatedJob(text, sections))
       // json+ has the bins of latencies.
@@ -81,6 +103,11 @@ export class FioRun {
     return path.join(this.#folder, name)
   }
 
+  /** When FIFOs are opened, in ms after the common start. */
+  #openings(): number[] {
+    return [...new Set(this.#passages.map(({ opensMs }) => opensMs))]
+  }
+
   get pid(): number | undefined {
     return this.#child.pid
   }
@@ -88,8 +115,8 @@ export class FioRun {
   async #follow(): Promise<FioEnd> {
     let document: FioDocument | null = null
     this.#output.onDocument = (next) => {
-      document = next
-      this.onDocument(next)
+      document = withOptions(next, this.#sections)
+      this.onDocument(document)
     }
     this.#child.stdout?.setEncoding('utf8').on('data', (text: string) => this.#output.add(text))
     this.#child.stderr?.setEncoding('utf8').on('data', (text: string) => this.#errors.add(text))
@@ -100,12 +127,14 @@ export class FioRun {
     })
     this.#isOver = true
     this.#endGuard(true)
-    if (this.#gate !== null) closeSync(this.#gate)
+    for (const timer of this.#timers) clearTimeout(timer)
+    for (const fifo of this.#fifos) closeSync(fifo)
+    const departures = orElse(() => this.#departures(), new Map<number, number[]>())
     rmSync(this.#folder, { recursive: true, force: true })
     const missing = codeOf(failure) === 'ENOENT' ? ['fio is not installed on this host; install it'] : []
     const others = failure === null || missing.length > 0 ? [] : [messageOf(failure)]
     const messages = [...missing, ...others, ...this.#messages()]
-    return { exitCode: this.#child.exitCode, document, json: this.#output.last, messages }
+    return { exitCode: this.#child.exitCode, document, json: this.#output.last, messages, departures }
   }
 
   #messages(): string[] {
@@ -114,11 +143,12 @@ export class FioRun {
 
   /** Resolves to true when every thread waits at the gate, or to false if fio or one of its threads ended before. */
   async atGate(signal: AbortSignal): Promise<boolean> {
+    const threads = this.#passages.reduce((sum, one) => sum + (one.isFirst ? one.threads : 0), 0)
     while (!this.#isOver) {
       signal.throwIfAborted()
-      const arrived = this.#count('first')
+      const arrived = this.#arrivals().filter((at) => this.#passages[at]?.isFirst).length
       if (arrived > 0) this.#firstAt ??= now()
-      if (arrived >= this.#threads) return true
+      if (arrived >= threads) return true
       if (arrived > 0 && this.#running() <= arrived) return false
       if (this.#messages().some((line) => THREAD_FAILED.test(line))) return false
       await sleep(GATE_POLL_MS, signal)
@@ -128,33 +158,53 @@ export class FioRun {
 
   /** Threads that haven't ended, so far as the system says: some end without a message. */
   #running(): number {
-    try {
-      return readdirSync(`/proc/${this.#child.pid}/task`).length - OWN_THREADS
-    } catch {
-      return Number.POSITIVE_INFINITY
-    }
+    const threads = orElse(() => readdirSync(`/proc/${this.#child.pid}/task`).length, 0)
+    // A script that starts fio has fewer threads than fio itself.
+    return threads < OWN_THREADS ? Number.POSITIVE_INFINITY : threads - OWN_THREADS
   }
 
-  /** Threads that have written to this file of the gate. */
-  #count(name: string): number {
-    return (statSync(this.#path(name), { throwIfNoEntry: false })?.size ?? 0) / 2
+  /** For each thread that has reached the gate, the position of its section. */
+  #arrivals(): number[] {
+    const lines = orElse(() => readFileSync(this.#path('came'), 'utf8'), '')
+      .split('\n')
+      .slice(0, -1)
+    return lines.map((line) => Number.parseInt(line, 10))
   }
 
-  /** Starts all threads. The FIFO stays open for later ones. */
+  #departures(): Map<number, number[]> {
+    const timeOf = (name: string): number => statSync(this.#path(name)).mtimeMs
+    const opened = timeOf('opened')
+    const bySection = Map.groupBy(readdirSync(this.#path('gone')), (name) => Number.parseInt(name, 10))
+    return new Map(
+      [...bySection].map(([at, names]) => [at, names.map((name) => Math.max(0, timeOf(`gone/${name}`) - opened))]),
+    )
+  }
+
+  /** Starts all threads, each after its delay. The FIFOs stay open for later ones. */
   open(): void {
-    if (this.#isOver || this.#gate !== null) return
-    const lead = this.#firstAt === null ? 0 : now() - this.#firstAt + START_MS
-    writeFileSync(this.#path('lead'), `${lead / 1000}\n`)
-    this.#gate = openSync(this.#path('go'), constants.O_RDWR | constants.O_NONBLOCK)
-    if (!this.#isSlow) this.#report = setTimeout(() => this.#askForReport(), REPORT_MS / 2)
+    if (this.#isOver) return
+    writeFileSync(this.#path('opened'), '')
+    const openFifo = (ms: number): void => {
+      this.#fifos.push(openSync(this.#path(fifoOf(ms)), constants.O_RDWR | constants.O_NONBLOCK))
+    }
+    for (const ms of this.#openings()) {
+      if (ms === 0) openFifo(ms)
+      else this.#timers.push(setTimeout(openFifo, ms, ms))
+    }
+    if (!this.isSlow) this.#report = setTimeout(() => this.#askForReport(), REPORT_MS / 2)
   }
 
   /** Makes fio write its figures so far. It would wait for threads that are still at the gate, and end others meanwhile. */
   #askForReport(): void {
     const { pid } = this.#child
-    const areGone = this.#count('first') + this.#count('later') <= this.#count('gone')
+    const arrivals = this.#arrivals()
+    const areGone = arrivals.length <= orElse(() => readdirSync(this.#path('gone')).length, 0)
+    const sinceFirst = now() - (this.#firstAt ?? 0)
+    const isArriving = this.#passages.some(
+      ({ arrivesMs }, at) => arrivesMs && Math.abs(sinceFirst - arrivesMs) < ARRIVING_MS && !arrivals.includes(at),
+    )
     // After any signal of `ChildProcess.kill`, Deno takes the process for ended.
-    if (pid !== undefined && areGone) signalTo(pid, 'SIGUSR1')
+    if (pid !== undefined && areGone && !isArriving) signalTo(pid, 'SIGUSR1')
     this.#report = setTimeout(() => this.#askForReport(), REPORT_MS)
   }
 
@@ -163,7 +213,7 @@ export class FioRun {
     const { pid } = this.#child
     if (!this.#isOver && pid !== undefined) {
       // While a thread waits at the gate, fio ignores SIGINT, and its scripts have to be ended too.
-      if (this.#gate === null) signalTo(-pid, 'SIGTERM')
+      if (this.#fifos.length === 0) signalTo(-pid, 'SIGTERM')
       else signalTo(pid, 'SIGINT')
       const timer = setTimeout(() => endProcesses(pid, this.#mark, 'SIGKILL'), STOP_MS)
       await this.ended

@@ -6,8 +6,8 @@ import { dropCache } from '../../engine/objects/drop-cache.ts'
 import type { Runner } from '../../engine/runtime.ts'
 import { orElse } from '../../shared/errors.ts'
 import { withDiagnostics } from '../../shared/results/diagnostics.ts'
-import type { FioWork } from '../../shared/types.ts'
-import { measureRoom } from '../../system/cpu.ts'
+import type { FioWork, StageResult } from '../../shared/types.ts'
+import { measureCpu, measureRoom } from '../../system/cpu.ts'
 import { placeJob } from './check-job.ts'
 import { placesOf, watchJob } from './evidence.ts'
 import { lossesOfJob } from './losses.ts'
@@ -36,11 +36,16 @@ export const fio: Runner<FioWork> = {
     const warning = work.dropsCache === true ? await dropCache(jobs.files, runtime.closing) : null
     const devices = jobs.places === null ? null : devicesOf(jobs.places)
     const addEvidence = jobs.job && watchJob(jobs.job, work.dropsCache === true, runtime.mounts)
+    const { pid } = jobs
+    const startMeters = (): (() => Partial<StageResult>) => {
+      const traffic = measureTraffic(devices, { child: pid })
+      const cpu = measureCpu()
+      const room = measureRoom()
+      return () => ({ ...traffic(), cpu: { host: cpu().host, process: null }, room: room() })
+    }
     return {
       async run(options) {
-        const traffic = measureTraffic(devices, { child: jobs.pid })
-        const room = measureRoom()
-        const result = withDiagnostics({ ...(await jobs.run(options)), ...traffic(), room: room() }, [warning])
+        const result = withDiagnostics(await jobs.run(options, startMeters), [warning])
         return (await addEvidence?.(result)) ?? result
       },
     }

@@ -2,10 +2,10 @@
 
 import { describe, expect, it } from 'vitest'
 import { FioSamples } from '../../../../src/io/kinds/fio/figures.ts'
-import { gatedJob, isFirst, isSlow } from '../../../../src/io/kinds/fio/gate.ts'
+import { gatedJob, isSlow, passagesOf } from '../../../../src/io/kinds/fio/gate.ts'
 import { describeJobs, jobGroups, jobNames } from '../../../../src/io/kinds/fio/groups.ts'
 import { isJobFile, type JobSection, jobVariables, readJobFile } from '../../../../src/io/kinds/fio/job-file.ts'
-import { type FioDocument, FioOutput } from '../../../../src/io/kinds/fio/output.ts'
+import { type FioDocument, FioOutput, withOptions } from '../../../../src/io/kinds/fio/output.ts'
 import { filesOf } from '../../../../src/io/kinds/fio/paths.ts'
 
 function firstOf(job: string): JobSection {
@@ -72,8 +72,8 @@ wait_for_previous=0
     const sections = readJobFile(job)
     const lines = gatedJob(job, sections).split('\n')
     const waits = lines.flatMap((line) => /^exec_prerun=sh "\$PACELINE_GATE\/wait" (.*) >/.exec(line)?.[1] ?? [])
-    expect(waits).toEqual(['later 60', 'first 0'])
-    expect(sections.map(isFirst)).toEqual([false, true])
+    expect(waits).toEqual(['0 go-60000 30000 0', '1 go-0 0 1'])
+    expect(passagesOf(sections).map(({ isFirst }) => isFirst)).toEqual([false, true])
     expect(lines.slice(0, lines.indexOf('[global]'))).toContain('exit_what=all')
     expect(lines.slice(lines.indexOf('[b]'))).toContain('thread=1')
     expect(lines.slice(lines.indexOf('[b]'))).not.toContain('exit_what=all')
@@ -85,6 +85,10 @@ wait_for_previous=0
     ['rate=300,300', true],
     ['rate=300\nbs=512', false],
     ['rate=1m', false],
+    ['thinktime=200msec', false],
+    ['rate_iops=2', false],
+    ['rate_iops=2\nrate_process=poisson', true],
+    ['pre_read=1', true],
   ])('with %j may do nothing for seconds: %s', (options, expected) => {
     expect(isSlow(firstOf(`[a]\n${options}`))).toBe(expected)
   })
@@ -165,7 +169,7 @@ describe('the samples of a job', () => {
   it('have the rate before and after the end of a ramp time, at which fio begins to count again', () => {
     const samples = new FioSamples()
     const at = (second: number, ...jobs: FioDocument['jobs']) =>
-      samples.next({ 'global options': { ramp_time: '2s' }, jobs }, second)
+      samples.next(withOptions({ jobs }, readJobFile('[a]\nramp_time=2s')), second)
     const rows = [at(0.8, reads(80, 0)), at(1.8, reads(180, 0)), at(2.8, reads(80)), at(3.8, reads(180))]
     expect(rows.map((row) => [row?.second, row?.get.ops, row?.bytes, row?.warm])).toEqual([
       [0.8, 80, 80 * 4096, true],
@@ -178,14 +182,14 @@ describe('the samples of a job', () => {
   it('are never negative, though threads end their ramp time one after another', () => {
     const samples = new FioSamples()
     const at = (second: number, job: FioDocument['jobs'][number]) =>
-      samples.next({ 'global options': { ramp_time: '1' }, jobs: [job] }, second)
+      samples.next(withOptions({ jobs: [job] }, readJobFile('[global]\nramp_time=1\n[a]')), second)
     const rows = [at(1, reads(100, 0)), at(2, reads(150, 50)), at(3, reads(100))]
     expect(rows.map((row) => [row?.ops, row?.bytes])).toEqual([100, 150, 0].map((ops) => [ops, ops * 4096]))
   })
 
   it('show when it did nothing, except for its last moment', () => {
     const samples = new FioSamples()
-    const at = (second: number, count: number) => samples.next({ 'global options': {}, jobs: [reads(count)] }, second)
+    const at = (second: number, count: number) => samples.next({ jobs: [reads(count)] }, second)
     expect([at(1, 100), at(2, 100), at(2.1, 100)].map((row) => row?.ops)).toEqual([100, 0, undefined])
   })
 })

@@ -15,7 +15,9 @@ function pausesIn(reports: readonly Report[]) {
     const write = { total_ios: N, io_bytes: 0, runtime: atMs, lat_ns: latency, clat_ns: latency }
     const none = { N: 0, max: 0, min: 0, mean: 0, bins: {} }
     const idle = { total_ios: 0, io_bytes: 0, runtime: 0, lat_ns: none, clat_ns: none }
-    const document = { jobs: [{ write, read: idle, trim: idle, sync: idle }] } as unknown as FioDocument
+    const document = {
+      jobs: [{ 'job options': {}, write, read: idle, trim: idle, sync: idle }],
+    } as unknown as FioDocument
     pauses.read(document, atMs, stalledMs)
   }
   return pauses.pauses()

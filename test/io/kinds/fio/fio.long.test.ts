@@ -231,6 +231,65 @@ runtime=1h
     expect(result?.perf.filter(({ second }) => second < 2).length).toBeGreaterThan(0)
   })
 
+  it('whose sections all have a delay waits for a fio that is slow to start, and counts the delay from the start', async () => {
+    const { folder, containment } = allowed()
+    const engine = startEngine(containment)
+    const env = { PATH: pathWith('sleep 1; exec "$FIO" "$@"') }
+    const job =
+      '[global]\nsize=64k\nlog_unix_epoch=1\n[a]\nstartdelay=300ms\nwrite_lat_log=a\n[b]\nstartdelay=600ms\nwrite_lat_log=b\n'
+    expect(await runPhase(engine, 'layout', job, {}, env)).toMatchObject({ reason: '', objects: { created: 2 } })
+    const { reason, startedAt, parts = [] } = await runPhase(engine, 'run', job, {}, env)
+    expect(reason).toBe('')
+    for (const [at, log] of ['a_lat.1.log', 'b_lat.2.log'].entries()) {
+      const earliest = 300 * (at + 1) - 20
+      expect(Number.parseInt(readFileSync(path.join(folder, log), 'utf8'), 10) - startedAt).toBeGreaterThan(earliest)
+      expect(parts[at]?.afterMs).toBeGreaterThan(earliest)
+    }
+  })
+
+  it.each([
+    ['wait_for', '[a]\n[b]\nwait_for=a', 0.6],
+    ['startdelay', '[a]\n[b]\nstartdelay=400ms', 0.6],
+    ['a range of delays', '[a]\nnumjobs=3\nstartdelay=0-1', 0.6],
+  ])('whose threads take turns because of %s counts the time of all of them', async (_, sections, seconds) => {
+    const job = `[global]\nsize=64k\nrate_iops=200\ntime_based\nruntime=300ms\n${sections}\n`
+    const [result] = await runWhole(startEngine(allowed().containment), job)
+    expect(result?.seconds).toBeGreaterThanOrEqual(seconds - 0.02)
+  })
+
+  const FILES = 'nrfiles=5\nfilesize=16k\nopenfiles=1'
+
+  it.each([
+    [`ioengine=filecreate\n${FILES}\ndisable_clat=1`, [['put', 5, 0]]],
+    [`ioengine=filestat\n${FILES}`, [['stat', 5, 0]]],
+    [`ioengine=filedelete\n${FILES}`, [['delete', 5, 0]]],
+    ['ioengine=ftruncate\nrw=write\nsize=16k', [['truncate', 4, 0]]],
+    ['ioengine=falloc\nrw=write\nsize=16k', [['allocate', 4, 0]]],
+    ['ioengine=null\nsize=16k', [['read', 4, 0]]],
+    ['ioengine=cpuio\ncpuload=1\nruntime=100ms', []],
+    ['size=16k\nloops=3', [['read', 12, 49152]]],
+    ['size=16k\ncreate_only=1', []],
+    [
+      'rw=write\nsize=16k\nfdatasync=1\ndisable_clat=1',
+      [
+        ['write', 4, 16384],
+        ['sync', 3, 0],
+      ],
+    ],
+    ['rw=write\nsize=16k\nverify=crc32c\n[again]\nstonewall\nfilename=a.0.0\nverify_only', [['read', 4, 16384]]],
+  ])('with %j reports what it did', async (options, expected) => {
+    const [own, ...more] = options.split('\n[')
+    const job = `[global]\n${own}\n[a]\n${more.map((section) => `[${section}`).join('')}\n`
+    const results = await runWhole(startEngine(allowed().containment), job)
+    expect(results.at(-1)?.stats.map(({ op, count, bytes }) => [op, count, bytes])).toEqual(expected)
+  })
+
+  it('that ends during its ramp time has no figures, and says why', async () => {
+    const [result] = await runWhole(startEngine(allowed().containment), '[a]\nsize=16k\nramp_time=1m\n')
+    expect(result?.stats).toEqual([])
+    expect(result?.diagnostics).toMatchObject([{ code: 'FIO_ENDED_IN_RAMP' }])
+  })
+
   it('fails if the output of fio has no figures that are understood', async () => {
     const { containment } = allowed()
     const engine = startEngine(containment)
@@ -317,9 +376,16 @@ runtime=1h
       const [result] = await runWhole(startEngine(containment), job)
       const { clat_ns } = JSON.parse(result?.fioJson ?? '').jobs[0].read
       expect(clat_ns.min).toBeGreaterThan(0)
-      expect(result?.stats).toMatchObject([{ count: 20, minNs: clat_ns.min, maxNs: clat_ns.max }])
+      expect(result?.stats).toMatchObject([{ op: 'put', bytes: 0, count: 20, minNs: clat_ns.min, maxNs: clat_ns.max }])
       expect(result?.traffic).toBeUndefined()
       expect(result?.storage).toMatchObject([{ uri: `file://${folder}/`, fileSystem: expect.stringMatching(/\w/) }])
+    })
+
+    it('a job that writes for a time needs no space for a size that it never reaches', async () => {
+      const job = '[a]\nrw=write\nsize=4000t\nfallocate=none\nruntime=1\ntime_based\n'
+      expect(await check(`${job}rate=10m\n`)).toMatchObject({ reason: '', warnings: [] })
+      expect(await check(job)).toMatchObject({ reason: '', diagnostics: [{ code: 'FIO_SPACE_UNCHECKED' }] })
+      expect(await check(`${job}rate=2000t\n`)).toMatchObject({ code: 'NO_SPACE' })
     })
 
     it('files that sections share need their space once', async () => {
