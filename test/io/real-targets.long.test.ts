@@ -201,7 +201,7 @@ it("a note says when fio's percentiles end before its slowest operation", () => 
     const lat_ns = { min: 1, max, mean: 1, N: 1, bins: { 17112760320: 1 } }
     const read = { io_bytes: 1, total_ios: 1, runtime: 1, lat_ns }
     const job = { jobname: 'a', 'job options': {}, error: 0, read, write: read, trim: read, sync: { lat_ns } }
-    return percentileNote({ 'global options': {}, jobs: [job] } satisfies FioDocument)
+    return percentileNote({ jobs: [job] } satisfies FioDocument)
   }
   expect([17.1e9, 42e9].map(noteFor)).toEqual([null, { code: 'FIO_PERCENTILES_END', values: { seconds: '42.0' } }])
 })

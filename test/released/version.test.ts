@@ -4,7 +4,6 @@ import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { ownVersion } from '../../src/cli/shared/version.ts'
 import { statsOf } from '../../src/io/kinds/fio/figures.ts'
-import type { FioDocument } from '../../src/io/kinds/fio/output.ts'
 import { summarize } from '../../src/io/mod.ts'
 import { wireVersion } from '../../src/mesh/messages/wire.ts'
 
@@ -30,7 +29,7 @@ function figuresOfSample(): Record<string, number> {
   const times = { slat_ns: latency(300_000), clat_ns: latency(700_000), lat_ns: latency(1_000_000) }
   const read = { io_bytes: 100 * 2 ** 20, total_ios: 100, runtime: 2000, ...times }
   const job = { jobname: 'job', 'job options': {}, error: 0, read, write: idle, trim: idle, sync: idle }
-  const [stats] = statsOf({ 'global options': {}, jobs: [job] } as unknown as FioDocument)
+  const [stats] = statsOf(job)
   if (stats === undefined) throw new Error('The job has no figures')
   return Object.fromEntries(
     Object.entries(summarize(stats, 2)).map(([name, value]) => [name, Number(value.toPrecision(3))]),

@@ -247,6 +247,7 @@ describe.runIf(hasFio)('a fio job', () => {
     ['filename=FILE rw=randwrite bs=1', 'overwrites'],
     ['filename_format=FILE rw=write size=4k', 'overwrites'],
     ['filename=FILE rw=read bs=1 unlink=1', 'deletes'],
+    ['filename=FILE ioengine=filedelete bs=1', 'deletes'],
     ['filename=FILE rw=read size=4k', 'replaces'],
     ['opendir=FOLDER rw=write bs=1', 'overwrites the files in'],
   ])('with %s is refused', async (options, does) => {

@@ -8,6 +8,8 @@ interface DatalessEngine {
   /** It does one operation for each file or folder, however many blocks fio counts for that. */
   readonly on?: 'files' | 'folders'
   readonly does?: 'create' | 'delete'
+  /** It only spins or runs a program, which fio counts as reads. */
+  readonly hasNoOps?: true
 }
 
 const ENGINES: ReadonlyMap<string, DatalessEngine> = new Map<string, DatalessEngine>([
@@ -19,7 +21,10 @@ const ENGINES: ReadonlyMap<string, DatalessEngine> = new Map<string, DatalessEng
   ['dirdelete', { op: 'rmdir', on: 'folders', does: 'delete' }],
   ['ftruncate', { op: 'truncate' }],
   ['falloc', { op: 'allocate' }],
-  ...['null', 'cpp_null', 'cpuio', 'exec'].map((name): [string, DatalessEngine] => [name, {}]),
+  ['null', {}],
+  ['cpp_null', {}],
+  ['cpuio', { hasNoOps: true }],
+  ['exec', { hasNoOps: true }],
 ])
 
 /** `name`: the value of `ioengine`. Undefined for an engine that transfers data. */

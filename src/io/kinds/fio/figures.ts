@@ -20,6 +20,8 @@ interface OpFigures {
   readonly latency: FioLatency
 }
 
+const NO_LATENCY: FioLatency = { min: 0, max: 0, mean: 0, N: 0, bins: {} }
+
 /** What a job has done so far, also during its ramp time. */
 export function opsOf(job: FioJobFigures): OpFigures[] {
   const { ioengine, verify_only } = job['job options']
@@ -29,6 +31,7 @@ export function opsOf(job: FioJobFigures): OpFigures[] {
   const transfers = performed.map((op): OpFigures => {
     const { total_ios: count, io_bytes: bytes, runtime: runtimeMs, lat_ns: latency } = job[op]
     if (engine === undefined) return { op, count, bytes, runtimeMs, latency }
+    if (engine.hasNoOps) return { op, count: 0, bytes: 0, runtimeMs, latency: NO_LATENCY }
     const real = op === 'trim' && engine.on === undefined ? op : (engine.op ?? op)
     return { op: real, count: engine.on === undefined ? count : latency.N, bytes: 0, runtimeMs, latency }
   })
@@ -49,7 +52,7 @@ export function measuredOpsOf(job: FioJobFigures): OpFigures[] {
 }
 
 /** The entries of one job section, for each operation that did something or failed. `ms`: its measured time, if known. */
-export function statsOf(job: FioJobFigures, ms: number | undefined): OpStats[] {
+export function statsOf(job: FioJobFigures, ms?: number): OpStats[] {
   const ops = measuredOpsOf(job)
   // Threads that start one after another take longer than fio says.
   const laterMs = ms === undefined ? 0 : ms - Math.max(...ops.map(({ runtimeMs }) => runtimeMs))
@@ -95,7 +98,7 @@ export function notesOf(document: FioDocument): (Diagnostic | null)[] {
 
 const NOTES_MAX = 10
 
-function percentileNote({ jobs }: FioDocument): Diagnostic | null {
+export function percentileNote({ jobs }: FioDocument): Diagnostic | null {
   const cut = jobs
     .flatMap(opsOf)
     .map(({ latency }) => latency)
