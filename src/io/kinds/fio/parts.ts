@@ -112,10 +112,11 @@ export class FioStages {
       )
     }
     const sections = this.#job?.sections ?? []
-    const meters = new DelayedMeters(startMeters, firstMeasuredMs(sections))
+    const meters = new DelayedMeters()
     const onStarted = (at: number): void => {
+      // Before the gate opens, because a short job could end while the meters start.
+      meters.start(startMeters, at, firstMeasuredMs(sections))
       run.open()
-      meters.startAfterDelay(at)
       options.onStarted?.(at)
     }
     try {
@@ -211,23 +212,16 @@ class DelayedMeters {
   sinceMs = 0
   /** What they have measured; nothing if they never started. */
   read: () => Partial<StageResult> = () => ({})
-  readonly #startMeters: StartMeters
-  readonly #delayMs: number
   #timer: NodeJS.Timeout | undefined
 
-  constructor(startMeters: StartMeters, delayMs: number) {
-    this.#startMeters = startMeters
-    this.#delayMs = delayMs
-    // Meters need some time to start, in which a short job could end.
+  start(startMeters: StartMeters, startedAt: number, delayMs: number): void {
     if (delayMs === 0) this.read = startMeters()
-  }
-
-  startAfterDelay(startedAt: number): void {
-    if (this.#delayMs === 0) return
-    this.#timer = setTimeout(() => {
-      this.sinceMs = now() - startedAt
-      this.read = this.#startMeters()
-    }, this.#delayMs)
+    else {
+      this.#timer = setTimeout(() => {
+        this.sinceMs = now() - startedAt
+        this.read = startMeters()
+      }, delayMs)
+    }
   }
 
   cancel(): void {
