@@ -187,6 +187,8 @@ class PlanWork {
     const cancel = new AbortController()
     const run = async (): Promise<void> => {
       const start = await this.#refined({ startAt, offsetMs }, cancel.signal)
+      // The core assumes 0 if it has no measurement. Only on the leader is that exact.
+      const isOffsetUnknown = start.offsetMs === 0 && mesh.status().clock?.offsetMs !== 0
       const measured = await this.#work(sequence, start, members, cancel.signal)
       const { ops, bytes, errors } = sumOf(measured.stats)
       const skipped = this.#runtime.reasonToSkip(sequence)
@@ -195,6 +197,7 @@ class PlanWork {
       const told = toldReport({
         result: measured,
         offsetMs: start.offsetMs,
+        ...(isOffsetUnknown ? { isOffsetUnknown } : {}),
         about: ownAbout(),
         load,
         skipped,

@@ -68,7 +68,15 @@ export const agentSchema = z.object({
   startedAt: number.describe("start of its work, Unix time in ms by the agent's clock"),
   endedAt: number.describe("end of its work, Unix time in ms by the agent's clock"),
   offsetMs: number.default(0).describe("add this to get the leader's clock, ms"),
+  isOffsetUnknown: z
+    .boolean()
+    .optional()
+    .describe("its clock wasn't compared with the leader's, so `offsetMs` is only assumed"),
   seconds: number.describe('measured time, without warm-up and waiting'),
+  parts: z
+    .array(z.object({ name: text, afterMs: number, ms: number }))
+    .optional()
+    .describe('for each section of a fio job: when its measured time began after `startedAt`, and how long it was'),
   waitedMs: number
     .nullable()
     .default(null)

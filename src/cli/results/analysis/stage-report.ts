@@ -20,6 +20,8 @@ export interface ReportContent {
   readonly result: StageResult
   /** Leader's clock minus the own one, as used for the start of the stage, ms. */
   readonly offsetMs: number
+  /** The clocks were never compared, so the offset is only assumed to be 0. */
+  readonly isOffsetUnknown?: boolean | undefined
   readonly about: About
   /** If a rule may end the load curve that the stage belongs to. */
   readonly load?: StepLoad | undefined
@@ -41,6 +43,7 @@ const envelope = z.object({
   /** Also in the result, which takes longer to read. Missing in reports of format 1. */
   startedAt: z.number().optional(),
   offsetMs: z.number(),
+  isOffsetUnknown: z.boolean().optional(),
   about: aboutSchema,
   load: stepLoadSchema.optional(),
   skipped: z.string().max(1000).optional(),
@@ -105,10 +108,10 @@ export function decodeReport(payload: string): ReportContent {
 }
 
 function contentOf(
-  { offsetMs, about, skipped, outages, kill }: z.infer<typeof envelope>,
+  { offsetMs, isOffsetUnknown, about, skipped, outages, kill }: z.infer<typeof envelope>,
   result: StageResult,
 ): ReportContent {
-  return { offsetMs, about, skipped, outages, kill, result }
+  return { offsetMs, isOffsetUnknown, about, skipped, outages, kill, result }
 }
 
 /** Undefined for a damaged report. The results of its stage say what is wrong with it. */

@@ -194,7 +194,7 @@ function beginnings(agents: readonly AgentStage[]): Parameters<typeof startSprea
 
 /** `releasedTo`: start of the next stage, on the leader's clock. */
 function agentOf(
-  { agent, result, offsetMs, late, partial }: AgentStage,
+  { agent, result, offsetMs, isOffsetUnknown, late, partial }: AgentStage,
   releasedTo: number | null,
 ): StageSummary['agents'][number] {
   return {
@@ -207,7 +207,9 @@ function agentOf(
     startedAt: result.startedAt,
     endedAt: result.endedAt,
     offsetMs,
+    ...(isOffsetUnknown === true ? { isOffsetUnknown } : {}),
     seconds: result.seconds,
+    ...(result.parts === undefined ? {} : { parts: [...result.parts] }),
     waitedMs: releasedTo === null || late || partial ? null : Math.max(0, releasedTo - (result.endedAt + offsetMs)),
     ops: figuresByOp(result.stats, result.seconds),
     warnings: [...result.warnings],

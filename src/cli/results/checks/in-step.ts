@@ -1,30 +1,113 @@
-/** The check `in_step`: the agents' loads overlapped, so their rates may be added. Pure. */
+/**
+ * The check `in_step`: the agents' loads overlapped, so their rates may be added. A total rate is the work of all agents in the
+ * time of the slowest. So agents may end at different times, but no load may reach far beyond that time. Pure.
+ */
 
-import { type Claim, diagnose, type StageDiagnostic, type StageSummary } from '../../model/mod.ts'
+import { type Claim, diagnose, type StageDiagnostic, type StageSummary, withAdvice } from '../../model/mod.ts'
 import { formatMilliseconds } from '../../shared/format.ts'
+import { startSpread } from '../analysis/start-spread.ts'
 import { type Checked, claimsAbout } from './iteration.ts'
 
 const name = 'in_step'
 
+/** Together, the loads may take this much longer than the longest one. */
+const EXCESS_SHARE_MAX = 0.1
+/** Starts on busy hosts differ by this much. */
+const USUAL_EXCESS_MS = 250
+/** Shorter loads are only out of step if they are at least this far apart. */
+const SHORT_MS = 1000
+
+type Stage = Pick<StageSummary, 'agents' | 'counted' | 'partial' | 'startSpreadMs'>
+type Agent = Stage['agents'][number]
+
+/** What one agent did in the stage, or in a named part of it. It began between the two times, on the leader's clock. */
+interface Load {
+  readonly earliest: number
+  readonly latest: number
+  readonly ms: number
+}
+
+interface Judged {
+  readonly claim: Claim
+  readonly warning?: StageDiagnostic
+}
+
 export function inStep(iteration: Checked): Claim[] {
-  const { startSpreadMs } = iteration.result
-  if (!iteration.isMeasured || startSpreadMs === null) return []
-  const text = `The agents started within ${formatMilliseconds(startSpreadMs)}`
-  return [{ name, result: 'held', text }, ...claimsAbout(name, iteration)]
+  if (!iteration.isMeasured) return []
+  const own = judge(iteration.result)
+  if (own?.claim.result === 'broken') return [own.claim]
+  return [...(own === null ? [] : [own.claim]), ...claimsAbout(name, iteration)]
 }
 
-/** Shorter stages have no rates worth a warning. */
-const SKEW_STAGE_SECONDS_MIN = 1
-const SKEW_MS_MIN = 250
-const SKEW_SHARE_MIN = 0.1
-
-/** Agents that didn't work at the same time didn't load the storage together, so their total rate is too high. */
-export function startsApart({
-  startSpreadMs,
-  seconds,
-}: Pick<StageSummary, 'startSpreadMs' | 'seconds'>): StageDiagnostic[] {
-  if (startSpreadMs === null || seconds < SKEW_STAGE_SECONDS_MIN) return []
-  if (startSpreadMs < SKEW_MS_MIN || startSpreadMs / 1000 / seconds < SKEW_SHARE_MIN) return []
-  const tenths = (value: number): number => Number(value.toFixed(1))
-  return [diagnose('STARTS_APART', { apart: tenths(startSpreadMs / 1000), seconds: tenths(seconds) })]
+/** The warning of a stage in which the check is broken. */
+export function startsApart(stage: Stage): StageDiagnostic[] {
+  const warning = judge(stage)?.warning
+  return warning === undefined ? [] : [warning]
 }
+
+/** Null if no rates are added. */
+function judge(stage: Stage): Judged | null {
+  const figured = stage.agents.filter((one) => stage.counted.includes(one.name) || stage.partial.includes(one.name))
+  const working = figured.filter(({ ops }) => ops.some(({ count }) => count > 0))
+  if (working.length < 2) return null
+  // Summaries of early releases have no offsets, which then read as 0.
+  const spreadMs = startSpread(figured.filter(({ late }) => !late))
+  if (Math.abs((spreadMs ?? 0) - (stage.startSpreadMs ?? 0)) > 1)
+    return unchecked('The results lack the clock offsets of the agents')
+  const timed = working.filter(({ isOffsetUnknown }) => isOffsetUnknown !== true)
+  const all = [timed.map(wholeLoad), ...loadsByPart(timed)].flatMap((loads) =>
+    loads.length < 2 ? [] : judgeLoads(loads),
+  )
+  const broken = all.find(({ claim }) => claim.result === 'broken')
+  if (broken !== undefined) return broken
+  const agents = working.filter((one) => !timed.includes(one)).map((one) => one.name)
+  if (agents.length > 0) {
+    const text = `The clock of ${agents.join(', ')} wasn't compared with the leader's before the stage began. Run it again`
+    return { claim: { ...unchecked(text).claim, agents } }
+  }
+  return all.find(({ claim }) => claim.result === 'unchecked') ?? all[0] ?? null
+}
+
+const unchecked = (text: string): Judged => ({ claim: { name, result: 'unchecked', text } })
+
+function wholeLoad({ startedAt, endedAt, offsetMs, seconds, exitCode, parts = [] }: Agent): Load {
+  const ms = seconds * 1000
+  const earliest = startedAt + offsetMs + (parts.length === 0 ? 0 : Math.min(...parts.map(({ afterMs }) => afterMs)))
+  // A program that doesn't say when its load began may have begun it as late as its end allows.
+  const isHidden = exitCode !== null && parts.length === 0
+  return { earliest, latest: isHidden ? Math.max(earliest, endedAt + offsetMs - ms) : earliest, ms }
+}
+
+/** The rates of parts with one name are added too. Such parts of one agent are told apart by their order. */
+function loadsByPart(agents: readonly Agent[]): Load[][] {
+  const all = agents.flatMap(({ startedAt, offsetMs, parts = [] }) =>
+    [...Map.groupBy(parts, (part) => part.name).values()].flatMap((namesakes) =>
+      namesakes.map((part, at) => {
+        const began = startedAt + offsetMs + part.afterMs
+        return { key: `${at} ${part.name}`, earliest: began, latest: began, ms: part.ms }
+      }),
+    ),
+  )
+  return [...Map.groupBy(all, ({ key }) => key).values()]
+}
+
+function judgeLoads(loads: readonly Load[]): Judged {
+  const max = (timeOf: (load: Load) => number): number => Math.max(...loads.map(timeOf))
+  const min = (timeOf: (load: Load) => number): number => Math.min(...loads.map(timeOf))
+  const longest = max(({ ms }) => ms)
+  const leastExcess = max(({ earliest, ms }) => earliest + ms) - min(({ latest }) => latest) - longest
+  const mostExcess = max(({ latest, ms }) => latest + ms) - min(({ earliest }) => earliest) - longest
+  const allowed = Math.max(EXCESS_SHARE_MAX * longest, longest < SHORT_MS ? 0 : USUAL_EXCESS_MS)
+  if (leastExcess >= (longest < SHORT_MS ? SHORT_MS : allowed)) {
+    const tenths = (ms: number): number => Number((ms / 1000).toFixed(1))
+    const apart = tenths(max(({ earliest }) => earliest) - min(({ latest }) => latest))
+    const warning = diagnose('STARTS_APART', { apart, seconds: tenths(longest) })
+    return { claim: { name, result: 'broken', text: withAdvice(warning) + ADVICE }, warning }
+  }
+  const within = formatMilliseconds(max(({ latest }) => latest) - min(({ earliest }) => earliest))
+  const text = `${loads.length} agents began within ${within}, and worked for up to ${formatMilliseconds(longest)}`
+  if (mostExcess < allowed) return { claim: { name, result: 'held', text } }
+  return unchecked(`${text}. That doesn't show that they worked together: let the load run longer`)
+}
+
+const ADVICE = '. The sum of their rates is too high. Look for busy hosts, and for delays that differ between agents'

@@ -1,0 +1,69 @@
+/** Rates of agents may only be added if their loads overlapped. */
+
+import { expect, it } from 'vitest'
+import type { StageSummary } from '../../../../src/cli/model/mod.ts'
+import { startSpread } from '../../../../src/cli/results/analysis/start-spread.ts'
+import { inStep, startsApart } from '../../../../src/cli/results/checks/in-step.ts'
+import type { Checked } from '../../../../src/cli/results/checks/iteration.ts'
+
+type Agent = Partial<StageSummary['agents'][number]>
+
+/** Unless they say otherwise, agents start at 0 and work for 3 s. */
+function stageOf(...own: readonly Agent[]): StageSummary {
+  const usual = {
+    startedAt: 0,
+    endedAt: 3000,
+    offsetMs: 0,
+    seconds: 3,
+    exitCode: null,
+    late: false,
+    ops: [{ count: 1 }],
+  }
+  const agents = own.map((agent, at) => ({ ...usual, name: `agent-${at}`, ...agent }))
+  const startSpreadMs = startSpread(agents.filter(({ late }) => !late))
+  return { agents, counted: agents.map(({ name }) => name), partial: [], startSpreadMs } as unknown as StageSummary
+}
+
+const claimsOf = (result: StageSummary) => inStep({ result, isMeasured: true, problems: [] } as unknown as Checked)
+
+/** A fio job whose sections of 3 s began at these times. */
+const sections = (...starts: number[]): Agent => ({
+  exitCode: 0,
+  seconds: 3 * starts.length,
+  parts: starts.map((afterMs, at) => ({ name: `section-${at}`, afterMs, ms: 3000 })),
+})
+
+it.each<[string, string | undefined, ...Agent[]]>([
+  ['starts 12 ms apart', 'held', {}, { startedAt: 12 }],
+  ['starts 400 ms apart in a minute', 'held', { seconds: 60 }, { startedAt: 400, seconds: 60 }],
+  ['a fixed amount of work that ends at different times', 'held', { seconds: 1 }, { seconds: 30 }],
+  ['a short load within a long one', 'held', { seconds: 10 }, { startedAt: 4000 }],
+  ['clocks that differ', 'held', {}, { startedAt: 60_000, offsetMs: -60_000 }],
+  ['the same delay everywhere', 'held', sections(5000), sections(5010)],
+  ['a program whose load filled its time', 'held', { exitCode: 0, endedAt: 3100 }, { exitCode: 0 }],
+  ['starts 3.4 s apart', 'broken', {}, { startedAt: 3400 }],
+  ['an agent that started and ended late', 'broken', {}, { startedAt: 3400, late: true }],
+  ['short loads seconds apart', 'broken', { seconds: 0.05 }, { startedAt: 2000, seconds: 0.05 }],
+  ['different delays', 'broken', sections(0), sections(4000)],
+  ['a section that waited longer on one host', 'broken', sections(0, 3000), sections(0, 7000)],
+  ['two agents apart, and an unknown clock', 'broken', {}, { startedAt: 3400 }, { isOffsetUnknown: true }],
+  ['loads that are shorter than starts are exact', 'unchecked', { seconds: 0.05 }, { startedAt: 400, seconds: 0.05 }],
+  ['an unknown clock', 'unchecked', {}, { isOffsetUnknown: true }],
+  ['a program that may have waited', 'unchecked', { exitCode: 0, endedAt: 9000 }, { exitCode: 0 }],
+  ['one agent', undefined, {}],
+  ['a late agent without work', undefined, {}, { startedAt: 3400, ops: [] }],
+])('%s: %s', (_, result, ...agents) => {
+  const stage = stageOf(...agents)
+  expect(claimsOf(stage).map((claim) => claim.result)).toEqual(result === undefined ? [] : [result])
+  expect(startsApart(stage).map(({ code }) => code)).toEqual(result === 'broken' ? ['STARTS_APART'] : [])
+})
+
+it('the warning says how far apart the agents started', () => {
+  const [warning] = startsApart(stageOf({}, { startedAt: 3400 }))
+  expect(warning?.text).toContain('started up to 3.4 s apart in a stage of 3 s')
+})
+
+it('a summary without the clock offsets is unchecked', () => {
+  expect(claimsOf({ ...stageOf({}, { startedAt: 60_000 }), startSpreadMs: 2 })).toMatchObject([{ result: 'unchecked' }])
+  expect(claimsOf({ ...stageOf({}, {}), startSpreadMs: 900 })).toMatchObject([{ result: 'unchecked' }])
+})
