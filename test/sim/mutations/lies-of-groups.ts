@@ -46,17 +46,17 @@ const lies: readonly Mutation[] = [
   },
   {
     name: 'a leaver goes before the others have agreed',
-    edits: [edit('core.ts', 'step.state.plan?.group != null', 'step.state.left')],
+    edits: [edit('core.ts', 'state.plan?.group != null', 'state.left')],
   },
   {
     name: 'a leader leaves before the members have its last decision',
     edits: [edit('core.ts', ' || awaitsFarewell(step)', '')],
-    test: { file: 'farewell.test.ts', name: 'gets the last decision' },
+    test: { file: 'farewell.long.test.ts', name: 'group.*is cut off' },
   },
   {
     name: 'a member gives up while a leader still holds the last decision for it',
     edits: [edit('plan/member.ts', 'mayLackDecision(state, plan) ?', 'false ?')],
-    test: { file: 'farewell.test.ts', name: 'gets the last decision' },
+    test: { file: 'farewell.long.test.ts', name: 'hears first' },
   },
   {
     name: "a group is founded although a connected peer hasn't answered",

@@ -111,6 +111,25 @@ describe.each(['plan', 'group'] as const)('the end of a %s', (kind) => {
   })
 })
 
+it('a member that hears first that most others have left still gets the last meeting from the leader', () => {
+  for (const seed of seeds.slice(0, 10)) {
+    const ending = new Ending('group', seed)
+    const { cluster } = ending
+    ending.play(() => {
+      const leader = cluster.leaders()[0]?.host ?? ''
+      const [victim = '', ...others] = cluster.hosts.filter((host) => host !== leader)
+      for (const other of others) cluster.network.cut(other, victim, 'hold')
+      cluster.network.cut(leader, victim, 'drop')
+      cluster.after(3500, () => {
+        cluster.heal()
+        cluster.network.cut(leader, victim, 'drop')
+      })
+      cluster.after(5000, () => cluster.heal())
+    })
+    expect([...ending.decidedAt.keys()].sort(), `seed ${seed}`).toEqual(cluster.hosts)
+  }
+})
+
 it('a second leave ends the wait for a silent member of a plan', () => {
   const ending = new Ending('plan', 1)
   const { cluster } = ending
