@@ -228,6 +228,18 @@ it("--attach doesn't take a peer for ended if its process is on another host", a
   expect(onHosts()).toEqual(TARGETS)
 })
 
+it('--attach keeps apart what a peer did without the others', async () => {
+  await abandon()
+  const results = `${peerFolders()[1]}/results/${RESULTS}`
+  const lines = readFileSync(`${results}/decisions.jsonl`, 'utf8').trim().split('\n')
+  const last = JSON.stringify({ ...JSON.parse(lines.pop() ?? ''), unilateral: true })
+  writeFileSync(`${results}/decisions.jsonl`, `${[...lines, last].join('\n')}\n`)
+  writeFileSync(`${results}/agents/agent-2/06_clean_report.json`, '{}')
+  await attach(new FakeLauncher(folder))
+  const reports = globSync('**/*_report.json', { cwd: `${folder}/out/${RESULTS}` })
+  expect([reports, peerFolders()]).toEqual([['agents/agent-2/alone_06_clean_report.json'], []])
+})
+
 it('a node that has left its job claims only the folders that no other node may have', async () => {
   await abandon()
   const [first = '', second = ''] = peerFolders()

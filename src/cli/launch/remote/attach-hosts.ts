@@ -179,8 +179,11 @@ async function collect(peers: readonly PeerFolder[], runId: string, out: string)
   if (most.known === null)
     await fetchFiles(most.at, ['results/*/*', 'results/*/agents/*/[0-9]*'], placeIn(dir, most.at))
   for (const { at, alone } of written) {
-    // What a peer did without the others doesn't fit their results.
-    if (alone === 0) await fetchFiles(at, [`results/*/${agentFolder(at.name)}/[0-9]*`], placeIn(dir, at))
+    const reports = `results/*/${agentFolder(at.name)}/[0-9]*`
+    // What a peer did without the others doesn't fit their results, so it gets names that no report reads.
+    const apart = (file: string) => path.join(dir, agentFolder(at.name), `alone_${path.posix.basename(file)}`)
+    if (alone === 0) await fetchFiles(at, [reports], placeIn(dir, at))
+    else if (at !== most.at || most.known !== null) await fetchFiles(at, [reports, 'results/*/decisions.jsonl'], apart)
   }
   return await endOfFolder(dir)
 }
