@@ -39,8 +39,8 @@ export interface SlurmTask {
 
 /** Time for a peer to accept a plan that has already ended for the others. */
 const END_MS = 4000
-/** Longer than a node needs: it leaves the mesh within 3 s, and waits up to 2 s for a collector of traces. */
-const LEAVE_MS = 6000
+/** Longer than a node needs: a leader waits up to 7 s for a silent agent, and then 2 s for a collector of traces. */
+const LEAVE_MS = 10_000
 /** Most of a peer's standard error that is shown. */
 const STDERR_CHARS_MAX = 4000
 /** Time for a peer on a busy machine to write the results of a long plan. */
