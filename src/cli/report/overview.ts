@@ -1,6 +1,7 @@
 /** Makes the tables and sentences of a run once, from its summary. The terminal, the page and Markdown show them. Pure. */
 
 import { someOf } from '../../barrier/mod.ts'
+import { REACHED_MIN } from '../../io/mod.ts'
 import { FINDINGS, type RunSummary, type StageSummary, VERDICTS, verdictWords } from '../model/mod.ts'
 import { describeStorage } from '../results/mod.ts'
 import { formatMilliseconds, formatPercent, formatSeconds, listed, plural } from '../shared/format.ts'
@@ -10,8 +11,6 @@ import { partsOf, ranOnce, shownAnswer } from './shown-answers.ts'
 import { actionsTable, checksTable, endpointsTable, expectationsTable, firstByteTable, resultsTable } from './tables.ts'
 import { warningsOf } from './warnings.ts'
 
-/** If less of the data came from the storage, a warning says so. */
-const REACHED_MIN = 0.9
 /** That share is measured to 2 %. */
 const REACHED_ALL = 0.98
 

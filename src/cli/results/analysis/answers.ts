@@ -59,6 +59,7 @@ export function conclude(run: Omit<RunSummary, 'answers' | 'checks' | 'verdict'>
     bySequence: new Map(stages.map((stage) => [stage.sequence, stage])),
     kills: stages.filter(({ killed }) => killed !== undefined),
     isRecorded: run.format < 3,
+    targets: run.outline.targets ?? [],
   }
   const concluded = planned.map((stage) => concludeStage(stage, hasLoad ? stage.metrics : USUAL_METRICS, whole))
   const ofStages = concluded.flatMap(({ checks }) => checks)
@@ -73,6 +74,7 @@ interface Run {
   readonly kills: readonly StageSummary[]
   /** Its expectations can't be judged again. */
   readonly isRecorded: boolean
+  readonly targets: readonly string[]
 }
 
 /** `metrics`: those that the stage is judged by; none if it only sets up. */
@@ -100,7 +102,7 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Pick<R
     const killed = killedUpTo(result.sequence, run.kills)
     const disturbed = isDisturbed(result, stage, expected)
     return {
-      ...{ result, stage, planned, killed },
+      ...{ result, stage, planned, killed, targets: run.targets },
       isMeasured: metrics.length > 0 && planned.role !== 'setup',
       isChosen: answering.has(result),
       isDisturbed: disturbed,

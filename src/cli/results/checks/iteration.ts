@@ -14,6 +14,8 @@ export interface Checked {
   readonly result: StageSummary
   readonly stage: StageOutline
   readonly planned: IterationOutline
+  /** URIs of the plan's storage. Empty if the folder doesn't say. */
+  readonly targets: readonly string[]
   /** Its figures are shown as results: it doesn't only set up or clean up. */
   readonly isMeasured: boolean
   /** The answer of the stage is made from it. */

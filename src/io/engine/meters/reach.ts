@@ -6,10 +6,12 @@ import { REACHED_MIN } from '../../shared/results/evidence.ts'
 import { kindOf, localPath } from '../../shared/schemes.ts'
 import type { Reach, StageResult } from '../../shared/types.ts'
 import { type Mount, mountOf } from '../../stores/mounts.ts'
+import { untilAnswering } from '../../system/answering.ts'
 import { within } from '../../system/clock.ts'
 import { devicesOf } from './devices.ts'
 import { findHollowFile } from './holes.ts'
 import type { MissingMounts } from './missing-mounts.ts'
+import { measureTraffic } from './traffic.ts'
 
 export interface LoadPath extends Pick<Reach, 'reads' | 'syncs'> {
   /** The folders and devices that the stage uses. */
@@ -48,6 +50,23 @@ export function watchReach(load: LoadPath, mounts: MissingMounts): (result: Stag
     const search = findHollowFile(isSearched ? samples : [], result.traffic?.ownRead != null)
     const hollowFile = await within(SEARCH_MS, search).catch(() => null)
     return { ...result, reach: { ...reach, hollowFile } }
+  }
+}
+
+/** For a stage without lanes: runs `load`, and adds the traffic of the devices too. A mount that hangs leaves both unknown. */
+export async function armReach(
+  path: LoadPath,
+  mounts: MissingMounts,
+): Promise<(load: () => Promise<StageResult>) => Promise<StageResult>> {
+  const isAnswering = await untilAnswering(path.uris, SEARCH_MS).then(
+    () => true,
+    () => false,
+  )
+  if (!isAnswering) return (load) => load()
+  const [addReach, devices] = [watchReach(path, mounts), devicesOf(path.uris.flatMap((uri) => localPath(uri) ?? []))]
+  return async (load) => {
+    const traffic = measureTraffic(devices)
+    return await addReach({ ...(await load()), ...traffic() })
   }
 }
 

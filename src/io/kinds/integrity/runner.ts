@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import type { Channel } from '../../engine/channel.ts'
+import { armReach } from '../../engine/meters/reach.ts'
 import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
 import { describeReason, IoError } from '../../shared/errors.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
@@ -72,9 +73,11 @@ class IntegrityStages {
       return { run: async ({ startAt }) => failedNow(error, startAt) }
     }
     const writers = this.#runtime.gaps.membersOf(loadSequence).began
+    const path = { uris: [base], reads: 'direct', syncs: work.syncs ? 'each' : 'none' } as const
+    const watched = work.phase === 'load' ? await armReach(path, this.#runtime.mounts) : null
     const perform = async (options: RunOptions, startedAt: number): Promise<StageResult> => {
       const running = { work, context, run, base, place, startedAt, options }
-      const result = work.phase === 'load' ? await this.#load(running) : await this.#audit(running, writers)
+      const result = watched ? await watched(() => this.#load(running)) : await this.#audit(running, writers)
       return withDiagnostics(result, [place.isCached() ? diagnostic('READS_CACHED', { uri: base }) : null])
     }
     return {

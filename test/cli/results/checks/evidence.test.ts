@@ -1,0 +1,97 @@
+/** The checks `reached_storage` and `client_had_room`, from made-up evidence. */
+
+import { describe, expect, it } from 'vitest'
+import type { CpuRoom, Reach, StageResult } from '../../../../src/io/mod.ts'
+import { diagnostic, withDiagnostics } from '../../../../src/io/shared/results/diagnostics.ts'
+import { statsOf } from '../../samples.ts'
+import { planOf, summaryOf } from '../runs.ts'
+
+const REACH: Reach = {
+  ...{ on: 'files', reads: 'direct', syncs: 'each', fileSystems: ['ext4'] },
+  ...{ inMemory: null, missingMount: null, hollowFile: null },
+}
+const ROOM: CpuRoom = { cpus: 4, hostCpus: 4, busy: 0.3, quota: null, throttled: 0 }
+
+type Evidence = Partial<StageResult>
+
+/** The check's result, the run's verdict and the check's text. One agent for each evidence. */
+function judged(name: string, target: string, ...all: readonly Evidence[]): string {
+  const stats = [{ ...statsOf('get', Array(200).fill(1000)), bytes: 1e6 }]
+  const works = all.map((evidence) => ({ seconds: 1, result: { stats, ...evidence } }))
+  const plan = planOf('name: load, type: execute').replace('null://x/', target)
+  const { checks, verdict, stages } = summaryOf(plan, [works], { agents: all.map((_, at) => `agent-${at}`) })
+  const check = checks.find((one) => one.name === name)
+  const codes = stages.flatMap(({ diagnostics }) => diagnostics.map(({ code }) => code))
+  return `${check?.result ?? 'absent'} ${verdict} [${codes}] ${check?.text}`
+}
+
+const moved = (share: number): Evidence => ({
+  traffic: { devices: [{ id: 'disk', read: share * 1e6, written: share * 1e6 }], ownRead: share * 1e6 },
+})
+const puts = { stats: [{ ...statsOf('put', [1000]), bytes: 1e6 }] }
+
+describe('reached_storage', () => {
+  const mount = (sign: 'fstab' | 'created' | 'empty') => ({
+    missingMount: { sign, folder: '/mnt/a', mountPoint: '/mnt/a' },
+  })
+
+  it.each<[string, Partial<Reach>, Evidence, RegExp]>([
+    ['direct reads from the disk', {}, moved(1), /^held passed \[\] .*100 %/],
+    [
+      'the cache that the plan asks for',
+      { reads: 'cached' },
+      moved(0),
+      /^broken passed \[READ_FROM_MEMORY\] .*page cache/,
+    ],
+    ['the cache after it was dropped', { reads: 'dropped' }, moved(0.2), /^broken doubtful .*20 %.*page cache/],
+    ['holes', { hollowFile: '/a/f' }, moved(0), /^broken doubtful \[\] .*\/a\/f have holes/],
+    ['direct reads that the disk never saw', {}, moved(0), /^broken doubtful \[\] .*never written/],
+    ['memory', { reads: 'cached', inMemory: { folder: '/a', fileSystem: 'tmpfs' } }, {}, /^broken doubtful .*tmpfs/],
+    ['a mount of fstab', { reads: 'cached', ...mount('fstab') }, moved(1), /^broken doubtful .*fstab/],
+    ['a created target', mount('created'), moved(1), /^broken doubtful .*root file system/],
+    ['an empty folder for a mount', mount('empty'), moved(1), /^unchecked passed .*empty folder/],
+    ['FUSE', { fileSystems: ['fuse.rclone'] }, {}, /^unchecked passed .*FUSE.*cache/],
+    ['synced writes', {}, { ...puts, ...moved(1) }, /^held passed .*received/],
+    ['syncs without effect', {}, { ...puts, ...moved(0) }, /^broken doubtful .*ignores syncs/],
+    ['writes that were merged until a sync', { syncs: 'some' }, { ...puts, ...moved(0.1) }, /^unchecked passed/],
+    ['writes without a sync', { syncs: 'none' }, { ...puts, ...moved(0) }, /^absent passed \[WRITTEN_TO_MEMORY\]/],
+    ['object storage', { on: 'objects' }, {}, /^held passed .*200 operations/],
+    ['null://', { on: 'nothing' }, {}, /^absent passed/],
+  ])('%s', (_, reach, more, expected) => {
+    expect(judged('reached_storage', 'file:///a/', { reach: { ...REACH, ...reach }, ...more })).toMatch(expected)
+  })
+
+  it.each([
+    ['file:///a/', moved(0), /^broken passed/],
+    ['direct:///a/', moved(0), /^broken doubtful/],
+    ['direct:///a/', moved(1), /^unchecked passed/],
+    ['null://x/', {}, /^absent passed/],
+  ])('judges older results on %s by what they have', (target, evidence, expected) => {
+    expect(judged('reached_storage', target, evidence)).toMatch(expected)
+  })
+})
+
+describe('client_had_room', () => {
+  const busyThread = withDiagnostics({ warnings: [], limits: [] }, [diagnostic('THREAD_BUSY', { percent: 99 })])
+
+  it.each<[string, Partial<CpuRoom>, RegExp]>([
+    ['time to spare', {}, /^held passed .*30 %/],
+    ['a saturated host', { busy: 0.99 }, /^broken doubtful .*saturated/],
+    ['one CPU of 64', { busy: 1, cpus: 1, hostCpus: 64 }, /^broken doubtful .*only 1 of 64 CPUs/],
+    ['a quota', { quota: 0.5, throttled: 0.8 }, /^broken doubtful .*quota of 0.5 CPU.*80 %/],
+    ['a fixed rate on a saturated host', { busy: 1, waitedMs: 30 }, /^held passed .*fixed rate/],
+    ['a fixed rate that waited for its quota', { throttled: 0.8, waitedMs: 70 }, /^broken doubtful/],
+    ['a fixed rate that waited for the storage', { waitedMs: 900 }, /^held passed .*to spare/],
+    ['unknown CPUs', { busy: null }, /^unchecked passed/],
+    ['an unknown quota', { throttled: null }, /^unchecked passed/],
+  ])('%s', (_, room, expected) => {
+    expect(judged('client_had_room', 'null://x/', { room: { ...ROOM, ...room } })).toMatch(expected)
+  })
+
+  it('is broken by one agent, and unchecked without the evidence of one', () => {
+    const all = (...others: readonly Evidence[]) => judged('client_had_room', 'null://x/', { room: ROOM }, ...others)
+    expect(all({}, { room: ROOM, ...busyThread })).toMatch(/^broken doubtful .*thread.*99 %/)
+    expect(all(busyThread)).toMatch(/^broken doubtful/)
+    expect(all({})).toMatch(/^unchecked passed/)
+  })
+})
