@@ -69,8 +69,10 @@ describe('the terminal and the report', () => {
     ).toMatch(words)
   })
 
-  it('say nothing if it is unknown', async () => {
-    expect(renderTable((await cleanRun()).summary)).not.toMatch(/storage delivered|reached the storage|came from/)
+  it('name no share if it is unknown, and list the check', async () => {
+    const text = renderTable((await cleanRun()).summary)
+    expect(text).not.toMatch(/storage delivered|had reached the storage|came from/)
+    expect(text).toMatch(/reached_storage +unchecked/)
   })
 })
 

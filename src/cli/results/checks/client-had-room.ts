@@ -98,6 +98,6 @@ function broken(what: string, advice: string): Ruling {
 function unchecked(why: string, advice: string): Ruling {
   return {
     result: 'unchecked',
-    text: `Not checked: whether the client had CPU time to spare, because ${why}. ${advice}`,
+    text: `It is unknown whether the client had CPU time to spare, because ${why}. ${advice}`,
   }
 }

@@ -185,5 +185,5 @@ function broken(text: string, isAsked = false): Ruling {
 }
 
 function unchecked(claim: string, why: string, advice: string): Ruling {
-  return { result: 'unchecked', text: `Not checked: whether ${claim}, because ${why}. ${advice}` }
+  return { result: 'unchecked', text: `It is unknown whether ${claim}, because ${why}. ${advice}` }
 }
