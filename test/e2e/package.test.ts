@@ -8,6 +8,7 @@ import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { PROGRAMS } from '../released/programs.ts'
 import { hasDeno, Program } from './cluster.ts'
+import { expectCompleted } from './outputs.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/e2e', '../..')
 const PLAN = 'target: null://x/\nduration: 300ms\nworkload: [{ op: put, path: x, size: 4KiB }]\n'
@@ -97,7 +98,7 @@ it('a global install runs the quickstart', async () => {
   const said = run(folder, 'sh', '-c', 'npm "$@" 2>&1', 'sh', ...install, '--global', '--prefix', place, tarball)
   expect(said).not.toContain('warn')
   const out = run(folder, path.join(place, 'bin', 'paceline'), 'run', '--out', 'quickstart')
-  expect(out).toMatch(/^plan 1 completed$/m)
+  expectCompleted(out)
 }, 600_000)
 
 it('a project can depend on the folder of a fresh clone', async () => {

@@ -5,6 +5,7 @@ import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlink
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
+import { expectCompleted } from './outputs.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/e2e', '../..')
 const OWN = `linux-${process.arch}`
@@ -41,7 +42,7 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 function runsQuickstart(program: string, env: Record<string, string>): void {
-  expect(run(program, ['run', '--out', 'results'], { env })).toMatch(/^plan 1 completed$/m)
+  expectCompleted(run(program, ['run', '--out', 'results'], { env }))
 }
 
 it('the checksums are right, and name every file', () => {

@@ -20,7 +20,8 @@ const STAGES = 400
 let cluster: Cluster
 beforeAll(async () => {
   cluster = await Cluster.create()
-  const plan = "target: null:///x/\nconcurrency: 1\nduration: 1s\nworkload: [{ op: put, path: 'a/', size: 4KiB }]\n"
+  // On null://, the client is the limit. This stage is too short for that check, so its verdict is always the same.
+  const plan = "target: null:///x/\nconcurrency: 1\nduration: 200ms\nworkload: [{ op: put, path: 'a/', size: 4KiB }]\n"
   await writeFile(path.join(cluster.folder, 'plan.yaml'), plan)
   const stages = Array.from({ length: STAGES }, (_, at) => {
     return `    - { name: ${'s'.repeat(90)}${at}, order: ${at + 1}, type: execute }\n`
