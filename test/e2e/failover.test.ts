@@ -32,8 +32,8 @@ async function ending(program: Program) {
 async function verify(cluster: Cluster, results: string, ...flags: readonly string[]) {
   const program = cluster.command(['verify', results, '--json', '--wait', '1', ...flags], { env: CREDENTIALS })
   const { code } = await program.ended
-  const { stages, error } = JSON.parse(program.stdout)
-  return { code, error, integrity: stages?.[0].integrity, notes: stages?.[0].notes }
+  const { verdict, stages, error } = JSON.parse(program.stdout)
+  return { code, verdict, error, integrity: stages?.[0].integrity, notes: stages?.[0].notes }
 }
 
 /** Resolves when the submitter's folder knows of writes of this many agents. */
@@ -145,6 +145,16 @@ describe('two agents', () => {
     expect(JSON.parse(rebuilt.stdout).stages[0]).toMatchObject({ actions: load?.actions, pauses: load?.pauses })
   })
 
+  it('verify does not pass over a run whose writes the folder has lost', async () => {
+    const { results } = await submit(plan(`file://${folder()}/`, { ...INTEGRITY, duration: '1s', repeat: 2 }))
+    expect(await verify(cluster, results)).toMatchObject({ code: 0, integrity: NO_ALARM })
+    const file = path.join(results, 'failover.json')
+    const drop = (_: string, value: unknown) =>
+      Array.isArray(value) ? value.filter((one) => !(one?.writer && one.sequence === 3)) : value
+    writeFileSync(file, JSON.stringify(JSON.parse(readFileSync(file, 'utf8'), drop)))
+    expect(await verify(cluster, results)).toMatchObject({ code: 1, verdict: 'failed', integrity: NO_ALARM })
+  })
+
   it('fail a stage whose command fails or never runs, and still audit it', async () => {
     const during = [
       { at: '100ms', command: 'false' },
@@ -231,7 +241,7 @@ it('verify checks what the submitter had heard of when all agents died, also on 
   await submitter.ended
   const results = await cluster.results()
   const whole = await verify(cluster, results)
-  expect(whole).toMatchObject({ code: 0, integrity: NO_ALARM })
+  expect(whole).toMatchObject({ code: 0, verdict: 'doubtful', integrity: NO_ALARM })
   expect(whole.integrity.acknowledged).toBeGreaterThan(0)
   expect(whole.notes).toContainEqual(
     expect.stringMatching(/^a did not finish: its writes up to \d{4}-.*Z were checked$/),

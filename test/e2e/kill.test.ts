@@ -1,8 +1,9 @@
 /** `run --kill`: a peer dies at a barrier, and the plan continues or aborts as its policy says. */
 
-import { readFile, writeFile } from 'node:fs/promises'
+import { readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, it } from 'vitest'
+import { type RunSummary, rebuildResults } from '../../src/cli/mod.ts'
 import { Cluster, hasDeno, type PeerOptions, type Program } from './cluster.ts'
 
 const planOf = (policy: string) => `
@@ -48,6 +49,12 @@ it('with majority, another leader takes over and the plan completes', async () =
     { event: 'barrier.waiting', sequence: 2 },
     { code: 'KILLED' },
   ])
+  // The reports say that the loss was asked for, so every folder knows it.
+  await rm(path.join(results, 'summary.json'))
+  for (const { checks, stages } of [summary as RunSummary, await rebuildResults(results)]) {
+    expect(stages[1]?.killed).toEqual([killed.agent])
+    expect(checks.filter(({ name, result }) => name === 'complete' && result !== 'held')).toEqual([])
+  }
 }, 120_000)
 
 it('with all_or_nothing, the plan aborts at that barrier', async () => {

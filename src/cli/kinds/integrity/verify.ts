@@ -79,10 +79,12 @@ export async function verifyRun(run: PastRun, options: VerifyOptions): Promise<V
   const begun = 1 + Math.max(0, ...decisions.flatMap(({ kind, sequence }) => (kind === 'abort' ? [] : sequence)))
   const isOver = decisions.some(({ kind }) => kind === 'abort')
   const isOriginal = options.target === null
+  const cleanupAfter = (sequence: number): number =>
+    iterations.find(({ position, cleans }) => cleans && position > sequence)?.position ?? Number.NaN
   const stages: VerifiedStage[] = []
   const checks: Check[] = []
   for (const [sequence, [first, ...others]] of loads) {
-    const cleanup = iterations.find(({ position, cleans }) => cleans && position > sequence)?.position ?? Number.NaN
+    const cleanup = cleanupAfter(sequence)
     // Objects that a cleanup has deleted would look lost.
     if (first === undefined || (isOriginal && cleanup <= begun)) continue
     const mayBeCleaned = isOriginal && cleanup > begun && !isOver
@@ -94,9 +96,29 @@ export async function verifyRun(run: PastRun, options: VerifyOptions): Promise<V
     const advice = 'leave the cleanup out of the plan, or name a copy with --target'
     throw new PacelineError('NOTHING_TO_VERIFY', `The cleanup of this run has deleted its objects: ${advice}`)
   }
+  const unheard = unheardLoads(run, (sequence) => isOriginal && cleanupAfter(sequence) <= begun).map((name) => ({
+    name,
+    text: 'This folder knows of none of its writes, so they were not checked',
+  }))
+  checks.push(...unheard.flatMap(({ name, text }) => joinClaims(name, uncheckedClaims(text))))
+  const lines = [...stages.flatMap(linesOf), ...unheard.map(({ name, text }) => `${name}: ${text}.`)]
   const verdict = verdictOf(checks)
   const words = WORDS[verdict] ?? 'not everything could be checked'
-  return { verdict, words, checks, stages, lines: stages.flatMap(linesOf) }
+  return { verdict, words, checks, stages, lines }
+}
+
+/** Names of the loads that began, and of which the folder has no ledger. */
+function unheardLoads(
+  { iterations, decisions, statesOf }: PastRun,
+  isCleaned: (sequence: number) => boolean,
+): string[] {
+  const heard = new Set(statesOf(ledgerTopic).map(({ sequence }) => sequence))
+  return decisions.flatMap(({ kind, sequence, members: [member] }) => {
+    const next = iterations[sequence]
+    if (kind === 'abort' || next === undefined || member === undefined || heard.has(next.position)) return []
+    const work = next.workFor(member)
+    return work.type === 'integrity' && work.phase === 'load' && !isCleaned(next.position) ? next.name : []
+  })
 }
 
 /** `mayBeCleaned`: the folder doesn't know whether the cleanup began. */

@@ -85,8 +85,7 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Pick<R
   })
   for (const { result } of iterations) result.type = stage.type
   const lacking = stage.iterations.filter(({ sequence }) => !run.bySequence.has(sequence)).map(({ name }) => name)
-  const ran = iterations.filter(({ result }) => result.skipped === '')
-  const results = ran.map(({ result }) => result)
+  const results = iterations.map(({ result }) => result).filter(({ skipped }) => skipped === '')
   const points = metrics.length === 0 ? [] : pointsOf(stage, iterations)
   const wanted = chooseAmong(points, metrics)
   const chosen = points.filter(({ isChosen }) => isChosen)
@@ -98,12 +97,14 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Pick<R
     )
   const gaps = { lacking, killed: killedUpTo(Number.POSITIVE_INFINITY, run.kills) }
   const expected = run.isRecorded ? recordedClaims(stage.expect, results) : judgeInto(results, stage, chosen, gaps)
-  const checked = ran.map(({ result, ...planned }): Checked => {
+  // An agent can also be lost at the barrier of a step that was left out.
+  const eventful = iterations.filter(({ result }) => result.skipped === '' || result.outcome !== 'complete')
+  const checked = eventful.map(({ result, ...planned }): Checked => {
     const killed = killedUpTo(result.sequence, run.kills)
     const disturbed = isDisturbed(result, stage, expected)
     return {
       ...{ result, stage, planned, killed, targets: run.targets },
-      isMeasured: metrics.length > 0 && planned.role !== 'setup',
+      isMeasured: metrics.length > 0 && planned.role !== 'setup' && result.skipped === '',
       isChosen: answering.has(result),
       isDisturbed: disturbed,
       problems: problemsOf(result, killed, disturbed),
