@@ -1,4 +1,4 @@
-/** The submitter's result folder can't be written when the plan starts. */
+/** The result folder of the submitter or of a node can't be written. */
 
 import { existsSync } from 'node:fs'
 import { readFile, rm, writeFile } from 'node:fs/promises'
@@ -46,4 +46,25 @@ it('if the folder never becomes writable, submit shows the tables and where the 
   expect(await submit.ended).toMatchObject({ code: 1 })
   expect(submit.stdout).toMatch(/second/)
   expect(submit.stderr).toContain('every agent has them in its own result folder')
+}, 120_000)
+
+it("a node that can't write its results doesn't end with 0", async () => {
+  await using cluster = await Cluster.create()
+  const out = cluster.outOf('a')
+  const stages = [
+    {
+      name: 'disk',
+      type: 'custom',
+      command: 'sh',
+      args: [
+        '-c',
+        `until [ -s '${out}'/*/decisions.jsonl ]; do sleep 0.1; done; mv '${out}' '${out}-gone'; : > '${out}'`,
+      ],
+    },
+    { name: 'write', type: 'execute', duration: '300ms', expect: { ops_below: 0.001 } },
+  ].map((stage, at) => ({ ...stage, order: at + 1 }))
+  const plan = { target: 'null:///x/', workload: [{ op: 'put', path: 'a/', size: '4KiB' }], distributed: { stages } }
+  const node = cluster.start('a', { args: ['--once'] })
+  const submit = await cluster.submit(JSON.stringify(plan), ['--wait', '60s', '--agents', '1'])
+  expect([(await submit.ended).code, (await node.ended).code]).toEqual([7, 1])
 }, 120_000)

@@ -15,9 +15,18 @@ import { exitOf, NO_OUTLINE, type Verdict } from '../model/mod.ts'
 import { writeReport } from '../report/mod.ts'
 import { toldReport } from '../results/analysis/stage-report.ts'
 import { failedStage, sumOf } from '../results/analysis/stage-result.ts'
-import { Journal, type Observation, observationOf, readSummary, stepLoadOf, unpackJournal } from '../results/mod.ts'
+import {
+  Journal,
+  type Observation,
+  observationOf,
+  type ResultsEnd,
+  type RunSummary,
+  stepLoadOf,
+  unpackJournal,
+  withUnwritten,
+} from '../results/mod.ts'
 import { atMost } from '../shared/at-most.ts'
-import { EXIT_OF_STATUS } from '../shared/exit-codes.ts'
+import { EXIT_INTERRUPTED, EXIT_OF_STATUS } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { AgentRuntime } from './agent-runtime.ts'
 import type { Observer } from './observer.ts'
@@ -331,7 +340,6 @@ class PlanWork {
   }
 
   async #close({ status, reason, unilateral, reports, ...end }: AgentEnd): Promise<number> {
-    let { exit } = end
     await this.#running?.done
     const undelivered = this.#undelivered(reports)
     // If the plan completed, its decisions contain all reports.
@@ -339,17 +347,9 @@ class PlanWork {
     if (undelivered.length > 0) this.#options.observers.undelivered(this.#start.plan, undelivered)
     await this.#recorded
     const results = await this.#results
-    try {
-      if (results !== null) {
-        const { dir } = results.folder
-        await results.end({ status, reason, unilateral }, undelivered, this.agent)
-        const verdict = await this.#verdictIn(dir)
-        if (exit === 0) exit = exitOf(status, verdict)
-        if (this.#options.atEnd === 'all') await writeReport(dir)
-      }
-    } catch (error) {
-      this.#warn('Could not complete the results', error)
-    }
+    const verdict =
+      results === null ? 'unfinished' : await this.#complete(results, { status, reason, unilateral }, undelivered)
+    const exit = end.exit === EXIT_INTERRUPTED ? end.exit : exitOf(status, verdict)
     await this.#runtime.close().catch((error) => this.#warn('Could not stop the engine', error))
     const plan = this.#start.plan.number
     const { log, planFinished } = this.#options.observers
@@ -360,10 +360,24 @@ class PlanWork {
     return exit
   }
 
-  async #verdictIn(dir: string): Promise<Verdict | undefined> {
+  /** Writes the rest of the results. If that fails, the run is unfinished at best, whatever the stages measured. */
+  async #complete(results: Journal, end: ResultsEnd, undelivered: readonly StageReport[]): Promise<Verdict> {
     const { atEnd } = this.#options
-    if (atEnd !== 'all') return atEnd === 'verdict' ? (await readSummary(dir)).verdict : undefined
-    return (await unpackJournal(dir))?.verdict
+    const { dir } = results.folder
+    let summary: RunSummary | null = null
+    try {
+      await results.end(end, undelivered, this.agent)
+      // The parent judges the results, so this exit code only says how the plan ended.
+      if (atEnd === 'nothing') return 'passed'
+      summary = atEnd === 'all' ? await unpackJournal(dir) : await results.summary()
+      if (atEnd === 'all') await writeReport(dir)
+      return summary?.verdict ?? 'unfinished'
+    } catch (error) {
+      this.#warn('Could not complete the results', error)
+      // What is left may still show that data was lost.
+      summary ??= await results.summary().catch(() => null)
+      return summary === null ? 'unfinished' : withUnwritten(summary, describeFailure(error).message).verdict
+    }
   }
 
   /** `held`: reports that the core has. It doesn't have ours if it cancelled the stage. */

@@ -338,7 +338,7 @@ const report = command({
     },
   ],
   notes: [
-    'Exit codes: 0 written; 1 the folder cannot be read or written; 7 --fail-above found a change for the worse.',
+    'Exit codes: 0 written; 1 a folder is incomplete, or cannot be read or written; 7 --fail-above found a change for the worse.',
   ],
 })
 
@@ -380,7 +380,7 @@ const verify = command({
   },
   notes: [
     'It only reads, and needs no agents. Any result folder of the run will do, also if all hosts lost power.',
-    'Exit codes: 0 all is there; 1 not everything could be checked; 8 objects are lost or corrupt.',
+    'Exit codes: 0 all is there; 1 not everything could be checked, or the folder is incomplete; 8 objects are lost or corrupt.',
   ],
 })
 

@@ -178,7 +178,8 @@ async function leaveRun(why: string, { command, mesh, observers, signals, agent 
   const exit = await agent.leave(isByHand ? EXIT_INTERRUPTED : EXIT_OF_STATUS.excluded)
   // Its state may be wrong: exit with an error, so that a service manager restarts it.
   if (why === 'a defect') return 1
-  return isUnderWay && exit !== null && (isByHand || command.once) ? exit : 0
+  // With --once, also if the plan has just ended and its results were still being written.
+  return exit !== null && (command.once || (isByHand && isUnderWay)) ? exit : 0
 }
 
 async function startMesh(command: Options<'node'>, name: string): Promise<Mesh> {

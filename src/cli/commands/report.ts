@@ -3,7 +3,7 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Options } from '../arguments/command-table.ts'
-import { VERDICTS, verdictWords } from '../model/mod.ts'
+import { type Damage, VERDICTS, verdictWords } from '../model/mod.ts'
 import { planChanges } from '../plan/mod.ts'
 import {
   type Comparison,
@@ -20,12 +20,21 @@ import {
   writeComparison,
   writeReport,
 } from '../report/mod.ts'
-import { type PerfRow, type RunSummary, readPerf, readSummary, rebuildResults } from '../results/mod.ts'
+import {
+  describeDamage,
+  type PerfRow,
+  type RunSummary,
+  readInspected,
+  readPerf,
+  rebuildResults,
+} from '../results/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { wantsColor } from '../shared/paint.ts'
+import { printable } from '../shared/width.ts'
 import { printJson } from '../terminal/json.ts'
 
+/** The exit code is about the folder, not about its run: 1 if a file isn't whole and can't be made again. */
 export async function rebuildReport(command: Options<'report'>): Promise<number> {
   if (command.compare.length > 0) return await compare([...command.compare, command.dir], command)
   const summary = await rebuild(command.dir)
@@ -37,7 +46,11 @@ export async function rebuildReport(command: Options<'report'>): Promise<number>
     const text = `plan ${plan} ${verdictWords(summary)}${reason === '' ? '' : `: ${reason}`}`
     process.stdout.write(`${textLines({ text, tone: VERDICTS[verdict].tone }, terminal()).join('\n')}\n`)
   }
-  return 0
+  return exitOfFolders([summary])
+}
+
+function exitOfFolders(summaries: readonly RunSummary[]): number {
+  return summaries.some(({ damaged }) => damaged !== undefined) ? VERDICTS.unfinished.exit : 0
 }
 
 /** Colours and wrapping are only for terminals. */
@@ -50,8 +63,9 @@ function terminal(): { color: boolean; width?: number } {
 /** Writes into the result folder itself; no flag changes that. */
 async function rebuild(dir: string): Promise<RunSummary> {
   try {
-    const summary = await rebuildResults(dir, warnMissing)
-    await writeReport(dir)
+    const summary = await rebuildResults(dir, undefined, tellRestored)
+    warnOfDamage(dir, summary)
+    await writeReport(dir, summary)
     return summary
   } catch (error) {
     if (!(error instanceof PacelineError) || error.code !== 'RESULTS_UNWRITABLE') throw error
@@ -63,18 +77,21 @@ async function rebuild(dir: string): Promise<RunSummary> {
   }
 }
 
-function warnMissing([first, ...others]: readonly string[]): void {
-  const what = others.length === 0 ? `${first} is` : `${first} and ${others.length} other files are`
-  const advice = 'copy the folder again to rebuild these results'
-  process.stderr.write(`warning: ${what} missing: showing the results in summary.json as they are; ${advice}\n`)
+function tellRestored(files: readonly Damage[]): void {
+  process.stderr.write(`warning: ${printable(describeDamage(files))}: restored from the other files\n`)
+}
+
+function warnOfDamage(dir: string, { damaged }: RunSummary): void {
+  if (damaged !== undefined) process.stderr.write(`warning: in ${dir}, ${printable(describeDamage(damaged))}\n`)
 }
 
 /** The oldest run comes first, whatever the order of the arguments. */
 async function compare(dirs: readonly string[], options: Options<'report'>): Promise<number> {
-  const read = async (dir: string) => ({ dir, summary: await readSummary(dir) })
+  const read = async (dir: string) => ({ dir, summary: await readInspected(dir) })
   const planIn = ({ dir }: { dir: string }) => readFile(path.join(dir, 'plan.yaml'), 'utf8').catch(() => '')
   const runs = await Promise.all(dirs.map(read))
   runs.sort((a, b) => (startOf(a.summary) ?? 0) - (startOf(b.summary) ?? 0))
+  for (const { dir, summary } of runs) warnOfDamage(dir, summary)
   const [first, last] = [runs[0], runs.at(-1)]
   if (first === undefined || last === undefined) throw new Error('There are at least two runs')
   const comparison = compareRuns(first.summary, last.summary, {
@@ -85,7 +102,8 @@ async function compare(dirs: readonly string[], options: Options<'report'>): Pro
   const file = path.resolve(options.out ?? 'compare.html')
   const judgement = options.failAbove === null ? null : judge(comparison, options.failAbove)
   await writeComparison(file, comparison, judgement)
-  const exit = judgement === null ? 0 : VERDICTS[verdictOfJudgement(judgement)].exit
+  const judged = judgement === null ? 0 : VERDICTS[verdictOfJudgement(judgement)].exit
+  const exit = judged || exitOfFolders(runs.map(({ summary }) => summary))
   if (options.json) printJson({ ...comparison, ...(judgement === null ? {} : { judgement }), exit })
   else process.stdout.write(`${comparisonText(comparison, judgement, options)}\n`)
   if (!options.json && !options.markdown) process.stdout.write(`\ncomparison: ${file}\n`)

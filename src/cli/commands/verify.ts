@@ -6,14 +6,16 @@ import type { Options } from '../arguments/command-table.ts'
 import { setEnvironment } from '../arguments/env-file.ts'
 import { verifyRun } from '../kinds/mod.ts'
 import { asFolder } from '../language/storage.ts'
-import { VERDICTS } from '../model/mod.ts'
+import { joinClaims, VERDICTS, verdictOf } from '../model/mod.ts'
 import { parsePlan } from '../plan/mod.ts'
-import { readText } from '../results/folder/reader.ts'
-import { readDecisions, readHeard } from '../results/mod.ts'
+import { damageClaim, damageError, inspect, readDecisions, readHeard } from '../results/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { paint, wantsColor } from '../shared/paint.ts'
 import { printable } from '../shared/width.ts'
 import { printJson } from '../terminal/json.ts'
+
+/** Without one of these, objects would go unchecked, or those that a cleanup has deleted would look lost. */
+const NEEDED = ['plan.yaml', 'failover.json', 'decisions.jsonl']
 
 export async function verifyResults(command: Options<'verify'>): Promise<number> {
   const { dir, endpoint } = command
@@ -21,12 +23,21 @@ export async function verifyResults(command: Options<'verify'>): Promise<number>
   const fault = target === null ? null : uriFault(target)
   if (fault !== null) throw new PacelineError('USAGE', `--target: ${fault}`, { exitCode: 2 })
   if (command.envFile !== null) await setEnvironment(command.envFile)
-  const plan = parsePlan(await readText(path.join(dir, 'plan.yaml'), null), path.join(dir, 'plan.yaml'))
+  const found = await inspect(dir)
+  const damaged = [...found.lost, ...found.restorable]
+  if (found.lost.some(({ file }) => NEEDED.includes(file))) throw damageError(dir, damaged)
+  const plan = parsePlan(found.yaml, path.join(dir, 'plan.yaml'))
   const { statesOf } = await readHeard(dir)
-  const run = { dir, iterations: plan.stages, decisions: await readDecisions(dir), statesOf }
-  const { verdict, words, checks, stages, lines } = await verifyRun(run, { target, endpoint, patienceMs: command.wait })
+  const decisions = found.lost.some(({ file }) => file === 'journal.jsonl') ? await readDecisions(dir) : found.lines
+  const run = { dir, iterations: plan.stages, decisions, statesOf }
+  const verified = await verifyRun(run, { target, endpoint, patienceMs: command.wait })
+  const ofFolder = damaged.length === 0 ? [] : joinClaims(null, [damageClaim(damaged)])
+  const checks = [...verified.checks, ...ofFolder]
+  const verdict = verdictOf(checks)
+  const words = verdict === verified.verdict ? verified.words : 'the result folder is incomplete'
+  const lines = [...verified.lines, ...ofFolder.map(({ text }) => text)]
   const { exit, mark } = VERDICTS[verdict]
-  if (command.json) printJson({ verdict, exit, stages, checks })
+  if (command.json) printJson({ verdict, exit, stages: verified.stages, checks })
   else {
     const hasColor = wantsColor(process.stdout.isTTY === true, process.env)
     const last = paint(exit !== 0 ? 'red' : verdict === 'passed' ? 'green' : 'yellow', `${mark} ${words}`, hasColor)

@@ -10,9 +10,9 @@ import { firstFields, lastFields } from './stage-schema.ts'
 
 /**
  * Of result folders. 2: text in TSV files is quoted like in CSV files, and kept from being read as a formula. 3: outline, metrics,
- * diagnostics, answers and verdict.
+ * diagnostics, answers and verdict. 4: checks, files.json, and diagnostics without sentences in the agents' reports.
  */
-export const FORMAT = 3
+export const FORMAT = 4
 
 const number = z.number()
 const text = z.string().max(100_000)
@@ -30,10 +30,13 @@ const storageSchema = z.object({
   createdBy: text.nullable(),
 })
 
+/** A file of a result folder that isn't whole. `file`: its path in the folder. */
+const damageSchema = z.object({ file: text, problem: z.enum(['missing', 'cut short', 'damaged', 'unreadable']) })
+
 export const stageSchema = z.object({ ...firstFields, ...KIND_FIELDS, ...lastFields })
 
 export const summarySchema = z.object({
-  format: z.literal([1, 2, FORMAT]).describe('format of the folder; later releases open all older ones'),
+  format: z.literal([1, 2, 3, FORMAT]).describe('format of the folder; later releases open all older ones'),
   run: text.describe('run ID'),
   plan: number.describe('number of the plan in its run'),
   hash: text.describe('SHA-256 of `plan.yaml`'),
@@ -61,8 +64,13 @@ export const summarySchema = z.object({
   outline: outlineSchema
     .default({ name: '', stages: [] })
     .describe('the stages of the plan with their iterations, as in `outline.json`'),
+  damaged: z
+    .array(damageSchema)
+    .optional()
+    .describe('files that are [not whole](#a-damaged-folder), each with its `problem`; only in the output of `--json`'),
 })
 
 export type RunSummary = z.infer<typeof summarySchema>
+export type Damage = z.infer<typeof damageSchema>
 export type StageSummary = z.infer<typeof stageSchema>
 export type TargetOnStorage = z.infer<typeof storageSchema>

@@ -39,8 +39,8 @@ export function verdictOf(checks: readonly Check[], status: RunSummary['status']
   ])
 }
 
-/** Lost data matters more than how the plan ended. Without results, only the end is known. */
-export function exitOf(status: keyof typeof EXIT_OF_STATUS, verdict: Verdict = 'passed'): number {
+/** Lost data matters more than how the plan ended. Without results, the verdict is `unfinished`. */
+export function exitOf(status: keyof typeof EXIT_OF_STATUS, verdict: Verdict): number {
   return status === 'completed' || verdict === 'data_lost' ? VERDICTS[verdict].exit : EXIT_OF_STATUS[status]
 }
 

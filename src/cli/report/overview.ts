@@ -65,10 +65,12 @@ function inStages(names: readonly string[]): string {
   return `(stage${names.length > 1 ? 's' : ''} ${listed(names)})`
 }
 
-function endWarnings({ status, unilateral, notReached }: RunSummary): string[] {
+function endWarnings({ status, unilateral, notReached, damaged }: RunSummary): string[] {
   const lacking = notReached.length === 0 ? '' : `. There are no results of ${listed(notReached)}`
   return [
-    ...(status === 'running' ? [`The run didn't end: it was killed, or is still running${lacking}`] : []),
+    ...(status === 'running' && damaged === undefined
+      ? [`The run didn't end: it was killed, or is still running${lacking}`]
+      : []),
     ...(unilateral
       ? ['This agent lost the others and continued alone: from then on, results contain only its own work']
       : []),

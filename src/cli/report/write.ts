@@ -2,7 +2,7 @@
 
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
-import { type ResultFolder, readForReport, writeWhole } from '../results/mod.ts'
+import { type ResultFolder, type RunSummary, readForReport, readRemains, writeWhole } from '../results/mod.ts'
 import { ownVersion } from '../shared/version.ts'
 import type { Comparison } from './compare/compare.ts'
 import { judgementLines, renderComparison, shownComparison } from './compare/comparison-table.ts'
@@ -11,10 +11,11 @@ import { reportOf } from './data.ts'
 import { renderPage } from './document.ts'
 import { renderTable } from './terminal-text.ts'
 
-/** Writes `report.html` from the other files of the folder. Throws ResultsError. */
-export async function writeReport(dir: string): Promise<void> {
+/** Writes `report.html` from the other files of the folder. `rebuilt`: what `rebuildResults` returned. Throws ResultsError. */
+export async function writeReport(dir: string, rebuilt?: RunSummary): Promise<void> {
   const files = (await readdir(dir)).filter((name) => name !== 'report.html' && !name.endsWith('.tmp')).sort()
-  await writeWhole(path.join(dir, 'report.html'), reportPage(await readForReport(dir), files))
+  const folder = rebuilt?.damaged === undefined ? await readForReport(dir) : await readRemains(dir, rebuilt)
+  await writeWhole(path.join(dir, 'report.html'), reportPage(folder, files))
 }
 
 /** `files`: names of those beside the page, which it links to. */

@@ -15,7 +15,9 @@ export { startSpreadOf } from './analysis/start-spread.ts'
 export { reasonToStop, type StepRate, stepLoadOf, stepRateOf } from './analysis/step-load.ts'
 export { describeStorage } from './analysis/target-storage.ts'
 export { agentFolder, checkWritable, makeFolder, newFolder, safeName, writeWhole } from './folder/atomic-files.ts'
+export { damageClaim, damageError, describeDamage, withDamage, withUnwritten } from './folder/damage.ts'
 export { readHeard } from './folder/heard-log.ts'
+export { inspect } from './folder/inspect.ts'
 export {
   Journal,
   readAnyResults as readResults,
@@ -24,9 +26,9 @@ export {
 } from './folder/journal.ts'
 export { OBSERVATIONS_MAX, type Observation, observationOf, observationSchema } from './folder/observed.ts'
 export { outlineIn } from './folder/old-formats.ts'
-export { readForReport, readPerf } from './folder/read-thinned.ts'
+export { readForReport, readPerf, readRemains } from './folder/read-thinned.ts'
 export { type ResultFolder, readDecisions } from './folder/reader.ts'
-export { rebuildResults, rewindResults } from './folder/rebuild.ts'
+export { readInspected, rebuildResults, rewindResults } from './folder/rebuild.ts'
 export { ResultsSoFar } from './folder/so-far.ts'
 export { openResults } from './folder/writer.ts'
 export type { Latency } from './tables/latency-log.ts'

@@ -5,28 +5,28 @@ import path from 'node:path'
 import { exitOf } from '../model/mod.ts'
 import { readablePlan } from '../plan/mod.ts'
 import { writeReport } from '../report/mod.ts'
-import { readDecisions, rebuildResults } from '../results/mod.ts'
-import { EXIT_OF_STATUS } from '../shared/exit-codes.ts'
+import { describeDamage, readDecisions, rebuildResults } from '../results/mod.ts'
 import type { SessionEnd } from './session.ts'
 
 /** Completes the tables and the page of a folder, and says how its plan ended. */
 export async function endOfFolder(dir: string): Promise<SessionEnd> {
   const summary = await rebuildResults(dir)
-  await writeReport(dir)
+  await writeReport(dir, summary)
   const { plan, status, reason, unilateral } = summary
-  const source = readablePlan(await readFile(path.join(dir, 'plan.yaml'), 'utf8'))
+  const source = readablePlan(await readFile(path.join(dir, 'plan.yaml'), 'utf8').catch(() => ''))
   const end = {
     plan,
     unilateral,
     results: { dir },
-    isWhole: true,
+    isWhole: summary.damaged === undefined,
     summary,
     ...(source === null ? {} : { source }),
   }
   // Peers stop, or leave the plan, if the machine that started them is gone.
   const isCutShort = status === 'running' || status === 'excluded'
   if (!isCutShort) return { ...end, status, reason, exit: exitOf(status, summary.verdict) }
-  return { ...end, status: 'lost', reason: 'its peers stopped before the end', exit: EXIT_OF_STATUS.quorum_lost }
+  const why = summary.damaged === undefined ? 'its peers stopped before the end' : describeDamage(summary.damaged)
+  return { ...end, status: 'lost', reason: why, exit: exitOf('quorum_lost', summary.verdict) }
 }
 
 /** The folder in `out` that has the same plan of the same run as `folder`; null if there is none. */

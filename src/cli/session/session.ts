@@ -31,10 +31,11 @@ import {
   ResultsSoFar,
   type RunSummary,
   rewindResults,
+  withUnwritten,
 } from '../results/mod.ts'
 import { atMost } from '../shared/at-most.ts'
 import { PacelineError } from '../shared/errors.ts'
-import { EXIT_INTERRUPTED, EXIT_OF_STATUS, EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
+import { EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { wantsColor } from '../shared/paint.ts'
 import { type ProgressDisplay, showProgress } from '../terminal/mod.ts'
@@ -135,7 +136,8 @@ class Session {
   /** Number of the plan; 0 until it is accepted. */
   #accepted = 0
   #written: Promise<void> = Promise.resolve()
-  #isUnwritten = false
+  /** Why the result folder isn't whole; null if it is. */
+  #whyUnwritten: string | null = null
   /** What was shown last about missing agents. */
   #gathering: string | null = null
   /** People were told that no agent answers. */
@@ -362,7 +364,7 @@ class Session {
     const message = `${what}: ${describeFailure(error).message}`
     if (this.#options.quiet) process.stderr.write(`paceline: ${message}\n`)
     else this.#display.print(message)
-    this.#isUnwritten = true
+    this.#whyUnwritten = describeFailure(error).message
   }
 
   async #close(end: FollowEnd): Promise<SessionEnd> {
@@ -388,15 +390,15 @@ class Session {
             ? 'lost all peers before the plan had ended'
             : `no answer from ${end.silent.join(', ')} for a minute, although connected; see "paceline status"`
         const summary = await this.#finish('quorum_lost', reason, unilateral)
-        return { ...nothing, status: 'lost', reason, exit: plan === 0 ? 4 : EXIT_OF_STATUS.quorum_lost, summary }
+        const exit = plan === 0 ? 4 : exitOf('quorum_lost', summary?.verdict ?? 'unfinished')
+        return { ...nothing, status: 'lost', reason, exit, summary }
       }
       case 'finished': {
         const { status, reason, unilateral } = end
         this.#show(withEnd(this.#view, status, reason, unilateral))
         const summary = await this.#finish(status, reason, unilateral)
-        // Missing results are a failure even if the plan completed.
-        const exit = status === 'completed' && this.#isUnwritten ? 1 : exitOf(status, summary?.verdict)
-        const isWhole = this.#results !== null && !this.#isUnwritten
+        const exit = exitOf(status, summary?.verdict ?? 'unfinished')
+        const isWhole = this.#results !== null && this.#whyUnwritten === null
         return { plan, status, reason, unilateral, exit, results: this.#results, isWhole, summary }
       }
     }
@@ -410,7 +412,11 @@ class Session {
   }
 
   async #finish(status: PlanStatus, reason: string, unilateral: boolean): Promise<RunSummary | null> {
-    const end = { status, reason, unilateral }
+    const summary = await this.#complete({ status, reason, unilateral })
+    return summary === null || this.#whyUnwritten === null ? summary : withUnwritten(summary, this.#whyUnwritten)
+  }
+
+  async #complete(end: PlanEnd): Promise<RunSummary | null> {
     if (this.#results === null) {
       await this.#open(Number.POSITIVE_INFINITY).catch((error) => {
         this.#unwritten('could not write the results; every agent has them in its own result folder', error)
@@ -423,7 +429,7 @@ class Session {
       await results.finish(end)
       await writeReport(results.dir)
       // What failed earlier is written now.
-      this.#isUnwritten = false
+      this.#whyUnwritten = null
     } catch (error) {
       this.#unwritten('could not complete the results', error)
     }

@@ -14,7 +14,7 @@ import {
   type Unit,
   type Verdict,
 } from '../../model/mod.ts'
-import { joinReadings, medianOf, type PerfRow } from '../../results/mod.ts'
+import { describeDamage, joinReadings, medianOf, type PerfRow } from '../../results/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { type Samples, samplesOf } from '../timeline/stage-samples.ts'
 import { causesIn, warningOf } from '../warnings.ts'
@@ -345,10 +345,12 @@ function curvePoint(
   return totals.count === 0 ? [] : [{ sequence, value: steps[0]?.value ?? '', agents, ...totals, ...rates, ...times }]
 }
 
-function unfinished({ status, verdict }: RunSummary, called = ''): string[] {
+function unfinished({ status, verdict, damaged }: RunSummary, called = ''): string[] {
+  if (damaged !== undefined) return [`the result folder of ${called} is incomplete: ${describeDamage(damaged)}`]
   if (verdict === 'data_lost') return [`${called} lost data`]
   if (status !== 'completed')
     return [`${called} didn't complete: ${status === 'running' ? 'unfinished' : status.replace('_', ' ')}`]
+  if (verdict === 'unfinished') return [`the results of ${called} are incomplete`]
   return verdict === 'failed' ? [`a stage of ${called} failed`] : []
 }
 

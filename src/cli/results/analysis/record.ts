@@ -72,6 +72,8 @@ export const decisionLineSchema = z.object({
   startAt: z.number().nullable(),
   /** From the first ready to the proposal, ms; null if no agent waited. */
   waitedMs: z.number().nullable().default(null),
+  /** Of the start, from format 4 on: SHA-256 of plan.yaml. */
+  hash: z.string().max(64).optional(),
   reason: z.string().optional(),
   unilateral: z.literal(true).optional(),
 })
@@ -238,6 +240,7 @@ export function decisionLine(start: StartDecision, decision: Decision, unilatera
     excluded: decision.kind === 'start' ? [] : decision.excluded.map(({ name, reason }) => ({ name, reason })),
     startAt: decision.kind === 'abort' ? null : decision.startAt,
     waitedMs: decision.kind === 'release' ? decision.waitedMs : null,
+    ...(decision.kind === 'start' ? { hash: decision.spec.hash } : {}),
     ...(decision.kind === 'abort' ? { reason: decision.reason } : {}),
     ...(unilateral ? { unilateral } : {}),
   }

@@ -16,6 +16,7 @@ import { JsonLog } from './growing-file.ts'
 import { OBSERVATIONS_MAX, type Observation, observationSchema } from './observed.ts'
 import {
   checkJson,
+  damaged,
   linesIn,
   type ResultFolder,
   readDecisions,
@@ -28,7 +29,7 @@ import { decisionOf, endOf, type Report, specOf, stageReport, startOf } from './
 import { ResultsSoFar } from './so-far.ts'
 import { openResults, ResultsFolder } from './writer.ts'
 
-const JOURNAL = 'journal.jsonl'
+export const JOURNAL = 'journal.jsonl'
 
 const name = z.string().max(256)
 const report = z.object({ agent: name, sequence: z.number().int().min(1), payload: z.string() })
@@ -49,6 +50,7 @@ type Entry = z.infer<typeof entrySchema>
 export class Journal {
   /** For the files that only this agent has. */
   readonly folder: Pick<OpenFolder, 'dir' | 'opLogFile' | 'keepWhole' | 'addPost' | 'saveHeard'>
+  readonly #init: ResultsInit
   readonly #start: StartDecision
   readonly #names: ReadonlyMap<PeerId, string>
   readonly #journal: JsonLog<Entry>
@@ -61,7 +63,9 @@ export class Journal {
     return new Journal(await openResults(init), init)
   }
 
-  private constructor(folder: OpenFolder, { runId, start }: ResultsInit) {
+  private constructor(folder: OpenFolder, init: ResultsInit) {
+    const { runId, start } = init
+    this.#init = init
     this.folder = folder
     this.#start = start
     this.#names = new Map(start.members.map(({ peer, name }) => [peer, name]))
@@ -101,6 +105,22 @@ export class Journal {
     }
   }
 
+  /** Writes nothing, and includes the entries that a full disk has kept in memory. Throws ResultsError. */
+  async summary(): Promise<RunSummary> {
+    const { runId, start, outline } = this.#init
+    const { dir } = this.folder
+    const { waiting } = this.#journal
+    const entries = async function* (): AsyncGenerator<Entry> {
+      yield* entriesIn(dir)
+      yield* waiting
+    }
+    // The entries name peers as the folder does.
+    const members = start.members.map((member) => ({ ...member, peer: member.name }))
+    const init = { ...this.#init, start: { ...start, members } }
+    const results = new ResultsSoFar(runId, init.start, outline)
+    return results.summary((await play(dir, init, results, entries())).end)
+  }
+
   #reportOf({ peer, name, sequence, payload }: StageReport): Report {
     return { agent: this.#names.get(peer) ?? name, sequence, payload }
   }
@@ -123,6 +143,13 @@ async function* entriesIn(dir: string): AsyncGenerator<Entry> {
     for (const line of lines) yield checkJson(dir, JOURNAL, entrySchema, line)
 }
 
+/** Throws ResultsError. */
+export async function decisionsInJournal(dir: string): Promise<DecisionLine[]> {
+  const lines: DecisionLine[] = []
+  for await (const { decision } of entriesIn(dir)) if (decision !== undefined) lines.push(decision)
+  return lines
+}
+
 /** Null if the folder has no journal with a start. */
 async function initOf(dir: string): Promise<ResultsInit | null> {
   let runId = ''
@@ -139,21 +166,27 @@ async function initOf(dir: string): Promise<ResultsInit | null> {
 }
 
 /** One stage after another, because the reports of a long run don't fit into memory. */
-async function play(dir: string, { start }: ResultsInit, reader: ResultsFolder | ResultsSoFar): Promise<Played> {
+export async function play(
+  dir: string,
+  { start, outline }: ResultsInit,
+  reader: ResultsFolder | ResultsSoFar,
+  entries: AsyncIterable<Entry> = entriesIn(dir),
+): Promise<Played> {
   const lines: DecisionLine[] = []
   const reports: Report[] = []
-  for await (const entry of entriesIn(dir)) {
+  for await (const entry of entries) {
     if (entry.report !== undefined) reports.push(entry.report)
     if (entry.observation !== undefined) reader.observe(entry.observation)
     if (entry.undelivered !== undefined) reader.addUndelivered(stageReport(entry.undelivered))
     if (entry.end !== undefined) return { lines, end: entry.end, isClosed: true }
     if (entry.decision === undefined) continue
     const { ready, ...line } = entry.decision
+    if (line.sequence !== lines.length) damaged(dir, JOURNAL, `decision ${lines.length} is missing`)
     lines.push(line)
     const decision = line.sequence === 0 ? start : decisionOf(line, reports.splice(0), ready)
     await reader.add(decision, line.unilateral === true, line.waitedMs ?? 0)
   }
-  return { lines, end: endOf(dir, null, lines, start), isClosed: false }
+  return { lines, end: endOf(dir, null, lines, outline), isClosed: false }
 }
 
 /** Makes all files of a result folder but the page from its journal; null if it has none. Throws ResultsError. */
@@ -163,7 +196,6 @@ export async function unpackJournal(dir: string): Promise<RunSummary | null> {
   const results = new ResultsFolder(dir, init)
   try {
     const { lines, end, isClosed } = await play(dir, init, results)
-    const summary = await results.finish(end)
     // The agent may have been killed between its two files.
     const logged = await readDecisions(dir).catch(() => [])
     if (logged.length < lines.length)
@@ -171,6 +203,7 @@ export async function unpackJournal(dir: string): Promise<RunSummary | null> {
         path.join(dir, 'decisions.jsonl'),
         lines.map((line) => `${JSON.stringify(line)}\n`),
       )
+    const summary = await results.finish(end)
     if (isClosed) await rm(path.join(dir, JOURNAL), { force: true })
     return summary
   } finally {

@@ -3,13 +3,25 @@
  * streams, rows are merged into the intervals that a page can show, and histograms are added up.
  */
 
+import path from 'node:path'
 import { decodeHistogram, encodeHistogram } from '../../../io/mod.ts'
 import type { RunSummary } from '../../model/mod.ts'
 import { sumOfCounts } from '../../shared/numbers.ts'
 import type { Latency } from '../tables/latency-log.ts'
 import type { PerfRow } from '../tables/perf-log.ts'
 import { together } from '../tables/perf-total.ts'
-import { all, latenciesIn, perfRowsIn, type ResultFolder, readRest, readResults, sizeOf } from './reader.ts'
+import {
+  all,
+  latenciesIn,
+  perfRowsIn,
+  type ResultFolder,
+  readDecisions,
+  readObserved,
+  readRest,
+  readResults,
+  readText,
+  sizeOf,
+} from './reader.ts'
 
 /** Logs up to this size are read completely. */
 const LOG_BYTES_MAX = 32 * 1024 * 1024
@@ -27,6 +39,19 @@ export async function readForReport(dir: string, logBytesMax: number = LOG_BYTES
   const rest = await readRest(dir)
   const { summary } = rest
   return { ...rest, perf: await thinnedPerf(dir, summary), latencies: await mergedLatencies(dir, summary) }
+}
+
+/** What a page can show of a folder that isn't whole. `summary` names the damaged files, so their errors aren't thrown. */
+export async function readRemains(dir: string, summary: RunSummary): Promise<ResultFolder> {
+  const isLarge = (await sizeOf(dir, 'latency.hlog')) > LOG_BYTES_MAX
+  return {
+    summary,
+    decisions: await readDecisions(dir).catch(() => []),
+    observed: await readObserved(dir).catch(() => []),
+    plan: await readText(path.join(dir, 'plan.yaml'), '').catch(() => ''),
+    perf: await readPerf(dir, summary).catch(() => []),
+    latencies: await (isLarge ? mergedLatencies(dir, summary) : all(latenciesIn(dir))).catch(() => []),
+  }
 }
 
 /** Only the performance log; rows of a large one are joined. Throws ResultsError. */

@@ -118,16 +118,23 @@ export async function readSummary(dir: string): Promise<RunSummary> {
     throw new ResultsError('RESULTS_NEWER', `${dir} was written by a newer version of Paceline: update to open it`)
   }
   const summary = checkJson(dir, 'summary.json', summarySchema, text)
-  if (format < FORMAT) return upgraded(summary, text, await readText(path.join(dir, 'plan.yaml'), ''))
-  // Earlier releases wrote this format without checks.
-  return summary.checks.length > 0 ? summary : conclude(summary)
+  if (format < 3) return upgraded(summary, text, await readText(path.join(dir, 'plan.yaml'), ''))
+  if (format === 3) return conclude(summary)
+  return summary.checks.length > 0 ? summary : damaged(dir, 'summary.json', 'it has no checks')
 }
 
 /** Folders of formats 1 and 2 have no such file. Then the outline is made from the plan and the names of its members. */
 export async function readOutline(dir: string, yaml: string, members: readonly string[]): Promise<Outline> {
   const text = await readText(path.join(dir, 'outline.json'), '')
-  const agents = members.map((name) => ({ name }))
-  return text === '' ? outlineIn(yaml, agents) : checkJson(dir, 'outline.json', outlineSchema, text)
+  return text === '' ? outlineOfPlan(yaml, members) : checkJson(dir, 'outline.json', outlineSchema, text)
+}
+
+/** Only for a folder that has no outline. */
+export function outlineOfPlan(yaml: string, members: readonly string[]): Outline {
+  return outlineIn(
+    yaml,
+    members.map((name) => ({ name })),
+  )
 }
 
 /** `absent`: returned if the file is missing; null if that is an error. */
@@ -151,7 +158,7 @@ async function checkSize(file: string): Promise<void> {
   throw new ResultsError('RESULTS_DAMAGED', `${file} is too large to be a Paceline result file`)
 }
 
-function unreadable(file: string, error: unknown): ResultsError {
+export function unreadable(file: string, error: unknown): ResultsError {
   if (error instanceof ResultsError) return error
   return new ResultsError(
     'RESULTS_MISSING',
@@ -172,6 +179,6 @@ export function checkJson<T>(dir: string, name: string, schema: z.ZodType<T>, te
   return damaged(dir, name, `${issue?.path.join('.')}: ${issue?.message}`)
 }
 
-function damaged(dir: string, name: string, why: string): never {
+export function damaged(dir: string, name: string, why: string): never {
   throw new ResultsError('RESULTS_DAMAGED', `${path.join(dir, name)} is damaged: ${why}`)
 }

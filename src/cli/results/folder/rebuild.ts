@@ -3,50 +3,98 @@
 import { readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import type { Decision, StartDecision } from '../../../barrier/mod.ts'
-import type { RunSummary, StageSummary } from '../../model/mod.ts'
-import type { DecisionLine } from '../analysis/record.ts'
+import type { Damage, RunSummary } from '../../model/mod.ts'
 import type { OpenFolder, ResultsInit } from '../types.ts'
-import { type AgentReport, readReports, reportFilesIn } from './agent-report.ts'
-import { agentFolder, stagePrefix } from './atomic-files.ts'
-import { ResultsError } from './errors.ts'
+import { type AgentReport, readReports } from './agent-report.ts'
+import { damageError, withDamage } from './damage.ts'
 import { readHeard } from './heard-log.ts'
-import { unpackJournal } from './journal.ts'
-import { readDecisions, readObserved, readOutline, readSummary, readText } from './reader.ts'
+import { type Inspected, inspect } from './inspect.ts'
+import { JOURNAL, play, readAnySummary, unpackJournal } from './journal.ts'
+import { readObserved } from './reader.ts'
 import { decisionOf, endOf, specOf, stageReport, startOf } from './restored.ts'
+import { ResultsSoFar } from './so-far.ts'
 import { ResultsFolder, writeOutline } from './writer.ts'
 
 /**
- * Rebuilds a result folder from its decisions and reports, if other files are old, damaged or missing. Decisions and
- * reports never change, so this can be interrupted. If some of them are missing, all files stay as they are, because
- * new results would lack that work; `onMissing` gets their names. Throws ResultsError if `dir` isn't a result folder.
+ * Rebuilds a result folder from its decisions and reports, if other files are old, damaged or missing; `onRestored` gets those.
+ * Decisions and reports never change, so this can be interrupted. If some of them aren't whole, all files stay as they are, because
+ * new results would lack that work: `onMissing` gets their names, and the summary has `damaged` and doesn't pass. Throws
+ * ResultsError if `dir` has no results that can be read.
  */
 export async function rebuildResults(
   dir: string,
   onMissing: (files: readonly string[]) => void = () => {},
+  onRestored: (files: readonly Damage[]) => void = () => {},
 ): Promise<RunSummary> {
-  await unpackJournal(dir)
-  const reports = await reportFilesIn(dir)
-  const lines = await readDecisions(dir)
-  const yaml = await readText(path.join(dir, 'plan.yaml'), '')
-  const before = await summaryIn(dir)
-  if (before !== null) {
-    const missing = missingFiles(before, { reports, lines, yaml })
-    if (missing.length > 0) {
-      onMissing(missing)
-      return before
-    }
-    if (await isWhole(dir, before, reports)) return before
+  const packed = await inspect(dir)
+  const isUnpacked = packed.hasJournal && packed.lost.length === 0
+  if (isUnpacked) {
+    await writeOutline(dir, packed.outline)
+    await unpackJournal(dir)
   }
+  const found = isUnpacked ? await inspect(dir) : packed
+  const { summary, reports, lost, restorable } = found
+  if (lost.length > 0) {
+    onMissing(lost.map(({ file }) => file))
+    return await damagedSummary(dir, found)
+  }
+  // A report may have been copied from the folder of another peer.
+  const count = [...reports.values()].flat().length
+  const isCurrent = summary?.status !== 'running' && count === summary?.stages.flatMap(({ agents }) => agents).length
+  const rebuilt = isCurrent && restorable.length === 0 ? summary : await rebuild(dir, found)
+  if (packed.restorable.length > 0) onRestored(packed.restorable)
+  return rebuilt
+}
+
+/** The summary of a folder, with `damaged` if a file isn't whole. It writes nothing. Throws ResultsError. */
+export async function readInspected(dir: string): Promise<RunSummary> {
+  const found = await inspect(dir)
+  const isWhole = found.lost.length + found.restorable.length === 0
+  return isWhole ? await readAnySummary(dir) : await damagedSummary(dir, found)
+}
+
+/** The stored summary, or else one of the iterations whose reports are all whole: the others would seem to lack an agent. */
+async function damagedSummary(dir: string, found: Inspected): Promise<RunSummary> {
+  const { summary, lines, hasJournal, lost, restorable } = found
+  const damaged = [...lost, ...restorable]
+  if (summary !== null) return withDamage(summary, damaged)
+  const isLost = (name: string): boolean => lost.some(({ file }) => file === name)
+  if (lines.length === 0 || lines.some(({ sequence }, at) => sequence !== at)) throw damageError(dir, damaged)
+  const { init, end } = restoredFrom(dir, found)
+  const results = new ResultsSoFar(init.runId, init.start, init.outline)
+  const marked = (made: RunSummary): RunSummary => {
+    // Only the outline says which checks apply to a stage.
+    const checks = made.checks.filter(({ result }) => result !== 'held' || !isLost('outline.json'))
+    return withDamage({ ...made, checks }, damaged)
+  }
+  if (hasJournal) return marked(results.summary((await play(dir, init, results)).end))
+  await restore(results, dir, found, init.start)
+  // A damaged failover.json is in `lost` already.
+  const heard = await readHeard(dir).catch(() => null)
+  for (const { sequence, action } of heard?.actions ?? []) results.addAction(sequence, action)
+  const lacking = new Set(lost.map(({ file }) => Number.parseInt(path.basename(file), 10)))
+  results.leaveOut(
+    ({ sequence, decision }) =>
+      isLost(JOURNAL) || lacking.has(sequence) || (decision === null && isLost('decisions.jsonl')),
+  )
+  return marked({ ...results.summary(end), notReached: [] })
+}
+
+function restoredFrom(dir: string, { summary, list, lines, yaml, outline }: Inspected) {
   const [first] = lines
-  if (reports.size === 0 || first === undefined) return await readSummary(dir)
-  const outline = await readOutline(dir, yaml, first.members)
+  if (first === undefined) throw damageError(dir, [{ file: 'decisions.jsonl', problem: 'cut short' }])
+  const end = endOf(dir, list?.end ?? summary, lines, outline)
   const start = startOf(first, specOf(lines, yaml, outline))
-  const end = endOf(dir, before, lines, start)
-  const results = new ResultsFolder(dir, { out: path.dirname(dir), runId: end.run, start, outline })
+  return { end, init: { out: path.dirname(dir), runId: end.run, start, outline } }
+}
+
+async function rebuild(dir: string, found: Inspected): Promise<RunSummary> {
+  const { init, end } = restoredFrom(dir, found)
+  const results = new ResultsFolder(dir, init)
   try {
     await restoreOwn(results)
-    await restore(results, { dir, reports, lines, start })
-    await writeOutline(dir, outline)
+    await restore(results, dir, found, init.start)
+    await writeOutline(dir, init.outline)
     return await results.finish(end)
   } finally {
     await results.discardLogs()
@@ -60,54 +108,12 @@ async function restoreOwn(results: ResultsFolder): Promise<void> {
   for (const { sequence, action } of actions) results.addAction(sequence, action)
 }
 
-/** Null if there is none that can be read. */
-async function summaryIn(dir: string): Promise<RunSummary | null> {
-  return await readSummary(dir).catch((error: unknown) => {
-    if (error instanceof ResultsError && error.code !== 'RESULTS_NEWER') return null
-    throw error
-  })
-}
-
-interface Sources {
-  /** Paths in the folder, by sequence. */
-  readonly reports: ReadonlyMap<number, readonly string[]>
-  readonly lines: readonly DecisionLine[]
-  readonly yaml: string
-}
-
-function reportOf(stage: Pick<StageSummary, 'sequence' | 'name'>, agent: string): string {
-  return path.join(agentFolder(agent), `${stagePrefix(stage.sequence, stage.name)}_report.json`)
-}
-
-/** Missing files that the results in `summary` were made from. */
-function missingFiles({ stages }: RunSummary, { reports, lines, yaml }: Sources): string[] {
-  const there = new Set([...reports.values()].flat())
-  const decided = new Set(lines.map(({ sequence }) => sequence))
-  const missing = stages.flatMap((stage) =>
-    stage.agents.map(({ name }) => reportOf(stage, name)).filter((file) => !there.has(file)),
-  )
-  if (stages.some(({ sequence, leader }) => leader !== '' && !decided.has(sequence))) missing.push('decisions.jsonl')
-  if (stages.length > 0 && yaml === '') missing.push('plan.yaml')
-  return missing
-}
-
-/** Whether the summary contains the results of all reports, and all derived files exist. */
-async function isWhole(dir: string, summary: RunSummary, reports: Sources['reports']): Promise<boolean> {
-  const { status, stages } = summary
-  const count = [...reports.values()].reduce((sum, files) => sum + files.length, 0)
-  if (status === 'running' || count !== stages.reduce((sum, { agents }) => sum + agents.length, 0)) return false
-  const tables = (stage: StageSummary): string[] => {
-    const table = `${stagePrefix(stage.sequence, stage.name)}_results.tsv`
-    return [table, ...stage.agents.map(({ name }) => path.join(agentFolder(name), table))]
-  }
-  const names = new Set(await readdir(dir, { recursive: true }))
-  return ['perf_log.tsv', 'latency.hlog', ...stages.flatMap(tables)].every((name) => names.has(name))
-}
-
 /** One stage after another, because the reports of a long run don't fit into memory. */
 async function restore(
-  results: ResultsFolder,
-  { dir, reports, lines, start }: Omit<Sources, 'yaml'> & { readonly dir: string; readonly start: StartDecision },
+  results: ResultsFolder | ResultsSoFar,
+  dir: string,
+  { reports, lines }: Inspected,
+  start: StartDecision,
 ): Promise<void> {
   const last = lines.at(-1)?.sequence ?? 0
   let late: readonly AgentReport[] = []

@@ -78,12 +78,14 @@ export function stageReport({ agent, sequence, payload }: Report): StageReport {
   return { peer: agent, name: agent, sequence, status: 'ok', payload }
 }
 
-/** Taken from the summary. A peer that was killed couldn't write the end, but its decisions may show it. */
-export function endOf(dir: string, told: RunSummary | null, lines: readonly DecisionLine[], start: StartDecision): End {
+/** `told`: what the folder says. A peer that was killed couldn't write the end, but its decisions may show it. */
+export function endOf(dir: string, told: End | null, lines: readonly DecisionLine[], outline: Outline): End {
   if (told !== null && told.status !== 'running') return told
   const last = lines.at(-1)
   const run = told?.run ?? path.basename(path.resolve(dir)).replace(/-\d+-\d{8}T\d{6}Z(-\d+)?$/, '')
   const unilateral = lines.some((line) => line.unilateral === true)
   if (last?.kind === 'abort') return { run, status: 'aborted', reason: last.reason ?? '', unilateral }
-  return { run, status: last?.sequence === start.spec.stages.length ? 'completed' : 'running', reason: '', unilateral }
+  // Only the outline says how many stages there are. Without it, any decision could be the last.
+  const planned = outline.stages.flatMap(({ iterations }) => iterations).length
+  return { run, status: planned > 0 && last?.sequence === planned ? 'completed' : 'running', reason: '', unilateral }
 }

@@ -2,7 +2,7 @@
 
 import type { StartDecision } from '../../../barrier/mod.ts'
 import type { Outline, RunSummary } from '../../model/mod.ts'
-import { PlanRecord } from '../analysis/record.ts'
+import { PlanRecord, type StageRecord } from '../analysis/record.ts'
 import { summaryOf } from '../analysis/summary.ts'
 import { latenciesOf } from '../tables/latency-log.ts'
 import { perfRowsOf } from '../tables/perf-log.ts'
@@ -24,6 +24,12 @@ export class ResultsSoFar extends PlanRecord {
     if (this.observed.length >= OBSERVATIONS_MAX) return false
     this.observed.push(observation)
     return true
+  }
+
+  /** For iterations whose files are lost. */
+  leaveOut(isLost: (stage: StageRecord) => boolean): void {
+    const kept = this.stages.filter((stage) => !isLost(stage))
+    this.stages.splice(0, this.stages.length, ...kept)
   }
 
   summary(end: ResultsEnd): RunSummary {

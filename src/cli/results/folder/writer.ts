@@ -34,6 +34,7 @@ import {
   writeAllWhole,
   writeWhole,
 } from './atomic-files.ts'
+import { writeFileList } from './file-list.ts'
 import { GrowingFile, JsonLog } from './growing-file.ts'
 import { HeardLog } from './heard-log.ts'
 import type { Observation } from './observed.ts'
@@ -171,7 +172,10 @@ export class ResultsFolder implements OpenFolder {
     await this.#heard.save()
     await this.#logs.decisions.flush()
     await this.replaceLogs()
-    return this.summary(end)
+    const summary = this.summary(end)
+    const { run, status, reason, unilateral } = summary
+    if (status !== 'running') await writeFileList(this.dir, { run, status, reason, unilateral })
+    return summary
   }
 
   summary(end: ResultsEnd): RunSummary {

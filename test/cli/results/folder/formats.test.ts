@@ -2,6 +2,7 @@
  * Result folders and key files of all formats open in every release. The samples in formats/ never change. Format 1: the
  * quickstart, and a run under `majority` in which agent-3 was killed while it read. Format 2: failed operations, a fio job
  * with two sections, and a command that reports results. Format 3: two runs that miss their expectation, and a checkpoint.
+ * Format 4: limits, failed operations and a failover test. Its plan.yaml has the command that made it.
  */
 
 import { execFile } from 'node:child_process'
@@ -142,6 +143,29 @@ it.each([
   expect(summary.verdict).toBe(verdict)
   expect(summary.answers.map(({ name, type, metrics }) => `${name} ${type} ${metrics[0]?.name}`)).toEqual(answers)
   for (const { notes, diagnostics } of summary.stages) expect(diagnostics.length).toBeGreaterThanOrEqual(notes.length)
+})
+
+it.each(['1/quickstart', '1/majority', '2/mixed', '3/answers', '4/checks'])(
+  'the sample %s is whole, and keeps its format and its summary.json',
+  async (name) => {
+    const summary = await rebuildResults(path.join(folder, name))
+    expect([summary.format, summary.damaged]).toEqual([Number(name[0]), undefined])
+    expect(JSON.parse(await readFile(path.join(folder, name, 'summary.json'), 'utf8'))).toEqual(await original(name))
+  },
+)
+
+it('the sample of format 4 has the same results and verdict when it is rebuilt', async () => {
+  const dir = path.join(folder, '4/checks')
+  await rm(path.join(dir, 'summary.json'))
+  const summary = await rebuildResults(dir)
+  expect(figuresOf(summary)).toEqual(figuresOf(await original('4/checks')))
+  expect(summary.verdict).toBe('not_met')
+})
+
+it('"paceline verify" names a file that is missing, and does not pass', async () => {
+  await rm(path.join(folder, '4/checks/failover.json'))
+  const stderr = expect.stringContaining('failover.json is missing')
+  await expect(paceline('verify', '4/checks')).rejects.toMatchObject({ code: 1, stderr })
 })
 
 it('a folder of format 3 has its answers without a plan that this version can parse', async () => {

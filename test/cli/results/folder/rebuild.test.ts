@@ -48,8 +48,8 @@ const run = madeUpRun({
       works: { alpha: work, gamma: { ...work, failed: 'no luck' } },
       excluded: [{ name: 'beta', reason: 'dead' }],
     },
-    { name: 'again', leader: 'alpha', term: 2, works: { alpha: work } },
-    { name: 'never', leader: 'alpha', term: 2, works: {} },
+    { name: 'again', leader: 'alpha', term: 2, works: { alpha: work, gamma: work } },
+    { name: 'never', leader: 'alpha', term: 2, works: { alpha: work, gamma: work } },
   ],
 })
 
@@ -193,6 +193,7 @@ describe('a result folder', () => {
       'agents/gamma/01_check_results.tsv',
       'agents/gamma/02_read_results.tsv',
       'decisions.jsonl',
+      'files.json',
       'latency.hlog',
       'observed.jsonl',
       'outline.json',
@@ -275,8 +276,10 @@ describe('a result folder', () => {
     expect(Object.fromEntries(await filesOf(dir))).toEqual(Object.fromEntries(written))
   })
 
-  it('can be rebuilt without its summary, but then the end of the plan is unknown', async () => {
+  it('can be rebuilt without its summary; without its list of files too, the end of the plan is unknown', async () => {
     await rm(path.join(dir, 'summary.json'))
+    expect(await rebuildResults(dir)).toEqual(JSON.parse(written.get('summary.json') ?? ''))
+    for (const name of ['summary.json', 'files.json']) await rm(path.join(dir, name))
     const summary = await rebuildResults(dir)
     expect(summary).toMatchObject({ run: 'made-up', status: 'running', stages: [{}, {}, { name: 'again' }] })
   })
@@ -303,8 +306,9 @@ describe('a result folder', () => {
     const before = await filesOf(copy)
     const told: string[] = []
     const summary = await rebuildResults(copy, (files) => told.push(...files))
-    expect(told).toEqual(named)
-    expect(summary).toEqual(JSON.parse(written.get('summary.json') ?? ''))
+    expect(told.sort()).toEqual(named.sort())
+    expect(summary.stages).toEqual(JSON.parse(written.get('summary.json') ?? '').stages)
+    expect(summary.damaged).toEqual(expect.arrayContaining(named.map((file) => ({ file, problem: 'missing' }))))
     expect(await filesOf(copy)).toEqual(before)
     await rm(copy, { recursive: true })
   })
@@ -315,8 +319,9 @@ describe('a result folder', () => {
     await expect(rebuildResults(copy)).rejects.toMatchObject({ code: 'RESULTS_NEWER' })
   })
 
-  it('is refused if a report is damaged', async () => {
+  it('names a report that is damaged', async () => {
     await writeFile(path.join(dir, 'agents/beta/01_check_report.json'), '{"agent":"beta"}')
-    await expect(rebuildResults(dir)).rejects.toMatchObject({ code: 'RESULTS_DAMAGED' })
+    const damaged = [{ file: 'agents/beta/01_check_report.json', problem: 'cut short' }]
+    expect(await rebuildResults(dir)).toMatchObject({ verdict: 'unfinished', damaged })
   })
 })
