@@ -1,6 +1,9 @@
 /** What Paceline reads from Slurm, and the time that it asks for. test/clusters runs it on a real Slurm. */
 
-import { describe, expect, it } from 'vitest'
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import {
   cpusOn,
   type Job,
@@ -10,6 +13,7 @@ import {
   timeWarning,
   whyEnded,
 } from '../../../src/cli/launch/slurm/job.ts'
+import { SlurmLauncher } from '../../../src/cli/launch/slurm/slurm.ts'
 import { parsePlan } from '../../../src/cli/plan/mod.ts'
 
 const jobOf = (text: string, id = '7') => readJob(text, id) as Job
@@ -82,5 +86,60 @@ describe('the time limit', () => {
       timeWarning(jobOf(`7|7|RUNNING|x|${left}|n1|None`), timed),
     )
     expect(warnings).toEqual([expect.stringMatching(/time limit in 10m 00s.*takes 30m 00s/), null, null])
+  })
+})
+
+describe('after --attach', () => {
+  const BUSY = 'echo "Socket timed out" >&2; exit 1'
+  let bin: string
+  const fake = (program: string, script: string) =>
+    writeFileSync(path.join(bin, program), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
+  const attached = (job: string | null) =>
+    new SlurmLauncher({ runId: 'a', nodes: null, usualNodes: 1, time: { seconds: 0, untimed: [] }, job })
+
+  beforeEach(() => {
+    bin = mkdtempSync(path.join(tmpdir(), 'pl-slurm-'))
+    vi.stubEnv('PATH', `${bin}:${process.env.PATH}`)
+    fake('scontrol', 'echo "$3"')
+    fake('srun', "printf '\\002paceline\\003step'")
+    fake('scancel', 'touch "$0.called"')
+  })
+  afterEach(() => {
+    vi.unstubAllEnvs()
+    rmSync(bin, { recursive: true })
+  })
+
+  it.each([null, '7'])("the nodes of the job %s are unknown if squeue doesn't answer", async (job) => {
+    fake('squeue', BUSY)
+    await expect(attached(job).find()).rejects.toThrow(/Slurm did not answer.*Socket timed out/)
+  })
+
+  it.each([
+    ['echo RUNNING n1', 'step'],
+    ['echo SUSPENDED n1', 'step'],
+    ['echo RUNNING n2', 'yes'],
+    ['echo TIMEOUT n1', 'yes'],
+    ['echo "Invalid job id specified" >&2; exit 1', 'yes'],
+    [BUSY, ''],
+  ])(
+    "a node's script runs on this machine only if Slurm says that the job has left it: %s",
+    async (squeue, printed) => {
+      fake('squeue', 'true')
+      const launcher = attached('7')
+      await launcher.find()
+      fake('squeue', squeue)
+      const { code, stdout } = await (await launcher.connect('n1')).run('printf "$every_host"')
+      expect([stdout.toString(), code]).toEqual([printed, printed === '' ? 1 : 0])
+    },
+  )
+
+  it('the job is cancelled only if no peer may still work', async () => {
+    fake('squeue', 'echo 7')
+    const launcher = attached('7')
+    await launcher.find()
+    await launcher.release(['n1'])
+    expect(existsSync(path.join(bin, 'scancel.called'))).toBe(false)
+    await launcher.release([])
+    expect(existsSync(path.join(bin, 'scancel.called'))).toBe(true)
   })
 })

@@ -22,7 +22,7 @@ export interface Job {
 
 /** Null if the output of `squeue` doesn't list the job. */
 export function readJob(text: string, job: string): Job | null {
-  const rows = text.split('\n').map((line) => line.split('|'))
+  const rows = text.split('\n').flatMap((line) => (line.includes('|') ? [line.split('|')] : []))
   const own = rows.filter(([number, id]) => number === job || id === job || id?.startsWith(`${job}+`))
   if (own[0] === undefined) return null
   const [, id = '', state = '', limit = '', , , reason = ''] = own[0]

@@ -211,7 +211,9 @@ export class SlurmLauncher implements Launcher {
     return new SlurmNode(target, { ...step, address, mayRunHere: this.#isAttached })
   }
 
-  async release(): Promise<void> {
+  async release(kept: readonly string[]): Promise<void> {
+    // A peer that didn't answer may still work. The job of a detached run ends by itself after its last peer.
+    if (this.#isAttached && kept.length > 0) return
     this.#isReleased = true
     this.#watcher?.kill('SIGTERM')
     // salloc withdraws a request that is still waiting.
