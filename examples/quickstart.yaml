@@ -4,7 +4,8 @@
 # Look for: npm start adds --kill leader@mixed. Another agent takes over, and the remaining two finish the plan.
 
 target: direct:///tmp/paceline/quickstart/
-concurrency: 1 # so that three agents don't saturate a small machine
+concurrency: 4
+io_rate: { iops: 200 } # of each agent, so that three don't saturate a small machine. Remove it to go as fast as possible
 
 prepare:
   ensure_objects:
