@@ -71,10 +71,12 @@ export async function verifyRun(run: PastRun, options: VerifyOptions): Promise<V
   const { dir, iterations, decisions } = run
   const loads = [...Map.groupBy(run.statesOf(ledgerTopic), ({ sequence }) => sequence)].sort(([a], [b]) => a - b)
   if (loads.length === 0) {
-    throw new PacelineError(
-      'NOTHING_TO_VERIFY',
-      `${dir} knows of no acknowledged writes: only integrity stages record them`,
-    )
+    const [begun] = unheardLoads(run, () => false)
+    const why =
+      begun === undefined
+        ? 'only integrity stages record them'
+        : `stage ${begun} began, but failover.json is missing or has none. Use the folder of another agent`
+    throw new PacelineError('NOTHING_TO_VERIFY', `${dir} knows of no acknowledged writes: ${why}`)
   }
   const begun = 1 + Math.max(0, ...decisions.flatMap(({ kind, sequence }) => (kind === 'abort' ? [] : sequence)))
   const isOver = decisions.some(({ kind }) => kind === 'abort')
