@@ -67,6 +67,19 @@ describe.skipIf(!hasFio)('a fio stage', () => {
     }
   })
 
+  it('is out of step if its delay differs between the peers', async () => {
+    await using cluster = await threePeers()
+    const job = '[read]\\nioengine=null\\nsize=1m\\nrate_iops=100\\ntime_based\\nruntime=1\\nstartdelay=${DELAY}'
+    const agents = NAMES.map((id) => `{ id: ${id}, env: { DELAY: "${id === 'c' ? 3 : 0}" } }`).join(', ')
+    const stage = `{ name: reads, order: 1, type: fio, job: "${job}" }`
+    const client = await cluster.submit(`distributed: { agents: [${agents}], stages: [${stage}] }`, ['--agents', '3'])
+    await client.ended
+    const { checks } = Object(await cluster.summary())
+    expect(checks, client.stderr).toContainEqual(
+      expect.objectContaining({ name: 'in_step', result: 'broken', verdict: 'doubtful' }),
+    )
+  })
+
   it('continues on the others when the leader is killed while fio runs', async () => {
     await using cluster = await threePeers()
     const client = await cluster.submit(plan('3s', 'majority'), ['--agents', '3'])

@@ -154,15 +154,20 @@ export class FioStages {
     }
     const onAbort = (): void => void run.stop()
     options.signal.addEventListener('abort', onAbort, { once: true })
+    if (options.signal.aborted) onAbort()
     const end = await run.ended
     clearInterval(ticker)
     options.signal.removeEventListener('abort', onAbort)
     const figures = measured(resultSince(startedAt), end, this.#job?.sections ?? [], meters)
-    // A single report can't tell a pause from a slow operation.
+    // A single report can't tell a pause from a slow operation, and one without operations shows neither.
     const seesPauses = end.document?.jobs
       .flatMap(opsOf)
       .every(({ latency }) => !run.isSlow || latency.max / 1e6 <= PAUSE_MS_MIN)
-    const result = { ...figures, perf, ...(seesPauses === true ? { pauses: pauses.pauses() } : {}) }
+    const result = {
+      ...figures,
+      perf,
+      ...(seesPauses === true && figures.stats.length > 0 ? { pauses: pauses.pauses() } : {}),
+    }
     if (end.exitCode === 0 && end.document !== null) return result
     const reason =
       end.exitCode === 0 ? UNREADABLE : `fio ended with exit code ${end.exitCode}: ${reasonIn(end.messages)}`

@@ -1,5 +1,6 @@
 /** fio stages with the real fio. */
 
+import { spawnSync } from 'node:child_process'
 import {
   chmodSync,
   existsSync,
@@ -282,6 +283,27 @@ runtime=1h
     const job = `[global]\n${own}\n[a]\n${more.map((section) => `[${section}`).join('')}\n`
     const results = await runWhole(startEngine(allowed().containment), job)
     expect(results.at(-1)?.stats.map(({ op, count, bytes }) => [op, count, bytes])).toEqual(expected)
+  })
+
+  const hasFolderEngines = String(spawnSync('fio', ['--enghelp']).stdout).includes('dircreate')
+
+  it.runIf(hasFolderEngines)('that creates folders counts them, and a cleanup deletes them', async () => {
+    const { folder, containment } = allowed()
+    const engine = startEngine(containment)
+    const [result] = await runWhole(engine, `[a]\nioengine=dircreate\n${FILES}\n`)
+    expect(result?.stats).toMatchObject([{ op: 'mkdir', count: 5, bytes: 0 }])
+    expect(await runStage(engine, cleanup([]))).toMatchObject({ status: 'ok', objects: { deleted: 5 } })
+    expect(readdirSync(folder)).toEqual([])
+  })
+
+  it('can be cancelled during its delay, and then knows nothing about pauses', async () => {
+    const engine = startEngine(allowed().containment)
+    const job = '[a]\nsize=16k\nstartdelay=1h\n'
+    expect((await runPhase(engine, 'layout', job)).status).toBe('ok')
+    const cancel = new AbortController()
+    const result = await runPhase(engine, 'run', job, { signal: cancel.signal, onStarted: () => cancel.abort() })
+    expect(result).toMatchObject({ code: 'CANCELLED', stats: [] })
+    expect(result.pauses).toBeUndefined()
   })
 
   it('that ends during its ramp time has no figures, and says why', async () => {
