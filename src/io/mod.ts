@@ -26,10 +26,12 @@ export {
   type DiagnosticRule,
   type DiagnosticValues,
   describeDiagnostic,
+  diagnostic,
   fillIn,
   IO_DIAGNOSTICS,
   knownValues,
   type ValuesOf,
+  withDiagnostics,
 } from './shared/results/diagnostics.ts'
 export * from './shared/results/evidence.ts'
 export { PAUSE_MS_MIN, type Pause, USUAL_TIMES, type Waiting, waitingSchema } from './shared/results/pauses.ts'
@@ -49,5 +51,6 @@ export {
 export { readText, readTextSync, readWithin } from './shared/text.ts'
 export * from './shared/timed-command.ts'
 export type * from './shared/types.ts'
+export { whyNotDirect } from './stores/direct.ts'
 export { untilAnswering } from './system/answering.ts'
 export { usableCpus } from './system/cpu.ts'

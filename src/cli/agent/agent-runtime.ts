@@ -10,6 +10,7 @@ import {
   type Containment,
   createEngine,
   type Engine,
+  type StageWork,
   untilAnswering,
   uriFault,
   withCommands,
@@ -17,6 +18,7 @@ import {
 import type { AgentPost } from '../control/feed.ts'
 import { describedOutline, type Plan, parsePlan } from '../plan/mod.ts'
 import { ChannelEnd } from './channel-end.ts'
+import { findNoDirect, type NoDirect, withNoDirect } from './path-target.ts'
 import { withSameVersion } from './same-version.ts'
 import { StepWatch, skippedStage } from './step-watch.ts'
 import { withTimeLimit } from './time-limit.ts'
@@ -37,7 +39,11 @@ export interface AgentRuntimeOptions {
 }
 
 interface Prepared {
+  /** As all members read it. */
+  readonly agreed: Plan
+  /** The same, unless this agent's target is a path without direct I/O. */
   readonly plan: Plan
+  readonly noDirect: NoDirect | null
   readonly engine: Engine
   readonly containment: Containment
 }
@@ -71,17 +77,22 @@ export class AgentRuntime {
     const plan = parsePlan(this.start.spec.yaml, 'the plan')
     this.#steps = new StepWatch(plan)
     // Steps that may be left out get their threads when they are armed.
-    const certain = plan.stages.filter(({ position }) => !this.#steps.mayEndAfter(position))
-    const works = certain.map((stage) => stage.workFor(this.agent))
+    const worksOf = ({ stages }: Plan): StageWork[] =>
+      stages.filter(({ position }) => !this.#steps.mayEndAfter(position)).map((stage) => stage.workFor(this.agent))
+    const works = worksOf(plan)
     const { containment: general, ownPlan, endpoint } = this.#options
     const named = plan.placesFor(this.agent).flatMap(({ uri }) => (uriFault(uri) === null ? uri : []))
     // Allowing the plan's places resolves their paths. The other agents only wait for a part of a long op_timeout.
     const timeouts = works.flatMap((work) => ('opTimeoutMs' in work ? (work.opTimeoutMs ?? []) : []))
-    if (plan.hash === ownPlan) await untilAnswering(named, Math.min(plan.agentReadyTimeoutMs / 2, ...new Set(timeouts)))
+    const answerMs = Math.min(plan.agentReadyTimeoutMs / 2, ...new Set(timeouts))
+    if (plan.hash === ownPlan) await untilAnswering(named, answerMs)
     const containment = plan.hash === ownPlan ? allowPlan(general, named) : general
     const opLog = plan.opLog === null ? null : this.#opLog.promise
     const { channel } = this.channelEnd
-    return { plan, containment, engine: createEngine(containment, { endpoint, channel, works, opLog }) }
+    const noDirect = await findNoDirect(plan, this.agent, containment, answerMs)
+    const own = noDirect === null ? plan : parsePlan(plan.yaml, 'the plan', new Map(), [], null, noDirect.path)
+    const engine = createEngine(containment, { endpoint, channel, works: own === plan ? works : worksOf(own), opLog })
+    return { agreed: plan, plan: own, noDirect, containment, engine }
   }
 
   /** Resolves when the first stage is armed. If that failed, the stage reports why when it runs. */
@@ -91,7 +102,7 @@ export class AgentRuntime {
 
   /** Undefined if this version can't read the plan. */
   async outline(members: readonly { readonly name: string }[]): Promise<Plan['outline'] | undefined> {
-    return await this.#prepared.then(({ plan }) => describedOutline(plan, members)).catch(() => undefined)
+    return await this.#prepared.then(({ agreed }) => describedOutline(agreed, members)).catch(() => undefined)
   }
 
   /** Call when the plan starts. If the plan asks for an operation log, `file` gives its path; null: don't write one. */
@@ -132,7 +143,7 @@ export class AgentRuntime {
     const unfinished = this.#unfinished.get(sequence - 1) ?? []
     const key = [...names, '', ...unfinished].join('\n')
     if (this.#armed?.sequence === sequence && this.#armed.members === key) return this.#armed.stage
-    const stage = this.#prepared.then(async ({ plan, engine, containment }) => {
+    const stage = this.#prepared.then(async ({ plan, noDirect, engine, containment }) => {
       const { self, runId, start } = this.#options
       const agentIndex = members.findIndex((member) => member.peer === self.peer)
       const { agent } = this
@@ -158,7 +169,10 @@ export class AgentRuntime {
         seed: Number.parseInt(plan.hash.slice(0, 8), 16),
         targets: plan.targetsFor(agent),
       }
-      const armed = await engine.arm({ ...own, ...(planned.validates ? { works, isAlone } : {}) }, context)
+      const armed = withNoDirect(
+        await engine.arm({ ...own, ...(planned.validates ? { works, isAlone } : {}) }, context),
+        noDirect,
+      )
       const commands = planned.during?.filter(({ on }) => on === agent) ?? []
       const limited = withTimeLimit(withCommands(armed, commands, { context, containment }), planned.timeoutMs)
       if (!planned.validates) return limited

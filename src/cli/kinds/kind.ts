@@ -52,6 +52,8 @@ export function stageKind<Keys extends z.ZodRawShape, Work extends StageWork>(
 
 /** The settings of a plan outside its stages. */
 export interface PlanContext extends PlacesContext {
+  /** This agent's target is a path on which it can't use direct I/O. Workloads then sync their writes and drop the cache. */
+  readonly lacksDirect: boolean
   readonly durationMs: number
   readonly concurrency: number
   readonly warmupMs: number

@@ -193,6 +193,11 @@ export function uri() {
   return text('a URI such as file:///tmp/paceline/x/').meta({ storage: 'absolute' })
 }
 
+/** A URI, or the full path of a folder. */
+export function target() {
+  return text('a URI or a full path such as /mnt/bench').meta({ storage: 'target' })
+}
+
 /** A URI, or a path below the target. */
 export function path() {
   return text('a path below the target, or a URI').meta({ storage: 'relative' })

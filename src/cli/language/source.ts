@@ -76,11 +76,14 @@ export class PlanSource extends YamlText {
 /** Keys whose values are free text. */
 const freeText = /^(name|command|args|env|job|job_file|tags|headers|from)$/
 
-/** All keys, and the schemes of all URIs. */
+/** All keys, and the schemes of all URIs. A path as target stands for direct://. */
 function wordsIn(value: unknown): string[] {
   if (typeof value === 'string') return /^\w+:\/\//.exec(value) ?? []
   if (typeof value !== 'object' || value === null) return []
-  return Object.entries(value).flatMap(([key, item]) => (freeText.test(key) ? [key] : [key, ...wordsIn(item)]))
+  return Object.entries(value).flatMap(([key, item]) => {
+    if (/^target(_override)?$/.test(key) && String(item).startsWith('/')) return [key, 'direct://']
+    return freeText.test(key) ? [key] : [key, ...wordsIn(item)]
+  })
 }
 
 /** A path as text: `prepare.ensure_objects[0].count`. */

@@ -35,6 +35,8 @@ export interface PlanDescription {
   readonly agents: string
   readonly stages: readonly StageDescription[]
   readonly targets: readonly string[]
+  /** Targets that are written as paths, so that each agent finds out whether it can use direct I/O. */
+  readonly paths?: readonly string[]
   /** Credentials that the targets need. */
   readonly needs: readonly string[]
   readonly objects: number
@@ -67,6 +69,7 @@ export function describePlan(
   const logs = new Set(shares.flat().flatMap(({ work }) => ('replay' in work ? `file://${work.replay?.log}` : [])))
   const places = plan.alike(names).flatMap(([name = '']) => plan.placesFor(name).map(({ uri }) => uri))
   const targets = [...new Set(places)].filter((uri) => !uri.startsWith(nowhere) && !logs.has(uri))
+  const paths = [...new Set(names.flatMap((name) => plan.pathFor?.(name) ?? []))]
   const effects = effectsOf(plan, shares)
   const grows = wanted.kind === 'all' && effectsOf(plan, sharesOf(plan, ['#1', '#2'])).join() !== effects.join()
   if (grows) effects.push('These numbers are for one agent, and grow with more. --agents N shows those of N agents.')
@@ -76,6 +79,7 @@ export function describePlan(
     agents: agentsText(wanted),
     stages,
     targets,
+    ...(paths.length === 0 ? {} : { paths }),
     needs: storeNeeds(targets, plan.store),
     ...sumOf(stages),
     effects,
@@ -232,6 +236,9 @@ export function renderPlanDescription(description: PlanDescription): string {
   lines.push('', `objects: ${description.objects} (${formatBytes(description.bytes)})`)
   lines.push(`memory: at most about ${formatBytes(description.memoryBytes)} per agent`)
   lines.push(...description.targets.map((uri) => `target: ${uri}`))
+  for (const path of description.paths ?? []) {
+    lines.push(`An agent that can't use direct I/O in ${path} syncs its writes, and drops the cache before it reads.`)
+  }
   lines.push(...description.needs.map((need) => `needs: ${need}`))
   lines.push(...description.effects)
   lines.push(...description.curves.map((curve) => `load curve: ${curve}`))

@@ -9,7 +9,7 @@ import type { JobFiles } from '../language/job-files.ts'
 import { storeOptionsOf } from '../language/object-storage.ts'
 import { alikeAmong } from '../language/places.ts'
 import { PlanSource } from '../language/source.ts'
-import { isRelative, type PrepareTemplate, readPrepare, readWorkload } from '../language/storage.ts'
+import { asFolder, isRelative, type PrepareTemplate, readPrepare, readWorkload } from '../language/storage.ts'
 import { checkPlan } from './keys/check-keys.ts'
 import type { WrittenAgent, WrittenDistributed, WrittenErrorHandling, WrittenPlan } from './keys/schema.ts'
 import { noteLargeCopies } from './pitfalls.ts'
@@ -24,6 +24,7 @@ import { mostAgents, wantedAgents } from './wanted.ts'
 /**
  * Throws PlanError with every problem as file:line:column. `file`: how messages name the text. `jobFiles`: texts of the fio jobs
  * it names. `skipped`: types of stages to leave out. `cleanupRun`: replaces `cleanup_run`. The YAML of the result says so, and has the jobs.
+ * `buffered`: a target, written as a path, on which this host can't use direct I/O.
  */
 export function parsePlan(
   text: string,
@@ -31,11 +32,12 @@ export function parsePlan(
   jobFiles: JobFiles = new Map(),
   skipped: readonly StageType[] = [],
   cleanupRun: string | null = null,
+  buffered: string | null = null,
 ): Plan {
   const source = new PlanSource(text, file)
   const written = checkPlan(source)
   const { distributed } = written
-  const context = contextOf(source, written)
+  const context = contextOf(source, written, buffered)
   const all = readStages(source, written, context, jobFiles)
   const cleaned = cleanupRun ?? written.cleanup_run ?? null
   const { skip, implied } = skipOf(written.skip, skipped, cleaned)
@@ -46,7 +48,7 @@ export function parsePlan(
   noteUnused(source, written, context, all)
   noteLargeCopies(source, schedule.whole)
   const opLog = opLogName(source, written)
-  noteUnusedSettings(source, distributed)
+  noteUnusedSettings(source, written)
   source.finish()
   const set = (key: string, value: string): void => {
     if (source.has([key])) source.replace([key], () => `${key}: ${value}`)
@@ -55,15 +57,19 @@ export function parsePlan(
   if (skipped.length > 0) set('skip', `[${skip.join(', ')}]`)
   if (cleanupRun !== null) set('cleanup_run', JSON.stringify(cleanupRun))
   const yaml = source.changed
-  const iterations = schedule.iterations(distributed.barrier_sync)
+  const iterations = schedule.iterations(written)
   return {
     yaml,
     hash: createHash('sha256').update(yaml).digest('hex'),
     stages: iterations,
-    outline: schedule.outline(written.name ?? '', distributed.barrier_sync),
+    outline: schedule.outline(written),
     targetsFor: (agentName) => {
       const { endpoints, target } = schedule.placeOf(agentName)
       return endpoints ?? (target === null ? [] : [target])
+    },
+    pathFor: (agentName) => {
+      const target = distributed.agents.find(({ id }) => id === agentName)?.target_override ?? written.target
+      return target?.startsWith('/') ? target : null
     },
     placesFor: (agentName) => usedPlaces(schedule.whole, schedule.placeOf(agentName)),
     claimFor: (agentName) => claimOf(context, schedule.whole, schedule.placeOf(agentName)),
@@ -105,16 +111,19 @@ function sshOf({ ssh }: WrittenDistributed): Plan['ssh'] {
   return { user: ssh.user ?? null, keyFile: ssh.key_path ?? null, knownHosts: ssh.known_hosts ?? null }
 }
 
-function contextOf(source: PlanSource, written: WrittenPlan): PlanContext {
+function contextOf(source: PlanSource, written: WrittenPlan, buffered: string | null): PlanContext {
   const { distributed, multi_endpoint, io_rate, error_handling } = written
   const prepare = written.prepare === undefined ? null : readPrepare(source, written.prepare, ['prepare'])
   const workload = readWorkload(source, written.workload, ['workload'], prepare?.prefixShards ?? 1)
   const store = storeOptionsOf(source, written)
+  const uriOf = (target: string | undefined): string | null =>
+    target?.startsWith('/') ? asFolder(`${target === buffered ? 'file' : 'direct'}://${target}`) : (target ?? null)
   return {
+    lacksDirect: buffered !== null,
     prepare,
     workload,
-    agents: readAgents(source, distributed.agents),
-    target: written.target ?? impliedTarget(source, written, prepare),
+    agents: readAgents(source, distributed.agents, uriOf),
+    target: uriOf(written.target) ?? impliedTarget(source, written, prepare),
     endpoints: multi_endpoint?.endpoints ?? null,
     endpointStrategy: multi_endpoint?.strategy ?? 'round_robin',
     durationMs: written.duration,
@@ -160,7 +169,11 @@ function impliedTarget(source: PlanSource, written: WrittenPlan, prepare: Prepar
   return base
 }
 
-function readAgents(source: PlanSource, written: readonly WrittenAgent[]): AgentOverride[] {
+function readAgents(
+  source: PlanSource,
+  written: readonly WrittenAgent[],
+  uriOf: (target: string | undefined) => string | null,
+): AgentOverride[] {
   const seen = new Set<string>()
   const named = written.filter(({ id }) => id !== undefined).length
   if (named > 0 && named < written.length) {
@@ -171,7 +184,7 @@ function readAgents(source: PlanSource, written: readonly WrittenAgent[]): Agent
     if (id !== undefined && seen.has(id))
       source.problem(['distributed', 'agents', at, 'id'], `: "${id}" is already the id of another agent`)
     const own = {
-      target: target_override ?? null,
+      target: uriOf(target_override),
       concurrency: concurrency_override ?? null,
       endpoints: multi_endpoint?.endpoints ?? null,
       endpointStrategy: multi_endpoint?.strategy ?? null,

@@ -5,7 +5,7 @@ import type { PlanContext } from '../kinds/mod.ts'
 import type { PlanSource } from '../language/source.ts'
 import { isBelow } from '../language/storage.ts'
 import { stageKeys, type WrittenPlan } from './keys/schema.ts'
-import type { Stage } from './stages/read-stages.ts'
+import { listedStages, type Stage } from './stages/read-stages.ts'
 
 export function noteUnused(
   source: PlanSource,
@@ -14,15 +14,15 @@ export function noteUnused(
   stages: readonly Stage[],
 ): void {
   noteObjects(source, plan, stages)
-  if (written.distributed.stages !== undefined) {
+  if (listedStages(written) !== null) {
     noteSections(source, plan, stages)
     for (const key of Object.keys(stageKeys)) {
-      if (source.has([key])) source.notice([key], 'has no effect: put it into a stage')
+      if (key !== 'barrier' && source.has([key])) source.notice([key], 'has no effect: put it into a stage')
     }
   } else if (stages.length === 1) {
     source.notice([], 'this plan does nothing: add a workload, or objects to prepare')
   }
-  noteEndpoints(source, written)
+  noteEndpoints(source, written, written.target === undefined ? null : plan.target)
   noteWarmup(source, stages)
 }
 
@@ -59,8 +59,8 @@ function noteWarmup(source: PlanSource, stages: readonly Stage[]): void {
 }
 
 /** Warns about endpoints or strategies that are not used. */
-function noteEndpoints(source: PlanSource, { target, multi_endpoint, distributed }: WrittenPlan): void {
-  if (target !== undefined && multi_endpoint?.endpoints.every((endpoint) => !isBelow(target, endpoint)) === true) {
+function noteEndpoints(source: PlanSource, { multi_endpoint, distributed }: WrittenPlan, target: string | null): void {
+  if (target !== null && multi_endpoint?.endpoints.every((endpoint) => !isBelow(target, endpoint)) === true) {
     source.notice(
       ['multi_endpoint'],
       'has no effect on paths below the target, which is not below any of the endpoints',

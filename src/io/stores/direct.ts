@@ -1,11 +1,61 @@
 /** Whether a folder's file system can do the direct I/O that a plan wants. */
 
-import { closeSync, constants, openSync } from 'node:fs'
-import { codeOf, IoError } from '../shared/errors.ts'
+import { randomUUID } from 'node:crypto'
+import { closeSync, constants, existsSync, openSync, rmSync } from 'node:fs'
+import path from 'node:path'
+import { isAllowed } from '../shared/containment.ts'
+import { codeOf, IoError, orElse } from '../shared/errors.ts'
+import type { Containment, ValidationWork } from '../shared/types.ts'
+import { asFolder, parseUri } from '../shared/uri.ts'
 import { fsPath } from '../system/names.ts'
 import { native } from '../system/native.ts'
 import { entriesOf } from './entries.ts'
-import type { Folders, HeldFolder } from './folders.ts'
+import { Folders, type HeldFolder } from './folders.ts'
+
+type Target = ValidationWork['targets'][number]
+
+/** Linux opens a file without a name in a folder. Node lacks the constant, which includes O_DIRECTORY. */
+const O_TMPFILE = 0o20000000 | constants.O_DIRECTORY
+/** The smallest sector of any device, bytes. */
+const SECTOR_MIN = 512
+
+/**
+ * Why direct I/O is impossible in a folder of a plan; null if nothing speaks against it. The folder needn't exist yet, and nothing
+ * stays there. It blocks the thread, so the mount must have answered.
+ */
+export function whyNotDirect(target: Target, containment: Containment): string | null {
+  if (constants.O_DIRECT === undefined) return 'this system has none'
+  // The stage that uses a forbidden or broken folder says what is wrong with it.
+  const unit =
+    orElse(() => (isAllowed(target.uri, containment) ? unitIn(target, containment) : null), null) ?? SECTOR_MIN
+  if (unit === 0) return 'its file system has none'
+  const odd = [...(target.blocks ?? []), ...(target.ranges ?? [])].find((bytes) => bytes % unit !== 0)
+  return odd === undefined ? null : `blocks of ${odd} bytes aren't a multiple of ${unit}`
+}
+
+/** Asks a file that is there, else one without a name, else a new one. For a missing folder, the nearest above it counts. */
+function unitIn({ uri, writes }: Target, containment: Containment): number | null {
+  const { O_RDWR, O_CREAT, O_EXCL } = constants
+  let folder = parseUri(uri).path
+  while (folder !== '/' && !existsSync(folder)) folder = path.dirname(folder)
+  const folders = new Folders(containment, 1)
+  try {
+    const held = orElse(() => folders.hold(asFolder(folder), false), null)
+    const file = held && firstFile(held)
+    if (held !== null && file !== null) return directUnit(held.prefix + file)
+    if (!writes) return null
+    const unnamed = orElse(() => directUnit(folder, O_TMPFILE | O_RDWR), undefined)
+    if (unnamed !== undefined || held === null) return unnamed ?? null
+    const probe = `${held.prefix}.paceline-probe-${randomUUID()}`
+    try {
+      return directUnit(probe, O_CREAT | O_EXCL | O_RDWR)
+    } finally {
+      rmSync(probe, { force: true })
+    }
+  } finally {
+    folders.close()
+  }
+}
 
 /**
  * Opens one of the files in `folder`: `name`, or by default the first one. `sizes`: of ranges and blocks, by their key in the plan.
@@ -21,7 +71,7 @@ export function checkDirect(
   const held = folders.hold(folder, false)
   const file = name ?? firstFile(held)
   if (file === null) return
-  const unit = directUnit(held, file)
+  const unit = directUnit(held.prefix + file)
   if (unit === 0) {
     throw new IoError(
       'NOT_REACHABLE',
@@ -47,11 +97,11 @@ function firstFile(folder: HeldFolder): string | null {
 }
 
 /** What offsets must be multiples of; 0 if there is no direct I/O, null if the system doesn't say. */
-function directUnit(folder: HeldFolder, file: string): number | null {
-  const { O_RDONLY, O_DIRECT, O_NOFOLLOW, O_NONBLOCK } = constants
+function directUnit(file: string, flags: number = constants.O_RDONLY): number | null {
+  const { O_DIRECT, O_NOFOLLOW, O_NONBLOCK } = constants
   let fd: number
   try {
-    fd = openSync(fsPath(folder.prefix + file), O_RDONLY | O_DIRECT | O_NOFOLLOW | O_NONBLOCK)
+    fd = openSync(fsPath(file), flags | O_DIRECT | O_NOFOLLOW | O_NONBLOCK, 0o600)
   } catch (error) {
     // This is how file systems refuse O_DIRECT.
     if (codeOf(error) === 'EINVAL') return 0

@@ -135,3 +135,21 @@ it('fails the validation if this version differs from that of the leader', async
   expect(other).toMatchObject({ status: 'failed', code: 'OTHER_VERSION' })
   expect(other.reason).toContain('99.0.0')
 })
+
+it("on a path, writes blocks that direct I/O can't, and says so", async () => {
+  mkdirSync(`${folder}/data`, { recursive: true })
+  const runtime = runtimeOf(`
+target: ${folder}/data
+prepare: { ensure_objects: [{ count: 2, size: 3000 }] }
+stages:
+  - { type: prepare }
+  - { type: hybrid, expected_tasks: 5, concurrency: 1, workload: [{ op: write, path: "*", block_size: 1000 }] }`)
+  await runtime.ready()
+  expect(readdirSync(`${folder}/data`)).toEqual([])
+  const alone = members.slice(0, 1)
+  await (await runtime.arm(1, alone)).run(options)
+  const result = await (await runtime.arm(2, alone)).run(options)
+  await runtime.close()
+  expect(result).toMatchObject({ status: 'ok', failures: [], reach: { syncs: 'some' } })
+  expect(result.diagnostics?.map(({ code }) => code)).toContain('DIRECT_NOT_USED')
+})

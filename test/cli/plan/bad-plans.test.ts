@@ -62,7 +62,7 @@ const INVALID: readonly [what: string, yaml: string, message: RegExp][] = [
     changed('concurrency: 2', 'skip_verification: true'),
     /"skip_verification"; it belongs in "prepare"\n/,
   ],
-  ['stages at the top', 'target: null://x/\nstages: []\n', /:2:1: unknown key "stages"; it belongs in "distributed"\n/],
+  ['no stages in the list', 'target: null://x/\nstages: []\n', /:2:9: stages is empty/],
   ['agents at the top', 'target: null://x/\nagents: []\n', /:2:1: unknown key "agents"; it belongs in "distributed"\n/],
   [
     'a key two levels too high',
@@ -225,7 +225,7 @@ const INVALID: readonly [what: string, yaml: string, message: RegExp][] = [
   [
     'another kind of URI',
     changed('null:///x/', 'ftp://host/'),
-    /:1:9: target must be a URI such as .*, not "ftp:\/\/host\/"; use file:\/\//,
+    /:1:9: target must be a URI or a full path such as .*, not "ftp:\/\/host\/"; use file:\/\//,
   ],
   [
     'file:// with two slashes instead of three',

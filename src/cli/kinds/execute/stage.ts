@@ -17,6 +17,7 @@ import { type Part, type Reading, type Scene, stageKind, type Written } from '..
 import { placeOfStage } from '../work.ts'
 import {
   describeLoad,
+  dropsCache,
   loadEffects,
   loadOf,
   opsOfAllSteps,
@@ -63,7 +64,7 @@ export const execute = stageKind({
     }
     const part: Part<ExecuteWork> = {
       ...(epochs === undefined ? { time } : { times: { word: 'epoch', count: epochs }, isUneven: true }),
-      dropsCache: written.cache === 'drop',
+      dropsCache: dropsCache(written, at.plan),
       work: (on) => ({
         ...loadIn(on),
         ...(epochs === undefined ? {} : { isEpoch: true, warmupMs: 0 }),

@@ -16,7 +16,7 @@ import { count, duration } from '../../language/schema-values.ts'
 import { asFolder, isRelative, type OpTemplate, readWorkload } from '../../language/storage.ts'
 import { formatBytes, formatCount, formatSeconds, plural } from '../../shared/format.ts'
 import { cache, expectationsIn, expectOf, lanes, repeat, stepped, workloadOps } from '../keys.ts'
-import type { Effects, Reading, Scene, Shares, StageWorks, Written } from '../kind.ts'
+import type { Effects, PlanContext, Reading, Scene, Shares, StageWorks, Written } from '../kind.ts'
 import { agentsIn, isStored, lanesOf, notePlaceless, placeOfStage, placesText, sizesText, workloadOf } from '../work.ts'
 
 export const workloadKeys = {
@@ -103,18 +103,29 @@ function placeFault({ op: { op }, path }: OpTemplate, target: string | null): st
     : null
 }
 
+export function dropsCache({ cache }: WrittenLoad, plan: PlanContext): boolean {
+  return cache === 'drop' || plan.lacksDirect
+}
+
+/** Without direct I/O, only a sync brings data to the storage: after each put, and at the end for blocks. */
+function withSync(one: OpTemplate): OpTemplate {
+  const syncs = one.op.op === 'put' ? true : one.op.op === 'write' ? 'end' : undefined
+  return syncs === undefined || !isRelative(one.path) ? one : { ...one, op: { syncs, ...one.op } }
+}
+
 /** `ownLanes`: instead of the plan's, if the stage has no `concurrency`. */
 export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate[], ownLanes?: number): ExecuteWork {
   const own = written.io_rate
   const rate: ExecuteWork['rate'] =
     own === undefined ? on.plan.settings.rate : { opsPerSecond: own.iops, arrivals: own.distribution }
+  const sized = withBlocks(ops, on.steps.block_size)
   return {
-    ...workloadOf(on, withBlocks(ops, on.steps.block_size), lanesOf(on, written.concurrency ?? ownLanes)),
+    ...workloadOf(on, on.plan.lacksDirect ? sized.map(withSync) : sized, lanesOf(on, written.concurrency ?? ownLanes)),
     durationMs: on.durationMs,
     warmupMs: written.warmup_period ?? on.plan.warmupMs,
     rate: on.steps.io_rate === undefined ? rate : { ...rate, opsPerSecond: Number(on.steps.io_rate) },
     ...(written.shift === undefined ? {} : { shift: written.shift }),
-    ...(written.cache === 'drop' ? { dropsCache: true } : {}),
+    ...(dropsCache(written, on.plan) ? { dropsCache: true } : {}),
   }
 }
 

@@ -5,6 +5,7 @@ import { objectsMax } from '../../language/schema-storage.ts'
 import { count } from '../../language/schema-values.ts'
 import {
   describeLoad,
+  dropsCache,
   loadEffects,
   loadOf,
   opsOfAllSteps,
@@ -34,7 +35,7 @@ export const hybrid = stageKind({
     const durationMs = longest ?? duration ?? (opsMax === null ? at.plan.durationMs : null)
     const part: Part<ExecuteWork> = {
       ...(durationMs === null ? {} : { time: { durationMs, warmupMs: written.warmup_period ?? at.plan.warmupMs } }),
-      dropsCache: written.cache === 'drop',
+      dropsCache: dropsCache(written, at.plan),
       work: (on) => ({ ...loadOf(on, written, ops), type: 'hybrid', opsMax }),
     }
     return { metrics: ['ops', 'throughput', 'p99'], parts: [part], ops: opsOfAllSteps(written, ops) }

@@ -112,6 +112,9 @@ function checkTargets(written: Written<typeof keys>, { source, plan, name, path,
     )
   }
   if (written.size % directBytes !== 0 && targets.some((uri) => uri.startsWith('direct:'))) {
-    source.problem([...own, 'size'], 'must be a multiple of 4KiB on direct://')
+    source.problem(
+      [...own, 'size'],
+      'must be a multiple of 4KiB on direct://, and with a path as target. For other sizes, use file://',
+    )
   }
 }

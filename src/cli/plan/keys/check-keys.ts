@@ -26,8 +26,7 @@ export function checkPlan(source: PlanSource): WrittenPlan {
   for (const { path, value: written, meta } of known) {
     if (typeof meta.ignored === 'string' && asFlag(written) !== meta.anyway)
       source.notice(path, `is ignored: ${meta.ignored}`)
-    if (meta.storage !== undefined && typeof written === 'string')
-      checkUri(source, path, written, meta.storage === 'relative')
+    if (meta.storage !== undefined && typeof written === 'string') checkUri(source, path, written, meta.storage)
   }
   source.finish()
   notePastedCharacters(source, value)
@@ -101,13 +100,15 @@ function hintFor(key: string, schema: z.core.$ZodType, value: unknown, path: Pat
 
 /** The plan itself stands for a stage if it has none. */
 function isStage(path: Path): boolean {
-  return path.length === 0 || /^distributed\.stages\[\d+\](\.config)?$/.test(pathText(path))
+  return path.length === 0 || /^(distributed\.)?stages\[\d+\](\.config)?$/.test(pathText(path))
 }
 
-function checkUri(source: PlanSource, path: Path, value: string, relative: boolean): void {
-  if (relative && isRelative(value)) return
-  if (schemeOf(value) !== null) {
-    const fault = uriFault(value)
+/** `form`: what the key takes besides URIs. `relative`: a path below the target. `target`: a full path. */
+function checkUri(source: PlanSource, path: Path, value: string, form: unknown): void {
+  if (form === 'relative' && isRelative(value)) return
+  const uri = form === 'target' && value.startsWith('/') ? `direct://${value}` : value
+  if (schemeOf(uri) !== null) {
+    const fault = uriFault(uri)
     if (fault !== null) source.problem(path, `: ${fault}`)
     const caveat = serviceOf(value)?.caveats.ofUri?.(value) ?? null
     if (caveat !== null) source.notice(path, `: ${caveat}`)
@@ -116,6 +117,9 @@ function checkUri(source: PlanSource, path: Path, value: string, relative: boole
   const supported = `use ${listSchemes()}`
   if (foreignSchemes.test(value)) {
     source.notice(path, `: Paceline can't reach ${value}, so the validation stage will fail; ${supported}`)
-  } else
-    source.problem(path, `must be a URI such as file:///tmp/paceline/x/, not ${JSON.stringify(value)}; ${supported}`)
+    return
+  }
+  const wanted = form === 'target' ? 'a URI or a full path such as /mnt/bench' : 'a URI such as file:///tmp/paceline/x/'
+  const advice = form === 'target' && isRelative(value) ? 'agents have no common working folder' : supported
+  source.problem(path, `must be ${wanted}, not ${JSON.stringify(value)}; ${advice}`)
 }

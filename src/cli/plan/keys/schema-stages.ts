@@ -66,15 +66,21 @@ export const barrierSync = z.strictObject({
 
 /** In a plan without stages, these keys are at the top, and belong to the stage that runs the workload. */
 export const commonKeys = {
-  barrier: ownBarrier.describe('Barrier settings of the stage. Default: those in barrier_sync.'),
+  barrier: ownBarrier.describe('Barrier settings of the stage. Default: those of the plan.'),
   optional: flag().prefault(false).describe('If the stage fails, continue and mark its results as degraded.'),
   timeout_secs: timeoutSecs,
   during,
 }
 
 const listedKeys = {
-  name: name().optional().describe('Name in results and events. Default: the type.'),
-  order: count(0, 1_000_000_000).describe('Stages run in this order. Each needs its own number.'),
+  name: name()
+    .optional()
+    .describe(
+      'Name in results and events. Default: the type, and from the second stage of a type on with a number: execute-2.',
+    ),
+  order: count(0, 1_000_000_000)
+    .optional()
+    .describe('Stages run in this order. If one has a number, each needs its own. Default: the order of the list.'),
   completion: text().optional().describe('Checked only: the type decides when a stage ends.'),
   ...commonKeys,
 }

@@ -8,13 +8,13 @@ import { barrierLimits } from '../../../barrier/mod.ts'
 import { agentsMax, environment, execute, hybrid, stageTypes } from '../../kinds/mod.ts'
 import { storeKeys } from '../../language/object-storage.ts'
 import { ioRate, lanesMax, multiEndpoint, prepareSection, workload } from '../../language/schema-storage.ts'
-import { amount, count, duration, flag, ignored, oneOf, peerName, text, uri } from '../../language/schema-values.ts'
+import { amount, count, duration, flag, ignored, oneOf, peerName, target, text } from '../../language/schema-values.ts'
 import { plainName } from '../../shared/names.ts'
 import { barrierSync, commonKeys, stage } from './schema-stages.ts'
 
 const agent = z.strictObject({
   id: peerName().optional().describe('The --name of a peer. Default: any peer.'),
-  target_override: uri().optional().describe('Target for this agent.'),
+  target_override: target().optional().describe('Target for this agent: a URI or a full path.'),
   concurrency_override: count(1, lanesMax).optional().describe('Lanes on this agent, in every stage.'),
   multi_endpoint: multiEndpoint.optional().describe('Endpoints for this agent.'),
   address: text('a host').optional().describe('Host of this agent, for paceline run --ssh.'),
@@ -33,6 +33,8 @@ const ssh = z.strictObject({
   timeout: ignored('connections time out after 10 s'),
 })
 
+const stages = z.array(stage).max(barrierLimits.stagesMax).optional()
+
 const distributed = z.strictObject({
   agents: z
     .array(agent)
@@ -41,11 +43,7 @@ const distributed = z.strictObject({
     .describe(
       'Agents that take part: by name if each has an id, otherwise only their number counts. Default: all peers present.',
     ),
-  stages: z
-    .array(stage)
-    .max(barrierLimits.stagesMax)
-    .optional()
-    .describe('The steps of the plan. Each ends at a barrier.'),
+  stages: stages.describe("The same as stages at the top, in sai3-bench's place."),
   barrier_sync: barrierSync.optional().describe('Barrier settings for all stages.'),
   agent_ready_timeout: duration({ min: 1 })
     .prefault('30s')
@@ -127,9 +125,11 @@ export const stageKeys = { ...withoutInherited({ ...execute.keys, ...hybrid.keys
 
 export const planSchema = z.strictObject({
   name: text('a name', 100).optional().describe('Name of the plan, for the title of its report.'),
-  target: uri()
+  target: target()
     .optional()
-    .describe('Where the objects are: file://, direct:// (O_DIRECT), s3://, az://, gs:// or null:// (no storage).'),
+    .describe(
+      'Where the objects are: a full path (direct I/O where it is possible), file:// (page cache), direct:// (O_DIRECT), s3://, az://, gs:// or null:// (no storage).',
+    ),
   duration: duration().prefault('60s').describe('How long execute stages run, unless they have their own duration.'),
   concurrency: count(1, lanesMax).prefault(16).describe('Lanes per agent: operations in progress at the same time.'),
   warmup_period: duration()
@@ -138,7 +138,11 @@ export const planSchema = z.strictObject({
   prepare: prepareSection.optional().describe('Objects to create before the workload.'),
   workload: workload.prefault([]).describe('Operations of execute stages.'),
   io_rate: ioRate.optional().describe('Run at a fixed rate instead of as fast as possible.'),
+  stages: stages.describe('What the agents do, in the order of the list. Each stage ends at a barrier.'),
   ...stageKeys,
+  barrier: commonKeys.barrier.describe(
+    'Barrier settings for all stages. In a plan without stages, only for the stage that runs the workload.',
+  ),
   multi_endpoint: multiEndpoint
     .optional()
     .describe('Several endpoints of the same storage. Results also have totals per endpoint.'),

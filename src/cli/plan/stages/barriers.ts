@@ -1,11 +1,12 @@
-/** Barrier settings come from the stage's `barrier`, then `barrier_sync.<type>`, then `barrier_sync`, then our defaults. */
+/** Barrier settings come from the stage's `barrier`, then `barrier_sync.<type>`, then `barrier_sync`, then the plan's `barrier`, then our defaults. */
 
 import type { BarrierSpec } from '../../../barrier/mod.ts'
 import type { StageType } from '../../kinds/mod.ts'
 import type { PlanSource } from '../../language/source.ts'
-import type { WrittenDistributed } from '../keys/schema.ts'
+import type { WrittenDistributed, WrittenPlan } from '../keys/schema.ts'
 import { builtInBarrier, type WrittenBarrier } from '../keys/schema-stages.ts'
 import { noteOtherNames } from '../pitfalls.ts'
+import { listedStages } from './read-stages.ts'
 
 type WrittenSync = NonNullable<WrittenDistributed['barrier_sync']>
 type Setting = Partial<BarrierSpec>
@@ -19,18 +20,22 @@ function syncBarrier(sync: WrittenSync | undefined, type: StageType): Setting {
 
 /** `isUneven`: members may finish far apart, so the others wait for them unless the plan sets a time. */
 export function resolveBarrier(
-  sync: WrittenSync | undefined,
+  written: WrittenPlan,
   type: StageType,
   own: WrittenBarrier | undefined,
   isUneven: boolean,
 ): BarrierSpec {
-  const given = { ...syncBarrier(sync, type), ...settingOf(own) }
+  // Without a list of stages, the plan's `barrier` is that of the stage that runs the workload.
+  const ofPlan = listedStages(written) === null ? {} : settingOf(written.barrier)
+  const given = { ...ofPlan, ...syncBarrier(written.distributed.barrier_sync, type), ...settingOf(own) }
   const isUntimed = isUneven && given.barrierTimeoutMs === undefined && given.stragglerGraceMs === undefined
   return { ...builtIn, ...given, ...(isUntimed ? { untimed: true } : {}) }
 }
 
 /** Warns about settings that have no effect. */
-export function noteUnusedSettings(source: PlanSource, { barrier_sync, stages = [] }: WrittenDistributed): void {
+export function noteUnusedSettings(source: PlanSource, written: WrittenPlan): void {
+  const { barrier_sync } = written.distributed
+  const listed = listedStages(written)
   const path = ['distributed', 'barrier_sync']
   if (barrier_sync?.enabled === false) {
     source.notice([...path, 'enabled'], 'has no effect: there is always a barrier after each stage')
@@ -38,7 +43,8 @@ export function noteUnusedSettings(source: PlanSource, { barrier_sync, stages = 
   for (const name of settingNames) noteOtherNames(source, path, [`default_${name}`, name])
   noteOtherNames(source, path, ['default_agent_barrier_timeout', ...timeoutNames])
   const types = Object.keys(barrier_sync ?? {}).map((type) => [...path, type])
-  for (const place of [...types, ...stages.map((_, at) => ['distributed', 'stages', at, 'barrier'])]) {
+  const ofStages = listed?.list.map((_, at) => [...listed.path, at, 'barrier']) ?? []
+  for (const place of [...types, ['barrier'], ...ofStages]) {
     noteOtherNames(source, place, timeoutNames)
   }
 }

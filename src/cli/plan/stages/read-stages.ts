@@ -1,4 +1,4 @@
-/** Reads the stages of a plan: those in `distributed.stages`, or those that a plan without stages implies. */
+/** Reads the stages of a plan: those that it lists, or those that a plan without stages implies. */
 
 import {
   expectationsIn,
@@ -31,24 +31,53 @@ export interface Stage extends StageDraft, Pick<Reading, 'name' | 'path' | 'keys
 
 type Surroundings = Pick<Reading, 'source' | 'plan' | 'jobFiles'>
 
-const stagesPath: Path = ['distributed', 'stages']
+/** The list of stages and its place: at the top, or in `distributed`. Null if the plan has none. */
+export function listedStages(written: WrittenPlan): { readonly list: WrittenStage[]; readonly path: Path } | null {
+  const { stages, distributed } = written
+  if (stages !== undefined) return { list: stages, path: ['stages'] }
+  return distributed.stages === undefined ? null : { list: distributed.stages, path: ['distributed', 'stages'] }
+}
 
 /** In the order in which they run. */
 export function readStages(source: PlanSource, written: WrittenPlan, plan: PlanContext, jobFiles: JobFiles): Stage[] {
-  const { stages } = written.distributed
+  const listed = listedStages(written)
   const around = { source, plan, jobFiles }
-  if (stages === undefined) return impliedStages(written, around)
-  if (stages.length === 0) source.problem(stagesPath, 'is empty: add a stage, or remove the key')
+  if (listed === null) return impliedStages(written, around)
+  const { list, path } = listed
+  if (written.stages !== undefined && written.distributed.stages !== undefined) {
+    source.keyProblem(['distributed', 'stages'], 'the plan has both stages and distributed.stages: keep one list')
+  }
+  if (list.length === 0) source.problem(path, 'is empty: add a stage, or remove the key')
+  const hasOrder = list.some(({ order }) => order !== undefined)
   const seen = new Map<number, string>()
-  const read = stages.map((one, at) => {
-    const stage = readListed(one, [...stagesPath, at], around)
-    const other = seen.get(one.order)
-    if (other !== undefined)
-      source.problem([...stage.path, 'order'], `: stage "${other}" already has order ${one.order}`)
-    seen.set(one.order, stage.name)
-    return { order: one.order, stage }
+  // Results of released plans are compared by the names of their stages, so numbered stages keep the plain type.
+  const read = (hasOrder && written.stages === undefined ? list : withNames(list)).map((one, at) => {
+    const stage = readListed(one, [...path, at], around)
+    const { order } = one
+    const other = order === undefined ? undefined : seen.get(order)
+    if (other !== undefined) source.problem([...stage.path, 'order'], `: stage "${other}" already has order ${order}`)
+    if (order !== undefined) seen.set(order, stage.name)
+    else if (hasOrder) source.problem([...stage.path, 'order'], 'is missing: give every stage an order, or none')
+    return { order: order ?? at, stage }
   })
   return read.sort((a, b) => a.order - b.order).map(({ stage }) => stage)
+}
+
+/** A stage without a name gets its type, with a number if that name is taken: execute, execute-2. */
+function withNames(list: readonly WrittenStage[]): WrittenStage[] {
+  const taken = new Set(list.map(({ name }) => name))
+  return list.map((stage) => {
+    if (stage.name !== undefined) return stage
+    const type = typeOf('config' in stage ? stage.config : stage)
+    let name: string = type
+    for (let number = 2; taken.has(name); number++) name = `${type}-${number}`
+    taken.add(name)
+    return { ...stage, name }
+  })
+}
+
+function typeOf({ type }: WrittenConfig): StageType {
+  return stageTypes.find((one) => kinds[one].aliases?.includes(type)) ?? (type as StageType)
 }
 
 /** Validation, then prepare and the workload if there is something to do, then a cleanup if the plan asks for it. */
@@ -82,7 +111,7 @@ function readListed(stage: WrittenStage, path: Path, around: Surroundings): Stag
   const { source } = around
   const config: WrittenConfig = 'config' in stage ? stage.config : stage
   const keys: Path = 'config' in stage ? [...path, 'config'] : path
-  const type = stageTypes.find((one) => kinds[one].aliases?.includes(config.type)) ?? (config.type as StageType)
+  const type = typeOf(config)
   const { completion, ends } = kinds[type]
   if (stage.completion === 'duration_or_tasks' && ends !== undefined) {
     source.notice([...path, 'completion'], `: this stage ends ${ends}`)

@@ -7,13 +7,11 @@ import { type AgentPlace, Places } from '../../language/places.ts'
 import type { PlanSource } from '../../language/source.ts'
 import type { Outline } from '../../model/mod.ts'
 import { releasedExpectations, releasedStep } from '../deprecated.ts'
-import type { WrittenDistributed } from '../keys/schema.ts'
+import type { WrittenPlan } from '../keys/schema.ts'
 import type { PlanStage } from '../types.ts'
 import { resolveBarrier } from './barriers.ts'
 import { countOf, type Iteration, iterationsOf } from './iterations.ts'
 import type { Stage } from './read-stages.ts'
-
-type Sync = WrittenDistributed['barrier_sync']
 
 interface Scheduled extends Iteration {
   readonly stage: Stage
@@ -89,7 +87,7 @@ export class Schedule {
     })
   }
 
-  iterations(sync: Sync): PlanStage[] {
+  iterations(written: WrittenPlan): PlanStage[] {
     return this.#all.map((one) => {
       const { stage, of, sequence, name, role } = one
       return {
@@ -100,7 +98,7 @@ export class Schedule {
           barrierName: `stage-${sequence}-${name}`,
           name,
           optional: stage.common.optional,
-          barrier: barrierOf(one, sync),
+          barrier: barrierOf(one, written),
         },
         timeoutMs: role === 'setup' ? null : (of.timeoutMs?.(one.repeat?.number ?? 1) ?? stage.timeoutMs),
         workFor: (agent, members) => this.#workOf(one, this.placeOf(agent, members)),
@@ -117,7 +115,7 @@ export class Schedule {
     })
   }
 
-  outline(name: string, sync: Sync): Outline {
+  outline(written: WrittenPlan): Outline {
     const stages = [...Map.groupBy(this.#all, ({ stage }) => stage)].map(([stage, own]) => ({
       name: stage.name,
       type: stage.type,
@@ -126,13 +124,13 @@ export class Schedule {
       expect: [...stage.expect],
       iterations: own.map((one) => {
         const { sequence, name, part, steps, repeat, role } = one
-        const { policy } = barrierOf(one, sync)
+        const { policy } = barrierOf(one, written)
         const actions = commandsOf(one).map(({ name, on, atMs }) => ({ name, on, atMs }))
         const shown = { expectedSeconds: secondsOf(one), isUneven: one.of.isUneven === true, description: '' }
         return { sequence, name, optional: stage.common.optional, policy, part, steps, repeat, role, actions, ...shown }
       }),
     }))
-    return { name, stages }
+    return { name: written.name ?? '', stages }
   }
 }
 
@@ -151,8 +149,8 @@ function commandsOf({ stage, of, role, repeat }: Scheduled): Stage['during'] {
   return isFirst && role !== 'setup' ? stage.during : []
 }
 
-function barrierOf({ stage, of, role }: Scheduled, sync: Sync): BarrierSpec {
-  const barrier = resolveBarrier(sync, stage.type, stage.common.barrier, of.isUneven === true)
+function barrierOf({ stage, of, role }: Scheduled, written: WrittenPlan): BarrierSpec {
+  const barrier = resolveBarrier(written, stage.type, stage.common.barrier, of.isUneven === true)
   // One agent may have more to set up. The others wait for it, however long it takes.
   return role === 'setup' ? { ...barrier, untimed: true } : barrier
 }

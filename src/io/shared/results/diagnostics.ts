@@ -104,6 +104,10 @@ export const IO_DIAGNOSTICS = {
     severity: 'note',
     text: 'The page cache was dropped, but the program behind this mount ({fileSystem}) may have a cache of its own',
   },
+  DIRECT_NOT_USED: {
+    severity: 'warning',
+    text: 'Direct I/O was not used in {path}, because {reason}. Workloads synced their writes, and dropped the cache before they read',
+  },
   SOFT_DELETE: {
     severity: 'warning',
     text: "Google keeps and bills deleted objects of the new bucket {bucket} for 7 days, and an HMAC key can't turn this soft delete off",

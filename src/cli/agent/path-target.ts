@@ -1,0 +1,47 @@
+/** A target that is written as a path means direct I/O where it is possible. Each agent finds that out on its own host. */
+
+import {
+  type ArmedStage,
+  type Containment,
+  diagnostic,
+  untilAnswering,
+  whyNotDirect,
+  withDiagnostics,
+} from '../../io/mod.ts'
+import { isBelow } from '../language/storage.ts'
+import type { Plan } from '../plan/mod.ts'
+
+export type NoDirect = { readonly path: string; readonly reason: string }
+
+/** Null if the agent's target isn't a path, or if direct I/O is possible there. `ms`: how long its mount may take to answer. */
+export async function findNoDirect(
+  plan: Plan,
+  agent: string,
+  containment: Containment,
+  ms: number,
+): Promise<NoDirect | null> {
+  const path = plan.pathFor?.(agent) ?? null
+  if (path === null) return null
+  for (const place of plan.placesFor(agent).filter(({ uri }) => isBelow(uri, `direct://${path}`))) {
+    // If the mount hangs, the first stage that uses it says so.
+    const isAnswering = await untilAnswering([place.uri], ms).then(
+      () => true,
+      () => false,
+    )
+    if (!isAnswering) return null
+    const reason = whyNotDirect(place, containment)
+    if (reason !== null) return { path, reason }
+  }
+  return null
+}
+
+/** Makes the result of a load on files say that it ran without direct I/O. */
+export function withNoDirect(stage: ArmedStage, found: NoDirect | null): ArmedStage {
+  if (found === null) return stage
+  return {
+    run: async (options) => {
+      const result = await stage.run(options)
+      return result.reach?.on === 'files' ? withDiagnostics(result, [diagnostic('DIRECT_NOT_USED', found)]) : result
+    },
+  }
+}
