@@ -39,6 +39,11 @@ export function verdictOf(checks: readonly Check[], status: RunSummary['status']
   ])
 }
 
+/** How the last line starts: "NOT MET". */
+export function inCapitals(verdict: Verdict): string {
+  return verdict.replace('_', ' ').toUpperCase()
+}
+
 /** Lost data matters more than how the plan ended. Without results, the verdict is `unfinished`. */
 export function exitOf(status: keyof typeof EXIT_OF_STATUS, verdict: Verdict): number {
   return status === 'completed' || verdict === 'data_lost' ? VERDICTS[verdict].exit : EXIT_OF_STATUS[status]

@@ -8,12 +8,14 @@ import type { Chart, ChartPoint } from './shown.ts'
 export interface Part {
   readonly name: string
   readonly description: string
-  /** Its stage answers with a sentence. */
-  readonly isStated: boolean
+  /** The answer of its stage, if that is a sentence. Otherwise empty. */
+  readonly statement: string
   /** Of its stage. */
   readonly verdict: Verdict
   /** Names of the metrics that matter for it, its headline first. */
   readonly main: readonly string[]
+  /** The value that answers what it asks. */
+  readonly headline: Reading | undefined
   /** Names of the metrics whose details are shown. */
   readonly explained: readonly string[]
   readonly points: readonly Point[]

@@ -2,18 +2,19 @@
 
 import { codeInCell } from '../shared/markdown.ts'
 import { printable } from '../shared/width.ts'
-import type { Overview, Table } from './shown.ts'
+import type { Headline, Overview, Table } from './shown.ts'
 
 /** Longer lists end with their number. */
 const LINES_MAX = 10
 
 /** `about`: a line about the run, below the title. */
 export function overviewInMarkdown(overview: Overview, about: string): string {
-  const { title, verdict, statements, stages, answers, tables, incomplete, warnings } = overview
+  const { title, verdict, checks, headlines, stages, answers, tables, incomplete, remarks } = overview
   const blocks = [
-    `**${escaped(title)}**: ${verdict.text}`,
+    `**${escaped(title)}**: ${verdict.word}`,
     escaped(about),
-    ...statements.map(({ name, text }) => `**${escaped(`${name}: ${text}`)}**`),
+    listOf(checks.toReversed().map(({ mark, text }) => `${mark} ${text}`)),
+    headlines.map(headlineInMarkdown).join('\n'),
     tableInMarkdown(stages),
     ...answers
       .filter(({ isPlain }) => !isPlain)
@@ -24,9 +25,14 @@ export function overviewInMarkdown(overview: Overview, about: string): string {
       ]),
     ...tables.flatMap((table) => [`**${table.title}**`, tableInMarkdown(table)]),
     listOf(incomplete.map(({ text }) => text)),
-    listOf(warnings),
+    listOf(remarks),
   ]
   return `${blocks.filter((block) => block !== '').join('\n\n')}\n`
+}
+
+function headlineInMarkdown({ name, load, figure, rate, p99, notes }: Headline): string {
+  const more = [rate, p99 && `p99 ${p99}`, load, ...notes.map(({ text }) => text)].filter((text) => text !== '')
+  return [`- **${escaped(`${name}: ${figure?.text ?? 'no result'}`)}**`, ...more.map(escaped)].join(', ')
 }
 
 /** Names are set as code, so that they never become links, mentions or markup. Empty for a table without rows. */

@@ -2,17 +2,20 @@
 
 import { someOf } from '../../barrier/mod.ts'
 import { REACHED_MIN } from '../../io/mod.ts'
-import { FINDINGS, type RunSummary, type StageSummary, VERDICTS, verdictWords } from '../model/mod.ts'
+import { FINDINGS, inCapitals, type RunSummary, type StageSummary, VERDICTS, verdictWords } from '../model/mod.ts'
 import { describeStorage } from '../results/mod.ts'
 import { formatMilliseconds, formatPercent, formatSeconds, listed, plural } from '../shared/format.ts'
 import type { Part } from './charts.ts'
+import { headlineLine } from './headlines.ts'
 import type { Line, Overview } from './shown.ts'
-import { partsOf, ranOnce, shownAnswer } from './shown-answers.ts'
-import { actionsTable, checksTable, endpointsTable, expectationsTable, firstByteTable, resultsTable } from './tables.ts'
-import { warningsOf } from './warnings.ts'
+import { notesOf, partsOf, ranOnce, shownAnswer } from './shown-answers.ts'
+import { reasonsOf } from './shown-checks.ts'
+import { actionsTable, endpointsTable, expectationsTable, firstByteTable, resultsTable } from './tables.ts'
+import { inStages, warningsOf, warningText } from './warnings.ts'
 
 /** That share is measured to 2 %. */
 const REACHED_ALL = 0.98
+const RUNNING = { word: 'RUNNING', text: 'running', mark: '●', tone: 'running' } as const
 
 /** `isLive`: the run goes on. Otherwise a run without an end was killed, as far as anyone knows. */
 export function overviewOf(summary: RunSummary, isLive = false): Overview {
@@ -29,9 +32,15 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
     .sort((a, b) => a.sequence - b.sequence)
     .map((stage) => ({ labels: [`${stage.sequence} ${stage.name}`], stages: [stage], metrics: stage.metrics }))
   const { mark, tone } = VERDICTS[summary.verdict]
+  const { checks, remarks } = reasonsOf(summary, isRunning)
+  const isUntold = ({ text }: Line): boolean => !checks.some((check) => check.text.startsWith(text))
   return {
     title: summary.outline.name || `${summary.run} plan ${summary.plan}`,
-    verdict: isRunning ? { text: 'running', mark: '●', tone: 'running' } : { text: verdictWords(summary), mark, tone },
+    verdict: isRunning ? RUNNING : { word: inCapitals(summary.verdict), text: verdictWords(summary), mark, tone },
+    checks,
+    headlines: parts.map((part) => headlineLine(part, notesOf(part).filter(isUntold))),
+    agents: summary.agents.length,
+    expectations: expectationsTable(summary.answers),
     statements: summary.answers.flatMap(({ name, text, verdict }) =>
       text === '' ? [] : { name, text, tone: VERDICTS[verdict].tone },
     ),
@@ -39,8 +48,6 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
     stages: resultsTable('Stages', ['stage'], rows),
     tables: [
       ...FINDINGS.flatMap((kind) => kind.table?.(ran) ?? []),
-      expectationsTable(summary.answers),
-      checksTable(summary, isRunning),
       actionsTable(ran),
       endpointsTable(chosen),
       firstByteTable(chosen),
@@ -50,19 +57,10 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
       ran.filter((stage) => !isMeasured.has(stage) && stage.outcome === 'complete'),
       summary,
     ),
-    facts: [...storageLines(summary), ...reachedLines(parts), ...threadLines(measured)],
-    warnings: [
-      ...(isRunning ? [] : endWarnings(summary)),
-      ...warningsOf(summary).map(
-        ({ text, advice, stages }) => `${text} ${inStages(stages)}${advice === '' ? '' : `. ${advice}`}`,
-      ),
-    ],
+    facts: [...storageLines(summary), ...reachedLines(parts)],
+    warnings: [...(isRunning ? [] : endWarnings(summary)), ...warningsOf(summary).map(warningText)],
+    remarks: remarks.map(warningText),
   }
-}
-
-/** "(stages read, mixed)". */
-function inStages(names: readonly string[]): string {
-  return `(stage${names.length > 1 ? 's' : ''} ${listed(names)})`
 }
 
 function endWarnings({ status, unilateral, notReached, damaged }: RunSummary): string[] {
@@ -133,15 +131,4 @@ function reachedLines(parts: readonly Part[]): string[] {
   const least = Math.min(...reached.map((one) => one.least))
   const part = least > REACHED_ALL ? 'as much data as was read' : `at least ${formatPercent(least)} of the data read`
   return [`The storage delivered ${part} ${inStages(reached.map(({ name }) => name))}`]
-}
-
-/** Whether lanes had their own threads only matters if stages that differ in this are compared. */
-function threadLines(stages: readonly StageSummary[]): string[] {
-  const [own = [], shared = []] = ['own', 'shared'].map((wanted) =>
-    stages
-      .filter(({ agents }) => agents.some(({ threads, ops }) => threads === wanted && ops.length > 0))
-      .map(({ name }) => name),
-  )
-  if (own.length === 0 || shared.length === 0) return []
-  return [`Each lane had its own thread in ${listed(own)}; lanes shared threads in ${listed(shared)}`]
 }

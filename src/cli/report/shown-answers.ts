@@ -2,6 +2,7 @@
 
 import {
   type AnswerPoint,
+  headlineOf,
   metricOf,
   type Reading,
   type RunSummary,
@@ -19,7 +20,10 @@ export function partsOf({ answers, stages, outline }: RunSummary): Part[] {
   const bySequence = new Map(stages.map((stage) => [stage.sequence, stage]))
   const planned = new Map(
     outline.stages.flatMap((stage) =>
-      stage.iterations.map(({ sequence, description }) => [sequence, { description, metrics: stage.metrics }]),
+      stage.iterations.map(({ sequence, description }) => [
+        sequence,
+        { description, metrics: stage.metrics, expect: stage.expect },
+      ]),
     ),
   )
   const stagesOf = (sequences: readonly number[]): StageSummary[] =>
@@ -33,15 +37,20 @@ export function partsOf({ answers, stages, outline }: RunSummary): Part[] {
       }))
       const chosen = points.find(({ isChosen }) => isChosen) ?? points.at(-1)
       if (chosen === undefined || points.every(({ metrics }) => metrics.length === 0)) return []
-      const { description = '', metrics = [] } = planned.get(chosen.sequences[0] ?? 0) ?? {}
+      const { description = '', metrics = [], expect = [] } = planned.get(chosen.sequences[0] ?? 0) ?? {}
       // Details may explain why a metric has no value, so they are also asked for those that the stage only plans.
       return [
         {
           name,
           description,
           main: answer.main,
+          // A curve whose steps all broke its limit has no answer.
+          headline:
+            answer.metrics.length === 0 && chosen.steps.length > 0
+              ? undefined
+              : headlineOf(chosen, answer.main, expect),
           verdict: answer.verdict,
-          isStated: answer.text !== '',
+          statement: answer.text,
           explained: [...new Set([...answer.main, ...metrics])],
           points,
           chosen,
@@ -58,7 +67,7 @@ export function ranOnce({ points, chosen }: Part): boolean {
 export function shownAnswer(part: Part): ShownAnswer {
   const { name, description, points, chosen } = part
   const all = points.flatMap((point) => point.all)
-  const readings = mainReadings(part.main, chosen)
+  const readings = mainReadings(part, chosen)
   const details = part.explained.flatMap((metric) => metricOf(metric)?.sentences?.(chosen.results, all) ?? [])
   const sentences = [...details.map((text) => ({ text })), ...stepLines(part), ...repeatLines(part, readings[0])]
   return {
@@ -70,16 +79,27 @@ export function shownAnswer(part: Part): ShownAnswer {
     table: ranOnce(part) ? null : tableOf(part),
     chart: readings[0] === undefined ? null : chartOf(part, readings[0]),
     isPlain:
-      ranOnce(part) && sentences.length === 0 && (part.isStated || readings.every((one) => isInTables(one.name))),
+      ranOnce(part) &&
+      sentences.length === 0 &&
+      (part.statement !== '' || readings.every((one) => isInTables(one.name))),
   }
 }
 
-function mainReadings(main: readonly string[], { metrics }: AnswerPoint): Reading[] {
+/** What the line of a stage says besides its figures. */
+export function notesOf(part: Part): Line[] {
+  const stated = part.statement === '' ? [] : [{ text: part.statement }]
+  // The sentence of an audit covers all its runs.
+  const repeats = stated.length > 0 ? [] : repeatLines(part, part.headline)
+  return [...stated, ...stepLines(part), ...repeats]
+}
+
+function mainReadings({ main, headline }: Part, { metrics }: AnswerPoint): Reading[] {
   // Other metrics, such as the longest pause, only show if something happened.
   const others = metrics.map(({ name }) => name).filter((name) => !isUsual(name))
-  return [...new Set([...main, ...others])]
-    .flatMap((name) => readingIn(metrics, name) ?? [])
-    .filter((one, at) => at === 0 || !isNothing(one))
+  const all = [...main, ...others].flatMap((name) => readingIn(metrics, name) ?? [])
+  return [...new Set([...(headline === undefined ? [] : [headline]), ...all])].filter(
+    (one, at) => at === 0 || !isNothing(one),
+  )
 }
 
 function figureOf({ name, value, unit }: Reading): Figure {

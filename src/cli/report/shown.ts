@@ -1,6 +1,6 @@
 /** Tables, sentences and charts, ready to show. The terminal, the page and Markdown only lay them out. Data only. */
 
-import type { Unit } from '../model/answer-schema.ts'
+import type { Unit, Verdict } from '../model/answer-schema.ts'
 import type { Line, Table, Tone } from '../model/table.ts'
 
 export type * from '../model/table.ts'
@@ -60,17 +60,54 @@ export interface Badge {
   readonly tone: Tone | 'running'
 }
 
+/** The one line of a measured stage, or of one of its parts. */
+export interface Headline {
+  readonly name: string
+  /** Block size and depth of one agent: "4 KiB x 32". "~" marks a mean size. Empty if unknown. */
+  readonly load: string
+  /** Null if nothing was measured. */
+  readonly figure: Figure | null
+  /** "12,700 IOPS", if the figure isn't a rate itself. Otherwise empty. */
+  readonly rate: string
+  /** Empty if unknown. */
+  readonly p99: string
+  readonly tone: Tone
+  /** What belongs to the figure: the answer of an audit, the step of a curve, slow hosts, missing work. */
+  readonly notes: readonly Line[]
+}
+
+/** A reason for the verdict. Its text names its stages. It has no tone if it is only listed. */
+export interface ShownCheck extends Line {
+  /** Of the checks in summary.json that it stands for. */
+  readonly names: readonly string[]
+  readonly result: 'held' | 'unchecked' | 'broken'
+  /** What it means for the verdict. */
+  readonly verdict: Verdict
+  /** ✓ held; ? unchecked; ! broken, and the results are doubtful; ✗ broken, and the run did not pass. */
+  readonly mark: string
+  /** It says why the plan didn't complete. */
+  readonly isEnd?: boolean
+}
+
 /** The results of a run, as all outputs show them. */
 export interface Overview {
   /** The plan's name, or else that of the run. */
   readonly title: string
-  readonly verdict: Badge
+  /** `word`: "NOT MET". */
+  readonly verdict: Badge & { readonly word: string }
+  /** Expectations and promises, and every other check that didn't hold. The weightiest comes last. */
+  readonly checks: readonly ShownCheck[]
+  readonly headlines: readonly Headline[]
+  /** How many agents began the run. Rates are their total, and depths those of one. */
+  readonly agents: number
+  /** Each limit with its value, also in `checks`. It may have no rows. */
+  readonly expectations: Table
   /** Answers that are a sentence and not a number. */
   readonly statements: readonly (Line & { readonly name: string })[]
   readonly answers: readonly ShownAnswer[]
   /** Measured stages that ran once. */
   readonly stages: Table
-  /** Expectations, endpoints, times to first byte, and so on. None is empty. */
+  /** Endpoints, times to first byte, and so on. None is empty. */
   readonly tables: readonly Table[]
   /** Iterations that weren't a plain success, and whose work they contain. */
   readonly incomplete: readonly Line[]
@@ -80,6 +117,8 @@ export interface Overview {
   readonly facts: readonly string[]
   /** What to know before trusting the numbers, the most important first. */
   readonly warnings: readonly string[]
+  /** The warnings that neither `checks` nor `headlines` have. */
+  readonly remarks: readonly string[]
 }
 
 export interface ShownComparison {

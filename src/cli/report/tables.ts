@@ -4,16 +4,12 @@ import { countsInTotals } from '../../io/mod.ts'
 import {
   type Answer,
   type Figures,
-  isExpectation,
   METRICS,
   metricOf,
   type Reading,
-  type RunSummary,
   readingIn,
   type StageSummary,
   type Unit,
-  VERDICTS,
-  worstOf,
 } from '../model/mod.ts'
 import { medianOf } from '../results/mod.ts'
 import { formatCount, formatSeconds, formatShare, formatValue } from '../shared/format.ts'
@@ -196,40 +192,6 @@ function agentsIn({ stages }: Measurement): string {
 
 export function textColumns(...titles: readonly string[]): Column[] {
   return titles.map((title) => ({ title, isText: true }))
-}
-
-/**
- * The checks that didn't hold. Those with the same reason share a row. `isRunning`: the evidence for unchecked ones may still come.
- */
-export function checksTable({ checks, stages }: Pick<RunSummary, 'checks' | 'stages'>, isRunning: boolean): Table {
-  const warnings = [...new Set(stages.flatMap(({ diagnostics }) => diagnostics.map(({ text }) => text)))]
-  const open = checks.filter((one) => {
-    if (one.result === 'held' || (one.result === 'unchecked' && isRunning)) return false
-    // The table of expectations has the broken ones, and the run's `complete` joins those of its stages.
-    return isExpectation(one) ? one.result === 'unchecked' : one.name !== 'complete' || one.stage === null
-  })
-  // A report says each cause once.
-  const told = open.map((one) =>
-    warnings.some((text) => one.text.includes(text)) ? { ...one, text: 'see the warnings' } : one,
-  )
-  const groups = Map.groupBy(told, ({ name, result, text }) => JSON.stringify([result === 'broken' && name, text]))
-  const rows = [...groups.values()].flatMap((group) =>
-    group.slice(0, 1).map(({ result, text }): Row => {
-      const all = (key: 'stage' | 'name'): Cell => ({
-        text: [...new Set(group.map((one) => one[key] ?? 'all'))].join(', '),
-      })
-      const { tone } = VERDICTS[worstOf(group.map(({ verdict }) => verdict))]
-      return {
-        cells: [all('stage'), all('name'), { text: result, tone: tone === 'good' ? undefined : tone }, { text }],
-      }
-    }),
-  )
-  const columns = [
-    ...textColumns('stage', 'check'),
-    { title: 'result', isText: true, isFixed: true },
-    ...textColumns('why'),
-  ]
-  return { title: 'Checks that did not hold', isExact: true, columns, rows }
 }
 
 export function expectationsTable(answers: readonly Pick<Answer, 'name' | 'expectations'>[]): Table {

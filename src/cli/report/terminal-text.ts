@@ -3,8 +3,9 @@
 import type { RunSummary } from '../model/mod.ts'
 import { type Color, paint } from '../shared/paint.ts'
 import { clip, columnsOf, printable } from '../shared/width.ts'
+import { wrap } from '../shared/wrap.ts'
 import { overviewOf } from './overview.ts'
-import type { Line, Row, ShownAnswer, Table, Tone } from './shown.ts'
+import type { Column, Headline, Line, Overview, Row, ShownAnswer, ShownCheck, Table, Tone } from './shown.ts'
 
 export interface TableOptions {
   /** @deprecated Ignored: the summary describes its stages. */
@@ -20,20 +21,53 @@ const GAP = '  '
 /** Names are cut to fit a narrow terminal, but not to less than this. */
 const NAME_COLUMNS_MIN = 8
 
-/** The results of a run: its tables, its answers, then each warning once. */
+/** The results of a run: its tables, then one line for each measured stage, then the reasons for the verdict. */
 export function renderTable(summary: RunSummary, look: TableOptions = {}): string {
-  const { statements, stages, answers, tables, incomplete, setUp, facts, warnings } = overviewOf(summary)
+  return renderOverview(overviewOf(summary), look)
+}
+
+/** `isBrief`: without the table of stages and the times of the set-up. */
+export function renderOverview(overview: Overview, look: TableOptions, isBrief = false): string {
+  const { stages, answers, tables, incomplete, setUp, facts, remarks, headlines, checks } = overview
   const prepared = setUp.map(({ name, time }) => `${name} ${time}`).join(', ')
+  const setUpLine = isBrief || prepared === '' ? [] : [`set-up: ${prepared}`]
   return joinBlocks([
-    statements.flatMap(({ name, text, tone }) => textLines({ text: `${name} | ${text}`, tone }, look)),
-    tableLines(stages, look),
+    isBrief ? [] : tableLines(stages, look),
     incomplete.flatMap((line) => textLines(line, look)),
-    ...answers.filter(({ isPlain }) => !isPlain).map((answer) => answerLines(answer, look)),
+    ...answers.filter(({ isPlain }) => !isPlain).map((answer) => answerLines(answer, headlines, look)),
     ...tables.map((table) => [...titleLines(table.title, look), ...tableLines(table, look)]),
-    prepared === '' ? [] : textLines({ text: `set-up: ${prepared}` }, look),
-    facts.flatMap((text) => textLines({ text }, look)),
-    warningLines(warnings, look),
+    [...setUpLine, ...facts].flatMap((text) => textLines({ text }, look)),
+    warningLines(remarks, look),
+    headlineLines(overview, look),
+    checkLines(checks, look),
   ])
+}
+
+/** The notes of a stage stand below its row. Columns that no stage needs are left out. */
+function headlineLines({ headlines, agents }: Overview, look: TableOptions): string[] {
+  const all: readonly (readonly [Column, (one: Headline) => string])[] = [
+    [{ title: agents > 1 ? `total of ${agents} agents` : 'stage', isText: true }, ({ name }) => name],
+    [{ title: 'size x depth', spare: 2 }, ({ load }) => load],
+    [{ title: 'result' }, ({ figure }) => figure?.text ?? 'none'],
+    [{ title: 'rate', spare: 1 }, ({ rate }) => rate],
+    [{ title: 'p99' }, ({ p99 }) => p99],
+  ]
+  const used = all.filter(([, textOf]) => headlines.some((one) => textOf(one) !== ''))
+  const rows = headlines.map((one) => ({ cells: used.map(([, textOf]) => ({ text: textOf(one) })) }))
+  const [head, ...lines] = tableLines({ title: '', columns: used.map(([column]) => column), rows }, look)
+  const notesAt = (at: number): string[] =>
+    (headlines[at]?.notes ?? []).flatMap((note) => textLines(note, look, `${INDENT}  `))
+  const color = look.color === true
+  return head === undefined
+    ? []
+    : [paint('dim', head, color), ...lines.flatMap((line, at) => [paint('bold', line, color), ...notesAt(at)])]
+}
+
+export function checkLines(
+  checks: readonly Pick<ShownCheck, 'mark' | 'text' | 'tone'>[],
+  look: TableOptions,
+): string[] {
+  return checks.flatMap(({ mark, text, tone }) => textLines({ text: `${mark} ${text}`, tone }, look, INDENT))
 }
 
 export function joinBlocks(blocks: readonly (readonly string[])[]): string {
@@ -43,10 +77,14 @@ export function joinBlocks(blocks: readonly (readonly string[])[]): string {
     .join('\n\n')
 }
 
-function answerLines({ name, figures, sentences, table }: ShownAnswer, look: TableOptions): string[] {
+/** Without the sentences that the line of the stage has. */
+function answerLines(answer: ShownAnswer, headlines: readonly Headline[], look: TableOptions): string[] {
+  const { name, figures, sentences, table } = answer
+  const notes = headlines.find((one) => one.name === name)?.notes ?? []
+  const untold = sentences.filter(({ text }) => !notes.some((note) => note.text === text))
   return [
     ...titleLines(`${name} | ${figures.map(({ text }) => text).join(', ') || 'no result'}`, look),
-    ...sentences.flatMap((line) => textLines(line, look, INDENT)),
+    ...untold.flatMap((line) => textLines(line, look, INDENT)),
     ...(table === null ? [] : tableLines(table, look)),
   ]
 }
@@ -56,21 +94,15 @@ function titleLines(text: string, look: TableOptions): string[] {
 }
 
 export function warningLines(warnings: readonly string[], look: TableOptions): string[] {
-  return warnings.flatMap((text) => textLines({ text: `! ${text}`, tone: 'warning' }, look, INDENT))
+  return checkLines(
+    warnings.map((text) => ({ mark: '!', text, tone: 'warning' })),
+    look,
+  )
 }
 
 /** Breaks a text between words, and indents further lines. Names and server messages may have control characters: they show as text. */
 export function textLines({ text, tone }: Line, look: TableOptions, indent = ''): string[] {
-  const lines: string[] = []
-  let line = indent
-  for (const word of printable(text).split(/ (?!%)/)) {
-    const isFirst = line.trim() === ''
-    if (!isFirst && columnsOf(`${line} ${word}`) > widthOf(look)) {
-      lines.push(line)
-      line = `${indent}  ${word}`
-    } else line += isFirst ? word : ` ${word}`
-  }
-  return [...lines, line].map((one) => painted(one, tone, look))
+  return wrap(printable(text), widthOf(look), indent, `${indent}  `).map((line) => painted(line, tone, look))
 }
 
 /** If the table is too wide, it loses its spare columns, and then the ends of long names. Nothing for a table without rows. */

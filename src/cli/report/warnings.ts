@@ -3,6 +3,7 @@
 import { someOf } from '../../barrier/mod.ts'
 import { fillIn } from '../../io/mod.ts'
 import { DIAGNOSTICS, diagnosed, type RunSummary, ruleOf, type StageDiagnostic } from '../model/mod.ts'
+import { listed } from '../shared/format.ts'
 
 export interface Warning extends Pick<StageDiagnostic, 'code' | 'severity' | 'text' | 'advice'> {
   /** Names of stages. A stage is named by its iterations only if the warning isn't about all of them. */
@@ -25,6 +26,16 @@ export function warningsOf(run: Run): Warning[] {
   return [...causesIn(run).values()]
     .flatMap((group) => warningOf(group, run))
     .sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
+}
+
+/** The warning with its stages and its advice. */
+export function warningText({ text, advice, stages }: Warning): string {
+  return `${text} ${inStages(stages)}${advice === '' ? '' : `. ${advice}`}`
+}
+
+/** "(stages read, mixed)". */
+export function inStages(names: readonly string[]): string {
+  return `(stage${names.length > 1 ? 's' : ''} ${listed(names)})`
 }
 
 /** The diagnostics that are worth a warning, by their cause. */

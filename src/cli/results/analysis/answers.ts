@@ -7,6 +7,7 @@ import {
   type Claim,
   diagnose,
   FINDINGS,
+  headlineOf,
   type IterationOutline,
   joinClaims,
   metricOf,
@@ -169,7 +170,11 @@ function answerOf(stage: StageOutline, { points, wanted, results: ran, verdict }
   const names = new Set(points.flatMap(({ metrics }) => metrics.map(({ name }) => name)))
   const special = [...names].filter((name) => metricOf(name)?.ofOp === undefined && !metricOf(name)?.isSecondary)
   const main = [...new Set([...wanted.filter((name) => names.has(name)), ...special])]
-  const rank = ({ name }: Reading): number => (main.includes(name) ? main.indexOf(name) : main.length)
+  // The first expectation may be about a later part.
+  const heads = chosen.flatMap((point) => headlineOf(point, main, stage.expect) ?? [])
+  const headline = heads.find(({ name }) => name === stage.expect[0]?.metric) ?? heads[0]
+  const rank = (one: Reading): number =>
+    one === headline ? -1 : main.includes(one.name) ? main.indexOf(one.name) : main.length
   const answer: Answer = {
     name: stage.name,
     type: stage.type,

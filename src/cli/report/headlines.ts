@@ -1,0 +1,75 @@
+/** One line for each measured stage: its load, its headline and its p99. Pure. */
+
+import { countsInTotals } from '../../io/mod.ts'
+import { metricOf, type Reading, readingIn, type StageSummary, speedOf, VERDICTS } from '../model/mod.ts'
+import { formatBytes, formatCount, formatShare, formatValue, plural, withoutZeros } from '../shared/format.ts'
+import { sum } from '../shared/numbers.ts'
+import type { Part } from './charts.ts'
+import type { Figure, Headline, Line } from './shown.ts'
+
+/** People say IOPS for these operations, which use blocks of a file. */
+const ON_BLOCKS = ['read', 'write', 'trim']
+
+/** `notes`: what else the line must say, such as the step that it comes from. */
+export function headlineLine(part: Part, notes: readonly Line[]): Headline {
+  const { name, headline, chosen, verdict } = part
+  const { metrics, results } = chosen
+  const isRate = headline?.name === 'ops' || headline?.name === 'throughput'
+  const p99 = readingIn(metrics, 'p99')
+  const speed = isRate ? undefined : speedOf(chosen)
+  const named = (reading: Reading): Figure => figureIn(reading, results)
+  return {
+    name,
+    load: loadOf(results),
+    figure: headline === undefined ? null : named(headline),
+    rate: speed === undefined ? '' : named(speed).text,
+    p99: p99 === undefined ? '' : formatValue(p99.value, p99.unit),
+    tone: VERDICTS[verdict].tone,
+    notes: [...notes, ...failuresIn(results), ...whoseWork(results)],
+  }
+}
+
+/** "12,700 IOPS", "263 MiB/s", "mean 6.49 ms", "get p99 12.7 ms". */
+function figureIn({ name, op, value, unit }: Reading, results: readonly StageSummary[]): Figure {
+  const ops = new Set(results.flatMap((one) => one.ops.map((figures) => figures.op)).filter(countsInTotals))
+  const of = op === null || (ops.size === 1 && ops.has(op)) ? '' : `${op} `
+  if (name === 'ops') {
+    const rate = value < 1000 ? formatValue(value, unit) : formatCount(Number(value.toPrecision(3)))
+    const word = [...ops].every((one) => ON_BLOCKS.includes(one)) && ops.size > 0 ? 'IOPS' : 'ops/s'
+    return { value: rate, label: of + word, text: `${of}${rate} ${word}` }
+  }
+  const [shown, title] = [formatValue(value, unit), metricOf(name)?.title ?? name]
+  const label = of + (name === 'mean' ? 'mean latency' : title)
+  return { value: shown, label, text: `${of}${name === 'throughput' ? '' : `${title} `}${shown}` }
+}
+
+/** "4 KiB x 32": the mean size of the operations that move data, and how many each agent has in flight. */
+function loadOf(results: readonly StageSummary[]): string {
+  const ops = results.flatMap((one) => one.ops).filter(({ op, bytes }) => countsInTotals(op) && bytes > 0)
+  const bytes = sum(ops, (one) => one.bytes) / sum(ops, (one) => one.count)
+  const isOneSize = Number.isInteger(bytes) && ops.every((one) => one.bytes === bytes * one.count)
+  const size = Number.isFinite(bytes) ? `${isOneSize ? '' : '~'}${withoutZeros(formatBytes(bytes))}` : ''
+  const lanes = results.flatMap(({ agents }) => agents.flatMap((agent) => agent.lanes ?? []))
+  if (lanes.length === 0) return size
+  const [least, most] = [Math.min(...lanes), Math.max(...lanes)]
+  return `${size} x ${least === most ? most : `${least}-${most}`}`.trim()
+}
+
+/** Rates and latencies leave failed operations out, so the line must not look like a success. */
+function failuresIn(results: readonly StageSummary[]): Line[] {
+  const ops = results.flatMap((one) => one.ops)
+  const errors = sum(ops, (one) => one.errors)
+  if (errors === 0) return []
+  const share = formatShare(errors / (errors + sum(ops, (one) => one.count)))
+  return [{ text: `without ${plural(errors, 'failed operation')} (${share})`, tone: 'warning' }]
+}
+
+function whoseWork(results: readonly StageSummary[]): Line[] {
+  const fewest = Math.min(...results.map(({ counted, partial }) => counted.length + partial.length))
+  const all = Math.max(...results.map(({ members, absent }) => members.length + absent.length))
+  const texts = [
+    ...(fewest < all ? [`the work of ${fewest} of ${plural(all, 'agent')}`] : []),
+    ...(results.some(({ outcome, partial }) => outcome === 'aborted' || partial.length > 0) ? ['stopped early'] : []),
+  ]
+  return texts.map((text) => ({ text, tone: 'warning' }))
+}

@@ -1,0 +1,163 @@
+/** The reasons for the verdict, as a list of ticks and crosses. It says each cause once. Pure. */
+
+import {
+  adviceOnAbort,
+  type Check,
+  checkRuleOf,
+  isExpectation,
+  type RunSummary,
+  ruleOf,
+  type StageSummary,
+  VERDICTS,
+  type Verdict,
+  verdictSchema,
+  worstOf,
+} from '../model/mod.ts'
+import { listed } from '../shared/format.ts'
+import type { ShownCheck } from './shown.ts'
+import { causesIn, inStages, type Warning, warningOf, warningText } from './warnings.ts'
+
+const ALONE = 'This agent lost the others and continued alone: from then on, results contain only its own work'
+
+const ENDS: Readonly<Record<Exclude<RunSummary['status'], 'completed'>, string>> = {
+  aborted: 'The plan was aborted',
+  quorum_lost: 'The plan lost its quorum',
+  excluded: 'This agent was excluded from the plan',
+  running: "The run didn't end: it was killed, or is still running",
+}
+
+export interface Reasons {
+  readonly checks: readonly ShownCheck[]
+  /** The warnings that are no reason for the verdict. */
+  readonly remarks: readonly Warning[]
+}
+
+/** `isRunning`: the evidence for unchecked claims may still come, so they are left out. */
+export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
+  const end = isRunning ? '' : describeEnd(run)
+  // The run's `complete` only joins those of its stages, and how the plan ended.
+  const own = run.checks.filter(({ stage, name }) => stage !== null || name !== 'complete')
+  const open = own.filter(({ result }) => result === 'broken' || (result === 'unchecked' && !isRunning))
+  const told = new Set<Check>()
+  const remarks: Warning[] = []
+  const shown: ShownCheck[] = []
+  for (const group of causesIn(run).values()) {
+    const checks = open.filter((one) => !isExpectation(one) && group.some(({ text }) => one.text.includes(text)))
+    for (const one of checks) told.add(one)
+    if (end !== '' && group.every((one) => isPartOfEnd(one, end))) continue
+    for (const warning of warningOf(group, run)) {
+      const isRetold = open.some(({ name, result }) => result === 'broken' && saysItself(warning, name))
+      if (checks.length > 0) shown.push(shownCheck(checks, warningText(warning) + codesIn(group, run)))
+      else if (!isRetold) remarks.push(warning)
+    }
+  }
+  const rest = [
+    ...own.filter((one) => one.result === 'held' && isPromise(one)),
+    ...open.filter((one) => !told.has(one) && (end === '' || one.name !== 'complete')),
+  ]
+  const ending = (text: string, verdict: Verdict): ShownCheck =>
+    shownCheck([{ stage: null, name: 'complete', result: 'broken', text, verdict }], text)
+  const last = run.verdict === 'failed' ? 'failed' : 'unfinished'
+  return {
+    checks: [
+      ...inOrder([
+        ...shownChecks(rest),
+        ...shown,
+        ...(run.unilateral && !isRunning ? [ending(ALONE, 'doubtful')] : []),
+      ]),
+      ...(end === '' ? [] : [{ ...ending(end, last), isEnd: true }]),
+    ],
+    remarks,
+  }
+}
+
+/** What the user asked about gets a tick. A condition of a valid measurement only shows if it didn't hold. */
+function isPromise({ name }: Check): boolean {
+  return ['not_met', 'data_lost'].includes(checkRuleOf(name).broken)
+}
+
+/** This check has its own sentence for the warnings that break it. */
+function saysItself({ code }: Warning, name: string): boolean {
+  return name === 'client_had_room' && ruleOf(code)?.breaks?.includes(name) === true
+}
+
+function isPartOfEnd({ code, values }: StageSummary['diagnostics'][number], end: string): boolean {
+  const isConsequence = ['NOT_RELEASED', 'ABORTED', 'EXCLUDED_FAILED', 'AGENT_STOPPED'].includes(code)
+  return isConsequence || (code === 'AGENT_FAILED' && end.includes(String(values.reason)))
+}
+
+/** The error codes of agents that failed, to look up in docs/troubleshooting.md. */
+function codesIn(group: readonly { code: string; sequence: number; agents: string[] }[], run: RunSummary): string {
+  const failed = group.filter(({ code }) => code === 'AGENT_FAILED')
+  return codesOf(
+    failed.flatMap(({ sequence, agents }) => {
+      const stage = run.stages.find((one) => one.sequence === sequence)
+      return stage?.agents.filter(({ name }) => agents.includes(name)) ?? []
+    }),
+  )
+}
+
+function codesOf(agents: StageSummary['agents']): string {
+  const codes = [...new Set(agents.flatMap(({ code }) => code || []))]
+  return codes.length === 0 ? '' : ` [${codes.join(', ')}]`
+}
+
+/** Checks with the same result and the same sentence share a line. */
+export function shownChecks(checks: readonly Check[]): ShownCheck[] {
+  const groups = Map.groupBy(checks, (one) => JSON.stringify([one.result, one.text, isExpectation(one) && one.stage]))
+  return inOrder(
+    [...groups.values()].flatMap((group) => group.slice(0, 1).map((one) => shownCheck(group, sentenceOf(one, group)))),
+  )
+}
+
+function sentenceOf(check: Check, group: readonly Check[]): string {
+  const { stage, result, text } = check
+  if (isExpectation(check)) {
+    const judged = text.replace(/(^|; )([^:;]+): /g, '$1expected $2, got ')
+    return `${stage ?? 'run'}: ${result === 'unchecked' ? `not checked: ${text}` : judged}`
+  }
+  const stages = [...new Set(group.flatMap((one) => one.stage ?? []))]
+  // A check of several iterations begins with the name of one.
+  const isNamed = stages.length === 0 || (stages.length === 1 && text.startsWith(`${stage}-`))
+  return isNamed ? text : `${text} ${inStages(stages)}`
+}
+
+function shownCheck(group: readonly Check[], text: string): ShownCheck {
+  const verdict = worstOf(group.map((one) => one.verdict))
+  const has = (wanted: Check['result']): boolean => group.some(({ result }) => result === wanted)
+  const result = has('broken') ? 'broken' : has('unchecked') ? 'unchecked' : 'held'
+  const { tone } = VERDICTS[verdict]
+  return {
+    names: [...new Set(group.map(({ name }) => name))],
+    result,
+    verdict,
+    mark: result === 'held' ? '✓' : result === 'unchecked' ? '?' : tone === 'bad' ? '✗' : '!',
+    tone: result !== 'held' && tone === 'good' ? undefined : tone,
+    text,
+  }
+}
+
+/** The weightiest comes last, where a terminal shows it next to the verdict. */
+function inOrder(checks: readonly ShownCheck[]): ShownCheck[] {
+  const weight = ({ verdict, result }: ShownCheck): number =>
+    2 * verdictSchema.options.indexOf(verdict) + (result === 'held' ? 0 : 1)
+  return checks.toSorted((a, b) => weight(a) - weight(b))
+}
+
+/** Why a plan didn't complete, and what to do about it. Empty if it completed. */
+export function describeEnd(run: Pick<RunSummary, 'status' | 'reason' | 'stages' | 'notReached'>): string {
+  const { status, reason, stages, notReached } = run
+  if (status === 'completed') return ''
+  const stage = stages.findLast(({ outcome }) => outcome === 'aborted')
+  const failed = (stage?.agents ?? []).filter(
+    ({ name, partial }) => !partial && stage?.excluded.some((one) => one.name === name),
+  )
+  const errors = [...new Set(failed.map((agent) => agent.reason))].filter((text) => !reason.includes(text))
+  const where = stage === undefined ? '' : ` in stage ${stage.name}`
+  const advice = stage === undefined ? '' : adviceOnAbort(stage)
+  return [
+    [ENDS[status] + where, reason, ...errors].filter((text) => text !== '').join(': ') + codesOf(failed),
+    ...(advice === '' ? [] : [`To fix it, ${advice}`]),
+    ...(notReached.length === 0 ? [] : [`There are no results of ${listed(notReached)}`]),
+  ].join('. ')
+}
