@@ -13,7 +13,7 @@ import type { Table } from './table.ts'
 
 export type { StageDiagnostic } from './answer-schema.ts'
 export type { Claim } from './check-schema.ts'
-export { tenths } from './pause-fields.ts'
+export { describePauses } from './pause-sentence.ts'
 export { diagnoserOf, failure, type Rule } from './rules.ts'
 export type { Column, Row, Table } from './table.ts'
 

@@ -6,6 +6,7 @@ import {
   type AgentResult,
   type Claim,
   type Column,
+  describePauses,
   diagnoserOf,
   type Findings,
   failure,
@@ -15,7 +16,6 @@ import {
   type StageFacts,
   type StageWith,
   type Table,
-  tenths,
   type ValuesIn,
   whole,
 } from '../../model/findings.ts'
@@ -255,16 +255,8 @@ function answer(iterations: readonly StageWith<Own>[]): string {
   const stale = all.stale === 0 ? 'no stale read' : `${plural(all.stale, 'stale read')} for up to ${seconds} s`
   const unaudited = Math.ceil(iterations.length / 2) - 1 - later.length
   const lacking = unaudited > 0 ? ` No audit of ${plural(unaudited, 'more run')}.` : ''
-  return `${describeAudit(all)}, ${stale}. ${describePauses(iterations)}.${lacking}`
-}
-
-function describePauses(iterations: readonly StageWith<Own>[]): string {
-  const longest = Math.max(...iterations.map(({ longestPauseMs }) => longestPauseMs))
-  const isUnknown = iterations.some(
-    ({ watchesPauses, metrics }) => watchesPauses && !metrics.some(({ name, op }) => name === 'pause' && op === null),
-  )
-  if (longest === 0) return isUnknown ? 'Longest pause unknown' : 'No pause'
-  return `Longest pause ${isUnknown ? 'at least ' : ''}${tenths(longest)} s`
+  const loads = iterations.filter(({ integrity }) => integrity === undefined)
+  return `${describeAudit(all)}, ${stale}. ${describePauses(loads)}.${lacking}`
 }
 
 /** One finding, with all that a vendor needs to look for it in logs. */

@@ -29,7 +29,7 @@ export const during = z
   )
   .max(ACTIONS_MAX)
   .optional()
-  .describe('Commands that run once, each at its time; see failover.md. If one fails or never runs, the stage fails.')
+  .describe('Commands that run once, each at its time; see pauses.md. If one fails or never runs, the stage fails.')
 
 /** `lengthMs`: of the stage; null if no duration ends it. Results find commands by name, so equal names get a number. */
 export function readDuring(

@@ -42,6 +42,8 @@ const READ_TRIES = 3
 const AGAIN_MS_MIN = 20
 /** Stale objects that are followed at the same time. */
 const FOLLOWED_MAX = 8
+/** An object that can't be read is tried again after this time, to find the end of its outage. */
+const FAILING_AGAIN_MS = 100
 /** Half of the reads choose among the last steps of a lane, where stale data is most likely. */
 const RECENT_STEPS = 4
 /** Operations may catch up with the rate by this much: timers are coarser than their intervals. */
@@ -75,6 +77,7 @@ export class Load {
   readonly #damaged = new Map<string, Finding>()
   #stalest: Finding | null = null
   readonly #followed = new Map<string, Expected & { dueAt: number }>()
+  #failing: (Expected & { dueAt: number }) | null = null
   /** Lanes whose write has no answer yet. */
   readonly #writing = new Set<LaneRecord>()
   #reads = 0
@@ -211,10 +214,18 @@ export class Load {
     const { clock } = this.#options
     while (true) {
       await this.#turn(stop)
-      const expected = this.#due() ?? this.#choose()
+      const expected = this.#dueFailing() ?? this.#due() ?? this.#choose()
       const outcome = expected === null ? 'failed' : await this.#read(access, 'read', expected)
       if (outcome === 'failed') await clock.sleep(RETRY_MS, stop)
     }
+  }
+
+  /** It gets at most every second read, so that the others show whether the rest of the storage works. */
+  #dueFailing(): Expected | null {
+    const [failing, now] = [this.#failing, this.#options.clock.now()]
+    if (failing === null || now < failing.dueAt || this.#random.below(2) === 0) return null
+    failing.dueAt = now + FAILING_AGAIN_MS
+    return failing
   }
 
   /** A stale object whose turn has come. */
@@ -244,6 +255,8 @@ export class Load {
     const { name, version, writer } = expected.object
     const beganAt = clock.now()
     const data = await measure(op, name, () => access.read(name)).catch(() => undefined)
+    if (data === undefined) this.#failing ??= { ...expected, dueAt: clock.now() + FAILING_AGAIN_MS }
+    else if (this.#failing?.object.name === name) this.#failing = null
     if (data === undefined || this.#isOver) return 'failed'
     this.#reads++
     if (data !== null) this.#seen.add(writer)

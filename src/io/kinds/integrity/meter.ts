@@ -78,6 +78,13 @@ export class IntegrityMeter {
     }
   }
 
+  /** Writes count as waiting until `needed` has settled. */
+  async beforeWrites(needed: Promise<void>): Promise<void> {
+    const running = { ops: ['write'] as const, since: now() }
+    this.#running.add(running)
+    await needed.finally(() => this.#running.delete(running))
+  }
+
   #activityOf(op: Op): Activity {
     const starts = [...this.#running].flatMap(({ ops, since }) => (ops.includes(op) ? since : []))
     const oldestAt = starts.length === 0 ? 0 : Math.min(...starts)

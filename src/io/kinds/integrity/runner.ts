@@ -93,11 +93,15 @@ class IntegrityStages {
 
   async #load(running: Running): Promise<StageResult> {
     const { work, context, run, base, place, startedAt, options } = running
-    await within(work.opTimeoutMs, place.lanes[0]?.create() ?? Promise.resolve(), options.signal).catch((error) => {
-      if (error instanceof IoError) throw error
-      throw new IoError('NOT_WRITABLE', `Cannot create ${place.uri}: ${describeReason(error)}`, { cause: error })
-    })
     const meter = meterOf(running, () => Math.min(1, (now() - startedAt) / work.durationMs))
+    try {
+      // Storage that is frozen at the start gets as long as a write that hangs.
+      const created = meter.beforeWrites(place.lanes[0]?.create() ?? Promise.resolve())
+      await within(work.durationMs + work.opTimeoutMs, created, options.signal)
+    } catch (cause) {
+      const error = new IoError('NOT_WRITABLE', `Cannot create ${place.uri}: ${describeReason(cause)}`, { cause })
+      return failResult(meter.finish(), cause instanceof IoError ? cause : error)
+    }
     const { agent, sequence } = context
     const load = new Load({ work: { ...work, base }, run, sequence, agent, place, clock, measure: meter.measure })
     const heard = new Map<string, { readonly ledger: Ledger; readonly at: number }>()
