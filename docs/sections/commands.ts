@@ -1,7 +1,7 @@
 import { COMMANDS } from '../../src/cli/arguments/command-table.ts'
 import { exitCodes } from '../../src/cli/arguments/common-flags.ts'
 import { sentence, usageOf } from '../../src/cli/arguments/help.ts'
-import { markdownTable } from './table.ts'
+import { markdownList, wrapped } from './table.ts'
 
 const EXIT_CODES_LINK = 'It has [the exit codes of a run](troubleshooting.md#exit-codes).'
 
@@ -12,9 +12,9 @@ export function commandsTable(): string {
       `\`--${name}${value === null ? '' : ` ${value}`}\``,
       `${help}${env === undefined ? '' : ` (or \`${env}\`)`}${required ? '; required' : ''}`,
     ])
-    const notes = command.notes.map((note) => (note === exitCodes ? EXIT_CODES_LINK : note))
-    const table = rows.length === 0 ? [] : [markdownTable(['flag', 'meaning'], rows)]
-    return [`### paceline ${usageOf(command)}`, sentence(command.summary), ...table, ...notes].join('\n\n')
+    const notes = command.notes.map((note) => (note === exitCodes ? EXIT_CODES_LINK : wrapped(note)))
+    const flags = rows.length === 0 ? [] : [markdownList(rows)]
+    return [`### paceline ${usageOf(command)}`, wrapped(sentence(command.summary)), ...flags, ...notes].join('\n\n')
   })
   return `${parts.join('\n\n')}\n`
 }

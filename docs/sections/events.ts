@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { logEventSchema, logLineFields } from '../../src/cli/agent/events.ts'
-import { markdownTable } from './table.ts'
+import { markdownTable, wrapped } from './table.ts'
 
 /** The fields of every line, then those of each event. */
 export function eventsTable(): string {
@@ -15,7 +15,7 @@ export function eventsTable(): string {
       typeOf(schema),
       schema.description ?? '',
     ])
-    return `### ${[...name.values].join(', ')}\n\n${sentence(event.description ?? '')}\n\n${markdownTable(['field', 'type', 'meaning'], rows)}`
+    return `### ${[...name.values].join(', ')}\n\n${wrapped(sentence(event.description ?? ''))}\n\n${markdownTable(['field', 'type', 'meaning'], rows)}`
   })
   return `${common}\n\n${events.join('\n\n')}\n`
 }

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { stageTypes } from '../../src/cli/kinds/mod.ts'
 import { METRICS } from '../../src/cli/model/mod.ts'
 import { planSchema } from '../../src/cli/plan/mod.ts'
-import { markdownTable } from './table.ts'
+import { markdownList, markdownTable, wrapped } from './table.ts'
 
 type JsonSchema = z.core.JSONSchema.JSONSchema
 
@@ -63,7 +63,7 @@ const chapters: readonly Chapter[] = [
   {
     title: '## steps',
     steps: ['steps'],
-    text: 'One or two settings, each with a list of values: see [Load curves](#load-curves).',
+    text: 'One or two settings, each with a list of values: see [Load curves](plan.md#load-curves).',
   },
   { title: '## stop_when', steps: ['stop_when'] },
   { title: '## until_steady', steps: ['until_steady'] },
@@ -99,7 +99,7 @@ const chapters: readonly Chapter[] = [
   },
 ]
 
-/** A table for each mapping of a plan. */
+/** A list of keys for each mapping of a plan. */
 export function planReference(): string {
   return `${chapters.map(describe).join('\n\n')}\n`
 }
@@ -110,9 +110,9 @@ function describe({ title, steps, without, only, text }: Chapter): string {
   const rows = entriesOf(mapping)
     .filter(([key, entry]) => entry.deprecated !== true && without?.has(key) !== true && only?.has(key) !== false)
     .map(([key, entry]) => [`\`${key}\``, valueText(entry, required.has(key)), entry.description ?? ''])
-  // A mapping with free keys has no table.
-  const table = rows.length === 0 ? [] : [markdownTable(['key', 'value, default', 'meaning'], rows)]
-  return [title, ...(text === undefined ? [] : [text]), ...table].join('\n\n')
+  // A mapping with free keys has no list.
+  const list = rows.length === 0 ? [] : [markdownList(rows)]
+  return [title, ...(text === undefined ? [] : [wrapped(text)]), ...list].join('\n\n')
 }
 
 /** Keys of sai3-bench that Paceline accepts and ignores. */
@@ -177,15 +177,15 @@ function asSchema(value: z.core.JSONSchema._JSONSchema): JsonSchema {
 }
 
 function valueText(entry: JsonSchema, required: boolean): string {
-  if (required) return `${kindOf(entry)}, required`
+  if (required) return `${kindOf(entry)}; required`
   const { default: fallback } = entry
   if (fallback === undefined || fallback === '' || typeof fallback === 'object') return kindOf(entry)
-  return `${kindOf(entry)}, \`${String(fallback)}\``
+  return `${kindOf(entry)}; default \`${String(fallback)}\``
 }
 
 function kindOf(entry: JsonSchema): string {
   if (typeof entry.kind === 'string') return entry.kind
-  if (entry.enum !== undefined) return entry.enum.map((value) => `\`${value}\``).join(' ')
+  if (entry.enum !== undefined) return entry.enum.map((value) => `\`${value}\``).join(', ')
   if (entry.const !== undefined) return `\`${entry.const}\``
   if (entry.type === 'array') return 'list'
   if (entry.type === 'object') return 'mapping'

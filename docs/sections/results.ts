@@ -18,7 +18,7 @@ import {
   stageSchema,
   summarySchema,
 } from '../../src/cli/model/mod.ts'
-import { markdownTable } from './table.ts'
+import { markdownList } from './table.ts'
 
 const parts: readonly (readonly [title: string, fields: Readonly<Record<string, z.ZodType>>])[] = [
   ['The run', summarySchema.shape],
@@ -35,7 +35,7 @@ const parts: readonly (readonly [title: string, fields: Readonly<Record<string, 
 export function resultsTable(): string {
   const tables = parts.map(([title, fields]) => {
     const rows = Object.entries(fields).map(([name, schema]) => [`\`${name}\``, schema.description ?? ''])
-    return `### ${title}\n\n${markdownTable(['field', 'meaning'], rows)}`
+    return `### ${title}\n\n${markdownList(rows)}`
   })
   return `${tables.join('\n\n')}\n`
 }
@@ -44,19 +44,22 @@ export function stageMetricsTable(): string {
   const rows = Object.entries<Metric>(METRICS).map(([name, { unit, better, description }]) => [
     `\`${name}\``,
     unit,
-    better,
+    `${better} is better`,
     description,
   ])
-  return `${markdownTable(['metric', 'unit', 'better', 'meaning'], rows)}\n`
+  return `${markdownList(rows)}\n`
 }
 
 export function checksTable(): string {
   const word = (verdict: string): string => (verdict === 'passed' ? 'listed' : `\`${verdict}\``)
   const rules = Object.entries<CheckRule>(CHECKS).map(([name, rule]) => [`\`${name}\``, rule] as const)
   const rows = [['a key of `expect`, such as `get.p99_below`', EXPECTATION] as const, ...rules].map(
-    ([name, { claim, broken, unchecked }]) => [name, claim, word(broken), word(unchecked)],
+    ([name, { claim, broken, unchecked }]) => [
+      name,
+      `${claim}. If broken: ${word(broken)}. If unchecked: ${word(unchecked)}.`,
+    ],
   )
-  return `${markdownTable(['name', 'claim', 'if broken', 'if unchecked'], rows)}\n`
+  return `${markdownList(rows)}\n`
 }
 
 export function diagnosticsTable(): string {
@@ -65,7 +68,7 @@ export function diagnosticsTable(): string {
       .replace('{was}', 'was')
       .replace(/\{(\w+)(?::([\w ]*))?\}/g, (_, name, noun) => `\`${name}\`${noun ? ` ${noun}s` : ''}`)
     const checks = claimsIn([diagnosed(code, {}, [])]).map(({ name }) => `\`${name}\``)
-    return [`\`${code}\``, severity, effect, checks.join(', '), sentence]
+    return [`\`${code}\``, severity, effect, checks.length === 0 ? '' : `check ${checks.join(', ')}`, sentence]
   })
-  return `${markdownTable(['code', 'severity', 'effect', 'check', 'text, with the names of its values'], rows)}\n`
+  return `${markdownList(rows)}\n`
 }

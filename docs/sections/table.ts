@@ -1,9 +1,39 @@
-/** A Markdown table with aligned columns, as the formatter wants it. Cells may hold anything but line ends. */
-export function markdownTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
+/** No line of the manual is wider, so that it can be read in an editor and in a diff. */
+export const MAX_WIDTH = 160
+
+type Rows = readonly (readonly string[])[]
+
+/** A Markdown table with aligned columns, as the formatter wants it, or a list if that is too wide. Cells may hold anything but line ends. */
+export function markdownTable(head: readonly string[], rows: Rows): string {
   const cells = [head, ...rows].map((row) => row.map((cell) => cell.replaceAll('|', '\\|')))
   const widths = head.map((_, column) => Math.max(3, ...cells.map((row) => (row[column] ?? '').length)))
   const line = (row: readonly string[]) =>
     `| ${widths.map((width, column) => (row[column] ?? '').padEnd(width)).join(' | ')} |`
   const [first = [], ...others] = cells
+  if (line(first).length > MAX_WIDTH) return markdownList(rows)
   return [line(first), line(widths.map((width) => '-'.repeat(width))), ...others.map(line)].join('\n')
+}
+
+/** An item for each row: "- first cell (those in between): last cell". */
+export function markdownList(rows: Rows): string {
+  const items = rows.map(([name = '', ...rest]) => {
+    const details = rest.slice(0, -1).filter((cell) => cell !== '')
+    const meaning = rest.at(-1) ?? ''
+    return `- ${name}${details.length === 0 ? '' : ` (${details.join('; ')})`}${meaning === '' ? '' : `: ${meaning}`}`
+  })
+  return items.map((item) => wrapped(item, '  ')).join('\n')
+}
+
+/** Breaks long lines at spaces, but never before a word that would start a list, a heading or a quote. */
+export function wrapped(text: string, indent = ''): string {
+  return text.replace(/^.+$/gm, (line) => {
+    const [first = '', ...words] = line.split(/ (?![-+*#>]|\d+[.)])/)
+    const lines = [first]
+    for (const word of words) {
+      const longer = `${lines.at(-1)} ${word}`
+      if (longer.length <= MAX_WIDTH) lines[lines.length - 1] = longer
+      else lines.push(indent + word)
+    }
+    return lines.join('\n')
+  })
 }

@@ -16,6 +16,12 @@ it('CONTRIBUTING.md lists every script', () => {
   expect(Object.keys(scripts).filter((name) => !listed.includes(name))).toEqual([])
 })
 
+/** As GitHub makes them from headings. */
+function anchorsOf(file: string): string[] {
+  const headings = [...readFileSync(file, 'utf8').matchAll(/^#+ (.*)$/gm)].map(([, title = '']) => title.toLowerCase())
+  return headings.map((title) => title.replace(/[^\w -]/g, '').replaceAll(' ', '-'))
+}
+
 describe.each(pages)('%s', (page) => {
   const lines = shellLines(page)
 
@@ -40,8 +46,10 @@ describe.each(pages)('%s', (page) => {
 
   it('links to places that exist', () => {
     const text = readFileSync(path.join(root, page), 'utf8')
-    for (const [, target = ''] of text.matchAll(/\]\((?!https?:)([^)#\s]+)/g)) {
-      expect(existsSync(path.resolve(root, path.dirname(page), target)), target).toBe(true)
+    for (const [link, target, anchor] of text.matchAll(/\]\((?!https?:)([^)#\s]+)?(?:#([^)\s]+))?/g)) {
+      const file = target === undefined ? path.join(root, page) : path.resolve(root, path.dirname(page), target)
+      expect(existsSync(file), link).toBe(true)
+      if (anchor !== undefined) expect(anchorsOf(file), link).toContain(anchor)
     }
   })
 })

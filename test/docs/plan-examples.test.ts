@@ -1,4 +1,4 @@
-/** The examples of the plan reference are valid plans that do what the page says. */
+/** The examples of the guide to plans are valid plans that do what the page says. */
 
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
@@ -11,7 +11,7 @@ const examples = [...page.matchAll(/```yaml\n([\s\S]*?)```/g)]
   .map(([, text = '']) => text)
   .filter((text) => !text.startsWith('#'))
 
-it('the examples of the plan reference have the stages that the page describes', () => {
+it('the examples of the guide to plans have the stages that the page describes', () => {
   const stages = examples.map((text) => parsePlan(text).stages.map(({ type }) => type))
   expect(stages).toEqual([
     ['validation', 'prepare', 'execute', 'cleanup'],

@@ -14,10 +14,10 @@ const sources = readdirSync(path.join(root, 'src'), { recursive: true, encoding:
 /** `new XError('CODE'`, `refuse(channel, 'CODE'`, `code: 'CODE'`, `code = 'CODE'`, and members of unions. */
 const CODES = /(?:Error\(|refuse\(\w+,|\bcode(?::| =)|^\s*\|)\s*'([A-Z][A-Z0-9]*(?:_[A-Z0-9]+)*)'/gm
 
-/** First cells of the tables below a heading. */
+/** First words of the list items and table rows below a heading. */
 function explained(heading: string): string[] {
   const section = page.split(/^## /m).find((text) => text.startsWith(`${heading}\n`)) ?? ''
-  return [...section.matchAll(/^\| `(\w+)`/gm)].map(([, code = '']) => code)
+  return [...section.matchAll(/^[-|] `(\w+)`/gm)].map(([, code = '']) => code)
 }
 
 /** Members of `export type NAME = | 'a' | 'b'`. */

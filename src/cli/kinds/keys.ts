@@ -50,7 +50,9 @@ export const stepped = {
       }),
     )
     .optional()
-    .describe('Run the stage once for each value of one or two settings, for a load curve; see "Load curves".'),
+    .describe(
+      'Run the stage once for each value of one or two settings, for a load curve; see "Load curves" in plan.md.',
+    ),
   stop_when: z
     .strictObject({
       p99_above: duration({ min: 0.001 }).optional().describe('The 99th percentile of the latency was above this.'),
@@ -87,7 +89,9 @@ export const untilSteady = {
       error: ({ input }) => notThis('true, false or a mapping', input),
     })
     .optional()
-    .describe('Repeat the stage in rounds until its rate is steady on all agents together; see "Steady state".'),
+    .describe(
+      'Repeat the stage in rounds until its rate is steady on all agents together; see "Steady state" in plan.md.',
+    ),
 }
 
 export const repeat = {
