@@ -1,5 +1,6 @@
 /** Help texts, made from the table of commands. Pure. */
 
+import { wrap } from '../shared/wrap.ts'
 import { COMMANDS, type Command, type CommandSpec, type FlagSpec } from './command-table.ts'
 
 /** Columns of help texts: readable on the narrowest usual terminal. */
@@ -12,7 +13,7 @@ export function renderHelp(topic: Command['name'] | null): string {
 }
 
 function renderOverview(): string {
-  const names = COMMANDS.map((command) => `  ${usageOf(command).padEnd(FLAG_COLUMN)}  ${command.summary}`)
+  const names = COMMANDS.flatMap((command) => entryLines(usageOf(command), command.summary))
   return [
     'Paceline: a distributed storage benchmark without a controller.',
     '',
@@ -20,8 +21,9 @@ function renderOverview(): string {
     '',
     ...names,
     '',
-    '"paceline COMMAND --help" explains a command; "paceline --version" prints the version.',
-    'First steps:  paceline run PLAN.yaml',
+    '"paceline COMMAND --help" explains a command.',
+    '"paceline --version" prints the version.',
+    'First steps:  paceline profile FOLDER, or paceline run PLAN.yaml',
     '',
   ].join('\n')
 }
@@ -29,19 +31,24 @@ function renderOverview(): string {
 function renderCommandHelp(command: CommandSpec): string {
   const required = command.flags.filter((flag) => flag.required).map((flag) => ` --${flag.name} ${flag.value}`)
   const flags = command.flags.length === 0 ? '' : `${required.join('')} [FLAGS]`
-  const lines = [`Usage: paceline ${usageOf(command)}${flags}`, '', sentence(command.summary)]
+  const lines = [`Usage: paceline ${usageOf(command)}${flags}`, '', ...wrap(sentence(command.summary), WIDTH)]
   if (command.flags.length > 0) lines.push('', ...command.flags.flatMap(flagLines))
   for (const note of command.notes) lines.push('', ...wrap(note, WIDTH))
   return `${lines.join('\n')}\n`
 }
 
 function flagLines(flag: FlagSpec): string[] {
-  const head = `  --${flag.name}${flag.value === null ? '' : ` ${flag.value}`}`
   const env = flag.env === undefined ? '' : ` (or ${flag.env})`
-  const text = wrap(`${flag.help}${env}${flag.required ? ' (required)' : ''}`, WIDTH - FLAG_COLUMN)
+  const name = `--${flag.name}${flag.value === null ? '' : ` ${flag.value}`}`
+  return entryLines(name, `${flag.help}${env}${flag.required ? ' (required)' : ''}`)
+}
+
+/** A command or a flag, with its text beside it, or below it if the name is long. */
+function entryLines(name: string, text: string): string[] {
+  const head = `  ${name}  `
   const indent = ' '.repeat(FLAG_COLUMN)
-  if (head.length + 2 > FLAG_COLUMN) return [head, ...text.map((line) => indent + line)]
-  return text.map((line, index) => (index === 0 ? head.padEnd(FLAG_COLUMN) : indent) + line)
+  if (head.length > FLAG_COLUMN) return [head.trimEnd(), ...wrap(text, WIDTH, indent)]
+  return wrap(text, WIDTH, head.padEnd(FLAG_COLUMN), indent)
 }
 
 export function usageOf({ name, operands }: CommandSpec): string {
@@ -50,17 +57,4 @@ export function usageOf({ name, operands }: CommandSpec): string {
 
 export function sentence(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`
-}
-
-function wrap(text: string, width: number): string[] {
-  const lines: string[] = []
-  let line = ''
-  for (const word of text.split(' ')) {
-    if (line !== '' && line.length + 1 + word.length > width) {
-      lines.push(line)
-      line = word
-    } else line = line === '' ? word : `${line} ${word}`
-  }
-  lines.push(line)
-  return lines
 }

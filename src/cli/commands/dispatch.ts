@@ -3,26 +3,39 @@
 import type { Options } from '../arguments/command-table.ts'
 import { type CommandLine, parseCommandLine } from '../arguments/parse-arguments.ts'
 import { PlanError } from '../language/errors.ts'
-import { describeFailure, type Failure } from '../shared/failure.ts'
+import { describeFailure } from '../shared/failure.ts'
 import { printJson } from '../terminal/json.ts'
+import { repeatVerdict, say, sayVerdict } from '../terminal/say.ts'
+
+/** Commands whose last line starts with a verdict. */
+const WITH_VERDICT = ['run', 'submit', 'profile', 'replay', 'verify']
+const EXIT_USAGE = 2
 
 /** Resolves to the exit code; never rejects. */
 export async function runCommand(argv: readonly string[]): Promise<number> {
+  const json = argv.includes('--json')
   try {
-    return await dispatch(parseCommandLine(argv, process.env))
+    const exit = await dispatch(parseCommandLine(argv, process.env))
+    repeatVerdict()
+    return exit
   } catch (error) {
     // With --json there is always a document.
-    if (argv.includes('--json')) printJson(failureDocument(error, argv[0]))
-    return printFailure(error)
+    if (json) printJson(failureDocument(error, argv[0]))
+    const exit = printFailure(error)
+    // A wrong command line or plan tests nothing, so it has no verdict.
+    if (exit !== EXIT_USAGE && WITH_VERDICT.includes(argv[0] ?? ''))
+      sayVerdict({ verdict: 'failed', detail: '', exit, json })
+    return exit
   }
 }
 
 /** Returns the exit code. */
 export function printFailure(error: unknown): number {
-  const failure = describeFailure(error)
-  if (failure.expected) process.stderr.write(`paceline: ${failure.message}${codeShown(failure)}\n`)
-  else process.stderr.write(`paceline: this is a bug in Paceline, please report it: ${stackOf(error)}\n`)
-  return failure.exitCode
+  const { expected, code, message, exitCode } = describeFailure(error)
+  // The code is for docs/troubleshooting.md. Further lines may be an excerpt of the plan, or a command to copy.
+  if (expected) say(`paceline: ${message.replace(/$/m, ` [${code}]`)}`)
+  else say(`paceline: this is a bug in Paceline, please report it: ${stackOf(error)}`)
+  return exitCode
 }
 
 /** Loads each command only when needed: loading libp2p alone takes longer than most commands do. */
@@ -73,11 +86,6 @@ async function dispatch(command: CommandLine): Promise<number> {
 async function runPlan(command: Options<'run'>): Promise<number> {
   if (command.attach === null) return await (await import('../launch/launch.ts')).launch(command)
   return await (await import('../launch/remote/attach-hosts.ts')).attachToRun(command, command.attach)
-}
-
-/** The code, to look up in docs/troubleshooting.md. Messages about a plan or the command line need none. */
-function codeShown({ code, message }: Failure): string {
-  return code === 'USAGE' || message.includes('\n') ? '' : ` [${code}]`
 }
 
 function failureDocument(error: unknown, command: string | undefined): object {

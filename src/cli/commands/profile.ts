@@ -8,6 +8,7 @@ import { type Disk, lookAtDisk } from '../launch/disk.ts'
 import { launchInOwnFolder, newRunId, ownFolderIn } from '../launch/own-folder.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { formatBytes } from '../shared/format.ts'
+import { say } from '../terminal/say.ts'
 import { planOfProfile } from './profile-plan.ts'
 
 /** For each agent. On other hosts the free space is unknown, so less is used there. */
@@ -34,7 +35,7 @@ export async function profileTarget(given: Options<'profile'>): Promise<number> 
     allow: isHere || parent === null ? [] : [parent],
     mount: given.mount ?? (given.kubernetes ? parent : null),
   }
-  return await launchInOwnFolder(command, text, parent ?? given.target)
+  return await launchInOwnFolder(command, text, parent ?? given.target, true)
 }
 
 /** Null for object storage. */
@@ -62,11 +63,9 @@ async function checkedDisk(folder: string): Promise<Disk> {
       whys[error.code ?? ''] ?? `no file can be created there (${error.code}). Choose a folder that you can write to`,
     )
   })
-  if (disk.isMemory) process.stderr.write(`note: ${folder} is in memory, not on a disk\n`)
+  if (disk.isMemory) say(`note: ${folder} is in memory, not on a disk`)
   else if (!disk.hasDirect) {
-    process.stderr.write(
-      `note: ${folder} has no direct I/O, so writes are synced, and the cache is dropped before reads\n`,
-    )
+    say(`note: ${folder} has no direct I/O, so writes are synced, and the cache is dropped before reads`)
   }
   return disk
 }

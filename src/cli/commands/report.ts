@@ -3,7 +3,7 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Options } from '../arguments/command-table.ts'
-import { type Damage, VERDICTS, verdictWords } from '../model/mod.ts'
+import { type Damage, VERDICTS } from '../model/mod.ts'
 import { planChanges } from '../plan/mod.ts'
 import {
   type Comparison,
@@ -15,7 +15,6 @@ import {
   renderComparison,
   renderTable,
   startOf,
-  textLines,
   verdictOfJudgement,
   writeComparison,
   writeReport,
@@ -28,11 +27,12 @@ import {
   readPerf,
   rebuildResults,
 } from '../results/mod.ts'
+import { shortPath } from '../session/ending.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
-import { wantsColor } from '../shared/paint.ts'
 import { printable } from '../shared/width.ts'
 import { printJson } from '../terminal/json.ts'
+import { lookOf, verdictLine } from '../terminal/say.ts'
 
 /** The exit code is about the folder, not about its run: 1 if a file isn't whole and can't be made again. */
 export async function rebuildReport(command: Options<'report'>): Promise<number> {
@@ -40,24 +40,15 @@ export async function rebuildReport(command: Options<'report'>): Promise<number>
   const summary = await rebuild(command.dir)
   if (command.json) printJson(summary)
   else {
-    const table = renderTable(summary, terminal())
-    process.stdout.write(`${table}\n\nreport: ${path.resolve(command.dir, 'report.html')}\n`)
-    const { plan, reason, verdict } = summary
-    const text = `plan ${plan} ${verdictWords(summary)}${reason === '' ? '' : `: ${reason}`}`
-    process.stdout.write(`${textLines({ text, tone: VERDICTS[verdict].tone }, terminal()).join('\n')}\n`)
+    const look = lookOf(process.stdout)
+    const last = verdictLine(summary.verdict, shortPath(path.join(command.dir, 'report.html')), look.color)
+    process.stdout.write(`${renderTable(summary, look)}\n\n${last}\n`)
   }
   return exitOfFolders([summary])
 }
 
 function exitOfFolders(summaries: readonly RunSummary[]): number {
   return summaries.some(({ damaged }) => damaged !== undefined) ? VERDICTS.unfinished.exit : 0
-}
-
-/** Colours and wrapping are only for terminals. */
-function terminal(): { color: boolean; width?: number } {
-  const isTerminal = process.stdout.isTTY === true
-  const color = wantsColor(isTerminal, process.env)
-  return isTerminal ? { color, width: process.stdout.columns } : { color }
 }
 
 /** Writes into the result folder itself; no flag changes that. */
@@ -112,7 +103,7 @@ async function compare(dirs: readonly string[], options: Options<'report'>): Pro
 
 function comparisonText(comparison: Comparison, judgement: Judgement | null, { markdown }: Options<'report'>): string {
   if (markdown) return comparisonInMarkdown(comparison, judgement)
-  const { color, width } = terminal()
+  const { color, width } = lookOf(process.stdout)
   const verdict = judgement === null ? [] : ['', ...judgementLines(judgement, width)]
   return [renderComparison(comparison, color, width), ...verdict].join('\n')
 }

@@ -12,6 +12,7 @@ import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } fro
 import { watchSignals } from '../session/signals.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { tellNotices } from '../terminal/notices.ts'
+import { say } from '../terminal/say.ts'
 
 type Task = Pick<SessionOptions, 'plan' | 'agents' | 'attachedTo'>
 
@@ -20,7 +21,7 @@ export async function submitPlan(command: Options<'submit'>): Promise<number> {
   const out = command.out ?? OUT_DEFAULT
   if (!command.detach) await checkWritable(out)
   else if (command.out !== null) {
-    process.stderr.write(`warning: --detach does not wait for results, so none are written to ${out}\n`)
+    say(`warning: --detach does not wait for results, so none are written to ${out}`)
   }
   const signals = watchSignals()
   const follow = async (mesh: Mesh): Promise<SessionEnd> =>

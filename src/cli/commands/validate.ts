@@ -4,6 +4,7 @@ import { ownAbout } from '../agent/own-about.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { describePlan, readPlanFile, renderPlanDescription, skippedTypes } from '../plan/mod.ts'
 import { printJson } from '../terminal/json.ts'
+import { fitted } from '../terminal/say.ts'
 
 export async function validatePlan(command: Options<'validate'>): Promise<number> {
   const plan = await readPlanFile(command.plan, skippedTypes(command))
@@ -11,6 +12,6 @@ export async function validatePlan(command: Options<'validate'>): Promise<number
   // Results and events call the position of a stage its sequence.
   const stages = description.stages.map((stage) => ({ sequence: stage.position, ...stage }))
   if (command.json) printJson({ ...description, stages, problems: [], exit: 0 })
-  else process.stdout.write(renderPlanDescription(description))
+  else process.stdout.write(fitted(renderPlanDescription(description), process.stdout))
   return 0
 }

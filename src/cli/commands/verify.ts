@@ -8,11 +8,11 @@ import { verifyRun } from '../kinds/mod.ts'
 import { asFolder } from '../language/storage.ts'
 import { joinClaims, VERDICTS, verdictOf } from '../model/mod.ts'
 import { parsePlan } from '../plan/mod.ts'
+import { checkLines, shownChecks, textLines } from '../report/mod.ts'
 import { damageClaim, damageError, inspect, readDecisions, readHeard } from '../results/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
-import { paint, wantsColor } from '../shared/paint.ts'
-import { printable } from '../shared/width.ts'
 import { printJson } from '../terminal/json.ts'
+import { lookOf, sayVerdict } from '../terminal/say.ts'
 
 /** Without one of these, objects would go unchecked, or those that a cleanup has deleted would look lost. */
 const NEEDED = ['plan.yaml', 'failover.json', 'decisions.jsonl']
@@ -35,13 +35,13 @@ export async function verifyResults(command: Options<'verify'>): Promise<number>
   const checks = [...verified.checks, ...ofFolder]
   const verdict = verdictOf(checks)
   const words = verdict === verified.verdict ? verified.words : 'the result folder is incomplete'
-  const lines = [...verified.lines, ...ofFolder.map(({ text }) => text)]
-  const { exit, mark } = VERDICTS[verdict]
+  const { exit } = VERDICTS[verdict]
   if (command.json) printJson({ verdict, exit, stages: verified.stages, checks })
   else {
-    const hasColor = wantsColor(process.stdout.isTTY === true, process.env)
-    const last = paint(exit !== 0 ? 'red' : verdict === 'passed' ? 'green' : 'yellow', `${mark} ${words}`, hasColor)
-    process.stdout.write(`${[...lines.map(printable), last].join('\n')}\n`)
+    const look = lookOf(process.stdout)
+    const found = verified.lines.flatMap((text) => textLines({ text }, look))
+    process.stdout.write(`${[...found, '', ...checkLines(shownChecks(checks), look), ''].join('\n')}\n`)
+    sayVerdict({ verdict, detail: words, exit, json: false })
   }
   return exit
 }

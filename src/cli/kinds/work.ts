@@ -20,7 +20,7 @@ import {
   type OpTemplate,
   type PrepareTemplate,
 } from '../language/storage.ts'
-import { formatCount, plural } from '../shared/format.ts'
+import { formatBytes, formatCount, plural, withoutZeros } from '../shared/format.ts'
 import type { PlanContext, Reading, Scene, Shares, Whole } from './kind.ts'
 
 /** `own`: the stage's `concurrency`. */
@@ -137,5 +137,11 @@ export function sizesText(specs: readonly SizeSpec[]): string {
   if (specs.length === 0) return ''
   const sizes = specs.map((size) => (size.kind === 'fixed' ? { min: size.bytes, max: size.bytes } : size))
   const [min, max] = [Math.min(...sizes.map((size) => size.min)), Math.max(...sizes.map((size) => size.max))]
-  return min === max ? ` of ${formatCount(min)} bytes` : ` of ${formatCount(min)} to ${formatCount(max)} bytes`
+  if (![min, max].every(isBinary)) return ` of ${formatCount(min)}${min === max ? '' : ` to ${formatCount(max)}`} bytes`
+  return ` of ${[...new Set([min, max])].map((bytes) => withoutZeros(formatBytes(bytes))).join(' to ')}`
+}
+
+/** A whole number of KiB, MiB and so on. Other sizes keep all their digits, so that 4k doesn't look like 4KiB. */
+function isBinary(bytes: number): boolean {
+  return bytes > 0 && bytes % 1024 === 0 && (bytes < 1024 ** 2 || isBinary(bytes / 1024))
 }

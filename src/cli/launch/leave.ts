@@ -3,7 +3,8 @@
 import type { SessionEnd } from '../session/session.ts'
 import { atMost } from '../shared/at-most.ts'
 import { describeFailure } from '../shared/failure.ts'
-import { type Answer, say } from './remote/launcher.ts'
+import { say } from '../terminal/say.ts'
+import type { Answer } from './remote/launcher.ts'
 
 /** A host that hasn't stopped its peer by then doesn't answer any more. */
 const STOP_MS = 20_000

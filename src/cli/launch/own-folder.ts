@@ -10,8 +10,8 @@ import { tellEnd } from '../session/ending.ts'
 import { describeLeftovers, type Started } from '../session/leftovers.ts'
 import type { SessionEnd } from '../session/session.ts'
 import { describeFailure } from '../shared/failure.ts'
+import { say } from '../terminal/say.ts'
 import { launch } from './launch.ts'
-import { say } from './remote/launcher.ts'
 import { ownFolderName, removalCommand } from './remote/started.ts'
 
 /** Other signals that end a process and can be caught. Schedulers send some of them before a time limit. */
@@ -28,11 +28,12 @@ export function ownFolderIn(parent: string, runId: string): string {
   return `${parent.replace(/\/+$/, '')}/${ownFolderName(runId)}`
 }
 
-/** `text`: a plan with a cleanup, which works only in `ownFolderIn(parent, command.runId)`. Returns the exit code. */
+/** `text`: a plan with a cleanup, which works only in `ownFolderIn(parent, command.runId)`. `isBrief`: see `tellEnd`. Returns the exit code. */
 export async function launchInOwnFolder(
   command: Options<'run'> & { readonly runId: string },
   text: string,
   parent: string,
+  isBrief = false,
 ): Promise<number> {
   for (const signal of RARE_SIGNALS) {
     // Without a listener for SIGTERM, nothing has been started yet.
@@ -45,9 +46,9 @@ export async function launchInOwnFolder(
     const how = isFolder ? `run "${removalCommand(own)}" on the nodes` : `delete the objects below ${own}/`
     say(`note: srun answers a second Ctrl-C with SIGKILL. In that case, ${how}`)
   }
-  if (!isFolder) return await launchWithObjects(command, text)
+  if (!isFolder) return await launchWithObjects(command, text, isBrief)
   // Without its plan, an end offers no --cleanup-run.
-  const tell: typeof tellEnd = ({ source: _, ...end }, ...rest) => tellEnd(end, ...rest)
+  const tell: typeof tellEnd = ({ source: _, ...end }, runId, started) => tellEnd(end, runId, started, isBrief)
   if (hasLauncher(command)) return await launch(command, { text, tell, ownFolder: own })
   try {
     return await launch(command, { text, tell })
@@ -65,10 +66,15 @@ async function removeHere(folder: string): Promise<void> {
 }
 
 /** Only agents can delete objects, so a second run does that. */
-async function launchWithObjects(command: Options<'run'> & { readonly runId: string }, text: string): Promise<number> {
+async function launchWithObjects(
+  command: Options<'run'> & { readonly runId: string },
+  text: string,
+  isBrief: boolean,
+): Promise<number> {
   const unfinished: [SessionEnd, Started][] = []
   const tell: typeof tellEnd = (end, runId, started) => {
-    if (end.status === 'accepted' || describeLeftovers(end, runId, started).length === 0) tellEnd(end, runId, started)
+    if (end.status === 'accepted' || describeLeftovers(end, runId, started).length === 0)
+      tellEnd(end, runId, started, isBrief)
     else unfinished.push([end, started])
   }
   const exit = await launch(command, { text, tell })
@@ -76,7 +82,7 @@ async function launchWithObjects(command: Options<'run'> & { readonly runId: str
     const { source: _, ...tidy } = end
     // After a second Ctrl-C, the user doesn't want to wait for another run.
     const isTidy = end.status !== 'interrupted' && (await cleanUp(command, text))
-    tellEnd(isTidy ? tidy : end, command.runId, started)
+    tellEnd(isTidy ? tidy : end, command.runId, started, isBrief)
   }
   return exit
 }

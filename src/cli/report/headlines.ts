@@ -49,7 +49,7 @@ function loadOf(results: readonly StageSummary[]): string {
   const bytes = sum(ops, (one) => one.bytes) / sum(ops, (one) => one.count)
   const isOneSize = Number.isInteger(bytes) && ops.every((one) => one.bytes === bytes * one.count)
   const size = Number.isFinite(bytes) ? `${isOneSize ? '' : '~'}${withoutZeros(formatBytes(bytes))}` : ''
-  const lanes = results.flatMap(({ agents }) => agents.flatMap((agent) => agent.lanes ?? []))
+  const lanes = results.flatMap(({ agents }) => agents.flatMap((agent) => agent.lanes || []))
   if (lanes.length === 0) return size
   const [least, most] = [Math.min(...lanes), Math.max(...lanes)]
   return `${size} x ${least === most ? most : `${least}-${most}`}`.trim()

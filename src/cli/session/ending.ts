@@ -1,11 +1,12 @@
 /** Reports how a plan ended, as text or as one JSON document. */
 
-import { adviceOnAbort, type StageSummary, verdictWords } from '../model/mod.ts'
+import path from 'node:path'
+import { VERDICTS, type Verdict } from '../model/mod.ts'
 import type { Plan } from '../plan/mod.ts'
-import { renderTable } from '../report/mod.ts'
-import { paint, wantsColor } from '../shared/paint.ts'
-import { printable } from '../shared/width.ts'
+import { checkLines, describeEnd, overviewOf, renderOverview, type TableOptions } from '../report/mod.ts'
+import { EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
 import { printJson } from '../terminal/json.ts'
+import { fitted, lookOf, say, sayVerdict } from '../terminal/say.ts'
 import { describeKilled } from './kill.ts'
 import { describeLeftovers, type Started } from './leftovers.ts'
 import type { SessionEnd } from './session.ts'
@@ -19,52 +20,80 @@ export interface Launch {
   readonly tell: typeof tellEnd
 }
 
+/** For the ends of the command, which aren't ends of the plan. */
+const OWN_ENDS = {
+  rejected: 'The plan was rejected',
+  lost: 'This command lost the plan',
+  interrupted: 'This command was interrupted',
+}
+
 /**
- * Prints the results to standard output, and a last line with the verdict: to standard output too, or to standard error if
- * the plan didn't complete, so that it also shows when only standard output is redirected.
+ * Prints the results and the checks to standard output, then why the plan didn't complete to standard error, so that it also shows
+ * if only standard output is redirected, and last the verdict. `isBrief`: without the table of stages.
  */
-export function tellEnd(end: SessionEnd, runId: string, command: Started): void {
-  const verdict = `${verdictOf(end)}\n`
-  if (command.json) printJson(endDocument(runId, end))
-  else process.stdout.write(describeResults(end))
-  for (const line of describeLeftovers(end, runId, command)) process.stderr.write(`${line}\n`)
-  if (end.exit !== 0)
-    process.stderr.write(paint('red', verdict, wantsColor(process.stderr.isTTY === true, process.env)))
-  else if (!command.json) {
-    const color = wantsColor(process.stdout.isTTY === true, process.env)
-    process.stdout.write(paint(end.summary?.verdict === 'doubtful' ? 'yellow' : 'green', verdict, color))
+export function tellEnd(end: SessionEnd, runId: string, command: Started, isBrief = false): void {
+  const { json } = command
+  const { exit, status } = end
+  if (json) printJson(endDocument(runId, end))
+  else process.stdout.write(describeResults(end, isBrief))
+  // A detached plan has no verdict yet.
+  if (status === 'accepted') {
+    if (!json) process.stdout.write(`plan ${end.plan} accepted\n`)
+    return
   }
+  const why = whyLines(end, lookOf(process.stderr))
+  for (const line of [...why, ...describeLeftovers(end, runId, command)]) say(line)
+  if (!json && (end.summary !== null || why.length > 0)) process.stdout.write('\n')
+  sayVerdict({ verdict: verdictOfEnd(end), detail: placeOf(end), exit, json })
 }
 
-/** The result tables and the folder; '' if there are none. */
-function describeResults(end: SessionEnd): string {
-  const isTerminal = process.stdout.isTTY === true
-  const shown = { color: wantsColor(isTerminal, process.env) }
-  const width = isTerminal ? { width: process.stdout.columns } : {}
-  const table = end.summary === null ? '' : `${renderTable(end.summary, { ...shown, ...width })}\n\n`
-  const killed = end.killed === undefined ? '' : `${describeKilled(end.killed)}\n`
-  return `${table}${killed}${end.results === null ? '' : `results: ${end.results.dir}\n`}`
+/** The folder and the results; '' if there are none. */
+function describeResults({ summary, killed, results }: SessionEnd, isBrief: boolean): string {
+  const facts = [
+    ...(results === null ? [] : [`results: ${results.dir}`]),
+    ...(killed === undefined ? [] : [fitted(describeKilled(killed), process.stdout)]),
+  ]
+  if (summary === null) return facts.map((line) => `${line}\n`).join('')
+  const overview = overviewOf(summary)
+  const checks = overview.checks.filter(({ isEnd }) => !isEnd)
+  const text = renderOverview({ ...overview, checks }, lookOf(process.stdout), isBrief)
+  return `\n${[facts.join('\n'), text].filter((block) => block !== '').join('\n\n')}\n`
 }
 
-export function verdictOf(end: Pick<SessionEnd, 'plan' | 'status' | 'reason' | 'unilateral' | 'summary'>): string {
-  const { status, unilateral, summary } = end
-  // `accepted`, `rejected` and `lost` are ends of the command, not of the plan.
-  const words =
-    summary?.status === status ? verdictWords(summary) : `${status}${unilateral ? ' alone, without a quorum' : ''}`
-  const stage = summary?.stages.findLast(({ outcome }) => outcome === 'aborted')
-  const cause = causeOf(end.reason, stage)
-  const advice = stage === undefined ? '' : adviceOnAbort(stage)
-  const why = cause === '' ? '' : `: ${printable(cause)}${advice === '' ? '' : `. To fix it, ${advice}`}`
-  return `${end.plan === 0 ? 'plan' : `plan ${end.plan}`} ${words}${why}`
+type Ended = Pick<SessionEnd, 'status' | 'reason' | 'exit' | 'summary'>
+
+/** The verdict of the results, unless the command itself didn't get to its end. */
+export function verdictOfEnd({ status, exit, summary }: Ended): Verdict {
+  const isOpen = exit === EXIT_INTERRUPTED || exit === EXIT_OUT_OF_REACH || status === 'aborted'
+  if (summary === null) return isOpen || status === 'completed' ? 'unfinished' : 'failed'
+  return summary.verdict
 }
 
-/** The reason of an abort, with the errors of the agents that caused it. */
-function causeOf(reason: string, stage: StageSummary | undefined): string {
-  const failed = (stage?.agents ?? []).filter(
-    ({ name, partial }) => !partial && stage?.excluded.some((one) => one.name === name),
-  )
-  const errors = [...new Set(failed.map((agent) => agent.reason))].filter((text) => !reason.includes(text))
-  return [reason, ...errors].filter((text) => text !== '').join(': ')
+/** Why the plan or the command didn't complete; no lines if both did. */
+function whyLines(end: Ended, look: TableOptions): string[] {
+  const { mark, tone } = VERDICTS[verdictOfEnd(end)]
+  const text = whyOf(end)
+  return text === '' ? [] : checkLines([{ mark: tone === 'bad' ? mark : '!', text, tone }], look)
+}
+
+/** The same as one text. */
+export function whyOf({ status, reason, summary }: Ended): string {
+  if (summary !== null) return describeEnd(summary)
+  if (status === 'rejected' || status === 'lost' || status === 'interrupted') return `${OWN_ENDS[status]}: ${reason}`
+  if (status === 'accepted') return ''
+  return describeEnd({ status, reason, stages: [], notReached: [] }) || 'The plan completed, but no results arrived'
+}
+
+/** The report if there is one, else what there is of the results. */
+function placeOf({ results, isWhole }: SessionEnd): string {
+  if (results === null) return 'no result folder'
+  return shortPath(isWhole ? path.join(results.dir, 'report.html') : results.dir)
+}
+
+/** Relative, if the file is below the working folder. */
+export function shortPath(file: string): string {
+  const relative = path.relative('.', file)
+  return relative.startsWith('..') ? path.resolve(file) : relative
 }
 
 function endDocument(runId: string, end: SessionEnd): object {

@@ -10,6 +10,7 @@ import { waitForAgent } from '../control/follow.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { ownVersion } from '../shared/version.ts'
+import { say } from '../terminal/say.ts'
 import { noPeerError } from './no-peer.ts'
 
 /** One folder per user: peers on one host find each other, but not those of other users. */
@@ -32,7 +33,7 @@ async function readKeyFile(file: string): Promise<Uint8Array> {
   try {
     const { mode } = await stat(file)
     if (process.getuid !== undefined && (mode & 0o004) !== 0) {
-      process.stderr.write(`warning: everybody on this host can read ${file}: run chmod 600 ${file}\n`)
+      say(`warning: everybody on this host can read ${file}: run "chmod 600 ${file}"`)
     }
     return new TextEncoder().encode(await readText(file))
   } catch (error) {
@@ -70,7 +71,7 @@ export async function joinAsClient(
   })
   const refused: Extract<MeshEvent, { type: 'refused' }>[] = []
   const stopListening = mesh.onEvent((event) => {
-    if (event.type === 'trouble') process.stderr.write(`warning: ${event.error.message}\n`)
+    if (event.type === 'trouble') say(`warning: ${event.error.message}`)
     if (event.type === 'refused') refused.push(event)
   })
   const { wait, busyPeerMs = 0 } = flags

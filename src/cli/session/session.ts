@@ -39,6 +39,7 @@ import { EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { wantsColor } from '../shared/paint.ts'
 import { type ProgressDisplay, showProgress } from '../terminal/mod.ts'
+import { say } from '../terminal/say.ts'
 import type { Killed } from './kill.ts'
 import type { StopSignals } from './signals.ts'
 
@@ -228,7 +229,8 @@ class Session {
         if (document.outcome.status === 'accepted') {
           this.#options.onStarted()
           this.#accepted = document.outcome.plan.number
-          this.#display.print(`plan ${document.outcome.plan.number} of ${this.#options.runId} accepted`)
+          const which = this.#accepted === 1 ? 'the plan' : `plan ${this.#accepted}`
+          this.#display.print(`Run ${this.#options.runId} has accepted ${which}.`)
         }
         return
       case 'decision':
@@ -361,10 +363,12 @@ class Session {
   }
 
   #unwritten(what: string, error: unknown): void {
-    const message = `${what}: ${describeFailure(error).message}`
-    if (this.#options.quiet) process.stderr.write(`paceline: ${message}\n`)
-    else this.#display.print(message)
-    this.#whyUnwritten = describeFailure(error).message
+    const { code, message } = describeFailure(error)
+    // Every decision tries again, and mostly fails in the same way.
+    if (message === this.#whyUnwritten) return
+    this.#whyUnwritten = message
+    if (this.#options.quiet) say(`paceline: ${what}: ${message} [${code}]`)
+    else this.#display.print(`${what}: ${message} [${code}]`)
   }
 
   async #close(end: FollowEnd): Promise<SessionEnd> {

@@ -8,11 +8,12 @@ const WORD = /(?:"[a-z-][^"]*"|\d (?=(?:%|[nµm]?s|[KMGT]iB|IOPS|ops\/s)(?![a-z]
 /** `first` starts the first line, and `later` the others. A word that is wider than `width` isn't broken. */
 export function wrap(text: string, width: number, first = '', later = first): string[] {
   const lines: string[] = []
-  let line = first + (/^ */.exec(text)?.[0] ?? '')
+  const indent = /^ */.exec(text)?.[0] ?? ''
+  let line = first + indent
   for (const [at, word] of (text.match(WORD) ?? []).entries()) {
     if (at > 0 && columnsOf(line + word.trimEnd()) > width) {
       lines.push(line)
-      line = later
+      line = later + indent
     }
     line += word
   }

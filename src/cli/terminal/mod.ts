@@ -12,6 +12,7 @@ import type { PlanView } from '../control/progress.ts'
 import { LiveBlock, type TerminalStream } from './live-block.ts'
 import { renderBlock } from './live-lines.ts'
 import { PLAIN_INTERVAL_MS, plainChanges, plainPauseMs, plainStart, plainStatus } from './plain-lines.ts'
+import { fitted } from './say.ts'
 
 export { showSpinner } from './spinner.ts'
 
@@ -39,30 +40,31 @@ function showLive(stream: TerminalStream, first: PlanView, color: boolean): Prog
     update: (next) => {
       const notes = plainChanges(view, next)
       view = next
-      if (notes.length > 0) block.print(notes.join('\n'))
+      if (notes.length > 0) block.print(fitted(notes.join('\n'), stream))
     },
-    print: (text) => block.print(text),
+    print: (text) => block.print(fitted(text, stream)),
     close: () => block.close(),
   }
 }
 
 function showPlain(stream: TerminalStream, first: PlanView): ProgressDisplay {
   let view = first
+  const print = (text: string): void => void stream.write(`${fitted(text, stream)}\n`)
   let written = { openedAt: 0, at: 0 }
   const timer = setInterval(() => {
     const now = Date.now()
     const { openedAt } = view
     if (written.openedAt === openedAt && now - written.at < plainPauseMs(now - openedAt)) return
     written = { openedAt, at: now }
-    stream.write(`${plainStatus(view, now)}\n`)
+    print(plainStatus(view, now))
   }, PLAIN_INTERVAL_MS)
   timer.unref()
   return {
     update: (next) => {
-      for (const line of [...plainChanges(view, next), ...plainStart(view, next)]) stream.write(`${line}\n`)
+      for (const line of [...plainChanges(view, next), ...plainStart(view, next)]) print(line)
       view = next
     },
-    print: (text) => stream.write(`${text}\n`),
+    print,
     close: () => clearInterval(timer),
   }
 }

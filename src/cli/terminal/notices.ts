@@ -3,17 +3,18 @@
 import { impliedClouds } from '../../io/mod.ts'
 import { describePlan, type Plan } from '../plan/mod.ts'
 import { printable } from '../shared/width.ts'
+import { say } from './say.ts'
 
 /** Also says what the plan writes and deletes. `agents`: from the command line. `hostBytes`: memory of the agents' host, if it is known. */
 export function tellNotices(plan: Plan, agents: number | null, hostBytes: number | null = null): void {
   const { notices, effects } = describePlan(plan, agents, hostBytes)
-  for (const notice of notices) process.stderr.write(`note: ${notice}\n`)
-  for (const effect of effects) process.stderr.write(`${printable(effect)}\n`)
+  for (const notice of notices) say(`note: ${notice}`)
+  for (const effect of effects) say(printable(effect))
 }
 
 /** `endpoint`: from the command line. For peers on this host, which have the same environment. */
 export async function tellAws(plan: Plan, endpoint: string | null): Promise<void> {
   for (const note of await impliedClouds(describePlan(plan).targets, endpoint, plan.store)) {
-    process.stderr.write(`note: ${note}. For another server, use --endpoint\n`)
+    say(`note: ${note}. For another server, use --endpoint`)
   }
 }

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { judge, type Policy } from '../../../src/barrier/mod.ts'
 import { adviceOnFailure, DIAGNOSTICS, type Rule } from '../../../src/cli/model/mod.ts'
 import { parsePlan } from '../../../src/cli/plan/mod.ts'
-import { verdictOf } from '../../../src/cli/session/ending.ts'
+import { whyOf } from '../../../src/cli/session/ending.ts'
 import { failResult, IoError, plainResult } from '../../../src/io/mod.ts'
 import { barrierSpec } from '../../barrier/plans.ts'
 import { type Changes, gets, planOf, summaryOf } from '../results/runs.ts'
@@ -17,7 +17,7 @@ function lastLine(works: readonly Work[], last: Changes['last'], agents = ['a'])
     agents,
     last: { aborted: end.reason, ...last },
   })
-  return verdictOf({ ...end, plan: 1, summary })
+  return whyOf({ ...end, exit: 1, summary })
 }
 
 describe('an agent that failed', () => {
@@ -30,7 +30,7 @@ describe('an agent that failed', () => {
   it('gets the advice of the error behind its failure', () => {
     const cause = Object.assign(new Error('full'), { code: 'ENOSPC' })
     expect(lineOf(new IoError('NOT_WRITABLE', 'write to /x', { cause }))).toMatch(
-      /^plan 1 aborted: the reason: write to \/x\. To fix it, free some space/,
+      /^The plan was aborted in stage \S+: the reason: write to \/x \[NOT_WRITABLE\]\. To fix it, free some space/,
     )
     const failures = [{ op: 'put', reason: 'denied', code: 'EACCES', count: 1 }]
     expect(lineOf(new IoError('PREPARE_INCOMPLETE', '1 object'), { failures })).toContain('check the permissions')

@@ -139,7 +139,7 @@ export function describeLoad(work: ExecuteWork, shares: Shares<ExecuteWork>): st
 function opText(op: WorkloadOp, work: ExecuteWork): string {
   const { name, blockBytes, order, agents, rate } = op
   const size = blockBytes === undefined ? op.size : ({ kind: 'fixed', bytes: blockBytes } as const)
-  const share = rate === undefined ? ` ${Math.round(100 * shareOf(op, work))}%` : ''
+  const share = shareOf(op, work) === 1 ? '' : ` ${Math.round(100 * shareOf(op, work))}%`
   const more = [
     ...(order === undefined ? [] : [order]),
     ...(agents === undefined ? [] : [`on ${agents.join(', ')}`]),

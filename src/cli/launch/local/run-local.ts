@@ -19,9 +19,10 @@ import { describeFailure } from '../../shared/failure.ts'
 import { plural } from '../../shared/format.ts'
 import { showSpinner } from '../../terminal/mod.ts'
 import { tellAws, tellNotices } from '../../terminal/notices.ts'
+import { say } from '../../terminal/say.ts'
 import { type Caller, FIND_PEER_MS, type PeerSet, runOnPeers } from '../flow.ts'
 import { type Leaving, leavePeers, type PeerToLeave } from '../leave.ts'
-import { type NewRun, say } from '../remote/launcher.ts'
+import type { NewRun } from '../remote/launcher.ts'
 import { LocalPeers, type SlurmTask } from './local-peers.ts'
 
 /** Operation logs, and reports that were too large for others: only the peer itself has them. */
@@ -33,9 +34,28 @@ type LocalRun = Omit<NewRun, 'inputs'>
 export async function localPeersFor(run: LocalRun): Promise<PeerSet> {
   const { command, plan } = run
   if (command.envFile !== null) await setEnvironment(command.envFile)
-  tellNotices(plan, command.agents ?? localPeerNames(plan, null).length, ownAbout().memoryBytes)
+  const peers = localPeerSet(run, await readSecret(command.secretFile))
+  const names = localPeerNames(plan, command.agents)
+  if (!command.json) say(describeStart(run, names))
+  tellNotices(plan, command.agents ?? names.length, ownAbout().memoryBytes)
   await tellAws(plan, command.endpoint)
-  return localPeerSet(run, await readSecret(command.secretFile))
+  return peers
+}
+
+/** The first line. Users of other benchmarks expect one load, so it says if the storage gets several. */
+export function describeStart({ command, plan }: Omit<LocalRun, 'runId'>, names: readonly string[]): string {
+  const start = `Starting ${plural(names.length, 'agent')} on this machine`
+  // Agents share the work of an epoch, for example, or `steps` says how many of them work.
+  const isMultiplied = plan.outline.stages.some(
+    ({ metrics, iterations }) =>
+      metrics.length > 0 &&
+      iterations.some(({ isUneven, steps }) => !isUneven && !steps.some(({ setting }) => setting === 'agents')),
+  )
+  if (names.length < 2 || !isMultiplied) return `${start}.`
+  // The plan's own agents may each have another load.
+  if (plan.wanted.kind === 'names') return `${start}: ${someOf(names)}. Their loads add up.`
+  const advice = command.agents === null && plan.wanted.kind === 'all' ? ' For one, use --agents 1.' : ''
+  return `${start}. Each runs the load, so the storage gets it ${names.length} times.${advice}`
 }
 
 /** For programs, and for a task of srun: there, the tasks on other nodes start the other agents. */
@@ -60,7 +80,6 @@ function localPeerSet(run: LocalRun, secret: Uint8Array | null, task?: SlurmTask
     isHere: true,
     flags: () => ({}),
     async start() {
-      if (!command.json && task === undefined) say(`starting ${plural(names.length, 'local peer')}: ${someOf(names)}`)
       starting = peers.start()
       await starting
       const failure = peers.firstFailure.then(({ words, exitCode }) => {

@@ -4,10 +4,10 @@ import { z } from 'zod'
 import { AGENTS_MAX, run } from '../../arguments/command-table.ts'
 import { path } from '../../arguments/flags.ts'
 import { type AgentState, type PlanView, totalsOf } from '../../control/progress.ts'
-import type { RunSummary } from '../../model/summary-schema.ts'
+import { type RunSummary, verdictWords } from '../../model/mod.ts'
 import { readPlanFile } from '../../plan/mod.ts'
 import { checkWritable } from '../../results/mod.ts'
-import { verdictOf } from '../../session/ending.ts'
+import { whyOf } from '../../session/ending.ts'
 import type { StopSignal } from '../../session/signals.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import { EXIT_EXPECTATION_NOT_MET } from '../../shared/exit-codes.ts'
@@ -102,7 +102,8 @@ export async function runPlan(file: string, options: RunPlanOptions = {}): Promi
   const { summary, exit } = end
   const result = summary === null ? null : { ...summary, results: end.results?.dir ?? null, exit }
   if (result !== null && (exit === 0 || exit === EXIT_EXPECTATION_NOT_MET)) return result
-  throw new RunError('RUN_FAILED', `${file}: ${verdictOf(end)}`, exit, result)
+  const why = whyOf(end) || (summary === null ? '' : `The plan ${verdictWords(summary)}`)
+  throw new RunError('RUN_FAILED', `${file}: ${why}`, exit, result)
 }
 
 /** Null while no stage runs. */

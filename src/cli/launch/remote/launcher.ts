@@ -69,11 +69,6 @@ export function attachCommand(runId: string, flags: HostFlags, out: string = OUT
   return ['paceline', 'run', ...words].map(shellWord).join(' ')
 }
 
-/** Tells the user what a launcher is doing or waiting for. */
-export function say(text: string): void {
-  process.stderr.write(`${text}\n`)
-}
-
 /** kubectl waits forever for a server that has accepted its connection. This is enough to create 1,000 pods. */
 const CLIENT_MS = 300_000
 

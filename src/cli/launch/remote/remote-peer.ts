@@ -7,8 +7,9 @@ import path from 'node:path'
 import { atMost } from '../../shared/at-most.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import { HERE, HERE_EVERY_MS, STAY } from '../../shared/parent.ts'
+import { say } from '../../terminal/say.ts'
 import { escapedLine, type Host, printedBy, whyFailed } from './host.ts'
-import { type Answer, say } from './launcher.ts'
+import type { Answer } from './launcher.ts'
 import { HOME } from './survey.ts'
 
 /** Time for a peer to leave the run and complete its results. */

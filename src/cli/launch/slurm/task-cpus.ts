@@ -1,7 +1,8 @@
 /** Inside an allocation, `srun --exclusive` binds each task to one CPU. An agent with one CPU would measure that CPU. */
 
 import { availableParallelism, cpus } from 'node:os'
-import { runClient, say } from '../remote/launcher.ts'
+import { say } from '../../terminal/say.ts'
+import { runClient } from '../remote/launcher.ts'
 import { cpusOn } from './job.ts'
 
 /** Lets this process, and so the peer that it starts, use the CPUs that its job has on `node`. Warns if it can't. */

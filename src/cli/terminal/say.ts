@@ -1,0 +1,83 @@
+/** Sentences for the user, and the last line with the verdict. */
+
+import { fstatSync } from 'node:fs'
+import { inCapitals, VERDICTS, type Verdict } from '../model/mod.ts'
+import { paint, wantsColor } from '../shared/paint.ts'
+import { printable } from '../shared/width.ts'
+import { wrap } from '../shared/wrap.ts'
+
+/** The parts of standard output and error that say how text must look. */
+interface Stream {
+  readonly isTTY?: boolean | undefined
+  readonly columns?: number | undefined
+}
+
+const COLORS = { good: 'green', warning: 'yellow', bad: 'red' } as const
+
+/** Prints the verdict again. Null unless a sentence came after it. */
+let buried: (() => void) | null = null
+let last: (() => void) | null = null
+
+/** A pipe or a file gets whole lines, so that grep finds each sentence, unless COLUMNS asks for a width. */
+export function lookOf(stream: Stream): { readonly color: boolean; readonly width: number } {
+  const isTerminal = stream.isTTY === true
+  const columns = stream.columns || Number(process.env.COLUMNS)
+  return { color: wantsColor(isTerminal, process.env), width: columns > 0 ? columns : Number.POSITIVE_INFINITY }
+}
+
+/** Breaks the lines of a text between words. Indented lines stay whole: they are commands to copy, or excerpts of a plan. */
+export function fitted(text: string, stream: Stream): string {
+  const { width } = lookOf(stream)
+  return text
+    .split('\n')
+    .flatMap((line) => (line.startsWith(' ') ? line : wrap(line, width, '', '  ')))
+    .join('\n')
+}
+
+/** Tells the user something on standard error. */
+export function say(text: string): void {
+  process.stderr.write(`${fitted(text, process.stderr)}\n`)
+  buried = last
+}
+
+export interface LastLine {
+  readonly verdict: Verdict
+  /** Follows the verdict, and is never broken: the report, or a few words. */
+  readonly detail: string
+  readonly exit: number
+  /** Standard output has a JSON document. */
+  readonly json: boolean
+}
+
+/** The verdict goes to standard output. If the command fails, it also goes to standard error, unless that is the same place. */
+export function sayVerdict({ verdict, detail, exit, json }: LastLine): void {
+  const streams = [
+    ...(json ? [] : [process.stdout]),
+    ...(exit !== 0 && (json || !isOnePlace()) ? [process.stderr] : []),
+  ]
+  last = () => {
+    for (const stream of streams) stream.write(`${verdictLine(verdict, detail, lookOf(stream).color)}\n`)
+    buried = null
+  }
+  last()
+}
+
+/** Warnings may follow the verdict, for example while hosts are left. It is the last line all the same. */
+export function repeatVerdict(): void {
+  buried?.()
+}
+
+export function verdictLine(verdict: Verdict, detail: string, color = false): string {
+  const word = paint('bold', paint(COLORS[VERDICTS[verdict].tone], inCapitals(verdict), color), color)
+  return `${word}   ${printable(detail)}`.trimEnd()
+}
+
+function isOnePlace(): boolean {
+  try {
+    const [out, error] = [fstatSync(1), fstatSync(2)]
+    return out.dev === error.dev && out.ino === error.ino
+  } catch {
+    // A stream is closed, so nothing can show twice.
+    return false
+  }
+}
