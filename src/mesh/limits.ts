@@ -37,7 +37,16 @@ export const limits = {
   messageBurst: 8000,
   bytesPerSecond: 16 * 1024 * 1024,
   bytesBurst: 96 * 1024 * 1024,
-  /** The same for its own gossip. */
+  /** Frames with posts that don't count as messages, per second. Their burst is enough for a receiver that was suspended. */
+  postFramesPerSecond: 4000,
+  postFrameBurst: 100_000,
+  /** Characters and posts that wait for one receiver; the oldest are dropped. No single post may be longer. */
+  postCharsMax: 1024 * 1024,
+  postsMax: 4096,
+  /** Posts wait while more than this is unsent on their link, so that the agreement isn't stuck behind them. */
+  postBacklogBytesMax: 64 * 1024,
+  postRetryMs: 10,
+  /** What a peer may gossip per second on average, and in one burst. */
   gossipPerSecond: 50,
   gossipBurst: 300,
   /** Gossip that arrives after this many later messages of its author wasn't late: somebody sent it again. */

@@ -30,6 +30,7 @@ import { limits, protocols } from './limits.ts'
 import { Peers, type PeersParts } from './links/peers.ts'
 import { GossipTopic } from './messages/gossip.ts'
 import { answeredAtOnce, isForLinked } from './messages/handling.ts'
+import { PostOffice } from './messages/posts.ts'
 import { Subscribers } from './messages/subscribers.ts'
 import { checkMessage, checkProgress, isOfType } from './messages/wire.ts'
 import { listenWhenFree } from './transport/busy-port.ts'
@@ -82,6 +83,7 @@ class RunningMesh implements Mesh {
   readonly peerId: string
   readonly name: string
   readonly incarnation = randomBytes(8).toString('hex')
+  readonly posts: PostOffice
   readonly #node: Node
   readonly #options: MeshOptions
   readonly #peers: Peers
@@ -132,6 +134,7 @@ class RunningMesh implements Mesh {
       onUnreachable: (peer) => this.#driver?.feed({ type: 'unreachable', peer }),
       onRefused: (reason, from, expected, got) => this.#refused(reason, from, expected, got),
     })
+    this.posts = new PostOffice(this.#peers, this.#agents)
     const member: Member = { peer: this.peerId, name, incarnation: this.incarnation }
     if (role === 'agent') this.#driver = new Driver(member, this.#carrier())
   }
@@ -413,6 +416,7 @@ class RunningMesh implements Mesh {
   #onDown(peer: PeerInfo): void {
     this.#agents.delete(peer.peerId)
     this.#subscribers.remove(peer.peerId)
+    this.posts.forget(peer.peerId)
     this.#emit({ type: 'peer_left', peer: { ...peer, connected: false } })
     if (peer.role === 'agent') this.#driver?.feed({ type: 'peer_down', peer: peer.peerId })
   }
@@ -426,6 +430,7 @@ class RunningMesh implements Mesh {
 
   #onFrame(peer: PeerInfo, document: unknown, at: number, bytes: number): void {
     if (peer.role === 'agent' && isOfType(document, 'progress')) return this.#onDirectProgress(peer, document, bytes)
+    if (peer.role === 'agent' && isOfType(document, 'posts')) return this.posts.receive(peer, document, bytes)
     const checked = checkMessage(document)
     if (!checked.ok) this.#peers.refuse(peer.peerId, 'malformed', 'a message of the protocol', checked.fault, bytes)
     else if (peer.role === 'agent') this.#take(peer.peerId, peer.incarnation, checked.value, at)

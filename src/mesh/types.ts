@@ -100,6 +100,13 @@ export interface ClientChannel {
   close(): Promise<void>
 }
 
+/** Texts from one agent to another: direct, in order, and at most once. */
+export interface Posts {
+  /** At most 1 Mi characters wait for a receiver that is slow or out of reach. Its oldest texts are dropped, and nobody is told. */
+  send(peerId: string, text: string): void
+  onPost(hear: (from: string, text: string) => void): void
+}
+
 export interface Mesh {
   readonly peerId: string
   readonly name: string
@@ -132,6 +139,7 @@ export interface Mesh {
   ready(plan: PlanRef, sequence: number, status: ReadyStatus, payload: string): void
   /** `isForAll`: every agent gets it, also in a large run in which only some watch. */
   publishProgress(data: unknown, isForAll?: boolean): void
+  readonly posts?: Posts
   /** Role agent: called for each client stream. */
   onClient(handler: (channel: ClientChannel) => void): void
   /**

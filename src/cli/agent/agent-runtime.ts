@@ -15,9 +15,8 @@ import {
   uriFault,
   withCommands,
 } from '../../io/mod.ts'
-import type { AgentPost } from '../control/feed.ts'
 import { describedOutline, type Plan, parsePlan } from '../plan/mod.ts'
-import { ChannelEnd } from './channel-end.ts'
+import { ChannelEnd, type Wires } from './channel-end.ts'
 import { findNoDirect, type NoDirect, withNoDirect } from './path-target.ts'
 import { withSameVersion } from './same-version.ts'
 import { StepWatch, skippedStage } from './step-watch.ts'
@@ -34,8 +33,7 @@ export interface AgentRuntimeOptions {
   readonly start: StartDecision
   /** Paceline's version on a peer; undefined if unknown. */
   readonly versionOf: (peer: PeerId) => string | undefined
-  /** Sends a post of the channel to the other agents and to the submitter. */
-  readonly publish?: (message: AgentPost) => void
+  readonly wires?: Wires
 }
 
 interface Prepared {
@@ -68,7 +66,7 @@ export class AgentRuntime {
     this.#options = options
     this.start = start
     this.agent = start.members.find(({ peer }) => peer === self.peer)?.name ?? self.name
-    this.channelEnd = new ChannelEnd(start, options.publish ?? (() => {}))
+    this.channelEnd = new ChannelEnd(start, self.peer, options.wires)
     this.#prepared = this.#prepare()
     this.arm(1, start.members)
   }

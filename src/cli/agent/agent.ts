@@ -8,7 +8,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Member, Output, PeerId, PlanStatus, StageReport, StartDecision } from '../../barrier/mod.ts'
 import { type Containment, now, type StageResult } from '../../io/mod.ts'
 import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
-import type { AgentPost } from '../control/feed.ts'
 import { PROGRESS_INTERVAL_SECONDS } from '../control/feed.ts'
 import type { HandedPlan, HandIn } from '../control/hand-in.ts'
 import { exitOf, NO_OUTLINE, type Verdict } from '../model/mod.ts'
@@ -16,6 +15,7 @@ import { writeReport } from '../report/mod.ts'
 import { toldReport } from '../results/analysis/stage-report.ts'
 import { failedStage, sumOf } from '../results/analysis/stage-result.ts'
 import {
+  EarlyPosts,
   Journal,
   type Observation,
   observationOf,
@@ -29,6 +29,7 @@ import { atMost } from '../shared/at-most.ts'
 import { EXIT_INTERRUPTED, EXIT_OF_STATUS } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { AgentRuntime } from './agent-runtime.ts'
+import type { Wires } from './channel-end.ts'
 import type { Observer } from './observer.ts'
 import { Outages } from './outages.ts'
 import { ownAbout } from './own-about.ts'
@@ -76,16 +77,16 @@ export function startAgent(options: AgentOptions): Agent {
   const { mesh } = options
   let proposed: AgentRuntime | null = null
   let work: PlanWork | null = null
-  const publish = (data: AgentPost): void => {
-    mesh.publishProgress(data, true)
-    // The mesh doesn't deliver a peer's own messages, and the submitter may follow this peer.
-    options.observers.meshEvent({ type: 'agent_progress', from: mesh.peerId, name: mesh.name, data })
+  const wires: Wires = {
+    send: (peer, text) => mesh.posts?.send(peer, text),
+    spread: (data) => mesh.publishProgress(data, true),
   }
+  mesh.posts?.onPost((from, text) => work?.hear(from, text))
   const runtimeFor = (start: StartDecision): AgentRuntime => {
     const { runId, containment, ownPlan, endpoint } = options
     const self = { peer: mesh.peerId, name: mesh.name }
     const versionOf = (peer: PeerId) => mesh.peers().find(({ peerId }) => peerId === peer)?.version
-    return new AgentRuntime({ self, runId, containment, ownPlan, endpoint, start, publish, versionOf })
+    return new AgentRuntime({ self, runId, containment, ownPlan, endpoint, start, wires, versionOf })
   }
   /** The runtime that was prepared for the proposed plan, if any. */
   const takeProposed = (): AgentRuntime | null => {
@@ -107,7 +108,7 @@ export function startAgent(options: AgentOptions): Agent {
     if (event.type === 'plan_started') work = new PlanWork(options, takeProposed() ?? runtimeFor(event.decision))
     if (work === null) return
     work.noteOutage(event)
-    if (event.type === 'agent_progress') work.hear(event)
+    if (event.type === 'agent_progress') work.hear(event.from, event.data)
     if (event.type === 'run_stage') work.runStage(event)
     if (event.type === 'cancel_stage') work.cancelStage(event.reason)
     if (event.type === 'decided') work.record(event)
@@ -163,7 +164,12 @@ class PlanWork {
     this.agent = runtime.agent
     this.#handed = options.handIn.begin(runtime.start.spec.submission)
     this.#results = this.#open()
-    runtime.channelEnd.onPost = (post) => void this.#results.then((results) => results?.folder.addPost(post))
+    const kept = new EarlyPosts()
+    void this.#results.then((results) => kept.passTo(results?.folder ?? null))
+    runtime.channelEnd.onPost = (post) => {
+      kept.add(post)
+      options.observers.post(runtime.start.plan, post)
+    }
     void runtime.logOperations((name) => this.#opLogFile(name))
   }
 
@@ -309,7 +315,7 @@ class PlanWork {
     })
   }
 
-  hear({ from, data }: Extract<MeshEvent, { type: 'agent_progress' }>): void {
+  hear(from: PeerId, data: unknown): void {
     if (this.#finished === null) this.#runtime.channelEnd.receive(from, data)
   }
 

@@ -1,36 +1,91 @@
 /** Connects the engine's channel with the other members of a plan, and with this agent's result folder. */
 
+import { z } from 'zod'
 import type { Decision, PeerId, StartDecision } from '../../barrier/mod.ts'
-import { Channel, type Post, topicOf } from '../../io/mod.ts'
-import { type AgentPost, agentPostSchema } from '../control/feed.ts'
+import { Channel, type Post, postSchema, stateKeyOf, topicOf } from '../../io/mod.ts'
 import { decodeReport, ifReadable } from '../results/analysis/stage-report.ts'
+import { Packer, Unpacker } from '../shared/differences.ts'
+import { jsonIn } from '../shared/json-in.ts'
+
+/** The ways to the other agents. */
+export interface Wires {
+  /** Directly, and in order. */
+  send(peer: PeerId, text: string): void
+  /** To all, by gossip. */
+  spread(data: unknown): void
+}
+
+const envelopeSchema = z.object({
+  uid: z.string(),
+  /** Of an event: it counts those of its topic from this sender to this receiver. */
+  number: z.number().int().optional(),
+  post: z.unknown().optional(),
+  packed: z.unknown().optional(),
+})
+
+/** What this agent remembers about its traffic with one member. */
+class Line {
+  readonly packer = new Packer()
+  readonly unpacker = new Unpacker()
+  /** The number of the last event, by topic. */
+  readonly sent = new Map<string, number>()
+  readonly heard = new Map<string, number>()
+  readonly name: string
+
+  constructor(name: string) {
+    this.name = name
+  }
+}
 
 export class ChannelEnd {
   readonly channel: Channel
-  /** Gets every post that is news to this agent, including its own. */
+  /** Gets every state that is news to this agent, including its own. */
   onPost: (post: Post) => void = () => {}
-  readonly #start: StartDecision
+  readonly #uid: string
+  readonly #wires: Wires | undefined
+  readonly #lines: ReadonlyMap<PeerId, Line>
   /** The reports of the last barrier, not decoded. */
   #reports: readonly string[] = []
 
-  constructor(start: StartDecision, publish: (sent: AgentPost) => void) {
-    const { uid } = start.plan
-    this.#start = start
+  constructor({ plan: { uid }, members }: StartDecision, self: PeerId, wires?: Wires) {
+    this.#uid = uid
+    this.#wires = wires
+    this.#lines = new Map(members.filter(({ peer }) => peer !== self).map(({ peer, name }) => [peer, new Line(name)]))
     this.channel = new Channel({
       id: uid,
-      publish: (post) => publish({ uid, post }),
+      publish: (post) => wires?.spread({ uid, post }),
+      send: (post, to) => this.#send(post, to),
       record: (post) => this.onPost(post),
       lastResults: () => this.#reports.flatMap((payload) => ifReadable(decodeReport, payload)?.result ?? []),
     })
   }
 
-  /** Call it with all that other agents publish. It only takes posts from members of this plan. */
+  #send(post: Post, to: readonly string[] | undefined): void {
+    const [uid, key] = [this.#uid, stateKeyOf(post)]
+    for (const [peer, line] of this.#lines) {
+      if (to?.includes(line.name) === false) continue
+      const number = (line.sent.get(post.topic) ?? 0) + 1
+      line.sent.set(post.topic, number)
+      const content = key === null ? { number, post } : { packed: line.packer.pack(key, post) }
+      this.#wires?.send(peer, JSON.stringify({ uid, ...content }))
+    }
+  }
+
+  /** Call it with all that other agents send (a text) or spread. It only takes posts from members of this plan. */
   receive(from: PeerId, data: unknown): void {
-    const { uid, post } = agentPostSchema.safeParse(data).data ?? {}
-    const sender = this.#start.members.find(({ peer }) => peer === from)
+    const line = this.#lines.get(from)
+    const envelope = envelopeSchema.safeParse(typeof data === 'string' ? jsonIn(data) : data).data
+    if (line === undefined || envelope?.uid !== this.#uid) return
+    const unchecked = envelope.packed === undefined ? envelope.post : line.unpacker.unpack(envelope.packed)
+    const post = unchecked === undefined ? undefined : postSchema.safeParse(unchecked).data
     const topic = post && topicOf(post)
-    if (uid !== this.#start.plan.uid || topic === undefined || sender === undefined) return
-    this.channel.receive(topic, post?.message, sender.name)
+    if (post === undefined || topic === undefined) return
+    if (topic.state !== undefined) return this.channel.receive(topic, post.message, line.name)
+    const { number = 0 } = envelope
+    const missed = number - 1 - (line.heard.get(topic.name) ?? 0)
+    if (missed < 0) return
+    line.heard.set(topic.name, number)
+    this.channel.receive(topic, post.message, line.name, missed)
   }
 
   note(decision: Decision): void {

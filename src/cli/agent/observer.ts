@@ -1,6 +1,7 @@
 /** What happens on a node, for everything that shows or records it: log, traces, clients, live view and metrics. */
 
 import type { PlanRef, StageReport } from '../../barrier/mod.ts'
+import type { Post } from '../../io/mod.ts'
 import type { MeshEvent } from '../../mesh/mod.ts'
 import type { AgentProgress } from '../control/feed.ts'
 import type { Outline } from '../model/mod.ts'
@@ -16,6 +17,8 @@ export interface Observer {
   readonly outline?: (plan: PlanRef, outline: Outline) => void
   /** Progress of this agent's stage, once a second. */
   readonly progress?: (progress: AgentProgress) => void
+  /** A state on the channel that is news to this agent. */
+  readonly post?: (plan: PlanRef, post: Post) => void
   /** At the end of a plan: the reports that no decision contains. */
   readonly undelivered?: (plan: PlanRef, reports: readonly StageReport[]) => void
   /** The plan has ended for this agent, and its results are written. */
@@ -44,6 +47,10 @@ export class Observers implements Required<Observer> {
 
   readonly progress = (progress: AgentProgress): void => {
     for (const one of this.#all) one.progress?.(progress)
+  }
+
+  readonly post = (plan: PlanRef, post: Post): void => {
+    for (const one of this.#all) one.post?.(plan, post)
   }
 
   readonly undelivered = (plan: PlanRef, reports: readonly StageReport[]): void => {

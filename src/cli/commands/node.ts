@@ -100,6 +100,7 @@ async function takePart({ command, mesh, observers, containment, signals, look }
   const broken = Promise.withResolvers<'a defect'>()
   observers.add(
     { meshEvent: (event) => feed.onMeshEvent(event), progress: (own) => feed.onProgress(mesh.peerId, own) },
+    { post: (plan, post) => feed.onPost(plan, post) },
     meshLog(mesh, log, look?.server.url ?? null),
     spareMemory(mesh),
     { progress: (own) => mesh.publishProgress(own) },

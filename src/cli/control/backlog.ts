@@ -2,7 +2,8 @@
 
 import type { ClientChannel } from '../../mesh/mod.ts'
 import { atMost } from '../shared/at-most.ts'
-import { BACKLOG_MAX, isPassing, type NodeDocument, parseNodeDocument } from './client-protocol.ts'
+import { Unpacker } from '../shared/differences.ts'
+import { enqueue, type NodeDocument, parseNodeDocument } from './client-protocol.ts'
 
 /** Reads documents as they arrive and keeps them until they are needed, but only a few progress documents. */
 export class Backlog {
@@ -36,12 +37,14 @@ export class Backlog {
   }
 
   async #read(documents: AsyncIterable<unknown>): Promise<void> {
+    const unpacker = new Unpacker()
     try {
       for await (const raw of documents) {
         if (!this.#open) return
-        const document = parseNodeDocument(raw)
-        if (document === null || (isPassing(document) && this.#documents.length >= BACKLOG_MAX)) continue
-        this.#documents.push(document)
+        const isPacked = typeof raw === 'object' && raw !== null && 'packed' in raw
+        const document = parseNodeDocument(isPacked ? unpacker.unpack(raw.packed) : raw)
+        if (document === null) continue
+        enqueue(this.#documents, document)
         this.#wake()
       }
     } catch {

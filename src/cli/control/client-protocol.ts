@@ -17,7 +17,7 @@ import {
   schemas,
 } from '../../barrier/mod.ts'
 import type { StageProgress } from '../../io/mod.ts'
-import { type Post, postSchema, topicOf, waitingSchema } from '../../io/mod.ts'
+import { type Post, postSchema, stateKeyOf, waitingSchema } from '../../io/mod.ts'
 import type { PeerInfo } from '../../mesh/mod.ts'
 import { type Observation, observationSchema } from '../results/mod.ts'
 import { type Gathering, gatheringSchema } from './gathering.ts'
@@ -25,7 +25,7 @@ import { type Gathering, gatheringSchema } from './gathering.ts'
 /** A node with nothing else to send sends `alive` this often. After SILENCE_MAX_MS without a document the client gives up. */
 export const ALIVE_INTERVAL_MS = 1000
 export const SILENCE_MAX_MS = 4000
-/** Length of a queue, on either side, from which on a slow reader misses progress (see `isPassing`). */
+/** Length of a queue, on either side, from which on a slow reader misses progress (see `enqueue`). */
 export const BACKLOG_MAX = 64
 
 const sequence = z.number().int().min(-1).max(barrierLimits.stagesMax)
@@ -100,6 +100,7 @@ export type NodeDocument =
       readonly sequence: number
       readonly progress: StageProgress
     }
+  /** A state on the channel. It travels as `{ type: 'packed', packed }`; see shared/differences.ts. */
   | { readonly type: 'post'; readonly post: Post }
   | { readonly type: 'leader'; readonly name: string }
   | { readonly type: 'observed'; readonly observation: Observation }
@@ -197,11 +198,13 @@ const documentSchema: z.ZodType<NodeDocument> = z.discriminatedUnion('type', [
   z.object({ type: z.literal('error'), code: z.string(), message: z.string(), exit: z.number().int() }),
 ])
 
-/** Whether a later document replaces this one, so that a slow reader may miss it. */
-export function isPassing(document: NodeDocument): boolean {
+/** Keeps the queue of a slow reader short: it misses progress, and a state takes the place of an older one that still waits. */
+export function enqueue(queue: NodeDocument[], document: NodeDocument): void {
   const { type } = document
-  if (type === 'post') return topicOf(document.post)?.state !== undefined
-  return type === 'progress' || type === 'alive' || type === 'digest'
+  if ((type === 'progress' || type === 'alive' || type === 'digest') && queue.length >= BACKLOG_MAX) return
+  const key = type === 'post' ? stateKeyOf(document.post) : null
+  const older = key === null ? -1 : queue.findIndex((one) => one.type === 'post' && stateKeyOf(one.post) === key)
+  queue[older === -1 ? queue.length : older] = document
 }
 
 /** Null for a document that this version doesn't know; clients ignore those. */

@@ -5,11 +5,12 @@
 
 import { z } from 'zod'
 import type { Leaderless, PlanRef, StartDecision } from '../../barrier/mod.ts'
-import { postSchema } from '../../io/mod.ts'
+import { type Post, stateKeyOf } from '../../io/mod.ts'
 import { type ClientChannel, type MeshEvent, now } from '../../mesh/mod.ts'
 import { OBSERVATIONS_MAX, observationOf } from '../results/mod.ts'
 import { atMost } from '../shared/at-most.ts'
-import { ALIVE_INTERVAL_MS, BACKLOG_MAX, isPassing, type NodeDocument, progressSchema } from './client-protocol.ts'
+import { Packer } from '../shared/differences.ts'
+import { ALIVE_INTERVAL_MS, enqueue, type NodeDocument, progressSchema } from './client-protocol.ts'
 import { LEADERLESS_AFTER_MS } from './leaderless.ts'
 
 type DecisionDocument = Extract<NodeDocument, { type: 'decision' }>
@@ -50,10 +51,6 @@ export const agentProgressSchema = z.object({
 })
 export type AgentProgress = z.infer<typeof agentProgressSchema>
 
-/** A message on the channel of a plan's stages. It travels like progress, but to every agent. */
-export const agentPostSchema = z.object({ uid: z.string().max(256), post: postSchema })
-export type AgentPost = z.infer<typeof agentPostSchema>
-
 export class PlanFeed {
   readonly #name: string
   readonly #leaderless: () => Leaderless | null
@@ -63,6 +60,8 @@ export class PlanFeed {
   readonly #followed = Promise.withResolvers<void>()
   /** Latest progress of each agent in the latest plan. */
   readonly #progress = new Map<string, AgentProgress>()
+  /** Newest states on the channel of the latest plan. */
+  readonly #posts = new Map<string | null, Post>()
   /** Callers of `started` that are still waiting. */
   readonly #awaited = new Set<{ readonly submission: string; settle(plan: KeptPlan | null): void }>()
 
@@ -128,7 +127,6 @@ export class PlanFeed {
       case 'agent_progress': {
         const parsed = agentProgressSchema.safeParse(event.data)
         if (parsed.success) this.onProgress(event.from, parsed.data)
-        else if (this.#followers.size > 0) this.#onPost(agentPostSchema.safeParse(event.data).data)
         return
       }
       default:
@@ -144,9 +142,10 @@ export class PlanFeed {
     }
   }
 
-  #onPost(message: AgentPost | undefined): void {
-    const plan = this.latest?.plan
-    if (plan !== undefined && message?.uid === plan.uid) this.#tell(plan, { type: 'post', post: message.post })
+  /** A state on the channel that is news to this node. */
+  onPost(plan: PlanRef, post: Post): void {
+    if (plan.uid === this.latest?.plan.uid) this.#posts.set(stateKeyOf(post), post)
+    this.#tell(plan, { type: 'post', post })
   }
 
   /** Sends all decisions after sequence `after`, then everything new, until the plan ends or the client disconnects. */
@@ -160,6 +159,8 @@ export class PlanFeed {
     this.#followed.resolve()
     for (const document of record.decisions) if (document.decision.sequence > after) follower.push(document)
     for (const document of record.observed) follower.push(document)
+    // The client's last peer may have died with the writer of one of these.
+    if (record === this.latest) for (const post of this.#posts.values()) follower.push({ type: 'post', post })
     if (record.finished !== null) follower.end(record.finished)
   }
 
@@ -195,6 +196,7 @@ export class PlanFeed {
       }
       this.#records.push(started)
       this.#progress.clear()
+      this.#posts.clear()
       if (this.#records.length > PLANS_KEPT) this.#records.shift()
       for (const one of this.#awaited) if (one.submission === decision.spec.submission) one.settle(started)
       return
@@ -228,6 +230,7 @@ class Follower {
   readonly done: Promise<void>
   readonly #channel: ClientChannel
   readonly #queue: NodeDocument[] = []
+  readonly #packer = new Packer()
   readonly #alive: NodeJS.Timeout
   #wake: () => void = () => {}
   #ended = false
@@ -253,7 +256,6 @@ class Follower {
 
   push(document: NodeDocument): void {
     if (this.#ended) return
-    if (isPassing(document) && this.#queue.length >= BACKLOG_MAX) return
     if (document.type === 'digest') {
       const { digest } = document
       const readiness = JSON.stringify({ ...digest, digestSequence: Math.floor(digest.digestSequence / SAME_DIGESTS) })
@@ -261,7 +263,7 @@ class Follower {
       this.#readiness = readiness
     }
     this.#hasSent = true
-    this.#queue.push(document)
+    enqueue(this.#queue, document)
     this.#wake()
   }
 
@@ -278,10 +280,15 @@ class Follower {
     this.#wake()
   }
 
+  #packed(document: NodeDocument): unknown {
+    if (document.type !== 'post') return document
+    return { type: 'packed', packed: this.#packer.pack(stateKeyOf(document.post) ?? '', document) }
+  }
+
   async #pump(): Promise<void> {
     while (true) {
       const document = this.#queue.shift()
-      if (document !== undefined) await this.#channel.send(document)
+      if (document !== undefined) await this.#channel.send(this.#packed(document))
       else if (this.#ended) return await this.#channel.close()
       else {
         await new Promise<void>((resolve) => {

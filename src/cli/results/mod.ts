@@ -16,7 +16,7 @@ export { reasonToStop, type StepRate, stepLoadOf, stepRateOf } from './analysis/
 export { describeStorage } from './analysis/target-storage.ts'
 export { agentFolder, checkWritable, makeFolder, newFolder, safeName, writeWhole } from './folder/atomic-files.ts'
 export { damageClaim, damageError, describeDamage, withDamage, withUnwritten } from './folder/damage.ts'
-export { readHeard } from './folder/heard-log.ts'
+export { EarlyPosts, readHeard } from './folder/heard-log.ts'
 export { inspect } from './folder/inspect.ts'
 export {
   Journal,

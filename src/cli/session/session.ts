@@ -25,6 +25,7 @@ import { describedOutline, type Plan } from '../plan/mod.ts'
 import { writeReport } from '../report/mod.ts'
 import type { OpenFolder } from '../results/mod.ts'
 import {
+  EarlyPosts,
   openResults,
   type PlanEnd,
   type PlanResults,
@@ -124,6 +125,7 @@ class Session {
   readonly #display: ProgressDisplay
   #view: PlanView
   #results: OpenFolder | null = null
+  readonly #posts = new EarlyPosts()
   readonly #commands: TimedCommands
   /** What they did, by the sequence of their stage. */
   readonly #actions: (readonly [number, Action])[] = []
@@ -257,8 +259,7 @@ class Session {
         if (document.status === 'quorum_lost') this.#collector.ask(from)
         return
       case 'post':
-        this.#written = this.#written.then(() => this.#results?.addPost(document.post))
-        return
+        return this.#posts.add(document.post)
       case 'observed':
         this.#written = this.#written.then(() => this.#results?.observe(document.observation))
         return
@@ -309,10 +310,14 @@ class Session {
     const init = { out, runId, start: start.decision, outline: describedOutline(plan, start.decision.members) }
     this.#written = this.#written.then(async () => {
       try {
-        if (this.#results !== null) this.#results = await rewindResults(this.#results.dir, init, kept)
+        if (this.#results === null) return
+        this.#posts.passTo(null)
+        await this.#results.saveHeard()
+        this.#results = await rewindResults(this.#results.dir, init, kept)
       } catch (error) {
         this.#unwritten('could not write the results', error)
       }
+      this.#posts.passTo(this.#results)
     })
   }
 
@@ -340,6 +345,7 @@ class Session {
     if (start?.kind !== 'start') return
     const results = await openResults({ out, runId, start, outline: describedOutline(plan, start.members) })
     this.#results = results
+    this.#posts.passTo(results)
     for (const done of this.#actions) results.addAction(...done)
     let failure: unknown = null
     for (const document of documents) {

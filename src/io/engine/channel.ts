@@ -1,6 +1,7 @@
 /**
- * The channel on which the agents of a stage talk to each other and to the submitter. Messages may be lost, but no agent can send one
- * in another's name. A kind declares a topic for each sort of message that it sends.
+ * The channel on which the agents of a stage talk to each other. Messages of one sender arrive directly and in order, and no agent can
+ * send one in another's name. Nobody waits for a receiver that is slow or cut off: it loses its oldest messages, and is told so with
+ * the next event. Silence proves nothing. A kind declares a topic for each sort of message that it sends.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -14,7 +15,7 @@ export interface Topic<Message = unknown> {
   readonly schema: z.ZodType<Message>
   /** The agent for which the message speaks. Receivers drop a message that another agent sent. */
   authorOf(message: Message): string
-  /** Set it if a message describes a state. Without it, each message is an event: listeners get all that arrive, and none is stored. */
+  /** Set it if a message describes a state. Without it, each message is an event: only listeners get it, and the submitter doesn't. */
   readonly state?: StateRule<Message>
 }
 
@@ -26,7 +27,7 @@ export interface StateRule<Message = unknown> {
   serialOf(message: Message): number
   /** States that a result contains. The barrier delivers them even if the channel has lost them. */
   inResult?(result: StageResult): readonly Message[]
-  /** If set, every result folder keeps the newest states under this name in failover.json. */
+  /** If set, every result folder keeps the newest states under this name in failover.json, and in its journal. */
   readonly keptAs?: string
 }
 
@@ -63,9 +64,11 @@ export class States<Message = unknown> {
 export interface ChannelLink {
   /** The same on all agents, and different for every plan that is run. */
   readonly id: string
-  /** Sends a post to the other agents and to the submitter. */
+  /** Spreads a state to all other agents, a few times a second at most. */
   publish(post: Post): void
-  /** Gets every post that is news to this agent, including its own. */
+  /** Sends a post directly to the named agents, or to all others. Without it, all posts are published. */
+  send?(post: Post, to: readonly string[] | undefined): void
+  /** Gets every state that is news to this agent, including its own. */
   record?(post: Post): void
   /** The results that the last barrier delivered. */
   lastResults?(): readonly StageResult[]
@@ -76,7 +79,7 @@ export class Channel {
   readonly id: string
   readonly #link: ChannelLink
   readonly #states = new Map<Topic, States>()
-  readonly #listeners = new Set<{ readonly topic: Topic; hear(message: unknown): void }>()
+  readonly #listeners = new Set<{ readonly topic: Topic; hear(message: unknown, missed: number): void }>()
 
   /** Without a link, this agent is alone. */
   constructor(link: ChannelLink = { id: randomUUID(), publish: () => {} }) {
@@ -84,14 +87,29 @@ export class Channel {
     this.#link = link
   }
 
-  /** This agent's own listeners don't get the message. */
-  send<Message>(topic: Topic<Message>, message: Message): void {
+  /** False for a link that is only good for a few messages a second. */
+  get isDirect(): boolean {
+    return this.#link.send !== undefined
+  }
+
+  /** `to`: names of agents; by default all others. Own listeners don't get the message, and it must not change afterwards. */
+  send<Message>(topic: Topic<Message>, message: Message, to?: readonly string[]): void {
+    if (this.#link.send === undefined) return this.spread(topic, message)
+    this.#link.send({ topic: topic.name, message }, to)
+    this.#store(topic, message)
+  }
+
+  /** For a state that many agents need only a few times a second. Others pass it on, so it needs no connection to each, but may be lost. */
+  spread<Message>(topic: Topic<Message>, message: Message): void {
     this.#link.publish({ topic: topic.name, message })
     this.#store(topic, message)
   }
 
-  /** Passes on the messages that arrive from now on, until the returned function is called. */
-  listen<Message>(topic: Topic<Message>, hear: (message: Message) => void): () => void {
+  /**
+   * Passes on the messages that arrive from now on, until the returned function is called. Others may start first, so listen when the
+   * stage is armed. `missed`: how many events of this topic and sender were lost just before this one.
+   */
+  listen<Message>(topic: Topic<Message>, hear: (message: Message, missed: number) => void): () => void {
     const listener = { topic, hear }
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
@@ -107,22 +125,21 @@ export class Channel {
   }
 
   /** Takes a message that fits the topic's schema. `sender`: the agent that really sent it. */
-  receive<Message>(topic: Topic<Message>, message: Message, sender: string): void {
-    if (topic.authorOf(message) === sender) this.#deliver(topic, message)
+  receive<Message>(topic: Topic<Message>, message: Message, sender: string, missed = 0): void {
+    if (topic.authorOf(message) === sender) this.#deliver(topic, message, missed)
   }
 
-  #deliver(topic: Topic, message: unknown): void {
+  #deliver(topic: Topic, message: unknown, missed = 0): void {
     if (!this.#store(topic, message)) return
-    for (const listener of this.#listeners) if (listener.topic === topic) listener.hear(message)
+    for (const listener of this.#listeners) if (listener.topic === topic) listener.hear(message, missed)
   }
 
   /** False for a state that isn't news. */
   #store(topic: Topic, message: unknown): boolean {
-    if (topic.state !== undefined) {
-      const states = this.#states.get(topic) ?? new States(topic.state)
-      this.#states.set(topic, states)
-      if (!states.add(message)) return false
-    }
+    if (topic.state === undefined) return true
+    const states = this.#states.get(topic) ?? new States(topic.state)
+    this.#states.set(topic, states)
+    if (!states.add(message)) return false
     this.#link.record?.({ topic: topic.name, message })
     return true
   }

@@ -14,3 +14,9 @@ export const postSchema: z.ZodType<Post> = z.union(
 export function topicOf(post: Post): Topic | undefined {
   return TOPICS.find(({ name }) => name === post.topic)
 }
+
+/** Posts with the same key replace each other. Null for an event. */
+export function stateKeyOf(post: Post): string | null {
+  const state = topicOf(post)?.state
+  return state === undefined ? null : `${post.topic} ${state.keyOf(post.message)}`
+}

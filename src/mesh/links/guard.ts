@@ -16,7 +16,7 @@ export class Budget {
     this.#left = burst
   }
 
-  /** Returns false, and takes nothing, if too little is left. */
+  /** Returns false, and takes nothing, if too little is left. A negative amount is given back. */
   take(amount = 1): boolean {
     const at = now()
     this.#left = Math.min(this.#burst, this.#left + ((at - this.#filledAt) / 1000) * this.#perSecond)
@@ -31,6 +31,7 @@ export class Guard {
   /** Everything that the peer sends, including what it passes on for others. */
   readonly messages = new Budget(limits.messagesPerSecond, limits.messageBurst)
   readonly bytes = new Budget(limits.bytesPerSecond, limits.bytesBurst)
+  readonly posts = new Budget(limits.postFramesPerSecond, limits.postFrameBurst)
   /** Its own gossip. */
   readonly gossip = new Budget(limits.gossipPerSecond, limits.gossipBurst)
   readonly #refusals = new Budget(limits.refusalsForgivenPerSecond, limits.refusalsMax)

@@ -16,13 +16,18 @@ export class Link {
     return this.#stream.status === 'open'
   }
 
+  /** Bytes that the peer hasn't taken yet. */
+  get backlog(): number {
+    return this.#stream.writeBufferLength + this.#queuedBytes
+  }
+
   /**
    * Queues a frame until `flush`. Returns false if the stream is closed, or the queue for a slow peer is full: the frame is then
    * lost, as on any network, and senders that need an answer repeat it.
    */
   send(frame: Uint8Array): boolean {
     if (!this.open) return false
-    const waiting = this.#stream.writeBufferLength + this.#queuedBytes
+    const waiting = this.backlog
     if (waiting > 0 && waiting + frame.length > limits.sendQueueBytesMax) return false
     this.#queue.push(frame)
     this.#queuedBytes += frame.length

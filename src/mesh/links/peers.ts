@@ -186,6 +186,13 @@ export class Peers {
     return this.#records.get(peer)?.link?.open ?? false
   }
 
+  /** Bytes that wait on the link to a peer. Infinite without a link; a peer of this host is then dialled. */
+  backlogOf(peer: string): number {
+    const record = this.#records.get(peer)
+    if (record?.present) this.#dialer.dialSoon(record)
+    return record?.link?.open ? record.link.backlog : Number.POSITIVE_INFINITY
+  }
+
   /** If the peer isn't here, the message is lost, as on any network. */
   send(peer: string, document: unknown): void {
     const record = this.#records.get(peer)

@@ -69,6 +69,11 @@ const gossip = z.discriminatedUnion('type', [
 /** Progress that is sent directly, to a peer that is watching. */
 const progress = z.strictObject({ type: z.literal('progress'), data: z.unknown() })
 
+const posts = z.strictObject({
+  type: z.literal('posts'),
+  texts: z.array(z.string().max(limits.postCharsMax)).max(limits.postsMax),
+})
+
 export type Gossip = z.infer<typeof gossip>
 
 function isMultiaddr(text: string): boolean {
@@ -86,6 +91,7 @@ export const checkMessage = (document: unknown): Checked<Message> => check(schem
 export const checkHello = (document: unknown): Checked<Hello> => check(hello, document)
 export const checkIntroduction = (document: unknown): Checked<Introduction> => check(introduction, document)
 export const checkProgress = (document: unknown): Checked<z.infer<typeof progress>> => check(progress, document)
+export const checkPosts = (document: unknown): Checked<z.infer<typeof posts>> => check(posts, document)
 export const checkGossip = (document: unknown): Checked<Gossip> => check(gossip, document)
 
 function check<T>(schema: z.ZodType<T>, document: unknown): Checked<T> {

@@ -1,23 +1,67 @@
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
+import { z } from 'zod'
 import type { StartDecision } from '../../../src/barrier/mod.ts'
 import { ChannelEnd } from '../../../src/cli/agent/channel-end.ts'
-import { isPassing, parseNodeDocument } from '../../../src/cli/control/client-protocol.ts'
-import { ledgerTopic } from '../../../src/io/mod.ts'
+import { enqueue, type NodeDocument, parseNodeDocument } from '../../../src/cli/control/client-protocol.ts'
+import { ledgerTopic, type Topic } from '../../../src/io/mod.ts'
 import { ledgerOf } from '../../io/kinds/integrity/sample-ledger.ts'
+
+const rounds: Topic<number> = { name: 'round', schema: z.number(), authorOf: () => 'b' }
+
+vi.mock('../../../src/io/mod.ts', async (original) => {
+  const io = await original<typeof import('../../../src/io/mod.ts')>()
+  const { z } = await import('zod')
+  return {
+    ...io,
+    postSchema: io.postSchema.or(z.object({ topic: z.literal('round'), message: z.number() })),
+    topicOf: (post: { topic: string; message: unknown }) => (post.topic === 'round' ? rounds : io.topicOf(post)),
+  }
+})
 
 const members = ['a', 'b', 'c'].map((name) => ({ peer: `peer-${name}`, name, incarnation: '1' }))
 const start = { plan: { number: 1, uid: 'plan' }, members } as unknown as StartDecision
 const message = ledgerOf('b', 1)
 const post = { topic: 'ledger', message }
 
-it('what one member sends reaches the channel and the result folder of another', () => {
-  const a = new ChannelEnd(start, () => {})
-  const b = new ChannelEnd(start, (sent) => a.receive('peer-b', JSON.parse(JSON.stringify(sent))))
+/** Agent b, and what it has sent to each peer. */
+function sender() {
+  const sent: Record<string, string[]> = { 'peer-a': [], 'peer-c': [] }
+  const spread: unknown[] = []
+  const wires = {
+    send: (peer: string, text: string) => void sent[peer]?.push(text),
+    spread: (data: unknown) => void spread.push(data),
+  }
+  return {
+    channel: new ChannelEnd(start, 'peer-b', wires).channel,
+    toA: sent['peer-a'] ?? [],
+    toC: sent['peer-c'],
+    spread,
+  }
+}
+
+it('states reach the channel and the result folder of the named members, whether they are sent or spread', () => {
+  const { channel, toA, toC, spread } = sender()
+  const a = new ChannelEnd(start, 'peer-a')
   const recorded: unknown[] = []
-  a.onPost = (one) => recorded.push(one)
-  b.channel.send(ledgerTopic, message)
-  expect(a.channel.snapshot(ledgerTopic)).toEqual([message])
-  expect(recorded).toEqual([post])
+  a.onPost = (one) => recorded.push(one.message)
+  for (const serial of [1, 2, 3]) channel.send(ledgerTopic, ledgerOf('b', serial), ['a'])
+  channel.spread(ledgerTopic, ledgerOf('b', 4))
+  for (const data of [toA[0], toA[2], ...spread]) a.receive('peer-b', data)
+  expect(recorded).toEqual([1, 3, 4].map((serial) => ledgerOf('b', serial)))
+  expect(a.channel.snapshot(ledgerTopic)).toEqual([ledgerOf('b', 4)])
+  expect(toC).toEqual([])
+})
+
+it('a listener is told how many events it has missed, and gets none twice', () => {
+  const { channel, toA } = sender()
+  const a = new ChannelEnd(start, 'peer-a')
+  const heard: string[] = []
+  a.channel.listen(rounds, (round, missed) => heard.push(`${round} after ${missed} lost`))
+  for (const round of [0, 1, 2, 3, 4, 5]) channel.send(rounds, round)
+  channel.send(rounds, 6, ['c'])
+  channel.send(rounds, 7)
+  for (const at of [1, 2, 2, 5, 4, 6]) a.receive('peer-b', toA[at])
+  expect(heard).toEqual(['1 after 1 lost', '2 after 0 lost', '5 after 2 lost', '7 after 0 lost'])
 })
 
 it.each([
@@ -25,15 +69,20 @@ it.each([
   ["a peer that isn't a member", 'peer-x', { uid: 'plan', post }],
   ["a member that isn't its author", 'peer-c', { uid: 'plan', post }],
   ['an unknown topic', 'peer-b', { uid: 'plan', post: { ...post, topic: 'other' } }],
+  ['text that is no JSON', 'peer-b', '{'],
   ['the wrong shape', 'peer-b', { uid: 'plan', post: { ...post, message: { ...message, serial: -1 } } }],
 ])('drops a post of %s', (_, from, data) => {
-  const a = new ChannelEnd(start, () => {})
+  const a = new ChannelEnd(start, 'peer-a')
   a.receive(from, data)
   expect(a.channel.snapshot(ledgerTopic)).toEqual([])
 })
 
-it('the submitter checks each post, and may miss a state if it is slow', () => {
+it('the submitter checks each post, and gets the newest state of each writer if it is slow', () => {
   expect(parseNodeDocument({ type: 'post', post })).toEqual({ type: 'post', post })
   expect(parseNodeDocument({ type: 'post', post: { ...post, message: {} } })).toBeNull()
-  expect(isPassing({ type: 'post', post })).toBe(true)
+  const queue: NodeDocument[] = []
+  const told = (writer: string, serial: number) =>
+    ({ type: 'post', post: { ...post, message: ledgerOf(writer, serial) } }) as const
+  for (let serial = 1; serial <= 500; serial++) for (const writer of ['a', 'b']) enqueue(queue, told(writer, serial))
+  expect(queue).toEqual([told('a', 500), told('b', 500)])
 })

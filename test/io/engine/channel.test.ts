@@ -40,7 +40,7 @@ describe('a topic of events', () => {
     const { channel, seen, hear } = open(events)
     hear('b', 2, 1, 1, 3)
     expect(seen.heard).toEqual([2, 1, 1, 3])
-    expect(seen.recorded).toHaveLength(4)
+    expect(seen.recorded).toEqual([])
     expect(channel.snapshot(events)).toEqual([])
     expect(seen.decoded).toBe(0)
   })

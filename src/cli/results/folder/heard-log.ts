@@ -1,13 +1,23 @@
 /**
  * failover.json: the states that this peer has heard on the channel, and the commands that it ran as the submitter. No decision contains
- * these, and `paceline verify` needs the states even if every host loses power.
+ * these, and `paceline verify` needs the states even if every host loses power. A journal has the states of the last second.
  */
 
 import path from 'node:path'
 import { z } from 'zod'
-import { type Action, actionSchema, type Post, type StageResult, States, TOPICS, type Topic } from '../../../io/mod.ts'
+import {
+  type Action,
+  actionSchema,
+  type Post,
+  type StageResult,
+  States,
+  stateKeyOf,
+  TOPICS,
+  type Topic,
+} from '../../../io/mod.ts'
 import { writeWhole } from './atomic-files.ts'
 import { ResultsError } from './errors.ts'
+import { HeardJournal, readHeardJournal } from './heard-journal.ts'
 import { readText } from './reader.ts'
 
 const FILE = 'failover.json'
@@ -29,29 +39,58 @@ export interface Heard extends z.infer<typeof actionsSchema> {
   statesOf<Message>(topic: Topic<Message>): readonly Message[]
 }
 
+/** Passes states on to a result folder. While there is none, the newest one of each key waits. */
+export class EarlyPosts {
+  readonly #waiting = new Map<string | null, Post>()
+  #folder: Pick<HeardLog, 'addPost'> | null = null
+
+  add(post: Post): void {
+    if (this.#folder === null) this.#waiting.set(stateKeyOf(post), post)
+    else this.#folder.addPost(post)
+  }
+
+  passTo(folder: Pick<HeardLog, 'addPost'> | null): void {
+    const posts = [...this.#waiting.values()]
+    this.#waiting.clear()
+    this.#folder = folder
+    for (const post of posts) this.add(post)
+  }
+}
+
 export class HeardLog {
   readonly #dir: string
+  readonly #journal: HeardJournal
   readonly #kept = KEPT.map((one) => ({ ...one, states: new States(one.state) }))
   readonly #actions = new Map<string, Heard['actions'][number]>()
   #hasRead = false
   #isSaved = true
   #saving: Promise<void> = Promise.resolve()
+  /** Writes that run or wait. */
+  #writes = 0
   #timer: NodeJS.Timeout | null = null
   #dueAt = 0
 
   constructor(dir: string) {
     this.#dir = dir
+    this.#journal = new HeardJournal(dir)
   }
 
   /** Ignores a post whose topic isn't kept. */
-  addPost({ topic, message }: Post): void {
-    if (this.#kept.find((one) => one.topic.name === topic)?.states.add(message)) this.#saveSoon()
+  addPost(post: Post): void {
+    if (this.#keep(post)) this.#journal.add(stateKeyOf(post) ?? '', post)
+  }
+
+  /** False if it isn't news. */
+  #keep({ topic, message }: Post): boolean {
+    const isNews = this.#kept.find((one) => one.topic.name === topic)?.states.add(message) === true
+    if (isNews) this.#saveSoon()
+    return isNews
   }
 
   /** Adds the states that a result contains. */
   addResult(result: StageResult): void {
     for (const { topic, state } of KEPT) {
-      for (const message of state.inResult?.(result) ?? []) this.addPost({ topic: topic.name, message })
+      for (const message of state.inResult?.(result) ?? []) this.#keep({ topic: topic.name, message })
     }
   }
 
@@ -63,15 +102,26 @@ export class HeardLog {
   #saveSoon(): void {
     this.#isSaved = false
     // If it fails, the next change or the end of the plan tries again, and reports it.
-    this.#timer ??= setTimeout(() => void this.save().catch(() => {}), Math.max(0, this.#dueAt - performance.now()))
+    this.#timer ??= setTimeout(() => void this.#saveNow().catch(() => {}), Math.max(0, this.#dueAt - performance.now()))
   }
 
-  /** Throws ResultsError. */
-  save(): Promise<void> {
+  /** Leaves all in failover.json. Throws ResultsError. */
+  async save(): Promise<void> {
+    await this.#saveNow()
+    await this.#journal.remove(() => this.#isSaved && this.#writes === 0)
+  }
+
+  #saveNow(): Promise<void> {
     clearTimeout(this.#timer ?? undefined)
     this.#timer = null
     this.#dueAt = performance.now() + INTERVAL_MS
-    this.#saving = this.#saving.catch(() => {}).then(() => this.#write())
+    // While the disk hangs, one more write waits, and it will have all that is new.
+    if (this.#writes > 1) return this.#saving
+    this.#writes++
+    this.#saving = this.#saving
+      .catch(() => {})
+      .then(() => this.#write())
+      .finally(() => this.#writes--)
     return this.#saving
   }
 
@@ -85,26 +135,34 @@ export class HeardLog {
       this.#hasRead = true
     }
     this.#isSaved = true
+    const onSaved = this.#journal.beforeSave()
     const fields = Object.fromEntries(this.#kept.map(({ field, states }) => [field, states.all()]))
     const content = { ...fields, actions: [...this.#actions.values()] }
     await writeWhole(path.join(this.#dir, FILE), `${JSON.stringify(content)}\n`).catch((error) => {
       this.#isSaved = false
       throw error
     })
+    onSaved()
   }
 }
 
-/** Empty if the folder has no such file. Throws ResultsError. */
+/** The newest of all that the file and the journal have. Empty if the folder has neither. Throws ResultsError. */
 export async function readHeard(dir: string): Promise<Heard> {
   const file = path.join(dir, FILE)
+  // In this order nothing is missed while a peer still writes.
+  const posts = await readHeardJournal(dir)
   const text = await readText(file, '')
   try {
     const content: unknown = text === '' ? { actions: [] } : JSON.parse(text)
     const fields = statesSchema.parse(content)
-    return {
-      ...actionsSchema.parse(content),
-      statesOf: <Message>({ state }: Topic<Message>) => (fields[state?.keptAs ?? ''] ?? []) as Message[],
+    const statesOf = <Message>({ name, state }: Topic<Message>): Message[] => {
+      if (state?.keptAs === undefined) return []
+      const states = new States(state)
+      const later = posts.flatMap(({ topic, message }) => (topic === name ? [message] : []))
+      for (const message of [...(fields[state.keptAs] ?? []), ...later]) states.add(message as Message)
+      return states.all()
     }
+    return { ...actionsSchema.parse(content), statesOf }
   } catch (error) {
     const advice = 'use the result folder of another agent'
     throw new ResultsError('RESULTS_DAMAGED', `${file} is damaged: ${advice}`, { cause: error })

@@ -96,6 +96,8 @@ export const ledgerSchema = z.object({
   at: time,
   /** The writer has stopped. Otherwise it may have written more since. */
   isFinal: z.boolean(),
+  /** Until then: how soon a newer ledger would have followed this one, and the most writes that one ledger has added. */
+  told: z.object({ everyMs: count, writesMax: count }).exactOptional(),
   acknowledged: count,
   unknown: count,
   lanes: z.array(laneLedgerSchema).max(INTEGRITY_LANES_MAX),

@@ -16,15 +16,8 @@ import { type Audited, EXCEPTIONS_MAX, type IntegrityWork, type Ledger } from '.
 import { folderOf, writerOf } from './ledger.ts'
 import { Load } from './load.ts'
 import { IntegrityMeter } from './meter.ts'
+import { isSilent, keepTelling } from './tell.ts'
 import { ledgerTopic } from './topic.ts'
-
-/** Time between two ledgers of a writer. Every agent reads all of them, so many agents and long ledgers get more time. */
-const TELL_MS = 200
-const TELL_MS_MAX = 1000
-const AGENTS_PER_TELL_MS = 6
-const SHORT_EXCEPTIONS_MAX = 200
-/** The last ledger of a writer that has been silent for this long goes into the result, so that all agents have it for the audit. */
-const SILENT_MS = 2500
 
 const clock = { now, sleep }
 
@@ -112,8 +105,7 @@ class IntegrityStages {
     for (const ledger of this.#channel.snapshot(ledgerTopic)) hear(ledger)
     const stopListening = this.#channel.listen(ledgerTopic, hear)
     const stop = new AbortController()
-    const over = new AbortController()
-    void this.#keepTelling(load, context.agents.length, over.signal).catch(() => {})
+    const tellLast = keepTelling(this.#channel, context, () => load.ledger())
     const lanes = load.run(stop.signal).then(
       () => null,
       (error: unknown) => error,
@@ -122,27 +114,17 @@ class IntegrityStages {
     stop.abort()
     // Operations that hang get their time, so that a pause at the end is measured in full.
     const defect = await within(work.opTimeoutMs, lanes, options.signal).catch(() => null)
-    over.abort()
     stopListening()
     const own = load.finish()
-    this.#channel.send(ledgerTopic, own)
-    const silent = [...heard.values()].flatMap(({ ledger, at }) =>
-      ledger.isFinal || now() - at < SILENT_MS ? [] : ledger,
-    )
+    tellLast(own)
+    // The result takes these to all agents, for the audit.
+    const silent = [...heard.values()].flatMap(({ ledger, at }) => (isSilent(ledger, now() - at) ? ledger : []))
     const stopped = load.exceptions >= EXCEPTIONS_MAX ? diagnostic('WRITING_STOPPED', { count: load.exceptions }) : null
     const result = withDiagnostics({ ...meter.finish(), ledgers: [own, ...silent] }, [stopped])
     if (defect !== null) return failResult(result, defect)
     if (own.acknowledged > 0) return result
     const why = result.errorSamples[0]?.message ?? 'the storage did not answer'
     return failResult(result, new IoError('NOT_WRITABLE', `No write was acknowledged, so nothing was tested: ${why}`))
-  }
-
-  async #keepTelling(load: Load, agents: number, signal: AbortSignal): Promise<void> {
-    const usualMs = Math.min(TELL_MS_MAX, TELL_MS * Math.ceil(agents / AGENTS_PER_TELL_MS))
-    while (true) {
-      await sleep(load.exceptions > SHORT_EXCEPTIONS_MAX ? TELL_MS_MAX : usualMs, signal)
-      this.#channel.send(ledgerTopic, load.ledger())
-    }
   }
 
   /** `writers`: the agents that began the load. */

@@ -1,0 +1,157 @@
+/**
+ * The states that a peer has heard since failover.json was written, one in each line. Two files take turns, so the journal stays small
+ * in a run of days. Nothing here blocks or queues up: while the disk hangs, only the newest state of each key waits.
+ */
+
+import * as fs from 'node:fs'
+import { readFile, rm } from 'node:fs/promises'
+import path from 'node:path'
+import { promisify } from 'node:util'
+import { type Post, postSchema } from '../../../io/mod.ts'
+import { Packer, Unpacker } from '../../shared/differences.ts'
+import { jsonIn } from '../../shared/json-in.ts'
+import { unreadable } from './reader.ts'
+
+const FILES = ['failover-1.jsonl', 'failover-2.jsonl'] as const
+/** The other file gets its turn when this one is longer. */
+const CHARS_MAX = 1024 * 1024
+/** A sync is followed by a rest of this many times its duration, because the folder may be on the storage under test. */
+const REST_PER_SYNC = 4
+const REST_MS_MIN = 8
+
+// Plain descriptors: a folder may be given up without being closed.
+const [open, append, sync, close] = [
+  promisify(fs.open),
+  promisify(fs.writeFile),
+  promisify(fs.fdatasync),
+  promisify(fs.close),
+] as const
+
+export class HeardJournal {
+  readonly #dir: string
+  readonly #waiting = new Map<string, Post>()
+  /** Counts the changes of the file. */
+  #turn = 0
+  #wantsTurn = false
+  #file: OpenFile | null = null
+  #writing: Promise<void> | null = null
+  #wasUsed = false
+
+  constructor(dir: string) {
+    this.#dir = dir
+  }
+
+  /** If it can't be written, failover.json still gets it, and reports the failure. */
+  add(key: string, post: Post): void {
+    this.#wasUsed = true
+    this.#waiting.set(key, post)
+    this.#writing ??= this.#writeWaiting()
+  }
+
+  /** Call it before failover.json is written, and the returned function afterwards: all that the other file has is safe then. */
+  beforeSave(): () => void {
+    const turn = this.#turn
+    return () => {
+      if (turn === this.#turn && (this.#file?.chars ?? 0) > CHARS_MAX) this.#wantsTurn = true
+    }
+  }
+
+  /** Removes the files, if this journal wrote them and `isSaved` says that failover.json has all. */
+  async remove(isSaved: () => boolean): Promise<void> {
+    await this.#writing
+    if (!this.#wasUsed || this.#writing !== null || !isSaved()) return
+    this.#closeFile()
+    const removals = FILES.map((name) => rm(path.join(this.#dir, name), { force: true }))
+    // Later states wait for it.
+    this.#writing = Promise.allSettled(removals).then(() => this.#writeWaiting())
+    await this.#writing
+  }
+
+  async #writeWaiting(): Promise<void> {
+    // States that arrive together are written together.
+    await Promise.resolve()
+    while (this.#waiting.size > 0) await this.#write().catch(() => this.#closeFile())
+    this.#writing = null
+  }
+
+  async #write(): Promise<void> {
+    const posts = [...this.#waiting]
+    this.#waiting.clear()
+    const isNewTurn = this.#wantsTurn
+    const file = path.join(this.#dir, FILES[(this.#turn + Number(isNewTurn)) % 2] ?? '')
+    if (isNewTurn) this.#closeFile()
+    this.#file ??= new OpenFile(await open(file, isNewTurn ? 'w' : 'a'), this.#dir)
+    if (isNewTurn) {
+      this.#turn++
+      this.#wantsTurn = false
+    }
+    await this.#file.append(posts)
+  }
+
+  #closeFile(): void {
+    this.#file?.close()
+    this.#file = null
+  }
+}
+
+/** It is synced beside its writes, so that these never wait for a sync. */
+class OpenFile {
+  chars = 0
+  readonly #descriptor: number
+  readonly #packer = new Packer()
+  #isSynced = true
+  #syncing: Promise<void> | null
+
+  constructor(descriptor: number, dir: string) {
+    this.#descriptor = descriptor
+    // The name of a new file must survive a power cut too.
+    this.#syncing = open(dir, 'r')
+      .then((folder) => sync(folder).finally(() => close(folder)))
+      .catch(() => {})
+      .then(() => this.#keepSyncing())
+  }
+
+  async append(posts: readonly (readonly [string, Post])[]): Promise<void> {
+    // The file may end with a torn line.
+    let text = this.chars === 0 ? '\n' : ''
+    for (const [key, post] of posts) text += `${JSON.stringify(this.#packer.pack(key, post))}\n`
+    this.chars += text.length
+    await append(this.#descriptor, text)
+    this.#isSynced = false
+    this.#syncing ??= this.#keepSyncing()
+  }
+
+  close(): void {
+    void Promise.resolve(this.#syncing)
+      .then(() => close(this.#descriptor))
+      .catch(() => {})
+  }
+
+  async #keepSyncing(): Promise<void> {
+    while (!this.#isSynced) {
+      this.#isSynced = true
+      const began = performance.now()
+      await sync(this.#descriptor).catch(() => {})
+      const restMs = Math.max(REST_MS_MIN, REST_PER_SYNC * (performance.now() - began))
+      await new Promise((resolve) => setTimeout(resolve, restMs).unref())
+    }
+    this.#syncing = null
+  }
+}
+
+/** Leaves out lines that a crash has torn: each state says itself how old it is. Throws ResultsError. */
+export async function readHeardJournal(dir: string): Promise<Post[]> {
+  const posts: Post[] = []
+  for (const file of FILES.map((name) => path.join(dir, name))) {
+    const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'ENOENT') return ''
+      throw unreadable(file, error)
+    })
+    const unpacker = new Unpacker()
+    for (const line of text.split('\n')) {
+      const post = postSchema.safeParse(unpacker.unpack(jsonIn(line))).data
+      if (post !== undefined) posts.push(post)
+    }
+  }
+  return posts
+}

@@ -1,0 +1,103 @@
+/**
+ * Sends a JSON value that changes a little many times a second: now and then whole, and otherwise as its difference from the last
+ * whole one. So a reader may miss any differences, and one that missed a whole value is right again with the next.
+ */
+
+import { z } from 'zod'
+
+/** A value is sent whole at least this often while it changes, ms. */
+const WHOLE_EVERY_MS = 500
+/** Keys whose last whole value is remembered. */
+const KEYS_MAX = 1024
+
+/** `[value]` replaces; an object changes the members or elements that it names. */
+type Changes = readonly [unknown] | { readonly [key: string]: Changes }
+
+const packedSchema = z.object({
+  key: z.string().max(1000),
+  /** Numbers the whole values. */
+  base: z.number(),
+  whole: z.unknown().optional(),
+  changes: z.unknown().optional(),
+})
+export type Packed = z.infer<typeof packedSchema>
+
+interface Whole {
+  readonly base: number
+  readonly value: unknown
+}
+
+export class Packer {
+  readonly #wholes = new Map<string, Whole & { readonly at: number }>()
+  #count = 0
+
+  /** The value must not change afterwards. */
+  pack(key: string, value: unknown): Packed {
+    const last = this.#wholes.get(key)
+    const at = performance.now()
+    if (last !== undefined && at - last.at < WHOLE_EVERY_MS) {
+      return { key, base: last.base, changes: changesOf(last.value, value) ?? {} }
+    }
+    const base = ++this.#count
+    remember(this.#wholes, key, { base, value, at })
+    return { key, base, whole: value }
+  }
+}
+
+export class Unpacker {
+  readonly #wholes = new Map<string, Whole>()
+
+  /** The value, not checked. Undefined if the input is damaged, or its whole value was missed. */
+  unpack(input: unknown): unknown {
+    const packed = packedSchema.safeParse(input).data
+    if (packed === undefined) return undefined
+    const { key, base, whole, changes } = packed
+    if (whole !== undefined) remember(this.#wholes, key, { base, value: whole })
+    const last = this.#wholes.get(key)
+    return whole ?? (last?.base === base ? changed(last.value, changes, 0) : undefined)
+  }
+}
+
+function remember<Value>(map: Map<string, Value>, key: string, value: Value): void {
+  map.delete(key)
+  map.set(key, value)
+  const [oldest] = map.keys()
+  if (map.size > KEYS_MAX && oldest !== undefined) map.delete(oldest)
+}
+
+function isCompound(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null
+}
+
+/** Null if both are equal. */
+function changesOf(old: unknown, value: unknown): Changes | null {
+  if (old === value) return null
+  if (!isCompound(old) || !isCompound(value) || Array.isArray(old) !== Array.isArray(value)) return [value]
+  let changes: Record<string, Changes> | null = null
+  for (const key in old) if (value[key] === undefined && old[key] !== undefined) return [value]
+  for (const key in value) {
+    const change = changesOf(old[key], value[key])
+    if (change === null) continue
+    changes ??= {}
+    changes[key] = change
+  }
+  return changes
+}
+
+/** No message is nested deeper. */
+const DEPTH_MAX = 16
+
+/** Leaves `old` as it is. Undefined if the changes don't fit it. */
+function changed(old: unknown, changes: unknown, depth: number): unknown {
+  if (Array.isArray(changes)) return changes[0]
+  if (!isCompound(old) || !isCompound(changes) || depth > DEPTH_MAX) return undefined
+  const members = Object.entries(changes).map(([key, one]) => [key, changed(old[key], one, depth + 1)] as const)
+  if (members.some(([, value]) => value === undefined)) return undefined
+  if (!Array.isArray(old)) return { ...old, ...Object.fromEntries(members) }
+  const elements: unknown[] = [...old]
+  for (const [key, value] of members) {
+    if (!/^\d+$/.test(key) || Number(key) > elements.length) return undefined
+    elements[Number(key)] = value
+  }
+  return elements
+}

@@ -1,0 +1,69 @@
+/** Tells the others what the storage has acknowledged to this writer and what it has seen as a reader, within milliseconds. */
+
+import { isDeepStrictEqual } from 'node:util'
+import type { Channel } from '../../engine/channel.ts'
+import type { StageContext } from '../../shared/types.ts'
+import type { Ledger } from './data.ts'
+import { ledgerTopic } from './topic.ts'
+
+/** Time between two ledgers that differ. It leaves 2 of the promised 10 ms for the way. */
+const TELL_MS = 8
+/** Time between two equal ledgers, so that an idle writer isn't taken for dead. */
+const ALIVE_MS = 200
+/** Up to this many agents all tell each other. More tell only their next few at once, and the others now and then. */
+const ALL_TELL_ALL_MAX = 8
+const WITNESSES = 3
+/** Every agent reads what is spread, so each this many agents add ALIVE_MS to the time between two such ledgers. */
+const AGENTS_PER_ALIVE_MS = 6
+const SPREAD_MS_MAX = 1000
+
+/** Whether the writer would have followed this ledger with a newer one within milliseconds. */
+export function isPrompt({ told }: Ledger): boolean {
+  return told !== undefined && told.everyMs <= TELL_MS
+}
+
+/** Whether a writer seems to have died, if its last ledger arrived `ageMs` ago. */
+export function isSilent(ledger: Ledger, ageMs: number): boolean {
+  return !ledger.isFinal && ageMs >= 2.5 * (isPrompt(ledger) ? ALIVE_MS : SPREAD_MS_MAX)
+}
+
+/** Goes on until the returned function is called, which sends the last ledger. `ledger` gives a higher serial each time. */
+export function keepTelling(
+  channel: Channel,
+  { agents, agentIndex }: Pick<StageContext, 'agents' | 'agentIndex'>,
+  ledger: () => Ledger,
+): (last: Ledger) => void {
+  const isSmall = agents.length <= ALL_TELL_ALL_MAX
+  // The first of them audits this writer.
+  const witnesses = [...agents.slice(agentIndex + 1), ...agents.slice(0, agentIndex)].slice(
+    0,
+    isSmall ? undefined : WITNESSES,
+  )
+  const spreadMs = Math.min(SPREAD_MS_MAX, ALIVE_MS * Math.ceil(agents.length / AGENTS_PER_ALIVE_MS))
+  let told: Ledger | null = null
+  let writesMax = 0
+  const tell = (): void => {
+    const next = ledger()
+    const isSame = told !== null && isDeepStrictEqual({ ...next, at: told.at, serial: told.serial }, told)
+    if (isSame && next.at - (told?.at ?? 0) < ALIVE_MS) return
+    writesMax = Math.max(writesMax, next.acknowledged - (told?.acknowledged ?? 0))
+    told = next
+    channel.send(ledgerTopic, { ...next, told: { everyMs: TELL_MS, writesMax } }, witnesses)
+  }
+  const spread = (): void => {
+    channel.spread(ledgerTopic, { ...ledger(), told: { everyMs: spreadMs, writesMax } })
+    // The witnesses must not be left with a ledger that says that it may be old.
+    told &&= { ...told, at: 0 }
+    if (channel.isDirect) tell()
+  }
+  const spreads = !isSmall || !channel.isDirect
+  const timers = [
+    ...(channel.isDirect ? [setInterval(tell, TELL_MS)] : []),
+    ...(spreads ? [setInterval(spread, spreadMs)] : []),
+  ]
+  return (last) => {
+    for (const timer of timers) clearInterval(timer)
+    if (spreads) channel.spread(ledgerTopic, last)
+    if (channel.isDirect) channel.send(ledgerTopic, last, witnesses)
+  }
+}

@@ -1,0 +1,52 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { Channel, type Post } from '../../../../src/io/engine/channel.ts'
+import type { Ledger } from '../../../../src/io/kinds/integrity/data.ts'
+import { isPrompt, keepTelling } from '../../../../src/io/kinds/integrity/tell.ts'
+import { ledgerOf } from './sample-ledger.ts'
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+/** The writer is the last but one of the agents. */
+function writer(count: number, isDirect = true) {
+  const agents = Array.from({ length: count }, (_, at) => `${at}`)
+  const state = { acknowledged: 0, stale: 0, serial: 0 }
+  const told: { ledger: Ledger; to: readonly string[] | undefined | 'spread' }[] = []
+  const note = ({ message }: Post, to: (typeof told)[number]['to']) => void told.push({ ledger: message as Ledger, to })
+  const channel = new Channel({ id: 'p', publish: (post) => note(post, 'spread'), ...(isDirect ? { send: note } : {}) })
+  const ledger = (): Ledger => ({ ...ledgerOf('w', 1), ...state, serial: ++state.serial, at: Date.now() })
+  return { state, told, end: keepTelling(channel, { agents, agentIndex: count - 2 }, ledger) }
+}
+
+it.each(['acknowledged', 'stale'] as const)('a change of %s goes to all others within 10 ms', (field) => {
+  const { state, told } = writer(3)
+  for (let count = 1; count <= 50; count++) {
+    state[field] = count
+    vi.advanceTimersByTime(9)
+    expect(told.at(-1)).toMatchObject({ ledger: { [field]: count }, to: ['2', '0'] })
+  }
+})
+
+it('an idle writer only says that it is alive, and nothing after its last ledger', () => {
+  const { told, end } = writer(3)
+  vi.advanceTimersByTime(1000)
+  expect(told).toHaveLength(5)
+  end(ledgerOf('w', 999))
+  vi.advanceTimersByTime(1000)
+  expect(told.slice(5).map(({ ledger }) => ledger.serial)).toEqual([999])
+})
+
+it('with many agents three are told at once, and the ledger for the others says that it may be old', () => {
+  const { told } = writer(50)
+  vi.advanceTimersByTime(1000)
+  expect(told.slice(-2).map(({ ledger, to }) => [isPrompt(ledger), to])).toEqual([
+    [false, 'spread'],
+    [true, ['49', '0', '1']],
+  ])
+})
+
+it('a link that only publishes gets five ledgers a second', () => {
+  const { told } = writer(3, false)
+  vi.advanceTimersByTime(1000)
+  expect(told.map(({ ledger }) => isPrompt(ledger))).toEqual(Array(5).fill(false))
+})
