@@ -122,6 +122,11 @@ export class AgentRuntime {
     return this.#steps.reasonToSkip(sequence)
   }
 
+  /** Undefined unless the stage is a step of a search, and the step before it has been decided. */
+  searchedRate(sequence: number): number | undefined {
+    return this.#steps.rateOf(sequence) ?? undefined
+  }
+
   /** Whether the load curve that the stage belongs to may end after it. */
   mayEndAfter(sequence: number): boolean {
     return this.#steps.mayEndAfter(sequence)
@@ -133,10 +138,11 @@ export class AgentRuntime {
     return prepared?.plan.stages[sequence - 1]?.dropsCache === true
   }
 
-  /** Starts the lanes for a stage ahead of time. Errors are reported when the stage runs. */
+  /** Starts the lanes for a stage ahead of time. Errors are reported when the stage runs. A step of a search has to wait for its rate. */
   arm(sequence: number, members: readonly Member[]): Promise<ArmedStage> {
     this.#steps.noteMembers(sequence, members.length)
     if (this.reasonToSkip(sequence) !== undefined) return Promise.resolve(skippedStage)
+    if (this.#steps.rateOf(sequence) === null) return Promise.reject(new Error('The rate of this step is not decided'))
     const names = members.map((member) => member.name)
     const unfinished = this.#unfinished.get(sequence - 1) ?? []
     const key = [...names, '', ...unfinished].join('\n')
@@ -148,7 +154,7 @@ export class AgentRuntime {
       const gone = start.members.flatMap(({ name }) => (names.includes(name) ? [] : [name]))
       const planned = plan.stages[sequence - 1]
       if (planned === undefined) throw new Error(`The plan has no stage ${sequence}`)
-      const own = planned.workFor(agent, names)
+      const own = planned.workFor(agent, names, this.searchedRate(sequence))
       // A best effort doesn't depend on other agents, so it doesn't look for them.
       const isAlone = planned.spec.barrier.policy === 'best_effort'
       const works = planned.validates ? plan.stages.map((one) => one.workFor(agent, names)) : []

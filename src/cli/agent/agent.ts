@@ -216,6 +216,7 @@ class PlanWork {
         about: ownAbout(),
         load,
         skipped,
+        ioRate: this.#runtime.searchedRate(sequence),
         outages: outages.length > 0 ? outages : undefined,
         kill: this.#options.kill,
       })

@@ -8,7 +8,6 @@ import {
   whyNotDirect,
   withDiagnostics,
 } from '../../io/mod.ts'
-import { isBelow } from '../language/storage.ts'
 import type { Plan } from '../plan/mod.ts'
 
 export type NoDirect = { readonly path: string; readonly reason: string }
@@ -22,7 +21,8 @@ export async function findNoDirect(
 ): Promise<NoDirect | null> {
   const path = plan.pathFor?.(agent) ?? null
   if (path === null) return null
-  for (const place of plan.placesFor(agent).filter(({ uri }) => isBelow(uri, `direct://${path}`))) {
+  const base = `direct://${path.replace(/\/?$/, '/')}`
+  for (const place of plan.placesFor(agent).filter(({ uri }) => uri.startsWith(base))) {
     // If the mount hangs, the first stage that uses it says so.
     const isAnswering = await untilAnswering([place.uri], ms).then(
       () => true,

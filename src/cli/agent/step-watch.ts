@@ -1,5 +1,5 @@
 /**
- * Decides which steps of a load curve, or rounds of a stage, are left out. It only reads reports that decisions contain, so all
+ * Decides which steps of a load curve, or rounds of a stage, are left out, and the rates of a search. It only reads reports that decisions contain, so all
  * members come to the same result, also under a new leader.
  */
 
@@ -7,8 +7,19 @@ import type { ReleaseDecision } from '../../barrier/mod.ts'
 import { type ArmedStage, plainResult } from '../../io/mod.ts'
 import type { IterationOutline, StageOutline } from '../model/mod.ts'
 import { NEVER, type Plan, type PlanStage } from '../plan/mod.ts'
-import { loadIn, medianOf, reasonToStop, type StepRate, stepRateOf } from '../results/mod.ts'
+import {
+  loadIn,
+  medianOf,
+  outsideOf,
+  reasonToStop,
+  type StepLoad,
+  type StepRate,
+  type StepRun,
+  stepRateOf,
+} from '../results/mod.ts'
 import { plural } from '../shared/format.ts'
+import { sum } from '../shared/numbers.ts'
+import { searchOn, type Tried } from './rate-search.ts'
 
 interface Iteration extends IterationOutline, Pick<PlanStage, 'stopWhen' | 'agents'>, Pick<StageOutline, 'steady'> {
   /** Equal for all iterations of one curve, of one of its steps, and for the runs or rounds of that step. */
@@ -20,6 +31,9 @@ interface Iteration extends IterationOutline, Pick<PlanStage, 'stopWhen' | 'agen
 /** The rate of one agent, and how many have reported. */
 type Rate = StepRate & { readonly agents?: number }
 
+/** A run of a step of a search, and how many agents worked when it began. */
+type SearchRun = StepRun & { readonly agents: number }
+
 export class StepWatch {
   readonly #iterations: readonly Iteration[]
   /** By series: the rates of its iterations. By curve: those of its steps. */
@@ -27,6 +41,10 @@ export class StepWatch {
   /** The last iteration of a curve or a series that ended early, and why. */
   readonly #ended = new Map<string, { readonly sequence: number; readonly reason: string }>()
   readonly #members = new Map<number, number>()
+  /** For searches. By series: its runs. By curve: its steps. By step: its rate, except for the first. */
+  readonly #runs = new Map<string, readonly SearchRun[]>()
+  readonly #tried = new Map<string, readonly Tried[]>()
+  readonly #searched = new Map<string, number>()
 
   constructor(
     { outline, stages }: Pick<Plan, 'outline' | 'stages'> = { outline: { name: '', stages: [] }, stages: [] },
@@ -43,7 +61,8 @@ export class StepWatch {
   }
 
   /** Call for each release, in order. */
-  note({ sequence, reports }: ReleaseDecision): void {
+  note(decision: ReleaseDecision): void {
+    const { sequence, reports } = decision
     const iteration = this.#iterations[sequence - 1]
     if (iteration === undefined || !this.mayEndAfter(sequence) || this.#endBefore(iteration) !== undefined) return
     const { stopWhen, steady, curve, step, series, steps, repeat } = iteration
@@ -55,11 +74,40 @@ export class StepWatch {
     }
     // A step is judged when all its runs are done. Without runs, its last rounds count.
     const goesOn = this.#iterations.slice(sequence).some((later) => later.step === step && !this.#endBefore(later))
+    if (stopWhen?.searchFrom !== undefined) {
+      this.#runs.set(series, [...(this.#runs.get(series) ?? []), searchRunOf(decision, loads, iteration)])
+      if (!goesOn) this.#search(iteration, decision)
+      return
+    }
     if (stopWhen == null || goesOn || runs.length === 0) return
     const counted = runs.slice(-(steady?.window ?? runs.length))
     const reason = reasonToStop(stopWhen, this.#add(curve, medianRate(counted, steps[0]?.setting === 'agents')))
     if (reason !== null)
       this.#ended.set(curve, { sequence, reason: `${reason}, at ${steps[0]?.setting} ${steps[0]?.value}` })
+  }
+
+  /** Call when the last run of a step is decided. Gives the next step its rate, or ends the search. */
+  #search(iteration: Iteration, { sequence, members }: ReleaseDecision): void {
+    const { curve, step, series, steady, stopWhen } = iteration
+    const runs = (this.#runs.get(series) ?? []).slice(steady === null ? 0 : -steady.window)
+    const isWithin = outsideOf(runs, (stopWhen?.p99AboveMs ?? 0) * 1000) === null
+    const agents = workingIn(iteration, members.length)
+    // If an agent was lost, the storage surely carried the load of the others, and at most that of all.
+    const total = (this.rateOf(sequence) ?? 0) * (isWithin ? agents : (runs[0]?.agents ?? agents))
+    const tried = [...(this.#tried.get(curve) ?? []), { total, isWithin }]
+    this.#tried.set(curve, tried)
+    const next = searchOn(tried, agents)
+    const following = this.#iterations.slice(sequence).find((one) => one.curve === curve && one.step !== step)
+    if ('ended' in next) this.#ended.set(curve, { sequence, reason: next.ended })
+    else if (following !== undefined) this.#searched.set(following.step, next.rate)
+  }
+
+  /** The rate of each agent in a step of a search. Null until the step before it is decided; undefined outside a search. */
+  rateOf(sequence: number): number | null | undefined {
+    const { curve, step = '', stopWhen } = this.#iterations[sequence - 1] ?? {}
+    if (stopWhen?.searchFrom === undefined) return undefined
+    const isFirst = this.#iterations.find((one) => one.curve === curve)?.step === step
+    return isFirst ? stopWhen.searchFrom : (this.#searched.get(step) ?? null)
   }
 
   #add(key: string, rate: Rate | null): readonly Rate[] {
@@ -90,6 +138,27 @@ export class StepWatch {
     const members = this.#members.get(sequence) ?? Number.POSITIVE_INFINITY
     if (members < (iteration?.agents ?? 0)) return `the run had only ${plural(members, 'agent')}`
     return iteration && this.#endBefore(iteration)
+  }
+}
+
+/** With `steps: { agents }`, only some members work. */
+function workingIn({ agents }: Iteration, members: number): number {
+  return Math.min(agents || members, members)
+}
+
+function searchRunOf(decision: ReleaseDecision, loads: readonly StepLoad[], iteration: Iteration): SearchRun {
+  const { sequence, members, excluded, reports } = decision
+  const errors = sum(loads, (load) => load.errors ?? 0)
+  const p99Ns = stepRateOf(loads)?.p99Ns
+  // In an optional stage, an agent stays although it failed, and its report may have no load.
+  const hasFailed = reports.some(
+    (one) => one.sequence === sequence && one.status === 'failed' && members.some(({ peer }) => peer === one.peer),
+  )
+  return {
+    p99Us: p99Ns === undefined ? null : p99Ns / 1000,
+    errorShare: hasFailed || loads.length === 0 ? 1 : errors / (errors + sum(loads, ({ ops }) => ops)),
+    isBelowRate: loads.some((load) => load.isBelowRate),
+    agents: workingIn(iteration, members.length + excluded.length),
   }
 }
 

@@ -51,11 +51,13 @@ export const stepped = {
     )
     .optional()
     .describe(
-      'Run the stage once for each value of one or two settings, for a load curve; see "Load curves" in plan.md.',
+      'Run the stage once for each value of one or two settings, for a load curve. io_rate: auto searches for the highest rate within stop_when; see "Load curves" in plan.md.',
     ),
   stop_when: z
     .strictObject({
-      p99_above: duration({ min: 0.001 }).optional().describe('The 99th percentile of the latency was above this.'),
+      p99_above: duration({ min: 0.001 })
+        .optional()
+        .describe('The 99th percentile of the latency was above this. The answer is the best step within this limit.'),
       gain_below: percentage()
         .optional()
         .describe('Operations per second grew by less than this over the highest rate before.'),
@@ -144,6 +146,7 @@ export type Limits = { readonly [key: string]: number | Limits | undefined }
 /** The keys that the parser reads for every kind that has them. */
 export type WrittenRepeats = Partial<Written<typeof stepped & typeof repeat & typeof untilSteady>> & {
   readonly expect?: Limits | undefined
+  readonly io_rate?: { readonly iops: number | null } | undefined
   readonly pace?: { readonly needed: number } | undefined
 }
 

@@ -137,6 +137,8 @@ export interface Scene {
   readonly place: AgentPlace
   /** The value of each setting that `steps` changes. */
   readonly steps: Readonly<Record<string, string>>
+  /** Only in a search: the rate of this step, in operations per second and agent. Null while it isn't known. */
+  readonly searched?: number | null
   /** Counts runs, rounds or the part's own `times` from 1. */
   readonly number: number
   readonly isSetup: boolean

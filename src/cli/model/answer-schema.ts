@@ -68,6 +68,12 @@ const pointSchema = z.object({
     .nullable(),
   /** Why the steps or rounds after it were left out; empty if none were. */
   ended: text,
+  /** Why this step is outside the limit of its curve. Missing if it is within, or if there is no limit. */
+  outside: text.optional(),
+  /** With `steps: { agents }`: its rate divided by that of the fewest agents, and that divided by the growth in agents. */
+  scaling: z.object({ speedUp: number, efficiency: number }).optional(),
+  /** Agents that were slow in most of the iterations in `counted`. Missing if there are none. */
+  slow: z.array(text).optional(),
 })
 
 export const answerSchema = z.object({
@@ -78,13 +84,15 @@ export const answerSchema = z.object({
   metrics: z.array(readingSchema).describe('the result of the stage, its headline first'),
   text: text
     .default('')
-    .describe('the answer in one line, if it is a sentence as in a [failover test](failover.md); otherwise empty'),
+    .describe(
+      'the answer in one line, if it is a sentence as in a [failover test](failover.md) or a curve with a limit; otherwise empty',
+    ),
   main: z.array(text).describe('names of the metrics by which comparisons judge it'),
   expectations: z.array(expectationResultSchema).describe('what the plan expects, and what was reached'),
   points: z
     .array(pointSchema)
     .describe(
-      'metrics of each step and part, from the iterations in `counted`; `metrics` comes from those with `isChosen`',
+      'metrics of each step and part, from the iterations in `counted`; `metrics` comes from those with `isChosen`. `outside`: why a step is outside the limit; `scaling`: `speedUp` and `efficiency` over the fewest agents; `slow`: slow agents',
     ),
 })
 

@@ -29,6 +29,11 @@ export const CHECKS = {
   no_errors: { ...condition, claim: 'no operation failed' },
   no_pause: { ...condition, unchecked: 'doubtful', claim: 'the storage never stood still for more than a second' },
   rate_reached: { ...condition, claim: 'the agents reached the fixed rate of the plan' },
+  within_limit: {
+    claim: 'a step of the load curve reached its rate with a p99 within `stop_when.p99_above`',
+    broken: 'not_met',
+    unchecked: 'unfinished',
+  },
   steady: { ...condition, claim: 'the rate became steady within the rounds of `until_steady`' },
   commands_ran: { claim: 'the commands of `during` succeeded', broken: 'failed', unchecked: 'doubtful' },
   cleaned_up: { ...condition, claim: 'everything that had to be deleted is gone' },

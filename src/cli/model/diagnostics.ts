@@ -90,6 +90,11 @@ export const DIAGNOSTICS = {
     text: '{agents} {was} {percent} % slower than the median agent',
     worstBy: 'percent',
   },
+  SLOW_AGENT_LATENCY: {
+    severity: 'warning',
+    text: '{agents} {was} slower than the median agent: the {metric} of {op}s was {ms} ms instead of {usualMs} ms',
+    worstBy: 'ms',
+  },
   READ_FROM_MEMORY: {
     severity: 'warning',
     ...pageCache,

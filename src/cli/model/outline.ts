@@ -47,6 +47,8 @@ const stageOutlineSchema = z.object({
   metrics: z.array(text),
   /** The last `window` rounds are steady if they differ by at most `range` and drift by at most `slope` of their mean. */
   steady: z.object({ window: number, range: number, slope: number }).nullable(),
+  /** From `stop_when.p99_above`. In a search, the values of the first setting only number its steps: results have their rates. */
+  limit: z.object({ p99Us: number, isSearch: z.boolean() }).optional(),
   expect: z.array(expectationSchema),
   iterations: z.array(iterationSchema),
 })

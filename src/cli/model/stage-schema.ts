@@ -122,6 +122,7 @@ export const firstFields = {
     .enum(['complete', 'degraded', 'failed', 'aborted'])
     .describe('`degraded`: operations failed, or work of an agent is missing; `diagnostics` says what'),
   skipped: text.default('').describe('why this step of a load curve, or this round, was left out; empty if it ran'),
+  ioRate: number.optional().describe('with `io_rate: auto`: the rate of this step, in operations per second and agent'),
   unilateral: z.boolean().describe('released by this peer alone, without a quorum'),
   leader: text.describe('leader that released it'),
   term: number.describe('term of that leader'),

@@ -5,11 +5,11 @@ import { cacheNote, storeNeeds } from '../../io/mod.ts'
 import { type Amount, type Effects, isStored, kinds, placesText, type Shares, type StageType } from '../kinds/mod.ts'
 import { nowhere } from '../language/storage.ts'
 import type { IterationOutline, Outline } from '../model/mod.ts'
-import { formatBytes, formatNanoseconds, formatShare, plural } from '../shared/format.ts'
+import { formatBytes, formatCount, formatNanoseconds, formatShare, plural, withoutZeros } from '../shared/format.ts'
 import { printable } from '../shared/width.ts'
 import { memoryOf } from './memory.ts'
 import { describeCommand } from './stages/during.ts'
-import { curveName } from './stages/iterations.ts'
+import { curveName, SEARCH_GAP } from './stages/iterations.ts'
 import type { Plan, PlanStage } from './types.ts'
 import { agentsNotice, wantedAgents } from './wanted.ts'
 
@@ -26,7 +26,7 @@ export interface StageDescription {
   /** Estimate per agent. */
   readonly memoryBytes: number
   readonly work: string
-  /** Which one it is of several with the same settings, "round" or "run"; null if it runs once. */
+  /** Which one it is of several with the same settings, "round" or "run", or the "step" of a search; null if it runs once. */
   readonly run: { readonly kind: string; readonly number: number; readonly most: number } | null
 }
 
@@ -60,7 +60,11 @@ export function describePlan(
   const notice = agentsNotice(plan, agents)
   const names = namesOf(wanted)
   const shares = sharesOf(plan, names)
-  const runs = plan.outline.stages.flatMap(({ iterations }) => iterations.map((one) => runOf(one, iterations)))
+  const runs = plan.outline.stages.flatMap(({ iterations, limit }) =>
+    iterations.map((one, at) =>
+      limit?.isSearch ? { kind: 'step', number: at + 1, most: iterations.length } : runOf(one, iterations),
+    ),
+  )
   const stages = plan.stages.map((stage, at) => ({
     ...describeIteration(stage, shares[at] ?? []),
     run: runs[at] ?? null,
@@ -168,12 +172,26 @@ function effectsOf({ outline, stages }: Plan, shares: readonly Shares[]): string
     return { ...effects, isCleaned, writes: writes.filter(({ places }) => places.length > 0) }
   })
   const commands = stages.flatMap(({ name, during = [] }) => during.map((one) => describeCommand(name, one)))
+  const searches = outline.stages.flatMap(({ name, iterations }) => {
+    const first = stages[(iterations[0]?.sequence ?? 0) - 1]
+    return first === undefined ? [] : searchText(name, first)
+  })
   const stays = all.some(({ writes, isCleaned }) => writes.length > 0 && !isCleaned)
   const why =
     lastCleanup === 0 ? 'It has no cleanup stage, so they stay there.' : 'What it writes after its cleanup stays there.'
   const written = writesText(all.flatMap(({ writes }) => writes))
   const first = written === '' ? [] : [`This plan writes ${written}.${stays ? ` ${why}` : ''}`]
-  return [...first, ...new Set(all.flatMap(({ sentences }) => sentences ?? [])), ...commands]
+  return [...first, ...new Set(all.flatMap(({ sentences }) => sentences ?? [])), ...searches, ...commands]
+}
+
+/** The rates of a search aren't known before it runs, so this says how high they may go. */
+function searchText(name: string, { stopWhen }: PlanStage): string[] {
+  if (stopWhen?.searchFrom === undefined) return []
+  const limit = withoutZeros(formatNanoseconds((stopWhen.p99AboveMs ?? 0) * 1e6))
+  const start = `starts at ${formatCount(stopWhen.searchFrom)} ops/s per agent`
+  return [
+    `Stage "${name}" overloads the storage on purpose: it ${start}, and doubles that until p99 is above ${limit} or the rate isn't reached.`,
+  ]
 }
 
 /** "600 objects (37.5 MiB) to A, and as much as it can in 5 s to B". */
@@ -196,12 +214,13 @@ function curvesOf({ stages, outline }: Plan): string[] {
     const steps = own.flatMap(({ steps }) => steps.slice(0, 1))
     const setting = steps[0]?.setting
     if (setting === undefined) return []
-    const values = [...new Set(steps.map(({ value }) => value))].join(', ')
+    const values = [...new Set(steps.map(({ value }) => value))]
     const {
       p99AboveMs = null,
       gainBelow = null,
       gainSteps = 1,
       busyBelow,
+      searchFrom,
     } = stages[(own[0]?.sequence ?? 0) - 1]?.stopWhen ?? {}
     const ends = [
       ...(busyBelow === undefined ? [] : [`they are less than ${formatShare(busyBelow)} busy`]),
@@ -210,7 +229,11 @@ function curvesOf({ stages, outline }: Plan): string[] {
         ? []
         : [`the rate grows by less than ${formatShare(gainBelow)}${gainSteps > 1 ? ` in ${gainSteps} steps` : ''}`]),
     ]
-    return `${name}: ${setting} ${values}${ends.length === 0 ? '' : `, until ${ends.join(' or ')}`}`
+    if (searchFrom !== undefined) {
+      const then = `then the gap is halved down to ${formatShare(SEARCH_GAP)}, in at most ${values.length} steps`
+      return `${name}: ${setting} doubles from ${searchFrom} until ${ends.join()}; ${then}`
+    }
+    return `${name}: ${setting} ${values.join(', ')}${ends.length === 0 ? '' : `, until ${ends.join(' or ')}`}`
   })
 }
 
@@ -224,7 +247,8 @@ export function renderPlanDescription(description: PlanDescription): string {
   const lines = [`plan ${description.hash.slice(0, 12)}, agents: ${description.agents}`, '']
   for (const { position, name, type, optional, barrier, seconds, work, run } of description.stages) {
     if (run !== null && run.number > 1) continue
-    const times = run === null ? '' : `, ${run.kind === 'round' ? 'at most ' : ''}${plural(run.most, run.kind)}`
+    const times =
+      run === null ? '' : `, ${['round', 'step'].includes(run.kind) ? 'at most ' : ''}${plural(run.most, run.kind)}`
     const time = seconds === null ? '' : ` for ${seconds} s`
     const grace = barrier.policy === 'majority' ? `, straggler grace ${barrier.stragglerGraceMs / 1000} s` : ''
     const timeout = `timeout ${barrier.barrierTimeoutMs / 1000} s`

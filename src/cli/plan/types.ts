@@ -24,8 +24,9 @@ export interface PlanStage {
   readonly spec: StageSpec
   /** An agent that works for longer than this has failed; null: no limit. */
   readonly timeoutMs: number | null
-  /** The work of an agent with its own settings. `members`: all agents that take part, which may share the work. */
-  readonly workFor: (agentName: string, members?: readonly string[]) => StageWork
+  /** The work of an agent with its own settings. `members`: all agents that take part, which may share the work. `rate`: in a
+   * search, the rate that the members have derived for this step; without it, the work has no fixed rate. */
+  readonly workFor: (agentName: string, members?: readonly string[], rate?: number) => StageWork
   /** Before it starts, it drops cached pages, which takes time if many were written. */
   readonly dropsCache: boolean
   /** It checks the other stages, and that all agents run the same version. */

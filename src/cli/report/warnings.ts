@@ -3,6 +3,7 @@
 import { someOf } from '../../barrier/mod.ts'
 import { fillIn } from '../../io/mod.ts'
 import { DIAGNOSTICS, diagnosed, type RunSummary, ruleOf, type StageDiagnostic } from '../model/mod.ts'
+import { isOfOverload } from '../results/checks/asked-for.ts'
 import { listed } from '../shared/format.ts'
 
 export interface Warning extends Pick<StageDiagnostic, 'code' | 'severity' | 'text' | 'advice'> {
@@ -41,8 +42,16 @@ export function inStages(names: readonly string[]): string {
 /** The diagnostics that are worth a warning, by their cause. */
 export function causesIn(run: Run): Map<string, Found[]> {
   const measured = new Set(run.answers.flatMap(({ points }) => points.flatMap(({ sequences }) => sequences)))
+  const answered = run.answers.filter(({ points }) => points.some(({ isChosen }) => isChosen))
+  const outside = answered.flatMap(({ points }) => points.filter((point) => point.outside !== undefined))
+  const overloaded = new Set(outside.flatMap(({ sequences }) => sequences))
   const found = run.stages
-    .flatMap(({ sequence, diagnostics }) => diagnostics.map((one) => ({ ...one, sequence })))
+    .flatMap((stage) => {
+      const { sequence, diagnostics } = stage
+      // These steps of a curve broke its limit on purpose.
+      const own = diagnostics.filter((one) => !(overloaded.has(sequence) && isOfOverload(one, stage)))
+      return own.map((one) => ({ ...one, sequence }))
+    })
     // Nobody asks what limited a stage that only sets up.
     .filter(({ sequence, code }) => measured.has(sequence) || !ruleOf(code)?.isLimit || ruleOf(code)?.isAboutRun)
     // The verdict already says why the plan ended.

@@ -12,7 +12,15 @@ export { joinReadings } from './analysis/answers.ts'
 export { type DecisionLine, PlanRecord } from './analysis/record.ts'
 export { loadIn, type Outage, skippedIn } from './analysis/stage-report.ts'
 export { startSpreadOf } from './analysis/start-spread.ts'
-export { reasonToStop, type StepRate, stepLoadOf, stepRateOf } from './analysis/step-load.ts'
+export {
+  outsideOf,
+  reasonToStop,
+  type StepLoad,
+  type StepRate,
+  type StepRun,
+  stepLoadOf,
+  stepRateOf,
+} from './analysis/step-load.ts'
 export { describeStorage } from './analysis/target-storage.ts'
 export { agentFolder, checkWritable, makeFolder, newFolder, safeName, writeWhole } from './folder/atomic-files.ts'
 export { damageClaim, damageError, describeDamage, withDamage, withUnwritten } from './folder/damage.ts'

@@ -81,7 +81,8 @@ describe('steps', () => {
     ['type: execute, steps: { concurrency: [4, x] }', 'must be a whole number from 1 to 65536, not "x"'],
     ['type: execute, steps: { concurrency: [4, 4] }', '4 is in the list twice'],
     ['type: execute, steps: { concurrency: [1], io_rate: [1], agents: [1] }', 'must have one or two settings'],
-    ['type: execute, steps: { io_rate: auto }', 'only concurrency can be auto'],
+    ['type: execute, steps: { agents: auto }', 'only concurrency and io_rate can be auto'],
+    ['type: execute, steps: { io_rate: auto }', 'auto needs a limit to search for'],
     ['type: execute, steps: { env.QD: [1] }', 'has no effect on stages of type execute: use concurrency, io_rate'],
     ['type: execute, stop_when: { gain_below: 5% }', 'needs steps'],
     [

@@ -41,6 +41,9 @@ type WrittenLoad = Written<typeof workloadKeys>
 
 export const workloadSettings = ['concurrency', 'io_rate', 'block_size', 'agents']
 
+/** A search overloads the storage on purpose, so its steps only fail if hardly any operation succeeds. */
+const SEARCH_ERROR_SHARE_MAX = 0.99
+
 /** The stage's own operations, or those of the plan. */
 export function readOps(written: WrittenLoad, at: Reading): readonly OpTemplate[] {
   const { source, plan, name, keys } = at
@@ -71,6 +74,9 @@ export function readOps(written: WrittenLoad, at: Reading): readonly OpTemplate[
     )
   if (at.varied.includes('concurrency') && written.concurrency !== undefined) {
     source.notice([...keys, 'concurrency'], 'has no effect: steps sets it')
+  }
+  if (written.steps?.io_rate === 'auto' && ops.length > 0 && ops.every(({ op }) => op.rate !== undefined)) {
+    source.problem([...keys, 'steps', 'io_rate'], ': auto needs a workload entry without an io_rate of its own')
   }
   if (at.varied.includes('block_size') && ops.every(({ op }) => op.blockBytes === undefined)) {
     source.problem([...keys, 'steps', 'block_size'], 'needs a workload with op: read or write')
@@ -124,6 +130,9 @@ export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate
     durationMs: on.durationMs,
     warmupMs: written.warmup_period ?? on.plan.warmupMs,
     rate: on.steps.io_rate === undefined ? rate : { ...rate, opsPerSecond: Number(on.steps.io_rate) },
+    ...(on.searched === undefined
+      ? {}
+      : { rate: { ...rate, opsPerSecond: on.searched }, errorShareMax: SEARCH_ERROR_SHARE_MAX }),
     ...(written.shift === undefined ? {} : { shift: written.shift }),
     ...(dropsCache(written, on.plan) ? { dropsCache: true } : {}),
   }

@@ -26,6 +26,8 @@ export interface StopRule {
   readonly steady?: SteadyRule
   /** The accelerators computed for less than this share of the time, 0..1. */
   readonly busyBelow?: number
+  /** The steps search for the highest rate within `p99AboveMs`. They start at this rate, in operations per second and agent. */
+  readonly searchFrom?: number
 }
 
 /** The last rounds are steady if their rates differ by at most `range`, and rise or fall by at most `slope`: shares of their mean. */
@@ -54,6 +56,11 @@ export interface Iteration extends Pick<IterationOutline, 'name' | 'part' | 'ste
 const roundMs = 60_000
 /** `auto` doubles the lanes up to 256. More than that hardly ever helps, and each lane may need a thread. */
 const autoValues = [1, 2, 4, 8, 16, 32, 64, 128, 256].map(String)
+/** A search needs 15 steps to reach 1.6 million, 5 to close the gap, and a few to repeat. Its rates aren't known yet, so steps have numbers. */
+const searchValues = Array.from({ length: 24 }, (_, before) => `step-${before + 1}`)
+const searchFromDefault = 100
+/** A search ends when the lowest rate outside the limit is at most this share above the highest one within it. */
+export const SEARCH_GAP = 0.05
 export const NEVER: StopRule = { p99AboveMs: null, gainBelow: null, gainSteps: 1 }
 /** Of a value in the name of an iteration, which is also a part of file names. */
 const valueCharsMax = 40
@@ -84,10 +91,14 @@ export function readRepeats(written: WrittenRepeats, type: string, kind: StageKi
       )
     } else if (setting === 'accelerators' && written.pace === undefined) {
       source.problem(path, 'needs an execute stage with a pace, such as pace: { batch: 7, compute: 162ms }')
-    } else if (listed === 'auto' && setting !== 'concurrency' && setting !== 'accelerators') {
-      source.problem(path, 'must be a list of values: only concurrency can be auto, and accelerators with a pace')
+    } else if (listed === 'auto' && !['concurrency', 'io_rate', 'accelerators'].includes(setting)) {
+      source.problem(
+        path,
+        'must be a list of values: only concurrency and io_rate can be auto, and accelerators with a pace',
+      )
     }
-    return { setting, values: listed === 'auto' ? autoValues : readValues(source, setting, listed, path) }
+    if (listed !== 'auto') return { setting, values: readValues(source, setting, listed, path) }
+    return { setting, values: setting === 'io_rate' ? searchValues : autoValues }
   })
   // A rule ends a curve, so the setting that is `auto` must be the one that changes along it.
   const rank = ({ setting }: (typeof settings)[number]): number =>
@@ -103,7 +114,12 @@ export function readRepeats(written: WrittenRepeats, type: string, kind: StageKi
       `goes up to ${most}, but distributed.agents has only ${at.plan.agents.length}`,
     )
   }
-  return { settings, stopWhen: stopRuleOf(written), rounds: readRounds(written, at), runs }
+  return {
+    settings,
+    stopWhen: steps?.io_rate === 'auto' ? searchRuleOf(written, at) : stopRuleOf(written),
+    rounds: readRounds(written, at),
+    runs,
+  }
 }
 
 /** Of two settings, the one that says more about the load is the x axis. Of two variables, it is the first. */
@@ -115,6 +131,23 @@ function stopRuleOf({ steps, stop_when: rule, pace }: WrittenRepeats): StopRule 
   const own = rule && { ...NEVER, p99AboveMs: rule.p99_above ?? null, gainBelow: rule.gain_below ?? null }
   if (steps?.accelerators === 'auto') return { ...(own ?? NEVER), busyBelow: pace?.needed ?? 0 }
   return own ?? (steps?.concurrency === 'auto' ? { ...NEVER, gainBelow: 0.05, gainSteps: 2 } : null)
+}
+
+function searchRuleOf({ stop_when: rule, io_rate: own }: WrittenRepeats, { source, keys, plan }: Reading): StopRule {
+  if (rule?.p99_above === undefined) {
+    source.problem(
+      [...keys, 'steps', 'io_rate'],
+      ': auto needs a limit to search for. Add stop_when: { p99_above: 5ms }',
+    )
+  }
+  for (const path of [
+    [...keys, 'stop_when', 'gain_below'],
+    ['error_handling', 'max_error_share'],
+  ]) {
+    if (source.has(path)) source.notice(path, 'has no effect on a stage with io_rate: auto')
+  }
+  const first = own === undefined ? plan.settings.rate.opsPerSecond : own.iops
+  return { ...NEVER, p99AboveMs: rule?.p99_above ?? null, searchFrom: first ?? searchFromDefault }
 }
 
 function readRounds({ until_steady: written, repeat }: WrittenRepeats, { source, keys }: Reading): Repeats['rounds'] {

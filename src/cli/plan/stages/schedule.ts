@@ -5,7 +5,7 @@ import { OPERATIONS, type StageWork } from '../../../io/mod.ts'
 import { kinds, type PlanContext, type Whole } from '../../kinds/mod.ts'
 import { type AgentPlace, Places } from '../../language/places.ts'
 import type { PlanSource } from '../../language/source.ts'
-import type { Outline } from '../../model/mod.ts'
+import type { Outline, StageOutline } from '../../model/mod.ts'
 import { releasedExpectations, releasedStep } from '../deprecated.ts'
 import type { WrittenPlan } from '../keys/schema.ts'
 import type { PlanStage } from '../types.ts'
@@ -75,12 +75,13 @@ export class Schedule {
     return place
   }
 
-  #workOf({ of, steps, repeat, role, durationMs }: Iteration, place: AgentPlace): StageWork {
+  #workOf({ stage, of, steps, repeat, role, durationMs }: Scheduled, place: AgentPlace, rate?: number): StageWork {
     return of.work({
       plan: this.#plan,
       whole: this.whole,
       place,
       steps: Object.fromEntries(steps.map(({ setting, value }) => [setting, value])),
+      ...(stage.repeats.stopWhen?.searchFrom === undefined ? {} : { searched: rate ?? null }),
       number: repeat?.number ?? 1,
       isSetup: role === 'setup',
       durationMs,
@@ -101,7 +102,7 @@ export class Schedule {
           barrier: barrierOf(one, written),
         },
         timeoutMs: role === 'setup' ? null : (of.timeoutMs?.(one.repeat?.number ?? 1) ?? stage.timeoutMs),
-        workFor: (agent, members) => this.#workOf(one, this.placeOf(agent, members)),
+        workFor: (agent, members, rate) => this.#workOf(one, this.placeOf(agent, members), rate),
         dropsCache: role !== 'setup' && of.dropsCache === true,
         validates: stage.validates === true,
         during: commandsOf(one),
@@ -121,6 +122,7 @@ export class Schedule {
       type: stage.type,
       metrics: [...stage.metrics],
       steady: stage.repeats.rounds?.steady ?? null,
+      ...limitOf(stage),
       expect: [...stage.expect],
       iterations: own.map((one) => {
         const { sequence, name, part, steps, repeat, role } = one
@@ -132,6 +134,11 @@ export class Schedule {
     }))
     return { name: written.name ?? '', stages }
   }
+}
+
+function limitOf({ repeats: { stopWhen: rule } }: Stage): Pick<StageOutline, 'limit'> {
+  if (rule?.p99AboveMs == null) return {}
+  return { limit: { p99Us: rule.p99AboveMs * 1000, isSearch: rule.searchFrom !== undefined } }
 }
 
 function agentsOf({ steps }: Iteration): Pick<PlanStage, 'agents'> {

@@ -3,7 +3,6 @@
 import { countsInTotals } from '../../../io/mod.ts'
 import {
   type Answer,
-  type AnswerPoint,
   type Claim,
   diagnose,
   FINDINGS,
@@ -13,7 +12,6 @@ import {
   metricOf,
   type Reading,
   type RunSummary,
-  readingIn,
   type StageDiagnostic,
   type StageOutline,
   type StageSummary,
@@ -21,30 +19,22 @@ import {
   verdictOf,
 } from '../../model/mod.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
-import { isDisturbed, killedUpTo, problemsOf } from '../checks/asked-for.ts'
+import { isDisturbed, isOfOverload, killedUpTo, problemsOf } from '../checks/asked-for.ts'
 import { completeRun } from '../checks/complete.ts'
 import { type Gaps, judgeExpectations, recordedClaims } from '../checks/expectations.ts'
 import type { Checked } from '../checks/iteration.ts'
 import { checksOfStage } from '../checks/stage-checks.ts'
-import { measuredDiagnostics } from './doubts.ts'
+import { withinLimit } from '../checks/within-limit.ts'
+import { type CurveRules, chooseAmong, type Point } from './curves.ts'
+import { measuredDiagnostics, slowIn } from './doubts.ts'
 import { describeUnsteady, steadinessOf } from './steady.ts'
 
 /** For a stage that the outline doesn't know, and for a plan that only prepares or cleans up. */
 const USUAL_METRICS = ['ops', 'throughput', 'p99']
-/** Fewer steps have no shape. */
-const KNEE_STEPS_MIN = 3
 
 interface Iteration extends IterationOutline {
   /** A copy, which gets what its stage concludes. */
   readonly result: StageSummary
-}
-
-interface Point extends AnswerPoint {
-  readonly role: IterationOutline['role']
-  /** The iterations in `counted`. */
-  readonly results: readonly StageSummary[]
-  /** All iterations of its part and step that ran, as rounds or as runs. */
-  readonly all: readonly StageSummary[]
 }
 
 /**
@@ -60,6 +50,7 @@ export function conclude(run: Omit<RunSummary, 'answers' | 'checks' | 'verdict'>
     bySequence: new Map(stages.map((stage) => [stage.sequence, stage])),
     kills: stages.filter(({ killed }) => killed !== undefined),
     isRecorded: run.format < 3,
+    latency: run.format < 4 ? 'mean' : 'p99',
     targets: run.outline.targets ?? [],
   }
   const concluded = planned.map((stage) => concludeStage(stage, hasLoad ? stage.metrics : USUAL_METRICS, whole))
@@ -69,7 +60,8 @@ export function conclude(run: Omit<RunSummary, 'answers' | 'checks' | 'verdict'>
   return { ...run, stages, verdict: verdictOf(checks, run.status), answers, checks }
 }
 
-interface Run {
+/** Older formats keep the knee that their runs had, which was judged by the mean. */
+interface Run extends Pick<CurveRules, 'latency'> {
   readonly bySequence: ReadonlyMap<number, StageSummary>
   /** The iterations at whose barrier `--kill` ended an agent. */
   readonly kills: readonly StageSummary[]
@@ -88,7 +80,8 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Pick<R
   const lacking = stage.iterations.filter(({ sequence }) => !run.bySequence.has(sequence)).map(({ name }) => name)
   const results = iterations.map(({ result }) => result).filter(({ skipped }) => skipped === '')
   const points = metrics.length === 0 ? [] : pointsOf(stage, iterations)
-  const wanted = chooseAmong(points, metrics)
+  const limit = run.isRecorded ? undefined : stage.limit
+  const wanted = chooseAmong(points, metrics, { limit, latency: run.latency })
   const chosen = points.filter(({ isChosen }) => isChosen)
   const answering = new Set(chosen.flatMap((point) => point.results))
   for (const one of answering)
@@ -96,23 +89,29 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Pick<R
       one,
       FINDINGS.flatMap((kind) => kind.diagnoseChosen?.(one) ?? []),
     )
-  const gaps = { lacking, killed: killedUpTo(Number.POSITIVE_INFINITY, run.kills) }
+  const limited = limit === undefined ? [] : withinLimit(limit, points, wanted, lacking.length > 0)
+  const isUnanswered = limited.some(({ result }) => result === 'broken')
+  const gaps = { lacking, killed: killedUpTo(Number.POSITIVE_INFINITY, run.kills), isUnanswered }
+  // Without an answer, the problems of these steps say why there is none.
+  const overloaded = chosen.length === 0 ? [] : points.filter(({ outside }) => outside !== undefined)
   const expected = run.isRecorded ? recordedClaims(stage.expect, results) : judgeInto(results, stage, chosen, gaps)
   // An agent can also be lost at the barrier of a step that was left out.
   const eventful = iterations.filter(({ result }) => result.skipped === '' || result.outcome !== 'complete')
   const checked = eventful.map(({ result, ...planned }): Checked => {
     const killed = killedUpTo(result.sequence, run.kills)
     const disturbed = isDisturbed(result, stage, expected)
+    const overload = overloaded.find(({ all }) => all.includes(result))
     return {
       ...{ result, stage, planned, killed, targets: run.targets },
       isMeasured: metrics.length > 0 && planned.role !== 'setup' && result.skipped === '',
       isChosen: answering.has(result),
       isDisturbed: disturbed,
-      problems: problemsOf(result, killed, disturbed),
+      ...(overload && { overload: { isLast: overload === overloaded.at(-1) } }),
+      problems: problemsOf(result, killed, disturbed).filter((one) => !(overload && isOfOverload(one, result))),
     }
   })
-  const checks = checksOfStage({ stage, iterations: checked, lacking, expected })
-  return { answers: answerOf(stage, { points, wanted, results, verdict: verdictOf(checks) }), checks }
+  const checks = checksOfStage({ stage, iterations: checked, lacking, expected: [...expected, ...limited] })
+  return { answers: answerOf(stage, { points, wanted, results, limited, verdict: verdictOf(checks) }), checks }
 }
 
 /** Returns the claims of the stage's expectations, and writes the same into `expectations` of its iterations. */
@@ -143,26 +142,18 @@ function outlineOf({ sequence, name, policy }: StageSummary): StageOutline {
   return { name, type: '', metrics: USUAL_METRICS, steady: null, expect: [], iterations }
 }
 
-/** Marks the points that answer for the stage. Returns its metrics, with those first that can be its headline. */
-function chooseAmong(points: readonly Point[], metrics: readonly string[]): readonly string[] {
-  // The smallest block nearly always has the most operations per second, so block sizes are compared by their throughput.
-  const variesSize = points.some(({ steps }) => steps.some(({ setting }) => setting === 'block_size'))
-  const wanted = variesSize && metrics[0] === 'ops' ? ['throughput', ...metrics] : metrics
-  const headline = wanted.find((name) => points.some(({ metrics }) => readingIn(metrics, name) !== undefined))
-  for (const part of Map.groupBy(points, ({ part }) => part).values()) choose(part, headline ?? '')
-  return wanted
-}
-
 interface Concluded {
   readonly points: readonly Point[]
   readonly wanted: readonly string[]
   /** The iterations that ran. */
   readonly results: readonly StageSummary[]
+  /** The claims about the limit of its curve. */
+  readonly limited: readonly Claim[]
   readonly verdict: Verdict
 }
 
 /** None if nothing was measured and nothing is expected. */
-function answerOf(stage: StageOutline, { points, wanted, results: ran, verdict }: Concluded): Answer[] {
+function answerOf(stage: StageOutline, { points, wanted, results: ran, limited, verdict }: Concluded): Answer[] {
   const chosen = points.filter(({ isChosen }) => isChosen)
   const expectations = ran.flatMap((one) => one.expectations)
   const readings = chosen.flatMap(({ metrics }) => metrics)
@@ -181,7 +172,7 @@ function answerOf(stage: StageOutline, { points, wanted, results: ran, verdict }
     sequences: ran.map(({ sequence }) => sequence),
     verdict,
     metrics: readings.toSorted((a, b) => rank(a) - rank(b)),
-    text: FINDINGS.map((kind) => kind.answer?.(ran) ?? '').join(''),
+    text: FINDINGS.map((kind) => kind.answer?.(ran) ?? '').join('') || limited.map(({ text }) => text).join('. '),
     main,
     expectations,
     points: points.map(({ role: _, results: __, all: ___, ...point }) => point),
@@ -237,9 +228,11 @@ function pointOf(
       note(last, [diagnose('NOT_STEADY', { rounds: whole.length, reason: describeUnsteady(steady) })])
     }
   }
+  const ioRate = ran.find((one) => one.ioRate !== undefined)?.ioRate
+  const slow = slowIn(results)
   return {
     part,
-    steps,
+    steps: steps.map((step, at) => (at === 0 && ioRate !== undefined ? { ...step, value: String(ioRate) } : step)),
     repeat: repeat?.word ?? null,
     sequences: ran.map(({ sequence }) => sequence),
     counted: results.map(({ sequence }) => sequence),
@@ -249,6 +242,7 @@ function pointOf(
     metrics,
     steady,
     ended: '',
+    ...(slow.length === 0 ? {} : { slow }),
     role,
     results,
   }
@@ -303,41 +297,4 @@ function spreadsOf(results: readonly StageSummary[]): NonNullable<StageSummary['
     opsPerSecond: spreadOf(figures.map(({ opsPerSecond }) => opsPerSecond)),
     p99Us: spreadOf(figures.map(({ p99Us }) => p99Us)),
   }))
-}
-
-/** Marks the knee of each curve, and the point that answers for the part: the best knee, or without one the best step. */
-function choose(part: readonly Point[], headline: string): void {
-  const wanted = part.some(({ role }) => role === 'answer') ? part.filter(({ role }) => role === 'answer') : []
-  const usable = wanted.some(({ isWhole }) => isWhole) ? wanted.filter(({ isWhole }) => isWhole) : wanted
-  const sign = metricOf(headline)?.better === 'lower' ? -1 : 1
-  const score = ({ metrics }: Point): number => sign * (readingIn(metrics, headline)?.value ?? -sign * Number.MAX_VALUE)
-  const bestOf = (points: readonly Point[]): Point[] => points.toSorted((a, b) => score(b) - score(a)).slice(0, 1)
-  const curves = Map.groupBy(usable, ({ steps }) => JSON.stringify(steps.slice(1)))
-  const best = [...curves.values()].flatMap((curve) => {
-    // A knee weighs rate against latency, which says nothing about other headlines.
-    const knee = headline === 'ops' || headline === 'throughput' ? kneeOf(curve, headline) : undefined
-    if (knee === undefined) return bestOf(curve)
-    knee.isKnee = true
-    return [knee]
-  })
-  for (const point of bestOf(best)) point.isChosen = true
-}
-
-/**
- * The step that gets most of the highest rate with little of the highest latency: the largest difference between the two shares.
- * None if that is the last step, because a higher load might be better still.
- */
-function kneeOf(curve: readonly Point[], headline: string): Point | undefined {
-  const measured = curve.flatMap((point) => {
-    const [rate, mean] = [headline, 'mean'].map((name) => readingIn(point.metrics, name)?.value)
-    const { counted = [], partial = [] } = point.results.at(-1) ?? {}
-    // A lost agent takes its load with it, so rates are those of one agent, unless their number is the setting.
-    const agents = point.steps[0]?.setting === 'agents' ? 1 : Math.max(1, counted.length + partial.length)
-    return rate === undefined || mean === undefined ? [] : [{ point, rate: rate / agents, mean }]
-  })
-  const fastest = Math.max(...measured.map(({ rate }) => rate))
-  const slowest = Math.max(...measured.map(({ mean }) => mean))
-  const gains = measured.map(({ rate, mean }) => rate / fastest - mean / slowest)
-  const knee = gains.indexOf(Math.max(...gains))
-  return measured.length < KNEE_STEPS_MIN || knee === measured.length - 1 ? undefined : measured[knee]?.point
 }

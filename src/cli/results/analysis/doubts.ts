@@ -2,14 +2,25 @@
 
 import { diagnose, type StageDiagnostic, type StageSummary } from '../../model/mod.ts'
 import { memoryDiagnostics } from '../checks/reached-storage.ts'
-import { slowAgentsIn } from './slow-agents.ts'
+import { lateAgentsIn, slowAgentsIn } from './slow-agents.ts'
 
 export function measuredDiagnostics(stage: StageSummary): StageDiagnostic[] {
+  const slow = slowAgentsIn(stage)
+  const late = lateAgentsIn(stage).filter(({ name }) => !slow.some((one) => one.name === name))
   return [
     ...memoryDiagnostics(stage),
     ...verifiedIn(stage),
-    ...slowAgentsIn(stage).map(({ name, percent }) => diagnose('SLOW_AGENT', { percent }, [name])),
+    ...slow.map(({ name, percent }) => diagnose('SLOW_AGENT', { percent }, [name])),
+    ...late.map(({ name, ...values }) => diagnose('SLOW_AGENT_LATENCY', values, [name])),
   ]
+}
+
+/** The agents that were slow in most of these iterations, which have their diagnostics. */
+export function slowIn(results: readonly StageSummary[]): string[] {
+  const names = results.flatMap(({ diagnostics }) =>
+    diagnostics.flatMap(({ code, agents }) => (code === 'SLOW_AGENT' || code === 'SLOW_AGENT_LATENCY' ? agents : [])),
+  )
+  return [...Map.groupBy(names, (name) => name)].flatMap(([name, own]) => (2 * own.length > results.length ? name : []))
 }
 
 function verifiedIn({ verified }: StageSummary): StageDiagnostic[] {

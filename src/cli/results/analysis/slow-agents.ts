@@ -1,6 +1,6 @@
 /** Compares the agents of a stage, to find slow hosts. Pure. */
 
-import { FINDINGS, type KindValues, type StageSummary } from '../../model/mod.ts'
+import { FINDINGS, type Figures, type KindValues, type StageSummary } from '../../model/mod.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
 
 /** An agent that is slower than the median by this share gets a warning. */
@@ -11,6 +11,16 @@ const SECONDS_MIN = 0.5
 const RUNNING_MIN = 9
 /** The operations of one second vary by chance: by up to this many standard deviations. */
 const NOISE = 4
+/** A slow agent's latency is above `times` the usual one plus `us`. Fewer than `ops` operations or `seconds` say too little. */
+const LATENCY_RULES = {
+  p50: { key: 'p50Us', times: 1.5, us: 300, ops: 20, seconds: SECONDS_MIN },
+  // One hiccup of the host is enough to raise the p99 of a short stage.
+  p99: { key: 'p99Us', times: 5, us: 20_000, ops: 1000, seconds: 5 },
+} as const
+/** If half of the reads hit a cache, the median jumps by chance. The mean doesn't, so it must be this many times as high too. */
+const MEAN_TIMES = 1.25
+/** An agent whose operations are this many times as large has other work. */
+const SIZE_TIMES = 1.5
 
 type Compared = Pick<StageSummary, 'seconds' | 'agents' | 'counted'> & KindValues
 
@@ -35,13 +45,61 @@ export function slowAgents(agents: readonly Rated[], noise = 0): { name: string;
     .map(({ name, rate }) => ({ name, percent: Math.round((1 - rate / median) * 100) }))
 }
 
-/** Only agents with the same work are compared: the same number of lanes, and the same operations. */
+/** By their rate. */
 export function slowAgentsIn(stage: Compared): { name: string; percent: number }[] {
   if (stage.seconds < SECONDS_MIN) return []
   // At a fixed rate, random gaps decide how much an agent does. One that falls behind has a warning of its own.
   if (stage.agents.some(({ latencyFrom }) => latencyFrom === 'intended_start')) return []
-  const alike = Map.groupBy(stage.agents, ({ lanes, ops }) => `${lanes} ${ops.map(({ op }) => op)}`)
-  return [...alike.values()].flatMap((agents) => slowAgents(ratesOf({ ...stage, agents })))
+  return alikeIn(stage).flatMap((agents) => slowAgents(ratesOf({ ...stage, agents })))
+}
+
+/** Only agents with the same work are compared: the same number of lanes, and the same operations. */
+function alikeIn({ agents }: Compared): Compared['agents'][] {
+  return [...Map.groupBy(agents, ({ lanes, ops }) => `${lanes} ${ops.map(({ op }) => op)}`).values()]
+}
+
+type Late = { readonly name: string; readonly op: string; readonly metric: string; ms: number; usualMs: number }
+
+/** Agents that are slow by their latency, which also shows at a fixed rate. The slowest first, each with its worst operation. */
+export function lateAgentsIn(stage: Compared): Late[] {
+  if (FINDINGS.some((kind) => kind.isUneven?.(stage))) return []
+  const found = alikeIn(stage).flatMap((agents) => {
+    const all = agents.flatMap(({ name, ops }) =>
+      stage.counted.includes(name) ? ops.map((one) => ({ ...one, name })) : [],
+    )
+    return [...Map.groupBy(all, ({ op }) => op).values()].flatMap((figures) => lateAmong(figures, stage.seconds))
+  })
+  const worstFirst = found.sort((a, b) => a.metric.localeCompare(b.metric) || b.ms / b.usualMs - a.ms / a.usualMs)
+  return [...Map.groupBy(worstFirst, ({ name }) => name).values()].flatMap((own) => own.slice(0, 1))
+}
+
+/** `all`: one operation on each agent. */
+function lateAmong(all: readonly (Figures & { readonly name: string })[], seconds: number): Late[] {
+  const inMs = (us: number): number => Number((us / 1000).toPrecision(3))
+  return Object.entries(LATENCY_RULES).flatMap(([metric, rule]) => {
+    const sorted = all.filter(({ count }) => count >= rule.ops).sort((a, b) => a[rule.key] - b[rule.key])
+    // Of two in the middle, the faster one counts, so that one of two agents can be slow.
+    const usual = sorted[Math.floor((sorted.length - 1) / 2)]
+    if (usual === undefined || seconds < rule.seconds) return []
+    return sorted
+      .filter(
+        (own) => own[rule.key] > rule.times * usual[rule.key] + rule.us && own.meanUs >= MEAN_TIMES * usual.meanUs,
+      )
+      .filter((own) => own.bytes / own.count <= (SIZE_TIMES * usual.bytes) / usual.count)
+      .filter(
+        (own) =>
+          metric !== 'p50' || Math.log(own.p50Us / usual.p50Us) > NOISE * Math.hypot(errorOf(own), errorOf(usual)),
+      )
+      .map((own) => ({ name: own.name, op: own.op, metric, ms: inMs(own[rule.key]), usualMs: inMs(usual[rule.key]) }))
+  })
+}
+
+/**
+ * The standard error of the logarithm of a median. For log-normal latencies, p90 is 1.28 standard deviations above the median, and
+ * the error is 1.25 of them divided by the root of the count. The two factors nearly cancel.
+ */
+function errorOf({ p50Us, p90Us, count }: Figures): number {
+  return Math.log(p90Us / p50Us) / Math.sqrt(count)
 }
 
 interface Running {

@@ -27,6 +27,8 @@ export interface ReportContent {
   readonly load?: StepLoad | undefined
   /** Why this step of a load curve was left out. */
   readonly skipped?: string | undefined
+  /** The rate of this step of a search, in operations per second and agent. */
+  readonly ioRate?: number | undefined
   /** When the agent was cut off from the others, since its last report. */
   readonly outages?: readonly Outage[] | undefined
   /** The flag `--kill` of its node: WHO@STAGE. */
@@ -47,6 +49,7 @@ const envelope = z.object({
   about: aboutSchema,
   load: stepLoadSchema.optional(),
   skipped: z.string().max(1000).optional(),
+  ioRate: z.number().positive().optional(),
   outages: z.array(z.object({ from: z.number(), until: z.number() })).optional(),
   kill: z.string().max(2000).optional(),
   /** Text of `encodeResult`. */
@@ -108,10 +111,10 @@ export function decodeReport(payload: string): ReportContent {
 }
 
 function contentOf(
-  { offsetMs, isOffsetUnknown, about, skipped, outages, kill }: z.infer<typeof envelope>,
+  { offsetMs, isOffsetUnknown, about, skipped, ioRate, outages, kill }: z.infer<typeof envelope>,
   result: StageResult,
 ): ReportContent {
-  return { offsetMs, isOffsetUnknown, about, skipped, outages, kill, result }
+  return { offsetMs, isOffsetUnknown, about, skipped, ioRate, outages, kill, result }
 }
 
 /** Undefined for a damaged report. The results of its stage say what is wrong with it. */

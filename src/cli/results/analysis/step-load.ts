@@ -1,11 +1,11 @@
-/** What a step of a load curve reached, and whether the curve should go on. Pure. */
+/** What a step of a load curve reached, whether it is within the limit, and whether the curve should go on. Pure. */
 
 import { z } from 'zod'
 import { countsInTotals, decodeHistogram, type StageResult, valueAtPercentile } from '../../../io/mod.ts'
-import { FINDINGS } from '../../model/mod.ts'
+import { FINDINGS, ruleOf } from '../../model/mod.ts'
 import type { StopRule } from '../../plan/mod.ts'
-import { formatNanoseconds, formatShare } from '../../shared/format.ts'
-import { meanOfAll, sumOfCounts } from '../../shared/numbers.ts'
+import { formatMicroseconds, formatNanoseconds, formatShare } from '../../shared/format.ts'
+import { meanOfAll, medianOf, sumOfCounts } from '../../shared/numbers.ts'
 import { mergeIgnoringBucket } from './by-op.ts'
 import { steadinessOf } from './steady.ts'
 
@@ -17,8 +17,16 @@ export const stepLoadSchema = z.object({
   histogram: z.string(),
   /** Share of the time in which the consumers of its reads were busy, 0..1. */
   busy: z.number().optional(),
+  /** Failed operations. Missing if there are none. */
+  errors: z.number().optional(),
+  isBelowRate: z.boolean().optional(),
 })
 export type StepLoad = z.infer<typeof stepLoadSchema>
+
+/** Whether an agent, or an iteration, fell behind its fixed rate. */
+export function isBelowRate({ diagnostics = [] }: Pick<StageResult, 'diagnostics'>): boolean {
+  return diagnostics.some(({ code }) => ruleOf(code)?.breaks?.includes('rate_reached'))
+}
 
 /** Undefined if nothing was measured. */
 export function stepLoadOf(result: StageResult): StepLoad | undefined {
@@ -26,7 +34,14 @@ export function stepLoadOf(result: StageResult): StepLoad | undefined {
   const all = mergeIgnoringBucket(stats.filter(({ op }) => countsInTotals(op)))
   if (all === undefined || all.count === 0) return undefined
   const [busy] = FINDINGS.flatMap((kind) => kind.consumers?.busyIn(result) ?? [])
-  return { ops: all.count, seconds, histogram: all.histogram, ...(busy === undefined ? {} : { busy }) }
+  return {
+    ops: all.count,
+    seconds,
+    histogram: all.histogram,
+    ...(busy === undefined ? {} : { busy }),
+    ...(all.errors === 0 ? {} : { errors: all.errors }),
+    ...(isBelowRate(result) ? { isBelowRate: true } : {}),
+  }
 }
 
 export interface StepRate {
@@ -73,4 +88,26 @@ export function reasonToStop(
   if (gainSteps > 1) return `operations per second grew by less than ${formatShare(gainBelow)} in ${gainSteps} steps`
   if (gain < 0) return `operations per second fell by ${formatShare(-gain)}`
   return `operations per second grew by ${formatShare(gain)}, less than ${formatShare(gainBelow)}`
+}
+
+/** One run of a step, all agents together. */
+export interface StepRun {
+  /** Null if no operation succeeded. */
+  readonly p99Us: number | null
+  /** Of all operations, 0..1. */
+  readonly errorShare: number
+  readonly isBelowRate: boolean
+}
+
+/** A failed operation is later than any limit, and p99 allows for 1 % of those. */
+const ERROR_SHARE_MAX = 0.01
+
+/** Why a step is outside the limit; null if it is within. Of several runs, the median counts. Members and summaries both use this. */
+export function outsideOf(runs: readonly StepRun[], limitUs: number): string | null {
+  const errorShare = medianOf(runs.map((run) => run.errorShare))
+  if (errorShare > ERROR_SHARE_MAX) return `${formatShare(errorShare)} of the operations failed`
+  if (2 * runs.filter((run) => run.isBelowRate).length >= runs.length) return 'the rate was not reached'
+  const p99Us = medianOf(runs.map((run) => run.p99Us ?? Number.POSITIVE_INFINITY))
+  if (!Number.isFinite(p99Us)) return 'no latency was measured'
+  return p99Us > limitUs ? `p99 was ${formatMicroseconds(p99Us)}` : null
 }

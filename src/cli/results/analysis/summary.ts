@@ -102,12 +102,14 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
   const outages = outagesOf(agents)
   const ops = figuresByOp(mergedStats(stage), seconds)
   const has = (name: string): boolean => ops.some(({ op }) => op === name)
+  const ioRate = agents.find((one) => one.ioRate !== undefined)?.ioRate
   const facts = {
     sequence: stage.sequence,
     name: stage.name,
     type: '',
     policy: stage.policy,
     skipped: agents.find(({ skipped }) => skipped !== undefined)?.skipped ?? '',
+    ...(ioRate === undefined ? {} : { ioRate }),
     unilateral: stage.unilateral,
     leader: decision?.leader ?? '',
     term: decision?.ballot.term ?? 0,

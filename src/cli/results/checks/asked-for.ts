@@ -1,4 +1,4 @@
-/** Faults that the user asked for are results, not problems: what `--kill` and the commands of `during` cause. Pure. */
+/** Faults that the user asked for are results, not problems: what `--kill`, the commands of `during` and an overload cause. Pure. */
 
 import type { Claim, StageDiagnostic, StageOutline, StageSummary } from '../../model/mod.ts'
 import { keyOf } from './expectations.ts'
@@ -14,6 +14,17 @@ const OF_A_LOSS = [
 ]
 /** What a pause of the storage causes, besides failed operations. */
 const OF_A_PAUSE = ['PAUSED', 'PAUSE_UNSURE', 'SLOW_OPERATIONS', 'RATE_NOT_REACHED', 'RATE_LAGGED', 'WARMUP_FAILED']
+
+/** Reasons for which a storage fails operations because it has too many. */
+const TOO_BUSY =
+  /\b(429|503|EAGAIN|EBUSY|ECONNRESET|ETIMEDOUT)\b|SlowDown|busy|time(d )?out|the limit is \d+ ms|no (complete )?answer|stalled/i
+
+/** Whether too much load explains a diagnostic of a step that is outside the limit of its curve. */
+export function isOfOverload({ code, values }: StageDiagnostic, { failures }: StageSummary): boolean {
+  if (code !== 'OPERATIONS_FAILED') return OF_A_PAUSE.includes(code) || /^(SLOW_AGENT|RETRIED)/.test(code)
+  const own = failures.filter(({ op }) => op === values.op)
+  return own.every(({ reasons, hasWrongData }) => !hasWrongData && reasons.every((reason) => TOO_BUSY.test(reason)))
+}
 
 /** Agents that `--kill` ended up to the barrier of this iteration. */
 export function killedUpTo(sequence: number, stages: readonly StageSummary[]): string[] {

@@ -26,6 +26,8 @@ export interface Gaps {
   readonly lacking: readonly string[]
   /** Agents that `--kill` ended. Nobody expects their work. */
   readonly killed: readonly string[]
+  /** No step of the curve was within its limit. */
+  readonly isUnanswered?: boolean
 }
 
 export interface Judged {
@@ -51,7 +53,8 @@ export function judgeExpectations(
     // A part that didn't run to its end may be the one that has it.
     const last = chosen.every(({ isWhole }) => isWhole) ? chosen.at(-1) : undefined
     if (concerned.length === 0) {
-      const why = gaps.lacking.length > 0 ? `there are no results of ${gaps.lacking[0]}` : nothingFor(expectation)
+      const nothing = gaps.isUnanswered ? 'no step was within the limit of stop_when' : nothingFor(expectation)
+      const why = gaps.lacking.length > 0 ? `there are no results of ${gaps.lacking[0]}` : nothing
       return [{ ...judge(expectation, { doubt: why }, ''), into: last?.results.at(-1) }]
     }
     return concerned.map((point) => {

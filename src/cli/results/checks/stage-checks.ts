@@ -30,7 +30,7 @@ export interface StageEvidence {
   readonly iterations: readonly Checked[]
   /** Names of the iterations that the plan has, and the results don't. */
   readonly lacking: readonly string[]
-  /** The claims of its expectations. */
+  /** The claims of its expectations, and of the limit of its curve. */
   readonly expected: readonly Claim[]
 }
 
@@ -38,8 +38,8 @@ export function checksOfStage({ stage, iterations, lacking, expected }: StageEvi
   const results = iterations.map(({ result }) => result)
   const claims = [
     ...FINDINGS.flatMap((kind) => kind.claims?.(results, { type: stage.type, isCutShort: lacking.length > 0 }) ?? []),
-    ...iterations.flatMap((one) => claimsOf(one).map((claim) => named(claim, one))),
-    ...conditionsMet(iterations),
+    ...iterations.flatMap((one) => excused(claimsOf(one), one).map((claim) => named(claim, one))),
+    ...conditionsMet(iterations.filter(({ overload }) => overload === undefined)),
     ...lacking.slice(0, 1).map(notRun),
   ]
   return joinClaims(stage.name, [...expected, ...claims, ...unseen(claims, iterations, lacking)])
@@ -50,6 +50,18 @@ function claimsOf(iteration: Checked): Claim[] {
     ...Object.values(GENERAL).flatMap((check) => check(iteration)),
     ...claimsIn(iteration.problems).filter(({ name }) => !Object.hasOwn(GENERAL, name)),
   ]
+}
+
+/**
+ * The figures of an overloaded step aren't the answer, so it doesn't matter how well they were measured. But if the client held back
+ * the step that bounds the answer, the storage may be faster. That is listed.
+ */
+function excused(claims: readonly Claim[], { overload }: Checked): Claim[] {
+  return claims.flatMap((claim): Claim[] => {
+    if (overload === undefined || claim.name === 'complete' || !Object.hasOwn(GENERAL, claim.name)) return [claim]
+    const isListed = overload.isLast && claim.name === 'client_had_room' && claim.result === 'broken'
+    return isListed ? [{ ...claim, result: 'unchecked', verdict: 'passed' }] : []
+  })
 }
 
 function named(claim: Claim, { result, stage }: Checked): Claim {

@@ -1,6 +1,6 @@
 /**
  * The summaries of the sample folders are byte for byte those of release fee0bd6, in the same order of keys, except
- * for the checks that they get. The digests (SHA-256) were made with that release. To see a difference,
+ * for the checks and the lists of slow agents that they get. The digests (SHA-256) were made with that release. To see a difference,
  * rebuild a sample in a checkout of each version, and compare the two files.
  */
 
@@ -14,6 +14,8 @@ import { verdictOf } from '../../../../src/cli/model/mod.ts'
 import { tempFolder } from '../../../io/helpers.ts'
 
 const samples = fileURLToPath(new URL('../../formats/', import.meta.url))
+
+const SLOW = /,\s*"slow": ?\[[^\]]*\]/g
 
 const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex')
 
@@ -43,12 +45,12 @@ it.each([
   const dir = path.join(tempFolder(), path.basename(name))
   await cp(path.join(samples, name), dir, { recursive: true })
   const { checks, ...released } = await readSummary(dir)
-  expect(digestOf(JSON.stringify(released))).toBe(read)
+  expect(digestOf(JSON.stringify(released).replace(SLOW, ''))).toBe(read)
   expect(verdictOf(checks)).toBe(released.verdict)
   const file = path.join(dir, 'summary.json')
   await rm(file)
   await rebuildResults(dir)
   // A folder that is written again has today's format.
-  const text = (await readFile(file, 'utf8')).replace('"format": 4,', '"format": 3,')
+  const text = (await readFile(file, 'utf8')).replace('"format": 4,', '"format": 3,').replace(SLOW, '')
   expect(digestOf(text.replace(/,\n {2}"checks": \[\n.*?\n {2}\]/s, ''))).toBe(rebuilt)
 })
