@@ -40,6 +40,7 @@ import {
   peerName,
   repeatable,
   seconds,
+  several,
   share,
   size,
   toggle,
@@ -313,11 +314,10 @@ const report = command({
   summary: 'rebuild the tables and the report of a result folder',
   options: {
     dir: flag('DIR', path),
-    compare: repeatable(
+    compare: several(
       'DIR',
       path,
-      'compare with the run in this folder; may be repeated for a trend. The oldest run is the baseline',
-      100,
+      'compare with the run in this folder, or show the trend of many: --compare nightly/*. The oldest run is the baseline',
     ),
     failAbove: optional(
       'SHARE',

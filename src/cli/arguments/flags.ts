@@ -13,6 +13,8 @@ export interface About {
   readonly help: string
   /** Environment variable used if the flag is missing. */
   readonly env?: string
+  /** With this flag, the command takes any number of operands: all but the last become values of the flag. */
+  readonly takesOperands?: true
 }
 
 const table = z.registry<About>()
@@ -34,6 +36,13 @@ export const REPEATS_MAX = 64
 
 export function repeatable<T extends z.ZodType>(value: string, type: T, help: string, most = REPEATS_MAX) {
   return flag(value, z.array(type).max(most, `was given more than ${most} times`).readonly().default([]), help)
+}
+
+/** A flag that a shell pattern can follow, as in `--compare nightly/*`. */
+export function several<T extends z.ZodType>(value: string, type: T, help: string) {
+  const own = z.array(type).readonly().default([])
+  table.add(own, { value, help, takesOperands: true })
+  return own
 }
 
 export function toggle(help: string) {

@@ -87,23 +87,33 @@ function tokenize(spec: CommandSpec, argv: readonly string[], env: Environment):
   for (const { name, value } of flags) options[name] = { type: value === null ? 'boolean' : 'string' }
   const { tokens } = parseArgs({ args: [...argv], options, strict: false, allowPositionals: true, tokens: true })
   const values: Record<string, string | boolean | string[]> = {}
+  const add = (key: string, value: unknown): void => {
+    const list = values[key]
+    if (Array.isArray(list)) list.push(String(value))
+    else values[key] = [String(value)]
+  }
+  const taker = flags.find(
+    (one) => one.takesOperands && tokens.some((token) => 'name' in token && token.name === one.name),
+  )
   for (const token of tokens) {
     if (token.kind === 'option-terminator') continue
     if (token.kind === 'positional') {
       if (operand === null) throw usageError(`paceline ${command} takes no operand: got "${token.value}"`)
       const next = operands.find(({ key }) => values[key] === undefined)
       if (next === undefined) {
-        throw usageError(`paceline ${command} takes one ${operands.at(-1)?.value}: got "${token.value}" as well`)
+        if (taker === undefined) {
+          throw usageError(`paceline ${command} takes one ${operands.at(-1)?.value}: got "${token.value}" as well`)
+        }
+        add(taker.key, values[operand.key])
       }
-      values[next.key] = token.value
+      values[(next ?? operand).key] = token.value
       continue
     }
     const flag = flags.find(({ name }) => token.rawName === `--${name}`)
     if (flag === undefined) throw unknownFlag(spec, token.rawName)
     const value = flagValue(flag, token.value)
-    const before = values[flag.key]
-    if (flag.repeatable) values[flag.key] = [...(Array.isArray(before) ? before : []), String(value)]
-    else if (before === undefined) values[flag.key] = value
+    if (flag.repeatable) add(flag.key, value)
+    else if (values[flag.key] === undefined) values[flag.key] = value
     else throw usageError(`--${flag.name} was given twice`)
   }
   for (const { key, env: variable = '' } of flags) {

@@ -1,4 +1,4 @@
-/** `paceline report`: rebuilds the report of a result folder and prints its tables, or compares two runs. */
+/** `paceline report`: rebuilds the report of a result folder and prints its tables, or compares runs. */
 
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -6,15 +6,13 @@ import type { Options } from '../arguments/command-table.ts'
 import { type Damage, VERDICTS } from '../model/mod.ts'
 import { planChanges } from '../plan/mod.ts'
 import {
-  type Comparison,
-  compareRuns,
+  compareMany,
   comparisonInMarkdown,
-  type Judgement,
+  comparisonInTerminal,
+  type Digest,
+  digestOf,
   judge,
-  judgementLines,
-  renderComparison,
   renderTable,
-  startOf,
   verdictOfJudgement,
   writeComparison,
   writeReport,
@@ -47,7 +45,7 @@ export async function rebuildReport(command: Options<'report'>): Promise<number>
   return exitOfFolders([summary])
 }
 
-function exitOfFolders(summaries: readonly RunSummary[]): number {
+function exitOfFolders(summaries: readonly Pick<RunSummary, 'damaged'>[]): number {
   return summaries.some(({ damaged }) => damaged !== undefined) ? VERDICTS.unfinished.exit : 0
 }
 
@@ -76,40 +74,65 @@ function warnOfDamage(dir: string, { damaged }: RunSummary): void {
   if (damaged !== undefined) process.stderr.write(`warning: in ${dir}, ${printable(describeDamage(damaged))}\n`)
 }
 
-/** The oldest run comes first, whatever the order of the arguments. */
+interface Read {
+  readonly dir: string
+  readonly summary: RunSummary
+  readonly digest: Digest
+}
+
+const byDate = (a: Digest, b: Digest): number => (a.run.startedAt ?? 0) - (b.run.startedAt ?? 0)
+
+/**
+ * Reads one folder after the other, and keeps only the oldest and the newest run whole. The order is that of the runs' dates.
+ * Throws the error of a folder only if fewer than two can be read.
+ */
+async function readRuns(dirs: readonly string[]) {
+  const digests: Digest[] = []
+  const failures: { dir: string; error: unknown }[] = []
+  let [first, last]: (Read | undefined)[] = []
+  for (const dir of dirs) {
+    try {
+      const summary = await readInspected(dir)
+      const digest = digestOf(summary, path.basename(path.resolve(dir)))
+      warnOfDamage(dir, summary)
+      digests.push(digest)
+      if (first === undefined || byDate(digest, first.digest) < 0) first = { dir, summary, digest }
+      if (last === undefined || byDate(digest, last.digest) >= 0) last = { dir, summary, digest }
+    } catch (error) {
+      if (!describeFailure(error).expected) throw error
+      failures.push({ dir, error })
+    }
+  }
+  if (first === undefined || last === undefined || digests.length < 2) throw failures[0]?.error
+  const unread = failures.map(({ dir, error }) => `${dir} is left out: ${describeFailure(error).message}`)
+  for (const text of unread) process.stderr.write(`warning: ${printable(text)}\n`)
+  return { digests: digests.sort(byDate), first, last, unread }
+}
+
 async function compare(dirs: readonly string[], options: Options<'report'>): Promise<number> {
-  const read = async (dir: string) => ({ dir, summary: await readInspected(dir) })
-  const planIn = ({ dir }: { dir: string }) => readFile(path.join(dir, 'plan.yaml'), 'utf8').catch(() => '')
-  const runs = await Promise.all(dirs.map(read))
-  runs.sort((a, b) => (startOf(a.summary) ?? 0) - (startOf(b.summary) ?? 0))
-  for (const { dir, summary } of runs) warnOfDamage(dir, summary)
-  const [first, last] = [runs[0], runs.at(-1)]
-  if (first === undefined || last === undefined) throw new Error('There are at least two runs')
-  const comparison = compareRuns(first.summary, last.summary, {
-    between: runs.slice(1, -1).map(({ summary }) => summary),
+  const { digests, first, last, unread } = await readRuns(dirs)
+  const planIn = ({ dir }: Read) => readFile(path.join(dir, 'plan.yaml'), 'utf8').catch(() => '')
+  const comparison = compareMany(digests, first.summary, last.summary, {
     changes: planChanges(await planIn(first), await planIn(last)),
     logs: [await logIn(first), await logIn(last)],
+    unread,
   })
   const file = path.resolve(options.out ?? 'compare.html')
   const judgement = options.failAbove === null ? null : judge(comparison, options.failAbove)
   await writeComparison(file, comparison, judgement)
   const judged = judgement === null ? 0 : VERDICTS[verdictOfJudgement(judgement)].exit
-  const exit = judged || exitOfFolders(runs.map(({ summary }) => summary))
+  const exit = judged || (unread.length > 0 ? VERDICTS.unfinished.exit : exitOfFolders(digests))
   if (options.json) printJson({ ...comparison, ...(judgement === null ? {} : { judgement }), exit })
-  else process.stdout.write(`${comparisonText(comparison, judgement, options)}\n`)
-  if (!options.json && !options.markdown) process.stdout.write(`\ncomparison: ${file}\n`)
+  else if (options.markdown) process.stdout.write(`${comparisonInMarkdown(comparison, judgement)}\n`)
+  else
+    process.stdout.write(
+      `${comparisonInTerminal(comparison, judgement, lookOf(process.stdout))}\n\ncomparison: ${file}\n`,
+    )
   return exit
 }
 
-function comparisonText(comparison: Comparison, judgement: Judgement | null, { markdown }: Options<'report'>): string {
-  if (markdown) return comparisonInMarkdown(comparison, judgement)
-  const { color, width } = lookOf(process.stdout)
-  const verdict = judgement === null ? [] : ['', ...judgementLines(judgement, width)]
-  return [renderComparison(comparison, color, width), ...verdict].join('\n')
-}
-
 /** Without its log, a run can be compared all the same, but not judged. */
-async function logIn({ dir, summary }: { readonly dir: string; readonly summary: RunSummary }): Promise<PerfRow[]> {
+async function logIn({ dir, summary }: Read): Promise<PerfRow[]> {
   return await readPerf(dir, summary).catch((error) => {
     process.stderr.write(`warning: ${describeFailure(error).message}\n`)
     return []

@@ -5,8 +5,10 @@ import { medianRate } from '../results/analysis/slow-agents.ts'
 import type { ResultFolder, RunSummary, StageSummary } from '../results/mod.ts'
 import { formatDate, listed, plural } from '../shared/format.ts'
 import { AGENT_CURVES_MAX, curvesOf } from './curves.ts'
+import { focusOf } from './focus.ts'
 import { overviewInMarkdown } from './markdown.ts'
 import { barrierWaitMs, overviewOf } from './overview.ts'
+import { recordOf } from './record.ts'
 import { agentsOf } from './timeline/agent-rows.ts'
 import { eventsOf } from './timeline/event-log.ts'
 import { leadersOf } from './timeline/leaders.ts'
@@ -37,6 +39,7 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
   const leaders = leadersOf(decisions, moments)
   const series = seriesOf(stages, samplesOf(summary.stages, perf))
   const overview = overviewOf(summary, isLive)
+  const seconds = lastMoment(stages, agents)
   const tested = testedOf(summary)
   const versions = [...new Set(summary.machines.map(({ version }) => version))].join(', ') || madeBy
   const named = summary.outline.name === '' ? [] : [`${summary.run} plan ${summary.plan}`]
@@ -54,12 +57,17 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
     overview,
     markdown: `${overviewInMarkdown(overview, about)}\nPlan SHA-256: ${summary.hash}\n`,
     origin: moments.origin,
-    seconds: lastMoment(stages, agents),
+    seconds,
     agents,
     storage: summary.storage,
     stages,
     planned: summary.outline.stages.flatMap(({ iterations }) => iterations.map(({ name }) => name)),
     tested,
+    record: recordOf(summary, moments.origin, seconds),
+    focus: focusOf(summary).filter((one) => series.some(({ sequence }) => sequence === one.sequence)),
+    hasSlowHosts: stages.some(
+      ({ isMeasured, diagnostics }) => isMeasured && diagnostics.some(({ code }) => code.startsWith('SLOW_AGENT')),
+    ),
     open: null,
     leaders,
     events: eventsOf(summary, { stages, agents, leaders }),

@@ -1,9 +1,16 @@
 /** Results for people. */
 
 export { slowAgents, slowAgentsNow } from '../results/analysis/slow-agents.ts'
-export { type ComparedMore, type Comparison, compareRuns, startOf } from './compare/compare.ts'
-export { comparisonInMarkdown, judgementLines, renderComparison, shownComparison } from './compare/comparison-table.ts'
+export { type ComparedMore, type Comparison, compareMany, compareRuns } from './compare/compare.ts'
+export {
+  comparisonInMarkdown,
+  comparisonInTerminal,
+  judgementLines,
+  renderComparison,
+  shownComparison,
+} from './compare/comparison-table.ts'
 export { type Judgement, judge, verdictOfJudgement } from './compare/regressions.ts'
+export { type Digest, digestOf, startOf } from './compare/subjects.ts'
 export { reportOf } from './data.ts'
 export { type PageOptions, renderPage } from './document.ts'
 export type * from './now.ts'

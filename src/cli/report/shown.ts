@@ -11,6 +11,8 @@ export interface Chart {
   readonly x: { readonly title: string; readonly labels?: readonly string[] }
   readonly y: { readonly unit: Unit; readonly isLogarithmic?: boolean }
   readonly lines: readonly { readonly label: string; readonly points: readonly ChartPoint[] }[]
+  /** A horizontal line. */
+  readonly limit?: { readonly y: number; readonly label: string }
   /** A shaded area. */
   readonly band?: {
     readonly from: number
@@ -27,6 +29,8 @@ export interface ChartPoint {
   /** Written above the point. */
   readonly text: string
   readonly isStrong: boolean
+  /** Default: the colour of its line. */
+  readonly tone?: Tone | undefined
 }
 
 /** A value with its meaning: "2.06 s", "longest pause". */
@@ -122,6 +126,10 @@ export interface Overview {
 }
 
 export interface ShownComparison {
+  /** What changed, and since which run. Null for a comparison that an older release saved. */
+  readonly sentence: Line | null
+  /** The change of each headline. It has no rows for two runs. */
+  readonly headlines: Table
   /** Null if nothing was to be judged. */
   readonly verdict: Badge | null
   /** The reasons for the verdict. */

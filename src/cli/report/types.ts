@@ -6,7 +6,7 @@
 import type { Figures } from '../model/stage-schema.ts'
 import type { RunSummary, StageSummary } from '../model/summary-schema.ts'
 import type { About } from '../shared/about.ts'
-import type { Overview } from './shown.ts'
+import type { Chart, Overview } from './shown.ts'
 
 type Summary = Pick<RunSummary, 'run' | 'plan' | 'hash' | 'status' | 'reason' | 'unilateral' | 'storage'>
 
@@ -29,6 +29,12 @@ export interface ReportData extends Readonly<Summary> {
   readonly planned: readonly string[]
   /** Targets, file systems and hosts, in a few words. */
   readonly tested: readonly string[]
+  /** The same in full, with times and versions. */
+  readonly record: readonly { readonly title: string; readonly lines: readonly string[] }[]
+  /** The charts over time that come first on the page. */
+  readonly focus: readonly Focus[]
+  /** The answer of a stage names slow agents, so their bars come first. */
+  readonly hasSlowHosts: boolean
   /** The running stage, added by the live page; null in a result folder. */
   readonly open: OpenStage | null
   readonly leaders: readonly LeaderPeriod[]
@@ -42,6 +48,11 @@ export interface ReportData extends Readonly<Summary> {
   readonly files: readonly string[]
   /** How the numbers were calculated: clocks, resolution, limits. */
   readonly notes: readonly string[]
+}
+
+export interface Focus extends Pick<Chart, 'limit'> {
+  readonly sequence: number
+  readonly measure: Exclude<keyof AgentSeries, 'name' | 'errors'>
 }
 
 /** `took_part`: finished; `stopped`: still running when the plan was aborted; `unknown`: no report of its last stage. */

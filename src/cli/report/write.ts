@@ -5,7 +5,7 @@ import path from 'node:path'
 import { type ResultFolder, type RunSummary, readForReport, readRemains, writeWhole } from '../results/mod.ts'
 import { ownVersion } from '../shared/version.ts'
 import type { Comparison } from './compare/compare.ts'
-import { judgementLines, renderComparison, shownComparison } from './compare/comparison-table.ts'
+import { comparisonInTerminal, shownComparison } from './compare/comparison-table.ts'
 import type { Judgement } from './compare/regressions.ts'
 import { reportOf } from './data.ts'
 import { renderPage } from './document.ts'
@@ -22,7 +22,7 @@ export async function writeReport(dir: string, rebuilt?: RunSummary): Promise<vo
 export function reportPage(folder: ResultFolder, files: readonly string[] = []): string {
   const data = reportOf(folder, { madeBy: ownVersion(), files })
   const { title, verdict } = data.overview
-  return renderPage({ title: `${title}: ${verdict.text}`, main: 'main', data, text: renderTable(folder.summary) })
+  return renderPage({ title: `${title}: ${verdict.word}`, main: 'main', data, text: renderTable(folder.summary) })
 }
 
 /** `judgement`: null if nothing was to be judged. */
@@ -33,6 +33,6 @@ export async function writeComparison(
 ): Promise<void> {
   const data = shownComparison(comparison, judgement)
   const title = `Run comparison: ${comparison.base.name}, ${comparison.other.name}${data.verdict === null ? '' : `: ${data.verdict.text}`}`
-  const text = [renderComparison(comparison), ...(judgement === null ? [] : judgementLines(judgement))].join('\n')
+  const text = comparisonInTerminal(comparison, judgement)
   await writeWhole(file, renderPage({ title, main: 'compare', styles: ['compare'], data, text }))
 }

@@ -2,23 +2,30 @@
 
 import {
   type AnswerPoint,
-  FINDINGS,
-  type Figures,
   metricOf,
-  type Reading,
   type RunSummary,
   readingIn,
-  readingsOf,
   ruleOf,
   type StageSummary,
   type Unit,
-  type Verdict,
 } from '../../model/mod.ts'
-import { describeDamage, joinReadings, medianOf, type PerfRow } from '../../results/mod.ts'
+import { describeDamage, type PerfRow } from '../../results/mod.ts'
 import { listed } from '../../shared/format.ts'
-import { type Samples, samplesOf } from '../timeline/stage-samples.ts'
-import { causesIn, warningOf } from '../warnings.ts'
-import { LOGGED, noiseOf, noiseOfIterations } from './noise.ts'
+import { warningOf } from '../warnings.ts'
+import { SAME_SHARE } from './changes.ts'
+import {
+  type ComparedRun,
+  type Digest,
+  digestOf,
+  figureOf,
+  noiseBetween,
+  opsOf,
+  type Subject,
+  type Subjects,
+  subjectsOf,
+  valueIn,
+} from './subjects.ts'
+import { type Trend, trendOf } from './trend.ts'
 
 export interface ComparedRow {
   readonly stage: string
@@ -45,15 +52,8 @@ export interface Comparison {
   readonly warnings: readonly string[]
   /** Sentences: what the first run measured and the last run didn't, so that it can't be judged. */
   readonly unjudged: readonly string[]
-}
-
-export interface ComparedRun {
-  readonly name: string
-  readonly status: string
-  readonly verdict: Verdict
-  readonly agents: number
-  /** Start of its first stage: UTC, ms; null if unknown. */
-  readonly startedAt: number | null
+  /** What changed over all runs, and since when. Missing in comparisons that were saved by older releases. */
+  readonly trend?: Trend
 }
 
 export interface ComparedCurve {
@@ -127,36 +127,32 @@ const USUAL = [
   { metric: 'errors', row: 'errors', name: 'Errors', key: 'errors' },
 ] as const
 
-/** Smaller changes are as likely noise. */
-const SAME_SHARE = 0.03
-
-/** What is compared as one: a point of an answer, or a stage that only sets up. */
-interface Subject {
-  /** The same for all steps of a curve. */
-  readonly part: string
-  /** Metrics that are judged; none if it isn't a measurement. */
-  readonly main: readonly string[]
-  readonly metrics: readonly Reading[]
-  /** The iterations that `metrics` is made from. */
-  readonly results: readonly StageSummary[]
-  readonly samples: readonly Samples[]
+export function compareRuns(base: RunSummary, other: RunSummary, more: ComparedMore = {}): Comparison {
+  const all = [base, ...(more.between ?? []), other].map((run) => digestOf(run))
+  return compareMany(all, base, other, more)
 }
 
-type Subjects = ReadonlyMap<string, Subject>
-
-export function compareRuns(base: RunSummary, other: RunSummary, more: ComparedMore = {}): Comparison {
-  const [first, last] = [subjectsOf(base, more.logs?.[0]), subjectsOf(other, more.logs?.[1])]
-  const all = [base, ...(more.between ?? []), other]
-  const subjects = [first, ...(more.between ?? []).map((run) => subjectsOf(run)), last]
+/**
+ * `all`: the runs in order of time, from `base` to `other`. `unread`: a sentence for each folder that couldn't be read, and so may
+ * have been the newest.
+ */
+export function compareMany(
+  all: readonly Digest[],
+  base: RunSummary,
+  other: RunSummary,
+  { changes = [], logs, unread = [] }: Omit<ComparedMore, 'between'> & { readonly unread?: readonly string[] },
+): Comparison {
+  const [first, last] = [subjectsOf(base, logs?.[0]), subjectsOf(other, logs?.[1])]
+  const subjects = [first, ...all.slice(1, -1).map((one) => one.subjects), last]
   const names = new Set(subjects.flatMap((own) => [...own.keys()]))
-  const { changes = [] } = more
+  const runs = all.map(({ run }) => run)
   // Plans are numbered from 1 again after a restart, so runs may have the same name.
-  const called = all.map((run, at) => `${letterOf(at)} (${nameOf(run)})`)
+  const called = runs.map(({ name, folder = name }, at) => `${letterOf(at)} (${runs.length > 2 ? folder : name})`)
   const others = curvesOf(other)
   return {
-    base: runOf(base),
-    other: runOf(other),
-    runs: all.map(runOf),
+    base: runs[0] ?? digestOf(base).run,
+    other: runs.at(-1) ?? digestOf(other).run,
+    runs,
     rows: [...first].flatMap(([name, subject]) => rowsOf(name, subject, last.get(name))),
     stages: [...names].flatMap((name) =>
       comparedStages(
@@ -171,75 +167,20 @@ export function compareRuns(base: RunSummary, other: RunSummary, more: ComparedM
     }),
     changes,
     warnings: [
+      ...unread,
       ...differences(all, changes.length > 0),
-      ...all.flatMap((run, at) => gaps(run, called[at] ?? '', all)),
+      ...all.flatMap((run, at) => unfinished(run, called[at])),
+      ...gaps(all, called),
       ...doubts(all, called),
     ],
     unjudged: [
+      ...unread,
       ...unfinished(base, called[0]),
       ...unfinished(other, called.at(-1)),
       ...lacking(first, last, called.at(-1)),
     ],
+    trend: trendOf(runs, subjects, unread.length),
   }
-}
-
-/** By name, in order. Names can repeat: the second stage of a name becomes `name (2)`. */
-function subjectsOf({ stages, answers }: RunSummary, log: readonly PerfRow[] = []): Subjects {
-  const samples = samplesOf(stages, log)
-  const subjects = new Map<string, Subject>()
-  const add = (
-    title: string,
-    { part, metrics, counted }: Pick<AnswerPoint, 'part' | 'metrics' | 'counted'>,
-    main: readonly string[],
-  ) => {
-    let name = title
-    for (let nth = 2; subjects.has(name); nth += 1) name = `${title} (${nth})`
-    const results = stages.filter(({ sequence }) => counted.includes(sequence))
-    // Logs only stand for a single iteration.
-    const [only] = results.length === 1 ? results.filter((one) => !FINDINGS.some((kind) => kind.endsAtOnce?.(one))) : []
-    const own = samples.filter(({ sequence, agent }) => sequence === only?.sequence && only.counted.includes(agent))
-    subjects.set(name, { part, main, metrics, results, samples: own })
-    const ofOps = main.filter((metric) => metricOf(metric)?.ofOp !== undefined)
-    for (const [job, alone] of jobsIn(results)) {
-      subjects.set(`${name}, ${job}`, { part, main: ofOps, metrics: joinReadings(alone), results: alone, samples: [] })
-    }
-  }
-  for (const { sequence, name, metrics } of stages) {
-    const answer = answers.find(({ sequences }) => sequences.includes(sequence))
-    if (answer === undefined && metrics.length > 0) add(name, { part: name, metrics, counted: [sequence] }, [])
-    if (answer?.sequences[0] !== sequence) continue
-    const titles = answer.points.map(({ part, steps }) =>
-      [part, ...steps.toReversed().map(({ value }) => value)].join('-'),
-    )
-    for (const [at, point] of answer.points.entries()) {
-      const title = titles[at] ?? ''
-      // Rounds that runs follow only bring the storage into its steady state.
-      if (titles.includes(title, at + 1)) add(`${title} (${point.repeat}s)`, point, [])
-      else add(title, point, answer.main)
-    }
-  }
-  return subjects
-}
-
-/** Named workload entries and the sections of a fio job, each as if it had run alone. One that is the whole stage is left out. */
-function jobsIn(results: readonly StageSummary[]): Map<string, StageSummary[]> {
-  const count = (ops: readonly Figures[]): number => ops.reduce((sum, one) => sum + one.count + one.errors, 0)
-  const jobs = results.flatMap((stage) =>
-    stage.jobs
-      .filter(({ ops }) => stage.jobs.length > 1 || count(ops) < count(stage.ops))
-      .map(({ name, ops }) => ({ ...stage, name, ops, metrics: readingsOf({ ...stage, ops }, null) })),
-  )
-  return Map.groupBy(jobs, ({ name }) => name)
-}
-
-/** The median of the iterations; null if they don't have the operation. */
-function figureOf({ results }: Pick<Subject, 'results'>, op: string, key: Exclude<keyof Figures, 'op'>): number | null {
-  const values = results.flatMap(({ ops }) => ops.find((one) => one.op === op)?.[key] ?? [])
-  return values.length === 0 ? null : medianOf(values)
-}
-
-function opsOf({ results }: Pick<Subject, 'results'>): string[] {
-  return [...new Set(results.flatMap(({ ops }) => ops.map(({ op }) => op)))]
 }
 
 function rowsOf(stage: string, subject: Subject, twin: Subject | undefined): ComparedRow[] {
@@ -253,10 +194,6 @@ function rowsOf(stage: string, subject: Subject, twin: Subject | undefined): Com
   )
 }
 
-function valueIn(metrics: readonly Reading[], name: string, op: string | null): number | null {
-  return metrics.find((one) => one.name === name && one.op === op)?.value ?? null
-}
-
 /** What at least two runs have, the headline first. */
 function comparedStages(stage: string, inRuns: readonly (Subject | undefined)[]): ComparedStage[] {
   const known = inRuns.filter((one) => one !== undefined)
@@ -265,7 +202,7 @@ function comparedStages(stage: string, inRuns: readonly (Subject | undefined)[])
   const usual = new Set([...USUAL.map(({ metric }) => metric), ...main.filter((name) => !own.includes(name))])
   // A kind's own headline comes before the usual rows.
   const names = own.includes(main[0] ?? '') ? [...own, ...usual] : [...usual, ...own]
-  return [null, ...new Set(known.flatMap(opsOf))].flatMap((op) => {
+  return [null, ...new Set(known.flatMap(({ errors }) => [...errors.keys()]))].flatMap((op) => {
     const measures = (op === null ? own : names).flatMap((name) => measureOf(name, op, inRuns, main.includes(name)))
     return measures.length === 0 ? [] : [{ stage, op: op ?? 'all', isMeasured: main.length > 0, measures }]
   })
@@ -281,7 +218,7 @@ function measureOf(
   // Errors are released as a count.
   const isCount = metric === 'errors' && op !== null
   const values = inRuns.map((one) =>
-    one === undefined ? null : isCount ? figureOf(one, op, 'errors') : valueIn(one.metrics, metric, op),
+    one === undefined ? null : isCount ? (one.errors.get(op) ?? null) : valueIn(one.metrics, metric, op),
   )
   const known = values.filter((value) => value !== null)
   if (rule === undefined || known.length < 2 || known.every((value) => value === 0)) return []
@@ -305,15 +242,6 @@ function measureOf(
     verdict: isSame ? 'same' : isBetter ? 'better' : 'worse',
   }
   return [measure]
-}
-
-/** Iterations are equal runs, so they are the best estimate. Without them, the logs of single iterations give one. */
-function noiseBetween(base: Subject, other: Subject, metric: string, op: string | null, change: number): number | null {
-  const valuesIn = ({ results }: Subject): number[] => results.flatMap((one) => valueIn(one.metrics, metric, op) ?? [])
-  const logged = LOGGED[metric]
-  const ofLogs = () =>
-    logged === undefined ? null : noiseOf([base.samples, other.samples], op ?? 'get', logged, change)
-  return noiseOfIterations(valuesIn(base), valuesIn(other), change) ?? ofLogs()
 }
 
 export function curvesOf({ answers, stages }: RunSummary): Curve[] {
@@ -345,7 +273,10 @@ function curvePoint(
   return totals.count === 0 ? [] : [{ sequence, value: steps[0]?.value ?? '', agents, ...totals, ...rates, ...times }]
 }
 
-function unfinished({ status, verdict, damaged }: RunSummary, called = ''): string[] {
+function unfinished(
+  { status, verdict, damaged }: Pick<RunSummary, 'status' | 'verdict' | 'damaged'>,
+  called = '',
+): string[] {
   if (damaged !== undefined) return [`the result folder of ${called} is incomplete: ${describeDamage(damaged)}`]
   if (verdict === 'data_lost') return [`${called} lost data`]
   if (status !== 'completed')
@@ -378,20 +309,27 @@ function lacking(first: Subjects, last: Subjects, called = ''): string[] {
 }
 
 /** `isListed`: the changes of the plan are listed. */
-function differences(runs: readonly RunSummary[], isListed: boolean): string[] {
-  const warnings: string[] = []
-  if (!isListed && new Set(runs.map(({ hash }) => hash)).size > 1) warnings.push('the plans differ')
-  const agents = runs.map((run) => run.agents.length)
-  if (new Set(agents).size > 1) warnings.push(`the numbers of agents differ: ${agents.join(', ')}`)
-  const versions = runs.map(({ machines }) => machines[0]?.version ?? '')
-  if (new Set(versions.filter(Boolean)).size > 1)
-    warnings.push(`the versions of Paceline differ: ${versions.join(', ')}`)
-  return warnings
+function differences(runs: readonly Digest[], isListed: boolean): string[] {
+  const differing = (what: string, values: readonly string[]): string[] => {
+    const changed = values.filter((value, at) => value !== '' && value !== values[at - 1])
+    return new Set(changed).size > 1 ? [`the ${what} differ: ${listed(changed, 8)}`] : []
+  }
+  return [
+    ...(!isListed && new Set(runs.map(({ hash }) => hash)).size > 1 ? ['the plans differ'] : []),
+    ...differing(
+      'numbers of agents',
+      runs.map(({ agents }) => `${agents.length}`),
+    ),
+    ...differing(
+      'versions of Paceline',
+      runs.map(({ version }) => version),
+    ),
+  ]
 }
 
 /** One sentence for each cause, which begins with the runs that have it. */
-function doubts(runs: readonly RunSummary[], called: readonly string[]): string[] {
-  const found = runs.flatMap((run, at) => [...causesIn(run)].map(([cause, group]) => ({ cause, group, run, at })))
+function doubts(runs: readonly Digest[], called: readonly string[]): string[] {
+  const found = runs.flatMap((run, at) => [...run.causes].map(([cause, group]) => ({ cause, group, run, at })))
   return [...Map.groupBy(found, ({ cause }) => cause).values()].flatMap((own) => {
     const told = own
       .flatMap(({ group }) => group)
@@ -407,35 +345,19 @@ function doubts(runs: readonly RunSummary[], called: readonly string[]): string[
   })
 }
 
-/** What a run lacks, or has alone. */
-function gaps(run: RunSummary, called: string, all: readonly RunSummary[]): string[] {
-  const others = all.filter((one) => one !== run)
-  const elsewhere = new Set(others.flatMap(({ answers }) => answers.map(({ name }) => name)))
-  const alone = others.length === 0 ? [] : run.answers.filter(({ name }) => !elsewhere.has(name))
-  const troubled = run.stages.filter(({ outcome }) => outcome !== 'complete')
-  return [
-    ...unfinished(run, called),
-    ...troubled.map(({ name, outcome }) => `${called}: stage ${name} is ${outcome}`),
-    ...alone.map(({ name }) => `stage ${name} is only in ${called}`),
-  ]
+/** The stages that went wrong in a run, and those that only one run has. */
+function gaps(all: readonly Digest[], called: readonly string[]): string[] {
+  const having = Map.groupBy(
+    all.flatMap(({ answers }) => [...new Set(answers)]),
+    (name) => name,
+  )
+  return all.flatMap(({ troubled, answers }, at) => [
+    ...troubled.map(({ name, outcome }) => `${called[at]}: stage ${name} is ${outcome}`),
+    ...answers.filter((name) => having.get(name)?.length === 1).map((name) => `stage ${name} is only in ${called[at]}`),
+  ])
 }
 
 /** "A" for the first run. */
 export function letterOf(at: number): string {
   return at < 26 ? String.fromCharCode(65 + at) : `run ${at + 1}`
-}
-
-function nameOf({ run, plan }: RunSummary): string {
-  return `${run} plan ${plan}`
-}
-
-function runOf(summary: RunSummary): ComparedRun {
-  const { status, verdict, agents } = summary
-  return { name: nameOf(summary), status, verdict, agents: agents.length, startedAt: startOf(summary) }
-}
-
-/** When a run began: UTC, ms; null if no agent has reported. */
-export function startOf({ stages }: RunSummary): number | null {
-  const starts = stages.flatMap(({ agents }) => agents.map(({ startedAt }) => startedAt))
-  return starts.length === 0 ? null : starts.reduce((earliest, one) => Math.min(earliest, one))
 }

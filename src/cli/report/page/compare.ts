@@ -1,25 +1,48 @@
-/** The page that compares runs: the verdict, what became better or worse, and the load curves. */
+/** The page that compares runs: what changed and since when, the charts, and then all figures. */
 
+import { plural } from '../../shared/format.ts'
 import type { ShownComparison } from '../shown.ts'
 import { topBar } from './charts/bar.ts'
 import { curveChart } from './charts/curve-chart.ts'
 import { type Child, h, list, section } from './dom.ts'
 import { withData } from './embedded-data.ts'
-import { badge } from './results.ts'
+import { lineList } from './results.ts'
 import { resultsTable } from './table.ts'
-import { show } from './view.ts'
+import { firstOf, folded, show } from './view.ts'
 
-function comparisonPage({ verdict, judged, runs, warnings, changes, table, charts }: ShownComparison): Child {
-  const title = h('div', { class: 'title' }, h('h1', {}, 'Run comparison'), verdict && badge(verdict))
+/** Further charts are shown on request, and more runs are folded. */
+const CHARTS_SHOWN = 12
+const RUNS_SHOWN = 8
+
+function comparisonPage(comparison: ShownComparison): Child {
+  const { sentence, verdict, judged, runs, warnings, changes, headlines, table, charts } = comparison
+  const badge =
+    verdict && h('span', { class: `badge ${verdict.tone}`, id: 'verdict' }, `${verdict.mark} ${verdict.text}`)
+  const title = h('div', { class: 'title' }, h('h1', {}, `Comparison of ${plural(runs.length, 'run')}`), badge)
   const found = judged.map(({ title, items }) => h('div', { class: 'judged' }, h('p', {}, title), list('notes', items)))
-  const doubts = section('warnings', "These runs aren't directly comparable", list('notes', warnings))
-  doubts.className = 'warnings warning'
-  const results = h('div', { class: 'overview compared' }, charts.map(curveChart), resultsTable(table, Infinity))
+  const [shown, more] = firstOf('charts', charts, CHARTS_SHOWN, plural(charts.length, 'chart'))
+  const doubts = warnings.map((text) => ({ text }))
   const sections = [
-    h('header', {}, title, found, list('runs muted', runs)),
-    warnings.length > 0 && doubts,
+    h('header', {}, sentence && h('p', { class: `sentence ${sentence.tone ?? ''}` }, sentence.text), title, found),
+    charts.length > 0 && h('section', { id: 'charts', 'aria-label': 'Charts' }, shown.map(curveChart), more),
+    warnings.length > 0 && section('warnings', "These runs aren't directly comparable", lineList('warnings', doubts)),
     changes.length > 0 && section('changes', 'Changes of the plan', list('notes', changes)),
-    table.rows.length > 0 && section('results', 'Results', results),
+    table.rows.length > 0 &&
+      section(
+        'results',
+        'Results',
+        h(
+          'div',
+          { class: 'overview' },
+          resultsTable(headlines),
+          h('div', { class: 'compared' }, resultsTable(table, Infinity)),
+        ),
+      ),
+    section(
+      'runs',
+      'Runs',
+      folded('runs', plural(runs.length, 'run'), () => list('runs muted', runs), runs.length <= RUNS_SHOWN),
+    ),
   ]
   return [topBar(), h('main', {}, sections)]
 }

@@ -1,46 +1,43 @@
-/** The top of the page: which run it was, how it ended, and what it tested. */
+/** The top of the page, and the first sheet of its print: the verdict, its reasons, a line for each stage, and what was tested. */
 
-import { formatDate, formatSeconds, plural } from '../../shared/format.ts'
+import { formatCount, formatDate, formatSeconds, plural } from '../../shared/format.ts'
+import type { Headline, Overview, ShownCheck } from '../shown.ts'
 import type { ReportData } from '../types.ts'
-import { type Child, h, section } from './dom.ts'
-import { badge, lineList } from './results.ts'
+import { type Child, h, list, section } from './dom.ts'
+import { lineList } from './results.ts'
 import { copyButton } from './share.ts'
+import { toned } from './table.ts'
+import { firstOf, folded } from './view.ts'
 
-const TITLES = {
-  running: 'Problems so far',
-  good: 'Before you trust these numbers',
-  warning: 'Problems',
-  bad: 'Problems',
-}
+/** Further checks are folded, and further stages are shown on request. */
+const CHECKS_SHOWN = 10
+const HEADLINES_SHOWN = 24
 
 export function headSection(data: ReportData): HTMLElement {
-  const { run, plan, tested, reason, overview, markdown } = data
-  const which = overview.title !== `${run} plan ${plan}` && h('small', {}, `${run} plan ${plan}`)
-  const title = [h('h1', {}, overview.title, which), badge(overview.verdict), copyButton('Copy summary', markdown)]
+  const { run, plan, tested, overview, markdown } = data
+  const which = overview.title !== `${run} plan ${plan}` && h('small', {}, ` ${run} plan ${plan}`)
   const parts = tested.map((part) => h('span', {}, part))
   return h(
     'header',
     { class: 'head' },
-    h('div', { class: 'title' }, title),
-    h('p', { class: 'tested' }, parts),
-    h('p', { class: 'facts' }, facts(data)),
-    reason !== '' && h('p', { class: 'reason' }, reason),
+    h('div', { class: 'title' }, verdictOf(overview.verdict), copyButton('Copy summary', markdown)),
+    h('h1', {}, overview.title, which),
+    h('p', { class: 'facts' }, h('span', { class: 'tested' }, parts), facts(data)),
   )
 }
 
+function verdictOf({ word, text, mark, tone }: Overview['verdict']): HTMLElement {
+  const large = h('b', {}, h('span', { 'aria-hidden': 'true' }, `${mark} `), word)
+  return h('p', { class: `verdict ${tone}`, id: 'verdict' }, large, text !== word.toLowerCase() && ` ${text}`)
+}
+
 function facts(data: ReportData): HTMLElement[] {
-  const done = data.stages.length
-  const planned = Math.max(done, data.planned.length)
-  const started = new Date(data.origin)
+  const time = formatSeconds(data.seconds)
   return [
-    h('time', { datetime: started.toISOString() }, formatDate(data.origin)),
-    data.overview.verdict.tone === 'running'
-      ? `${formatSeconds(data.seconds)} so far`
-      : `took ${formatSeconds(data.seconds)}`,
-    done === planned ? plural(planned, 'stage') : `${done} of ${plural(planned, 'stage')}`,
+    h('time', { datetime: new Date(data.origin).toISOString() }, formatDate(data.origin)),
+    h('span', {}, data.overview.verdict.tone === 'running' ? `${time} so far` : `took ${time}`),
     ...losses(data),
-    data.leaders.length > 1 && `${data.leaders.length} leaders`,
-  ].flatMap((fact) => (fact === false ? [] : [h('span', {}, fact)]))
+  ]
 }
 
 /** "1 agent lost", "2 agents excluded". */
@@ -52,9 +49,53 @@ function losses({ agents }: ReportData): HTMLElement[] {
   })
 }
 
-export function warningsSection({ overview: { warnings, verdict } }: ReportData): Child {
-  const lines = warnings.map((text) => ({ text }))
-  const element = section('warnings', TITLES[verdict.tone], lineList('warnings', lines))
-  element.className = `warnings ${verdict.tone}`
-  return warnings.length > 0 && element
+/** The checks, the weightiest first, and then how fast each stage was. */
+export function answerSection({ overview: { checks, headlines } }: ReportData): Child {
+  const all = checks.toReversed().map(checkItem)
+  const more = all.slice(CHECKS_SHOWN)
+  const [shown, button] = firstOf('headlines', headlines, HEADLINES_SHOWN, plural(headlines.length, 'stage'))
+  return (
+    checks.length + headlines.length > 0 &&
+    h(
+      'section',
+      { id: 'answer', 'aria-label': 'Checks and headlines' },
+      all.length > 0 && h('ul', { class: 'checks' }, all.slice(0, CHECKS_SHOWN)),
+      more.length > 0 && folded('checks', `${formatCount(more.length)} more`, () => h('ul', { class: 'checks' }, more)),
+      list('headlines', shown.map(headlineItem)),
+      button,
+    )
+  )
+}
+
+function checkItem({ mark, result, text, tone, isEnd }: ShownCheck): HTMLElement {
+  const classes = [result, tone, isEnd && 'reason'].filter(Boolean).join(' ')
+  return h('li', { class: classes }, h('b', { role: 'img', 'aria-label': result }, mark), h('span', {}, text))
+}
+
+function headlineItem({ name, load, figure, rate, p99, notes }: Headline): Child {
+  const others = [rate, p99 === '' || figure?.text === `p99 ${p99}` ? '' : `p99 ${p99}`].filter(Boolean)
+  return [
+    h('span', { class: 'stage' }, h('b', {}, name), ' ', h('small', {}, load)),
+    h('span', { class: 'headline' }, figure?.text ?? 'no result'),
+    h('span', { class: 'others' }, others.join(' · ')),
+    list('said', notes.map(toned)),
+  ]
+}
+
+export function recordSection({ record }: ReportData): HTMLElement {
+  const entries = record.map(({ title, lines }) =>
+    h(
+      'div',
+      {},
+      h('dt', {}, title),
+      lines.map((line) => h('dd', {}, line)),
+    ),
+  )
+  return section('record', 'What was tested', h('dl', { class: 'record' }, entries))
+}
+
+/** The warnings that are no reason for the verdict. */
+export function warningsSection({ overview: { remarks } }: ReportData): Child {
+  const lines = remarks.map((text) => ({ text }))
+  return remarks.length > 0 && section('warnings', 'Before you trust these numbers', lineList('warnings', lines))
 }

@@ -1,7 +1,7 @@
 /** A bar for each agent and measured stage, the slowest first, to find the one that holds the others back. */
 
 import { formatChange, formatMicroseconds, formatRate, formatThroughput, plural } from '../../shared/format.ts'
-import { sum } from '../../shared/numbers.ts'
+import { medianOf, sum } from '../../shared/numbers.ts'
 import type { ReportData, ReportStage } from '../types.ts'
 import { type Child, h, muted, percent, section } from './dom.ts'
 import { compare } from './table.ts'
@@ -21,7 +21,7 @@ export function hostsSection({ stages }: ReportData): Child {
   const [scope, control] = buttons('Agents to show', SCOPES, 'slowest')
   const blocks = (scope === 'all' ? compared : worstStages(compared)).map((stage) => stageBlock(stage, scope === 'all'))
   const parts = [isLong && h('div', { class: 'controls' }, control), h('div', { class: 'host-stages' }, blocks)]
-  return compared.length > 0 && section('hosts', 'Rate by agent', parts)
+  return compared.length > 0 && section('hosts', 'By agent', parts)
 }
 
 /** Names of the hosts that were slow in a measured stage, the slowest first. */
@@ -30,41 +30,62 @@ export function slowHosts(stages: readonly ReportStage[]): string[] {
     .filter(({ isMeasured }) => isMeasured)
     .flatMap(hostsOf)
     .filter(({ kind }) => kind === 'slow')
-  return [...new Set(slow.sort((a, b) => a.difference - b.difference).map(({ name }) => name))]
+  return [...new Set(slow.sort((a, b) => b.lag - a.lag).map(({ name }) => name))]
 }
 
 /** Of many stages, those with the slowest hosts, in their order. */
 function worstStages(stages: readonly ReportStage[]): readonly ReportStage[] {
   if (stages.length <= STAGES_SHOWN) return stages
-  const slowest = (stage: ReportStage) => hostsOf(stage)[0]?.difference ?? 0
-  const worst = new Set([...stages].sort((a, b) => slowest(a) - slowest(b)).slice(0, STAGES_SHOWN))
+  const slowest = (stage: ReportStage) => hostsOf(stage)[0]?.lag ?? 0
+  const worst = new Set([...stages].sort((a, b) => slowest(b) - slowest(a)).slice(0, STAGES_SHOWN))
   return stages.filter((stage) => worst.has(stage))
 }
 
-/** The slowest first. */
-function hostsOf({ agents, counted, medianRate, diagnostics }: ReportStage) {
-  const slow = new Set(diagnostics.flatMap(({ code, agents: names }) => (code === 'SLOW_AGENT' ? names : [])))
+/** Bars show the rate. If agents are only slow by their latency, as at a fixed rate, they show that latency. */
+function latencyIn({ diagnostics }: ReportStage): { op: string; metric: 'p50' | 'p99' } | null {
+  const late = diagnostics.find(({ code }) => code === 'SLOW_AGENT_LATENCY')
+  if (late === undefined || diagnostics.some(({ code }) => code === 'SLOW_AGENT')) return null
+  return { op: String(late.values.op), metric: late.values.metric === 'p99' ? 'p99' : 'p50' }
+}
+
+/** The slowest first. `lag` orders hosts of all stages: the higher, the slower. */
+function hostsOf(stage: ReportStage) {
+  const { agents, counted, medianRate, diagnostics } = stage
+  const latency = latencyIn(stage)
+  const slow = new Set(diagnostics.flatMap(({ code, agents: names }) => (code.startsWith('SLOW_AGENT') ? names : [])))
   const included = new Set(counted)
   const hosts = agents.flatMap(({ name, ops }) => {
     if (!included.has(name) || ops.length === 0) return []
     const [rate, mibPerSecond] = [sum(ops, (one) => one.opsPerSecond), sum(ops, (one) => one.mibPerSecond)]
     const p99Us = Math.max(...ops.map((one) => one.p99Us))
-    const difference = medianRate ? rate / medianRate - 1 : 0
-    return [{ name, rate, mibPerSecond, p99Us, difference, kind: slow.has(name) ? 'slow' : '' }]
+    const value = latency === null ? rate : ops.find(({ op }) => op === latency.op)?.[`${latency.metric}Us`]
+    return value === undefined ? [] : [{ name, rate, mibPerSecond, p99Us, value, kind: slow.has(name) ? 'slow' : '' }]
   })
-  return hosts.sort((a, b) => a.rate - b.rate || compare(a.name, b.name))
+  const median = (latency === null ? medianRate : medianOf(hosts.map(({ value }) => value))) ?? 0
+  return hosts
+    .map((host) => {
+      const ratio = median === 0 ? 1 : host.value / median
+      const text = (latency === null ? formatRate : formatMicroseconds)(host.value)
+      return { ...host, median, text, difference: ratio - 1, lag: latency === null ? 1 / Math.max(ratio, 1e-9) : ratio }
+    })
+    .sort((a, b) => b.lag - a.lag || compare(a.name, b.name))
 }
 
 function stageBlock(stage: ReportStage, isWhole: boolean): HTMLElement {
   const hosts = hostsOf(stage)
-  const highest = Math.max(...hosts.map((host) => host.rate), 1e-9)
+  const highest = Math.max(...hosts.map((host) => host.value), 1e-9)
   const shown = isWhole ? hosts : hosts.slice(0, HOSTS_SHOWN)
-  const median = percent((stage.medianRate ?? 0) / highest)
+  const [usual, latency] = [hosts[0]?.median ?? 0, latencyIn(stage)]
+  const median = percent(usual / highest)
+  const what =
+    latency === null
+      ? `median ${formatRate(usual)} ops/s`
+      : `${latency.metric} of ${latency.op}s, median ${formatMicroseconds(usual)}`
   const rest = hosts.length - shown.length
   return h(
     'div',
     { class: 'host-stage' },
-    h('h3', {}, stage.name, h('small', {}, ` median ${formatRate(stage.medianRate ?? 0)} IOPS`)),
+    h('h3', {}, stage.name, h('small', {}, ` ${what}`)),
     h(
       'ol',
       { class: 'hosts', 'aria-label': `Agents in ${stage.name}, the slowest first`, style: { '--median': median } },
@@ -74,15 +95,18 @@ function stageBlock(stage: ReportStage, isWhole: boolean): HTMLElement {
   )
 }
 
-function hostRow({ name, rate: own, mibPerSecond, p99Us, difference, kind }: Host, highest: number): HTMLElement {
-  const width = percent(own / highest)
+function hostRow(
+  { name, rate: own, value, text, mibPerSecond, p99Us, difference, kind }: Host,
+  highest: number,
+): HTMLElement {
+  const width = percent(value / highest)
   const title = `${name}: ${formatRate(own)} IOPS, ${formatThroughput(mibPerSecond)}, p99 ${formatMicroseconds(p99Us)}`
   return h(
     'li',
     { class: `host ${kind}`, title },
     h('span', { class: 'name' }, name),
     h('span', { class: 'track', 'aria-hidden': 'true' }, h('i', { style: { width } })),
-    h('span', { class: 'value' }, formatRate(own)),
+    h('span', { class: 'value' }, text),
     h('span', { class: 'difference' }, formatChange(difference)),
   )
 }

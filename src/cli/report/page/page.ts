@@ -3,43 +3,63 @@
 import type { ReportData } from '../types.ts'
 import { agentsSection } from './agents.ts'
 import { topBar } from './charts/bar.ts'
+import { curveChart } from './charts/curve-chart.ts'
 import { distributionSection } from './charts/distribution.ts'
-import { overTimeSection } from './charts/over-time.ts'
+import { focusChart, overTimeSection } from './charts/over-time.ts'
 import { type Child, h } from './dom.ts'
-import { headSection, warningsSection } from './head.ts'
+import { answerSection, headSection, recordSection, warningsSection } from './head.ts'
 import { hostsSection } from './hosts.ts'
 import { planSection } from './plan.ts'
 import { iterationsSection } from './results.ts'
 import { stagesSection } from './stages.ts'
 import { themeButton } from './theme.ts'
 import { timelineSection } from './timeline.ts'
+import { firstOf } from './view.ts'
 
-const LINKS = [
-  ['results', 'Results'],
-  ['hosts', 'By agent'],
-  ['timeline', 'Timeline'],
-  ['over-time', 'Over time'],
-  ['distribution', 'Latency'],
-  ['agents', 'Agents'],
-  ['plan', 'Plan'],
-] as const
+const LINKS: Readonly<Record<string, string>> = {
+  hosts: 'By agent',
+  results: 'Results',
+  'over-time': 'Over time',
+  distribution: 'Latency',
+  timeline: 'Timeline',
+  agents: 'Agents',
+  plan: 'Plan',
+}
+
+/** Further charts are shown on request, so that the page stays quick. */
+const CHARTS_SHOWN = 6
 
 /** `now`: the section of the live page. `data` is null there before the first plan. */
 export function reportPage(data: ReportData | null, now: Child = null): Child {
   if (data === null) return [topBar(), h('main', {}, null, now)]
-  const { overview } = data
-  document.title = `${overview.title}: ${overview.verdict.text}`
+  const { overview, hasSlowHosts } = data
+  document.title = `${overview.title}: ${overview.verdict.word}`
   document.documentElement.dataset.name = overview.title
   // Before the charts, which need the colours of its theme.
   const theme = themeButton()
-  const results = [headSection(data), now, stagesSection(data), warningsSection(data), iterationsSection(overview)]
-  const details = [hostsSection, timelineSection, overTimeSection, distributionSection, agentsSection, planSection]
+  const hosts = hostsSection(data)
+  const first = [headSection(data), now, answerSection(data), hasSlowHosts && hosts, chartsSection(data)]
+  const results = [warningsSection(data), recordSection(data), stagesSection(data), iterationsSection(overview)]
+  const details = [overTimeSection, distributionSection, timelineSection, agentsSection, planSection]
   const main = h(
     'main',
     {},
+    first,
     results,
+    !hasSlowHosts && hosts,
     details.map((section) => section(data)),
   )
-  const links = LINKS.map(([id, text]) => main.querySelector(`#${id}`) && h('li', {}, h('a', { href: `#${id}` }, text)))
+  const links = [...main.children].map(({ id }) => id in LINKS && h('li', {}, h('a', { href: `#${id}` }, LINKS[id])))
   return [topBar(h('nav', { 'aria-label': 'Sections' }, h('ul', {}, links)), theme), main]
+}
+
+/** The charts that answer what the plan asks: broken limits and pauses over time, then curves and repeats. */
+function chartsSection(data: ReportData): Child {
+  const all = [
+    ...data.focus.map((focus) => () => focusChart(data, focus)),
+    ...data.overview.answers.flatMap(({ chart }) => (chart === null ? [] : () => curveChart(chart))),
+  ]
+  const [shown, more] = firstOf('charts', all, CHARTS_SHOWN, `${all.length} charts`)
+  const charts = shown.map((draw) => draw())
+  return all.length > 0 && h('section', { id: 'charts', 'aria-label': 'Charts' }, charts, more)
 }

@@ -17,9 +17,7 @@ export function planSection({ yaml, hash, madeBy, notes, files }: ReportData): H
     'plan',
     'Plan',
     plan,
-    h('h2', {}, 'How the numbers are calculated'),
-    list('notes muted', notes),
-    beside,
+    h('div', { class: 'about' }, h('h2', {}, 'How the numbers are calculated'), list('notes muted', notes), beside),
   )
 }
 

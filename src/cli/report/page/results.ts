@@ -1,9 +1,8 @@
-/** The first thing on the page: the answer of each measured stage, then its tables and charts. */
+/** The tables of the results, and what else the measured stages found. */
 
 import { formatCount, plural } from '../../shared/format.ts'
-import type { Badge, Line, Overview, ShownAnswer } from '../shown.ts'
-import { curveChart } from './charts/curve-chart.ts'
-import { type Child, h, list, muted, section, withUnit } from './dom.ts'
+import type { Line, Overview, ShownAnswer } from '../shown.ts'
+import { type Child, h, list, section } from './dom.ts'
 import { resultsTable, toned } from './table.ts'
 import { firstOf, folded } from './view.ts'
 
@@ -12,9 +11,10 @@ const ANSWERS_SHOWN = 12
 /** Longer lists are folded. */
 const LINES_SHOWN = 5
 
-/** The answers, the stages that ran once, and what was expected. */
-export function resultsPart({ statements, answers, stages, tables, incomplete, setUp }: Overview): HTMLElement {
+/** The stages that ran once, what else the stages found, and the stages that only set up. */
+export function resultsPart({ headlines, answers, stages, tables, incomplete, setUp }: Overview): HTMLElement {
   const [shown, more] = firstOf('answers', answers, ANSWERS_SHOWN, plural(answers.length, 'answer'))
+  const said = (at: number): string[] => headlines[at]?.notes.map(({ text }) => text) ?? []
   const prepared = setUp.map(({ name, time, description }) => [
     h('b', {}, name),
     ` ${time}`,
@@ -29,44 +29,32 @@ export function resultsPart({ statements, answers, stages, tables, incomplete, s
   return h(
     'div',
     { class: 'overview' },
-    statements.map(({ name, text, tone }) =>
-      h('div', { class: `answer statement ${tone}` }, h('h3', {}, name), h('p', {}, text)),
-    ),
-    h('div', { class: 'answers' }, shown.map(answerCard)),
-    more,
+    resultsTable(stages),
     lineList('incomplete', incomplete),
-    [stages, ...tables].map((table) => resultsTable(table)),
+    shown.map((answer, at) => answerPart(answer, said(at))),
+    more,
+    tables.map((table) => resultsTable(table)),
     setUp.length > 0 && h('div', { class: 'set-up' }, setUpList),
   )
 }
 
-/** The chart and the table of each stage that ran several times. */
+/** The table of each stage that ran several times. */
 export function iterationsSection(overview: Overview): Child {
   const answers = overview.answers.filter(({ table }) => table !== null)
   const [shown, more] = firstOf('iterations', answers, ANSWERS_SHOWN, plural(answers.length, 'answer'))
-  const parts = shown.map(({ chart, table }) => [chart && curveChart(chart), table && resultsTable(table)])
+  const parts = shown.map(({ table }) => table && resultsTable(table))
   return answers.length > 0 && section('iterations', 'Steps and repeats', h('div', { class: 'overview' }, parts, more))
 }
 
-function answerCard({ name, description, tone, figures: [headline, ...others], sentences }: ShownAnswer): HTMLElement {
-  const mark = { good: '', warning: '! ', bad: '✗ ' }[tone]
-  return h(
-    'div',
-    { class: `answer ${tone}` },
-    h('h3', {}, mark, name),
-    h('p', { class: 'headline' }, h('b', {}, withUnit(headline?.value ?? '-')), ' ', headline?.label ?? 'no result'),
-    h('p', { class: 'others' }, others.map(({ text }) => text).join(' · ')),
-    lineList(`answer ${name}`, sentences),
-    description !== '' && muted(description),
-  )
+/** `said`: the sentences that the top of the page has already. */
+function answerPart({ name, figures, sentences, isPlain }: ShownAnswer, said: readonly string[]): Child {
+  const others = sentences.filter(({ text }) => !said.includes(text))
+  const title = h('p', {}, h('b', {}, name), `: ${figures.map(({ text }) => text).join(', ') || 'no result'}`)
+  return !isPlain && h('div', { class: 'answer' }, title, lineList(`answer ${name}`, others))
 }
 
 export function lineList(key: string, lines: readonly Line[]): Child {
   const more = lines.slice(LINES_SHOWN).map(toned)
   const rest = more.length > 0 && folded(key, `${formatCount(more.length)} more`, () => list('notes', more))
   return lines.length > 0 && h('div', {}, list('notes', lines.slice(0, LINES_SHOWN).map(toned)), rest)
-}
-
-export function badge({ text, mark, tone }: Badge): HTMLElement {
-  return h('span', { class: `badge ${tone}`, id: 'verdict' }, h('span', { 'aria-hidden': 'true' }, mark), ` ${text}`)
 }

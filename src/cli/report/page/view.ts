@@ -13,6 +13,14 @@ const paper = matchMedia('print')
 for (const media of [paper, matchMedia('(prefers-color-scheme: dark)')]) media.addEventListener('change', () => show())
 addEventListener('resize', () => show())
 
+/** A4 without its margins, CSS pixels. */
+const PAPER_WIDTH = 700
+
+/** A browser lays out its print without telling observers, so charts can't measure the paper. Null on a screen. */
+export function paperWidth(): number | null {
+  return paper.matches ? PAPER_WIDTH : null
+}
+
 /** Draws the page, or without an argument draws it again. */
 export function show(page: () => Child = view): void {
   view = page

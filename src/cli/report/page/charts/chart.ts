@@ -2,10 +2,11 @@
 
 import type UPlot from 'uplot'
 import { formatAxisTime, withoutZeros } from '../../../shared/format.ts'
+import type { Chart } from '../../shown.ts'
 import { fill, h, isolated } from '../dom.ts'
 import { download, fileName } from '../share.ts'
 import { colour, dashOf, lineName, swatch } from '../theme.ts'
-import { kept } from '../view.ts'
+import { kept, paperWidth } from '../view.ts'
 import { TIME_STEPS } from './scale.ts'
 
 /**
@@ -29,7 +30,7 @@ export interface Landmark {
 /**
  * `formatTick` formats the marks of the y axis. `ticks`, if given, are the only positions for marks on the x axis.
  */
-export interface ChartSpec {
+export interface ChartSpec extends Pick<Chart, 'limit'> {
   readonly title: string
   readonly xs: readonly number[]
   readonly lines: readonly Line[]
@@ -116,7 +117,7 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
     chart?.destroy()
     chart = null
     if (spec === null || spec.lines.length === 0) return
-    chart = new uPlot(optionsOf(spec, plot.clientWidth || 600, hidden, read), dataOf(spec), plot)
+    chart = new uPlot(optionsOf(spec, paperWidth() ?? (plot.clientWidth || 600), hidden, read), dataOf(spec), plot)
     drawLegend(spec)
   }
 
@@ -134,6 +135,7 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
       [...new Set(current.shades?.map(({ kind }) => kind))].map((kind) =>
         h('span', {}, h('i', { class: `shade ${kind}` }), SHADES[kind]),
       ),
+      current.limit && h('span', {}, h('i', { class: 'shade limit' }), current.limit.label),
     )
   }
 
@@ -208,7 +210,7 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
   }
 
   new ResizeObserver(() => {
-    if (chart !== null && plot.clientWidth > 0 && chart.width !== plot.clientWidth) {
+    if (chart !== null && paperWidth() === null && plot.clientWidth > 0 && chart.width !== plot.clientWidth) {
       chart.setSize({ width: plot.clientWidth, height: HEIGHT })
     }
   }).observe(plot)
@@ -247,7 +249,16 @@ function legendPlaces(
 
 function shapeOf({ lines, logarithmic, ticks, landmarks, shades, title }: ChartSpec): string {
   // The colour stands for the theme.
-  return JSON.stringify([lines.map(({ label }) => label), logarithmic, ticks, landmarks, shades, title, colour('text')])
+  return JSON.stringify([
+    lines.map(({ label }) => label),
+    logarithmic,
+    ticks,
+    landmarks,
+    shades,
+    title,
+    colour('text'),
+    paperWidth(),
+  ])
 }
 
 function dataOf({ xs, lines }: ChartSpec): UPlot.AlignedData {
@@ -261,6 +272,10 @@ function optionsOf(
   read: (at: number | null | undefined) => void,
 ): UPlot.Options {
   const paths = spec.stepped === true ? uPlot.paths.stepped?.({ align: 1 }) : undefined
+  const limit = spec.limit?.y
+  const range = spec.logarithmic === true ? decades : fromZero
+  const around: UPlot.Range.Function = (_, low, high) =>
+    range(Math.min(low ?? 1, limit ?? low ?? 1), Math.max(high ?? 1, limit ?? 0))
   return {
     width,
     height: HEIGHT,
@@ -268,7 +283,7 @@ function optionsOf(
     padding: [null, 36, null, null],
     legend: { show: false },
     cursor: { drag: { x: true, y: false }, points: { size: 6 } },
-    scales: { x: { time: false }, y: spec.logarithmic === true ? { distr: 3, range: decades } : { range: fromZero } },
+    scales: { x: { time: false }, y: { distr: spec.logarithmic === true ? 3 : 1, range: around } },
     axes: axesOf(spec),
     series: [
       {},
@@ -285,18 +300,22 @@ function optionsOf(
     ],
     hooks: {
       setCursor: [(chart) => read(chart.cursor.left !== undefined && chart.cursor.left < 0 ? null : chart.cursor.idx)],
-      draw: [(chart) => drawShades(chart, spec.shades ?? []), (chart) => drawLandmarks(chart, spec.landmarks ?? [])],
+      draw: [
+        (chart) => drawShades(chart, spec.shades ?? []),
+        (chart) => drawLandmarks(chart, spec.landmarks ?? []),
+        (chart) => drawLimit(chart, limit),
+      ],
     },
   }
 }
 
-function fromZero(_: UPlot, __: number | null, highest: number | null): [number, number] {
-  return [0, highest === null || highest <= 0 ? 1 : highest * 1.08]
+function fromZero(_: number, highest: number): [number, number] {
+  return [0, highest <= 0 ? 1 : highest * 1.08]
 }
 
 /** Powers of ten around the values. */
-function decades(_: UPlot, lowest: number | null, highest: number | null): [number, number] {
-  const [low, high] = [Math.log10(lowest ?? 1), Math.log10(highest ?? 1)]
+function decades(lowest: number, highest: number): [number, number] {
+  const [low, high] = [Math.log10(lowest), Math.log10(highest)]
   return [10 ** Math.floor(low - 0.01), 10 ** Math.ceil(high + 0.01)]
 }
 
@@ -355,6 +374,20 @@ function drawShades(chart: UPlot, shades: readonly Shade[]): void {
     const bar = ERROR_BAR * devicePixelRatio
     if (kind === 'errors') ctx.fillRect(left, bbox.top + bbox.height - bar, width, bar)
   }
+  ctx.restore()
+}
+
+function drawLimit(chart: UPlot, limit: number | undefined): void {
+  if (limit === undefined) return
+  const { ctx, bbox } = chart
+  ctx.save()
+  ctx.strokeStyle = colour('bad')
+  ctx.lineWidth = 1.5 * devicePixelRatio
+  ctx.setLineDash([6 * devicePixelRatio, 4 * devicePixelRatio])
+  ctx.beginPath()
+  ctx.moveTo(bbox.left, chart.valToPos(limit, 'y', true))
+  ctx.lineTo(bbox.left + bbox.width, chart.valToPos(limit, 'y', true))
+  ctx.stroke()
   ctx.restore()
 }
 

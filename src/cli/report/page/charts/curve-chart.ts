@@ -1,15 +1,17 @@
 /** Draws the chart of an answer: lines through a few points, with their names. A table with the same numbers follows it. */
 
 import { formatValue, withoutZeros } from '../../../shared/format.ts'
-import type { Chart } from '../../shown.ts'
+import type { Chart, ChartPoint } from '../../shown.ts'
 import { fill, h, isolated } from '../dom.ts'
 import { dashOf, lineName, swatch } from '../theme.ts'
-import { kept } from '../view.ts'
+import { kept, paperWidth } from '../view.ts'
 
-const HEIGHT = 300
+const HEIGHT = 280
 const MARGIN = { top: 24, right: 36, bottom: 40, left: 76 }
 /** Room for the text of a mark on the x axis, CSS pixels. */
 const TICK_WIDTH = 70
+/** Of a character, about. */
+const LETTER_WIDTH = 7.5
 
 /** `share`: where a value is on the axis, from 0 to 1. */
 interface Axis {
@@ -18,7 +20,7 @@ interface Axis {
 }
 
 export function curveChart(chart: Chart): HTMLElement {
-  return kept(JSON.stringify(chart), () => ({ element: newChart(chart) }))
+  return kept(JSON.stringify([chart, paperWidth()]), () => ({ element: newChart(chart) }))
 }
 
 function newChart(chart: Chart): HTMLElement {
@@ -27,7 +29,7 @@ function newChart(chart: Chart): HTMLElement {
   const draw = (): void => {
     if (plot.clientWidth === width && width > 0) return
     width = plot.clientWidth
-    fill(plot, picture(chart, Math.max(280, width || 600)))
+    fill(plot, picture(chart, paperWidth() ?? Math.max(280, width || 600)))
   }
   draw()
   new ResizeObserver(draw).observe(plot)
@@ -36,6 +38,7 @@ function newChart(chart: Chart): HTMLElement {
     { class: 'legend lines' },
     chart.lines.map(({ label }, index) => h('span', {}, swatch(index), label)),
     chart.band !== undefined && h('span', {}, h('i', { class: 'shade band' }), chart.band.label),
+    chart.limit !== undefined && h('span', {}, h('i', { class: 'shade limit' }), chart.limit.label),
   )
   const frame = h('div', { class: 'frame curve', role: 'img', 'aria-label': chart.title }, plot, legend)
   return h('div', { class: 'chart' }, h('div', { class: 'chart-head' }, h('h3', {}, chart.title)), frame)
@@ -43,7 +46,7 @@ function newChart(chart: Chart): HTMLElement {
 
 function picture(chart: Chart, width: number): SVGElement {
   const inner = { width: width - MARGIN.left - MARGIN.right, height: HEIGHT - MARGIN.top - MARGIN.bottom }
-  const [across, up] = [xAxis(chart, inner.width / TICK_WIDTH), yAxis(chart)]
+  const [across, up] = [xAxis(chart, inner.width), yAxis(chart)]
   const left = (x: number): number => MARGIN.left + inner.width * across.share(x)
   const top = (y: number): number => MARGIN.top + inner.height * (1 - up.share(y))
   const bands = (chart.band === undefined ? [] : [chart.band]).map(({ from, to, low, high }) =>
@@ -63,25 +66,47 @@ function picture(chart: Chart, width: number): SVGElement {
     ...up.marks.map(([y, label]) => text(label, MARGIN.left - 8, top(y) + 4, 'end')),
     ...across.marks.map(([x, label]) => text(label, left(x), HEIGHT - MARGIN.bottom + 18, 'middle')),
     text(chart.x.title, MARGIN.left + inner.width / 2, HEIGHT - 4, 'middle'),
+    ...(chart.limit === undefined
+      ? []
+      : [svg('path', { class: 'limit', d: `M${MARGIN.left} ${top(chart.limit.y)}h${inner.width}` })]),
     ...chart.lines.flatMap(({ points }, index) => {
       const colour = `var(--${lineName(index)})`
       const way = points.map(({ x, y }, at) => `${at === 0 ? 'M' : 'L'}${left(x).toFixed(1)} ${top(y).toFixed(1)}`)
       const path = svg('path', { class: 'line', d: way.join(''), 'stroke-dasharray': dashOf(index).join(' ') })
       path.style.setProperty('stroke', colour)
-      const dots = points.flatMap(({ x, y, text: name, isStrong }) => {
+      const hasRoom = points.length * 8 < inner.width
+      const dots = points.flatMap(({ x, y, isStrong, tone }) => {
         const dot = svg('circle', { cx: left(x), cy: top(y), r: isStrong ? 5 : 3 })
-        dot.style.setProperty('fill', colour)
-        const mark = text(name, left(x), top(y) - 11, 'middle')
-        mark.classList.toggle('strong', isStrong)
-        return [dot, mark]
+        dot.style.setProperty('fill', tone === undefined ? colour : `var(--${tone})`)
+        return isStrong || hasRoom ? dot : []
       })
       return [path, ...dots]
     }),
+    ...names(
+      chart.lines.flatMap(({ points }) => points.map((one) => ({ ...one, x: left(one.x), y: top(one.y) }))),
+      width,
+    ),
   )
 }
 
-/** `most`: how many marks have room. */
-function xAxis({ x: { labels }, lines }: Chart, most: number): Axis {
+/** The texts above points, whose places are in pixels. A text that would cover another is left out; strong ones are placed first. */
+function names(points: readonly ChartPoint[], width: number): SVGElement[] {
+  const placed: { x: number; y: number; half: number }[] = []
+  const named = points.filter((one) => one.text !== '').sort((a, b) => Number(b.isStrong) - Number(a.isStrong))
+  return named.flatMap(({ x: wanted, y, text: name, isStrong }) => {
+    const half = (name.length * LETTER_WIDTH) / 2
+    const x = Math.max(half, Math.min(width - half, wanted))
+    if (placed.some((other) => Math.abs(other.x - x) < other.half + half + 4 && Math.abs(other.y - y) < 16)) return []
+    placed.push({ x, y, half })
+    const mark = text(name, x, y - 11, 'middle')
+    mark.classList.toggle('strong', isStrong)
+    return mark
+  })
+}
+
+function xAxis({ x: { labels }, lines }: Chart, width: number): Axis {
+  const most =
+    width / (labels ?? []).reduce((room, { length }) => Math.max(room, (length + 3) * LETTER_WIDTH), TICK_WIDTH)
   if (labels === undefined) {
     const end = Math.max(1e-9, ...lines.flatMap(({ points }) => points.map(({ x }) => x))) * 1.04
     return { share: (x) => x / end, marks: marksTo(end, most).map((x) => [x, withoutZeros(formatValue(x, 'ops/s'))]) }
@@ -90,8 +115,8 @@ function xAxis({ x: { labels }, lines }: Chart, most: number): Axis {
   return { share: (x) => (x + 0.5) / labels.length, marks: [...labels.entries()].filter(([at]) => at % each === 0) }
 }
 
-function yAxis({ y: { unit, isLogarithmic }, lines, band }: Chart): Axis {
-  const values = lines.flatMap(({ points }) => points.map(({ y }) => y))
+function yAxis({ y: { unit, isLogarithmic }, lines, band, limit }: Chart): Axis {
+  const values = [...lines.flatMap(({ points }) => points.map(({ y }) => y)), ...(limit === undefined ? [] : [limit.y])]
   const mark = (y: number): Axis['marks'][number] => [y, y === 0 ? '0' : withoutZeros(formatValue(y, unit))]
   if (isLogarithmic && values.length > 0) {
     const low = Math.floor(Math.log10(Math.min(...values)) - 0.01)

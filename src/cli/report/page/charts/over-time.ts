@@ -2,7 +2,7 @@
 
 import { formatCount, formatMicroseconds, formatMoment, formatRate, formatThroughput } from '../../../shared/format.ts'
 import { sum } from '../../../shared/numbers.ts'
-import type { AgentSeries, ReportData, ReportStage, StageSeries } from '../../types.ts'
+import type { AgentSeries, Focus, ReportData, ReportStage, StageSeries } from '../../types.ts'
 import { type Child, h, muted, section } from '../dom.ts'
 import { stageName } from '../stages.ts'
 import { cell, compare, detailsTable } from '../table.ts'
@@ -60,6 +60,28 @@ function overTime(data: ReportData): Child {
     }),
     folded('over time', 'Show as table', () => seriesTable(data)),
   ]
+}
+
+/** One stage, all agents together, with its pauses, its commands and its limit. Leaders don't matter here. */
+export function focusChart(data: ReportData, { sequence, measure, limit }: Focus): HTMLElement {
+  const series = data.series.filter((one) => one.sequence === sequence)
+  const lines = linesOf(series, measure)
+  const spec =
+    measure === 'p50Us' || measure === 'p99Us'
+      ? {
+          ...latencyLines(lines, measure.slice(0, 3), 'highest'),
+          formatY: formatMicroseconds,
+          formatTick: formatMicroseconds,
+        }
+      : {
+          ...rateLines(lines, MEASURES[measure].title, 'total'),
+          formatY: MEASURES[measure].format,
+          formatTick: formatRate,
+        }
+  const title = `${stageName(data, sequence)}: ${spec.title}`
+  const frame = frameOf(series, { ...data, leaders: [] })
+  const landmarks = frame.landmarks?.filter(({ strong }) => strong) ?? []
+  return lineChart(`${sequence} ${title}`, { ...frame, ...spec, title, landmarks, ...(limit && { limit }) })
 }
 
 function frameOf(

@@ -1,0 +1,78 @@
+/** The table and the charts of a trend. Pure. */
+
+import { formatChange, formatDate, formatValue } from '../../shared/format.ts'
+import { medianOf } from '../../shared/numbers.ts'
+import type { Cell, Chart, Table } from '../shown.ts'
+import { textColumns } from '../tables.ts'
+import type { ComparedRun } from './subjects.ts'
+import { latestOf, type Series, shareOf, titleOf, toneOf } from './trend.ts'
+
+const DAY_MS = 86_400_000
+
+/** "-15 % ▼": the arrow shows the direction, and the colour whether that is good. Null: it rose from 0. */
+export function changeText(change: number | null): string {
+  if (change === null) return '▲'
+  return Math.round(100 * change) === 0 ? '0 %' : `${formatChange(change)} ${change > 0 ? '▲' : '▼'}`
+}
+
+/** Every headline, and the other metrics if they changed. The changed ones come first. */
+function worthShowing(series: readonly Series[]): Series[] {
+  const rank = (one: Series): number => (latestOf(one) === undefined ? 1 : 0)
+  return series.filter((one) => one.isHeadline || rank(one) === 0).sort((a, b) => rank(a) - rank(b))
+}
+
+/** The day of each run; with its time if there are several on one day. */
+function datesOf(runs: readonly ComparedRun[]): string[] {
+  const days = new Set(runs.map(({ startedAt }) => Math.floor((startedAt ?? 0) / DAY_MS)))
+  return runs.map(({ startedAt }) =>
+    startedAt === null ? '?' : formatDate(startedAt).slice(0, days.size < runs.length ? 16 : 10),
+  )
+}
+
+export function trendTable(series: readonly Series[], runs: readonly ComparedRun[]): Table {
+  const dates = datesOf(runs)
+  const rows = worthShowing(series).map((one) => {
+    const change = latestOf(one)
+    const level = (value: number): string => formatValue(value, one.unit)
+    const cells: Cell[] =
+      change === undefined
+        ? [
+            { text: level(medianOf(one.values.filter((value) => value !== null))) },
+            { text: one.noise === null ? 'unknown' : 'none' },
+            { text: '' },
+          ]
+        : [
+            { text: `${level(change.from)} → ${level(change.to)}` },
+            { text: changeText(shareOf(change)), tone: toneOf(one.metric, change) },
+            { text: dates[change.since] ?? '' },
+          ]
+    return { cells: [{ text: one.stage }, { text: titleOf(one) }, ...cells] }
+  })
+  const fixed = (title: string) => ({ title, isText: true, isFixed: true })
+  return {
+    title: 'Headlines',
+    isExact: true,
+    columns: [...textColumns('stage'), fixed('figure'), { title: 'level' }, { title: 'change' }, fixed('since')],
+    rows,
+  }
+}
+
+export function trendCharts(series: readonly Series[], runs: readonly ComparedRun[]): Chart[] {
+  const labels = datesOf(runs)
+  return worthShowing(series).map((one) => {
+    const starts = new Map(one.changes.map((change) => [change.since, change]))
+    const points = one.values.flatMap((y, x) => {
+      const change = starts.get(x)
+      if (y === null) return []
+      if (change === undefined) return { x, y, text: '', isStrong: false }
+      const text = `${changeText(shareOf(change))} ${change.kind === 'newest' ? 'on' : 'since'} ${labels[x]}`
+      return { x, y, text, isStrong: true, tone: toneOf(one.metric, change) }
+    })
+    return {
+      title: `${one.stage}: ${titleOf(one)}`,
+      x: { title: 'date of the run (UTC)', labels },
+      y: { unit: one.unit },
+      lines: [{ label: titleOf(one), points }],
+    }
+  })
+}

@@ -1,0 +1,54 @@
+/** Chooses the stages whose course over time answers what the plan asks: those that broke a limit, and those with a pause. Pure. */
+
+import { type Answer, type Check, metricOf, type RunSummary, readingIn, type StageSummary } from '../model/mod.ts'
+import { formatValue, withoutZeros } from '../shared/format.ts'
+import type { Focus } from './types.ts'
+
+/** The metrics that are logged over time. */
+const MEASURES: Readonly<Record<string, Focus['measure']>> = {
+  ops: 'opsPerSecond',
+  throughput: 'mibPerSecond',
+  p50: 'p50Us',
+  p99: 'p99Us',
+}
+
+export function focusOf({ answers, stages, checks }: RunSummary): Focus[] {
+  const all = answers.flatMap((answer) => {
+    const results = stages.filter(({ sequence }) => answer.sequences.includes(sequence))
+    const broken = checks.filter(({ stage, result }) => stage === answer.name && result === 'broken')
+    return [...broken.flatMap((check) => limitIn(answer, results, check)).slice(0, 1), ...pauseIn(results)]
+  })
+  const once = [...Map.groupBy(all, ({ sequence, measure }) => `${sequence} ${measure}`).values()].flatMap((same) =>
+    same.slice(0, 1),
+  )
+  return once.sort((a, b) => Number(a.limit === undefined) - Number(b.limit === undefined))
+}
+
+/** The iteration that is furthest beyond the limit. The log has all operations together, so a limit for one of several has no chart. */
+function limitIn({ points }: Answer, results: readonly StageSummary[], { name, limit, unit }: Check): Focus[] {
+  const [, op, metric = '', side] = /^(?:(.+)\.)?(\w+)_(above|below)$/.exec(name) ?? []
+  const measure = MEASURES[metric]
+  const isCurve = points.some(({ steps }) => steps.length > 0)
+  if (measure === undefined || limit === undefined || unit === undefined || isCurve) return []
+  const excess = ({ metrics }: StageSummary): number =>
+    ((readingIn(metrics, metric)?.value ?? limit) - limit) * (side === 'below' ? 1 : -1)
+  const label = `limit: ${metricOf(metric)?.title} ${side} ${withoutZeros(formatValue(limit, unit))}`
+  return results
+    .filter(
+      ({ sequence, ops }) =>
+        points.some(({ counted }) => counted.includes(sequence)) && ops.every((one) => one.op === (op ?? one.op)),
+    )
+    .sort((a, b) => excess(b) - excess(a))
+    .slice(0, 1)
+    .map(({ sequence }) => ({ sequence, measure, limit: { y: limit, label } }))
+}
+
+/** The iteration with the longest pause, or else the first with a command. */
+function pauseIn(results: readonly StageSummary[]): Focus[] {
+  const longest = ({ pauses }: StageSummary): number => pauses.reduce((most, { ms }) => Math.max(most, ms), 0)
+  return results
+    .filter(({ actions, pauses }) => actions.length + pauses.length > 0)
+    .sort((a, b) => longest(b) - longest(a))
+    .slice(0, 1)
+    .map(({ sequence }) => ({ sequence, measure: 'opsPerSecond' }))
+}
