@@ -4,9 +4,8 @@
 # Look for: the time of each checkpoint, and whether the slowest rank is always on the same agent.
 
 target: file:///tmp/paceline/ai/
-distributed:
-  barrier_sync: { type: majority }
-  stages:
-    - { order: 1, type: validation }
-    - { name: save, order: 2, type: checkpoint, size: 120MiB, ranks: 6, count: 3, every: 1s }
-    - { order: 3, type: cleanup }
+barrier: { type: majority }
+stages:
+  - { type: validation }
+  - { name: save, type: checkpoint, size: 120MiB, ranks: 6, count: 3, every: 1s }
+  - { type: cleanup }

@@ -3,7 +3,7 @@
 # Command: paceline run examples/custom-stage.yaml --agents 2
 # Look for: the output of the command on each agent, in agents/<name>/03_note_output.txt of the result folder.
 
-target: file:///tmp/paceline/custom/
+target: /tmp/paceline/custom
 concurrency: 2
 
 prepare:
@@ -13,29 +13,25 @@ prepare:
 workload:
   - { op: get, path: "data/*" }
 
-distributed:
-  stages:
-    - { name: prepare, order: 1, type: prepare }
-    - { name: before, order: 2, type: execute, duration: 1s }
-    # The command gets only PATH, HOME, TMPDIR, this env and PACELINE_... There is no shell unless it starts one, as here.
-    - name: note
-      order: 3
-      type: custom
-      completion: script_exit
-      command: sh
-      args:
-        [
-          "-c",
-          'echo "$GREETING $PACELINE_PEER, stage $PACELINE_SEQUENCE of $PACELINE_RUN_ID"; echo "with $PACELINE_MEMBERS"',
-        ]
-      env: { GREETING: hello }
-      timeout: 10s
-    # If it fails, the stage is marked as degraded and the plan continues.
-    - name: perhaps
-      order: 4
-      type: custom
-      optional: true
-      command: sh
-      args: ["-c", "exit 3"]
-    - { name: after, order: 5, type: execute, duration: 1s }
-    - { name: cleanup, order: 6, type: cleanup }
+stages:
+  - { name: prepare, type: prepare }
+  - { name: before, type: execute, duration: 1s }
+  # The command gets only PATH, HOME, TMPDIR, this env and PACELINE_... There is no shell unless it starts one, as here.
+  - name: note
+    type: custom
+    command: sh
+    args:
+      [
+        "-c",
+        'echo "$GREETING $PACELINE_PEER, stage $PACELINE_SEQUENCE of $PACELINE_RUN_ID"; echo "with $PACELINE_MEMBERS"',
+      ]
+    env: { GREETING: hello }
+    timeout: 10s
+  # If it fails, the stage is marked as degraded and the plan continues.
+  - name: perhaps
+    type: custom
+    optional: true
+    command: sh
+    args: ["-c", "exit 3"]
+  - { name: after, type: execute, duration: 1s }
+  - { name: cleanup, type: cleanup }

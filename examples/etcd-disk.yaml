@@ -7,13 +7,11 @@ target: file:///tmp/paceline/etcd-disk/
 concurrency: 1 # etcd appends one entry to its log after another
 prepare: { ensure_objects: [{ count: 1, size: 22MiB, fill: none }] }
 
-distributed:
-  stages:
-    - { name: create-log, order: 1, type: prepare }
-    - name: append
-      order: 2
-      type: execute
-      epochs: 1
-      workload: [{ op: write, path: "*", block_size: 2300, pattern: sequential, sync: true }]
-      expect: { p99_below: 10ms } # recommended by etcd's documentation
-    - { name: cleanup, order: 3, type: cleanup }
+stages:
+  - { name: create-log, type: prepare }
+  - name: append
+    type: execute
+    epochs: 1
+    workload: [{ op: write, path: "*", block_size: 2300, pattern: sequential, sync: true }]
+    expect: { p99_below: 10ms } # recommended by etcd's documentation
+  - { name: cleanup, type: cleanup }

@@ -4,19 +4,17 @@
 # Look for: "acknowledged writes: none lost, none corrupt, no stale read", and a pause of 3 s from second 4.
 
 name: Failover
-target: file:///tmp/paceline/failover/
-distributed:
-  barrier_sync: { type: majority } # go on if a host dies with the storage
-  stages:
-    - name: failover
-      order: 1
-      type: integrity
-      duration: 12s
-      objects: 100 # per agent
-      size: 16KiB
-      io_rate: { iops: 200 } # writes and reads of each agent
-      during:
-        - { at: 4s, name: take it away, command: mv, args: [/tmp/paceline/failover, /tmp/paceline/failover.away] }
-        - { at: 7s, name: bring it back, command: mv, args: [/tmp/paceline/failover.away, /tmp/paceline/failover] }
-      expect: { pause_below: 30s, stale_below: 1s }
-    - { name: clean, order: 2, type: cleanup }
+target: /tmp/paceline/failover
+barrier: { type: majority } # go on if a host dies with the storage
+stages:
+  - name: failover
+    type: integrity
+    duration: 12s
+    objects: 100 # per agent
+    size: 16KiB
+    io_rate: { iops: 200 } # writes and reads of each agent
+    during:
+      - { at: 4s, name: take it away, command: mv, args: [/tmp/paceline/failover, /tmp/paceline/failover.away] }
+      - { at: 7s, name: bring it back, command: mv, args: [/tmp/paceline/failover.away, /tmp/paceline/failover] }
+    expect: { pause_below: 30s, stale_below: 1s }
+  - { name: clean, type: cleanup }

@@ -7,20 +7,19 @@ distributed:
   agents:
     - { id: host1, env: { FILE: first } }
     - { id: host2, env: { FILE: second } }
-  stages:
-    - { name: validation, order: 1, type: validation }
-    - name: disk
-      order: 2
-      type: fio
-      env: { DEPTH: "8" }
-      job: | # or job_file: fio/database.fio
-        [mixed]
-        filename=${FILE}
-        rw=randrw
-        bs=4k
-        size=32m
-        iodepth=${DEPTH}
-        fsync=32
-        runtime=2
-        time_based
-    - { name: cleanup, order: 3, type: cleanup }
+stages:
+  - { name: validation, type: validation }
+  - name: disk
+    type: fio
+    env: { DEPTH: "8" }
+    job: | # or job_file: fio/database.fio
+      [mixed]
+      filename=${FILE}
+      rw=randrw
+      bs=4k
+      size=32m
+      iodepth=${DEPTH}
+      fsync=32
+      runtime=2
+      time_based
+  - { name: cleanup, type: cleanup }

@@ -6,83 +6,70 @@
 target: file:///tmp/paceline/hpc/
 concurrency: 4 # ranks per host
 
-distributed:
-  stages:
-    - name: create-large-files
-      order: 1
-      type: prepare
-      ensure_objects:
-        - { base_uri: ior-easy/, count: 12, size: 16MiB, fill: none } # a file per rank
-        - { base_uri: ior-hard/, count: 1, size: 56409600, fill: none } # 1,200 records
+stages:
+  - name: create-large-files
+    type: prepare
+    ensure_objects:
+      - { base_uri: ior-easy/, count: 12, size: 16MiB, fill: none } # a file per rank
+      - { base_uri: ior-hard/, count: 1, size: 56409600, fill: none } # 1,200 records
 
-    # Large transfers, each rank in its own file. With shift, a host reads what the next one wrote.
-    - name: ior-easy-write
-      order: 2
-      type: execute
-      epochs: 1
-      workload: [{ op: write, path: "ior-easy/*", block_size: 2MiB, pattern: sequential, sync: end }]
-    - name: ior-easy-read
-      order: 3
-      type: execute
-      epochs: 1
-      shift: 1
-      workload: [{ op: read, path: "ior-easy/*", block_size: 2MiB, pattern: sequential }]
+  # Large transfers, each rank in its own file. With shift, a host reads what the next one wrote.
+  - name: ior-easy-write
+    type: execute
+    epochs: 1
+    workload: [{ op: write, path: "ior-easy/*", block_size: 2MiB, pattern: sequential, sync: end }]
+  - name: ior-easy-read
+    type: execute
+    epochs: 1
+    shift: 1
+    workload: [{ op: read, path: "ior-easy/*", block_size: 2MiB, pattern: sequential }]
 
-    # Unaligned records of all ranks, interleaved in one file.
-    - name: ior-hard-write
-      order: 4
-      type: execute
-      epochs: 1
-      workload: [{ op: write, path: "ior-hard/*", block_size: 47008, pattern: interleaved, sync: end }]
-    - name: ior-hard-read
-      order: 5
-      type: execute
-      epochs: 1
-      shift: 1
-      workload: [{ op: read, path: "ior-hard/*", block_size: 47008, pattern: interleaved }]
+  # Unaligned records of all ranks, interleaved in one file.
+  - name: ior-hard-write
+    type: execute
+    epochs: 1
+    workload: [{ op: write, path: "ior-hard/*", block_size: 47008, pattern: interleaved, sync: end }]
+  - name: ior-hard-read
+    type: execute
+    epochs: 1
+    shift: 1
+    workload: [{ op: read, path: "ior-hard/*", block_size: 47008, pattern: interleaved }]
 
-    # Empty files, each rank in its own folder.
-    - name: mdtest-easy-create
-      order: 6
-      type: hybrid
-      expected_tasks: 2000
-      workload: [{ op: put, path: mdtest-easy/, size: 0, folder: per_lane }]
-    - name: mdtest-easy-stat
-      order: 7
-      type: execute
-      epochs: 1
-      shift: 1
-      workload: [{ op: stat, path: "mdtest-easy/**" }]
-    - name: mdtest-easy-delete
-      order: 8
-      type: execute
-      epochs: 1
-      shift: 1
-      workload: [{ op: delete, path: "mdtest-easy/**" }]
+  # Empty files, each rank in its own folder.
+  - name: mdtest-easy-create
+    type: hybrid
+    expected_tasks: 2000
+    workload: [{ op: put, path: mdtest-easy/, size: 0, folder: per_lane }]
+  - name: mdtest-easy-stat
+    type: execute
+    epochs: 1
+    shift: 1
+    workload: [{ op: stat, path: "mdtest-easy/**" }]
+  - name: mdtest-easy-delete
+    type: execute
+    epochs: 1
+    shift: 1
+    workload: [{ op: delete, path: "mdtest-easy/**" }]
 
-    # Small files of all ranks in one folder.
-    - name: mdtest-hard-create
-      order: 9
-      type: hybrid
-      expected_tasks: 2000
-      workload: [{ op: put, path: mdtest-hard/, size: 3901 }]
-    - name: mdtest-hard-stat
-      order: 10
-      type: execute
-      epochs: 1
-      shift: 1
-      workload: [{ op: stat, path: "mdtest-hard/*" }]
-    - name: mdtest-hard-read
-      order: 11
-      type: execute
-      epochs: 1
-      shift: 1
-      workload: [{ op: get, path: "mdtest-hard/*" }]
-    - name: mdtest-hard-delete
-      order: 12
-      type: execute
-      epochs: 1
-      shift: 1
-      workload: [{ op: delete, path: "mdtest-hard/*" }]
+  # Small files of all ranks in one folder.
+  - name: mdtest-hard-create
+    type: hybrid
+    expected_tasks: 2000
+    workload: [{ op: put, path: mdtest-hard/, size: 3901 }]
+  - name: mdtest-hard-stat
+    type: execute
+    epochs: 1
+    shift: 1
+    workload: [{ op: stat, path: "mdtest-hard/*" }]
+  - name: mdtest-hard-read
+    type: execute
+    epochs: 1
+    shift: 1
+    workload: [{ op: get, path: "mdtest-hard/*" }]
+  - name: mdtest-hard-delete
+    type: execute
+    epochs: 1
+    shift: 1
+    workload: [{ op: delete, path: "mdtest-hard/*" }]
 
-    - { name: cleanup, order: 13, type: cleanup }
+  - { name: cleanup, type: cleanup }

@@ -17,13 +17,6 @@ workload:
     }
   - { op: stat, path: "in/", weight: 70 }
 
-distributed:
-  stages:
-    - name: few
-      order: 1
-      completion: duration_or_tasks
-      config: { type: hybrid, max_duration: 30s, expected_tasks: 300 }
-    - name: slow
-      order: 2
-      completion: duration_or_tasks
-      config: { type: hybrid, max_duration: 2s, expected_tasks: 1_000_000 }
+stages:
+  - { name: few, type: hybrid, max_duration: 30s, expected_tasks: 300 }
+  - { name: slow, type: hybrid, max_duration: 2s, expected_tasks: 1_000_000 }

@@ -4,23 +4,21 @@
 # Look for: the share of hits in memory and from the storage, and the time to load a prefix.
 
 target: file:///tmp/paceline/ai/
-distributed:
-  stages:
-    - { order: 1, type: validation }
-    - name: make-trace
-      order: 2
-      type: custom
-      command: sh
-      args: [-c, 'awk "$PROGRAM" > "$TRACE.$$" && mv "$TRACE.$$" "$TRACE"']
-      env:
-        TRACE: /tmp/paceline/ai/trace.jsonl
-        PROGRAM: | # Each request repeats its conversation so far, and adds one block.
-          BEGIN {
-            for (n = 1; n <= 200; n++) {
-              talk = n * n * n % 211 % 20
-              ids[talk] = ids[talk] ", " n
-              printf "{\"timestamp\": %d, \"hash_ids\": [0%s]}\n", 10 * n, ids[talk]
-            }
+stages:
+  - { type: validation }
+  - name: make-trace
+    type: custom
+    command: sh
+    args: [-c, 'awk "$PROGRAM" > "$TRACE.$$" && mv "$TRACE.$$" "$TRACE"']
+    env:
+      TRACE: /tmp/paceline/ai/trace.jsonl
+      PROGRAM: | # Each request repeats its conversation so far, and adds one block.
+        BEGIN {
+          for (n = 1; n <= 200; n++) {
+            talk = n * n * n % 211 % 20
+            ids[talk] = ids[talk] ", " n
+            printf "{\"timestamp\": %d, \"hash_ids\": [0%s]}\n", 10 * n, ids[talk]
           }
-    - { name: serve, order: 3, type: replay, log: /tmp/paceline/ai/trace.jsonl, cache_blocks: 50, block_size: 256KiB }
-    - { order: 4, type: cleanup }
+        }
+  - { name: serve, type: replay, log: /tmp/paceline/ai/trace.jsonl, cache_blocks: 50, block_size: 256KiB }
+  - { type: cleanup }

@@ -3,7 +3,7 @@
 # Command: paceline run examples/load-curve.yaml --agents 2
 # Look for: the chart of latency by rate in report.html, and the step that is marked as the knee.
 
-target: file:///tmp/paceline/load-curve/
+target: /tmp/paceline/load-curve
 duration: 2s
 prepare:
   cleanup: true

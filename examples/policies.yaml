@@ -3,31 +3,27 @@
 # Command: paceline run examples/policies.yaml --agents 3
 # Look for: kill a peer (kill -9) during "read". It is excluded, the others continue, and the report names it.
 
-target: file:///tmp/paceline/policies/
+target: /tmp/paceline/policies
 concurrency: 2
 
 prepare:
   ensure_objects:
     - { base_uri: data/, count: 300, size: 16KiB }
 
-distributed:
-  # The default for all stages.
-  barrier_sync:
-    type: all_or_nothing
-    heartbeat_interval: 1s
-    missed_threshold: 3
-    agent_barrier_timeout: 30s
-    # For all cleanup stages: continues without lost agents.
-    cleanup: { type: best_effort, agent_barrier_timeout: 10s }
-  stages:
-    - { name: preflight, order: 1, type: validation }
-    - { name: prepare, order: 2, type: prepare }
-    - name: read
-      order: 3
-      type: execute
-      duration: 2s
-      # More than half is enough. Agents that are later than the grace period are excluded.
-      barrier: { type: majority, straggler_grace: 3s }
-      workload:
-        - { op: get, path: "data/*" }
-    - { name: cleanup, order: 4, type: cleanup }
+barrier: # the default for all stages
+  type: all_or_nothing
+  heartbeat_interval: 1s
+  missed_threshold: 3
+  agent_barrier_timeout: 30s
+stages:
+  - { name: preflight, type: validation }
+  - { name: prepare, type: prepare }
+  - name: read
+    type: execute
+    duration: 2s
+    # More than half is enough. Agents that are later than the grace period are excluded.
+    barrier: { type: majority, straggler_grace: 3s }
+    workload:
+      - { op: get, path: "data/*" }
+  # Continues without lost agents.
+  - { name: cleanup, type: cleanup, barrier: { type: best_effort, agent_barrier_timeout: 10s } }

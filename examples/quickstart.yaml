@@ -9,39 +9,30 @@ io_rate: { iops: 200 } # of each agent, so that three don't saturate a small mac
 
 prepare:
   ensure_objects:
-    - base_uri: direct:///tmp/paceline/quickstart/data/
-      count: 200
-      size: 64KiB
-      fill: random
+    - { base_uri: data/, count: 200, size: 64KiB }
 
 distributed:
   shared_filesystem: false # each agent has its own files, so this works on any hosts
-  barrier_sync:
-    type: all_or_nothing
-    agent_barrier_timeout: 60s
-  stages:
-    - { name: preflight, order: 1, type: validation, completion: validation_passed }
-    - { name: prepare, order: 2, type: prepare, completion: tasks_done }
-    - name: read
-      order: 3
-      type: execute
-      completion: duration
-      duration: 5s
-      workload:
-        - { op: get, path: "data/*", weight: 100 }
-    - name: mixed
-      order: 4
-      type: execute
-      completion: duration
-      duration: 5s
-      barrier: { type: majority } # the plan continues if an agent dies here
-      workload:
-        - { op: get, path: "data/*", weight: 60 }
-        - { op: put, path: "uploads/", weight: 20, object_size: 16KiB }
-        - { op: stat, path: "data/*", weight: 15 }
-        - { op: list, path: "data/", weight: 5 }
-    - name: cleanup
-      order: 5
-      type: cleanup
-      completion: tasks_done
-      barrier: { type: best_effort }
+barrier:
+  type: all_or_nothing
+  agent_barrier_timeout: 60s
+stages:
+  - { name: preflight, type: validation }
+  - { name: prepare, type: prepare }
+  - name: read
+    type: execute
+    duration: 5s
+    workload:
+      - { op: get, path: "data/*", weight: 100 }
+  - name: mixed
+    type: execute
+    duration: 5s
+    barrier: { type: majority } # the plan continues if an agent dies here
+    workload:
+      - { op: get, path: "data/*", weight: 60 }
+      - { op: put, path: "uploads/", weight: 20, object_size: 16KiB }
+      - { op: stat, path: "data/*", weight: 15 }
+      - { op: list, path: "data/", weight: 5 }
+  - name: cleanup
+    type: cleanup
+    barrier: { type: best_effort }

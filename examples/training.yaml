@@ -6,15 +6,13 @@
 target: file:///tmp/paceline/ai/
 prepare:
   ensure_objects: [{ base_uri: samples/, count: 420, size: 128KiB }]
-distributed:
-  stages:
-    - { order: 1, type: validation }
-    - { order: 2, type: prepare }
-    - name: train
-      order: 3
-      type: execute
-      workload: [{ op: get, path: "samples/*" }]
-      pace: { batch: 7, compute: 162ms, accelerators: 2 }
-      epochs: 2
-      cache: drop
-    - { order: 4, type: cleanup }
+stages:
+  - { type: validation }
+  - { type: prepare }
+  - name: train
+    type: execute
+    workload: [{ op: get, path: "samples/*" }]
+    pace: { batch: 7, compute: 162ms, accelerators: 2 }
+    epochs: 2
+    cache: drop
+  - { type: cleanup }

@@ -3,7 +3,7 @@
 # Command: paceline run examples/tree.yaml --agents 2
 # Look for: 4 x 4 folders with 10 files each. path_selection controls how often agents use the same folders.
 
-target: file:///tmp/paceline/tree/
+target: /tmp/paceline/tree
 duration: 1s
 concurrency: 2
 

@@ -19,6 +19,8 @@ it('the examples of the guide to plans have the stages that the page describes',
     ['prepare', 'execute', 'custom', 'execute'],
     // A load curve with six steps.
     ['validation', 'prepare', ...Array(6).fill('execute')],
+    // A search of at most 24 steps.
+    ['validation', 'prepare', ...Array(24).fill('execute'), 'cleanup'],
     // At most 25 rounds, then five runs.
     ['validation', 'prepare', ...Array(30).fill('execute')],
   ])

@@ -29,16 +29,18 @@ afterAll(async () => {
 const blockOf = (recipe: string, language: string) =>
   new RegExp(`\`\`\`${language}\\n([\\s\\S]*?)\`\`\``).exec(recipe)?.[1] ?? null
 
-/** The same plan with little work, which may take any time. Not every file system has O_DIRECT. */
+/** The same plan with little work, which may take any time. The two sites of a replica are one folder. */
 function small(plan: string): string {
   return plan
-    .replace('direct://', 'file://')
-    .replace('/mnt/bench', path.join(cluster.folder, 'bench'))
+    .replaceAll('/mnt/bench', path.join(cluster.folder, 'bench'))
+    .replace('site-b', 'site-a')
+    .replace('command: ssh', 'command: echo')
     .replace(/duration: \d+s/g, 'duration: 500ms')
     .replace(/at: \d+s/g, 'at: 0s')
     .replace(/count: \d+/g, 'count: 20')
     .replace(/size: \d+[GM]iB/g, 'size: 256KiB')
-    .replace(/p99_below: \d+ms/, 'p99_below: 1h')
+    .replace(/(p99_below|p99_above|pause_below|stale_below): \d+m?s/g, '$1: 1h')
+    .replace(/throughput_above: \d+GiB/, 'throughput_above: 1KiB')
     .replace('size=100g', 'size=1m')
     .replace('runtime=60', 'runtime=1')
     .replace('direct=1', 'direct=0')
@@ -46,16 +48,18 @@ function small(plan: string): string {
 }
 
 /** Names of this test in place of those of the page. */
-function inPlace(word: string): string {
+function inPlace(word: string): string | string[] {
   const folders = readdirSync(path.join(cluster.folder, 'results'))
   const isLogged = (name: string) =>
     existsSync(path.join(cluster.folder, 'results', name, 'agents/agent-1/op_log.tsv.zst'))
   // Copies of one run: real ones may differ by any amount on a busy machine.
-  if (/^results\/(OLDER|NEWER)$/.test(word)) {
-    cpSync(path.join(cluster.folder, 'results', folders.find(isLogged) ?? 'none'), path.join(cluster.folder, word), {
-      recursive: true,
-    })
+  const copied = (to: string): string => {
+    const from = path.join(cluster.folder, 'results', folders.find(isLogged) ?? 'none')
+    cpSync(from, path.join(cluster.folder, to), { recursive: true })
+    return to
   }
+  if (/^results\/(OLDER|NEWER)$/.test(word)) return copied(word)
+  if (word === 'nightly/*') return ['nightly/1', 'nightly/2', 'nightly/3'].map(copied)
   return word
     .replace('direct://', 'file://')
     .replace('RUN', folders.find(isLogged) ?? '')
@@ -63,13 +67,13 @@ function inPlace(word: string): string {
     .replace('127.0.0.1:9000', `127.0.0.1:${storage.port}`)
 }
 
-it('there are twelve recipes', () => expect(recipes).toHaveLength(12))
+it('there are seventeen recipes', () => expect(recipes).toHaveLength(17))
 
 it.each(recipes.map((recipe) => [recipe.split('\n')[0], recipe] as const))(
   '%s',
   async (_, recipe) => {
     const command = blockOf(recipe, 'sh')?.trim() ?? ''
-    const args = (pacelineArguments(command) ?? []).map(inPlace)
+    const args = (pacelineArguments(command) ?? []).flatMap(inPlace)
     const plan = blockOf(recipe, 'yaml')
     if (plan !== null) writeFileSync(path.join(cluster.folder, args[1] ?? ''), small(plan))
     const hosts = args.indexOf('--hosts')
