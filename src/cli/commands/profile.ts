@@ -7,7 +7,7 @@ import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
 import { type Disk, lookAtDisk } from '../launch/disk.ts'
 import { launchInOwnFolder, newRunId, ownFolderIn } from '../launch/own-folder.ts'
 import { PacelineError } from '../shared/errors.ts'
-import { formatBytes } from '../shared/format.ts'
+import { formatBytes, formatSeconds, withoutZeros } from '../shared/format.ts'
 import { say } from '../terminal/say.ts'
 import { planOfProfile } from './profile-plan.ts'
 
@@ -35,7 +35,9 @@ export async function profileTarget(given: Options<'profile'>): Promise<number> 
     allow: isHere || parent === null ? [] : [parent],
     mount: given.mount ?? (given.kubernetes ? parent : null),
   }
-  return await launchInOwnFolder(command, text, parent ?? given.target, true)
+  const who = agents === 1 ? 'It stores' : 'Each agent stores'
+  const announcement = `The profile takes about ${withoutZeros(formatSeconds(given.time / 1000))}. ${who} up to ${withoutZeros(formatBytes(bytes))} in a new folder, overwrites and reads that data, and deletes it at the end: ${target}`
+  return await launchInOwnFolder(command, text, parent ?? given.target, announcement)
 }
 
 /** Null for object storage. */

@@ -58,7 +58,7 @@ async function readTask(file: string, command: Options<'submit'>): Promise<Task>
     const advice = 'leave out --detach, or name an agent for each with "on"'
     throw new PacelineError('USAGE', `--detach: nobody would run the commands in "during": ${advice}`, { exitCode: 2 })
   }
-  tellNotices(plan, command.agents)
+  tellNotices({ plan }, command.agents)
   return { plan, agents: command.agents, attachedTo: null }
 }
 

@@ -21,7 +21,7 @@ interface Generated {
 /** Returns the exit code. */
 export async function launch(
   command: Options<'run'>,
-  { text, inputs = [], tell = tellEnd, ownFolder }: Partial<Omit<Launch, 'plan'> & Generated> = {},
+  { text, inputs = [], tell = tellEnd, ownFolder, announcement }: Partial<Omit<Launch, 'plan'> & Generated> = {},
 ): Promise<number> {
   const isTask = isSlurmTask(command)
   if (isTask && command.kill !== null) throw usage('--kill: use "paceline run --slurm" instead of srun')
@@ -33,7 +33,7 @@ export async function launch(
   const skipped = skippedTypes(command)
   const plan =
     own === null ? await readPlanFile(command.plan, skipped) : parsePlan(own, command.plan, new Map(), skipped)
-  const launched = { plan, inputs, tell }
+  const launched = { plan, inputs, tell, announcement }
   if (isTask) return await (await import('./slurm/slurm-task.ts')).runAsTask(command, launched)
   return await runWithLauncher(command, launched, ownFolder ?? null)
 }

@@ -63,12 +63,12 @@ function chosenBy(command: Options<'run'>): Row | undefined {
 /** Runs a plan with the launcher that the flags choose, else on local peers. Returns the exit code. */
 export async function runWithLauncher(
   command: Options<'run'>,
-  { plan, inputs, tell }: Launch,
+  { plan, inputs, tell, announcement }: Launch,
   ownFolder: string | null,
 ): Promise<number> {
   const { idPrefix, peersFor } = chosenBy(command) ?? LAUNCHERS.local
   const runId = command.cleanupRun ?? command.runId ?? `${idPrefix}-${randomBytes(4).toString('hex')}`
-  const start = { command, runId, plan, inputs, ownFolder }
+  const start = { command, runId, plan, inputs, ownFolder, announcement }
   const peers = await peersFor(start)
   await checkWritable(command.out)
   const onEnd = (end: SessionEnd): void => tell(end, runId, { ...command, ...peers.flags() })

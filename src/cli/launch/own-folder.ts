@@ -28,12 +28,12 @@ export function ownFolderIn(parent: string, runId: string): string {
   return `${parent.replace(/\/+$/, '')}/${ownFolderName(runId)}`
 }
 
-/** `text`: a plan with a cleanup, which works only in `ownFolderIn(parent, command.runId)`. `isBrief`: see `tellEnd`. Returns the exit code. */
+/** `text`: a plan with a cleanup, which works only in `ownFolderIn(parent, command.runId)`. With an `announcement`, the plan's details are left out before and after the run. Returns the exit code. */
 export async function launchInOwnFolder(
   command: Options<'run'> & { readonly runId: string },
   text: string,
   parent: string,
-  isBrief = false,
+  announcement?: string,
 ): Promise<number> {
   for (const signal of RARE_SIGNALS) {
     // Without a listener for SIGTERM, nothing has been started yet.
@@ -46,12 +46,13 @@ export async function launchInOwnFolder(
     const how = isFolder ? `run "${removalCommand(own)}" on the nodes` : `delete the objects below ${own}/`
     say(`note: srun answers a second Ctrl-C with SIGKILL. In that case, ${how}`)
   }
-  if (!isFolder) return await launchWithObjects(command, text, isBrief)
+  if (!isFolder) return await launchWithObjects(command, text, announcement)
+  const isBrief = announcement !== undefined
   // Without its plan, an end offers no --cleanup-run.
   const tell: typeof tellEnd = ({ source: _, ...end }, runId, started) => tellEnd(end, runId, started, isBrief)
-  if (hasLauncher(command)) return await launch(command, { text, tell, ownFolder: own })
+  if (hasLauncher(command)) return await launch(command, { text, tell, announcement, ownFolder: own })
   try {
-    return await launch(command, { text, tell })
+    return await launch(command, { text, tell, announcement })
   } finally {
     // Further tasks on a node start no peer, and end while the plan runs.
     if (!isTask || Number(process.env.SLURM_LOCALID) === 0) await removeHere(own)
@@ -69,15 +70,16 @@ async function removeHere(folder: string): Promise<void> {
 async function launchWithObjects(
   command: Options<'run'> & { readonly runId: string },
   text: string,
-  isBrief: boolean,
+  announcement: string | undefined,
 ): Promise<number> {
+  const isBrief = announcement !== undefined
   const unfinished: [SessionEnd, Started][] = []
   const tell: typeof tellEnd = (end, runId, started) => {
     if (end.status === 'accepted' || describeLeftovers(end, runId, started).length === 0)
       tellEnd(end, runId, started, isBrief)
     else unfinished.push([end, started])
   }
-  const exit = await launch(command, { text, tell })
+  const exit = await launch(command, { text, tell, announcement })
   for (const [end, started] of unfinished) {
     const { source: _, ...tidy } = end
     // After a second Ctrl-C, the user doesn't want to wait for another run.

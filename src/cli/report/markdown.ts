@@ -9,13 +9,14 @@ const LINES_MAX = 10
 
 /** `about`: a line about the run, below the title. */
 export function overviewInMarkdown(overview: Overview, about: string): string {
-  const { title, verdict, checks, headlines, stages, answers, tables, incomplete, remarks } = overview
+  const { title, verdict, checks, headlines, stages, answers, tables, hosts, incomplete, remarks } = overview
   const blocks = [
     `**${escaped(title)}**: ${verdict.word}`,
     escaped(about),
     listOf(checks.toReversed().map(({ mark, text }) => `${mark} ${text}`)),
     headlines.map(headlineInMarkdown).join('\n'),
     tableInMarkdown(stages),
+    tableInMarkdown(hosts),
     ...answers
       .filter(({ isPlain }) => !isPlain)
       .flatMap(({ name, figures, sentences, table }) => [

@@ -7,6 +7,7 @@ import { describeStorage } from '../results/mod.ts'
 import { formatMilliseconds, formatPercent, formatSeconds, listed, plural } from '../shared/format.ts'
 import type { Part } from './charts.ts'
 import { headlineLine } from './headlines.ts'
+import { hostsTable } from './hosts-table.ts'
 import type { Line, Overview } from './shown.ts'
 import { notesOf, partsOf, ranOnce, shownAnswer } from './shown-answers.ts'
 import { reasonsOf } from './shown-checks.ts'
@@ -40,6 +41,7 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
     checks,
     headlines: parts.map((part) => headlineLine(part, notesOf(part).filter(isUntold))),
     agents: summary.agents.length,
+    hosts: hostsTable(parts, summary),
     expectations: expectationsTable(summary.answers),
     statements: summary.answers.flatMap(({ name, text, verdict }) =>
       text === '' ? [] : { name, text, tone: VERDICTS[verdict].tone },

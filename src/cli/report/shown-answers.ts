@@ -10,7 +10,7 @@ import {
   type StageSummary,
   VERDICTS,
 } from '../model/mod.ts'
-import { formatShare, formatValue, plural } from '../shared/format.ts'
+import { formatPercent, formatShare, formatValue, plural } from '../shared/format.ts'
 import { chartOf, type Part } from './charts.ts'
 import type { Figure, Line, ShownAnswer, Table } from './shown.ts'
 import { isInTables, isNothing, isUsual, type Measurement, resultsTable } from './tables.ts'
@@ -116,12 +116,17 @@ function tableOf({ name, main, points, chosen }: Part): Table {
   if (settings.length > 0) {
     const rows = points.map((point): Measurement => {
       const repeats = words.size === 0 ? [] : [plural(point.results.length, point.repeat ?? 'run')]
-      const note = point.isKnee ? '<- knee' : point.isChosen && points.length > 1 ? '<- best' : ''
+      const { scaling, outside } = point
+      const mark = point.isKnee ? 'knee' : point.isChosen && points.length > 1 ? 'best' : outside && 'outside'
       return {
         labels: [...point.steps.map(({ value }) => value), ...repeats],
         stages: point.results,
         metrics: point.metrics,
-        note,
+        note: mark ? `<- ${mark}` : '',
+        more:
+          scaling === undefined
+            ? {}
+            : { 'speed-up': `${scaling.speedUp.toFixed(2)} x`, efficiency: formatPercent(scaling.efficiency) },
       }
     })
     return resultsTable(name, words.size === 0 ? settings : [...settings, 'median of'], rows, main)
@@ -135,16 +140,28 @@ function tableOf({ name, main, points, chosen }: Part): Table {
   return resultsTable(name, [words.size === 1 ? [...words].join() : 'iteration'], rows, main)
 }
 
-function stepLines({ points, chosen }: Part): Line[] {
+/** Nothing for a curve with a limit: its statement names the step. */
+function stepLines({ points, chosen, statement }: Part): Line[] {
   const last = points.at(-1)
-  if (chosen.steps.length === 0 || last === undefined) return []
+  if (chosen.steps.length === 0 || last === undefined || statement !== '') return []
   const where = chosen.steps.map(({ setting, value }) => `${setting} ${value}`).join(', ')
   const isOpen = chosen.steps[0]?.value === last.steps[0]?.value && last.ended === ''
   const best = isOpen ? `best at ${where}, the last step: further steps may reach more` : `best at ${where}`
   const text =
     points.length === 1 ? `at ${where}` : chosen.isKnee ? `knee at ${where}: more load mostly raises the latency` : best
   const ended = new Set(points.flatMap((point) => (point.ended === '' ? [] : point.ended)))
-  return [{ text }, ...[...ended].map((why) => ({ text: `further steps left out: ${why}` }))]
+  return [{ text }, ...scalingLines(last), ...[...ended].map((why) => ({ text: `further steps left out: ${why}` }))]
+}
+
+/** About the last step, which has the most agents unless the plan lists them in another order. */
+function scalingLines({ scaling, steps }: AnswerPoint): Line[] {
+  if (scaling === undefined) return []
+  const agents = steps.find(({ setting }) => setting === 'agents')?.value
+  return [
+    {
+      text: `speed-up ${scaling.speedUp.toFixed(2)} with ${agents} agents, efficiency ${formatPercent(scaling.efficiency)}`,
+    },
+  ]
 }
 
 function repeatLines({ points, chosen }: Part, headline: Reading | undefined): Line[] {

@@ -19,6 +19,8 @@ import { causesIn, inStages, type Warning, warningOf, warningText } from './warn
 
 const ALONE = 'This agent lost the others and continued alone: from then on, results contain only its own work'
 
+const REPEATED = /^(and \d+ more|The plan did not complete|This agent continued alone, without a quorum)$/
+
 const ENDS: Readonly<Record<Exclude<RunSummary['status'], 'completed'>, string>> = {
   aborted: 'The plan was aborted',
   quorum_lost: 'The plan lost its quorum',
@@ -26,7 +28,10 @@ const ENDS: Readonly<Record<Exclude<RunSummary['status'], 'completed'>, string>>
   running: "The run didn't end: it was killed, or is still running",
 }
 
-export interface Reasons {
+/** A slow host changes no verdict, but it is an answer, so it stands among the last lines. */
+const SLOW = { names: [], result: 'broken', verdict: 'passed', mark: '!', tone: 'warning' } as const
+
+interface Reasons {
   readonly checks: readonly ShownCheck[]
   /** The warnings that are no reason for the verdict. */
   readonly remarks: readonly Warning[]
@@ -35,8 +40,7 @@ export interface Reasons {
 /** `isRunning`: the evidence for unchecked claims may still come, so they are left out. */
 export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
   const end = isRunning ? '' : describeEnd(run)
-  // The run's `complete` only joins those of its stages, and how the plan ended.
-  const own = run.checks.filter(({ stage, name }) => stage !== null || name !== 'complete')
+  const own = run.checks.flatMap((one) => (one.stage === null && one.name === 'complete' ? ofRunAlone(one, run) : one))
   const open = own.filter(({ result }) => result === 'broken' || (result === 'unchecked' && !isRunning))
   const told = new Set<Check>()
   const remarks: Warning[] = []
@@ -48,12 +52,13 @@ export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
     for (const warning of warningOf(group, run)) {
       const isRetold = open.some(({ name, result }) => result === 'broken' && saysItself(warning, name))
       if (checks.length > 0) shown.push(shownCheck(checks, warningText(warning) + codesIn(group, run)))
+      else if (warning.code.startsWith('SLOW_AGENT')) shown.push({ ...SLOW, text: warningText(warning) })
       else if (!isRetold) remarks.push(warning)
     }
   }
   const rest = [
     ...own.filter((one) => one.result === 'held' && isPromise(one)),
-    ...open.filter((one) => !told.has(one) && (end === '' || one.name !== 'complete')),
+    ...open.filter((one) => !told.has(one) && (end === '' || one.name !== 'complete' || one.stage === null)),
   ]
   const ending = (text: string, verdict: Verdict): ShownCheck =>
     shownCheck([{ stage: null, name: 'complete', result: 'broken', text, verdict }], text)
@@ -69,6 +74,15 @@ export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
     ],
     remarks,
   }
+}
+
+/** The run's `complete` without what it repeats: the checks of its stages, and how the plan ended. */
+function ofRunAlone(check: Check, { checks }: RunSummary): Check[] {
+  const known = checks.filter(({ stage, name }) => stage !== null && name === 'complete')
+  const texts = check.text
+    .split('; ')
+    .filter((text) => !known.some((one) => one.text.includes(text)) && !REPEATED.test(text))
+  return texts.length === 0 ? [] : [{ ...check, text: texts.join('; ') }]
 }
 
 /** What the user asked about gets a tick. A condition of a valid measurement only shows if it didn't hold. */

@@ -76,13 +76,13 @@ export interface Headline {
   /** Empty if unknown. */
   readonly p99: string
   readonly tone: Tone
-  /** What belongs to the figure: the answer of an audit, the step of a curve, slow hosts, missing work. */
+  /** What belongs to the figure: the answer of an audit, the step of a curve, missing work. */
   readonly notes: readonly Line[]
 }
 
 /** A reason for the verdict. Its text names its stages. It has no tone if it is only listed. */
 export interface ShownCheck extends Line {
-  /** Of the checks in summary.json that it stands for. */
+  /** Of the checks in summary.json that it stands for. None for a slow host. */
   readonly names: readonly string[]
   readonly result: 'held' | 'unchecked' | 'broken'
   /** What it means for the verdict. */
@@ -99,13 +99,15 @@ export interface Overview {
   readonly title: string
   /** `word`: "NOT MET". */
   readonly verdict: Badge & { readonly word: string }
-  /** Expectations and promises, and every other check that didn't hold. The weightiest comes last. */
+  /** Expectations and promises, every other check that didn't hold, and slow hosts. The weightiest comes last. */
   readonly checks: readonly ShownCheck[]
   readonly headlines: readonly Headline[]
   /** How many agents began the run. Rates are their total, and depths those of one. */
   readonly agents: number
   /** Each limit with its value, also in `checks`. It may have no rows. */
   readonly expectations: Table
+  /** The agents of the stages in which some were slow. It may have no rows. */
+  readonly hosts: Table
   /** Answers that are a sentence and not a number. */
   readonly statements: readonly (Line & { readonly name: string })[]
   readonly answers: readonly ShownAnswer[]
@@ -121,7 +123,7 @@ export interface Overview {
   readonly facts: readonly string[]
   /** What to know before trusting the numbers, the most important first. */
   readonly warnings: readonly string[]
-  /** The warnings that neither `checks` nor `headlines` have. */
+  /** The warnings that `checks` doesn't have. */
   readonly remarks: readonly string[]
 }
 

@@ -24,6 +24,8 @@ export interface Measurement {
   readonly metrics: readonly Reading[]
   /** Written at the end of its first row: "<- knee". */
   readonly note?: string
+  /** More cells for its first row, by the title of their column. */
+  readonly more?: Readonly<Record<string, string>>
 }
 
 /** The metrics of every table, and how early a narrow terminal leaves them out. */
@@ -91,6 +93,9 @@ export function resultsTable(
     ...Object.entries(USUAL).map(([name, spare]) => metricColumn(name, spare)),
     ...ofOps.map((name) => metricColumn(name, 3)),
     ...detailColumns(all, own),
+    ...[...new Set(all.flatMap(({ more = {} }) => Object.keys(more)))].map((title) =>
+      once({ title }, ({ more }) => more?.[title]),
+    ),
   ]
   if (all.some(({ stages }) => stages.some(lacksAgents))) columns.push(once({ title: 'agents' }, agentsIn))
   if (all.some(({ note }) => note)) columns.push(once({ title: '', isText: true }, ({ note }) => note))
@@ -166,7 +171,7 @@ function detailColumns(all: readonly Measurement[], own: readonly string[]): Mad
   return [...titles].map((title) => once({ title, isText: true, spare: 3 }, (of) => cellsOf(of)[title]))
 }
 
-function valueCell(value: number | null | undefined, unit: Unit): Cell {
+export function valueCell(value: number | null | undefined, unit: Unit): Cell {
   return value === null || value === undefined ? NONE : { text: formatValue(value, unit), value }
 }
 

@@ -28,7 +28,7 @@ export function renderTable(summary: RunSummary, look: TableOptions = {}): strin
 
 /** `isBrief`: without the table of stages and the times of the set-up. */
 export function renderOverview(overview: Overview, look: TableOptions, isBrief = false): string {
-  const { stages, answers, tables, incomplete, setUp, facts, remarks, headlines, checks } = overview
+  const { stages, answers, tables, hosts, incomplete, setUp, facts, remarks, headlines, checks } = overview
   const prepared = setUp.map(({ name, time }) => `${name} ${time}`).join(', ')
   const setUpLine = isBrief || prepared === '' ? [] : [`set-up: ${prepared}`]
   return joinBlocks([
@@ -38,6 +38,7 @@ export function renderOverview(overview: Overview, look: TableOptions, isBrief =
     ...tables.map((table) => [...titleLines(table.title, look), ...tableLines(table, look)]),
     [...setUpLine, ...facts].flatMap((text) => textLines({ text }, look)),
     warningLines(remarks, look),
+    tableLines(hosts, look),
     headlineLines(overview, look),
     checkLines(checks, look),
   ])

@@ -16,6 +16,8 @@ export interface Launch {
   readonly plan: Plan
   /** Absolute paths of local files that the agents read. */
   readonly inputs: readonly string[]
+  /** What it writes and deletes, if the command can say that in fewer words than the plan. */
+  readonly announcement?: string | undefined
   /** Reports how the plan ended. */
   readonly tell: typeof tellEnd
 }

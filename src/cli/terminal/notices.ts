@@ -5,11 +5,15 @@ import { describePlan, type Plan } from '../plan/mod.ts'
 import { printable } from '../shared/width.ts'
 import { say } from './say.ts'
 
-/** Also says what the plan writes and deletes. `agents`: from the command line. `hostBytes`: memory of the agents' host, if it is known. */
-export function tellNotices(plan: Plan, agents: number | null, hostBytes: number | null = null): void {
+/** Also says what the plan writes and deletes, or `announcement` instead. `agents`: from the command line. `hostBytes`: memory of the agents' host, if it is known. */
+export function tellNotices(
+  { plan, announcement }: { readonly plan: Plan; readonly announcement?: string | undefined },
+  agents: number | null,
+  hostBytes: number | null = null,
+): void {
   const { notices, effects } = describePlan(plan, agents, hostBytes)
   for (const notice of notices) say(`note: ${notice}`)
-  for (const effect of effects) say(printable(effect))
+  for (const effect of announcement === undefined ? effects : [announcement]) say(printable(effect))
 }
 
 /** `endpoint`: from the command line. For peers on this host, which have the same environment. */

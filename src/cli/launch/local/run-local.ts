@@ -37,13 +37,13 @@ export async function localPeersFor(run: LocalRun): Promise<PeerSet> {
   const peers = localPeerSet(run, await readSecret(command.secretFile))
   const names = localPeerNames(plan, command.agents)
   if (!command.json) say(describeStart(run, names))
-  tellNotices(plan, command.agents ?? names.length, ownAbout().memoryBytes)
+  tellNotices(run, command.agents ?? names.length, ownAbout().memoryBytes)
   await tellAws(plan, command.endpoint)
   return peers
 }
 
 /** The first line. Users of other benchmarks expect one load, so it says if the storage gets several. */
-export function describeStart({ command, plan }: Omit<LocalRun, 'runId'>, names: readonly string[]): string {
+function describeStart({ command, plan }: Omit<LocalRun, 'runId'>, names: readonly string[]): string {
   const start = `Starting ${plural(names.length, 'agent')} on this machine`
   // Agents share the work of an epoch, for example, or `steps` says how many of them work.
   const isMultiplied = plan.outline.stages.some(

@@ -54,6 +54,8 @@ export interface NewRun {
   readonly plan: Plan
   /** Absolute paths of local files that the agents read. */
   readonly inputs: readonly string[]
+  /** See `Launch`. */
+  readonly announcement?: string | undefined
 }
 
 /** Makes the launcher of one kind from a command line. */

@@ -42,6 +42,7 @@ export class HostPeers implements PeerSet {
   readonly #runId: string
   readonly #command: Options<'run'>
   readonly #plan: Plan
+  readonly #announcement: string | undefined
   readonly #launcher: Launcher
   readonly #ownFolder: string | null
   readonly #startedAt = new Date()
@@ -55,6 +56,7 @@ export class HostPeers implements PeerSet {
   constructor({ command, runId, plan }: NewRun, launcher: Launcher, ownFolder: string | null) {
     this.#runId = runId
     this.#command = command
+    this.#announcement = run.announcement
     this.#plan = plan
     this.#launcher = launcher
     this.#ownFolder = ownFolder
@@ -75,7 +77,7 @@ export class HostPeers implements PeerSet {
     this.#targets = planned.map(({ target }) => target)
     const names = planned.map(({ name }) => name)
     this.#kill = killOfPeers(this.#command.kill, this.#plan, names)
-    tellNotices(this.#plan, planned.length)
+    tellNotices({ plan: this.#plan, announcement: this.#announcement }, planned.length)
     say(`Checking ${plural(planned.length, 'host')}: ${planned.map((one) => one.target).join(', ')}`)
     const usesFio = this.#plan.stages.some(({ type }) => kinds[type].programs?.includes('fio'))
     const folders = placesNeeded(this.#plan, allow, names)

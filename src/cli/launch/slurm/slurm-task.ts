@@ -29,7 +29,7 @@ import { useCpusOfJob } from './task-cpus.ts'
 const KEY_WAIT_MS = 90_000
 const POLL_MS = 100
 
-export async function runAsTask(given: Options<'run'>, { plan, tell }: Launch): Promise<number> {
+export async function runAsTask(given: Options<'run'>, { plan, tell, announcement }: Launch): Promise<number> {
   const { SLURM_JOB_ID = '', SLURM_STEP_ID, SLURM_STEP_NODELIST = '', SLURM_NODEID, SLURM_LOCALID } = process.env
   // One agent on each node, however many tasks it has.
   if (Number(SLURM_LOCALID) !== 0) return 0
@@ -65,7 +65,7 @@ export async function runAsTask(given: Options<'run'>, { plan, tell }: Launch): 
       return exit
     }
     if (given.secretFile === null) await writePrivate(keyFile, (await import('../../../mesh/mod.ts')).generateSecret())
-    tellNotices(plan, agents.length)
+    tellNotices({ plan, announcement }, agents.length)
     const warning = job && timeWarning(job, timeNeeded(plan))
     if (warning !== null) say(warning)
     await checkWritable(command.out)

@@ -256,12 +256,22 @@ function measured(
     ...ended,
     stats,
     failures,
+    measuring: { ...ended.measuring, lanes: depthOf(sections) },
     // Without spans, sections may have taken turns, and only the whole time is sure not to overstate the rates.
     seconds: spans === null || spans.length === 0 ? result.seconds : secondsOfSpans(spans),
     ...(traffic ? { traffic } : {}),
     ...(parts === undefined || hasHiddenStarts ? {} : { parts }),
   }
   return withDiagnostics(all, notesOf(document))
+}
+
+/** How many operations the sections have in flight together. Synchronous engines ignore iodepth. 0 if it is unknown. */
+function depthOf(sections: readonly JobSection[]): number {
+  const depth = sections.reduce((all, one) => {
+    const isSync = /sync|mmap|^file|^dir/.test(optionOf(one, 'ioengine') ?? 'psync')
+    return all + Number(optionOf(one, 'numjobs') ?? 1) * (isSync ? 1 : Number(optionOf(one, 'iodepth') ?? 1))
+  }, 0)
+  return Number.isSafeInteger(depth) && depth > 0 ? depth : 0
 }
 
 const UNREADABLE = 'fio ended without results that Paceline can read: check "fio --version" on this host'
