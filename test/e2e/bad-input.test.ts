@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { rendezvousDir } from '../../src/cli/session/mesh-options.ts'
 import { createMesh } from '../../src/mesh/mod.ts'
 import { Cluster } from './cluster.ts'
+import { COMPLETED } from './outputs.ts'
 
 const CLIENT = {
   name: 'bomber',
@@ -170,7 +171,7 @@ it('a secret in the environment makes the mesh of local peers private', async ()
   expect((await cluster.command(['keygen', key]).ended).code).toBe(0)
   const program = cluster.command(['run', 'good.yaml', '--agents', '1'], { env: { PACELINE_SECRET_FILE: key } })
   expect(await program.ended).toEqual({ code: 0, signal: null })
-  expect(program.stdout).toMatch(/completed/)
+  expect(program.stdout).toMatch(COMPLETED)
 })
 
 const FILES = (target: string) => `

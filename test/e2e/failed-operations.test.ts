@@ -43,10 +43,10 @@ it('below the allowed share a stage is degraded, above it the plan is aborted', 
 
   const shown = await cluster.submit(plan(cluster.target, '0.9'))
   expect(await shown.ended).toMatchObject({ code: 0 })
-  expect(shown.stdout).toMatch(/\nplan 2 completed with problems\n$/)
+  expect(shown.stdout).toMatch(/\nDOUBTFUL {3}\S+\n$/)
 
   const strict = await cluster.submit(plan(cluster.target, '0.1'))
   expect(await strict.ended).toMatchObject({ code: 1 })
   expect(strict.stdout).toMatch(/gets failed \(\d+(\.\d)? %\): does not exist \(ENOENT\)/)
-  expect(strict.stderr).toMatch(/plan 3 aborted: all_or_nothing: [ab] failed/)
+  expect(strict.stderr).toMatch(/The plan was aborted in stage \S+: all_or_nothing: [ab] failed/)
 })

@@ -4,6 +4,7 @@ import { readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { Cluster, hasDeno, type LoggedEvent } from './cluster.ts'
+import { COMPLETED } from './outputs.ts'
 import { HELD, heldPlan, hold, letGo, untilWaiting } from './plans.ts'
 
 const THREE = ['a', 'b', 'c']
@@ -104,7 +105,7 @@ describe.skipIf(!hasDeno)('on Deno', () => {
       expectInStep(cluster, THREE, 5)
       for (const name of THREE) expect(await cluster.ended(name)).toEqual({ code: 0, signal: null })
       expect((await submit.ended).code).toBe(0)
-      expect(submit.stdout).toContain('completed')
+      expect(submit.stdout).toMatch(COMPLETED)
     })
   }
 })

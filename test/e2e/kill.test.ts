@@ -74,5 +74,5 @@ it.each([
   await using cluster = await Cluster.create()
   const program = await run(cluster, 'majority', flags)
   expect([program.end?.code, program.stderr]).toEqual([2, expect.stringContaining(message)])
-  expect(program.stderr).not.toContain('starting')
+  expect(program.stderr).not.toContain('Starting')
 })

@@ -29,7 +29,7 @@ it('ends early on all peers alike, although its leader is killed', async () => {
   ])
   expect(reasons[1]).toEqual(reasons[0])
   expect(submit.stdout).toMatch(
-    /further steps left out: operations per second .*\n +concurrency +time +op .*\n +1 +[\d.]+ m?s +put .*\n +2 +[\d.]+ m?s +put .*\n\n/,
+    /\n +concurrency +time +op .*\n +1 +[\d.]+ m?s +put .*\n +2 +[\d.]+ m?s +put .*\n\n[\s\S]*further steps left out: operations per second /,
   )
   expect(await cluster.summary()).toMatchObject({
     stages: [{ skipped: '' }, { skipped: '' }, { name: 'curve-3', skipped: reason, ops: [] }, { skipped: reason }, {}],

@@ -75,8 +75,10 @@ describe('the terminal', () => {
 
   it('shows the results on one screen, and names the slow agents', () => {
     const text = renderTable(folder.summary)
-    expect(text.split('\n').length).toBeLessThan(25)
-    expect(text).toContain(`slower than the median agent; the worst first: ${SLOW.join(', ')}`)
+    expect(text.split('\n').length).toBeLessThan(40)
+    expect(text.split('\n').slice(-13).join('\n')).toContain(
+      `slower than the median agent; the worst first: ${SLOW.join(', ')}`,
+    )
     expect(text).toContain("host-68 and 12 more were lost. Results don't include them")
   })
 })

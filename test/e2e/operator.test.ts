@@ -170,7 +170,7 @@ it('Ctrl-C and abort cancel a plan that is waiting for agents: it does not start
   await said(interrupted, /waiting for agents/)
   interrupted.kill('SIGINT')
   expect((await interrupted.ended).code).toBe(130)
-  expect(interrupted.stderr).toMatch(/plan rejected: withdrawn: cancelled \(Ctrl-C\)/)
+  expect(interrupted.stderr).toMatch(/plan was rejected: withdrawn: cancelled \(Ctrl-C\)/)
   const aborted = await cluster.submit(plan, ['--agents', '3'])
   await said(aborted, /waiting for agents/)
   const status = cluster.command(['status', '--run-id', cluster.runId, '--no-mdns'])
@@ -180,7 +180,7 @@ it('Ctrl-C and abort cancel a plan that is waiting for agents: it does not start
   expect((await abort.ended).code).toBe(0)
   expect(abort.stdout).toBe(`run ${cluster.runId}: cancelled the plan that was waiting for agents\n`)
   expect((await aborted.ended).code).toBe(1)
-  expect(aborted.stderr).toMatch(/plan rejected: withdrawn: enough waited/)
+  expect(aborted.stderr).toMatch(/plan was rejected: withdrawn: enough waited/)
   cluster.start('c')
   await cluster.met()
   // If the cancelled plan had started, this one would be refused or have another number.
@@ -211,7 +211,7 @@ it('Ctrl-C quits run while its local peers are starting', async () => {
   const file = path.join(cluster.folder, 'plan.yaml')
   await writeFile(file, "target: null:///x/\nduration: 1s\nworkload: [{ op: put, path: 'a/', size: 4KiB }]\n")
   const run = cluster.command(['run', file, '--agents', '1'], { env: { TMPDIR: cluster.folder } })
-  await run.says('starting 1 local peer')
+  await run.says('Starting 1 agent on this machine')
   run.kill('SIGINT')
   expect(await run.ended).toEqual({ code: 130, signal: null })
   // It would appear if run had waited for the peers.
@@ -333,7 +333,7 @@ describe('without a majority', () => {
     expect(await cluster.ended('b')).toEqual({ code: 3, signal: null })
     expect((await submit.ended).code).toBe(3)
     expect(submit.stderr).toMatch(words)
-    expect(submit.stderr).toMatch(/quorum_lost: only 1 of 2 members are reachable \(a: left\)/)
+    expect(submit.stderr).toMatch(/lost its quorum.*: only 1 of 2 members are reachable \(a: left\)/)
   })
 
   it('each survivor stops with quorum_lost', async () => {

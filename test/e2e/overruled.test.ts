@@ -35,7 +35,7 @@ ${stage(1)}${stage(2)}`
   }
   expect((await submit.ended).code).toBe(0)
   expect(submit.stderr).toContain('discarding the results of the peer that ran alone')
-  expect(submit.stdout).toMatch(/\nplan 1 completed with problems\n$/)
+  expect(submit.stdout).toMatch(/\nDOUBTFUL {3}\S+\n$/)
   const decisions = await cluster.decisions()
   expect(decisions).toEqual(await cluster.decisions('b'))
   expect(decisions.filter(({ unilateral }) => unilateral)).toEqual([])

@@ -50,7 +50,7 @@ for (const [runtime, command, there] of RUNTIMES) {
 
   it.runIf(there)(`${runtime}: a run continues when its reader closes the pipe`, async () => {
     const { code, text } = await throughShell(run(`head-${runtime}`), '2>&1 | head -n 1')
-    expect(text).toBe('starting 1 local peer: agent-1\n')
+    expect(text).toBe('Starting 1 agent on this machine.\n')
     expect(code).toBe('0')
     const [dir = ''] = await readdir(path.join(cluster.folder, `head-${runtime}`))
     const summary = await readFile(path.join(cluster.folder, `head-${runtime}`, dir, 'summary.json'), 'utf8')
@@ -83,7 +83,7 @@ it.each(['json', 'pretty'])('a peer reports once that it cannot write its %s log
   const node = [process.execPath, main, 'node', ...run, '--once', '--log', form, '--out', `full-${form}`]
   const peer = throughShell([...node, '--allow', 'null://'], '>/dev/full')
   const submit = await throughShell([process.execPath, main, 'submit', 'plan.yaml', ...run, '--wait', '30'], '')
-  expect(submit).toMatchObject({ code: '0', text: expect.stringMatching(/plan 1 completed\n$/) })
+  expect(submit).toMatchObject({ code: '0', text: expect.stringMatching(/\nPASSED {3}\S+\n$/) })
   const { code, text } = await peer
   expect(text).toMatch(/^paceline: cannot write the log \(ENOSPC.*\); continuing without it\n$/)
   expect(code).toBe('0')
@@ -95,7 +95,7 @@ it('results are shown even if no file can be written', async () => {
   const { code, text } = await throughShell(['bash', '-c', 'ulimit -f 1; exec "$@"', 'bash', ...run], '')
   expect(text).toMatch(/^could not (write|complete) the results: Cannot write results to .*\(EFBIG/m)
   expect(text).toMatch(/^ +2 execute +\d/m)
-  expect(text).toMatch(/^plan 1 completed$/m)
+  expect(text).toMatch(/^UNFINISHED /m)
   expect(code).toBe('1')
 })
 
@@ -105,6 +105,6 @@ it('a run whose report cannot be written fails, but shows its results', async ()
   const { code, text } = await throughShell(['bash', '-c', 'ulimit -f 40; exec "$@"', 'bash', ...command], '')
   expect(text).toMatch(/^could not complete the results: Cannot write results to .*report\.html \(EFBIG/m)
   expect(text).toMatch(/^ +2 execute +\d/m)
-  expect(text).toMatch(/^plan 1 completed$/m)
+  expect(text).toMatch(/^UNFINISHED /m)
   expect(code).toBe('1')
 })

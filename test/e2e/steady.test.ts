@@ -51,13 +51,11 @@ it('ends the rounds on all peers alike, and tells that an expectation is not met
       { text: 'put errors below 1 %', value: '0 %', isMet: true },
     ],
   })
+  expect(submit.stdout).toMatch(/settle \| .*\n +round +time +op .*\n +1 .* put .*\n +2 .* put .*\n +3 .* put /)
   expect(submit.stdout).toMatch(
-    /settle \| .*\n +steady after 3 rounds: .*\n.*\n +round +time +op .*\n +1 .* put .*\n +2 .* put .*\n +3 .* put /,
-  )
-  expect(submit.stdout).toMatch(
-    /settle +ops\/s above 1,000,000,000 .*not met\n +settle +put errors below 1 % +0 % +met\n/,
+    /steady after 3 rounds: [\s\S]*✓ settle: expected put errors below 1 %, got 0 %\n[\s\S]*✗ settle: expected ops\/s above 1,000,000,000, got /,
   )
   // Rounds that were left out aren't problems, although an agent is missing.
   expect(submit.stdout).not.toContain('settle-round-4 | degraded')
-  expect(submit.stderr).toContain("completed with problems, but an expectation isn't met")
+  expect(submit.stderr).toMatch(/\nNOT MET {3}\S+\n$/)
 })

@@ -7,6 +7,7 @@ import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { generateSecret } from '../../src/mesh/mod.ts'
 import { Cluster, hasDeno, runtimeCommand } from '../e2e/cluster.ts'
+import { COMPLETED } from '../e2e/outputs.ts'
 import { heldPlan } from '../e2e/plans.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/hosts', '../..')
@@ -86,7 +87,7 @@ describe.skipIf(!hasDeno)('a peer on Deno', () => {
     const args = [...runtimeCommand({ runtime: 'deno', denoFlags }).slice(1), 'run', plan, '--agents', '1']
     const env = { ...process.env, TMPDIR: temp }
     const { stdout } = await promisify(execFile)(deno, [...args, '--out', cluster.outOf('deno')], { env })
-    expect(stdout).toContain('plan 1 completed')
+    expect(stdout).toMatch(COMPLETED)
   })
 
   it('does not get a folder of which a part is denied', async () => {

@@ -14,6 +14,7 @@ import {
 import path from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
 import { buildExecutable } from '../e2e/executable.ts'
+import { COMPLETED } from '../e2e/outputs.ts'
 import type { Host } from './netns.ts'
 import { type Running, SshHosts, whyNoSsh } from './ssh-hosts.ts'
 import { root } from './stage-set.ts'
@@ -194,7 +195,7 @@ describe.skipIf(skipped !== null)('run --hosts', { timeout: RUNS_MS }, () => {
     const size = path.join(set.homeOf(h2), '.server', 'bin', 'wc')
     rmSync(size)
     await vi.waitFor(() => expect(run.text()).toContain('waiting for h1;'), { timeout: 60_000 })
-    expect(run.text()).toContain('plan 1 completed')
+    expect(run.text()).toMatch(COMPLETED)
     run.child.kill('SIGINT')
     const { code, text } = await run.ended
     expect(code, text).toBe(0)

@@ -53,10 +53,10 @@ export class HostPeers implements PeerSet {
   #isCancelled = false
   #kill: string | null = null
 
-  constructor({ command, runId, plan }: NewRun, launcher: Launcher, ownFolder: string | null) {
+  constructor({ command, runId, plan, announcement }: NewRun, launcher: Launcher, ownFolder: string | null) {
     this.#runId = runId
     this.#command = command
-    this.#announcement = run.announcement
+    this.#announcement = announcement
     this.#plan = plan
     this.#launcher = launcher
     this.#ownFolder = ownFolder

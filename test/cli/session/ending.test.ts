@@ -1,0 +1,49 @@
+/** Every end of a plan has a last line with its verdict, also without results. */
+
+import { afterEach, expect, it, vi } from 'vitest'
+import { run } from '../../../src/cli/arguments/command-table.ts'
+import { tellEnd } from '../../../src/cli/session/ending.ts'
+import { QUIT_BY_HAND, type SessionEnd } from '../../../src/cli/session/session.ts'
+import { repeatVerdict, say } from '../../../src/cli/terminal/say.ts'
+import { gets, planOf, summaryOf } from '../results/runs.ts'
+
+afterEach(() => void vi.restoreAllMocks())
+
+function printed(end: Partial<SessionEnd>, after = (): void => {}): { stdout: string; all: string } {
+  const texts = { stdout: '', all: '' }
+  for (const stream of [process.stdout, process.stderr]) {
+    vi.spyOn(stream, 'write').mockImplementation((text) => {
+      if (stream === process.stdout) texts.stdout += text
+      texts.all += text
+      return true
+    })
+  }
+  tellEnd({ ...QUIT_BY_HAND, ...end }, 'run', run.schema.parse({}).options)
+  after()
+  return texts
+}
+
+const lastLine = (text: string) => text.trimEnd().split('\n').at(-1)
+
+it.each([
+  ['interrupted', 130, 'UNFINISHED'],
+  ['rejected', 4, 'FAILED'],
+  ['lost', 6, 'UNFINISHED'],
+  ['lost', 4, 'FAILED'],
+  ['aborted', 1, 'UNFINISHED'],
+  ['quorum_lost', 3, 'FAILED'],
+] as const)('%s without results, exit code %i: %s, and the reason once', (status, exit, word) => {
+  const { stdout, all } = printed({ status, exit, reason: 'the reason' })
+  expect([stdout, all].map(lastLine)).toEqual(Array(2).fill(`${word}   no result folder`))
+  expect(all.split('the reason')).toHaveLength(2)
+})
+
+it('the verdict is printed again after a late warning', () => {
+  const summary = summaryOf(planOf('type: execute, expect: { ops_above: 99 }'), [gets(10)])
+  const end = { status: 'completed', exit: 7, summary, results: { dir: 'results/a' }, isWhole: true } as const
+  const { all } = printed(end, () => {
+    say('warning: a host is gone')
+    repeatVerdict()
+  })
+  expect(all).toMatch(/a host is gone\nNOT MET {3}results\/a\/report\.html\n/)
+})
