@@ -8,6 +8,7 @@ import type { StageDiagnostic } from './answer-schema.ts'
 import { type Diagnose, diagnoserOf, diagnosticOf, failure, type Rule } from './rules.ts'
 
 const afterLoss = { ...failure, follows: 'AGENT_LOST' } as const
+const afterEnd = { ...failure, followsEnd: true } as const
 const pageCache = { cause: 'page cache' } as const
 
 function failedInAll(all: readonly DiagnosticValues[]): DiagnosticValues {
@@ -17,9 +18,9 @@ function failedInAll(all: readonly DiagnosticValues[]): DiagnosticValues {
 
 /** A text may begin with `{agents}`, and `{was}` agrees with them. Other texts about agents follow their names and a colon. */
 export const DIAGNOSTICS = {
-  NOT_RELEASED: { ...failure, text: 'The run ended before this stage was released' },
+  NOT_RELEASED: { ...afterEnd, text: 'The run ended before this stage was released' },
   RELEASED_ALONE: { ...failure, text: 'Released without a quorum: only the work of this peer is included' },
-  ABORTED: { ...failure, text: 'aborted: {reason}' },
+  ABORTED: { ...afterEnd, text: 'aborted: {reason}' },
   OPERATIONS_FAILED: {
     ...failure,
     breaks: ['no_errors'],
@@ -31,12 +32,12 @@ export const DIAGNOSTICS = {
   AGENT_LOST: { ...failure, text: '{agents} {was} lost', consequence: "Results don't include {them}" },
   AGENT_LEFT: { ...failure, text: '{agents} left the run' },
   AGENT_UNREACHABLE: { ...failure, text: '{agents} {was} not reachable' },
-  EXCLUDED_FAILED: { ...failure, text: '{agents} {was} excluded because its stage failed' },
+  EXCLUDED_FAILED: { ...afterEnd, text: '{agents} {was} excluded because its stage failed' },
   EXCLUDED_LATE: { ...failure, text: '{agents} {was} excluded because it was too late' },
   RESULTS_LACKING: { ...afterLoss, text: "Results don't include {agents}" },
   RESULTS_TOO_LATE: { ...failure, text: "Results don't include {agents}: too late for the barrier" },
   AGENT_ABSENT: { ...afterLoss, text: '{agents} took no part: lost or excluded in an earlier stage' },
-  AGENT_STOPPED: { ...failure, text: 'Incomplete: {agents} {was} stopped before the end' },
+  AGENT_STOPPED: { ...afterEnd, text: 'Incomplete: {agents} {was} stopped before the end' },
   AGENT_STOPPED_APART: {
     ...failure,
     text: '{agents} {was} stopped before the end; its work is listed separately and not included in the totals',
@@ -89,11 +90,13 @@ export const DIAGNOSTICS = {
     severity: 'warning',
     text: '{agents} {was} {percent} % slower than the median agent',
     worstBy: 'percent',
+    isAnswer: true,
   },
   SLOW_AGENT_LATENCY: {
     severity: 'warning',
     text: '{agents} {was} slower than the median agent: the {metric} of {op}s was {ms} ms instead of {usualMs} ms',
     worstBy: 'ms',
+    isAnswer: true,
   },
   READ_FROM_MEMORY: {
     severity: 'warning',

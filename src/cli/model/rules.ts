@@ -18,6 +18,10 @@ export interface Rule extends DiagnosticRule {
   readonly worstBy?: string
   /** A limit that is shown even for a stage that only sets up, because it isn't about the speed of that stage. */
   readonly isAboutRun?: true
+  /** It follows from any early end of a plan, so the sentence about that end replaces it. */
+  readonly followsEnd?: true
+  /** It changes no verdict, but answers a question of the user, so it stands among the checks. */
+  readonly isAnswer?: true
   /** A figure means something else than usual, so comparisons with other runs say it. */
   readonly changesMeaning?: true
 }

@@ -1,5 +1,6 @@
 /** Compares the hosts of the stages in which some were slow. Pure. */
 
+import { countsInTotals } from '../../io/mod.ts'
 import type { RunSummary, StageSummary } from '../model/mod.ts'
 import { formatCount } from '../shared/format.ts'
 import { medianOf, sum } from '../shared/numbers.ts'
@@ -14,7 +15,11 @@ type Agent = StageSummary['agents'][number]
 
 /** With several operations, an agent's p99 is that of its slowest one. */
 const COLUMNS = [
-  { title: 'ops/s', unit: 'ops/s', of: ({ ops }: Agent) => sum(ops, (one) => one.opsPerSecond) },
+  {
+    title: 'ops/s',
+    unit: 'ops/s',
+    of: ({ ops }: Agent) => sum(ops, (one) => (countsInTotals(one.op) ? one.opsPerSecond : 0)),
+  },
   { title: 'throughput', unit: 'MiB/s', spare: 2, of: ({ ops }: Agent) => sum(ops, (one) => one.mibPerSecond) },
   {
     title: 'mean',

@@ -7,6 +7,7 @@ import {
   isExpectation,
   type RunSummary,
   ruleOf,
+  type StageDiagnostic,
   type StageSummary,
   VERDICTS,
   type Verdict,
@@ -28,8 +29,8 @@ const ENDS: Readonly<Record<Exclude<RunSummary['status'], 'completed'>, string>>
   running: "The run didn't end: it was killed, or is still running",
 }
 
-/** A slow host changes no verdict, but it is an answer, so it stands among the last lines. */
-const SLOW = { names: [], result: 'broken', verdict: 'passed', mark: '!', tone: 'warning' } as const
+/** For a warning that is no check, such as a slow host. */
+const ANSWER = { names: [], result: 'broken', verdict: 'passed', mark: '!', tone: 'warning' } as const
 
 interface Reasons {
   readonly checks: readonly ShownCheck[]
@@ -52,7 +53,7 @@ export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
     for (const warning of warningOf(group, run)) {
       const isRetold = open.some(({ name, result }) => result === 'broken' && saysItself(warning, name))
       if (checks.length > 0) shown.push(shownCheck(checks, warningText(warning) + codesIn(group, run)))
-      else if (warning.code.startsWith('SLOW_AGENT')) shown.push({ ...SLOW, text: warningText(warning) })
+      else if (ruleOf(warning.code)?.isAnswer) shown.push({ ...ANSWER, text: warningText(warning) })
       else if (!isRetold) remarks.push(warning)
     }
   }
@@ -95,18 +96,16 @@ function saysItself({ code }: Warning, name: string): boolean {
   return name === 'client_had_room' && ruleOf(code)?.breaks?.includes(name) === true
 }
 
-function isPartOfEnd({ code, values }: StageSummary['diagnostics'][number], end: string): boolean {
-  const isConsequence = ['NOT_RELEASED', 'ABORTED', 'EXCLUDED_FAILED', 'AGENT_STOPPED'].includes(code)
-  return isConsequence || (code === 'AGENT_FAILED' && end.includes(String(values.reason)))
+function isPartOfEnd({ code, values: { reason }, agents }: StageDiagnostic, end: string): boolean {
+  return ruleOf(code)?.followsEnd === true || (agents.length > 0 && typeof reason === 'string' && end.includes(reason))
 }
 
-/** The error codes of agents that failed, to look up in docs/troubleshooting.md. */
-function codesIn(group: readonly { code: string; sequence: number; agents: string[] }[], run: RunSummary): string {
-  const failed = group.filter(({ code }) => code === 'AGENT_FAILED')
+/** The error codes of agents that failed for these reasons, to look up in docs/troubleshooting.md. */
+function codesIn(group: readonly (StageDiagnostic & { readonly sequence: number })[], { stages }: RunSummary): string {
   return codesOf(
-    failed.flatMap(({ sequence, agents }) => {
-      const stage = run.stages.find((one) => one.sequence === sequence)
-      return stage?.agents.filter(({ name }) => agents.includes(name)) ?? []
+    group.flatMap(({ sequence, values }) => {
+      const stage = values.reason === undefined ? undefined : stages.find((one) => one.sequence === sequence)
+      return stage?.agents.filter(({ reason }) => reason === values.reason) ?? []
     }),
   )
 }
@@ -118,10 +117,20 @@ function codesOf(agents: StageSummary['agents']): string {
 
 /** Checks with the same result and the same sentence share a line. */
 export function shownChecks(checks: readonly Check[]): ShownCheck[] {
-  const groups = Map.groupBy(checks, (one) => JSON.stringify([one.result, one.text, isExpectation(one) && one.stage]))
+  const groups = Map.groupBy(checks.map(saidOnce), (one) =>
+    JSON.stringify([one.result, one.text, isExpectation(one) && one.stage]),
+  )
   return inOrder(
     [...groups.values()].flatMap((group) => group.slice(0, 1).map((one) => shownCheck(group, sentenceOf(one, group)))),
   )
+}
+
+/** "a-1: X; a-2: X; and 2 more" becomes "X". */
+function saidOnce(check: Check): Check {
+  const [before, ...said] = `; ${check.text.replace(/; and \d+ more$/, '')}`.split(`; ${check.stage}-`)
+  const sentences = new Set(said.map((text) => text.replace(/^\S*: /, '')))
+  const [only = ''] = sentences
+  return before === '' && said.length > 1 && sentences.size === 1 ? { ...check, text: only } : check
 }
 
 function sentenceOf(check: Check, group: readonly Check[]): string {

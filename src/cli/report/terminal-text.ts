@@ -20,6 +20,8 @@ const INDENT = '   '
 const GAP = '  '
 /** Names are cut to fit a narrow terminal, but not to less than this. */
 const NAME_COLUMNS_MIN = 8
+/** Of stages and checks. With two empty lines and the verdict, they are 15. */
+const LAST_LINES = 12
 
 /** The results of a run: its tables, then one line for each measured stage, then the reasons for the verdict. */
 export function renderTable(summary: RunSummary, look: TableOptions = {}): string {
@@ -28,7 +30,7 @@ export function renderTable(summary: RunSummary, look: TableOptions = {}): strin
 
 /** `isBrief`: without the table of stages and the times of the set-up. */
 export function renderOverview(overview: Overview, look: TableOptions, isBrief = false): string {
-  const { stages, answers, tables, hosts, incomplete, setUp, facts, remarks, headlines, checks } = overview
+  const { stages, answers, tables, hosts, incomplete, setUp, facts, remarks, headlines } = overview
   const prepared = setUp.map(({ name, time }) => `${name} ${time}`).join(', ')
   const setUpLine = isBrief || prepared === '' ? [] : [`set-up: ${prepared}`]
   return joinBlocks([
@@ -39,9 +41,16 @@ export function renderOverview(overview: Overview, look: TableOptions, isBrief =
     [...setUpLine, ...facts].flatMap((text) => textLines({ text }, look)),
     warningLines(remarks, look),
     tableLines(hosts, look),
-    headlineLines(overview, look),
-    checkLines(checks, look),
+    ...lastBlocks(overview, look),
   ])
+}
+
+/** If they are too long, the checks that are only listed stand above the stages, so that the answer stays in view. */
+function lastBlocks(overview: Overview, look: TableOptions): string[][] {
+  const [headlines, all] = [headlineLines(overview, look), checkLines(overview.checks, look)]
+  if (headlines.length + all.length <= LAST_LINES) return [headlines, all]
+  const { listed = [], weighty = [] } = Object.groupBy(overview.checks, ({ tone }) => (tone ? 'weighty' : 'listed'))
+  return [checkLines(listed, look), headlines, checkLines(weighty, look)]
 }
 
 /** The notes of a stage stand below its row. Columns that no stage needs are left out. */

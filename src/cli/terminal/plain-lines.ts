@@ -31,7 +31,7 @@ export function plainChanges(before: PlanView, after: PlanView): string[] {
   if (after.leaderless !== null && before.leaderless === null) lines.push(describeLeaderless(after.leaderless))
   if (after.unilateral && !before.unilateral) lines.push('Continuing without a quorum; the results will say so')
   lines.push(...agentChanges(before, after))
-  if (after.sequence !== before.sequence && after.skipped !== '') {
+  if (after.sequence !== before.sequence && after.skipped !== '' && after.skipped !== before.skipped) {
     lines.push(
       `stage ${before.sequence} (${stageName(before, before.sequence)}): left out: ${printable(after.skipped)}`,
     )
@@ -69,6 +69,9 @@ export function slowIn({ agents, stages, sequence }: PlanView): string[] {
 export function plainStart(before: PlanView, after: PlanView): string[] {
   const name = stageName(after, after.sequence)
   if (after.sequence === before.sequence || name === '') return []
+  // After a step that was left out, the other steps of its curve are left out too.
+  const curveOf = (step: string): string => step.replace(/-[^-]*$/, '')
+  if (after.skipped !== '' && curveOf(name) === curveOf(stageName(before, before.sequence))) return []
   const agents = before.sequence === 0 ? ` on ${someOf(after.agents.map((agent) => agent.name))}` : ''
   return [`stage ${after.sequence} of ${after.stages.length} (${name}): started${agents}`]
 }

@@ -13,6 +13,8 @@ interface Stream {
 }
 
 const COLORS = { good: 'green', warning: 'yellow', bad: 'red' } as const
+/** Narrower lines would hold about one word each. */
+const WIDTH_MIN = 20
 
 /** Prints the verdict again. Null unless a sentence came after it. */
 let buried: (() => void) | null = null
@@ -22,7 +24,10 @@ let last: (() => void) | null = null
 export function lookOf(stream: Stream): { readonly color: boolean; readonly width: number } {
   const isTerminal = stream.isTTY === true
   const columns = stream.columns || Number(process.env.COLUMNS)
-  return { color: wantsColor(isTerminal, process.env), width: columns > 0 ? columns : Number.POSITIVE_INFINITY }
+  return {
+    color: wantsColor(isTerminal, process.env),
+    width: columns >= WIDTH_MIN ? columns : Number.POSITIVE_INFINITY,
+  }
 }
 
 /** Breaks the lines of a text between words. Indented lines stay whole: they are commands to copy, or excerpts of a plan. */

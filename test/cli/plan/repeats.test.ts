@@ -152,7 +152,7 @@ describe('the results of all rounds', () => {
     expect(table).toContain('read | 200 ops/s')
     expect(table).toContain('   steady after 4 rounds: range 4 %, allowed 20 %')
     expect(table).toContain('   median of the last 3 rounds, from 196 to 204 ops/s\n')
-    expect(table).toMatch(/ +read +ops\/s above 195 +200 +met\n/)
+    expect(table).toMatch(/✓ read: expected ops\/s above 195, got 200\n/)
     const report = reportOf(await readResults(dir), { madeBy: '0.0.0' })
     expect(report.repeats).toMatchObject([{ name: 'read', setting: 'round', runs: { length: 4 } }])
     expect(report.expected).toHaveLength(2)

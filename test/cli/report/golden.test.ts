@@ -50,11 +50,10 @@ function acceptance(): RunSummary {
 }
 
 function failover(): RunSummary {
+  const plan =
+    'target: s3://bucket/test/\nstages: [{ name: failover, type: integrity, duration: 10s, expect: { pause_below: 5s } }]'
   const load = work(4, { op: 'write', perSecond: 400, medianUs: 2000, bytes: 4 * KIB })
-  const run = summaryOf(planOf('name: failover, type: integrity, duration: 10s, expect: { pause_below: 5s }'), [
-    load,
-    { seconds: 1 },
-  ])
+  const run = summaryOf(plan, [load, { seconds: 1 }])
   const counts = { acknowledged: 4000, unknown: 0, lost: 0, corrupt: 0, stale: 0, staleMsMax: 0, unchecked: 0 }
   const pause = { name: 'pause', op: null, value: 0, unit: 's' } as const
   const [first, audit] = run.stages

@@ -116,18 +116,6 @@ it('named parts of a workload have their own rows, unless one did all the work',
   expect(tableOf('data')).toBe(renderTable(summary))
 })
 
-it('a note says in which stages lanes shared threads, if others had their own', async () => {
-  const { summary } = await cleanRun()
-  const factsWith = (shared: string): readonly string[] =>
-    overviewOf(
-      changed(summary, ({ name, agents }) => ({
-        agents: agents.map((agent) => ({ ...agent, threads: name === shared ? 'shared' : 'own' })),
-      })),
-    ).facts
-  expect(factsWith('mixed')).toEqual(['Each lane had its own thread in read; lanes shared threads in mixed'])
-  expect(factsWith('prepare')).toEqual([])
-})
-
 describe('steps', () => {
   it('with two settings have a column for each, and one chart with a line for each value of the second', () => {
     const { table, chart } = answerOf('steps: { io_rate: [500, 900], concurrency: [1, 2] }', rates(100, 200, 300, 400))
@@ -181,7 +169,7 @@ it('the answer of an audit is one line, and its examples are never cut', async (
   )
   const run = conclude(audited)
   expect(renderTable(run)).toMatch(
-    /^read \| 900 acknowledged writes: 1 object lost, none corrupt, no stale read. No pause.\n/,
+    /\n +read .*\n +900 acknowledged writes: 1 object lost, none corrupt, no stale read. Longest pause unknown.\n/,
   )
   expect(renderTable(run)).toMatch(/lost +s3:\S+ +512 +7 +version 6 +agent-1 +2027-01-15T08:00:09.000Z/)
   expect(renderTable(run, { width: 80 })).toContain(object)

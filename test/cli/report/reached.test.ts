@@ -72,7 +72,7 @@ describe('the terminal and the report', () => {
   it('name no share if it is unknown, and list the check', async () => {
     const text = renderTable((await cleanRun()).summary)
     expect(text).not.toMatch(/storage delivered|had reached the storage|came from/)
-    expect(text).toMatch(/reached_storage +unchecked/)
+    expect(text).toMatch(/\? It is unknown whether the load reached the storage/)
   })
 })
 

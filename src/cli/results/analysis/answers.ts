@@ -50,6 +50,7 @@ export function conclude(run: Omit<RunSummary, 'answers' | 'checks' | 'verdict'>
     bySequence: new Map(stages.map((stage) => [stage.sequence, stage])),
     kills: stages.filter(({ killed }) => killed !== undefined),
     isRecorded: run.format < 3,
+    hasHeadlines: run.format >= 4,
     latency: run.format < 4 ? 'mean' : 'p99',
     targets: run.outline.targets ?? [],
   }
@@ -67,6 +68,8 @@ interface Run extends Pick<CurveRules, 'latency'> {
   readonly kills: readonly StageSummary[]
   /** Its expectations can't be judged again. */
   readonly isRecorded: boolean
+  /** Older formats keep the order of metrics that they were released with. */
+  readonly hasHeadlines: boolean
   readonly targets: readonly string[]
 }
 
@@ -111,7 +114,7 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Pick<R
     }
   })
   const checks = checksOfStage({ stage, iterations: checked, lacking, expected: [...expected, ...limited] })
-  return { answers: answerOf(stage, { points, wanted, results, limited, verdict: verdictOf(checks) }), checks }
+  return { answers: answerOf(stage, { points, wanted, results, limited, verdict: verdictOf(checks) }, run), checks }
 }
 
 /** Returns the claims of the stage's expectations, and writes the same into `expectations` of its iterations. */
@@ -153,7 +156,11 @@ interface Concluded {
 }
 
 /** None if nothing was measured and nothing is expected. */
-function answerOf(stage: StageOutline, { points, wanted, results: ran, limited, verdict }: Concluded): Answer[] {
+function answerOf(
+  stage: StageOutline,
+  { points, wanted, results: ran, limited, verdict }: Concluded,
+  run: Run,
+): Answer[] {
   const chosen = points.filter(({ isChosen }) => isChosen)
   const expectations = ran.flatMap((one) => one.expectations)
   const readings = chosen.flatMap(({ metrics }) => metrics)
@@ -162,7 +169,7 @@ function answerOf(stage: StageOutline, { points, wanted, results: ran, limited, 
   const special = [...names].filter((name) => metricOf(name)?.ofOp === undefined && !metricOf(name)?.isSecondary)
   const main = [...new Set([...wanted.filter((name) => names.has(name)), ...special])]
   // The first expectation may be about a later part.
-  const heads = chosen.flatMap((point) => headlineOf(point, main, stage.expect) ?? [])
+  const heads = (run.hasHeadlines ? chosen : []).flatMap((point) => headlineOf(point, main, stage.expect) ?? [])
   const headline = heads.find(({ name }) => name === stage.expect[0]?.metric) ?? heads[0]
   const rank = (one: Reading): number =>
     one === headline ? -1 : main.includes(one.name) ? main.indexOf(one.name) : main.length

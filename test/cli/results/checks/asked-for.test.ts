@@ -63,6 +63,6 @@ describe('the leader a dies at the second barrier', () => {
   it.each([undefined, 'b@2', 'leader@3'])('--kill %s does not explain it', (kill) => {
     const summary = runWith(kill)
     expect([summary.verdict, brokenIn(summary)]).toEqual(['not_met', ['complete']])
-    expect(renderTable(summary)).toMatch(/y +p99_below +unchecked +p99 below 1 s: 1 ms, but the work of a is missing/)
+    expect(renderTable(summary)).toMatch(/\? y: not checked: p99 below 1 s: 1 ms, but the work of a is missing/)
   })
 })
