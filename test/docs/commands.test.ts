@@ -27,7 +27,8 @@ describe.each(pages)('%s', (page) => {
 
   it('names commands and flags that exist', () => {
     for (const line of lines) {
-      const args = pacelineArguments(line)
+      // The shell expands a pattern such as nightly/* to several names.
+      const args = pacelineArguments(line)?.flatMap((word) => (word.endsWith('/*') ? [word, word] : word))
       if (args !== undefined) expect(() => parseCommandLine(args, {}), line).not.toThrow()
     }
   })
