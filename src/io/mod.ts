@@ -11,7 +11,7 @@
  */
 
 export { Channel, type Post, States, type Topic } from './engine/channel.ts'
-export { runAction, withCommands } from './engine/commands/during.ts'
+export { LoadStart, runAction, withCommands } from './engine/commands/during.ts'
 export { JobLineError } from './kinds/fio/job-file.ts'
 export * from './kinds/integrity/data.ts'
 export { ledgerTopic } from './kinds/integrity/topic.ts'
@@ -34,7 +34,8 @@ export {
   withDiagnostics,
 } from './shared/results/diagnostics.ts'
 export * from './shared/results/evidence.ts'
-export { PAUSE_MS_MIN, type Pause, USUAL_TIMES, type Waiting, waitingSchema } from './shared/results/pauses.ts'
+export { USUAL_TIMES, type Waiting, waitingSchema } from './shared/results/pauses.ts'
+export { PAUSE_MS_MIN, type Pause, type Span } from './shared/results/spans.ts'
 export {
   type Feature,
   kindOf,

@@ -27,8 +27,10 @@ import { SharedWalks } from './lanes/shared-walk.ts'
 import { ContentPools } from './shared/contents/content.ts'
 import { codeOf, type IoErrorCode, isIoErrorCode, messageOf } from './shared/errors.ts'
 import { Ownership } from './shared/objects/ownership.ts'
+import { OPS } from './shared/operations.ts'
 import { Random } from './shared/random.ts'
 import { type Diagnostic, diagnostic } from './shared/results/diagnostics.ts'
+import { OutageTracker } from './shared/results/outages.ts'
 import type { CleanupWork, ExecuteWork, Works } from './shared/types.ts'
 import { Stores } from './stores/mod.ts'
 import { openRemote, type Remote } from './stores/remote.ts'
@@ -73,6 +75,7 @@ interface JobState {
   readonly outcome: Outcome
   readonly stores: Stores
   readonly errors: ErrorCounter[]
+  readonly outages: OutageTracker
   readonly walks: SharedWalks
   readonly timing: Timing
   readonly rows: OpRows | null
@@ -120,6 +123,7 @@ async function runJob(job: Job): Promise<void> {
     const lanes = job.seats.map((seat) => createLane(state, seat))
     if (job.usesRows) {
       state.load = startLoad(state)
+      if (state.load !== null) state.outages.shareList(state.load.memory.watchList)
       threads = openLanes({ lanes: lanes.length, ...job.kept, shared: state.load === null ? 0 : job.kept.shared })
     }
     send({ kind: 'ready', id: job.id, at: now(), receivedAt })
@@ -146,6 +150,7 @@ async function runJob(job: Job): Promise<void> {
     diagnostics,
     endpoints,
     firstByte: state.firstBytes?.totals() ?? [],
+    failing: state.outages.finish(performance.now() - state.timing.startAt),
     failure,
   })
 }
@@ -153,6 +158,11 @@ async function runJob(job: Job): Promise<void> {
 function openJob(job: Job, stores: Stores): JobState {
   const timing: Timing = { startAt: 0, toEngineClock: 0 }
   const sendRows = (text: string): void => send({ kind: 'rows', id: job.id, text })
+  const heads = job.seats.map((seat) => openBoard(seat, job.slots).head)
+  const successesOf = (op: string): number => {
+    const at = HEAD.SUCCEEDED + (OPS as readonly string[]).indexOf(op)
+    return heads.reduce((sum, head) => sum + (head[at] ?? 0), 0)
+  }
   return {
     job,
     entries: [],
@@ -161,6 +171,7 @@ function openJob(job: Job, stores: Stores): JobState {
     outcome: { failure: null, diagnostics: [] },
     stores,
     errors: [],
+    outages: new OutageTracker(successesOf),
     walks: new SharedWalks(),
     timing,
     rows: job.opLog === null ? null : new OpRows(job, job.opLog, timing, sendRows),
@@ -296,6 +307,7 @@ function createLane(state: JobState, seat: LaneSeat): Seated {
     control,
     cursors: new Int32Array(job.cursors),
     errors: counter,
+    outages: state.outages,
     random: new Random(laneSeed(context, seat.index)),
     pools: state.pools,
     walks: state.walks,

@@ -1,7 +1,7 @@
 /** Runs the commands of `during` that name no agent, in the process that submitted the plan. */
 
 import { barrierLimits, type Decision } from '../../barrier/mod.ts'
-import { type Action, now, runAction } from '../../io/mod.ts'
+import { type Action, LoadStart, now, runAction } from '../../io/mod.ts'
 import { SUBMITTER } from '../model/mod.ts'
 import type { Plan } from '../plan/mod.ts'
 
@@ -18,7 +18,7 @@ export class TimedCommands {
   readonly #onAction: (sequence: number, action: Action) => void
   readonly #cancel = new AbortController()
   readonly #actions: Promise<void>[] = []
-  #stage = { sequence: 0, startedAt: 0, hasProgress: false, ended: new AbortController() }
+  #stage = { sequence: 0, start: new LoadStart(0), ended: new AbortController() }
 
   constructor(plan: Plan, runId: string, onAction: (sequence: number, action: Action) => void) {
     this.#plan = plan
@@ -35,14 +35,14 @@ export class TimedCommands {
     if (decision.kind === 'abort' || planned === undefined) return
     // The start is in the leader's clock, which may differ from this one by any amount.
     const leadMs = Math.min(Math.max(0, decision.startAt - now()), barrierLimits.startLeadMaxMs)
-    const stage = { sequence, startedAt: now() + leadMs, hasProgress: false, ended: new AbortController() }
+    const stage = { sequence, start: new LoadStart(now() + leadMs), ended: new AbortController() }
     this.#stage = stage
     const agents = decision.members.map(({ name }) => name)
     const where = { run: this.#runId, plan: decision.plan.number, stage: planned.name, sequence }
     const options = {
       context: { ...where, agent: SUBMITTER, agentIndex: 0, agents, seed: 0 },
       containment: OWN_HOST,
-      startedAt: () => stage.startedAt,
+      start: stage.start,
       ended: stage.ended.signal,
       signal: this.#cancel.signal,
     }
@@ -55,16 +55,8 @@ export class TimedCommands {
     }
   }
 
-  /**
-   * Commands count from the start of the load, as pauses and samples do. Agents may start later than decided, and the decision may come
-   * late, so their progress says when that was. The report that arrived fastest gives the earliest time.
-   */
   progressed(sequence: number, seconds: number): void {
-    const stage = this.#stage
-    if (sequence !== stage.sequence) return
-    const startedAt = now() - seconds * 1000
-    stage.startedAt = stage.hasProgress ? Math.min(stage.startedAt, startedAt) : startedAt
-    stage.hasProgress = true
+    if (sequence === this.#stage.sequence) this.#stage.start.progressed(seconds)
   }
 
   /** Begins no more commands, and waits for those that run. */

@@ -12,6 +12,7 @@ export class StageSamples {
   readonly #agents = new Map<string, { readonly rows: SeriesRow[]; readonly last: StageProgress }>()
 
   add(agent: string, progress: StageProgress): void {
+    if (progress.seconds === 0) return
     const { rows = [], last } = this.#agents.get(agent) ?? {}
     this.#agents.set(agent, { rows, last: progress })
     const [before = 0, end = Number.POSITIVE_INFINITY] = [rows.at(-2)?.second, rows.at(-1)?.second]

@@ -27,7 +27,11 @@ export const CHECKS = {
   },
   in_step: { ...condition, claim: "the agents' loads overlapped, so their rates may be added" },
   no_errors: { ...condition, claim: 'no operation failed' },
-  no_pause: { ...condition, unchecked: 'doubtful', claim: 'the storage never stood still for more than a second' },
+  no_pause: {
+    ...condition,
+    unchecked: 'doubtful',
+    claim: 'the storage never stood still for more than a second, in whole or in part',
+  },
   rate_reached: { ...condition, claim: 'the agents reached the fixed rate of the plan' },
   within_limit: {
     claim: 'a step of the load curve reached its rate with a p99 within `stop_when.p99_above`',

@@ -67,6 +67,24 @@ export const DIAGNOSTICS = {
     text: 'No {ops} succeeded on {agents} for {seconds} s, from second {from} ({time} UTC){rest}',
   },
   MORE_PAUSES: { severity: 'warning', text: 'summary.json lists {count:shorter pause} too' },
+  OUTAGE: {
+    severity: 'warning',
+    breaks: ['no_pause'],
+    isExact: true,
+    text: 'Some {ops} {what} on {agents} for {seconds} s while others worked, from second {from} ({time} UTC){rest}',
+  },
+  MORE_OUTAGES: { severity: 'warning', text: 'summary.json lists {count:shorter outage} too' },
+  SLOW_ANSWER: { severity: 'note', text: 'The slowest {op} took {seconds} s while others went on' },
+  RECOVERED: {
+    severity: 'note',
+    isExact: true,
+    text: 'The rate and the p99 were back at their level {seconds} s after "{name}"',
+  },
+  NOT_RECOVERED: {
+    severity: 'warning',
+    isExact: true,
+    text: 'The stage ended before the rate and the p99 were steady at their level before "{name}": that takes at least {seconds} s',
+  },
 
   NOT_STEADY: {
     severity: 'warning',

@@ -112,6 +112,8 @@ export interface MetricOf<Stage> {
    * A limit for such a metric applies to every run and round.
    */
   atLeast?(stage: Stage, op: string | null): number | null
+  /** Why `ofStage` has no value, and what to do. It follows the name of the iteration. */
+  whyUnknown?(stage: Stage): string
   /** Values up to this one aren't noticed, so they show as 0 and a lower limit can't be checked. */
   readonly resolution?: number
   /** The highest value that this iteration may have missed, if that can be more than `resolution`. */

@@ -4,7 +4,7 @@ import { countsInTotals, PAUSE_MS_MIN, USUAL_TIMES } from '../../io/mod.ts'
 import { FINDINGS, KIND_METRICS } from '../kinds/findings.ts'
 import { sum } from '../shared/numbers.ts'
 import type { Reading } from './answer-schema.ts'
-import type { Measured, MetricOf } from './findings.ts'
+import { type Measured, type MetricOf, whole } from './findings.ts'
 import type { Figures } from './stage-schema.ts'
 import type { StageSummary } from './summary-schema.ts'
 
@@ -52,11 +52,23 @@ const COMMON_METRICS = {
   },
 } as const satisfies Readonly<Record<string, Metric>>
 
+/** The pauses and outages of one kind of operation, or with null of all. */
+export function interruptionsOf(
+  { pauses, partialOutages = [] }: Pick<StageSummary, 'pauses' | 'partialOutages'>,
+  op: string | null = null,
+): StageSummary['pauses'] {
+  return [...pauses, ...partialOutages].filter((one) => op === null || one.op === op)
+}
+
+function longestSeconds(spans: readonly { readonly ms: number | null }[]): number {
+  return Math.max(0, ...spans.map(({ ms }) => ms ?? 0)) / 1000
+}
+
 const PAUSE_METRICS = {
   pause: {
     title: 'longest pause',
     description:
-      'longest time in which operations waited or failed and none succeeded; unknown if the stage ends in a pause, or may hide a longer one',
+      'longest pause or outage: a time in which all operations of one kind, or those on some objects, waited or failed; unknown if the stage ends in one, or may hide a longer one',
     unit: 's',
     better: 'lower',
     takesWorst: true,
@@ -69,15 +81,33 @@ const PAUSE_METRICS = {
         : ops.filter((one) => (op ?? one.op) === one.op)
       return Math.max(0, ...own.map(({ p90Us, maxUs }) => Math.min(maxUs, USUAL_TIMES * p90Us))) / 1e6
     },
-    atLeast: ({ watchesPauses, pauses }, op) =>
-      watchesPauses ? Math.max(0, ...pauses.map((one) => (op === null || one.op === op ? one.ms : 0))) / 1000 : null,
-    ofStage: ({ watchesPauses, pauses, diagnostics }, op) => {
-      const own = pauses.filter((pause) => op === null || pause.op === op)
-      const longest = Math.max(0, ...own.map(({ ms }) => ms)) / 1000
-      const mayHide = diagnostics.some(
+    atLeast: (stage, op) => (stage.watchesPauses ? longestSeconds(interruptionsOf(stage, op)) : null),
+    ofStage: (stage, op) => {
+      const own = interruptionsOf(stage, op)
+      const longest = longestSeconds(own)
+      const mayHide = stage.diagnostics.some(
         ({ code, values }) => code === 'PAUSE_UNSURE' && Number(values.seconds) > longest,
       )
-      return watchesPauses && !mayHide && !own.some(({ isOpen }) => isOpen) ? longest : null
+      return stage.watchesPauses && !mayHide && !own.some(({ isOpen }) => isOpen) ? longest : null
+    },
+  },
+  recovery: {
+    title: 'recovery',
+    description:
+      'longest time from a command of `during` until the rate and the p99 are back at their level before it and stay there',
+    unit: 's',
+    better: 'lower',
+    takesWorst: true,
+    isSecondary: true,
+    resolution: 1,
+    atLeast: ({ recoveries }, op) => (recoveries === undefined || op !== null ? null : longestSeconds(recoveries)),
+    ofStage: whole(({ recoveries }) =>
+      recoveries?.every(({ ms, isOpen }) => ms !== null && !isOpen) ? longestSeconds(recoveries) : null,
+    ),
+    whyUnknown: ({ recoveries = [] }) => {
+      const name = recoveries.find(({ ms }) => ms === null)?.name
+      if (name === undefined) return 'ended before the load was back at its level. Let it run longer'
+      return `has no load to compare before and after "${name}". Leave a few seconds on both sides of each command`
     },
   },
 } as const satisfies Readonly<Record<string, Metric>>

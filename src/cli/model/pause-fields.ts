@@ -1,20 +1,31 @@
-/** Pauses of the storage in summary.json. */
+/** Pauses and outages of the storage in summary.json. */
 
 import { z } from 'zod'
 
 const text = z.string().max(100_000)
 const number = z.number()
 
+const span = z.object({ agents: z.array(text), op: text, fromMs: number, ms: number, isOpen: z.boolean() })
+
 /** Fields of an entry in `stages`. */
 export const pauseFields = {
   watchesPauses: z.boolean().default(false).describe('whether this kind of stage looks for pauses'),
   pauses: z
-    .array(z.object({ agents: z.array(text), op: text, fromMs: number, ms: number, isOpen: z.boolean() }))
+    .array(span)
     .default([])
     .describe(
       'times in which operations of one kind waited or failed and none succeeded, from the start of the stage; `isOpen`: the stage ended first',
     ),
   longestPauseMs: number.default(0).describe('the longest of `pauses`; 0 without one'),
+  partialOutages: z
+    .array(span.extend({ hasHung: z.boolean() }))
+    .optional()
+    .describe(
+      'the same for [times in which some objects could not be used](pauses.md#outages) while others could; `hasHung`: one operation got no answer',
+    ),
+  longestOutageMs: number
+    .optional()
+    .describe("the longest of `partialOutages`; 0 without one; missing if the stage doesn't look for them"),
 }
 
 /** "8.1": pauses are measured to about a tenth of a second. */

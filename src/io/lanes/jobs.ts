@@ -2,6 +2,7 @@
 
 import type { Share } from '../shared/objects/shares.ts'
 import type { Diagnostic } from '../shared/results/diagnostics.ts'
+import type { Suspected } from '../shared/results/outages.ts'
 import type {
   CleanupWork,
   Containment,
@@ -208,6 +209,7 @@ export type FromThread =
       readonly diagnostics: readonly Diagnostic[]
       readonly endpoints: readonly EndpointTotals[]
       readonly firstByte: readonly FirstByte[]
+      readonly failing: readonly Suspected[]
       /** Set if the stage must fail. The code is that of an IoError or a system error. */
       readonly failure: { readonly code: string; readonly message: string } | null
     }

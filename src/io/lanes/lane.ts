@@ -6,6 +6,7 @@ import { collectionsIn } from '../shared/objects/collections.ts'
 import { takenAtOnce } from '../shared/objects/shares.ts'
 import type { Random } from '../shared/random.ts'
 import type { Diagnostic } from '../shared/results/diagnostics.ts'
+import type { OutageTracker } from '../shared/results/outages.ts'
 import type { OpName } from '../shared/types.ts'
 import { isRemote } from '../shared/uri.ts'
 import type { Operation } from '../stores/operation.ts'
@@ -76,6 +77,8 @@ export interface LaneContext {
   readonly control: Int32Array
   readonly cursors: Int32Array
   readonly errors: ErrorCounter
+  /** Of all lanes of this thread. */
+  readonly outages: OutageTracker
   readonly random: Random
   readonly pools: ContentPools
   /** Listings that the lanes of this thread share. */

@@ -207,6 +207,8 @@ export class RowLane {
     this.#cause = op.error
     op.error = undefined
     this.#again = op
+    // This thread may hang while it creates the folder, which is a pause.
+    this.#noteActivity()
     this.#writeOne(op, this.#queue.extra, at)
   }
 
@@ -246,6 +248,10 @@ export class RowLane {
     const slot = this.#written & this.#queue.mask
     this.#next = this.#idle.pop() ?? new Operation()
     this.#ops[slot] = op
+    // This thread may hang while it opens the first folder, which is a pause too.
+    const { recorder, timing } = this.lane
+    if (this.#written === 0 && !this.#hasBegun)
+      recorder.begin(op.action?.op ?? -1, timing.startAt + timing.toEngineClock)
     this.#writeOne(op, slot, op.startAt)
     this.#written = (this.#written + 1) | 0
   }

@@ -13,6 +13,8 @@ typedef int64_t At;
 
 #define AT(type, load, at) ((type *)((char *)(load) + (at)))
 
+enum { WATCHED = 1024 };
+
 enum Order { RANDOM, ONCE, STRETCH, FRESH };
 enum Naming { NUMBERED, LISTED, NEW, FOLDERS };
 
@@ -67,6 +69,8 @@ typedef struct {
   At allowed; Int allowed_count;
   Int ops_max, endpoints, tells_all, held_folders;
   double slow_ms;
+  /** The number of objects that have failed, and a table of WATCHED keys: see WatchList in shared/results/outages.ts. */
+  _Atomic Int watching; At watched;
 } Load;
 
 /** JavaScript and each lane own the load. A lane that hangs may outlive all others. */

@@ -2,8 +2,10 @@
 
 import type { FioWork, KindWork, KindWorks } from '../kinds/data.ts'
 import type { OpName } from './operations.ts'
-import type { Pause, Waiting } from './results/pauses.ts'
+import type { Outage } from './results/outages.ts'
+import type { Waiting } from './results/pauses.ts'
 import type { CommonResults } from './results/result-schema.ts'
+import type { Pause } from './results/spans.ts'
 import type { OnStores, OpOptions } from './store-options.ts'
 import type { Action } from './timed-command.ts'
 
@@ -311,12 +313,15 @@ export interface StageContext {
 export interface StageResult extends CommonResults {
   /** Missing if the stage doesn't look for pauses. */
   readonly pauses?: readonly Pause[]
+  /** Missing if the stage doesn't look for outages. */
+  readonly partialOutages?: readonly Outage[]
   /** The commands of `during` that name this agent. */
   readonly actions?: readonly Action[]
 }
 
 /** Progress of a running stage, at most every 200 ms. */
 export interface StageProgress {
+  /** Since the start of the load. 0: the load starts later than the stage, and hasn't begun yet. */
   readonly seconds: number
   readonly ops: number
   readonly bytes: number

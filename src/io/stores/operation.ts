@@ -61,6 +61,8 @@ export class Operation {
   folder: object | null = null
   /** Position of the object in the agent's share of a prepare, of the operation in a log, or of its step in a training. */
   turn = 0
+  /** Of an operation that the C module chose: the key by which it knows the object, see `WatchList`. Otherwise 0. */
+  key = 0
 
   // By the thread's clock, ms.
   /** Not before this time. 0: at once. */
@@ -86,6 +88,7 @@ export class Operation {
   /** Prepares it for another use. */
   renew(): void {
     this.attempt = 1
+    this.key = 0
     this.isCalledOff = false
     this.startAt = 0
     this.isKept = false

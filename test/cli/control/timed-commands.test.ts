@@ -14,8 +14,8 @@ it('counts the time of a command from the start of the load, if the agents start
   commands.decided({ ...start, startAt: now() })
   // No timer fires meanwhile, however slow the machine is.
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, AT_MS)
-  const loadStart = now()
-  commands.progressed(1, 0)
+  const loadStart = now() - 1
+  commands.progressed(1, 0.001)
   const { atMs, exitCode } = await reported.promise
   expect(exitCode).toBe(0)
   expect(atMs).toBeGreaterThanOrEqual(AT_MS)

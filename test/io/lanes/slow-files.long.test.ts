@@ -13,6 +13,7 @@ import type { ExecuteWork, OpStats } from '../../../src/io/mod.ts'
 import { ContentPools } from '../../../src/io/shared/contents/content.ts'
 import { BUCKETS } from '../../../src/io/shared/objects/sizes.ts'
 import { Random } from '../../../src/io/shared/random.ts'
+import { OutageTracker } from '../../../src/io/shared/results/outages.ts'
 import { NullStore } from '../../../src/io/stores/null.ts'
 import { Operation } from '../../../src/io/stores/operation.ts'
 import { context, execute, objectSet, op } from '../works.ts'
@@ -67,6 +68,7 @@ function laneFor(work: ExecuteWork): LaneContext {
     control,
     cursors: new Int32Array(1),
     errors: new ErrorCounter(() => {}),
+    outages: new OutageTracker(() => 0),
     random: new Random(1),
     pools: new ContentPools(),
     walks: new SharedWalks(),

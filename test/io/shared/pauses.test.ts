@@ -74,6 +74,10 @@ describe('it is no pause if', () => {
   })
 })
 
+it('is unsure while no operation has ever ended', () => {
+  expect(watch(5000, () => ({ waiting: 4 })).unsureMs).toBe(4950)
+})
+
 it.each([
   ['are failing', 1, [1100, 1900, 2700], 1800],
   ['hang', 0, [1100, 1200, 1300, 1400, 1500, 1600, 2700], 1800],

@@ -15,7 +15,7 @@ const NAME_CHARS_MAX = 200
 export const during = z
   .array(
     z.strictObject({
-      at: duration().describe('Time from the start of the stage, which includes its warm-up.'),
+      at: duration().describe('Time from the start of the load, which includes its warm-up.'),
       name: text('a name', NAME_CHARS_MAX)
         .optional()
         .describe('Name in results and in the chart. Default: the command.'),

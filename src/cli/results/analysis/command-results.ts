@@ -4,12 +4,15 @@ import type { Action } from '../../../io/mod.ts'
 import {
   diagnose,
   type IterationOutline,
+  readingsOf,
   type StageDiagnostic,
   type StageSummary,
   SUBMITTER,
+  tenths,
   withAdvice,
 } from '../../model/mod.ts'
 import type { AgentStage } from './record.ts'
+import { type Recovery, recoveriesOf } from './recovery.ts'
 
 /** The commands that agents ran. */
 export function actionsOf(figured: readonly AgentStage[]): StageSummary['actions'] {
@@ -39,16 +42,29 @@ export function withActions(
   // If the stage was aborted, that is the cause.
   const failed = stage.outcome === 'aborted' ? [] : actions.filter(({ reason }) => reason !== '')
   found.push(...failed.map(({ name, reason }) => diagnose('ACTION_FAILED', { name, reason })))
-  return {
+  const counted = agents.filter(({ agent }) => !stage.missing.includes(agent))
+  const samples = counted.flatMap(({ samples = [] }) => (samples.length === 0 ? [] : [samples]))
+  // A folder that doesn't know when a command ran takes its planned time.
+  const times = planned.map((one) => actions.find(({ name }) => name === one.name) ?? one)
+  const recoveries = samples.length === 0 || !stage.watchesPauses ? undefined : recoveriesOf(times, samples)
+  if (failed.length === 0 && stage.outcome !== 'aborted') found.push(...recoveryDiagnostics(recoveries ?? []))
+  const completed = {
     ...stage,
-    actions: withLoads(
-      actions,
-      agents.filter(({ agent }) => !stage.missing.includes(agent)),
-    ),
+    actions: withLoads(actions, counted),
+    ...(recoveries && { recoveries }),
     outcome: failed.length > 0 ? 'failed' : stage.outcome,
     diagnostics: [...stage.diagnostics, ...found],
     notes: [...stage.notes, ...found.map(withAdvice)],
-  }
+  } satisfies StageSummary
+  const recovery = readingsOf(completed, null).filter(({ name }) => name === 'recovery')
+  return { ...completed, metrics: [...stage.metrics, ...recovery] }
+}
+
+/** One sentence: about the first recovery that didn't end, or else about the longest. */
+function recoveryDiagnostics(recoveries: readonly Recovery[]): StageDiagnostic[] {
+  const [longest] = recoveries.toSorted((a, b) => (b.ms ?? 0) - (a.ms ?? 0))
+  const { name = '', ms, isOpen } = recoveries.find((one) => one.isOpen) ?? longest ?? {}
+  return ms ? [diagnose(isOpen ? 'NOT_RECOVERED' : 'RECOVERED', { name, seconds: tenths(ms) })] : []
 }
 
 /** Adds the load from the command before each one up to it, and from it up to the next one. */

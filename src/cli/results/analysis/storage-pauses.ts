@@ -1,38 +1,53 @@
-/** Joins the pauses of the storage that all agents saw in one iteration, and describes them. Pure. */
+/** Joins the pauses and outages of the storage that all agents saw in one iteration, and describes them. Pure. */
 
-import { type Pause, transferOf } from '../../../io/mod.ts'
+import { type Span, type StageResult, transferOf } from '../../../io/mod.ts'
 import { diagnose, diagnosed, type StageDiagnostic, type StageSummary, tenths } from '../../model/mod.ts'
 import { listed } from '../../shared/format.ts'
 import type { AgentStage } from './record.ts'
 
-type Facts = Pick<StageSummary, 'watchesPauses' | 'pauses' | 'longestPauseMs'>
+type Facts = Pick<StageSummary, 'watchesPauses' | 'pauses' | 'longestPauseMs' | 'partialOutages' | 'longestOutageMs'>
 type JoinedPause = StageSummary['pauses'][number]
+type JoinedOutage = NonNullable<StageSummary['partialOutages']>[number]
 
 /** Pauses that get a sentence: the longest ones. */
 const SENTENCES_MAX = 5
+/** Healthy networks delay single answers by a few seconds. Such an outage counts for `pause_below`, but raises no doubt. */
+const HUNG_MS_MIN = 5000
 /** The rate is back when it reaches this share of the median rate before the pause. */
 const BACK_SHARE = 0.8
 
 export function pausesOf(figured: readonly AgentStage[]): Facts {
-  const own = figured.flatMap(({ agent, result }) => (result.pauses ?? []).map((pause) => ({ ...pause, agent })))
-  const pauses = [...Map.groupBy(own, ({ op }) => op).values()].flatMap(overlapping).map((group): JoinedPause => {
-    const { op, fromMs, ms } = longestOf(group)
-    const agents = [...new Set(group.map(({ agent }) => agent))].sort()
-    return { agents, op, fromMs, ms, isOpen: group.some(({ isOpen }) => isOpen) }
-  })
+  const pauses = joined(figured, ({ pauses }) => pauses).map(({ hasHung: _, ...pause }) => pause)
+  const partialOutages = joined(figured, (result) => result.partialOutages)
+  const longestMs = (spans: readonly Span[]): number => Math.max(0, ...spans.map(({ ms }) => ms))
+  const seesOutages = figured.some(({ result }) => result.partialOutages !== undefined)
   return {
     // An agent that worked without watching may have had the longest pause.
     watchesPauses: figured.some(watches) && figured.every((one) => watches(one) || one.result.stats.length === 0),
-    pauses: pauses.sort((a, b) => a.fromMs - b.fromMs),
-    longestPauseMs: Math.max(0, ...pauses.map(({ ms }) => ms)),
+    pauses,
+    longestPauseMs: longestMs(pauses),
+    ...(seesOutages ? { partialOutages, longestOutageMs: longestMs(partialOutages) } : {}),
   }
+}
+
+/** What several agents saw at the same time becomes one entry. The earliest comes first. */
+function joined(
+  figured: readonly AgentStage[],
+  spansOf: (result: StageResult) => StageResult['partialOutages'],
+): JoinedOutage[] {
+  const own = figured.flatMap(({ agent, result }) => (spansOf(result) ?? []).map((span) => ({ ...span, agent })))
+  const all = [...Map.groupBy(own, ({ op }) => op).values()].flatMap(overlapping).map((group): JoinedOutage => {
+    const { op, fromMs, ms } = longestOf(group)
+    const agents = [...new Set(group.map(({ agent }) => agent))].sort()
+    const [isOpen, hasHung] = [group.some((one) => one.isOpen), group.every((one) => one.hasHung)]
+    return { agents, op, fromMs, ms, isOpen, hasHung }
+  })
+  return all.sort((a, b) => a.fromMs - b.fromMs)
 }
 
 function watches({ result }: AgentStage): boolean {
   return result.pauses !== undefined
 }
-
-type Span = Pick<Pause, 'fromMs' | 'ms'>
 
 /** Groups of spans that have a moment in common. Edges are inexact, so a span must begin before the middle of the others. */
 function overlapping<T extends Span>(spans: readonly T[]): [T, ...T[]][] {
@@ -53,11 +68,61 @@ export function pauseDiagnostics(
   facts: Facts & Pick<StageSummary, 'ops'>,
   figured: readonly AgentStage[],
 ): StageDiagnostic[] {
-  const groups = overlapping(facts.pauses)
+  const [slow, outages] = [true, false].map((wanted) =>
+    (facts.partialOutages ?? []).filter((one) => isSlowAnswer(one) === wanted),
+  ) as [JoinedOutage[], JoinedOutage[]]
+  const [slowest] = slow.toSorted((a, b) => b.ms - a.ms)
+  return [
+    ...sentences(facts.pauses, (group) => describePause(group, facts, figured), 'MORE_PAUSES'),
+    ...sentences(outages, (group) => describeOutage(group, figured), 'MORE_OUTAGES'),
+    ...(slowest ? [diagnose('SLOW_ANSWER', { op: slowest.op, seconds: tenths(slowest.ms) }, slowest.agents)] : []),
+  ]
+}
+
+function isSlowAnswer({ hasHung, isOpen, ms }: JoinedOutage): boolean {
+  return hasHung && !isOpen && ms < HUNG_MS_MIN
+}
+
+/** One for each of the longest groups, and one that counts the others. */
+function sentences<T extends Span>(
+  spans: readonly T[],
+  describe: (group: [T, ...T[]]) => StageDiagnostic,
+  more: 'MORE_PAUSES' | 'MORE_OUTAGES',
+): StageDiagnostic[] {
+  const groups = overlapping(spans)
   const told = groups.toSorted((a, b) => longestOf(b).ms - longestOf(a).ms).slice(0, SENTENCES_MAX)
-  const found = groups.filter((group) => told.includes(group)).map((group) => describePause(group, facts, figured))
-  if (groups.length > told.length) found.push(diagnose('MORE_PAUSES', { count: groups.length - told.length }))
+  const found = groups.filter((group) => told.includes(group)).map(describe)
+  if (groups.length > told.length) found.push(diagnose(more, { count: groups.length - told.length }))
   return found
+}
+
+/** The sentence about a group, with when and where its longest span was. */
+function located(
+  code: 'PAUSED' | 'OUTAGE',
+  group: readonly [JoinedPause, ...JoinedPause[]],
+  figured: readonly AgentStage[],
+  more: Readonly<Record<string, string>> & { readonly ops: string },
+): StageDiagnostic {
+  const { fromMs, ms } = longestOf(group)
+  const agents = [...new Set(group.flatMap((one) => one.agents))].sort()
+  const { result, offsetMs = 0 } = figured.find(({ agent }) => agents.includes(agent)) ?? {}
+  const time = new Date((result?.startedAt ?? 0) + offsetMs + fromMs).toISOString().slice(11, 19)
+  const { ops, ...rest } = more
+  const values = { ops, seconds: tenths(ms), from: tenths(fromMs), time, ...rest }
+  const isEverywhere = agents.length === figured.length && agents.length > 1
+  const all = code === 'PAUSED' ? 'any agent' : 'every agent'
+  return diagnosed(code, values, agents, isEverywhere ? all : agents.join(', '))
+}
+
+function describeOutage(
+  group: readonly [JoinedOutage, ...JoinedOutage[]],
+  figured: readonly AgentStage[],
+): StageDiagnostic {
+  return located('OUTAGE', group, figured, {
+    ops: listed([...new Set(group.map(({ op }) => `${op}s`))]),
+    what: group.every(({ hasHung }) => hasHung) ? 'hung' : 'failed',
+    rest: group.some(({ isOpen }) => isOpen) ? '. The stage ended during this outage' : '',
+  })
 }
 
 function describePause(
@@ -67,24 +132,14 @@ function describePause(
 ): StageDiagnostic {
   const pause = longestOf(group)
   const paused = [...new Set(group.map(({ op }) => op))]
-  const agents = [...new Set(group.flatMap((one) => one.agents))].sort()
-  const affected = figured.filter(({ agent }) => agents.includes(agent))
+  const affected = figured.filter(({ agent }) => group.some(({ agents }) => agents.includes(agent)))
   const going = ops.filter(({ op }) => !paused.includes(op) && wentOn(op, pause, affected)).map(({ op }) => `${op}s`)
   const backMs = rateBackMs(pause, figured)
   const isOpen = group.some((one) => one.isOpen)
   const back = backMs === null ? '' : `. The rate was back after ${Math.round(backMs / 1000)} s`
-  const { result, offsetMs = 0 } = affected[0] ?? {}
-  const values = {
-    ops: paused.join(' or '),
-    seconds: tenths(pause.ms),
-    from: tenths(pause.fromMs),
-    time: new Date((result?.startedAt ?? 0) + offsetMs + pause.fromMs).toISOString().slice(11, 19),
-    rest:
-      (going.length === 0 ? '' : `; ${listed(going)} continued`) +
-      (isOpen ? '. The stage ended during this pause' : back),
-  }
-  const isEverywhere = agents.length === figured.length && agents.length > 1
-  return diagnosed('PAUSED', values, agents, isEverywhere ? 'any agent' : agents.join(', '))
+  const rest =
+    (going.length === 0 ? '' : `; ${listed(going)} continued`) + (isOpen ? '. The stage ended during this pause' : back)
+  return located('PAUSED', group, figured, { ops: paused.join(' or '), rest })
 }
 
 /** Whether these operations succeeded in a sample that lies within the pause, or else in its middle. */

@@ -1,6 +1,12 @@
 /** Faults that the user asked for are results, not problems: what `--kill`, the commands of `during` and an overload cause. Pure. */
 
-import type { Claim, StageDiagnostic, StageOutline, StageSummary } from '../../model/mod.ts'
+import {
+  type Claim,
+  interruptionsOf,
+  type StageDiagnostic,
+  type StageOutline,
+  type StageSummary,
+} from '../../model/mod.ts'
 import { keyOf } from './expectations.ts'
 
 /** What the loss of an agent causes. */
@@ -12,8 +18,16 @@ const OF_A_LOSS = [
   'RESULTS_TOO_LATE',
   'AGENT_ABSENT',
 ]
-/** What a pause of the storage causes, besides failed operations. */
-const OF_A_PAUSE = ['PAUSED', 'PAUSE_UNSURE', 'SLOW_OPERATIONS', 'RATE_NOT_REACHED', 'RATE_LAGGED', 'WARMUP_FAILED']
+/** What a pause or an outage of the storage causes, besides failed operations. */
+const OF_A_PAUSE = [
+  'PAUSED',
+  'OUTAGE',
+  'PAUSE_UNSURE',
+  'SLOW_OPERATIONS',
+  'RATE_NOT_REACHED',
+  'RATE_LAGGED',
+  'WARMUP_FAILED',
+]
 
 /** Reasons for which a storage fails operations because it has too many. */
 const TOO_BUSY =
@@ -32,7 +46,7 @@ export function killedUpTo(sequence: number, stages: readonly StageSummary[]): s
 }
 
 /**
- * Whether the stage has commands, and limits that are met cover all pauses and failed operations of this iteration.
+ * Whether the stage has commands, and limits that are met cover all pauses, outages and failed operations of this iteration.
  * `expected`: the claims of its expectations.
  */
 export function isDisturbed(result: StageSummary, stage: StageOutline, expected: readonly Claim[]): boolean {
@@ -40,13 +54,13 @@ export function isDisturbed(result: StageSummary, stage: StageOutline, expected:
   const met = stage.expect.filter((one) => {
     const own = expected.filter(({ name }) => name === keyOf(one))
     const isHeld = own.length > 0 && own.every((claim) => claim.result === 'held')
-    return one.metric === 'pause' && one.side === 'below' && isHeld
+    return ['pause', 'recovery'].includes(one.metric) && one.side === 'below' && isHeld
   })
   // A limit is judged at one step of a curve, so the pauses of other steps may be longer.
   const covers = (op: string, ms: number): boolean => met.some((one) => (one.op ?? op) === op && ms < 1000 * one.limit)
   return (
     met.length > 0 &&
-    result.pauses.every(({ op, ms, isOpen }) => !isOpen && covers(op, ms)) &&
+    interruptionsOf(result).every(({ op, ms, isOpen }) => !isOpen && covers(op, ms)) &&
     result.failures.every(({ op }) => covers(op, 0))
   )
 }

@@ -124,14 +124,14 @@ function evidenceOf(expectation: MetricExpectation, point: Chosen): Evidence {
 /** The worst of all iterations. One that doesn't know its value still gives a lower bound. */
 function faultsIn(expectation: MetricExpectation, all: readonly StageSummary[]): Evidence {
   const { metric, op, side, limit } = expectation
-  const { atLeast, resolution = 0, unnoticed, ofStage } = metricOf(metric) ?? {}
+  const { atLeast, resolution = 0, unnoticed, ofStage, whyUnknown } = metricOf(metric) ?? {}
   const value = Math.max(...all.map((one) => atLeast?.(one, op) ?? 0))
   const open = all.find((one) => (ofStage?.(one, op) ?? null) === null)
   if (open !== undefined) {
     return {
       value,
       isLowerBound: true,
-      doubt: `${open.name} ended before it was known. See the warnings, and repeat the test`,
+      doubt: `${open.name} ${whyUnknown?.(open) ?? 'ended before it was known. See the warnings, and repeat the test'}`,
     }
   }
   if (op !== null && !all.some(({ ops }) => ops.some((one) => one.op === op))) return { doubt: `there was no ${op}` }

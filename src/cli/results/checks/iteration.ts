@@ -24,7 +24,7 @@ export interface Checked {
   readonly problems: readonly StageDiagnostic[]
   /** Agents that `--kill` ended, up to its barrier. */
   readonly killed: readonly string[]
-  /** Commands of `during` disturbed it, and its pauses were within `pause_below`. */
+  /** Commands of `during` disturbed it, and its pauses and outages were within `pause_below` or `recovery_below`. */
   readonly isDisturbed: boolean
   /** It is a step outside the limit of a curve that has an answer. The last such step is the one that bounds the answer. */
   readonly overload?: { readonly isLast: boolean }

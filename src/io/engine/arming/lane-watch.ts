@@ -6,6 +6,7 @@ import { isPaced, UNTIMED, urisOf } from '../../lanes/lane-plan.ts'
 import { codeOf, IoError, type IoErrorCode, messageOf } from '../../shared/errors.ts'
 import { ABORT_GRACE_MS, QUIET_AFTER_START_MS } from '../../shared/limits.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import type { Suspected } from '../../shared/results/outages.ts'
 import { failResult, plainResult } from '../../shared/results/result.ts'
 import { addEndpoints, addFirstBytes } from '../../shared/results/stats.ts'
 import type { EndpointTotals, ExecuteWork, FirstByte, RunOptions, StageResult } from '../../shared/types.ts'
@@ -53,6 +54,7 @@ export class LaneWatch {
   readonly #errors: (readonly ErrorCount[])[]
   readonly #firstBytes: FirstByte[] = []
   readonly #endpoints: (readonly EndpointTotals[])[] = []
+  readonly #failing: Suspected[] = []
   #failure: LaneFailure | null = null
   #startSeen = false
   /** The start as it was reported. The result has the same, even if a lane that had no core notes an earlier one later. */
@@ -74,6 +76,7 @@ export class LaneWatch {
       warmupSeconds: this.#load.warmupMs / 1000,
       errors: () => this.#errors,
       done,
+      failing: () => this.#failing,
       activity: load === undefined ? null : () => activityOf(boards),
     })
   }
@@ -154,10 +157,11 @@ export class LaneWatch {
 
   async #collect(done: Launched['done'][number], thread: number): Promise<void> {
     try {
-      const { errors, diagnostics, endpoints, firstByte, failure } = await done
+      const { errors, diagnostics, endpoints, firstByte, failing, failure } = await done
       this.#errors[thread] = errors
       this.#diagnostics.push(...diagnostics)
       this.#endpoints.push(endpoints)
+      this.#failing.push(...failing)
       this.#firstBytes.push(...firstByte)
       if (failure !== null) this.#failure ??= failure
     } catch (error) {

@@ -1,20 +1,45 @@
 /** Runs the commands of `during`, each at its time. */
 
 import type { Action, TimedCommand } from '../../shared/timed-command.ts'
-import type { ArmedStage, Containment, StageContext } from '../../shared/types.ts'
+import type { ArmedStage, Containment, RunOptions, StageContext } from '../../shared/types.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { runCommand } from './run-command.ts'
 
 /** The end of a failed command's output that its reason quotes. */
 const OUTPUT_CHARS = 300
-/** How often a waiting command asks again when the stage began, ms. */
+/** How often a waiting command asks again when the load began, ms. */
 const RECHECK_MS = 200
+
+/**
+ * When the load of a stage began. Commands count from there, as pauses and samples do. Agents may start later than planned, so their
+ * progress says when that was.
+ */
+export class LoadStart {
+  /** By the engine's clock, ms; infinite while agents say that their load hasn't begun. */
+  at: number
+  #hasProgress = false
+
+  constructor(plannedAt: number) {
+    this.at = plannedAt
+  }
+
+  /** The report that arrived fastest gives the earliest time. */
+  progressed(seconds: number): void {
+    const at = seconds > 0 ? now() - seconds * 1000 : Number.POSITIVE_INFINITY
+    this.at = this.#hasProgress ? Math.min(this.at, at) : at
+    this.#hasProgress = true
+  }
+}
+
+/** Says that the load starts later than its stage, so that commands wait for it. */
+export function announceDelay({ onProgress }: RunOptions): void {
+  onProgress?.({ seconds: 0, ops: 0, bytes: 0, errors: 0, opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0, done: null })
+}
 
 export interface ActionOptions {
   readonly context: StageContext
   readonly containment: Containment
-  /** When the stage began, by the engine's clock, ms. The answer may get more exact over time. */
-  readonly startedAt: () => number
+  readonly start: LoadStart
   /** The stage has ended: commands that haven't begun never run. */
   readonly ended: AbortSignal
   /** Ends commands that are running. */
@@ -24,10 +49,10 @@ export interface ActionOptions {
 /** Resolves when the command has ended, or can no longer begin. */
 export async function runAction(timed: TimedCommand, options: ActionOptions): Promise<Action> {
   const { name, atMs, ...command } = timed
-  const { context, containment, startedAt, ended, signal } = options
+  const { context, containment, start, ended, signal } = options
   try {
     const over = AbortSignal.any([ended, signal])
-    const leftMs = (): number => startedAt() + atMs - now()
+    const leftMs = (): number => start.at + atMs - now()
     do await sleep(Math.min(leftMs(), RECHECK_MS), over)
     while (leftMs() > 0)
   } catch {
@@ -38,7 +63,7 @@ export async function runAction(timed: TimedCommand, options: ActionOptions): Pr
   const reason = result.status === 'ok' ? '' : `${result.reason}${output === '' ? '' : `: ${output}`}`
   return {
     name,
-    atMs: Math.round(Math.max(0, result.startedAt - startedAt())),
+    atMs: Math.round(Math.max(0, result.startedAt - start.at)),
     ms: Math.round(result.endedAt - result.startedAt),
     exitCode: result.exitCode,
     reason: reason.slice(0, 1000),
@@ -55,10 +80,14 @@ export function withCommands(
   return {
     run: async (options) => {
       const ended = new AbortController()
-      const startedAt = Math.max(options.startAt, now())
-      const timing = { startedAt: () => startedAt, ended: ended.signal, signal: options.signal }
+      const start = new LoadStart(Math.max(options.startAt, now()))
+      const onProgress: RunOptions['onProgress'] = (progress) => {
+        start.progressed(progress.seconds)
+        options.onProgress?.(progress)
+      }
+      const timing = { start, ended: ended.signal, signal: options.signal }
       const actions = Promise.all(commands.map((command) => runAction(command, { ...place, ...timing })))
-      const result = await stage.run(options).finally(() => ended.abort())
+      const result = await stage.run({ ...options, onProgress }).finally(() => ended.abort())
       return { ...result, actions: await actions }
     },
   }

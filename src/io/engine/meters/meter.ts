@@ -1,10 +1,11 @@
-/** Reads the counters of a running stage: for progress reports, for samples, and to find pauses and stalls. */
+/** Reads the counters of a running stage: for progress reports, for samples, and to find pauses, outages and stalls. */
 
 import { type Board, HEAD } from '../../lanes/counters/board.ts'
 import { joinErrors, joinFailures } from '../../lanes/counters/error-counts.ts'
 import type { ErrorCount } from '../../lanes/jobs.ts'
 import { PROGRESS_INTERVAL_MS, READING_MS } from '../../shared/limits.ts'
 import { diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import type { Suspected } from '../../shared/results/outages.ts'
 import { type Activity, PauseDetector } from '../../shared/results/pauses.ts'
 import { StallMeter } from '../../shared/results/stalls.ts'
 import type { RunOptions, StageResult } from '../../shared/types.ts'
@@ -27,6 +28,8 @@ export interface MeterOptions extends PerfLogOptions {
   done(seconds: number): number | null
   /** Null if the stage doesn't look for pauses. */
   readonly activity: (() => readonly Activity[]) | null
+  /** Called at the end: times in which some objects failed. */
+  failing(): readonly Suspected[]
 }
 
 export class StageMeter {
@@ -109,11 +112,13 @@ export class StageMeter {
 
   /** Stops watching, and adds what it has seen to the result. `build` may take a while, so it is only called then. */
   finish(build: () => StageResult): StageResult {
-    const { boards, errors, activity } = this.#options
+    const { boards, errors, activity, failing } = this.#options
     for (const timer of this.#timers.values()) clearTimeout(timer)
     this.#stalls.tick(now())
     if (activity !== null) this.#pauses.read(now(), activity())
     const [cpu, built] = [this.#cpu(), build()]
+    const largest = (op: string): number =>
+      Math.max(0, ...built.stats.map((one) => (one.op === op && one.count > 0 ? one.bytes / one.count : 0)))
     const result = {
       ...built,
       cpu,
@@ -121,7 +126,9 @@ export class StageMeter {
       measuring: { ...built.measuring, stalledMs: this.#stalls.totalMs },
       errorSamples: joinErrors(errors()),
       failures: joinFailures(errors()),
-      ...(activity === null ? {} : { pauses: this.#pauses.pauses() }),
+      ...(activity === null
+        ? {}
+        : { pauses: this.#pauses.pauses(), partialOutages: this.#pauses.outages(failing(), largest) }),
     }
     const seconds = Math.round(this.#pauses.unsureMs / 100) / 10
     const unsure = seconds === 0 ? null : diagnostic('PAUSE_UNSURE', { seconds })

@@ -26,6 +26,7 @@ import { Accelerators } from '../accelerators/pace.ts'
 import { ReplayScript } from '../replay/lane.ts'
 import { ErrorLimits } from './error-limits.ts'
 import { buildActions, type LaneAction } from './op-actions.ts'
+import { noteOutcome } from './outcomes.ts'
 import { Pacer } from './pacer.ts'
 import { retryPause } from './retries.ts'
 
@@ -246,6 +247,7 @@ export class ExecuteLane implements Script {
     if (op.error === undefined && endedAt - begunAt > this.#work.opTimeoutMs) {
       op.error = timedOut(endedAt - begunAt, this.#work.opTimeoutMs)
     }
+    if (op.error !== undefined || this.#lane.outages.isWatching) noteOutcome(this.#lane, op, action)
     const again = op.error === undefined ? 0 : this.#repeatAt(op)
     if (again > 0) return again
     if (endedAt > this.deadline && begunAt >= this.measuredFrom && !isStopped(this.#lane)) this.#noteLate(op, action)

@@ -5,6 +5,8 @@ import { type Reporting, StageMeter } from '../../engine/meters/meter.ts'
 import { newBoard, newCounts, openBoard, Recorder } from '../../lanes/counters/board.ts'
 import { ErrorCounter } from '../../lanes/counters/error-counts.ts'
 import { OPS } from '../../shared/operations.ts'
+import { hashText } from '../../shared/random.ts'
+import { keyOf, OutageTracker } from '../../shared/results/outages.ts'
 import type { Activity } from '../../shared/results/pauses.ts'
 import type { StageResult } from '../../shared/types.ts'
 import { ObjectRef } from '../../stores/types.ts'
@@ -36,6 +38,7 @@ export class IntegrityMeter {
   readonly #errors = new ErrorCounter(() => {})
   readonly #counts = { read: { succeeded: 0, failed: 0 }, write: { succeeded: 0, failed: 0 } }
   readonly #running = new Set<{ readonly ops: readonly Op[]; readonly since: number }>()
+  readonly #outages = new OutageTracker((op) => this.#counts[op as Op].succeeded)
   readonly #meter: StageMeter
 
   /** Reports progress until `finish`. */
@@ -49,6 +52,7 @@ export class IntegrityMeter {
       warmupSeconds: 0,
       errors: () => [this.#errors.totals()],
       done,
+      failing: () => this.#outages.finish(now() - startedAt),
       activity: () => [this.#activityOf('write'), this.#activityOf('read')],
     })
     this.#meter.start(startedAt, {
@@ -59,7 +63,7 @@ export class IntegrityMeter {
 
   /** A `check` is a read. While it hangs or fails, so does the write that waits for it. */
   readonly measure = async <T>(kind: Op | 'check', name: string, perform: () => Promise<T>): Promise<T> => {
-    const { size, folder } = this.#options
+    const { size, folder, startedAt } = this.#options
     const op = kind === 'write' ? 'write' : 'read'
     const running = { ops: kind === 'check' ? (['read', 'write'] as const) : [kind], since: now() }
     this.#running.add(running)
@@ -67,11 +71,13 @@ export class IntegrityMeter {
       const answer = await perform()
       this.#counts[op].succeeded++
       this.#recorder.success(ON_BOARD[op], size, (now() - running.since) * 1e6)
+      if (this.#outages.isWatching) this.#outages.succeeded(keyOf(ON_BOARD[op], hashText(name)), now() - startedAt)
       return answer
     } catch (error) {
       for (const one of running.ops) this.#counts[one].failed++
       this.#recorder.failure(ON_BOARD[op], size)
       this.#errors.add(op, error, { describe: () => folder + name }, new ObjectRef())
+      this.#outages.failed(op, keyOf(ON_BOARD[op], hashText(name)), running.since - startedAt, now() - startedAt)
       throw error
     } finally {
       this.#running.delete(running)

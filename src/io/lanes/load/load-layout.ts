@@ -18,7 +18,7 @@ export const LAYOUT = {
   Seat: words('interval phase arrivals seed progress'),
   Load: [
     ...words('owners taken _ _ _ _ _ _ entries entry_count parts seats lanes allowed allowed_count'),
-    ...words('ops_max endpoints tells_all held_folders slow_ms'),
+    ...words('ops_max endpoints tells_all held_folders slow_ms watching watched'),
   ],
 } as const
 

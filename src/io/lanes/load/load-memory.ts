@@ -4,6 +4,7 @@ import { formOf } from '../../shared/contents/content.ts'
 import { flatLayout, stageTag } from '../../shared/objects/collections.ts'
 import { drawSize } from '../../shared/objects/sizes.ts'
 import { Random } from '../../shared/random.ts'
+import { WATCHED, type WatchList } from '../../shared/results/outages.ts'
 import { supports } from '../../shared/schemes.ts'
 import type { SizeSpec } from '../../shared/types.ts'
 import { asFolder, parseUri } from '../../shared/uri.ts'
@@ -39,6 +40,7 @@ export class LoadMemory {
   readonly parts: readonly LoadPart[]
   /** Folder URIs whose operations are counted separately. The C module counts the others after them. */
   readonly endpoints: readonly string[]
+  readonly watchList: WatchList
   readonly #job: Job
   readonly #writer = new LoadWriter()
   readonly #entriesAt: number
@@ -61,7 +63,9 @@ export class LoadMemory {
     )
     this.#progressAt = seats.map((seat) => this.#progress(seat))
     const roots = containment.allow.filter((uri) => uri.startsWith('file://')).map((uri) => uri.slice('file://'.length))
+    const watched = writer.table(new Int32Array(WATCHED))
     const memory = writer.finish(allocate, {
+      watched,
       owners: 1,
       entries: this.#entriesAt,
       entry_count: entries.length,
@@ -83,6 +87,8 @@ export class LoadMemory {
       slow_ms: workload?.opTimeoutMs ?? Number.POSITIVE_INFINITY,
     })
     this.#words = new BigInt64Array(memory)
+    const count = new Int32Array(memory, offsetOf('Load', 'watching'), 1)
+    this.watchList = { keys: new Int32Array(memory, watched, WATCHED), count }
   }
 
   /** Operations that count against the stage's limit. */

@@ -2,6 +2,7 @@
 
 import { BUCKETS } from '../../shared/objects/sizes.ts'
 import { HISTOGRAM_LENGTH } from '../../shared/results/histogram.ts'
+import { keyOf } from '../../shared/results/outages.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { Native } from '../../system/native.ts'
 import type { RowQueue } from '../../system/queue.ts'
@@ -104,7 +105,8 @@ export class LoadReader {
   /** Fills in the operation of the row that begins at `at`. */
   recall(op: Operation, at: number): void {
     const { times, words } = this.#queue
-    const part = this.#load.memory.parts[words[2 * at + ROW_WORD.PART] as number]
+    const position = words[2 * at + ROW_WORD.PART] as number
+    const part = this.#load.memory.parts[position]
     if (part === undefined) throw new RangeError('A lane has reported an unknown part of its load')
     const read = (field: number): number => times[at + field] as number
     this.#picker ??= new Picker(this.#lane)
@@ -116,6 +118,7 @@ export class LoadReader {
       pick: read(ROW.PICK),
     })
     if (op.step === 'put') op.size = read(ROW.SIZE) || read(ROW.LENGTH)
+    op.key = keyOf(position, read(ROW.NUMBER))
     op.startAt = read(ROW.START)
     op.begunAt = read(ROW.BEGUN)
   }

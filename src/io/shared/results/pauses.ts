@@ -1,6 +1,11 @@
-/** Finds pauses of the storage: times in which operations of one kind were waiting or failing, and none succeeded. Pure. */
+/**
+ * Finds pauses of the storage: times in which operations of one kind were waiting or failing, and none succeeded. The same readings
+ * show single operations that hang. Pure.
+ */
 
 import { z } from 'zod'
+import { distinct, type Outage, type Suspected } from './outages.ts'
+import { longest, overlapMs, PAUSE_MS_MIN, PAUSES_MAX, type Pause, type Span } from './spans.ts'
 
 /** What one kind of operation has done so far. The counters only rise. */
 export interface Activity {
@@ -14,19 +19,6 @@ export interface Activity {
   readonly oldestAt: number
 }
 
-/** Pauses in one agent's result. If there are more, the longest are kept. */
-export const PAUSES_MAX = 200
-
-export const pauseSchema = z.object({
-  op: z.string().max(32),
-  /** From the start of the stage. */
-  fromMs: z.number().min(0),
-  ms: z.number().min(0),
-  /** The stage ended first, so the pause was at least this long. */
-  isOpen: z.literal(true).exactOptional(),
-})
-export type Pause = z.infer<typeof pauseSchema>
-
 /** A pause that is going on, for progress reports. */
 export const waitingSchema = z.object({
   /** The kinds of operations that stand still. */
@@ -39,7 +31,6 @@ export const waitingSchema = z.object({
 })
 export type Waiting = z.infer<typeof waitingSchema>
 
-export const PAUSE_MS_MIN = 1000
 /** A pause is longer than this many usual operations. */
 export const USUAL_TIMES = 5
 /** "Usual" is the time that this share of the operations needs at most. */
@@ -71,12 +62,24 @@ interface Candidate extends Pause {
   readonly hasFailed: boolean
 }
 
+/** The oldest waiting operation. */
+interface Oldest {
+  readonly at: number
+  readonly fromMs: number
+  /** By the detector's clock, like `from` of a gap: when it began, and when another operation last succeeded. */
+  readonly from: number
+  othersUntil: number
+}
+
 export class PauseDetector {
   readonly #startAt: number
   readonly #intervalMs: number
   readonly #ops = new Map<string, OpWatch>()
   #lastAt: number
   #clock = 0
+  /** Times in which the agent stood still, and the end of the last one. */
+  #stills: Span[] = []
+  #awakeAt = 0
 
   /** `intervalMs`: the longest planned time between two readings. */
   constructor(startAt: number, intervalMs: number) {
@@ -88,12 +91,16 @@ export class PauseDetector {
   read(at: number, activities: readonly Activity[]): void {
     const elapsed = Math.max(0, at - this.#lastAt)
     const stepMs = elapsed > this.#intervalMs + STOOD_STILL_MS ? this.#intervalMs : elapsed
+    if (stepMs < elapsed) {
+      this.#stills = longest([...this.#stills, { fromMs: this.#lastAt - this.#startAt, ms: elapsed - stepMs }])
+      this.#awakeAt = at
+    }
     this.#lastAt = at
     this.#clock += stepMs
     for (const activity of activities) {
       const watch = this.#ops.get(activity.op) ?? new OpWatch(activity.op)
       this.#ops.set(activity.op, watch)
-      watch.read(activity, { at, atMs: at - this.#startAt, clock: this.#clock, stepMs })
+      watch.read(activity, { at, atMs: at - this.#startAt, clock: this.#clock, stepMs, awakeAt: this.#awakeAt })
     }
   }
 
@@ -117,10 +124,10 @@ export class PauseDetector {
 
   /**
    * The longest time without a success that isn't a pause, but may hide one, ms: operations failed in it, or it would count if this
-   * agent hadn't stood still for a part of it. 0 if there is none.
+   * agent hadn't stood still for a part of it, or no operation has ever ended. 0 if there is none.
    */
   get unsureMs(): number {
-    return Math.max(0, ...[...this.#ops.values()].map((watch) => watch.unsureMs))
+    return Math.max(0, ...[...this.#ops.values()].map((watch) => watch.unsureMs(this.#clock)))
   }
 
   /** All pauses so far, the earliest first. */
@@ -128,10 +135,25 @@ export class PauseDetector {
     const all = [...this.#ops.values()].flatMap((watch) => watch.pauses(this.#clock))
     return longest(all).sort((a, b) => a.fromMs - b.fromMs)
   }
-}
 
-function longest<T extends Pause>(pauses: readonly T[]): T[] {
-  return pauses.toSorted((a, b) => b.ms - a.ms).slice(0, PAUSES_MAX)
+  /**
+   * Operations that hung and times in which some `failed`, unless pauses explain them; the earliest first. `largest`: the bytes of the
+   * largest operations of a kind, which may take longer.
+   */
+  outages(failed: readonly Suspected[], largest: (op: string) => number): Outage[] {
+    const pauses = this.pauses()
+    const hung = [...this.#ops.values()].flatMap((watch) => watch.hangs(this.#clock, largest(watch.last.op)))
+    const covered = (spans: readonly Span[], span: Span): number =>
+      spans.reduce((sum, one) => sum + overlapMs(one, span), 0)
+    const found = [...failed, ...hung].flatMap(({ seenMs, ...outage }) => {
+      const seen = { fromMs: outage.fromMs, ms: seenMs }
+      const stillMs = outage.hasHung ? 0 : covered(this.#stills, seen)
+      const own = pauses.filter(({ op }) => op === outage.op)
+      if (seenMs - stillMs - covered(own, seen) <= PAUSE_MS_MIN) return []
+      return { ...outage, fromMs: Math.round(outage.fromMs), ms: Math.round(outage.ms - stillMs) }
+    })
+    return distinct(found).sort((a, b) => a.fromMs - b.fromMs)
+  }
 }
 
 interface Moment {
@@ -139,12 +161,15 @@ interface Moment {
   readonly atMs: number
   readonly clock: number
   readonly stepMs: number
+  readonly awakeAt: number
 }
 
 class OpWatch {
   last: Activity
   #gap: Gap | null = null
   #candidates: Candidate[] = []
+  #oldest: Oldest | null = null
+  #hangs: Suspected[] = []
   /** Successes by the class of their estimated duration. Latencies don't serve: at a fixed rate, a pause raises most of them. */
   readonly #durations: number[] = []
 
@@ -157,12 +182,40 @@ class OpWatch {
     this.last = now
     const successes = now.succeeded - before.succeeded
     const hasFailed = now.failed > before.failed
+    this.#followOldest(successes > 0, moment)
     if (successes > 0) this.#succeed(successes, now.bytes - before.bytes, before.waiting, moment)
     if (now.waiting > 0 || hasFailed) this.#wait(hasFailed, moment)
     else if (this.#gap !== null && moment.clock - this.#gap.until > IDLE_MS) {
       this.#gap.idleFrom ??= this.#gap.until
       this.#gap.busySince = moment.clock
     }
+  }
+
+  #followOldest(hasSuccess: boolean, { at, atMs, clock, stepMs, awakeAt }: Moment): void {
+    const { oldestAt } = this.last
+    if (this.#oldest?.at === oldestAt) {
+      if (hasSuccess) this.#oldest.othersUntil = clock
+      return
+    }
+    const hang = this.#hangUntil(clock - stepMs / 2)
+    if (hang !== null) this.#hangs = longest([...this.#hangs, hang])
+    const age = Math.max(0, at - Math.max(oldestAt, awakeAt))
+    const oldest = { at: oldestAt, fromMs: Math.max(0, atMs - age), from: clock - age, othersUntil: 0 }
+    this.#oldest = oldestAt === 0 ? null : oldest
+  }
+
+  /** Null unless other operations have succeeded long after the oldest one began. */
+  #hangUntil(clock: number): Suspected | null {
+    if (this.#oldest === null) return null
+    const { fromMs, from, othersUntil } = this.#oldest
+    const [seenMs, ms] = [othersUntil - from, clock - from]
+    return seenMs > PAUSE_MS_MIN ? { op: this.last.op, fromMs, ms, seenMs, hasHung: true } : null
+  }
+
+  hangs(clock: number, bytes: number): Suspected[] {
+    const open = this.#hangUntil(clock)
+    const all = open === null ? this.#hangs : [...this.#hangs, { ...open, isOpen: true as const }]
+    return all.filter(({ ms }) => ms > this.limitMs(bytes))
   }
 
   #wait(hasFailed: boolean, { at, atMs, clock, stepMs }: Moment): void {
@@ -216,7 +269,9 @@ class OpWatch {
     return Math.max(PAUSE_MS_MIN, USUAL_TIMES * 2 ** (index / CLASSES_PER_DOUBLING) * larger)
   }
 
-  get unsureMs(): number {
+  unsureMs(clock: number): number {
+    const { succeeded, failed } = this.last
+    if (succeeded + failed === 0) return this.gapMs(clock) > PAUSE_MS_MIN ? this.gapMs(clock) : 0
     const unsure = this.#candidates.filter(({ ms, wholeMs, bytes, hasFailed }) => {
       const limit = this.limitMs(bytes)
       // If the agent stood still for nearly all of the time, nothing says that the storage did too.

@@ -10,13 +10,15 @@ import { ACTIONS_MAX, actionSchema } from '../timed-command.ts'
 import type { StageResult } from '../types.ts'
 import { diagnosticsToSend, receivedDiagnostics } from './diagnostics-codec.ts'
 import { readPercentiles } from './histogram.ts'
-import { PAUSES_MAX, pauseSchema } from './pauses.ts'
+import { outageSchema } from './outages.ts'
 import { resultSchema } from './result-schema.ts'
+import { PAUSES_MAX, pauseSchema } from './spans.ts'
 
 const stageResult = resultSchema.extend({
   warnings: resultSchema.shape.warnings.exactOptional(),
   limits: resultSchema.shape.limits.exactOptional(),
   pauses: z.array(pauseSchema).max(PAUSES_MAX).exactOptional(),
+  partialOutages: z.array(outageSchema).max(PAUSES_MAX).exactOptional(),
   actions: z.array(actionSchema).max(ACTIONS_MAX).exactOptional(),
 })
 

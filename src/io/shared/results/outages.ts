@@ -1,0 +1,204 @@
+/** Finds outages from failed operations: times in which some objects can't be used while others can. Pure. */
+
+import { z } from 'zod'
+import { longest, overlapMs, PAUSE_MS_MIN, PAUSES_MAX, pauseSchema } from './spans.ts'
+
+/** `hasHung`: it is one operation that got no answer for this long. Otherwise operations failed. */
+export const outageSchema = pauseSchema.extend({ hasHung: z.literal(true).exactOptional() })
+export type Outage = z.infer<typeof outageSchema>
+
+/** An outage, unless a pause explains it. `seenMs`: up to its last failure. */
+export interface Suspected extends Outage {
+  readonly seenMs: number
+}
+
+/** Failed objects that are watched at the same time. The same as in native/load.h. */
+export const WATCHED = 1024
+
+/** Lanes of the C module only report a success if its key is here. */
+export interface WatchList {
+  /** Each key is at the position that its lowest bits give; 0: free. */
+  readonly keys: Int32Array
+  /** One number: how many keys there are. */
+  readonly count: Int32Array
+}
+
+/** The key of object `number` in a group of objects. Never 0. The same as `is_watched` in native/lane.c. */
+export function keyOf(group: number, number: number): number {
+  return (Math.imul(group + 1, 0x9e3779b1) + (number | 0)) | (1 << 30)
+}
+
+/** An object must fail this often in a row, and more often if other objects fail at random. */
+const FAILURES_MIN = 3
+/** The accepted chance that random errors look like an outage of one object. */
+const CHANCE_MAX = 0.01
+/** An object that hasn't failed for this long gives its place in the list to another one, ms. */
+const KEPT_MS = 10_000
+/** If an object's success comes later than this after its last failure, it may have worked long before. Then that failure is the end. */
+const NEXT_MS = 1000
+/** An object still fails at the end if its last failure is less than this many of its usual gaps ago. */
+const OPEN_GAPS = 5
+/** A wave goes on while one operation in ten fails: each failure allows for this many successes, and they add up to a limit. */
+const CREDIT = 9
+const CREDIT_MAX = 60
+const WAVE_FAILURES_MIN = 10
+/** A wave is random if its objects work at their next turn this much more often than they fail again. */
+const BACK_MAX = 3
+
+/** Failures of one object, or of a wave. */
+interface Failures {
+  readonly op: string
+  readonly fromMs: number
+  untilMs: number
+  count: number
+}
+
+/** Failures of many objects. It shows an outage of objects that are chosen too seldom to fail twice. */
+interface Wave extends Failures {
+  credit: number
+  /** Successes of this kind of operation at its last failure. */
+  successes: number
+  /** Its objects that worked at their next turn, less those that failed again. */
+  back: number
+}
+
+/** A candidate. `inRow`: failures of its object; null for a wave. */
+type Found = Suspected & { readonly inRow: number | null }
+
+/** Times are ms from the start of the stage. A key stands for one kind of operation on one object. */
+export class OutageTracker {
+  readonly #successesOf: (op: string) => number
+  #list: WatchList = { keys: new Int32Array(WATCHED), count: new Int32Array(1) }
+  /** By their position in the list. */
+  readonly #objects = new Map<number, Failures>()
+  readonly #waves = new Map<string, Wave>()
+  /** By operation: objects that failed once, and then worked. */
+  readonly #sporadic = new Map<string, number>()
+  #found: Found[] = []
+  /** When a failed object last worked again. */
+  #backMs = Number.NEGATIVE_INFINITY
+
+  /** `successesOf`: how many operations of a kind have succeeded so far. */
+  constructor(successesOf: (op: string) => number) {
+    this.#successesOf = successesOf
+  }
+
+  /** Keeps the keys in this empty list. Call it before the load. */
+  shareList(list: WatchList): void {
+    this.#list = list
+  }
+
+  /** While it is false, successes don't matter. */
+  get isWatching(): boolean {
+    return this.#objects.size > 0
+  }
+
+  /** `key`: null for an object that is never used again. */
+  failed(op: string, key: number | null, fromMs: number, untilMs: number): void {
+    const first = { op, fromMs: Math.max(0, fromMs), untilMs, count: 0 }
+    const wave = this.#waveOf(first)
+    const object = key === null ? undefined : this.#watch(key, first)
+    if (object !== undefined && object.count > 0) wave.back--
+    for (const one of object === undefined ? [wave] : [wave, object]) {
+      one.count++
+      one.untilMs = Math.max(one.untilMs, untilMs)
+    }
+  }
+
+  succeeded(key: number, atMs: number): void {
+    const slot = key & (WATCHED - 1)
+    const object = this.#list.keys[slot] === key ? this.#objects.get(slot) : undefined
+    if (object === undefined) return
+    const { op, fromMs, untilMs, count } = object
+    const isNext = atMs - untilMs <= NEXT_MS
+    this.#release(slot, object, isNext ? Math.max(atMs, untilMs) : untilMs)
+    this.#backMs = atMs
+    if (count === 1) this.#sporadic.set(op, (this.#sporadic.get(op) ?? 0) + 1)
+    const wave = this.#waves.get(op)
+    if (wave !== undefined && fromMs >= wave.fromMs && ++wave.back >= BACK_MAX) this.#endWave(wave)
+  }
+
+  /** Call it once, when the load has ended. */
+  finish(atMs: number): Suspected[] {
+    const isOpen = (one: Failures): boolean =>
+      one.untilMs > this.#backMs && atMs - one.untilMs <= Math.max(PAUSE_MS_MIN, OPEN_GAPS * gapOf(one))
+    for (const [slot, object] of this.#objects) this.#release(slot, object, object.untilMs, isOpen(object))
+    for (const wave of this.#waves.values()) {
+      this.#endWave(wave, isOpen(wave) && this.#successesOf(wave.op) - wave.successes <= CREDIT_MAX)
+    }
+    return this.#kept().map(({ inRow: _, ...outage }) => outage)
+  }
+
+  #waveOf(first: Failures): Wave {
+    const successes = this.#successesOf(first.op)
+    const known = this.#waves.get(first.op)
+    if (known !== undefined && successes - known.successes > known.credit) this.#endWave(known)
+    const wave = this.#waves.get(first.op) ?? { ...first, credit: 0, successes, back: 0 }
+    this.#waves.set(first.op, wave)
+    wave.credit = Math.min(CREDIT_MAX, wave.credit - (successes - wave.successes) + CREDIT)
+    wave.successes = successes
+    return wave
+  }
+
+  #endWave(wave: Wave, isOpen = false): void {
+    this.#waves.delete(wave.op)
+    if (wave.count >= WAVE_FAILURES_MIN) this.#add(wave, wave.untilMs, isOpen, null)
+  }
+
+  /** Undefined if another object has its place. */
+  #watch(key: number, first: Failures): Failures | undefined {
+    const slot = key & (WATCHED - 1)
+    const known = this.#objects.get(slot)
+    if (known !== undefined) {
+      if (this.#list.keys[slot] === key) return known
+      if (first.untilMs - known.untilMs < KEPT_MS) return undefined
+      this.#release(slot, known, known.untilMs)
+    }
+    this.#objects.set(slot, first)
+    this.#publish(slot, key)
+    return first
+  }
+
+  #release(slot: number, object: Failures, endMs: number, isOpen = false): void {
+    this.#objects.delete(slot)
+    this.#publish(slot, 0)
+    if (object.count >= FAILURES_MIN) this.#add(object, endMs, isOpen, object.count)
+  }
+
+  #publish(slot: number, key: number): void {
+    this.#list.keys[slot] = key
+    this.#list.count[0] = this.#objects.size
+  }
+
+  #add({ op, fromMs, untilMs }: Failures, endMs: number, isOpen: boolean, inRow: number | null): void {
+    const [seenMs, ms] = [untilMs - fromMs, endMs - fromMs]
+    if (seenMs > PAUSE_MS_MIN) this.#found.push({ op, fromMs, ms, seenMs, inRow, ...(isOpen ? { isOpen } : {}) })
+    if (this.#found.length > 2 * PAUSES_MAX) this.#found = this.#kept()
+  }
+
+  #kept(): Found[] {
+    const isChance = ({ op, inRow }: Found): boolean => {
+      const sporadic = this.#sporadic.get(op) ?? 0
+      if (inRow === null || sporadic === 0) return false
+      return sporadic * (sporadic / Math.max(sporadic, this.#successesOf(op))) ** (inRow - 1) > CHANCE_MAX
+    }
+    return distinct(this.#found.filter((one) => !isChance(one)))
+  }
+}
+
+/** The usual time between two failures. */
+function gapOf({ fromMs, untilMs, count }: Failures): number {
+  return (untilMs - fromMs) / Math.max(1, count - 1)
+}
+
+/** Many objects show the same outage, and the longest stands for them. Keeps at most PAUSES_MAX. */
+export function distinct<T extends Outage>(outages: readonly T[]): T[] {
+  const kept: T[] = []
+  for (const one of outages.toSorted((a, b) => b.ms - a.ms)) {
+    const at = kept.findIndex((longer) => longer.op === one.op && overlapMs(longer, one) > one.ms / 2)
+    const longer = kept[at]
+    if (longer === undefined) kept.push(one)
+    else if (one.isOpen) kept[at] = { ...longer, isOpen: true }
+  }
+  return longest(kept)
+}

@@ -1,0 +1,43 @@
+/** What results say about outages, and about pauses that nobody could see. */
+
+import { expect, it } from 'vitest'
+import { describePauses } from '../../../../src/cli/model/findings.ts'
+import type { StageResult } from '../../../../src/io/mod.ts'
+import { gets, planOf, summaryOf } from '../runs.ts'
+
+const OUTAGE = { op: 'get', fromMs: 2000, ms: 10_000 }
+const DURING = 'during: [{ at: 0s, name: x, command: x, on: a }]'
+const actions = [{ name: 'x', atMs: 0, ms: 1, exitCode: 0, reason: '' }]
+
+it.each<[string, NonNullable<StageResult['partialOutages']>[number], string, string]>([
+  ['expect: { pause_below: 4s }', OUTAGE, 'not_met', 'OUTAGE'],
+  ['expect: { pause_below: 30s }', OUTAGE, 'doubtful', 'OUTAGE'],
+  [`${DURING}, expect: { pause_below: 30s }`, OUTAGE, 'passed', 'OUTAGE'],
+  [`${DURING}, expect: { pause_below: 30s }`, { ...OUTAGE, isOpen: true }, 'not_met', 'OUTAGE'],
+  ['name: hung', { ...OUTAGE, hasHung: true }, 'doubtful', 'OUTAGE'],
+  ['name: slow', { ...OUTAGE, ms: 2500, hasHung: true }, 'passed', 'SLOW_ANSWER'],
+  ['expect: { pause_below: 2s }', { ...OUTAGE, ms: 2500, hasHung: true }, 'not_met', 'SLOW_ANSWER'],
+])('with %s, %j is %s', (keys, outage, verdict, code) => {
+  const work = gets(10, 1, { pauses: [], partialOutages: [outage], actions: keys.includes('during') ? actions : [] })
+  const summary = summaryOf(planOf(`type: execute, ${keys}`), [work])
+  const [stage] = summary.stages
+  expect([summary.verdict, stage?.diagnostics.map((one) => one.code)]).toEqual([verdict, [code]])
+  expect(stage).toMatchObject({ longestPauseMs: 0, longestOutageMs: outage.ms })
+})
+
+it('joins the outage that two agents saw, and names it in the headline', () => {
+  const works = [OUTAGE, { ...OUTAGE, ms: 9800 }].map((one) => gets(10, 1, { pauses: [], partialOutages: [one] }))
+  const { stages } = summaryOf(planOf('type: execute'), [works], { agents: ['a', 'b'] })
+  expect(stages[0]?.partialOutages).toEqual([{ ...OUTAGE, agents: ['a', 'b'], isOpen: false, hasHung: false }])
+  expect(stages[0]?.diagnostics[0]?.text).toMatch(/^Some gets failed on every agent for 10 s while others worked/)
+  expect(describePauses(stages)).toBe('Some objects were out of reach for 10 s')
+})
+
+it.each<[string, Partial<StageResult>]>([
+  ['No pause', { pauses: [] }],
+  ['Longest pause unknown', {}],
+  ['Longest pause unknown', { pauses: [], status: 'failed', reason: 'gone', code: 'FAILED' }],
+])('the headline is "%s" if the second agent reports %j', (text, result) => {
+  const works = [gets(10, 1, { pauses: [] }), gets(10, 1, result)]
+  expect(describePauses(summaryOf(planOf('type: execute'), [works], { agents: ['a', 'b'] }).stages)).toBe(text)
+})

@@ -1,0 +1,100 @@
+/** Seeded loads on a storage whose objects fail in known ways. */
+
+import { describe, expect, it } from 'vitest'
+import { Random } from '../../../src/io/shared/random.ts'
+import { keyOf, type Outage, OutageTracker } from '../../../src/io/shared/results/outages.ts'
+import { PauseDetector } from '../../../src/io/shared/results/pauses.ts'
+
+const SEEDS = [1, 2, 3, 4, 5]
+const END_MS = 30_000
+
+type Fails = (object: number, ms: number, random: Random) => boolean
+
+/** 200 gets per second, of objects that are chosen at random. */
+function outagesOf(objects: number, seed: number, fails: Fails): Outage[] {
+  const random = new Random(seed)
+  const sums = { succeeded: 0, failed: 0 }
+  const tracker = new OutageTracker(() => sums.succeeded)
+  const detector = new PauseDetector(0, 100)
+  for (let ms = 5; ms <= END_MS; ms += 5) {
+    const object = random.below(objects)
+    const hasFailed = fails(object, ms, random)
+    sums[hasFailed ? 'failed' : 'succeeded']++
+    if (hasFailed) tracker.failed('get', keyOf(0, object), ms - 1, ms)
+    else tracker.succeeded(keyOf(0, object), ms)
+    if (ms % 100 === 0) detector.read(ms, [{ op: 'get', ...sums, bytes: 0, waiting: 0, oldestAt: 0 }])
+  }
+  return detector.outages(tracker.finish(END_MS), () => 0)
+}
+
+const isDown = (ms: number): boolean => ms >= 5000 && ms < 15_000
+const shardDown: Fails = (object, ms) => object % 4 === 0 && isDown(ms)
+
+describe('an outage of 10 s is found', () => {
+  it.each<[string, number, Fails]>([
+    ['one of four shards', 20, shardDown],
+    ['one of four shards', 1000, shardDown],
+    ['one of four shards', 1e9, shardDown],
+    ['one object', 20, (object, ms) => object === 7 && isDown(ms)],
+    ['a shard, with random errors', 20, (...all) => shardDown(...all) || all[2].fraction() < 0.02],
+  ])('for %s, among %d objects', (_, objects, fails) => {
+    for (const seed of SEEDS) {
+      const [outage, ...others] = outagesOf(objects, seed, fails)
+      expect([others, outage?.isOpen]).toEqual([[], undefined])
+      expect(Math.abs((outage?.fromMs ?? 0) - 5000)).toBeLessThan(1000)
+      expect(Math.abs((outage?.ms ?? 0) - 10_000)).toBeLessThan(1000)
+    }
+  })
+
+  it.each([20, 1e9])('and is open if the stage ends first, among %d objects', (objects) => {
+    const outages = outagesOf(objects, 1, (object, ms) => object % 4 === 0 && ms > 20_000)
+    expect(outages.map(({ ms, isOpen }) => [Math.round(ms / 1000), isOpen])).toEqual([[10, true]])
+  })
+})
+
+describe('there is no outage', () => {
+  const cases: Record<string, Fails> = {
+    'after one error': (_, ms) => ms === 5000,
+    'if 1 % of the operations fail at random': (_, __, random) => random.fraction() < 0.01,
+    'if 5 % fail at random': (_, __, random) => random.fraction() < 0.05,
+    'if all objects fail, because that is a pause': (_, ms) => isDown(ms),
+  }
+  it.each(Object.entries(cases))('%s', (_, fails) => {
+    for (const objects of [1, 20, 1000, 1e9]) {
+      expect(SEEDS.flatMap((seed) => outagesOf(objects, seed, fails))).toEqual([])
+    }
+  })
+})
+
+it('keeps its memory bounded, however many objects fail', () => {
+  const list = { keys: new Int32Array(1024), count: new Int32Array(1) }
+  const tracker = new OutageTracker(() => 0)
+  tracker.shareList(list)
+  for (let object = 0; object < 100_000; object++) tracker.failed('get', keyOf(0, object), object, object)
+  expect(list.count[0]).toBe(1024)
+  expect(tracker.finish(100_000)).toMatchObject([{ fromMs: 0, ms: 99_999, isOpen: true }])
+})
+
+describe('an operation that hangs from second 2', () => {
+  function hangs(untilMs: number, { othersWork = true, largest = 4096, sleeps = false } = {}): Outage[] {
+    const detector = new PauseDetector(0, 100)
+    let succeeded = 0
+    for (let ms = 100; ms <= 10_000; ms += 100) {
+      const isHanging = ms > 2000 && ms <= untilMs
+      if (sleeps && ms > 2100 && ms < untilMs) continue
+      if (othersWork || !isHanging) succeeded += 100
+      const oldestAt = isHanging ? 2000 : ms - 1
+      detector.read(ms, [{ op: 'get', succeeded, failed: 0, bytes: 4096 * succeeded, waiting: 4, oldestAt }])
+    }
+    return detector.outages([], () => largest)
+  }
+
+  it('is an outage while others work, and open if it never ends', () => {
+    expect(hangs(8000)).toEqual([{ op: 'get', fromMs: 2000, ms: 6050, hasHung: true }])
+    expect(hangs(10_000)).toEqual([{ op: 'get', fromMs: 2000, ms: 8000, hasHung: true, isOpen: true }])
+  })
+
+  it.each([{ othersWork: false }, { largest: 2 ** 30 }, { sleeps: true }])('is none with %j', (how) => {
+    expect(hangs(8000, how)).toEqual([])
+  })
+})
