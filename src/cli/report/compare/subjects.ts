@@ -55,7 +55,7 @@ export interface Digest extends Pick<RunSummary, 'hash' | 'status' | 'verdict' |
   readonly subjects: Subjects
   /** Names of its measured stages. */
   readonly answers: readonly string[]
-  /** Iterations that weren't a plain success. */
+  /** Iterations that weren't a plain success, except for steps that broke the limit of their curve. */
   readonly troubled: readonly Pick<StageSummary, 'name' | 'outcome'>[]
   readonly causes: ReturnType<typeof causesIn>
 }
@@ -63,6 +63,7 @@ export interface Digest extends Pick<RunSummary, 'hash' | 'status' | 'verdict' |
 export function digestOf(summary: RunSummary, folder?: string): Digest {
   const { hash, status, verdict, damaged, agents, machines, answers, stages } = summary
   const names = { name: `${summary.run} plan ${summary.plan}`, ...(folder === undefined ? {} : { folder }) }
+  const overloaded = answers.flatMap(({ points }) => points.flatMap((one) => (one.outside ? one.sequences : [])))
   return {
     hash,
     status,
@@ -73,7 +74,9 @@ export function digestOf(summary: RunSummary, folder?: string): Digest {
     version: machines[0]?.version ?? '',
     subjects: new Map([...subjectsOf(summary)].map(([name, one]) => [name, { ...one, results: [] }])),
     answers: answers.map(({ name }) => name),
-    troubled: stages.flatMap(({ name, outcome }) => (outcome === 'complete' ? [] : { name, outcome })),
+    troubled: stages.flatMap(({ name, sequence, outcome }) =>
+      outcome === 'complete' || overloaded.includes(sequence) ? [] : { name, outcome },
+    ),
     causes: causesIn(summary),
   }
 }
@@ -111,6 +114,14 @@ export function subjectsOf({ stages, answers, outline }: RunSummary, log: readon
     const answer = answers.find(({ sequences }) => sequences.includes(sequence))
     if (answer === undefined && metrics.length > 0) add(name, { part: name, metrics, counted: [sequence] }, [])
     if (answer?.sequences[0] !== sequence) continue
+    if (outline.stages.some(({ limit, iterations }) => limit?.isSearch && iterations[0]?.sequence === sequence)) {
+      // The steps of a search differ from run to run, and its latency is always near the limit. So only the rate that it found counts.
+      for (const point of answer.points.filter(({ isChosen }) => isChosen)) {
+        const rate = point.isWhole ? readingIn(point.metrics, 'ops') : undefined
+        add(point.part, point, ['ops'], rate === undefined ? [] : [rate])
+      }
+      continue
+    }
     const titles = answer.points.map(({ part, steps }) =>
       [part, ...steps.toReversed().map(({ value }) => value)].join('-'),
     )

@@ -26,6 +26,15 @@ describe('stages with several iterations', () => {
     expect(verdict).toBe('not_met')
   })
 
+  it('that search for a rate are compared by the rate that they found', () => {
+    const plan = planOf('name: read, type: execute, steps: { io_rate: auto }, stop_when: { p99_above: 5ms }')
+    const base = summaryOf(plan, [gets(100), gets(200, 2), gets(400, 9)])
+    expect(judged(base, summaryOf(plan, [gets(100), gets(200, 9), gets(150)])).changes).toEqual([
+      'read get IOPS: worse',
+    ])
+    expect(judged(base, summaryOf(plan, [gets(100), gets(200, 4), gets(400, 99)])).changes).toEqual([])
+  })
+
   it('are compared by their medians, so one slow run is no regression', () => {
     expect(judged(ratesOf('repeat: 3', [100, 101, 99]), ratesOf('repeat: 3', [40, 100, 101])).verdict).toBe('passed')
   })
