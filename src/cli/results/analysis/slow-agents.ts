@@ -1,5 +1,6 @@
 /** Compares the agents of a stage, to find slow hosts. Pure. */
 
+import { CPU_FULL } from '../../../io/mod.ts'
 import { FINDINGS, type Figures, type KindValues, type StageSummary } from '../../model/mod.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
 
@@ -13,10 +14,12 @@ const RUNNING_MIN = 9
 const NOISE = 4
 /** A slow agent's latency is above `times` the usual one plus `us`. Fewer than `ops` operations or `seconds` say too little. */
 const LATENCY_RULES = {
-  p50: { key: 'p50Us', times: 1.5, us: 300, ops: 20, seconds: SECONDS_MIN },
+  p50: { key: 'p50Us', times: 1.5, us: 300, ops: 20, seconds: 0.9 },
   // One hiccup of the host is enough to raise the p99 of a short stage.
   p99: { key: 'p99Us', times: 5, us: 20_000, ops: 1000, seconds: 5 },
 } as const
+/** On saturated CPUs, the scheduler may delay one agent this much more than another, µs. */
+const SCHEDULER_US = 5000
 /** If half of the reads hit a cache, the median jumps by chance. The mean doesn't, so it must be this many times as high too. */
 const MEAN_TIMES = 1.25
 /** An agent whose operations are this many times as large has other work. */
@@ -63,18 +66,21 @@ type Late = { readonly name: string; readonly op: string; readonly metric: strin
 /** Agents that are slow by their latency, which also shows at a fixed rate. The slowest first, each with its worst operation. */
 export function lateAgentsIn(stage: Compared): Late[] {
   if (FINDINGS.some((kind) => kind.isUneven?.(stage))) return []
+  const slackUs = stage.agents.some(({ room }) => (room?.busy ?? 0) >= CPU_FULL) ? SCHEDULER_US : 0
   const found = alikeIn(stage).flatMap((agents) => {
     const all = agents.flatMap(({ name, ops }) =>
       stage.counted.includes(name) ? ops.map((one) => ({ ...one, name })) : [],
     )
-    return [...Map.groupBy(all, ({ op }) => op).values()].flatMap((figures) => lateAmong(figures, stage.seconds))
+    return [...Map.groupBy(all, ({ op }) => op).values()].flatMap((figures) =>
+      lateAmong(figures, stage.seconds, slackUs),
+    )
   })
   const worstFirst = found.sort((a, b) => a.metric.localeCompare(b.metric) || b.ms / b.usualMs - a.ms / a.usualMs)
   return [...Map.groupBy(worstFirst, ({ name }) => name).values()].flatMap((own) => own.slice(0, 1))
 }
 
 /** `all`: one operation on each agent. */
-function lateAmong(all: readonly (Figures & { readonly name: string })[], seconds: number): Late[] {
+function lateAmong(all: readonly (Figures & { readonly name: string })[], seconds: number, slackUs: number): Late[] {
   const inMs = (us: number): number => Number((us / 1000).toPrecision(3))
   return Object.entries(LATENCY_RULES).flatMap(([metric, rule]) => {
     const sorted = all.filter(({ count }) => count >= rule.ops).sort((a, b) => a[rule.key] - b[rule.key])
@@ -83,7 +89,8 @@ function lateAmong(all: readonly (Figures & { readonly name: string })[], second
     if (usual === undefined || seconds < rule.seconds) return []
     return sorted
       .filter(
-        (own) => own[rule.key] > rule.times * usual[rule.key] + rule.us && own.meanUs >= MEAN_TIMES * usual.meanUs,
+        (own) =>
+          own[rule.key] > rule.times * usual[rule.key] + rule.us + slackUs && own.meanUs >= MEAN_TIMES * usual.meanUs,
       )
       .filter((own) => own.bytes / own.count <= (SIZE_TIMES * usual.bytes) / usual.count)
       .filter(
