@@ -24,6 +24,8 @@ import { findPeers } from '../../../src/cli/launch/remote/remote-peer.ts'
 import { HostPeers } from '../../../src/cli/launch/remote/run-hosts.ts'
 import { loadRun } from '../../../src/cli/launch/remote/run-state.ts'
 import { parsePlan } from '../../../src/cli/plan/mod.ts'
+import { readSummary } from '../../../src/cli/results/folder/reader.ts'
+import { rebuildResults } from '../../../src/cli/results/folder/rebuild.ts'
 import { followSession, QUIT_BY_HAND, type SessionEnd } from '../../../src/cli/session/session.ts'
 import { FakeHost, FakeLauncher, type Fault, TARGETS } from './fake-launcher.ts'
 
@@ -34,6 +36,12 @@ vi.mock('../../../src/cli/session/session.ts', async (real) => ({ ...(await real
 vi.mock('../../../src/cli/launch/remote/program.ts', async (real) => ({
   ...(await real<object>()),
   programFor: vi.fn(),
+}))
+
+// The folders of these peers have a summary, but not the reports behind it.
+vi.mock('../../../src/cli/results/folder/rebuild.ts', async (real) => ({
+  ...(await real<object>()),
+  rebuildResults: vi.fn(async (dir: string) => await readSummary(dir)),
 }))
 
 const SAMPLE = path.resolve(import.meta.dirname ?? 'test/cli/launch', '../formats/3/answers')
@@ -205,6 +213,17 @@ it.each([
   const launcher = new FakeLauncher(folder)
   await start(launcher, { end })
   expect([launcher.kept, onHosts()]).toEqual([TARGETS, TARGETS])
+})
+
+it('--attach leaves everything on the hosts if the folder that it has fetched is not whole', async () => {
+  const real = await vi.importActual<{ rebuildResults: typeof rebuildResults }>(
+    '../../../src/cli/results/folder/rebuild.ts',
+  )
+  await abandon()
+  await vi.mocked(rebuildResults).withImplementation(real.rebuildResults, async () => {
+    expect(await attach(new FakeLauncher(folder))).not.toBe(0)
+  })
+  expect(onHosts()).toEqual(TARGETS)
 })
 
 it('a host that is gone is not kept, and the end says why it is gone', async () => {
