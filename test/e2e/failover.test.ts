@@ -39,7 +39,7 @@ async function verify(cluster: Cluster, results: string, ...flags: readonly stri
 /** Resolves when the submitter's folder knows of writes of this many agents. */
 async function heard(cluster: Cluster, writers: number): Promise<void> {
   const read = async () =>
-    (await readHeard(await cluster.results())).statesOf(ledgerTopic).filter(({ acknowledged }) => acknowledged > 0)
+    (await readHeard(await cluster.results())).statesOf(ledgerTopic).filter(({ lanes }) => (lanes[0]?.steps ?? 0) > 0)
   while ((await read().catch(() => [])).length < writers) await sleep(50)
 }
 

@@ -2,9 +2,10 @@
 
 import { z } from 'zod'
 import type { Post, Topic } from '../engine/channel.ts'
+import { secondReadsTopic } from './integrity/second-reads.ts'
 import { ledgerTopic } from './integrity/topic.ts'
 
-export const TOPICS: readonly Topic[] = [ledgerTopic]
+export const TOPICS: readonly Topic[] = [secondReadsTopic, ledgerTopic]
 
 /** A post whose topic is in the table, and whose message fits that topic. */
 export const postSchema: z.ZodType<Post> = z.union(

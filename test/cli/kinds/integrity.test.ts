@@ -27,6 +27,7 @@ it.each<[string, readonly Work[], string, string, string, Changes?]>([
     'broken',
     'data_lost',
   ],
+  ['an object has diverged', [load, audit({}, { diverged: 1 })], 'broken', 'broken', 'data_lost'],
   ['an object is unreadable', [load, audit({}, { unchecked: 1 })], 'unchecked', 'unchecked', 'failed'],
   ['a writer died', [load, audit({ heardUntil: 1000 })], 'unchecked', 'unchecked', 'doubtful'],
   ['nothing was heard of a writer', [load, audit({ heardUntil: 0 })], 'unchecked', 'unchecked', 'failed'],

@@ -21,15 +21,30 @@ describe('an integrity stage', () => {
     ])
   })
 
-  it('uses timeout_secs only for the wait of its audit', () => {
+  it('uses timeout_secs only to limit its audit', () => {
     const [load, audit] = planWith({ timeout_secs: 2 }).stages
     expect(load?.timeoutMs).toBeGreaterThan(10_000)
-    expect(audit?.workFor('a')).toMatchObject({ phase: 'audit', patienceMs: 2000, bases: ['file:///mnt/test/'] })
+    expect(audit?.workFor('a')).toMatchObject({
+      phase: 'audit',
+      patienceMs: 2000,
+      limitMs: 2000,
+      bases: ['file:///mnt/test/'],
+    })
+  })
+
+  it('lets only the last audit cover the earlier runs', () => {
+    const audits = planWith({ repeat: 3 }).stages.filter(({ name }) => name.includes('audit'))
+    expect(audits.map((audit) => Reflect.get(audit.workFor('a'), 'earlierRuns'))).toEqual([undefined, undefined, 2])
+  })
+
+  it('uploads in parts', () => {
+    const [load] = planWith({ size: '12MiB', part_size: '5MiB' }, 's3://bucket/test/').stages
+    expect(load?.workFor('a')).toMatchObject({ store: { partBytes: 5 * 2 ** 20 } })
   })
 
   it('announces what it writes and runs', () => {
     const { effects } = describePlan(planWith({ objects: 64, during: [{ ...sync, on: 'b', args: ['a b'] }] }))
-    expect(effects[0]).toContain('writes 64 objects (1.00 MiB) to file:///mnt/test/')
+    expect(effects[0]).toContain('writes 128 objects (2.00 MiB) to file:///mnt/test/')
     expect(effects).toContain("At 1 s of test, this runs on b: sync 'a b'")
   })
 
@@ -37,6 +52,7 @@ describe('an integrity stage', () => {
     [{ size: 1000 }, undefined, 'multiple of 512'],
     [{ size: 512 }, 'direct:///mnt/test/', 'multiple of 4KiB'],
     [{}, 'null:///', 'needs a target that stores data'],
+    [{ size: '12MiB', part_size: '1MiB' }, 's3://bucket/test/', 'at least 5MiB'],
     [{ concurrency: 1 }, undefined, 'concurrency'],
     [{ during: [{ ...sync, at: '10s' }] }, undefined, 'before the end of the stage'],
   ])('refuses %j on %s', (stage, target, words) => {

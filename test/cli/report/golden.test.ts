@@ -60,7 +60,20 @@ function failover(): RunSummary {
   if (first === undefined || audit === undefined) throw new Error('An integrity stage has two iterations')
   const stages = [
     { ...first, watchesPauses: true, metrics: [...first.metrics.filter(({ name }) => name !== 'pause'), pause] },
-    { ...audit, integrity: { ...counts, reason: '', examples: [], unfinished: [] } },
+    {
+      ...audit,
+      integrity: {
+        ...counts,
+        reason: '',
+        examples: [],
+        unfinished: [],
+        lostWrites: 0,
+        lostFrom: null,
+        lostUntil: null,
+        diverged: 0,
+        endpoints: 1,
+      },
+    },
   ]
   return conclude({ ...run, stages })
 }

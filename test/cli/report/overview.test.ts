@@ -164,8 +164,9 @@ it('the answer of an audit is one line, and its examples are never cut', async (
   }
   const examples = [{ ...example, acknowledgedAt: '2027-01-15T08:00:09.000Z', isTimeExact: true }]
   const counts = { acknowledged: 900, unknown: 0, lost: 1, corrupt: 0, stale: 0, staleMsMax: 0, unchecked: 0 }
+  const more = { lostWrites: 0, lostFrom: null, lostUntil: null, diverged: 0, endpoints: 1 }
   const audited = changed(summary, ({ name }) =>
-    name === 'read' ? { integrity: { ...counts, reason: '', examples, unfinished: [] } } : {},
+    name === 'read' ? { integrity: { ...counts, ...more, reason: '', examples, unfinished: [] } } : {},
   )
   const run = conclude(audited)
   expect(renderTable(run)).toMatch(

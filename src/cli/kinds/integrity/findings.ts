@@ -1,7 +1,7 @@
-/** Findings of an integrity stage: what its audit found lost, corrupt, stale or unchecked. Pure. */
+/** Findings of an integrity stage: what its audit found lost, corrupt, diverged, stale or unchecked. Pure. */
 
 import { z } from 'zod'
-import { type Audited, EXAMPLES_MAX } from '../../../io/mod.ts'
+import { type Audited, EXAMPLES_MAX, FINDING_KINDS } from '../../../io/mod.ts'
 import {
   type AgentResult,
   type Claim,
@@ -26,7 +26,7 @@ const text = z.string().max(100_000)
 const number = z.number()
 
 const exampleSchema = z.object({
-  kind: z.enum(['lost', 'corrupt', 'stale']),
+  kind: z.enum(FINDING_KINDS),
   object: text,
   offset: number,
   expected: number,
@@ -42,11 +42,20 @@ const integritySchema = z.object({
   acknowledged: number,
   unknown: number,
   lost: number,
+  /** The acknowledged writes that the lost objects lack. */
+  lostWrites: number.default(0),
+  /** They were acknowledged between these times: ISO 8601, by the writers' clocks; null if unknown, or if there are none. */
+  lostFrom: text.nullable().default(null),
+  lostUntil: text.nullable().default(null),
   corrupt: number,
+  /** Objects that are right through some endpoints or agents, and wrong through others. */
+  diverged: number.default(0),
   stale: number,
   staleMsMax: number,
   unchecked: number,
   reason: text,
+  /** Each object was read through this many. */
+  endpoints: number.default(1),
   examples: z.array(exampleSchema),
   /** Writers that didn't finish, and up to when their writes were checked: ISO 8601; null if nothing was heard of them. */
   unfinished: z.array(z.object({ writer: text, until: text.nullable() })),
@@ -62,6 +71,7 @@ const fields = {
 
 type Own = ValuesIn<typeof fields>
 
+const COUNTS = ['acknowledged', 'lost', 'lostWrites', 'corrupt', 'diverged', 'stale', 'unchecked'] as const
 const CLAIMED = ['no_loss', 'no_corruption'] as const
 const unsure = { ...failure, doubts: CLAIMED } as const
 const ofData = { broken: 'data_lost', unchecked: 'failed', survivesLoss: true } as const
@@ -70,13 +80,19 @@ const rules = {
   DATA_LOST: {
     ...failure,
     breaks: ['no_loss'],
-    text: '{count:object} lost what the storage had acknowledged{example}',
+    text: '{count:object} lost what the storage had acknowledged{writes}{example}',
   },
   DATA_CORRUPT: { ...failure, breaks: ['no_corruption'], text: '{count:object} returned corrupt data{example}' },
+  DATA_DIVERGED: {
+    ...failure,
+    breaks: CLAIMED,
+    text: '{count:object} read wrong through some endpoints or agents, and right through others{example}',
+    advice: 'Check the replicas and the caches of the mounts. If they may lag for longer, raise settle',
+  },
   UNCHECKED: {
     ...unsure,
     effect: 'failed',
-    text: 'The audit could not check {count:object}: {reason}',
+    text: 'The audit could not check {count:object}{example}: {reason}',
     advice: 'When the storage is back, run "paceline verify" on the result folder',
   },
   NOT_AUDITED: {
@@ -115,15 +131,12 @@ export const integrity = {
     },
     lost: {
       title: 'objects lost or corrupt',
-      description: 'number of objects that the audit of an integrity stage found lost or corrupt',
+      description: 'number of objects that the audit of an integrity stage found lost, corrupt or diverged',
       unit: 'count',
       better: 'lower',
       takesWorst: true,
-      ofStage: whole(({ integrity }) =>
-        integrity && isAudited(integrity) ? integrity.lost + integrity.corrupt : null,
-      ),
-      atLeast: ({ integrity }, op) =>
-        integrity === undefined || op !== null ? null : integrity.lost + integrity.corrupt,
+      ofStage: whole(({ integrity }) => (integrity && isAudited(integrity) ? wrongObjects(integrity) : null)),
+      atLeast: ({ integrity }, op) => (integrity === undefined || op !== null ? null : wrongObjects(integrity)),
     },
   },
   rules,
@@ -138,6 +151,10 @@ export const integrity = {
   isAfterPauses: true,
 } as const satisfies Findings<Own>
 
+function wrongObjects({ lost, corrupt, diverged }: IntegritySummary): number {
+  return lost + corrupt + diverged
+}
+
 function join(agents: readonly AgentResult[]): Own {
   const audited = agents.flatMap(({ result }) => result.audit ?? [])
   return audited.length === 0 ? {} : { integrity: integrityOf(audited) }
@@ -145,28 +162,46 @@ function join(agents: readonly AgentResult[]): Own {
 
 /** Adds up what all auditors found. The objects of a writer whose auditor is missing are unchecked. */
 export function integrityOf(audited: readonly Audited[]): IntegritySummary {
-  const writers = [...Map.groupBy(audited, ({ writer }) => writer).values()].flatMap((views) => {
+  const entries = Map.groupBy(audited, ({ writer, earlierRun = '' }) => `${earlierRun} ${writer}`)
+  const writers = [...entries.values()].flatMap((views): (Audited & Required<Pick<Audited, 'found'>>)[] => {
     const [best] = views.toSorted(
       (a, b) => Number('found' in b) - Number('found' in a) || b.acknowledged - a.acknowledged,
     )
     if (best === undefined) return []
     const reason = `no agent completed the audit of ${best.writer}`
-    return { found: { lost: 0, corrupt: 0, unchecked: best.objects, reason, examples: [] }, ...best }
+    return [{ found: { lost: 0, corrupt: 0, unchecked: best.objects, reason, examples: [] }, ...best }]
   })
   const total = (of: (writer: (typeof writers)[number]) => number): number => sum(writers, of)
   const examples = writers.flatMap(({ found }) => found.examples)
-  const serious = examples.filter(({ kind }) => kind !== 'stale')
+  const byKind = FINDING_KINDS.map((kind) => examples.filter((one) => one.kind === kind))
+  const serious = byKind.slice(0, -1)
+  // Each kind of finding gets an example before one kind fills the list.
+  const chosen = new Set([...serious.flatMap((all) => all.slice(0, 1)), ...serious.flat()])
+  // Reads of an object that stayed old are part of its loss.
+  const losers = writers.flatMap(({ writer, found, earlierRun }) =>
+    found.lost > 0 && earlierRun === undefined ? writer : [],
+  )
+  const lasting = writers.flatMap(({ lasting = [] }) => lasting.filter(({ writer }) => !losers.includes(writer)))
+  const lostWrites = writers.flatMap(({ found }) => found.lostWrites ?? [])
+  const lostFrom = Math.min(...lostWrites.map(({ from }) => from))
   const iso = (ms: number): string => new Date(ms).toISOString()
   return {
     acknowledged: total(({ acknowledged }) => acknowledged),
     unknown: total(({ unknown }) => unknown),
     lost: total(({ found }) => found.lost),
+    lostWrites: sum(lostWrites, ({ count }) => count),
+    lostFrom: lostWrites.length === 0 || lostFrom === 0 ? null : iso(lostFrom),
+    lostUntil: lostWrites.length === 0 ? null : iso(Math.max(...lostWrites.map(({ until }) => until))),
     corrupt: total(({ found }) => found.corrupt),
-    stale: total(({ stale }) => stale),
-    staleMsMax: Math.round(Math.max(0, ...writers.map(({ staleMsMax }) => staleMsMax))),
+    diverged: total(({ found }) => found.diverged ?? 0),
+    stale: total(({ stale }) => stale) + sum(lasting, ({ reads }) => reads),
+    staleMsMax: Math.round(
+      lasting.reduce((most, { ms }) => Math.max(most, ms), Math.max(0, ...writers.map(({ staleMsMax }) => staleMsMax))),
+    ),
     unchecked: total(({ found }) => found.unchecked),
     reason: writers.find(({ found }) => found.unchecked > 0)?.found.reason ?? '',
-    examples: (serious.length > 0 ? serious : examples)
+    endpoints: Math.max(1, ...writers.map(({ found }) => found.endpoints ?? 1)),
+    examples: (chosen.size > 0 ? [...chosen] : examples)
       .slice(0, EXAMPLES_MAX)
       .map((one) => ({ ...one, acknowledgedAt: iso(one.acknowledgedAt) })),
     unfinished: writers.flatMap(({ writer, heardUntil }) =>
@@ -190,8 +225,7 @@ function isAudited({ acknowledged, unchecked, unfinished }: IntegritySummary): b
 function claims(iterations: readonly StageWith<Own>[], { type, isCutShort }: StageFacts): Claim[] {
   const audits = iterations.flatMap(({ integrity }) => integrity ?? [])
   if (type !== 'integrity' && audits.length === 0) return []
-  const endpoints = new Set(iterations.flatMap((one) => (one.integrity ? one.endpoints.map(({ uri }) => uri) : [])))
-  const found = audits.length === 0 ? [] : auditClaims(audits, endpoints.size)
+  const found = audits.length === 0 ? [] : auditClaims(audits)
   const isStopped = isCutShort || iterations.some(({ outcome }) => outcome === 'aborted')
   if (!isCutShort && 2 * audits.length >= iterations.length) return found
   const text = 'An audit has no results. Run "paceline verify" on the result folder'
@@ -203,7 +237,7 @@ export function uncheckedClaims(text: string, verdict?: Claim['verdict']): Claim
 }
 
 /** How much the audits checked. Their diagnostics say what they found wrong, or left open. */
-export function auditClaims(audits: readonly IntegritySummary[], endpoints = 1): Claim[] {
+export function auditClaims(audits: readonly IntegritySummary[]): Claim[] {
   if (audits.some(({ acknowledged }) => acknowledged === 0)) {
     const text = 'The storage acknowledged no write, so there was nothing to read back. Check that the agents can write'
     return uncheckedClaims(text)
@@ -212,21 +246,25 @@ export function auditClaims(audits: readonly IntegritySummary[], endpoints = 1):
     sum(audits, ({ acknowledged }) => acknowledged),
     'acknowledged write',
   )
+  const endpoints = Math.min(...audits.map((one) => one.endpoints))
   const text = `The latest versions of ${writes} were read back${endpoints > 1 ? ` through ${endpoints} endpoints` : ''}`
   return CLAIMED.map((name) => ({ name, result: 'held', text }))
 }
 
 export function auditDiagnostics(integrity: IntegritySummary): StageDiagnostic[] {
-  const { lost, corrupt, stale, staleMsMax, unchecked, reason, examples, unfinished } = integrity
+  const { lost, corrupt, diverged, stale, staleMsMax, unchecked, reason, examples, unfinished } = integrity
   const example = (kind: string): string => {
     const first = examples.find((one) => one.kind === kind)
-    return first === undefined ? '' : `, such as ${describeFinding(first)}`
+    return first === undefined ? '' : `, such as ${kind === 'unchecked' ? first.object : describeFinding(first)}`
   }
   const seconds = Number((staleMsMax / 1000).toFixed(2))
   return [
-    ...(lost === 0 ? [] : [diagnose('DATA_LOST', { count: lost, example: example('lost') })]),
+    ...(lost === 0
+      ? []
+      : [diagnose('DATA_LOST', { count: lost, writes: describeLostWrites(integrity), example: example('lost') })]),
     ...(corrupt === 0 ? [] : [diagnose('DATA_CORRUPT', { count: corrupt, example: example('corrupt') })]),
-    ...(unchecked === 0 ? [] : [diagnose('UNCHECKED', { count: unchecked, reason })]),
+    ...(diverged === 0 ? [] : [diagnose('DATA_DIVERGED', { count: diverged, example: example('diverged') })]),
+    ...(unchecked === 0 ? [] : [diagnose('UNCHECKED', { count: unchecked, example: example('unchecked'), reason })]),
     ...(stale === 0 ? [] : [diagnose('STALE_READS', { count: stale, seconds })]),
     ...unfinished.map(({ writer, until }) =>
       until === null ? diagnose('WRITER_UNHEARD', {}, [writer]) : diagnose('WRITER_UNFINISHED', { until }, [writer]),
@@ -234,12 +272,25 @@ export function auditDiagnostics(integrity: IntegritySummary): StageDiagnostic[]
   ]
 }
 
-/** "1,204,311 acknowledged writes: none lost, none corrupt". */
-export function describeAudit({ acknowledged, lost, corrupt, unchecked }: IntegritySummary): string {
+/** " (7 writes, acknowledged between … and …)", for a vendor to find them in logs. */
+function describeLostWrites({ lostWrites, lostFrom, lostUntil }: IntegritySummary): string {
+  if (lostWrites === 0) return ''
+  const times = lostFrom === null ? `no later than ${lostUntil}` : `between ${lostFrom} and ${lostUntil}`
+  return ` (${plural(lostWrites, 'write')}, acknowledged ${lostFrom === lostUntil ? `at ${lostUntil}` : times})`
+}
+
+/** "1,204,311 acknowledged writes: none lost, none corrupt". Diverged objects and stale reads are named if there are any. */
+export function describeAudit(integrity: IntegritySummary): string {
+  const { acknowledged, lost, corrupt, diverged, unchecked, stale, staleMsMax } = integrity
   const objects = (count: number): string => (count === 0 ? 'none' : plural(count, 'object'))
-  const writes = plural(acknowledged, 'acknowledged write')
-  if (unchecked === 0) return `${writes}: ${objects(lost)} lost, ${objects(corrupt)} corrupt`
-  return `${writes}: ${objects(unchecked)} could not be checked; of the others, ${objects(lost)} lost, ${objects(corrupt)} corrupt`
+  const findings = [
+    `${objects(lost)} lost${describeLostWrites(integrity)}`,
+    `${objects(corrupt)} corrupt`,
+    ...(diverged === 0 ? [] : [`${objects(diverged)} diverged`]),
+    ...(stale === 0 ? [] : [`${plural(stale, 'stale read')} for up to ${Number((staleMsMax / 1000).toFixed(2))} s`]),
+  ]
+  const open = unchecked === 0 ? '' : `${objects(unchecked)} could not be checked; of the others, `
+  return `${plural(acknowledged, 'acknowledged write')}: ${open}${findings.join(', ')}`
 }
 
 /** The answer of an integrity stage in one line, from all its iterations. Empty for other stages. */
@@ -248,15 +299,20 @@ function answer(iterations: readonly StageWith<Own>[]): string {
   if (first === undefined) return ''
   const all = { ...first }
   for (const one of later) {
-    for (const key of ['acknowledged', 'lost', 'corrupt', 'stale', 'unchecked'] as const) all[key] += one[key]
+    for (const key of COUNTS) all[key] += one[key]
     all.staleMsMax = Math.max(all.staleMsMax, one.staleMsMax)
+    all.lostFrom = [all.lostFrom, one.lostFrom].flatMap((time) => time ?? []).sort()[0] ?? null
+    all.lostUntil =
+      [all.lostUntil, one.lostUntil]
+        .flatMap((time) => time ?? [])
+        .sort()
+        .at(-1) ?? null
   }
-  const seconds = Number((all.staleMsMax / 1000).toFixed(2))
-  const stale = all.stale === 0 ? 'no stale read' : `${plural(all.stale, 'stale read')} for up to ${seconds} s`
+  const stale = all.stale === 0 ? ', no stale read' : ''
   const unaudited = Math.ceil(iterations.length / 2) - 1 - later.length
   const lacking = unaudited > 0 ? ` No audit of ${plural(unaudited, 'more run')}.` : ''
   const loads = iterations.filter(({ integrity }) => integrity === undefined)
-  return `${describeAudit(all)}, ${stale}. ${describePauses(loads)}.${lacking}`
+  return `${describeAudit(all)}${stale}. ${describePauses(loads)}.${lacking}`
 }
 
 /** One finding, with all that a vendor needs to look for it in logs. */
@@ -266,7 +322,7 @@ export function describeFinding(example: IntegritySummary['examples'][number]): 
   return `${object} at offset ${offset}: expected version ${expected}, ${written}; found ${detail}`
 }
 
-/** Objects that an audit found lost, corrupt or stale, with all that a vendor needs to look for them in logs. */
+/** Objects that an audit found wrong or left unchecked, with all that a vendor needs to look for them in logs. */
 function examplesTable(stages: readonly Own[]): Table {
   const rows = stages.flatMap(({ integrity }) =>
     (integrity?.examples ?? []).map(
@@ -280,7 +336,10 @@ function examplesTable(stages: readonly Own[]): Table {
           `${isTimeExact ? '' : 'by '}${acknowledgedAt}`,
         ]
         return {
-          cells: [{ text: kind, tone: kind === 'stale' ? 'warning' : 'bad' }, ...texts.map((text) => ({ text }))],
+          cells: [
+            { text: kind, tone: kind === 'stale' || kind === 'unchecked' ? 'warning' : 'bad' },
+            ...texts.map((text) => ({ text })),
+          ],
         }
       },
     ),

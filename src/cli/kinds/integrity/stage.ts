@@ -1,6 +1,7 @@
 /** Integrity stages overwrite objects with rising versions, read them between agents, and audit them at the end. */
 
 import { INTEGRITY_LANES_MAX, type IntegrityWork, SECTOR_BYTES } from '../../../io/mod.ts'
+import { opOptionsOf, requestKeys } from '../../language/object-storage.ts'
 import { ioRate } from '../../language/schema-storage.ts'
 import { count, duration, flag, size } from '../../language/schema-values.ts'
 import { formatBytes, formatCount, plural } from '../../shared/format.ts'
@@ -9,20 +10,27 @@ import { type Part, type Reading, type Scene, stageKind, type Written } from '..
 import { isStored, opIn, storeOf, urisOf } from '../work.ts'
 
 const objectsMax = 100_000
-const sizeMax = 16 * 2 ** 20
+const sizeMax = 64 * 2 ** 20
 /** Direct writes need whole blocks, and no device has larger ones. */
 const directBytes = 4096
 const patienceMs = 120_000
-/** Both iterations end by their own rules. `timeout_secs` only says how long the audit waits for the storage. */
+/** Both iterations end by their own rules. `timeout_secs` limits the audit, which then still reports. */
 const noLimitMs = 365 * 24 * 3600_000
 
 const keys = {
   duration: length.optional().describe('How long to write and read. Default: that of the plan.'),
-  objects: count(1, objectsMax).prefault(1000).describe('Objects that each agent overwrites in turn.'),
+  objects: count(1, objectsMax)
+    .prefault(1000)
+    .describe(
+      'Objects that each agent overwrites in turn. First it writes the same number of cold ones, which are only read.',
+    ),
   size: size(SECTOR_BYTES)
-    .refine((bytes) => bytes % SECTOR_BYTES === 0 && bytes <= sizeMax, 'must be a multiple of 512 bytes, up to 16MiB')
+    .refine((bytes) => bytes % SECTOR_BYTES === 0 && bytes <= sizeMax, 'must be a multiple of 512 bytes, up to 64MiB')
     .prefault('16KiB')
     .describe('Size of each object.'),
+  part_size: requestKeys.part_size.describe(
+    'Object storage: upload objects in parts of this size. Default: that of the plan.',
+  ),
   concurrency: count(2, INTEGRITY_LANES_MAX).prefault(4).describe('Lanes per agent: half of them write, half read.'),
   io_rate: ioRate
     .optional()
@@ -39,12 +47,13 @@ const keys = {
 
 export const integrity = stageKind({
   about:
-    'Checks that the storage keeps what it acknowledged, while something fails; see failover.md. Its audit waits for the storage for up to timeout_secs, by default 120.',
+    'Checks that the storage keeps what it acknowledged, while something fails; see failover.md. timeout_secs limits its audit; without it, the audit ends if the storage gives no answer for 120 s.',
   keys,
   completion: 'duration',
   ends: 'after its duration and its audit',
   read(written, at) {
     checkTargets(written, at)
+    checkParts(written, at)
     const durationMs = written.duration ?? at.plan.durationMs
     // An agent whose storage hangs ends late, and the audit needs its ledger.
     const part = (phase: IntegrityWork['phase']): Part<IntegrityWork> => ({
@@ -58,39 +67,43 @@ export const integrity = stageKind({
       parts: [load, { ...part('audit'), name: `${at.name}-audit` }],
     }
   },
-  describe({ phase, objects, size, opsPerSecond, patienceMs }) {
-    if (phase === 'audit')
-      return `reads every object on another agent; waits up to ${patienceMs / 1000} s for the storage`
+  describe({ phase, objects, size, opsPerSecond, patienceMs, limitMs }) {
+    const wait =
+      limitMs === undefined ? `waits up to ${patienceMs / 1000} s for the storage` : `takes up to ${limitMs / 1000} s`
+    if (phase === 'audit') return `reads every object on another agent; ${wait}`
     const rate = opsPerSecond === null ? '' : `, ${formatCount(opsPerSecond)} ops/s`
-    return `overwrites and reads ${plural(objects, 'object')} of ${formatBytes(size)} per agent${rate}`
+    return `overwrites and reads ${plural(objects, 'object')} of ${formatBytes(size)} per agent${rate}; reads as many cold ones`
   },
   needs: ({ phase, bases, objects, size }, { members }) =>
-    phase === 'audit' ? {} : { folders: bases, bytes: objects * size * members.count },
+    phase === 'audit' ? {} : { folders: bases, bytes: 2 * objects * size * members.count },
   leaves: { what: 'Objects of the integrity stage', places: ({ bases }) => bases.map((base) => `${base}integrity-*/`) },
   effects({ iterations, isCleaned }) {
     const loads = iterations.flat().filter(({ work }) => work.phase === 'load')
     const writes = loads.map(({ work, agents }) => {
       return {
-        amount: { objects: agents * work.objects, bytes: agents * work.objects * work.size },
+        amount: { objects: 2 * agents * work.objects, bytes: 2 * agents * work.objects * work.size },
         places: work.bases,
       }
     })
-    const more = 'An integrity stage overwrites its objects again and again, and adds one for each write that fails.'
+    const more =
+      'An integrity stage overwrites half of its objects again and again, and adds one for each write that fails.'
     const cleanup =
-      ' The cleanup deletes them with all their versions, except those that are lost, corrupt or unchecked.'
+      ' The cleanup deletes them with all their versions, except those that are lost, corrupt, diverged or unchecked.'
     return { writes, sentences: loads.length === 0 ? [] : [more + (isCleaned ? cleanup : '')] }
   },
 })
 
 function workOf(
-  { plan, place }: Scene,
+  { plan, place, number }: Scene,
   written: Written<typeof keys>,
   at: Reading,
 ): Omit<IntegrityWork, 'phase' | 'durationMs'> {
   const own = written.io_rate?.iops
+  const { part_size: partBytes, repeat: runs = 1 } = written
   return {
     type: 'integrity',
     ...storeOf(plan),
+    ...(partBytes === undefined ? {} : { store: { ...plan.settings.store, partBytes } }),
     bases: urisOf([{ ...opIn('', 'put', 0), path: '' }], place),
     objects: written.objects,
     size: written.size,
@@ -99,8 +112,17 @@ function workOf(
     syncs: written.sync,
     opTimeoutMs: plan.settings.opTimeoutMs,
     patienceMs: at.timeoutMs ?? patienceMs,
+    ...(at.timeoutMs === null ? {} : { limitMs: at.timeoutMs }),
+    ...(number === runs && runs > 1 ? { earlierRuns: runs - 1 } : {}),
     settleMs: written.settle,
   }
+}
+
+function checkParts({ part_size, size }: Written<typeof keys>, { source, keys: own }: Reading): void {
+  if (part_size === undefined) return
+  // It refuses parts that are too small for the service.
+  opOptionsOf(source, { part_size }, own)
+  if (part_size >= size) source.notice([...own, 'part_size'], 'has no effect: make size larger than part_size')
 }
 
 function checkTargets(written: Written<typeof keys>, { source, plan, name, path, keys: own }: Reading): void {

@@ -139,7 +139,7 @@ async function verifyLoad(
   const { folder, isCached, audited } = await verifyLedgers(ledgers, {
     ...options,
     ...{ settleMs, opTimeoutMs, ...(store === undefined ? {} : { store }) },
-    base: target ?? base,
+    bases: target === null && work.bases.includes(base) ? work.bases : [target ?? base],
     signal: new AbortController().signal,
   }).catch((error) => {
     throw error instanceof IoError ? new PacelineError(error.code, error.message, { cause: error }) : error

@@ -1,4 +1,4 @@
-/** How a lane reaches the folder of an integrity stage, on files or on object storage. No write is ever sent twice. */
+/** How a lane reaches the folders of an integrity stage, on files or on object storage. No write is ever sent twice. */
 
 import { Worker } from 'node:worker_threads'
 import { checkAllowed } from '../../shared/containment.ts'
@@ -7,23 +7,23 @@ import type { Containment, StoreOptions } from '../../shared/types.ts'
 import { isRemote, parseUri } from '../../shared/uri.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
 import { openRemote, readSettings } from '../../stores/remote.ts'
+import type { Store } from '../../stores/types.ts'
 import type { FileAnswer, FileCalls, FileSettings } from './file-worker.ts'
 
-/** One call at a time. */
+/** One call at a time. `folder` is the URI of a folder below one of the bases, with a slash at its end. */
 export interface Access {
   /** Makes the folder. */
-  create(): Promise<void>
+  create(folder: string): Promise<void>
   /** Resolves when the storage has acknowledged the write. */
-  write(name: string, data: Buffer, isNew: boolean): Promise<void>
-  /** Null only if the storage is there and says that the object isn't. */
-  read(name: string): Promise<Buffer | null>
-  list(): Promise<string[]>
-  remove(names: readonly string[]): Promise<void>
+  write(folder: string, name: string, data: Buffer, isNew: boolean): Promise<void>
+  /** Null only if the storage is there and says that the object isn't. If the folder `witness` exists, the storage is there. */
+  read(folder: string, name: string, witness?: string): Promise<Buffer | null>
+  list(folder: string): Promise<string[]>
+  remove(folder: string, names: readonly string[]): Promise<void>
 }
 
-/** A folder, with one Access for each lane. */
+/** The storage, with one Access for each lane. */
 export interface Place {
-  readonly uri: string
   readonly isAtomic: boolean
   readonly lanes: readonly Access[]
   /** Whether reads may have come from the page cache. */
@@ -33,7 +33,8 @@ export interface Place {
 }
 
 export interface PlaceOptions {
-  readonly uri: string
+  /** One for each endpoint. */
+  readonly bases: readonly string[]
   readonly lanes: number
   readonly size: number
   readonly syncs: boolean
@@ -46,46 +47,78 @@ export interface PlaceOptions {
 
 /** Doesn't touch the storage. Throws IoError. */
 export async function openPlace(options: PlaceOptions): Promise<Place> {
-  return isRemote(options.uri) ? await openObjects(options) : await openFiles(options)
+  const remote = options.bases.filter(isRemote)
+  const local = options.bases.filter((base) => !isRemote(base))
+  if (local.length === 0) return await openObjects(options)
+  if (remote.length === 0) return await openFiles(options)
+  // Some products serve the same data as files and as objects.
+  const objects = await openObjects({ ...options, bases: remote })
+  const files = await openFiles({ ...options, bases: local }).catch((error) => {
+    objects.close()
+    throw error
+  })
+  const lanes = files.lanes.map((access, lane): Access => {
+    const of = (folder: string): Access => (isRemote(folder) ? objects.lanes[lane] : undefined) ?? access
+    return {
+      create: (folder) => of(folder).create(folder),
+      write: (folder, ...rest) => of(folder).write(folder, ...rest),
+      read: (folder, ...rest) => of(folder).read(folder, ...rest),
+      list: (folder) => of(folder).list(folder),
+      remove: (folder, names) => of(folder).remove(folder, names),
+    }
+  })
+  const close = (): void => {
+    objects.close()
+    files.close()
+  }
+  return { ...files, lanes, close }
 }
 
-async function openObjects({ uri, lanes, timeoutMs, containment, endpoint, store }: PlaceOptions): Promise<Place> {
-  checkAllowed(uri, containment)
+async function openObjects({ bases, lanes, timeoutMs, containment, endpoint, store }: PlaceOptions): Promise<Place> {
+  for (const base of bases) checkAllowed(base, containment)
   // The first of two attempts could land after the next version, and make an honest store look like a liar.
-  const remote = await openRemote(await readSettings([uri], endpoint, store), { timeoutMs, retries: false })
+  const remote = await openRemote(await readSettings(bases, endpoint, store), { timeoutMs, retries: false })
+  const stores = new Map<string, HttpStore>()
+  const storeOf = (folder: string): HttpStore => {
+    const opened = stores.get(folder) ?? remote.open(folder)
+    stores.set(folder, opened)
+    return opened
+  }
   return {
-    uri,
     isAtomic: true,
-    lanes: Array.from({ length: lanes }, () => objectAccess(remote.open(uri), store?.createBucket !== undefined)),
+    lanes: Array.from({ length: lanes }, () => objectAccess(storeOf, store?.createBucket !== undefined)),
     isCached: () => false,
     close: () => remote.close(),
   }
 }
 
-function objectAccess(store: HttpStore, createsBucket: boolean): Access {
+function objectAccess(storeOf: (folder: string) => HttpStore, createsBucket: boolean): Access {
   return {
-    create: async () => {
-      if (createsBucket) await (await import('../../stores/http/probe.ts')).provideBucket(store, () => {})
+    create: async (folder) => {
+      if (createsBucket) await (await import('../../stores/http/probe.ts')).provideBucket(storeOf(folder), () => {})
     },
-    write: (name, data) => store.write(name, data),
-    read: async (name) => {
+    write: async (folder, name, data) => await storeOf(folder).overwrite(name, data),
+    read: async (folder, name) => {
+      const store = storeOf(folder)
       const data = await store.read(name)
       if (data !== null) return data
       // A proxy without a backend also answers 404. Then the listing fails too.
       await store.glance().catch((error) => (codeOf(error) === 'FORBIDDEN' ? null : Promise.reject(error)))
       return await store.read(name)
     },
-    list: async () => {
+    list: async (folder) => {
       const names: string[] = []
-      for await (const page of store.walk('')) names.push(...page)
+      for await (const page of storeOf(folder).walk('')) names.push(...page)
       return names
     },
-    remove: async (names) => {
+    remove: async (folder, names) => {
+      const store: HttpStore & Pick<Store, 'abortUploads'> = storeOf(folder)
       const [failure] = (await store.removeMany(names)).values()
       if (failure !== undefined) throw failure
       const removed = new Set(names)
-      // Old versions stay if the bucket or the credentials don't allow listing them.
+      // Old versions and parts stay if the bucket or the credentials don't allow listing them.
       await store.removeHidden({ start: '', hasObject: (name) => removed.has(name) }).catch(() => {})
+      if (store.usesParts) await store.abortUploads?.({ start: '', hasObject: () => true }).catch(() => {})
     },
   }
 }
@@ -93,10 +126,10 @@ function objectAccess(store: HttpStore, createsBucket: boolean): Access {
 /** In a package it is JavaScript, see scripts/dist.js. */
 const ENTRY = new URL(import.meta.url.endsWith('.ts') ? './file-worker.ts' : './file-worker.js', import.meta.url)
 
-async function openFiles({ uri, lanes, size, syncs, containment }: PlaceOptions): Promise<Place> {
-  const { scheme, path: folder } = parseUri(uri)
-  if (scheme === 'null') throw new IoError('BAD_URI', `${uri} stores nothing, so nothing can be checked there`)
-  const settings = { folder, containment, size, syncs, isDirect: scheme === 'direct' }
+async function openFiles({ bases, lanes, size, syncs, containment }: PlaceOptions): Promise<Place> {
+  const empty = bases.find((base) => parseUri(base).scheme === 'null')
+  if (empty !== undefined) throw new IoError('BAD_URI', `${empty} stores nothing, so nothing can be checked there`)
+  const settings = { containment, size, syncs, isDirect: bases.every((base) => parseUri(base).scheme === 'direct') }
   const threads = Array.from({ length: lanes }, () => new FileAccess(settings))
   const close = (): void => {
     for (const thread of threads) thread.close()
@@ -107,8 +140,10 @@ async function openFiles({ uri, lanes, size, syncs, containment }: PlaceOptions)
     close()
     throw error
   }
-  return { uri, isAtomic: false, lanes: threads, isCached: () => threads.some(({ isCached }) => isCached), close }
+  return { isAtomic: false, lanes: threads, isCached: () => threads.some(({ isCached }) => isCached), close }
 }
+
+const pathOf = (uri: string): string => parseUri(uri).path
 
 class FileAccess implements Access {
   isCached = false
@@ -135,13 +170,13 @@ class FileAccess implements Access {
     return answer.value as ReturnType<FileCalls[Name]>
   }
 
-  readonly create: Access['create'] = () => this.call('create')
-  readonly write: Access['write'] = (...args) => this.call('write', ...args)
-  readonly list: Access['list'] = () => this.call('list')
-  readonly remove: Access['remove'] = (names) => this.call('remove', names)
+  readonly create: Access['create'] = (folder) => this.call('create', pathOf(folder))
+  readonly write: Access['write'] = (folder, ...args) => this.call('write', pathOf(folder), ...args)
+  readonly list: Access['list'] = (folder) => this.call('list', pathOf(folder))
+  readonly remove: Access['remove'] = (folder, names) => this.call('remove', pathOf(folder), names)
 
-  async read(name: string): Promise<Buffer | null> {
-    const data = await this.call('read', name)
+  async read(folder: string, name: string, witness?: string): Promise<Buffer | null> {
+    const data = await this.call('read', pathOf(folder), name, witness && pathOf(witness))
     return data && Buffer.from(data.buffer, data.byteOffset, data.length)
   }
 

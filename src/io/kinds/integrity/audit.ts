@@ -1,21 +1,30 @@
-/** Reads every object that a ledger names, and says what is lost, corrupt or unchecked. */
+/** Reads every object that a ledger names through every endpoint. audited.ts says what the reads amount to. */
 
 import { describeReason } from '../../shared/errors.ts'
 import type { Access, Place } from './access.ts'
-import { type Audited, EXAMPLES_MAX, type Finding, type Ledger } from './data.ts'
-import { judge, type Wrong } from './judge.ts'
-import { type Acknowledged, recordsOf } from './ledger.ts'
-import { type Clock, findingOf, type Measure, RETRY_MS } from './load.ts'
+import { type Evidence, type Item, type Path, resultOf, verdictOf } from './audited.ts'
+import type { Audited, Ledger } from './data.ts'
+import { judge } from './judge.ts'
+import { type Acknowledged, folderOf, recordsOf } from './ledger.ts'
+import { type Clock, type Measure, RETRY_MS } from './load.ts'
 
-export interface AuditOptions {
+export interface AuditOptions extends Evidence {
   /** The writers to audit. */
   readonly ledgers: readonly Ledger[]
-  /** All ledgers that are known: their agents may have read damaged objects during the load. */
-  readonly readers: readonly Ledger[]
-  /** Asked if no object of a writer exists. If it names a cause other than a loss, the objects count as unchecked. */
-  readonly excuse: (ledger: Ledger) => string | null
-  readonly place: Pick<Place, 'uri' | 'isAtomic' | 'lanes'>
+  /** Chooses among their objects. `index` counts those of one ledger. Default: all. */
+  includes?(ledger: Ledger, object: Acknowledged, index: number): boolean
+  /** The folder that contains the folders of the runs, through each endpoint. */
+  readonly bases: readonly string[]
+  /** Indexes of the bases that never answered during the load. The audit waits for them only for `settleMs`. */
+  readonly dead?: readonly number[]
+  /** The latest run. If its folder is there, the missing folder of an earlier run is a loss. */
+  readonly run?: string
+  /** It needs at least one lane for each base. */
+  readonly place: Pick<Place, 'isAtomic' | 'lanes'>
+  /** How long an endpoint may give no answer. */
   readonly patienceMs: number
+  /** After this time, only objects that were old are read again, until they have had `settleMs`. Default: no limit. */
+  readonly limitMs?: number | undefined
   readonly settleMs: number
   readonly clock: Clock
   readonly measure: Measure
@@ -25,183 +34,161 @@ export interface AuditOptions {
 /** Time between two reads of an object that is still old. */
 const AGAIN_MS = 200
 
-interface Item {
-  readonly ledger: Ledger
-  readonly object: Acknowledged
-  /** `open` in the end means unchecked. */
-  state: 'open' | 'right' | 'lost' | 'corrupt'
-  /** The last wrong read, and when the first one began. */
-  wrong: Wrong | null
-  wrongSince: number
-  /** Whether a read has found the object at all. */
-  exists: boolean
-  /** Old reads so far, and the time from the first to the last. They were stale reads if the object turns out right. */
-  oldReads: number
-  oldMs: number
-  failure: string
-}
-
-/**
- * Explains why all objects of a writer are missing although none was lost: the agents don't share the storage. That is likely if the
- * writer finds its objects, and none of `readers` has ever found one. Null otherwise.
- */
-export function unshared({ writer, seen }: Ledger, readers: readonly Ledger[]): string | null {
-  const isUnseen = readers.length > 0 && !readers.some((reader) => reader.seen.includes(writer))
-  if (!isUnseen || !seen.includes(writer)) return null
-  return `no other agent has ever seen an object of ${writer}: all agents must use the same storage`
-}
-
-/** Explains why all objects of a writer are missing although none was lost, if a cleanup may have run. */
-export const CLEANED = 'all objects of a writer are gone, and agents that went on without this one may have cleaned up'
-
-/** What a ledger says without an audit. */
-export function unaudited(ledger: Ledger): Audited {
-  const { writer, acknowledged, unknown, stale, staleMsMax, isFinal, at } = ledger
-  const objects = recordsOf(ledger).reduce((sum, record) => sum + record.objects().length, 0)
-  return { writer, acknowledged, unknown, stale, staleMsMax, objects, heardUntil: isFinal ? null : at }
+/** The reads through one endpoint. */
+interface Sweep {
+  readonly base: string
+  readonly lanes: readonly Access[]
+  readonly patienceMs: number
+  open: readonly (readonly [Item, Path])[]
+  answeredAt: number
 }
 
 export class Audit {
   readonly #options: AuditOptions
-  readonly #items: Item[]
-  #answeredAt = 0
+  readonly #items: ReadonlyMap<Ledger, readonly Item[]>
+  #limitAt = Number.POSITIVE_INFINITY
+  #paths = 0
   #closed = 0
 
   constructor(options: AuditOptions) {
+    const { ledgers, bases, includes = () => true } = options
     this.#options = options
-    const blank = { wrong: null, wrongSince: 0, exists: false, oldReads: 0, oldMs: 0, failure: '' }
-    this.#items = options.ledgers.flatMap((ledger) =>
-      recordsOf(ledger).flatMap((record) =>
-        record.objects().map((object): Item => ({ ledger, object, state: 'open', ...blank })),
-      ),
-    )
+    const itemsOf = (ledger: Ledger): Item[] => {
+      const folders = bases.map((base) => base + folderOf(ledger.run))
+      const objects = recordsOf(ledger).flatMap((record) => record.objects())
+      return objects.flatMap((object, index) =>
+        includes(ledger, object, index)
+          ? { ledger, object, index, paths: folders.map(unread), isRightElsewhere: false }
+          : [],
+      )
+    }
+    this.#items = new Map(ledgers.map((ledger) => [ledger, itemsOf(ledger)]))
   }
 
   /** 0..1. */
   get done(): number {
-    return this.#items.length === 0 ? 1 : this.#closed / this.#items.length
+    return this.#closed / Math.max(1, this.#paths)
   }
 
-  /** Ends when all objects are judged, when the storage hasn't answered for `patienceMs`, or at the signal. */
-  async run(): Promise<Audited[]> {
-    const { clock, signal, ledgers } = this.#options
+  /** Ends when all objects are judged, when the time is up, or at the signal. */
+  async run(): Promise<void> {
+    const { bases, place, clock, dead = [], patienceMs, settleMs, limitMs = Number.POSITIVE_INFINITY } = this.#options
+    const items = [...this.#items.values()].flat()
+    this.#paths = items.length * bases.length
+    this.#limitAt = clock.now() + limitMs
+    // Each endpoint has its own lanes, so that one that hangs holds up no other.
+    const sweeps = bases.map(
+      (base, via): Sweep => ({
+        base,
+        lanes: place.lanes.filter((_, lane) => lane % bases.length === via),
+        patienceMs: dead.includes(via) ? Math.min(patienceMs, settleMs) : patienceMs,
+        open: items.map((item) => [item, item.paths[via] as Path]),
+        answeredAt: clock.now(),
+      }),
+    )
+    await Promise.all(sweeps.map((sweep) => this.#sweep(sweep)))
+  }
+
+  /** Indexes of the objects that no endpoint has returned right, and that at least one has returned wrong. */
+  suspects(ledger: Ledger): number[] {
+    return this.#indexes(ledger, (item) => ['lost', 'corrupt'].includes(verdictOf(item)))
+  }
+
+  /** Indexes of the objects that at least one endpoint has returned right. */
+  right(ledger: Ledger): number[] {
+    return this.#indexes(ledger, ({ paths }) => paths.some(({ state }) => state === 'right'))
+  }
+
+  /** Takes what `right` returned on another agent. */
+  hearRight(ledger: Ledger, indexes: ReadonlySet<number>): void {
+    for (const item of this.#items.get(ledger) ?? []) item.isRightElsewhere ||= indexes.has(item.index)
+  }
+
+  /** One entry for each ledger. `evidence`: the names of the objects that a cleanup must leave. */
+  results(): { readonly ledger: Ledger; readonly audited: Audited; readonly evidence: readonly string[] }[] {
+    return [...this.#items].map(([ledger, items]) => ({ ledger, ...resultOf(ledger, items, this.#options) }))
+  }
+
+  #indexes(ledger: Ledger, isWanted: (item: Item) => boolean): number[] {
+    return (this.#items.get(ledger) ?? []).filter(isWanted).map(({ index }) => index)
+  }
+
+  async #sweep(sweep: Sweep): Promise<void> {
     const over = new AbortController()
-    const stop = AbortSignal.any([signal, over.signal])
-    this.#answeredAt = clock.now()
-    await Promise.race([this.#readAll(stop), this.#runOutOfPatience(stop)]).catch((error) => {
+    const stop = AbortSignal.any([this.#options.signal, over.signal])
+    await Promise.race([this.#readAll(sweep, stop), this.#runOutOfTime(sweep, stop)]).catch((error) => {
       if (!stop.aborted) throw error
     })
     over.abort()
-    for (const ledger of ledgers) this.#conclude(ledger)
-    return ledgers.map((ledger) => this.#resultOf(ledger))
   }
 
-  /** Objects that a cleanup must leave. */
-  evidence(): Set<string> {
-    return new Set(this.#items.flatMap(({ state, object }) => (state === 'right' ? [] : object.name)))
+  async #runOutOfTime(sweep: Sweep, stop: AbortSignal): Promise<void> {
+    const { clock, settleMs } = this.#options
+    const left = (limitAt: number): number =>
+      Math.min(sweep.answeredAt + sweep.patienceMs + AGAIN_MS, limitAt) - clock.now()
+    while (left(this.#limitAt) > 0) await clock.sleep(left(this.#limitAt), stop)
+    const isSettling = (): boolean => sweep.open.some(([, { state, wrong }]) => state === 'open' && wrong !== null)
+    while (left(this.#limitAt + settleMs + 2 * AGAIN_MS) > 0 && isSettling()) await clock.sleep(AGAIN_MS, stop)
   }
 
-  async #runOutOfPatience(stop: AbortSignal): Promise<void> {
-    const { clock, patienceMs } = this.#options
-    const left = (): number => this.#answeredAt + patienceMs + AGAIN_MS - clock.now()
-    while (left() > 0) await clock.sleep(left(), stop)
-  }
-
-  async #readAll(stop: AbortSignal): Promise<void> {
-    const { place, clock } = this.#options
-    for (let open = this.#items; open.length > 0; ) {
-      const queue = open.values()
-      const lanes = place.lanes.map(async (access) => {
-        for (const item of queue) await this.#read(access, item, stop)
+  async #readAll(sweep: Sweep, stop: AbortSignal): Promise<void> {
+    const { clock } = this.#options
+    while (sweep.open.length > 0) {
+      const queue = sweep.open.values()
+      const lanes = sweep.lanes.map(async (access) => {
+        for (const [item, path] of queue) {
+          if (path.wrong !== null || clock.now() < this.#limitAt) await this.#read(sweep, access, item, path, stop)
+        }
       })
       await Promise.all(lanes)
-      open = open.filter(({ state }) => state === 'open')
-      if (open.length > 0) await clock.sleep(AGAIN_MS, stop)
+      sweep.open = sweep.open.filter(([, { state }]) => state === 'open')
+      if (sweep.open.length > 0) await clock.sleep(AGAIN_MS, stop)
     }
   }
 
-  async #read(access: Access, item: Item, stop: AbortSignal): Promise<void> {
-    const { clock, measure } = this.#options
+  async #read(sweep: Sweep, access: Access, item: Item, path: Path, stop: AbortSignal): Promise<void> {
+    const { clock, measure, run = item.ledger.run } = this.#options
     const { name } = item.object
+    const witness = run === item.ledger.run ? undefined : sweep.base + folderOf(run)
     const beganAt = clock.now()
     let data: Buffer | null
     try {
-      data = await measure('read', name, () => access.read(name))
+      data = await measure('read', name, () => access.read(path.folder, name, witness), path.folder)
     } catch (error) {
-      item.failure = describeReason(error)
+      if (!stop.aborted) path.failure = describeReason(error)
       return await clock.sleep(RETRY_MS, stop)
     }
     stop.throwIfAborted()
-    this.#answeredAt = clock.now()
-    this.#judge(item, data, beganAt)
-    if (item.state !== 'open') this.#closed++
+    sweep.answeredAt = clock.now()
+    this.#judge(item, path, data, beganAt)
+    if (path.state !== 'open') this.#closed++
   }
 
-  #judge(item: Item, data: Buffer | null, beganAt: number): void {
-    const { place, settleMs } = this.#options
-    const { isAtomic } = place
-    const { run, size, isFinal } = item.ledger
-    const writes = isFinal && item.object.attempted === undefined ? 'none' : 'stopped'
-    const wrong = judge(data, { ...item.object, run, size, isAtomic, writes })
-    item.exists ||= data !== null
+  #judge({ ledger, object }: Item, path: Path, data: Buffer | null, beganAt: number): void {
+    const { place, settleMs, timesOf } = this.#options
+    const { run, size, isFinal, coldFrom = Number.POSITIVE_INFINITY } = ledger
+    const isAtRest = isFinal || object.lane >= coldFrom
+    const known = { ...object, run, size, isAtomic: place.isAtomic }
+    const wrong = judge(data, { ...known, writes: isAtRest && object.attempted === undefined ? 'none' : 'stopped' })
+    path.exists ||= data !== null
     if (wrong === null) {
-      item.state = 'right'
+      path.state = 'right'
       return
     }
-    if (item.wrong === null) item.wrongSince = beganAt
-    item.wrong = wrong
+    if (path.wrong === null) path.wrongSince = beganAt
+    path.wrong = wrong
     if (wrong.kind === 'old') {
-      item.oldReads++
-      item.oldMs = beganAt - item.wrongSince
+      const heardAt = timesOf?.(ledger, object.lane)?.heardOfNewer(object, wrong.behind ?? 0) ?? beganAt
+      path.oldReads++
+      path.oldMs = Math.max(path.oldMs, beganAt - Math.min(heardAt, path.wrongSince))
     }
     // Old data may only be stale, and a writer that was given up for dead may still be writing to its files.
-    const isCertain = wrong.kind === 'corrupt' && (isAtomic || isFinal)
-    if (isCertain || beganAt - item.wrongSince >= settleMs) item.state = wrong.kind === 'old' ? 'lost' : 'corrupt'
+    const isCertain =
+      wrong.kind === 'corrupt' && (isAtRest || judge(data, { ...known, writes: 'running' })?.kind === 'corrupt')
+    if (isCertain || beganAt - path.wrongSince >= settleMs) path.state = wrong.kind === 'old' ? 'lost' : 'corrupt'
   }
+}
 
-  #conclude(ledger: Ledger): void {
-    const { readers, excuse } = this.#options
-    const items = this.#items.filter((item) => item.ledger === ledger)
-    const damaged = new Set(readers.flatMap((reader) => reader.damaged))
-    const reason = items.some(({ exists }) => exists) ? null : excuse(ledger)
-    for (const item of items) {
-      if (reason !== null && item.state === 'lost') {
-        item.state = 'open'
-        item.failure = reason
-      }
-      if (item.state !== 'lost' && damaged.has(item.object.name)) item.state = 'corrupt'
-    }
-  }
-
-  #resultOf(ledger: Ledger): Audited {
-    const items = Map.groupBy(
-      this.#items.filter((item) => item.ledger === ledger),
-      ({ state }) => state,
-    )
-    const [right = [], lost = [], corrupt = [], open = []] = (['right', 'lost', 'corrupt', 'open'] as const).map(
-      (state) => items.get(state),
-    )
-    const stale = ledger.examples.filter(({ kind }) => kind === 'stale')
-    const examples = [...corrupt, ...lost].slice(0, EXAMPLES_MAX).flatMap((item) => this.#exampleOf(item))
-    const reason =
-      open.length === 0 ? '' : (open.find(({ failure }) => failure !== '')?.failure ?? 'the storage did not answer')
-    return {
-      ...unaudited(ledger),
-      stale: right.reduce((sum, { oldReads }) => sum + oldReads, ledger.stale),
-      staleMsMax: right.reduce((most, { oldMs }) => Math.max(most, oldMs), ledger.staleMsMax),
-      found: {
-        ...{ lost: lost.length, corrupt: corrupt.length, unchecked: open.length, reason: reason.slice(0, 1000) },
-        examples: [...examples, ...stale].slice(0, EXAMPLES_MAX),
-      },
-    }
-  }
-
-  #exampleOf({ state, object, wrong }: Item): Finding[] {
-    const { place, readers } = this.#options
-    if (state === 'lost' && wrong !== null) return [findingOf('lost', place.uri, object, wrong)]
-    if (wrong?.kind === 'corrupt') return [findingOf('corrupt', place.uri, object, wrong)]
-    // It was damaged in a read of the load.
-    const isIt = ({ kind, object: uri }: Finding): boolean => kind === 'corrupt' && uri.endsWith(`/${object.name}`)
-    return readers.flatMap(({ examples }) => examples.filter(isIt)).slice(0, 1)
-  }
+function unread(folder: string): Path {
+  return { folder, state: 'open', wrong: null, wrongSince: 0, exists: false, oldReads: 0, oldMs: 0, failure: '' }
 }

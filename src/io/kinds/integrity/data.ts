@@ -9,7 +9,7 @@ export const INTEGRITY_LANES_MAX = 64
 export const EXAMPLES_MAX = 20
 /** Exceptions in the ledger of one writer. At this number it stops writing: a ledger must fit into one message. */
 export const EXCEPTIONS_MAX = 3000
-/** Damaged objects that one agent remembers by name until the audit. */
+/** Damaged objects, and vanished ones, that one agent remembers by name until the audit. */
 export const DAMAGED_MAX = 500
 /** Times of acknowledgements in a writer's last ledger. */
 export const TIMES_MAX = 4096
@@ -18,10 +18,10 @@ export const TIMES_MAX = 4096
 export interface IntegrityWork extends OnStores {
   readonly type: 'integrity'
   readonly phase: 'load' | 'audit'
-  /** URIs of the folder in which the stage makes a folder of its own, one for each endpoint. Each agent uses one of them. */
+  /** URIs of the folder in which the stage makes a folder of its own, one for each endpoint. They take turns. */
   readonly bases: readonly string[]
   readonly durationMs: number
-  /** Of this agent. */
+  /** Hot objects of this agent. It writes the same number of cold ones. */
   readonly objects: number
   /** A multiple of SECTOR_BYTES. */
   readonly size: number
@@ -34,6 +34,10 @@ export interface IntegrityWork extends OnStores {
   readonly opTimeoutMs: number
   /** How long the audit waits for storage that doesn't answer. */
   readonly patienceMs: number
+  /** How long the whole audit may take. Default: as long as the storage answers. */
+  readonly limitMs?: number
+  /** The audit also covers this many runs of the stage before its own. Default: 0. */
+  readonly earlierRuns?: number
   /** How long an object must stay old before the audit calls it lost. */
   readonly settleMs: number
 }
@@ -43,8 +47,13 @@ const time = z.number().min(0).max(8e15)
 const agent = z.string().max(256)
 const objectName = z.string().max(400)
 
+export const FINDING_KINDS = ['lost', 'corrupt', 'diverged', 'unchecked', 'stale'] as const
+
+/** Stale reads of one writer's objects that weren't read right afterwards, and the highest age of their data. */
+const lastingSchema = z.array(z.object({ writer: agent, reads: count, ms: z.number().min(0) })).max(1024)
+
 const findingSchema = z.object({
-  kind: z.enum(['lost', 'corrupt', 'stale']),
+  kind: z.enum(FINDING_KINDS),
   /** URI, as the reader reached it. */
   object: z.string().max(5000),
   /** Of the first wrong sector. */
@@ -84,7 +93,7 @@ export const ledgerSchema = z.object({
   /** Of the load in its plan. */
   sequence: count,
   writer: agent.regex(/^[^/\0]+$/),
-  /** The one of its `bases` that the writer uses. */
+  /** One of the writer's `bases`. */
   base: z.string().max(5000),
   size: count
     .min(SECTOR_BYTES)
@@ -94,6 +103,8 @@ export const ledgerSchema = z.object({
   serial: count,
   /** Unix time in ms, by the writer's clock. */
   at: time,
+  /** When the load began, by the same clock. */
+  since: time.exactOptional(),
   /** The writer has stopped. Otherwise it may have written more since. */
   isFinal: z.boolean(),
   /** Until then: how soon a newer ledger would have followed this one, and the most writes that one ledger has added. */
@@ -101,11 +112,20 @@ export const ledgerSchema = z.object({
   acknowledged: count,
   unknown: count,
   lanes: z.array(laneLedgerSchema).max(INTEGRITY_LANES_MAX),
+  /** The lanes from this index on hold cold objects: they write each slot once. */
+  coldFrom: count.exactOptional(),
   stale: count,
   staleMsMax: z.number().min(0),
+  /** The part of `stale` that a loss may explain, and the highest age of the other stale reads. */
+  lasting: z.object({ writers: lastingSchema, otherMsMax: z.number().min(0) }).exactOptional(),
   /** Writers of whose objects this agent has found at least one. */
   seen: z.array(agent).max(1024),
   damaged: z.array(objectName).max(DAMAGED_MAX),
+  /** Objects that were missing for `ms`, longer than `settleMs`. `isElsewhere`: another endpoint had the object meanwhile. */
+  vanished: z
+    .array(z.object({ name: objectName, ms: count, isElsewhere: z.boolean() }))
+    .max(DAMAGED_MAX)
+    .exactOptional(),
   examples: z.array(findingSchema).max(EXAMPLES_MAX + 1),
 })
 export type Ledger = Data<typeof ledgerSchema>
@@ -117,6 +137,10 @@ export const auditedSchema = z.object({
   unknown: count,
   stale: count,
   staleMsMax: z.number().min(0),
+  /** Not in `stale`: these reads only count if their writer has lost nothing. */
+  lasting: lastingSchema.exactOptional(),
+  /** Set if this entry is about an earlier run of the stage. It then only has what that run's own audit didn't find. */
+  earlierRun: z.string().max(12).exactOptional(),
   /** Objects with an acknowledged write. */
   objects: count,
   /** If the writer didn't finish: Unix time in ms of the last that was heard of it; 0 if nothing was. */
@@ -126,7 +150,12 @@ export const auditedSchema = z.object({
     .object({
       lost: count,
       corrupt: count,
+      diverged: count.exactOptional(),
       unchecked: count,
+      /** The writes that the lost objects lack, and the Unix times in ms between which they were acknowledged. `from` is 0 if unknown. */
+      lostWrites: z.object({ count, from: time, until: time }).exactOptional(),
+      /** Each object was read through this many. */
+      endpoints: count.exactOptional(),
       /** Why objects are unchecked. */
       reason: z.string().max(1000),
       examples: z.array(findingSchema).max(EXAMPLES_MAX),
@@ -134,6 +163,7 @@ export const auditedSchema = z.object({
     .exactOptional(),
 })
 export type Audited = Data<typeof auditedSchema>
+export type LostWrites = NonNullable<NonNullable<Audited['found']>['lostWrites']>
 
 export const integrityResult = {
   /** After the load: this agent's ledger, and the last ones of writers that fell silent. */
@@ -148,6 +178,11 @@ export const integrityDiagnostics = {
     effect: 'degraded',
     text: 'Writing stopped early, because {count} objects had failed writes or read wrong. All acknowledged writes are audited',
   },
+  FEW_COLD_OBJECTS: {
+    severity: 'note',
+    text: 'Only {count} of {wanted} cold objects were written: they get half of the duration at most',
+    advice: 'Raise duration, or lower objects',
+  },
   READS_CACHED: {
     severity: 'warning',
     doubts: ['no_loss', 'no_corruption'],
@@ -156,6 +191,6 @@ export const integrityDiagnostics = {
   },
   EVIDENCE_KEPT: {
     severity: 'note',
-    text: 'The cleanup left {count:object} in {folder} untouched, as evidence: lost, corrupt or unchecked',
+    text: 'The cleanup left {count:object} in {folder} untouched, as evidence: lost, corrupt, diverged or unchecked',
   },
 } as const

@@ -12,8 +12,6 @@ import type { Containment } from '../../shared/types.ts'
 import { Folders, type HeldFolder } from '../../stores/folders.ts'
 
 export interface FileSettings {
-  /** Absolute, with a slash at its end. */
-  readonly folder: string
   readonly containment: Containment
   readonly size: number
   readonly syncs: boolean
@@ -33,8 +31,8 @@ export interface FileAnswer {
 const { O_RDONLY, O_WRONLY, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_DIRECT = 0 } = fs.constants
 const WASM_PAGE_BYTES = 65_536
 
-const { folder, containment, size, syncs, isDirect } = workerData as FileSettings
-const folders = new Folders(containment, 1)
+const { containment, size, syncs, isDirect } = workerData as FileSettings
+const folders = new Folders(containment, 2)
 /** Whole pages and more than `size`, so that a read notices a file that is too long. */
 const room = (Math.floor(size / PAGE_BYTES) + 1) * PAGE_BYTES
 /** O_DIRECT needs aligned memory, which JavaScript only gets from WebAssembly. */
@@ -44,7 +42,8 @@ const { Memory } = Reflect.get(globalThis, 'WebAssembly') as {
 const aligned = new Uint8Array(new Memory({ initial: Math.ceil(room / WASM_PAGE_BYTES) }).buffer, 0, room)
 let isCached = O_DIRECT === 0
 
-function inFolder<T>(action: (held: HeldFolder) => T, creates = false): T {
+/** `folder`: absolute, with a slash at its end. */
+function inFolder<T>(folder: string, action: (held: HeldFolder) => T, creates = false): T {
   let held: HeldFolder
   try {
     held = folders.hold(folder, creates)
@@ -79,8 +78,8 @@ function syncFolder(place: string): void {
 }
 
 /** The folder must survive a power failure even with `sync: false`: without it, an audit can't tell a loss from a missing mount. */
-function create(): void {
-  inFolder(({ prefix }) => syncFolder(prefix), true)
+function create(folder: string): void {
+  inFolder(folder, ({ prefix }) => syncFolder(prefix), true)
   for (let place = path.dirname(folder); place !== '/'; place = path.dirname(place)) {
     try {
       syncFolder(place)
@@ -98,7 +97,24 @@ function readAll(fd: number): Uint8Array {
   return aligned.slice(0, length)
 }
 
-function read({ prefix }: HeldFolder, name: string): Uint8Array | null {
+/** If the folder `witness` is there, the file system is mounted, and a missing folder means missing files. */
+function read(folder: string, name: string, witness?: string): Uint8Array | null {
+  const attempt = (): Uint8Array | null => inFolder(folder, (held) => readIn(folder, held, name))
+  if (witness === undefined) return attempt()
+  return inFolder(witness, ({ prefix }) => {
+    try {
+      return attempt()
+    } catch (error) {
+      // This path leads through the witness, which stays open, so it can't end in an empty mount point.
+      const sibling = `${prefix}../${path.basename(folder)}`
+      if (codeOf(error) === 'NOT_REACHABLE' && fs.lstatSync(sibling, { throwIfNoEntry: false }) === undefined)
+        return null
+      throw error
+    }
+  })
+}
+
+function readIn(folder: string, { prefix }: HeldFolder, name: string): Uint8Array | null {
   try {
     if (!isCached) return withFile(prefix + name, O_RDONLY | O_DIRECT, readAll)
   } catch (error) {
@@ -111,7 +127,7 @@ function read({ prefix }: HeldFolder, name: string): Uint8Array | null {
     return data
   } catch (error) {
     // If the folder has gone meanwhile, this throws.
-    if (codeOf(error) === 'ENOENT' && inFolder(() => true)) return null
+    if (codeOf(error) === 'ENOENT' && inFolder(folder, () => true)) return null
     throw error
   }
 }
@@ -135,8 +151,8 @@ function write({ prefix }: HeldFolder, name: string, data: Uint8Array, isNew: bo
   if (syncs && isNew) syncFolder(prefix)
 }
 
-function remove(names: readonly string[]): void {
-  inFolder(({ prefix }) => {
+function remove(folder: string, names: readonly string[]): void {
+  inFolder(folder, ({ prefix }) => {
     for (const name of names) fs.rmSync(prefix + name, { force: true })
   })
   try {
@@ -150,16 +166,17 @@ const calls = {
   ping: () => {},
   create,
   remove,
-  read: (name: string) => inFolder((held) => read(held, name)),
-  write: (name: string, data: Uint8Array, isNew: boolean) => inFolder((held) => write(held, name, data, isNew)),
-  list: () => inFolder(({ prefix }) => fs.readdirSync(prefix)),
+  read,
+  write: (folder: string, name: string, data: Uint8Array, isNew: boolean) =>
+    inFolder(folder, (held) => write(held, name, data, isNew)),
+  list: (folder: string) => inFolder(folder, ({ prefix }) => fs.readdirSync(prefix)),
 }
 
 parentPort?.on('message', ([name, args]: [keyof FileCalls, unknown[]]) => {
   try {
     parentPort?.postMessage({ value: Reflect.apply(calls[name], null, args), isCached: isCached && name === 'read' })
   } catch (error) {
-    const message = messageOf(error).replace(/\/proc\/self\/fd\/\d+\//g, () => folder)
+    const message = messageOf(error).replace(/\/proc\/self\/fd\/\d+\//g, () => String(args[0]))
     parentPort?.postMessage({ error: { code: codeOf(error), message } })
   }
 })

@@ -25,10 +25,17 @@ export interface Wrong {
   readonly offset: number
   readonly found: number | null
   readonly detail: string
+  /** Old data lacks all versions after this one. Missing if it lacks all. */
+  readonly behind?: number
 }
 
 /** A torn sector names only its first version. The other one is among this many, because writers skip versions of wrong objects. */
 const EARLIER_VERSIONS = 64
+
+/** A tear replaces whole runs of random bytes. If only this many bytes of a sector are wrong, it is damage. */
+const FLIPPED_BYTES_MAX = 2
+/** A tear this close to either end of the random bytes may change only a few of them. */
+const EDGE_BYTES = 16
 
 /** `data`: null if the storage says that the object doesn't exist. Returns null if the read is right. */
 export function judge(data: Buffer | null, known: Known): Wrong | null {
@@ -51,10 +58,13 @@ export function judge(data: Buffer | null, known: Known): Wrong | null {
       return corrupt(offset, `data of ${label.name}, offset ${label.offset}, run ${label.run}`.slice(0, 500))
     } else if (!versions.has(label.version)) versions.set(label.version, offset)
   }
-  const torn = damaged.flatMap(
-    (offset) => judgeDamaged(sectorAt(data, offset), offset, known, [...versions.keys()]) ?? [],
-  )
-  return torn.find(({ kind }) => kind === 'corrupt') ?? judgeVersions(versions, known) ?? torn[0] ?? null
+  let torn: Wrong | null = null
+  for (const offset of damaged) {
+    const wrong = judgeDamaged(sectorAt(data, offset), offset, known, [...versions.keys()])
+    if (wrong?.kind === 'corrupt') return wrong
+    torn ??= wrong
+  }
+  return judgeVersions(versions, known) ?? torn
 }
 
 /** `versions`: the first offset of each version that was found. */
@@ -63,15 +73,15 @@ function judgeVersions(versions: ReadonlyMap<number, number>, known: Known): Wro
   if (known.isAtomic && first !== undefined && second !== undefined) {
     return corrupt(second[1], `a mix of the versions ${first[0]} and ${second[0]}`)
   }
-  const old = [...versions].find(([version]) => version < known.version)
-  return old === undefined ? null : { kind: 'old', offset: old[1], found: old[0], detail: `version ${old[0]}` }
+  const oldest = versions.keys().reduce((a, b) => Math.min(a, b), known.version)
+  if (oldest === known.version) return null
+  return { kind: 'old', offset: versions.get(oldest) ?? 0, found: oldest, behind: oldest, detail: `version ${oldest}` }
 }
 
 /** A sector with a wrong checksum. `found`: the versions of the other sectors. */
 function judgeDamaged(sector: Buffer, offset: number, known: Known, found: readonly number[]): Wrong | null {
   if (known.isAtomic) return corrupt(offset, 'a wrong checksum')
-  // Any number of writes may have passed. The writer's own read and the audit find real damage.
-  if (known.writes === 'running') return null
+  if (known.writes === 'running') return mayBeTorn(sector, offset, known) ? null : corrupt(offset, 'a wrong checksum')
   const earlier = Array.from({ length: EARLIER_VERSIONS }, (_, back) => known.version - back)
   const near = [...earlier, known.attempted ?? 0, claimedVersion(sector) ?? 0, ...found]
   const versions = [...new Set(near.flatMap((version) => [version - 1, version, version + 1]))].filter((one) => one > 0)
@@ -79,8 +89,22 @@ function judgeDamaged(sector: Buffer, offset: number, known: Known, found: reado
   const allowed = images.filter((_, at) => (versions[at] ?? 0) >= known.version)
   if (known.writes === 'stopped' && isMixOf(sector, allowed)) return null
   // A replica that lags behind may show an earlier write half done.
-  if (isMixOf(sector, images)) return { kind: 'old', offset, found: null, detail: 'a part of an older version' }
+  if (isMixOf(sector, images))
+    return { kind: 'old', offset, found: null, behind: known.version - 1, detail: 'a part of an older version' }
   return corrupt(offset, 'a wrong checksum')
+}
+
+/** Any number of writes may have passed, so this only looks for damage that no mix of versions has. */
+function mayBeTorn(sector: Buffer, offset: number, known: Known): boolean {
+  const claimed = claimedVersion(sector)
+  if (claimed === null) return false
+  const image = contentsOf(known, claimed, SECTOR_BYTES, offset)
+  const lineEnd = image.indexOf('\n')
+  const wrong = [...sector.keys()].filter((at) => sector[at] !== image[at])
+  // All versions have the same line of text, except for their number.
+  if (wrong.some((at) => at <= lineEnd)) return false
+  const isAtEdge = (at: number): boolean => at <= lineEnd + EDGE_BYTES || at >= SECTOR_BYTES - EDGE_BYTES
+  return wrong.length > FLIPPED_BYTES_MAX || wrong.some(isAtEdge)
 }
 
 /** Each byte must match together with a neighbour: a single damaged byte may match another version by chance. */

@@ -6,7 +6,10 @@ import type { LaneLedger, Ledger } from './data.ts'
 export interface Acknowledged {
   readonly writer: string
   readonly name: string
+  readonly lane: number
   readonly version: number
+  /** The object's first version. If that is unknown, it is `version`. */
+  readonly firstVersion: number
   /** The step that wrote this version. */
   readonly step: number
   /** When it was acknowledged, by the writer's clock, ms. Unless `isTimeExact`, it was at this time or before. */
@@ -147,29 +150,13 @@ export class LaneRecord {
 
   #describe(slot: number, generation: number, version: number, at: number | undefined): Acknowledged {
     const [name, step] = [this.#nameOf(slot, generation), (version - 1) * this.slots + slot]
-    return { writer: this.#writer, name, version, step, at: at ?? this.#until, isTimeExact: at !== undefined }
+    const [current, since] = this.#replaced.get(slot) ?? [0, 1]
+    const firstVersion = generation === 0 ? 1 : generation === current ? since : version
+    const [writer, lane] = [this.#writer, this.#lane]
+    return { writer, name, lane, version, firstVersion, step, at: at ?? this.#until, isTimeExact: at !== undefined }
   }
 }
 
 export function recordsOf({ writer, lanes, at }: Ledger): LaneRecord[] {
   return lanes.map((lane, index) => new LaneRecord(writer, index, lane, at))
-}
-
-/** Entries of a HeardTimes. Older ones are dropped, which can only make a stale read look younger. */
-const HEARD_MAX = 20_000
-
-/** When this agent heard of the steps of one lane, by its own clock. */
-export class HeardTimes {
-  #entries: (readonly [steps: number, at: number])[] = []
-
-  note(steps: number, at: number): void {
-    if (steps <= (this.#entries.at(-1)?.[0] ?? 0)) return
-    this.#entries.push([steps, at])
-    if (this.#entries.length > HEARD_MAX) this.#entries = this.#entries.slice(HEARD_MAX / 2)
-  }
-
-  /** When it first heard that `step` was complete. */
-  of(step: number): number {
-    return this.#entries.find(([steps]) => steps > step)?.[1] ?? Number.POSITIVE_INFINITY
-  }
 }

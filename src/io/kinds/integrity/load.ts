@@ -2,17 +2,12 @@
 
 import { hashText, Random } from '../../shared/random.ts'
 import type { Access, Place } from './access.ts'
-import {
-  DAMAGED_MAX,
-  EXAMPLES_MAX,
-  EXCEPTIONS_MAX,
-  type Finding,
-  type IntegrityWork,
-  type Ledger,
-  TIMES_MAX,
-} from './data.ts'
-import { judge, type Known, type Wrong } from './judge.ts'
-import { type Acknowledged, HeardTimes, LaneRecord, recordsOf } from './ledger.ts'
+import { EXCEPTIONS_MAX, type IntegrityWork, type Ledger, TIMES_MAX } from './data.ts'
+import { Endpoints } from './endpoints.ts'
+import { judge, type Known } from './judge.ts'
+import { LaneTimes } from './lane-times.ts'
+import { type Acknowledged, folderOf, LaneRecord, recordsOf } from './ledger.ts'
+import { Observed } from './observed.ts'
 import { contentsOf } from './sectors.ts'
 
 /** Time for the load and the audit. Tests pass a simulated one. */
@@ -21,15 +16,22 @@ export interface Clock {
   sleep(ms: number, signal?: AbortSignal): Promise<void>
 }
 
-/** Counts an operation. `check`: the read that a write has to wait for. */
-export type Measure = <T>(op: 'read' | 'write' | 'check', name: string, perform: () => Promise<T>) => Promise<T>
+/** Counts an operation. `check`: the read that a write has to wait for. `cold`: the write of a cold object. */
+export type Measure = <T>(
+  op: 'read' | 'write' | 'check' | 'cold',
+  name: string,
+  perform: () => Promise<T>,
+  folder: string,
+) => Promise<T>
 
 export interface LoadOptions {
-  readonly work: Pick<IntegrityWork, 'objects' | 'size' | 'opsPerSecond'> & { readonly base: string }
+  readonly work: Pick<IntegrityWork, 'bases' | 'objects' | 'size' | 'opsPerSecond' | 'durationMs' | 'settleMs'>
+  /** Decides with which endpoint this agent begins. */
+  readonly agentIndex: number
   readonly run: string
   readonly sequence: number
   readonly agent: string
-  readonly place: Pick<Place, 'uri' | 'isAtomic' | 'lanes'>
+  readonly place: Pick<Place, 'isAtomic' | 'lanes'>
   readonly clock: Clock
   readonly measure: Measure
 }
@@ -38,7 +40,7 @@ export interface LoadOptions {
 export const RETRY_MS = 50
 /** If an object can't be read this often while others can, its lane goes on without it. */
 const READ_TRIES = 3
-/** A stale object is read again after a tenth of its age, but not sooner than this. */
+/** A stale object is read again after a tenth of the time for which it has been followed, but not sooner than this. */
 const AGAIN_MS_MIN = 20
 /** Stale objects that are followed at the same time. */
 const FOLLOWED_MAX = 8
@@ -46,25 +48,35 @@ const FOLLOWED_MAX = 8
 const FAILING_AGAIN_MS = 100
 /** Half of the reads choose among the last steps of a lane, where stale data is most likely. */
 const RECENT_STEPS = 4
+/** One in this many reads is of a cold object. */
+const COLD_EVERY = 3
 /** Operations may catch up with the rate by this much: timers are coarser than their intervals. */
 const CATCH_UP_MS = 20
 
-/** What a reader expects, and since when. */
+/** One lane of a writer, as far as this agent has heard of it. */
+interface Lane {
+  record: LaneRecord
+  readonly times: LaneTimes
+  readonly isCold: boolean
+  /** Cold objects are read in turn. This many have had theirs. */
+  turns: number
+}
+
+/** What a reader expects. */
 interface Expected {
   readonly object: Acknowledged
-  readonly heard: HeardTimes
+  readonly lane: Lane
+  /** The endpoint to ask. Default: the next one. */
+  readonly folder?: string
 }
 
 interface Writer {
   serial: number
-  records: readonly LaneRecord[]
-  readonly heard: HeardTimes[]
+  readonly lanes: Lane[]
 }
 
-export function findingOf(kind: Finding['kind'], folder: string, object: Acknowledged, wrong: Wrong): Finding {
-  const { writer, name, version: expected, at: acknowledgedAt, isTimeExact } = object
-  const { offset, found, detail } = wrong
-  return { kind, object: folder + name, offset, expected, found, detail, writer, acknowledgedAt, isTimeExact }
+function laneOf(record: LaneRecord, isCold: boolean): Lane {
+  return { record, times: new LaneTimes(record.slots), isCold, turns: 0 }
 }
 
 export class Load {
@@ -72,11 +84,11 @@ export class Load {
   readonly #own: Writer
   readonly #others = new Map<string, Writer>()
   readonly #random: Random
-  readonly #counts = { serial: 0, acknowledged: 0, unknown: 0, stale: 0, staleMsMax: 0 }
-  readonly #seen = new Set<string>()
-  readonly #damaged = new Map<string, Finding>()
-  #stalest: Finding | null = null
-  readonly #followed = new Map<string, Expected & { dueAt: number }>()
+  readonly #endpoints: Endpoints
+  readonly #observed: Observed
+  readonly #since: number
+  readonly #counts = { serial: 0, acknowledged: 0, unknown: 0 }
+  readonly #followed = new Map<string, Expected & { readonly since: number; dueAt: number }>()
   #failing: (Expected & { dueAt: number }) | null = null
   /** Lanes whose write has no answer yet. */
   readonly #writing = new Set<LaneRecord>()
@@ -85,23 +97,31 @@ export class Load {
   #isOver = false
 
   constructor(options: LoadOptions) {
-    const { work, agent, place } = options
+    const { work, run, agent, agentIndex, place, clock } = options
     this.#options = options
     this.#random = new Random(hashText(agent))
-    const lanes = Math.min(work.objects, Math.ceil(place.lanes.length / 2))
-    const records = Array.from({ length: lanes }, (_, lane) =>
-      LaneRecord.empty(agent, lane, Math.floor((work.objects + lane) / lanes)),
+    this.#endpoints = new Endpoints(
+      work.bases.map((base) => base + folderOf(run)),
+      agentIndex,
     )
-    this.#own = { serial: 0, records, heard: records.map(() => new HeardTimes()) }
+    this.#observed = new Observed(work.settleMs)
+    this.#since = Math.floor(clock.now())
+    const hot = Math.min(work.objects, Math.ceil(place.lanes.length / 2))
+    const lanes = Array.from({ length: 2 * hot }, (_, index) =>
+      laneOf(LaneRecord.empty(agent, index, Math.floor((work.objects + (index % hot)) / hot)), index >= hot),
+    )
+    this.#own = { serial: 0, lanes }
   }
 
   /** Lanes begin no operation after `stop`. Resolves when their last ones have ended. */
   async run(stop: AbortSignal): Promise<void> {
-    const lanes = this.#options.place.lanes.map(async (access, lane) => {
-      const [record, heard] = [this.#own.records[lane], this.#own.heard[lane]]
+    const own = this.#own.lanes
+    const lanes = this.#options.place.lanes.map(async (access, index) => {
+      const [hot, cold] = [own[index], own[index + own.length / 2]]
       try {
-        if (record === undefined || heard === undefined) await this.#readLane(access, stop)
-        else await this.#writeLane(access, record, heard, stop)
+        if (hot === undefined || cold === undefined) return await this.#readLane(access, stop)
+        await this.#writeCold(access, cold, stop)
+        await this.#writeHot(access, hot, stop)
       } catch (error) {
         if (error !== stop.reason) throw error
       }
@@ -112,19 +132,35 @@ export class Load {
   hear(ledger: Ledger): void {
     const { run, agent, clock } = this.#options
     if (ledger.run !== run || ledger.writer === agent) return
-    const writer = this.#others.get(ledger.writer) ?? { serial: -1, records: [], heard: [] }
+    const writer = this.#others.get(ledger.writer) ?? { serial: -1, lanes: [] }
     this.#others.set(ledger.writer, writer)
     if (ledger.serial <= writer.serial) return
     writer.serial = ledger.serial
-    writer.records = recordsOf(ledger)
-    for (const [lane, { steps }] of writer.records.entries()) {
-      writer.heard[lane] ??= new HeardTimes()
-      writer.heard[lane].note(steps, clock.now())
+    for (const [index, record] of recordsOf(ledger).entries()) {
+      const lane = writer.lanes[index] ?? laneOf(record, index >= (ledger.coldFrom ?? Number.POSITIVE_INFINITY))
+      writer.lanes[index] = lane
+      lane.record = record
+      lane.times.note(record.steps, clock.now(), ledger.at)
+      for (const [slot, version] of ledger.lanes[index]?.aside ?? []) lane.times.noteKept(slot, version, record.steps)
     }
   }
 
   get exceptions(): number {
-    return this.#own.records.reduce((sum, record) => sum + record.exceptions, 0)
+    return this.#own.lanes.reduce((sum, { record }) => sum + record.exceptions, 0)
+  }
+
+  /** Cold objects that were written. */
+  get cold(): number {
+    return this.#own.lanes.reduce((sum, { record, isCold }) => sum + (isCold ? record.steps : 0), 0)
+  }
+
+  /** Indexes of the bases that never answered, although another one did. */
+  get dead(): number[] {
+    return this.#endpoints.dead()
+  }
+
+  timesOf(writer: string, lane: number): LaneTimes | undefined {
+    return (writer === this.#options.agent ? this.#own : this.#others.get(writer))?.lanes[lane]?.times
   }
 
   /** Writes that have no answer yet become unknown, and later answers are ignored. Returns the last ledger. */
@@ -135,20 +171,18 @@ export class Load {
   }
 
   ledger(): Ledger {
-    const { work, run, sequence, agent, clock } = this.#options
-    const { records } = this.#own
+    const { work, run, sequence, agent, agentIndex, clock } = this.#options
+    const { lanes } = this.#own
     const at = Math.ceil(clock.now())
-    const times = this.#isOver ? Math.floor(TIMES_MAX / records.length) : 0
+    const times = this.#isOver ? Math.floor(TIMES_MAX / lanes.length) : 0
+    const base = work.bases[agentIndex % work.bases.length] ?? ''
     this.#counts.serial++
     return {
-      ...{ run, sequence, writer: agent, base: work.base, size: work.size, at, isFinal: this.#isOver, ...this.#counts },
-      lanes: records.map((record) => record.snapshot(at, times)),
-      seen: [...this.#seen],
-      damaged: [...this.#damaged.keys()],
-      examples: [
-        ...[...this.#damaged.values()].slice(0, EXAMPLES_MAX),
-        ...(this.#stalest === null ? [] : [this.#stalest]),
-      ],
+      ...{ run, sequence, writer: agent, base, size: work.size, at, since: this.#since, isFinal: this.#isOver },
+      ...this.#counts,
+      lanes: lanes.map(({ record }) => record.snapshot(at, times)),
+      coldFrom: lanes.length / 2,
+      ...this.#observed.findings(),
     }
   }
 
@@ -163,32 +197,56 @@ export class Load {
     stop.throwIfAborted()
   }
 
-  async #writeLane(access: Access, record: LaneRecord, heard: HeardTimes, stop: AbortSignal): Promise<void> {
-    const { work, run, clock, measure } = this.#options
+  /** The rate doesn't apply, so that the load can begin soon. Time in which the storage is away doesn't use up their share. */
+  async #writeCold(access: Access, lane: Lane, stop: AbortSignal): Promise<void> {
+    const { work, clock } = this.#options
+    const { record } = lane
+    let leftMs = work.durationMs / 2
+    while (record.steps < record.slots && leftMs > 0 && this.exceptions < EXCEPTIONS_MAX) {
+      stop.throwIfAborted()
+      const beganAt = clock.now()
+      if (await this.#write(access, lane, stop)) leftMs -= Math.min(clock.now() - beganAt, work.durationMs / 10)
+    }
+  }
+
+  async #writeHot(access: Access, lane: Lane, stop: AbortSignal): Promise<void> {
+    const { record, times } = lane
     while (this.exceptions < EXCEPTIONS_MAX) {
-      const { name, version, before } = record.next()
-      if (before !== null && !(await this.#check(access, { object: before, heard }, stop))) {
-        record.setAside(clock.now())
-        continue
-      }
-      await this.#turn(stop)
-      const data = contentsOf({ run, name }, version, work.size)
-      this.#writing.add(record)
-      const isAcknowledged = await measure('write', name, () => access.write(name, data, before === null)).then(
-        () => true,
-        () => false,
-      )
-      if (this.#isOver) return
-      if (isAcknowledged) {
-        this.#writing.delete(record)
-        this.#counts.acknowledged++
-        record.acknowledge(clock.now())
-        heard.note(record.steps, clock.now())
+      const { before } = record.next()
+      if (before === null || (await this.#check(access, { object: before, lane }, stop))) {
+        await this.#turn(stop)
+        await this.#write(access, lane, stop)
       } else {
-        this.#retire(record)
-        await clock.sleep(RETRY_MS, stop)
+        record.setAside(this.#options.clock.now())
+        times.noteKept(before.step % record.slots, before.version, record.steps)
       }
     }
+  }
+
+  /** Returns whether the storage has acknowledged the lane's next write. */
+  async #write(access: Access, { record, times, isCold }: Lane, stop: AbortSignal): Promise<boolean> {
+    const { work, run, clock, measure } = this.#options
+    const { name, version, before } = record.next()
+    const data = contentsOf({ run, name }, version, work.size)
+    const folder = this.#endpoints.forWrite(clock.now())
+    const write = (): Promise<void> => access.write(folder, name, data, before === null)
+    this.#writing.add(record)
+    const isAcknowledged = await measure(isCold ? 'cold' : 'write', name, write, folder).then(
+      () => true,
+      () => false,
+    )
+    if (this.#isOver) throw stop.reason
+    this.#endpoints.noteWrite(folder, isAcknowledged, clock.now())
+    if (isAcknowledged) {
+      this.#writing.delete(record)
+      this.#counts.acknowledged++
+      record.acknowledge(clock.now())
+      times.note(record.steps, clock.now())
+    } else {
+      this.#retire(record)
+      await clock.sleep(RETRY_MS, stop)
+    }
+    return isAcknowledged
   }
 
   #retire(record: LaneRecord): void {
@@ -233,7 +291,7 @@ export class Load {
     const now = this.#options.clock.now()
     const due = [...this.#followed.values()].find(({ dueAt }) => dueAt <= now)
     if (due === undefined) return null
-    due.dueAt = now + Math.max(AGAIN_MS_MIN, (now - due.heard.of(due.object.step)) / 10)
+    due.dueAt = now + Math.max(AGAIN_MS_MIN, (now - due.since) / 10)
     return due
   }
 
@@ -242,44 +300,61 @@ export class Load {
     const random = this.#random
     const others = [...this.#others.values()]
     const writer = (random.below(4) === 0 ? undefined : others[random.below(others.length)]) ?? this.#own
-    const lane = random.below(writer.records.length)
-    const [record, heard] = [writer.records[lane], writer.heard[lane]]
-    if (record === undefined || heard === undefined || record.steps === 0) return null
-    const back = random.below(Math.min(record.steps, random.below(2) === 0 ? RECENT_STEPS : record.slots))
-    const object = record.objectAt((record.steps - 1 - back) % record.slots)
-    return object === null ? null : { object, heard }
+    const choose = (isCold: boolean): Lane | undefined => {
+      const lanes = writer.lanes.filter((lane) => lane.isCold === isCold && lane.record.steps > 0)
+      return lanes[random.below(lanes.length)]
+    }
+    const hot = choose(false)
+    const lane = (hot === undefined || random.below(COLD_EVERY) === 0 ? choose(true) : undefined) ?? hot
+    if (lane === undefined) return null
+    const { steps, slots } = lane.record
+    const isInTurn = lane.isCold && hot !== undefined
+    const recent = Math.min(steps, random.below(2) === 0 ? RECENT_STEPS : slots)
+    const object = lane.record.objectAt((isInTurn ? lane.turns++ % steps : steps - 1 - random.below(recent)) % slots)
+    return object === null ? null : { object, lane }
   }
 
+  /** If an endpoint fails, the next one is asked: the object is only out of reach if none has it. */
   async #read(access: Access, op: 'read' | 'check', expected: Expected): Promise<'right' | 'wrong' | 'failed'> {
-    const { work, run, place, clock, measure } = this.#options
-    const { name, version, writer } = expected.object
-    const beganAt = clock.now()
-    const data = await measure(op, name, () => access.read(name)).catch(() => undefined)
-    if (data === undefined) this.#failing ??= { ...expected, dueAt: clock.now() + FAILING_AGAIN_MS }
-    else if (this.#failing?.object.name === name) this.#failing = null
-    if (data === undefined || this.#isOver) return 'failed'
-    this.#reads++
-    if (data !== null) this.#seen.add(writer)
-    const writes: Known['writes'] = op === 'check' ? 'none' : 'running'
-    const wrong = judge(data, { run, name, version, size: work.size, isAtomic: place.isAtomic, writes })
-    if (wrong?.kind === 'old') this.#noteStale(expected, wrong, beganAt)
-    else this.#followed.delete(name)
-    if (wrong?.kind === 'corrupt' && this.#damaged.size < DAMAGED_MAX && !this.#damaged.has(name)) {
-      this.#damaged.set(name, findingOf('corrupt', place.uri, expected.object, wrong))
+    const { clock, measure } = this.#options
+    const { name } = expected.object
+    const folders = expected.folder === undefined ? [] : [expected.folder]
+    for (const folder of new Set([...folders, ...this.#endpoints.forRead()])) {
+      const beganAt = clock.now()
+      const data = await measure(op, name, () => access.read(folder, name), folder).catch(() => undefined)
+      if (this.#isOver) return 'failed'
+      if (data === undefined) continue
+      if (this.#failing?.object.name === name) this.#failing = null
+      this.#reads++
+      this.#endpoints.noteAnswer(folder)
+      return this.#judge({ ...expected, folder }, data, beganAt) ? 'right' : 'wrong'
     }
-    return wrong === null ? 'right' : 'wrong'
+    this.#failing ??= { ...expected, dueAt: clock.now() + FAILING_AGAIN_MS }
+    return 'failed'
   }
 
-  #noteStale(expected: Expected, wrong: Wrong, beganAt: number): void {
-    const { object, heard } = expected
-    const ms = Math.max(0, beganAt - heard.of(object.step))
-    this.#counts.stale++
-    if (ms >= this.#counts.staleMsMax) {
-      this.#counts.staleMsMax = ms
-      this.#stalest = findingOf('stale', this.#options.place.uri, object, wrong)
-    }
-    if (this.#followed.size < FOLLOWED_MAX && !this.#followed.has(object.name)) {
-      this.#followed.set(object.name, { ...expected, dueAt: beganAt + AGAIN_MS_MIN })
-    }
+  /** Returns whether the read is right. */
+  #judge(expected: Required<Expected>, data: Buffer | null, beganAt: number): boolean {
+    const { work, run, place } = this.#options
+    const { object, lane, folder } = expected
+    const { name, version } = object
+    const writes: Known['writes'] = this.#isUntouched(expected) ? 'none' : 'running'
+    const wrong = judge(data, { run, name, version, size: work.size, isAtomic: place.isAtomic, writes })
+    const isOld = wrong?.kind === 'old'
+    const ageMs = isOld ? Math.max(0, beganAt - lane.times.heardOfNewer(object, wrong.behind ?? 0)) : 0
+    this.#observed.add({ object, folder, beganAt, wrong, exists: data !== null, ageMs })
+    const followed = this.#followed.get(name)
+    if (isOld && followed === undefined && this.#followed.size < FOLLOWED_MAX) {
+      this.#followed.set(name, { ...expected, since: beganAt, dueAt: beganAt + AGAIN_MS_MIN })
+    } else if (!isOld && followed?.folder === folder) this.#followed.delete(name)
+    return wrong === null
+  }
+
+  /** Whether this agent knows that no write to the object has begun since the expected one. */
+  #isUntouched({ object, lane: { record, isCold } }: Expected): boolean {
+    if (isCold || object.writer !== this.#options.agent) return isCold
+    const now = record.objectAt(object.step % record.slots)
+    const isWritten = this.#writing.has(record) && record.next().name === object.name
+    return now?.name === object.name && now.version === object.version && !isWritten
   }
 }

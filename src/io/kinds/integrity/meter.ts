@@ -23,7 +23,6 @@ const renamed = <T extends { readonly op: string }>(one: T): T => ({ ...one, op:
 
 export interface MeterOptions extends Reporting {
   readonly startedAt: number
-  readonly folder: string
   readonly size: number
   readonly lanes: number
   readonly agents: number
@@ -61,16 +60,21 @@ export class IntegrityMeter {
     })
   }
 
-  /** A `check` is a read. While it hangs or fails, so does the write that waits for it. */
-  readonly measure = async <T>(kind: Op | 'check', name: string, perform: () => Promise<T>): Promise<T> => {
-    const { size, folder, startedAt } = this.#options
-    const op = kind === 'write' ? 'write' : 'read'
-    const running = { ops: kind === 'check' ? (['read', 'write'] as const) : [kind], since: now() }
+  /** A `check` is a read. While it hangs or fails, so does the write that waits for it. `cold` writes aren't part of the rate. */
+  readonly measure = async <T>(
+    kind: Op | 'check' | 'cold',
+    name: string,
+    perform: () => Promise<T>,
+    folder: string,
+  ): Promise<T> => {
+    const { size, startedAt } = this.#options
+    const op: Op = kind === 'write' || kind === 'cold' ? 'write' : 'read'
+    const running = { ops: kind === 'check' ? (['read', 'write'] as const) : [op], since: now() }
     this.#running.add(running)
     try {
       const answer = await perform()
       this.#counts[op].succeeded++
-      this.#recorder.success(ON_BOARD[op], size, (now() - running.since) * 1e6)
+      if (kind !== 'cold') this.#recorder.success(ON_BOARD[op], size, (now() - running.since) * 1e6)
       if (this.#outages.isWatching) this.#outages.succeeded(keyOf(ON_BOARD[op], hashText(name)), now() - startedAt)
       return answer
     } catch (error) {

@@ -11,8 +11,8 @@ import type { RunOptions, StageContext, StageResult } from '../../shared/types.t
 import { failedNow, resultSince, runStage } from '../../system/begin.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import { openPlace, type Place } from './access.ts'
-import { Audit, CLEANED, unaudited, unshared } from './audit.ts'
-import { type Audited, EXCEPTIONS_MAX, type IntegrityWork, type Ledger } from './data.ts'
+import { AuditStage, type Checked, type PastLoad } from './audit-stage.ts'
+import { EXCEPTIONS_MAX, type IntegrityWork, type Ledger } from './data.ts'
 import { folderOf, writerOf } from './ledger.ts'
 import { Load } from './load.ts'
 import { IntegrityMeter } from './meter.ts'
@@ -26,18 +26,13 @@ interface Running {
   readonly work: IntegrityWork
   readonly context: StageContext
   readonly run: string
-  readonly base: string
   readonly place: Place
   readonly startedAt: number
   readonly options: RunOptions
 }
 
-/** What a cleanup removes: the objects of the writers that this agent has audited, except for the evidence. */
-interface Removable {
+interface Removable extends Checked {
   readonly work: IntegrityWork
-  readonly uri: string
-  readonly writers: readonly string[]
-  readonly evidence: ReadonlySet<string>
 }
 
 export const integrity: Runner<IntegrityWork> = {
@@ -48,7 +43,9 @@ export const integrity: Runner<IntegrityWork> = {
 class IntegrityStages {
   readonly #runtime: PlanRuntime
   readonly #channel: Channel
-  readonly #removable: Removable[] = []
+  /** Both are by the ID of a run. */
+  readonly #loads = new Map<string, Load>()
+  readonly #removable = new Map<string, Removable>()
 
   constructor(runtime: PlanRuntime) {
     this.#runtime = runtime
@@ -57,21 +54,21 @@ class IntegrityStages {
 
   async arm(work: IntegrityWork, context: StageContext): Promise<Armed> {
     const loadSequence = work.phase === 'load' ? context.sequence : context.sequence - 1
-    const run = createHash('sha256').update(`${this.#channel.id} ${loadSequence}`).digest('hex').slice(0, 12)
-    const base = work.bases[context.agentIndex % work.bases.length] ?? ''
+    const run = this.#runOf(loadSequence)
     let place: Place
     try {
-      place = await this.#open(work, base + folderOf(run), work.concurrency)
+      place = await this.#open(work, work.phase === 'load' ? work.concurrency : auditLanes(work))
     } catch (error) {
       return { run: async ({ startAt }) => failedNow(error, startAt) }
     }
-    const writers = this.#runtime.gaps.membersOf(loadSequence).began
-    const path = { uris: [base], reads: 'direct', syncs: work.syncs ? 'each' : 'none' } as const
+    const path = { uris: work.bases, reads: 'direct', syncs: work.syncs ? 'each' : 'none' } as const
     const watched = work.phase === 'load' ? await armReach(path, this.#runtime.mounts) : null
     const perform = async (options: RunOptions, startedAt: number): Promise<StageResult> => {
-      const running = { work, context, run, base, place, startedAt, options }
-      const result = watched ? await watched(() => this.#load(running)) : await this.#audit(running, writers)
-      return withDiagnostics(result, [place.isCached() ? diagnostic('READS_CACHED', { uri: base }) : null])
+      const running = { work, context, run, place, startedAt, options }
+      const result = watched ? await watched(() => this.#load(running)) : await this.#audit(running)
+      return withDiagnostics(result, [
+        place.isCached() ? diagnostic('READS_CACHED', { uri: work.bases.join(', ') }) : null,
+      ])
     }
     return {
       disarm: async () => place.close(),
@@ -79,24 +76,33 @@ class IntegrityStages {
     }
   }
 
-  #open({ size, syncs, opTimeoutMs: timeoutMs, store }: IntegrityWork, uri: string, lanes: number): Promise<Place> {
+  #runOf(loadSequence: number): string {
+    return createHash('sha256').update(`${this.#channel.id} ${loadSequence}`).digest('hex').slice(0, 12)
+  }
+
+  #open({ bases, size, syncs, opTimeoutMs: timeoutMs, store }: IntegrityWork, lanes: number): Promise<Place> {
     const { containment, endpoint } = this.#runtime
-    return openPlace({ uri, lanes, size, syncs, timeoutMs, store, containment, endpoint })
+    return openPlace({ bases, lanes, size, syncs, timeoutMs, store, containment, endpoint })
   }
 
   async #load(running: Running): Promise<StageResult> {
-    const { work, context, run, base, place, startedAt, options } = running
+    const { work, context, run, place, startedAt, options } = running
     const meter = meterOf(running, () => Math.min(1, (now() - startedAt) / work.durationMs))
     try {
       // Storage that is frozen at the start gets as long as a write that hangs.
-      const created = meter.beforeWrites(place.lanes[0]?.create() ?? Promise.resolve())
+      const created = meter.beforeWrites(create(running))
       await within(work.durationMs + work.opTimeoutMs, created, options.signal)
     } catch (cause) {
-      const error = new IoError('NOT_WRITABLE', `Cannot create ${place.uri}: ${describeReason(cause)}`, { cause })
+      const error = new IoError(
+        'NOT_WRITABLE',
+        `Cannot create ${work.bases[0]}${folderOf(run)}: ${describeReason(cause)}`,
+        { cause },
+      )
       return failResult(meter.finish(), cause instanceof IoError ? cause : error)
     }
-    const { agent, sequence } = context
-    const load = new Load({ work: { ...work, base }, run, sequence, agent, place, clock, measure: meter.measure })
+    const { agent, agentIndex, sequence } = context
+    const load = new Load({ work, run, sequence, agent, agentIndex, place, clock, measure: meter.measure })
+    this.#loads.set(run, load)
     const heard = new Map<string, { readonly ledger: Ledger; readonly at: number }>()
     const hear = (ledger: Ledger): void => {
       load.hear(ledger)
@@ -120,45 +126,45 @@ class IntegrityStages {
     // The result takes these to all agents, for the audit.
     const silent = [...heard.values()].flatMap(({ ledger, at }) => (isSilent(ledger, now() - at) ? ledger : []))
     const stopped = load.exceptions >= EXCEPTIONS_MAX ? diagnostic('WRITING_STOPPED', { count: load.exceptions }) : null
-    const result = withDiagnostics({ ...meter.finish(), ledgers: [own, ...silent] }, [stopped])
+    const few =
+      load.cold < work.objects ? diagnostic('FEW_COLD_OBJECTS', { count: load.cold, wanted: work.objects }) : null
+    const result = withDiagnostics({ ...meter.finish(), ledgers: [own, ...silent] }, [stopped, few])
     if (defect !== null) return failResult(result, defect)
     if (own.acknowledged > 0) return result
     const why = result.errorSamples[0]?.message ?? 'the storage did not answer'
     return failResult(result, new IoError('NOT_WRITABLE', `No write was acknowledged, so nothing was tested: ${why}`))
   }
 
-  /** `writers`: the agents that began the load. */
-  async #audit(running: Running, writers: readonly string[]): Promise<StageResult> {
-    const { work, context, run, place, startedAt, options } = running
-    const ledgers = this.#channel.snapshot(ledgerTopic).filter((one) => one.run === run && writers.includes(one.writer))
-    const known = new Map(ledgers.map((ledger) => [ledger.writer, ledger]))
-    const mine = auditedBy(context, writers)
-    const meter = meterOf(running, () => audit.done)
-    // After a network split, the agents that are gone may be alive, and audit and clean up on their own side.
-    const gone = writers.length - context.agents.length
-    const reader = [known.get(context.agent) ?? []].flat()
-    const audit: Audit = new Audit({
-      ...work,
-      place,
-      clock,
-      measure: meter.measure,
-      signal: options.signal,
-      ledgers: mine.flatMap((writer) => known.get(writer) ?? []),
-      readers: ledgers,
-      excuse: (ledger) => (gone > context.agents.length ? CLEANED : unshared(ledger, reader)),
+  async #audit(running: Running): Promise<StageResult> {
+    const { work, context, place, startedAt, options } = running
+    const pastOf = (age: number): PastLoad => {
+      // Each run has two iterations.
+      const sequence = context.sequence - 1 - 2 * age
+      const run = this.#runOf(sequence)
+      const evidence = this.#removable.get(run)?.evidence ?? new Set()
+      return { run, evidence, writers: this.#runtime.gaps.membersOf(sequence).began, load: this.#loads.get(run) }
+    }
+    const ledgers = this.#channel.snapshot(ledgerTopic)
+    for (const ledger of ledgers) this.#loads.get(ledger.run)?.hear(ledger)
+    const meter = meterOf(running, () => stage.done)
+    const stage: AuditStage = new AuditStage({
+      ...{
+        work,
+        context,
+        place,
+        ledgers,
+        clock,
+        channel: this.#channel,
+        measure: meter.measure,
+        signal: options.signal,
+      },
+      runs: [pastOf(0), ...Array.from({ length: work.earlierRuns ?? 0 }, (_, before) => pastOf(before + 1))],
+      openAgain: () => this.#open(work, auditLanes(work)),
     })
-    const audited = await audit.run().finally(() => meter.finish())
-    const others = writers.flatMap((writer): Audited | [] => {
-      const ledger = known.get(writer)
-      if (audited.some((one) => one.writer === writer)) return []
-      return ledger === undefined ? unheard(writer) : unaudited(ledger)
-    })
-    const checked = audited
-      .map(({ writer }) => writer)
-      .filter((writer) => gone < context.agents.length || context.agents.includes(writer))
-    this.#removable.push({ work, uri: place.uri, writers: checked, evidence: audit.evidence() })
+    const { audited, checked } = await stage.run().finally(() => meter.finish())
+    for (const one of checked) this.#removable.set(one.run, { ...one, work })
     // Its reads aren't a measurement: they would blur the figures of the load.
-    return { ...resultSince(startedAt), audit: [...audited, ...others] }
+    return { ...resultSince(startedAt), audit: audited }
   }
 
   /** Deletes what the audits so far have found right. */
@@ -166,8 +172,10 @@ class IntegrityStages {
     const notes: Diagnostic[] = []
     let deleted = 0
     let failure: string | undefined
-    for (const removable of this.#removable.splice(0)) {
-      const { uri, evidence } = removable
+    for (const removable of this.#removable.values()) {
+      const { work, run, evidence } = removable
+      const uri = work.bases[0] + folderOf(run)
+      this.#removable.delete(run)
       if (evidence.size > 0) notes.push(diagnostic('EVIDENCE_KEPT', { count: evidence.size, folder: uri }))
       try {
         deleted += await this.#remove(removable, signal)
@@ -178,33 +186,44 @@ class IntegrityStages {
     return { deleted, notes, failure }
   }
 
-  async #remove({ work, uri, writers, evidence }: Removable, signal: AbortSignal): Promise<number> {
+  /** Through every endpoint, because they may have diverged. One that works is enough. */
+  async #remove({ work, run, writers, evidence }: Removable, signal: AbortSignal): Promise<number> {
     if (writers.length === 0) return 0
-    const place = await this.#open(work, uri, 1)
-    const remove = async (): Promise<number> => {
+    const place = await this.#open(work, 1)
+    const deleted = new Set<string>()
+    const remove = onAnyEndpoint(work, run, async (folder) => {
       const [access] = place.lanes
       // A listing also finds objects whose writes were never acknowledged.
-      const names = (await access?.list())?.filter(
-        (name) => writers.includes(writerOf(name) ?? '') && !evidence.has(name),
-      )
-      await access?.remove(names ?? [])
-      return names?.length ?? 0
-    }
-    return await within(Number.POSITIVE_INFINITY, remove(), signal).finally(() => place.close())
+      const listed = (await access?.list(folder)) ?? []
+      const names = listed.filter((name) => writers.includes(writerOf(name) ?? '') && !evidence.has(name))
+      await access?.remove(folder, names)
+      for (const name of names) deleted.add(name)
+    })
+    await within(Number.POSITIVE_INFINITY, remove, signal).finally(() => place.close())
+    return deleted.size
   }
 }
 
-/** Each agent audits the one before it. Writers that have gone are dealt out in turn. */
-function auditedBy({ agents, agentIndex }: StageContext, writers: readonly string[]): string[] {
-  const gone = writers.filter((writer) => !agents.includes(writer))
-  return [agents.at(agentIndex - 1) ?? '', ...gone.filter((_, at) => at % agents.length === agentIndex)]
+function auditLanes({ concurrency, bases }: IntegrityWork): number {
+  return Math.max(concurrency, bases.length)
 }
 
-function unheard(writer: string): Audited {
-  return { writer, acknowledged: 0, unknown: 0, stale: 0, staleMsMax: 0, objects: 0, heardUntil: 0 }
+function create({ work, run, place }: Running): Promise<void> {
+  return onAnyEndpoint(work, run, async (folder) => await place.lanes[0]?.create(folder))
+}
+
+/** Calls `action` with the run's folder through each endpoint in turn. Only throws if it fails for all of them. */
+async function onAnyEndpoint(
+  { bases }: IntegrityWork,
+  run: string,
+  action: (folder: string) => Promise<void>,
+): Promise<void> {
+  const errors: unknown[] = []
+  for (const base of bases) await action(base + folderOf(run)).catch((error) => errors.push(error))
+  if (errors.length === bases.length) throw errors[0]
 }
 
 function meterOf({ work, context, place, startedAt, options }: Running, done: () => number): IntegrityMeter {
-  const shape = { folder: place.uri, size: work.size, lanes: place.lanes.length, agents: context.agents.length }
+  const shape = { size: work.size, lanes: place.lanes.length, agents: context.agents.length }
   return new IntegrityMeter({ ...options, ...shape, startedAt, done })
 }

@@ -3,13 +3,14 @@
 import { resolveContainment } from '../../shared/containment.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { openPlace } from './access.ts'
-import { Audit, CLEANED, unshared } from './audit.ts'
+import { Audit } from './audit.ts'
+import { CLEANED, unshared } from './audited.ts'
 import type { Audited, IntegrityWork, Ledger } from './data.ts'
 import { folderOf } from './ledger.ts'
 
 export interface VerifyOptions extends Pick<IntegrityWork, 'patienceMs' | 'settleMs' | 'opTimeoutMs' | 'store'> {
-  /** The folder that contains the run's folder, with a slash at its end. */
-  readonly base: string
+  /** The folder that contains the run's folder, with a slash at its end, through each endpoint. */
+  readonly bases: readonly string[]
   /** The plan has a cleanup, and it is unknown whether that ran. */
   readonly mayBeCleaned: boolean
   readonly endpoint: string | null
@@ -21,18 +22,16 @@ const LANES = 4
 /** `ledgers`: the last one of each writer. Throws IoError if the place can't be used at all. */
 export async function verifyLedgers(
   ledgers: readonly [Ledger, ...Ledger[]],
-  { base, mayBeCleaned, endpoint, store, opTimeoutMs: timeoutMs, ...options }: VerifyOptions,
+  { bases, mayBeCleaned, endpoint, store, opTimeoutMs: timeoutMs, ...options }: VerifyOptions,
 ): Promise<{ readonly audited: readonly Audited[]; readonly folder: string; readonly isCached: boolean }> {
   const [{ run, size }] = ledgers
-  const uri = base + folderOf(run)
-  const containment = resolveContainment([base], false)
-  const place = await openPlace({ uri, lanes: LANES, size, syncs: false, timeoutMs, containment, endpoint, store })
+  const containment = resolveContainment(bases, false)
+  const lanes = Math.max(LANES, bases.length)
+  const place = await openPlace({ bases, lanes, size, syncs: false, timeoutMs, containment, endpoint, store })
   try {
     const audit = new Audit({
       ...options,
-      // Stale reads of the load have been reported then.
-      ledgers: ledgers.map((ledger) => ({ ...ledger, stale: 0, staleMsMax: 0, examples: [] })),
-      readers: [],
+      ...{ bases, ledgers, readers: ledgers },
       excuse: (ledger) =>
         mayBeCleaned
           ? CLEANED
@@ -44,7 +43,9 @@ export async function verifyLedgers(
       clock: { now, sleep },
       measure: (_op, _name, perform) => perform(),
     })
-    return { audited: await audit.run(), folder: uri, isCached: place.isCached() }
+    await audit.run()
+    const audited = audit.results().map((result) => result.audited)
+    return { audited, folder: bases[0] + folderOf(run), isCached: place.isCached() }
   } finally {
     place.close()
   }

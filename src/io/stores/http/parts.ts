@@ -46,6 +46,8 @@ export interface Upload {
   /** For all its requests, by `performance.now()`. */
   readonly deadline: number
   readonly call: Call | undefined
+  /** An older object may have the same size and parts, so finding one doesn't prove that this upload is complete. */
+  readonly needsAnswer?: boolean
 }
 
 export interface UploadPart {

@@ -1,5 +1,6 @@
 /** The objects of a bucket whose keys start with one prefix. A service adds the requests in which it differs from the others. */
 
+import { crc32 } from 'node:zlib'
 import type { Content } from '../../shared/contents/content.ts'
 import { codeOf, IoError } from '../../shared/errors.ts'
 import { CHUNK_BYTES, S3_PAGE_ENTRIES } from '../../shared/limits.ts'
@@ -264,6 +265,28 @@ export abstract class HttpStore implements Store {
   /** Creates or replaces a small object. */
   async write(name: string, body: Buffer): Promise<void> {
     await this.endpoint.request(this.putRequest(name, body, checksumOfBuffer(this.layout.checksum, body)))
+  }
+
+  get usesParts(): boolean {
+    return this.options.partBytes !== undefined
+  }
+
+  /** Like `write`, but in parts if the plan asks for that. It only succeeds if the storage has answered the last request. */
+  async overwrite(name: string, body: Buffer): Promise<void> {
+    const { length: size } = body
+    const partBytes = partSize(size, this.options.partBytes ?? null, this.layout.parts)
+    if (partBytes === null) return await this.write(name, body)
+    const slice = (offset: number, length: number): Buffer => body.subarray(offset, offset + length)
+    await this.upload(name, {
+      ...{ size, partBytes, concurrency: this.options.partConcurrency ?? 1, needsAnswer: true },
+      content: { slice, crcOfPages: (offset, length, crc) => (length === 0 ? crc : crc32(slice(offset, length), crc)) },
+      ...{
+        checksum: this.layout.checksum,
+        buffers: this.#buffers,
+        deadline: this.endpoint.deadline(),
+        call: undefined,
+      },
+    })
   }
 
   /** Reads a small object. Null if it doesn't exist. */

@@ -5,6 +5,8 @@ import { play, type Scenario } from './world.ts'
 
 const seeds = Array.from({ length: Number(process.env.PACELINE_TEST_SEEDS ?? 4) }, (_, seed) => seed + 1)
 
+const NO_ALARM = { lost: 0, corrupt: 0, diverged: 0, stale: 0, unchecked: 0 }
+
 type Stored = NonNullable<Scenario['lie']>['stored']
 const LIES: Record<string, readonly ['lost' | 'corrupt', Stored]> = {
   'drops overwrites': ['lost', (_, old) => old],
@@ -21,8 +23,8 @@ describe.each([
 ])('on %s', (_, isAtomic) => {
   it.each([false, true])('an honest store raises no alarm, however unreliable (an agent dies: %s)', async (dies) => {
     for (const seed of [...seeds, ...seeds.map((one) => -one)]) {
-      const { integrity } = await play({ seed, isAtomic, isUnreliable: true, dies })
-      expect(integrity, `seed ${seed}`).toMatchObject({ lost: 0, corrupt: 0, stale: 0, unchecked: 0, examples: [] })
+      const { integrity } = await play({ seed, isAtomic, isUnreliable: true, dies, endpoints: 1 + Math.abs(seed % 3) })
+      expect(integrity, `seed ${seed}`).toMatchObject({ ...NO_ALARM, examples: [] })
       expect(integrity.acknowledged).toBeGreaterThan(30)
       expect(integrity.unknown).toBeGreaterThan(0)
       expect(integrity.unfinished.map(({ writer }) => writer)).toEqual(dies ? ['a'] : [])
@@ -40,8 +42,8 @@ describe.each([
     let lies = 0
     for (const seed of seeds) {
       const { integrity, liedAbout } = await play({ seed, isAtomic, isUnreliable: true, lie: { times: 3, stored } })
-      expect(integrity, `seed ${seed}`).toMatchObject({ lost: 0, corrupt: 0, unchecked: 0, [kind]: liedAbout.length })
-      expect(integrity.examples.map(({ object }) => object.slice('sim://'.length)).sort()).toEqual(liedAbout)
+      expect(integrity, `seed ${seed}`).toMatchObject({ ...NO_ALARM, [kind]: liedAbout.length })
+      expect(integrity.examples.map(({ object }) => object.split('/').at(-1)).sort()).toEqual(liedAbout)
       lies += liedAbout.length
     }
     expect(lies).toBeGreaterThan(seeds.length)

@@ -2,18 +2,22 @@
 
 import { setImmediate } from 'node:timers/promises'
 import { type IntegritySummary, integrityOf } from '../../../../src/cli/kinds/integrity/findings.ts'
+import { Channel } from '../../../../src/io/engine/channel.ts'
 import type { Access } from '../../../../src/io/kinds/integrity/access.ts'
-import { Audit } from '../../../../src/io/kinds/integrity/audit.ts'
+import { AuditStage, type PastLoad } from '../../../../src/io/kinds/integrity/audit-stage.ts'
 import { type Ledger, ledgerSchema } from '../../../../src/io/kinds/integrity/data.ts'
 import { type Clock, Load, type Measure } from '../../../../src/io/kinds/integrity/load.ts'
+import { secondReadsTopic } from '../../../../src/io/kinds/integrity/second-reads.ts'
 import { Random } from '../../../../src/io/shared/random.ts'
 
 const SIZE = 1536
-const DURATION_MS = 2000
+export const DURATION_MS = 2000
+export const SETTLE_MS = 1000
+export const START = 1000
 const measure: Measure = (_op, _name, perform) => perform()
 
 class SimulatedClock implements Clock {
-  #now = 1000
+  #now = START
   #timers: { at: number; wake: () => void }[] = []
 
   now(): number {
@@ -55,10 +59,41 @@ export interface Scenario {
   readonly lie?: { readonly times: number; stored(data: Buffer, old: Buffer, other: Buffer): Buffer | undefined }
   /** Reads return what was stored this long ago. */
   readonly lagMs?: number
+  /** Default: 1. They are called sim://0/, sim://1/ and so on. */
+  readonly endpoints?: number
+  readonly runs?: number
+  readonly limitMs?: number
+  /** Says what happens to one request. */
+  fault?(request: Request): Fault | undefined
+}
+
+export interface Request {
+  readonly op: 'read' | 'write'
+  readonly agent: string
+  readonly endpoint: number
+  /** Counts from 0. */
+  readonly run: number
+  readonly name: string
+  /** Since the start of the first load. */
+  readonly ms: number
+  readonly isAudit: boolean
+}
+
+/** `asOf`: a read returns what was stored at this `ms`. */
+export type Fault = 'refuses' | 'missing' | 'flips' | { readonly asOf: number } | { readonly takesMs: number }
+
+export interface Played {
+  /** Of the last audit. */
+  readonly integrity: IntegritySummary
+  readonly liedAbout: string[]
+  /** When each version was stored, in ms since the start, by the object's run and name. */
+  readonly stored: ReadonlyMap<string, readonly number[]>
+  readonly auditMs: number
 }
 
 class Store {
   readonly liedAbout = new Set<string>()
+  isAudit = false
   readonly #history = new Map<string, { at: number; data: Buffer | undefined }[]>()
   readonly #scenario: Scenario
   readonly #clock: Clock
@@ -76,6 +111,10 @@ class Store {
 
   #set(name: string, data: Buffer | undefined): void {
     this.#history.set(name, [...(this.#history.get(name) ?? []), { at: this.#clock.now(), data }])
+  }
+
+  stored(): Played['stored'] {
+    return new Map([...this.#history].map(([key, all]) => [key, all.map(({ at }) => at - START)]))
   }
 
   #delay(): Promise<void> {
@@ -103,14 +142,23 @@ class Store {
     const other = [...this.#history.keys()].flatMap((key) => (key === name ? [] : (this.#at(key) ?? [])))[0]
     if (lie === undefined || old === undefined || other?.length !== SIZE) return false
     if (this.liedAbout.size >= lie.times || this.#random.below(4) !== 0) return false
-    this.liedAbout.add(name)
+    this.liedAbout.add(name.slice('0/'.length))
     this.#set(name, lie.stored(Buffer.from(data), old, other))
     return true
   }
 
-  access(isDead: () => boolean): Access {
-    const write = async (name: string, data: Buffer): Promise<void> => {
+  access(agent: string, isDead: () => boolean): Access {
+    const begin = async (op: Request['op'], folder: string, name: string): Promise<[string, Fault | undefined]> => {
+      const [endpoint = 0, run = 0] = folder.match(/\d+/g)?.map(Number) ?? []
       await this.#delay()
+      const ms = this.#clock.now() - START
+      const fault = this.#scenario.fault?.({ op, agent, endpoint, run, name, ms, isAudit: this.isAudit })
+      if (fault === 'refuses') throw new Error('refused')
+      if (typeof fault === 'object' && 'takesMs' in fault) await this.#clock.sleep(fault.takesMs)
+      return [`${run}/${name}`, fault]
+    }
+    const write = async (folder: string, file: string, data: Buffer): Promise<void> => {
+      const [name] = await begin('write', folder, file)
       if (this.#fails() || isDead()) throw new Error('refused')
       if (this.#fails()) {
         const late = this.#clock.sleep(this.#random.below(2 * DURATION_MS))
@@ -122,9 +170,12 @@ class Store {
       await this.#delay()
       if (this.#fails()) throw new Error('the answer was lost')
     }
-    const read = async (name: string): Promise<Buffer | null> => {
-      await this.#delay()
+    const read = async (folder: string, file: string): Promise<Buffer | null> => {
+      const [name, fault] = await begin('read', folder, file)
+      if (fault === 'missing') return null
+      if (typeof fault === 'object' && 'asOf' in fault) return this.#at(name, START + fault.asOf) ?? null
       const first = this.#at(name, this.#clock.now() - (this.#scenario.lagMs ?? 0))
+      if (fault === 'flips' && first?.length === SIZE) return Buffer.from(first).fill((first[700] ?? 0) ^ 1, 700, 701)
       await this.#delay()
       if (this.#fails()) throw new Error('refused')
       if (first === undefined || this.#scenario.isAtomic) return first ?? null
@@ -136,45 +187,75 @@ class Store {
   }
 }
 
-/** Three agents, whose ledgers arrive late, out of order, or not at all. */
-export async function play(scenario: Scenario): Promise<{ integrity: IntegritySummary; liedAbout: string[] }> {
+const AGENTS = ['a', 'b', 'c']
+
+/** Three agents, whose messages arrive late, out of order, or not at all. */
+export async function play(scenario: Scenario): Promise<Played> {
+  const { seed, isAtomic, dies = false, endpoints = 1, runs = 1, limitMs } = scenario
   const clock = new SimulatedClock()
   const store = new Store(scenario, clock)
-  const random = new Random(scenario.seed + 1)
-  const deathAt = scenario.dies === true ? clock.now() + 500 + random.below(1000) : Number.POSITIVE_INFINITY
-  const placeOf = (isDead: () => boolean) => {
-    return { uri: 'sim://', isAtomic: scenario.isAtomic, lanes: [0, 1, 2, 3].map(() => store.access(isDead)) }
+  const random = new Random(seed + 1)
+  const deathAt = dies ? clock.now() + 500 + random.below(1000) : Number.POSITIVE_INFINITY
+  const bases = Array.from({ length: endpoints }, (_, endpoint) => `sim://${endpoint}/`)
+  const times = { durationMs: DURATION_MS, settleMs: SETTLE_MS, patienceMs: 5000, ...(limitMs && { limitMs }) }
+  const isDead = (agent: string): boolean => agent === 'a' && clock.now() >= deathAt
+  const placeOf = (agent: string) => {
+    return { isAtomic, lanes: [0, 1, 2, 3].map(() => store.access(agent, () => isDead(agent))), close: () => {} }
   }
-  const agents = ['a', 'b', 'c'].map((agent) => {
-    const isDead = (): boolean => agent === 'a' && clock.now() >= deathAt
-    const work = { base: 'sim://', objects: 2 + random.below(12), size: SIZE, opsPerSecond: 200 }
-    return {
-      isDead,
-      load: new Load({ work, run: '0123456789ab', sequence: 1, agent, place: placeOf(isDead), clock, measure }),
-    }
-  })
+  const unreliably = (deliver: () => void): void => {
+    if (random.below(5) > 0) void clock.sleep(random.below(300)).then(deliver)
+  }
   const last = new Map<string, Ledger>()
-  const send = (ledger: Ledger): void => {
-    last.set(ledger.writer, ledgerSchema.parse(JSON.parse(JSON.stringify(ledger))))
-    for (const { load } of agents)
-      if (random.below(5) > 0) void clock.sleep(random.below(300)).then(() => load.hear(ledger))
-  }
-  const run = async (): Promise<IntegritySummary> => {
+  const past = new Map<string, PastLoad[]>()
+
+  const load = async (run: string): Promise<void> => {
+    const loads = AGENTS.map((agent, agentIndex) => {
+      const work = { ...times, bases, objects: 2 + random.below(12), size: SIZE, opsPerSecond: 200 }
+      const load = new Load({ work, run, sequence: 1, agent, agentIndex, place: placeOf(agent), clock, measure })
+      past.set(agent, [{ run, writers: AGENTS, load, evidence: new Set() }, ...(past.get(agent) ?? [])])
+      return { agent, load }
+    })
+    const send = (ledger: Ledger): void => {
+      last.set(`${run} ${ledger.writer}`, ledgerSchema.parse(JSON.parse(JSON.stringify(ledger))))
+      for (const { load } of loads) unreliably(() => load.hear(ledger))
+    }
     const stop = new AbortController()
-    for (const { load } of agents) void load.run(stop.signal)
+    for (const { load } of loads) void load.run(stop.signal)
     for (let ms = 0; ms < DURATION_MS; ms += 100) {
       await clock.sleep(100)
-      for (const { load, isDead } of agents) if (!isDead()) send(load.ledger())
+      for (const { agent, load } of loads) if (!isDead(agent)) send(load.ledger())
     }
     stop.abort()
     // Writes that are under way now become unknown.
-    for (const { load, isDead } of agents) if (!isDead()) send(load.finish())
-    const ledgers = [...last.values()]
-    const times = { patienceMs: 5000, settleMs: 1000, clock, signal: new AbortController().signal }
-    const place = placeOf(() => false)
-    return integrityOf(
-      await new Audit({ ledgers, readers: ledgers, excuse: () => null, place, measure, ...times }).run(),
-    )
+    for (const { agent, load } of loads) if (!isDead(agent)) send(load.finish())
   }
-  return { integrity: await clock.run(run()), liedAbout: [...store.liedAbout].sort() }
+
+  const audit = async (): Promise<IntegritySummary> => {
+    const agents = AGENTS.filter((agent) => !isDead(agent))
+    const channels: Channel[] = agents.map((sender) => {
+      const publish = ({ message }: { message: unknown }): void => {
+        const note = secondReadsTopic.schema.parse(message)
+        for (const channel of channels) unreliably(() => channel.receive(secondReadsTopic, note, sender))
+      }
+      return new Channel({ id: 'plan', publish })
+    })
+    const stages = agents.map((agent, agentIndex) => {
+      return new AuditStage({
+        ...{ clock, measure, signal: new AbortController().signal, work: { ...times, bases } },
+        ...{ context: { agent, agents, agentIndex }, channel: channels[agentIndex] as Channel },
+        ...{ runs: past.get(agent) as [PastLoad], ledgers: [...last.values()] },
+        ...{ place: placeOf(agent), openAgain: async () => placeOf(agent) },
+      })
+    })
+    return integrityOf((await Promise.all(stages.map((stage) => stage.run()))).flatMap(({ audited }) => audited))
+  }
+
+  const playAll = async (): Promise<Played> => {
+    for (let run = 0; run < runs; run++) await load(String(run).padStart(12, '0'))
+    store.isAudit = true
+    const beganAt = clock.now()
+    const integrity = await audit()
+    return { integrity, liedAbout: [...store.liedAbout].sort(), stored: store.stored(), auditMs: clock.now() - beganAt }
+  }
+  return await clock.run(playAll())
 }

@@ -1,0 +1,154 @@
+/** One agent's part in the audit of an integrity stage: which writers and runs it reads, and what it reports. */
+
+import type { Channel } from '../../engine/channel.ts'
+import type { StageContext } from '../../shared/types.ts'
+import type { Place } from './access.ts'
+import { Audit, type AuditOptions } from './audit.ts'
+import { CLEANED, unaudited, unshared } from './audited.ts'
+import type { Audited, IntegrityWork, Ledger } from './data.ts'
+import type { Load } from './load.ts'
+import { auditTwice, type Objects } from './second-reads.ts'
+
+/** Reads for another agent get at least this long, even if the audit's time is up. */
+const SECOND_READS_MS_MIN = 2000
+
+/** One run of the stage on this agent. */
+export interface PastLoad {
+  readonly run: string
+  /** The agents that began the load. */
+  readonly writers: readonly string[]
+  /** Missing if this agent couldn't begin it. */
+  readonly load: Pick<Load, 'timesOf' | 'dead'> | undefined
+  /** Objects that an earlier audit on this agent has reported already. */
+  readonly evidence: ReadonlySet<string>
+}
+
+export interface AuditStageOptions extends Pick<AuditOptions, 'place' | 'clock' | 'measure' | 'signal'> {
+  readonly work: Pick<IntegrityWork, 'bases' | 'patienceMs' | 'limitMs' | 'settleMs'>
+  readonly context: Pick<StageContext, 'agent' | 'agents' | 'agentIndex'>
+  readonly channel: Pick<Channel, 'send' | 'snapshot'>
+  /** The audit's own run first, then the earlier ones that it covers. */
+  readonly runs: readonly [PastLoad, ...PastLoad[]]
+  /** All that this agent knows. */
+  readonly ledgers: readonly Ledger[]
+  /** For reads for another agent: calls of this agent's own audit may still hang in `place`. */
+  openAgain(): Promise<Pick<Place, 'isAtomic' | 'lanes' | 'close'>>
+}
+
+/** What a cleanup may remove of one run: the objects of `writers`, except for the evidence. */
+export interface Checked {
+  readonly run: string
+  readonly writers: readonly string[]
+  readonly evidence: ReadonlySet<string>
+}
+
+export class AuditStage {
+  readonly #options: AuditStageOptions
+  readonly #ledgers: readonly Ledger[]
+  readonly #common: Omit<AuditOptions, 'ledgers'>
+  readonly #audit: Audit
+
+  constructor(options: AuditStageOptions) {
+    const { work, context, runs, place, clock, measure, signal } = options
+    const pastOf = (ledger: Ledger): PastLoad | undefined => runs.find(({ run }) => run === ledger.run)
+    const ledgers = options.ledgers.filter((ledger) => pastOf(ledger)?.writers.includes(ledger.writer))
+    this.#options = options
+    this.#ledgers = ledgers
+    this.#common = {
+      ...{ ...work, place, clock, measure, signal },
+      run: runs[0].run,
+      dead: runs[0].load?.dead ?? [],
+      readers: ledgers.filter(({ run }) => run === runs[0].run),
+      timesOf: (ledger, lane) => pastOf(ledger)?.load?.timesOf(ledger.writer, lane),
+      excuse: (ledger) => {
+        // After a network split, the agents that are gone may be alive, and audit and clean up on their own side.
+        if ((pastOf(ledger)?.writers.length ?? 0) > 2 * context.agents.length) return CLEANED
+        return unshared(
+          ledger,
+          ledgers.filter(({ run, writer }) => run === ledger.run && writer === context.agent),
+        )
+      },
+    }
+    this.#audit = new Audit({
+      ...this.#common,
+      ledgers: ledgers.filter((ledger) => auditedBy(context, pastOf(ledger)?.writers ?? []).includes(ledger.writer)),
+      includes: (ledger, { name }) => !pastOf(ledger)?.evidence.has(name),
+    })
+  }
+
+  /** 0..1. */
+  get done(): number {
+    return this.#audit.done
+  }
+
+  /** `audited` has one entry for each writer of each run, also for those that other agents audit. */
+  async run(): Promise<{ readonly audited: Audited[]; readonly checked: Checked[] }> {
+    const { work, context, channel, runs, clock, signal } = this.#options
+    const audit = this.#audit
+    const limitAt = clock.now() + (work.limitMs ?? Number.POSITIVE_INFINITY)
+    const right = await auditTwice({
+      ...{ ...context, channel, clock, signal, run: runs[0].run, ledgers: this.#ledgers },
+      audit: async () => {
+        await audit.run()
+        return new Map(this.#ledgers.map((ledger) => [ledger, new Set(audit.suspects(ledger))]))
+      },
+      read: (objects) => this.#readAgain(objects, Math.max(SECOND_READS_MS_MIN, limitAt - clock.now())),
+    })
+    for (const [ledger, indexes] of right) audit.hearRight(ledger, indexes)
+    const results = audit.results()
+    const audited = runs.flatMap(({ run, writers }, age) =>
+      writers.flatMap((writer): Audited | [] => {
+        const ledger = this.#ledgers.find((one) => one.run === run && one.writer === writer)
+        if (ledger === undefined) return age === 0 ? unheard(writer) : []
+        const known = unaudited(ledger)
+        const entry = results.find((one) => one.ledger === ledger)?.audited ?? known
+        return age === 0 ? entry : asEarlier(run, entry, known)
+      }),
+    )
+    const checked = runs.map(({ run, writers, evidence }) => {
+      const own = results.filter(({ ledger }) => ledger.run === run)
+      const isMajority = writers.length < 2 * context.agents.length
+      return {
+        run,
+        writers: own.flatMap(({ ledger: { writer } }) => (isMajority || context.agents.includes(writer) ? writer : [])),
+        evidence: new Set([...evidence, ...own.flatMap((one) => one.evidence)]),
+      }
+    })
+    return { audited, checked }
+  }
+
+  /** The asking agent has waited for `settleMs` already, so one read of each object is enough. */
+  async #readAgain(objects: Objects, limitMs: number): Promise<Objects> {
+    const place = await this.#options.openAgain().catch(() => null)
+    if (place === null) return new Map()
+    const ledgers = [...objects.keys()]
+    const { patienceMs, settleMs } = this.#common
+    const audit = new Audit({
+      ...this.#common,
+      ...{ place, ledgers, limitMs, settleMs: 0, dead: [] },
+      patienceMs: Math.min(patienceMs, Math.max(settleMs, SECOND_READS_MS_MIN)),
+      includes: (ledger, _object, index) => objects.get(ledger)?.has(index) === true,
+    })
+    await audit.run().finally(() => place.close())
+    return new Map(ledgers.map((ledger) => [ledger, new Set(audit.right(ledger))]))
+  }
+}
+
+/** Each agent audits the one before it. Writers that have gone are dealt out in turn. */
+function auditedBy({ agents, agentIndex }: AuditStageOptions['context'], writers: readonly string[]): string[] {
+  const gone = writers.filter((writer) => !agents.includes(writer))
+  return [agents.at(agentIndex - 1) ?? '', ...gone.filter((_, at) => at % agents.length === agentIndex)]
+}
+
+function unheard(writer: string): Audited {
+  return { writer, acknowledged: 0, unknown: 0, stale: 0, staleMsMax: 0, objects: 0, heardUntil: 0 }
+}
+
+/** Leaves out what the run's own audit has reported from the ledger, which is `known`. */
+function asEarlier(earlierRun: string, { writer, objects, found, ...all }: Audited, known: Audited): Audited {
+  const stale = all.stale - known.stale
+  return {
+    ...{ ...unheard(writer), earlierRun, objects, heardUntil: null, stale, staleMsMax: stale > 0 ? all.staleMsMax : 0 },
+    ...(found && { found: { ...found, examples: found.examples.filter(({ kind }) => kind !== 'stale' || stale > 0) } }),
+  }
+}

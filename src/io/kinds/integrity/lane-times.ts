@@ -1,0 +1,66 @@
+/** When this agent heard of the steps of one lane, and which steps left their object alone. Pure. */
+
+import type { Acknowledged } from './ledger.ts'
+
+/** Entries of each list. With more, times are thinned out, which can only make a stale read look younger. */
+const ENTRIES_MAX = 20_000
+/** After thinning, the gap between two entries is about this share of their age. */
+const GAP_SHARE = 0.002
+
+/** `heardAt` is by this agent's clock and `toldAt` by the writer's, both in ms. */
+type Entry = readonly [steps: number, heardAt: number, toldAt: number]
+
+export class LaneTimes {
+  readonly #slots: number
+  #entries: Entry[] = []
+  /** By slot and version: the object still had that version after this many steps. */
+  readonly #kept = new Map<string, number>()
+  /** `#kept` is incomplete before this step. */
+  #knownFrom = 0
+
+  constructor(slots: number) {
+    this.#slots = slots
+  }
+
+  note(steps: number, heardAt: number, toldAt = heardAt): void {
+    if (steps <= (this.#entries.at(-1)?.[0] ?? -1)) return
+    this.#entries.push([steps, heardAt, toldAt])
+    if (this.#entries.length <= ENTRIES_MAX) return
+    let nextAt = 0
+    this.#entries = this.#entries.filter(([, at]) => {
+      if (at < nextAt) return false
+      nextAt = at + 1 + (heardAt - at) * GAP_SHARE
+      return true
+    })
+  }
+
+  /** The writer has set an object aside, so the versions of the steps that skipped it were never written. */
+  noteKept(slot: number, version: number, steps: number): void {
+    this.#kept.set(`${slot} ${version}`, steps)
+    for (const [key, until] of this.#kept) {
+      if (this.#kept.size <= ENTRIES_MAX) return
+      this.#kept.delete(key)
+      this.#knownFrom = Math.max(this.#knownFrom, until)
+    }
+  }
+
+  /** When this agent first heard of a version of `object` that is newer than `found`; infinite if it never did. */
+  heardOfNewer(object: Acknowledged, found: number): number {
+    const step = this.#firstNewer(object, found)
+    return this.#entries.find(([steps]) => steps > step)?.[1] ?? Number.POSITIVE_INFINITY
+  }
+
+  /** A time, by the writer's clock, at which no version newer than `found` was acknowledged yet. */
+  beforeNewer(object: Acknowledged, found: number): number | undefined {
+    const step = this.#firstNewer(object, found)
+    return this.#entries.findLast(([steps]) => steps <= step)?.[2]
+  }
+
+  /** The step that wrote the first version after `found`. */
+  #firstNewer({ step, version, firstVersion }: Acknowledged, found: number): number {
+    const slots = this.#slots
+    const usual = step - (version - Math.max(found + 1, firstVersion)) * slots
+    const from = Math.max(usual, this.#kept.get(`${step % slots} ${found}`) ?? 0, this.#knownFrom)
+    return Math.min(step, usual + Math.ceil((from - usual) / slots) * slots)
+  }
+}
