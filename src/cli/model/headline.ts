@@ -26,9 +26,10 @@ export function headlineOf(
   expect: readonly MetricExpectation[],
 ): Reading | undefined {
   const isCurve = point.steps.length > 0
+  const asked = firstExpected(expect)
   const [own = 'ops'] = main
   const wanted: readonly Pick<MetricExpectation, 'metric' | 'op'>[] = [
-    ...(isCurve ? [] : expect.slice(0, 1)),
+    ...(isCurve || asked === undefined ? [] : [asked]),
     ...[
       ...(metricOf(own)?.ofOp === undefined ? [own] : []),
       ...(!isCurve && asksForLatency(point.results) ? ['mean'] : []),
@@ -37,6 +38,11 @@ export function headlineOf(
     ].map((metric) => ({ metric, op: null })),
   ]
   return wanted.flatMap(({ metric, op }) => readingIn(point.metrics, metric, op) ?? [])[0]
+}
+
+/** In the order of the plan. */
+export function firstExpected(expect: readonly MetricExpectation[]): MetricExpectation | undefined {
+  return expect.find(({ isFirst }) => isFirst) ?? expect[0]
 }
 
 /** How fast the stage was: its throughput for large operations, else its operations per second. */

@@ -12,6 +12,8 @@ const expectationSchema = z.object({
   side: z.enum(['above', 'below']),
   /** In the unit of the metric. */
   limit: number,
+  /** The plan has it first, but this list doesn't. */
+  isFirst: z.boolean().optional(),
 })
 
 /** The values of the settings that `steps` changes. The first setting is the x axis of the curve. */

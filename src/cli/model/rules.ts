@@ -22,6 +22,8 @@ export interface Rule extends DiagnosticRule {
   readonly followsEnd?: true
   /** It changes no verdict, but answers a question of the user, so it stands among the checks. */
   readonly isAnswer?: true
+  /** This check says it in its own words if it is broken. */
+  readonly toldBy?: string
   /** A figure means something else than usual, so comparisons with other runs say it. */
   readonly changesMeaning?: true
 }

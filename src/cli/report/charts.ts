@@ -16,6 +16,8 @@ export interface Part {
   readonly main: readonly string[]
   /** The value that answers what it asks. */
   readonly headline: Reading | undefined
+  /** The headline is the metric of the stage's first expectation. */
+  readonly isExpected: boolean
   /** Names of the metrics whose details are shown. */
   readonly explained: readonly string[]
   readonly points: readonly Point[]

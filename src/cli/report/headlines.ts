@@ -10,6 +10,19 @@ import type { Figure, Headline, Line } from './shown.ts'
 /** People say IOPS for these operations, which use blocks of a file. */
 const ON_BLOCKS = ['read', 'write', 'trim']
 
+/** A part without operations, such as an audit, has no line if the sentence of its stage covers it. It may have the headline. */
+export function partsWithLines(parts: readonly Part[]): Part[] {
+  const isCovered = (part: Part, at: number): boolean =>
+    part.statement !== '' &&
+    parts[at - 1]?.statement === part.statement &&
+    part.chosen.results.every(({ ops }) => ops.length === 0)
+  return parts.flatMap((part, at) => {
+    if (isCovered(part, at)) return []
+    const next = parts[at + 1]
+    return next?.isExpected && !part.isExpected && isCovered(next, at + 1) ? { ...part, headline: next.headline } : part
+  })
+}
+
 /** `notes`: what else the line must say, such as the step that it comes from. */
 export function headlineLine(part: Part, notes: readonly Line[]): Headline {
   const { name, headline, chosen, verdict } = part

@@ -6,7 +6,7 @@ import { FINDINGS, inCapitals, type RunSummary, type StageSummary, VERDICTS, ver
 import { describeStorage } from '../results/mod.ts'
 import { formatMilliseconds, formatPercent, formatSeconds, listed, plural } from '../shared/format.ts'
 import type { Part } from './charts.ts'
-import { headlineLine } from './headlines.ts'
+import { headlineLine, partsWithLines } from './headlines.ts'
 import { hostsTable } from './hosts-table.ts'
 import type { Line, Overview } from './shown.ts'
 import { notesOf, partsOf, ranOnce, shownAnswer } from './shown-answers.ts'
@@ -27,7 +27,11 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
   const once = parts.filter(ranOnce).flatMap((part) => part.chosen.all)
   const isMeasured = new Set(measured)
   const ran = summary.stages.filter(({ skipped }) => skipped === '')
-  const troubled = ran.filter(({ outcome }) => outcome !== 'complete')
+  // A curve with a limit overloads the storage on purpose.
+  const outside = new Set(
+    parts.flatMap(({ points }) => points.flatMap((one) => (one.outside === undefined ? [] : one.all))),
+  )
+  const troubled = ran.filter((one) => one.outcome !== 'complete' && !(one.outcome === 'degraded' && outside.has(one)))
   // A set-up stage with failures gets a row too, which shows how many there were.
   const rows = [...once, ...troubled.filter((stage) => !isMeasured.has(stage))]
     .sort((a, b) => a.sequence - b.sequence)
@@ -39,13 +43,10 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
     title: summary.outline.name || `${summary.run} plan ${summary.plan}`,
     verdict: isRunning ? RUNNING : { word: inCapitals(summary.verdict), text: verdictWords(summary), mark, tone },
     checks,
-    headlines: parts.map((part) => headlineLine(part, notesOf(part).filter(isUntold))),
+    headlines: partsWithLines(parts).map((part) => headlineLine(part, notesOf(part).filter(isUntold))),
     agents: summary.agents.length,
     hosts: hostsTable(parts, summary),
     expectations: expectationsTable(summary.answers),
-    statements: summary.answers.flatMap(({ name, text, verdict }) =>
-      text === '' ? [] : { name, text, tone: VERDICTS[verdict].tone },
-    ),
     answers: parts.map(shownAnswer),
     stages: resultsTable('Stages', ['stage'], rows),
     tables: [

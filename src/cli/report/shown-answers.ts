@@ -2,6 +2,7 @@
 
 import {
   type AnswerPoint,
+  firstExpected,
   headlineOf,
   metricOf,
   type Reading,
@@ -38,17 +39,17 @@ export function partsOf({ answers, stages, outline }: RunSummary): Part[] {
       const chosen = points.find(({ isChosen }) => isChosen) ?? points.at(-1)
       if (chosen === undefined || points.every(({ metrics }) => metrics.length === 0)) return []
       const { description = '', metrics = [], expect = [] } = planned.get(chosen.sequences[0] ?? 0) ?? {}
+      // A curve whose steps all broke its limit has no answer.
+      const hasNone = answer.metrics.length === 0 && chosen.steps.length > 0
+      const headline = hasNone ? undefined : headlineOf(chosen, answer.main, expect)
       // Details may explain why a metric has no value, so they are also asked for those that the stage only plans.
       return [
         {
           name,
           description,
           main: answer.main,
-          // A curve whose steps all broke its limit has no answer.
-          headline:
-            answer.metrics.length === 0 && chosen.steps.length > 0
-              ? undefined
-              : headlineOf(chosen, answer.main, expect),
+          headline,
+          isExpected: headline !== undefined && headline.name === firstExpected(expect)?.metric,
           verdict: answer.verdict,
           statement: answer.text,
           explained: [...new Set([...answer.main, ...metrics])],

@@ -16,7 +16,7 @@ import {
 } from '../model/mod.ts'
 import { listed } from '../shared/format.ts'
 import type { ShownCheck } from './shown.ts'
-import { causesIn, inStages, type Warning, warningOf, warningText } from './warnings.ts'
+import { causesIn, type Found, inStages, type Warning, warningOf, warningText } from './warnings.ts'
 
 const ALONE = 'This agent lost the others and continued alone: from then on, results contain only its own work'
 
@@ -51,10 +51,9 @@ export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
     for (const one of checks) told.add(one)
     if (end !== '' && group.every((one) => isPartOfEnd(one, end))) continue
     for (const warning of warningOf(group, run)) {
-      const isRetold = open.some(({ name, result }) => result === 'broken' && saysItself(warning, name))
       if (checks.length > 0) shown.push(shownCheck(checks, warningText(warning) + codesIn(group, run)))
       else if (ruleOf(warning.code)?.isAnswer) shown.push({ ...ANSWER, text: warningText(warning) })
-      else if (!isRetold) remarks.push(warning)
+      else if (!group.every((one) => isRetold(one, run))) remarks.push(warning)
     }
   }
   const rest = [
@@ -91,9 +90,11 @@ function isPromise({ name }: Check): boolean {
   return ['not_met', 'data_lost'].includes(checkRuleOf(name).broken)
 }
 
-/** This check has its own sentence for the warnings that break it. */
-function saysItself({ code }: Warning, name: string): boolean {
-  return name === 'client_had_room' && ruleOf(code)?.breaks?.includes(name) === true
+/** Whether a broken check of its stage says the same in its own words. */
+function isRetold({ code, sequence }: Found, { outline, checks }: RunSummary): boolean {
+  const by = ruleOf(code)?.toldBy
+  const stage = by && outline.stages.find(({ iterations }) => iterations.some((one) => one.sequence === sequence))?.name
+  return checks.some((one) => one.name === by && one.stage === stage && one.result === 'broken')
 }
 
 function isPartOfEnd({ code, values: { reason }, agents }: StageDiagnostic, end: string): boolean {
@@ -101,7 +102,7 @@ function isPartOfEnd({ code, values: { reason }, agents }: StageDiagnostic, end:
 }
 
 /** The error codes of agents that failed for these reasons, to look up in docs/troubleshooting.md. */
-function codesIn(group: readonly (StageDiagnostic & { readonly sequence: number })[], { stages }: RunSummary): string {
+function codesIn(group: readonly Found[], { stages }: RunSummary): string {
   return codesOf(
     group.flatMap(({ sequence, values }) => {
       const stage = values.reason === undefined ? undefined : stages.find((one) => one.sequence === sequence)
@@ -126,7 +127,9 @@ export function shownChecks(checks: readonly Check[]): ShownCheck[] {
 }
 
 /** "a-1: X; a-2: X; and 2 more" becomes "X". */
-function saidOnce(check: Check): Check {
+function saidOnce(whole: Check): Check {
+  // An iteration may have the name of its stage.
+  const check = { ...whole, text: `; ${whole.text}`.replaceAll(`; ${whole.stage}: `, '; ').slice(2) }
   const [before, ...said] = `; ${check.text.replace(/; and \d+ more$/, '')}`.split(`; ${check.stage}-`)
   const sentences = new Set(said.map((text) => text.replace(/^\S*: /, '')))
   const [only = ''] = sentences

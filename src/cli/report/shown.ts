@@ -54,7 +54,7 @@ export interface ShownAnswer {
   /** Its iterations or steps. Null if it ran once, and is a row of `Overview.stages`. */
   readonly table: Table | null
   readonly chart: Chart | null
-  /** Whether that row and `Overview.statements` say everything. */
+  /** Whether that row and its line in `Overview.headlines` say everything. */
   readonly isPlain: boolean
 }
 
@@ -108,8 +108,6 @@ export interface Overview {
   readonly expectations: Table
   /** The agents of the stages in which some were slow. It may have no rows. */
   readonly hosts: Table
-  /** Answers that are a sentence and not a number. */
-  readonly statements: readonly (Line & { readonly name: string })[]
   readonly answers: readonly ShownAnswer[]
   /** Measured stages that ran once. */
   readonly stages: Table

@@ -11,7 +11,7 @@ export interface Warning extends Pick<StageDiagnostic, 'code' | 'severity' | 'te
   readonly stages: readonly string[]
 }
 
-interface Found extends StageDiagnostic {
+export interface Found extends StageDiagnostic {
   readonly sequence: number
 }
 

@@ -87,7 +87,7 @@ const STEADY = planText(
   'type: execute, until_steady: { window: 3, at_most: 5 }, expect: { ops_above: 195, get: { p99_below: 2ms } }',
 )
 const RATES = [300, 100, 102, 98]
-const run = madeUpRun({
+const sketch = {
   agents: ['a', 'b'],
   yaml: STEADY,
   stages: RATES.map((rate, at) => ({
@@ -96,7 +96,8 @@ const run = madeUpRun({
     term: 1,
     works: { a: gets(rate), b: gets(rate, at === 2 ? 9 : 1) },
   })),
-})
+}
+const run = madeUpRun(sketch)
 
 /** With what agents add to their reports if a rule reads it. */
 function withLoads(release: ReleaseDecision): ReleaseDecision {
@@ -124,6 +125,8 @@ describe('the results of all rounds', () => {
   let dir: string
   beforeAll(async () => {
     out = await mkdtemp(path.join(tmpdir(), 'paceline-repeats-'))
+    // The results have every round of this plan.
+    const run = madeUpRun({ ...sketch, yaml: STEADY.replace('at_most: 5', 'at_most: 4') })
     const results = await openResults({ out, runId: 'repeats', start: run.start })
     for (const decision of run.decisions) await results.recordDecision(decision, { unilateral: false, waitedMs: 0 })
     summary = await results.finish({ status: 'completed', reason: '', unilateral: false })

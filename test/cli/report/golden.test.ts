@@ -99,7 +99,10 @@ function scaling(): RunSummary {
 
 const RUNS: Readonly<Record<string, readonly [make: () => RunSummary | Promise<RunSummary>, answer: RegExp]>> = {
   profile: [profile, /sequential-write +16 MiB x 4 +262 MiB\/s[\s\S]*latency +4 KiB x 1 +mean /],
-  acceptance: [acceptance, /✗ database: expected p99 below 2 ms, got .*\n\nNOT MET /],
+  acceptance: [
+    acceptance,
+    /database .* p99 6.12 ms +27,000 ops\/s[\s\S]*✗ database: expected p99 below 2 ms, got .*\n\nNOT MET /,
+  ],
   failover: [failover, /4,000 acknowledged writes: none lost/],
   curve: [curve, /The highest rate with p99 below 5 ms is /],
   scaling: [scaling, /speed-up 2.80 with 4 agents, efficiency 70 %/],

@@ -55,7 +55,7 @@ function describeStart({ command, plan }: Omit<LocalRun, 'runId'>, names: readon
   // The plan's own agents may each have another load.
   if (plan.wanted.kind === 'names') return `${start}: ${someOf(names)}. Their loads add up.`
   const advice = command.agents === null && plan.wanted.kind === 'all' ? ' For one, use --agents 1.' : ''
-  return `${start}. Each runs the load, so the storage gets it ${names.length} times.${advice}`
+  return `${start}. Each runs the load, so the storage gets it ${names.length === 2 ? 'twice' : `${names.length} times`}.${advice}`
 }
 
 /** For programs, and for a task of srun: there, the tasks on other nodes start the other agents. */

@@ -147,6 +147,14 @@ function readStage(
     common,
     repeats,
     during: readDuring(around.source, common.during, [...path, 'during'], lengthMs),
-    expect: expectationsIn(config),
+    expect: withFirst(expectationsIn(config), at),
   }
+}
+
+/** Marks the expectation that the plan has first, because its metric is the headline. */
+function withFirst(all: readonly MetricExpectation[], { source, keys }: Reading): MetricExpectation[] {
+  const placeOf = ({ op, metric, side }: MetricExpectation) =>
+    source.placeOf([...keys, 'expect', ...(op === null ? [] : [op]), `${metric}_${side}`], 'key')
+  const [first] = all.toSorted((a, b) => placeOf(a).line - placeOf(b).line || placeOf(a).column - placeOf(b).column)
+  return all.map((one, at) => (one === first && at > 0 ? { ...one, isFirst: true } : one))
 }

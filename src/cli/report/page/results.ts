@@ -14,7 +14,8 @@ const LINES_SHOWN = 5
 /** The stages that ran once, what else the stages found, and the stages that only set up. */
 export function resultsPart({ headlines, answers, stages, tables, incomplete, setUp }: Overview): HTMLElement {
   const [shown, more] = firstOf('answers', answers, ANSWERS_SHOWN, plural(answers.length, 'answer'))
-  const said = (at: number): string[] => headlines[at]?.notes.map(({ text }) => text) ?? []
+  const said = (at: number): string[] =>
+    headlines.find(({ name }) => name === answers[at]?.name)?.notes.map(({ text }) => text) ?? []
   const prepared = setUp.map(({ name, time, description }) => [
     h('b', {}, name),
     ` ${time}`,

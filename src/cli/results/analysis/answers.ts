@@ -6,6 +6,7 @@ import {
   type Claim,
   diagnose,
   FINDINGS,
+  firstExpected,
   headlineOf,
   type IterationOutline,
   joinClaims,
@@ -168,9 +169,10 @@ function answerOf(
   const names = new Set(points.flatMap(({ metrics }) => metrics.map(({ name }) => name)))
   const special = [...names].filter((name) => metricOf(name)?.ofOp === undefined && !metricOf(name)?.isSecondary)
   const main = [...new Set([...wanted.filter((name) => names.has(name)), ...special])]
-  // The first expectation may be about a later part.
+  // The first expectation, or the kind's own metric, may be about a later part.
   const heads = (run.hasHeadlines ? chosen : []).flatMap((point) => headlineOf(point, main, stage.expect) ?? [])
-  const headline = heads.find(({ name }) => name === stage.expect[0]?.metric) ?? heads[0]
+  const asked = [firstExpected(stage.expect)?.metric, ...main.slice(0, 1).filter((name) => special.includes(name))]
+  const [headline] = [...asked.flatMap((metric) => heads.filter(({ name }) => name === metric)), ...heads]
   const rank = (one: Reading): number =>
     one === headline ? -1 : main.includes(one.name) ? main.indexOf(one.name) : main.length
   const answer: Answer = {

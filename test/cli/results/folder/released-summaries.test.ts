@@ -1,6 +1,7 @@
 /**
  * The summaries of the sample folders are byte for byte those of release fee0bd6, in the same order of keys, except
- * for the checks and the lists of slow agents that they get. The digests (SHA-256) were made with that release. To see a difference,
+ * for the checks and the lists of slow agents that they get, and two wordings.
+ * The digests (SHA-256) were made with that release. To see a difference,
  * rebuild a sample in a checkout of each version, and compare the two files.
  */
 
@@ -17,7 +18,17 @@ const samples = fileURLToPath(new URL('../../formats/', import.meta.url))
 
 const SLOW = /,\s*"slow": ?\[[^\]]*\]/g
 
-const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex')
+/** Formats 1 and 2 have no descriptions, so they get today's. The release said "get 100%", and sizes in bytes. */
+function inReleasedWords(description: string): string {
+  const inBytes = (_: string, count: string, unit: string) =>
+    ` of ${(Number(count) * 1024 ** (unit === 'K' ? 1 : 2)).toLocaleString('en')} bytes`
+  return description.replace(/ of (\d+) ([KM])iB/g, inBytes).replace(/^(get|put|read|write)(?=,| of )/, '$1 100%')
+}
+
+function digestOf(text: string): string {
+  const released = text.replace(/(?<="description": ?")[^"]*/g, inReleasedWords)
+  return createHash('sha256').update(released).digest('hex')
+}
 
 it.each([
   {

@@ -1,0 +1,23 @@
+/** A stage leads with what it asks about, in summary.json and in its line. */
+
+import { expect, it } from 'vitest'
+import { overviewOf } from '../../../src/cli/report/mod.ts'
+import { plainResult } from '../../../src/io/mod.ts'
+import { stagedRun } from '../made-up-reports.ts'
+
+const { measuring } = plainResult({ startedAt: 0, endedAt: 1 })
+
+it.each([
+  ['ops', 'duration: 10s', 128 * 1024 - 1, { lanes: 8 }, /^100 ops\/s$/],
+  ['throughput', 'duration: 10s', 128 * 1024, { lanes: 8 }, /^12.5 MiB\/s$/],
+  ['mean', 'duration: 10s', 2 ** 20, { lanes: 1 }, /^mean /],
+  ['mean', 'duration: 10s', 4096, { lanes: 8, latencyFrom: 'intended_start' }, /^mean /],
+  ['p99', 'expect: { p99_below: 1s, ops_above: 1 }', 2 ** 20, { lanes: 1 }, /^p99 /],
+  ['ops', 'expect: { ops_above: 1, p99_below: 1s }', 2 ** 20, { lanes: 1 }, /^100 ops\/s$/],
+  ['p50', 'expect: { get: { p50_below: 1s }, ops_above: 1 }', 4096, { lanes: 8 }, /^p50 /],
+  ['ops', 'steps: { concurrency: [1] }, expect: { p99_below: 1s }', 4096, { lanes: 1 }, /^100 ops\/s$/],
+] as const)('%s leads with "%s", %i bytes and %j', (metric, keys, bytes, how, text) => {
+  const { summary } = stagedRun(keys, [{ perSecond: 100, bytes, result: { measuring: { ...measuring, ...how } } }])
+  expect(summary.answers[0]?.metrics[0]?.name).toBe(metric)
+  expect(overviewOf(summary).headlines[0]?.figure?.text).toMatch(text)
+})
