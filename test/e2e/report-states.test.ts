@@ -8,14 +8,26 @@ import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ResultsSoFar } from '../../src/cli/mod.ts'
 import { diagnose } from '../../src/cli/model/mod.ts'
-import { reportPage } from '../../src/cli/report/mod.ts'
+import { compareRuns, reportPage, writeComparison } from '../../src/cli/report/mod.ts'
 import type { ResultFolder } from '../../src/cli/results/mod.ts'
 import { abortedRun, cleanRun, madeUpFolder, slowHostRun, stagedRun, troubledRun } from '../cli/made-up-reports.ts'
+import { nights } from '../cli/report/compare/nights.ts'
 import { madeUpRun } from '../cli/samples.ts'
 import { type BrowserScreen, expectFitAndAccessible, hasChromium, launch, openPage, SCREENS } from './browser.ts'
 
-/** A4 landscape without margins, CSS pixels. */
-const PAPER = { width: 1032, height: 703 }
+/** A4 without margins, CSS pixels. */
+const PAPER = { width: 703, height: 1031 }
+
+const LARGEST = `[...document.querySelectorAll('main *')]
+  .reduce((a, b) => (parseFloat(getComputedStyle(b).fontSize) > parseFloat(getComputedStyle(a).fontSize) ? b : a)).textContent`
+
+/** Three of its four limits are met. */
+const acceptanceRun = () =>
+  stagedRun(
+    'expect: { p99_below: 1ms, p50_below: 5ms, ops_above: 100, errors_below: 1% }',
+    [{ perSecond: 500, medianUs: 900 }],
+    ['a', 'b'],
+  )
 
 describe.skipIf(!hasChromium)(
   'a report',
@@ -48,11 +60,9 @@ describe.skipIf(!hasChromium)(
     it('shows what was tested and the results of each measured stage without scrolling', async () => {
       const page = await open(await cleanRun())
       expect(await page.locator('.tested span').allTextContents()).toEqual(['file:///mnt/bench/', '3 hosts'])
-      expect(await page.locator('.headline').allTextContents()).toEqual(['51.9k ops/s', '39.0k ops/s'])
-      expect(await page.locator('.answer').first().textContent()).toContain('16 lanes per agent')
-      const largest = `[...document.querySelectorAll('main *')]
-        .reduce((a, b) => (parseFloat(getComputedStyle(b).fontSize) > parseFloat(getComputedStyle(a).fontSize) ? b : a)).textContent`
-      expect(await page.evaluate(largest)).toBe('51.9k')
+      expect(await page.locator('.headline').allTextContents()).toEqual(['51,900 ops/s', '39,000 ops/s'])
+      expect(await page.locator('#record').textContent()).toContain('16 lanes per agent')
+      expect(await page.evaluate(LARGEST)).toBe('✓ PASSED')
       const cells = async (row: number) =>
         await page.locator(`.results tbody tr:nth-child(${row}) > *`).allTextContents()
       // 3 hosts, each with 17,300 gets of 64 KiB per second, 820 µs median.
@@ -63,7 +73,7 @@ describe.skipIf(!hasChromium)(
       expect(await page.locator('.set-up').textContent()).toMatch(
         /^3 set-up stages.*preflight.*prepare.*60,?000 objects.*cleanup/,
       )
-      expect(await bottomOf(page, '.results')).toBeLessThan(900)
+      expect(await bottomOf(page, '.headlines')).toBeLessThan(900)
       expect(await page.locator('#warnings').isVisible()).toBe(false)
       await page.close()
     })
@@ -74,11 +84,12 @@ describe.skipIf(!hasChromium)(
       const [read] = await page.locator('.hosts').all()
       expect(await read?.locator('.host').first().textContent()).toMatch(/^host-5.*-3\d %$/)
       expect(await read?.locator('.host.slow').count()).toBe(1)
-      const warnings = await page.locator('#warnings li').allTextContents()
-      expect(warnings).toEqual([
+      expect(await bottomOf(page, '.host.slow')).toBeLessThan(900)
+      const said = await page.locator('.checks span, .said li, #warnings li').allTextContents()
+      expect(said.filter((text) => text.includes('stalled'))).toEqual([
         '15 of 16 agents (all but host-1) were stalled for 2.3 to 3.7 s (suspended or starved of CPU) (stage read)',
-        expect.stringMatching(/^host-5 was 3\d( to 3\d)? % slower than the median agent \(stages read, mixed\)$/),
       ])
+      expect(said.join('\n')).toMatch(/host-5 was 3\d( to 3\d)? % slower than the median agent/)
       await page.close()
     })
 
@@ -92,7 +103,7 @@ describe.skipIf(!hasChromium)(
       await page.close()
     })
 
-    it('says in its title and badge that an expectation is not met, and draws steady state with its band', async () => {
+    it('says in its title and verdict that an expectation is not met, and draws steady state with its band', async () => {
       const stage = 'until_steady: { window: 3, at_most: 4 }, expect: { ops_above: 1000 }'
       const page = await open(
         stagedRun(
@@ -100,10 +111,75 @@ describe.skipIf(!hasChromium)(
           [300, 200, 204, 196].map((perSecond) => ({ perSecond })),
         ),
       )
-      expect(await page.title()).toBe("Disk check: completed, but an expectation isn't met")
-      expect(await page.locator('#verdict').textContent()).toBe("✗ completed, but an expectation isn't met")
+      expect(await page.title()).toBe('Disk check: NOT MET')
+      expect(await page.locator('#verdict').textContent()).toBe("✗ NOT MET completed, but an expectation isn't met")
       expect(await page.locator('.curve rect.band').count()).toBe(1)
       for (const screen of SCREENS) await expectFitAndAccessible(page, 'report-steady', screen)
+      await page.close()
+    })
+
+    it('begins with the verdict, the broken limit and its chart, also on a phone', async () => {
+      const page = await open(acceptanceRun())
+      expect(await page.evaluate(LARGEST)).toBe('✗ NOT MET')
+      expect(await page.locator('.checks li').first().textContent()).toMatch(
+        /^✗read: expected p99 below 1 ms, got [\d.]+ ms$/,
+      )
+      expect(await page.locator('#charts .legend').textContent()).toContain('limit: p99 below 1 ms')
+      expect(await bottomOf(page, '#charts canvas')).toBeLessThan(900)
+      expect(await bottomOf(page, '#charts')).toBeLessThan(await bottomOf(page, '#timeline'))
+      await expectFitAndAccessible(page, 'report-acceptance', SCREENS[2])
+      expect(await bottomOf(page, '.checks .broken')).toBeLessThan(600)
+      const cutOff = `[...document.querySelectorAll(':is(.head, #answer, #record) *')].filter((one) =>
+        one.getBoundingClientRect().right > innerWidth || (one.clientWidth > 0 && one.scrollWidth > one.clientWidth + 1)).map((one) => one.textContent)`
+      expect(await page.evaluate(cutOff)).toEqual([])
+      await page.close()
+    })
+
+    it('has the whole record on its first sheet, and prints on few', async () => {
+      const page = await open(acceptanceRun())
+      const pdf = (await page.pdf({ preferCSSPageSize: true })).toString('latin1')
+      expect(pdf).toMatch(/\/MediaBox \[0 0 59[456][.\d]* 84[12]/)
+      expect(pdf.match(/\/Type \/Page\b/g)?.length).toBeLessThanOrEqual(2)
+      await page.emulateMedia({ media: 'print' })
+      await page.setViewportSize(PAPER)
+      for (const part of ['#verdict', '#answer', '#record'])
+        expect(await bottomOf(page, part)).toBeLessThan(PAPER.height)
+      expect(await bottomOf(page, '#record')).toBeLessThan(await bottomOf(page, '#charts'))
+      expect(await page.locator('.checks li', { hasText: /expected .*, got / }).count()).toBe(4)
+      const record = await page.locator('#record').textContent()
+      for (const text of [
+        'read: get',
+        'null://x/',
+        'host-of-a, host-of-b',
+        '2027-01-15 08:00 UTC',
+        'Paceline 0.1.0 on node 24.18.0',
+        'SHA-256',
+      ]) {
+        expect(record).toContain(text)
+      }
+      await page.close()
+    })
+
+    it('draws a curve with its limit and its best step', async () => {
+      const steps = [100, 200, 400, 9000].map((medianUs, at) => ({ perSecond: 1000 * 2 ** at, medianUs }))
+      const page = await open(stagedRun('steps: { concurrency: [1, 2, 4, 8] }, stop_when: { p99_above: 5ms }', steps))
+      expect(await page.locator('#answer').textContent()).toContain('p99 below 5 ms')
+      expect(await page.locator('.curve path.limit').count()).toBe(1)
+      expect(await page.locator('.curve text.strong').allTextContents()).toEqual(['4 (best)'])
+      expect(await bottomOf(page, '.curve svg')).toBeLessThan(900)
+      await page.close()
+    })
+
+    it('of a trend begins with what changed', async () => {
+      const [base, ...between] = nights(30, (at) => (at < 18 ? 1 : 0.8))
+      const other = between.pop()
+      if (base === undefined || other === undefined) throw new Error('There are no runs')
+      const file = path.join(folder, 'trend.html')
+      await writeComparison(file, compareRuns(base, other, { between }))
+      const page = await openPage(browser, pathToFileURL(file).href, { ...SCREENS[0], offline: true })
+      expect(await page.evaluate(LARGEST)).toMatch(/^Slower since 2027-02-02/)
+      expect(await page.locator('.curve circle').count()).toBe(30)
+      for (const screen of SCREENS) await expectFitAndAccessible(page, 'trend', screen)
       await page.close()
     })
 
@@ -113,7 +189,7 @@ describe.skipIf(!hasChromium)(
       expect(await page.locator('.facts').textContent()).toContain('1 agent lost')
       expect(await page.locator('.results tbody tr').first().textContent()).toContain('3 of 4')
       expect(await page.locator('.results').textContent()).toContain('123,036 (18.4 %)')
-      expect(await page.locator('#warnings').textContent()).toContain('gets failed (18.4 %): does not exist (ENOENT)')
+      expect(await page.locator('.checks').textContent()).toContain('gets failed (18.4 %): does not exist (ENOENT)')
       await page.close()
     })
 
@@ -245,16 +321,18 @@ describe.skipIf(!hasChromium)(
       await page.close()
     })
 
-    it('fits on paper, with all tables unfolded', async () => {
+    it('fits on paper, with its results and its whole plan', async () => {
       const page = await open(await troubledRun(), SCREENS[1])
       await page.emulateMedia({ media: 'print' })
       await page.setViewportSize(PAPER)
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(PAPER.width)
       expect(await page.locator('summary:visible').count()).toBe(0)
-      for (const table of await page.locator('main :not([hidden]) > table').all()) {
+      for (const table of await page.locator('.results > table').all()) {
         expect(await table.isVisible()).toBe(true)
         expect(await table.locator('tbody tr').count()).toBeGreaterThan(0)
       }
+      expect(await page.locator('#plan pre').textContent()).toContain('type: cleanup')
+      expect(await page.locator('#timeline').isVisible()).toBe(false)
       await page.close()
     })
 
@@ -263,6 +341,7 @@ describe.skipIf(!hasChromium)(
       ['slow-host', slowHostRun],
       ['troubled', troubledRun],
       ['aborted', abortedRun],
+      ['unfinished', () => stagedRun('repeat: 3', [{ perSecond: 100 }])],
       ['64-hosts', () => madeUpFolder(64)],
     ])('fits and is accessible, wide and narrow, light and dark: %s', async (name, make) => {
       const page = await open(await make())

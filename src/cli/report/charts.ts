@@ -1,7 +1,7 @@
 /** The chart of an answer: its steps, or its rounds and runs. Pure. */
 
 import { type AnswerPoint, metricOf, type Reading, readingIn, type StageSummary, type Verdict } from '../model/mod.ts'
-import { formatShare } from '../shared/format.ts'
+import { formatMicroseconds, formatShare, withoutZeros } from '../shared/format.ts'
 import type { Chart, ChartPoint } from './shown.ts'
 
 /** What a stage, or one part of it, measured. */
@@ -20,6 +20,8 @@ export interface Part {
   readonly isExpected: boolean
   /** Names of the metrics whose details are shown. */
   readonly explained: readonly string[]
+  /** Of a curve: the p99 that its steps must stay below. */
+  readonly limitUs: number | undefined
   readonly points: readonly Point[]
   /** The point that the answer comes from. */
   readonly chosen: Point
@@ -37,32 +39,52 @@ const LOADS = ['concurrency', 'io_rate']
 const ITERATIONS_MIN = 3
 
 export function chartOf(part: Part, headline: Reading): Chart | null {
+  const { limitUs } = part
   const [first, second] = part.chosen.steps
   if (first === undefined) return byIteration(part, headline)
   const points = part.points.filter(({ repeat }) => repeat === part.chosen.repeat)
   if (points.length < 2) return null
-  const isLoad = second === undefined && LOADS.includes(first.setting) && metricOf(headline.name)?.ofOp !== undefined
-  if (!isLoad) return bySetting({ ...part, points }, headline)
-  const lines = ['p99', 'p50'].map((name, at) => ({ label: name, points: latencyByRate(points, name, at === 0) }))
+  const isLoad = LOADS.includes(first.setting) && metricOf(headline.name)?.ofOp !== undefined
+  if (second !== undefined || (!isLoad && limitUs === undefined)) return bySetting({ ...part, points }, headline)
+  // A search tries its rates in any order.
+  const steps =
+    first.setting === 'io_rate'
+      ? points.toSorted((a, b) => Number(a.steps[0]?.value) - Number(b.steps[0]?.value))
+      : points
+  const lines = ['p99', 'p50'].map((name, at) => ({
+    label: name,
+    points: latencyByRate(steps, name, at === 0, limitUs),
+  }))
   // Old results have no percentiles of several operations together.
-  const drawn = lines[0]?.points.length ? lines : [{ label: 'mean', points: latencyByRate(points, 'mean', true) }]
-  return latencyChart(`${part.name}: latency by rate, one point for each value of ${first.setting}`, drawn)
+  const drawn = lines[0]?.points.length ? lines : [{ label: 'mean', points: latencyByRate(steps, 'mean', true) }]
+  const chart = latencyChart(`${part.name}: latency by rate, one point for each value of ${first.setting}`, drawn)
+  if (limitUs === undefined) return chart
+  const label = `limit: p99 below ${withoutZeros(formatMicroseconds(limitUs))}. Red steps broke it, or didn't reach their rate`
+  return { ...chart, limit: { y: limitUs, label } }
 }
 
 export function latencyChart(title: string, lines: Chart['lines']): Chart {
   return { title, x: { title: 'operations per second' }, y: { unit: 'us', isLogarithmic: true }, lines }
 }
 
-function latencyByRate(points: readonly Point[], latency: string, isNamed: boolean): ChartPoint[] {
-  return points.flatMap(({ metrics, steps, isKnee }) => {
-    const [x, y] = ['ops', latency].map((name) => readingIn(metrics, name)?.value)
-    const text = isNamed ? `${steps[0]?.value}${isKnee ? ' (knee)' : ''}` : ''
-    return x === undefined || !y ? [] : [{ x, y, text, isStrong: isNamed && isKnee }]
+function latencyByRate(points: readonly Point[], latency: string, isNamed: boolean, limitUs?: number): ChartPoint[] {
+  return points.flatMap((point) => {
+    const [x, y] = ['ops', latency].map((name) => readingIn(point.metrics, name)?.value)
+    if (x === undefined || !y) return []
+    if (!isNamed) return { x, y, text: '', isStrong: false }
+    const { text, ...mark } = markOf(point, limitUs)
+    return { x, y, text: `${point.steps[0]?.value}${text && ` (${text})`}`, ...mark }
   })
 }
 
+function markOf({ isKnee, isChosen, outside }: Point, limitUs: number | undefined): Omit<ChartPoint, 'x' | 'y'> {
+  if (outside !== undefined) return { text: '', isStrong: false, tone: 'bad' }
+  if (isChosen && limitUs !== undefined) return { text: 'best', isStrong: true, tone: 'good' }
+  return { text: isKnee ? 'knee' : '', isStrong: isKnee }
+}
+
 /** The first setting is the x axis, and each value of the second has a line. */
-function bySetting({ name, points, chosen }: Part, headline: Reading): Chart {
+function bySetting({ name, points, chosen, limitUs }: Part, headline: Reading): Chart {
   const [first, second] = chosen.steps
   const shown =
     (hasSeveralSizes(points) && headline.name === 'ops' && readingIn(chosen.metrics, 'throughput')) || headline
@@ -70,11 +92,9 @@ function bySetting({ name, points, chosen }: Part, headline: Reading): Chart {
   const labels = [...new Set(points.map(({ steps }) => steps[0]?.value ?? ''))]
   const lines = [...Map.groupBy(points, ({ steps }) => steps[1]?.value)].map(([value, own]) => ({
     label: second === undefined ? title : `${second.setting} ${value}`,
-    points: own.flatMap(({ steps, metrics, isKnee }) => {
-      const y = readingIn(metrics, shown.name)?.value
-      return y === undefined
-        ? []
-        : [{ x: labels.indexOf(steps[0]?.value ?? ''), y, text: isKnee ? 'knee' : '', isStrong: isKnee }]
+    points: own.flatMap((point) => {
+      const y = readingIn(point.metrics, shown.name)?.value
+      return y === undefined ? [] : [{ x: labels.indexOf(point.steps[0]?.value ?? ''), y, ...markOf(point, limitUs) }]
     }),
   }))
   return {

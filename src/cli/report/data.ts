@@ -65,8 +65,8 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
     tested,
     record: recordOf(summary, moments.origin, seconds),
     focus: focusOf(summary).filter((one) => series.some(({ sequence }) => sequence === one.sequence)),
-    hasSlowHosts: stages.some(
-      ({ isMeasured, diagnostics }) => isMeasured && diagnostics.some(({ code }) => code.startsWith('SLOW_AGENT')),
+    hasSlowHosts: summary.answers.some(({ points }) =>
+      points.some(({ isChosen, slow }) => isChosen && slow !== undefined),
     ),
     open: null,
     leaders,

@@ -1,19 +1,23 @@
 /** What an acceptance record needs besides the checks: what was tested, where, when, and with which versions. Pure. */
 
 import { describeStorage, type RunSummary } from '../results/mod.ts'
-import { formatBytes, formatDate, listed, plural } from '../shared/format.ts'
+import { formatBytes, formatDate, formatSeconds, listed, plural, withoutZeros } from '../shared/format.ts'
 import type { ReportData } from './types.ts'
 
 /** Longer lists end with their number, so that the record fits on one sheet. */
-const LINES_MAX = 6
+const LINES_MAX = 10
 const NAMES_MAX = 9
 
 /** `origin`: start of the run, UTC, ms. */
 export function recordOf(summary: RunSummary, origin: number, seconds: number): ReportData['record'] {
   const { outline, storage, machines, agents } = summary
   const loads = outline.stages.flatMap(({ name, iterations }) => {
-    const description = iterations.find(({ role }) => role !== 'setup')?.description
-    return description ? `${name}: ${description}` : []
+    const [first] = iterations
+    if (!first?.description) return []
+    const time = first.expectedSeconds === null ? [] : [`for ${withoutZeros(formatSeconds(first.expectedSeconds))}`]
+    const steps =
+      first.steps.length === 0 ? [] : [`then more steps of ${first.steps.map(({ setting }) => setting).join(' and ')}`]
+    return `${name}: ${[first.description, ...time, ...steps].join(', ')}`
   })
   const described = storage.map((target) => `${target.uri} on ${describeStorage(target)}`)
   const others = (outline.targets ?? []).filter((uri) => !storage.some((target) => target.uri === uri))

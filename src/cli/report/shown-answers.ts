@@ -23,7 +23,7 @@ export function partsOf({ answers, stages, outline }: RunSummary): Part[] {
     outline.stages.flatMap((stage) =>
       stage.iterations.map(({ sequence, description }) => [
         sequence,
-        { description, metrics: stage.metrics, expect: stage.expect },
+        { description, metrics: stage.metrics, expect: stage.expect, limit: stage.limit },
       ]),
     ),
   )
@@ -38,7 +38,7 @@ export function partsOf({ answers, stages, outline }: RunSummary): Part[] {
       }))
       const chosen = points.find(({ isChosen }) => isChosen) ?? points.at(-1)
       if (chosen === undefined || points.every(({ metrics }) => metrics.length === 0)) return []
-      const { description = '', metrics = [], expect = [] } = planned.get(chosen.sequences[0] ?? 0) ?? {}
+      const { description = '', metrics = [], expect = [], limit } = planned.get(chosen.sequences[0] ?? 0) ?? {}
       // A curve whose steps all broke its limit has no answer.
       const hasNone = answer.metrics.length === 0 && chosen.steps.length > 0
       const headline = hasNone ? undefined : headlineOf(chosen, answer.main, expect)
@@ -52,6 +52,7 @@ export function partsOf({ answers, stages, outline }: RunSummary): Part[] {
           isExpected: headline !== undefined && headline.name === firstExpected(expect)?.metric,
           verdict: answer.verdict,
           statement: answer.text,
+          limitUs: limit?.p99Us,
           explained: [...new Set([...answer.main, ...metrics])],
           points,
           chosen,

@@ -147,7 +147,9 @@ export function compareMany(
   const names = new Set(subjects.flatMap((own) => [...own.keys()]))
   const runs = all.map(({ run }) => run)
   // Plans are numbered from 1 again after a restart, so runs may have the same name.
-  const called = runs.map(({ name, folder = name }, at) => `${letterOf(at)} (${runs.length > 2 ? folder : name})`)
+  const called = runs.map(
+    ({ name, folder = name }, at) => `${letterOf(at, runs.length)} (${runs.length > 2 ? folder : name})`,
+  )
   const others = curvesOf(other)
   return {
     base: runs[0] ?? digestOf(base).run,
@@ -340,7 +342,7 @@ function doubts(runs: readonly Digest[], called: readonly string[]): string[] {
           : isLimit || (effect === undefined && (breaks ?? doubts) !== undefined)
       })
     const agents = [...new Set(own.flatMap(({ run }) => run.agents))]
-    const letters = listed(own.map(({ at }) => (own.length === 1 && called[at]) || letterOf(at)))
+    const letters = listed(own.map(({ at }) => (own.length === 1 && called[at]) || letterOf(at, runs.length)))
     return warningOf(told, { stages: [], answers: [], reason: '', agents }).map(({ text }) => `${letters}: ${text}`)
   })
 }
@@ -357,7 +359,7 @@ function gaps(all: readonly Digest[], called: readonly string[]): string[] {
   ])
 }
 
-/** "A" for the first run. */
-export function letterOf(at: number): string {
-  return at < 26 ? String.fromCharCode(65 + at) : `run ${at + 1}`
+/** "A" for the first run, or "run 1" if the letters don't suffice for all. */
+export function letterOf(at: number, runs: number): string {
+  return runs <= 26 ? String.fromCharCode(65 + at) : `run ${at + 1}`
 }

@@ -54,7 +54,7 @@ export function shownComparison(comparison: Comparison, judgement: Judgement | n
     warnings: rows.length === 0 ? [...warnings, 'the runs have no results in common'] : warnings,
     changes,
     table: {
-      title: `From A to ${letterOf(runs.length - 1)}`,
+      title: `From ${letterOf(0, runs.length)} to ${letterOf(runs.length - 1, runs.length)}`,
       columns: [...textColumns('stage', 'operation'), { title: 'figure', isText: true, isFixed: true }, ...numbers],
       rows,
     },
@@ -62,9 +62,9 @@ export function shownComparison(comparison: Comparison, judgement: Judgement | n
   }
 }
 
-function runLine({ name, verdict, agents, startedAt }: ComparedRun, at: number): string {
+function runLine({ name, verdict, agents, startedAt }: ComparedRun, at: number, all: readonly unknown[]): string {
   const date = startedAt === null ? [] : [formatDate(startedAt)]
-  return `${letterOf(at)}: ${[name, ...date, plural(agents, 'agent'), VERDICTS[verdict].words].join(', ')}`
+  return `${letterOf(at, all.length)}: ${[name, ...date, plural(agents, 'agent'), VERDICTS[verdict].words].join(', ')}`
 }
 
 /**
@@ -98,7 +98,7 @@ function cellsOf(measure: ComparedMeasure, isMeasured: boolean, isOverLimit: boo
 /** The first and the last run in one chart. Every release has the mean latency of all operations together. */
 function curveChart({ name, setting, base, other }: ComparedCurve, runs: number): Chart {
   const lines = [base, other].map(({ points, knee }, at) => ({
-    label: letterOf(at === 0 ? 0 : runs - 1),
+    label: letterOf(at === 0 ? 0 : runs - 1, runs),
     points: points
       .filter(({ meanUs }) => meanUs > 0)
       .map(({ opsPerSecond: x, meanUs: y, value, sequence }) => {

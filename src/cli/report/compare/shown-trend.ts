@@ -5,7 +5,7 @@ import { medianOf } from '../../shared/numbers.ts'
 import type { Cell, Chart, Table } from '../shown.ts'
 import { textColumns } from '../tables.ts'
 import type { ComparedRun } from './subjects.ts'
-import { latestOf, type Series, shareOf, titleOf, toneOf } from './trend.ts'
+import { latestOf, type Series, shareOf, titleOf, toneOf, withUnit } from './trend.ts'
 
 const DAY_MS = 86_400_000
 
@@ -33,7 +33,7 @@ export function trendTable(series: readonly Series[], runs: readonly ComparedRun
   const dates = datesOf(runs)
   const rows = worthShowing(series).map((one) => {
     const change = latestOf(one)
-    const level = (value: number): string => formatValue(value, one.unit)
+    const level = (value: number): string => withUnit(value, one.unit)
     const cells: Cell[] =
       change === undefined
         ? [
@@ -42,7 +42,7 @@ export function trendTable(series: readonly Series[], runs: readonly ComparedRun
             { text: '' },
           ]
         : [
-            { text: `${level(change.from)} → ${level(change.to)}` },
+            { text: `${formatValue(change.from, one.unit)} → ${level(change.to)}` },
             { text: changeText(shareOf(change)), tone: toneOf(one.metric, change) },
             { text: dates[change.since] ?? '' },
           ]
@@ -72,7 +72,7 @@ export function trendCharts(series: readonly Series[], runs: readonly ComparedRu
       title: `${one.stage}: ${titleOf(one)}`,
       x: { title: 'date of the run (UTC)', labels },
       y: { unit: one.unit },
-      lines: [{ label: titleOf(one), points }],
+      lines: [{ label: one.unit === 'ops/s' ? one.unit : titleOf(one), points }],
     }
   })
 }

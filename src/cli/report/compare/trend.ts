@@ -84,7 +84,11 @@ export function latestOf({ metric, changes }: Pick<Series, 'metric' | 'changes'>
 }
 
 export function titleOf({ metric }: Series): string {
-  return metric === 'mean' ? 'mean latency' : (metricOf(metric)?.title ?? metric)
+  return { ops: 'rate', mean: 'mean latency' }[metric] ?? metricOf(metric)?.title ?? metric
+}
+
+export function withUnit(value: number, unit: Unit): string {
+  return `${formatValue(value, unit)}${unit === 'ops/s' ? ' ops/s' : ''}`
 }
 
 type Sentence = Pick<Trend, 'text' | 'tone'>
@@ -110,7 +114,7 @@ function changeIn(series: readonly Series[], runs: readonly ComparedRun[]): Sent
   const start =
     one.changes[0] === change ? '' : ` (at first it was ${formatValue(one.changes[0]?.from ?? 0, one.unit)})`
   const others = [...new Set(found.map((other) => other.one.stage))].filter((stage) => stage !== one.stage)
-  const what = `the ${titleOf(one)} of ${one.stage} ${how}, from ${formatValue(from, one.unit)} to ${formatValue(to, one.unit)}${start}`
+  const what = `the ${titleOf(one)} of ${one.stage} ${how}, from ${formatValue(from, one.unit)} to ${withUnit(to, one.unit)}${start}`
   const also = others.length === 0 ? '' : `; ${listed(others)} changed too`
   return { text: `${tone === 'good' ? better : worse} ${when}: ${what}${also}`, tone }
 }
@@ -129,7 +133,7 @@ function noChangeIn(series: readonly Series[], runs: readonly ComparedRun[]): Se
     return noise === null && Math.max(...known) > (1 + SAME_SHARE) * Math.min(...known)
   })
   if (unsure === undefined) return { text: `No change in ${all}: the differences are within the noise` }
-  const values = unsure.values.flatMap((value) => (value === null ? [] : formatValue(value, unsure.unit)))
+  const values = unsure.values.flatMap((value) => (value === null ? [] : withUnit(value, unsure.unit)))
   const what = `the ${titleOf(unsure)} of ${unsure.stage} was ${values.join(', then ')}`
   return { text: `No clear change in ${all}: ${what}, but the runs are too few and too short to tell that from noise` }
 }

@@ -14,8 +14,8 @@ const LINES_SHOWN = 5
 /** The stages that ran once, what else the stages found, and the stages that only set up. */
 export function resultsPart({ headlines, answers, stages, tables, incomplete, setUp }: Overview): HTMLElement {
   const [shown, more] = firstOf('answers', answers, ANSWERS_SHOWN, plural(answers.length, 'answer'))
-  const said = (at: number): string[] =>
-    headlines.find(({ name }) => name === answers[at]?.name)?.notes.map(({ text }) => text) ?? []
+  const said = (name: string): string[] =>
+    headlines.find((one) => one.name === name)?.notes.map(({ text }) => text) ?? []
   const prepared = setUp.map(({ name, time, description }) => [
     h('b', {}, name),
     ` ${time}`,
@@ -32,7 +32,7 @@ export function resultsPart({ headlines, answers, stages, tables, incomplete, se
     { class: 'overview' },
     resultsTable(stages),
     lineList('incomplete', incomplete),
-    shown.map((answer, at) => answerPart(answer, said(at))),
+    shown.map((answer) => answerPart(answer, said(answer.name))),
     more,
     tables.map((table) => resultsTable(table)),
     setUp.length > 0 && h('div', { class: 'set-up' }, setUpList),

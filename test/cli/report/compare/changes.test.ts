@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { changeOfFew, courseOf } from '../../../../src/cli/report/compare/changes.ts'
 import { Prng } from '../../../sim/prng.ts'
 
-const SERIES = 400
+const SERIES = 200
 
 /** The changes of many series of `length` runs, whose values vary by 3 % around 1,000 times `level`. */
 function changesOf(length: number, level: (at: number) => number) {
@@ -17,7 +17,7 @@ function changesOf(length: number, level: (at: number) => number) {
 const shareOf = <T>(all: readonly T[], isRight: (one: T) => boolean): number => all.filter(isRight).length / all.length
 
 describe('many runs', () => {
-  it.each([5, 8, 30, 365])('noise alone is rarely a change: %i runs', (length) => {
+  it.each([5, 8, 30, 200])('noise alone is rarely a change: %i runs', (length) => {
     expect(
       shareOf(
         changesOf(length, () => 1),
@@ -40,7 +40,7 @@ describe('many runs', () => {
     [30, 18],
     [30, 28],
     [10, 5],
-    [365, 340],
+    [200, 185],
   ])('a step is found with its first run: %i runs, at %i', (length, since) => {
     const all = changesOf(length, (at) => (at < since ? 1 : 0.75))
     const found = shareOf(

@@ -28,10 +28,10 @@ function trendOf(runs: readonly RunSummary[]) {
 it('names a step and its first run, at the start and at the end of the terminal', () => {
   const { sentence, charts, tones, comparison } = trendOf(nights(30, (at) => (at < 18 ? 1 : 0.8)))
   const since = 'Slower since 2027-02-02 08:00 UTC (night-19 plan 1):'
-  expect(sentence?.text).toMatch(/\): the ops\/s of read fell by (19|20|21) %, from [\d.k]+ to \d+\.$/)
+  expect(sentence?.text).toMatch(/\): the rate of read fell by (19|20|21) %, from [\d.k]+ to \d+ ops\/s\.$/)
   expect(tones).toEqual(['bad'])
   expect(charts.map(({ title, x }) => [title, x.labels?.[0], x.labels?.length])).toEqual([
-    ['read: ops/s', '2027-01-15', 30],
+    ['read: rate', '2027-01-15', 30],
   ])
   const lines = comparisonInTerminal(comparison, null, { width: 80 }).split('\n')
   expect(lines[0]).toContain(since)

@@ -79,9 +79,19 @@ export function focusChart(data: ReportData, { sequence, measure, limit }: Focus
           formatTick: formatRate,
         }
   const title = `${stageName(data, sequence)}: ${spec.title}`
-  const frame = frameOf(series, { ...data, leaders: [] })
-  const landmarks = frame.landmarks?.filter(({ strong }) => strong) ?? []
-  return lineChart(`${sequence} ${title}`, { ...frame, ...spec, title, landmarks, ...(limit && { limit }) })
+  const { xs, landmarks = [], shades = [], ...frame } = frameOf(series, { ...data, leaders: [] })
+  // The times of a plan count from the start of their stage.
+  const start = xs[0] ?? 0
+  return lineChart(`${sequence} ${title}`, {
+    ...frame,
+    ...spec,
+    ...(limit && { limit }),
+    title,
+    titleX: 'Time since the stage started',
+    xs: xs.map((x) => x - start),
+    landmarks: landmarks.flatMap((one) => (one.strong ? { ...one, at: one.at - start } : [])),
+    shades: shades.map((one) => ({ ...one, from: one.from - start, to: one.to - start })),
+  })
 }
 
 function frameOf(
