@@ -124,6 +124,9 @@ function tokenize(spec: CommandSpec, argv: readonly string[], env: Environment):
     ({ key, required }) => required && values[key] === undefined,
   )
   if (missing === undefined) return values
+  if (missing === operand && taker !== undefined) {
+    throw usageError(`paceline ${command} needs ${missing.value}: give two or more, as in --${taker.name} OLDER NEWER`)
+  }
   throw usageError(`paceline ${command} needs ${missing === operand ? '' : `--${missing.name} `}${missing.value}`)
 }
 

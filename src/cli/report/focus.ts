@@ -1,6 +1,14 @@
 /** Chooses the stages whose course over time answers what the plan asks: those that broke a limit, and those with a pause. Pure. */
 
-import { type Answer, type Check, metricOf, type RunSummary, readingIn, type StageSummary } from '../model/mod.ts'
+import {
+  type Answer,
+  type Check,
+  interruptionsOf,
+  metricOf,
+  type RunSummary,
+  readingIn,
+  type StageSummary,
+} from '../model/mod.ts'
 import { formatValue, withoutZeros } from '../shared/format.ts'
 import type { Focus } from './types.ts'
 
@@ -43,11 +51,12 @@ function limitIn({ points }: Answer, results: readonly StageSummary[], { name, l
     .map(({ sequence }) => ({ sequence, measure, limit: { y: limit, label } }))
 }
 
-/** The iteration with the longest pause, or else the first with a command. */
+/** The iteration with the longest pause or outage, or else the first with a command. */
 function pauseIn(results: readonly StageSummary[]): Focus[] {
-  const longest = ({ pauses }: StageSummary): number => pauses.reduce((most, { ms }) => Math.max(most, ms), 0)
+  const longest = (stage: StageSummary): number =>
+    interruptionsOf(stage).reduce((most, { ms }) => Math.max(most, ms), 0)
   return results
-    .filter(({ actions, pauses }) => actions.length + pauses.length > 0)
+    .filter((stage) => stage.actions.length > 0 || longest(stage) > 0)
     .sort((a, b) => longest(b) - longest(a))
     .slice(0, 1)
     .map(({ sequence }) => ({ sequence, measure: 'opsPerSecond' }))

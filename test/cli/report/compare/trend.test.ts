@@ -92,6 +92,7 @@ it('takes any number of folders, but only with --compare', () => {
   expect([...compare, dir]).toEqual(names)
   expect(optionsOf('a', 'b', '--compare', 'c')).toMatchObject({ compare: ['a', 'c'], dir: 'b' })
   expect(() => optionsOf('a', 'b')).toThrow('takes one DIR')
+  expect(() => optionsOf('--compare', 'a')).toThrow('two or more')
 })
 
 it('orders folders by their dates, and names one that it cannot read', async () => {

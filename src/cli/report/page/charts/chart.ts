@@ -50,14 +50,20 @@ export interface ChartSpec extends Pick<Chart, 'limit'> {
 /** The document loads the library before this script. */
 declare const uPlot: typeof UPlot
 
-/** A time in which the storage paused, or operations failed. */
+/** A time in which the storage didn't work as usual. */
 export interface Shade {
   readonly kind: keyof typeof SHADES
   readonly from: number
   readonly to: number
 }
 
-const SHADES = { pause: 'the storage paused', errors: 'operations failed' }
+/** chart.css has the same colours, for the legend. */
+const SHADES = {
+  pause: { text: 'the storage paused', colour: 'warning', opacity: 0.25 },
+  outage: { text: "some objects couldn't be used", colour: 'warning', opacity: 0.12 },
+  recovery: { text: 'from a command until the load was back', colour: 'accent', opacity: 0.08 },
+  errors: { text: 'operations failed', colour: 'bad', opacity: 0.08 },
+}
 /** Of the bar that marks a time of errors, CSS pixels. */
 const ERROR_BAR = 5
 
@@ -133,7 +139,7 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
         ),
       ),
       [...new Set(current.shades?.map(({ kind }) => kind))].map((kind) =>
-        h('span', {}, h('i', { class: `shade ${kind}` }), SHADES[kind]),
+        h('span', {}, h('i', { class: `shade ${kind}` }), SHADES[kind].text),
       ),
       current.limit && h('span', {}, h('i', { class: 'shade limit' }), current.limit.label),
     )
@@ -367,8 +373,8 @@ function drawShades(chart: UPlot, shades: readonly Shade[]): void {
     const right = Math.min(bbox.left + bbox.width, chart.valToPos(to, 'x', true))
     if (right < left) continue
     const width = Math.max(devicePixelRatio, right - left)
-    ctx.fillStyle = colour(kind === 'pause' ? 'warning' : 'bad')
-    ctx.globalAlpha = kind === 'pause' ? 0.25 : 0.08
+    ctx.fillStyle = colour(SHADES[kind].colour)
+    ctx.globalAlpha = SHADES[kind].opacity
     ctx.fillRect(left, bbox.top, width, bbox.height)
     ctx.globalAlpha = 1
     const bar = ERROR_BAR * devicePixelRatio

@@ -124,9 +124,21 @@ function loadStartOf({ from, agents }: ReportStage): number {
 }
 
 function pausesOf(stage: ReportStage): Shade[] {
-  const from = loadStartOf(stage)
-  const times = stage.pauses.map(({ fromMs, ms }) => ({ from: from + fromMs / 1000, to: from + (fromMs + ms) / 1000 }))
-  return joined('pause', times)
+  const start = loadStartOf(stage)
+  const shades = (kind: Shade['kind'], all: readonly { fromMs: number; ms: number | null }[] = []): Shade[] => {
+    const times = all.flatMap(({ fromMs, ms }) =>
+      ms ? { from: start + fromMs / 1000, to: start + (fromMs + ms) / 1000 } : [],
+    )
+    return joined(
+      kind,
+      times.sort((a, b) => a.from - b.from),
+    )
+  }
+  return [
+    ...shades('recovery', stage.recoveries),
+    ...shades('outage', stage.partialOutages),
+    ...shades('pause', stage.pauses),
+  ]
 }
 
 function errorTimesOf(series: StageSeries): Shade[] {
