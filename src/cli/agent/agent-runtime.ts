@@ -178,7 +178,8 @@ export class AgentRuntime {
         noDirect,
       )
       const commands = planned.during?.filter(({ on }) => on === agent) ?? []
-      const limited = withTimeLimit(withCommands(armed, commands, { context, containment }), planned.timeoutMs)
+      const timed = planned.during?.length ? withCommands(armed, commands, { context, containment }) : armed
+      const limited = withTimeLimit(timed, planned.timeoutMs)
       if (!planned.validates) return limited
       const { leader, ballot } = start
       return withSameVersion(limited, { name: leader, version: () => this.#options.versionOf(ballot.peer) })

@@ -321,7 +321,7 @@ export interface StageResult extends CommonResults {
 
 /** Progress of a running stage, at most every 200 ms. */
 export interface StageProgress {
-  /** Since the start of the load. 0: the load starts later than the stage, and hasn't begun yet. */
+  /** Since the start of the load. 0, only in stages with `during`: the load hasn't begun yet. */
   readonly seconds: number
   readonly ops: number
   readonly bytes: number
@@ -370,6 +370,8 @@ export interface RunOptions {
   readonly startAt: number
   readonly signal: AbortSignal
   readonly onStarted?: (at: number) => void
+  /** Called before the start if the load begins later than the stage, as after a listing. Progress counts from the load. */
+  readonly onDelayed?: () => void
   readonly onProgress?: (progress: StageProgress) => void
   /** Time between progress reports, ms. The first one comes after 200 ms, which is also the default. fio reports once per second. */
   readonly progressIntervalMs?: number

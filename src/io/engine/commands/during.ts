@@ -31,10 +31,8 @@ export class LoadStart {
   }
 }
 
-/** Says that the load starts later than its stage, so that commands wait for it. */
-export function announceDelay({ onProgress }: RunOptions): void {
-  onProgress?.({ seconds: 0, ops: 0, bytes: 0, errors: 0, opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0, done: null })
-}
+/** Tells the submitter that the load hasn't begun. */
+const NOT_BEGUN = { seconds: 0, ops: 0, bytes: 0, errors: 0, opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0, done: null }
 
 export interface ActionOptions {
   readonly context: StageContext
@@ -70,13 +68,12 @@ export async function runAction(timed: TimedCommand, options: ActionOptions): Pr
   }
 }
 
-/** The stage ends when its work and its commands have ended. */
+/** For a stage with `during`. `commands`: those of this agent. The stage ends when its work and these commands have ended. */
 export function withCommands(
   stage: ArmedStage,
   commands: readonly TimedCommand[],
   place: Pick<ActionOptions, 'context' | 'containment'>,
 ): ArmedStage {
-  if (commands.length === 0) return stage
   return {
     run: async (options) => {
       const ended = new AbortController()
@@ -85,9 +82,10 @@ export function withCommands(
         start.progressed(progress.seconds)
         options.onProgress?.(progress)
       }
+      const onDelayed = (): void => onProgress(NOT_BEGUN)
       const timing = { start, ended: ended.signal, signal: options.signal }
       const actions = Promise.all(commands.map((command) => runAction(command, { ...place, ...timing })))
-      const result = await stage.run({ ...options, onProgress }).finally(() => ended.abort())
+      const result = await stage.run({ ...options, onProgress, onDelayed }).finally(() => ended.abort())
       return { ...result, actions: await actions }
     },
   }

@@ -2,7 +2,6 @@
 
 import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
 import type { Launched } from '../../engine/arming/launched.ts'
-import { announceDelay } from '../../engine/commands/during.ts'
 import { headSum, totalsOf } from '../../engine/meters/gauge.ts'
 import { watchDirectReads } from '../../engine/meters/own-caches.ts'
 import { watchReach } from '../../engine/meters/reach.ts'
@@ -118,7 +117,7 @@ class Workload {
     await runtime.pool.take(1)
     // Lanes start after the listing instead of at the common start.
     return async (options) => {
-      announceDelay(options)
+      options.onDelayed?.()
       await announceStart(options)
       const watched = watchedListing(job, options.signal)
       const hasFiles = watched.uris.some((uri) => kindOf(uri) === 'files')
@@ -159,7 +158,7 @@ class Workload {
     const startAt = everyMs === 0 ? options.startAt : Math.max(options.startAt, runtime.lastStart + everyMs)
     runtime.lastStart = startAt
     if (startAt === options.startAt) return options
-    announceDelay(options)
+    options.onDelayed?.()
     await sleep(startAt - START_AHEAD_MS - now(), options.signal)
     return { ...options, startAt }
   }
