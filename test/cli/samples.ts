@@ -17,6 +17,8 @@ export interface Work {
   readonly failed?: string
   /** It was stopped before the end. */
   readonly stopped?: boolean
+  /** Why the agent left this step or round out. */
+  readonly skipped?: string
   readonly warnings?: readonly string[]
   readonly output?: string
   readonly latenciesNs?: readonly number[]
@@ -84,6 +86,7 @@ export function madeUpRun(sketch: RunSketch): { start: StartDecision; decisions:
         offsetMs: skewOf(startedBy) - skewOf(name),
         about: { ...MACHINE, host: `host-of-${name}` },
         kill: sketch.kill,
+        skipped: work.skipped,
         result: resultOf(work, startAt + skewOf(name)),
       }),
     }))

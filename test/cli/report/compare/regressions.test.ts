@@ -58,7 +58,9 @@ describe('stages with several iterations', () => {
 
   it('are compared step by step, even if one curve ends earlier', () => {
     const keys = 'steps: { concurrency: [1, 2, 4] }'
-    const { changes, text } = judged(ratesOf(keys, [100, 200, 400]), ratesOf(keys, [100, 90]))
+    const works = [gets(100), gets(90), { seconds: 0, skipped: 'the rate has stopped growing' }]
+    const shorter = summaryOf(planOf(`name: read, type: execute, ${keys}`), works)
+    const { changes, text } = judged(ratesOf(keys, [100, 200, 400]), shorter)
     expect(changes).toEqual(['read-2 get IOPS: worse', 'read-2 get Throughput: worse'])
     expect(text).not.toContain('Not judged')
   })
