@@ -61,7 +61,7 @@ describe.each([
     }
   })
 
-  it('a dead endpoint is named, costs few writes, and is not waited for', async () => {
+  it('a dead endpoint is named, and costs few writes', async () => {
     const fault: Scenario['fault'] = ({ endpoint }) => (endpoint === 1 ? 'refuses' : undefined)
     for await (const { integrity } of played({ endpoints: 2, fault })) {
       expect(integrity).toMatchObject({ lost: 0, corrupt: 0, diverged: 0, reason: expect.stringContaining('sim://1/') })

@@ -1,0 +1,81 @@
+/** What only real folders and real requests show: a folder that has vanished, and uploads in parts. */
+
+import { readdirSync, rmSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import path from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { crc32 } from 'node:zlib'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { integrityOf } from '../../../../src/cli/kinds/integrity/findings.ts'
+import { parsePlan } from '../../../../src/cli/mod.ts'
+import { openPlace } from '../../../../src/io/kinds/integrity/access.ts'
+import { contentsOf } from '../../../../src/io/kinds/integrity/sectors.ts'
+import { createEngine, now } from '../../../../src/io/public.ts'
+import { resolveContainment } from '../../../../src/io/shared/containment.ts'
+import { allowing, context, tempFolder } from '../../helpers.ts'
+
+it('the last audit counts the objects of an earlier run as lost if their folder is gone', async () => {
+  const folder = tempFolder()
+  const stage = '{ type: integrity, duration: 1s, objects: 2, size: 4KiB, sync: false, settle: 100ms, repeat: 2 }'
+  const { stages } = parsePlan(`target: file://${folder}/\nstages: [${stage}]`)
+  const engine = createEngine(allowing(folder))
+  onTestFinished(() => engine.close())
+  const audits = []
+  let objects = 0
+  for (const [at, planned] of stages.entries()) {
+    if (at === 2) {
+      const first = path.join(folder, readdirSync(folder).find((name) => name.startsWith('integrity-')) ?? 'none')
+      objects = readdirSync(first).length
+      rmSync(first, { recursive: true })
+    }
+    const armed = await engine.arm(planned.workFor('a'), context({ sequence: at + 1, agent: 'a', agents: ['a'] }))
+    const { audit } = await armed.run({ startAt: now(), signal: new AbortController().signal })
+    if (audit !== undefined) audits.push(integrityOf(audit))
+  }
+  expect(objects).toBeGreaterThan(0)
+  expect(audits).toMatchObject([
+    { lost: 0, unchecked: 0 },
+    { lost: objects, lostWrites: audits[0]?.acknowledged, stale: 0, unchecked: 0 },
+  ])
+})
+
+it('an upload in parts is only acknowledged by the answer to its last request', async () => {
+  const partBytes = 5 * 2 ** 20
+  const data = contentsOf({ run: 'r', name: 'x' }, 1, partBytes + 512)
+  const parts: Buffer[] = []
+  const checksums: boolean[] = []
+  let answers = true
+  const server = createServer(async (request, response) => {
+    const { method, url = '', headers } = request
+    const body = await buffer(request)
+    if (method === 'PUT') {
+      parts.push(body)
+      checksums.push(Buffer.from(String(headers['x-amz-checksum-crc32']), 'base64').readUInt32BE() === crc32(body))
+    }
+    // The older version has the same size and the same number of parts.
+    if (method === 'HEAD') response.writeHead(200, { etag: '"a-2"', 'content-length': data.length }).end()
+    else if (url.includes('uploads'))
+      response.end('<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>')
+    else if (method === 'POST' && !answers) response.destroy()
+    else response.writeHead(200, { etag: '"a"' }).end('<CompleteMultipartUploadResult/>')
+  })
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  vi.stubEnv('AWS_ACCESS_KEY_ID', 'AKTEST').stubEnv('AWS_SECRET_ACCESS_KEY', 'a-secret')
+  const bases = ['s3://bucket/test/']
+  const place = await openPlace({
+    ...{ bases, lanes: 1, size: data.length, syncs: true, timeoutMs: 30_000, store: { partBytes, checksum: 'crc32' } },
+    containment: resolveContainment(bases, false),
+    endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+  })
+  onTestFinished(() => {
+    place.close()
+    server.close().closeAllConnections()
+    vi.unstubAllEnvs()
+  })
+  const write = async (): Promise<void> => await place.lanes[0]?.write('s3://bucket/test/run/', 'x', data, false)
+  await write()
+  expect([checksums, Buffer.concat(parts).equals(data)]).toEqual([[true, true], true])
+  answers = false
+  await expect(write()).rejects.toMatchObject({ code: 'CONNECTION_LOST' })
+})
