@@ -206,7 +206,7 @@ describe.skipIf(!hasChromium)(
       await page.getByRole('button', { name: 'Copied' }).waitFor()
       const text = String(await page.evaluate('navigator.clipboard.readText()'))
       expect(text).toContain(
-        '**nightly-42 plan 1**: completed\n\nfile:///mnt/bench/ · 3 hosts · 2027-01-15 08:00 UTC · Paceline 0.1.0',
+        '**nightly-42 plan 1**: PASSED\n\nfile:///mnt/bench/ · 3 hosts · 2027-01-15 08:00 UTC · Paceline 0.1.0',
       )
       expect(text).toMatch(/\| `3 read` \| 20.0 s \| `get` \| [\d,]+ \| 0 \| 51.9k \| 3.17 GiB\/s \|/)
 
