@@ -76,6 +76,7 @@ export const DIAGNOSTICS = {
   MORE_OUTAGES: { severity: 'warning', text: 'summary.json lists {count:shorter outage} too' },
   SLOW_ANSWER: { severity: 'note', text: 'The slowest {op} took {seconds} s while others went on' },
   RECOVERED: {
+    isAnswer: true,
     severity: 'note',
     isExact: true,
     text: 'The rate and the p99 were back at their level {seconds} s after "{name}"',

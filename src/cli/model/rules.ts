@@ -20,7 +20,7 @@ export interface Rule extends DiagnosticRule {
   readonly isAboutRun?: true
   /** It follows from any early end of a plan, so the sentence about that end replaces it. */
   readonly followsEnd?: true
-  /** It changes no verdict, but answers a question of the user, so it stands among the checks. */
+  /** It changes no verdict, but answers a question of the user, so a warning stands among the checks, and a note below its stage. */
   readonly isAnswer?: true
   /** This check says it in its own words if it is broken. */
   readonly toldBy?: string

@@ -1,7 +1,16 @@
 /** One line for each measured stage: its load, its headline and its p99. Pure. */
 
 import { countsInTotals } from '../../io/mod.ts'
-import { metricOf, type Reading, readingIn, type StageSummary, speedOf, VERDICTS } from '../model/mod.ts'
+import {
+  metricOf,
+  type Reading,
+  readingIn,
+  ruleOf,
+  type StageDiagnostic,
+  type StageSummary,
+  speedOf,
+  VERDICTS,
+} from '../model/mod.ts'
 import { formatBytes, formatCount, formatShare, formatValue, plural, withoutZeros } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import type { Part } from './charts.ts'
@@ -38,7 +47,7 @@ export function headlineLine(part: Part, notes: readonly Line[]): Headline {
     rate: speed === undefined ? '' : named(speed).text,
     p99: p99 === undefined ? '' : formatValue(p99.value, p99.unit),
     tone: VERDICTS[verdict].tone,
-    notes: [...notes, ...failuresIn(results), ...whoseWork(results)],
+    notes: [...notes, ...answersIn(chosen.all), ...failuresIn(results), ...whoseWork(results)],
   }
 }
 
@@ -66,6 +75,17 @@ function loadOf(results: readonly StageSummary[]): string {
   if (lanes.length === 0) return size
   const [least, most] = [Math.min(...lanes), Math.max(...lanes)]
   return `${size} x ${least === most ? most : `${least}-${most}`}`.trim()
+}
+
+export function isNoteOfStage({ code, severity }: Pick<StageDiagnostic, 'code' | 'severity'>): boolean {
+  return severity === 'note' && ruleOf(code)?.isAnswer === true
+}
+
+/** For example, how long the storage took to recover. */
+function answersIn(all: readonly StageSummary[]): Line[] {
+  return all.flatMap(({ name, diagnostics }) =>
+    diagnostics.filter(isNoteOfStage).map(({ text }) => ({ text: all.length > 1 ? `${name}: ${text}` : text })),
+  )
 }
 
 /** Rates and latencies leave failed operations out, so the line must not look like a success. */

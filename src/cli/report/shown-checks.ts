@@ -15,6 +15,7 @@ import {
   worstOf,
 } from '../model/mod.ts'
 import { listed } from '../shared/format.ts'
+import { isNoteOfStage } from './headlines.ts'
 import type { ShownCheck } from './shown.ts'
 import { causesIn, type Found, inStages, type Warning, warningOf, warningText } from './warnings.ts'
 
@@ -52,6 +53,7 @@ export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
     if (end !== '' && group.every((one) => isPartOfEnd(one, end))) continue
     for (const warning of warningOf(group, run)) {
       if (checks.length > 0) shown.push(shownCheck(checks, warningText(warning) + codesIn(group, run)))
+      else if (isNoteOfStage(warning)) continue
       else if (ruleOf(warning.code)?.isAnswer) shown.push({ ...ANSWER, text: warningText(warning) })
       else if (!group.every((one) => isRetold(one, run))) remarks.push(warning)
     }

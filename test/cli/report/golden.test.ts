@@ -56,10 +56,17 @@ function failover(): RunSummary {
   const run = summaryOf(plan, [load, { seconds: 1 }])
   const counts = { acknowledged: 4000, unknown: 0, lost: 0, corrupt: 0, stale: 0, staleMsMax: 0, unchecked: 0 }
   const pause = { name: 'pause', op: null, value: 0, unit: 's' } as const
+  const text = 'The load recovered 2 s after "restart"'
+  const recovered = { code: 'RECOVERED', severity: 'note' as const, agents: [], values: {}, text, advice: '' }
   const [first, audit] = run.stages
   if (first === undefined || audit === undefined) throw new Error('An integrity stage has two iterations')
   const stages = [
-    { ...first, watchesPauses: true, metrics: [...first.metrics.filter(({ name }) => name !== 'pause'), pause] },
+    {
+      ...first,
+      diagnostics: [...first.diagnostics, recovered],
+      watchesPauses: true,
+      metrics: [...first.metrics.filter(({ name }) => name !== 'pause'), pause],
+    },
     {
       ...audit,
       integrity: {
@@ -103,7 +110,7 @@ const RUNS: Readonly<Record<string, readonly [make: () => RunSummary | Promise<R
     acceptance,
     /database .* p99 6.12 ms +27,000 ops\/s[\s\S]*✗ database: expected p99 below 2 ms, got .*\n\nNOT MET /,
   ],
-  failover: [failover, /4,000 acknowledged writes: none lost/],
+  failover: [failover, /4,000 acknowledged writes: none lost[\s\S]*\n {5}The load recovered/],
   curve: [curve, /The highest rate with p99 below 5 ms is /],
   scaling: [scaling, /speed-up 2.80 with 4 agents, efficiency 70 %/],
   'slow-host': [async () => (await madeUpFolder(4, { speeds: [1, 1, 0.6] })).summary, /host-3 was .* slower/],
