@@ -3,6 +3,7 @@
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
 import {
+  AGENTS_MAX,
   agents,
   allow,
   allowOnly,
@@ -372,6 +373,7 @@ const verify = command({
   summary: 'check again that the storage has all that an integrity stage wrote',
   options: {
     dir: flag('RESULTS', path),
+    others: repeatable('RESULTS...', path, '', AGENTS_MAX),
     target: optional('URI', path, "check a replica or a restored snapshot: what takes the place of the plan's target"),
     endpoint,
     envFile,
@@ -379,7 +381,7 @@ const verify = command({
     json,
   },
   notes: [
-    'It only reads, and needs no agents. Any result folder of the run will do, also if all hosts lost power.',
+    'It only reads, and needs no agents. Any result folder of the run will do, also if all hosts lost power. Of several folders it takes the latest knowledge.',
     'Exit codes: 0 all is there; 1 not everything could be checked, or the folder is incomplete; 8 objects are lost or corrupt.',
   ],
 })

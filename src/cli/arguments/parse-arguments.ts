@@ -99,14 +99,15 @@ function tokenize(spec: CommandSpec, argv: readonly string[], env: Environment):
     if (token.kind === 'option-terminator') continue
     if (token.kind === 'positional') {
       if (operand === null) throw usageError(`paceline ${command} takes no operand: got "${token.value}"`)
-      const next = operands.find(({ key }) => values[key] === undefined)
+      const next = operands.find(({ key, repeatable }) => repeatable || values[key] === undefined)
       if (next === undefined) {
         if (taker === undefined) {
           throw usageError(`paceline ${command} takes one ${operands.at(-1)?.value}: got "${token.value}" as well`)
         }
         add(taker.key, values[operand.key])
       }
-      values[(next ?? operand).key] = token.value
+      if (next?.repeatable) add(next.key, token.value)
+      else values[(next ?? operand).key] = token.value
       continue
     }
     const flag = flags.find(({ name }) => token.rawName === `--${name}`)

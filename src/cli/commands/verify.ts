@@ -4,9 +4,9 @@ import path from 'node:path'
 import { uriFault } from '../../io/mod.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { setEnvironment } from '../arguments/env-file.ts'
-import { verifyRun } from '../kinds/mod.ts'
+import { joinRuns, type PastRun, verifyRun } from '../kinds/mod.ts'
 import { asFolder } from '../language/storage.ts'
-import { joinClaims, VERDICTS, verdictOf } from '../model/mod.ts'
+import { type Damage, joinClaims, VERDICTS, verdictOf } from '../model/mod.ts'
 import { parsePlan } from '../plan/mod.ts'
 import { checkLines, shownChecks, textLines } from '../report/mod.ts'
 import { damageClaim, damageError, inspect, readDecisions, readHeard } from '../results/mod.ts'
@@ -18,20 +18,19 @@ import { lookOf, sayVerdict } from '../terminal/say.ts'
 const NEEDED = ['plan.yaml', 'failover.json', 'decisions.jsonl']
 
 export async function verifyResults(command: Options<'verify'>): Promise<number> {
-  const { dir, endpoint } = command
+  const { dir, others, endpoint } = command
   const target = command.target === null ? null : uriOf(command.target)
   const fault = target === null ? null : uriFault(target)
   if (fault !== null) throw new PacelineError('USAGE', `--target: ${fault}`, { exitCode: 2 })
   if (command.envFile !== null) await setEnvironment(command.envFile)
-  const found = await inspect(dir)
-  const damaged = [...found.lost, ...found.restorable]
-  if (found.lost.some(({ file }) => NEEDED.includes(file))) throw damageError(dir, damaged)
-  const plan = parsePlan(found.yaml, path.join(dir, 'plan.yaml'))
-  const { statesOf } = await readHeard(dir)
-  const decisions = found.lost.some(({ file }) => file === 'journal.jsonl') ? await readDecisions(dir) : found.lines
-  const run = { dir, iterations: plan.stages, decisions, statesOf }
+  const folders = [await readFolder(dir)]
+  for (const other of others) folders.push(await readFolder(other))
+  const run = joinRuns(folders.map((one) => one.run) as [PastRun, ...PastRun[]])
   const verified = await verifyRun(run, { target, endpoint, patienceMs: command.wait })
-  const ofFolder = damaged.length === 0 ? [] : joinClaims(null, [damageClaim(damaged)])
+  const ofFolder = joinClaims(
+    null,
+    folders.flatMap(({ damaged }) => (damaged.length === 0 ? [] : damageClaim(damaged))),
+  )
   const checks = [...verified.checks, ...ofFolder]
   const verdict = verdictOf(checks)
   const words = verdict === verified.verdict ? verified.words : 'the result folder is incomplete'
@@ -44,6 +43,16 @@ export async function verifyResults(command: Options<'verify'>): Promise<number>
     sayVerdict({ verdict, detail: words, exit, json: false })
   }
   return exit
+}
+
+async function readFolder(dir: string): Promise<{ readonly run: PastRun; readonly damaged: readonly Damage[] }> {
+  const found = await inspect(dir)
+  const damaged = [...found.lost, ...found.restorable]
+  if (found.lost.some(({ file }) => NEEDED.includes(file))) throw damageError(dir, damaged)
+  const plan = parsePlan(found.yaml, path.join(dir, 'plan.yaml'))
+  const { statesOf } = await readHeard(dir)
+  const decisions = found.lost.some(({ file }) => file === 'journal.jsonl') ? await readDecisions(dir) : found.lines
+  return { run: { dir, iterations: plan.stages, decisions, statesOf }, damaged }
 }
 
 function uriOf(target: string): string {

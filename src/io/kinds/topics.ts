@@ -7,10 +7,11 @@ import { ledgerTopic } from './integrity/topic.ts'
 
 export const TOPICS: readonly Topic[] = [secondReadsTopic, ledgerTopic]
 
+const postSchemaOf = ({ name, schema }: Topic) => z.object({ topic: z.literal(name), message: schema })
+type PostSchema = ReturnType<typeof postSchemaOf>
+
 /** A post whose topic is in the table, and whose message fits that topic. */
-export const postSchema: z.ZodType<Post> = z.union(
-  TOPICS.map(({ name, schema }) => z.object({ topic: z.literal(name), message: schema })),
-)
+export const postSchema: z.ZodType<Post> = z.discriminatedUnion('topic', TOPICS.map(postSchemaOf) as [PostSchema])
 
 export function topicOf(post: Post): Topic | undefined {
   return TOPICS.find(({ name }) => name === post.topic)

@@ -21,6 +21,7 @@ import {
 } from '../../model/findings.ts'
 import { plural } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
+import { type Seen, seenIn } from './seen.ts'
 
 const text = z.string().max(100_000)
 const number = z.number()
@@ -58,15 +59,27 @@ const integritySchema = z.object({
   endpoints: number.default(1),
   examples: z.array(exampleSchema),
   /** Writers that didn't finish, and up to when their writes were checked: ISO 8601; null if nothing was heard of them. */
-  unfinished: z.array(z.object({ writer: text, until: text.nullable() })),
+  unfinished: z.array(
+    z.object({
+      writer: text,
+      until: text.nullable(),
+      /** More than its last few milliseconds may be unknown. */
+      isBehind: z.literal(true).optional(),
+    }),
+  ),
 })
 
 export type IntegritySummary = z.infer<typeof integritySchema>
+
+const seenSchema = integritySchema.pick({ corrupt: true, stale: true, staleMsMax: true, examples: true })
 
 const fields = {
   integrity: integritySchema
     .optional()
     .describe('in the audit of an integrity stage; see [failover tests](failover.md)'),
+  seenInLoad: seenSchema
+    .optional()
+    .describe('in the load of an integrity stage, if reads were corrupt or stale; its audit includes them'),
 }
 
 type Own = ValuesIn<typeof fields>
@@ -105,6 +118,11 @@ const rules = {
     ...unsure,
     verdict: 'doubtful',
     text: '{agents} did not finish: its writes up to {until} were audited',
+  },
+  WRITER_BEHIND: {
+    ...unsure,
+    text: '{agents} did not finish, and may have written much more after {until}: those writes were not audited',
+    advice: 'Run "paceline verify" on several result folders of the run, best with that of this agent',
   },
   WRITER_UNHEARD: { ...unsure, text: 'Nothing was heard of {agents}, so its writes were not audited' },
   STALE_READS: {
@@ -157,7 +175,28 @@ function wrongObjects({ lost, corrupt, diverged }: IntegritySummary): number {
 
 function join(agents: readonly AgentResult[]): Own {
   const audited = agents.flatMap(({ result }) => result.audit ?? [])
-  return audited.length === 0 ? {} : { integrity: integrityOf(audited) }
+  if (audited.length > 0) return { integrity: integrityOf(audited) }
+  const seen = seenIn(agents.flatMap(({ result }) => result.ledgers ?? []))
+  return seen === null ? {} : { seenInLoad: { ...seen, examples: seen.examples.map(shownExample) } }
+}
+
+function iso(ms: number): string {
+  return new Date(ms).toISOString()
+}
+
+function shownExample(finding: Seen['examples'][number]): IntegritySummary['examples'][number] {
+  return { ...finding, acknowledgedAt: iso(finding.acknowledgedAt) }
+}
+
+/** What loads have seen whose audit has no results. */
+function seenUnaudited(iterations: readonly StageWith<Own>[]): StageDiagnostic[] {
+  return iterations.flatMap(({ seenInLoad }, at) =>
+    iterations[at + 1]?.integrity === undefined ? seenDiagnostics(seenInLoad) : [],
+  )
+}
+
+function seenDiagnostics(seen: Own['seenInLoad']): StageDiagnostic[] {
+  return seen === undefined ? [] : auditDiagnostics({ ...integrityOf([]), ...seen })
 }
 
 /** Adds up what all auditors found. The objects of a writer whose auditor is missing are unchecked. */
@@ -184,7 +223,6 @@ export function integrityOf(audited: readonly Audited[]): IntegritySummary {
   const lasting = writers.flatMap(({ lasting = [] }) => lasting.filter(({ writer }) => !losers.includes(writer)))
   const lostWrites = writers.flatMap(({ found }) => found.lostWrites ?? [])
   const lostFrom = Math.min(...lostWrites.map(({ from }) => from))
-  const iso = (ms: number): string => new Date(ms).toISOString()
   return {
     acknowledged: total(({ acknowledged }) => acknowledged),
     unknown: total(({ unknown }) => unknown),
@@ -203,22 +241,22 @@ export function integrityOf(audited: readonly Audited[]): IntegritySummary {
     endpoints: Math.max(1, ...writers.map(({ found }) => found.endpoints ?? 1)),
     examples: (chosen.size > 0 ? [...chosen] : examples)
       .slice(0, EXAMPLES_MAX)
-      .map((one) => ({ ...one, acknowledgedAt: iso(one.acknowledgedAt) })),
-    unfinished: writers.flatMap(({ writer, heardUntil }) =>
-      heardUntil === null ? [] : { writer, until: heardUntil === 0 ? null : iso(heardUntil) },
+      .map(shownExample),
+    unfinished: writers.flatMap(({ writer, heardUntil, isBehind }) =>
+      heardUntil === null ? [] : { writer, until: heardUntil === 0 ? null : iso(heardUntil), ...(isBehind && { isBehind }) },
     ),
   }
 }
 
-function diagnosticsOf({ integrity }: Own, { figured, isReleased }: Reports): StageDiagnostic[] {
+function diagnosticsOf({ integrity, seenInLoad }: Own, { figured, isReleased }: Reports): StageDiagnostic[] {
   if (integrity !== undefined) return auditDiagnostics(integrity)
   // Only the load reports ledgers, and the audit follows its barrier.
   const isLoad = figured.some(({ result }) => result.ledgers !== undefined)
-  return isLoad && !isReleased ? [diagnose('NOT_AUDITED', {})] : []
+  return isLoad && !isReleased ? [...seenDiagnostics(seenInLoad), diagnose('NOT_AUDITED', {})] : []
 }
 
 function isAudited({ acknowledged, unchecked, unfinished }: IntegritySummary): boolean {
-  return acknowledged > 0 && unchecked === 0 && unfinished.every(({ until }) => until !== null)
+  return acknowledged > 0 && unchecked === 0 && unfinished.every(({ until, isBehind }) => until !== null && !isBehind)
 }
 
 /** Each run has two iterations, and the second one is its audit. */
@@ -229,7 +267,9 @@ function claims(iterations: readonly StageWith<Own>[], { type, isCutShort }: Sta
   const isStopped = isCutShort || iterations.some(({ outcome }) => outcome === 'aborted')
   if (!isCutShort && 2 * audits.length >= iterations.length) return found
   const text = 'An audit has no results. Run "paceline verify" on the result folder'
-  return [...found, ...uncheckedClaims(text, isStopped ? 'unfinished' : 'failed')]
+  const corrupt = seenUnaudited(iterations).filter(({ code }) => code === 'DATA_CORRUPT')
+  const broken = corrupt.map(({ text }): Claim => ({ name: 'no_corruption', result: 'broken', text }))
+  return [...found, ...broken, ...uncheckedClaims(text, isStopped ? 'unfinished' : 'failed')]
 }
 
 export function uncheckedClaims(text: string, verdict?: Claim['verdict']): Claim[] {
@@ -266,8 +306,10 @@ export function auditDiagnostics(integrity: IntegritySummary): StageDiagnostic[]
     ...(diverged === 0 ? [] : [diagnose('DATA_DIVERGED', { count: diverged, example: example('diverged') })]),
     ...(unchecked === 0 ? [] : [diagnose('UNCHECKED', { count: unchecked, example: example('unchecked'), reason })]),
     ...(stale === 0 ? [] : [diagnose('STALE_READS', { count: stale, seconds })]),
-    ...unfinished.map(({ writer, until }) =>
-      until === null ? diagnose('WRITER_UNHEARD', {}, [writer]) : diagnose('WRITER_UNFINISHED', { until }, [writer]),
+    ...unfinished.map(({ writer, until, isBehind }) =>
+      until === null
+        ? diagnose('WRITER_UNHEARD', {}, [writer])
+        : diagnose(isBehind ? 'WRITER_BEHIND' : 'WRITER_UNFINISHED', { until }, [writer]),
     ),
   ]
 }
@@ -296,7 +338,8 @@ export function describeAudit(integrity: IntegritySummary): string {
 /** The answer of an integrity stage in one line, from all its iterations. Empty for other stages. */
 function answer(iterations: readonly StageWith<Own>[]): string {
   const [first, ...later] = iterations.flatMap(({ integrity }) => integrity ?? [])
-  if (first === undefined) return ''
+  const seen = seenUnaudited(iterations).map(({ text }) => ` Without an audit: ${text}.`)
+  if (first === undefined) return seen.join('').trim()
   const all = { ...first }
   for (const one of later) {
     for (const key of COUNTS) all[key] += one[key]
@@ -312,7 +355,7 @@ function answer(iterations: readonly StageWith<Own>[]): string {
   const unaudited = Math.ceil(iterations.length / 2) - 1 - later.length
   const lacking = unaudited > 0 ? ` No audit of ${plural(unaudited, 'more run')}.` : ''
   const loads = iterations.filter(({ integrity }) => integrity === undefined)
-  return `${describeAudit(all)}${stale}. ${describePauses(loads)}.${lacking}`
+  return `${describeAudit(all)}${stale}. ${describePauses(loads)}.${lacking}${seen.join('')}`
 }
 
 /** One finding, with all that a vendor needs to look for it in logs. */

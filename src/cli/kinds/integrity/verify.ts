@@ -1,6 +1,6 @@
 /** What `paceline verify` does: it repeats the audits of a run from the ledgers in a result folder. It only reads. */
 
-import { IoError, type Ledger, ledgerTopic, type StageWork, type Topic, verifyLedgers } from '../../../io/mod.ts'
+import { IoError, type Ledger, ledgerTopic, type StageWork, States, type Topic, verifyLedgers } from '../../../io/mod.ts'
 import { type Check, claimsIn, diagnose, joinClaims, type Verdict, verdictOf } from '../../model/mod.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import {
@@ -26,6 +26,7 @@ export interface PastRun {
     readonly kind: string
     readonly sequence: number
     readonly members: readonly string[]
+    readonly startAt: number | null
   }[]
   /** The messages that the folder has kept from the channel. */
   statesOf<Message>(topic: Topic<Message>): readonly Message[]
@@ -64,6 +65,27 @@ export interface Verified {
   readonly stages: readonly VerifiedStage[]
   /** The same as `stages`, for people. */
   readonly lines: readonly string[]
+}
+
+/** All that several folders know of one run. Throws PacelineError if they are of different runs. */
+export function joinRuns(runs: readonly [PastRun, ...PastRun[]]): PastRun {
+  const [first] = runs
+  const startOf = ({ decisions: [start] }: PastRun): string => `${start?.startAt} ${start?.members}`
+  const stranger = runs.find((one) => startOf(one) !== startOf(first))
+  if (stranger !== undefined) {
+    const message = `${first.dir} and ${stranger.dir} are results of different runs: verify them one by one`
+    throw new PacelineError('USAGE', message, { exitCode: 2 })
+  }
+  // After a network split one side has given up, and the other one may have gone on to a cleanup.
+  const progress = ({ decisions }: PastRun): number =>
+    decisions.reduce((sum, { kind }) => sum + (kind === 'abort' ? 0.5 : 1), 0)
+  const furthest = runs.reduce((best, one) => (progress(one) > progress(best) ? one : best))
+  const statesOf = <Message>(topic: Topic<Message>): Message[] => {
+    const states = topic.state && new States(topic.state)
+    for (const run of runs) for (const message of run.statesOf(topic)) states?.add(message)
+    return states?.all() ?? []
+  }
+  return { ...furthest, statesOf }
 }
 
 /** Throws PacelineError if there is nothing to check, or the storage can't be used at all. */
@@ -140,6 +162,7 @@ async function verifyLoad(
     ...options,
     ...{ settleMs, opTimeoutMs, ...(store === undefined ? {} : { store }) },
     bases: target === null && work.bases.includes(base) ? work.bases : [target ?? base],
+    isCopy: target !== null,
     signal: new AbortController().signal,
   }).catch((error) => {
     throw error instanceof IoError ? new PacelineError(error.code, error.message, { cause: error }) : error
@@ -155,6 +178,9 @@ async function verifyLoad(
       until === null
         ? `Nothing was heard of ${writer}, so its writes were not checked`
         : `${writer} did not finish: its writes up to ${until} were checked`,
+    ),
+    ...found.unfinished.flatMap(({ writer, isBehind }) =>
+      isBehind ? `${writer} may have written much more: name more result folders of this run, best its own` : [],
     ),
     ...(integrity.unchecked === 0 ? [] : [`Objects could not be read: ${integrity.reason}`]),
     ...(began === undefined ? [WRITERS_UNKNOWN] : []),

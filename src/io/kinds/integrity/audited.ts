@@ -5,6 +5,7 @@ import type { Wrong } from './judge.ts'
 import type { LaneTimes } from './lane-times.ts'
 import { type Acknowledged, recordsOf } from './ledger.ts'
 import { findingOf } from './observed.ts'
+import { isPrompt } from './tell.ts'
 
 /** The audit's reads of one object through one endpoint. */
 export interface Path {
@@ -71,6 +72,7 @@ export function unaudited(ledger: Ledger): Audited {
   const stale = (lasting?.writers ?? []).reduce((rest, { reads }) => Math.max(0, rest - reads), ledger.stale)
   return {
     ...{ writer, acknowledged, unknown, objects, heardUntil: isFinal ? null : at },
+    ...(isFinal || isPrompt(ledger) ? {} : { isBehind: true }),
     ...{ stale, staleMsMax: lasting?.otherMsMax ?? ledger.staleMsMax },
     ...(lasting === undefined ? {} : { lasting: lasting.writers }),
   }

@@ -145,6 +145,8 @@ export const auditedSchema = z.object({
   objects: count,
   /** If the writer didn't finish: Unix time in ms of the last that was heard of it; 0 if nothing was. */
   heardUntil: time.nullable(),
+  /** The writer may have gone on for more than a few ms after that. */
+  isBehind: z.literal(true).exactOptional(),
   /** Missing if another agent audits this writer. */
   found: z
     .object({

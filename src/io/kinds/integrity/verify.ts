@@ -1,18 +1,21 @@
 /** Repeats the audit of one run of an integrity stage, from its ledgers alone. It only reads. */
 
 import { resolveContainment } from '../../shared/containment.ts'
-import { now, sleep } from '../../system/clock.ts'
+import { now, sleep, within } from '../../system/clock.ts'
 import { openPlace } from './access.ts'
 import { Audit } from './audit.ts'
 import { CLEANED, unshared } from './audited.ts'
 import type { Audited, IntegrityWork, Ledger } from './data.ts'
 import { folderOf } from './ledger.ts'
+import { isOvertaken } from './overtaken.ts'
 
 export interface VerifyOptions extends Pick<IntegrityWork, 'patienceMs' | 'settleMs' | 'opTimeoutMs' | 'store'> {
   /** The folder that contains the run's folder, with a slash at its end, through each endpoint. */
   readonly bases: readonly string[]
   /** The plan has a cleanup, and it is unknown whether that ran. */
   readonly mayBeCleaned: boolean
+  /** The load has read the original, so its findings say nothing about this place. */
+  readonly isCopy: boolean
   readonly endpoint: string | null
   readonly signal: AbortSignal
 }
@@ -22,7 +25,7 @@ const LANES = 4
 /** `ledgers`: the last one of each writer. Throws IoError if the place can't be used at all. */
 export async function verifyLedgers(
   ledgers: readonly [Ledger, ...Ledger[]],
-  { bases, mayBeCleaned, endpoint, store, opTimeoutMs: timeoutMs, ...options }: VerifyOptions,
+  { bases, mayBeCleaned, isCopy, endpoint, store, opTimeoutMs: timeoutMs, ...options }: VerifyOptions,
 ): Promise<{ readonly audited: readonly Audited[]; readonly folder: string; readonly isCached: boolean }> {
   const [{ run, size }] = ledgers
   const containment = resolveContainment(bases, false)
@@ -31,7 +34,8 @@ export async function verifyLedgers(
   try {
     const audit = new Audit({
       ...options,
-      ...{ bases, ledgers, readers: ledgers },
+      bases,
+      ...(isCopy ? { ledgers: ledgers.map(withoutStale), readers: [] } : { ledgers, readers: ledgers }),
       excuse: (ledger) =>
         mayBeCleaned
           ? CLEANED
@@ -44,9 +48,21 @@ export async function verifyLedgers(
       measure: (_op, _name, perform) => perform(),
     })
     await audit.run()
-    const audited = audit.results().map((result) => result.audited)
-    return { audited, folder: bases[0] + folderOf(run), isCached: place.isCached() }
+    const folder = bases[0] + folderOf(run)
+    const read = (name: string) =>
+      within(options.patienceMs, place.lanes[0]?.read(folder, name) ?? Promise.resolve(null)).catch(() => null)
+    const audited: Audited[] = []
+    for (const { audited: one } of audit.results()) {
+      // Storage that didn't answer the audit isn't waited for again.
+      const ledger = one.found?.unchecked === 0 ? ledgers.find(({ writer }) => writer === one.writer) : undefined
+      audited.push(ledger !== undefined && (await isOvertaken(ledger, read)) ? { ...one, isBehind: true } : one)
+    }
+    return { audited, folder, isCached: place.isCached() }
   } finally {
     place.close()
   }
+}
+
+function withoutStale({ lasting: _, ...ledger }: Ledger): Ledger {
+  return { ...ledger, stale: 0, staleMsMax: 0, examples: [] }
 }
