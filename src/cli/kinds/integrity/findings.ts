@@ -1,7 +1,7 @@
 /** Findings of an integrity stage: what its audit found lost, corrupt, diverged, stale or unchecked. Pure. */
 
 import { z } from 'zod'
-import { type Audited, EXAMPLES_MAX, FINDING_KINDS } from '../../../io/mod.ts'
+import { type Audited, EXAMPLES_MAX, FINDING_KINDS, type Ledger } from '../../../io/mod.ts'
 import {
   type AgentResult,
   type Claim,
@@ -21,7 +21,6 @@ import {
 } from '../../model/findings.ts'
 import { plural } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
-import { type Seen, seenIn } from './seen.ts'
 
 const text = z.string().max(100_000)
 const number = z.number()
@@ -176,15 +175,25 @@ function wrongObjects({ lost, corrupt, diverged }: IntegritySummary): number {
 function join(agents: readonly AgentResult[]): Own {
   const audited = agents.flatMap(({ result }) => result.audit ?? [])
   if (audited.length > 0) return { integrity: integrityOf(audited) }
-  const seen = seenIn(agents.flatMap(({ result }) => result.ledgers ?? []))
-  return seen === null ? {} : { seenInLoad: { ...seen, examples: seen.examples.map(shownExample) } }
+  return seenIn(agents.flatMap(({ result }) => result.ledgers ?? []))
+}
+
+/** The wrong reads of a load must not be forgotten if the run ends before its audit. `all` may have several ledgers of one agent. */
+function seenIn(all: readonly Ledger[]): Own {
+  const ledgers = [...new Map(all.toSorted((a, b) => a.serial - b.serial).map((one) => [one.writer, one])).values()]
+  const corrupt = new Set(ledgers.flatMap(({ damaged }) => damaged)).size
+  const stale = sum(ledgers, (one) => one.stale)
+  if (corrupt + stale === 0) return {}
+  const staleMsMax = Math.round(Math.max(...ledgers.map((one) => one.staleMsMax)))
+  const examples = ledgers.flatMap((one) => one.examples.filter(({ kind }) => kind === 'corrupt')).slice(0, 1)
+  return { seenInLoad: { corrupt, stale, staleMsMax, examples: examples.map(shownExample) } }
 }
 
 function iso(ms: number): string {
   return new Date(ms).toISOString()
 }
 
-function shownExample(finding: Seen['examples'][number]): IntegritySummary['examples'][number] {
+function shownExample(finding: Ledger['examples'][number]): IntegritySummary['examples'][number] {
   return { ...finding, acknowledgedAt: iso(finding.acknowledgedAt) }
 }
 
@@ -239,11 +248,11 @@ export function integrityOf(audited: readonly Audited[]): IntegritySummary {
     unchecked: total(({ found }) => found.unchecked),
     reason: writers.find(({ found }) => found.unchecked > 0)?.found.reason ?? '',
     endpoints: Math.max(1, ...writers.map(({ found }) => found.endpoints ?? 1)),
-    examples: (chosen.size > 0 ? [...chosen] : examples)
-      .slice(0, EXAMPLES_MAX)
-      .map(shownExample),
+    examples: (chosen.size > 0 ? [...chosen] : examples).slice(0, EXAMPLES_MAX).map(shownExample),
     unfinished: writers.flatMap(({ writer, heardUntil, isBehind }) =>
-      heardUntil === null ? [] : { writer, until: heardUntil === 0 ? null : iso(heardUntil), ...(isBehind && { isBehind }) },
+      heardUntil === null
+        ? []
+        : { writer, until: heardUntil === 0 ? null : iso(heardUntil), ...(isBehind && { isBehind }) },
     ),
   }
 }

@@ -1,6 +1,14 @@
 /** What `paceline verify` does: it repeats the audits of a run from the ledgers in a result folder. It only reads. */
 
-import { IoError, type Ledger, ledgerTopic, type StageWork, States, type Topic, verifyLedgers } from '../../../io/mod.ts'
+import {
+  IoError,
+  type Ledger,
+  ledgerTopic,
+  type StageWork,
+  States,
+  type Topic,
+  verifyLedgers,
+} from '../../../io/mod.ts'
 import { type Check, claimsIn, diagnose, joinClaims, type Verdict, verdictOf } from '../../model/mod.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import {
