@@ -98,7 +98,7 @@ function sentences<T extends Span>(
 
 /** The sentence about a group, with when and where its longest span was. */
 function located(
-  code: 'PAUSED' | 'OUTAGE',
+  kind: 'PAUSED' | 'OUTAGE',
   group: readonly [JoinedPause, ...JoinedPause[]],
   figured: readonly AgentStage[],
   more: Readonly<Record<string, string>> & { readonly ops: string },
@@ -110,8 +110,8 @@ function located(
   const { ops, ...rest } = more
   const values = { ops, seconds: tenths(ms), from: tenths(fromMs), time, ...rest }
   const isEverywhere = agents.length === figured.length && agents.length > 1
-  const all = code === 'PAUSED' ? 'any agent' : 'every agent'
-  return diagnosed(code, values, agents, isEverywhere ? all : agents.join(', '))
+  const all = kind === 'PAUSED' ? 'any agent' : 'every agent'
+  return diagnosed(kind, values, agents, isEverywhere ? all : agents.join(', '))
 }
 
 function describeOutage(
