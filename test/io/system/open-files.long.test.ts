@@ -9,8 +9,14 @@ import { describe, expect, it } from 'vitest'
 import { native } from '../../../src/io/system/native.ts'
 import { countOf, MANY_LANES, onFiles, op, operations, runStage, tempFolder } from '../helpers.ts'
 
-/** Counts the system calls of `script` that contain `text`. */
-async function callsOf(script: string, args: readonly string[], names: string, text: string): Promise<number[]> {
+/** Counts the system calls of `script` that contain `text`. `isOfLane`: only those of the thread that makes most of them. */
+async function callsOf(
+  script: string,
+  args: readonly string[],
+  names: string,
+  text: string,
+  isOfLane = false,
+): Promise<number[]> {
   const trace = `${tempFolder()}/trace`
   const file = fileURLToPath(new URL(script, import.meta.url))
   await promisify(execFile)('strace', [
@@ -24,8 +30,13 @@ async function callsOf(script: string, args: readonly string[], names: string, t
     file,
     ...args,
   ])
-  const lines = readFileSync(trace, 'utf8').split('\n')
-  return names.split(',').map((name) => lines.filter((line) => line.includes(`${name}(`) && line.includes(text)).length)
+  const lines = readFileSync(trace, 'utf8')
+    .split('\n')
+    .filter((line) => line.includes(text))
+  const [ofLane = []] = [...Map.groupBy(lines, (line) => line.split(' ')[0]).values()].sort(
+    (a, b) => b.length - a.length,
+  )
+  return names.split(',').map((name) => (isOfLane ? ofLane : lines).filter((line) => line.includes(`${name}(`)).length)
 }
 
 const canTrace = existsSync('/usr/bin/strace') && native() !== null
@@ -33,7 +44,8 @@ const canTrace = existsSync('/usr/bin/strace') && native() !== null
 it.skipIf(!canTrace)('ranged reads open each file once, and each is one call (needs strace)', async () => {
   const folder = tempFolder()
   for (const name of ['a', 'b', 'c']) writeFileSync(`${folder}/listed-${name}`, Buffer.alloc(8192))
-  expect(await callsOf('traced.ts', [folder, 'get'], 'openat,pread64', '/listed-')).toEqual([3, 300])
+  // After the stage, other threads look for holes in these files.
+  expect(await callsOf('traced.ts', [folder, 'get'], 'openat,pread64', '/listed-', true)).toEqual([3, 300])
 })
 
 it.skipIf(!canTrace)('a put with sync waits for the disk, others do not (needs strace)', async () => {

@@ -17,7 +17,8 @@ type Op = 'read' | 'write'
 
 /** Boards count whole objects as gets and puts. Results call them reads and writes on every kind of storage. */
 const ON_BOARD = { read: OPS.indexOf('get'), write: OPS.indexOf('put') } as const
-const SLOTS = 2
+/** Writes, reads, and reads that found no object. */
+const SLOTS = 3
 
 const renamed = <T extends { readonly op: string }>(one: T): T => ({ ...one, op: one.op === 'get' ? 'read' : 'write' })
 
@@ -74,7 +75,8 @@ export class IntegrityMeter {
     try {
       const answer = await perform()
       this.#counts[op].succeeded++
-      if (kind !== 'cold') this.#recorder.success(ON_BOARD[op], size, (now() - running.since) * 1e6)
+      const bytes = op === 'read' && answer === null ? 0 : size
+      if (kind !== 'cold') this.#recorder.success(ON_BOARD[op], bytes, (now() - running.since) * 1e6)
       if (this.#outages.isWatching) this.#outages.succeeded(keyOf(ON_BOARD[op], hashText(name)), now() - startedAt)
       return answer
     } catch (error) {
