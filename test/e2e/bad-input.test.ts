@@ -37,12 +37,12 @@ afterAll(async () => {
   await cluster[Symbol.asyncDispose]()
 })
 
-async function refused(args: readonly string[], exit: number, words: RegExp): Promise<void> {
+async function refused(args: readonly string[], exit: number, words: RegExp, stdout = ''): Promise<void> {
   const program = cluster.command(args)
   const { code } = await program.ended
   expect(program.stderr).toMatch(words)
   expect(program.stderr).not.toMatch(/^\s+at .+:\d+:\d+\)?$/m)
-  expect({ code, stdout: program.stdout }).toEqual({ code: exit, stdout: '' })
+  expect({ code, stdout: program.stdout }).toEqual({ code: exit, stdout })
 }
 
 const PLANS: readonly [name: string, yaml: string, words: RegExp][] = [
@@ -153,6 +153,7 @@ it('without peers, submit exits with 4 and suggests what to check', async () => 
     ['submit', 'good.yaml', '--run-id', cluster.runId, '--no-mdns'],
     4,
     /No peer of run .* by the same user.*--peer/,
+    'FAILED\n',
   )
 })
 

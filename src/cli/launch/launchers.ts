@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto'
 import type { Options } from '../arguments/command-table.ts'
 import { checkWritable } from '../results/mod.ts'
 import type { Launch } from '../session/ending.ts'
-import type { SessionEnd } from '../session/session.ts'
+import { QUIT_BY_HAND, type SessionEnd } from '../session/session.ts'
 import { watchSignals } from '../session/signals.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { type PeerSet, runOnPeers } from './flow.ts'
@@ -69,10 +69,16 @@ export async function runWithLauncher(
   const { idPrefix, peersFor } = chosenBy(command) ?? LAUNCHERS.local
   const runId = command.cleanupRun ?? command.runId ?? `${idPrefix}-${randomBytes(4).toString('hex')}`
   const start = { command, runId, plan, inputs, ownFolder, announcement }
-  const peers = await peersFor(start)
+  // The first line is printed before the peers start, and Ctrl-C must have its usual effect from then on.
+  const signals = watchSignals()
+  const peers = await Promise.race([peersFor(start), signals.first])
+  if (typeof peers === 'string') {
+    tell(QUIT_BY_HAND, runId, command)
+    return QUIT_BY_HAND.exit
+  }
   await checkWritable(command.out)
   const onEnd = (end: SessionEnd): void => tell(end, runId, { ...command, ...peers.flags() })
-  return (await runOnPeers(peers, start, { signals: watchSignals(), onEnd })).exit
+  return (await runOnPeers(peers, start, { signals, onEnd })).exit
 }
 
 /** For `--attach`: the flags count first, then the `site` that this machine has saved. */

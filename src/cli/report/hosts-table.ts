@@ -10,6 +10,8 @@ import { textColumns, valueCell } from './tables.ts'
 
 /** Of more agents, the slow ones get a row each, up to this many, and the others share one. */
 const ROWS_MAX = 5
+/** The results must fit on one screen. The warnings name the slow hosts of all stages. */
+const ALL_ROWS_MAX = 10
 
 type Agent = StageSummary['agents'][number]
 
@@ -42,7 +44,13 @@ export function hostsTable(parts: readonly Part[], { machines }: Pick<RunSummary
     ...COLUMNS.map(({ of: _, ...column }) => column),
     ...textColumns(''),
   ]
-  return { title: 'Results by host', columns, rows: parts.flatMap((part) => rowsOf(part, labelOf)) }
+  const rows: Row[] = []
+  for (const part of parts) {
+    const more = rowsOf(part, labelOf)
+    if (rows.length + more.length > ALL_ROWS_MAX) break
+    rows.push(...more)
+  }
+  return { title: 'Results by host', columns, rows }
 }
 
 function rowsOf({ name: stage, chosen: { results, slow = [] } }: Part, labelOf: (agent: string) => string): Row[] {
