@@ -34,6 +34,9 @@ type Rate = StepRate & { readonly agents?: number }
 /** A run of a step of a search, and how many agents worked when it began. */
 type SearchRun = StepRun & { readonly agents: number }
 
+/** A round in which no operation ended. It counts, or the rounds around it would look steady. */
+const STANDSTILL: StepRate = { opsPerSecond: 0, p99Ns: Number.POSITIVE_INFINITY }
+
 export class StepWatch {
   readonly #iterations: readonly Iteration[]
   /** By series: the rates of its iterations. By curve: those of its steps. */
@@ -67,7 +70,8 @@ export class StepWatch {
     if (iteration === undefined || !this.mayEndAfter(sequence) || this.#endBefore(iteration) !== undefined) return
     const { stopWhen, steady, curve, step, series, steps, repeat } = iteration
     const loads = reports.flatMap((report) => (report.sequence === sequence ? (loadIn(report.payload) ?? []) : []))
-    const each = stepRateOf(loads)
+    const isRound = steady !== null && this.reasonToSkip(sequence) === undefined
+    const each = stepRateOf(loads) ?? (isRound ? STANDSTILL : null)
     const runs = this.#add(series, each && { ...each, agents: loads.length })
     if (steady !== null && each !== null && reasonToStop({ ...NEVER, steady }, runs) !== null) {
       this.#ended.set(series, { sequence, reason: `steady after ${repeat?.number} rounds` })

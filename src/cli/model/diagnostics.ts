@@ -132,8 +132,6 @@ export const DIAGNOSTICS = {
 
   ...IO_DIAGNOSTICS,
   STALLED: { ...IO_DIAGNOSTICS.STALLED, text: '{agents} {was} stalled for {seconds} s (suspended or starved of CPU)' },
-  CPU_SATURATED: { ...IO_DIAGNOSTICS.CPU_SATURATED, toldBy: 'client_had_room' },
-  CPU_THROTTLED: { ...IO_DIAGNOSTICS.CPU_THROTTLED, toldBy: 'client_had_room' },
   CPU_SATURATED_BY_CACHE: { ...IO_DIAGNOSTICS.CPU_SATURATED_BY_CACHE, ...pageCache },
   FITS_IN_MEMORY: { ...IO_DIAGNOSTICS.FITS_IN_MEMORY, ...pageCache, isAboutRun: true },
   OBJECTS_STAY: { ...IO_DIAGNOSTICS.OBJECTS_STAY, isAboutRun: true },

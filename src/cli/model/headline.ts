@@ -17,7 +17,7 @@ interface Measured extends Pick<AnswerPoint, 'metrics' | 'steps'> {
 
 /**
  * The metric of the first expectation; else the kind's own metric; else the latency for one lane or a fixed rate; else the
- * throughput for large operations; else the rate. A curve asks how much load the storage takes, so its limits and its lanes don't
+ * throughput for large operations; else the rate. A curve asks how much load the storage takes, so its lanes and its rate don't
  * count. `main`: the metrics that the stage is judged by.
  */
 export function headlineOf(
@@ -29,7 +29,7 @@ export function headlineOf(
   const asked = firstExpected(expect)
   const [own = 'ops'] = main
   const wanted: readonly Pick<MetricExpectation, 'metric' | 'op'>[] = [
-    ...(isCurve || asked === undefined ? [] : [asked]),
+    ...(asked === undefined ? [] : [asked]),
     ...[
       ...(metricOf(own)?.ofOp === undefined ? [own] : []),
       ...(!isCurve && asksForLatency(point.results) ? ['mean'] : []),

@@ -22,8 +22,6 @@ export interface Rule extends DiagnosticRule {
   readonly followsEnd?: true
   /** It changes no verdict, but answers a question of the user, so a warning stands among the checks, and a note below its stage. */
   readonly isAnswer?: true
-  /** This check says it in its own words if it is broken. */
-  readonly toldBy?: string
   /** A figure means something else than usual, so comparisons with other runs say it. */
   readonly changesMeaning?: true
 }

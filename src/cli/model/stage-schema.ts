@@ -11,7 +11,12 @@ const text = z.string().max(100_000)
 const names = z.array(text)
 
 export const figuresSchema = z.object({
-  op: z.string().max(20).describe('the `op` of a workload entry; fio has `read`, `write`, `trim` and `sync`'),
+  op: z
+    .string()
+    .max(20)
+    .describe(
+      'the `op` of a workload entry; fio has `read`, `write`, `trim`, `sync`, or what an engine without data does',
+    ),
   count: number.describe('operations that succeeded'),
   bytes: number.describe('bytes transferred by them'),
   errors: number.describe('failed operations, not included in rates and latencies'),

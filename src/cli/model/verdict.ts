@@ -7,7 +7,6 @@ import { isExpectation } from './checks.ts'
 import type { RunSummary } from './summary-schema.ts'
 
 interface VerdictRule {
-  readonly words: string
   readonly mark: string
   readonly tone: 'good' | 'warning' | 'bad'
   /** Of a plan that completed. */
@@ -15,12 +14,12 @@ interface VerdictRule {
 }
 
 export const VERDICTS: Readonly<Record<Verdict, VerdictRule>> = {
-  passed: { words: 'completed', mark: '✓', tone: 'good', exit: 0 },
-  doubtful: { words: 'completed with problems', mark: '!', tone: 'warning', exit: 0 },
-  not_met: { words: 'expectation not met', mark: '✗', tone: 'bad', exit: EXIT_EXPECTATION_NOT_MET },
-  unfinished: { words: 'unfinished', mark: '…', tone: 'warning', exit: 1 },
-  failed: { words: 'failed', mark: '✗', tone: 'bad', exit: 1 },
-  data_lost: { words: 'data lost', mark: '✗', tone: 'bad', exit: EXIT_DATA_LOST },
+  passed: { mark: '✓', tone: 'good', exit: 0 },
+  doubtful: { mark: '!', tone: 'warning', exit: 0 },
+  not_met: { mark: '✗', tone: 'bad', exit: EXIT_EXPECTATION_NOT_MET },
+  unfinished: { mark: '…', tone: 'warning', exit: 1 },
+  failed: { mark: '✗', tone: 'bad', exit: 1 },
+  data_lost: { mark: '✗', tone: 'bad', exit: EXIT_DATA_LOST },
 }
 
 const ENDS = {
@@ -49,11 +48,11 @@ export function exitOf(status: keyof typeof EXIT_OF_STATUS, verdict: Verdict): n
   return status === 'completed' || verdict === 'data_lost' ? VERDICTS[verdict].exit : EXIT_OF_STATUS[status]
 }
 
-/** What follows "plan 1" in the last line and in the title of the page: "completed, but an expectation isn't met". */
+/** What follows the verdict on the page: "completed, but an expectation isn't met". */
 export function verdictWords(run: Pick<RunSummary, 'status' | 'verdict' | 'unilateral' | 'checks'>): string {
   const { status, verdict, unilateral, checks } = run
   const alone = unilateral ? ' alone, without a quorum' : ''
-  const end = status === 'running' ? VERDICTS.unfinished.words : status
+  const end = status === 'running' ? 'unfinished' : status
   if (verdict === 'data_lost') return `${end}${alone}, but data was lost`
   if (status !== 'completed' || verdict === 'passed') return `${end}${alone}`
   if (verdict === 'failed') return `completed${alone}, but a stage failed`
@@ -62,5 +61,5 @@ export function verdictWords(run: Pick<RunSummary, 'status' | 'verdict' | 'unila
   const unmet = lowering.filter(isExpectation).length
   const hasProblems = lowering.length > unmet
   const but = unmet === 0 ? '' : `, but ${unmet === 1 ? "an expectation isn't" : `${unmet} expectations aren't`} met`
-  return `${hasProblems ? VERDICTS.doubtful.words : end}${alone}${but}`
+  return `${hasProblems ? 'completed with problems' : end}${alone}${but}`
 }

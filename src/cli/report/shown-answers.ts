@@ -70,6 +70,8 @@ export function shownAnswer(part: Part): ShownAnswer {
   const { name, description, points, chosen } = part
   const all = points.flatMap((point) => point.all)
   const readings = mainReadings(part, chosen)
+  // A curve draws the load that the storage takes, whatever the stage expects.
+  const drawn = chosen.steps.length > 0 && part.isExpected ? headlineOf(chosen, part.main, []) : readings[0]
   const details = part.explained.flatMap((metric) => metricOf(metric)?.sentences?.(chosen.results, all) ?? [])
   const sentences = [...details.map((text) => ({ text })), ...stepLines(part), ...repeatLines(part, readings[0])]
   return {
@@ -79,7 +81,7 @@ export function shownAnswer(part: Part): ShownAnswer {
     figures: readings.map(figureOf),
     sentences,
     table: ranOnce(part) ? null : tableOf(part),
-    chart: readings[0] === undefined ? null : chartOf(part, readings[0]),
+    chart: drawn === undefined ? null : chartOf(part, drawn),
     isPlain:
       ranOnce(part) &&
       sentences.length === 0 &&

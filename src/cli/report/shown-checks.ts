@@ -17,7 +17,7 @@ import {
 import { listed } from '../shared/format.ts'
 import { isNoteOfStage } from './headlines.ts'
 import type { ShownCheck } from './shown.ts'
-import { causesIn, type Found, inStages, type Warning, warningOf, warningText } from './warnings.ts'
+import { causesIn, checkTelling, type Found, inStages, type Warning, warningOf, warningText } from './warnings.ts'
 
 const ALONE = 'This agent lost the others and continued alone: from then on, results contain only its own work'
 
@@ -55,7 +55,7 @@ export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
       if (checks.length > 0) shown.push(shownCheck(checks, warningText(warning) + codesIn(group, run)))
       else if (isNoteOfStage(warning)) continue
       else if (ruleOf(warning.code)?.isAnswer) shown.push({ ...ANSWER, text: warningText(warning) })
-      else if (!group.every((one) => isRetold(one, run))) remarks.push(warning)
+      else if (group.some((one) => checkTelling(one, run) === undefined)) remarks.push(warning)
     }
   }
   const rest = [
@@ -90,13 +90,6 @@ function ofRunAlone(check: Check, { checks }: RunSummary): Check[] {
 /** What the user asked about gets a tick. A condition of a valid measurement only shows if it didn't hold. */
 function isPromise({ name }: Check): boolean {
   return ['not_met', 'data_lost'].includes(checkRuleOf(name).broken)
-}
-
-/** Whether a broken check of its stage says the same in its own words. */
-function isRetold({ code, sequence }: Found, { outline, checks }: RunSummary): boolean {
-  const by = ruleOf(code)?.toldBy
-  const stage = by && outline.stages.find(({ iterations }) => iterations.some((one) => one.sequence === sequence))?.name
-  return checks.some((one) => one.name === by && one.stage === stage && one.result === 'broken')
 }
 
 function isPartOfEnd({ code, values: { reason }, agents }: StageDiagnostic, end: string): boolean {

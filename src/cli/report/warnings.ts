@@ -2,7 +2,7 @@
 
 import { someOf } from '../../barrier/mod.ts'
 import { fillIn } from '../../io/mod.ts'
-import { DIAGNOSTICS, diagnosed, type RunSummary, ruleOf, type StageDiagnostic } from '../model/mod.ts'
+import { type Check, DIAGNOSTICS, diagnosed, type RunSummary, ruleOf, type StageDiagnostic } from '../model/mod.ts'
 import { isOfOverload } from '../results/checks/asked-for.ts'
 import { listed } from '../shared/format.ts'
 
@@ -16,6 +16,7 @@ export interface Found extends StageDiagnostic {
 }
 
 type Run = Pick<RunSummary, 'stages' | 'agents' | 'answers' | 'reason'>
+type CheckedRun = Run & Pick<RunSummary, 'outline' | 'checks'>
 
 /** Up to this many agents or iterations are named, else counted. */
 const NAMED_MAX = 3
@@ -23,7 +24,7 @@ const SEVERITIES = ['error', 'warning', 'note']
 const CODES = Object.keys(DIAGNOSTICS)
 
 /** Errors first, otherwise in the order in which they happened. */
-export function warningsOf(run: Run): Warning[] {
+export function warningsOf(run: CheckedRun): Warning[] {
   return [...causesIn(run).values()]
     .flatMap((group) => warningOf(group, run))
     .sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
@@ -40,7 +41,7 @@ export function inStages(names: readonly string[]): string {
 }
 
 /** The diagnostics that are worth a warning, by their cause. */
-export function causesIn(run: Run): Map<string, Found[]> {
+export function causesIn(run: CheckedRun): Map<string, Found[]> {
   const measured = new Set(run.answers.flatMap(({ points }) => points.flatMap(({ sequences }) => sequences)))
   const answered = run.answers.filter(({ points }) => points.some(({ isChosen }) => isChosen))
   const outside = answered.flatMap(({ points }) => points.filter((point) => point.outside !== undefined))
@@ -54,6 +55,8 @@ export function causesIn(run: Run): Map<string, Found[]> {
     })
     // Nobody asks what limited a stage that only sets up.
     .filter(({ sequence, code }) => measured.has(sequence) || !ruleOf(code)?.isLimit || ruleOf(code)?.isAboutRun)
+    // For example, saturated CPUs did no harm if a fixed rate was reached without waiting.
+    .filter((one) => (checkTelling(one, run)?.result ?? 'broken') === 'broken')
     // The verdict already says why the plan ended.
     .filter(({ values }) => run.reason === '' || values.reason !== run.reason)
   const byCode = Map.groupBy(found, ({ code }) => code)
@@ -62,6 +65,14 @@ export function causesIn(run: Run): Map<string, Found[]> {
     const isExplained = one.agents.every((name) => causes.some(({ agents }) => agents.includes(name)))
     return causeOf((isExplained && causes[0]) || one)
   })
+}
+
+/** The check of its stage that decides whether a diagnostic matters, if there is one. */
+export function checkTelling({ code, sequence }: Found, { outline, checks }: CheckedRun): Check | undefined {
+  const by = ruleOf(code)?.toldBy
+  if (by === undefined) return undefined
+  const stage = outline.stages.find(({ iterations }) => iterations.some((one) => one.sequence === sequence))
+  return checks.find((one) => one.name === by && one.stage === stage?.name)
 }
 
 /** Diagnostics that only differ in their numbers have one cause. */

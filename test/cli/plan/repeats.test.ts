@@ -10,6 +10,7 @@ import { openResults, renderTable, reportOf } from '../../../src/cli/mod.ts'
 import { type Plan, PlanError, parsePlan } from '../../../src/cli/plan/mod.ts'
 import { decodeReport, encodeReport } from '../../../src/cli/results/analysis/stage-report.ts'
 import { type RunSummary, readResults, stepLoadOf } from '../../../src/cli/results/mod.ts'
+import { sketchOf, summaryOf } from '../results/runs.ts'
 
 import { madeUpRun, type Work } from '../samples.ts'
 
@@ -117,6 +118,58 @@ it('members leave out further rounds as soon as the last ones are steady', () =>
   expect(left()).toEqual(Array(5).fill(undefined))
   for (const release of releases.slice(3)) watch.note(withLoads(release))
   expect(left()).toEqual([...Array(4).fill(undefined), 'steady after 4 rounds'])
+})
+
+const FAILING: Work = { seconds: 1, latenciesNs: [], failures: { gone: 100 } }
+const [FINE, STILL] = [gets(100), gets(0)]
+
+it.each<readonly [string, readonly (readonly [Work, Work])[]]>([
+  [
+    'all operations of a round fail',
+    [
+      [FINE, FINE],
+      [FINE, FINE],
+      [FAILING, FAILING],
+      [FINE, FINE],
+    ],
+  ],
+  [
+    'all operations of one agent fail',
+    [
+      [FINE, FINE],
+      [FINE, FINE],
+      [FINE, FAILING],
+      [FINE, FINE],
+    ],
+  ],
+  [
+    'no operation of a round ends',
+    [
+      [FINE, FINE],
+      [FINE, FINE],
+      [STILL, STILL],
+      [FINE, FINE],
+    ],
+  ],
+  ['no operation ever succeeds', Array(4).fill([FAILING, FAILING])],
+])('neither members nor the results call the rate steady if %s', (_, rounds) => {
+  const watch = new StepWatch(parsePlan(STEADY))
+  const { agents } = sketch
+  for (const decision of sketchOf(STEADY, rounds, { agents }).decisions) {
+    if (decision.kind === 'release') watch.note(withLoads(decision))
+  }
+  expect(watch.reasonToSkip(5)).toBeUndefined()
+  const { checks } = summaryOf(STEADY.replace('at_most: 5', 'at_most: 4'), rounds, { agents })
+  expect(checks.find(({ name }) => name === 'steady')?.result).toBe('broken')
+})
+
+it('a curve ends at a step in which no operation succeeded', () => {
+  const yaml = planText('type: execute, duration: 1s, steps: { concurrency: [1, 2, 4] }, stop_when: { p99_above: 5ms }')
+  const watch = new StepWatch(parsePlan(yaml))
+  for (const decision of sketchOf(yaml, [FINE, FAILING]).decisions) {
+    if (decision.kind === 'release') watch.note(withLoads(decision))
+  }
+  expect(watch.reasonToSkip(3)).toBe('no operation succeeded, at concurrency 2')
 })
 
 describe('the results of all rounds', () => {

@@ -15,7 +15,8 @@ it.each([
   ['p99', 'expect: { p99_below: 1s, ops_above: 1 }', 2 ** 20, { lanes: 1 }, /^p99 /],
   ['ops', 'expect: { ops_above: 1, p99_below: 1s }', 2 ** 20, { lanes: 1 }, /^100 ops\/s$/],
   ['p50', 'expect: { get: { p50_below: 1s }, ops_above: 1 }', 4096, { lanes: 8 }, /^p50 /],
-  ['ops', 'steps: { concurrency: [1] }, expect: { p99_below: 1s }', 4096, { lanes: 1 }, /^100 ops\/s$/],
+  ['ops', 'steps: { concurrency: [1] }', 4096, { lanes: 1 }, /^100 ops\/s$/],
+  ['p99', 'steps: { concurrency: [1] }, expect: { p99_below: 1s }', 4096, { lanes: 1 }, /^p99 /],
 ] as const)('%s leads with "%s", %i bytes and %j', (metric, keys, bytes, how, text) => {
   const { summary } = stagedRun(keys, [{ perSecond: 100, bytes, result: { measuring: { ...measuring, ...how } } }])
   expect(summary.answers[0]?.metrics[0]?.name).toBe(metric)

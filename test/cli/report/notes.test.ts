@@ -1,6 +1,7 @@
 /** One cause gives one warning, however many agents and stages it concerns. */
 
 import { expect, it } from 'vitest'
+import { overviewOf } from '../../../src/cli/report/mod.ts'
 import { warningsOf } from '../../../src/cli/report/warnings.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../../../src/io/shared/results/diagnostics.ts'
 import { gets, planOf, summaryOf } from '../results/runs.ts'
@@ -61,3 +62,17 @@ it('results say how much was verified', () => {
   expect(textOf(5)).toEqual(['Verified 10 reads (10 MiB)'])
   expect(textOf(0)).toEqual([expect.stringContaining('Nothing was verified')])
 })
+
+it.each([diagnostic('CPU_SATURATED', {}), diagnostic('THREAD_BUSY', { percent: 99 })])(
+  'the check client_had_room decides whether $code is shown, and says it once',
+  (found) => {
+    const shown = (waited: { waitedMs?: number }) => {
+      const room = { cpus: 2, hostCpus: 2, busy: 0.5, quota: null, throttled: 0, ...waited }
+      const summary = summaryOf(planOf(READ), [gets(10, 1, { room, ...told(found) })])
+      const { checks, remarks, warnings } = overviewOf(summary)
+      return [summary.verdict, checks.flatMap(({ names }) => names), remarks, warnings.length]
+    }
+    expect(shown({ waitedMs: 2 })).toEqual(['passed', [], [], 0])
+    expect(shown({})).toEqual(['doubtful', ['client_had_room'], [], 1])
+  },
+)

@@ -1,6 +1,6 @@
 /** The table and the sentences of a comparison, made once for the terminal, the page and Markdown. Pure. */
 
-import { VERDICTS } from '../../model/mod.ts'
+import { inCapitals, VERDICTS } from '../../model/mod.ts'
 import { formatDate, formatShare, formatValue, plural } from '../../shared/format.ts'
 import { codeBlock } from '../../shared/markdown.ts'
 import { latencyChart } from '../charts.ts'
@@ -64,7 +64,7 @@ export function shownComparison(comparison: Comparison, judgement: Judgement | n
 
 function runLine({ name, verdict, agents, startedAt }: ComparedRun, at: number, all: readonly unknown[]): string {
   const date = startedAt === null ? [] : [formatDate(startedAt)]
-  return `${letterOf(at, all.length)}: ${[name, ...date, plural(agents, 'agent'), VERDICTS[verdict].words].join(', ')}`
+  return `${letterOf(at, all.length)}: ${[name, ...date, plural(agents, 'agent'), inCapitals(verdict)].join(', ')}`
 }
 
 /**

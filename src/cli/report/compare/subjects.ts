@@ -144,9 +144,10 @@ function followedIn(
   const results = run.stages.filter(({ sequence }) => point.counted.includes(sequence))
   const expect = run.outline.stages.find((stage) => stage.name === name)?.expect ?? []
   const headline = headlineOf({ ...point, results }, main, expect)
-  // The other metrics of a curve depend on which step is the best.
-  const others = point.steps.length > 0 ? [] : main.flatMap((metric) => readingIn(point.metrics, metric) ?? [])
-  const all = [...new Set([...(headline === undefined ? [] : [headline]), ...others])]
+  const others = main.map((metric) => readingIn(point.metrics, metric))
+  // Other metrics of a curve than its load depend on which step is the best.
+  const followed = point.steps.length > 0 ? [headlineOf({ ...point, results }, main, [])] : [headline, ...others]
+  const all = [...new Set(followed)].filter((one) => one !== undefined)
   // Both rates say the same.
   const rates = all.filter((one) => one.name === 'ops' || one.name === 'throughput')
   return all.filter((one) => !rates.includes(one, 1))

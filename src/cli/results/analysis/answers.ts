@@ -98,6 +98,9 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Pick<R
   const gaps = { lacking, killed: killedUpTo(Number.POSITIVE_INFINITY, run.kills), isUnanswered }
   // Without an answer, the problems of these steps say why there is none.
   const overloaded = chosen.length === 0 ? [] : points.filter(({ outside }) => outside !== undefined)
+  const bounds = chosen.map(({ part, steps }) =>
+    overloaded.findLast((one) => one.part === part && one.steps[1]?.value === steps[1]?.value),
+  )
   const expected = run.isRecorded ? recordedClaims(stage.expect, results) : judgeInto(results, stage, chosen, gaps)
   // An agent can also be lost at the barrier of a step that was left out.
   const eventful = iterations.filter(({ result }) => result.skipped === '' || result.outcome !== 'complete')
@@ -110,7 +113,7 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Pick<R
       isMeasured: metrics.length > 0 && planned.role !== 'setup' && result.skipped === '',
       isChosen: answering.has(result),
       isDisturbed: disturbed,
-      ...(overload && { overload: { isLast: overload === overloaded.at(-1) } }),
+      ...(overload && { overload: { isBound: bounds.includes(overload) } }),
       problems: problemsOf(result, killed, disturbed).filter((one) => !(overload && isOfOverload(one, result))),
     }
   })
@@ -226,7 +229,7 @@ function pointOf(
   // Before it is steady, storage is often faster than it can stay.
   const results = whole.length === 0 ? ran : rule === null ? whole : whole.slice(-rule.window)
   const metrics = joinReadings(results)
-  const steady = rule === null ? null : steadinessOf(whole.flatMap(rateOf), rule)
+  const steady = rule === null ? null : steadinessOf(whole.map(rateOf), rule)
   const last = whole.at(-1)
   if (last !== undefined && repeat !== null) last.repeated = { runs: results.length, ops: spreadsOf(results) }
   if (last !== undefined && steady !== null) {
@@ -261,14 +264,14 @@ function isSamePoint(a: IterationOutline, b: IterationOutline | undefined): bool
   return a.part === b?.part && a.repeat?.word === b.repeat?.word && JSON.stringify(a.steps) === JSON.stringify(b.steps)
 }
 
-/** Operations per second of one agent, as the members calculated it from the reports that came in time. None without operations. */
-function rateOf({ agents, counted, partial }: StageSummary): number[] {
+/** Operations per second of one agent, as the members calculated it from the reports that came in time. */
+function rateOf({ agents, counted, partial }: StageSummary): number {
   const loads = agents
     .filter(({ name, late }) => !late && (counted.includes(name) || partial.includes(name)))
-    .map(({ ops, seconds }) => ({ seconds, ops: sum(ops, ({ op, count }) => (countsInTotals(op) ? count : 0)) }))
-    .filter(({ ops }) => ops > 0)
-  if (loads.length === 0) return []
-  return [sum(loads, ({ ops }) => ops) / Math.max(...loads.map(({ seconds }) => seconds)) / loads.length]
+    .map(({ ops, seconds }) => ({ seconds, ops: ops.filter(({ op }) => countsInTotals(op)) }))
+    .filter(({ ops }) => ops.some(({ count, errors }) => count + errors > 0))
+  const done = sum(loads, ({ ops }) => sum(ops, ({ count }) => count))
+  return done === 0 ? 0 : done / Math.max(...loads.map(({ seconds }) => seconds)) / loads.length
 }
 
 /** The median counts, so that one unusual iteration changes nothing. */

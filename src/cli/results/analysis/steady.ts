@@ -12,7 +12,7 @@ export function steadinessOf(rates: readonly number[], rule: NonNullable<StageOu
   const last = rates.slice(-window)
   const mean = sum(last) / last.length
   const [spread, rise] = last.length < 2 ? [0, 0] : [Math.max(...last) - Math.min(...last), Math.abs(riseOf(last))]
-  const isSteady = last.length === window && spread <= allowedRange * mean && rise <= allowedSlope * mean
+  const isSteady = last.length === window && mean > 0 && spread <= allowedRange * mean && rise <= allowedSlope * mean
   const [range, slope] = [spread / mean || 0, rise / mean || 0]
   return { rounds: rates.length, window, isSteady, range, slope, allowedRange, allowedSlope }
 }
@@ -20,6 +20,7 @@ export function steadinessOf(rates: readonly number[], rule: NonNullable<StageOu
 /** "range 24 %, allowed 20 %". */
 export function describeUnsteady({ rounds, window, range, slope, allowedRange, allowedSlope }: Steadiness): string {
   if (rounds < window) return `${window} rounds with results are needed`
+  if (range <= allowedRange && slope <= allowedSlope) return 'no operation succeeded'
   const [word, share, allowed] = range > allowedRange ? ['range', range, allowedRange] : ['slope', slope, allowedSlope]
   return `${word} ${formatShare(share)}, allowed ${formatShare(allowed)}`
 }

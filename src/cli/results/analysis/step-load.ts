@@ -28,11 +28,11 @@ export function isBelowRate({ diagnostics = [] }: Pick<StageResult, 'diagnostics
   return diagnostics.some(({ code }) => ruleOf(code)?.breaks?.includes('rate_reached'))
 }
 
-/** Undefined if nothing was measured. */
+/** Undefined if no operation succeeded or failed. */
 export function stepLoadOf(result: StageResult): StepLoad | undefined {
   const { stats, seconds } = result
   const all = mergeIgnoringBucket(stats.filter(({ op }) => countsInTotals(op)))
-  if (all === undefined || all.count === 0) return undefined
+  if (all === undefined || all.count + all.errors === 0) return undefined
   const [busy] = FINDINGS.flatMap((kind) => kind.consumers?.busyIn(result) ?? [])
   return {
     ops: all.count,
@@ -47,6 +47,7 @@ export function stepLoadOf(result: StageResult): StepLoad | undefined {
 export interface StepRate {
   /** Of one agent, on average: the steps may have different numbers of them. */
   readonly opsPerSecond: number
+  /** Infinite if no operation succeeded. */
   readonly p99Ns: number
   readonly busy?: number
 }
@@ -59,8 +60,8 @@ export function stepRateOf(loads: readonly StepLoad[]): StepRate | null {
   const counts = sumOfCounts(loads.map(({ histogram }) => decodeHistogram(histogram)))
   const busy = meanOfAll(loads.map((load) => load.busy))
   return {
-    opsPerSecond: ops / seconds / loads.length,
-    p99Ns: valueAtPercentile(counts, 99, ops),
+    opsPerSecond: ops === 0 ? 0 : ops / seconds / loads.length,
+    p99Ns: ops === 0 ? Number.POSITIVE_INFINITY : valueAtPercentile(counts, 99, ops),
     ...(busy === null ? {} : { busy }),
   }
 }
@@ -74,6 +75,7 @@ export function reasonToStop(
   if (last === undefined) return null
   const rates = steps.map(({ opsPerSecond }) => opsPerSecond)
   if (steady !== undefined && steadinessOf(rates, steady).isSteady) return 'steady'
+  if (steady === undefined && !Number.isFinite(last.p99Ns)) return 'no operation succeeded'
   const [idle] = FINDINGS.flatMap((kind) =>
     busyBelow === undefined ? [] : (kind.consumers?.tooIdle(last.busy, busyBelow) ?? []),
   )

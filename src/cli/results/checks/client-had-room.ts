@@ -17,24 +17,26 @@ const OF_CPUS = /^CPU_SATURATED/
 const WAIT_MS_MAX = { usual: 100, throttled: 20 }
 
 export function clientHadRoom(iteration: Checked): Claim[] {
-  const { stage, problems } = iteration
+  const { stage, problems, overload } = iteration
   const byAgent = Map.groupBy(
     problems.flatMap((problem) => problem.agents.map((name) => ({ name, problem }))),
     ({ name }) => name,
   )
   // Stages that ask whether data was lost don't measure speed, and don't watch the CPUs.
   const isAboutSpeed = metricOf(stage.metrics[0] ?? 'ops')?.ofOp !== undefined
+  // Latencies include the wait, so one that is as long as the limit of a curve may be what broke it.
+  const harmfulMs = overload && stage.limit ? stage.limit.p99Us / 1000 : Number.POSITIVE_INFINITY
   return judgeAgents('client_had_room', iteration, (agent) => {
-    const ruling = roomOf(agent, byAgent.get(agent.name)?.map(({ problem }) => problem) ?? [])
+    const ruling = roomOf(agent, byAgent.get(agent.name)?.map(({ problem }) => problem) ?? [], harmfulMs)
     return agent.room === undefined && !isAboutSpeed && ruling.result === 'unchecked' ? [] : [ruling]
   })
 }
 
-function roomOf({ room, seconds }: Agent, own: readonly StageDiagnostic[]): Ruling {
+function roomOf({ room, seconds }: Agent, own: readonly StageDiagnostic[], harmfulMs: number): Ruling {
   const { busy = null, throttled = null, waitedMs = Number.POSITIVE_INFINITY } = room ?? {}
   const isLong = seconds >= JUDGED_SECONDS_MIN
   const isThrottled = isLong && throttled !== null && throttled >= THROTTLED_MAX
-  const limit = WAIT_MS_MAX[isThrottled ? 'throttled' : 'usual']
+  const limit = Math.min(harmfulMs, WAIT_MS_MAX[isThrottled ? 'throttled' : 'usual'])
   if (waitedMs < limit) {
     return {
       result: 'held',

@@ -26,8 +26,8 @@ export interface Checked {
   readonly killed: readonly string[]
   /** Commands of `during` disturbed it, and its pauses and outages were within `pause_below` or `recovery_below`. */
   readonly isDisturbed: boolean
-  /** It is a step outside the limit of a curve that has an answer. The last such step is the one that bounds the answer. */
-  readonly overload?: { readonly isLast: boolean }
+  /** It is a step outside the limit of a curve that has an answer. `isBound`: the last one in the curve of the answer. */
+  readonly overload?: { readonly isBound: boolean }
 }
 
 /** What the problems of an iteration say about one check. */

@@ -54,13 +54,12 @@ function claimsOf(iteration: Checked): Claim[] {
 
 /**
  * The figures of an overloaded step aren't the answer, so it doesn't matter how well they were measured. But if the client held back
- * the step that bounds the answer, the storage may be faster. That is listed.
+ * the step that bounds the answer, the answer may be the client's limit.
  */
 function excused(claims: readonly Claim[], { overload }: Checked): Claim[] {
-  return claims.flatMap((claim): Claim[] => {
-    if (overload === undefined || claim.name === 'complete' || !Object.hasOwn(GENERAL, claim.name)) return [claim]
-    const isListed = overload.isLast && claim.name === 'client_had_room' && claim.result === 'broken'
-    return isListed ? [{ ...claim, result: 'unchecked', verdict: 'passed' }] : []
+  return claims.filter(({ name, result }) => {
+    if (overload === undefined || name === 'complete' || !Object.hasOwn(GENERAL, name)) return true
+    return overload.isBound && name === 'client_had_room' && result === 'broken'
   })
 }
 

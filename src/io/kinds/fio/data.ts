@@ -29,6 +29,7 @@ export const fioDiagnostics = {
   FIO_THREAD_BUSY: {
     severity: 'warning',
     isLimit: true,
+    toldBy: 'client_had_room',
     text: 'fio was the limit, not the storage: a thread was busy for {percent} % of the time, and latencies include waiting for it',
   },
   FIO_PERCENTILES_END: {

@@ -20,12 +20,15 @@ export interface DiagnosticRule {
   readonly verdict?: 'doubtful' | 'unfinished' | 'failed'
   /** Something other than the storage limited the speed. */
   readonly isLimit?: true
+  /** This check decides whether it matters, and then says it in its own words. */
+  readonly toldBy?: string
 }
 
 const missing = { severity: 'warning', effect: 'degraded' } as const
 const belowRate = { ...missing, breaks: ['rate_reached'] } as const
 const leftOver = { ...missing, breaks: ['cleaned_up'] } as const
 const limit = { severity: 'warning', isLimit: true } as const
+const ofClient = { ...limit, toldBy: 'client_had_room' } as const
 
 export const IO_DIAGNOSTICS = {
   STALLED: {
@@ -120,24 +123,24 @@ export const IO_DIAGNOSTICS = {
   OBJECTS_ASSUMED: { severity: 'note', text: '{count} objects were assumed to exist (skip_verification)' },
 
   LANES_IDLE: {
-    ...limit,
+    ...ofClient,
     text: 'Paceline was the limit, not the storage: lanes spent only {percent} % of their time in operations',
   },
   THREAD_BUSY: {
-    ...limit,
+    ...ofClient,
     text: 'Paceline was the limit, not the storage: a thread was busy for {percent} % of the time, and latencies include waiting for it',
   },
   LANES_STARVED: {
     ...limit,
     text: 'Some lanes were starved: one of {lanes} did {fewest} operations, the average is {mean}',
   },
-  CPU_SATURATED: { ...limit, text: 'Client CPU was saturated; the storage may be faster than these results' },
+  CPU_SATURATED: { ...ofClient, text: 'Client CPU was saturated; the storage may be faster than these results' },
   CPU_SATURATED_BY_CACHE: {
     ...limit,
     text: 'Client CPU was saturated: mostly the page cache was measured, not the storage',
   },
   CPU_THROTTLED: {
-    ...limit,
+    ...ofClient,
     text: 'A CPU quota held the client back for {percent} % of the time; the storage may be faster than these results',
   },
   DIRECT_FROM_CACHE: {

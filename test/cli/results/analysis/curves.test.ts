@@ -20,7 +20,7 @@ const failing = (reason: string): Work => ({
 describe('a curve with a limit', () => {
   it.each<readonly [string, Work]>([
     ['p99 was 6.00 ms', gets(400, 6)],
-    ['the rate was not reached', gets(300, 1, told(BEHIND, diagnostic('CPU_SATURATED', {})))],
+    ['the rate was not reached', gets(300, 1, told(BEHIND))],
     ['25 % of the operations failed', failing('503 SlowDown')],
   ])('passes with the best step within it, if in the next one %s', (outside, last) => {
     const { answers, verdict } = summaryOf(LIMITED, [gets(100), gets(200, 4), last])
@@ -33,9 +33,19 @@ describe('a curve with a limit', () => {
     expect(summaryOf(LIMITED, [gets(100), gets(200), failing('no space (ENOSPC)')]).verdict).toBe('doubtful')
   })
 
-  it('says so if the client may have ended it', () => {
-    const { checks } = summaryOf(LIMITED, [gets(100), gets(200), gets(300, 9, told(diagnostic('CPU_SATURATED', {})))])
+  const busy = (waited: { waitedMs?: number } = {}) => ({
+    room: { cpus: 2, hostCpus: 2, busy: 1, quota: null, throttled: 0, ...waited },
+  })
+
+  it.each([{}, { waitedMs: 8 }])('is doubtful if the client may have ended it: %j', (waited) => {
+    const { checks, verdict } = summaryOf(LIMITED, [gets(100), gets(200), gets(300, 9, busy(waited))])
     expect(checks.find(({ name }) => name === 'client_had_room')?.text).toContain("read-400: The client's CPUs")
+    expect(verdict).toBe('doubtful')
+  })
+
+  it("passes if the client's CPUs were busy in a step that they didn't delay, or that doesn't bound the answer", () => {
+    expect(summaryOf(LIMITED, [gets(100), gets(200), gets(400, 9, busy({ waitedMs: 1 }))]).verdict).toBe('passed')
+    expect(summaryOf(LIMITED, [gets(100, 9, busy()), gets(200), gets(400, 9)]).verdict).toBe('passed')
   })
 
   it('gives a lower bound if no step broke it', () => {
