@@ -2,7 +2,7 @@
  * How much of what a server has acknowledged `paceline verify` doesn't know after all processes of a run were killed, and the rate of
  * the stage beside that of another checkout.
  *
- *   npm run bench:journal -- [--turns 20] [--agents 2] [--writes 1000] [--against FOLDER] [--pairs 5]
+ *   npm run bench:journal -- [--turns 20] [--agents 2] [--writes 1000] [--against FOLDER] [--pairs 6]
  */
 
 import { execFileSync, spawn } from 'node:child_process'
@@ -27,7 +27,7 @@ const { values } = parseArgs({
     agents: { type: 'string', default: '2' },
     writes: { type: 'string', default: '1000' },
     against: { type: 'string' },
-    pairs: { type: 'string', default: '5' },
+    pairs: { type: 'string', default: '6' },
   },
 })
 const HERE = fileURLToPath(new URL('../..', import.meta.url))
@@ -134,7 +134,9 @@ if (lags.length > 0)
 if (values.against !== undefined) {
   const ratios: number[] = []
   for (let pair = 0; pair < Number(values.pairs); pair++) {
-    const [own, other] = [await rateOf(HERE), await rateOf(values.against)]
+    // They take turns at going first, so that a machine that warms up or slows down favours neither.
+    const before = pair % 2 === 0 ? await rateOf(values.against) : null
+    const [own, other] = [await rateOf(HERE), before ?? (await rateOf(values.against))]
     console.log(`${own.toFixed(0)} writes a second, and ${other.toFixed(0)} in ${values.against}`)
     ratios.push(own / other)
   }

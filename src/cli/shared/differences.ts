@@ -73,6 +73,7 @@ function isCompound(value: unknown): value is Readonly<Record<string, unknown>> 
 function changesOf(old: unknown, value: unknown): Changes | null {
   if (old === value) return null
   if (!isCompound(old) || !isCompound(value) || Array.isArray(old) !== Array.isArray(value)) return [value]
+  if (Array.isArray(old) && Array.isArray(value)) return changedElements(old, value)
   let changes: Record<string, Changes> | null = null
   for (const key in old) if (value[key] === undefined && old[key] !== undefined) return [value]
   for (const key in value) {
@@ -80,6 +81,19 @@ function changesOf(old: unknown, value: unknown): Changes | null {
     if (change === null) continue
     changes ??= {}
     changes[key] = change
+  }
+  return changes
+}
+
+/** `for … in` is many times slower on arrays, and this runs hundreds of times a second. */
+function changedElements(old: readonly unknown[], value: readonly unknown[]): Changes | null {
+  if (value.length < old.length) return [value]
+  let changes: Record<string, Changes> | null = null
+  for (let at = 0; at < value.length; at++) {
+    const change = changesOf(old[at], value[at])
+    if (change === null) continue
+    changes ??= {}
+    changes[at] = change
   }
   return changes
 }

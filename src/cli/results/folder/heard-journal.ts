@@ -17,12 +17,13 @@ const FILES = ['failover-1.jsonl', 'failover-2.jsonl'] as const
 const CHARS_MAX = 1024 * 1024
 /** A sync is followed by a rest of this many times its duration, because the folder may be on the storage under test. */
 const REST_PER_SYNC = 4
-const REST_MS_MIN = 8
+/** Only a power cut needs the sync: what was written survives the death of the process. */
+const REST_MS_MIN = 50
 
 // Plain descriptors: a folder may be given up without being closed.
 const [open, append, sync, close] = [
   promisify(fs.open),
-  promisify(fs.writeFile),
+  promisify(fs.write),
   promisify(fs.fdatasync),
   promisify(fs.close),
 ] as const
@@ -116,7 +117,9 @@ class OpenFile {
     let text = this.chars === 0 ? '\n' : ''
     for (const [key, post] of posts) text += `${JSON.stringify(this.#packer.pack(key, post))}\n`
     this.chars += text.length
-    await append(this.#descriptor, text)
+    for (let rest = Buffer.from(text); rest.length > 0; ) {
+      rest = rest.subarray((await append(this.#descriptor, rest)).bytesWritten)
+    }
     this.#isSynced = false
     this.#syncing ??= this.#keepSyncing()
   }

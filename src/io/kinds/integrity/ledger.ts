@@ -29,6 +29,8 @@ export function writerOf(name: string): string | null {
   return /^([^/]+)\.\d+\.\d+\.\d+\.dat$/.exec(name)?.[1] ?? null
 }
 
+const NO_AGES: LaneLedger['ages'] = []
+
 export class LaneRecord {
   readonly slots: number
   readonly #writer: string
@@ -41,6 +43,8 @@ export class LaneRecord {
   readonly #times = new Map<number, number>()
   /** No step was completed after this time. */
   readonly #until: number
+  /** Snapshots share these lists until one changes, so that nobody has to copy or compare them a hundred times a second. */
+  #lists: Pick<LaneLedger, 'replaced' | 'aside' | 'retired'> | null = null
 
   /** `at`: the time of the ledger that `from` is a part of. */
   constructor(writer: string, lane: number, from: LaneLedger, at: number) {
@@ -76,7 +80,7 @@ export class LaneRecord {
 
   /** The write of the current step was acknowledged. */
   acknowledge(at: number): void {
-    this.#aside.delete(this.#slot)
+    if (this.#aside.delete(this.#slot)) this.#lists = null
     this.#complete(at)
   }
 
@@ -84,6 +88,7 @@ export class LaneRecord {
   setAside(at: number): void {
     const before = this.objectAt(this.#slot)
     if (before !== null) this.#aside.set(this.#slot, [before.version, before.at])
+    this.#lists = null
     this.#complete(at)
   }
 
@@ -94,6 +99,7 @@ export class LaneRecord {
     if (before !== null) this.#retired.push([slot, generation, before.version, before.at, this.#version])
     this.#aside.delete(slot)
     this.#replaced.set(slot, [generation + 1, this.#version])
+    this.#lists = null
   }
 
   /** Null if no write of the slot's current object was acknowledged. */
@@ -117,14 +123,14 @@ export class LaneRecord {
   snapshot(at: number, times: number): LaneLedger {
     const length = Math.min(times, this.slots, this.#steps)
     const ageOf = (step: number): number => Math.max(0, Math.round(at - (this.#times.get(step % this.slots) ?? at)))
-    return {
-      slots: this.slots,
-      steps: this.#steps,
+    this.#lists ??= {
       replaced: [...this.#replaced].map(([slot, rest]) => [slot, ...rest]),
       aside: [...this.#aside].map(([slot, rest]) => [slot, ...rest]),
       retired: [...this.#retired],
-      ages: Array.from({ length }, (_, index) => ageOf(this.#steps - length + index)),
     }
+    const { replaced, aside, retired } = this.#lists
+    const ages = length === 0 ? NO_AGES : Array.from({ length }, (_, index) => ageOf(this.#steps - length + index))
+    return { slots: this.slots, steps: this.#steps, replaced, aside, retired, ages }
   }
 
   get #slot(): number {

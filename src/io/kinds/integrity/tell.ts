@@ -44,7 +44,8 @@ export function keepTelling(
   let writesMax = 0
   const tell = (): void => {
     const next = ledger()
-    const isSame = told !== null && isDeepStrictEqual({ ...next, at: told.at, serial: told.serial }, told)
+    const isSame =
+      told?.acknowledged === next.acknowledged && isDeepStrictEqual({ ...next, at: told.at, serial: told.serial }, told)
     if (isSame && next.at - (told?.at ?? 0) < ALIVE_MS) return
     writesMax = Math.max(writesMax, next.acknowledged - (told?.acknowledged ?? 0))
     told = next
