@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Options } from '../../arguments/command-table.ts'
 import { setEnvironment } from '../../arguments/env-file.ts'
 import { REPEATS_MAX } from '../../arguments/flags.ts'
-import { checkWritable, newFolder } from '../../results/mod.ts'
+import { checkWritable, newFolder, readDecisions } from '../../results/mod.ts'
 import { endOfFolder, folderOfSamePlan } from '../../session/earlier-results.ts'
 import type { Launch } from '../../session/ending.ts'
 import { readSecret } from '../../session/mesh-options.ts'
@@ -24,6 +24,7 @@ import { askAboutJob, askWhyEnded } from './ask.ts'
 import { timeNeeded, timeWarning } from './job.ts'
 import { endIfOrphaned, forbidRequeue } from './slurm.ts'
 import { useCpusOfJob } from './task-cpus.ts'
+import { endOfOtherTask, TASK_FAILED } from './task-exit.ts'
 
 /** A shared home may take a minute to show a new file on another node. */
 const KEY_WAIT_MS = 90_000
@@ -92,6 +93,11 @@ async function keyIsThere(file: string): Promise<void> {
   throw new PacelineError('SECRET_UNREADABLE', text, { exitCode: 2 })
 }
 
+/** How many decisions of the group a result folder has. */
+async function agreedIn(dir: string): Promise<number> {
+  return (await readDecisions(dir).catch(() => [])).filter(({ unilateral }) => unilateral !== true).length
+}
+
 /** Runs a peer until the plan ends. If the first task's agent was lost, the first remaining one writes the results instead. */
 async function takePart(
   command: Options<'run'> & { runId: string; secretFile: string },
@@ -114,8 +120,10 @@ async function takePart(
   try {
     if (typeof failure === 'object') throw new PacelineError('PEER_NOT_STARTED', failure.words, failure)
     const [folder] = await peers.resultsOf(task.name)
-    // The first task reports why no plan started.
-    if (folder === undefined) return { exit: 0, isFirstLost: true }
+    if (folder === undefined) {
+      say(`${task.name} took part in no plan. The task on the first node says why, unless that node has died`)
+      return { exit: TASK_FAILED, isFirstLost: true }
+    }
     isNeeded = true
     const end = await endOfFolder(folder)
     const remaining = task.all.filter((name) => end.summary?.stages.at(-1)?.counted.includes(name))
@@ -126,9 +134,11 @@ async function takePart(
       await cp(folder, dir, { recursive: true })
       tell({ ...end, results: { dir } }, runId, command)
     }
-    if (dir !== null) isNeeded = !(await keepLogs(peers, [task.name], { ...end, results: { dir } }))
-    // srun ends with the highest exit code of its tasks, and an excluded agent doesn't make the run fail.
-    return { exit: isWriter ? end.exit : 0, isFirstLost: remaining[0] !== task.all[0] }
+    const { status, unilateral } = end.summary ?? end
+    const [own, first] = [await agreedIn(folder), dir === null ? 0 : await agreedIn(dir)]
+    const { exit, keeps } = endOfOtherTask({ status, unilateral, own, first })
+    if (dir !== null) isNeeded = !(await keepLogs(peers, [task.name], { ...end, results: { dir } })) || keeps
+    return { exit: isWriter ? end.exit : exit, isFirstLost: remaining[0] !== task.all[0] }
   } finally {
     if (isNeeded) say(`The results and the log of ${task.name} stay on its node, in ${peers.scratch}`)
     else await peers.removeScratch()
