@@ -13,6 +13,7 @@
 export { Channel, type Post, States, type Topic } from './engine/channel.ts'
 export { LoadStart, runAction, withCommands } from './engine/commands/during.ts'
 export { JobLineError } from './kinds/fio/job-file.ts'
+export { auditTopic } from './kinds/integrity/audit-notes.ts'
 export * from './kinds/integrity/data.ts'
 export { ledgerTopic } from './kinds/integrity/topic.ts'
 export { verifyLedgers } from './kinds/integrity/verify.ts'

@@ -29,6 +29,8 @@ export interface StateRule<Message = unknown> {
   inResult?(result: StageResult): readonly Message[]
   /** If set, every result folder keeps the newest states under this name in failover.json, and in its journal. */
   readonly keptAs?: string
+  /** failover.json only has that name if there is such a state. */
+  readonly isRare?: boolean
 }
 
 /** A message as it travels, with the name of its topic. */

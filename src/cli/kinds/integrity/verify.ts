@@ -1,6 +1,7 @@
 /** What `paceline verify` does: it repeats the audits of a run from the ledgers in a result folder. It only reads. */
 
 import {
+  auditTopic,
   IoError,
   type Ledger,
   ledgerTopic,
@@ -156,7 +157,7 @@ function unheardLoads(
 /** `mayBeCleaned`: the folder doesn't know whether the cleanup began. */
 async function verifyLoad(
   ledgers: readonly [Ledger, ...Ledger[]],
-  { dir, iterations, decisions }: PastRun,
+  { dir, iterations, decisions, statesOf }: PastRun,
   { target, ...options }: VerifyOptions & { readonly mayBeCleaned: boolean },
 ): Promise<{ readonly stage: VerifiedStage; readonly checks: Check[] }> {
   const [{ sequence, writer, base }] = ledgers.toSorted((a, b) => a.writer.localeCompare(b.writer)) as [Ledger]
@@ -171,13 +172,14 @@ async function verifyLoad(
     ...{ settleMs, opTimeoutMs, ...(store === undefined ? {} : { store }) },
     bases: target === null && work.bases.includes(base) ? work.bases : [target ?? base],
     isCopy: target !== null,
+    audits: statesOf(auditTopic),
     signal: new AbortController().signal,
   }).catch((error) => {
     throw error instanceof IoError ? new PacelineError(error.code, error.message, { cause: error }) : error
   })
   const began = decisions.find((line) => line.sequence === sequence - 1)?.members
   const unheard = (began ?? []).flatMap((name) =>
-    ledgers.some((one) => one.writer === name) ? [] : { writer: name, until: null },
+    audited.some((one) => one.writer === name) ? [] : { writer: name, until: null },
   )
   const found = integrityOf(audited)
   const integrity = { ...found, unfinished: [...found.unfinished, ...unheard] }

@@ -136,7 +136,8 @@ export class HeardLog {
     }
     this.#isSaved = true
     const onSaved = this.#journal.beforeSave()
-    const fields = Object.fromEntries(this.#kept.map(({ field, states }) => [field, states.all()]))
+    const written = this.#kept.filter(({ state, states }) => !state.isRare || states.all().length > 0)
+    const fields = Object.fromEntries(written.map(({ field, states }) => [field, states.all()]))
     const content = { ...fields, actions: [...this.#actions.values()] }
     await writeWhole(path.join(this.#dir, FILE), `${JSON.stringify(content)}\n`).catch((error) => {
       this.#isSaved = false

@@ -4,7 +4,8 @@ import type { Channel } from '../../engine/channel.ts'
 import type { StageContext } from '../../shared/types.ts'
 import type { Place } from './access.ts'
 import { Audit, type AuditOptions } from './audit.ts'
-import { CLEANED, unaudited, unshared } from './audited.ts'
+import { AuditNotes } from './audit-notes.ts'
+import { CLEANED, unaudited, unheard, unshared } from './audited.ts'
 import type { Audited, IntegrityWork, Ledger } from './data.ts'
 import type { Load } from './load.ts'
 import { auditTwice, type Objects } from './second-reads.ts'
@@ -47,6 +48,7 @@ export class AuditStage {
   readonly #ledgers: readonly Ledger[]
   readonly #common: Omit<AuditOptions, 'ledgers'>
   readonly #audit: Audit
+  readonly #notes: AuditNotes
 
   constructor(options: AuditStageOptions) {
     const { work, context, runs, place, clock, measure, signal } = options
@@ -54,6 +56,7 @@ export class AuditStage {
     const ledgers = options.ledgers.filter((ledger) => pastOf(ledger)?.writers.includes(ledger.writer))
     this.#options = options
     this.#ledgers = ledgers
+    this.#notes = new AuditNotes(options.channel, clock, { run: runs[0].run, agent: context.agent })
     this.#common = {
       ...{ ...work, place, clock, measure, signal },
       run: runs[0].run,
@@ -73,6 +76,7 @@ export class AuditStage {
       ...this.#common,
       ledgers: ledgers.filter((ledger) => auditedBy(context, pastOf(ledger)?.writers ?? []).includes(ledger.writer)),
       includes: (ledger, { name }) => !pastOf(ledger)?.evidence.has(name),
+      onWrong: (run, name, finding) => this.#notes.add(run, name, finding),
     })
   }
 
@@ -96,6 +100,10 @@ export class AuditStage {
     })
     for (const [ledger, indexes] of right) audit.hearRight(ledger, indexes)
     const results = audit.results()
+    for (const { ledger, evidence } of results) {
+      for (const [name, finding] of evidence) this.#notes.add(ledger.run, name, finding)
+    }
+    this.#notes.tell()
     const audited = runs.flatMap(({ run, writers }, age) =>
       writers.flatMap((writer): Audited | [] => {
         const ledger = this.#ledgers.find((one) => one.run === run && one.writer === writer)
@@ -111,7 +119,7 @@ export class AuditStage {
       return {
         run,
         writers: own.flatMap(({ ledger: { writer } }) => (isMajority || context.agents.includes(writer) ? writer : [])),
-        evidence: new Set([...evidence, ...own.flatMap((one) => one.evidence)]),
+        evidence: new Set([...evidence, ...own.flatMap((one) => [...one.evidence.keys()])]),
       }
     })
     return { audited, checked }
@@ -138,10 +146,6 @@ export class AuditStage {
 function auditedBy({ agents, agentIndex }: AuditStageOptions['context'], writers: readonly string[]): string[] {
   const gone = writers.filter((writer) => !agents.includes(writer))
   return [agents.at(agentIndex - 1) ?? '', ...gone.filter((_, at) => at % agents.length === agentIndex)]
-}
-
-function unheard(writer: string): Audited {
-  return { writer, acknowledged: 0, unknown: 0, stale: 0, staleMsMax: 0, objects: 0, heardUntil: 0 }
 }
 
 /** Leaves out what the run's own audit has reported from the ledger, which is `known`. */

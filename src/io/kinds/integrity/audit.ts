@@ -2,11 +2,12 @@
 
 import { describeReason } from '../../shared/errors.ts'
 import type { Access, Place } from './access.ts'
-import { type Evidence, type Item, type Path, resultOf, verdictOf } from './audited.ts'
-import type { Audited, Ledger } from './data.ts'
+import { type AuditResult, type Evidence, type Item, type Path, resultOf, verdictOf } from './audited.ts'
+import type { Finding, Ledger } from './data.ts'
 import { judge } from './judge.ts'
 import { type Acknowledged, folderOf, recordsOf } from './ledger.ts'
 import { type Clock, type Measure, RETRY_MS } from './load.ts'
+import { findingOf } from './observed.ts'
 
 export interface AuditOptions extends Evidence {
   /** The writers to audit. */
@@ -29,6 +30,8 @@ export interface AuditOptions extends Evidence {
   readonly clock: Clock
   readonly measure: Measure
   readonly signal: AbortSignal
+  /** Called at once. Whether a missing object is lost only shows in `results`. */
+  onWrong?(run: string, name: string, finding: Finding): void
 }
 
 /** Time between two reads of an object that is still old. */
@@ -104,8 +107,8 @@ export class Audit {
     for (const item of this.#items.get(ledger) ?? []) item.isRightElsewhere ||= indexes.has(item.index)
   }
 
-  /** One entry for each ledger. `evidence`: the names of the objects that a cleanup must leave. */
-  results(): { readonly ledger: Ledger; readonly audited: Audited; readonly evidence: readonly string[] }[] {
+  /** One entry for each ledger. */
+  results(): (AuditResult & { readonly ledger: Ledger })[] {
     return [...this.#items].map(([ledger, items]) => ({ ledger, ...resultOf(ledger, items, this.#options) }))
   }
 
@@ -165,7 +168,7 @@ export class Audit {
   }
 
   #judge({ ledger, object }: Item, path: Path, data: Buffer | null, beganAt: number): void {
-    const { place, settleMs, timesOf } = this.#options
+    const { place, settleMs, timesOf, onWrong } = this.#options
     const { run, size, isFinal, coldFrom = Number.POSITIVE_INFINITY } = ledger
     const isAtRest = isFinal || object.lane >= coldFrom
     const known = { ...object, run, size, isAtomic: place.isAtomic }
@@ -185,7 +188,9 @@ export class Audit {
     // Old data may only be stale, and a writer that was given up for dead may still be writing to its files.
     const isCertain =
       wrong.kind === 'corrupt' && (isAtRest || judge(data, { ...known, writes: 'running' })?.kind === 'corrupt')
-    if (isCertain || beganAt - path.wrongSince >= settleMs) path.state = wrong.kind === 'old' ? 'lost' : 'corrupt'
+    if (!isCertain && beganAt - path.wrongSince < settleMs) return
+    path.state = wrong.kind === 'old' ? 'lost' : 'corrupt'
+    if (data !== null) onWrong?.(run, object.name, findingOf(path.state, path.folder, object, wrong))
   }
 }
 

@@ -1,9 +1,10 @@
 /** Says which objects of a writer are lost, corrupt, diverged or unchecked, from the reads of the audit and of the load. Pure. */
 
+import type { AuditNote } from './audit-notes.ts'
 import { type Audited, EXAMPLES_MAX, type Finding, type Ledger, type LostWrites } from './data.ts'
 import type { Wrong } from './judge.ts'
 import type { LaneTimes } from './lane-times.ts'
-import { type Acknowledged, recordsOf } from './ledger.ts'
+import { type Acknowledged, folderOf, recordsOf, writerOf } from './ledger.ts'
 import { findingOf } from './observed.ts'
 import { isPrompt } from './tell.ts'
 
@@ -37,10 +38,18 @@ export interface Item {
 export interface Evidence {
   /** Ledgers of agents that may have read damaged or missing objects during the load. */
   readonly readers: readonly Ledger[]
+  /** What the run's own audits have found. Only in `verify`. */
+  readonly audits?: readonly AuditNote[]
   /** Asked if no object of a writer exists. If it names a cause other than a loss, the objects count as unchecked. */
   readonly excuse: (ledger: Ledger) => string | null
   /** Missing in `verify`, which didn't watch the load. */
   readonly timesOf?: (ledger: Ledger, lane: number) => LaneTimes | undefined
+}
+
+export interface AuditResult {
+  readonly audited: Audited
+  /** The objects that a cleanup must leave, by name. */
+  readonly evidence: ReadonlyMap<string, Finding>
 }
 
 type Kind = Exclude<Finding['kind'], 'stale'>
@@ -89,16 +98,19 @@ export function verdictOf({ paths, isRightElsewhere }: Item): Kind | 'right' {
 export function resultOf(
   ledger: Ledger,
   items: readonly Item[],
-  { readers, excuse, timesOf }: Evidence,
-): { readonly audited: Audited; readonly evidence: readonly string[] } {
+  { readers, audits = [], excuse, timesOf }: Evidence,
+): AuditResult {
   const reason = items.some(({ paths }) => paths.some(({ exists }) => exists)) ? null : excuse(ledger)
   const duringLoad = loadFindings(ledger, readers)
+  const duringAudit = auditFindings(ledger, audits)
   const judged = items.flatMap((item): Judged | [] => {
     const verdict = verdictOf(item)
     const hasLasted = reason === null && verdict !== 'right' && verdict !== 'unchecked'
     const finding = hasLasted
       ? wrongFinding(verdict, item)
-      : (duringLoad(item, verdict === 'right') ?? (verdict === 'right' ? null : uncheckedFinding(item, reason)))
+      : (duringLoad(item, verdict === 'right') ??
+        duringAudit(item) ??
+        (verdict === 'right' ? null : uncheckedFinding(item, reason)))
     return finding === null ? [] : { item, finding, hasLasted }
   })
   const of = (kind: Kind): Judged[] => judged.filter(({ finding }) => finding.kind === kind)
@@ -132,7 +144,7 @@ export function resultOf(
       examples: examples.slice(0, EXAMPLES_MAX),
     },
   }
-  return { audited, evidence: judged.map(({ item }) => item.object.name) }
+  return { audited, evidence: new Map(judged.map(({ item, finding }) => [item.object.name, finding])) }
 }
 
 function isStale({ state, oldReads }: Path): boolean {
@@ -205,6 +217,40 @@ function loadFindings(
     const agents = missed.map(({ reader }) => reader).join(', ')
     return described(kind, folder, object, `no object for ${seconds} s of the load on ${agents}; it came back later`)
   }
+}
+
+/** Returns what an earlier audit has found wrong with an object. */
+function auditFindings({ run }: Ledger, notes: readonly AuditNote[]): (item: Item) => Finding | null {
+  const wrong = notes.flatMap((note) => note.wrong.filter((one) => one.run === run))
+  const kinds = new Map(wrong.map(({ name, kind }) => [name, kind]))
+  const examples = notes.flatMap((note) => note.examples)
+  return ({ object, paths }) => {
+    const kind = kinds.get(object.name)
+    if (kind === undefined) return null
+    const example = examples.find((one) => one.kind === kind && one.object.endsWith(folderOf(run) + object.name))
+    return example ?? described(kind, paths[0]?.folder ?? '', object, "wrong data in the run's own audit")
+  }
+}
+
+/** What is known of a writer without any ledger. */
+export function unheard(writer: string): Audited {
+  return { writer, acknowledged: 0, unknown: 0, stale: 0, staleMsMax: 0, objects: 0, heardUntil: 0 }
+}
+
+/** Adds the objects that the load read corrupt and that no ledger names: their readers had heard more of the writer than this. */
+export function withUnlisted(audited: readonly Audited[], ledgers: readonly Ledger[]): Audited[] {
+  const unlisted = new Set(ledgers.flatMap(({ damaged }) => damaged))
+  for (const record of ledgers.flatMap(recordsOf)) for (const { name } of record.objects()) unlisted.delete(name)
+  const corrupt = ledgers.flatMap(({ examples }) => examples.filter(({ kind }) => kind === 'corrupt'))
+  const all = new Map(audited.map((one) => [one.writer, one]))
+  for (const [writer, names] of Map.groupBy(unlisted, (name) => writerOf(name) ?? '')) {
+    const known = all.get(writer) ?? unheard(writer)
+    const found = known.found ?? { lost: 0, corrupt: 0, unchecked: 0, reason: '', examples: [] }
+    const own = names.flatMap((name) => corrupt.find(({ object }) => object.endsWith(`/${name}`)) ?? [])
+    const examples = [...own.slice(0, 1), ...found.examples, ...own.slice(1)].slice(0, EXAMPLES_MAX)
+    all.set(writer, { ...known, found: { ...found, corrupt: found.corrupt + names.length, examples } })
+  }
+  return [...all.values()]
 }
 
 /** The versions that lost objects lack on their best path, and the times between which they were acknowledged. */

@@ -4,7 +4,8 @@ import { resolveContainment } from '../../shared/containment.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import { openPlace } from './access.ts'
 import { Audit } from './audit.ts'
-import { CLEANED, unshared } from './audited.ts'
+import type { AuditNote } from './audit-notes.ts'
+import { CLEANED, unshared, withUnlisted } from './audited.ts'
 import type { Audited, IntegrityWork, Ledger } from './data.ts'
 import { folderOf } from './ledger.ts'
 import { isOvertaken } from './overtaken.ts'
@@ -16,6 +17,8 @@ export interface VerifyOptions extends Pick<IntegrityWork, 'patienceMs' | 'settl
   readonly mayBeCleaned: boolean
   /** The load has read the original, so its findings say nothing about this place. */
   readonly isCopy: boolean
+  /** What the run's own audits have found. */
+  readonly audits: readonly AuditNote[]
   readonly endpoint: string | null
   readonly signal: AbortSignal
 }
@@ -35,7 +38,7 @@ export async function verifyLedgers(
     const audit = new Audit({
       ...options,
       bases,
-      ...(isCopy ? { ledgers: ledgers.map(withoutStale), readers: [] } : { ledgers, readers: ledgers }),
+      ...(isCopy ? { ledgers: ledgers.map(withoutStale), readers: [], audits: [] } : { ledgers, readers: ledgers }),
       excuse: (ledger) =>
         mayBeCleaned
           ? CLEANED
@@ -57,7 +60,7 @@ export async function verifyLedgers(
       const ledger = one.found?.unchecked === 0 ? ledgers.find(({ writer }) => writer === one.writer) : undefined
       audited.push(ledger !== undefined && (await isOvertaken(ledger, read)) ? { ...one, isBehind: true } : one)
     }
-    return { audited, folder, isCached: place.isCached() }
+    return { audited: isCopy ? audited : withUnlisted(audited, ledgers), folder, isCached: place.isCached() }
   } finally {
     place.close()
   }

@@ -2,8 +2,9 @@
 
 import { setImmediate } from 'node:timers/promises'
 import { type IntegritySummary, integrityOf } from '../../../../src/cli/kinds/integrity/findings.ts'
-import { Channel } from '../../../../src/io/engine/channel.ts'
+import { Channel, type Post } from '../../../../src/io/engine/channel.ts'
 import type { Access } from '../../../../src/io/kinds/integrity/access.ts'
+import { type AuditNote, auditTopic } from '../../../../src/io/kinds/integrity/audit-notes.ts'
 import { AuditStage, type PastLoad } from '../../../../src/io/kinds/integrity/audit-stage.ts'
 import { type Ledger, ledgerSchema } from '../../../../src/io/kinds/integrity/data.ts'
 import { type Clock, Load, type Measure } from '../../../../src/io/kinds/integrity/load.ts'
@@ -83,6 +84,8 @@ export interface Request {
 export type Fault = 'refuses' | 'missing' | 'flips' | { readonly asOf: number } | { readonly takesMs: number }
 
 export interface Played {
+  /** What the auditors have told of their findings, and when. */
+  readonly notes: { readonly at: number; readonly note: AuditNote }[]
   /** Of the last audit. */
   readonly integrity: IntegritySummary
   readonly liedAbout: string[]
@@ -206,6 +209,7 @@ export async function play(scenario: Scenario): Promise<Played> {
     if (random.below(5) > 0) void clock.sleep(random.below(300)).then(deliver)
   }
   const last = new Map<string, Ledger>()
+  const notes: Played['notes'] = []
   const past = new Map<string, PastLoad[]>()
 
   const load = async (run: string): Promise<void> => {
@@ -233,7 +237,9 @@ export async function play(scenario: Scenario): Promise<Played> {
   const audit = async (): Promise<IntegritySummary> => {
     const agents = AGENTS.filter((agent) => !isDead(agent))
     const channels: Channel[] = agents.map((sender) => {
-      const publish = ({ message }: { message: unknown }): void => {
+      const publish = ({ topic, message }: Post): void => {
+        if (topic === auditTopic.name)
+          return void notes.push({ at: clock.now(), note: auditTopic.schema.parse(message) })
         const note = secondReadsTopic.schema.parse(message)
         for (const channel of channels) unreliably(() => channel.receive(secondReadsTopic, note, sender))
       }
@@ -255,7 +261,13 @@ export async function play(scenario: Scenario): Promise<Played> {
     store.isAudit = true
     const beganAt = clock.now()
     const integrity = await audit()
-    return { integrity, liedAbout: [...store.liedAbout].sort(), stored: store.stored(), auditMs: clock.now() - beganAt }
+    return {
+      integrity,
+      notes,
+      liedAbout: [...store.liedAbout].sort(),
+      stored: store.stored(),
+      auditMs: clock.now() - beganAt,
+    }
   }
   return await clock.run(playAll())
 }

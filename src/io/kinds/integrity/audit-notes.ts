@@ -1,0 +1,67 @@
+/** Auditors tell the others and the submitter what they find wrong, so that `verify` knows it even if the object is right by then. */
+
+import { z } from 'zod'
+import type { Channel, Topic } from '../../engine/channel.ts'
+import type { Data } from '../../shared/results/result-values.ts'
+import { DAMAGED_MAX, EXAMPLES_MAX, type Finding, ledgerSchema } from './data.ts'
+import type { Clock } from './load.ts'
+
+/** Findings that come within this time travel together, ms. */
+const GATHER_MS = 5
+
+const { run, writer, serial, damaged, examples } = ledgerSchema.shape
+const wrongSchema = z.object({ run, name: damaged.element, kind: z.enum(['lost', 'corrupt', 'diverged']) })
+export type WrongObject = Data<typeof wrongSchema>
+
+/** `run` is the one that is audited. Wrong objects may also be of earlier runs. */
+const noteSchema = z.object({ run, agent: writer, serial, wrong: z.array(wrongSchema).max(DAMAGED_MAX), examples })
+export type AuditNote = Data<typeof noteSchema>
+
+export const auditTopic: Topic<AuditNote> = {
+  name: 'audit',
+  schema: noteSchema,
+  authorOf: (note) => note.agent,
+  state: {
+    keyOf: (note) => `${note.run} ${note.agent}`,
+    serialOf: (note) => note.serial,
+    keptAs: 'audits',
+    isRare: true,
+  },
+}
+
+/** Sends nothing while all is right. */
+export class AuditNotes {
+  readonly #channel: Pick<Channel, 'send'>
+  readonly #clock: Clock
+  readonly #author: Pick<AuditNote, 'run' | 'agent'>
+  readonly #found = new Map<string, { readonly wrong: WrongObject; readonly finding: Finding }>()
+  #serial = 0
+  #isTold = true
+
+  constructor(channel: Pick<Channel, 'send'>, clock: Clock, author: Pick<AuditNote, 'run' | 'agent'>) {
+    this.#channel = channel
+    this.#clock = clock
+    this.#author = author
+  }
+
+  /** It replaces an earlier finding about the same object. */
+  add(run: string, name: string, finding: Finding): void {
+    const [key, { kind }] = [`${run} ${name}`, finding]
+    if (kind === 'stale' || kind === 'unchecked') return
+    if (this.#found.size >= DAMAGED_MAX && !this.#found.has(key)) return
+    this.#found.set(key, { wrong: { run, name, kind }, finding })
+    if (this.#isTold) void this.#clock.sleep(GATHER_MS).then(() => this.tell())
+    this.#isTold = false
+  }
+
+  tell(): void {
+    if (this.#isTold) return
+    this.#isTold = true
+    const found = [...this.#found.values()]
+    this.#channel.send(auditTopic, {
+      ...{ ...this.#author, serial: ++this.#serial },
+      wrong: found.map(({ wrong }) => wrong),
+      examples: found.slice(0, EXAMPLES_MAX).map(({ finding }) => finding),
+    })
+  }
+}

@@ -1,0 +1,85 @@
+/** What a run has seen reaches `verify`, although all objects are right by then. */
+
+import { mkdirSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { expect, it } from 'vitest'
+import { integrityOf } from '../../../../src/cli/kinds/integrity/findings.ts'
+import { HeardLog, readHeard } from '../../../../src/cli/results/folder/heard-log.ts'
+import type { AuditNote } from '../../../../src/io/kinds/integrity/audit-notes.ts'
+import { folderOf, LaneRecord } from '../../../../src/io/kinds/integrity/ledger.ts'
+import { contentsOf } from '../../../../src/io/kinds/integrity/sectors.ts'
+import { auditTopic, type Ledger, verifyLedgers } from '../../../../src/io/mod.ts'
+import { tempFolder } from '../../helpers.ts'
+import { ledgerOf } from './sample-ledger.ts'
+import { play, type Scenario, SETTLE_MS } from './world.ts'
+
+const name = 'a.0.0.0.dat'
+const { run } = ledgerOf('a', 1)
+
+/** Writer a has one object, which is right. */
+async function verified(seen: Partial<Ledger>, audits: readonly AuditNote[], isCopy = false) {
+  const dir = tempFolder()
+  mkdirSync(path.join(dir, folderOf(run)))
+  writeFileSync(path.join(dir, folderOf(run), name), contentsOf({ run, name }, 1, 512))
+  const record = LaneRecord.empty('a', 0, 1)
+  record.acknowledge(1)
+  const ledger = { ...ledgerOf('a', 1), isFinal: true, acknowledged: 1, lanes: [record.snapshot(1, 0)], ...seen }
+  const { audited } = await verifyLedgers([ledger], {
+    ...{ bases: [`file://${dir}/`], audits, isCopy, mayBeCleaned: false, endpoint: null },
+    ...{ patienceMs: 30_000, settleMs: 0, opTimeoutMs: 30_000, signal: new AbortController().signal },
+  })
+  return integrityOf(audited)
+}
+
+it('an auditor tells of a corrupt object at once, and corrects that if another agent reads it right', async () => {
+  const fault: Scenario['fault'] = (one) => {
+    if (!one.isAudit || one.agent !== 'b') return undefined
+    return one.name === 'a.2.0.0.dat' ? 'flips' : one.name === 'a.0.0.0.dat' ? 'missing' : undefined
+  }
+  const { notes } = await play({ seed: 1, isAtomic: true, fault })
+  expect(notes.map(({ note }) => note.wrong.map(({ name, kind }) => `${name} ${kind}`))).toEqual([
+    ['a.2.0.0.dat corrupt'],
+    ['a.2.0.0.dat diverged', 'a.0.0.0.dat diverged'],
+  ])
+  expect((notes[1]?.at ?? 0) - (notes[0]?.at ?? 0)).toBeGreaterThan(SETTLE_MS / 2)
+})
+
+it('an auditor of an honest store tells nothing', async () => {
+  expect((await play({ seed: 1, isAtomic: true, isUnreliable: true })).notes).toEqual([])
+})
+
+it("verify reports what the run's audit has found, but not for a copy or another run", async () => {
+  const note: AuditNote = { run, agent: 'b', serial: 1, wrong: [{ run, name, kind: 'corrupt' }], examples: [] }
+  const dir = tempFolder()
+  const log = new HeardLog(dir)
+  log.addPost({ topic: auditTopic.name, message: note })
+  await log.save()
+  const audits = (await readHeard(dir)).statesOf(auditTopic)
+  expect(await verified({}, audits)).toMatchObject({ corrupt: 1, examples: [{ kind: 'corrupt', writer: 'a' }] })
+  expect(await verified({}, audits, true)).toMatchObject({ corrupt: 0 })
+  const other: AuditNote = { ...note, wrong: [{ run: 'f'.repeat(12), name, kind: 'lost' }] }
+  expect(await verified({}, [other])).toMatchObject({ lost: 0, corrupt: 0 })
+})
+
+it('verify counts each corrupt object of the load once, also if no ledger names it', async () => {
+  expect(await verified({ damaged: [name, 'a.0.9.0.dat', 'b.0.0.0.dat'] }, [])).toMatchObject({
+    ...{ corrupt: 3, unchecked: 0 },
+    unfinished: [{ writer: 'b', until: null }],
+  })
+})
+
+it('a snapshot of a lane shows every change since the last one', () => {
+  const record = LaneRecord.empty('a', 0, 1)
+  const changes = [
+    () => record.acknowledge(1),
+    () => record.setAside(2),
+    () => record.acknowledge(3),
+    () => record.retire(),
+  ]
+  const lengths = changes.map((change) => {
+    change()
+    const { aside, replaced, retired } = record.snapshot(4, 0)
+    return `${aside.length}${replaced.length}${retired.length}`
+  })
+  expect(lengths).toEqual(['000', '100', '000', '011'])
+})
