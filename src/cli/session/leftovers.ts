@@ -56,7 +56,9 @@ function objectsLeft(
   const away = 'peer' in command && summary !== null && hasOwnFiles(plan, agents) ? lostAgents(summary) : []
   const how = away.length === 0 ? 'To delete them:' : `To delete them, start ${someOf(away)} again, and run:`
   const words = cleanupWords(end, runId, command, away.length > 0)
-  return [printable(`This run ${amount} in ${someOf(places)}. ${how}`), `  ${words.map(shellWord).join(' ')}`]
+  const mayMove = 'slurm' in command && command.slurm && !places.every(isRemote)
+  const nodes = mayMove ? ' If these are disks of the nodes, the cleanup needs a job with the same nodes.' : ''
+  return [printable(`This run ${amount} in ${someOf(places)}.${nodes} ${how}`), `  ${words.map(shellWord).join(' ')}`]
 }
 
 /** The folders that `--cleanup-run` empties, except those that this run has only read. */
