@@ -126,9 +126,9 @@ function tokenize(spec: CommandSpec, argv: readonly string[], env: Environment):
   )
   if (missing === undefined) return values
   if (missing === operand && taker !== undefined) {
-    throw usageError(`paceline ${command} needs ${missing.value}: give two or more, as in --${taker.name} OLDER NEWER`)
+    throw usageError(`${command} needs ${missing.value}: give two or more, as in --${taker.name} OLDER NEWER`)
   }
-  throw usageError(`paceline ${command} needs ${missing === operand ? '' : `--${missing.name} `}${missing.value}`)
+  throw usageError(`${command} needs ${missing === operand ? '' : `--${missing.name} `}${missing.value}`)
 }
 
 function flagValue({ name, value: placeholder }: FlagSpec, value: string | undefined): string | boolean {

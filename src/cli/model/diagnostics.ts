@@ -79,7 +79,7 @@ export const DIAGNOSTICS = {
     isAnswer: true,
     severity: 'note',
     isExact: true,
-    text: 'The rate and the p99 were back at their level {seconds} s after "{name}"',
+    text: 'Recovery took {seconds} s after "{name}"',
   },
   NOT_RECOVERED: {
     severity: 'warning',

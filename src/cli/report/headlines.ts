@@ -94,7 +94,7 @@ function failuresIn(results: readonly StageSummary[]): Line[] {
   const errors = sum(ops, (one) => one.errors)
   if (errors === 0) return []
   const share = formatShare(errors / (errors + sum(ops, (one) => one.count)))
-  return [{ text: `without ${plural(errors, 'failed operation')} (${share})`, tone: 'warning' }]
+  return [{ text: `these figures leave out ${plural(errors, 'failed operation')} (${share})`, tone: 'warning' }]
 }
 
 function whoseWork(results: readonly StageSummary[]): Line[] {

@@ -1,5 +1,7 @@
 /** Reports how a plan ended, as text or as one JSON document. */
 
+import { mkdtempSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { VERDICTS, type Verdict } from '../model/mod.ts'
 import type { Plan } from '../plan/mod.ts'
@@ -44,9 +46,20 @@ export function tellEnd(end: SessionEnd, runId: string, command: Started, isBrie
     return
   }
   const why = whyLines(end, lookOf(process.stderr))
-  for (const line of [...why, ...describeLeftovers(end, runId, command)]) say(line)
+  for (const line of [...why, ...describeLeftovers(end, runId, command, savePlan)]) say(line)
   if (!json && (end.summary !== null || why.length > 0)) process.stdout.write('\n')
   sayVerdict({ verdict: verdictOfEnd(end), detail: placeOf(end), exit, json })
+}
+
+/** For the cleanup command of a run without a result folder. Null if the temp folder can't be written either. */
+function savePlan(yaml: string): string | null {
+  try {
+    const file = path.join(mkdtempSync(path.join(tmpdir(), 'paceline-plan-')), 'plan.yaml')
+    writeFileSync(file, yaml)
+    return file
+  } catch {
+    return null
+  }
 }
 
 /** The folder and the results; '' if there are none. */

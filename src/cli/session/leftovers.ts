@@ -18,15 +18,18 @@ import type { SessionEnd } from './session.ts'
 /** The command line that started or followed the plan. */
 export type Started = Options<'run'> | Options<'submit'>
 
+/** Saves a plan that no result folder has. Returns its file, or null if it couldn't. */
+type SavePlan = (yaml: string) => string | null
+
 /** Lines for people; none if the plan ended as it announced, or wrote nothing. */
-export function describeLeftovers(end: SessionEnd, runId: string, command: Started): string[] {
+export function describeLeftovers(end: SessionEnd, runId: string, command: Started, save?: SavePlan): string[] {
   const { source: plan, summary } = end
   const hasStarted = end.results !== null || summary !== null
   if (plan === undefined || !hasStarted || end.exit === EXIT_OUT_OF_REACH) return []
   // These volumes are deleted with their pods.
   const hasOwnVolumes = 'storageClass' in command && command.storageClass !== null
   const outlives = (place: string): boolean => !hasOwnVolumes || isRemote(place)
-  return [...leftToUser(plan, end, outlives), ...objectsLeft(plan, end, runId, command, outlives)]
+  return [...leftToUser(plan, end, outlives), ...objectsLeft(plan, end, runId, command, outlives, save)]
 }
 
 /** What `--cleanup-run` can't find. */
@@ -47,6 +50,7 @@ function objectsLeft(
   runId: string,
   command: Started,
   outlives: (place: string) => boolean,
+  save: SavePlan | undefined,
 ): string[] {
   const { summary } = end
   const agents = summary?.agents ?? ['']
@@ -55,10 +59,16 @@ function objectsLeft(
   if (places.length === 0 || amount === null) return []
   const away = 'peer' in command && summary !== null && hasOwnFiles(plan, agents) ? lostAgents(summary) : []
   const how = away.length === 0 ? 'To delete them:' : `To delete them, start ${someOf(away)} again, and run:`
-  const words = cleanupWords(end, runId, command, away.length > 0)
   const mayMove = 'slurm' in command && command.slurm && !places.every(isRemote)
   const nodes = mayMove ? ' If these are disks of the nodes, the cleanup needs a job with the same nodes.' : ''
-  return [printable(`This run ${amount} in ${someOf(places)}.${nodes} ${how}`), `  ${words.map(shellWord).join(' ')}`]
+  // The command names a copy of the plan, because the original may be generated, a pipe, or edited by then.
+  const copy = end.results === null ? (save?.(plan.yaml) ?? null) : path.join(end.results.dir, 'plan.yaml')
+  const unsaved = copy === null ? 'The plan could not be saved, so put its file in place of PLAN.yaml. ' : ''
+  const words = cleanupWords(copy ?? 'PLAN.yaml', end, runId, command, away.length > 0)
+  return [
+    printable(`This run ${amount} in ${someOf(places)}.${nodes} ${unsaved}${how}`),
+    `  ${words.map(shellWord).join(' ')}`,
+  ]
 }
 
 /** The folders that `--cleanup-run` empties, except those that this run has only read. */
@@ -126,9 +136,13 @@ function hasOwnFiles(plan: Plan, [agent = '']: readonly string[]): boolean {
   return plan.claimFor(agent).sharing === 'isolated'
 }
 
-/** It names the copy of the plan in the results, because the original may be a pipe, a temporary file, or edited by then. */
-function cleanupWords({ results, summary }: SessionEnd, runId: string, command: Started, needsAll: boolean): string[] {
-  const plan = results === null ? (command.plan ?? 'PLAN.yaml') : path.join(results.dir, 'plan.yaml')
+function cleanupWords(
+  plan: string,
+  { summary }: SessionEnd,
+  runId: string,
+  command: Started,
+  needsAll: boolean,
+): string[] {
   const { secretFile } = command
   const cleanupRun = command.cleanupRun ?? runId
   const agents = summary?.agents.length.toString() ?? command.agents?.toString() ?? null

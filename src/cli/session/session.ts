@@ -60,7 +60,7 @@ export interface SessionOptions {
   readonly quiet: boolean
   /** The first aborts the plan cleanly, the second ends the session at once. */
   readonly signals: Pick<StopSignals, 'first' | 'second'>
-  /** What the results say after the first one. Default: Ctrl-C. */
+  /** What the results say after the first one. Default: Ctrl-C, or a signal. */
   readonly stopReason?: string
   readonly onView?: (view: PlanView) => void
   /** Agents that can't be reached are looked for as long as the plan can run, not just for a minute. */
@@ -161,11 +161,11 @@ class Session {
     const { mesh, plan, agents, detach, signals, attachedTo, isPatient } = this.#options
     const abort = new AbortController()
     let hasEnded = false
-    void signals.first.then(() => {
+    void signals.first.then((signal) => {
       if (attachedTo !== null || hasEnded) return
       this.#display.print('aborting the plan; press Ctrl-C again to quit at once')
       this.#commands.cancel()
-      abort.abort(this.#options.stopReason ?? QUIT_BY_HAND.reason)
+      abort.abort(this.#options.stopReason ?? (signal === 'SIGINT' ? QUIT_BY_HAND.reason : 'cancelled by a signal'))
     })
     const following = followPlan({
       mesh,

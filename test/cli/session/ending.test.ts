@@ -1,13 +1,16 @@
 /** Every end of a plan has a last line with its verdict, also without results. */
 
+import { readFileSync, rmSync } from 'node:fs'
+import path from 'node:path'
 import { afterEach, expect, it, vi } from 'vitest'
 import { run } from '../../../src/cli/arguments/command-table.ts'
+import { parsePlan } from '../../../src/cli/plan/mod.ts'
 import { tellEnd } from '../../../src/cli/session/ending.ts'
 import { QUIT_BY_HAND, type SessionEnd } from '../../../src/cli/session/session.ts'
 import { repeatVerdict, say } from '../../../src/cli/terminal/say.ts'
 import { gets, planOf, summaryOf } from '../results/runs.ts'
 
-afterEach(() => void vi.restoreAllMocks())
+afterEach(() => void vi.restoreAllMocks().unstubAllEnvs())
 
 function printed(end: Partial<SessionEnd>, after = (): void => {}): { stdout: string; all: string } {
   const texts = { stdout: '', all: '' }
@@ -46,4 +49,23 @@ it('the verdict is printed again after a late warning', () => {
     repeatVerdict()
   })
   expect(all).toMatch(/a host is gone\nNOT MET {3}results\/a\/report\.html\n/)
+})
+
+function withoutFolder(): Partial<SessionEnd> {
+  const prepare = '{ order: 0, type: prepare, ensure_objects: [{ count: 1, size: 1 }] }'
+  const yaml = `target: file:///mnt/test/\ndistributed: { stages: [${prepare}, { order: 1, type: cleanup }] }\n`
+  const summary = summaryOf(yaml, [{ seconds: 1 }], { status: 'aborted', last: { aborted: 'cancelled' } })
+  return { status: 'aborted', summary, source: parsePlan(yaml) }
+}
+
+it('without a result folder, the cleanup command names a copy of the plan', () => {
+  const end = withoutFolder()
+  const [, file = ''] = /paceline run (\S+paceline-plan-\S+) --cleanup-run run/.exec(printed(end).all) ?? []
+  expect(readFileSync(file, 'utf8')).toBe(end.source?.yaml)
+  rmSync(path.dirname(file), { recursive: true })
+})
+
+it('without a temp folder too, it asks for the plan', () => {
+  vi.stubEnv('TMPDIR', '/dev/null')
+  expect(printed(withoutFolder()).all).toMatch(/in place of PLAN\.yaml.*\n +paceline run PLAN\.yaml --cleanup-run/)
 })

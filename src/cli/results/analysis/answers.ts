@@ -110,7 +110,7 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Pick<R
     const overload = overloaded.find(({ all }) => all.includes(result))
     return {
       ...{ result, stage, planned, killed, targets: run.targets },
-      isMeasured: metrics.length > 0 && planned.role !== 'setup' && result.skipped === '',
+      isMeasured: metrics.length > 0 && planned.role !== 'setup' && result.skipped === '' && !onlyCleans(stage, result),
       isChosen: answering.has(result),
       isDisturbed: disturbed,
       ...(overload && { overload: { isBound: bounds.includes(overload) } }),
@@ -119,6 +119,11 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Pick<R
   })
   const checks = checksOfStage({ stage, iterations: checked, lacking, expected: [...expected, ...limited] })
   return { answers: answerOf(stage, { points, wanted, results, limited, verdict: verdictOf(checks) }, run), checks }
+}
+
+/** A cleanup by itself shows its figures, but its verdict only says whether the objects are gone. */
+function onlyCleans({ metrics }: StageOutline, { ops }: StageSummary): boolean {
+  return metrics.length === 0 && ops.length > 0 && ops.every(({ op }) => op === 'delete')
 }
 
 /** Returns the claims of the stage's expectations, and writes the same into `expectations` of its iterations. */

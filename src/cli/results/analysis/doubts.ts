@@ -1,15 +1,19 @@
 /** Diagnostics that only matter if an iteration is a measurement. Pure. */
 
-import { diagnose, type StageDiagnostic, type StageSummary } from '../../model/mod.ts'
+import { diagnose, interruptionsOf, type StageDiagnostic, type StageSummary } from '../../model/mod.ts'
 import { memoryDiagnostics } from '../checks/reached-storage.ts'
 import { lateAgentsIn, slowAgentsIn } from './slow-agents.ts'
 
 export function measuredDiagnostics(stage: StageSummary): StageDiagnostic[] {
+  return [...memoryDiagnostics(stage), ...verifiedIn(stage), ...slowHostsIn(stage)]
+}
+
+function slowHostsIn(stage: StageSummary): StageDiagnostic[] {
+  // A pause or an outage that a command caused hits agents unevenly, so their figures say nothing about their hosts.
+  if (stage.actions.length > 0 && interruptionsOf(stage).length > 0) return []
   const slow = slowAgentsIn(stage)
   const late = lateAgentsIn(stage).filter(({ name }) => !slow.some((one) => one.name === name))
   return [
-    ...memoryDiagnostics(stage),
-    ...verifiedIn(stage),
     ...slow.map(({ name, percent }) => diagnose('SLOW_AGENT', { percent }, [name])),
     ...late.map(({ name, ...values }) => diagnose('SLOW_AGENT_LATENCY', values, [name])),
   ]

@@ -66,3 +66,18 @@ describe('the leader a dies at the second barrier', () => {
     expect(renderTable(summary)).toMatch(/\? y: not checked: p99 below 1 s: 1 ms, but the work of a is missing/)
   })
 })
+
+it.each([
+  ['a command and a pause', 1, 1, false],
+  ['only a command', 1, 0, true],
+  ['only a pause', 0, 1, true],
+])('with %s, an agent that did less is called slow unless the fault explains it', (_, commands, pauses, isSlow) => {
+  const result = {
+    actions: Array(commands).fill({ name: 'away', atMs: 0, ms: 1, exitCode: 0, reason: '' }),
+    pauses: Array(pauses).fill({ op: 'get', fromMs: 1000, ms: 3000 }),
+  }
+  const plan = planOf(`type: execute${commands ? ', during: [{ at: 0s, name: away, command: x, on: a }]' : ''}`)
+  const works = [gets(50, 1, result), gets(100), gets(100)].map((work) => ({ ...work, seconds: 10 }))
+  const [stage] = summaryOf(plan, [works], { agents: ['a', 'b', 'c'] }).stages
+  expect(stage?.diagnostics.some(({ code }) => code === 'SLOW_AGENT')).toBe(isSlow)
+})
