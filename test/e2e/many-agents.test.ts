@@ -73,9 +73,9 @@ describe('the terminal', () => {
     expect(plainStatus(after, 30_000)).toContain('slow: host-187 (-70%)')
   })
 
-  it('shows the results on one screen, and names the slow agents', () => {
+  it('needs about five lines for each stage, and ends with the slow agents', () => {
     const text = renderTable(folder.summary)
-    expect(text.split('\n').length).toBeLessThan(40)
+    expect(text.split('\n').length).toBeLessThan(5 * STAGES + 2)
     expect(text.split('\n').slice(-13).join('\n')).toContain(
       `slower than the median agent; the worst first: ${SLOW.join(', ')}`,
     )
