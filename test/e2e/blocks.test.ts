@@ -64,7 +64,8 @@ it.skipIf(!existsSync('/usr/bin/strace'))(
     const strace = ['-ff', '--seccomp-bpf', '-y', '-s', '0', '-e', traced, '-o', `${folder}/calls`]
     const run = [process.execPath, main, 'run', `${folder}/plan.yaml`, '--agents', '3', '--out', `${folder}/out`]
     await promisify(execFile)('strace', [...strace, ...run])
-    const calls = callsIn(folder)
+    // After a stage, agents read a few pages to look for holes.
+    const calls = callsIn(folder).filter(({ call, bytes }) => call !== 'pread64' || bytes !== 4096)
     const [writes = [], reads = []] = ['pwrite64', 'pread64'].map((name) =>
       calls.filter(({ call }) => call === name).sort((a, b) => a.record - b.record),
     )
