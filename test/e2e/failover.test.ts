@@ -151,7 +151,9 @@ describe('two agents', () => {
     const file = path.join(results, 'failover.json')
     const drop = (_: string, value: unknown) =>
       Array.isArray(value) ? value.filter((one) => !(one?.writer && one.sequence === 3)) : value
-    writeFileSync(file, JSON.stringify(JSON.parse(readFileSync(file, 'utf8'), drop)))
+    const whole = readFileSync(file, 'utf8')
+    // With another size, the file would be refused as damaged.
+    writeFileSync(file, JSON.stringify(JSON.parse(whole, drop)).padEnd(whole.length))
     expect(await verify(cluster, results)).toMatchObject({ code: 1, verdict: 'failed', integrity: NO_ALARM })
   })
 

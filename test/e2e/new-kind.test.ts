@@ -57,7 +57,8 @@ it('a new kind compiles, runs, and shows everywhere', { timeout: 180_000 }, asyn
   expect(ran.code, ran.stderr).toBe(7)
   const { summary, results } = JSON.parse(ran.stdout)
   expect(summary).toMatchObject({ verdict: 'not_met', answers: [{ name: 'root', type: 'lookup', sequences: [1, 2] }] })
-  expect(summary.answers[0].metrics[0]).toMatchObject({ name: 'p50', op: 'stat' })
+  // The metric of the first expectation is the headline.
+  expect(summary.answers[0].metrics.slice(0, 2)).toMatchObject([{ name: 'misses' }, { name: 'p50', op: 'stat' }])
   expect(summary.stages[0]).toMatchObject({
     type: 'lookup',
     ops: [{ op: 'stat', count: 100 }],
