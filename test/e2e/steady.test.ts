@@ -48,13 +48,13 @@ it('ends the rounds on all peers alike, and tells that an expectation is not met
     repeated: { runs: 3, ops: [{ op: 'put' }] },
     expectations: [
       { text: 'ops/s above 1,000,000,000', isMet: false },
-      { text: 'put errors below 1 %', value: '0 %', isMet: true },
+      // The errors of the lost agent are unknown.
+      { text: 'put errors below 1 %', value: '0 %', isMet: false },
     ],
   })
   expect(submit.stdout).toMatch(/settle \| .*\n +round +time +op .*\n +1 .* put .*\n +2 .* put .*\n +3 .* put /)
-  expect(submit.stdout).toMatch(
-    /steady after 3 rounds: [\s\S]*✓ settle: expected put errors below 1 %, got 0 %\n[\s\S]*✗ settle: expected ops\/s above 1,000,000,000, got /,
-  )
+  expect(submit.stdout).toMatch(/steady after 3 rounds: [\s\S]*✗ settle: expected ops\/s above 1,000,000,000, got /)
+  expect(submit.stdout).toMatch(/settle: not checked: put errors below 1 %: 0 %, but the work of \w is missing/)
   // Rounds that were left out aren't problems, although an agent is missing.
   expect(submit.stdout).not.toContain('settle-round-4 | degraded')
   expect(submit.stderr).toMatch(/\nNOT MET {3}\S+\n$/)

@@ -429,7 +429,10 @@ class Session {
   async #complete(end: PlanEnd): Promise<RunSummary | null> {
     if (this.#results === null) {
       await this.#open(Number.POSITIVE_INFINITY).catch((error) => {
-        this.#unwritten('could not write the results; every agent has them in its own result folder', error)
+        this.#unwritten('could not write the results', error)
+        const where = 'The results are not lost: every agent has them in its own result folder'
+        if (this.#options.quiet) say(where)
+        else this.#display.print(where)
       })
     }
     const results = this.#results
