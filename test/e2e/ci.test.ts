@@ -26,7 +26,8 @@ function commandsOn(event: 'push' | 'pull_request'): string[] {
 
 it.each([
   ['GitHub Actions', [...commandsOn('push'), ...commandsOn('pull_request')]],
-  ['any other CI', blocksOf('sh')],
+  // The recipes' test runs the command for trends.
+  ['any other CI', blocksOf('sh').filter((block) => !block.includes('nightly/'))],
 ])(
   'the commands for %s keep a result and compare the next one with it',
   async (_, commands) => {

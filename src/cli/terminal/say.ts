@@ -23,10 +23,21 @@ let last: (() => void) | null = null
 /** A pipe or a file gets whole lines, so that grep finds each sentence, unless COLUMNS asks for a width. */
 export function lookOf(stream: Stream): { readonly color: boolean; readonly width: number } {
   const isTerminal = stream.isTTY === true
-  const columns = stream.columns || Number(process.env.COLUMNS)
+  const env = variables()
+  const columns = stream.columns || Number(env.COLUMNS)
   return {
-    color: wantsColor(isTerminal, process.env),
+    color: wantsColor(isTerminal, env),
     width: columns >= WIDTH_MIN ? columns : Number.POSITIVE_INFINITY,
+  }
+}
+
+/** Deno may deny them, and the error that says so must still be printed. */
+function variables(): Readonly<Record<string, string | undefined>> {
+  try {
+    const { COLUMNS, NO_COLOR, FORCE_COLOR, TERM } = process.env
+    return { COLUMNS, NO_COLOR, FORCE_COLOR, TERM }
+  } catch {
+    return {}
   }
 }
 
