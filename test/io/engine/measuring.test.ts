@@ -118,6 +118,12 @@ describe('warnings and limits', () => {
     ).toContain('Client CPU')
   })
 
+  it('let the lanes of a ring wait for each other, unless they wait most of the time', () => {
+    const codesAt = (busyShare: number) =>
+      engineLimits(work, { ...fine, measuring: { ...measuring, threads: 'shared', busyShare } }).map(({ code }) => code)
+    expect([codesAt(0.66), codesAt(0.4)]).toEqual([[], ['LANES_IDLE']])
+  })
+
   it('name an agent that was stalled', () => {
     const result = { ...fine, measuring: { ...measuring, stalledMs: 3200 } }
     expect(engineWarnings(result, 0).map(describeDiagnostic).join()).toContain('stalled for 3.2 s')

@@ -11,6 +11,8 @@ import { busyNs, headSum, totalsOf } from './gauge.ts'
 
 /** Without a fixed rate, lanes should spend at least this share of their time in operations. */
 const BUSY_SHARE_MIN = 0.8
+/** A ring submits and collects in batches, so its lanes wait for each other although their thread has time. THREAD_BUSY says if it hasn't. */
+const RING_BUSY_SHARE_MIN = 0.5
 /** A fixed rate counts as reached from this share of it. */
 export const RATE_SHARE_MIN = 0.95
 /** A lane counts as starved below this share of the average, if there are at least LANE_OPS_MIN operations per lane. */
@@ -88,8 +90,10 @@ export function engineLimits(work: ExecuteWork, result: StageResult): Diagnostic
   const errors = stats.reduce((sum, one) => sum + one.errors, 0)
   if (seconds < JUDGED_SECONDS_MIN || ops === 0) return []
   const limits: Diagnostic[] = []
+  // Only object storage reports first bytes. Its lanes share threads too, but without a ring.
+  const isRing = measuring.threads === 'shared' && result.firstByte === undefined
   // If the CPU was saturated, it was the limit.
-  if (busyShare < BUSY_SHARE_MIN && errors === 0 && cpuLimits(result).length === 0) {
+  if (busyShare < (isRing ? RING_BUSY_SHARE_MIN : BUSY_SHARE_MIN) && errors === 0 && cpuLimits(result).length === 0) {
     limits.push(diagnostic('LANES_IDLE', { percent: Math.round(busyShare * 100) }))
   }
   const mean = ops / lanes
