@@ -134,6 +134,7 @@ async function runJob(job: Job): Promise<void> {
     outcome.failure ??= { code: failureCode(error), message: messageOf(error) }
   } finally {
     running = null
+    state.outages.unshareList()
     // The C module may have a load even if its lanes could not be started.
     ;(threads ?? native())?.close()
     state.walks.close()

@@ -88,6 +88,11 @@ export class OutageTracker {
     this.#list = list
   }
 
+  /** Goes on with a copy. Call it before the memory of a shared list is freed. */
+  unshareList(): void {
+    this.#list = { keys: this.#list.keys.slice(), count: this.#list.count.slice() }
+  }
+
   /** While it is false, successes don't matter. */
   get isWatching(): boolean {
     return this.#objects.size > 0
