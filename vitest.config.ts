@@ -33,7 +33,7 @@ export default defineConfig({
         // Without the C module, files are reached by Node's own functions.
         test: {
           name: 'without addons',
-          include: ['test/io/**/{containment,engine,file-faults.long}.test.ts'],
+          include: ['test/io/**/{containment,engine,file-faults}.long.test.ts'],
           execArgv: ['--no-addons'],
         },
       },
