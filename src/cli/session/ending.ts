@@ -93,7 +93,9 @@ function whyLines(end: Ended, look: TableOptions): string[] {
 
 /** The same as one text. */
 export function whyOf({ status, reason, summary }: Ended): string {
-  if (summary !== null) return describeEnd(summary)
+  // A launcher adds the cause that only it knows, such as the time limit of a job.
+  const isExtended = summary !== null && summary.reason !== '' && reason.startsWith(summary.reason)
+  if (summary !== null) return describeEnd(isExtended ? { ...summary, reason } : summary)
   if (status === 'rejected' || status === 'lost' || status === 'interrupted') return `${OWN_ENDS[status]}: ${reason}`
   if (status === 'accepted') return ''
   return describeEnd({ status, reason, stages: [], notReached: [] }) || 'The plan completed, but no results arrived'

@@ -5,7 +5,7 @@ import path from 'node:path'
 import { afterEach, expect, it, vi } from 'vitest'
 import { run } from '../../../src/cli/arguments/command-table.ts'
 import { parsePlan } from '../../../src/cli/plan/mod.ts'
-import { tellEnd } from '../../../src/cli/session/ending.ts'
+import { tellEnd, whyOf } from '../../../src/cli/session/ending.ts'
 import { QUIT_BY_HAND, type SessionEnd } from '../../../src/cli/session/session.ts'
 import { repeatVerdict, say } from '../../../src/cli/terminal/say.ts'
 import { gets, planOf, summaryOf } from '../results/runs.ts'
@@ -68,4 +68,13 @@ it('without a result folder, the cleanup command names a copy of the plan', () =
 it('without a temp folder too, it asks for the plan', () => {
   vi.stubEnv('TMPDIR', '/dev/null')
   expect(printed(withoutFolder()).all).toMatch(/in place of PLAN\.yaml.*\n +paceline run PLAN\.yaml --cleanup-run/)
+})
+
+it('names the cause that a launcher has added to the reason of the results', () => {
+  const summary = summaryOf(planOf('name: read, type: execute'), [gets(1)], {
+    status: 'quorum_lost',
+    reason: 'lost all peers',
+  })
+  const reason = 'lost all peers. Slurm ended job 9 at its time limit'
+  expect(whyOf({ status: 'lost', exit: 3, reason, summary })).toContain(reason)
 })
