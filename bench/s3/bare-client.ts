@@ -26,6 +26,9 @@ const body = method === 'PUT' ? Buffer.alloc(bytes, 0x5a) : null
 const length = body === null ? '' : `content-length:${bytes}\r\n`
 const headers = `${signed.replaceAll('\n', '\r\n')}${length}authorization:AWS4-HMAC-SHA256 ${credential}`
 
+/** TLS would copy a large body to join it with its head. */
+const isOneWrite = protocol !== 'https:' || bytes <= 64 * 1024
+
 const buffer = Buffer.allocUnsafeSlow(1 << 20)
 let done = 0
 
@@ -45,10 +48,10 @@ function startLane(lane: number): void {
   let left = -1
   const send = (): void => {
     if (body === null) return void socket.write(headOf(path), 'latin1')
-    socket.cork()
+    if (isOneWrite) socket.cork()
     socket.write(headOf(path), 'latin1')
     socket.write(body)
-    socket.uncork()
+    if (isOneWrite) socket.uncork()
   }
   const callback = (received: number): boolean => {
     if (left < 0) {

@@ -1,5 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:https'
+import { buffer } from 'node:stream/consumers'
+import { crc32 } from 'node:zlib'
 import { beforeEach, expect, it } from 'vitest'
 import { nodeArguments, parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
 import { parsePlan } from '../../../src/cli/plan/mod.ts'
@@ -44,6 +46,26 @@ it.each([
   expect(status).toBe('ok')
   expect(warnings).toContainEqual(expect.stringContaining(`${endpoint} was not checked, because of --insecure`))
   expect(requests).toBe(2)
+})
+
+it.each([64 * 1024, 64 * 1024 + 1, 2 ** 20 + 5])('puts all %i bytes through TLS, on one connection', async (size) => {
+  const folder = makeAuthority()
+  const [key, cert] = ['private.key', 'public.crt'].map((name) => readFileSync(`${folder}/${name}`))
+  const seen: { size: number; isRight: boolean; port: number | undefined }[] = []
+  const server = createServer({ key, cert }, async (request, response) => {
+    const body = await buffer(request)
+    const crc = Buffer.from(String(request.headers['x-amz-checksum-crc32']), 'base64').readUInt32BE()
+    seen.push({ size: body.length, isRight: crc32(body) === crc, port: request.socket.remotePort })
+    response.end()
+  })
+  const endpoint = `https://127.0.0.1:${await listen(server)}`
+  setEnvironment({ AWS_ACCESS_KEY_ID: 'A', AWS_SECRET_ACCESS_KEY: 'secret', AWS_CA_BUNDLE: undefined })
+  const target = 's3://bucket/'
+  const [stage] = parsePlan(planText({ target, concurrency: 1 }, [doing('put', 3, { op: 'put', size })])).stages
+  const engine = createEngine(allowPlan({ ...resolveContainment([], false), insecure: true }, [target]), { endpoint })
+  onCleanup(() => engine.close())
+  await runStage(engine, stage?.workFor('a') ?? expect.unreachable(), context())
+  expect(seen).toEqual(Array(3).fill({ size, isRight: true, port: seen[0]?.port }))
 })
 
 it.each([

@@ -11,6 +11,8 @@ const KEEP_ALIVE_MS = 60_000
 const KEEP_ALIVE_MARGIN_MS = 2000
 /** Up to this size, copying head and body together costs less than writing two pieces. It is one record of TLS. */
 const JOINED_BYTES = 16 * 1024
+/** TLS copies the pieces of one write into new memory. Above this size, a write of its own for the head costs less. */
+const TLS_COPIED_BYTES = 64 * 1024
 /** Chunks of a body between two turns of the event loop, if the socket takes them at once. */
 const CHUNKS_AT_ONCE = 4
 
@@ -129,10 +131,11 @@ export class Connection implements AnswerSink {
   }
 
   #writeBoth(head: string, body: Buffer, done: (error?: Error | null) => void): void {
-    this.#socket.cork()
+    const isOneWrite = body.length <= TLS_COPIED_BYTES || !('encrypted' in this.#socket)
+    if (isOneWrite) this.#socket.cork()
     this.#socket.write(head, 'latin1')
     this.#socket.write(body, done)
-    this.#socket.uncork()
+    if (isOneWrite) this.#socket.uncork()
   }
 
   #stream(head: string, body: BodyStream): void {
