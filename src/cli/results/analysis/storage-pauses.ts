@@ -8,6 +8,8 @@ import type { AgentStage } from './record.ts'
 type Facts = Pick<StageSummary, 'watchesPauses' | 'pauses' | 'longestPauseMs' | 'partialOutages' | 'longestOutageMs'>
 type JoinedPause = StageSummary['pauses'][number]
 type JoinedOutage = NonNullable<StageSummary['partialOutages']>[number]
+/** A pause in the time of one agent's samples. */
+type Seen = Span & Pick<StageResult, 'perf'>
 
 /** Pauses that get a sentence: the longest ones. */
 const SENTENCES_MAX = 5
@@ -35,7 +37,14 @@ function joined(
   figured: readonly AgentStage[],
   spansOf: (result: StageResult) => StageResult['partialOutages'],
 ): JoinedOutage[] {
-  const own = figured.flatMap(({ agent, result }) => (spansOf(result) ?? []).map((span) => ({ ...span, agent })))
+  const startAt = firstStartOf(figured)
+  const own = figured.flatMap((one) =>
+    (spansOf(one.result) ?? []).map((span) => ({
+      ...span,
+      fromMs: span.fromMs + lagOf(one, startAt),
+      agent: one.agent,
+    })),
+  )
   const all = [...Map.groupBy(own, ({ op }) => op).values()].flatMap(overlapping).map((group): JoinedOutage => {
     const { op, fromMs, ms } = longestOf(group)
     const agents = [...new Set(group.map(({ agent }) => agent))].sort()
@@ -47,6 +56,18 @@ function joined(
 
 function watches({ result }: AgentStage): boolean {
   return result.pauses !== undefined
+}
+
+/** Joined spans count from the first load, by the leader's clock. Each agent counts from its own. */
+function firstStartOf(figured: readonly AgentStage[]): number {
+  const watching = figured.filter(watches)
+  const known = watching.filter(({ isOffsetUnknown }) => isOffsetUnknown !== true)
+  return Math.min(...(known.length > 0 ? known : watching).map(({ result, offsetMs }) => result.startedAt + offsetMs))
+}
+
+/** How much later this agent's load began, as exact as a pause is. A clock that wasn't compared says nothing. */
+function lagOf({ result, offsetMs, isOffsetUnknown }: AgentStage, startAt: number): number {
+  return isOffsetUnknown === true ? 0 : Math.round(1000 * tenths(Math.max(0, result.startedAt + offsetMs - startAt)))
 }
 
 /** Groups of spans that have a moment in common. Edges are inexact, so a span must begin before the middle of the others. */
@@ -105,8 +126,7 @@ function located(
 ): StageDiagnostic {
   const { fromMs, ms } = longestOf(group)
   const agents = [...new Set(group.flatMap((one) => one.agents))].sort()
-  const { result, offsetMs = 0 } = figured.find(({ agent }) => agents.includes(agent)) ?? {}
-  const time = new Date((result?.startedAt ?? 0) + offsetMs + fromMs).toISOString().slice(11, 19)
+  const time = new Date(firstStartOf(figured) + fromMs).toISOString().slice(11, 19)
   const { ops, ...rest } = more
   const values = { ops, seconds: tenths(ms), from: tenths(fromMs), time, ...rest }
   const isEverywhere = agents.length === figured.length && agents.length > 1
@@ -133,8 +153,16 @@ function describePause(
   const pause = longestOf(group)
   const paused = [...new Set(group.map(({ op }) => op))]
   const affected = figured.filter(({ agent }) => group.some(({ agents }) => agents.includes(agent)))
-  const going = ops.filter(({ op }) => !paused.includes(op) && wentOn(op, pause, affected)).map(({ op }) => `${op}s`)
-  const backMs = rateBackMs(pause, figured)
+  const startAt = firstStartOf(figured)
+  const seenBy = (one: AgentStage): Seen => ({
+    ...pause,
+    fromMs: pause.fromMs - lagOf(one, startAt),
+    perf: one.result.perf,
+  })
+  const going = ops
+    .filter(({ op }) => !paused.includes(op) && wentOn(op, affected.map(seenBy)))
+    .map(({ op }) => `${op}s`)
+  const backMs = rateBackMs(figured.map(seenBy))
   const isOpen = group.some((one) => one.isOpen)
   const back = backMs === null ? '' : `. The rate was back after ${Math.round(backMs / 1000)} s`
   const rest =
@@ -143,9 +171,9 @@ function describePause(
 }
 
 /** Whether these operations succeeded in a sample that lies within the pause, or else in its middle. */
-function wentOn(op: string, { fromMs, ms }: Span, agents: readonly AgentStage[]): boolean {
+function wentOn(op: string, agents: readonly Seen[]): boolean {
   const group = transferOf(op)
-  return agents.some(({ result: { perf } }) =>
+  return agents.some(({ fromMs, ms, perf }) =>
     perf.some((sample, at) => {
       const isWithin = (perf[at - 1]?.second ?? 0) * 1000 >= fromMs && sample.second * 1000 <= fromMs + ms
       return isWithin && group !== undefined && sample[group].ops > 0
@@ -154,16 +182,17 @@ function wentOn(op: string, { fromMs, ms }: Span, agents: readonly AgentStage[])
 }
 
 /** From the start of the pause until all agents had their earlier rate again. Null if that is unknown, or never happened. */
-function rateBackMs({ fromMs, ms }: Span, agents: readonly AgentStage[]): number | null {
-  const times = agents.map(({ result: { perf } }) => {
+function rateBackMs(agents: readonly Seen[]): number | null {
+  const times = agents.map(({ fromMs, ms, perf }) => {
     const rates = perf.map(({ second, ops }, at) => ({
       untilMs: second * 1000,
       rate: ops / (second - (perf[at - 1]?.second ?? 0)),
     }))
     const before = rates.flatMap(({ untilMs, rate }) => (untilMs <= fromMs ? rate : [])).sort((a, b) => a - b)
     const usual = before[Math.floor(before.length / 2)] ?? Number.POSITIVE_INFINITY
-    return rates.find(({ untilMs, rate }) => untilMs > fromMs + ms && rate >= BACK_SHARE * usual)?.untilMs ?? Number.NaN
+    const back = rates.find(({ untilMs, rate }) => untilMs > fromMs + ms && rate >= BACK_SHARE * usual)
+    return (back?.untilMs ?? Number.NaN) - fromMs
   })
   const last = Math.max(...times)
-  return Number.isFinite(last) ? last - fromMs : null
+  return Number.isFinite(last) ? last : null
 }

@@ -33,6 +33,20 @@ it('joins the outage that two agents saw, and names it in the headline', () => {
   expect(describePauses(stages)).toBe('Some objects were out of reach for 10 s')
 })
 
+it('joins one pause that agents saw at different times of their loads, and keeps two pauses apart', () => {
+  const pausesWith = (fromMs: number) => {
+    const first = { ...gets(10, 1, { pauses: [{ op: 'get', fromMs: 5000, ms: 2000 }] }), seconds: 10 }
+    const late = { ...gets(10, 1, { pauses: [{ op: 'get', fromMs, ms: 2100 }] }), seconds: 10, lateStartMs: 2500 }
+    const { stages } = summaryOf(planOf('type: execute'), [[first, late]], { agents: ['a', 'b'] })
+    return stages[0]?.pauses.map((one) => [one.agents.join(), one.fromMs])
+  }
+  expect(pausesWith(2500)).toEqual([['a,b', 5000]])
+  expect(pausesWith(5000)).toEqual([
+    ['a', 5000],
+    ['b', 7500],
+  ])
+})
+
 it.each<[string, Partial<StageResult>]>([
   ['No pause', { pauses: [] }],
   ['Longest pause unknown', {}],
