@@ -1,6 +1,7 @@
 /** Decides when the load begins: when all agents have written their cold objects, or when the storage stands still before that. */
 
 import type { CallMeter } from '../../engine/meters/call-meter.ts'
+import { STOOD_STILL_MS } from '../../shared/results/pauses.ts'
 import { PAUSE_MS_MIN } from '../../shared/results/spans.ts'
 import { now, sleep } from '../../system/clock.ts'
 import type { Ledger } from './data.ts'
@@ -14,7 +15,7 @@ const RESTART_MS = 100
 const SILENT_MS = 2500
 
 export interface BeforeLoad {
-  readonly meter: CallMeter
+  readonly meter: Pick<CallMeter, 'isReporting' | 'startedAt' | 'waitingMs' | 'restart'>
   readonly load: Pick<Load, 'cold' | 'isWritingCold'>
   /** The last ledger of each other agent; undefined if there is none yet. */
   others(): readonly (Ledger | undefined)[]
@@ -29,18 +30,23 @@ export async function untilLoad({ meter, load, others, signal }: BeforeLoad): Pr
   meter.isReporting = false
   let cold = 0
   let heard = { writes: 0, at: now() }
+  /** When this agent last woke from a stall of its own, which says nothing about the storage or the others. */
+  let awakeAt = 0
   while (!signal.aborted) {
     const writing = others().filter((ledger) => ledger === undefined || isWritingCold(ledger))
     const writes = writing.reduce((sum, ledger) => sum + (ledger?.acknowledged ?? 0), 0)
     if (writes !== heard.writes) heard = { writes, at: now() }
     const ageMs = now() - meter.startedAt
-    if (ageMs > PAUSE_MS_MIN + RESTART_MS && load.isWritingCold) break
-    const isReady = !load.isWritingCold && (writing.length === 0 || now() - heard.at > SILENT_MS)
+    const awakeMs = now() - awakeAt
+    if (Math.min(ageMs, awakeMs) > PAUSE_MS_MIN + RESTART_MS && load.isWritingCold) break
+    const isReady = !load.isWritingCold && (writing.length === 0 || Math.min(now() - heard.at, awakeMs) > SILENT_MS)
     const isGoing = !load.isWritingCold || (load.cold > cold && meter.waitingMs < PAUSE_MS_MIN)
     if (isReady || (isGoing && ageMs > RESTART_MS)) meter.restart()
     if (isReady) break
     cold = load.cold
+    const sleptAt = now()
     await sleep(POLL_MS, signal).catch(() => {})
+    if (now() - sleptAt > STOOD_STILL_MS) awakeAt = now()
   }
   meter.isReporting = true
 }

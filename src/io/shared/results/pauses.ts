@@ -36,7 +36,7 @@ export const USUAL_TIMES = 5
 /** "Usual" is the time that this share of the operations needs at most. */
 export const USUAL_SHARE = 0.9
 /** If a reading comes this much too late, the agent itself stood still. */
-const STOOD_STILL_MS = 400
+export const STOOD_STILL_MS = 400
 /** After this long without a waiting or failing operation, a later success no longer ends the same pause. */
 const IDLE_MS = 500
 /** Times are counted in classes that grow by a quarter of a power of two, from 1 ms. */
