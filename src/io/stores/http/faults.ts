@@ -96,6 +96,9 @@ export function isPassing(status: number, code: string): boolean {
   return [408, 500, 502, 504].includes(status) || PASSING.has(code) || isThrottle(status, code)
 }
 
+const NO_TLS =
+  'the server does not speak TLS on this port: use its port for HTTPS, or set an endpoint that starts with http://'
+
 /** What the codes of failed connections mean. */
 const TRANSPORT: Readonly<Record<string, readonly [IoErrorCode, string]>> = {
   ECONNREFUSED: ['CONNECTION_LOST', 'nothing listens there'],
@@ -106,6 +109,8 @@ const TRANSPORT: Readonly<Record<string, readonly [IoErrorCode, string]>> = {
   ETIMEDOUT: ['CONNECTION_LOST', 'the connection timed out'],
   ENOTFOUND: ['CONNECTION_LOST', 'the host name is unknown'],
   EAI_AGAIN: ['CONNECTION_LOST', 'the host name cannot be looked up now'],
+  ERR_SSL_WRONG_VERSION_NUMBER: ['CONNECTION_LOST', NO_TLS],
+  ERR_SSL_PACKET_LENGTH_TOO_LONG: ['CONNECTION_LOST', NO_TLS],
 }
 
 /** For a request without a complete answer. `caVariable`: see `Trust`. */
@@ -114,14 +119,19 @@ export function transportError(error: unknown, caVariable?: string): IoError {
   const refused = certificateError(error, caVariable)
   if (refused !== null) return refused
   const code = transportCode(error)
-  const [kind, words] = TRANSPORT[code] ?? ['CONNECTION_LOST', clean(messageOf(error))]
+  // OpenSSL's own text has the ID of a thread, so equal errors would look different. Its code has the reason.
+  const told = code.startsWith('ERR_SSL_')
+    ? "TLS failed: check the server's TLS settings and its log"
+    : clean(messageOf(error))
+  const [kind, words] = TRANSPORT[code] ?? ['CONNECTION_LOST', told]
   return new IoError(kind, code === '' ? words : `${words} (${code})`)
 }
 
 /** Whether there never was a connection, so nothing was sent. */
 export function isUnconnected(error: unknown): boolean {
   if (certificateError(error) !== null) return true
-  return /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ENOTFOUND|EAI_AGAIN)$/.test(transportCode(error))
+  const code = transportCode(error)
+  return /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ENOTFOUND|EAI_AGAIN)$/.test(code) || TRANSPORT[code]?.[1] === NO_TLS
 }
 
 /** The first cause may have the code, because attempts at several addresses fail together. */

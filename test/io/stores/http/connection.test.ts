@@ -1,8 +1,10 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import { connect as connectSecurely } from 'node:tls'
 import { describe, expect, it, vi } from 'vitest'
 import { Connection } from '../../../../src/io/stores/http/connection.ts'
 import { Endpoint } from '../../../../src/io/stores/http/endpoint.ts'
+import { transportError } from '../../../../src/io/stores/http/faults.ts'
 import type { HttpRequest, HttpResponse } from '../../../../src/io/stores/http/operation.ts'
 import { onCleanup } from '../../helpers.ts'
 
@@ -162,6 +164,18 @@ describe('a connection', () => {
   ])('reports a malformed answer (%#)', async (answer, code, words) => {
     const rig = await start((socket) => socket.write(answer))
     await expect(rig.send()).rejects.toMatchObject({ code, message: expect.stringContaining(words) })
+  })
+
+  it.each([
+    [Buffer.from(OK), /^the server does not speak TLS on this port: .* http:\/\/ \(ERR_SSL_\w+\)$/],
+    // A record of TLS with the alert "handshake failure".
+    [Buffer.of(21, 3, 3, 0, 2, 2, 40), /^TLS failed: [^:]*\(ERR_SSL_.*HANDSHAKE_FAILURE\)$/],
+  ])('explains a failed handshake in words that are the same each time (%#)', async (answer, words) => {
+    const server = createServer((socket) => socket.on('error', () => {}).once('data', () => socket.end(answer)))
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    onCleanup(() => void server.close())
+    const [error] = await once(connectSecurely((server.address() as AddressInfo).port, '127.0.0.1'), 'error')
+    expect(transportError(error).message).toMatch(words)
   })
 
   it('sends nothing that could add a header or a request, and names no value', async () => {
