@@ -111,8 +111,8 @@ describe('a listing', () => {
     return startScript(({ url = '' }, response, count) => {
       const place = places[count % places.length]
       const next = ['NextContinuationToken', 'NextKeyMarker'].map((name) => `<${name}>${place}</${name}>`).join('')
-      const isAnswer = url.includes('versioning=') ? '<Status>Enabled</Status>' : `<ListBucketResult>${end}${next}`
-      response.end(`${isAnswer}<Contents><Key>dir/a</Key></Contents></ListBucketResult>`)
+      const page = `<ListBucketResult>${end}${next}<Contents><Key>dir/a</Key></Contents></ListBucketResult>`
+      response.end(url.includes('versioning=') ? '<Status>Enabled</Status>' : page)
     })
   }
 

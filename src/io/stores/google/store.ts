@@ -69,8 +69,10 @@ export class JsonStore extends HttpStore {
   }
 
   async #ask<T>(request: HttpRequest, schema: z.ZodType<T>): Promise<T> {
-    const { text } = await this.endpoint.request({ ...request, wantsText: true })
-    const read = schema.safeParse(text.startsWith('{') ? parse(text) : null)
+    const { text, bytes } = await this.endpoint.request({ ...request, wantsText: true })
+    const body = text.startsWith('{') ? parse(text) : undefined
+    if (body === null) throw new IoError('TRUNCATED', `the answer's JSON breaks off or is damaged (${bytes} bytes)`)
+    const read = schema.safeParse(body)
     if (!read.success) throw new IoError('STORE_REFUSED', "the answer isn't one of Google's JSON API")
     return read.data
   }

@@ -8,7 +8,7 @@ import type { Header } from './checksum.ts'
 import { type BodyStream, type Connection, type Receiver, UnsentBody } from './connection.ts'
 import type { Connections } from './connections.ts'
 import { answerError, isPassing, isThrottle, isUnconnected, transportError } from './faults.ts'
-import { parseFault } from './xml.ts'
+import { breaksOff, parseFault } from './xml.ts'
 
 export interface HttpRequest {
   readonly method: 'GET' | 'PUT' | 'HEAD' | 'DELETE' | 'POST'
@@ -185,6 +185,10 @@ export class Operation implements Receiver {
     if ((status >= 300 || code !== '') && this.request.tolerates?.(status, code) !== true) {
       if (isPassing(status, code) && this.#repeat(isThrottle(status, code), false, pauseAsked(answer))) return
       this.#fail(answerError(answer, (words) => this.#host.redact(words)))
+    } else if (text !== '' && status < 300 && breaksOff(text)) {
+      // As with a lost connection, only a POST is repeated.
+      if (this.request.method === 'POST' && this.#repeat(false, false, 0)) return
+      this.#fail(new IoError('TRUNCATED', `the answer breaks off after ${answer.bytes} bytes: its XML has no end`))
     } else if (this.#wrong !== null) {
       this.#fail(transportError(this.#wrong))
     } else {

@@ -47,6 +47,23 @@ export function parse(text: string): unknown {
   return orElse(() => (text.startsWith('{') ? JSON.parse(text) : parser.parse(text)), null)
 }
 
+/** White space, declarations and comments. */
+const PROLOG = /^(?:\s+|<\?.*?\?>|<!--.*?-->)*/s
+
+/**
+ * Whether the text begins like XML, but lacks the end of its root element. If an answer ends with its connection, nothing else shows
+ * that it is incomplete.
+ */
+export function breaksOff(text: string): boolean {
+  if (!/^\s*</.test(text)) return false
+  const rest = text.slice(PROLOG.exec(text)?.[0].length)
+  const [tag, name] = /^<([^\s/>!]+)(?:[\s/][^>]*)?>/.exec(rest) ?? []
+  if (tag === undefined) return !/^<!doctype/i.test(rest)
+  if (tag.endsWith('/>')) return false
+  const end = rest.lastIndexOf(`</${name}`)
+  return end < 0 || !/^\s*>/.test(rest.slice(end + `</${name}`.length))
+}
+
 /**
  * The keys on a page of a listing. Uses patterns instead of the parser, which takes a hundred times as long for a page of a
  * thousand keys: listings would measure the parser. Throws IoError STORE_REFUSED for anything but a page.

@@ -47,7 +47,7 @@ export async function upload(
       .request({ ...common, method: 'POST', query: `uploadId=${id}`, body, wantsText: true })
       .catch(async (error) => {
         // If an answer was lost, the upload may be complete, and the repeated request doesn't find it any more.
-        if (parts.needsAnswer || !['NOT_FOUND', 'CONNECTION_LOST'].includes(codeOf(error))) throw error
+        if (parts.needsAnswer || !['NOT_FOUND', 'CONNECTION_LOST', 'TRUNCATED'].includes(codeOf(error))) throw error
         const found = await endpoint.request({ ...common, method: 'HEAD', query: '' }).catch(() => null)
         if (found === null || !isComplete(found, sent.length, parts.size)) throw error
       })

@@ -1,0 +1,71 @@
+/** Answers that must not pass for an empty or complete listing, or for a success. */
+
+import { beforeEach, describe, expect, it } from 'vitest'
+import type { HttpStore } from '../../../src/io/stores/http/store.ts'
+import { breaksOff } from '../../../src/io/stores/http/xml.ts'
+import { openRemote, readSettings } from '../../../src/io/stores/remote.ts'
+import { ObjectRef, type Store } from '../../../src/io/stores/types.ts'
+import { onCleanup } from '../helpers.ts'
+import { type Answer, setEnvironment, startScript } from './s3-servers.ts'
+import { AZURE_KEY, hideClouds } from './store-servers.ts'
+
+beforeEach(hideClouds)
+
+const [S3, AZURE, GOOGLE] = ['s3://bucket/dir/', 'az://account/container/dir/', 'gs://bucket/dir/']
+const ALL = { start: '', hasObject: () => true }
+
+async function storeAt(base: string, answer: Answer, path = ''): Promise<HttpStore> {
+  const endpoint = (await startScript(answer)).endpoint + path
+  setEnvironment({ AZURE_STORAGE_KEY: AZURE_KEY, STORAGE_EMULATOR_HOST: endpoint })
+  const client = await openRemote(await readSettings([base], endpoint))
+  onCleanup(() => client.close())
+  return client.open(base) as HttpStore
+}
+
+/** Without a length: the answer ends with its connection. */
+function untilClose(textFor: (url: string, count: number) => string): Answer {
+  return ({ socket, url = '' }, _, count) => socket.end(`HTTP/1.1 200 OK\r\netag: "a"\r\n\r\n${textFor(url, count)}`)
+}
+
+describe('an answer that breaks off', () => {
+  it('is noticed wherever its XML is cut', () => {
+    const whole = '<?xml version="1.0"?>\n<!-- a > b --><List xmlns="http://a/"><ListItem>a</ListItem><Empty/></List>'
+    for (let end = 1; end <= whole.length; end++) expect(breaksOff(whole.slice(0, end))).toBe(end < whole.length)
+  })
+
+  it.each([
+    '',
+    'OK',
+    '<DeleteResult/>',
+    '\ufeff<?xml version="1.0"?><DeleteResult xmlns="http://a/" />\n',
+    '<s3:Result xmlns:s3="a"><Key>a</Key></s3:Result >\r\n<!-- 3 ms -->\n',
+    '<!DOCTYPE html><p>Welcome',
+  ])('is not seen in %j', (text) => expect(breaksOff(text)).toBe(false))
+
+  const copy = (store: HttpStore): Promise<void> => {
+    const ref = new ObjectRef()
+    ref.name('', 'a')
+    return store.copy(store, ref, 'b')
+  }
+
+  it.each<[string, string, string, (store: HttpStore) => Promise<unknown> | undefined]>([
+    ['objects', S3, '<ListBucketResult><Key>dir/a</Key>', (store) => store.list('')],
+    ['versions', S3, '<ListVersionsResult>', (store) => store.removeHidden(ALL)],
+    ['uploads', S3, '<ListMultipartUploadsResult>', (store) => (store as Store).abortUploads?.(ALL)],
+    ['deletes', S3, '<DeleteResult><Error><Key>dir/a', (store) => store.removeMany(['a'])],
+    ['a copy', S3, '<?xml version="1.0"?>\n  ', copy],
+    ['objects', AZURE, '<EnumerationResults><Blobs>', (store) => store.list('')],
+    ['versions', AZURE, '<EnumerationResults><Blobs>', (store) => store.removeHidden(ALL)],
+    ['objects', GOOGLE, '{"items":[{"name":"dir/a"}', (store) => store.list('')],
+  ])('is an error for %s at %s', async (_, base, text, ask) => {
+    const answer = untilClose(() => text)
+    await expect(ask(await storeAt(base, answer))).rejects.toMatchObject({ code: 'TRUNCATED' })
+  })
+
+  it('is asked for again if it belongs to a batch of deletes', async () => {
+    const refused = '<DeleteResult><Error><Key>dir/a</Key><Code>AccessDenied</Code></Error></DeleteResult>'
+    const texts = ['<VersioningConfiguration/>', refused.slice(0, 20), refused]
+    const answer = untilClose((_, count) => texts[count - 1] ?? '')
+    expect([...(await (await storeAt(S3, answer)).removeMany(['a'])).keys()]).toEqual(['a'])
+  })
+})
