@@ -35,6 +35,8 @@ const SEATS_MAX = 4
 const PARTNERS_MS = 1000
 /** The pause after a round without a verdict doubles up to this, so that a dead storage isn't flooded. */
 const REST_MS_MAX = 250
+/** The time for the last look of a promise, after its last round. */
+const LAST_LOOK_MS = 6000
 
 export function folderOf(run: string): string {
   return `consistency-${run}/`
@@ -111,6 +113,7 @@ export class Leader {
   async #play(promise: PromiseName, score: Score): Promise<void> {
     const { work, agent, accesses, peers, clock } = this.#options
     const rule = RULES[promise]()
+    if (rule.finish !== undefined) score.needLastLook()
     let [number, restMs, isNew] = [0, 0, true]
     let hasRival = true
     const table = this.#table(promise, {
@@ -139,7 +142,9 @@ export class Leader {
     await Promise.all(Array.from({ length: lanes }, keepPlaying))
     isNew = false
     const [first, ...more] = accesses.map((_, way) => ({ agent, way }))
-    if (first !== undefined) await rule.finish?.(new Round(table, number, [first, ...more]))
+    if (first === undefined || rule.finish === undefined || score.counts.rounds === 0) return
+    const last = new Round({ ...table, deadline: clock.now() + LAST_LOOK_MS }, number, [first, ...more])
+    score.endLastLook(await rule.finish(last))
   }
 
   #table(folder: Table['folder'], scoring: Pick<Table, 'judge' | 'took'>): Table {
@@ -148,7 +153,7 @@ export class Leader {
       if (isDone(read) || (read.is === 'missing' && ms >= LATE_MS)) this.#sharing.note(write, read, isDone(read))
     }
     const storage = accesses[0]?.storage ?? 'files'
-    return { ...scoring, peers, clock, storage, folder, saw, endsAt: this.#endsAt }
+    return { ...scoring, peers, clock, storage, folder, saw, endsAt: this.#endsAt, deadline: Number.POSITIVE_INFINITY }
   }
 
   /** False if the duration is over. */

@@ -18,7 +18,10 @@ export interface Timed extends Answer {
 }
 
 class Peer {
-  readonly waiting = new Map<number, { readonly sent: number; resolve(answer: Timed): void }>()
+  readonly waiting = new Map<
+    number,
+    { readonly sent: number; readonly deadline: number; resolve(answer: Timed): void }
+  >()
   /** The IDs of its asks that this agent works on. */
   readonly running = new Set<number>()
   /** What will go into the next note. */
@@ -83,13 +86,18 @@ export class Peers {
     return this.#options.clock.now() + Math.min(LEAD_MS_MAX, tripMs + 1)
   }
 
-  /** `ask.at` is by this agent's clock. Never rejects. */
-  ask(agent: string, ask: Omit<Ask, 'id'>): Promise<Timed> {
+  /** Whether an ask with this deadline would end as `unknown` at once. */
+  isOver(deadline: number): boolean {
+    return this.#isClosed || this.#options.clock.now() >= deadline
+  }
+
+  /** `ask.at` and `deadline` are by this agent's clock. Never rejects. */
+  ask(agent: string, ask: Omit<Ask, 'id'>, deadline: number): Promise<Timed> {
     const peer = this.#peers.get(agent) as Peer
     const id = ++this.#lastId
     return new Promise((resolve) => {
-      peer.waiting.set(id, { sent: this.#options.clock.now(), resolve })
-      if (this.#isClosed || peer.pings >= SILENT_PINGS) return this.#giveUp(agent, [id])
+      peer.waiting.set(id, { sent: this.#options.clock.now(), deadline, resolve })
+      if (this.isOver(deadline) || peer.pings >= SILENT_PINGS) return this.#giveUp(agent, [id])
       const sent = { ...ask, id, ...(ask.at === undefined ? {} : { at: ask.at + peer.offset.ms }) }
       if (agent === this.#options.agent) void this.#serve(agent, peer, sent)
       else this.#noteTo(agent, peer).asks.push(sent)
@@ -100,6 +108,7 @@ export class Peers {
   watch(): void {
     const time = this.#options.clock.now()
     for (const [agent, peer] of this.#peers) {
+      for (const [id, { deadline }] of peer.waiting) if (this.isOver(deadline)) this.#giveUp(agent, [id])
       const [oldest] = peer.waiting.values()
       const isSilent = peer.pings >= SILENT_PINGS
       if (agent === this.#options.agent || !(isSilent || time - (oldest?.sent ?? time) > PING_MS)) continue
@@ -158,9 +167,11 @@ export class Peers {
   #giveUp(agent: string, ids: readonly number[]): void {
     const time = this.#options.clock.now()
     const times = { heard: time, answered: time, began: time, ended: time }
-    const reason = this.#isClosed ? 'the stage ended before the answer' : `${agent} did not answer`
+    const peer = this.#peers.get(agent) as Peer
     for (const id of ids) {
-      this.#take(this.#peers.get(agent) as Peer, { ...times, id, is: 'unknown', reason, way: NO_WAY }, false)
+      const isOver = this.isOver(peer.waiting.get(id)?.deadline ?? 0)
+      const reason = isOver ? 'the stage ended before the answer' : `${agent} did not answer`
+      this.#take(peer, { ...times, id, is: 'unknown', reason, way: NO_WAY }, false)
     }
   }
 

@@ -15,6 +15,8 @@ export const LATE_MS = 2000
 const PAUSE_SHARE = 0.05
 const PAUSE_MS_MIN = 2
 const PAUSE_MS_MAX = 100
+/** A look that must get an answer is repeated this often. */
+export const AGAIN_MS = 500
 
 export type Request = Pick<Ask, 'op' | 'contents' | 'version' | 'lock' | 'at'> & { readonly name?: string }
 
@@ -25,8 +27,11 @@ export interface Rule {
   readonly lanes?: number
   /** Gives the round one verdict. The round's name is deleted afterwards, unless `round.remover` is changed. */
   play(round: Round): Promise<void>
-  /** After the last round. It has one seat for each way of this agent, and may add broken verdicts. */
-  finish?(round: Round): Promise<void>
+  /**
+   * The last look, which held rounds need in order to count. It has one seat for each way of this agent, and may add broken verdicts.
+   * Gives the call that left it incomplete, or null.
+   */
+  finish?(round: Round): Promise<Reply | null>
 }
 
 export interface Table {
@@ -36,6 +41,8 @@ export interface Table {
   readonly folder: Ask['folder']
   /** The end of the duration. */
   readonly endsAt: number
+  /** Calls that have no answer by then are `unknown`. */
+  readonly deadline: number
   judge(verdict: Verdict): void
   /** How long a change took to become visible, ms. */
   took(ms: number, isVisible: boolean): void
@@ -64,11 +71,29 @@ export class Round {
   }
 
   async call(seat: Seat, request: Request): Promise<Reply> {
-    const { peers, folder } = this.table
+    const { peers, folder, deadline } = this.table
     const ask = { name: String(this.number), ...request, way: seat.way, folder }
     this.calls++
-    const answer = await peers.ask(seat.agent, ask)
+    const answer = await peers.ask(seat.agent, ask, deadline)
     return { ...answer, seat, op: ask.op, name: ask.name, sent: ask.contents ?? '' }
+  }
+
+  /** Repeats a read or a listing until one is answered, also while earlier ones hang. At the deadline, gives the first failure. */
+  insist(seat: Seat, request: Request): Promise<Reply> {
+    const { clock, peers, deadline } = this.table
+    const { promise, resolve } = Promise.withResolvers<Reply>()
+    let failure: Reply | undefined
+    let isSettled = false
+    const take = (look: Reply): void => {
+      if (!hasSeen(look)) failure ??= look
+      isSettled ||= hasSeen(look) || peers.isOver(deadline)
+      if (isSettled) resolve(hasSeen(look) ? look : (failure ?? look))
+    }
+    const repeat = async (): Promise<void> => {
+      for (; !isSettled; await clock.sleep(AGAIN_MS)) void this.call(seat, request).then(take)
+    }
+    void repeat()
+    return promise
   }
 
   /** A moment at which all seats can begin a call. */
@@ -113,6 +138,14 @@ export class Round {
     if (isDone(write) && reads.every((read) => read.contents === contents)) return reads
     this.table.judge(undecided([write, ...reads]))
     return null
+  }
+
+  /** Reads the name through the seat of a race's winner. It waits while the read is stale: it finds nothing, or the `old` contents. */
+  async readBack({ seat }: Reply, old?: string): Promise<Reply> {
+    const isStale = (read: Reply): boolean => read.is === 'missing' || (isDone(read) && read.contents === old)
+    const look = () => this.call(seat, { op: 'read' })
+    const [read] = await this.until(look, (one) => !isStale(one))
+    return read
   }
 
   /** Judges whether the other seats see the first one's change at once, and measures how long that takes. Gives the verdict. */

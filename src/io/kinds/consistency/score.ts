@@ -22,6 +22,8 @@ export class Score {
   readonly #examples: Violation[] = []
   #error = ''
   #refusal = ''
+  /** Why the held rounds don't count yet. Empty if they do. */
+  #lacks = ''
   #times: { readonly bins: Uint32Array; count: number; longestMs: number; never: number } | null = null
 
   constructor(promise: PromiseName, prefix: string) {
@@ -57,6 +59,16 @@ export class Score {
     for (const { name } of verdict.calls) this.evidence.add(name)
   }
 
+  /** Held rounds are undecided until `endLastLook`. */
+  needLastLook(): void {
+    this.#lacks = 'the stage ended before the last look'
+  }
+
+  /** `failure`: the call that left it incomplete. */
+  endLastLook(failure: Reply | null): void {
+    this.#lacks = failure === null ? '' : `the last look failed: ${whyUndecided([failure])}`
+  }
+
   took(ms: number, isVisible: boolean): void {
     this.#times ??= { bins: new Uint32Array(HISTOGRAM_LENGTH), count: 0, longestMs: 0, never: 0 }
     const times = this.#times
@@ -68,8 +80,11 @@ export class Score {
   }
 
   tally(): Tally {
-    const texts = { error: this.#error.slice(0, TEXT_CHARS_MAX), refusal: this.#refusal }
-    const tally = { promise: this.#promise, ...this.counts, ...texts, examples: [...this.#examples] }
+    const { rounds, broken, undecided } = this.counts
+    const isOpen = this.#lacks !== '' && rounds > 0 && broken === 0
+    const counts = isOpen ? { rounds: 0, contested: 0, across: 0, broken, undecided: undecided + rounds } : this.counts
+    const texts = { error: (isOpen ? this.#lacks : this.#error).slice(0, TEXT_CHARS_MAX), refusal: this.#refusal }
+    const tally = { promise: this.#promise, ...counts, ...texts, examples: [...this.#examples] }
     if (this.#times === null) return tally
     const { bins, count, longestMs, never } = this.#times
     let below = 0

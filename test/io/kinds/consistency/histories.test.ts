@@ -75,3 +75,23 @@ describe('whether the ways lead to one storage', () => {
     expect(found).toEqual({ apart: [], shared: all })
   })
 })
+
+describe('a last look that fails', () => {
+  const setting = { promises: ['delete_stays'], lie: 'brings deleted names back', durationMs: 100 } as const
+
+  it.each(['read', 'list'])('leaves the rounds of delete_stays undecided if no %s is answered', async (failing) => {
+    const played = await play({ ...setting, durationMs: 50, fails: (op, ms) => op === failing && ms > 50 })
+    const error = expect.stringMatching(`^the last look failed: ${failing} by a.: connection reset`)
+    expect(talliesOf(played)).toMatchObject(Array(3).fill({ rounds: 0, contested: 0, broken: 0, error }))
+  })
+
+  it('is repeated', async () => {
+    const played = await play({ ...setting, fails: (_, ms) => ms > 100 && ms < 2000 })
+    expect(alarmsOf(played)[0]?.what).toMatch(/read the name at the end of the stage/)
+  })
+
+  it('leaves a round of exclusive_create undecided', async () => {
+    const played = await play({ storage: 'objects', promises: ['exclusive_create'], durationMs: 50, fails: () => true })
+    expect([having(played, 'rounds'), having(played, 'undecided')]).toEqual([[], ['exclusive_create']])
+  })
+})

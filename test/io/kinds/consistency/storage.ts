@@ -23,6 +23,8 @@ export interface Faults {
   /** Share of calls that are slow, unanswered, late or retried. Leases expire too. */
   readonly trouble?: number
   readonly refuses?: boolean
+  /** Whether a read or a listing fails, this long after the start. */
+  readonly fails?: (op: 'read' | 'list', ms: number) => boolean
   /** Each way has a storage of its own. */
   readonly isApart?: boolean
   /** A way only reads the names of others that were in a folder when it first used that, and only this long after their write. */
@@ -42,11 +44,13 @@ export class Storage {
   readonly #clock: Clock
   readonly #random: Random
   readonly #faults: Faults
+  readonly #startedAt: number
 
   constructor(clock: Clock, random: Random, faults: Faults) {
     this.#clock = clock
     this.#random = random
     this.#faults = faults
+    this.#startedAt = clock.now()
   }
 
   names(lateMs = 0): string[] {
@@ -84,6 +88,7 @@ export class Storage {
   access(way: string, storage: Access['storage']): Access {
     const { lie, refuses, isApart, trouble, cachesFoldersMs } = this.#faults
     const clock = this.#clock
+    const fails = (op: 'read' | 'list') => this.#faults.fails?.(op, clock.now() - this.#startedAt)
     const keyOf = (name: string) => (isApart ? `${way}:${name}` : name)
     const get = (name: string, lateMs = 0) => this.#get(keyOf(name), lateMs)
     const own = new Set<string>()
@@ -155,6 +160,7 @@ export class Storage {
         }),
       read: (name) =>
         this.#call(() => {
+          if (fails('read')) return UNKNOWN
           const size = lie === 'cuts reads at an old size' ? this.#states.get(name)?.[0]?.contents?.length : undefined
           const contents = get(name, lie === 'reads 500 ms late' ? 500 : cacheAgeMs(name))?.slice(0, size)
           return contents === undefined ? MISSING : { is: 'done', value: { contents, version: contents.slice(0, 99) } }
@@ -162,6 +168,7 @@ export class Storage {
       lock: (name) => this.#call(() => lock(name)),
       list: (folder) =>
         this.#call(() => {
+          if (fails('list')) return UNKNOWN
           const prefix = keyOf(`${folder}/`)
           const inside = [...this.#states.keys()].filter((name) => name.startsWith(prefix))
           const names = inside.filter((name) => this.#get(name, lie === 'lists 500 ms late' ? 500 : 0) !== undefined)

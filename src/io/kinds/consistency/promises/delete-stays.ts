@@ -1,7 +1,7 @@
 /** A deleted name is gone for whoever has heard of that, and it is still gone at the end of the stage. */
 
 import type { Round, Rule } from '../round.ts'
-import { broken, isDone, type Reply, type Seat } from '../verdict.ts'
+import { broken, isAnswered, isDone, type Reply, type Seat } from '../verdict.ts'
 
 /** At the end, a listing finds the names that have returned. Up to this many are also read, in case the listing is wrong. */
 const SAMPLES_MAX = 32
@@ -18,18 +18,22 @@ export function deleteStays(): Rule {
     stride *= 2
     for (const name of samples.keys()) if (Number(name) % stride !== 0) samples.delete(name)
   }
-  const lookAgain = async (round: Round, seat: Seat): Promise<void> => {
-    const { names = [] } = await round.call(seat, { op: 'list', name: '' })
-    // A listing may be late, so only a read counts.
-    const look = async (name: string): Promise<void> => {
-      const read = await round.call(seat, { op: 'read', name })
-      if (!isDone(read) || excused.has(name)) return
-      excused.add(name)
-      const remove = samples.get(name)
-      const what = `${seat.agent} read the name at the end of the stage, although it had been deleted and gone`
-      round.table.judge(broken(what, remove ? [remove, read] : [read]))
-    }
-    await Promise.all([...new Set([...samples.keys(), ...names])].filter((name) => !excused.has(name)).map(look))
+  /** `look` has found the name. */
+  const blame = (round: Round, look: Reply, what: string): void => {
+    if (excused.has(look.name)) return
+    excused.add(look.name)
+    const remove = samples.get(look.name)
+    round.table.judge(broken(`${look.seat.agent} ${what}`, remove ? [remove, look] : [look]))
+  }
+  /** Gives a call that got no answer, or null. */
+  const lookAgain = async (round: Round, seat: Seat): Promise<Reply | null> => {
+    const listing = await round.insist(seat, { op: 'list', name: '' })
+    if (!isDone(listing)) return listing
+    const names = [...new Set([...samples.keys(), ...(listing.names ?? [])])].filter((name) => !excused.has(name))
+    const reads = await Promise.all(names.map((name) => round.insist(seat, { op: 'read', name })))
+    for (const read of reads.filter(isDone))
+      blame(round, read, 'read the name at the end of the stage, although it had been deleted and gone')
+    return reads.find((read) => !isAnswered(read)) ?? null
   }
   return {
     isRace: false,
@@ -45,7 +49,9 @@ export function deleteStays(): Rule {
       remember(remove)
     },
     async finish(round) {
-      await Promise.all(round.seats.map((seat) => lookAgain(round, seat)))
+      const failures = await Promise.all(round.seats.map((seat) => lookAgain(round, seat)))
+      // One way is enough: a test may have killed a gateway for good.
+      return failures.includes(null) ? null : (failures[0] ?? null)
     },
   }
 }

@@ -1,7 +1,7 @@
 /** Of all who create one name, at most one wins, and the contents are the winner's. */
 
 import type { Rule } from '../round.ts'
-import { broken, isDone, isLost, judgeRace, type Reply, type Verdict } from '../verdict.ts'
+import { broken, isDone, isLost, judgeRace, type Reply, undecided, type Verdict } from '../verdict.ts'
 
 export const exclusiveCreate: Rule = {
   isRace: true,
@@ -14,12 +14,13 @@ export const exclusiveCreate: Rule = {
       isFolder ? { op: 'mkdir' } : { op: 'create', contents: round.contents(`seat ${index}`) },
     )
     const [winner, second] = attempts.filter(isDone)
-    const read = winner && !second && !isFolder ? await round.call(winner.seat, { op: 'read' }) : undefined
+    const read = winner && !second && !isFolder ? await round.readBack(winner) : undefined
     round.table.judge(judge(attempts, read))
   },
 }
 
 function judge(attempts: readonly Reply[], read: Reply | undefined): Verdict {
+  if (read !== undefined && !isDone(read)) return undecided([read])
   const winner = attempts.find(isDone)
   // A read may be late, and a winner may have failed to write. Both leave a beginning of the contents, or zeros.
   const found = read?.contents?.replace(/\0+$/, '') ?? ''
