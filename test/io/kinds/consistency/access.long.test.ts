@@ -140,6 +140,23 @@ describe('objects', () => {
     expect(server.requests.filter(({ method }) => method === 'PUT')).toHaveLength(1)
   })
 
+  it.each<[string, string, number, number]>([
+    ['missing', 'never sends a code', 200, Number.POSITIVE_INFINITY],
+    ['unknown', 'sends the code for another name', 200, 3],
+    ['unknown', 'has answered a put with 404', 404, Number.POSITIVE_INFINITY],
+  ])('a read that gets a bare 404 is %s if the server %s', async (is, _, ofPut, codeFrom) => {
+    const server = await startScript(({ method, url = '' }, response, count) => {
+      if (method === 'PUT') response.writeHead(ofPut).end()
+      else if (url.includes('list-type'))
+        response.end('<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>')
+      else if (count > codeFrom && !url.endsWith('/x')) sendError(response, 404, 'NoSuchKey')
+      else response.writeHead(404).end()
+    })
+    const access = await open(server.base)
+    await access.write('x', 'a')
+    expect([(await access.read('x')).is, (await access.read('x')).is]).toEqual([is, is])
+  })
+
   it('uses a new connection after a 412, because MinIO closes the old one without saying so', async () => {
     const sockets = new Set<unknown>()
     const server = await startScript(({ socket }, response) => {

@@ -1,6 +1,7 @@
 /** The calls on object storage. Only an answer that has one meaning is `lost`, `missing` or `refused`. */
 
 import { checkAllowed } from '../../../shared/containment.ts'
+import { causeCodeOf } from '../../../shared/errors.ts'
 import type { HttpResponse } from '../../../stores/http/operation.ts'
 import { provideBucket } from '../../../stores/http/probe.ts'
 import type { HttpStore } from '../../../stores/http/store.ts'
@@ -13,6 +14,15 @@ const ID_HEADERS = ['x-amz-request-id', 'x-ms-request-id', 'x-guploader-uploadid
 const ID_CHARS_MAX = 200
 /** With status 400, these codes say that the server doesn't take the condition. */
 const REFUSALS = ['NotImplemented', 'UnsupportedHeader', 'ConditionHeadersNotSupported', 'ExcessHeaderValues']
+/** A proxy may answer some of these reads, so one isn't enough to learn how the server reports a missing object. */
+const PROBES = 12
+
+/** What one server has shown about a 404 without an error code. */
+interface Bare404 {
+  /** The server has sent the code for a missing object, or a put has got a 404. So such answers come from something else. */
+  isForeign: boolean
+  isProbed: boolean
+}
 
 export async function openObjects(options: AccessOptions): Promise<Access> {
   const { base, folder, timeoutMs, containment, endpoint } = options
@@ -28,7 +38,16 @@ export async function openObjects(options: AccessOptions): Promise<Access> {
   }
   const deadlines = new Deadlines(timeoutMs)
   const onlyFiles = async (): Promise<Outcome<never>> => ({ is: 'refused', reason: 'only file systems have this call' })
-  const write: Access['write'] = (name, contents) => deadlines.run(() => put(store, name, contents, undefined, null))
+  const bare: Bare404 = { isForeign: false, isProbed: false }
+  const send = <Value>(name: string, contents: string, version: string | null | undefined, value: Value) =>
+    deadlines.run(() =>
+      put(store, name, contents, version, value).catch((error: unknown) => {
+        // For a missing bucket, the cause has another code.
+        bare.isForeign ||= causeCodeOf(error) === 'NOT_FOUND'
+        throw error
+      }),
+    )
+  const write: Access['write'] = (name, contents) => send(name, contents, undefined, null)
   return {
     way: { base, host: hostName(), through: server?.url ?? '', fileSystem: '' },
     storage: 'objects',
@@ -37,14 +56,14 @@ export async function openObjects(options: AccessOptions): Promise<Access> {
         if (name === '' && options.store?.createBucket !== undefined) await provideBucket(store, () => {})
         return DONE
       }),
-    create: (name, contents) => deadlines.run(() => put(store, name, contents, null, { isWritten: true })),
+    create: (name, contents) => send(name, contents, null, { isWritten: true }),
     write,
     replace: write,
     swap: async (name, version, contents) =>
       version === ''
         ? { is: 'refused', reason: `the answer to a get has no ${store.versionHeader}` }
-        : await deadlines.run(() => put(store, name, contents, version, null)),
-    read: (name) => deadlines.run(() => read(store, name)),
+        : await send(name, contents, version, null),
+    read: (name) => deadlines.run(() => read(store, name, bare)),
     list: (name) => deadlines.run(() => list(store, name)),
     remove: (name) => deadlines.run(async () => outcomeOf(await store.deleteOne(name), null)),
     removeAll: (except) => deadlines.run(() => removeAll(store, except)),
@@ -100,13 +119,20 @@ async function put<Value>(
   return outcomeOf(await store.writeIf(name, Buffer.from(contents, 'latin1'), version, answersCondition), value)
 }
 
-async function read(store: HttpStore, name: string): ReturnType<Access['read']> {
-  let { answer, data } = await store.readWithAnswer(name)
-  if (answer.status === 404 && !saysMissing(answer)) {
+async function read(store: HttpStore, name: string, bare: Bare404): ReturnType<Access['read']> {
+  const get = async (key: string): ReturnType<HttpStore['readWithAnswer']> => {
+    const got = await store.readWithAnswer(key)
+    bare.isForeign ||= got.answer.status === 404 && saysMissing(got.answer)
+    return got
+  }
+  let { answer, data } = await get(name)
+  if (answer.status === 404 && !bare.isForeign) {
+    for (let n = 0; n < PROBES && !bare.isProbed && !bare.isForeign; n++) await get(`${name}-never-written`)
     // If the storage is away, the listing fails too.
     await store.glance()
-    ;({ answer, data } = await store.readWithAnswer(name))
-    if (answer.status === 404) return { ...idOf(answer), is: 'missing' }
+    bare.isProbed = true
+    ;({ answer, data } = await get(name))
+    if (answer.status === 404 && !bare.isForeign) return { ...idOf(answer), is: 'missing' }
   }
   const { status, headers } = answer
   const hasEnd = headers['content-length'] !== undefined || headers['transfer-encoding'] !== undefined
