@@ -13,7 +13,12 @@ describe('a storage that lies breaks only the promises that it lies about', () =
   it.each<[Lie, Setting['storage'] & string, PromiseName[], RegExp]>([
     ['ignores conditions', 'objects', ['exclusive_create', 'compare_and_swap'], /both created the same name/],
     ['checks, waits and writes', 'objects', ['exclusive_create', 'compare_and_swap'], /both created the same name/],
-    ['keeps the contents of a loser', 'objects', ['exclusive_create'], /which was told that the name exists/],
+    [
+      'keeps the contents of a loser',
+      'objects',
+      ['exclusive_create', 'compare_and_swap'],
+      /which was told that the name exists/,
+    ],
     ['has locks for each way', 'files', ['flock', 'range_lock'], /a\d and a\d held the same lock/],
     ['appends at an old size', 'files', ['append'], /acknowledged records were missing/],
     ['appends twice', 'files', ['append'], /doubled/],
@@ -38,6 +43,12 @@ describe('a storage that lies breaks only the promises that it lies about', () =
     expect(new Set(told.map(({ promise }) => promise))).toEqual(new Set(promises))
     expect(played.evidence.some((name) => example?.calls[0]?.uri.endsWith(name))).toBe(true)
   })
+})
+
+it('does not blame the races for stale reads', async () => {
+  const promises = ['exclusive_create', 'compare_and_swap'] as const
+  const played = await play({ lie: 'reads 500 ms late', storage: 'objects', promises, durationMs: 1200 })
+  expect([having(played, 'broken'), having(played, 'contested')]).toEqual([[], promises])
 })
 
 it('says how late listings are', async () => {
