@@ -15,6 +15,7 @@ export type Lie =
   | 'deletes before it renames'
   | 'reads 500 ms late'
   | 'lists 500 ms late'
+  | 'keeps deleted names in listings'
   | 'cuts reads at an old size'
   | 'brings deleted names back'
 
@@ -171,7 +172,8 @@ export class Storage {
           if (fails('list')) return UNKNOWN
           const prefix = keyOf(`${folder}/`)
           const inside = [...this.#states.keys()].filter((name) => name.startsWith(prefix))
-          const names = inside.filter((name) => this.#get(name, lie === 'lists 500 ms late' ? 500 : 0) !== undefined)
+          const isThere = (name: string) => this.#get(name, lie === 'lists 500 ms late' ? 500 : 0) !== undefined
+          const names = lie === 'keeps deleted names in listings' ? inside : inside.filter(isThere)
           return { is: 'done', value: names.map((name) => name.slice(prefix.length)) }
         }),
       remove: (name) => this.#call(() => remove(name), true),

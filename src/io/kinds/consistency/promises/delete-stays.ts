@@ -1,10 +1,12 @@
 /** A deleted name is gone for whoever has heard of that, and it is still gone at the end of the stage. */
 
-import type { Round, Rule } from '../round.ts'
+import { AGAIN_MS, type Round, type Rule } from '../round.ts'
 import { broken, isAnswered, isDone, type Reply, type Seat } from '../verdict.ts'
 
 /** At the end, a listing finds the names that have returned. Up to this many are also read, in case the listing is wrong. */
 const SAMPLES_MAX = 32
+/** A listing may be late. A name that no read finds only counts if listings keep it for this long. */
+const LISTED_MS = 3000
 
 export function deleteStays(): Rule {
   /** Rounds that weren't held. Their names may be there, or have been counted. */
@@ -27,12 +29,23 @@ export function deleteStays(): Rule {
   }
   /** Gives a call that got no answer, or null. */
   const lookAgain = async (round: Round, seat: Seat): Promise<Reply | null> => {
-    const listing = await round.insist(seat, { op: 'list', name: '' })
+    const { clock } = round.table
+    const list = () => round.insist(seat, { op: 'list', name: '' })
+    let listing = await list()
     if (!isDone(listing)) return listing
+    const lateUntil = clock.now() + LISTED_MS
     const names = [...new Set([...samples.keys(), ...(listing.names ?? [])])].filter((name) => !excused.has(name))
     const reads = await Promise.all(names.map((name) => round.insist(seat, { op: 'read', name })))
     for (const read of reads.filter(isDone))
       blame(round, read, 'read the name at the end of the stage, although it had been deleted and gone')
+    const listed = () => names.filter((name) => !excused.has(name) && listing.names?.includes(name))
+    while (listed().length > 0 && listing.began < lateUntil) {
+      await clock.sleep(AGAIN_MS)
+      listing = await list()
+      if (!isDone(listing)) return listing
+    }
+    for (const name of listed())
+      blame(round, { ...listing, name }, `still listed the name more than ${LISTED_MS / 1000} s after its deletion`)
     return reads.find((read) => !isAnswered(read)) ?? null
   }
   return {
