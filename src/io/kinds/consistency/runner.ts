@@ -177,13 +177,13 @@ async function removeThrough(accesses: readonly Access[], except: ReadonlySet<st
   return outcomes.reduce((sum, one) => sum + (one.is === 'done' ? one.value : 0), 0)
 }
 
-/** Only a call without an answer counts as failed: a lost race is the storage at work. */
+/** Only a call without an answer counts as failed: a lost race or a conflict is the storage at work. */
 function measureWith(meter: CallMeter, run: string): CallerOptions['measure'] {
   return async (op, name, { way }, call) => {
     const outcome = call()
     const perform = async (): Promise<void> => {
       const answer: Outcome<unknown> = await outcome
-      if (answer.is === 'unknown') throw new Error(answer.reason)
+      if (answer.is === 'unknown' && !answer.isConflict) throw new Error(answer.reason)
     }
     await meter.measure(op, name, perform, way.base + folderOf(run)).catch(() => {})
     return await outcome

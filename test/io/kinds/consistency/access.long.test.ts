@@ -157,6 +157,13 @@ describe('objects', () => {
     expect([(await access.read('x')).is, (await access.read('x')).is]).toEqual([is, is])
   })
 
+  it('a 409 is a conflict, and no failure, only for a conditional put', async () => {
+    const server = await startScript((_, response) => sendError(response, 409, 'ConditionalRequestConflict'))
+    const access = await open(server.base)
+    const outcomes = [await access.create('x', 'a'), await access.swap('x', '"1"', 'b'), await access.write('x', 'c')]
+    expect(outcomes.map(({ isConflict }) => isConflict)).toEqual([true, true, undefined])
+  })
+
   it('uses a new connection after a 412, because MinIO closes the old one without saying so', async () => {
     const sockets = new Set<unknown>()
     const server = await startScript(({ socket }, response) => {

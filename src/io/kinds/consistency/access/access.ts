@@ -14,6 +14,8 @@ export type Outcome<Value = null> = {
   readonly requestId?: string
   /** When the call really began and ended, if it may have waited for a thread before. */
   readonly span?: readonly [number, number]
+  /** For `unknown`: the storage only says that the call has met another one, which a race is meant to cause. */
+  readonly isConflict?: true
 } & (
   | { readonly is: 'done'; readonly value: Value }
   | { readonly is: 'lost' | 'missing' }

@@ -87,6 +87,8 @@ function saysMissing(answer: HttpResponse): boolean {
 
 /** Azure answers 409 if the name exists. Another 409 only says that two requests have met. */
 const isLost = (status: number, code: string): boolean => status === 412 || code === 'BlobAlreadyExists'
+const isConflict = (status: number, code: string): boolean =>
+  status === 409 && ['ConditionalRequestConflict', 'OperationAborted'].includes(code)
 const isRefused = (status: number, code: string): boolean =>
   status === 501 || (status === 400 && REFUSALS.includes(code))
 
@@ -103,6 +105,7 @@ function outcomeOf<Value>(answer: HttpResponse, value: Value): Outcome<Value> {
   if (isLost(status, code)) return { ...id, is: 'lost' }
   if (status === 404 && saysMissing(answer)) return { ...id, is: 'missing' }
   const reason = `the storage answered ${status} ${code}`.trimEnd()
+  if (isConflict(status, code)) return { ...id, is: 'unknown', reason, isConflict: true }
   return { ...id, is: isRefused(status, code) ? 'refused' : 'unknown', reason }
 }
 
@@ -115,7 +118,8 @@ async function put<Value>(
   value: Value,
 ): Promise<Outcome<Value>> {
   const answersCondition = (status: number, code: string): boolean =>
-    version !== undefined && (isLost(status, code) || isRefused(status, code) || (version !== null && status === 404))
+    version !== undefined &&
+    ([isLost, isConflict, isRefused].some((is) => is(status, code)) || (version !== null && status === 404))
   return outcomeOf(await store.writeIf(name, Buffer.from(contents, 'latin1'), version, answersCondition), value)
 }
 
