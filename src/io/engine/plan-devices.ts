@@ -6,7 +6,14 @@ import { IoError, orElse } from '../shared/errors.ts'
 import type { SeenDevice } from '../shared/results/result-schema.ts'
 import { devicePath } from '../shared/schemes.ts'
 import type { Containment, PastStage, StageContext, StageResult, WorkloadOp } from '../shared/types.ts'
-import { type Device, describeDevice, identityOf, type Region } from '../stores/device/device.ts'
+import {
+  type Device,
+  describeDevice,
+  describeMarks,
+  isSameDevice,
+  marksOf,
+  type Region,
+} from '../stores/device/device.ts'
 import { allowedDevice, checkUnused, checkWritable, type HeldDevice, holdDevice } from '../stores/device/hold.ts'
 import { now } from '../system/clock.ts'
 import type { Channel, Topic } from './channel.ts'
@@ -34,8 +41,6 @@ export interface OpRegion extends Region {
 }
 
 const nameOf = (uri: string): string => devicePath(uri) ?? uri
-/** Without " on sdb1": the name of a partition changes with that of its disk. */
-const kindOf = (signature: string): string => signature.replace(/ on \S+$/, '')
 
 export class PlanDevices {
   /** What epochs of this plan have written, and in which stage. */
@@ -58,13 +63,15 @@ export class PlanDevices {
 
   recall(stages: readonly PastStage[]): void {
     this.#past.push(...stages)
+    // A stage that was armed before the admission has taken its device on trust.
+    if (stages.length > 0) this.#seen.clear()
   }
 
   /** For a stage that only reads. Throws IoError if the device is missing, forbidden, in use, or not the one from before a restart. */
   look(uri: string): Device {
     const device = allowedDevice(uri, this.#containment)
     const name = nameOf(uri)
-    const seen = { name, identity: identityOf(device), signatures: device.signatures.map(({ what }) => what) }
+    const seen = { name, ...marksOf(device) }
     if (this.#seen.has(name) || this.#recognizes(device, seen)) this.#seen.set(name, seen)
     checkUnused(device)
     if (!this.#untold.has(device.path)) this.#untold.set(device.path, describeDevice(device))
@@ -72,17 +79,15 @@ export class PlanDevices {
   }
 
   /** False if that is unknown. Throws IoError if a former process has found another device under this name. */
-  #recognizes(device: Device, { name, identity, signatures }: SeenDevice): boolean {
+  #recognizes(device: Device, seen: SeenDevice): boolean {
+    const { name } = seen
     for (const stage of this.#past.toReversed()) {
       const former = stage.ownResult()?.rawDevices?.find((one) => one.name === name)
       if (former === undefined) continue
-      // Some disks have no serial number. Writes remove signatures, but add none.
-      const isNew = (what: string): boolean => !former.signatures.some((old) => kindOf(old) === kindOf(what))
-      if (former.identity === identity && !signatures.some(isNew)) return true
-      const before = [former.identity, ...former.signatures].join(', ')
+      if (isSameDevice(former, seen)) return true
       throw new IoError(
         'NOT_REACHABLE',
-        `${name} is another device since this agent came back: it was "${before}", and now ${describeDevice(device)}. ` +
+        `${name} is another device since this agent came back: it was "${describeMarks(former)}", and now ${describeDevice(device)}. ` +
           `Use a name in ${STABLE_NAMES}, which survives a restart`,
       )
     }

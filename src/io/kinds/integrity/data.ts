@@ -99,6 +99,8 @@ const diskSchema = z.object({
   blocks: count,
   /** Of a raw device: its size, model and serial number. Its name may change in a restart. */
   identity: z.string().max(1000).exactOptional(),
+  /** What it contained before the load. */
+  signatures: z.array(z.string().max(1000)).max(1000).exactOptional(),
 })
 export type Disk = Data<typeof diskSchema>
 

@@ -4,7 +4,7 @@ import { statfsSync, statSync } from 'node:fs'
 import os from 'node:os'
 import { resolvePath } from '../../shared/containment.ts'
 import { orElse } from '../../shared/errors.ts'
-import { type Device, identityOf } from '../../stores/device/device.ts'
+import { type Device, marksOf } from '../../stores/device/device.ts'
 import { mountOf } from '../../stores/mounts.ts'
 import { textOf } from '../../system/cpu.ts'
 import type { Disk, Home } from './data.ts'
@@ -37,8 +37,8 @@ export function homeOf(folder: string): Home | undefined {
 }
 
 export function homeOfDevice(device: Device): Home & { readonly disk: Disk } {
-  const identity = identityOf(device)
-  const disk = { host: hostName(), boot: bootId(), mountPoint: '', fileSystem: '', blocks: 0, identity }
+  const marks = marksOf(device)
+  const disk = { host: hostName(), boot: bootId(), mountPoint: '', fileSystem: '', blocks: 0, ...marks }
   return { id: `${disk.boot} ${device.number}`, disk }
 }
 

@@ -171,11 +171,33 @@ export function describeDevice({
 }
 
 /** What stays the same when a restart gives the device another name: its size, and its serial number or model. */
-export function identityOf({ number, bytes, model }: Device): string {
+function identityOf({ number, bytes, model }: Device): string {
   const files = ['wwid', 'device/wwid', 'serial', 'dm/uuid', '../wwid', '../device/wwid', '../serial']
   const serial = files.map((file) => textOf(`/sys/dev/block/${number}/${file}`)).find(Boolean)
   // The model of a loop device is its file, which may be moved or copied.
   return [`${bytes} bytes`, serial ?? (model?.startsWith('/') ? [] : (model ?? []))].flat().join(', ')
+}
+
+/** What tells a disk from another one that gets its name. */
+export interface DeviceMarks {
+  readonly identity?: string
+  readonly signatures?: readonly string[]
+}
+
+export function marksOf(device: Device): { identity: string; signatures: string[] } {
+  return { identity: identityOf(device), signatures: device.signatures.map(({ what }) => what) }
+}
+
+/** Some disks have no serial number, so signatures count too: writes remove them, but add none. */
+export function isSameDevice(former: DeviceMarks, { identity, signatures = [] }: DeviceMarks): boolean {
+  // The name of a partition changes with that of its disk.
+  const kindOf = (signature: string): string => signature.replace(/ on \S+$/, '')
+  const known = (former.signatures ?? signatures).map(kindOf)
+  return former.identity === identity && signatures.every((one) => known.includes(kindOf(one)))
+}
+
+export function describeMarks({ identity, signatures = [] }: DeviceMarks): string {
+  return [identity, ...signatures].join(', ')
 }
 
 /** Bytes of a device. */

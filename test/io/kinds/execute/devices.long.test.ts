@@ -79,6 +79,8 @@ describe.skipIf(!isRoot || !existsSync('/dev/loop-control'))('on a raw device', 
       const engine = createEngine(allowing(name))
       const ownResult = () =>
         result && { ...result, rawDevices: (result.rawDevices ?? []).map((one) => ({ ...one, name })) }
+      // As an agent does while it waits for its admission.
+      await engine.arm(on('write', name), context({ sequence: 2 }))
       engine.recall([
         { work: on('read', name), context: context({ sequence: 1 }), startAt, isFinished: true, ownResult },
       ])

@@ -95,6 +95,9 @@ it.skipIf(process.getuid?.() !== 0 || !existsSync('/dev/loop-control'))(
     // 128 objects fit, but a slow disk may not get all of them in time.
     expect(ledger.lanes.reduce((sum, { slots }) => sum + slots, 0)).toBe(128)
     const unchecked = recordsOf(ledger).flatMap((record) => record.objects()).length
-    expect(await verify(ledger, `direct://${stranger.device}/`, 1000)).toMatchObject({ lost: 0, corrupt: 0, unchecked })
+    const twin = loopDevice(Buffer.alloc(4 * MIB))
+    execFileSync('mkfs.ext4', ['-q', '-O', '^has_journal', twin.device])
+    for (const other of [stranger, twin])
+      expect(await verify(ledger, `direct://${other.device}/`, 1000)).toMatchObject({ lost: 0, corrupt: 0, unchecked })
   },
 )

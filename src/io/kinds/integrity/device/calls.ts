@@ -3,7 +3,7 @@
 import { closeSync, constants, fstatSync, fsyncSync, openSync, readSync, writeSync } from 'node:fs'
 import { IoError } from '../../../shared/errors.ts'
 import type { Containment } from '../../../shared/types.ts'
-import { type Device, numberOf } from '../../../stores/device/device.ts'
+import { type Device, describeMarks, isSameDevice, numberOf } from '../../../stores/device/device.ts'
 import { allowedDevice } from '../../../stores/device/hold.ts'
 import type { Disk, Home } from '../data.ts'
 import { homeOfDevice } from '../disk.ts'
@@ -34,9 +34,9 @@ export function deviceCalls(containment: Containment, buffer: Uint8Array, syncs:
       const device = allowedDevice(uri, containment)
       opened = { device, home: homeOfDevice(device), fds: new Map() }
     }
-    const { identity } = opened.home.disk
-    if (expected === undefined || expected.identity === identity) return opened
-    const message = `${opened.device.path} is now another device: it was "${expected.identity}", and is "${identity}"`
+    const { disk } = opened.home
+    if (expected === undefined || isSameDevice(expected, disk)) return opened
+    const message = `${opened.device.path} is now another device: it was "${describeMarks(expected)}", and is "${describeMarks(disk)}"`
     closeDevice()
     throw new IoError('NOT_REACHABLE', `${message}. Use a name in /dev/disk/by-id, which survives a restart`)
   }
