@@ -41,9 +41,13 @@ function leftToUser(
   { status, summary, planId }: SessionEnd,
   outlives: (place: string) => boolean,
 ): string[] {
-  if (status === 'completed' || summary === null || planId === undefined) return []
+  if (summary === null || planId === undefined) return []
   const reached = stages.slice(0, summary.stages.length)
-  const uncleaned = reached.slice(reached.findLastIndex(({ cleans }) => cleans) + 1)
+  const cleanupAt = reached.findLastIndex(({ cleans }, at) => cleans && summary.stages[at]?.missing.length === 0)
+  const uncleaned = reached.slice(cleanupAt + 1)
+  // An agent that was lost in a cleanup may have deleted all of its share, or nothing.
+  const isUnsure = uncleaned.some(({ cleans }) => cleans)
+  if (status === 'completed' && !isUnsure) return []
   return [...Map.groupBy(uncleaned, (stage) => leavesOf(stage, summary))].flatMap(([leaves, own]) => {
     const all = own.flatMap((stage) =>
       summary.agents.flatMap(
@@ -54,7 +58,7 @@ function leftToUser(
     return places.length === 0
       ? []
       : printable(
-          `${leaves?.what} stay: ${places.length > NAMED_MAX ? someOf(places) : places.join(', ')}. Delete them by hand.`,
+          `${leaves?.what} ${isUnsure ? 'may stay' : 'stay'}: ${places.length > NAMED_MAX ? someOf(places) : places.join(', ')}. Delete them by hand.`,
         )
   })
 }
@@ -114,6 +118,10 @@ function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): stri
     const hasWorked = sinceCleanup.some((stage) => !plan.stages[stage.sequence - 1]?.validates)
     // Without a quorum, the stage that was running may be missing from the results.
     const mayHaveWorked = summary.status === 'quorum_lost' && summary.stages.length > 0
+    const lacksDeletes = sinceCleanup.some(
+      ({ sequence, missing }) => plan.stages[sequence - 1]?.cleans && missing.length > 0,
+    )
+    if (lacksDeletes) return 'may have left objects'
     if (hasWorked || mayHaveWorked) return amountOf(sinceCleanup, summary.agents, summary.status === 'quorum_lost')
   }
   // The others can't reach the files that a lost agent had on its own host.
@@ -124,8 +132,8 @@ function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): stri
   return `${amountOf(summary.stages, unreached, true)} of ${someOf(unreached)}`
 }
 
-function hasCleaned({ outcome, agents, ops }: StageSummary): boolean {
-  const isWhole = agents.every(({ status, partial }) => status === 'ok' && !partial)
+function hasCleaned({ outcome, agents, missing, ops }: StageSummary): boolean {
+  const isWhole = missing.length === 0 && agents.every(({ status, partial }) => status === 'ok' && !partial)
   return outcome !== 'aborted' && outcome !== 'failed' && isWhole && ops.every(({ errors }) => errors === 0)
 }
 

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
+import type { RunSummary } from '../../../src/cli/model/mod.ts'
 import { parsePlan } from '../../../src/cli/plan/mod.ts'
 import { describeLeftovers, type Started } from '../../../src/cli/session/leftovers.ts'
 import { integrityFolder } from '../../../src/io/mod.ts'
@@ -11,7 +12,12 @@ function linesAfter(...stages: readonly string[]): string[] {
   const yaml = `target: file:///mnt/test/\ndistributed: { stages: [${listed.join()}] }\n`
   const works = stages.map(() => ({ seconds: 1 }))
   const summary = summaryOf(yaml, works, { status: 'aborted', last: { aborted: 'cancelled' } })
-  const end = { status: 'aborted', plan: 1, reason: '', unilateral: false, exit: 130, isWhole: true } as const
+  return linesOf(yaml, summary)
+}
+
+function linesOf(yaml: string, summary: RunSummary): string[] {
+  const status = summary.status === 'completed' ? 'completed' : 'aborted'
+  const end = { status, plan: 1, reason: '', unilateral: false, exit: 130, isWhole: true } as const
   const { options } = parseCommandLine(['run', 'plan.yaml'], {}) as { options: Started }
   return describeLeftovers(
     { ...end, results: { dir: 'out' }, summary, planId: 'id', source: parsePlan(yaml) },
@@ -44,4 +50,18 @@ it('names only the folders in which --cleanup-run deletes something', () => {
 
 it("doesn't offer --cleanup-run for a plan that owns nothing", () => {
   expect(linesAfter('type: execute, workload: [{ op: setattr, path: theirs/* }]')).toEqual([])
+})
+
+it('says what may be left if an agent was lost during the cleanup of a plan that completed', () => {
+  const stages = '[{ type: prepare, ensure_objects: [{ count: 9, size: 1 }] }, { type: integrity }, { type: cleanup }]'
+  const yaml = `target: file:///mnt/test/\nbarrier: { type: majority }\nstages: ${stages}\n`
+  const work = { seconds: 1 }
+  const linesWith = (last: object) =>
+    linesOf(yaml, summaryOf(yaml, Array(4).fill(work), { agents: ['a', 'b', 'c'], last }))
+  expect(linesWith({})).toEqual([])
+  expect(linesWith({ works: { a: work, b: work }, excluded: [{ name: 'c', reason: 'lost' }] })).toEqual([
+    byHand(2).replace('stay', 'may stay'),
+    expect.stringMatching(/^This run may have left objects in /),
+    expect.stringContaining('--cleanup-run r'),
+  ])
 })
