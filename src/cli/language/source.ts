@@ -1,5 +1,6 @@
 /** The text of a plan: its values, their places, and the problems found in them. */
 
+import { devicePath } from '../../io/mod.ts'
 import { printable, sameColumns } from '../shared/width.ts'
 import { PlanError, type PlanErrorCode, type PlanProblem } from './errors.ts'
 import type { Path } from './schema-walk.ts'
@@ -76,12 +77,13 @@ export class PlanSource extends YamlText {
 /** Keys whose values are free text. */
 const freeText = /^(name|command|args|env|job|job_file|tags|headers|from)$/
 
-/** All keys, and the schemes of all URIs. A path as target stands for direct://. */
+/** All keys, the schemes of all URIs, and /dev/ for a device. A path as target stands for direct://. */
 function wordsIn(value: unknown): string[] {
-  if (typeof value === 'string') return /^\w+:\/\//.exec(value) ?? []
+  if (typeof value === 'string')
+    return [...(/^\w+:\/\//.exec(value) ?? []), ...(devicePath(value) === null ? [] : ['/dev/'])]
   if (typeof value !== 'object' || value === null) return []
   return Object.entries(value).flatMap(([key, item]) => {
-    if (/^target(_override)?$/.test(key) && String(item).startsWith('/')) return [key, 'direct://']
+    if (/^target(_override)?$/.test(key) && String(item).startsWith('/')) return [key, ...wordsIn(`direct://${item}`)]
     return freeText.test(key) ? [key] : [key, ...wordsIn(item)]
   })
 }

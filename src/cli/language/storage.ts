@@ -166,9 +166,8 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
   }
   const hasRegion =
     op !== 'multi_delete' && OPERATIONS[op].isOnBlocks === true && (written.offset ?? written.size) !== undefined
-  const mayUseDevice = source.mentions('/dev/') && !source.mentions('/dev/shm')
   for (const [key, ops] of Object.entries(opsOfKey)) {
-    if (key === 'size' && hasRegion && mayUseDevice) continue
+    if (key === 'size' && hasRegion && source.mentions('/dev/')) continue
     if (ops.includes(op) || !source.has([...path, key])) continue
     source.notice([...path, key], `has no effect on ${op}, only on ${ops.join(' and ')}`)
   }
