@@ -6,6 +6,7 @@ import { OPS } from '../../shared/operations.ts'
 import { hashText } from '../../shared/random.ts'
 import { keyOf, OutageTracker } from '../../shared/results/outages.ts'
 import type { Activity } from '../../shared/results/pauses.ts'
+import { PAUSE_MS_MIN } from '../../shared/results/spans.ts'
 import type { StageResult } from '../../shared/types.ts'
 import { ObjectRef } from '../../stores/types.ts'
 import { resultSince } from '../../system/begin.ts'
@@ -40,6 +41,8 @@ export class CallMeter {
   readonly #errors = new ErrorCounter(() => {})
   readonly #counts = { read: { succeeded: 0, failed: 0 }, write: { succeeded: 0, failed: 0 } }
   readonly #running = new Set<{ readonly ops: readonly Op[]; readonly since: number }>()
+  readonly #succeededAt = { read: 0, write: 0 }
+  #isOver = false
   #outages = this.#newOutages()
   #meter: StageMeter
   #startedAt: number
@@ -67,6 +70,11 @@ export class CallMeter {
     this.#startedAt = now()
     this.#outages = this.#newOutages()
     this.#meter = this.#start()
+  }
+
+  /** No operation begins from now on. One that hung while others succeeded stays an outage, and starts no pause. */
+  endLoad(): void {
+    this.#isOver = true
   }
 
   #newOutages(): OutageTracker {
@@ -109,6 +117,7 @@ export class CallMeter {
     try {
       const answer = await perform()
       this.#counts[op].succeeded++
+      if (!this.#isOver) this.#succeededAt[op] = now()
       const bytes = op === 'read' && answer === null ? 0 : size
       if (kind !== 'cold') this.#recorder.success(ON_BOARD[op], bytes, (now() - running.since) * 1e6)
       if (this.#outages.isWatching)
@@ -136,7 +145,8 @@ export class CallMeter {
   #activityOf(op: Op): Activity {
     const starts = [...this.#running].flatMap(({ ops, since }) => (ops.includes(op) ? since : []))
     const oldestAt = starts.length === 0 ? 0 : Math.max(this.#startedAt, Math.min(...starts))
-    return { op, ...this.#counts[op], bytes: 0, waiting: starts.length, oldestAt }
+    const waiting = this.#isOver ? starts.filter((since) => this.#succeededAt[op] - since <= PAUSE_MS_MIN) : starts
+    return { op, ...this.#counts[op], bytes: 0, waiting: waiting.length, oldestAt }
   }
 
   finish(): StageResult {

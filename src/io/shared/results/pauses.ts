@@ -12,6 +12,7 @@ export interface Activity {
   readonly op: string
   readonly succeeded: number
   readonly failed: number
+  /** Always 0 if the operations are all of one size. */
   readonly bytes: number
   /** Operations that have begun and not ended. */
   readonly waiting: number
@@ -265,7 +266,7 @@ class OpWatch {
       seen += this.#durations[index] ?? 0
       if (seen >= succeeded * USUAL_SHARE) break
     }
-    const larger = bytes === 0 ? 1 : Math.max(1, (bytes * succeeded) / this.last.bytes)
+    const larger = bytes === 0 || this.last.bytes === 0 ? 1 : Math.max(1, (bytes * succeeded) / this.last.bytes)
     return Math.max(PAUSE_MS_MIN, USUAL_TIMES * 2 ** (index / CLASSES_PER_DOUBLING) * larger)
   }
 

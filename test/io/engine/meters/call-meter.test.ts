@@ -1,0 +1,39 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { CallMeter } from '../../../../src/io/engine/meters/call-meter.ts'
+import { now, sleep } from '../../../../src/io/system/clock.ts'
+
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'], now: 0 })
+  vi.spyOn(performance, 'now').mockImplementation(() => Date.now())
+})
+
+afterEach(() => {
+  vi.useRealTimers()
+  vi.restoreAllMocks()
+})
+
+/** Four lanes read for 6 s. `msOf`: how long a read takes that begins at this time. Returns the lengths in seconds. */
+async function measured(msOf: (lane: number, atMs: number) => number) {
+  const meter = new CallMeter({ startedAt: now(), size: 512, lanes: 4, agents: 1, done: () => 0 })
+  const lanes = [0, 1, 2, 3].map(async (lane) => {
+    while (Date.now() < 6000) await meter.measure('read', `${lane}`, () => sleep(msOf(lane, Date.now())), '')
+  })
+  setTimeout(() => meter.endLoad(), 6000)
+  const result = Promise.all(lanes).then(() => meter.finish())
+  await vi.advanceTimersByTimeAsync(20_000)
+  const { pauses = [], partialOutages = [] } = await result
+  const seconds = (all: readonly { ms: number }[]): number[] => all.map(({ ms }) => Math.round(ms / 1000))
+  return { pauses: seconds(pauses), outages: seconds(partialOutages) }
+}
+
+it.each([3, 9])(
+  'one read that hangs for %i s is an outage and no pause, also after the end of the load',
+  async (seconds) => {
+    const found = await measured((lane, atMs) => (lane === 0 && atMs === 1000 ? 1000 * seconds : 20))
+    expect(found).toEqual({ pauses: [], outages: [seconds] })
+  },
+)
+
+it('measures a pause in full that begins just before the end of the load', async () => {
+  expect(await measured((_lane, atMs) => (atMs >= 5900 ? 5000 : 20))).toEqual({ pauses: [5], outages: [] })
+})
