@@ -71,7 +71,7 @@ describe('two agents', () => {
     ['damages 3 objects', { damages: 3 }, { lost: 0, corrupt: 3 }],
   ])('catch a server that %s, and leave the evidence', async (_, lies, found) => {
     server.reset(lies)
-    const { code, summary, integrity } = await onS3(INTEGRITY, { type: 'cleanup' })
+    const { code, summary, integrity, results } = await onS3(INTEGRITY, { type: 'cleanup' })
     expect({ code, verdict: summary.verdict, integrity }).toMatchObject({
       code: 8,
       verdict: 'data_lost',
@@ -85,6 +85,7 @@ describe('two agents', () => {
       isTimeExact: true,
     })
     expect([...server.objects.keys()].sort()).toEqual(wronged)
+    expect(await verify(cluster, results)).toMatchObject({ code: 8, integrity: found })
   })
 
   it('report stale reads of a server that serves old data for 500 ms, and no loss', async () => {

@@ -56,3 +56,12 @@ it('a profile only writes if it is asked to', () => {
   const writes = (isAsked: boolean) => parsePlan(planOfDevice('/dev/none', 6000, null, isAsked)).placesFor('a')
   expect([writes(false), writes(true)]).toMatchObject([[{ writes: false }], [{ writes: true }]])
 })
+
+it.each([
+  ['/dev/none', 0],
+  ['direct:///dev/none', 0],
+  ['/dev/shm/a', 1],
+])('on %s, the size of a write gets %i notes that it has no effect', (target, count) => {
+  const { notices } = parsePlan(`target: ${target}\nworkload: [{ op: write, size: 1MiB${count ? ', path: a' : ''} }]`)
+  expect(notices.filter(({ message }) => message.includes('size has no effect'))).toHaveLength(count)
+})

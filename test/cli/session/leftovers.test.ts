@@ -59,7 +59,7 @@ it('says what may be left if an agent was lost during the cleanup of a plan that
   const linesWith = (last: object) =>
     linesOf(yaml, summaryOf(yaml, Array(4).fill(work), { agents: ['a', 'b', 'c'], last }))
   expect(linesWith({})).toEqual([])
-  expect(linesWith({ works: { a: work, b: work }, excluded: [{ name: 'c', reason: 'lost' }] })).toEqual([
+  expect(linesWith({ works: { a: work, b: work }, excluded: [{ name: 'c', reason: 'dead' }] })).toEqual([
     byHand(2).replace('stay', 'may stay'),
     expect.stringMatching(/^This run may have left objects in /),
     expect.stringContaining('--cleanup-run r'),

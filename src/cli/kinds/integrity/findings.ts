@@ -115,7 +115,7 @@ const rules = {
     ...unsure,
     effect: 'failed',
     text: 'The audit could not check {count:object}{example}: {reason}',
-    advice: 'When the storage is back, run "paceline verify" on the result folder',
+    advice: 'Run "paceline verify" on the result folder while the storage can be read',
   },
   NOT_AUDITED: {
     ...unsure,
@@ -143,7 +143,12 @@ const rules = {
     text: '{agents} did not finish, and may have written much more after {until}: those writes were not audited',
     advice: 'Run "paceline verify" on several result folders of the run, best with that of this agent',
   },
-  WRITER_UNHEARD: { ...unsure, text: 'Nothing was heard of {agents}, so its writes were not audited' },
+  WRITER_UNHEARD: {
+    ...unsure,
+    text: 'Nothing was heard of {agents}, so its writes were not audited',
+    advice:
+      'Run "paceline verify" with the result folder of this agent too. If it was lost as the stage began, repeat the test',
+  },
   STALE_READS: {
     severity: 'warning',
     isExact: true,
@@ -188,7 +193,7 @@ export const integrity = {
   isAfterPauses: true,
 } as const satisfies Findings<Own>
 
-function wrongObjects({ lost, corrupt, diverged }: IntegritySummary): number {
+export function wrongObjects({ lost, corrupt, diverged }: IntegritySummary): number {
   return lost + corrupt + diverged
 }
 
@@ -239,7 +244,7 @@ export function integrityOf(audited: readonly Audited[]): IntegritySummary {
       (a, b) => Number('found' in b) - Number('found' in a) || b.acknowledged - a.acknowledged,
     )
     if (best === undefined) return []
-    const reason = `no agent completed the audit of ${best.writer}`
+    const reason = `no agent completed the audit of ${best.writer}: its auditor was lost or stopped`
     const found = { lost: 0, corrupt: 0, unchecked: best.objects, reason, examples: [] }
     return [{ found, ...best, ...(views.some((view) => isFarAhead(view, best)) && { isBehind: true }) }]
   })
@@ -336,7 +341,10 @@ export function auditClaims(audits: readonly IntegritySummary[]): Claim[] {
   )
   const except =
     returned.size === 0 ? '' : `. Only the last 10 ms before the restart of ${[...returned].join(', ')} are unknown`
-  return CLAIMED.map((name) => ({ name, result: 'held', text: text + except }))
+  // One of the two may hold while the other is broken.
+  const alone = { no_loss: 'No object was missing or too old', no_corruption: 'No object that was found is corrupt' }
+  const isWrong = audits.some((one) => wrongObjects(one) > 0)
+  return CLAIMED.map((name) => ({ name, result: 'held', text: (isWrong ? alone[name] : text) + except }))
 }
 
 export function auditDiagnostics(integrity: IntegritySummary): StageDiagnostic[] {

@@ -12,6 +12,7 @@ import {
   type StageWork,
   States,
   type Topic,
+  unreadLedgers,
   verifyLedgers,
 } from '../../../io/mod.ts'
 import { type Check, claimsIn, diagnose, joinClaims, type Verdict, verdictOf } from '../../model/mod.ts'
@@ -24,6 +25,7 @@ import {
   type IntegritySummary,
   integrityOf,
   uncheckedClaims,
+  wrongObjects,
 } from './findings.ts'
 import { type AuditHosts, readOnHost } from './on-hosts.ts'
 
@@ -67,6 +69,14 @@ interface VerifiedStage {
   readonly integrity: IntegritySummary
   readonly notes: readonly string[]
 }
+
+interface VerifiedLoad {
+  readonly stage: VerifiedStage
+  readonly checks: readonly Check[]
+}
+
+const readNothing: typeof verifyLedgers = async (ledgers, options) =>
+  unreadLedgers(ledgers, options, 'the cleanup has deleted them')
 
 const WORDS: Partial<Record<Verdict, string>> = {
   data_lost: 'data was lost',
@@ -132,8 +142,7 @@ export async function verifyRun(run: PastRun, options: VerifyOptions): Promise<V
   const isOriginal = options.target === null
   const cleanupAfter = (sequence: number): number =>
     iterations.find(({ position, cleans }) => cleans && position > sequence)?.position ?? Number.NaN
-  const stages: VerifiedStage[] = []
-  const checks: Check[] = []
+  const verified: VerifiedLoad[] = []
   const overwritten: { readonly name: string; readonly text: string }[] = []
   for (const [sequence, all] of loads) {
     const later = iterations.slice(sequence, begun).find((one) => all.some((ledger) => overwrites(one, ledger)))
@@ -146,16 +155,22 @@ export async function verifyRun(run: PastRun, options: VerifyOptions): Promise<V
     const isCleaned = isOriginal && cleanup <= begun
     // Objects that a cleanup has deleted would look lost.
     const [first, ...others] = isCleaned ? all.filter((ledger) => isLeftBy(cleanup, ledger, run)) : all
+    const [removed, ...more] = all.filter((ledger) => ledger !== first && !others.includes(ledger))
+    if (removed !== undefined) {
+      // What the run has found wrong stays wrong.
+      const known = await verifyLoad([removed, ...more], all, run, { ...options, mayBeCleaned: true }, readNothing)
+      if (wrongObjects(known.stage.integrity) > 0) verified.push(known)
+    }
     if (first === undefined) continue
     // Only a writer itself can clean up storage of its own, and not after it died in its load.
     const isUntouched = (ledger: Ledger): boolean =>
       isOnOwnStorage(ledger, all) && (isCleaned || (all.length === 1 && !ledger.isFinal && begun === sequence))
     const mayBeCleaned =
       isOriginal && (isCleaned || (cleanup > begun && !isOver)) && ![first, ...others].every(isUntouched)
-    const verified = await verifyLoad([first, ...others], all, run, { ...options, mayBeCleaned })
-    stages.push(verified.stage)
-    checks.push(...verified.checks)
+    verified.push(await verifyLoad([first, ...others], all, run, { ...options, mayBeCleaned }))
   }
+  const stages = verified.map(({ stage }) => stage)
+  const checks = verified.flatMap((one) => one.checks)
   if (stages.length + overwritten.length === 0) {
     const advice = 'leave the cleanup out of the plan, or name a copy with --target'
     throw new PacelineError('NOTHING_TO_VERIFY', `The cleanup of this run has deleted its objects: ${advice}`)
@@ -205,7 +220,8 @@ async function verifyLoad(
   all: readonly Ledger[],
   { dir, iterations, decisions, statesOf, journalOf }: PastRun,
   { target, hosts, ...options }: VerifyOptions & { readonly mayBeCleaned: boolean },
-): Promise<{ readonly stage: VerifiedStage; readonly checks: Check[] }> {
+  read = hosts === undefined ? verifyLedgers : readOnHost.bind(null, hosts),
+): Promise<VerifiedLoad> {
   const [{ sequence }] = ledgers
   const stage = iterations[sequence - 1]
   const damaged = new PacelineError('RESULTS_DAMAGED', `plan.yaml in ${dir} is not the plan of this run`)
@@ -216,7 +232,6 @@ async function verifyLoad(
   const groups = Map.groupBy(sorted, (ledger) =>
     hostless.includes(ledger) ? (hostless.find((other) => !isApart(ledger, other)) ?? ledger) : ledger,
   )
-  const read = hosts === undefined ? verifyLedgers : readOnHost.bind(null, hosts)
   const reads = [...groups].map(async ([{ writer, base }, group]) => {
     const work = stage.workFor(writer)
     if (work.type !== 'integrity') throw damaged
@@ -262,7 +277,8 @@ async function verifyLoad(
   const diagnostics = [...auditDiagnostics(integrity), ...(isCached ? [diagnose('READS_CACHED', { uri: folder })] : [])]
   const checks = joinClaims(stage.name, [
     ...auditClaims([integrity]),
-    ...claimsIn(diagnostics),
+    // The advice for unchecked objects is to run this command.
+    ...claimsIn(diagnostics.map((one) => (one.code === 'UNCHECKED' ? { ...one, advice: '' } : one))),
     ...(began === undefined ? uncheckedClaims(WRITERS_UNKNOWN, 'doubtful') : []),
   ])
   return { stage: { name: stage.name, folder, integrity, notes }, checks }

@@ -57,8 +57,8 @@ export class AuditStage {
   readonly #ledgers: readonly Ledger[]
   readonly #common: Omit<AuditOptions, 'ledgers'>
   readonly #audit: Audit
-  /** It never runs. Its writers have gone, and no agent reaches their objects. */
-  readonly #outOfReach: Audit
+  /** They never run. Their writers have gone, and no agent reaches their objects. */
+  readonly #outOfReach: readonly Audit[]
   readonly #notes: AuditNotes
 
   constructor(options: AuditStageOptions) {
@@ -95,7 +95,9 @@ export class AuditStage {
     const near = own.filter((ledger) => reaches(context.agent, ledger, this.#ofRun(ledger.run)))
     const far = own.filter((ledger) => !near.includes(ledger))
     const includes: AuditOptions['includes'] = (ledger, { name }) => !pastOf(ledger)?.evidence.has(name)
-    this.#outOfReach = new Audit({ ...this.#common, ledgers: far, includes, excuse: outOfReach })
+    this.#outOfReach = far.map(
+      (ledger) => new Audit({ ...this.#common, bases: [ledger.base], ledgers: [ledger], includes, excuse: outOfReach }),
+    )
     this.#audit = new Audit({
       ...this.#common,
       ledgers: near,
@@ -144,7 +146,7 @@ export class AuditStage {
     })
     for (const [ledger, indexes] of right) audit.hearRight(ledger, indexes)
     const read = audit.results()
-    const results = [...read, ...this.#outOfReach.results()]
+    const results = [...read, ...this.#outOfReach.flatMap((one) => one.results())]
     for (const { ledger, evidence } of results) {
       for (const [name, finding] of evidence) this.#notes.add(ledger.run, name, finding)
     }

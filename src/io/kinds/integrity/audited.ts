@@ -75,7 +75,7 @@ export function unshared({ writer, seen }: Ledger, readers: readonly Ledger[]): 
 }
 
 /** Explains why all objects of a writer are missing although none was lost, if a cleanup may have run. */
-export const CLEANED = 'all objects of a writer are gone, and agents that went on without this one may have cleaned up'
+export const CLEANED = "all objects of a writer are gone, and the plan's cleanup may have deleted them unnoticed"
 
 /** What a ledger says without an audit. */
 export function unaudited(ledger: Ledger): Audited {
@@ -172,7 +172,7 @@ function wrongFinding(kind: Kind, { object, paths }: Item): Finding {
 function openPath({ paths }: Item): { readonly folder: string; readonly why: string } {
   const { folder, failure, wrong } = (paths.find(({ state }) => state === 'open') ?? paths[0]) as Path
   const cause =
-    failure || (wrong === null ? 'the storage did not answer in time' : `${wrong.detail} when the time was up`)
+    failure || (wrong === null ? 'the storage did not answer in time' : `${wrong.detail} when the audit ended`)
   return { folder, why: paths.length > 1 ? `through the endpoint ${folder}: ${cause}` : cause }
 }
 

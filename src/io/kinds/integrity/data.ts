@@ -53,7 +53,7 @@ const objectName = z.string().max(400)
 
 export const FINDING_KINDS = ['lost', 'corrupt', 'diverged', 'unchecked', 'stale'] as const
 
-/** Stale reads of one writer's objects that weren't read right afterwards, and the highest age of their data. */
+/** Stale reads of one writer's objects that were missing, or weren't read right afterwards, and the highest age of their data. */
 const lastingSchema = z.array(z.object({ writer: agent, reads: count, ms: z.number().min(0) })).max(1024)
 
 const findingSchema = z.object({
@@ -227,6 +227,18 @@ export const integrityDiagnostics = {
     severity: 'warning',
     effect: 'degraded',
     text: 'Writing stopped early, because {count} objects had failed writes or read wrong. All acknowledged writes are audited',
+  },
+  ENDPOINT_SILENT: {
+    severity: 'warning',
+    effect: 'degraded',
+    text: 'No operation of the load succeeded through {uri}, so the test ran without this endpoint',
+    advice: 'Make sure that it works before the stage begins',
+  },
+  ENDPOINT_READ_ONLY: { severity: 'note', text: '{uri} answered reads, but acknowledged no write' },
+  OUTAGE_OF_WRITES: {
+    severity: 'note',
+    text: 'The outage of writes may have lasted longer, because the stage replaces objects whose write has failed',
+    advice: 'Raise objects, so that it takes longer to replace them',
   },
   FEW_COLD_OBJECTS: {
     severity: 'note',

@@ -7,6 +7,7 @@ const REST_MS_MAX = 10_000
 interface Endpoint {
   readonly folder: string
   hasAnswered: boolean
+  hasWritten: boolean
   restMs: number
   restsUntil: number
 }
@@ -18,7 +19,7 @@ export class Endpoints {
 
   /** `folders`: the run's folder through each endpoint. `first`: the index at which the turns begin. */
   constructor(folders: readonly string[], first: number) {
-    this.#all = folders.map((folder) => ({ folder, hasAnswered: false, restMs: 0, restsUntil: 0 }))
+    this.#all = folders.map((folder) => ({ folder, hasAnswered: false, hasWritten: false, restMs: 0, restsUntil: 0 }))
     this.#reads = first
     this.#writes = first
   }
@@ -42,6 +43,7 @@ export class Endpoints {
     const one = this.#all.find((endpoint) => endpoint.folder === folder)
     if (one === undefined) return
     one.hasAnswered ||= isAcknowledged
+    one.hasWritten ||= isAcknowledged
     one.restMs = isAcknowledged ? 0 : Math.min(REST_MS_MAX, Math.max(REST_MS_MIN, 2 * one.restMs))
     one.restsUntil = now + one.restMs
   }
@@ -50,6 +52,14 @@ export class Endpoints {
   dead(): number[] {
     const dead = this.#all.flatMap(({ hasAnswered }, index) => (hasAnswered ? [] : index))
     return dead.length < this.#all.length ? dead : []
+  }
+
+  /** Indexes of the endpoints that answered reads, and failed all their writes while another one took some. */
+  readOnly(): number[] {
+    if (!this.#all.some(({ hasWritten }) => hasWritten)) return []
+    return this.#all.flatMap(({ hasAnswered, hasWritten, restMs }, index) =>
+      hasAnswered && !hasWritten && restMs > 0 ? index : [],
+    )
   }
 
   #from(turn: number): Endpoint[] {

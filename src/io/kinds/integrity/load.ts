@@ -201,6 +201,11 @@ export class Load {
     return this.#endpoints.dead()
   }
 
+  /** Indexes of the bases that only answered reads. */
+  get readOnly(): number[] {
+    return this.#endpoints.readOnly()
+  }
+
   timesOf(writer: string, lane: number): LaneTimes | undefined {
     return (writer === this.#options.agent ? this.#own : this.#others.get(writer))?.lanes[lane]?.times
   }

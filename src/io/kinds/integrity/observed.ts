@@ -37,11 +37,18 @@ export function findingOf(kind: Finding['kind'], folder: string, object: Acknowl
   return { kind, object: folder + name, offset, expected, found, detail, writer, acknowledgedAt, isTimeExact }
 }
 
+function addTo(writers: Map<string, StillOld>, { writer, reads, ms }: StillOld): void {
+  const before = writers.get(writer) ?? { reads: 0, ms: 0 }
+  writers.set(writer, { writer, reads: before.reads + reads, ms: Math.max(before.ms, ms) })
+}
+
 export class Observed {
   readonly #settleMs: number
   readonly #seen = new Set<string>()
   readonly #damaged = new Map<string, Finding>()
-  readonly #stillOld = new Map<string, StillOld & { readonly version: number }>()
+  readonly #stillOld = new Map<string, StillOld & { readonly version: number; readonly isMissing: boolean }>()
+  /** By writer: reads that missed objects which are back. Any reader may have missed these for longer than `settle`, which is a loss. */
+  readonly #missed = new Map<string, StillOld>()
   readonly #missing = new Map<string, Missing>()
   readonly #vanished = new Map<string, NonNullable<Ledger['vanished']>[number]>()
   #stale = 0
@@ -64,9 +71,11 @@ export class Observed {
     if (exists) this.#noteFound(read)
     else this.#noteMissing(read)
     if (wrong === null) {
+      const old = this.#stillOld.get(name)
       // A slow read may have begun when the old version was still the right one.
-      if (object.version < (this.#stillOld.get(name)?.version ?? 0)) return
-      this.#passedMsMax = Math.max(this.#passedMsMax, this.#stillOld.get(name)?.ms ?? 0)
+      if (old === undefined || object.version < old.version) return
+      if (old.isMissing) addTo(this.#missed, old)
+      else this.#passedMsMax = Math.max(this.#passedMsMax, old.ms)
       this.#stillOld.delete(name)
     } else if (wrong.kind === 'old') this.#noteStale(read, wrong)
     else if (this.#damaged.size < DAMAGED_MAX && !this.#damaged.has(name)) {
@@ -78,7 +87,7 @@ export class Observed {
     this.#findings ??= {
       stale: this.#stale,
       staleMsMax: this.#staleMsMax,
-      ...(this.#stillOld.size === 0 ? {} : { lasting: this.#lasting() }),
+      ...(this.#stillOld.size + this.#missed.size === 0 ? {} : { lasting: this.#lasting() }),
       seen: [...this.#seen],
       damaged: [...this.#damaged.keys()],
       ...(this.#vanished.size === 0 ? {} : { vanished: [...this.#vanished.values()] }),
@@ -88,18 +97,15 @@ export class Observed {
   }
 
   #lasting(): NonNullable<Ledger['lasting']> {
-    const writers = new Map<string, StillOld>()
-    for (const { writer, reads, ms } of this.#stillOld.values()) {
-      const before = writers.get(writer) ?? { reads: 0, ms: 0 }
-      writers.set(writer, { writer, reads: before.reads + reads, ms: Math.max(before.ms, ms) })
-    }
+    const writers = new Map(this.#missed)
+    for (const old of this.#stillOld.values()) addTo(writers, old)
     return { writers: [...writers.values()], otherMsMax: this.#passedMsMax }
   }
 
-  #noteStale({ object, folder, ageMs }: Read, wrong: Wrong): void {
+  #noteStale({ object, folder, ageMs, exists }: Read, wrong: Wrong): void {
     const { name, writer } = object
     const { reads = 0, ms = 0, version = object.version } = this.#stillOld.get(name) ?? {}
-    this.#stillOld.set(name, { writer, version, reads: reads + 1, ms: Math.max(ms, ageMs) })
+    this.#stillOld.set(name, { writer, version, isMissing: !exists, reads: reads + 1, ms: Math.max(ms, ageMs) })
     this.#stale++
     if (ageMs < this.#staleMsMax) return
     this.#staleMsMax = ageMs

@@ -8,6 +8,7 @@ import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
 import { codeOf, describeReason, IoError } from '../../shared/errors.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { failResult, type Removed } from '../../shared/results/result.ts'
+import { overlapMs } from '../../shared/results/spans.ts'
 import type { RunOptions, StageContext, StageResult } from '../../shared/types.ts'
 import { regionIn } from '../../stores/device/device.ts'
 import { uncheckedServers } from '../../stores/remote.ts'
@@ -241,6 +242,7 @@ class IntegrityStages {
     const ended = held === undefined ? options.signal : AbortSignal.any([options.signal, held.lost])
     await sleep(meter.startedAt + work.durationMs - now(), ended).catch(() => {})
     stop.abort()
+    meter.endLoad()
     // Operations that hang get their time, so that a pause at the end is measured in full.
     const defect = await within(work.opTimeoutMs, lanes, options.signal).catch(() => null)
     stopListening()
@@ -253,7 +255,12 @@ class IntegrityStages {
       load.cold < work.objects ? diagnostic('FEW_COLD_OBJECTS', { count: load.cold, wanted: work.objects }) : null
     const wanted = running.work.objects
     const fewer = work.objects < wanted ? diagnostic('FEWER_OBJECTS', { count: work.objects, wanted }) : null
-    const result = withDiagnostics({ ...meter.finish(), ledgers: [own, ...silent] }, [stopped, few, fewer])
+    const measured = { ...meter.finish(), ledgers: [own, ...silent] }
+    const unused = [
+      ...load.dead.map((index) => diagnostic('ENDPOINT_SILENT', { uri: work.bases[index] ?? '' })),
+      ...load.readOnly.map((index) => diagnostic('ENDPOINT_READ_ONLY', { uri: work.bases[index] ?? '' })),
+    ]
+    const result = withDiagnostics(measured, [stopped, few, fewer, ...unused, shortOutage(measured)])
     if (held?.lost.aborted) return failResult(result, held.lost.reason)
     if (defect !== null) return failResult(result, defect)
     if (own.acknowledged > 0) return result
@@ -308,12 +315,14 @@ class IntegrityStages {
     let deleted = 0
     let failure: string | undefined
     for (const removable of this.#removable.values()) {
-      const { work, run, evidence } = removable
+      const { work, run, writers, evidence } = removable
       const uri = work.bases[0] + folderOf(run)
       this.#removable.delete(run)
       if (work.device !== undefined) continue
       this.#tellChecked(removable, context, true)
-      if (evidence.size > 0) notes.push(diagnostic('EVIDENCE_KEPT', { count: evidence.size, folder: uri }))
+      // The evidence also names objects on the storage of other hosts.
+      const kept = [...evidence].filter((name) => writers.length === 0 || writers.includes(writerOf(name) ?? ''))
+      if (kept.length > 0) notes.push(diagnostic('EVIDENCE_KEPT', { count: kept.length, folder: uri }))
       try {
         deleted += await this.#remove(removable, signal)
       } catch (error) {
@@ -339,6 +348,15 @@ class IntegrityStages {
     await within(Number.POSITIVE_INFINITY, remove, signal).finally(() => place.close())
     return deleted.size
   }
+}
+
+/** Fresh objects take the place of those whose write failed, so the load soon avoids a shard that only refuses writes. */
+function shortOutage({ partialOutages = [] }: StageResult): Diagnostic | null {
+  const reads = partialOutages.filter(({ op }) => op === 'read')
+  const isAlone = partialOutages.some(
+    (one) => one.op === 'write' && !one.hasHung && !reads.some((read) => overlapMs(read, one) > 0),
+  )
+  return isAlone ? diagnostic('OUTAGE_OF_WRITES', {}) : null
 }
 
 function auditLanes({ concurrency, bases }: IntegrityWork): number {

@@ -86,6 +86,7 @@ describe.each([
       name === 'a.2.0.0.dat' && ms < 200 + length && ms > 200 ? 'missing' : undefined
     for await (const { integrity } of played({ fault })) {
       expect(integrity).toMatchObject({ lost, lostWrites: 0, corrupt: 0, diverged: 0, unchecked: 0 })
+      expect(integrity.stale > 0).toBe(lost === 0)
     }
   })
 
