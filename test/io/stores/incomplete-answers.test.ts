@@ -5,11 +5,13 @@ import type { HttpStore } from '../../../src/io/stores/http/store.ts'
 import { breaksOff } from '../../../src/io/stores/http/xml.ts'
 import { openRemote, readSettings } from '../../../src/io/stores/remote.ts'
 import { ObjectRef, type Store } from '../../../src/io/stores/types.ts'
-import { onCleanup } from '../helpers.ts'
-import { type Answer, setEnvironment, startScript } from './s3-servers.ts'
+import { cleanup, objectSet, onCleanup, runStage } from '../helpers.ts'
+import { type Answer, sendError, setEnvironment, sharedEngine, startScript } from './s3-servers.ts'
 import { AZURE_KEY, hideClouds } from './store-servers.ts'
 
 beforeEach(hideClouds)
+
+const engine = sharedEngine()
 
 const [S3, AZURE, GOOGLE] = ['s3://bucket/dir/', 'az://account/container/dir/', 'gs://bucket/dir/']
 const ALL = { start: '', hasObject: () => true }
@@ -67,5 +69,35 @@ describe('an answer that breaks off', () => {
     const texts = ['<VersioningConfiguration/>', refused.slice(0, 20), refused]
     const answer = untilClose((_, count) => texts[count - 1] ?? '')
     expect([...(await (await storeAt(S3, answer)).removeMany(['a'])).keys()]).toEqual(['a'])
+  })
+})
+
+describe('a 404 for the bucket itself', () => {
+  const ADVICE = 'leave the bucket out of the endpoint'
+  const refusing =
+    (code: string): Answer =>
+    (_, response) =>
+      sendError(response, 404, code)
+
+  it.each([S3, AZURE, GOOGLE])('is no empty listing of %s', async (base) => {
+    const store = await storeAt(base, refusing('NoSuchKey'), '/bucket')
+    const error = { code: 'STORE_REFUSED', message: expect.stringContaining(`(404 NoSuchKey): ${ADVICE}`) }
+    for (const hasVersions of [false, true]) await expect(store.list('', hasVersions)).rejects.toMatchObject(error)
+  })
+
+  it.each([
+    [S3, 'NoSuchBucket'],
+    [AZURE, 'ContainerNotFound'],
+    [GOOGLE, ''],
+  ])('may say that %s is missing', async (base, code) => {
+    await expect((await storeAt(base, refusing(code))).list('')).rejects.toMatchObject({ code: 'NOT_FOUND' })
+  })
+
+  it('fails the cleanup of puts and of prepared objects', async () => {
+    const { base } = await startScript(refusing('NoSuchKey'))
+    for (const work of [cleanup([], { putUris: [base] }), cleanup([objectSet(base, { count: 3 })])]) {
+      const cleaned = await runStage(engine, work)
+      expect(cleaned).toMatchObject({ code: 'CLEANUP_INCOMPLETE', reason: expect.stringContaining(ADVICE) })
+    }
   })
 })

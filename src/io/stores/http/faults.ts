@@ -1,6 +1,6 @@
 /** Explains failed requests, with stable codes. Pure. */
 
-import { codeOf, IoError, type IoErrorCode, messageOf } from '../../shared/errors.ts'
+import { causeCodeOf, codeOf, IoError, type IoErrorCode, messageOf } from '../../shared/errors.ts'
 import type { AnswerHeaders } from './answer-parser.ts'
 import { certificateError } from './certificates.ts'
 import { type Fault, parseFault } from './xml.ts'
@@ -34,6 +34,20 @@ const MISSING_BUCKETS = new Map([
 
 export function isMissingObject(status: number, code: string): boolean {
   return status === 404 && !MISSING_BUCKETS.has(code)
+}
+
+/** In `cause.code` of the error for a 404 that doesn't say that the bucket is missing. */
+export const NOT_A_BUCKET = 'NOT_A_BUCKET'
+
+/**
+ * Throws the error of a request to a bucket itself, such as a listing. An empty folder has a listing too, so a 404 must not pass for
+ * missing objects. Usually the endpoint already has the bucket, and the server takes its second mention for a key.
+ */
+export function failAtBucket(error: unknown): never {
+  if (causeCodeOf(error) !== 'NOT_FOUND') throw error
+  const answer = /\(404.*?\)/.exec(messageOf(error))?.[0] ?? '(404)'
+  const message = `the storage has no bucket at this address ${answer}: leave the bucket out of the endpoint, and check the bucket's name`
+  throw new IoError('STORE_REFUSED', message, { cause: { code: NOT_A_BUCKET } })
 }
 
 export interface FailedAnswer {

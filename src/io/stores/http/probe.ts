@@ -5,6 +5,7 @@ import type { Diagnostic } from '../../shared/results/diagnostics.ts'
 import { serviceOf } from '../../shared/schemes.ts'
 import { ObjectRef } from '../types.ts'
 import { BAD_CERTIFICATE } from './certificates.ts'
+import { NOT_A_BUCKET } from './faults.ts'
 import type { HttpStore } from './store.ts'
 
 const PROBE = Buffer.from('paceline')
@@ -56,7 +57,8 @@ function keptBy(error: unknown, isVersion: boolean, read: Promise<void>): KeptPr
 
 /** Creates the bucket if it is missing. One that exists stays as it is, and other problems show when it is used. */
 export async function provideBucket(store: HttpStore, note: (found: Diagnostic) => void): Promise<void> {
-  if ((await store.glance().catch(codeOf)) !== 'NOT_FOUND') return
+  const isMissing = (error: unknown): boolean => codeOf(error) === 'NOT_FOUND' || causeCodeOf(error) === NOT_A_BUCKET
+  if ((await store.glance().catch(isMissing)) !== true) return
   await attempt('create the bucket of', store.base, 'NOT_WRITABLE', () => store.createBucket(note))
 }
 

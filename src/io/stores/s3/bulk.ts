@@ -4,7 +4,7 @@ import { codeOf, type IoError } from '../../shared/errors.ts'
 import { S3_PAGE_ENTRIES } from '../../shared/limits.ts'
 import { type Header, md5Of } from '../http/checksum.ts'
 import type { Endpoint } from '../http/endpoint.ts'
-import { answerError } from '../http/faults.ts'
+import { answerError, failAtBucket } from '../http/faults.ts'
 import { encodePart, queryOf } from '../http/keys.ts'
 import type { HttpRequest, HttpResponse } from '../http/operation.ts'
 import { elementsOf, escapeText, markersCalled, pagesOf, textOf } from '../http/xml.ts'
@@ -73,16 +73,9 @@ export class Bulk {
     )
     // All servers accept this checksum here, and most require it.
     const extra = md5Of(body)
-    const path = this.#bucketPath
-    const { text } = await this.#endpoint.request({
-      method: 'POST',
-      path,
-      query: 'delete=',
-      body,
-      extra,
-      call,
-      wantsText: true,
-    })
+    const { text } = await this.#endpoint
+      .request({ method: 'POST', path: this.#bucketPath, query: 'delete=', body, extra, call, wantsText: true })
+      .catch(failAtBucket)
     const failures = new Map<string, IoError>()
     for (const element of elementsOf(text, 'Error')) {
       const code = textOf(element, 'Code') ?? ''
@@ -133,7 +126,9 @@ export class Bulk {
     more?: Partial<HttpRequest>,
   ): Promise<HttpResponse> {
     const query = queryOf({ 'key-marker': key, 'max-keys': PAGE, prefix, 'version-id-marker': id, versions: null })
-    return this.#endpoint.getText(this.#bucketPath, query, { ...more, headers: this.#versionHeaders })
+    return this.#endpoint
+      .getText(this.#bucketPath, query, { ...more, headers: this.#versionHeaders })
+      .catch(failAtBucket)
   }
 
   /** Unfinished uploads of keys that start with `prefix`, and maybe of others. */
