@@ -7,7 +7,7 @@ import { nodeArguments, parseCommandLine } from '../../../src/cli/arguments/pars
 import { parsePlan } from '../../../src/cli/plan/mod.ts'
 import { allowPlan, createEngine, resolveContainment } from '../../../src/io/mod.ts'
 import { certificateError } from '../../../src/io/stores/http/certificates.ts'
-import { context, onCleanup, runStage } from '../helpers.ts'
+import { context, onCleanup, runStage, validation } from '../helpers.ts'
 import { setEnvironment } from './s3-servers.ts'
 import { AZURE_KEY, doing, hideClouds, listen, makeAuthority, planText } from './store-servers.ts'
 
@@ -77,7 +77,28 @@ it.each([
   ['', 'invalid peer certificate: UnknownIssuer', /unknown CA\. Set CA_FILE/],
   ['', 'invalid peer certificate: Expired', /has expired\. Renew it/],
 ])('explains %s %s', (code, message, advice) => {
-  expect(certificateError(Object.assign(new Error(message), { code }), 'CA_FILE')?.message).toMatch(advice)
+  const trust = { caFile: null, caVariable: 'CA_FILE' }
+  expect(certificateError(Object.assign(new Error(message), { code }), trust)?.message).toMatch(advice)
+})
+
+it('names the file that lacks the CA, and suggests https for a port that hangs up on http', async () => {
+  const [folder, other] = [makeAuthority(), `${makeAuthority()}/ca.crt`]
+  const [key, cert] = ['private.key', 'public.crt'].map((name) => readFileSync(`${folder}/${name}`))
+  const port = await listen(createServer({ key, cert }))
+  setEnvironment({ AWS_ACCESS_KEY_ID: 'A', AWS_SECRET_ACCESS_KEY: 'secret', AWS_CA_BUNDLE: other })
+  const reasonFor = async (scheme: string, writes: boolean) => {
+    const engine = createEngine(resolveContainment(['s3://bucket/'], false), {
+      endpoint: `${scheme}://127.0.0.1:${port}`,
+    })
+    onCleanup(() => engine.close())
+    return (await runStage(engine, validation('s3://bucket/', writes))).reason
+  }
+  expect(await reasonFor('https', true)).toContain(
+    `${other} lacks that certificate or its CA, or is not in PEM format. Set AWS_CA_BUNDLE`,
+  )
+  for (const writes of [false, true]) expect(await reasonFor('http', writes)).toContain('start it with https://')
+  setEnvironment({ NODE_EXTRA_CA_CERTS: other })
+  expect(certificateError({ code: 'CERT_UNTRUSTED' })?.message).toContain(`${other} lacks`)
 })
 
 it('keeps the two insecure flags of a node apart, and lets no plan set either', () => {

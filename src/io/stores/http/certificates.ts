@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
+import { Variables } from './variables.ts'
 
 export interface Trust {
   /** Certificates to trust, a file (PEM); null: those of the system. Only read for `https:` endpoints. */
@@ -60,12 +61,20 @@ const REFUSALS: readonly (readonly [pattern: RegExp, what: string, advice: strin
 export const BAD_CERTIFICATE = 'BAD_CERTIFICATE'
 
 /** Null if `error` isn't about the server's certificate. */
-export function certificateError(error: unknown, caVariable = RUNTIME_VARIABLE): IoError | null {
+export function certificateError(error: unknown, trust: Trust = { caFile: null }): IoError | null {
   const code = codeOf(error)
   const refusal = REFUSALS.find(([pattern]) => pattern.test(`${code} ${messageOf(error)}`))
   if (refusal === undefined) return null
   const [, what, advice] = refusal
-  const fix = advice ?? `Set ${caVariable} to a PEM file with that certificate or its CA`
+  const fix = advice ?? howToTrust(trust)
   const message = `the server's certificate ${what}${code === '' ? '' : ` (${code})`}. ${fix}; or skip the check with --insecure (for "paceline node": --insecure-tls)`
   return new IoError('CONNECTION_LOST', message, { cause: { code: BAD_CERTIFICATE } })
+}
+
+function howToTrust({ caFile, caVariable }: Trust): string {
+  const file = caVariable === undefined ? new Variables(process.env).get(RUNTIME_VARIABLE) : caFile
+  const advice = `Set ${caVariable ?? RUNTIME_VARIABLE} to a PEM file with`
+  return file === null
+    ? `${advice} that certificate or its CA`
+    : `${file} lacks that certificate or its CA, or is not in PEM format. ${advice} one of them`
 }

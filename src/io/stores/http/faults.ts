@@ -2,7 +2,7 @@
 
 import { causeCodeOf, codeOf, IoError, type IoErrorCode, messageOf } from '../../shared/errors.ts'
 import type { AnswerHeaders } from './answer-parser.ts'
-import { certificateError } from './certificates.ts'
+import { certificateError, type Trust } from './certificates.ts'
 import { type Fault, parseFault } from './xml.ts'
 
 const MESSAGE_CHARS_MAX = 200
@@ -127,10 +127,10 @@ const TRANSPORT: Readonly<Record<string, readonly [IoErrorCode, string]>> = {
   ERR_SSL_PACKET_LENGTH_TOO_LONG: ['CONNECTION_LOST', NO_TLS],
 }
 
-/** For a request without a complete answer. `caVariable`: see `Trust`. */
-export function transportError(error: unknown, caVariable?: string): IoError {
+/** For a request without a complete answer. */
+export function transportError(error: unknown, trust?: Trust): IoError {
   if (error instanceof IoError) return error
-  const refused = certificateError(error, caVariable)
+  const refused = certificateError(error, trust)
   if (refused !== null) return refused
   const code = transportCode(error)
   // OpenSSL's own text has the ID of a thread, so equal errors would look different. Its code has the reason.

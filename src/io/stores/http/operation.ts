@@ -209,7 +209,7 @@ export class Operation implements Receiver {
       this.#fail(new IoError('TRUNCATED', `${what} after ${this.#answer.bytes} bytes of the answer`))
       return
     }
-    const reason = transportError(error, this.#host.rules.caVariable)
+    const reason = transportError(error, this.#host.rules)
     // Another attempt would get the same certificate.
     if (causeCodeOf(reason) !== BAD_CERTIFICATE && this.#repeat(false, reason.code === 'TIMED_OUT', 0)) return
     if (isUnconnected(error)) this.#failSoon(reason)

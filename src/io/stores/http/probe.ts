@@ -1,6 +1,14 @@
 /** Is a target there, and may this agent do there what the plan wants to do? */
 
-import { causeCodeOf, codeOf, describeOpError, IoError, type IoErrorCode, isRefusal } from '../../shared/errors.ts'
+import {
+  causeCodeOf,
+  codeOf,
+  describeOpError,
+  IoError,
+  type IoErrorCode,
+  isRefusal,
+  messageOf,
+} from '../../shared/errors.ts'
 import type { Diagnostic } from '../../shared/results/diagnostics.ts'
 import { serviceOf } from '../../shared/schemes.ts'
 import { ObjectRef } from '../types.ts'
@@ -25,7 +33,7 @@ export interface KeptProbe {
  * needs no right to list.
  */
 export async function probeReads(store: HttpStore, sample: string | null): Promise<void> {
-  await attempt('list', store.base, 'NOT_REACHABLE', () => store.glance()).catch((error) => {
+  await attempt('list', store.base, 'NOT_REACHABLE', () => store.glance(), store).catch((error) => {
     if (sample === null || codeOf(error) !== 'FORBIDDEN') throw error
     const ref = new ObjectRef()
     ref.name('', sample)
@@ -36,7 +44,7 @@ export async function probeReads(store: HttpStore, sample: string | null): Promi
 /** Puts, reads and deletes an object. Null if it is gone for good. Throws IoError NOT_REACHABLE, FORBIDDEN or NOT_WRITABLE. */
 export async function probeWrites(store: HttpStore, name: string): Promise<KeptProbe | null> {
   const where = store.base + name
-  const id = await attempt('write', where, 'NOT_WRITABLE', () => store.write(name, PROBE))
+  const id = await attempt('write', where, 'NOT_WRITABLE', () => store.write(name, PROBE), store)
   const read = attempt('read', where, 'NOT_REACHABLE', async () => compare(await store.read(name)))
   await read.catch(() => {})
   const kept = await attempt('delete', where, 'NOT_WRITABLE', () =>
@@ -67,14 +75,24 @@ function compare(data: Buffer | null): void {
   if (!data.equals(PROBE)) throw new IoError('CORRUPT', 'what comes back is not what was written')
 }
 
-async function attempt<T>(what: string, where: string, otherwise: IoErrorCode, action: () => Promise<T>): Promise<T> {
+/** `untried`: the store, if this is the first request to it. */
+async function attempt<T>(
+  what: string,
+  where: string,
+  otherwise: IoErrorCode,
+  action: () => Promise<T>,
+  untried?: HttpStore,
+): Promise<T> {
   try {
     return await action()
   } catch (error) {
     const code = codeOf(error)
     const isAway = (code === 'CONNECTION_LOST' || code === 'TIMED_OUT') && causeCodeOf(error) !== BAD_CERTIFICATE
     const hint = isAway ? `: check the endpoint (--endpoint, or ${serviceOf(where)?.endpointVariable})` : ''
-    throw new IoError(toldAs(code, otherwise), describeOpError(what, where, error) + hint, { cause: error })
+    // A port for TLS hangs up on plain HTTP.
+    const mayBeTls = untried?.endpoint.url.startsWith('http:') && /connection was (closed|reset)/.test(messageOf(error))
+    const tls = isAway && mayBeTls ? '; if its port is for TLS, start it with https://' : ''
+    throw new IoError(toldAs(code, otherwise), describeOpError(what, where, error) + hint + tls, { cause: error })
   }
 }
 

@@ -72,7 +72,7 @@ export type Failures = Map<string, unknown>
 export abstract class HttpStore implements Store {
   readonly base: string
   readonly place: string
-  protected readonly endpoint: Endpoint
+  readonly endpoint: Endpoint
   protected readonly options: StoreOptions
   protected readonly layout: Layout
   readonly #buffers: BodyBuffers
