@@ -114,6 +114,7 @@ export function checkAllowed(uri: string, containment: Containment): void {
   if (scheme === 'null') return
   if (isLocal(scheme)) {
     const resolved = resolvePath(place)
+    checkNoLinkToDevice(uri, resolved)
     if (allowedRoot(containment, resolved) === null) throw refusal(uri, `file://${resolved}`, containment)
     return
   }
@@ -123,6 +124,17 @@ export function checkAllowed(uri: string, containment: Containment): void {
     (root) => root === `${scheme}://` || `${scheme}://${place}/`.startsWith(`${root}/`),
   )
   if (!allowed) throw refusal(uri, uri, containment)
+}
+
+/** Throws IoError NOT_ALLOWED if a path outside /dev uses a raw device as a folder. No `--allow` would help with that. */
+export function checkNoLinkToDevice(uri: string, resolved = resolvePath(parseUri(uri).path)): void {
+  if (!resolved.startsWith('/dev/') || devicePath(uri) !== null) return
+  const isDevice = (place: string): boolean => orElse(() => lstatSync(place).isBlockDevice(), false)
+  let device = uri.endsWith('/') ? resolved : path.dirname(resolved)
+  while (device !== '/' && !isDevice(device)) device = path.dirname(device)
+  if (device === '/') return
+  const advice = `A raw device is named by its path below /dev: to measure it, make ${device} the target`
+  throw new IoError('NOT_ALLOWED', `Cannot use ${uri} as a folder: it leads to the device ${device}. ${advice}`)
 }
 
 export function isAllowed(uri: string, containment: Containment): boolean {
@@ -164,6 +176,7 @@ export interface Loss {
 /** Throws IoError NOT_ALLOWED if the loss is in a place that only the plan itself names. */
 export function checkLoss({ uri, what }: Loss, { allow, mayDestroyIn }: Containment): void {
   if (mayDestroyIn === undefined || isAllowed(uri, { allow: mayDestroyIn, allowExec: false })) return
+  if (kindOf(uri) === 'files') checkNoLinkToDevice(uri)
   // With --allow, only the places named there may be used.
   const named = allow.filter((place) => !mayDestroyIn.includes(place))
   const isNamed = isAllowed(uri, { allow: named, allowExec: false })

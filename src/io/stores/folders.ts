@@ -6,7 +6,7 @@
 
 import { closeSync, constants, existsSync, lstatSync, mkdirSync, openSync, readlinkSync, statSync } from 'node:fs'
 import path from 'node:path'
-import { allowedRoot, checkOutsideDev, refusal, resolvePath } from '../shared/containment.ts'
+import { allowedRoot, checkNoLinkToDevice, checkOutsideDev, refusal, resolvePath } from '../shared/containment.ts'
 import { codeOf, IoError } from '../shared/errors.ts'
 import type { Containment } from '../shared/types.ts'
 import { asFolder } from '../shared/uri.ts'
@@ -63,6 +63,7 @@ export class Folders {
     try {
       return this.#judge(folder)
     } catch (error) {
+      if (codeOf(error) === 'ENOTDIR') checkNoLinkToDevice(`file://${folder}`, resolvePath(folder))
       if (!create || codeOf(error) !== 'ENOENT') throw error
     }
     checkOutsideDev(`file://${folder}`)
