@@ -37,6 +37,10 @@ const PARTNERS_MS = 1000
 const REST_MS_MAX = 250
 /** The time for the last look of a promise, after its last round. */
 const LAST_LOOK_MS = 6000
+/** After the duration, rounds get this long for their calls. A round may wait LATE_MS twice. */
+const OPEN_MS = 2 * LATE_MS + 500
+/** The longest time that a leader needs after the duration. */
+export const OVERTIME_MS = OPEN_MS + LAST_LOOK_MS + 4 * PING_MS
 
 export function folderOf(run: string): string {
   return `consistency-${run}/`
@@ -78,7 +82,7 @@ export class Leader {
     this.#endsAt = this.#startedAt + work.durationMs
   }
 
-  /** Resolves when this agent's rounds are over and the others don't need it any more. Calls that hang delay that. */
+  /** Resolves when this agent's rounds are over and the others don't need it any more. Calls that hang delay that by less than OVERTIME_MS. */
   async run(): Promise<void> {
     const { agent, accesses, peers, caller, clock } = this.#options
     peers.serve(caller)
@@ -95,7 +99,7 @@ export class Leader {
       this.#sharing.probe(unjudged, agent, accesses.length, (at) => this.#sleepUntil(at)),
       ...[...this.#scores].map(([promise, score]) => this.#play(promise, score)),
     ])
-    while (!this.#isOver && peers.idleMs < PING_MS) await clock.sleep(PING_MS / 5)
+    while (!peers.isOver(unjudged.deadline) && peers.idleMs < PING_MS) await clock.sleep(PING_MS / 5)
   }
 
   /** Ends all rounds. `evidence`: the names that the examples are about, below the stage's folder. */
@@ -153,7 +157,7 @@ export class Leader {
       if (isDone(read) || (read.is === 'missing' && ms >= LATE_MS)) this.#sharing.note(write, read, isDone(read))
     }
     const storage = accesses[0]?.storage ?? 'files'
-    return { ...scoring, peers, clock, storage, folder, saw, endsAt: this.#endsAt, deadline: Number.POSITIVE_INFINITY }
+    return { ...scoring, peers, clock, storage, folder, saw, endsAt: this.#endsAt, deadline: this.#endsAt + OPEN_MS }
   }
 
   /** False if the duration is over. */

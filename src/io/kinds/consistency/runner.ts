@@ -7,6 +7,7 @@ import { describeReason, IoError } from '../../shared/errors.ts'
 import { putNames } from '../../shared/objects/collections.ts'
 import { withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { failResult, type Removed } from '../../shared/results/result.ts'
+import { PAUSE_MS_MIN, type Pause } from '../../shared/results/spans.ts'
 import type { RunOptions, StageContext, StageResult } from '../../shared/types.ts'
 import { uncheckedServers } from '../../stores/remote.ts'
 import { failedNow, runStage } from '../../system/begin.ts'
@@ -15,12 +16,12 @@ import type { Access, Outcome } from './access/access.ts'
 import { openAccess } from './access/open.ts'
 import { Caller, type CallerOptions } from './caller.ts'
 import type { ConsistencyWork, Report } from './data.ts'
-import { folderOf, Leader } from './leader.ts'
+import { folderOf, Leader, OVERTIME_MS } from './leader.ts'
 import { Peers } from './peers.ts'
 import { brokenTopic } from './topic.ts'
 
 const clock = { now, sleep }
-/** After the duration, rounds get at least this long to end, and the removal of their names at most. */
+/** The removal of the rounds' names gets this long. */
 const ENDING_MS = 5000
 /** A cancelled stage must end within a second. */
 const CANCELLED_MS = 600
@@ -128,10 +129,9 @@ class ConsistencyStages {
       () => null,
       (error: unknown) => error,
     )
-    // Calls that hang get their time, so that a pause at the end is measured in full.
-    const defect = await within(work.durationMs + Math.max(ENDING_MS, work.opTimeoutMs), rounds, signal).catch(
-      () => null,
-    )
+    const ending = setTimeout(() => meter.endLoad(), work.durationMs)
+    const defect = await within(work.durationMs + OVERTIME_MS, rounds, signal).catch(() => null)
+    clearTimeout(ending)
     const { report, evidence } = leader.finish()
     const measured = meter.finish()
     // Other agents may still judge the names in their folders.
@@ -140,8 +140,9 @@ class ConsistencyStages {
     await within(ENDING_MS, removal, signal).catch(() =>
       within(signal.aborted ? CANCELLED_MS : 0, removal).catch(() => {}),
     )
+    const pauses = pausesWithin(work.durationMs, measured.pauses ?? [])
     const result = withDiagnostics(
-      { ...measured, consistency: [report, ...othersBeside(report, channel.snapshot(brokenTopic))] },
+      { ...measured, pauses, consistency: [report, ...othersBeside(report, channel.snapshot(brokenTopic))] },
       await uncheckedServers(work.bases, this.#runtime, work.store),
     )
     if (defect !== null) return failResult(result, defect)
@@ -166,6 +167,14 @@ class ConsistencyStages {
     }
     return { deleted, failure }
   }
+}
+
+/** No round begins after the duration, so one call that hangs then would look like a pause of the storage. */
+export function pausesWithin(durationMs: number, pauses: readonly Pause[]): Pause[] {
+  return pauses.flatMap((pause) => {
+    const ms = durationMs - pause.fromMs
+    return pause.ms <= ms ? pause : ms > PAUSE_MS_MIN ? { ...pause, ms, isOpen: true } : []
+  })
 }
 
 /** Through every way, because they may have diverged. Only throws if it fails for all of them. */

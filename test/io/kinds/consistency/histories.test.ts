@@ -107,3 +107,11 @@ describe('a last look that fails', () => {
     expect([having(played, 'rounds'), having(played, 'undecided')]).toEqual([[], ['exclusive_create']])
   })
 })
+
+it('gives up on calls that hang soon after the duration, and still has its last look', async () => {
+  const played = await play({ storage: 'objects', hangs: 0.03, durationMs: 1000 })
+  expect(played.ms).toBeLessThan(8000)
+  expect(alarmsOf(played)).toEqual([])
+  expect(having(played, 'contested')).toContain('delete_stays')
+  expect(talliesOf(played).map(({ error }) => error)).toContainEqual(expect.stringContaining('the stage ended before'))
+})

@@ -24,6 +24,8 @@ export interface Faults {
   /** Share of calls that are slow, unanswered, late or retried. Leases expire too. */
   readonly trouble?: number
   readonly refuses?: boolean
+  /** Share of calls that never end. */
+  readonly hangs?: number
   /** Whether a read or a listing fails, this long after the start. */
   readonly fails?: (op: 'read' | 'list', ms: number) => boolean
   /** Each way has a storage of its own. */
@@ -75,6 +77,7 @@ export class Storage {
   async #call<T>(effect: () => Outcome<T> | Promise<Outcome<T>>, mayRetry = false): Promise<Outcome<T>> {
     const [clock, random] = [this.#clock, this.#random]
     await clock.sleep(1 + 4 * random.fraction())
+    if (this.#faults.hangs && random.fraction() < this.#faults.hangs) await new Promise(() => {})
     const trouble = this.#isTroubled() ? random.below(5) : -1
     if (trouble === 0) await clock.sleep(400 * random.fraction())
     if (trouble === 1) void clock.sleep(60 * random.fraction()).then(effect)
