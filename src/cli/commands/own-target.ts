@@ -1,7 +1,7 @@
 /** Looks at the target of a command that works in a new subfolder, such as `profile`. `verb`: that command's name. */
 
 import path from 'node:path'
-import { isRemote, uriFault } from '../../io/mod.ts'
+import { isRemote, lacksBucket, uriFault } from '../../io/mod.ts'
 import { type Disk, lookAtDisk } from '../launch/disk.ts'
 import { PacelineError } from '../shared/errors.ts'
 
@@ -10,6 +10,8 @@ export function folderOf(verb: string, target: string, isHere: boolean): string 
   if (isRemote(target)) {
     const fault = uriFault(`${target.replace(/\/+$/, '')}/`)
     if (fault !== null) throw badTarget(verb, target, fault)
+    if (lacksBucket(target))
+      throw badTarget(verb, target, `the bucket is missing. Write ${target.replace(/\/+$/, '')}/BUCKET`)
     return null
   }
   const folder = target.replace(/^(file|direct):\/\/(?=\/)/, '')

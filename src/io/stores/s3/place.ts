@@ -29,6 +29,11 @@ export function parsePlace(uri: string): S3Place {
   return { host, bucket, prefix: rest.join('/') }
 }
 
+/** Whether a valid URI names only a host, so that the next name below it would become the bucket. */
+export function lacksBucket(uri: string): boolean {
+  return HOST.test(parseUri(asFolder(uri)).path.replace(/\/+$/, ''))
+}
+
 /** Base URL for a host that a URI names. It uses https like the configured endpoint, or with port 443. Throws IoError BAD_URI. */
 export function endpointFor(host: string, configured: string): string {
   const isSecure = host.endsWith(':443') || configured.startsWith('https://')

@@ -141,7 +141,8 @@ async function read(store: HttpStore, name: string, bare: Bare404): ReturnType<A
   const { status, headers } = answer
   const hasEnd = headers['content-length'] !== undefined || headers['transfer-encoding'] !== undefined
   // A server that dies in such an answer would seem to have half an object.
-  if (status < 300 && (status !== 200 || !hasEnd)) return unknown(`the answer (${status}) may be a part of the object`)
+  if (status === 200 && !hasEnd) return unknown('the answer has no Content-Length, so it may be a part of the object')
+  if (status < 300 && status !== 200) return unknown(`the answer (${status}) may be a part of the object`)
   return outcomeOf(answer, { contents: data.toString('latin1'), version: String(headers[store.versionHeader] ?? '') })
 }
 
