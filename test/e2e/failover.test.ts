@@ -98,9 +98,10 @@ describe('two agents', () => {
 
   it('raise no alarm if a server stores puts and drops the answers, and send no put twice', async () => {
     server.reset({ mutesEvery: 7 })
-    const { code, integrity } = await onS3(INTEGRITY, { type: 'cleanup' })
+    const { code, integrity, load } = await onS3(INTEGRITY, { type: 'cleanup' })
     expect({ code, integrity }).toMatchObject({ code: 0, integrity: NO_ALARM })
     expect(integrity?.unknown).toBeGreaterThan(0)
+    expect(load?.diagnostics.map((one) => one.code)).toContain(load?.pauses.length ? 'PAUSED' : 'WRITES_REPLACED')
     expect([server.repeatedPuts, [...server.objects.keys()]]).toEqual([[], []])
   })
 

@@ -235,10 +235,10 @@ export const integrityDiagnostics = {
     advice: 'Make sure that it works before the stage begins',
   },
   ENDPOINT_READ_ONLY: { severity: 'note', text: '{uri} answered reads, but acknowledged no write' },
-  OUTAGE_OF_WRITES: {
+  WRITES_REPLACED: {
     severity: 'note',
-    text: 'The outage of writes may have lasted longer, because the stage replaces objects whose write has failed',
-    advice: 'Raise objects, so that it takes longer to replace them',
+    text: '{count:write} failed, and fresh objects took their place. So an outage of writes alone may have lasted longer than shown',
+    advice: 'To measure one, use an execute stage with puts',
   },
   FEW_COLD_OBJECTS: {
     severity: 'note',

@@ -8,7 +8,6 @@ import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
 import { codeOf, describeReason, IoError } from '../../shared/errors.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { failResult, type Removed } from '../../shared/results/result.ts'
-import { overlapMs } from '../../shared/results/spans.ts'
 import type { RunOptions, StageContext, StageResult } from '../../shared/types.ts'
 import { regionIn } from '../../stores/device/device.ts'
 import { uncheckedServers } from '../../stores/remote.ts'
@@ -260,7 +259,7 @@ class IntegrityStages {
       ...load.dead.map((index) => diagnostic('ENDPOINT_SILENT', { uri: work.bases[index] ?? '' })),
       ...load.readOnly.map((index) => diagnostic('ENDPOINT_READ_ONLY', { uri: work.bases[index] ?? '' })),
     ]
-    const result = withDiagnostics(measured, [stopped, few, fewer, ...unused, shortOutage(measured)])
+    const result = withDiagnostics(measured, [stopped, few, fewer, ...unused, replacedWrites(own, measured)])
     if (held?.lost.aborted) return failResult(result, held.lost.reason)
     if (defect !== null) return failResult(result, defect)
     if (own.acknowledged > 0) return result
@@ -351,12 +350,14 @@ class IntegrityStages {
 }
 
 /** Fresh objects take the place of those whose write failed, so the load soon avoids a shard that only refuses writes. */
-function shortOutage({ partialOutages = [] }: StageResult): Diagnostic | null {
-  const reads = partialOutages.filter(({ op }) => op === 'read')
-  const isAlone = partialOutages.some(
-    (one) => one.op === 'write' && !one.hasHung && !reads.some((read) => overlapMs(read, one) > 0),
-  )
-  return isAlone ? diagnostic('OUTAGE_OF_WRITES', {}) : null
+function replacedWrites(
+  { unknown, home }: Ledger,
+  { pauses = [], partialOutages = [] }: StageResult,
+): Diagnostic | null {
+  const isExplained = pauses.length > 0 || partialOutages.some(({ op, hasHung }) => op === 'read' && !hasHung)
+  return unknown === 0 || isExplained || home?.region !== undefined
+    ? null
+    : diagnostic('WRITES_REPLACED', { count: unknown })
 }
 
 function auditLanes({ concurrency, bases }: IntegrityWork): number {
