@@ -89,12 +89,14 @@ describe('a 404 for the bucket itself', () => {
     [S3, 'NoSuchBucket'],
     [AZURE, 'ContainerNotFound'],
     [GOOGLE, ''],
-  ])('may say that %s is missing', async (base, code) => {
+    [S3, 'NoSuchKey'],
+  ])('may say that %s is missing or empty (%s), if the endpoint has no path', async (base, code) => {
     await expect((await storeAt(base, refusing(code))).list('')).rejects.toMatchObject({ code: 'NOT_FOUND' })
   })
 
   it('fails the cleanup of puts and of prepared objects', async () => {
     const { base } = await startScript(refusing('NoSuchKey'))
+    setEnvironment({ AWS_ENDPOINT_URL: `${process.env.AWS_ENDPOINT_URL}/bucket` })
     for (const work of [cleanup([], { putUris: [base] }), cleanup([objectSet(base, { count: 3 })])]) {
       const cleaned = await runStage(engine, work)
       expect(cleaned).toMatchObject({ code: 'CLEANUP_INCOMPLETE', reason: expect.stringContaining(ADVICE) })

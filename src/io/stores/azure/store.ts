@@ -8,7 +8,7 @@ import type { Owned } from '../../shared/objects/ownership.ts'
 import type { OpOptions } from '../../shared/types.ts'
 import { deleteInBatch } from '../http/batch.ts'
 import { type Header, withValues } from '../http/checksum.ts'
-import { failAtBucket, isMissingObject } from '../http/faults.ts'
+import { isMissingObject } from '../http/faults.ts'
 import { encodeKey, queryOf } from '../http/keys.ts'
 import { sendParts, type Upload } from '../http/parts.ts'
 import { type Failures, HttpStore, type Listing, type StoreParts, type Version } from '../http/store.ts'
@@ -186,7 +186,7 @@ export class AzureStore extends HttpStore {
         prefix,
         restype: 'container',
       })
-      return this.endpoint.getText(this.#containerPath, query, { deadline, call }).catch(failAtBucket)
+      return this.endpoint.getText(this.#containerPath, query, { deadline, call }).catch(this.endpoint.failAtBucket)
     }
     for await (const { text } of pagesOf(ask, markersCalled('NextMarker'))) {
       if (!text.includes('<EnumerationResults')) throw new IoError('STORE_REFUSED', 'the answer is not a listing')

@@ -7,7 +7,6 @@ import type { Owned } from '../../shared/objects/ownership.ts'
 import { deleteInBatch } from '../http/batch.ts'
 import type { Header } from '../http/checksum.ts'
 import type { BodyStream } from '../http/connection.ts'
-import { failAtBucket } from '../http/faults.ts'
 import { encodePart, queryOf } from '../http/keys.ts'
 import type { HttpRequest } from '../http/operation.ts'
 import { bodyOf, type Upload } from '../http/parts.ts'
@@ -198,11 +197,8 @@ export class JsonStore extends HttpStore {
       versions: hasVersions ? 'true' : '',
     }
     const request = { method: 'GET', path: this.layout.root.slice(0, -1), deadline, call } as const
-    const ask = ([pageToken = '']: readonly string[]) => {
-      const answer = this.#ask({ ...request, query: queryOf({ ...wanted, pageToken }) }, page)
-      // This API has no code for a missing bucket. Unless the endpoint has a path, a 404 means nothing else.
-      return this.endpoint.pathOf('') === '' ? answer : answer.catch(failAtBucket)
-    }
+    const ask = ([pageToken = '']: readonly string[]) =>
+      this.#ask({ ...request, query: queryOf({ ...wanted, pageToken }) }, page).catch(this.endpoint.failAtBucket)
     for await (const { items } of pagesOf(ask, ({ nextPageToken }) => (nextPageToken === '' ? null : [nextPageToken])))
       yield items ?? []
   }

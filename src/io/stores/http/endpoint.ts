@@ -4,6 +4,7 @@ import { IoError } from '../../shared/errors.ts'
 import { type Trust, tlsOptionsFor } from './certificates.ts'
 import type { Header } from './checksum.ts'
 import { Connections } from './connections.ts'
+import { bucketError } from './faults.ts'
 import { type HttpRequest, type HttpResponse, Operation, type OperationHost, type RepeatRules } from './operation.ts'
 import { HeadWriter } from './request-head.ts'
 
@@ -125,6 +126,11 @@ export class Endpoint implements OperationHost {
   /** A GET whose answer is kept as text. */
   getText(path: string, query: string, more?: Partial<HttpRequest>): Promise<HttpResponse> {
     return this.request({ ...more, method: 'GET', path, query, wantsText: true })
+  }
+
+  /** For `catch` of a request to a bucket itself. Some servers answer 404 for an empty folder, so only a path in the endpoint is suspect. */
+  readonly failAtBucket = (error: unknown): never => {
+    throw this.#base === '' ? error : bucketError(error)
   }
 
   #startSweep(): ReturnType<typeof setInterval> {

@@ -39,15 +39,12 @@ export function isMissingObject(status: number, code: string): boolean {
 /** In `cause.code` of the error for a 404 that doesn't say that the bucket is missing. */
 export const NOT_A_BUCKET = 'NOT_A_BUCKET'
 
-/**
- * Throws the error of a request to a bucket itself, such as a listing. An empty folder has a listing too, so a 404 must not pass for
- * missing objects. Usually the endpoint already has the bucket, and the server takes its second mention for a key.
- */
-export function failAtBucket(error: unknown): never {
-  if (causeCodeOf(error) !== 'NOT_FOUND') throw error
+/** Explains a 404 for a listing or a batch: the endpoint already has the bucket, and the server takes its second mention for a key. */
+export function bucketError(error: unknown): unknown {
+  if (causeCodeOf(error) !== 'NOT_FOUND') return error
   const answer = /\(404.*?\)/.exec(messageOf(error))?.[0] ?? '(404)'
   const message = `the storage has no bucket at this address ${answer}: leave the bucket out of the endpoint, and check the bucket's name`
-  throw new IoError('STORE_REFUSED', message, { cause: { code: NOT_A_BUCKET } })
+  return new IoError('STORE_REFUSED', message, { cause: { code: NOT_A_BUCKET } })
 }
 
 export interface FailedAnswer {

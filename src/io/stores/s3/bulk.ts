@@ -4,7 +4,7 @@ import { codeOf, type IoError } from '../../shared/errors.ts'
 import { S3_PAGE_ENTRIES } from '../../shared/limits.ts'
 import { type Header, md5Of } from '../http/checksum.ts'
 import type { Endpoint } from '../http/endpoint.ts'
-import { answerError, failAtBucket } from '../http/faults.ts'
+import { answerError } from '../http/faults.ts'
 import { encodePart, queryOf } from '../http/keys.ts'
 import type { HttpRequest, HttpResponse } from '../http/operation.ts'
 import { elementsOf, escapeText, markersCalled, pagesOf, textOf } from '../http/xml.ts'
@@ -75,7 +75,7 @@ export class Bulk {
     const extra = md5Of(body)
     const { text } = await this.#endpoint
       .request({ method: 'POST', path: this.#bucketPath, query: 'delete=', body, extra, call, wantsText: true })
-      .catch(failAtBucket)
+      .catch(this.#endpoint.failAtBucket)
     const failures = new Map<string, IoError>()
     for (const element of elementsOf(text, 'Error')) {
       const code = textOf(element, 'Code') ?? ''
@@ -128,7 +128,7 @@ export class Bulk {
     const query = queryOf({ 'key-marker': key, 'max-keys': PAGE, prefix, 'version-id-marker': id, versions: null })
     return this.#endpoint
       .getText(this.#bucketPath, query, { ...more, headers: this.#versionHeaders })
-      .catch(failAtBucket)
+      .catch(this.#endpoint.failAtBucket)
   }
 
   /** Unfinished uploads of keys that start with `prefix`, and maybe of others. */

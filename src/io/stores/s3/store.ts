@@ -7,7 +7,6 @@ import type { Owned } from '../../shared/objects/ownership.ts'
 import type { Diagnostic } from '../../shared/results/diagnostics.ts'
 import type { OpOptions } from '../../shared/types.ts'
 import { type Header, md5Of, withValues } from '../http/checksum.ts'
-import { failAtBucket } from '../http/faults.ts'
 import { encodeKey, queryOf } from '../http/keys.ts'
 import type { HttpResponse } from '../http/operation.ts'
 import type { Upload } from '../http/parts.ts'
@@ -162,7 +161,7 @@ export class S3Store extends HttpStore {
       if (hasVersions) return this.#bulk.versionPage(common.prefix, markers, { deadline, call })
       const start = { 'continuation-token': markers[0] ?? '', delimiter: entriesMax === 1 ? '/' : '' }
       const query = queryOf({ ...start, 'encoding-type': 'url', 'list-type': '2', ...common })
-      return this.endpoint.getText(this.#bucketPath, query, { deadline, call }).catch(failAtBucket)
+      return this.endpoint.getText(this.#bucketPath, query, { deadline, call }).catch(this.endpoint.failAtBucket)
     }
     for await (const { text } of pagesOf(ask, hasVersions ? AFTER_VERSION : markersCalled('NextContinuationToken'))) {
       yield parseListPage(text, hasVersions ? '<List' : '<ListBucketResult')
