@@ -37,8 +37,8 @@ const PARTNERS_MS = 1000
 const REST_MS_MAX = 250
 /** The time for the last look of a promise, after its last round. */
 const LAST_LOOK_MS = 6000
-/** After the duration, rounds get this long for their calls. A round may wait LATE_MS twice. */
-const OPEN_MS = 2 * LATE_MS + 500
+/** After the duration, rounds get this long for their calls. On slow storage, the first round may outlast a short duration. */
+const OPEN_MS = 15_000
 /** The longest time that a leader needs after the duration. */
 export const OVERTIME_MS = OPEN_MS + LAST_LOOK_MS + 4 * PING_MS
 

@@ -110,7 +110,7 @@ describe('a last look that fails', () => {
 
 it('gives up on calls that hang soon after the duration, and still has its last look', async () => {
   const played = await play({ storage: 'objects', hangs: 0.03, durationMs: 1000 })
-  expect(played.ms).toBeLessThan(8000)
+  expect(played.ms).toBeLessThan(1000 + 15_000 + 2500)
   expect(alarmsOf(played)).toEqual([])
   expect(having(played, 'contested')).toContain('delete_stays')
   expect(talliesOf(played).map(({ error }) => error)).toContainEqual(expect.stringContaining('the stage ended before'))
