@@ -7,7 +7,6 @@ import { describeReason, IoError } from '../../shared/errors.ts'
 import { putNames } from '../../shared/objects/collections.ts'
 import { withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { failResult, type Removed } from '../../shared/results/result.ts'
-import { PAUSE_MS_MIN, type Pause } from '../../shared/results/spans.ts'
 import type { RunOptions, StageContext, StageResult } from '../../shared/types.ts'
 import { uncheckedServers } from '../../stores/remote.ts'
 import { failedNow, runStage } from '../../system/begin.ts'
@@ -140,9 +139,8 @@ class ConsistencyStages {
     await within(ENDING_MS, removal, signal).catch(() =>
       within(signal.aborted ? CANCELLED_MS : 0, removal).catch(() => {}),
     )
-    const pauses = pausesWithin(work.durationMs, measured.pauses ?? [])
     const result = withDiagnostics(
-      { ...measured, pauses, consistency: [report, ...othersBeside(report, channel.snapshot(brokenTopic))] },
+      { ...measured, consistency: [report, ...othersBeside(report, channel.snapshot(brokenTopic))] },
       await uncheckedServers(work.bases, this.#runtime, work.store),
     )
     if (defect !== null) return failResult(result, defect)
@@ -167,14 +165,6 @@ class ConsistencyStages {
     }
     return { deleted, failure }
   }
-}
-
-/** No round begins after the duration, so one call that hangs then would look like a pause of the storage. */
-export function pausesWithin(durationMs: number, pauses: readonly Pause[]): Pause[] {
-  return pauses.flatMap((pause) => {
-    const ms = durationMs - pause.fromMs
-    return pause.ms <= ms ? pause : ms > PAUSE_MS_MIN ? { ...pause, ms, isOpen: true } : []
-  })
 }
 
 /** Through every way, because they may have diverged. Only throws if it fails for all of them. */

@@ -12,7 +12,7 @@ export interface Activity {
   readonly op: string
   readonly succeeded: number
   readonly failed: number
-  /** Always 0 if the operations are all of one size. */
+  /** May stay 0 if all operations have the same size. */
   readonly bytes: number
   /** Operations that have begun and not ended. */
   readonly waiting: number
