@@ -149,7 +149,8 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
     const started = lab.start(plan('1h'), [...job, lab.executable, 'run', 'plan.yaml', '--slurm'])
     await hasStarted(started)
     expect(started.stderr).toMatch(/reaches its time limit in [45]m.*Checking 2 hosts/s)
-    await lab.do('run', 'scontrol', 'update', `JobId=${(await jobs()).split('+')[0]}`, 'EndTime=now')
+    // scontrol reads the clock, and the controller refuses a time that has passed when the request arrives.
+    await lab.do('run', 'scontrol', 'update', `JobId=${(await jobs()).split('+')[0]}`, 'EndTime=now+5')
     await started.ended
     expect(started.stderr).toMatch(/Slurm ended job \d+ at its time limit/)
   })
