@@ -34,7 +34,7 @@ export interface Wrong {
 /** A torn sector names only its first version. The other one is among this many, because writers skip versions of wrong objects. */
 const EARLIER_VERSIONS = 64
 
-/** A tear replaces whole runs of random bytes. If only this many bytes of a sector are wrong, it is damage. */
+/** A tear replaces whole runs of random bytes. If only this many bytes of a sector are wrong, another version must explain them. */
 const FLIPPED_BYTES_MAX = 2
 /** A tear this close to either end of the random bytes may change only a few of them. */
 const EDGE_BYTES = 16
@@ -114,7 +114,13 @@ function mayBeTorn(sector: Buffer, offset: number, known: Known): boolean {
   // All versions have the same line of text, except for their number.
   if (wrong.some((at) => at <= lineEnd)) return false
   const isAtEdge = (at: number): boolean => at <= lineEnd + EDGE_BYTES || at >= SECTOR_BYTES - EDGE_BYTES
-  return wrong.length > FLIPPED_BYTES_MAX || wrong.some(isAtEdge)
+  if (wrong.length > FLIPPED_BYTES_MAX || wrong.some(isAtEdge)) return true
+  // A read and a write that overtake each other tear twice, which can leave a single byte of the other version.
+  const others = [known.version, claimed - 1, claimed + 1].filter((version) => version >= known.version)
+  return others.some((version) => {
+    const other = contentsOf(known, version, SECTOR_BYTES, offset)
+    return wrong.every((at) => sector[at] === other[at])
+  })
 }
 
 /** Each byte must match together with a neighbour: a single damaged byte may match another version by chance. */
