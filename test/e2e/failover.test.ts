@@ -98,11 +98,18 @@ describe('two agents', () => {
 
   it('raise no alarm if a server stores puts and drops the answers, and send no put twice', async () => {
     server.reset({ mutesEvery: 7 })
-    const { code, integrity, load } = await onS3(INTEGRITY, { type: 'cleanup' })
+    const { code, integrity } = await onS3(INTEGRITY, { type: 'cleanup' })
     expect({ code, integrity }).toMatchObject({ code: 0, integrity: NO_ALARM })
     expect(integrity?.unknown).toBeGreaterThan(0)
-    expect(load?.diagnostics.map((one) => one.code)).toContain(load?.pauses.length ? 'PAUSED' : 'WRITES_REPLACED')
     expect([server.repeatedPuts, [...server.objects.keys()]]).toEqual([[], []])
+  })
+
+  it('do not meet pause_below while an object refuses writes, although a fresh one has taken its place', async () => {
+    server.reset({ refusesPuts: /\.0\.0\.0\.dat$/ })
+    const { code, integrity, load } = await onS3({ ...INTEGRITY, duration: '4s', expect: { pause_below: '1m' } })
+    expect({ code, integrity }).toMatchObject({ code: 7, integrity: NO_ALARM })
+    expect(load?.partialOutages).toContainEqual(expect.objectContaining({ op: 'write', isOpen: true }))
+    expect(server.repeatedPuts).toEqual([])
   })
 
   it('take the 404 of a proxy for no loss: the objects are unchecked, and a pause without an end has no length', async () => {

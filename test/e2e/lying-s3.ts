@@ -14,6 +14,8 @@ export interface Lies {
   staleMs?: number
   /** Stores every nth put, and closes the connection without an answer. */
   mutesEvery?: number
+  /** Answers puts of these keys with 503. */
+  refusesPuts?: RegExp
   /**
    * How it treats If-None-Match and If-Match. `unlocked`: it checks, waits 2 ms and writes. `locked by gateway`: the same, but each
    * endpoint takes one such put at a time.
@@ -130,6 +132,10 @@ export class LyingS3 {
     const put = `${key} ${data.toString('latin1', 0, 40)}`
     if (isOurs && this.#puts.has(put)) this.repeatedPuts.push(put)
     this.#puts.add(put)
+    if (this.#lies.refusesPuts?.test(key)) {
+      response.writeHead(503).end('<Error><Code>ServiceUnavailable</Code></Error>')
+      return
+    }
     const old = isOurs ? this.objects.get(key)?.data : undefined
     const lies = old !== undefined && this.wronged.size < drops + damages
     if (lies) this.wronged.add(key)

@@ -1,4 +1,4 @@
-/** How a lane reaches the folders of an integrity stage, on files, object storage or a raw device. No write is ever sent twice. */
+/** How a lane reaches the folders of an integrity stage, on files, object storage or a raw device. It never repeats a write by itself. */
 
 import { checkAllowed } from '../../shared/containment.ts'
 import { codeOf, IoError } from '../../shared/errors.ts'

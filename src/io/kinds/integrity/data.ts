@@ -235,11 +235,6 @@ export const integrityDiagnostics = {
     advice: 'Make sure that it works before the stage begins',
   },
   ENDPOINT_READ_ONLY: { severity: 'note', text: '{uri} answered reads, but acknowledged no write' },
-  WRITES_REPLACED: {
-    severity: 'note',
-    text: '{count:write} failed, and fresh objects took their place. So an outage of writes alone may have lasted longer than shown',
-    advice: 'To measure one, use an execute stage with puts',
-  },
   FEW_COLD_OBJECTS: {
     severity: 'note',
     text: 'Only {count} of {wanted} cold objects were written in the time that they get',

@@ -35,6 +35,10 @@ export class Endpoints {
     return (all.find(({ restsUntil }) => restsUntil <= now) ?? all[0])?.folder ?? ''
   }
 
+  after(folder: string): string {
+    return this.#from(this.#all.findIndex((one) => one.folder === folder) + 1)[0]?.folder ?? folder
+  }
+
   noteAnswer(folder: string): void {
     for (const one of this.#all) if (one.folder === folder) one.hasAnswered = true
   }

@@ -15,8 +15,17 @@ export interface Acknowledged {
   /** When it was acknowledged, by the writer's clock, ms. Unless `isTimeExact`, it was at this time or before. */
   readonly at: number
   readonly isTimeExact: boolean
-  /** The version of a later write whose outcome is unknown. */
+  /** The version of a write whose outcome is unknown. It equals `version` if a retry was acknowledged. */
   readonly attempted?: number
+}
+
+/** A write of a lane, and what it overwrites. */
+export interface Write {
+  readonly name: string
+  readonly slot: number
+  readonly generation: number
+  readonly version: number
+  readonly before: Acknowledged | null
 }
 
 /** The folder of one run of a stage, below its base. */
@@ -82,10 +91,16 @@ export class LaneRecord {
     return this.#replaced.size + this.#aside.size + this.#retired.length
   }
 
-  /** The write of the current step, and what it overwrites. */
-  next(): { readonly name: string; readonly version: number; readonly before: Acknowledged | null } {
-    const slot = this.#slot
-    return { name: this.#nameOf(slot, this.#generationOf(slot)), version: this.#version, before: this.objectAt(slot) }
+  /** The write of the current step. */
+  next(): Write {
+    const [slot, generation] = [this.#slot, this.#generationOf(this.#slot)]
+    return {
+      name: this.#nameOf(slot, generation),
+      slot,
+      generation,
+      version: this.#version,
+      before: this.objectAt(slot),
+    }
   }
 
   /** The write of the current step was acknowledged. */
@@ -102,13 +117,20 @@ export class LaneRecord {
     this.#complete(at)
   }
 
-  /** The write of the current step may still land, so nobody writes that object again. The step is repeated with a fresh one. */
+  /** The write of the current step may still land, so no later step writes that object. The step is repeated with a fresh one. */
   retire(): void {
     const slot = this.#slot
     const [before, generation] = [this.objectAt(slot), this.#generationOf(slot)]
     if (before !== null) this.#retired.push([slot, generation, before.version, before.at, this.#version])
     this.#aside.delete(slot)
     this.#replaced.set(slot, [generation + 1, this.#version])
+    this.#lists = null
+  }
+
+  /** A retry of a failed write was acknowledged. That write may still land, so the object only owes its version. */
+  acknowledgeRetry({ slot, generation, version }: Write, at: number): void {
+    const index = this.#retired.findIndex((one) => one[0] === slot && one[1] === generation)
+    this.#retired[index < 0 ? this.#retired.length : index] = [slot, generation, version, Math.round(at), version]
     this.#lists = null
   }
 

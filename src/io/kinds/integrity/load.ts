@@ -14,7 +14,7 @@ import {
 import { Endpoints } from './endpoints.ts'
 import { judge, type Known } from './judge.ts'
 import { LaneTimes } from './lane-times.ts'
-import { type Acknowledged, folderOf, hotLanes, LaneRecord, recordsOf } from './ledger.ts'
+import { type Acknowledged, folderOf, hotLanes, LaneRecord, recordsOf, type Write } from './ledger.ts'
 import { Observed, type Read } from './observed.ts'
 import { mayBeApart } from './reach.ts'
 import { contentsOf } from './sectors.ts'
@@ -53,7 +53,7 @@ const READ_TRIES = 3
 const AGAIN_MS_MIN = 20
 /** Stale objects that are followed at the same time. */
 const FOLLOWED_MAX = 8
-/** An object that can't be read is tried again after this time, to find the end of its outage. */
+/** An object that can't be read or written is tried again after this time, to find the end of its outage. */
 const FAILING_AGAIN_MS = 100
 /** A writer that seems to have other storage is tried again after this share of the time since the first try. */
 const UNSEEN_AGAIN_SHARE = 0.25
@@ -73,7 +73,12 @@ interface Lane {
   readonly isCold: boolean
   /** Cold objects are read in turn. This many have had theirs. */
   turns: number
+  /** Its last write has failed. Only for this agent's lanes. */
+  isFailing?: boolean
 }
+
+/** A write that has failed `tries` times, last through `folder`. */
+type FailedWrite = Write & { readonly lane: Lane; folder: string; tries: number; dueAt: number }
 
 /** What a reader expects. */
 interface Expected {
@@ -115,6 +120,8 @@ export class Load {
   readonly #counts = { serial: 0, acknowledged: 0, unknown: 0 }
   readonly #followed = new Map<string, Expected & { readonly since: number; dueAt: number }>()
   #failing: (Expected & { dueAt: number }) | null = null
+  /** Oldest first. The first one is retried until it succeeds. */
+  readonly #failedWrites: FailedWrite[] = []
   /** Lanes whose write has no answer yet, or has failed and will be repeated. */
   readonly #writing = new Set<LaneRecord>()
   /** Cold lanes that have ended. */
@@ -274,6 +281,7 @@ export class Load {
   async #writeHot(access: Access, lane: Lane, stop: AbortSignal): Promise<void> {
     const { record, times } = lane
     while (this.exceptions < EXCEPTIONS_MAX) {
+      if (this.#failedWrites.length > 0) await this.#retryWrite(access, stop)
       const { before } = record.next()
       if (before === null || (await this.#check(access, { object: before, lane }, stop))) {
         await this.#turn(stop)
@@ -287,18 +295,15 @@ export class Load {
   }
 
   /** Returns whether the storage has acknowledged the lane's next write. */
-  async #write(access: Access, { record, times, isCold }: Lane, stop: AbortSignal): Promise<boolean> {
-    const { work, run, clock, measure } = this.#options
-    const { name, version, before } = record.next()
-    const data = contentsOf({ run, name }, version, work.size)
+  async #write(access: Access, lane: Lane, stop: AbortSignal): Promise<boolean> {
+    const { clock } = this.#options
+    const { record, times, isCold, isFailing } = lane
+    const write = record.next()
     const folder = this.#endpoints.forWrite(clock.now())
-    const write = (): Promise<void> => access.write(folder, name, data, before === null)
     this.#writing.add(record)
-    const isAcknowledged = await measure(isCold ? 'cold' : 'write', name, write, folder).then(
-      () => true,
-      () => false,
-    )
+    const isAcknowledged = await this.#send(access, isCold ? 'cold' : 'write', folder, write)
     if (this.#isOver) throw stop.reason
+    lane.isFailing = !isAcknowledged
     this.#endpoints.noteWrite(folder, isAcknowledged, clock.now())
     if (isAcknowledged) {
       this.#writing.delete(record)
@@ -307,11 +312,48 @@ export class Load {
       times.note(record.steps, clock.now())
     } else {
       // On a device, an object has only one place. The write is repeated: the kernel only fails one that can no longer land.
-      if (this.home?.region === undefined) this.#retire(record)
-      else this.#counts.unknown++
+      if (this.home?.region === undefined) {
+        this.#retire(record)
+        // Only the first of several failures in a row: a long pause must not fill the list with fresh names.
+        if (!isFailing)
+          this.#failedWrites.push({ ...write, lane, folder, tries: 1, dueAt: clock.now() + FAILING_AGAIN_MS })
+      } else this.#counts.unknown++
       await clock.sleep(RETRY_MS, stop)
     }
     return isAcknowledged
+  }
+
+  /** Fresh objects soon avoid a shard that only refuses writes, so only retries of the retired ones show how long that lasts. */
+  async #retryWrite(access: Access, stop: AbortSignal): Promise<void> {
+    const { clock, place } = this.#options
+    const [failed] = this.#failedWrites
+    if (failed === undefined || clock.now() < failed.dueAt) return
+    failed.dueAt = Number.POSITIVE_INFINITY
+    if (failed.before === null || (await this.#check(access, { object: failed.before, lane: failed.lane }, stop))) {
+      await this.#turn(stop)
+      failed.folder = this.#endpoints.after(failed.folder)
+      // No put is sent twice. A file gets the same bytes, because the judge must know all versions that a tear can mix.
+      const version = failed.version + (place.isAtomic ? failed.tries++ : 0)
+      this.#counts.unknown++
+      const isAcknowledged = await this.#send(access, 'write', failed.folder, { ...failed, version })
+      failed.dueAt = clock.now() + FAILING_AGAIN_MS
+      if (!isAcknowledged || this.#isOver) return
+      this.#counts.unknown--
+      this.#counts.acknowledged++
+      this.#endpoints.noteWrite(failed.folder, true, clock.now())
+      failed.lane.record.acknowledgeRetry(failed, clock.now())
+    }
+    this.#failedWrites.shift()
+  }
+
+  /** Returns whether the storage has acknowledged the write. */
+  #send(access: Access, op: 'write' | 'cold', folder: string, { name, version, before }: Write): Promise<boolean> {
+    const { work, run, measure } = this.#options
+    const data = contentsOf({ run, name }, version, work.size)
+    return measure(op, name, () => access.write(folder, name, data, before === null), folder).then(
+      () => true,
+      () => false,
+    )
   }
 
   #retire(record: LaneRecord): void {

@@ -259,7 +259,7 @@ class IntegrityStages {
       ...load.dead.map((index) => diagnostic('ENDPOINT_SILENT', { uri: work.bases[index] ?? '' })),
       ...load.readOnly.map((index) => diagnostic('ENDPOINT_READ_ONLY', { uri: work.bases[index] ?? '' })),
     ]
-    const result = withDiagnostics(measured, [stopped, few, fewer, ...unused, replacedWrites(own, measured)])
+    const result = withDiagnostics(measured, [stopped, few, fewer, ...unused])
     if (held?.lost.aborted) return failResult(result, held.lost.reason)
     if (defect !== null) return failResult(result, defect)
     if (own.acknowledged > 0) return result
@@ -347,17 +347,6 @@ class IntegrityStages {
     await within(Number.POSITIVE_INFINITY, remove, signal).finally(() => place.close())
     return deleted.size
   }
-}
-
-/** Fresh objects take the place of those whose write failed, so the load soon avoids a shard that only refuses writes. */
-function replacedWrites(
-  { unknown, home }: Ledger,
-  { pauses = [], partialOutages = [] }: StageResult,
-): Diagnostic | null {
-  const isExplained = pauses.length > 0 || partialOutages.some(({ op, hasHung }) => op === 'read' && !hasHung)
-  return unknown === 0 || isExplained || home?.region !== undefined
-    ? null
-    : diagnostic('WRITES_REPLACED', { count: unknown })
 }
 
 function auditLanes({ concurrency, bases }: IntegrityWork): number {

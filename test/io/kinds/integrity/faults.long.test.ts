@@ -24,6 +24,58 @@ describe.each([
     for await (const { integrity } of played({ endpoints: 2, fault })) expect(integrity).toMatchObject(NO_ALARM)
   })
 
+  /** The replacement of `name` is on another shard. */
+  const refusesWrites = (one: Request, name: string, fromMs: number, untilMs: number) =>
+    one.op === 'write' && one.name === name && one.ms >= fromMs && one.ms < untilMs ? 'refuses' : undefined
+
+  it.each([
+    ['an overwrite', 'a.0.0.0.dat', 1500],
+    ['the first write of a cold object', 'a.2.0.0.dat', 0],
+  ])('an outage of writes alone lasts until %s succeeds', async (_, name, fromMs) => {
+    const fault: Scenario['fault'] = (one) => refusesWrites(one, name, fromMs, 5000)
+    for await (const { integrity, writeOutages } of played({ durationMs: 7000, endpoints: 2, fault })) {
+      expect(integrity).toMatchObject(NO_ALARM)
+      expect(writeOutages).toHaveLength(1)
+      for (const outage of writeOutages) {
+        expect(outage.isOpen).toBeUndefined()
+        expect(outage.fromMs).toBeLessThan(fromMs + 1500)
+        expect(Math.abs(outage.fromMs + outage.ms - 5000)).toBeLessThan(1000)
+      }
+    }
+  })
+
+  it('a short outage of writes does not hide a longer one that begins during it', async () => {
+    const fault: Scenario['fault'] = (one) =>
+      refusesWrites(one, 'a.0.0.0.dat', 0, 3000) ?? refusesWrites(one, 'a.1.0.0.dat', 1000, 9000)
+    for await (const { writeOutages } of played({ durationMs: 7000, fault }))
+      expect(Math.max(...writeOutages.map(({ ms, isOpen }) => (isOpen ? ms : 0)))).toBeGreaterThan(4000)
+  })
+
+  it('an endpoint that refuses writes is no outage while another one takes them', async () => {
+    const fault: Scenario['fault'] = ({ op, endpoint }) => (op === 'write' && endpoint === 1 ? 'refuses' : undefined)
+    for await (const { writeOutages } of played({ durationMs: 5000, endpoints: 2, fault }))
+      expect(writeOutages).toEqual([])
+  })
+
+  it('a retry does not overwrite an object that has gone missing', async () => {
+    const fault: Scenario['fault'] = (one) =>
+      refusesWrites(one, 'a.0.0.0.dat', 1500, 4000) ??
+      (one.name === 'a.0.0.0.dat' && one.ms > 3000 ? 'missing' : undefined)
+    for await (const { integrity, stored } of played({ durationMs: 5000, fault })) {
+      expect(integrity.lost).toBe(1)
+      expect(stored.get('0/a.0.0.0.dat')?.at(-1)).toBeLessThan(3000)
+    }
+  })
+
+  it.each([0, 1500])('the audit finds that a retry was lost (writes fail from %i ms)', async (fromMs) => {
+    const fault: Scenario['fault'] = (one) =>
+      one.isAudit && one.name === 'a.0.0.0.dat' ? { asOf: 2900 } : refusesWrites(one, 'a.0.0.0.dat', fromMs, 3000)
+    for await (const { integrity } of played({ durationMs: 5000, fault })) {
+      expect(integrity).toMatchObject({ ...NO_ALARM, lost: 1, lostWrites: 1 })
+      expect(Date.parse(integrity.lostFrom ?? '') - START).toBeGreaterThanOrEqual(3000)
+    }
+  })
+
   it('bits that are flipped for a while are corrupt data, whoever reads them', async () => {
     for (const isWanted of [
       ({ name }: Request) => isCold(name),
@@ -78,13 +130,14 @@ describe.each([
     }
   })
 
+  // A loss needs two agents, or the writer, to come across the object and then follow it for `settle`.
   it.each([
     [SETTLE_MS - 100, 0],
-    [SETTLE_MS + 600, 1],
+    [SETTLE_MS + 3000, 1],
   ])('an object that is missing for %i ms of the load counts as %i lost', async (length, lost) => {
     const fault: Scenario['fault'] = ({ name, ms }) =>
       name === 'a.2.0.0.dat' && ms < 200 + length && ms > 200 ? 'missing' : undefined
-    for await (const { integrity } of played({ fault })) {
+    for await (const { integrity } of played({ fault, durationMs: 5000 })) {
       expect(integrity).toMatchObject({ lost, lostWrites: 0, corrupt: 0, diverged: 0, unchecked: 0 })
       expect(integrity.stale > 0).toBe(lost === 0)
     }
@@ -93,7 +146,7 @@ describe.each([
   it('an object that vanished during the load is lost, also if the audit cannot read it', async () => {
     const fault: Scenario['fault'] = ({ name, ms, isAudit }) =>
       name !== 'a.2.0.0.dat' || ms < 200 ? undefined : isAudit ? 'refuses' : 'missing'
-    const { integrity } = await play({ seed: 1, isAtomic, fault, limitMs: 1500 })
+    const { integrity } = await play({ seed: 1, isAtomic, fault, durationMs: 5000, limitMs: 1500 })
     expect(integrity).toMatchObject({ lost: 1, corrupt: 0, diverged: 0 })
   })
 

@@ -12,7 +12,8 @@ import { type Clock, Load, type Measure } from '../../../../src/io/kinds/integri
 import { contentsOf } from '../../../../src/io/kinds/integrity/sectors.ts'
 import { ledgerTopic } from '../../../../src/io/kinds/integrity/topic.ts'
 import { topicOf } from '../../../../src/io/kinds/topics.ts'
-import { Random } from '../../../../src/io/shared/random.ts'
+import { hashText, Random } from '../../../../src/io/shared/random.ts'
+import { keyOf, type Outage, OutageTracker } from '../../../../src/io/shared/results/outages.ts'
 
 const SIZE = 1536
 const REGION = { offset: 0, stride: 4096, lanes: 4 }
@@ -20,6 +21,27 @@ export const DURATION_MS = 2000
 export const SETTLE_MS = 1000
 export const START = 1000
 const measure: Measure = (_op, _name, perform) => perform()
+
+/** Looks for outages of one agent's writes, as its meter does. */
+function watchWrites(clock: Clock): { measure: Measure; finish(): Outage[] } {
+  let successes = 0
+  const tracker = new OutageTracker(() => successes)
+  const ms = (): number => clock.now() - START
+  return {
+    finish: () => tracker.finish(ms()),
+    measure: async (op, name, perform) => {
+      if (op === 'read' || op === 'check') return await perform()
+      const [key, fromMs] = [keyOf(0, hashText(name)), ms()]
+      const answer = await perform().catch((error) => {
+        tracker.failed('write', key, fromMs, ms())
+        throw error
+      })
+      successes++
+      tracker.succeeded(key, ms())
+      return answer
+    },
+  }
+}
 
 class SimulatedClock implements Clock {
   #now = START
@@ -75,6 +97,8 @@ export interface Scenario {
   /** Default: 1. They are called sim://0/, sim://1/ and so on. */
   readonly endpoints?: number
   readonly runs?: number
+  /** Of each load. Default: DURATION_MS. */
+  readonly durationMs?: number
   readonly limitMs?: number
   /** Says what happens to one request. */
   fault?(request: Request): Fault | undefined
@@ -104,12 +128,14 @@ export interface Played {
   /** When each version was stored, in ms since the start, by the object's run and name. */
   readonly stored: ReadonlyMap<string, readonly number[]>
   readonly auditMs: number
+  readonly writeOutages: Outage[]
 }
 
 class Store {
   readonly liedAbout = new Set<string>()
-  isAudit = false
   readonly #history = new Map<string, { at: number; data: Buffer | undefined }[]>()
+  /** Objects with a failed write that has landed, or may still land. That can undo a lie about its retry, so the store tells none. */
+  readonly #unsure = new Set<string>()
   readonly #scenario: Scenario
   readonly #clock: Clock
   readonly #random: Random
@@ -159,19 +185,19 @@ class Store {
     const { lie } = this.#scenario
     const old = this.#at(name)
     const other = [...this.#history.keys()].flatMap((key) => (key === name ? [] : (this.#at(key) ?? [])))[0]
-    if (lie === undefined || old === undefined || other?.length !== SIZE) return false
+    if (lie === undefined || old === undefined || other?.length !== SIZE || this.#unsure.has(name)) return false
     if (this.liedAbout.size >= lie.times || this.#random.below(4) !== 0) return false
     this.liedAbout.add(name.slice('0/'.length))
     this.#set(name, lie.stored(Buffer.from(data), old, other))
     return true
   }
 
-  access(agent: string, isDead: () => boolean): Access {
+  access(agent: string, isAudit: boolean, isDead: () => boolean): Access {
     const begin = async (op: Request['op'], folder: string, name: string): Promise<[string, Fault | undefined]> => {
       const [endpoint = 0, run = 0] = folder.match(/\d+/g)?.map(Number) ?? []
       await this.#delay()
       const ms = this.#clock.now() - START
-      const fault = this.#scenario.fault?.({ op, agent, endpoint, run, name, ms, isAudit: this.isAudit })
+      const fault = this.#scenario.fault?.({ op, agent, endpoint, run, name, ms, isAudit })
       if (fault === 'refuses') throw new Error('refused')
       if (typeof fault === 'object' && 'takesMs' in fault) await this.#clock.sleep(fault.takesMs)
       return [`${run}/${name}`, fault]
@@ -181,13 +207,16 @@ class Store {
       if (this.#fails() || isDead()) throw new Error('refused')
       if (this.#fails() && !this.#scenario.isOnDevice) {
         const late = this.#clock.sleep(this.#random.below(2 * DURATION_MS))
+        this.#unsure.add(name)
         late.then(() => this.#store(name, data, isDead)).catch(() => {})
         throw new Error('timed out')
       }
       if (this.#lie(name, data)) return
+      this.#unsure.add(name)
       await this.#store(name, data, isDead)
       await this.#delay()
       if (this.#fails()) throw new Error('the answer was lost')
+      this.#unsure.delete(name)
     }
     const read = async (folder: string, file: string): Promise<Buffer | null> => {
       const [name, fault] = await begin('read', folder, file)
@@ -210,7 +239,7 @@ const AGENTS = ['a', 'b', 'c']
 
 /** Three agents, whose messages arrive late, out of order, or not at all. */
 export async function play(scenario: Scenario): Promise<Played> {
-  const { seed, isAtomic, dies = false, endpoints = 1, runs = 1, limitMs } = scenario
+  const { seed, isAtomic, dies = false, endpoints = 1, runs = 1, durationMs = DURATION_MS, limitMs } = scenario
   const clock = new SimulatedClock()
   const { returns = false, disks = '000' } = scenario
   const stores = new Map(
@@ -218,28 +247,34 @@ export async function play(scenario: Scenario): Promise<Played> {
   )
   const diskOf = (agent: string): string => disks[AGENTS.indexOf(agent)] ?? ''
   const random = new Random(seed + 1)
-  const deathAt = dies ? clock.now() + (runs - 1) * DURATION_MS + 500 + random.below(1000) : Number.POSITIVE_INFINITY
+  const deathAt = dies ? clock.now() + (runs - 1) * durationMs + 500 + random.below(1000) : Number.POSITIVE_INFINITY
   const bases = Array.from({ length: endpoints }, (_, endpoint) => `sim://${endpoint}/`)
-  const times = { durationMs: DURATION_MS, settleMs: SETTLE_MS, patienceMs: 5000, ...(limitMs && { limitMs }) }
+  const times = { durationMs, settleMs: SETTLE_MS, patienceMs: 5000, ...(limitMs && { limitMs }) }
   const isDead = (agent: string): boolean => agent === 'a' && clock.now() >= deathAt
-  const placeOf = (agent: string, isGone = () => isDead(agent)) => {
+  const placeOf = (agent: string, isAudit = false) => {
     const store = stores.get(diskOf(agent)) as Store
-    return { isAtomic, lanes: [0, 1, 2, 3].map(() => store.access(agent, isGone)), close: () => {} }
+    return {
+      isAtomic,
+      lanes: [0, 1, 2, 3].map(() => store.access(agent, isAudit, () => !isAudit && isDead(agent))),
+      close: () => {},
+    }
   }
   const unreliably = (deliver: () => void): void => {
     if (random.below(5) > 0) void clock.sleep(random.below(300)).then(deliver)
   }
   const last = new Map<string, Ledger>()
   const notes: Played['notes'] = []
+  const writeOutages: Outage[] = []
   const past = new Map<string, PastLoad[]>()
 
   const load = async (run: string): Promise<void> => {
     const loads = AGENTS.map((agent, agentIndex) => {
       const work = { ...times, bases, objects: 2 + random.below(12), size: SIZE, opsPerSecond: 200 }
+      const { measure, finish } = watchWrites(clock)
       const load = new Load({ work, run, sequence: 1, agent, agentIndex, place: placeOf(agent), clock, measure })
       load.home = { id: scenario.hasOwnPaths ? agent : diskOf(agent), ...(scenario.isOnDevice && { region: REGION }) }
       past.set(agent, [{ run, writers: AGENTS, load, evidence: new Set() }, ...(past.get(agent) ?? [])])
-      return { agent, load }
+      return { agent, load, finish }
     })
     const send = (ledger: Ledger): void => {
       // Ledgers are ten times rarer here than in a real run.
@@ -249,11 +284,12 @@ export async function play(scenario: Scenario): Promise<Played> {
     }
     const stop = new AbortController()
     for (const { load } of loads) void load.run(stop.signal)
-    for (let ms = 0; ms < DURATION_MS; ms += 100) {
+    for (let ms = 0; ms < durationMs; ms += 100) {
       await clock.sleep(100)
       for (const { agent, load } of loads) if (!isDead(agent)) send(load.ledger())
     }
     stop.abort()
+    writeOutages.push(...loads.flatMap(({ finish }) => finish()))
     // Writes that are under way now become unknown.
     for (const { agent, load } of loads) if (!isDead(agent)) send(load.finish())
   }
@@ -290,7 +326,7 @@ export async function play(scenario: Scenario): Promise<Played> {
         },
         runs: known.map((one) => (hasReturned ? { ...one, load: undefined } : one)) as [PastLoad],
         ledgers: channel.snapshot(ledgerTopic),
-        ...{ place: placeOf(agent, () => false), openAgain: async () => placeOf(agent, () => false) },
+        ...{ place: placeOf(agent, true), openAgain: async () => placeOf(agent, true) },
       })
       return (await stage.run()).audited
     }
@@ -299,12 +335,12 @@ export async function play(scenario: Scenario): Promise<Played> {
 
   const playAll = async (): Promise<Played> => {
     for (let run = 0; run < runs; run++) await load(String(run).padStart(12, '0'))
-    for (const store of stores.values()) store.isAudit = true
     const beganAt = clock.now()
     const integrity = await audit()
     return {
       integrity,
       notes,
+      writeOutages,
       liedAbout: [...stores.values()].flatMap((store) => [...store.liedAbout]).sort(),
       stored: new Map([...stores.values()].flatMap((store) => [...store.stored()])),
       auditMs: clock.now() - beganAt,
