@@ -14,7 +14,7 @@ import { agentFolder, stagePrefix } from './atomic-files.ts'
 import { ResultsError } from './errors.ts'
 import { FILE_LIST, type FileList, readFileList } from './file-list.ts'
 import { readHeard } from './heard-log.ts'
-import { decisionsInJournal, JOURNAL } from './journal.ts'
+import { decisionsInJournal, JOURNAL, lastDecided } from './journal.ts'
 import {
   checkJson,
   latenciesIn,
@@ -116,8 +116,7 @@ async function inspectUnpacked(
   if (isUnlisted && reports.size === 0 && !files.has(OBSERVED)) return files.note(JOURNAL, 'missing')
   const last = lines.at(-1)?.sequence ?? 0
   // A writer that was killed may have written the summary of a stage, and not yet its decision.
-  const decided = summary?.stages.findLast(({ leader }) => leader !== '')?.sequence ?? 0
-  if (decided > (hasEnded(summary) ? last : last + 1)) files.note(DECISIONS, 'cut short')
+  if (lastDecided(summary) > (hasEnded(summary) ? last : last + 1)) files.note(DECISIONS, 'cut short')
   const delivered = await inspectReports(files, [...expectedReports(witnesses), ...[...reports.values()].flat()])
   if (summary === null && delivered > last) files.note(DECISIONS, 'cut short')
   if (summary !== null || files.has(OBSERVED)) await files.read(OBSERVED, readObserved)

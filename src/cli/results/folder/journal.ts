@@ -3,7 +3,7 @@
  * nothing, so a barrier costs it next to no CPU time however many agents there are. All other files are made from the journal.
  */
 
-import { rm, stat } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
 import type { Decision, PeerId, StageReport, StartDecision } from '../../../barrier/mod.ts'
@@ -24,6 +24,7 @@ import {
   readResults,
   readSummary,
   readText,
+  sizeOf,
 } from './reader.ts'
 import { decisionOf, endOf, type Report, specOf, stageReport, startOf } from './restored.ts'
 import { ResultsSoFar } from './so-far.ts'
@@ -212,10 +213,25 @@ export async function unpackJournal(dir: string): Promise<RunSummary | null> {
   }
 }
 
+/** The times of the files can't tell: they are coarse, a copy changes them, and the agent goes on while a summary is made. */
+async function isJournalAhead(dir: string): Promise<boolean> {
+  if ((await sizeOf(dir, JOURNAL)) === 0) return false
+  if ((await sizeOf(dir, 'summary.json')) === 0) return true
+  const decided = lastDecided(await readSummary(dir))
+  // A journal that has an end is removed once it is unpacked.
+  for await (const { decision, end } of entriesIn(dir))
+    if (end !== undefined || (decision?.sequence ?? 0) > decided) return true
+  return false
+}
+
+/** The sequence of the last decision that a summary contains. */
+export function lastDecided(summary: RunSummary | null): number {
+  return summary?.stages.findLast(({ leader }) => leader !== '')?.sequence ?? 0
+}
+
 /** The results of a folder that has a journal, and no summary or an older one; else null. It writes nothing. */
 async function inMemory(dir: string): Promise<{ results: ResultsSoFar; end: ResultsEnd } | null> {
-  const changed = async (file: string) => (await stat(path.join(dir, file)).catch(() => null))?.mtimeMs ?? 0
-  const init = (await changed(JOURNAL)) > (await changed('summary.json')) ? await initOf(dir) : null
+  const init = (await isJournalAhead(dir)) ? await initOf(dir) : null
   if (init === null) return null
   const results = new ResultsSoFar(init.runId, init.start, init.outline)
   return { results, end: (await play(dir, init, results)).end }

@@ -1,6 +1,6 @@
 /** An agent only appends to its journal. Everything else is made from that, and equals what a submitter writes. */
 
-import { appendFile, mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
+import { appendFile, mkdtemp, readdir, readFile, rm, utimes } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
@@ -83,6 +83,21 @@ it('has the finished stages of an agent that was killed in the middle of a line'
   const summary = await rebuildResults(dir)
   expect(summary).toMatchObject({ run: 'made-up', status: 'running', verdict: 'unfinished', notReached: ['third'] })
   expect(summary.stages.map(({ counted }) => counted.join())).toEqual(['a,b', 'a,b'])
+})
+
+it('shows what the journal has beyond a report, whatever the times of the files are', async () => {
+  const journal = await journalWith([start, first])
+  const { dir } = journal.folder
+  const readCopy = async () => {
+    await utimes(path.join(dir, 'journal.jsonl'), 1, 1)
+    return await readSummary(dir)
+  }
+  await rebuildResults(dir)
+  await journal.record(second, false)
+  expect((await readCopy()).stages).toHaveLength(2)
+  await rebuildResults(dir)
+  await journal.end(LOST, [], 'a')
+  expect((await readCopy()).status).toBe('quorum_lost')
 })
 
 it('goes on after somebody has made a report of the running plan', async () => {
