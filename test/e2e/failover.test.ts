@@ -4,7 +4,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type { RunSummary } from '../../src/cli/results/mod.ts'
 import { Cluster, type Program } from './cluster.ts'
 import { folderInMemory, untilCaughtUp, untilHeard } from './integrity.ts'
@@ -246,6 +246,28 @@ describe('two agents', () => {
       expect(load?.longestPauseMs).toBeGreaterThan(1800)
     })
   })
+})
+
+it('a gateway that is dead for the whole load makes the run doubtful, although the audit reaches it', async () => {
+  const server = new LyingS3()
+  onTestFinished(() => server.close())
+  const urls = [await server.listen(), await server.listen()] as const
+  server.deadGateway = urls[1]
+  const endpoints = urls.map((url) => `${url.replace('http', 's3')}/bucket/test/`)
+  const args = ['--endpoint', urls[0], ...endpoints.flatMap((uri) => ['--allow', uri])]
+  await using cluster = await Cluster.of(['a'], { env: CREDENTIALS, args })
+  // The command and its limit excuse the failed operations.
+  const during = [{ at: '0s', on: 'a', command: 'true' }]
+  const stages = [{ ...INTEGRITY, settle: '30s', io_rate: { iops: 50 }, during, expect: { pause_below: '1m' } }]
+  const text = JSON.stringify({ target: endpoints[0], multi_endpoint: { endpoints }, stages })
+  const program = await cluster.submit(text, ['--json'])
+  await untilHeard(cluster, 'a', ({ isFinal }) => isFinal)
+  server.deadGateway = null
+  const { integrity, summary } = await ending(program)
+  expect({ verdict: summary.verdict, integrity }).toMatchObject({ verdict: 'doubtful', integrity: NO_ALARM })
+  expect(summary.checks).toContainEqual(
+    expect.objectContaining({ result: 'broken', text: expect.stringContaining(`succeeded through ${endpoints[1]}`) }),
+  )
 })
 
 it('the others audit the writes of a leader that was killed', async () => {

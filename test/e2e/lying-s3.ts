@@ -37,6 +37,8 @@ export class LyingS3 {
   readonly repeatedPuts: string[] = []
   /** Answers everything with a bare 404, like a proxy without a backend. */
   isAway = false
+  /** The gateway with this endpoint closes connections without an answer. */
+  deadGateway: string | null = null
   #lies: Lies = {}
   readonly #puts = new Set<string>()
   readonly #servers: Server[] = []
@@ -49,6 +51,7 @@ export class LyingS3 {
   reset(lies: Lies): void {
     this.#lies = lies
     this.isAway = false
+    this.deadGateway = null
     for (const known of [this.objects, this.wronged, this.#puts]) known.clear()
     this.repeatedPuts.length = 0
     for (const timer of this.#returning) clearTimeout(timer)
@@ -77,7 +80,8 @@ export class LyingS3 {
     const { pathname, searchParams: query } = new URL(url, 'http://127.0.0.1')
     const key = pathname.split('/').slice(2).join('/')
     const object = this.objects.get(key)
-    if (this.isAway) response.writeHead(404).end()
+    if (this.deadGateway === `http://${request.headers.host}`) response.destroy()
+    else if (this.isAway) response.writeHead(404).end()
     else if (query.has('delete')) {
       for (const [, name = ''] of body.toString().matchAll(/<Key>(.*?)<\/Key>/g)) this.objects.delete(name)
       response.end('<DeleteResult></DeleteResult>')
