@@ -159,6 +159,8 @@ export function readingsOf(
 export function readingIn(readings: readonly Reading[], name: string, op: string | null = null): Reading | undefined {
   const named = readings.filter((one) => one.name === name)
   const ops = named.filter((one) => countsInTotals(one.op ?? ''))
-  const stands = op === null && (ops.length === 1 || metricOf(name)?.ofOp === undefined)
+  const { ofOp, atLeast } = metricOf(name) ?? {}
+  // An operation whose pause never ended has no value, and the pause of another one must not stand for it.
+  const stands = op === null && atLeast === undefined && (ops.length === 1 || ofOp === undefined)
   return named.find((one) => one.op === op) ?? (stands ? ops[0] : undefined)
 }
