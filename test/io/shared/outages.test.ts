@@ -98,3 +98,24 @@ describe('an operation that hangs from second 2', () => {
     expect(hangs(8000, how)).toEqual([])
   })
 })
+
+it.each([2, 4])('%i timeouts of one object in a row are one outage, although each of them is a pause', (timeouts) => {
+  const sums = { succeeded: 0, failed: 0 }
+  const tracker = new OutageTracker(() => sums.succeeded)
+  const detector = new PauseDetector(0, 100)
+  const backMs = 3000 + 3000 * timeouts
+  for (let ms = 100; ms <= END_MS; ms += 100) {
+    const hangs = ms > 3000 && ms <= backMs
+    // After each timeout, a few other objects work before all lanes hang again.
+    if (!hangs || ms % 3000 === 0) sums.succeeded += 20
+    if (hangs && ms % 3000 === 0) {
+      sums.failed++
+      tracker.failed('put', keyOf(0, 1), ms - 3000, ms)
+    }
+    if (!hangs) tracker.succeeded(keyOf(0, 1), ms)
+    const oldestAt = hangs ? ms - (ms % 3000) : ms
+    detector.read(ms, [{ op: 'put', ...sums, bytes: 0, waiting: 1, oldestAt }])
+  }
+  expect(detector.pauses()).toHaveLength(timeouts)
+  expect(detector.outages(tracker.finish(END_MS), () => 0)).toEqual([{ op: 'put', fromMs: 3000, ms: backMs - 2900 }])
+})

@@ -10,6 +10,8 @@ export type Outage = z.infer<typeof outageSchema>
 /** An outage, unless a pause explains it. `seenMs`: up to its last failure. */
 export interface Suspected extends Outage {
   readonly seenMs: number
+  /** One object timed out again and again. So it didn't work between two pauses either. */
+  readonly isUnbroken?: boolean
 }
 
 /** Failed objects that are watched at the same time. The same as in native/load.h. */
@@ -30,6 +32,8 @@ export function keyOf(group: number, number: number): number {
 
 /** An object must fail this often in a row, and more often if other objects fail at random. */
 const FAILURES_MIN = 3
+/** Two failures are enough if operations waited for the object for this share of the time. */
+const UNBROKEN_SHARE = 0.75
 /** The accepted chance that random errors look like an outage of one object. */
 const CHANCE_MAX = 0.01
 /** An object that hasn't failed for this long gives its place in the list to another one, ms. */
@@ -51,6 +55,8 @@ interface Failures {
   readonly fromMs: number
   untilMs: number
   count: number
+  /** Time in which one of these operations was under way. */
+  waitedMs: number
 }
 
 /** Failures of many objects. It shows an outage of objects that are chosen too seldom to fail twice. */
@@ -100,11 +106,12 @@ export class OutageTracker {
 
   /** `key`: null for an object that is never used again. */
   failed(op: string, key: number | null, fromMs: number, untilMs: number): void {
-    const first = { op, fromMs: Math.max(0, fromMs), untilMs, count: 0 }
+    const first = { op, fromMs: Math.max(0, fromMs), untilMs, count: 0, waitedMs: 0 }
     const wave = this.#waveOf(first)
     const object = key === null ? undefined : this.#watch(key, first)
     if (object !== undefined && object.count > 0) wave.back--
     for (const one of object === undefined ? [wave] : [wave, object]) {
+      one.waitedMs += Math.max(0, untilMs - Math.max(first.fromMs, one.count > 0 ? one.untilMs : 0))
       one.count++
       one.untilMs = Math.max(one.untilMs, untilMs)
     }
@@ -120,7 +127,10 @@ export class OutageTracker {
     this.#backMs = atMs
     if (count === 1) this.#sporadic.set(op, (this.#sporadic.get(op) ?? 0) + 1)
     const wave = this.#waves.get(op)
-    if (wave !== undefined && fromMs >= wave.fromMs && ++wave.back >= BACK_MAX) this.#endWave(wave)
+    if (wave === undefined || fromMs < wave.fromMs) return
+    wave.back++
+    // If all failed objects work again, later failures are another outage.
+    if (wave.back >= BACK_MAX || !this.isWatching) this.#endWave(wave)
   }
 
   /** Call it once, when the load has ended. */
@@ -167,7 +177,7 @@ export class OutageTracker {
   #release(slot: number, object: Failures, endMs: number, isOpen = false): void {
     this.#objects.delete(slot)
     this.#publish(slot, 0)
-    if (object.count >= FAILURES_MIN) this.#add(object, endMs, isOpen, object.count)
+    if (object.count >= FAILURES_MIN || isUnbroken(object)) this.#add(object, endMs, isOpen, object.count)
   }
 
   #publish(slot: number, key: number): void {
@@ -175,20 +185,26 @@ export class OutageTracker {
     this.#list.count[0] = this.#objects.size
   }
 
-  #add({ op, fromMs, untilMs }: Failures, endMs: number, isOpen: boolean, inRow: number | null): void {
+  #add(failures: Failures, endMs: number, isOpen: boolean, inRow: number | null): void {
+    const { op, fromMs, untilMs } = failures
     const [seenMs, ms] = [untilMs - fromMs, endMs - fromMs]
-    if (seenMs > PAUSE_MS_MIN) this.#found.push({ op, fromMs, ms, seenMs, inRow, ...(isOpen ? { isOpen } : {}) })
+    const signs = { ...(isOpen && { isOpen }), ...(inRow !== null && isUnbroken(failures) && { isUnbroken: true }) }
+    if (seenMs > PAUSE_MS_MIN) this.#found.push({ op, fromMs, ms, seenMs, inRow, ...signs })
     if (this.#found.length > 2 * PAUSES_MAX) this.#found = this.#kept()
   }
 
   #kept(): Found[] {
-    const isChance = ({ op, inRow }: Found): boolean => {
+    const isChance = ({ op, inRow, isUnbroken }: Found): boolean => {
       const sporadic = this.#sporadic.get(op) ?? 0
-      if (inRow === null || sporadic === 0) return false
+      if (inRow === null || isUnbroken || sporadic === 0) return false
       return sporadic * (sporadic / Math.max(sporadic, this.#successesOf(op))) ** (inRow - 1) > CHANCE_MAX
     }
     return distinct(this.#found.filter((one) => !isChance(one)))
   }
+}
+
+function isUnbroken({ fromMs, untilMs, count, waitedMs }: Failures): boolean {
+  return count > 1 && waitedMs > UNBROKEN_SHARE * (untilMs - fromMs)
 }
 
 /** The usual time between two failures. */

@@ -146,11 +146,12 @@ export class PauseDetector {
     const hung = [...this.#ops.values()].flatMap((watch) => watch.hangs(this.#clock, largest(watch.last.op)))
     const covered = (spans: readonly Span[], span: Span): number =>
       spans.reduce((sum, one) => sum + overlapMs(one, span), 0)
-    const found = [...failed, ...hung].flatMap(({ seenMs, ...outage }) => {
+    const found = [...failed, ...hung].flatMap(({ seenMs, isUnbroken, ...outage }) => {
       const seen = { fromMs: outage.fromMs, ms: seenMs }
       const stillMs = outage.hasHung ? 0 : covered(this.#stills, seen)
       const own = pauses.filter(({ op }) => op === outage.op)
-      if (seenMs - stillMs - covered(own, seen) <= PAUSE_MS_MIN) return []
+      const pausedMs = isUnbroken ? Math.max(0, ...own.map((one) => overlapMs(one, seen))) : covered(own, seen)
+      if (seenMs - stillMs - pausedMs <= PAUSE_MS_MIN) return []
       return { ...outage, fromMs: Math.round(outage.fromMs), ms: Math.round(outage.ms - stillMs) }
     })
     return distinct(found).sort((a, b) => a.fromMs - b.fromMs)
