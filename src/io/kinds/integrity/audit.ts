@@ -198,9 +198,7 @@ export class Audit {
     if (path.wrong === null) path.wrongSince = beganAt
     path.wrong = wrong
     if (wrong.kind === 'old') {
-      // A retry is acknowledged later than its step, so the lane's times would make the data look too old.
-      const times = object.attempted === object.version ? undefined : timesOf?.(ledger, object.lane)
-      const heardAt = times?.heardOfNewer(object, wrong.behind ?? 0) ?? beganAt
+      const heardAt = timesOf?.(ledger, object.lane)?.heardOfNewer(object, wrong.behind ?? 0) ?? beganAt
       path.oldReads++
       path.oldMs = Math.max(path.oldMs, beganAt - Math.min(heardAt, path.wrongSince))
     }

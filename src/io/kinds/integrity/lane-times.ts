@@ -59,8 +59,10 @@ export class LaneTimes {
     }
   }
 
-  /** When this agent first heard of a version of `object` that is newer than `found`; infinite if it never did. */
+  /** When this agent first heard of a version of `object` that is newer than `found`; infinite if it never did, or can't tell. */
   heardOfNewer(object: Acknowledged, found: number): number {
+    // A retry is acknowledged later than its step, so that time would make the data look too old.
+    if (object.attempted === object.version) return Number.POSITIVE_INFINITY
     const step = this.#firstNewer(object, found)
     return this.#entries.find(([steps]) => steps > step)?.[1] ?? Number.POSITIVE_INFINITY
   }

@@ -128,10 +128,11 @@ export class LaneRecord {
   }
 
   /** A retry of a failed write was acknowledged. That write may still land, so the object only owes its version. */
-  acknowledgeRetry({ slot, generation, version }: Write, at: number): void {
+  acknowledgeRetry({ slot, generation, version }: Write, at: number): Acknowledged {
     const index = this.#retired.findIndex((one) => one[0] === slot && one[1] === generation)
     this.#retired[index < 0 ? this.#retired.length : index] = [slot, generation, version, Math.round(at), version]
     this.#lists = null
+    return { ...this.#describe(slot, generation, version, Math.round(at)), attempted: version }
   }
 
   /** Null if no write of the slot's current object was acknowledged. */

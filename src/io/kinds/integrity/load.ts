@@ -1,6 +1,7 @@
 /** The load of an integrity stage on one agent: lanes that overwrite its objects, and lanes that read those of all agents. */
 
 import { hashText, Random } from '../../shared/random.ts'
+import { PAUSE_MS_MIN } from '../../shared/results/spans.ts'
 import type { Access, Place } from './access.ts'
 import {
   EXCEPTIONS_MAX,
@@ -11,13 +12,14 @@ import {
   type Region,
   TIMES_MAX,
 } from './data.ts'
-import { Endpoints } from './endpoints.ts'
 import { judge, type Known } from './judge.ts'
 import { LaneTimes } from './lane-times.ts'
 import { type Acknowledged, folderOf, hotLanes, LaneRecord, recordsOf, type Write } from './ledger.ts'
 import { Observed, type Read } from './observed.ts'
 import { mayBeApart } from './reach.ts'
 import { contentsOf } from './sectors.ts'
+import { Endpoints } from './turns/endpoints.ts'
+import { Retries } from './turns/retries.ts'
 
 /** Time for the load and the audit. Tests pass a simulated one. */
 export interface Clock {
@@ -53,7 +55,7 @@ const READ_TRIES = 3
 const AGAIN_MS_MIN = 20
 /** Stale objects that are followed at the same time. */
 const FOLLOWED_MAX = 8
-/** An object that can't be read or written is tried again after this time, to find the end of its outage. */
+/** An object that can't be read is tried again after this time, to find the end of its outage. */
 const FAILING_AGAIN_MS = 100
 /** A writer that seems to have other storage is tried again after this share of the time since the first try. */
 const UNSEEN_AGAIN_SHARE = 0.25
@@ -77,8 +79,8 @@ interface Lane {
   isFailing?: boolean
 }
 
-/** A write that has failed `tries` times, last through `folder`. */
-type FailedWrite = Write & { readonly lane: Lane; folder: string; tries: number; dueAt: number }
+/** The failed write of a retired object. It was sent `tries` times, last through `folder`. `owed`: what a read must find. */
+type Retired = Write & { readonly lane: Lane; folder: string; tries: number; owed: Acknowledged | null }
 
 /** What a reader expects. */
 interface Expected {
@@ -120,8 +122,7 @@ export class Load {
   readonly #counts = { serial: 0, acknowledged: 0, unknown: 0 }
   readonly #followed = new Map<string, Expected & { readonly since: number; dueAt: number }>()
   #failing: (Expected & { dueAt: number }) | null = null
-  /** Oldest first. The first one is retried until it succeeds. */
-  readonly #failedWrites: FailedWrite[] = []
+  readonly #retries = new Retries<Retired>()
   /** Lanes whose write has no answer yet, or has failed and will be repeated. */
   readonly #writing = new Set<LaneRecord>()
   /** Cold lanes that have ended. */
@@ -281,11 +282,15 @@ export class Load {
   async #writeHot(access: Access, lane: Lane, stop: AbortSignal): Promise<void> {
     const { record, times } = lane
     while (this.exceptions < EXCEPTIONS_MAX) {
-      if (this.#failedWrites.length > 0) await this.#retryWrite(access, stop)
+      const retired = this.#retries.take(this.#options.clock.now())
+      // After a retry that hung, the lane's next write might hang too, and leave a gap between the tries.
+      if (retired !== undefined && (await this.#retry(access, retired, stop)) === 'hung') continue
       const { before } = record.next()
       if (before === null || (await this.#check(access, { object: before, lane }, stop))) {
-        await this.#turn(stop)
+        stop.throwIfAborted()
+        // The wait for the rate comes last: the write would hide a loss between the check and itself.
         await this.#write(access, lane, stop)
+        await this.#turn(stop)
       } else {
         this.#writing.delete(record)
         record.setAside(this.#options.clock.now())
@@ -299,7 +304,8 @@ export class Load {
     const { clock } = this.#options
     const { record, times, isCold, isFailing } = lane
     const write = record.next()
-    const folder = this.#endpoints.forWrite(clock.now())
+    const beganAt = clock.now()
+    const folder = this.#endpoints.forWrite(beganAt)
     this.#writing.add(record)
     const isAcknowledged = await this.#send(access, isCold ? 'cold' : 'write', folder, write)
     if (this.#isOver) throw stop.reason
@@ -315,35 +321,38 @@ export class Load {
       if (this.home?.region === undefined) {
         this.#retire(record)
         // Only the first of several failures in a row: a long pause must not fill the list with fresh names.
-        if (!isFailing)
-          this.#failedWrites.push({ ...write, lane, folder, tries: 1, dueAt: clock.now() + FAILING_AGAIN_MS })
+        if (!isFailing) this.#retries.add({ ...write, lane, folder, tries: 1, owed: write.before }, beganAt)
       } else this.#counts.unknown++
       await clock.sleep(RETRY_MS, stop)
     }
     return isAcknowledged
   }
 
-  /** Fresh objects soon avoid a shard that only refuses writes, so only retries of the retired ones show how long that lasts. */
-  async #retryWrite(access: Access, stop: AbortSignal): Promise<void> {
+  async #retry(access: Access, retired: Retired, stop: AbortSignal): Promise<'hung' | 'ended'> {
     const { clock, place } = this.#options
-    const [failed] = this.#failedWrites
-    if (failed === undefined || clock.now() < failed.dueAt) return
-    failed.dueAt = Number.POSITIVE_INFINITY
-    if (failed.before === null || (await this.#check(access, { object: failed.before, lane: failed.lane }, stop))) {
-      await this.#turn(stop)
-      failed.folder = this.#endpoints.after(failed.folder)
-      // No put is sent twice. A file gets the same bytes, because the judge must know all versions that a tear can mix.
-      const version = failed.version + (place.isAtomic ? failed.tries++ : 0)
-      this.#counts.unknown++
-      const isAcknowledged = await this.#send(access, 'write', failed.folder, { ...failed, version })
-      failed.dueAt = clock.now() + FAILING_AGAIN_MS
-      if (!isAcknowledged || this.#isOver) return
-      this.#counts.unknown--
-      this.#counts.acknowledged++
-      this.#endpoints.noteWrite(failed.folder, true, clock.now())
-      failed.lane.record.acknowledgeRetry(failed, clock.now())
+    const { owed, lane } = retired
+    if (owed !== null && !(await this.#check(access, { object: owed, lane }, stop))) {
+      this.#retries.giveBack('done')
+      return 'ended'
     }
-    this.#failedWrites.shift()
+    stop.throwIfAborted()
+    retired.folder = this.#endpoints.after(retired.folder)
+    // No put is sent twice. A file gets the same bytes, because the judge must know all versions that a tear can mix.
+    const version = retired.version + (place.isAtomic ? retired.tries++ : 0)
+    const beganAt = clock.now()
+    const isAcknowledged = await this.#send(access, 'write', retired.folder, { ...retired, version })
+    if (this.#isOver) throw stop.reason
+    const hasHung = !isAcknowledged && clock.now() - beganAt > PAUSE_MS_MIN / 2
+    this.#retries.giveBack(isAcknowledged ? 'done' : 'failed')
+    if (isAcknowledged) this.#endpoints.noteWrite(retired.folder, true, clock.now())
+    else this.#counts.unknown++
+    // Only the first success counts: an audit can't tell later ones from it.
+    if (isAcknowledged && owed === retired.before) {
+      this.#counts.acknowledged++
+      retired.owed = lane.record.acknowledgeRetry(retired, clock.now())
+    }
+    await this.#turn(stop)
+    return hasHung ? 'hung' : 'ended'
   }
 
   /** Returns whether the storage has acknowledged the write. */

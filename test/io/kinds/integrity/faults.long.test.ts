@@ -51,6 +51,15 @@ describe.each([
       expect(Math.max(...writeOutages.map(({ ms, isOpen }) => (isOpen ? ms : 0)))).toBeGreaterThan(4000)
   })
 
+  it('a second outage of writes is seen, although the load has left that shard', async () => {
+    const fault: Scenario['fault'] = (one) =>
+      refusesWrites(one, 'a.0.0.0.dat', 500, 3000) ?? refusesWrites(one, 'a.0.0.0.dat', 5000, 10_000)
+    for await (const { integrity, writeOutages } of played({ durationMs: 12_000, fault })) {
+      expect(integrity).toMatchObject(NO_ALARM)
+      expect(Math.abs(Math.max(...writeOutages.map(({ ms }) => ms)) - 5000)).toBeLessThan(1000)
+    }
+  })
+
   it('an endpoint that refuses writes is no outage while another one takes them', async () => {
     const fault: Scenario['fault'] = ({ op, endpoint }) => (op === 'write' && endpoint === 1 ? 'refuses' : undefined)
     for await (const { writeOutages } of played({ durationMs: 5000, endpoints: 2, fault }))

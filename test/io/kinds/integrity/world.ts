@@ -97,6 +97,7 @@ export interface Scenario {
   /** Default: 1. They are called sim://0/, sim://1/ and so on. */
   readonly endpoints?: number
   readonly runs?: number
+  readonly opsPerSecond?: number
   /** Of each load. Default: DURATION_MS. */
   readonly durationMs?: number
   readonly limitMs?: number
@@ -134,7 +135,8 @@ export interface Played {
 class Store {
   readonly liedAbout = new Set<string>()
   readonly #history = new Map<string, { at: number; data: Buffer | undefined }[]>()
-  /** Objects with a failed write that has landed, or may still land. That can undo a lie about its retry, so the store tells none. */
+  readonly #refused = new Set<string>()
+  /** Retired objects on which a try has landed, or may still land. An audit must accept any try, so the store tells no lie there. */
   readonly #unsure = new Set<string>()
   readonly #scenario: Scenario
   readonly #clock: Clock
@@ -204,7 +206,10 @@ class Store {
     }
     const write = async (folder: string, file: string, data: Buffer): Promise<void> => {
       const [name] = await begin('write', folder, file)
-      if (this.#fails() || isDead()) throw new Error('refused')
+      if (this.#fails() || isDead()) {
+        this.#refused.add(name)
+        throw new Error('refused')
+      }
       if (this.#fails() && !this.#scenario.isOnDevice) {
         const late = this.#clock.sleep(this.#random.below(2 * DURATION_MS))
         this.#unsure.add(name)
@@ -212,11 +217,12 @@ class Store {
         throw new Error('timed out')
       }
       if (this.#lie(name, data)) return
+      const wasUnsure = this.#unsure.has(name)
       this.#unsure.add(name)
       await this.#store(name, data, isDead)
       await this.#delay()
       if (this.#fails()) throw new Error('the answer was lost')
-      this.#unsure.delete(name)
+      if (!wasUnsure && !this.#refused.has(name)) this.#unsure.delete(name)
     }
     const read = async (folder: string, file: string): Promise<Buffer | null> => {
       const [name, fault] = await begin('read', folder, file)
@@ -269,7 +275,13 @@ export async function play(scenario: Scenario): Promise<Played> {
 
   const load = async (run: string): Promise<void> => {
     const loads = AGENTS.map((agent, agentIndex) => {
-      const work = { ...times, bases, objects: 2 + random.below(12), size: SIZE, opsPerSecond: 200 }
+      const work = {
+        ...times,
+        bases,
+        objects: 2 + random.below(12),
+        size: SIZE,
+        opsPerSecond: scenario.opsPerSecond ?? 200,
+      }
       const { measure, finish } = watchWrites(clock)
       const load = new Load({ work, run, sequence: 1, agent, agentIndex, place: placeOf(agent), clock, measure })
       load.home = { id: scenario.hasOwnPaths ? agent : diskOf(agent), ...(scenario.isOnDevice && { region: REGION }) }
