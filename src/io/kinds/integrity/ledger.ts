@@ -127,7 +127,7 @@ export class LaneRecord {
     this.#lists = null
   }
 
-  /** A retry of a failed write was acknowledged. That write may still land, so the object only owes its version. */
+  /** A retry of a failed write was acknowledged. That write may still land, so reads must accept its version. */
   acknowledgeRetry({ slot, generation, version }: Write, at: number): Acknowledged {
     const index = this.#retired.findIndex((one) => one[0] === slot && one[1] === generation)
     this.#retired[index < 0 ? this.#retired.length : index] = [slot, generation, version, Math.round(at), version]

@@ -459,7 +459,9 @@ export class Load {
     const isOnDevice = this.home?.region !== undefined
     const wrong = judge(data, { run, name, version, size: work.size, isAtomic: place.isAtomic, isOnDevice, writes })
     const isOld = wrong?.kind === 'old'
-    const ageMs = isOld ? Math.max(0, beganAt - lane.times.heardOfNewer(object, wrong.behind ?? 0)) : 0
+    const heardAt = isOld ? lane.times.heardOfNewer(object, wrong.behind ?? 0) : beganAt
+    // Only its writer reads a retried object, so `at` is by this clock.
+    const ageMs = Math.max(0, beganAt - (isOld && object.attempted === version ? object.at : heardAt))
     if (!this.#observe({ object, folder, beganAt, wrong, exists: data !== null, ageMs })) return false
     const followed = this.#followed.get(name)
     if (isOld && followed === undefined && this.#followed.size < FOLLOWED_MAX) {

@@ -66,6 +66,17 @@ describe.each([
       expect(writeOutages).toEqual([])
   })
 
+  it('the age of a stale read after a retry counts from that retry', async () => {
+    const fault: Scenario['fault'] = (one) =>
+      one.name === 'a.0.0.0.dat' && one.ms > 4000 && one.ms < 6000
+        ? { asOf: 2900 }
+        : refusesWrites(one, 'a.0.0.0.dat', 1000, 3000)
+    for await (const { integrity } of played({ durationMs: 7000, fault })) {
+      expect(integrity.staleMsMax).toBeGreaterThan(2000)
+      expect(integrity.staleMsMax).toBeLessThanOrEqual(3000)
+    }
+  })
+
   it('a retry does not overwrite an object that has gone missing', async () => {
     const fault: Scenario['fault'] = (one) =>
       refusesWrites(one, 'a.0.0.0.dat', 1500, 4000) ??
@@ -139,14 +150,13 @@ describe.each([
     }
   })
 
-  // A loss needs two agents, or the writer, to come across the object and then follow it for `settle`.
   it.each([
     [SETTLE_MS - 100, 0],
-    [SETTLE_MS + 3000, 1],
+    [SETTLE_MS + 600, 1],
   ])('an object that is missing for %i ms of the load counts as %i lost', async (length, lost) => {
     const fault: Scenario['fault'] = ({ name, ms }) =>
       name === 'a.2.0.0.dat' && ms < 200 + length && ms > 200 ? 'missing' : undefined
-    for await (const { integrity } of played({ fault, durationMs: 5000 })) {
+    for await (const { integrity } of played({ fault })) {
       expect(integrity).toMatchObject({ lost, lostWrites: 0, corrupt: 0, diverged: 0, unchecked: 0 })
       expect(integrity.stale > 0).toBe(lost === 0)
     }
@@ -155,7 +165,7 @@ describe.each([
   it('an object that vanished during the load is lost, also if the audit cannot read it', async () => {
     const fault: Scenario['fault'] = ({ name, ms, isAudit }) =>
       name !== 'a.2.0.0.dat' || ms < 200 ? undefined : isAudit ? 'refuses' : 'missing'
-    const { integrity } = await play({ seed: 1, isAtomic, fault, durationMs: 5000, limitMs: 1500 })
+    const { integrity } = await play({ seed: 1, isAtomic, fault, limitMs: 1500 })
     expect(integrity).toMatchObject({ lost: 1, corrupt: 0, diverged: 0 })
   })
 
