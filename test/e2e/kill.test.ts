@@ -108,8 +108,8 @@ it("spares an agent whose stage has failed, and the run doesn't pass", async () 
   expect(summary.verdict).not.toBe('passed')
 })
 
-/** After `damage`, only agent-3 reads the damaged files. */
-async function readOnOneAgent(cluster: Cluster, damage: string, ...flags: string[]) {
+/** After `damage`, only agent-3 reads the damaged files. `more`: keys of that stage. */
+async function readOnOneAgent(cluster: Cluster, damage: string, more: object, ...flags: string[]) {
   const workload = [
     { op: 'get', path: 'good/*', agents: [1, 2] },
     { op: 'get', path: 'bad/*', agents: [3] },
@@ -127,7 +127,7 @@ async function readOnOneAgent(cluster: Cluster, damage: string, ...flags: string
         command: 'sh',
         args: ['-c', `file=${cluster.folder}/data/bad/prepared-00000001.dat; ${damage}`],
       },
-      { name: 'read', type: 'execute', duration: '5s', concurrency: 1, io_rate: 30, workload },
+      { name: 'read', type: 'execute', duration: '5s', concurrency: 1, io_rate: 30, workload, ...more },
     ],
   }
   await writeFile(path.join(cluster.folder, 'plan.yaml'), JSON.stringify(plan))
@@ -138,11 +138,20 @@ async function readOnOneAgent(cluster: Cluster, damage: string, ...flags: string
 
 it('counts the errors that only the killed agent saw', async () => {
   await using cluster = await Cluster.create()
-  const { killed, summary } = await readOnOneAgent(cluster, 'rm -f $file', '--kill', 'agent-3@read')
+  const { killed, summary } = await readOnOneAgent(cluster, 'rm -f $file', {}, '--kill', 'agent-3@read')
   expect(killed).toMatchObject({ agent: 'agent-3' })
   expect(summary.checks).toContainEqual(expect.objectContaining({ name: 'no_errors', result: 'broken' }))
   expect(summary.disturbances).toContainEqual(expect.objectContaining({ kind: 'errors', agents: ['agent-3'] }))
   expect(summary.verdict).not.toBe('passed')
+})
+
+it('ends with DATA LOST if the only agent that has read wrong data crashes', async () => {
+  await using cluster = await Cluster.create()
+  const during = [{ at: '4s', on: 'agent-3', command: 'sh', args: ['-c', 'kill -9 $PPID'] }]
+  const damage = 'printf wrong | dd of=$file bs=1 seek=2000 conv=notrunc'
+  const { exit, summary } = await readOnOneAgent(cluster, damage, { during })
+  expect(summary.stages[2].missing).toEqual(['agent-3'])
+  expect(exit).toBe(8)
 })
 
 it('with all_or_nothing, the plan aborts at that barrier', async () => {

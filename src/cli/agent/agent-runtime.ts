@@ -46,8 +46,6 @@ export interface AgentRuntimeOptions {
   /** Leader's clock minus the own one, ms. Default: 0. */
   readonly offsetMs?: () => number
   readonly wires?: Wires
-  /** The flag `--kill` of this node. */
-  readonly kill?: string | undefined
 }
 
 /** By name. Names such as `constructor` must not find anything, so it has no prototype. */
@@ -263,10 +261,10 @@ export class AgentRuntime {
     return stage
   }
 
-  /** If the run can pass without this process, other agents must know what it has seen. */
+  /** If the plan can go on without this process, other agents must know what it has seen. */
   #witnessed(stage: ArmedStage, context: StageContext, { spec: { barrier } }: PlanStage): ArmedStage {
     if (barrier.rejoinMs === undefined)
-      return this.#options.kill === undefined ? stage : this.witness.telling(stage, context, 'first trouble')
+      return barrier.policy === 'all_or_nothing' ? stage : this.witness.telling(stage, context, 'first trouble')
     // A loss within `rejoin` is a fault that the user has asked for.
     const hasFaults = (): boolean =>
       context.lateByMs !== undefined ||

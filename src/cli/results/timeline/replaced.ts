@@ -8,14 +8,14 @@ export interface Replaced extends AgentStage {
   readonly watched: Witnessed['heard'][number]
 }
 
-/** Processes without which the run can pass: those that were replaced, or lost in a run with `--kill`. */
+/** Without agents whose report is only late. An abort doesn't say who was replaced, but the report of a successor does. */
 export function lostIn(stage: StageRecord): Replaced[] {
-  const hasKill = figuredAgents(stage).some(({ kill }) => kill !== undefined)
-  const lost = stage.decision?.excluded.filter(({ backAt }) => hasKill || backAt !== undefined) ?? []
-  return onlyHeardIn(stage).filter(({ agent }) => lost.some(({ name }) => name === agent))
+  const excluded = stage.decision?.excluded.map(({ name }) => name) ?? []
+  const lost = new Set([...excluded, ...figuredAgents(stage).map(({ agent }) => agent)])
+  return onlyHeardIn(stage).filter(({ agent }) => lost.has(agent))
 }
 
-/** All processes that have no report. Their agent may have stayed away, and an abort doesn't say who was replaced. */
+/** All processes that have no report. */
 export function onlyHeardIn(stage: StageRecord): Replaced[] {
   const figured = figuredAgents(stage)
   const newest = new Map<string, Replaced>()
