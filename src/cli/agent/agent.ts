@@ -361,6 +361,7 @@ class PlanWork {
             at: at + (lateByMs ?? 0),
             offsetMs,
           }),
+        onDelayed: () => this.#tell(sequence, NOT_BEGUN),
         onProgress: (progress) => this.#tell(sequence, progress),
         progressIntervalMs: PROGRESS_INTERVAL_SECONDS * 1000,
       })

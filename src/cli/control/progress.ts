@@ -45,6 +45,8 @@ export interface PlanView {
   readonly sequence: number
   /** When this stage began, own clock, ms. */
   readonly openedAt: number
+  /** Only if the load begins later than its stage, as after a listing: when it began, or null while it hasn't. */
+  readonly loadAt?: number | null | undefined
   readonly agents: readonly AgentView[]
   readonly leader: string
   /** Why the last stage was left out; empty if it ran. */
@@ -98,6 +100,7 @@ export function withDecision(view: PlanView, decision: Decision, unilateral: boo
     plan: decision.plan.number,
     sequence: decision.sequence + 1,
     openedAt: now,
+    loadAt: undefined,
     agents,
     leader: decision.leader,
     skipped: decision.kind === 'release' ? (skippedIn(decision.reports[0]?.payload ?? '') ?? '') : '',
@@ -158,10 +161,10 @@ export function withProgress(
   heardAt = Date.now(),
 ): PlanView {
   if (sequence !== view.sequence) return view
-  return {
-    ...view,
-    agents: view.agents.map((agent) => (agent.peer === peer ? { ...agent, progress, heardAt } : agent)),
-  }
+  const agents = view.agents.map((agent) => (agent.peer === peer ? { ...agent, progress, heardAt } : agent))
+  const hasBegun = agents.some((agent) => agent.progress?.seconds || agent.progress?.isOver)
+  if (!hasBegun) return { ...view, agents, loadAt: null }
+  return { ...view, agents, ...(view.loadAt === null && { loadAt: heardAt - 1000 * progress.seconds }) }
 }
 
 export function withLeader(view: PlanView, leader: string): PlanView {
@@ -190,7 +193,7 @@ export interface Totals {
   readonly p99NsMax: number
   /** "1,234 errors (2.1 %): does not exist (ENOENT)"; empty if there are none. */
   readonly failures: string
-  /** "no news from the agents for 10 s" if the rates are unknown; else empty. */
+  /** Why the rates are unknown, such as "no news from the agents for 10 s"; else empty. */
   readonly silence: string
   /** "no write has succeeded for 8 s: 16 waiting, the oldest for 8 s" while the storage pauses; else empty. */
   readonly pause: string
@@ -213,7 +216,7 @@ export function totalsOf(view: PlanView, now: number): Totals {
       p99NsMax = Math.max(p99NsMax, progress.p99Ns)
     }
   }
-  const elapsed = (now - view.openedAt) / 1000
+  const elapsed = loadSeconds(view, now)
   const expected = view.stages[view.sequence - 1]?.expectedSeconds ?? null
   const done = doneOf(view, now)
   return {
@@ -241,9 +244,13 @@ function doneOf(view: PlanView, now: number): number | null {
 }
 
 /** Share of the running stage's duration that has passed; null for stages without one. */
-export function timeShare({ stages, sequence, openedAt }: PlanView, now: number): number | null {
-  const expected = stages[sequence - 1]?.expectedSeconds ?? null
-  return expected === null || expected <= 0 ? null : Math.min(1, Math.max(0, now - openedAt) / 1000 / expected)
+export function timeShare(view: PlanView, now: number): number | null {
+  const expected = view.stages[view.sequence - 1]?.expectedSeconds ?? null
+  return expected === null || expected <= 0 ? null : Math.min(1, loadSeconds(view, now) / expected)
+}
+
+function loadSeconds({ openedAt, loadAt = openedAt }: PlanView, now: number): number {
+  return loadAt === null ? 0 : Math.max(0, now - loadAt) / 1000
 }
 
 /**
@@ -286,7 +293,8 @@ function describeErrors({ agents }: PlanView, ops: number, errors: number): stri
   return `${plural(errors, 'error')} (${formatShare(errors / (ops + errors))})${why}`
 }
 
-function describeSilence({ agents }: PlanView, now: number): string {
+function describeSilence({ agents, loadAt }: PlanView, now: number): string {
+  if (loadAt === null) return 'preparing the load'
   const times = agents.flatMap(({ state, heardAt }) => (state === 'working' ? (heardAt ?? []) : []))
   const ms = now - Math.max(...times)
   return times.length === 0 || ms < SILENT_MS

@@ -369,7 +369,7 @@ export interface StageResult extends CommonResults {
 
 /** Progress of a running stage, at most every 200 ms. */
 export interface StageProgress {
-  /** Since the start of the load. 0, only in stages with `during`: the load hasn't begun yet. */
+  /** Since the start of the load. 0: the load hasn't begun yet. */
   readonly seconds: number
   readonly ops: number
   readonly bytes: number
