@@ -266,7 +266,7 @@ const status = command({
     untilAllBack: optional(
       'TIME',
       duration.refine((ms) => ms <= 86_400_000, 'must be at most 24h'),
-      'first wait up to this long until the running plan has all its agents, such as after a restart',
+      'first wait up to this long until all agents of the running plan are at work, such as after a restart',
     ),
     json,
   },

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { someOf } from '../../barrier/mod.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { askPeers, type PeerRow } from '../control/ask-peers.ts'
+import type { PeerStatus } from '../control/client-protocol.ts'
 import { describeLeaderless } from '../control/leaderless.ts'
 import { describeAwaited } from '../control/progress.ts'
 import { describeConnections } from '../session/connection-problems.ts'
@@ -48,7 +49,7 @@ export async function showStatus(command: Options<'status'>): Promise<number> {
 }
 
 /**
- * Null if the plan has all agents of its start. The leader needs seconds to notice a silent host, so each member must also answer
+ * Null if the plan has all agents of its start, and their loads have begun. The leader needs seconds to notice a silent host, so each member must also answer
  * itself, and know that it is one. Pure.
  */
 export function whyNotAllBack(rows: readonly Pick<PeerRow, 'status'>[]): string | null {
@@ -62,7 +63,15 @@ export function whyNotAllBack(rows: readonly Pick<PeerRow, 'status'>[]): string 
   const following = running.filter((one) => one.plan?.uid === leader.plan?.uid && one.leader?.peer === leader.self.peer)
   const silent = leader.members.filter(({ peer }) => !following.some(({ self }) => self.peer === peer))
   const missing = [...new Set([...(leader.vacant ?? []), ...silent.map(({ name }) => name)])]
-  return missing.length === 0 ? null : `the plan lacks ${someOf(missing)}`
+  if (missing.length > 0) return `the plan lacks ${someOf(missing)}`
+  const preparing = rows.flatMap(({ status }) => (status !== null && isPreparing(status) ? status.core.self.name : []))
+  return preparing.length === 0 ? null : `the load of ${someOf(preparing)} hasn't begun`
+}
+
+/** It is in a stage, and has said that its load begins later. */
+function isPreparing({ core, work }: PeerStatus): boolean {
+  if (work?.sequence !== core.sequence || core.ready.includes(core.self.peer)) return false
+  return work.progress.seconds === 0 && work.progress.isOver !== true
 }
 
 /** A table for people. Pure. */
@@ -110,7 +119,7 @@ export function workCells({ name, status, gone }: Pick<PeerRow, 'name' | 'status
   if (status === null) return row(gone ? 'gone' : 'no answer')
   const { core, work } = status
   if (core.plan === null || !core.members.some(({ peer }) => peer === core.self.peer)) return row('idle')
-  if (core.sequence === 0) return row('preparing')
+  if (core.sequence === 0 || isPreparing(status)) return row('preparing')
   const isReady = core.ready.includes(core.self.peer)
   if (work?.sequence !== core.sequence) return isReady ? row('done', '100%') : row('running')
   const { seconds, done, opsPerSecond, bytesPerSecond, errors } = work.progress

@@ -7,11 +7,12 @@ import type { PeerStatus } from '../../../src/cli/control/client-protocol.ts'
 
 const memberOf = (name: string) => ({ peer: name, name, incarnation: '1' })
 
-function rowOf(name: string, more: Partial<CoreStatus> = {}) {
+function rowOf(name: string, more: Partial<CoreStatus> = {}, seconds?: number) {
   const plan = { plan: { number: 1, uid: '1' }, sequence: 1, members: [...'abc'].map(memberOf), unilateral: false }
   const role = name === 'a' ? 'leader' : 'follower'
-  const core = { self: memberOf(name), role, term: 1, leader: memberOf('a'), ...plan, ...more }
-  return { status: { core } as unknown as PeerStatus }
+  const core = { self: memberOf(name), role, term: 1, leader: memberOf('a'), ready: [], ...plan, ...more }
+  const work = seconds === undefined ? undefined : { sequence: 1, progress: { seconds } }
+  return { status: { core, work } as unknown as PeerStatus }
 }
 
 it.each([
@@ -20,6 +21,8 @@ it.each([
   ['the plan lacks c', [rowOf('a'), rowOf('b'), { status: null }]],
   ['the plan lacks c', [rowOf('a'), rowOf('b'), rowOf('c', { plan: null })]],
   ['the plan lacks d', [rowOf('a', { vacant: ['d'] }), rowOf('b'), rowOf('c')]],
+  ["the load of c hasn't begun", [rowOf('a', {}, 9), rowOf('b', {}, 9), rowOf('c', {}, 0)]],
+  [null, [rowOf('a', {}, 9), rowOf('b', {}, 9), rowOf('c', { ready: ['c'] }, 0)]],
   ['the plan has no leader', [rowOf('b'), rowOf('c')]],
   ['no plan is running', [rowOf('a', { plan: null })]],
 ])('says: %s', (why, rows) => {
