@@ -138,11 +138,29 @@ async function readOnOneAgent(cluster: Cluster, damage: string, more: object, ..
 
 it('counts the errors that only the killed agent saw', async () => {
   await using cluster = await Cluster.create()
-  const { killed, summary } = await readOnOneAgent(cluster, 'rm -f $file', {}, '--kill', 'agent-3@read')
+  // The errors begin before the command that ends them, so that command doesn't excuse them.
+  const file = `${cluster.folder}/data/bad/prepared-00000001.dat`
+  const more = {
+    duration: '7s',
+    during: [{ at: '2s', on: 'agent-3', command: 'mv', args: [`${cluster.folder}/away`, file] }],
+  }
+  const damage = `mv $file ${cluster.folder}/away || true`
+  const { killed, summary } = await readOnOneAgent(cluster, damage, more, '--kill', 'agent-3@read')
   expect(killed).toMatchObject({ agent: 'agent-3' })
   expect(summary.checks).toContainEqual(expect.objectContaining({ name: 'no_errors', result: 'broken' }))
   expect(summary.disturbances).toContainEqual(expect.objectContaining({ kind: 'errors', agents: ['agent-3'] }))
   expect(summary.verdict).not.toBe('passed')
+})
+
+it.each([
+  ['has errors that it has not told yet', 'rm -f $file', {}, 'no_errors'],
+  ['has broken max_below', '', { expect: { max_below: '1us' } }, 'max_below'],
+])('spares an agent that %s', async (_, damage, more, name) => {
+  await using cluster = await Cluster.create()
+  const short = { duration: '900ms', io_rate: 200, ...more }
+  const { killed, summary } = await readOnOneAgent(cluster, damage, short, '--kill', 'agent-3@read')
+  expect(killed).toBeNull()
+  expect(summary.checks).toContainEqual(expect.objectContaining({ name, result: 'broken' }))
 })
 
 it('ends with DATA LOST if the only agent that has read wrong data crashes', async () => {

@@ -242,6 +242,7 @@ class PlanWork {
     const run = async (): Promise<void> => {
       if (late !== undefined) this.#runtime.enter(late.mayWork)
       if (late?.mayWork === false) return this.#onlyWait(event)
+      if (late !== undefined) this.#tell(sequence, NOT_BEGUN)
       const start = await startOf(event, this.#runtime, mesh, cancel.signal)
       // The core assumes 0 if it has no measurement. Only on the leader is that exact.
       const isOffsetUnknown = start.offsetMs === 0 && mesh.status().clock?.offsetMs !== 0
@@ -288,7 +289,7 @@ class PlanWork {
   #logFinished(sequence: number, result: StageResult, sums: ReturnType<typeof sumOf>, skipped?: string): void {
     const { status, seconds, reason, code } = result
     const { ops, bytes, errors } = sums
-    this.#options.observers.measured(result)
+    this.#options.observers.measured(result, this.#runtime.witness.hasUntold(sequence, result))
     this.#options.observers.log({
       event: 'stage.finished',
       ...{ plan: this.#start.plan.number, sequence, stage: this.#stageName(sequence) },

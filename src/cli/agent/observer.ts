@@ -17,8 +17,8 @@ export interface Observer {
   readonly outline?: (plan: PlanRef, outline: Outline) => void
   /** Progress of this agent's stage, once a second. */
   readonly progress?: (progress: AgentProgress) => void
-  /** This agent's work in a stage has ended. Its report isn't sent yet. */
-  readonly measured?: (result: StageResult) => void
+  /** This agent's work in a stage has ended. Its report isn't sent yet. `hasUntold`: no other agent knows of some of its errors or pauses. */
+  readonly measured?: (result: StageResult, hasUntold: boolean) => void
   /** A state on the channel that is news to this agent. */
   readonly post?: (plan: PlanRef, post: Post) => void
   /** At the end of a plan: the reports that no decision contains. */

@@ -6,8 +6,10 @@
 import { readFile } from 'node:fs/promises'
 import { z } from 'zod'
 import { someOf } from '../../barrier/mod.ts'
+import { type StageResult, summarizeTimes } from '../../io/mod.ts'
 import type { Log } from '../agent/log.ts'
 import type { Observer } from '../agent/observer.ts'
+import type { StageOutline } from '../model/mod.ts'
 import { curveName, type Plan } from '../plan/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { formatMilliseconds } from '../shared/format.ts'
@@ -70,20 +72,36 @@ export function backAfterNotice(kill: string | null, backAfter: number | null, {
 export function killAtBarrier(kill: string, name: string, log: Log): Observer {
   const { who, stage } = partsOf(kill)
   let starter = ''
-  // The proof of a failed stage or of wrong data could die with the peer, and the run would pass.
+  let stages: readonly StageOutline[] = []
+  let running = 0
+  // The proof of a fault must not die with the peer, or the run would pass.
   let isSpared = false
   return {
-    measured: ({ status, failures }) => {
-      isSpared = status !== 'ok' || failures.some((one) => one.class === 'wrong_data')
+    outline: (_, outline) => {
+      stages = outline.stages
+    },
+    measured: (result, hasUntold) => {
+      const own = stages.find(({ iterations }) => iterations.some(({ sequence }) => sequence === running))
+      isSpared = hasUntold || provesFault(result, own?.expect ?? [])
     },
     log: (event) => {
       if (event.event === 'barrier.released') starter = event.leader
+      if (event.event === 'stage.started') running = event.sequence
       if (event.event !== 'barrier.waiting' || isSpared || name !== (who === LEADER ? starter : who)) return
       if (stage !== (/^\d+$/.test(stage) ? `${event.sequence}` : event.stage)) return
       log({ event: 'node.warning', code: 'KILLED', message: `Killing this node with SIGKILL, as --kill ${kill} asks` })
       process.kill(process.pid, 'SIGKILL')
     },
   }
+}
+
+/** A failed stage, wrong data, or an operation that broke `max_below`. */
+function provesFault({ status, failures, stats }: StageResult, expect: StageOutline['expect']): boolean {
+  const limits = expect.filter(({ metric, side }) => metric === 'max' && side === 'below')
+  const isTooSlow = limits.some(({ op, limit }) =>
+    stats.some((one) => (op ?? one.op) === one.op && summarizeTimes(one).maxUs >= limit),
+  )
+  return status !== 'ok' || isTooSlow || failures.some((one) => one.class === 'wrong_data')
 }
 
 const logLine = z.object({
@@ -139,7 +157,7 @@ async function readLog(file: string): Promise<LogLine[]> {
 
 export function describeKilled(killed: Killed | null): string {
   if (killed === null)
-    return '--kill: nobody was killed, because the peer did not reach that barrier, had failed, or had read wrong data.'
+    return '--kill: nobody was killed, because the agent did not reach that barrier, or had the only proof of a fault.'
   const { agent, returnedAt } = killed
   if (returnedAt === undefined) return describeDeath(killed)
   const back = returnedAt === null ? 'was started again, but was never admitted' : `came back in stage ${returnedAt}`

@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { amount, count, type Data, text } from '../shared/results/result-values.ts'
 import { type Watched, watchedSchema } from '../shared/results/watched.ts'
-import type { ArmedStage, StageContext } from '../shared/types.ts'
+import type { ArmedStage, StageContext, StageResult } from '../shared/types.ts'
 import type { Channel, Topic } from './channel.ts'
 import { nextAgents, WITNESSES } from './handover.ts'
 
@@ -31,9 +31,14 @@ export const watchedTopic: Topic<Witnessed['heard'][number]> = {
   },
 }
 
+/** The other agents report when their own load ends, so news from this close to the end may miss their reports, ms. */
+const LAST_NEWS_MS = 200
+
 export class Witness {
   readonly #channel: Channel
   #last = { sequence: 0, openedAt: 0, lateByMs: 0 }
+  /** How many troubles it has told in that stage, and when it first told the last of them. */
+  #told = { troubles: 0, at: 0 }
 
   constructor(channel: Channel) {
     this.#channel = channel
@@ -47,12 +52,15 @@ export class Witness {
       run: (options) => {
         const openedAt = options.startAt - lateByMs
         this.#last = { sequence, openedAt, lateByMs }
+        this.#told = { troubles: 0, at: 0 }
         return stage.run({
           ...options,
           onWatched: (watched, startedAt) => {
             // Operations that are cancelled say nothing about the storage.
             if (options.signal.aborted) return
-            if (from === 'first trouble' && serial === 0 && isCalm(watched)) return
+            const troubles = troublesIn(watched)
+            if (from === 'first trouble' && serial === 0 && troubles === 0) return
+            if (troubles > this.#told.troubles) this.#told = { troubles, at: startedAt + watched.ms }
             const state = { ...watched, agent, lateByMs, sequence, serial: serial++, fromMs: startedAt - openedAt }
             this.#channel.send(watchedTopic, state, nextAgents(context, WITNESSES))
           },
@@ -67,8 +75,16 @@ export class Witness {
     if (sequence !== wanted) return undefined
     return { ...own, heard: this.#channel.snapshot(watchedTopic).filter((one) => one.sequence === sequence) }
   }
+
+  /** Whether only this process knows of some errors or pauses in its result. False for a stage that didn't run through `telling`. */
+  hasUntold(sequence: number, result: StageResult): boolean {
+    if (sequence !== this.#last.sequence) return false
+    return troublesIn(result) > this.#told.troubles || result.endedAt - this.#told.at < LAST_NEWS_MS
+  }
 }
 
-function isCalm({ failures, pauses, partialOutages }: Watched): boolean {
-  return failures.length + pauses.length + partialOutages.length === 0
+/** It rises with each failed operation, pause and hang. During a load, `failures` only has the first error of each kind. */
+function troublesIn({ stats, failures, pauses = [], partialOutages = [] }: Watched | StageResult): number {
+  const hung = partialOutages.filter(({ hasHung }) => hasHung)
+  return stats.reduce((sum, { errors }) => sum + errors, failures.length + pauses.length + hung.length)
 }
