@@ -84,7 +84,7 @@ function licensesOf(modules) {
  */
 async function writeBundle(bundler, project, dir, places) {
   const modules = await makeProgram(bundler, project, dir, places)
-  await makeLanes(bundler, project, dir, places)
+  for (const thread of THREADS) await makeThread(thread, bundler, project, dir, places)
   writeFileSync(path.join(dir, 'package.json'), '{ "type": "commonjs" }')
   return modules
 }
@@ -122,29 +122,36 @@ const groups = [
   { name: 'report', test: /src.cli.report/ },
 ].map((group) => ({ ...group, includeDependenciesRecursively: false }))
 
-/** The threads of the load engine in their own files, so that their hot code has no module boundaries. */
-async function makeLanes(bundler, project, home, places) {
-  const input = path.join(project, 'src/io/thread.ts')
+/** The entry points of the engine's threads, below src/io. `starter`: the module that finds the entry point by its own URL. */
+export const THREADS = [
+  { name: 'lanes', entry: 'thread', starter: 'engine/tasks/run-task' },
+  { name: 'integrity', entry: 'kinds/integrity/file-worker', starter: 'kinds/integrity/access' },
+  { name: 'consistency', entry: 'kinds/consistency/access/file-worker', starter: 'kinds/consistency/access/files' },
+]
+
+/** A thread has files of its own, so that it starts quickly and its hot code has no module boundaries. */
+async function makeThread({ name, entry }, bundler, project, home, places) {
+  const input = path.join(project, `src/io/${entry}.ts`)
   if (!existsSync(input)) return
-  const output = { dir: home, format: 'cjs', comments: false, entryFileNames: LANES, chunkFileNames: 'lanes-[hash].js' }
+  const names = { entryFileNames: `${name}.js`, chunkFileNames: `${name}-[hash].js` }
+  const output = { dir: home, format: 'cjs', comments: false, ...names }
   const made = await bundler.build({ input, platform: 'node', plugins: [ownPlaces(places)], output })
   changeAll(home, made.output, inAscii)
-  const start = `require(${JSON.stringify(places.loader)}).runCompiled(__dirname + '/${LANES}')\n`
-  writeFileSync(path.join(home, LANE_STARTER), start)
+  const file = path.join(home, `${entry}.js`)
+  const up = path.relative(path.dirname(file), home) || '.'
+  const loader = path.isAbsolute(places.loader) ? places.loader : `${up}/${places.loader}`
+  mkdirSync(path.dirname(file), { recursive: true })
+  writeFileSync(file, `require(${JSON.stringify(loader)}).runCompiled(__dirname + '/${up}/${name}.js')\n`)
 }
 
-const LANES = 'lanes.js'
-/** src/io/engine/tasks/run-task.ts expects the entry point of its threads two folders above itself, under this name. */
-const LANE_STARTER = 'thread.js'
-const STARTS_LANES = /src.io.engine.tasks.run-task\.ts$/
-
-/** Sources still find the files beside them; lanes are started from the bundle. */
+/** Sources still find the files beside them; threads are started from the bundle. */
 const ownPlaces = ({ source, inBundle }) => ({
   name: 'own-places',
-  transform: (code, id) =>
-    code.includes('import.meta.url')
-      ? code.replaceAll('import.meta.url', STARTS_LANES.test(id) ? inBundle('engine/tasks/run-task.js') : source(id))
-      : undefined,
+  transform(code, id) {
+    if (!code.includes('import.meta.url')) return undefined
+    const thread = THREADS.find(({ starter }) => id.endsWith(path.normalize(`src/io/${starter}.ts`)))
+    return code.replaceAll('import.meta.url', thread === undefined ? source(id) : inBundle(`${thread.starter}.js`))
+  },
 })
 
 function changeAll(folder, chunks, change) {

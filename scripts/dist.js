@@ -22,8 +22,9 @@ export async function makeDist() {
   const tsc = path.join(root, 'node_modules', 'typescript', 'bin', 'tsc')
   const page = path.join('cli', 'report', 'page')
   const emit = ['--noEmit', 'false', '--rewriteRelativeImportExtensions', '--rootDir', 'src', '--outDir', 'dist']
-  run(process.execPath, [tsc, '-p', path.join('src', page), ...emit])
-  run(process.execPath, [tsc, '-p', 'scripts/tsconfig.dist.json'])
+  // `npm run types` checks the types. Users who install from Git needn't wait for that again.
+  run(process.execPath, [tsc, '--noCheck', '-p', path.join('src', page), ...emit])
+  run(process.execPath, [tsc, '--noCheck', '-p', 'scripts/tsconfig.dist.json'])
   cpSync(path.join(root, 'src', page), path.join(dist, page), {
     recursive: true,
     filter: (file) => !/\.(ts|json)$/.test(file),

@@ -19,7 +19,7 @@ import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { fingerprint, withPageScript } from './bundle.js'
+import { fingerprint, THREADS, withPageScript } from './bundle.js'
 import { made, parts as nativeParts, platforms as PLATFORMS } from './native.js'
 import { cacheFolder, root, run } from './runtime.js'
 
@@ -53,7 +53,7 @@ async function makeExecutable(platform, work) {
   const packages = fetchNode(platform)
   await bundle('cli/main.ts', path.join(home, 'dist/cli/main.cjs'))
   // Threads are started from these names. Each thread has its own globals.
-  for (const entry of ['io/thread', 'io/kinds/integrity/file-worker', 'io/kinds/consistency/access/file-worker']) {
+  for (const entry of THREADS.map(({ entry }) => `io/${entry}`)) {
     await bundle(`${entry}.ts`, path.join(home, `dist/${entry}.cjs`))
     const up = path.relative(path.dirname(`dist/${entry}`), '.')
     writeFileSync(

@@ -48,7 +48,7 @@ export { PERF_SAMPLES_ALL_MAX, THREAD_BYTES, THREADS_MAX } from './shared/limits
 export { isOnRawDevice, placesOf } from './shared/objects/glob.ts'
 export { type Claim, foldersOf } from './shared/objects/ownership.ts'
 export { countsInTotals, MEASURED_OPS, OPERATIONS, OPS, traitsOf, transferOf } from './shared/operations.ts'
-export { isMissingHere } from './shared/paths.ts'
+export { isMissingHere, isOfOneHost } from './shared/paths.ts'
 export {
   type Diagnostic,
   type DiagnosticRule,

@@ -159,15 +159,23 @@ it('the bundle of this program runs a plan with peers and threads', async () => 
   const out = await mkdtemp(path.join(tmpdir(), 'paceline-bundle-'))
   try {
     const plan = path.join(out, 'plan.yaml')
-    await writeFile(plan, 'target: null://bundle/\nduration: 1s\nworkload: [{ op: put, path: x, size: 4KiB }]\n')
-    const words = ['run', plan, '--agents', '2', '--out', out, '--json']
+    const stages = [
+      { type: 'execute', duration: '500ms', workload: [{ op: 'put', path: 'x', size: '4KiB' }] },
+      { type: 'integrity', duration: '500ms', objects: 2, settle: '100ms' },
+      { type: 'consistency', duration: '500ms' },
+    ]
+    await writeFile(plan, JSON.stringify({ target: `file://${out}/`, io_rate: 100, concurrency: 1, stages }))
+    const words = ['run', plan, '--agents', '2', '--out', path.join(out, 'results'), '--json']
     expect(run(bundle, ...words)).toContain('"status": "completed"')
     const home = path.dirname(bundle)
-    const keptOfLanes = async () => (await readdir(home)).filter((name) => name.startsWith('lanes.js.'))
-    for (const name of await keptOfLanes()) await rm(path.join(home, name))
+    const keptOfThreads = async () =>
+      (await readdir(home)).filter(
+        (name) => /^(lanes|integrity|consistency)\.js\./.test(name) && name.endsWith(process.arch),
+      )
+    for (const name of await keptOfThreads()) await rm(path.join(home, name))
     expect(runWith({ PACELINE_KEEP_COMPILED: '1' }, 'bin/paceline.js', ...words)).toContain('"status": "completed"')
     // Threads started from the sources would leave no compiled code here.
-    expect(await keptOfLanes()).toHaveLength(1)
+    expect(await keptOfThreads()).toHaveLength(3)
     expect(run('bin/paceline.js', '--version')).toBe(run('src/cli/main.ts', '--version'))
   } finally {
     await rm(out, { recursive: true, force: true })

@@ -36,12 +36,14 @@ export const HANDED_OVER: readonly Topic[] = [
   ledgerTopic,
 ]
 
-const postSchemaOf = ({ name, schema }: Topic) => z.object({ topic: z.literal(name), message: schema })
+/** Hundreds of messages arrive a second, so the first of each topic compiles its schema. */
+const postSchemaOf = ({ name, schema }: Topic) =>
+  z.object({ topic: z.literal(name), message: z.lazy(() => z.compile(schema)) })
 type PostSchema = ReturnType<typeof postSchemaOf>
 
-/** A post whose topic is in the table, and whose message fits that topic. Hundreds arrive a second, so the first one compiles it. */
+/** A post whose topic is in the table, and whose message fits that topic. */
 export const postSchema: z.ZodType<Post> = z.lazy(() =>
-  z.compile(z.discriminatedUnion('topic', TOPICS.map(postSchemaOf) as [PostSchema])),
+  z.discriminatedUnion('topic', TOPICS.map(postSchemaOf) as [PostSchema]),
 )
 
 export function topicOf(post: Post): Topic | undefined {

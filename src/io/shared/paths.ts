@@ -82,3 +82,7 @@ function resolveLocally(place: string): string {
 export function isMissingHere(place: string): boolean {
   return orElse(() => statSync(resolveLocally(place), { throwIfNoEntry: false }) === undefined, false)
 }
+
+/** Whether only one host at a time can mount this kind of file system. */
+export const isOfOneHost = (fileSystem: string): boolean =>
+  /^(ext[234]|xfs|btrfs|zfs|f2fs|bcachefs|jfs|vfat|exfat|ntfs3|overlay|tmpfs|ramfs)$/.test(fileSystem)

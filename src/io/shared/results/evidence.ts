@@ -14,10 +14,6 @@ export const REACHED_MIN = 0.9
 
 export const isNfs = (fileSystem: string): boolean => /^nfs4?$/.test(fileSystem)
 
-/** Whether only one host at a time can mount this kind of file system. */
-export const isOfOneHost = (fileSystem: string): boolean =>
-  /^(ext[234]|xfs|btrfs|zfs|f2fs|bcachefs|jfs|vfat|exfat|ntfs3|overlay|tmpfs|ramfs)$/.test(fileSystem)
-
 /** Operations on names that an NFS client may answer from its memory: `setattr` if it holds a delegation. */
 export const CACHEABLE_OPS = ['stat', 'list', 'setattr'] as const
 
