@@ -7,8 +7,10 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node'
 const long = ['test/{e2e,hosts,clusters}/**/*.test.ts', 'test/**/*.long.test.ts']
 /** Of these, what shows quickly that all parts work together. */
 const smoke = ['test/e2e/policies.test.ts']
-/** Linux shares the CPUs equally among login sessions, so the many sessions of these would starve any other suite. */
-const alone = ['test/hosts/{ssh,ssh-restarts,readme,diagnose}.test.ts', 'test/clusters/*.test.ts']
+/** Linux shares the CPUs equally among login sessions, so the many sessions of these would starve all suites but each other. */
+const launchers = ['test/hosts/{ssh,ssh-restarts,readme}.test.ts', 'test/clusters/{kubernetes,slurm}.test.ts']
+/** These judge rates or races on hosts of their own, so only work with a low priority runs beside them. */
+const alone = ['test/hosts/diagnose.test.ts', 'test/clusters/nfs.test.ts']
 /** These only compute or build, and depend on no real clock, so CI runs them with a low priority beside suites that wait. */
 const compute = [
   'test/{barrier,fuzz,sim}/**/*.long.test.ts',
@@ -25,7 +27,8 @@ const timed = [
 
 /** These start first, so that no worker idles at the end. Vitest only knows the sizes of the files in a fresh clone. */
 const slowest = [
-  ...['clusters/slurm', 'clusters/kubernetes', 'hosts/ssh', 'e2e/policies', 'e2e/operator', 'e2e/failover'],
+  ...['clusters/slurm', 'clusters/kubernetes', 'hosts/ssh', 'hosts/ssh-restarts'],
+  ...['e2e/policies', 'e2e/operator', 'e2e/rolling', 'e2e/failover'],
   ...['e2e/readme', 'e2e/package', 'e2e/release', 'e2e/profile', 'e2e/recipes', 'e2e/examples', 'e2e/new-kind'],
   ...['e2e/check', 'e2e/devices', 'e2e/installs', 'mesh/spreading.long', 'mesh/messages/subscribers.long'],
 ]
@@ -43,8 +46,8 @@ const group = (groupOrder: number, maxWorkers: number) => ({ maxWorkers, sequenc
 
 /** Suites that replace nothing global share their processes: loading the sources would take longer than most of them run. */
 const root = new URL('.', import.meta.url)
-const shared = globSync('test/{barrier,chaos,cli,docs,sim,io/shared}/**/*.test.ts', { cwd: root }).filter(
-  (file) => !/\bvi\.|process\.(env\.\w+ =[^=]|chdir)/.test(readFileSync(new URL(file, root), 'utf8')),
+const shared = globSync('test/{barrier,chaos,cli,docs,io,sim}/**/*.test.ts', { cwd: root }).filter(
+  (file) => !/\bvi\.(?!fn|wait)|process\.(env\.\w+ =[^=]|chdir)/.test(readFileSync(new URL(file, root), 'utf8')),
 )
 
 export default defineConfig({
@@ -66,7 +69,12 @@ export default defineConfig({
       { extends: true, test: { name: 'quick', include: ['test/**/*.test.ts'], exclude: [...long, ...shared] } },
       {
         extends: true,
-        test: { name: 'long', include: long, exclude: [...smoke, ...alone, ...compute, ...timed], ...group(1, 3) },
+        test: {
+          name: 'long',
+          include: long,
+          exclude: [...smoke, ...alone, ...launchers, ...compute, ...timed],
+          ...group(1, 3),
+        },
       },
       { extends: true, test: { name: 'timed', include: timed, ...group(2, 2) } },
       {
@@ -74,6 +82,7 @@ export default defineConfig({
         test: { name: 'compute', include: compute, testTimeout: 1_200_000, hookTimeout: 1_200_000, ...group(3, 2) },
       },
       { extends: true, test: { name: 'alone', include: alone, ...group(4, 1) } },
+      { extends: true, test: { name: 'launchers', include: launchers, ...group(5, 2) } },
       {
         extends: true,
         // Without the C module, files are reached by Node's own functions.

@@ -2,7 +2,7 @@
 
 import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { expect, vi } from 'vitest'
@@ -30,12 +30,14 @@ distributed:
 export class Lab {
   /** Not in the temp folder of the user, which each host may replace with its own. */
   readonly folder = mkdtempSync('/tmp/pl-lab-')
-  readonly executable = buildExecutable()
+  /** A copy, because the hosts have their own /var/tmp, where the checkout may be. */
+  readonly executable = path.join(this.folder, 'paceline')
   readonly #script: string
   readonly #env: NodeJS.ProcessEnv
 
   constructor(kind: 'slurm' | 'kubernetes') {
     chmodSync(this.folder, 0o755)
+    copyFileSync(buildExecutable(), this.executable)
     this.#script = path.join(import.meta.dirname ?? 'test/clusters', `${kind}.sh`)
     const cache = path.join(this.folder, 'cache')
     this.#env = { ...process.env, LAB: `pl${randomBytes(2).toString('hex')}`, XDG_CACHE_HOME: cache }
@@ -77,7 +79,9 @@ export class Lab {
 }
 
 export async function hasStarted(run: Program): Promise<void> {
-  await vi.waitFor(() => expect(run.stderr).toContain('(first): started'), WAIT)
+  const hasSaid = () => expect(run.stderr).toContain('(first): started')
+  await vi.waitFor(() => run.end ?? hasSaid(), WAIT)
+  hasSaid()
 }
 
 export async function endsWith(run: Program, code: number): Promise<void> {

@@ -35,10 +35,10 @@ it.each([
     const cwd = cluster.folder
     const bench = path.join(cwd, 'bench')
     mkdirSync(bench)
-    // Too short to be judged, so that a busy machine can't fail this test.
+    // Of so short a run, only a rate that fell to half counts. A busy machine still reaches this one.
     const short = plan
       .replace('direct:///mnt/bench', `file://${bench}`)
-      .replace('30s', '500ms')
+      .replace('30s', '2s\nio_rate: { iops: 10, distribution: fixed }')
       .replace('count: 1000', 'count: 20')
     writeFileSync(path.join(cwd, 'bench.yaml'), short)
     const comparison = path.join(cwd, 'comparison.md')

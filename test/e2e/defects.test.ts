@@ -25,6 +25,7 @@ BarrierCore.prototype.step = function (input, ...rest) {
   const plan = `
 target: null:///x/
 duration: 1s
+io_rate: 200
 workload: [{ op: put, path: 'a/', size: 4KiB }]
 distributed: { barrier_sync: { type: majority } }
 `

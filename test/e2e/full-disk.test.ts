@@ -8,6 +8,7 @@ import { expect, it } from 'vitest'
 import { Cluster } from './cluster.ts'
 
 const PLAN = `target: null:///x/
+io_rate: 200
 workload: [{ op: put, path: 'a/', size: 4KiB }]
 distributed:
   stages:

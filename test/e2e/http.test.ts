@@ -113,7 +113,7 @@ it('/events has the released fields of a report', async () => {
   const stages = [
     '{ name: curve, order: 1, type: execute, steps: { concurrency: [1, 2] } }',
     // On a busy machine, a lane may not get a CPU within 20 ms.
-    '{ name: twice, order: 2, type: execute, duration: 1s, repeat: 2, expect: { ops_above: 1 } }',
+    '{ name: twice, order: 2, type: execute, duration: 1s, io_rate: 200, repeat: 2, expect: { ops_above: 1 } }',
   ]
   const plan = `target: null://x/\nduration: 20ms\nworkload: [{ op: put, size: 1 }]\ndistributed: { stages: [${stages}] }`
   await (await cluster.submit(plan)).ended
@@ -311,7 +311,10 @@ it('`run` prints the address of the live page', async () => {
 it('`run` keeps the work of all agents for the last scrape, and says if traces were not sent', async () => {
   await using cluster = await Cluster.create()
   const plan = path.join(cluster.folder, 'plan.yaml')
-  await writeFile(plan, "target: null:///x/\nduration: 1s\nworkload: [{ op: put, path: 'a/', size: 4KiB }]\n")
+  await writeFile(
+    plan,
+    "target: null:///x/\nduration: 1s\nio_rate: 200\nworkload: [{ op: put, path: 'a/', size: 4KiB }]\n",
+  )
   const flags = ['--agents', '2', '--allow', 'null://', '--http', '127.0.0.1:0', '--linger', '600s', '--json']
   // Nothing listens on port 1.
   const env = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://127.0.0.1:1' }

@@ -116,6 +116,7 @@ it('a plan without stages runs validation, prepare, execute and cleanup', async 
 target: ${cluster.target}
 concurrency: 2
 duration: 1s
+io_rate: 200
 prepare:
   ensure_objects: [{ base_uri: ${cluster.target}data/, count: 30, size: 1KiB }]
   cleanup: true

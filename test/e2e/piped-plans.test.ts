@@ -3,12 +3,11 @@
 import { spawn } from 'node:child_process'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { hasDeno, launcher } from './cluster.ts'
+import { hasDeno, launcher, main } from './cluster.ts'
 
-const main = path.resolve(path.dirname(launcher), '../src/cli/main.ts')
 const deno = path.resolve(path.dirname(launcher), '../node_modules/deno/deno')
 const RUNTIMES = [
-  ['node', [process.execPath, main], true],
+  ['node', [process.execPath, launcher], true],
   ['deno', [deno, 'run', '-A', main], hasDeno],
 ] as const
 

@@ -33,6 +33,7 @@ distributed:
       order: 4
       type: execute
       duration: 1s
+      io_rate: 200
       workload: [{ op: get, path: 'data/*', weight: 1 }]
     - { name: clean, order: 5, type: cleanup }
 `

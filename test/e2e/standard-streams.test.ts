@@ -4,12 +4,11 @@ import { spawn } from 'node:child_process'
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { Cluster, hasDeno, launcher } from './cluster.ts'
+import { Cluster, hasDeno, launcher, main } from './cluster.ts'
 
-const main = path.resolve(path.dirname(launcher), '../src/cli/main.ts')
 const deno = path.resolve(path.dirname(launcher), '../node_modules/deno/deno')
 const RUNTIMES = [
-  ['node', [process.execPath, main], true],
+  ['node', [process.execPath, launcher], true],
   ['deno', [deno, 'run', '-A', main], hasDeno],
 ] as const
 
@@ -80,9 +79,9 @@ for (const [runtime, command, there] of RUNTIMES) {
 
 it.each(['json', 'pretty'])('a peer reports once that it cannot write its %s log, and continues', async (form) => {
   const run = ['--run-id', `${cluster.runId}-${form}`, '--no-mdns']
-  const node = [process.execPath, main, 'node', ...run, '--once', '--log', form, '--out', `full-${form}`]
+  const node = [process.execPath, launcher, 'node', ...run, '--once', '--log', form, '--out', `full-${form}`]
   const peer = throughShell([...node, '--allow', 'null://'], '>/dev/full')
-  const submit = await throughShell([process.execPath, main, 'submit', 'plan.yaml', ...run, '--wait', '30'], '')
+  const submit = await throughShell([process.execPath, launcher, 'submit', 'plan.yaml', ...run, '--wait', '30'], '')
   expect(submit).toMatchObject({ code: '0', text: expect.stringMatching(/\nPASSED {3}\S+\n$/) })
   const { code, text } = await peer
   expect(text).toMatch(/^paceline: cannot write the log \(ENOSPC.*\); continuing without it\n$/)
@@ -90,7 +89,7 @@ it.each(['json', 'pretty'])('a peer reports once that it cannot write its %s log
 })
 
 it('results are shown even if no file can be written', async () => {
-  const run = [process.execPath, main, 'run', 'plan.yaml', '--agents', '1', '--out', 'tiny']
+  const run = [process.execPath, launcher, 'run', 'plan.yaml', '--agents', '1', '--out', 'tiny']
   // 1 KiB per file is enough for the plan and little else.
   const { code, text } = await throughShell(['bash', '-c', 'ulimit -f 1; exec "$@"', 'bash', ...run], '')
   expect(text).toMatch(/^could not (write|complete) the results: Cannot write results to .*\(EFBIG/m)
@@ -100,7 +99,7 @@ it('results are shown even if no file can be written', async () => {
 })
 
 it('a run whose report cannot be written fails, but shows its results', async () => {
-  const command = [process.execPath, main, 'run', 'plan.yaml', '--agents', '1', '--out', 'limited']
+  const command = [process.execPath, launcher, 'run', 'plan.yaml', '--agents', '1', '--out', 'limited']
   // 40 KiB per file is enough for everything but the report.
   const { code, text } = await throughShell(['bash', '-c', 'ulimit -f 40; exec "$@"', 'bash', ...command], '')
   expect(text).toMatch(/^could not complete the results: Cannot write results to .*report\.html \(EFBIG/m)

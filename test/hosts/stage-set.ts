@@ -103,7 +103,7 @@ distributed:
   stages:
     - { name: check, order: 1, type: validation }
     - { name: fill, order: 2, type: prepare, ensure_objects: [{ base_uri: ${target}data/, count: 12, size: 4KiB }] }
-    - { name: read, order: 3, type: execute, duration: 1s, workload: [{ op: get, path: 'data/*', weight: 1 }] }
+    - { name: read, order: 3, type: execute, duration: 1s, io_rate: 200, workload: [{ op: get, path: 'data/*', weight: 1 }] }
     - { name: clean, order: 4, type: cleanup }
 `
 }

@@ -1,15 +1,10 @@
 /** The package exports every released name, and no new one that the manual doesn't describe. */
 
-import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
-import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { promisify } from 'node:util'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { parsePlan, planOfLog, skippedTypes } from '../../src/cli/mod.ts'
 import { exportNames } from './export-names.ts'
-import { PROGRAMS } from './programs.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/released', '../..')
 const read = (file: string): string => readFileSync(path.join(root, file), 'utf8')
@@ -63,18 +58,4 @@ describe('functions whose arguments changed take both forms', () => {
     expect([text.includes('concurrency: 4'), text.includes('cleanup')]).toEqual([hasLanes, cleans])
     if (!cleans) expect(parsePlan(text).stages.map(({ type }) => type)).toEqual(['validation', 'replay'])
   })
-})
-
-// test/e2e/package.test.ts compiles and runs the same programs against the packed package.
-it.skipIf('Deno' in globalThis).each(PROGRAMS)('the program %s runs against the sources', async (program) => {
-  const project = await mkdtemp(path.join(tmpdir(), 'paceline-released-'))
-  onTestFinished(() => rm(project, { recursive: true, force: true }))
-  const installed = path.join(project, 'node_modules', 'paceline')
-  await mkdir(installed, { recursive: true })
-  await writeFile(path.join(installed, 'package.json'), JSON.stringify({ type: 'module', exports: entries }))
-  await symlink(path.join(root, 'src'), path.join(installed, 'src'))
-  await cp(path.join(root, 'test/released/programs', program), path.join(project, 'program.mts'))
-  const options = { cwd: project, env: { ...process.env, TMPDIR: project } }
-  const { stdout } = await promisify(execFile)(process.execPath, ['program.mts'], options)
-  expect(stdout).toMatch(/^ok$/m)
 })

@@ -29,7 +29,7 @@ let sequence = 0
 async function run(name: string, work: StageWork): Promise<void> {
   sequence++
   const stage = await engine.arm(work, context({ run: 'smoke', stage: name, sequence }))
-  const result = await stage.run({ startAt: now() + 5, signal: AbortSignal.timeout(20_000) })
+  const result = await stage.run({ startAt: now() + 5, signal: new AbortController().signal })
   const wire = decodeResult(encodeResult(result))
   const errors = wire.errorSamples.map(({ message }) => message)
   const done = wire.stats.filter(({ count }) => count > 0).map((stats) => stats.op)
