@@ -31,17 +31,24 @@ export const watchedTopic: Topic<Witnessed['heard'][number]> = {
   },
 }
 
-/** The other agents report when their own load ends, so news from this close to the end may miss their reports, ms. */
-const LAST_NEWS_MS = 200
+/** A witness confirms that its report will have this many troubles of the receiver. */
+export const confirmedTopic: Topic<{ sequence: number; lateByMs: number; troubles: number }> = {
+  name: 'confirmed',
+  schema: z.object({ sequence: count, lateByMs: amount, troubles: count }),
+}
 
 export class Witness {
   readonly #channel: Channel
   #last = { sequence: 0, openedAt: 0, lateByMs: 0 }
-  /** How many troubles it has told in that stage, and when it first told the last of them. */
-  #told = { troubles: 0, at: 0 }
+  /** The troubles of that stage that another agent has confirmed. */
+  #confirmed = 0
 
   constructor(channel: Channel) {
     this.#channel = channel
+    channel.listen(confirmedTopic, ({ sequence, lateByMs, troubles }) => {
+      const isOwn = sequence === this.#last.sequence && lateByMs === this.#last.lateByMs
+      if (isOwn) this.#confirmed = Math.max(this.#confirmed, troubles)
+    })
   }
 
   /** `from`: with `first trouble`, a healthy load sends nothing. */
@@ -52,21 +59,28 @@ export class Witness {
       run: (options) => {
         const openedAt = options.startAt - lateByMs
         this.#last = { sequence, openedAt, lateByMs }
-        this.#told = { troubles: 0, at: 0 }
-        return stage.run({
-          ...options,
-          onWatched: (watched, startedAt) => {
-            // Operations that are cancelled say nothing about the storage.
-            if (options.signal.aborted) return
-            const troubles = troublesIn(watched)
-            if (from === 'first trouble' && serial === 0 && troubles === 0) return
-            if (troubles > this.#told.troubles) this.#told = { troubles, at: startedAt + watched.ms }
-            const state = { ...watched, agent, lateByMs, sequence, serial: serial++, fromMs: startedAt - openedAt }
-            this.#channel.send(watchedTopic, state, nextAgents(context, WITNESSES))
-          },
-        })
+        this.#confirmed = 0
+        let stopConfirming: (() => void) | undefined
+        const onWatched = (watched: Watched, startedAt: number): void => {
+          // Operations that are cancelled say nothing about the storage.
+          if (options.signal.aborted) return
+          stopConfirming ??= this.#confirm(sequence)
+          if (from === 'first trouble' && serial === 0 && troublesIn(watched) === 0) return
+          const state = { ...watched, agent, lateByMs, sequence, serial: serial++, fromMs: startedAt - openedAt }
+          this.#channel.send(watchedTopic, state, nextAgents(context, WITNESSES))
+        }
+        return stage.run({ ...options, onWatched }).finally(() => stopConfirming?.())
       },
     }
+  }
+
+  /** Only for the time of its own load: what an agent hears later misses its report. */
+  #confirm(sequence: number): () => void {
+    return this.#channel.listen(watchedTopic, (heard) => {
+      const troubles = heard.sequence === sequence ? troublesIn(heard) : 0
+      if (troubles > 0)
+        this.#channel.send(confirmedTopic, { sequence, lateByMs: heard.lateByMs, troubles }, [heard.agent])
+    })
   }
 
   /** Undefined unless this is the last stage that ran through `telling`. */
@@ -76,10 +90,9 @@ export class Witness {
     return { ...own, heard: this.#channel.snapshot(watchedTopic).filter((one) => one.sequence === sequence) }
   }
 
-  /** Whether only this process knows of some errors or pauses in its result. False for a stage that didn't run through `telling`. */
+  /** Whether the reports of the others may lack errors or pauses of this result. False for a stage that didn't run through `telling`. */
   hasUntold(sequence: number, result: StageResult): boolean {
-    if (sequence !== this.#last.sequence) return false
-    return troublesIn(result) > this.#told.troubles || result.endedAt - this.#told.at < LAST_NEWS_MS
+    return sequence === this.#last.sequence && troublesIn(result) > this.#confirmed
   }
 }
 

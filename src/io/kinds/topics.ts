@@ -6,7 +6,7 @@ import { commandsTopic } from '../engine/commands/topic.ts'
 import { handoverTopic } from '../engine/handover.ts'
 import { mountsTopic } from '../engine/known-mounts.ts'
 import { deviceTopic } from '../engine/plan-devices.ts'
-import { watchedTopic } from '../engine/witness.ts'
+import { confirmedTopic, watchedTopic } from '../engine/witness.ts'
 import { brokenTopic, roundsTopic } from './consistency/topic.ts'
 import { auditTopic } from './integrity/audit-notes.ts'
 import { secondReadsTopic } from './integrity/second-reads.ts'
@@ -24,6 +24,7 @@ export const TOPICS: readonly Topic[] = [
   commandsTopic,
   mountsTopic,
   watchedTopic,
+  confirmedTopic,
 ]
 
 /** The states that an agent gets when it comes back. Ledgers come last: if an answer is cut short, a run must not lack its evidence. */
