@@ -58,10 +58,14 @@ function leftToUser(
       ),
     )
     const places = [...new Set(all)].filter((place) => outlives(place) && !isDevice(place))
+    // Such a stage may not even have its folder.
+    const isRefused = own.every((stage) =>
+      summary.stages[stages.indexOf(stage)]?.agents.some(({ code }) => code === 'NOT_WRITABLE'),
+    )
     return places.length === 0
       ? []
       : printable(
-          `${leaves?.what} ${isUnsure ? 'may stay' : 'stay'}: ${places.length > NAMED_MAX ? someOf(places) : places.join(', ')}. Delete them by hand.`,
+          `${leaves?.what} ${isUnsure || isRefused ? 'may stay' : 'stay'}: ${places.length > NAMED_MAX ? someOf(places) : places.join(', ')}. Delete them by hand.`,
         )
   })
 }

@@ -109,7 +109,7 @@ export const REASONS: Readonly<Record<Reason, { readonly cause: Bottleneck['caus
   },
   cpusFull: {
     cause: 'unknown',
-    text: `${SUM}, but they may have been short of CPU time. Repeat the diagnosis with --hosts, on separate and idle machines`,
+    text: `${SUM}, but they may have been short of CPU time. Repeat the diagnosis on --hosts that are separate and idle machines`,
   },
   between: {
     cause: 'unknown',
