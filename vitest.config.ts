@@ -52,8 +52,8 @@ const shared = globSync('test/{barrier,chaos,cli,docs,io,sim}/**/*.test.ts', { c
 
 export default defineConfig({
   test: {
-    // For two cores: suites that start processes must not starve each other.
-    maxWorkers: 2,
+    // For two cores: a third suite computes while another one waits, and more would starve each other.
+    maxWorkers: 3,
     // These only end a test that hangs. Beside other suites, a slow machine needs several times as long as a fast one.
     testTimeout: 180_000,
     hookTimeout: 180_000,

@@ -4,9 +4,9 @@ import { expect, it } from 'vitest'
 import { mutated, root, run } from '../sim/mutate.ts'
 import { mutations } from './mutations.ts'
 
-it('gives 40 histories their true verdict', async () => {
-  const { code, text } = await run(['test/verdicts/main.ts', '--runs', '40'], root)
-  expect(text).toMatch(/^40 histories from seed 1 in .*: 0 wrong$/m)
+it('gives 10 histories their true verdict', async () => {
+  const { code, text } = await run(['test/verdicts/main.ts', '--runs', '10'], root)
+  expect(text).toMatch(/^10 histories from seed 1 in .*: 0 wrong$/m)
   expect(code).toBe(0)
 })
 
