@@ -1,10 +1,11 @@
 /** The launchers, bin/paceline.js and `deno task`: arguments, signals, and what happens to the peer if they are killed. */
 
-import { spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
 import { hasDeno } from './cluster.ts'
 
@@ -99,6 +100,31 @@ it('one SIGINT to the whole process group aborts a run and keeps its results', a
   expect(await once(launcher, 'exit'), words).toEqual([130, null])
   const [results = ''] = await readdir(path.join(folder, 'out'))
   const summary = JSON.parse(await readFile(path.join(folder, 'out', results, 'summary.json'), 'utf8'))
-  expect(summary.status).toBe('aborted')
+  expect(summary.status, words).toBe('aborted')
   await rm(folder, { recursive: true })
+})
+
+it.each([
+  ['Node', process.execPath, ['--input-type=module', '-e']],
+  ...(hasDeno ? [['Deno', path.join(root, 'node_modules/deno/deno'), ['eval']] as const] : []),
+] as const)('on %s, a busy process does not take the copy of a Ctrl-C for a second one', async (_, program, args) => {
+  const script = `
+    import { once } from 'node:events'
+    import { watchSignals } from './src/cli/session/signals.ts'
+    const alive = setInterval(() => {}, 1000)
+    const signals = watchSignals()
+    process.kill(process.pid, 'SIGINT')
+    await signals.first
+    const copy = once(process, 'SIGINT')
+    process.kill(process.pid, 'SIGINT')
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1000)
+    await copy
+    process.kill(process.pid, 'SIGTERM')
+    console.log(await signals.second)
+    const again = setInterval(() => process.kill(process.pid, 'SIGINT'), 100)
+    console.log(await signals.next())
+    clearInterval(again)
+    clearInterval(alive)`
+  const { stdout } = await promisify(execFile)(program, [...args, script], { cwd: root })
+  expect(stdout).toBe('SIGTERM\nSIGINT\n')
 })

@@ -13,9 +13,11 @@ export interface StopSignals {
 
 /**
  * One Ctrl-C can arrive twice: a terminal and `timeout` send it to the whole process group, and `deno task`, `timeout`
- * and our own launcher send it to this process again. The same signal within this time is such a copy.
+ * and our own launcher send it to this process again. The same signal within half a second is such a copy.
+ * A busy process reads the copy late, so we count that time in ticks: a stall of any length uses up only one.
  */
-const COPY_MS = 500
+const COPY_TICKS = 10
+const TICK_MS = 50
 
 /** Watches until the process ends. `ignored` signals are caught and have no effect. */
 export function watchSignals(ignored: readonly StopSignal[] = []): StopSignals {
@@ -25,11 +27,11 @@ export function watchSignals(ignored: readonly StopSignal[] = []): StopSignals {
   // replace its setting.
   const withoutEffect = [0, 1, 2].some((stream) => isatty(stream)) ? ignored : [...ignored, 'SIGHUP']
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-    let countedAt = Number.NEGATIVE_INFINITY
+    let ticksLeft = 0
     process.on(signal, () => {
-      const now = performance.now()
-      if (withoutEffect.includes(signal) || now - countedAt < COPY_MS) return
-      countedAt = now
+      if (withoutEffect.includes(signal) || ticksLeft > 0) return
+      ticksLeft = COPY_TICKS
+      const ticks = setInterval(() => --ticksLeft === 0 && clearInterval(ticks), TICK_MS).unref()
       const { resolve } = coming
       coming = Promise.withResolvers()
       resolve(signal)
