@@ -95,7 +95,7 @@ describe.runIf(hasPrometheus)('rates, p99 and the dashboard', { timeout: 180_000
     await compare(query, JSON.parse(submit.stdout).summary)
   })
 
-  it('are right for `run --http`', async () => {
+  it('are right for `run --http`', { tags: ['soak'] }, async () => {
     await using cluster = await Cluster.create()
     await writeFile(path.join(cluster.folder, 'plan.yaml'), planOf(cluster))
     await hold(cluster, 'all')
