@@ -11,6 +11,7 @@ const NEEDED = {
   spin: 'spin is missing',
   chromium: 'chromium is missing',
   minio: 'MinIO could not',
+  prometheus: 'Prometheus could not',
   'azurite-blob': 'Azurite could not',
 }
 /** The first step after the installations prints this and ends the script. */
