@@ -86,8 +86,13 @@ export class Program {
 
   kill(signal: NodeJS.Signals): void {
     const { pid, exitCode, signalCode } = this.process
-    // `process.kill` of the child would send only one signal on Deno.
-    if (pid !== undefined && exitCode === null && signalCode === null) process.kill(pid, signal)
+    try {
+      // `process.kill` of the child would send only one signal on Deno.
+      if (pid !== undefined && exitCode === null && signalCode === null) process.kill(pid, signal)
+    } catch (error) {
+      // It has ended, and its event is still to come.
+      if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
+    }
   }
 }
 

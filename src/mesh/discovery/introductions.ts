@@ -48,10 +48,15 @@ export class Introductions {
 
   /** A peer joined: introduce it in a moment, together with others that join now. */
   soon(): void {
-    this.#timer ??= setTimeout(() => {
-      this.#timer = undefined
-      this.#introduce()
-    }, limits.introductionMs)
+    this.#timer ??= setTimeout(() => this.flush(), limits.introductionMs)
+  }
+
+  /** Sends the introductions that wait, if any. */
+  flush(): void {
+    if (this.#timer === undefined) return
+    clearTimeout(this.#timer)
+    this.#timer = undefined
+    this.#introduce()
   }
 
   close(): void {

@@ -198,6 +198,8 @@ export class Peers {
   send(peer: string, document: unknown): void {
     const record = this.#records.get(peer)
     if (record === undefined) return
+    // Members that accept a decision must be able to find each other without this peer.
+    if (isOfType(document, 'propose')) this.#introductions.flush()
     if (!this.#outbox.send(record, document) && record.present)
       this.#dialer.dialSoon(record, isOfType(document, 'relay'))
   }

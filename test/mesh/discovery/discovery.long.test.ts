@@ -5,10 +5,10 @@ import { once } from 'node:events'
 import { mkdirSync, rmSync } from 'node:fs'
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Rendezvous } from '../../../src/mesh/discovery/rendezvous.ts'
 import { limits } from '../../../src/mesh/limits.ts'
-import { checkIntroduction, type Introduction } from '../../../src/mesh/messages/wire.ts'
+import { checkIntroduction, type Introduction, isOfType } from '../../../src/mesh/messages/wire.ts'
 import { createMesh, generateSecret } from '../../../src/mesh/mod.ts'
 import { Attacker } from '../attacks/attacker.ts'
 import { barrierPlan, Walk } from '../barriers.ts'
@@ -237,6 +237,30 @@ describe('--join', () => {
     const join = [hub.address]
     const others = await Promise.all(['x', 'y', 'z'].map((name) => world.peer(name, { rendezvousDir: null, join })))
     await met([hub, ...others])
+  })
+
+  it('a leader introduces the members before it proposes, so that they can go on without it', async () => {
+    const { introductionMs } = limits
+    onTestFinished(() => void Object.assign(limits, { introductionMs }))
+    // The proposal is always quicker than this timer.
+    Object.assign(limits, { introductionMs: 3_600_000 })
+    await using world = await World.create()
+    const hub = await world.peer('hub', { rendezvousDir: null })
+    await led([hub])
+    await using first = await Attacker.create()
+    await using second = await Attacker.create()
+    const heard = new Promise((resolve) => {
+      first.onDocument = (document) => {
+        if (isOfType(document, 'introduction') || isOfType(document, 'propose')) resolve(document)
+      }
+    })
+    const addrs = ['/ip4/127.0.0.1/tcp/9']
+    await first.join(hub.address, world.runId, { name: 'first', addrs })
+    await hub.until('the first one is there', () => hub.connected().includes('first'))
+    await second.join(hub.address, world.runId, { name: 'second', addrs })
+    await hub.until('the second one is there', () => hub.connected().includes('second'))
+    hub.mesh.submit(barrierPlan(['hub', 'first', 'second'], 1))
+    expect(await heard).toEqual({ type: 'introduction', peers: [{ peer: second.peerId, addrs }] })
   })
 
   it('a peer introduces newcomers to the others, once', async () => {
