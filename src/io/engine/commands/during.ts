@@ -13,21 +13,29 @@ const OUTPUT_CHARS = 300
  * progress says when that was.
  */
 export class LoadStart {
-  /** By the engine's clock, ms; infinite while agents say that their load hasn't begun. */
+  /** By the engine's clock, ms; infinite while the load hasn't begun. */
   at: number
-  #hasProgress = false
+  #hasReport = false
   #moved = new AbortController()
 
   constructor(plannedAt: number) {
     this.at = plannedAt
   }
 
+  /** This agent's stage has started. So has its load, unless a report has said otherwise. */
+  started(at: number): void {
+    if (!this.#hasReport) this.#move(at)
+  }
+
   /** The report that arrived fastest gives the earliest time. */
   progressed(seconds: number): void {
     const at = seconds > 0 ? now() - seconds * 1000 : Number.POSITIVE_INFINITY
-    if (this.#hasProgress && at >= this.at) return
+    if (!this.#hasReport || at < this.at) this.#move(at)
+  }
+
+  #move(at: number): void {
     this.at = at
-    this.#hasProgress = true
+    this.#hasReport = true
     this.#moved.abort()
     this.#moved = new AbortController()
   }
@@ -99,7 +107,11 @@ export function withCommands(
   return {
     run: async (options) => {
       const ended = new AbortController()
-      const start = new LoadStart(Math.max(options.startAt, now()) - lateByMs)
+      const start = new LoadStart(Number.POSITIVE_INFINITY)
+      const onStarted = (at: number): void => {
+        start.started(at)
+        options.onStarted?.(at)
+      }
       const onProgress: RunOptions['onProgress'] = (progress) => {
         start.progressed(progress.seconds)
         options.onProgress?.(progress)
@@ -108,7 +120,7 @@ export function withCommands(
       const timing = { start, ended: ended.signal, signal: options.signal }
       const actions = Promise.all(due.map((command) => runAction(command, { ...place, ...timing })))
       const result = await stage
-        .run({ ...options, onProgress, onDelayed, hasFaults: () => true })
+        .run({ ...options, onStarted, onProgress, onDelayed, hasFaults: () => true })
         .finally(() => ended.abort())
       return { ...result, actions: await actions }
     },
