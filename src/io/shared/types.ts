@@ -380,6 +380,10 @@ export interface StageProgress {
   readonly p99Ns: number
   /** 0..1 of the stage. Null if unknown. */
   readonly done: number | null
+  /** Names that the agent has listed for this stage so far. Missing if it has listed none. */
+  readonly listed?: number | undefined
+  /** Bytes that operations have moved which haven't ended yet. They aren't in `bytes`. Missing if there are none. */
+  readonly unfinishedBytes?: number | undefined
   /** Why operations failed so far: the reason that most lanes met. Empty if none failed. */
   readonly failure?: string | undefined
   /** Only while the storage pauses. */
