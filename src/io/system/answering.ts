@@ -6,6 +6,7 @@
 import { statfs } from 'node:fs/promises'
 import path from 'node:path'
 import { codeOf, IoError } from '../shared/errors.ts'
+import { SILENCE_MS, Stillness } from '../shared/progress.ts'
 import { localPath } from '../shared/schemes.ts'
 import { sleep } from './clock.ts'
 
@@ -38,15 +39,18 @@ export interface Watched {
   /** The subject of the error's sentence. */
   readonly what: string
   readonly uris: readonly string[]
-  readonly ms: number
-  /** The longest time for the whole work, because a mount may answer statfs while its writes hang. Default: no limit. */
-  readonly totalMs?: number
+  /** How long a mount may take to answer. Undefined: the default. */
+  readonly ms: number | undefined
+  /** The longest time without progress, because a mount may answer statfs while other calls hang. Default: no limit. */
+  readonly stillMs?: number
+  /** Any number that changes when the work makes progress, such as the names listed so far. Default: only its end is progress. */
+  readonly progress?: () => number
   readonly signal: AbortSignal
 }
 
 /** Waits for `act`, which must not block this thread. Throws IoError LANE_LOST if a mount doesn't answer for `ms` meanwhile. */
 export async function whileAnswering<T>(watched: Watched, act: (signal: AbortSignal) => Promise<T>): Promise<T> {
-  const { what, uris, ms, totalMs, signal } = watched
+  const { what, uris, ms = SILENCE_MS, stillMs, progress, signal } = watched
   const ended = new AbortController()
   const stop = AbortSignal.any([signal, ended.signal])
   const untilHanging = async (): Promise<never> => {
@@ -55,7 +59,9 @@ export async function whileAnswering<T>(watched: Watched, act: (signal: AbortSig
       await untilAnswering(uris, ms, stop)
     }
   }
-  const limits = [untilHanging(), ...(totalMs === undefined ? [] : [giveUp(uris.join(', '), totalMs, stop)])]
+  const limits = [untilHanging()]
+  if (stillMs !== undefined) limits.push(giveUp(uris.join(', '), stillMs, stop, progress))
+
   const hang = Promise.race(limits).catch((error) => {
     throw stop.aborted ? error : new IoError('LANE_LOST', `${what} hangs. ${error.message}`)
   })
@@ -75,11 +81,13 @@ async function ask(place: string): Promise<void> {
   }
 }
 
-/** Counts short sleeps, so that time in which this process was suspended doesn't count. */
-async function giveUp(uri: string, ms: number, signal: AbortSignal): Promise<never> {
+/** Throws once `progress` has stayed the same for `ms`. */
+async function giveUp(uri: string, ms: number, signal: AbortSignal, progress = (): number => 0): Promise<never> {
   // A busy host needs a moment even for a good answer.
   const limit = Math.max(ms, 5 * LOOK_MS)
-  for (let waited = 0; waited < limit; waited += LOOK_MS) await sleep(LOOK_MS, signal)
+  const stillness = new Stillness()
+  while (stillness.look(progress(), LOOK_MS) < limit) await sleep(LOOK_MS, signal)
+
   const what = `The storage of ${uri} does not answer (waited ${limit / 1000} s)`
   throw new IoError('NOT_REACHABLE', `${what}. Check its mount and its server, or raise op_timeout`)
 }

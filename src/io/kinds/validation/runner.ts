@@ -9,6 +9,7 @@ import { codeOf, describeReason, IoError, messageOf, orElse } from '../../shared
 import { fitsInMemory } from '../../shared/objects/amounts.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
 import { parsePattern } from '../../shared/objects/glob.ts'
+import { patienceOf } from '../../shared/progress.ts'
 import { type Diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { failResult } from '../../shared/results/result.ts'
 import { devicePath, kindOf } from '../../shared/schemes.ts'
@@ -27,7 +28,7 @@ const CHECK_MS_MIN = 10_000
 const REASONS_MAX = 5
 
 export const validation: Runner<ValidationWork> = {
-  needsAnswer: ({ targets, opTimeoutMs }) => ({ uris: targets.map(({ uri }) => uri), ms: opTimeoutMs }),
+  needsAnswer: (work) => ({ uris: work.targets.map(({ uri }) => uri), ms: patienceOf(work).silenceMs }),
   losses: () => [],
   async recall({ work, context, isFinished, ownResult }, runtime) {
     const { works = [] } = work
@@ -51,7 +52,8 @@ async function validate(
   signal: AbortSignal,
 ): Promise<StageResult> {
   const { containment, locks, pool, retention } = runtime
-  const { commands, jobs = [], works = [], logs = [], targets, opTimeoutMs: ms = Number.POSITIVE_INFINITY } = work
+  const { commands, jobs = [], works = [], logs = [], targets } = work
+  const ms = patienceOf(work).silenceMs
   const failures: unknown[] = []
   const warnings: (Diagnostic | null)[] = []
   let fioVersion = ''
@@ -95,7 +97,7 @@ async function validate(
       }
       const folder = target.uri.endsWith('/') ? target.uri : parsePattern(target.uri).folder
       if (kindOf(folder) === 'files') {
-        const watched = { what: 'The validation', uris: [folder], ms, totalMs: Math.max(ms, CHECK_MS_MIN), signal }
+        const watched = { what: 'The validation', uris: [folder], ms, stillMs: Math.max(ms, CHECK_MS_MIN), signal }
         const probe = probeName(context, folder)
         return await inThread(pool, watched, 'checkFolder', { ...target, uri: folder }, probe, containment)
       }

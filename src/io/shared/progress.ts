@@ -1,0 +1,50 @@
+/** What counts as progress, and how long work may go without it. A default limit measures silence, never length. Pure. */
+
+/** An operation has made progress when it has ended, or has moved this many more bytes. native/progress.h has the same number. */
+export const PROGRESS_BYTES: number = 64 * 1024
+/** How long work may make no progress by default, ms. */
+export const SILENCE_MS = 60_000
+/** A long call can't show progress, as a sync of much data can't. It may last this many times as long: 30 minutes. */
+const LONG_CALL_TIMES = 30
+
+/** What the work of a stage says about time. */
+export interface TimeLimits {
+  /**
+   * The plan's `op_timeout`, ms. It limits the whole of each measured operation, and elsewhere the time without progress. Default: only
+   * `silenceMs` limits them.
+   */
+  readonly opTimeoutMs?: number | undefined
+  /** How long an operation may make no progress if there is no `opTimeoutMs`, ms. Default: 60 s. */
+  readonly silenceMs?: number | undefined
+}
+
+export interface Patience {
+  /** How long work may make no progress, and how long a probe may go unanswered, ms. */
+  readonly silenceMs: number
+  /** How long a long call may last while the storage answers probes, ms. */
+  readonly longCallMs: number
+}
+
+export function patienceOf({ opTimeoutMs, silenceMs = SILENCE_MS }: TimeLimits): Patience {
+  if (opTimeoutMs !== undefined) return { silenceMs: opTimeoutMs, longCallMs: opTimeoutMs }
+
+  return { silenceMs, longCallMs: LONG_CALL_TIMES * silenceMs }
+}
+
+/** For work that `op_timeout` doesn't limit, such as a checkpoint: the key can only make it wait longer. */
+export function onlyRaised({ opTimeoutMs = 0, silenceMs = SILENCE_MS }: TimeLimits): TimeLimits {
+  return { silenceMs: Math.max(opTimeoutMs, silenceMs) }
+}
+
+/** How long a sign of progress has stayed the same. It adds up its looks, so time in which this process was suspended doesn't count. */
+export class Stillness {
+  #sign = Number.NaN
+  #ms = 0
+
+  /** `sign`: any number that changes with progress. `sinceMs`: the planned time since the last look. */
+  look(sign: number, sinceMs: number): number {
+    this.#ms = sign === this.#sign ? this.#ms + sinceMs : 0
+    this.#sign = sign
+    return this.#ms
+  }
+}
