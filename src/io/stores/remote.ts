@@ -161,13 +161,13 @@ interface RemoteOptions extends Partial<Watch> {
 }
 
 export async function openRemote(settings: RemoteSettings, options: RemoteOptions = {}): Promise<Remote> {
-  const { timeoutMs = null, onRepeat = () => {}, retries = true, signal, addresses } = options
+  const { timeoutMs = null, onRepeat = () => {}, retries = true, signal, addresses, patience } = options
   const { ServiceClient } = await import('./http/client.ts')
   const clients: ServiceClient[] = []
   for (const { scheme, choice, access } of settings) {
     const rules = retries ? access : { ...access, attempts: 1 }
     clients.push(
-      new ServiceClient((await CLIENTS[scheme]()).service, choice, rules, { timeoutMs, onRepeat, addresses }),
+      new ServiceClient((await CLIENTS[scheme]()).service, choice, rules, { timeoutMs, onRepeat, addresses, patience }),
     )
   }
   const cancel = (): void => {

@@ -6,12 +6,13 @@ import { codeOf, IoError } from '../../shared/errors.ts'
 import { PAGE_BYTES, S3_PAGE_ENTRIES } from '../../shared/limits.ts'
 import type { Owned } from '../../shared/objects/ownership.ts'
 import type { OpOptions } from '../../shared/types.ts'
-import { deleteInBatch } from '../http/batch.ts'
+import { deleteInBatch } from '../http/bulk/batch.ts'
+import { type ListedPage, type Listing, pageSize } from '../http/bulk/listing.ts'
 import { type Header, withValues } from '../http/checksum.ts'
 import { isMissingObject } from '../http/faults.ts'
 import { encodeKey, queryOf } from '../http/keys.ts'
 import { sendParts, type Upload } from '../http/parts.ts'
-import { type Failures, HttpStore, type Listing, type StoreParts, type Version } from '../http/store.ts'
+import { type Failures, HttpStore, type StoreParts, type Version } from '../http/store.ts'
 import { decodeEntities, decodeUrl, markersCalled, pagesOf, tagSet, textOf } from '../http/xml.ts'
 import type { Call, ObjectRef } from '../types.ts'
 import { parsePlace } from './settings.ts'
@@ -24,6 +25,8 @@ const COPY_LOOK_MS = 100
 const FOLDERS_AT_ONCE = 16
 /** In a list of blocks, these headers describe the list. The blob gets them with `x-ms-blob-` in front. */
 const BLOB_HEADERS = /^(?:content-(?:type|encoding|language|disposition)|cache-control)$/
+
+const SIZE = /<Content-Length>(\d+)</
 
 /** One entry of a listing. */
 interface Blob {
@@ -173,19 +176,22 @@ export class AzureStore extends HttpStore {
     await this.endpoint.request({ kind: 'delete', method: 'DELETE', path, query: '', tolerates })
   }
 
-  protected async *pages(listing: Listing): AsyncIterable<readonly string[]> {
-    for await (const blobs of this.#blobs(listing, listing.hasVersions ? 'versions' : ''))
-      yield blobs.filter((blob) => !isFolder(blob)).map(({ key }) => key)
+  protected async *pages(listing: Listing): AsyncIterable<ListedPage> {
+    for await (const blobs of this.#blobs(listing, listing.hasVersions ? 'versions' : '')) {
+      const objects = blobs.filter((blob) => !isFolder(blob))
+      const sizes = listing.hasSizes === true ? objects.flatMap(({ xml }) => SIZE.exec(xml)?.[1] ?? []) : []
+      yield { names: objects.map(({ key }) => key), sizes: sizes.map(Number) }
+    }
   }
 
   async *#blobs(listing: Omit<Listing, 'hasVersions'>, include: string): AsyncGenerator<readonly Blob[], undefined> {
-    const { prefix, entriesMax, deadline, call } = listing
+    const { prefix, deadline, call } = listing
     const ask = ([marker = '']: readonly string[]) => {
       const query = queryOf({
         comp: 'list',
         include,
         marker,
-        maxresults: `${entriesMax}`,
+        maxresults: pageSize(listing, marker),
         prefix,
         restype: 'container',
       })

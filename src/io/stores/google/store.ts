@@ -4,14 +4,15 @@ import { z } from 'zod'
 import { IoError } from '../../shared/errors.ts'
 import { S3_PAGE_ENTRIES } from '../../shared/limits.ts'
 import type { Owned } from '../../shared/objects/ownership.ts'
-import { deleteInBatch } from '../http/batch.ts'
+import { deleteInBatch } from '../http/bulk/batch.ts'
+import { type ListedPage, type Listing, pageSize } from '../http/bulk/listing.ts'
 import type { Header } from '../http/checksum.ts'
 import type { BodyStream } from '../http/connection.ts'
 import { NO_ANSWER } from '../http/faults.ts'
 import { encodePart, queryOf } from '../http/keys.ts'
 import type { HttpRequest } from '../http/operation.ts'
 import { bodyOf, type Upload } from '../http/parts.ts'
-import { type Failures, HttpStore, type Listing, type StoreParts, type Version } from '../http/store.ts'
+import { type Failures, HttpStore, type StoreParts, type Version } from '../http/store.ts'
 import { pagesOf, parse } from '../http/xml.ts'
 import { parsePlace } from '../s3/place.ts'
 import type { Call, ObjectRef } from '../types.ts'
@@ -32,6 +33,7 @@ const STUCK_MAX = 3
 const object = z.object({ size: z.coerce.number().default(0) })
 const item = z.object({
   name: z.string(),
+  size: z.coerce.number().optional(),
   generation: z.coerce.string().optional(),
   timeDeleted: z.string().optional(),
 })
@@ -190,21 +192,25 @@ export class JsonStore extends HttpStore {
     }
   }
 
-  protected async *pages(listing: Listing): AsyncIterable<readonly string[]> {
-    for await (const items of this.#items(listing, 'name')) yield items.map(({ name }) => name)
+  protected async *pages(listing: Listing): AsyncIterable<ListedPage> {
+    for await (const items of this.#items(listing, listing.hasSizes === true ? 'name,size' : 'name')) {
+      yield { names: items.map(({ name }) => name), sizes: items.flatMap(({ size }) => size ?? []) }
+    }
   }
 
   async *#items(listing: Listing, fields: string): AsyncIterable<z.infer<typeof item>[]> {
-    const { prefix, hasVersions, entriesMax, deadline, call } = listing
-    const wanted = {
+    const { prefix, hasVersions, after = '', deadline, call } = listing
+    const wanted = (pageToken: string) => ({
       fields: `items(${fields}),nextPageToken`,
-      maxResults: `${entriesMax}`,
+      maxResults: pageSize(listing, pageToken),
       prefix,
+      startOffset: after,
       versions: hasVersions ? 'true' : '',
-    }
+      pageToken,
+    })
     const request = { kind: 'googleList', method: 'GET', path: this.layout.root.slice(0, -1), deadline, call } as const
     const ask = ([pageToken = '']: readonly string[]) =>
-      this.#ask({ ...request, query: queryOf({ ...wanted, pageToken }) }, page).catch(this.endpoint.failAtBucket)
+      this.#ask({ ...request, query: queryOf(wanted(pageToken)) }, page).catch(this.endpoint.failAtBucket)
     for await (const { items } of pagesOf(ask, ({ nextPageToken }) => (nextPageToken === '' ? null : [nextPageToken])))
       yield items ?? []
   }

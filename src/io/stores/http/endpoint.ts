@@ -1,6 +1,7 @@
 /** The requests to one endpoint: their credentials, deadlines and repetitions. */
 
 import { IoError } from '../../shared/errors.ts'
+import type { Patience } from './bulk/patience.ts'
 import { type Trust, tlsOptionsFor } from './certificates.ts'
 import type { Header } from './checksum.ts'
 import { type AddressWatch, Connections } from './connections.ts'
@@ -44,6 +45,8 @@ export interface Watch {
   readonly timeoutMs: number | null
   readonly onRepeat: (isThrottle: boolean) => void
   readonly addresses?: AddressWatch | undefined
+  /** For work that has to get done: requests that are told "busy" go on as long as any other one succeeds. */
+  readonly patience?: Patience | undefined
 }
 
 export interface EndpointOptions extends Watch {
@@ -99,6 +102,14 @@ export class Endpoint implements OperationHost {
     return this.#options.url
   }
 
+  get patience(): Patience | undefined {
+    return this.#options.patience
+  }
+
+  get isCancelled(): boolean {
+    return this.#isCancelled
+  }
+
   /** Number of operations under way. */
   get active(): number {
     return this.#underWay.length
@@ -117,6 +128,14 @@ export class Endpoint implements OperationHost {
 
   /** Like `request(request).then(conclude)`, without a second promise. */
   perform<T>(request: HttpRequest, conclude: (answer: HttpResponse) => T): Promise<T> {
+    const { patience } = this.#options
+    if (patience === undefined || request.isLast === true) return this.#perform(request, conclude)
+
+    const isBatch = request.kind === 'batch' || request.kind === 'deleteMany'
+    return patience.persist(() => this.#perform(request, conclude), this, !isBatch)
+  }
+
+  #perform<T>(request: HttpRequest, conclude: (answer: HttpResponse) => T): Promise<T> {
     return new Promise((resolve, reject) => {
       if (this.#isCancelled && request.isLast !== true) {
         reject(cancelled())

@@ -2,6 +2,7 @@
 
 import { BUCKET_QUOTA, causeCodeOf, classOf, codeOf, IoError, messageOf } from '../../shared/errors.ts'
 import type { AnswerHeaders } from './answer-parser.ts'
+import { Busy } from './bulk/patience.ts'
 import { certificateError, type Trust } from './certificates.ts'
 import { NO_TUNNEL } from './proxy.ts'
 import { type Fault, parseFault } from './xml.ts'
@@ -99,11 +100,27 @@ export function answerError(answer: FailedAnswer, redact: (text: string) => stri
     return new IoError('NOT_FOUND', `${MISSING_BUCKETS.get(code)} (${what})${advice}`, { cause: { code } })
   const kind = kindOf(status, code)
   const told = hint === undefined && words !== '' ? `: ${words}` : advice
-  return new IoError(kind, `${SENTENCES[kind]} (${what})${told}`, {
+  const Class = kind === 'THROTTLED' || isRateLimit(code, text) ? Busy : IoError
+  const error = new Class(kind, `${SENTENCES[kind]} (${what})${told}`, {
     ...(kind !== 'THROTTLED' && code.includes('Quota') && { cause: { code: BUCKET_QUOTA } }),
     ...((status === 408 || status === 504 || code === 'RequestTimeout') && NO_ANSWER),
     ...(BAD_TOKENS.has(code) && { errorClass: 'denied' }),
   })
+  if (error instanceof Busy) error.pauseMs = pauseAsked(answer)
+  return error
+}
+
+/** At the limit of an account, Azure may answer 500 and Google 403. */
+function isRateLimit(code: string, text: string): boolean {
+  return code === 'OperationTimedOut' || /"reason":\s*"(?:user)?rateLimitExceeded"/i.test(text)
+}
+
+/** What the header `Retry-After` asks for, ms: seconds, or a date. */
+export function pauseAsked({ headers }: FailedAnswer): number {
+  const header = headers['retry-after']
+  if (typeof header !== 'string') return 0
+  const ms = /^\d+$/.test(header) ? Number(header) * 1000 : Date.parse(header) - Date.now()
+  return Number.isNaN(ms) ? 0 : Math.max(0, ms)
 }
 
 /** The region may also be part of the host that the answer names, such as `bucket.s3.eu-west-3.amazonaws.com`. */

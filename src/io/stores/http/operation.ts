@@ -3,11 +3,12 @@
 import { causeCodeOf, IoError } from '../../shared/errors.ts'
 import type { Call } from '../types.ts'
 import { type AnswerHeaders, headersIn, MalformedAnswer } from './answer-parser.ts'
+import type { Patience } from './bulk/patience.ts'
 import { BAD_CERTIFICATE, type Trust } from './certificates.ts'
 import type { Header } from './checksum.ts'
 import { type BodyStream, type Connection, type Receiver, UnsentBody } from './connection.ts'
 import type { Connections } from './connections.ts'
-import { answerError, isPassing, isThrottle, isUnconnected, NO_ANSWER, transportError } from './faults.ts'
+import { answerError, isPassing, isThrottle, isUnconnected, NO_ANSWER, pauseAsked, transportError } from './faults.ts'
 import type { Route } from './proxy.ts'
 import { falseSuccess, type RequestKind } from './success.ts'
 import { breaksOff, parseFault } from './xml.ts'
@@ -79,6 +80,8 @@ export interface OperationHost {
   readonly rules: RepeatRules & Trust
   readonly connections: Connections
   readonly route: Route
+  /** If set, it repeats the requests that are told "busy". */
+  readonly patience?: Patience | undefined
   /** Signs the request. Throws IoError BAD_WORK. */
   headFor(request: HttpRequest): string
   /** Removes credentials from a server's message. */
@@ -252,6 +255,7 @@ export class Operation implements Receiver {
   /** True if there will be another attempt, after `pauseMs` at the earliest. */
   #repeat(isThrottle: boolean, isTimeout: boolean, pauseMs: number): boolean {
     const { attempts, backoffMs, throttledBackoffMs } = this.#host.rules
+    if (isThrottle && this.#host.patience !== undefined) return false
     if (this.#attempt >= attempts || pauseMs > RETRY_AFTER_MS_MAX) return false
     const base = isThrottle ? throttledBackoffMs : backoffMs
     const wait = Math.max(pauseMs, Math.random() * Math.min(BACKOFF_MS_MAX, base * 2 ** (this.#attempt - 1)))
@@ -277,12 +281,4 @@ export class Operation implements Receiver {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#host.onEnd(this, isSuccess)
   }
-}
-
-/** What the header `Retry-After` asks for, ms: seconds, or a date. */
-function pauseAsked({ headers }: HttpResponse): number {
-  const header = headers['retry-after']
-  if (typeof header !== 'string') return 0
-  const ms = /^\d+$/.test(header) ? Number(header) * 1000 : Date.parse(header) - Date.now()
-  return Number.isNaN(ms) ? 0 : Math.max(0, ms)
 }

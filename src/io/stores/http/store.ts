@@ -10,6 +10,8 @@ import type { OpOptions, StoreOptions } from '../../shared/types.ts'
 import { asFolder } from '../../shared/uri.ts'
 import type { Call, ObjectRef, Store, Verify } from '../types.ts'
 import type { BodyBuffers } from './buffers.ts'
+import { removePatiently } from './bulk/busy-deletes.ts'
+import { type ListedPage, type Listing, type ListQuery, pageBelow } from './bulk/listing.ts'
 import { type Checksum, checksumOf, checksumOfBuffer, checksumOfPart, type Header } from './checksum.ts'
 import { ChunkCheck } from './chunk-check.ts'
 import type { BodyStream } from './connection.ts'
@@ -46,16 +48,6 @@ export interface Layout {
   /** For gets and stats. */
   readonly readHeaders: readonly Header[]
   readonly getQuery?: string
-}
-
-export interface Listing {
-  readonly prefix: string
-  readonly hasVersions: boolean
-  /** Of one page. */
-  readonly entriesMax: number
-  /** For all pages together, by `performance.now()`. */
-  readonly deadline: number
-  readonly call: Call | undefined
 }
 
 /** An object, or one version of it. */
@@ -98,7 +90,7 @@ export abstract class HttpStore implements Store {
   protected abstract headersToCreate(options: OpOptions): Header[]
   protected abstract upload(name: string, upload: Upload): Promise<void>
   /** The keys on each page of a listing. */
-  protected abstract pages(listing: Listing): AsyncIterable<readonly string[]>
+  protected abstract pages(listing: Listing): AsyncIterable<ListedPage>
   /** Up to `batchMax` objects, or all their versions. */
   protected abstract removeBatch(versions: readonly Version[], call?: Call): Promise<Failures>
   /** What `removeHidden` has to delete, page by page. */
@@ -409,11 +401,13 @@ export abstract class HttpStore implements Store {
       const some = versions.slice(at, at + batchMax)
       const batch =
         call === undefined && some.every(({ id }) => id === undefined) ? await this.withVersions(some) : some
-      const failed = await this.removeBatch(batch, call).catch((error) => {
-        // A workload measures batches, so it gets no single deletes in their place.
-        if (call !== undefined || !refusesBatch(error)) throw error
-        return this.removeEach(batch)
-      })
+      const failed = await removePatiently(this.endpoint, batch, (left) => this.removeBatch(left, call)).catch(
+        (error) => {
+          // A workload measures batches, so it gets no single deletes in their place.
+          if (call !== undefined || !refusesBatch(error)) throw error
+          return this.removeEach(batch)
+        },
+      )
       for (const [name, error] of failed) failures.set(name, error)
     }
     return failures
@@ -433,7 +427,7 @@ export abstract class HttpStore implements Store {
     return failures
   }
 
-  #list(dir: string, changes: Partial<Listing>): AsyncIterable<readonly string[]> {
+  #list(dir: string, changes: Partial<Listing>): AsyncIterable<ListedPage> {
     const usual = {
       hasVersions: false,
       entriesMax: S3_PAGE_ENTRIES,
@@ -446,7 +440,7 @@ export abstract class HttpStore implements Store {
   /** Counts the objects in the folder `dir` ('' or with a slash at its end) and its subfolders, or all their versions. */
   async list(dir: string, hasVersions = false, call?: Call): Promise<number> {
     let objects = 0
-    for await (const keys of this.#list(dir, { hasVersions, call })) objects += keys.length
+    for await (const { names } of this.#list(dir, { hasVersions, call })) objects += names.length
     return objects
   }
 
@@ -455,13 +449,15 @@ export abstract class HttpStore implements Store {
     for await (const _ of this.#list('', { entriesMax: 1 })) return
   }
 
-  /** Leaves out keys that end with a slash: some tools create them to mark folders. */
-  async *walk(dir: string): AsyncIterable<readonly string[]> {
+  /** Lists objects page by page, however long that takes. Pages may be empty. */
+  async *entries({ start, after, ...rest }: ListQuery): AsyncIterable<ListedPage> {
     const { prefix } = this.layout
-    for await (const keys of this.#list(dir, { deadline: Number.POSITIVE_INFINITY })) {
-      const names = keys.filter((key) => key.startsWith(prefix) && !key.endsWith('/'))
-      if (names.length > 0) yield names.map((key) => key.slice(prefix.length))
-    }
+    const listing = { ...rest, after: after && prefix + after, deadline: Number.POSITIVE_INFINITY }
+    for await (const page of this.#list(start, listing)) yield pageBelow(prefix, page)
+  }
+
+  async *walk(start: string): AsyncIterable<readonly string[]> {
+    for await (const { names } of this.entries({ start })) if (names.length > 0) yield names
   }
 
   describe(ref: ObjectRef): string {

@@ -70,9 +70,18 @@ export function breaksOff(text: string): boolean {
  */
 export function parseListPage(text: string): string[] {
   const decode = text.includes('<EncodingType>url</EncodingType>') ? decodeUrl : decodeEntities
-  const keys: string[] = []
-  for (const match of text.matchAll(/<Key>([^<]*)<\/Key>/g)) keys.push(decode(match[1] ?? ''))
-  return keys
+  return valuesOf(text, /<Key>([^<]*)<\/Key>/g, decode)
+}
+
+/** The sizes on a page of a listing, in the order of its keys. */
+export function parseListSizes(text: string): number[] {
+  return valuesOf(text, /<Size>(\d+)<\/Size>/g, Number)
+}
+
+function valuesOf<T>(text: string, pattern: RegExp, read: (value: string) => T): T[] {
+  const values: T[] = []
+  for (let match = pattern.exec(text); match !== null; match = pattern.exec(text)) values.push(read(match[1] ?? ''))
+  return values
 }
 
 /**

@@ -14,6 +14,9 @@ import type { Call } from '../types.ts'
 export const DELETES_MAX = 1000
 const PAGE = `${S3_PAGE_ENTRIES}`
 
+/** The error of one key in a batch has only a code. */
+const STATUSES: Readonly<Record<string, number>> = { AccessDenied: 403, TooManyRequests: 429, ServiceUnavailable: 503 }
+
 export const AFTER_VERSION = markersCalled('NextKeyMarker', 'NextVersionIdMarker')
 
 export interface KeyVersion {
@@ -86,7 +89,7 @@ export class Bulk {
     for (const element of elementsOf(text, 'Error')) {
       const code = textOf(element, 'Code') ?? ''
       if (code === 'NoSuchKey' || code === 'NoSuchVersion') continue
-      const status = code === 'AccessDenied' ? 403 : 500
+      const status = STATUSES[code] ?? 500
       const answer = { status, headers: {}, text: `<Error>${element}</Error>` }
       const error = answerError(answer, (words) => this.#endpoint.redact(words))
       failures.set(textOf(element, 'Key') ?? '', { error, mayPass: isPassing(200, code) })

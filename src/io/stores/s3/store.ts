@@ -6,12 +6,13 @@ import { PAGE_BYTES, S3_PART_BYTES_MIN, S3_PARTS_MAX, S3_SINGLE_PUT_BYTES_MAX } 
 import type { Owned } from '../../shared/objects/ownership.ts'
 import type { Diagnostic } from '../../shared/results/diagnostics.ts'
 import type { OpOptions } from '../../shared/types.ts'
+import { type ListedPage, type Listing, pageSize } from '../http/bulk/listing.ts'
 import { type Header, md5Of, withValues } from '../http/checksum.ts'
 import { encodeKey, queryOf } from '../http/keys.ts'
 import type { HttpResponse } from '../http/operation.ts'
 import type { Upload } from '../http/parts.ts'
-import { type Failures, HttpStore, type Layout, type Listing, type StoreParts, type Version } from '../http/store.ts'
-import { escapeText, markersCalled, pagesOf, parseListPage, tagSet } from '../http/xml.ts'
+import { type Failures, HttpStore, type Layout, type StoreParts, type Version } from '../http/store.ts'
+import { escapeText, markersCalled, pagesOf, parseListPage, parseListSizes, tagSet } from '../http/xml.ts'
 import type { Call, ObjectRef } from '../types.ts'
 import { AFTER_VERSION, Bulk, DELETES_MAX, isWritable } from './bulk.ts'
 import { parsePlace } from './place.ts'
@@ -113,8 +114,9 @@ export class S3Store extends HttpStore {
       .filter(({ key }) => isWritable(key))
     for (let at = 0; at < named.length; at += DELETES_MAX) {
       for (const [key, { error, mayPass }] of await this.#bulk.delete(named.slice(at, at + DELETES_MAX), call)) {
+        const waits = error.code === 'THROTTLED' && this.endpoint.patience !== undefined
         // A workload measures batches, so only a cleanup tries single objects again.
-        if (mayPass && call === undefined) {
+        if (mayPass && !waits && call === undefined) {
           again.add(key)
           this.endpoint.onRepeat(error.code === 'THROTTLED')
         } else failures.set(key.slice(this.layout.prefix.length), error)
@@ -167,19 +169,28 @@ export class S3Store extends HttpStore {
     }
   }
 
-  protected async *pages(listing: Listing): AsyncIterable<readonly string[]> {
+  protected async *pages(listing: Listing): AsyncIterable<ListedPage> {
     const { hasVersions, entriesMax, deadline, call } = listing
-    const common = { 'max-keys': `${entriesMax}`, prefix: listing.prefix === '' ? null : listing.prefix }
+    const prefix = listing.prefix === '' ? null : listing.prefix
     const ask = (markers: readonly string[]): Promise<HttpResponse> => {
-      if (hasVersions) return this.#bulk.versionPage(common.prefix, markers, { deadline, call })
-      const start = { 'continuation-token': markers[0] ?? '', delimiter: entriesMax === 1 ? '/' : '' }
-      const query = queryOf({ ...start, 'encoding-type': 'url', 'list-type': '2', ...common })
+      if (hasVersions) return this.#bulk.versionPage(prefix, markers, { deadline, call })
+
+      const [token = ''] = markers
+      const query = queryOf({
+        'continuation-token': token,
+        delimiter: entriesMax === 1 ? '/' : '',
+        'encoding-type': 'url',
+        'list-type': '2',
+        'max-keys': pageSize(listing, token),
+        prefix,
+        'start-after': token === '' ? (listing.after ?? '') : '',
+      })
       return this.endpoint
         .getText('list', this.#bucketPath, query, { deadline, call })
         .catch(this.endpoint.failAtBucket)
     }
     for await (const { text } of pagesOf(ask, hasVersions ? AFTER_VERSION : markersCalled('NextContinuationToken'))) {
-      yield parseListPage(text)
+      yield { names: parseListPage(text), sizes: listing.hasSizes === true ? parseListSizes(text) : [] }
     }
   }
 

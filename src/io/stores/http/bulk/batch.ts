@@ -1,10 +1,11 @@
 /** Many deletes in one request of the type multipart/mixed, as Azure and Google take them. */
 
 import { randomUUID } from 'node:crypto'
-import { IoError } from '../../shared/errors.ts'
-import type { Endpoint } from './endpoint.ts'
-import { answerError } from './faults.ts'
-import type { HttpRequest } from './operation.ts'
+import { IoError } from '../../../shared/errors.ts'
+import type { Endpoint } from '../endpoint.ts'
+import { answerError } from '../faults.ts'
+import type { HttpRequest } from '../operation.ts'
+import { Busy } from './patience.ts'
 
 /** `deletes`: by the paths of their objects. Returns what couldn't be deleted. */
 export async function deleteInBatch(
@@ -31,16 +32,14 @@ export async function deleteInBatch(
     if (digits === undefined) throw new IoError('STORE_REFUSED', 'the answer to a batch is incomplete')
     const status = Number(digits)
     if (status < 300 || status === 404) continue
-    if (status >= 500 || status === 429) {
+
+    const answer = { status, headers: {}, text: rest.slice(rest.indexOf('\r\n\r\n')).trim() }
+    const refusal = answerError(answer, (words) => endpoint.redact(words))
+    const waits = refusal instanceof Busy && endpoint.patience !== undefined
+    if (!waits && (status >= 500 || status === 429)) {
       endpoint.onRepeat(status === 503 || status === 429)
       await endpoint.request(request).catch((error: IoError) => failures.set(name, error))
-    } else {
-      const answer = { status, headers: {}, text: rest.slice(rest.indexOf('\r\n\r\n')).trim() }
-      failures.set(
-        name,
-        answerError(answer, (words) => endpoint.redact(words)),
-      )
-    }
+    } else failures.set(name, refusal)
   }
   return failures
 }
