@@ -161,13 +161,18 @@ interface RemoteOptions extends Partial<Watch> {
 }
 
 export async function openRemote(settings: RemoteSettings, options: RemoteOptions = {}): Promise<Remote> {
-  const { timeoutMs = null, onRepeat = () => {}, retries = true, signal, addresses, patience } = options
+  const { timeoutMs = null, onRepeat = () => {}, retries = true, signal, addresses, persistence } = options
   const { ServiceClient } = await import('./http/client.ts')
   const clients: ServiceClient[] = []
   for (const { scheme, choice, access } of settings) {
     const rules = retries ? access : { ...access, attempts: 1 }
     clients.push(
-      new ServiceClient((await CLIENTS[scheme]()).service, choice, rules, { timeoutMs, onRepeat, addresses, patience }),
+      new ServiceClient((await CLIENTS[scheme]()).service, choice, rules, {
+        timeoutMs,
+        onRepeat,
+        addresses,
+        persistence,
+      }),
     )
   }
   const cancel = (): void => {

@@ -44,9 +44,11 @@ export const CONTROL = {
   ERROR_WINDOW: 6,
   /** Changes while the thread that looks after lanes on files is alive. It may hang in the storage too. */
   BEAT: 7,
-  /** For the `Patience` of a prepare or a cleanup: requests that have succeeded, and those under way. */
-  SUCCESSES: 14,
-  UNDER_WAY: 15,
+  /** For the `Persistence` of a prepare or a cleanup: requests that have succeeded, and those under way. */
+  SUCCESSES: 8,
+  UNDER_WAY: 9,
+  /** Names that a prepare or a cleanup has listed, without a sign. */
+  LISTED: 10,
   LENGTH: 16,
 } as const
 

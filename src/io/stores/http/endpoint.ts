@@ -1,7 +1,7 @@
 /** The requests to one endpoint: their credentials, deadlines and repetitions. */
 
 import { IoError } from '../../shared/errors.ts'
-import type { Patience } from './bulk/patience.ts'
+import type { Persistence } from './bulk/persistence.ts'
 import { type Trust, tlsOptionsFor } from './certificates.ts'
 import type { Header } from './checksum.ts'
 import { type AddressWatch, Connections } from './connections.ts'
@@ -46,7 +46,7 @@ export interface Watch {
   readonly onRepeat: (isThrottle: boolean) => void
   readonly addresses?: AddressWatch | undefined
   /** For work that has to get done: requests that are told "busy" go on as long as any other one succeeds. */
-  readonly patience?: Patience | undefined
+  readonly persistence?: Persistence | undefined
 }
 
 export interface EndpointOptions extends Watch {
@@ -102,8 +102,8 @@ export class Endpoint implements OperationHost {
     return this.#options.url
   }
 
-  get patience(): Patience | undefined {
-    return this.#options.patience
+  get persistence(): Persistence | undefined {
+    return this.#options.persistence
   }
 
   get isCancelled(): boolean {
@@ -128,11 +128,11 @@ export class Endpoint implements OperationHost {
 
   /** Like `request(request).then(conclude)`, without a second promise. */
   perform<T>(request: HttpRequest, conclude: (answer: HttpResponse) => T): Promise<T> {
-    const { patience } = this.#options
-    if (patience === undefined || request.isLast === true) return this.#perform(request, conclude)
+    const { persistence } = this.#options
+    if (persistence === undefined || request.isLast === true) return this.#perform(request, conclude)
 
     const isBatch = request.kind === 'batch' || request.kind === 'deleteMany'
-    return patience.persist(() => this.#perform(request, conclude), this, !isBatch)
+    return persistence.persist(() => this.#perform(request, conclude), this, !isBatch)
   }
 
   #perform<T>(request: HttpRequest, conclude: (answer: HttpResponse) => T): Promise<T> {

@@ -3,7 +3,7 @@
 import { causeCodeOf, IoError } from '../../shared/errors.ts'
 import type { Call } from '../types.ts'
 import { type AnswerHeaders, headersIn, MalformedAnswer } from './answer-parser.ts'
-import type { Patience } from './bulk/patience.ts'
+import type { Persistence } from './bulk/persistence.ts'
 import { BAD_CERTIFICATE, type Trust } from './certificates.ts'
 import type { Header } from './checksum.ts'
 import { type BodyStream, type Connection, type Receiver, UnsentBody } from './connection.ts'
@@ -81,7 +81,7 @@ export interface OperationHost {
   readonly connections: Connections
   readonly route: Route
   /** If set, it repeats the requests that are told "busy". */
-  readonly patience?: Patience | undefined
+  readonly persistence?: Persistence | undefined
   /** Signs the request. Throws IoError BAD_WORK. */
   headFor(request: HttpRequest): string
   /** Removes credentials from a server's message. */
@@ -255,7 +255,7 @@ export class Operation implements Receiver {
   /** True if there will be another attempt, after `pauseMs` at the earliest. */
   #repeat(isThrottle: boolean, isTimeout: boolean, pauseMs: number): boolean {
     const { attempts, backoffMs, throttledBackoffMs } = this.#host.rules
-    if (isThrottle && this.#host.patience !== undefined) return false
+    if (isThrottle && this.#host.persistence !== undefined) return false
     if (this.#attempt >= attempts || pauseMs > RETRY_AFTER_MS_MAX) return false
     const base = isThrottle ? throttledBackoffMs : backoffMs
     const wait = Math.max(pauseMs, Math.random() * Math.min(BACKOFF_MS_MAX, base * 2 ** (this.#attempt - 1)))

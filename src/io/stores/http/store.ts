@@ -10,7 +10,7 @@ import type { OpOptions, StoreOptions } from '../../shared/types.ts'
 import { asFolder } from '../../shared/uri.ts'
 import type { Call, ObjectRef, Store, Verify } from '../types.ts'
 import type { BodyBuffers } from './buffers.ts'
-import { removePatiently } from './bulk/busy-deletes.ts'
+import { removePersistently } from './bulk/busy-deletes.ts'
 import { type ListedPage, type Listing, type ListQuery, pageBelow } from './bulk/listing.ts'
 import { type Checksum, checksumOf, checksumOfBuffer, checksumOfPart, type Header } from './checksum.ts'
 import { ChunkCheck } from './chunk-check.ts'
@@ -401,7 +401,7 @@ export abstract class HttpStore implements Store {
       const some = versions.slice(at, at + batchMax)
       const batch =
         call === undefined && some.every(({ id }) => id === undefined) ? await this.withVersions(some) : some
-      const failed = await removePatiently(this.endpoint, batch, (left) => this.removeBatch(left, call)).catch(
+      const failed = await removePersistently(this.endpoint, batch, (left) => this.removeBatch(left, call)).catch(
         (error) => {
           // A workload measures batches, so it gets no single deletes in their place.
           if (call !== undefined || !refusesBatch(error)) throw error

@@ -114,7 +114,7 @@ export class S3Store extends HttpStore {
       .filter(({ key }) => isWritable(key))
     for (let at = 0; at < named.length; at += DELETES_MAX) {
       for (const [key, { error, mayPass }] of await this.#bulk.delete(named.slice(at, at + DELETES_MAX), call)) {
-        const waits = error.code === 'THROTTLED' && this.endpoint.patience !== undefined
+        const waits = error.code === 'THROTTLED' && this.endpoint.persistence !== undefined
         // A workload measures batches, so only a cleanup tries single objects again.
         if (mayPass && !waits && call === undefined) {
           again.add(key)

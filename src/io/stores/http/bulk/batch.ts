@@ -5,7 +5,7 @@ import { IoError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { answerError } from '../faults.ts'
 import type { HttpRequest } from '../operation.ts'
-import { Busy } from './patience.ts'
+import { Busy } from './persistence.ts'
 
 /** `deletes`: by the paths of their objects. Returns what couldn't be deleted. */
 export async function deleteInBatch(
@@ -35,7 +35,7 @@ export async function deleteInBatch(
 
     const answer = { status, headers: {}, text: rest.slice(rest.indexOf('\r\n\r\n')).trim() }
     const refusal = answerError(answer, (words) => endpoint.redact(words))
-    const waits = refusal instanceof Busy && endpoint.patience !== undefined
+    const waits = refusal instanceof Busy && endpoint.persistence !== undefined
     if (!waits && (status >= 500 || status === 429)) {
       endpoint.onRepeat(status === 503 || status === 429)
       await endpoint.request(request).catch((error: IoError) => failures.set(name, error))

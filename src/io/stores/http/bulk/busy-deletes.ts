@@ -1,16 +1,16 @@
 /** Repeats the deletes of a batch that were told "busy", as another batch after a pause. */
 
 import type { Endpoint } from '../endpoint.ts'
-import { Busy } from './patience.ts'
+import { Busy } from './persistence.ts'
 
-/** `remove` sends one batch. Both return errors by the names of objects. An endpoint without patience sends the batch once. */
-export async function removePatiently<Item extends { readonly name: string }>(
+/** `remove` sends one batch. Both return errors by the names of objects. An endpoint without persistence sends the batch once. */
+export async function removePersistently<Item extends { readonly name: string }>(
   endpoint: Endpoint,
   batch: readonly Item[],
   remove: (items: readonly Item[]) => Promise<Map<string, unknown>>,
 ): Promise<Map<string, unknown>> {
-  const { patience } = endpoint
-  if (patience === undefined) return await remove(batch)
+  const { persistence } = endpoint
+  if (persistence === undefined) return await remove(batch)
 
   const failures = new Map<string, unknown>()
   let left = batch
@@ -20,13 +20,13 @@ export async function removePatiently<Item extends { readonly name: string }>(
 
     const refused = left.filter(({ name }) => failed.get(name) instanceof Busy)
     if (refused.length < left.length) {
-      patience.noteSuccess()
+      persistence.noteSuccess()
       refusals = 1
     }
 
     const busy = failed.get(refused[0]?.name ?? '')
     if (!(busy instanceof Busy)) return failures
-    await patience.backOff(busy, refusals, endpoint)
+    await persistence.backOff(busy, refusals, endpoint)
     left = refused
   }
 }

@@ -6,7 +6,6 @@
 import { codeOf, IoError, messageOf } from '../../../shared/errors.ts'
 import { sleep } from '../../../system/clock.ts'
 
-const LIMIT_MS_DEFAULT = 60_000
 /** The longest pause after the first refusal, ms. It doubles with each refusal; the actual pause is between its half and all of it. */
 const FIRST_PAUSE_MS = 200
 /** A request is tried at least this often before the limit, unless the server asks for longer pauses. */
@@ -24,9 +23,9 @@ export class Busy extends IoError {
   pauseMs = 0
 }
 
-export interface PatienceOptions {
-  /** How long requests may fail while none succeeds, ms: the plan's `op_timeout`. Default: 60 s. */
-  readonly limitMs?: number | null | undefined
+export interface PersistenceOptions {
+  /** How long requests may fail while none succeeds, ms. */
+  readonly limitMs: number
   /** Two counters that the threads of a stage share: successful requests, and requests under way. Default: its own. */
   readonly counters?: Int32Array
   /** Ends the pauses. */
@@ -41,8 +40,8 @@ export interface Repeater {
   onRepeat(isThrottle: boolean): void
 }
 
-export class Patience {
-  readonly #options: PatienceOptions
+export class Persistence {
+  readonly #options: PersistenceOptions
   readonly #limitMs: number
   readonly #counters: Int32Array
   /** The first failure after the latest success: its time, and the number of successes until then. */
@@ -51,9 +50,9 @@ export class Patience {
   #waiting = 0
   #gaveUp: IoError | null = null
 
-  constructor(options: PatienceOptions = {}) {
+  constructor(options: PersistenceOptions) {
     this.#options = options
-    this.#limitMs = options.limitMs ?? LIMIT_MS_DEFAULT
+    this.#limitMs = options.limitMs
     this.#counters = options.counters ?? new Int32Array(2)
   }
 
@@ -79,8 +78,8 @@ export class Patience {
         continue
       }
 
-      // "It doesn't exist" answers the question.
-      if (codeOf(failure) === 'NOT_FOUND') this.noteSuccess()
+      // "It doesn't exist" answers the question. S3 says that with "access denied" to whoever may not list the bucket.
+      if (['NOT_FOUND', 'FORBIDDEN'].includes(codeOf(failure))) this.noteSuccess()
       else if (codeOf(failure) !== 'CANCELLED') await this.#wait(failure, 0, repeater)
       throw failure
     }
