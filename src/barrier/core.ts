@@ -61,6 +61,7 @@ import { askAbort, onAbortRequest } from './plan/aborting.ts'
 import { awaitedNote, vacantNames } from './plan/absence.ts'
 import { finishStage, onCrowd } from './plan/course.ts'
 import { advance, digestSoon, greet, leaderWakeAt, standingsOf, tickLeader } from './plan/leader.ts'
+import { onLoadStart, onOwnStage, startLoadIfDue } from './plan/load-start.ts'
 import {
   keepReport,
   leaderless,
@@ -128,6 +129,7 @@ export class BarrierCore {
       settle(step)
     }
     if (plan !== null && state.plan === null) askAgain(step, plan)
+    startLoadIfDue(step)
     leaveInOrder(step)
     assertInvariants(state, promised)
     state.expectedWakeAt = wakeAt(step)
@@ -190,6 +192,10 @@ function take(step: Step, input: Input): void {
     case 'armed':
       onArmed(step, input.plan)
       onArmedToReturn(step, input.plan)
+      return
+    case 'load_armed':
+    case 'working':
+      onOwnStage(step, input)
       return
     case 'join':
       seek(step, input.spec)
@@ -275,6 +281,8 @@ function dispatch(step: Step, known: PeerState, message: Message): void {
       return onDecision(step, from, message)
     case 'ready':
       return onReady(step, from, message)
+    case 'load_start':
+      return onLoadStart(step, from, message)
     case 'query':
       return onQuery(step, from, message)
     case 'answer':

@@ -37,6 +37,13 @@ export type Input =
     }
   /** This peer is ready for the plan of a `plan_proposed`. */
   | { readonly type: 'armed'; readonly plan: PlanRef }
+  /**
+   * The running stage has all that its load needs, and waits for `start_load`. In one stage, all members send this or none does: the
+   * others wait until a member has sent it, is ready, or is lost.
+   */
+  | { readonly type: 'load_armed'; readonly plan: PlanRef; readonly sequence: number }
+  /** The running stage is getting on. Send it about once a second, if a limit of its barrier has the rule `unless_working`. */
+  | { readonly type: 'working'; readonly plan: PlanRef; readonly sequence: number }
   /** Join the run's group, or found one with this plan. `plan_started` follows, or `submit_outcome` if the name is taken. */
   | { readonly type: 'join'; readonly spec: PlanSpec }
   /** Whether a peer has accepted a connection but hasn't identified itself yet. It may be a busy member of a group. */
@@ -105,6 +112,17 @@ export type Output =
        * the stage began without its name, or the member with that name has reported.
        */
       readonly late?: { readonly byMs: number; readonly mayWork: boolean }
+    }
+  /**
+   * The answer to `load_armed`. It replaces the time of `run_stage`, and has passed if the others have begun without this peer.
+   * `offsetMs`: the newest measurement of that stage's clock offset; null if there is none.
+   */
+  | {
+      readonly type: 'start_load'
+      readonly plan: PlanRef
+      readonly sequence: number
+      readonly startAt: number
+      readonly offsetMs: number | null
     }
   /** The members have admitted the processes in `returned`, while the barrier of `sequence` stays open (`rejoin`). */
   | { readonly type: 'members_changed'; readonly change: ReleaseDecision }

@@ -4,6 +4,7 @@ import { isNamed } from './invariants.ts'
 import { idleBarrier } from './limits.ts'
 import { majorityOf } from './plan/policy.ts'
 import type { Decision } from './protocol/decisions.ts'
+import type { StageNote } from './protocol/messages.ts'
 import type { Member, PeerId, PlanRef, StageSpec } from './protocol/plans.ts'
 import { isChange } from './protocol/slots.ts'
 import type { ArchivedPlan, CoreState, GroupState, PeerState, PlanState } from './state.ts'
@@ -90,6 +91,18 @@ export function hasMajority(voters: readonly PeerId[], granted: { has(peer: Peer
 /** The start time announced with this decision, if it differs from the decision's own. */
 export function announcedStart(plan: PlanState, decision: Decision): number | null {
   return decision.sequence === plan.openSequence - 1 && !isChange(decision) ? plan.announcedStart : null
+}
+
+/** How far this peer is in the stage of the open sequence. Undefined if its driver has said nothing about that stage. */
+export function ownStageNote(plan: PlanState, now: number): StageNote | undefined {
+  const { position, load, loadAt, workedAt } = plan
+  if (position !== plan.openSequence || (load === 'unarmed' && workedAt === null)) return undefined
+  return {
+    sequence: position,
+    isArmed: load !== 'unarmed',
+    ...(loadAt !== null && { sinceLoadMs: now - loadAt }),
+    ...(workedAt !== null && { idleMs: Math.max(0, now - workedAt) }),
+  }
 }
 
 /** The stage whose barrier is `sequence`; undefined for 0. */

@@ -12,7 +12,7 @@ import type {
   ReleaseDecision,
   StartDecision,
 } from './protocol/decisions.ts'
-import type { Message, ReadinessDigest, SubmitOutcome } from './protocol/messages.ts'
+import type { Message, ReadinessDigest, StageNote, SubmitOutcome } from './protocol/messages.ts'
 import type { Ballot, Member, PeerId, PlanRef, PlanSpec } from './protocol/plans.ts'
 
 /** An open question whether a peer is alive. */
@@ -125,6 +125,10 @@ export interface PlanState {
   openSlot: number
   /** When the stage of the open sequence began, own clock. */
   openedAt: number
+  /** The common start of that stage's load, own clock. Null until it is announced, and in a stage that has none. */
+  loadAt: number | null
+  /** Leader: what the last ping of each member said about that stage. */
+  readonly stageNotes: Map<PeerId, StageNote>
   /** With `rejoin`, by name: the last sign of life of the member that has or had it, own clock. */
   readonly signs: Map<string, number>
   /** Members of the open slot. */
@@ -138,6 +142,10 @@ export interface PlanState {
   position: number
   /** The stage at `position` is still running. */
   running: boolean
+  /** The load of that stage. `armed`: it waits for the common start. */
+  load: 'unarmed' | 'armed' | 'started'
+  /** When that stage last showed work; null if it has shown none. */
+  workedAt: number | null
   /** Reports by sequence, then peer. Dropped once a decision carries them. */
   reports: Map<number, Map<PeerId, HeldReport>>
   /** When this peer last reported each sequence to its leader. */
@@ -148,7 +156,7 @@ export interface PlanState {
   announced: { readonly ballot: Ballot; readonly startAt: number | null } | null
   /** Start time announced with the newest decision, in the clock of the peer that made it. Null: the decision's own. */
   announcedStart: number | null
-  /** When this peer began to wait at the barrier of `position`, or for the start to be decided. */
+  /** When this peer began to wait at the barrier of `position`, for the start of its load, or for the start to be decided. */
   waitingSince: number
   unilateral: boolean
   abortReason: string | null

@@ -32,6 +32,9 @@ export function showInput(input: Input): string {
       return `withdraw ${input.submission} "${input.reason}"`
     case 'ready':
       return `ready ${at(input.plan, input.sequence)} ${input.status}`
+    case 'load_armed':
+    case 'working':
+      return `${input.type} ${at(input.plan, input.sequence)}`
     case 'armed':
       return `armed ${input.plan.uid}`
   }
@@ -54,6 +57,8 @@ export function showOutput(output: Output): string {
       return `plan_elsewhere ${output.plan.uid}${output.isReturning ? ' returning' : ''}`
     case 'run_stage':
       return `run_stage ${at(output.plan, output.sequence)} startAt=${ms(output.startAt)} ${names(output.members)}${showLate(output)}`
+    case 'start_load':
+      return `start_load ${at(output.plan, output.sequence)} startAt=${ms(output.startAt)}`
     case 'members_changed':
       return `members_changed ${showDecision(output.change)}`
     case 'cancel_stage':
@@ -97,7 +102,7 @@ export function showMessage(message: Message): string {
 function details(message: Message): string[] {
   switch (message.type) {
     case 'ping':
-      return [at(message.plan, message.sequence)]
+      return [at(message.plan, message.sequence), ...(message.stage?.isArmed ? ['armed'] : [])]
     case 'pong':
       return [showBallot(message.ballot), at(message.plan, message.sequence), message.readyKnown ? '' : 'wants-ready']
     case 'heartbeat': {
@@ -126,6 +131,7 @@ function details(message: Message): string[] {
     case 'propose':
     case 'relay':
       return [showBallot(message.ballot), showDecision(message.decision)]
+    case 'load_start':
     case 'decided':
       return [showBallot(message.ballot), at(message.plan, message.sequence), ...showStart(message.startAt)]
     case 'accept':

@@ -218,6 +218,14 @@ class RunningMesh implements Mesh {
     agent.feed({ type: 'ready', plan, sequence, status, payload })
   }
 
+  loadArmed(plan: PlanRef, sequence: number): void {
+    this.#agent().feed({ type: 'load_armed', plan, sequence })
+  }
+
+  working(plan: PlanRef, sequence: number): void {
+    this.#agent().feed({ type: 'working', plan, sequence })
+  }
+
   publishProgress(data: unknown, isForAll = false): void {
     const receivers = isForAll || this.#options.watchesProgress === undefined ? null : this.#subscribers.receivers()
     if (receivers === null) this.#gossip?.progress(data)

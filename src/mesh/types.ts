@@ -146,6 +146,10 @@ export interface Mesh {
   /** Keeps the plan from starting, or aborts it. */
   withdraw(submission: string, reason: string): void
   ready(plan: PlanRef, sequence: number, status: ReadyStatus, payload: string): void
+  /** The running stage waits for the common start of its load, which the event `start_load` brings. */
+  loadArmed?(plan: PlanRef, sequence: number): void
+  /** The running stage is getting on, so limits with the rule `unless_working` wait for it. */
+  working?(plan: PlanRef, sequence: number): void
   /** `isForAll`: every agent gets it, also in a large run in which only some watch. */
   publishProgress(data: unknown, isForAll?: boolean): void
   readonly posts?: Posts

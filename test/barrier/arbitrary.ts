@@ -43,7 +43,22 @@ export class Arbitrary {
 
   /** A record by type, so that the compiler reports a missing one. */
   readonly #makers: { readonly [T in MessageType]: () => Extract<Message, { type: T }> } = {
-    ping: () => ({ type: 'ping', sentAt: this.#time(), ...this.#about(), planMax: this.#small() }),
+    ping: () => ({
+      type: 'ping',
+      sentAt: this.#time(),
+      ...this.#about(),
+      planMax: this.#small(),
+      ...(this.#prng.chance(0.5) && {
+        stage: { sequence: this.#small(), isArmed: this.#prng.chance(0.5), sinceLoadMs: this.#time() },
+      }),
+    }),
+    load_start: () => ({
+      type: 'load_start',
+      ballot: this.#ballot(),
+      plan: this.#plan(),
+      sequence: this.#small(),
+      startAt: this.#time(),
+    }),
     pong: () => ({
       type: 'pong',
       ballot: this.#ballot(),

@@ -86,6 +86,10 @@ function act(prng: Prng, subject: Subject, arbitrary: Arbitrary): Output[] {
     return subject.feed({ type: 'ready', plan: prng.pick(subject.plans), sequence, status: 'ok', payload: 'x' })
   }
   if (prng.chance(0.03)) return subject.feed({ type: 'armed', plan: prng.pick(subject.plans) })
+  if (prng.chance(0.03)) {
+    const type = prng.pick(['load_armed', 'working'] as const)
+    return subject.feed({ type, plan: prng.pick(subject.plans), sequence: prng.int(1, 3) })
+  }
   const message = arbitrary.message()
   if (prng.chance(0.02)) mustBeWellFormed(message)
   const from = prng.pick(['b', 'c', 'stranger'])

@@ -56,7 +56,15 @@ const readyNote = { sequence: 1, status: 'ok', payload: 'ü€😀', waitedMs: 3
 
 /** A record by type, so that the compiler reports a missing one. */
 const byType: { readonly [T in MessageType]: Extract<Message, { type: T }> } = {
-  ping: { type: 'ping', sentAt: 1.5, plan, sequence: 1, planMax: 3 },
+  ping: {
+    type: 'ping',
+    sentAt: 1.5,
+    plan,
+    sequence: 1,
+    planMax: 3,
+    stage: { sequence: 1, isArmed: true, sinceLoadMs: -20, idleMs: 5 },
+  },
+  load_start: { type: 'load_start', ballot, plan, sequence: 1, startAt: 2.5 },
   pong: {
     type: 'pong',
     ballot,

@@ -254,6 +254,9 @@ export class Cluster {
       case 'run_stage':
         this.#stages.run(proc, output)
         return
+      case 'start_load':
+        this.#stages.startLoad(proc, output.startAt)
+        return
       case 'cancel_stage':
       case 'plan_finished':
         proc.stage = null

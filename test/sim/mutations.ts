@@ -4,6 +4,7 @@ import type { Mutation } from './mutation.ts'
 import { liesOfAgreement } from './mutations/lies-of-agreement.ts'
 import { liesOfGroups } from './mutations/lies-of-groups.ts'
 import { liesOfLiveness } from './mutations/lies-of-liveness.ts'
+import { liesOfLongWork } from './mutations/lies-of-long-work.ts'
 import { liesOfPlans } from './mutations/lies-of-plans.ts'
 import { liesOfReturns } from './mutations/lies-of-returns.ts'
 import { liesOfSpreading } from './mutations/lies-of-spreading.ts'
@@ -15,4 +16,5 @@ export const mutations: readonly Mutation[] = [
   ...liesOfSpreading,
   ...liesOfGroups,
   ...liesOfReturns,
+  ...liesOfLongWork,
 ]

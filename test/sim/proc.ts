@@ -38,6 +38,10 @@ export interface StageRun {
   readonly status: ReadyStatus
   /** Size of its results. Default: small. */
   readonly chars?: number
+  /** It arms for this long, and then waits for the common start of its load, ms. Default: it starts as released. */
+  readonly loadArmMs?: number | undefined
+  /** It says once a second that it works, for this long, ms. Default: never. */
+  readonly showsWorkMs?: number | undefined
 }
 
 export interface ClusterOptions {

@@ -28,6 +28,9 @@ export interface RehearsalOptions {
   readonly chars?: number
   readonly charsPerMs?: number
   readonly armMs?: (host: string) => number
+  /** See StageRun. */
+  readonly loadArmMs?: (host: string) => number
+  readonly showsWorkMs?: (host: string) => number
 }
 
 export class Rehearsal {
@@ -43,7 +46,13 @@ export class Rehearsal {
     this.cluster = new Cluster({
       prng: new Prng(seed),
       hosts: Array.from({ length: count }, (_, index) => hostName(index)),
-      stage: (proc, _plan, sequence) => ({ durationMs: stageMs(proc.host, sequence), status: 'ok', chars }),
+      stage: (proc, _plan, sequence) => ({
+        durationMs: stageMs(proc.host, sequence),
+        status: 'ok',
+        chars,
+        loadArmMs: options.loadArmMs?.(proc.host),
+        showsWorkMs: options.showsWorkMs?.(proc.host),
+      }),
       trace: null,
       clockOffsetMs: 1000,
       clockDrift: 0,

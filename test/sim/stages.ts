@@ -2,11 +2,13 @@
 
 import type { Output, PlanRef } from '../../src/barrier/mod.ts'
 import type { Cluster } from './cluster.ts'
-import type { ClusterOptions, Proc } from './proc.ts'
+import type { ClusterOptions, Proc, StageRun } from './proc.ts'
 
 export class Stages {
   readonly #world: Cluster
   readonly #options: Pick<ClusterOptions, 'armMs' | 'stage'>
+  /** The loads that wait for their common start. */
+  readonly #armed = new Map<Proc, (startAt: number) => void>()
 
   constructor(world: Cluster, options: Pick<ClusterOptions, 'armMs' | 'stage'>) {
     this.#world = world
@@ -22,10 +24,26 @@ export class Stages {
     const { plan, sequence } = output
     const stage = { plan, sequence }
     proc.stage = stage
-    const { durationMs, status, chars = 0 } = this.#options.stage(proc, plan, sequence)
+    const run = this.#options.stage(proc, plan, sequence)
+    if (run.loadArmMs === undefined) return this.#work(proc, output, run)
+    this.#armed.set(proc, (startAt) => this.#work(proc, { ...output, startAt }, run))
+    this.#world.after(run.loadArmMs, () => this.#world.arrive(proc, { type: 'load_armed', ...stage }))
+  }
+
+  startLoad(proc: Proc, startAt: number): void {
+    this.#armed.get(proc)?.(startAt)
+  }
+
+  #work(proc: Proc, output: Extract<Output, { type: 'run_stage' }>, run: StageRun): void {
+    const { plan, sequence } = output
+    const { durationMs, status, chars = 0, showsWorkMs = 0 } = run
+    const { stage } = proc
     const leftMs = durationMs - (output.late?.byMs ?? 0)
     const isIdle = output.late !== undefined && (!output.late.mayWork || leftMs <= 0)
     const startAt = Math.max(this.#world.now, proc.clock.when(output.startAt))
+    for (let ms = 200; ms < showsWorkMs; ms += 1000) {
+      this.#world.at(startAt + ms, () => this.#world.arrive(proc, { type: 'working', plan, sequence }))
+    }
     this.#world.at(isIdle ? this.#world.now : startAt + leftMs, () => {
       const finish = () => {
         if (proc.stage !== stage) return

@@ -2,7 +2,7 @@
 
 import { assert } from '../assert.ts'
 import { limits } from '../limits.ts'
-import { electorate, heartbeatSpec, nameOf, openPlan } from '../membership.ts'
+import { electorate, heartbeatSpec, nameOf, openPlan, ownStageNote } from '../membership.ts'
 import { compareBallots, sameBallot, showBallot } from '../protocol/ballot.ts'
 import type { Message } from '../protocol/messages.ts'
 import type { Ballot, PeerId } from '../protocol/plans.ts'
@@ -98,12 +98,14 @@ export function pingPeer(step: Step, to: PeerId): void {
   const plan = openPlan(state)
   const { planMax } = state
   const sequence = plan?.openSlot ?? 0
+  const stage = plan === null ? undefined : ownStageNote(plan, now)
   step.send(to, {
     type: 'ping',
     sentAt: now,
     plan: state.plan?.ref ?? null,
     sequence,
     planMax,
+    ...(stage && { stage }),
   })
 }
 

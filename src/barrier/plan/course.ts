@@ -42,6 +42,8 @@ export function bind(step: Step, start: StartDecision, entry: Decision = start):
     openSequence: 0,
     openSlot: 0,
     openedAt: now,
+    loadAt: null,
+    stageNotes: new Map(),
     signs: new Map(),
     members: start.members,
     accepted: null,
@@ -49,6 +51,8 @@ export function bind(step: Step, start: StartDecision, entry: Decision = start):
     arming: null,
     position: 0,
     running: false,
+    load: 'unarmed',
+    workedAt: null,
     reports: new Map(),
     reportedAt: new Map(),
     catchup: null,
@@ -109,8 +113,8 @@ export function enterLate(step: Step, { start, releases }: Returning, entry: Rel
   step.emit({ type: 'run_stage', plan: plan.ref, sequence, startAt, offsetMs, members, late })
 }
 
-/** A start time of the decision in the own clock. Without a measurement, or if a clock has jumped, it is about now. */
-function ownTime(step: Step, { ballot }: Decision, startAt: number): number {
+/** A start time of that ballot's leader in the own clock. Without a measurement, or if a clock has jumped, it is about now. */
+export function ownTime(step: Step, { ballot }: Pick<Decision, 'ballot'>, startAt: number): number {
   const offset = offsetTo(step, ballot.peer)
   return offset === null ? step.now : Math.min(startAt - offset, step.now + limits.startLeadMaxMs)
 }
@@ -212,6 +216,8 @@ function record(step: Step, plan: PlanState, decision: Decision, startAt: number
   keepPace(step, silence)
   dropCarried(plan, decision)
   plan.waits.clear()
+  plan.stageNotes.clear()
+  plan.loadAt = null
   if (plan.group !== null && decision.kind === 'start') enterGroup(step, plan)
   if (decision.kind === 'start') step.emit({ type: 'plan_started', decision, plan: plan.ref })
   // Nobody saw the start of this plan, so don't show its abort either.
@@ -226,7 +232,7 @@ function takeBack(step: Step, plan: PlanState, change: ReleaseDecision): void {
   const admitted = change.members.filter((member) => isNamed(admittedBy(change), member))
   plan.roster = [...plan.roster, ...admitted]
   // What a lost member said doesn't count for a later process with its peer ID, which has promised nothing.
-  for (const said of [...votesOf(state), plan.gone, state.lead?.applicants]) {
+  for (const said of [...votesOf(state), plan.gone, plan.stageNotes, state.lead?.applicants]) {
     for (const { peer } of admitted) said?.delete(peer)
   }
   // The change says whether a replaced member has reported. This peer keeps its own results in any case.
@@ -432,6 +438,8 @@ function startNext(step: Step, plan: PlanState, startAt: number, offsetMs: numbe
   }
   plan.position += 1
   plan.running = true
+  plan.load = 'unarmed'
+  plan.workedAt = null
   const members = plan.unilateral ? [step.state.self] : (plan.decisions[plan.position - 1]?.members ?? plan.members)
   step.emit({ type: 'run_stage', plan: plan.ref, sequence: plan.position, startAt, offsetMs, members })
 }

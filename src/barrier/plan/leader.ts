@@ -21,7 +21,17 @@ import { scheduleElection, stepDown } from '../leadership/following.ts'
 import { countPresent, lateFrom } from '../leadership/liveness.ts'
 import { bestKnownClock } from '../leadership/offset.ts'
 import { limits } from '../limits.ts'
-import { groupOf, heartbeatSpec, isAlive, isMember, nameOf, openPlan, silenceMs, stageAt } from '../membership.ts'
+import {
+  groupOf,
+  heartbeatSpec,
+  isAlive,
+  isMember,
+  nameOf,
+  openPlan,
+  ownStageNote,
+  silenceMs,
+  stageAt,
+} from '../membership.ts'
 import { sameBallot } from '../protocol/ballot.ts'
 import type { Accepted, Decision, Exclusion, StageReport, StartDecision } from '../protocol/decisions.ts'
 import type { ReadinessDigest } from '../protocol/messages.ts'
@@ -33,6 +43,7 @@ import type { Step } from '../step.ts'
 import { awaitedNote, judgeWithWaits, rejoinNote, withLastSign } from './absence.ts'
 import { changesSoFar, headOf, nextChange } from './changes.ts'
 import { bind } from './course.ts'
+import { startIfAllArmed } from './load-start.ts'
 import { firstReady, majorityOf, type Standing } from './policy.ts'
 import { heldReports, onlyWaits } from './reports.ts'
 import { closeGathering, wantedPeers } from './submission.ts'
@@ -200,7 +211,10 @@ function judgeStage(step: Step, plan: PlanState, lead: LeaderState, stage: Stage
   const change = nextChange(step, plan, lead, stage, standings)
   if (change !== null) return change
   lead.recheckAt = verdict.kind === 'pending' ? verdict.recheckAt : null
-  if (verdict.kind === 'pending') return null
+  if (verdict.kind === 'pending') {
+    startIfAllArmed(step, plan, standings, startLeadMs(step, lead))
+    return null
+  }
   if (verdict.kind === 'abort') return abort(step, plan, lead, verdict.reason, verdict.excluded)
   const reports = heldReports(plan, plan.openSequence)
   if (fitting(reports).length < reports.length) return abort(step, plan, lead, tooLarge(stage, reports), [])
@@ -218,7 +232,7 @@ function judgeStage(step: Step, plan: PlanState, lead: LeaderState, stage: Stage
     waitedMs: Math.max(0, now - (firstReady(standings) ?? now)),
     // After a return, all members prepare their next stage anew.
     startAt: now + (returned.length === 0 ? startLeadMs(step, lead) : limits.startLeadMaxMs),
-    ...(returned.length + excluded.length === 0 ? {} : { returned, openedAt: plan.openedAt }),
+    ...(returned.length + excluded.length === 0 ? {} : { returned, openedAt: plan.loadAt ?? plan.openedAt }),
   }
 }
 
@@ -260,7 +274,10 @@ export function standingsOf(
     const here = peer === state.self.peer
     if (!here && (known?.verdict === 'left' || plan.gone.has(peer))) return { peer, name, state: 'left', readyAt }
     if (!here && !isAlive(known, incarnation)) return { peer, name, state: 'dead', readyAt }
-    if (report === undefined) return { peer, name, state: 'waiting', readyAt, lateFrom: lateFrom(step, known) }
+    if (report === undefined) {
+      const note = here ? ownStageNote(plan, step.now) : plan.stageNotes.get(peer)
+      return { peer, name, state: 'waiting', readyAt, lateFrom: lateFrom(step, known), idleMs: note?.idleMs }
+    }
     const failed = report.status === 'failed' && stage?.optional !== true
     return { peer, name, state: failed ? 'failed' : 'ready', readyAt }
   })

@@ -34,7 +34,8 @@ import { askAbort } from './aborting.ts'
 import { noteAwaited, noteSigns } from './absence.ts'
 import { finish, releaseAlone } from './course.ts'
 import { digestSoon, greet } from './leader.ts'
-import { majorityOf } from './policy.ts'
+import { noteStage, startLoad } from './load-start.ts'
+import { limitRules, majorityOf } from './policy.ts'
 import { reportsOf } from './reports.ts'
 
 type Of<T extends Message['type']> = Extract<Message, { type: T }>
@@ -68,6 +69,8 @@ export function onPing(step: Step, known: PeerState, message: Of<'ping'>): void 
     readyKnown,
     lateKnown: plan === null ? [] : lateReports(plan, from),
   })
+  // After the pong, from which a new member learns this leader's clock.
+  if (plan !== null) noteStage(step, plan, from, message)
 }
 
 /** Proof that the leader hears this peer. */
@@ -324,18 +327,21 @@ function isLateReport(plan: PlanState, from: PeerId, sequence: number): boolean 
 
 /**
  * When this peer gives up on the others: after `agent_barrier_timeout`, and after an election had time to finish. Null
- * while it has a leader or its stage is still running.
+ * while it has a leader or waits for nobody.
  */
 function quorumLostAt(state: CoreState): number | null {
   const { plan } = state
   if (plan !== null && groupOf(plan) !== null) return groupLostAt(state, plan)
-  if (plan === null || plan.running) return null
+  if (plan === null || (plan.running && (plan.load !== 'armed' || plan.unilateral))) return null
   const stage = stageAt(plan, plan.position)
   const timeoutMs = stage?.barrier.barrierTimeoutMs ?? plan.spec.agentReadyTimeoutMs
   // A peer that continues alone doesn't need a leader.
   if (plan.unilateral) return plan.waitingSince + timeoutMs
   if (state.lead !== null || state.leader !== null || plan.decisions[plan.position] !== undefined) return null
-  const lostAt = Math.max(plan.waitingSince + timeoutMs, state.leaderlessSince + Math.min(timeoutMs, silenceMs(state)))
+  // A wait that may take hours must survive an outage in its last minute as it would in its first.
+  const mayWaitLong = plan.running || (stage !== undefined && limitRules(stage.barrier).timeout !== 'always')
+  const leaderlessMs = mayWaitLong ? timeoutMs : Math.min(timeoutMs, silenceMs(state))
+  const lostAt = Math.max(plan.waitingSince + timeoutMs, state.leaderlessSince + leaderlessMs)
   if (stage === undefined || !mayRejoin(stage) || isHopeless(state, plan)) return lostAt
   // It may be this peer that is cut off, and the others wait for it.
   return Math.max(lostAt, state.leaderlessSince + (stage.barrier.rejoinMs ?? 0) + farewellMs(state))
@@ -419,6 +425,7 @@ function loseQuorum(step: Step): void {
     state.campaign = null
     state.electionAt = step.now + limits.campaignRetryMaxMs
   }
-  if (stage?.barrier.policy === 'best_effort') releaseAlone(step)
-  else finish(step, 'quorum_lost', reason, true)
+  if (stage?.barrier.policy !== 'best_effort') finish(step, 'quorum_lost', reason, true)
+  else if (plan.running) startLoad(step, plan, step.now)
+  else releaseAlone(step)
 }

@@ -2,7 +2,7 @@
 
 import type { Decision, Exclusion } from '../protocol/decisions.ts'
 import { someOf } from '../protocol/names.ts'
-import type { BarrierSpec, PeerId, Policy } from '../protocol/plans.ts'
+import type { BarrierSpec, LimitRule, PeerId, Policy } from '../protocol/plans.ts'
 
 export interface Standing {
   readonly peer: PeerId
@@ -13,6 +13,8 @@ export interface Standing {
   readonly readyAt: number | null
   /** A waiting member isn't called late before this time, in the leader's clock; infinite while nobody hears it. */
   readonly lateFrom?: number
+  /** For how long a waiting member had shown no work when it last said so, ms. Missing if it has shown none. */
+  readonly idleMs?: number | undefined
 }
 
 export type Verdict =
@@ -32,7 +34,7 @@ export function majorityOf(count: number): number {
 
 export function judge(spec: BarrierSpec, standings: readonly Standing[], now: number): Verdict {
   const firstReadyAt = firstReady(standings)
-  const isTimed = firstReadyAt !== null && spec.untimed !== true
+  const isTimed = firstReadyAt !== null && applies(limitRules(spec).timeout, spec.barrierTimeoutMs, standings)
   const timeoutAt = isTimed ? dueAt(standings, firstReadyAt + spec.barrierTimeoutMs) : null
   switch (spec.policy) {
     case 'all_or_nothing':
@@ -72,6 +74,17 @@ export function judgeMeeting(
     if (isStrict && late.length > 0) return { kind: 'abort', reason: describe(late), excluded: late }
   }
   return release(all.filter(isReady), all.filter(isReady), exclusions(all, ['dead', 'left', 'failed', 'waiting']))
+}
+
+export function limitRules(spec: BarrierSpec): { readonly timeout: LimitRule; readonly grace: LimitRule } {
+  if (spec.untimed === true) return { timeout: 'never', grace: 'never' }
+  return { timeout: spec.timeoutRule ?? 'always', grace: spec.graceRule ?? 'always' }
+}
+
+/** Whether a limit can end the wait. If a member's work holds it off, that member's next ping may change the answer. */
+function applies(rule: LimitRule, limitMs: number, standings: readonly Standing[]): boolean {
+  if (rule !== 'unless_working') return rule === 'always'
+  return !standings.some(({ state, idleMs }) => state === 'waiting' && idleMs !== undefined && idleMs < limitMs)
 }
 
 /** A time limit, extended for members that had no chance to report by then. */
@@ -123,7 +136,8 @@ function judgeMajority(
     const late = exclusions(standings, ['dead', 'left', 'failed', 'waiting'])
     return { kind: 'abort', reason: timedOut(spec, late), excluded: late }
   }
-  if (spec.untimed === true && waiting.length > 0) return pendingUntil(null)
+  const hasGrace = applies(limitRules(spec).grace, spec.stragglerGraceMs, standings)
+  if (!hasGrace && !overdue && waiting.length > 0) return pendingUntil(timeoutAt)
   const times = ready.map((member) => member.readyAt ?? now).sort((a, b) => a - b)
   const graceEnd = dueAt(standings, (times[needed - 1] ?? now) + spec.stragglerGraceMs)
   if (waiting.length === 0 || overdue || now >= graceEnd) {

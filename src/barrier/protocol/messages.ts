@@ -24,6 +24,17 @@ export interface ClockNote {
   readonly errorMs: number
 }
 
+/** How far a member is in its running stage. */
+export interface StageNote {
+  readonly sequence: number
+  /** Its load lacks nothing but the common start, or has started. */
+  readonly isArmed: boolean
+  /** The time since that start, ms; negative before it. Missing if the member doesn't know the start. */
+  readonly sinceLoadMs?: number | undefined
+  /** The time since it last showed work, ms. Missing if it has shown none. */
+  readonly idleMs?: number | undefined
+}
+
 /** How far a process is that wants to take a lost member's place. */
 export interface ReturnNote {
   readonly plan: PlanRef
@@ -34,8 +45,8 @@ export interface ReturnNote {
 }
 
 /**
- * Everything peers say to each other about agreement. The mesh adds sender, incarnation and run. Readies and digests are about
- * barriers. Any other `sequence` is a slot, which also counts the changes of members (slots.ts).
+ * Everything peers say to each other about agreement. The mesh adds sender, incarnation and run. Readies, digests and starts of
+ * loads are about barriers. Any other `sequence` is a slot, which also counts the changes of members (slots.ts).
  */
 export type Message =
   /** Member to leader, each heartbeat interval. `sentAt` is t1 of the four timestamps. */
@@ -47,6 +58,15 @@ export type Message =
       readonly sequence: number
       /** Highest number of a started plan that the sender knows of. */
       readonly planMax: number
+      readonly stage?: StageNote | undefined
+    }
+  /** Leader to members: all are armed for the load that ends at the barrier `sequence`. `startAt` is in the leader's clock. */
+  | {
+      readonly type: 'load_start'
+      readonly ballot: Ballot
+      readonly plan: PlanRef
+      readonly sequence: number
+      readonly startAt: number
     }
   | {
       readonly type: 'pong'

@@ -24,6 +24,12 @@ export interface PlanRef {
   readonly uid: string
 }
 
+/**
+ * When a time limit of a barrier applies. `unless_working`: only to a member that has shown no work for that long. With a grace of
+ * 10 s, a member whose last operation takes five minutes is late 10 s after that operation.
+ */
+export type LimitRule = 'always' | 'unless_working' | 'never'
+
 /** The barrier settings of one stage. Times in milliseconds. */
 export interface BarrierSpec {
   readonly policy: Policy
@@ -36,7 +42,10 @@ export interface BarrierSpec {
   readonly barrierTimeoutMs: number
   /** How long to wait for the others after a majority is ready (policy `majority`). */
   readonly stragglerGraceMs: number
-  /** Some members have nothing to do in this stage and are ready at once, so neither timeout applies. */
+  /** When each of these two limits applies. Default: always. */
+  readonly timeoutRule?: LimitRule | undefined
+  readonly graceRule?: LimitRule | undefined
+  /** Neither limit applies, whatever their rules say. */
   readonly untimed?: boolean | undefined
   /** `rejoin`: how long to wait for a lost member, or for a new process with its name. Not for `all_or_nothing`. */
   readonly rejoinMs?: number | undefined

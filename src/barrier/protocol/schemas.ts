@@ -33,6 +33,7 @@ const policy = z.enum(['all_or_nothing', 'majority', 'best_effort'])
 const readyStatus = z.enum(['ok', 'failed'])
 const payload = z.string().max(limits.payloadCharsMax)
 
+const limitRule = z.enum(['always', 'unless_working', 'never']).optional()
 const barrier = z.strictObject({
   policy,
   heartbeatIntervalMs: duration,
@@ -41,6 +42,8 @@ const barrier = z.strictObject({
   queryRetries: count,
   barrierTimeoutMs: duration,
   stragglerGraceMs: duration,
+  timeoutRule: limitRule,
+  graceRule: limitRule,
   untimed: z.boolean().optional(),
   rejoinMs: duration.optional(),
 })
@@ -202,8 +205,23 @@ const consensusMessages = [
   z.strictObject({ type: z.literal('decision'), decision, startAt: time.nullable() }),
 ] as const
 
+const stageNote = z.strictObject({
+  sequence,
+  isArmed: z.boolean(),
+  sinceLoadMs: time.optional(),
+  idleMs: duration.optional(),
+})
+
 const memberMessages = [
-  z.strictObject({ type: z.literal('ping'), sentAt: time, plan: plan.nullable(), sequence, planMax: count }),
+  z.strictObject({
+    type: z.literal('ping'),
+    sentAt: time,
+    plan: plan.nullable(),
+    sequence,
+    planMax: count,
+    stage: stageNote.optional(),
+  }),
+  z.strictObject({ type: z.literal('load_start'), ballot, plan, sequence, startAt: time }),
   z.strictObject({
     type: z.literal('pong'),
     ballot,

@@ -6,7 +6,7 @@ import { type Message, namePattern, schemas } from '../../barrier/mod.ts'
 import { limits } from '../limits.ts'
 
 /** Rises with every change of a message between releases, and the version of the package rises with it. */
-export const wireVersion = 13
+export const wireVersion = 14
 
 const id = z.string().min(1).max(128)
 const count = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)

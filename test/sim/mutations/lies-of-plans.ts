@@ -104,7 +104,7 @@ export const liesOfPlans: readonly Mutation[] = [
     edits: [
       edit(
         'plan/member.ts',
-        'Math.max(plan.waitingSince + timeoutMs, state.leaderlessSince + Math.min(timeoutMs, silenceMs(state)))',
+        'Math.max(plan.waitingSince + timeoutMs, state.leaderlessSince + leaderlessMs)',
         'plan.waitingSince + timeoutMs',
       ),
     ],
@@ -213,8 +213,8 @@ export const liesOfPlans: readonly Mutation[] = [
     edits: [
       edit(
         'plan/member.ts',
-        "if (stage?.barrier.policy === 'best_effort') releaseAlone(step)",
-        'if (stage !== undefined) releaseAlone(step)',
+        "if (stage?.barrier.policy !== 'best_effort') finish(",
+        'if (stage === undefined) finish(',
       ),
       edit(
         'plan/course.ts',

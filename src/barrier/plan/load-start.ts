@@ -1,0 +1,126 @@
+/**
+ * The common start of a load. Some of what a load needs, such as a listing, can only be done after the barrier before it. So each
+ * member says in its pings when it is armed, and the leader announces a time once all of them are.
+ *
+ * That time isn't a decision, and takes no sequence: it changes no member and no result. If the leader dies while it announces the
+ * time, its successor learns the time from the pings of those that have it.
+ */
+
+import type { Input } from '../interface.ts'
+import { pingPeer, rejectBallot } from '../leadership/following.ts'
+import { limits } from '../limits.ts'
+import { isMember, nameOf, openPlan, samePlan, showPlan } from '../membership.ts'
+import { compareBallots } from '../protocol/ballot.ts'
+import type { Message } from '../protocol/messages.ts'
+import type { PeerId } from '../protocol/plans.ts'
+import type { PlanState } from '../state.ts'
+import type { Step } from '../step.ts'
+import { offsetTo, ownTime } from './course.ts'
+import type { Standing } from './policy.ts'
+
+type Of<T extends Message['type']> = Extract<Message, { type: T }>
+
+/** The driver says how far its running stage is. */
+export function onOwnStage(step: Step, input: Extract<Input, { type: 'load_armed' | 'working' }>): void {
+  const { state, now } = step
+  const { plan } = state
+  if (plan === null || !samePlan(plan.ref, input.plan) || !plan.running || plan.position !== input.sequence) return
+
+  if (input.type === 'working') {
+    // With heartbeats every 30 s, the grace of 10 s would otherwise end before the leader hears of the work.
+    if (plan.workedAt === null) state.pingAt = Math.min(state.pingAt, now + limits.idleHeartbeatMs)
+    plan.workedAt = now
+    return
+  }
+
+  if (plan.load !== 'unarmed') return
+  plan.load = 'armed'
+  plan.waitingSince = now
+  if (state.leader !== null) pingPeer(step, state.leader.peer)
+}
+
+/** Leader: keeps what a member's ping says about the open stage, and repeats the start to a member that lacks it. */
+export function noteStage(step: Step, plan: PlanState, from: PeerId, ping: Of<'ping'>): void {
+  const { stage } = ping
+  if (stage?.sequence !== plan.openSequence || !samePlan(plan.ref, ping.plan)) return
+  if (!isMember(step.state, plan.members, from)) return
+  plan.stageNotes.set(from, stage)
+
+  if (stage.sinceLoadMs !== undefined && plan.loadAt === null) announce(step, plan, step.now - stage.sinceLoadMs)
+  else if (stage.sinceLoadMs === undefined && stage.isArmed) tellStart(step, plan, [from])
+}
+
+/** Leader: announces the start, `leadMs` ahead, unless a member is still arming. */
+export function startIfAllArmed(step: Step, plan: PlanState, standings: readonly Standing[], leadMs: number): void {
+  if (plan.loadAt !== null) return
+  const isArmed = ({ peer }: Standing): boolean => {
+    if (peer === step.state.self.peer) return plan.position === plan.openSequence && plan.load !== 'unarmed'
+    return plan.stageNotes.get(peer)?.isArmed === true
+  }
+
+  // Members that are lost, or have failed while they were arming, hold nobody up.
+  const present = standings.filter(({ state }) => state === 'waiting')
+  if (!present.some(isArmed)) return
+  if (present.some((member) => !isArmed(member) && !wasLeftBehind(plan, member.peer))) return
+  announce(step, plan, Math.max(plan.openedAt, step.now + leadMs))
+}
+
+/** `best_effort` has released the last barrier without this member, which may work on that stage for hours. */
+function wasLeftBehind(plan: PlanState, peer: PeerId): boolean {
+  const last = plan.decisions[plan.openSequence - 1]
+  return last?.kind === 'release' && !last.ready.includes(peer) && last.members.some((one) => one.peer === peer)
+}
+
+function announce(step: Step, plan: PlanState, startAt: number): void {
+  const members = plan.members.map(({ peer }) => peer)
+  plan.loadAt = startAt
+  tellStart(step, plan, members)
+}
+
+function tellStart(step: Step, { ref, openSequence, loadAt }: PlanState, to: readonly PeerId[]): void {
+  const { lead } = step.state
+  if (lead === null || loadAt === null) return
+  step.sendEach(to, { type: 'load_start', ballot: lead.ballot, plan: ref, sequence: openSequence, startAt: loadAt })
+}
+
+/** A member that rejects a start, or hasn't measured the leader's clock yet, gets the start again after its next ping. */
+export function onLoadStart(step: Step, from: PeerId, message: Of<'load_start'>): void {
+  const { state } = step
+  const { ballot, sequence, type } = message
+  const plan = openPlan(state)
+  if (plan === null || !samePlan(plan.ref, message.plan)) {
+    step.reject(
+      plan === null ? 'no_plan' : 'stale_plan',
+      from,
+      type,
+      showPlan(plan?.ref ?? null),
+      showPlan(message.plan),
+    )
+  } else if (ballot.peer !== from) {
+    step.reject('not_leader', from, type, from, ballot.peer)
+  } else if (!isMember(state, plan.members, from)) {
+    step.reject('not_member', from, type, `a member of sequence ${plan.openSequence}`, nameOf(state, from))
+  } else if (compareBallots(ballot, state.promised) < 0) {
+    rejectBallot(step, from, ballot, type)
+  } else if (sequence !== plan.openSequence) {
+    step.reject('stale_sequence', from, type, `${plan.openSequence}`, `${sequence}`)
+  } else if (offsetTo(step, from) !== null) {
+    plan.loadAt ??= ownTime(step, message, message.startAt)
+  }
+}
+
+/** Starts the armed load once its time is known. A peer that is behind the others, or alone, waits for nobody. */
+export function startLoadIfDue(step: Step): void {
+  const { plan } = step.state
+  if (plan === null || !plan.running || plan.load !== 'armed') return
+  if (plan.unilateral || plan.position < plan.openSequence) startLoad(step, plan, step.now)
+  else if (plan.loadAt !== null) startLoad(step, plan, plan.loadAt)
+}
+
+export function startLoad(step: Step, plan: PlanState, startAt: number): void {
+  // Results refer to the clock of the leader that released the stage, even if another one leads by now.
+  const releaser = plan.unilateral ? undefined : plan.decisions[plan.position - 1]?.ballot.peer
+  const offsetMs = releaser === undefined ? null : offsetTo(step, releaser)
+  plan.load = 'started'
+  step.emit({ type: 'start_load', plan: plan.ref, sequence: plan.position, startAt, offsetMs })
+}
