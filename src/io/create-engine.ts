@@ -145,13 +145,18 @@ class PlanEngine implements AgentEngine {
       await runtime.retention.guard(runner.fills?.(work) ?? [], context, runtime, store, runtime.closing)
     } catch (error) {
       if (runtime.closing.aborted) throw new IoError('CLOSED', 'The engine was closed')
-      return onClock({ run: () => Promise.resolve(failedNow(error)) })
+      return { ...onClock({ run: () => Promise.resolve(failedNow(error)) }), finishArming: async () => false }
     }
     runtime.locks.inherit(context)
     const own = { ...amongWorkers(context), ...(runner.inherits === true ? {} : { heirOf: [] }) }
     const armed = own.agentIndex < own.agents.length ? await runner.arm(work, own, runtime) : idle
     this.#armed = armed
     return {
+      finishArming: async (options) => {
+        // An empty mount point must not be listed. `run` waits for the mount, and arms the stage anew.
+        if (needsMounts && runtime.knownMounts.fault(targets) !== null) return true
+        return this.#armed === armed && ((await armed.finishArming?.(options)) ?? true)
+      },
       run: async (options) => {
         if (this.#armed !== armed) return failedNow(new IoError('BAD_WORK', 'Another stage has been armed since'))
         runtime.knownMounts.tell(context, runtime.closing)

@@ -217,10 +217,10 @@ export class AgentRuntime {
     return this.#steps.mayEndAfter(sequence) || this.#turns.isCompared(sequence)
   }
 
-  /** Whether arming the stage drops cached files, which may take minutes. */
-  async dropsCache(sequence: number): Promise<boolean> {
+  /** Whether the agents wait for each other between the arming and the load. All of them get the same answer. */
+  async waitsUntilArmed(sequence: number): Promise<boolean> {
     const prepared = await this.#prepared.catch(() => null)
-    return prepared?.plan.stages[sequence - 1]?.dropsCache === true
+    return prepared?.plan.stages[sequence - 1]?.waitsUntilArmed === true && this.reasonToSkip(sequence) === undefined
   }
 
   /** Names of the commands that the submitter runs during the stage. */
@@ -247,11 +247,11 @@ export class AgentRuntime {
       const { agent, start } = this
       const { planned, work, context: whole } = this.#partIn(plan, sequence, members, incarnations)
       const context = lateByMs === undefined ? whole : { ...whole, lateByMs }
-      const plain = withNoDirect(await engine.arm(work, context), noDirect)
-      const armed = this.#witnessed(plain, context, planned)
+      const plain = await engine.arm(work, context)
+      const armed = this.#witnessed(withNoDirect(plain, noDirect), context, planned)
       const commands = planned.during?.filter(({ on }) => on === agent) ?? []
       const timed = planned.during?.length ? withCommands(armed, commands, { context, containment }) : armed
-      const limited = withTimeLimit(timed, planned.timeoutMs)
+      const limited = withTimeLimit({ ...plain, run: timed.run }, planned.timeoutMs)
       if (!planned.validates) return limited
       const { leader, ballot } = start
       return withSameVersion(limited, { name: leader, version: () => this.#options.versionOf(ballot.peer) })

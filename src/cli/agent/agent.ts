@@ -15,11 +15,11 @@ import {
   type ToldAction,
 } from '../../io/mod.ts'
 import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
-import { agentProgressSchema, PROGRESS_INTERVAL_SECONDS } from '../control/feed.ts'
+import { agentProgressSchema } from '../control/feed.ts'
 import type { HandedPlan, HandIn } from '../control/hand-in.ts'
 import { exitOf, NO_OUTLINE } from '../model/mod.ts'
 import { toldReport } from '../results/analysis/stage-report.ts'
-import { failedStage, sumOf } from '../results/analysis/stage-result.ts'
+import { sumOf } from '../results/analysis/stage-result.ts'
 import {
   EarlyPosts,
   HeardWork,
@@ -41,7 +41,8 @@ import { completeResults } from './complete-results.ts'
 import type { Observer } from './observer.ts'
 import { Outages } from './outages.ts'
 import { ownAbout } from './own-about.ts'
-import { hasBegun, hasSatOut, type Start, startOf } from './stage-start.ts'
+import { runFrom } from './stage-run.ts'
+import { hasBegun, hasSatOut, startOf } from './stage-start.ts'
 import { SubmitterCommands } from './submitter-commands.ts'
 
 export interface AgentOptions {
@@ -69,8 +70,6 @@ type Event<T extends Output['type']> = Extract<Output, { type: T }>
 
 /** The next stage is armed before this one is reported ready, unless arming takes longer than this. */
 const ARM_AHEAD_MS = 3000
-/** The same if cached files have to be written first: `cache: drop`. */
-const DROP_AHEAD_MS = 600_000
 
 export interface Agent {
   /**
@@ -239,14 +238,20 @@ class PlanWork {
     const cancel = new AbortController()
     this.#commands.stageBegins()
     this.#progress = NOT_BEGUN
+    // The engine ends a stage whose work stands still. So while it reports, the stage is worth waiting for.
+    const onProgress = (progress: StageProgress): void => {
+      mesh.working?.(plan, sequence)
+      this.#tell(sequence, progress)
+    }
     const run = async (): Promise<void> => {
       if (late !== undefined) this.#runtime.enter(late.mayWork)
       if (late?.mayWork === false) return this.#onlyWait(event)
       if (late !== undefined) this.#tell(sequence, NOT_BEGUN)
-      const start = await startOf(event, this.#runtime, mesh, cancel.signal)
+      const stage = { event, runtime: this.#runtime, mesh, signal: cancel.signal, onProgress }
+      const start = await startOf(stage)
       // The core assumes 0 if it has no measurement. Only on the leader is that exact.
       const isOffsetUnknown = start.offsetMs === 0 && mesh.status().clock?.offsetMs !== 0
-      const measured = await this.#work(sequence, start, members, cancel.signal)
+      const measured = await runFrom(start, stage, (at) => this.#logStarted(sequence, at, start.offsetMs))
       if (hasSatOut(measured)) return this.#onlyWait(event)
       const skipped = this.#runtime.reasonToSkip(sequence)
       const load = this.#runtime.mayEndAfter(sequence) ? stepLoadOf(measured) : undefined
@@ -284,6 +289,18 @@ class PlanWork {
   #onlyWait({ plan, sequence, members }: Event<'run_stage'>): void {
     this.#options.mesh.ready(plan, sequence, 'ok', '')
     void this.#armAhead(sequence + 1, members)
+  }
+
+  #logStarted(sequence: number, at: number, offsetMs: number): void {
+    const plan = this.#start.plan.number
+    this.#options.observers.log({
+      event: 'stage.started',
+      plan,
+      sequence,
+      stage: this.#stageName(sequence),
+      at,
+      offsetMs,
+    })
   }
 
   #logFinished(sequence: number, result: StageResult, sums: ReturnType<typeof sumOf>, skipped?: string): void {
@@ -336,39 +353,7 @@ class PlanWork {
 
   async #armAhead(sequence: number, members: readonly Member[]): Promise<void> {
     if (sequence > this.#start.spec.stages.length) return
-    const ms = (await this.#runtime.dropsCache(sequence)) ? DROP_AHEAD_MS : ARM_AHEAD_MS
-    await atMost(ms, this.#runtime.arm(sequence, members)).catch(() => {})
-  }
-
-  async #work(
-    sequence: number,
-    { startAt, offsetMs, lateByMs }: Start,
-    members: readonly Member[],
-    signal: AbortSignal,
-  ): Promise<StageResult> {
-    const { log } = this.#options.observers
-    try {
-      const armed = await this.#runtime.arm(sequence, members, lateByMs)
-      const stage = this.#stageName(sequence)
-      return await armed.run({
-        startAt,
-        signal,
-        onStarted: (at) =>
-          log({
-            event: 'stage.started',
-            plan: this.#start.plan.number,
-            sequence,
-            stage,
-            at: at + (lateByMs ?? 0),
-            offsetMs,
-          }),
-        onDelayed: () => this.#tell(sequence, NOT_BEGUN),
-        onProgress: (progress) => this.#tell(sequence, progress),
-        progressIntervalMs: PROGRESS_INTERVAL_SECONDS * 1000,
-      })
-    } catch (error) {
-      return failedStage(error, now())
-    }
+    await atMost(ARM_AHEAD_MS, this.#runtime.arm(sequence, members)).catch(() => {})
   }
 
   cancelStage(reason: string): void {

@@ -20,6 +20,8 @@ export interface StageKind<Keys extends z.ZodRawShape = z.ZodRawShape, Work exte
   readonly keys: Keys
   /** The value of `completion` that describes it. */
   readonly completion: string
+  /** Arming may take long, as with a listing or a drop of caches, so the agents wait for each other before the load. */
+  readonly waitsUntilArmed?: boolean
   /** What ends it, for plans from sai3-bench that say `completion: duration_or_tasks`. */
   readonly ends?: string
   /** Settings that `steps` may change. `env` stands for every `env.NAME`, and `agents` also allows `agent`. */

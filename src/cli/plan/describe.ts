@@ -1,6 +1,6 @@
 /** The output of `paceline validate`. Pure. */
 
-import type { BarrierSpec, Wanted } from '../../barrier/mod.ts'
+import { type BarrierSpec, limitRules, type Wanted } from '../../barrier/mod.ts'
 import { cacheNote, storeNeeds, THREAD_BYTES } from '../../io/mod.ts'
 import { type Amount, type Effects, isStored, kinds, placesText, type Shares, type StageType } from '../kinds/mod.ts'
 import { nowhere } from '../language/storage.ts'
@@ -266,6 +266,15 @@ function namesOf(wanted: Wanted): readonly string[] {
   return Array.from({ length: wanted.kind === 'count' ? wanted.count : 1 }, (_, at) => `#${at + 1}`)
 }
 
+function describeLimits(barrier: BarrierSpec): string {
+  const { grace, timeout } = limitRules(barrier)
+  const limits: string[] = []
+  if (barrier.policy === 'majority' && grace !== 'never')
+    limits.push(`straggler grace ${barrier.stragglerGraceMs / 1000} s`)
+  if (timeout !== 'never') limits.push(`timeout ${barrier.barrierTimeoutMs / 1000} s`)
+  return limits.length === 0 ? 'waits for all that are alive' : limits.join(', ')
+}
+
 export function renderPlanDescription(description: PlanDescription): string {
   const lines = [`plan ${description.hash.slice(0, 12)}, agents: ${description.agents}`, '']
   for (const { position, name, type, optional, barrier, seconds, work, run } of description.stages) {
@@ -273,13 +282,9 @@ export function renderPlanDescription(description: PlanDescription): string {
     const times =
       run === null ? '' : `, ${['round', 'step'].includes(run.kind) ? 'at most ' : ''}${plural(run.most, run.kind)}`
     const time = seconds === null ? '' : ` for ${seconds} s`
-    const grace = barrier.policy === 'majority' ? `, straggler grace ${barrier.stragglerGraceMs / 1000} s` : ''
-    const timeout = `timeout ${barrier.barrierTimeoutMs / 1000} s`
     const rejoin = barrier.rejoinMs === undefined ? '' : `, rejoin ${barrier.rejoinMs / 1000} s`
     lines.push(`${position} ${name}: ${type}${time}${optional ? ' (optional)' : ''}, ${work}${times}`)
-    lines.push(
-      `    barrier stage-${position}-${name}: ${barrier.policy}${barrier.untimed === true ? ', waits for all that are alive' : `${grace}, ${timeout}`}${rejoin}`,
-    )
+    lines.push(`    barrier stage-${position}-${name}: ${barrier.policy}, ${describeLimits(barrier)}${rejoin}`)
   }
   lines.push('', `objects: ${description.objects} (${formatBytes(description.bytes)})`)
   lines.push(`memory: at most about ${formatBytes(description.memoryBytes)} per agent`)

@@ -34,6 +34,8 @@ export interface PlanStage {
   readonly during?: readonly PlannedCommand[]
   /** Its load begins later than the stage, so commands wait until an agent reports progress. */
   readonly isDelayed?: boolean
+  /** Its load starts when all agents are armed, which may be long after the barrier before it. */
+  readonly waitsUntilArmed?: boolean
   /** It deletes what the other stages create. */
   readonly cleans?: boolean
   /** Only this many members work, the first ones. The others wait at the barrier. Default: all. */

@@ -14,3 +14,16 @@ export async function atMost<T>(ms: number, something: Promise<T>): Promise<T | 
     clearTimeout(timer)
   }
 }
+
+/** The result of `something`. Rejects with the signal's reason if that comes first. */
+export async function unlessAborted<T>(signal: AbortSignal, something: Promise<T>): Promise<T> {
+  const aborted = Promise.withResolvers<never>()
+  const onAbort = (): void => aborted.reject(signal.reason)
+  if (signal.aborted) onAbort()
+  signal.addEventListener('abort', onAbort)
+  try {
+    return await Promise.race([something, aborted.promise])
+  } finally {
+    signal.removeEventListener('abort', onAbort)
+  }
+}

@@ -384,6 +384,8 @@ export interface StageProgress {
   readonly listed?: number | undefined
   /** Bytes that operations have moved which haven't ended yet. They aren't in `bytes`. Missing if there are none. */
   readonly unfinishedBytes?: number | undefined
+  /** The agent waits for the others to finish their arming. */
+  readonly isArmed?: boolean | undefined
   /** Why operations failed so far: the reason that most lanes met. Empty if none failed. */
   readonly failure?: string | undefined
   /** Only while the storage pauses. */
@@ -442,8 +444,19 @@ export interface RunOptions {
   readonly progressIntervalMs?: number
 }
 
+export interface ArmingOptions {
+  readonly signal: AbortSignal
+  /** Gets the number of names that were listed so far. */
+  readonly onListed?: (count: number) => void
+}
+
 /** A stage that is ready to start: its lanes are running, but no storage has been used yet, except to drop cached files. */
 export interface ArmedStage {
+  /**
+   * Does what must wait until the stage before has ended on all agents, such as a listing. Without this call, `run` does that after
+   * `startAt`. False if the stage has failed; `run` then says why.
+   */
+  finishArming?(options: ArmingOptions): Promise<boolean>
   /**
    * Starts at `startAt` and runs to the end. It doesn't reject if the stage fails: then the result has the status `failed` and
    * everything measured until then. After an abort signal it ends within a second, with the status `failed` and the code

@@ -34,9 +34,9 @@ it('counts the time of a command from the start of the load, if the agents start
 })
 
 it('runs a command as soon as it hears that the load has begun, also if the stage ends right afterwards', async () => {
-  const { commands, outcome } = begun('0s')
-  commands.progressed(1, { seconds: 0 })
+  const { commands, last, outcome } = begun('0s')
   await sleep(10)
+  expect(last()).toBeUndefined()
   commands.progressed(1, { seconds: 0.2 })
   await setImmediate()
   commands.viewed({ sequence: 1, agents: [] })
@@ -45,6 +45,7 @@ it('runs a command as soon as it hears that the load has begun, also if the stag
 
 it('tells a new peer the outcome at once, with the time that later progress has corrected', async () => {
   const { commands, outcome } = begun('0s')
+  commands.progressed(1, { seconds: 0.001 })
   await outcome()
   commands.progressed(1, { seconds: 3600 })
   const tell = vi.fn()
@@ -66,6 +67,7 @@ it('gives up a command only when no agent works any more', async () => {
 
 it("doesn't report a command as failed that Ctrl-C has ended", async () => {
   const { commands, last } = begun('0s', 'sleep, args: ["60"]')
+  commands.progressed(1, { seconds: 0.001 })
   await vi.waitUntil(last, { timeout: 20_000, interval: 5 })
   commands.cancel()
   await commands.finish()

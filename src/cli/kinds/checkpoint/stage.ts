@@ -39,6 +39,7 @@ export const checkpoint = stageKind({
     ...expectOf(workloadOps),
   },
   completion: 'tasks_done',
+  waitsUntilArmed: true,
   read(written, at) {
     const { source, keys, name } = at
     const model = written.model === undefined ? undefined : models[written.model]

@@ -44,6 +44,7 @@ export const execute = stageKind({
   about: 'Runs the workload for a given time.',
   keys,
   completion: 'duration',
+  waitsUntilArmed: true,
   ends: 'after its duration; to end after a number of operations, use type: hybrid with expected_tasks',
   varies: [...workloadSettings, ...paceSettings],
   read(written, at) {

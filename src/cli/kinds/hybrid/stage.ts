@@ -26,6 +26,7 @@ export const hybrid = stageKind({
     ...workloadKeys,
   },
   completion: 'duration_or_tasks',
+  waitsUntilArmed: true,
   varies: workloadSettings,
   read(written, at) {
     const { max_duration: longest, duration, expected_tasks: opsMax = null } = written

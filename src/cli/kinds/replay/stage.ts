@@ -25,6 +25,7 @@ export const replay = stageKind({
     ...expectOf(workloadOps),
   },
   completion: 'tasks_done',
+  waitsUntilArmed: true,
   ends: 'with the log, however long that takes',
   // The plan doesn't own the objects that a log names.
   keepsWrites: () => true,

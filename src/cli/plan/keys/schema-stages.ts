@@ -33,12 +33,14 @@ const settings = {
     .optional()
     .meta({ description: 'Unanswered queries after which the member counts as dead.', default: builtIn.query_retries }),
   agent_barrier_timeout: duration({ min: 1 }).optional().meta({
-    description: 'How long to wait for the others after the first member has finished the stage.',
+    description:
+      'How long to wait for the others after the first member has finished the stage. The default never ends the wait for an agent that is working.',
     default: builtIn.agent_barrier_timeout,
   }),
   timeout_seconds: duration({ min: 1 }).optional().describe('Older name of agent_barrier_timeout.'),
   straggler_grace: duration().optional().meta({
-    description: 'Extra time for late members after a majority has finished. Used by majority.',
+    description:
+      'Extra time for late members after a majority has finished. Used by majority. The default never excludes an agent that is working.',
     default: builtIn.straggler_grace,
   }),
   rejoin: duration({ min: 1 })

@@ -1,6 +1,6 @@
 /** Barrier settings come from the stage's `barrier`, then `barrier_sync.<type>`, then `barrier_sync`, then the plan's `barrier`, then our defaults. */
 
-import type { BarrierSpec } from '../../../barrier/mod.ts'
+import type { BarrierSpec, LimitRule } from '../../../barrier/mod.ts'
 import type { StageType } from '../../kinds/mod.ts'
 import type { Path } from '../../language/schema-walk.ts'
 import type { PlanSource } from '../../language/source.ts'
@@ -27,23 +27,25 @@ function givenFor(written: WrittenPlan, type: StageType, own: WrittenBarrier | u
   })
 }
 
-/** `isUneven`: members may finish far apart, so the others wait for them unless the plan sets a time. */
+/** `byDefault`: the rule for limits that the plan doesn't write. A limit that it writes always applies, and switches no other on. */
 export function resolveBarrier(
   written: WrittenPlan,
   type: StageType,
   own: WrittenBarrier | undefined,
-  isUneven: boolean,
+  byDefault: LimitRule,
 ): BarrierSpec {
   const given = givenFor(written, type, own)
-  const isUntimed = isUneven && given.barrierTimeoutMs === undefined && given.stragglerGraceMs === undefined
-  return { ...builtIn, ...given, ...(isUntimed ? { untimed: true } : {}) }
+  const timeoutRule = given.barrierTimeoutMs === undefined ? byDefault : 'always'
+  const graceRule = given.stragglerGraceMs === undefined ? byDefault : 'always'
+  if (timeoutRule === 'never' && graceRule === 'never') return { ...builtIn, ...given, untimed: true }
+  return { ...builtIn, ...given, timeoutRule, graceRule }
 }
 
 /** Refuses `rejoin` for a barrier that aborts the plan when an agent is lost. */
 export function checkRejoin(source: PlanSource, written: WrittenPlan, stages: readonly Stage[]): void {
   const refused = new Map<string, Path>()
   for (const { type, common, path } of stages) {
-    const { policy, rejoinMs } = resolveBarrier(written, type, common.barrier, false)
+    const { policy, rejoinMs } = resolveBarrier(written, type, common.barrier, 'always')
     if (rejoinMs === undefined || policy !== 'all_or_nothing') continue
     const own = common.barrier === undefined ? [] : [[...path, 'barrier']]
     const places = [...own, [...SYNC, type], SYNC, ['barrier']].map((place) => [...place, 'rejoin'])

@@ -14,6 +14,9 @@ import { resolveBarrier } from './barriers.ts'
 import { countOf, type Iteration, iterationsOf } from './iterations.ts'
 import type { Stage } from './read-stages.ts'
 
+/** Stages that end like this have a fixed amount of work, for which one host may need hours more than another. */
+const FIXED_WORK = ['tasks_done', 'duration_or_tasks', 'validation_passed']
+
 interface Scheduled extends Iteration {
   readonly stage: Stage
   readonly sequence: number
@@ -121,6 +124,7 @@ export class Schedule {
         validates: stage.validates === true,
         during: commandsOf(one),
         ...(of.isDelayed && { isDelayed: true }),
+        ...(role !== 'setup' && kinds[stage.type].waitsUntilArmed && { waitsUntilArmed: true }),
         cleans: stage.cleans === true,
         expectedSeconds: secondsOf(one),
         ...agentsOf(one),
@@ -201,7 +205,8 @@ function bySetting(steps: Iteration['steps']): Record<string, string> {
 function barrierOf({ stage, of, role, steps }: Scheduled, written: WrittenPlan): BarrierSpec {
   // In the turn of one agent, all others are ready at once. That doesn't make it a straggler.
   const isUneven = of.isUneven === true || 'agent' in bySetting(steps)
-  const barrier = resolveBarrier(written, stage.type, stage.common.barrier, isUneven)
+  const mayEndApart = isUneven || FIXED_WORK.includes(kinds[stage.type].completion)
+  const barrier = resolveBarrier(written, stage.type, stage.common.barrier, mayEndApart ? 'never' : 'unless_working')
   // One agent may have more to set up. The others wait for it, however long it takes.
   return role === 'setup' ? { ...barrier, untimed: true } : barrier
 }

@@ -18,10 +18,11 @@ import { checkAllowed, checkOutsideDev, resolveUri } from '../../shared/containm
 import { IoError } from '../../shared/errors.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { kindOf, localPath } from '../../shared/schemes.ts'
-import type { Containment, RunOptions, StageContext, StageResult } from '../../shared/types.ts'
+import type { ArmingOptions, Containment, RunOptions, StageContext, StageResult } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
 import { RemoteProbe, type RemoteSettings, settingsFor, uncheckedServers } from '../../stores/remote.ts'
-import { failedNow } from '../../system/begin.ts'
+import { announceStart, failedNow } from '../../system/begin.ts'
+import { now } from '../../system/clock.ts'
 import { usableCpus, usableMemory } from '../../system/cpu.ts'
 import { moduleAdvice, native } from '../../system/native.ts'
 import { type Device, devicesOf } from '../meters/devices.ts'
@@ -35,6 +36,9 @@ export const onLanes = {
   ahead: (_, { pool }) => pool.take(1),
   losses: () => [],
 } satisfies Partial<Runner<LaneWork>>
+
+/** How to run the lanes, or first what is left for `finishArming`. */
+export type SetUp = Armed['run'] | { finish(options: ArmingOptions): Promise<Armed['run']> }
 
 let nextJob = 1
 
@@ -55,9 +59,27 @@ export class LaneStage {
     this.containment = runtime.containment
   }
 
-  /** `setUp` gets the lanes ready and returns how to run them. If either throws, the result of the stage says why. */
-  async arm(setUp: () => Promise<Armed['run']>): Promise<Required<Armed>> {
-    const perform = await setUp().catch((error) => (): Promise<StageResult> => Promise.reject(error))
+  /** `setUp` gets the lanes ready. If it or a later step throws, the result of the stage says why. */
+  async arm(setUp: () => Promise<SetUp>): Promise<Required<Armed>> {
+    let hasFailed = false
+    const fail = (error: unknown): Armed['run'] => {
+      hasFailed = true
+      return () => Promise.reject(error)
+    }
+    let next = await setUp().catch(fail)
+
+    const finishArming = async (options: ArmingOptions): Promise<boolean> => {
+      if ('finish' in next) next = await next.finish(options).catch(fail)
+      return !hasFailed
+    }
+    const perform = async (options: RunOptions): Promise<StageResult> => {
+      if (!('finish' in next)) return await next(options)
+      // Nobody has called `finishArming`, so the load starts late.
+      options.onDelayed?.()
+      await announceStart(options)
+      await finishArming(options)
+      return await perform({ ...options, startAt: now(), onStarted: () => {} })
+    }
     const disarm = async (): Promise<void> => await this.#launched?.cancel()
     const run = async (options: RunOptions): Promise<StageResult> => {
       let result: StageResult
@@ -73,7 +95,7 @@ export class LaneStage {
       }
       return withDiagnostics(result, [(await this.runtime.opLog?.flush()) ?? null])
     }
-    return { disarm, run }
+    return { disarm, finishArming, run }
   }
 
   /** Checks that the folders of the work are allowed, and finds their devices or credentials. Throws IoError. */

@@ -1,6 +1,6 @@
 /** Runs workloads: operations that lanes choose, and those of a log or a script. */
 
-import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
+import { LaneStage, onLanes, type SetUp } from '../../engine/arming/lane-stage.ts'
 import type { Launched } from '../../engine/arming/launched.ts'
 import { forTimeLeft } from '../../engine/late-start.ts'
 import { type Halfway, progressIn } from '../../engine/meters/backlog.ts'
@@ -33,7 +33,7 @@ import { OPERATIONS } from '../../shared/operations.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { failResult, plainResult } from '../../shared/results/result.ts'
 import { kindOf } from '../../shared/schemes.ts'
-import type { ExecuteWork, RunOptions, StageResult } from '../../shared/types.ts'
+import type { ArmingOptions, ExecuteWork, RunOptions, StageResult } from '../../shared/types.ts'
 import { type Watched, whileAnswering } from '../../system/answering.ts'
 import { announceStart } from '../../system/begin.ts'
 import { now, sleep } from '../../system/clock.ts'
@@ -107,7 +107,7 @@ class Workload {
     this.#work = work
   }
 
-  async setUp(script: Scripted | undefined): Promise<Armed['run']> {
+  async setUp(script: Scripted | undefined): Promise<SetUp> {
     if (script === undefined) await this.#readLog()
     else this.#follow(script)
     if (this.#work.ops.some(isOnRawDevice)) await this.#useDevices()
@@ -139,7 +139,7 @@ class Workload {
     const cached = this.#script?.cached ?? []
     if (work.dropsCache === true && this.#devices === null && (plan !== null || cached.length > 0)) {
       const files = plan === null ? cached : preparedToRead(work, plan)
-      const warning = await dropForWorkload(files, job, runtime.closing)
+      const warning = await dropKnown(files, work, runtime.closing)
       if (warning !== null) warnings.push(warning)
     }
     if (plan === null || plan.toList.length === 0) {
@@ -147,17 +147,24 @@ class Workload {
       return async (options) => this.#run(launched, await this.#whenDue(options))
     }
     await runtime.pool.take(1)
-    // Lanes start after the listing instead of at the common start.
-    return async (options) => {
-      options.onDelayed?.()
-      await announceStart(options)
-      const watched = watchedListing(job, options.signal)
-      const hasFiles = watched.uris.some((uri) => kindOf(uri) === 'files')
-      const listed = await (hasFiles ? inOwnThread(watched, 'list', job) : listAll(job, options.signal))
-      warnings.push(...listed.warnings)
-      const launched = await this.#launch(listed.listings)
-      return this.#run(launched, { ...options, startAt: now(), onStarted: () => {} })
+    return { finish: (options) => this.#listAndLaunch(job, options) }
+  }
+
+  /** Other agents may change the names until the stage before has ended, so this can't be done ahead. */
+  async #listAndLaunch(job: ListJob, { signal }: ArmingOptions): Promise<Armed['run']> {
+    const { warnings } = this.#stage
+    const watched = watchedListing(job, signal)
+    const hasFiles = watched.uris.some((uri) => kindOf(uri) === 'files')
+    const listed = await (hasFiles ? inOwnThread(watched, 'list', job) : listAll(job, signal))
+    warnings.push(...listed.warnings)
+
+    if (this.#work.dropsCache === true && cachedPatterns(job.ops).length > 0) {
+      const warning = await inOwnThread(watched, 'drop', job)
+      if (warning !== null && !warnings.some(({ code }) => code === warning.code)) warnings.push(warning)
     }
+
+    const launched = await this.#launch(listed.listings)
+    return async (options) => this.#run(launched, await this.#whenDue(options))
   }
 
   async #useDevices(): Promise<void> {
@@ -307,11 +314,8 @@ function watchedListing({ ops, work }: ListJob, signal: AbortSignal): Watched {
   }
 }
 
-/** Drops the files whose names are known, and those that `job` lists. Throws IoError LANE_LOST if a mount hangs. */
-async function dropForWorkload(known: Iterable<string>, job: ListJob, signal: AbortSignal): Promise<Diagnostic | null> {
-  const { work, ops } = job
+/** Drops the files whose names need no listing. Throws IoError LANE_LOST if a mount hangs. */
+async function dropKnown(files: Iterable<string>, work: ExecuteWork, signal: AbortSignal): Promise<Diagnostic | null> {
   const watched = { what: 'Dropping cached files', uris: urisOf(work), ms: work.opTimeoutMs, signal }
-  const warning = await whileAnswering(watched, (stop) => dropCache(known, stop))
-  if (cachedPatterns(ops).length === 0) return warning
-  return (await inOwnThread(watchedListing(job, signal), 'drop', job)) ?? warning
+  return await whileAnswering(watched, (stop) => dropCache(files, stop))
 }
