@@ -7,6 +7,7 @@ import { askPeers, type PeerRow } from '../control/ask-peers.ts'
 import type { PeerStatus } from '../control/client-protocol.ts'
 import { describeLeaderless } from '../control/leaderless.ts'
 import { describeAwaited } from '../control/progress.ts'
+import { secondsLeftOf } from '../control/time-left.ts'
 import { describeConnections } from '../session/connection-problems.ts'
 import { joinAsClient } from '../session/mesh-options.ts'
 import {
@@ -122,9 +123,10 @@ export function workCells({ name, status, gone }: Pick<PeerRow, 'name' | 'status
   if (core.sequence === 0 || isPreparing(status)) return row('preparing')
   const isReady = core.ready.includes(core.self.peer)
   if (work?.sequence !== core.sequence) return isReady ? row('done', '100%') : row('running')
-  const { seconds, done, opsPerSecond, bytesPerSecond, errors } = work.progress
+  const { done, opsPerSecond, bytesPerSecond, errors } = work.progress
   if (isReady) return row('done', '100%', '0 s', '0', '0', formatCount(errors))
-  const left = done === null || done < 0.02 ? null : Math.round((seconds / done) * (1 - done))
+  const estimate = secondsLeftOf(work.progress)
+  const left = estimate === null ? null : Math.round(estimate)
   const time = left === null ? '-' : left === 0 ? '0 s' : withoutZeros(formatSeconds(left))
   const rates = [
     formatRate(opsPerSecond),

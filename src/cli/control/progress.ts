@@ -4,8 +4,10 @@ import { type Decision, type Leaderless, type PlanStatus, type ReadinessDigest, 
 import type { StageProgress } from '../../io/mod.ts'
 import type { Outline } from '../model/mod.ts'
 import { skippedIn } from '../results/mod.ts'
-import { formatCount, formatSeconds, formatShare, listed, plural, withoutZeros } from '../shared/format.ts'
+import { formatBytes, formatCount, formatSeconds, formatShare, listed, plural, withoutZeros } from '../shared/format.ts'
+import { sum } from '../shared/numbers.ts'
 import { printable } from '../shared/width.ts'
+import { type Readings, secondsLeftOf, withReading } from './time-left.ts'
 
 export type AgentState = 'working' | 'ready' | 'failed' | 'dead' | 'excluded'
 
@@ -15,6 +17,8 @@ export interface AgentView {
   readonly state: AgentState
   /** Progress in the running stage; null before its first report. */
   readonly progress: StageProgress | null
+  /** From earlier reports, for the time left. */
+  readonly readings?: Readings
   /** When that report came, own clock, ms. Forgotten when the agent is lost. */
   readonly heardAt?: number
   /** Only while the barrier waits for it to come back: how much longer, ms. */
@@ -161,7 +165,9 @@ export function withProgress(
   heardAt = Date.now(),
 ): PlanView {
   if (sequence !== view.sequence) return view
-  const agents = view.agents.map((agent) => (agent.peer === peer ? { ...agent, progress, heardAt } : agent))
+  const agents = view.agents.map((agent) =>
+    agent.peer === peer ? { ...agent, progress, heardAt, readings: withReading(progress, agent.readings) } : agent,
+  )
   const hasBegun = agents.some((agent) => agent.progress?.seconds || agent.progress?.isOver)
   if (!hasBegun) return { ...view, agents, loadAt: null }
   return { ...view, agents, ...(view.loadAt === null && { loadAt: heardAt - 1000 * progress.seconds }) }
@@ -181,6 +187,8 @@ export function withEnd(view: PlanView, status: PlanStatus, reason: string, unil
 
 /** Agents report once a second. A report of this age no longer says how fast they are. */
 const SILENT_MS = 4000
+/** A stage that runs this much longer than its duration waits for its last operations, and nobody knows for how long. */
+const OVERTIME_SECONDS = 3
 
 /** Totals over the agents in the running stage. */
 export interface Totals {
@@ -197,6 +205,8 @@ export interface Totals {
   readonly silence: string
   /** "no write has succeeded for 8 s: 16 waiting, the oldest for 8 s" while the storage pauses; else empty. */
   readonly pause: string
+  /** Work that the counts don't show, such as "12,000 names listed". */
+  readonly underWay: readonly string[]
   /** 0..1; null while unknown. */
   readonly done: number | null
   /** Seconds left; null while unknown. */
@@ -218,7 +228,7 @@ export function totalsOf(view: PlanView, now: number): Totals {
   }
   const elapsed = loadSeconds(view, now)
   const expected = view.stages[view.sequence - 1]?.expectedSeconds ?? null
-  const done = doneOf(view, now)
+  const isOpenEnded = view.loadAt === null || (expected !== null && elapsed > expected + OVERTIME_SECONDS)
   return {
     ops,
     bytes,
@@ -229,8 +239,9 @@ export function totalsOf(view: PlanView, now: number): Totals {
     failures: describeErrors(view, ops, errors),
     silence: describeSilence(view, now),
     pause: describePause(view, now),
-    done,
-    secondsLeft: left(expected, elapsed, done),
+    underWay: [...describeListings(view), ...describeArming(view), ...describeUnfinished(view, bytesPerSecond)],
+    done: isOpenEnded ? null : doneOf(view, now),
+    secondsLeft: isOpenEnded ? null : secondsLeft(view, expected, elapsed),
   }
 }
 
@@ -240,6 +251,8 @@ function doneOf(view: PlanView, now: number): number | null {
   const present = view.agents.filter(({ state }) => state === 'working' || state === 'ready')
   const shares = present.map((agent) => doneShare(agent, byTime))
   if (shares.every((share) => share === null)) return byTime
+  // An agent that doesn't know how much work it has may have most of it.
+  if (present.some(({ progress }, at) => progress !== null && shares[at] === null)) return null
   return shares.reduce((sum: number, share) => sum + (share ?? 0), 0) / shares.length
 }
 
@@ -266,10 +279,36 @@ export function doneShare(
   return byTime === null ? reported : Math.max(byTime, reported ?? 0)
 }
 
-/** From the stage's duration if it has one, else extrapolated once 5 % are done. */
-function left(expected: number | null, elapsed: number, done: number | null): number | null {
-  if (expected !== null) return Math.max(0, expected - elapsed)
-  return done !== null && done >= 0.05 ? (elapsed / done) * (1 - done) : null
+/** Until the slowest agent is done, or the stage's duration is over. */
+function secondsLeft({ agents }: PlanView, expected: number | null, elapsed: number): number | null {
+  const working = agents.filter(({ state }) => state === 'working')
+  const estimates = working.flatMap(({ progress, readings }) => (progress && secondsLeftOf(progress, readings)) ?? [])
+  const slowest = estimates.length > 0 && estimates.length === working.length ? Math.max(...estimates) : null
+  if (expected === null) return slowest
+  return Math.min(Math.max(0, expected - elapsed), slowest ?? expected)
+}
+
+function describeListings({ agents }: PlanView): string[] {
+  const counts = agents.flatMap(({ progress }) => progress?.listed || [])
+  if (counts.length === 0) return []
+  const names = plural(
+    sum(counts, (count) => count),
+    'name',
+  )
+  return [counts.length === 1 ? `${names} listed` : `${names} listed by ${counts.length} agents`]
+}
+
+function describeArming({ agents, loadAt }: PlanView): string[] {
+  const working = agents.filter(({ state }) => state === 'working')
+  const arming = working.filter(({ progress }) => progress?.isArmed !== true)
+  if (loadAt !== null || arming.length === 0 || arming.length === working.length) return []
+  return [`waiting for ${someOf(arming.map(({ name }) => name))}`]
+}
+
+/** Quick operations soon show in the counts, so less than a second's bytes aren't mentioned. */
+function describeUnfinished({ agents }: PlanView, bytesPerSecond: number): string[] {
+  const bytes = sum(agents, ({ state, progress }) => (state === 'working' ? (progress?.unfinishedBytes ?? 0) : 0))
+  return bytes > bytesPerSecond ? [`${formatBytes(bytes)} in unfinished operations`] : []
 }
 
 export function namesIn(view: PlanView, state: AgentState): string[] {

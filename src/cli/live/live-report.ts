@@ -67,11 +67,11 @@ export function planNow(
   const from = report.stages.at(-1)?.to ?? 0
   const seconds = (at: number) => from + Math.max(0, at - openedAt) / 1000
   const whole = { sequence, from, to: seconds(now), text: stage.name }
-  const { silence, pause, bytesPerSecond, p99NsMax, bytes: _, failures: __, ...totals } = totalsOf(view, now)
+  const { silence, pause, underWay, bytesPerSecond, p99NsMax, bytes: _, failures: __, ...totals } = totalsOf(view, now)
   return {
     plan: report.plan,
     seconds: whole.to,
-    notice: silence || pause,
+    notice: [silence || pause, ...underWay].filter((part) => part !== '').join(', '),
     totals: { ...totals, mibPerSecond: bytesPerSecond / 2 ** 20, p99Us: p99NsMax / 1000 },
     slow: slowAgentsNow(agents, stage.isUneven),
     open: { sequence, ...stage, from, agents: agents.map((agent) => openAgent(agent, timeShare(view, now))) },

@@ -26,7 +26,7 @@ export interface PeerNow {
 export interface PlanNow {
   readonly plan: number
   readonly seconds: number
-  /** Why the rates are unknown or zero; empty or missing while all is well. */
+  /** Why the rates are unknown or zero, and work that they don't show. Often empty or missing. */
   readonly notice?: string
   /** Of all agents together. `done`: 0..1; null while unknown. `p99Us`: the highest of any agent. */
   readonly totals?: Readonly<Record<'ops' | 'errors' | 'opsPerSecond' | 'mibPerSecond' | 'p99Us', number>> & {

@@ -65,6 +65,7 @@ function renderFigures(totals: Totals, { width, color }: RenderOptions): string[
   const parts = [
     `${formatCount(totals.ops)} ops`,
     ...ratesOf(totals),
+    ...totals.underWay,
     ...(totals.silence === '' ? [`p99 ${totals.p99NsMax === 0 ? '-' : formatNanoseconds(totals.p99NsMax)}`] : []),
   ]
   const errors = totals.errors === 0 ? null : clip(totals.failures, Math.max(1, width - INDENT.length))

@@ -91,8 +91,9 @@ export function plainStatus(view: PlanView, now: number): string {
   const parts = [formatSeconds((now - view.openedAt) / 1000)]
   // Before the first report, "0 ops" would look like a stage that does nothing.
   const hasNews = view.agents.some(({ progress }) => progress !== null) || totals.silence !== ''
-  if (hasNews) parts.push(`${formatCount(totals.ops)} ops`, ...ratesOf(totals))
+  if (hasNews) parts.push(`${formatCount(totals.ops)} ops`, ...ratesOf(totals), ...totals.underWay)
   if (totals.done !== null) parts.push(`${Math.floor(totals.done * 100)}%`)
+  if (totals.secondsLeft !== null) parts.push(`${formatSeconds(totals.secondsLeft)} left`)
   if (totals.pause !== '') parts.push(totals.pause)
   if (totals.errors > 0) parts.push(totals.failures)
   const [ready, working] = [namesIn(view, 'ready'), namesIn(view, 'working')]

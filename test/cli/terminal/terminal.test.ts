@@ -115,7 +115,7 @@ describe('the live block', () => {
       '  stops in 42 s',
     ])
     expect(plainStatus(view({ agents, leaderless }), NOW)).toMatch(
-      /%, no majority: 1 of 2 members can be reached, waiting for b \(left\); stops in 42 s$/,
+      /s left, no majority: 1 of 2 members can be reached, waiting for b \(left\); stops in 42 s$/,
     )
   })
 
