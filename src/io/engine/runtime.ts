@@ -13,6 +13,7 @@ import { type LockRules, Locks } from './locks.ts'
 import { MissingMounts } from './meters/missing-mounts.ts'
 import { Gaps } from './objects/gaps.ts'
 import { KnownVariants, type Writes } from './objects/known-variants.ts'
+import type { Consumed } from './objects/select.ts'
 import { OpLog } from './op-log.ts'
 import { PlanDevices } from './plan-devices.ts'
 import { Retention } from './retention.ts'
@@ -106,8 +107,8 @@ export class PlanRuntime {
   readonly mounts = new MissingMounts()
   /** Objects that lost, late or failed agents haven't created. */
   readonly gaps = new Gaps()
-  /** Number of objects that deletes have removed, by the collections' IDs. */
-  readonly consumed = new Map<string, number>()
+  /** What deletes have removed, by the collections' IDs. */
+  readonly consumed = new Map<string, Consumed>()
   /** Collections in which puts may have replaced objects. */
   readonly overwritten = new Set<string>()
   /** Collections in which an epoch has written every byte. */

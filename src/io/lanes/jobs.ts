@@ -1,5 +1,6 @@
 /** Messages between the engine and its lane threads. */
 
+import type { Selection } from '../shared/objects/selection.ts'
 import type { Share } from '../shared/objects/shares.ts'
 import type { Diagnostic } from '../shared/results/diagnostics.ts'
 import type { Suspected } from '../shared/results/outages.ts'
@@ -23,14 +24,15 @@ import type { BoardMemory } from './counters/board.ts'
 /** Stages that need lanes: all but validation and commands. */
 export type LaneWork = PrepareWork | ExecuteWork | CleanupWork
 
-/** Objects of one collection that match a pattern: the listed ones, or all. */
+/** The objects of one collection that an op may use. */
 export interface SourcePart {
   readonly collection: number
-  readonly numbers: Uint32Array | null
-  /** Shares that may not exist. Only for collections that are too large for a list of numbers. */
-  readonly unmade?: readonly Share[]
-  /** The number that the first agent has created: the others follow in turn. */
-  readonly rotation?: number
+  /** The same on all agents. A delete only has what is left of this agent's share. */
+  readonly numbers: Selection
+  /** The position of an object that the first agent has created: the others follow in turn. */
+  readonly rotation: number
+  /** So many positions in a row are in one folder. 1: they aren't grouped. */
+  readonly run: number
 }
 
 /** Where an op takes its objects from. The engine decides this for all lanes. */
@@ -38,8 +40,6 @@ export type Source =
   | {
       readonly kind: 'collections'
       readonly parts: readonly SourcePart[]
-      /** True if the stage both reads and deletes them: see `rangeFor`. */
-      readonly mixed: boolean
       /** True if the objects have the sizes in the plan, because no put replaces them. */
       readonly sized: boolean
       /** Set if parts of the files may never have been written, so that reads can't be verified. */
@@ -174,8 +174,6 @@ export interface Job {
   readonly replay: ReplayPart | null
   /** Null if no accelerators set the pace. */
   readonly accelerators: SharedArrayBuffer | null
-  /** How many objects of each collection (by its ID) earlier stages have deleted on this agent. */
-  readonly consumed: Readonly<Record<string, number>>
   /** For a cleanup: shares of its collections, by their position, that agents may not have created completely. */
   readonly unmade: readonly (readonly Share[])[]
   readonly kept: KeptFiles

@@ -2,9 +2,16 @@
 #include "contents.h"
 
 enum {
-  OWN_CHOICES_MAX = 32, // an agent's own partition may have only missing files: after this many choices, it uses all
-  PARTS_PER_LANE = 4,   // lanes take less at once towards the end, so that they finish together
+  PARTS_PER_LANE = 4, // lanes take less at once towards the end, so that they finish together
   ROUNDS = 6,
+};
+
+/** See shared/objects/selection.ts. */
+enum {
+  PAGE_NUMBERS = 100000,
+  PAGE_WORDS = PAGE_NUMBERS / 32,
+  BLOCK_WORDS = 25,
+  PAGE_BLOCKS = PAGE_WORDS / BLOCK_WORDS,
 };
 
 /** SplitMix64. */
@@ -61,16 +68,49 @@ Chooser new_chooser(Load *load, Int lane) {
 static const Part *part_at(const Chooser *c, Int index) { return AT(Part, c->load, c->load->parts) + index; }
 static Entry *entry_at(const Chooser *c, Int index) { return AT(Entry, c->load, c->load->entries) + index; }
 
-/** Points the row to a file. False if a lost agent hasn't created it. */
+/** The position of the last of the sorted values that isn't above `value`. */
+static Int last_up_to(const double *values, Int count, Int value) {
+  Int low = 0;
+  for (Int end = count; end - low > 1;) {
+    Int middle = (low + end) / 2;
+    if (values[middle] <= value) low = middle;
+    else end = middle;
+  }
+  return low;
+}
+
+/** The member of a part's table that has `left` members before it. As `numberAt` in shared/objects/selection.ts. */
+__attribute__((noinline)) static Int number_at(const Load *load, const Part *p, Int left) {
+  const double *before = AT(double, load, p->page_before);
+  Int page = last_up_to(before, p->pages, left);
+  left -= (Int)before[page];
+
+  Int stored = AT(uint32_t, load, p->page_stored)[page];
+  const uint32_t *blocks = AT(uint32_t, load, p->page_words) + stored * (PAGE_BLOCKS + PAGE_WORDS);
+  Int block = 0;
+  for (Int jump = 64; jump > 0; jump /= 2) {
+    if (block + jump < PAGE_BLOCKS && blocks[block + jump] <= left) block += jump;
+  }
+  left -= blocks[block];
+
+  const uint32_t *words = blocks + PAGE_BLOCKS;
+  Int at = block * BLOCK_WORDS;
+  for (; left >= __builtin_popcount(words[at]); at++) left -= __builtin_popcount(words[at]);
+
+  uint32_t word = words[at];
+  for (; left > 0; left--) word &= word - 1;
+  return page * PAGE_NUMBERS + at * 32 + __builtin_ctz(word);
+}
+
+/** Points the row to a file. Returns true, which is what its callers answer once they have found one. */
 static bool point(const Chooser *c, Row *r, Int part, Int position) {
   const Part *p = part_at(c, part);
-  Int number = RARELY(p->numbers) ? AT(uint32_t, c->load, p->numbers)[position] : position;
-  r->part = part, r->number = number;
+  Int number = p->number_first + position * p->number_step;
+  if (RARELY(p->pages > 0)) number = number_at(c->load, p, number);
+
+  r->part = part;
+  r->number = number;
   r->size = RARELY(p->sizes) ? AT(double, c->load, p->sizes)[number] : p->size;
-  // Three numbers for each share: first, step and count.
-  for (const double *s = AT(double, c->load, p->unmade), *end = s + 3 * p->unmade_count; RARELY(s < end); s += 3) {
-    if (number >= s[0] && number < s[0] + s[1] * s[2] && (number - (Int)s[0]) % (Int)s[1] == 0) return false;
-  }
   return true;
 }
 
@@ -86,12 +126,7 @@ static bool point_to_turn(const Chooser *c, const Entry *e, Row *r, Int turn) {
   const Part *p = part_at(c, part);
   if (p->starts) {
     const double *starts = AT(double, c->load, p->starts);
-    index = 0;
-    for (Int end = p->count; end - index > 1;) {
-      Int middle = (index + end) / 2;
-      if (starts[middle] <= turn) index = middle;
-      else end = middle;
-    }
+    index = last_up_to(starts, p->count, turn);
     r->offset = (turn - starts[index]) * e->block;
   } else if (p->blocks > 0) {
     index = turn / p->blocks;
@@ -101,8 +136,8 @@ static bool point_to_turn(const Chooser *c, const Entry *e, Row *r, Int turn) {
 }
 
 /** Files of one folder belong to one partition. The range may begin or end within a folder. */
-static Int select_in(Chooser *c, const Part *p, bool is_own) {
-  if (MOSTLY(!is_own || p->foreign == 1 || (p->foreign > 0 && fraction(c) < p->foreign))) return p->low + below(c, p->end - p->low);
+static Int select_in(Chooser *c, const Part *p) {
+  if (MOSTLY(p->foreign == 1 || (p->foreign > 0 && fraction(c) < p->foreign))) return p->low + below(c, p->end - p->low);
   Int position = (p->first + below(c, p->count) * p->step) * p->run + below(c, p->run);
   return position < p->low ? p->low : position >= p->end ? p->end - 1 : position;
 }
@@ -120,24 +155,23 @@ static bool choose_any(Chooser *c, const Entry *e, Row *r) {
     if (turn < unremoved(made)) return point(c, r, entry_at(c, own[i])->first_part, made->removed + turn);
   }
   Int part = part_of(c, e, &turn);
-  for (int choice = 1; RARELY(!point(c, r, part, select_in(c, part_at(c, part), choice < OWN_CHOICES_MAX)));) choice++;
-  return true;
+  return point(c, r, part, select_in(c, part_at(c, part)));
 }
 
 /** Takes the next turns of the cursor that all lanes share. */
 static bool take(Chooser *c, Entry *e, Progress *own) {
-  Int left = e->turns - e->skip - GET_NOW(e->cursor), wanted = left / (c->load->lanes * PARTS_PER_LANE);
+  Int left = e->turns - GET_NOW(e->cursor), wanted = left / (c->load->lanes * PARTS_PER_LANE);
   if (left <= 0) return false;
   wanted = wanted > e->batch ? e->batch : wanted < 1 ? 1 : wanted;
-  own->first = atomic_fetch_add(&e->cursor, wanted) + e->skip;
+  own->first = atomic_fetch_add(&e->cursor, wanted);
   own->count = e->turns - own->first < wanted ? e->turns - own->first : wanted;
   return own->count > 0;
 }
 
 static bool choose_once(Chooser *c, Entry *e, Progress *own, Row *r) {
-  while (own->count > 0 || take(c, e, own)) {
+  if (own->count > 0 || take(c, e, own)) {
     own->count--;
-    if (point_to_turn(c, e, r, shuffled(own->first++, e->turns, e->shuffle))) return true;
+    return point_to_turn(c, e, r, shuffled(own->first++, e->turns, e->shuffle));
   }
   for (const Int *maker = AT(Int, c->load, e->own), *end = maker + e->own_count; maker < end; maker++) {
     Progress *made = &c->progress[*maker];
@@ -149,12 +183,15 @@ static bool choose_once(Chooser *c, Entry *e, Progress *own, Row *r) {
 static bool choose_in_stretch(Chooser *c, const Entry *e, Progress *own, Row *r) {
   // Outside of epochs, each file is renamed and at once renamed back.
   Int visits = e->kind == RENAME && !e->is_epoch ? 2 : 1;
-  for (Int tries = 0; tries < own->count * visits && !(e->is_epoch && own->made == own->count); tries++) {
-    Int made = own->made++, turn = own->first + own->step * shuffled(made / visits % own->count, own->count, e->shuffle);
-    if (e->kind == RENAME) r->offset = turn, r->pick = made % visits;
-    if (point_to_turn(c, e, r, turn)) return true;
+  if (own->count == 0 || (e->is_epoch && own->made == own->count)) return false;
+
+  Int made = own->made++;
+  Int turn = own->first + own->step * shuffled(made / visits % own->count, own->count, e->shuffle);
+  if (e->kind == RENAME) {
+    r->offset = turn;
+    r->pick = made % visits;
   }
-  return false;
+  return point_to_turn(c, e, r, turn);
 }
 
 static bool choose_file(Chooser *c, Entry *e, Progress *own, Row *r) {

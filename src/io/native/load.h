@@ -42,7 +42,9 @@ typedef struct {
   Int low, end, run; double foreign;
   Int shuffle, all;
   Int blocks; At starts;
-  At numbers, unmade; Int unmade_count;
+  /** The number at each position: see Selection in shared/objects/selection.ts. Without a table, `pages` is 0. */
+  Int number_first, number_step, pages;
+  At page_before, page_stored, page_words;
 } Part;
 
 typedef struct {
@@ -50,12 +52,12 @@ typedef struct {
   _Atomic uint32_t in_use; char pad[52];
   Int kind, flags, op, order, is_epoch;
   Int first_part, part_count, turns;
-  Int skip, batch, shuffle, limit, block;
+  Int batch, shuffle, limit, block;
   At own; Int own_count;
   /** Of puts: `least` to `most`, or one of `size_count` in `sizes`. Below 0: the part knows them. */
   Int least, most; At sizes; Int size_count;
   At tag;
-  Int pad2[4];
+  Int pad2[5];
 } Entry;
 
 /**

@@ -1,7 +1,6 @@
-/** Objects that an agent may not have created, in collections too large for a list of numbers: none of them is chosen. */
+/** Objects that an agent may not have created, in large collections: none of them is chosen. */
 
 import { expect, it } from 'vitest'
-import { withoutGaps } from '../../../src/io/engine/objects/sources.ts'
 import { agentOf, countOf, objectSet, onFiles, op, operations, prepare, runStage } from '../helpers.ts'
 
 const COUNT = 9_000_000
@@ -27,9 +26,4 @@ it.each([
     for (const { message } of result.errorSamples) chosen.add(Number(/prepared-(\d+)/.exec(message)?.[1]) % 2)
   }
   expect([...chosen]).not.toContain(1)
-})
-
-it('if nothing else is left, the whole collection is left out', () => {
-  const all = { agent: 'a', share: { first: 0, step: 1, count: COUNT } }
-  expect(withoutGaps({ collection: 0, numbers: null }, COUNT, [all])).toEqual([])
 })

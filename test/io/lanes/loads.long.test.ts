@@ -46,6 +46,33 @@ describe.each([
     return results
   }
 
+  it('deletes with different paths remove exactly what these match, each object once', () => {
+    const folder = tempFolder()
+    const base = `file://${folder}/`
+    const prepared = [objectSet(base, { count: 1000, size: fixed(0) })]
+    const [, , , , read] = run(folder, AGENTS, [
+      prepare(prepared),
+      operations([op('delete', `${base}*7.dat`)], 10, { prepared }),
+      epoch([op('delete', `${base}prepared-000001*`)], { prepared }),
+      epoch([op('delete', `${base}*7.dat`)], { prepared }),
+      epoch([op('get', `${base}*9?3.dat`)], { prepared }),
+    ])
+
+    const all = Array.from({ length: 1000 }, (_, number) => `prepared-${String(number).padStart(8, '0')}.dat`)
+    expect(namesIn(folder)).toEqual(all.filter((name) => !/(7|1..)\.dat/.test(name)))
+    expect(total(read, 'get')).toBe(10)
+  })
+
+  it('a path finds its few objects among 100 million', () => {
+    const folder = tempFolder()
+    const base = `file://${folder}/`
+    const prepared = [objectSet(base, { count: 100_000_000 })]
+    for (let at = 0; at < 100; at++) writeFileSync(`${folder}/prepared-${at % 10}12${Math.floor(at / 10)}9999.dat`, '')
+
+    run(folder, ['a', 'b'], [epoch([op('delete', `${base}*-?12?9999.dat`)], { prepared })])
+    expect(namesIn(folder)).toEqual([])
+  })
+
   it('an epoch writes each block once in any pattern, and a read verifies them', () => {
     const folder = tempFolder()
     const blockBytes = 47_008

@@ -11,6 +11,7 @@ import { describeWorkload } from '../../../src/io/lanes/load/workload-load.ts'
 import { SharedWalks } from '../../../src/io/lanes/shared-walk.ts'
 import type { ExecuteWork, OpStats } from '../../../src/io/mod.ts'
 import { ContentPools } from '../../../src/io/shared/contents/content.ts'
+import { allBelow } from '../../../src/io/shared/objects/selection.ts'
 import { BUCKETS } from '../../../src/io/shared/objects/sizes.ts'
 import { Random } from '../../../src/io/shared/random.ts'
 import { OutageTracker } from '../../../src/io/shared/results/outages.ts'
@@ -49,11 +50,16 @@ function laneFor(work: ExecuteWork): LaneContext {
     control: new SharedArrayBuffer(0),
     clock: new SharedArrayBuffer(16),
     cursors: new SharedArrayBuffer(4),
-    sources: [{ kind: 'collections', parts: [{ collection: 0, numbers: null }], mixed: false, sized: true }],
+    sources: [
+      {
+        kind: 'collections',
+        parts: [{ collection: 0, numbers: allBelow(work.prepared[0]?.count ?? 0), rotation: 0, run: 1 }],
+        sized: true,
+      },
+    ],
     listings: [],
     replay: null,
     accelerators: null,
-    consumed: {},
     unmade: [],
     kept: { rows: 16, files: 8, folders: 8, laneFolders: 8, transferBytes: 4096, shared: 0 },
     opLog: null,

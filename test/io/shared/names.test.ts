@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
+import { Automaton } from '../../../src/io/shared/objects/automaton.ts'
 import { agentFolder, FlatSet, fillMask, laneTag, putNames, Tree } from '../../../src/io/shared/objects/collections.ts'
-import { compileGlob, parsePattern } from '../../../src/io/shared/objects/glob.ts'
+import { parsePattern, stepsOf } from '../../../src/io/shared/objects/glob.ts'
 import { Permutation } from '../../../src/io/shared/objects/permutation.ts'
 import {
   creationShares,
   deletionShares,
   partitionOf,
-  rangeFor,
   type Share,
   selectIn,
   takenAtOnce,
@@ -24,6 +24,8 @@ function namesOf(collection: FlatSet | Tree): string[] {
     return place.dir + place.name
   })
 }
+
+const compileGlob = (glob: string): Automaton => new Automaton([stepsOf(glob, false)])
 
 describe('names', () => {
   it('of flat sets are those of sai3-bench', () => {
@@ -225,12 +227,6 @@ describe('shares', () => {
       expect(new Set(order).size).toBe(total)
       expect(Math.max(...order)).toBe(total - 1)
     }
-  })
-
-  it('separate objects to read from objects to delete', () => {
-    expect(rangeFor(5, 'read', true)).toEqual({ first: 0, end: 3 })
-    expect(rangeFor(5, 'delete', true)).toEqual({ first: 3, end: 5 })
-    expect(rangeFor(5, 'delete', false)).toEqual({ first: 0, end: 5 })
   })
 })
 

@@ -119,7 +119,7 @@ export class LaneStage {
 
   /** Gives the lanes their job, so that they only wait for the start. `own` returns the parts of the job that only some kinds have. */
   async launch(work: LaneWork, own: (lanes: number) => Partial<LaunchedJob> = () => ({})): Promise<Launched> {
-    const { pool, consumed, opLog } = this.runtime
+    const { pool, opLog } = this.runtime
     const groups = laneGroups(work, this.context)
     const [wanted, possible] = [groups.reduce((sum, { lanes }) => sum + lanes, 0), lanesMax(work)]
     if (wanted > possible) this.warnings.push(diagnostic('FEWER_LANES', { wanted, possible }))
@@ -159,7 +159,6 @@ export class LaneStage {
       listings: [],
       replay: null,
       accelerators: null,
-      consumed: Object.fromEntries(consumed),
       unmade: [],
       kept: keptFiles(work, lanes.length, threads.length),
       ...own(lanes.length),

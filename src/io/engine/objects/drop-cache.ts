@@ -1,8 +1,11 @@
 /** Drops the cached pages of files before a stage, so that its first reads come from the storage. */
 
 import { dirname } from 'node:path'
+import type { Source } from '../../lanes/jobs.ts'
 import { IoError } from '../../shared/errors.ts'
+import type { Collection } from '../../shared/objects/collections.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
+import { numberAt } from '../../shared/objects/selection.ts'
 import { transferOf } from '../../shared/operations.ts'
 import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
 import { supports } from '../../shared/schemes.ts'
@@ -16,7 +19,6 @@ import { moduleAdvice, native } from '../../system/native.ts'
 import { afterDrop } from '../meters/own-caches.ts'
 import { linkedFile } from './listing.ts'
 import type { ListJob } from './op-listing.ts'
-import type { SourcePlan } from './sources.ts'
 
 /** Files that the C module gets at once. */
 const FILES = 10_000
@@ -55,15 +57,18 @@ export function dropListed({ ops, containment }: ListJob, signal: AbortSignal): 
 }
 
 /** Paths of the prepared files that a workload reads through the page cache. */
-export function* preparedToRead({ ops }: ExecuteWork, { collections, sources }: SourcePlan): Iterable<string> {
+export function* preparedToRead(
+  { ops }: ExecuteWork,
+  { collections, sources }: { collections: readonly Collection[]; sources: readonly Source[] },
+): Iterable<string> {
   for (const [position, source] of sources.entries()) {
     if (source.kind !== 'collections' || !isRead(ops[position])) continue
     for (const { collection, numbers } of source.parts) {
       const all = collections[collection]
       const bases = all?.bases.map((base) => (supports(base, 'pageCache') ? parseUri(base).path : null)) ?? []
-      const count = numbers?.length ?? all?.count ?? 0
-      for (let at = 0; at < count; at++) {
-        const number = numbers?.[at] ?? at
+      if (bases.every((base) => base === null)) continue
+      for (let at = 0; at < numbers.count; at++) {
+        const number = numberAt(numbers, at)
         const base = bases[all?.baseOf(number) ?? 0] ?? null
         if (base !== null) yield base + all?.pathOf(number)
       }

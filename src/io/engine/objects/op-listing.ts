@@ -4,13 +4,13 @@ import type { Listing } from '../../lanes/jobs.ts'
 import { isOwnOp } from '../../lanes/lane-plan.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
 import { hasStretches } from '../../lanes/load/workload-load.ts'
-import { codeOf } from '../../shared/errors.ts'
+import { codeOf, IoError } from '../../shared/errors.ts'
 import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../../shared/limits.ts'
 import { putNames } from '../../shared/objects/collections.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
 import { OPERATIONS } from '../../shared/operations.ts'
 import { hashNumbers, hashText, Random } from '../../shared/random.ts'
-import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import { type Diagnostic, describeDiagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
 import type { Containment, ExecuteWork, StageContext, WorkloadOp } from '../../shared/types.ts'
 import { FileStore } from '../../stores/file.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
@@ -18,7 +18,6 @@ import { Stores } from '../../stores/mod.ts'
 import { openRemote, type RemoteSettings } from '../../stores/remote.ts'
 import { ObjectRef } from '../../stores/types.ts'
 import { inTurns, type ListedObjects, listObjects, packNames } from './listing.ts'
-import { failEmpty } from './sources.ts'
 
 /** Sizes that are asked for at the same time. */
 const SIZES_AT_ONCE = 64
@@ -60,8 +59,7 @@ async function listFor(op: WorkloadOp, lister: Lister): Promise<Listing> {
   if (!isOwnOp(op, context)) return await packNames([], [])
   const { listing, found, warnings } = await (op.op === 'rmdir' ? listFolders(op, lister) : listFiles(op, lister))
   lister.warnings.push(...warnings)
-  const isFed = work.ops.some((other) => other.op === OPERATIONS[op.op].maker)
-  if (listing.count === 0 && !isFed) failEmpty(op, warnings)
+  if (listing.count === 0 && !isFed(op, work)) failEmpty(op, warnings)
   if (found > listing.count) {
     lister.warnings.push(diagnostic('LISTING_SAMPLED', { uri: op.uris.join(', '), found, used: listing.count }))
   }
@@ -157,4 +155,17 @@ async function sizesOf(listing: Listing, { stores, signal }: Lister): Promise<Sh
     signal.throwIfAborted()
   }
   return memory
+}
+
+/** Throws IoError NO_OBJECTS, because the stage could only measure errors. */
+export function failEmpty(op: WorkloadOp, causes: readonly Diagnostic[] = []): never {
+  const where = op.uris.join(', ')
+  const maker = op.op === 'rmdir' ? 'a mkdir' : 'a prepare stage'
+  const hint = causes.map(describeDiagnostic).join('. ') || `Add ${maker} that creates them, or correct the path`
+  throw new IoError('NO_OBJECTS', `${op.op} has no objects: nothing matches ${where}. ${hint}`)
+}
+
+/** Whether the stage itself creates what the op removes. */
+export function isFed({ op }: WorkloadOp, { ops }: ExecuteWork): boolean {
+  return ops.some((other) => other.op === OPERATIONS[op].maker)
 }

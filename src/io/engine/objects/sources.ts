@@ -1,23 +1,26 @@
 /** Decides where the ops of a workload take their objects from. Only objects that no prepare stage has created need a listing. */
 
 import type { Source, SourcePart } from '../../lanes/jobs.ts'
+import { isOwnOp } from '../../lanes/lane-plan.ts'
 import { blockOf } from '../../lanes/load/workload-load.ts'
 import { formOf } from '../../shared/contents/content.ts'
 import { IoError } from '../../shared/errors.ts'
-import { type Collection, collectionsOf, FlatSet } from '../../shared/objects/collections.ts'
-import { type Pattern, patternsOf } from '../../shared/objects/glob.ts'
-import { isIn, objectsIn } from '../../shared/objects/shares.ts'
+import { type Collection, collectionsOf } from '../../shared/objects/collections.ts'
+import { pathsOf, patternsOf } from '../../shared/objects/glob.ts'
+import { matchesAny } from '../../shared/objects/matching.ts'
+import { numberAt } from '../../shared/objects/selection.ts'
 import { OPERATIONS, transferOf } from '../../shared/operations.ts'
-import { type Diagnostic, describeDiagnostic } from '../../shared/results/diagnostics.ts'
+import { diagnostic } from '../../shared/results/diagnostics.ts'
 import { kindOf, listSchemes, supports } from '../../shared/schemes.ts'
 import type { DataSpec, ExecuteWork, StageContext, WorkloadOp } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
-import type { Gap, Gaps } from './gaps.ts'
+import { compute, type Threads } from '../tasks/run-task.ts'
+import { Gaps } from './gaps.ts'
+import { failEmpty, isFed } from './op-listing.ts'
+import { type Consumed, canUse, type Selected, type SelectJob, selectObjects, takesAway, type Use } from './select.ts'
 
-/** Number of names that are tested to see whether a pattern matches a whole collection. */
-const SAMPLES = 64
-/** Larger collections match as a whole or not at all. */
-const MATCHED_ONE_BY_ONE_MAX = 5_000_000
+/** Up to this many objects are selected on the calling thread, which takes less time than asking another one. The answer is the same. */
+const SELECTED_AT_ONCE = 10_000
 
 export interface SourcePlan {
   readonly collections: readonly Collection[]
@@ -26,6 +29,8 @@ export interface SourcePlan {
   readonly toList: readonly WorkloadOp[]
   /** Agents whose objects aren't used, because they hadn't created all of them. */
   readonly lost: readonly string[]
+  /** For each collection: what deletes have done before this stage, and how it divides the rest. */
+  readonly consumed?: readonly Consumed[]
 }
 
 /** What earlier stages have done to the collections. */
@@ -34,6 +39,8 @@ interface Past {
   readonly overwritten: ReadonlySet<string>
   /** IDs of collections that were prepared without contents, and whose every block has been written since. */
   readonly filled?: ReadonlySet<string>
+  /** By the collections' IDs. */
+  readonly consumed: ReadonlyMap<string, Consumed>
   readonly gaps: Gaps
 }
 
@@ -61,148 +68,125 @@ function checkOnFiles({ op, uris }: WorkloadOp): void {
   throw new IoError('BAD_WORK', `${op} isn't possible on ${wrong}: ${advice}`)
 }
 
-export function planSources(work: ExecuteWork, context: StageContext, past: Past): SourcePlan {
+/** Throws IoError BAD_WORK if an op isn't possible on its kind of storage. */
+export function checkOps({ ops }: ExecuteWork): void {
+  for (const op of ops) checkOnFiles(op)
+  for (const op of ops.filter(isSpecial)) checkPossible(op)
+}
+
+/** Throws IoError BAD_WORK, or NO_OBJECTS if all objects of an op are in gaps. */
+export async function planSources(work: ExecuteWork, context: StageContext, past: Past & Threads): Promise<SourcePlan> {
   const { overwritten, filled, gaps } = past
-  for (const op of work.ops) checkOnFiles(op)
+  checkOps(work)
+
   const collections = collectionsOf(work.prepared, work.trees, work.sharing, context)
-  for (const op of work.ops.filter(isSpecial)) checkPossible(op)
+  const histories = collections.map((collection) => ({
+    unmade: gaps.of(collection).map(({ share }) => share),
+    rotation: gaps.rotationOf(collection),
+    consumed: past.consumed.get(collection.id),
+  }))
+  const members = [...gaps.membersOf(context.sequence).began, ...context.agents]
+  const selected = await select({ work, context, members, histories }, collections, past)
+  const users = selected.map(({ uses }) => work.ops.filter((_, position) => uses[position]?.matched !== 0))
+  for (const ops of users) checkRenames(ops)
+
   const lost = new Set<string>()
-  const matched = work.ops.map((op) => {
-    const parts = OPERATIONS[op.op].isOnFolders ? [] : matchOp(op, collections)
-    // A put creates missing objects.
-    if (op.op === 'put') return parts
-    return parts.flatMap((part) => {
-      const collection = collections[part.collection]
-      const missing = collection === undefined ? [] : gaps.of(collection)
-      for (const { agent } of missing) lost.add(agent)
-      const rotation = collection === undefined ? 0 : gaps.rotationOf(collection)
-      return withoutGaps({ ...part, rotation }, collection?.count ?? 0, missing)
-    })
-  })
-  const readSomewhere = new Set<number>()
-  const deletedSomewhere = new Set<number>()
-  const renamed = new Set<number>()
-  const replaced = new Set<number>()
-  for (const [position, op] of work.ops.entries()) {
-    for (const { collection } of matched[position] ?? []) {
-      const takesAway = op.op === 'delete' || op.op === 'rename'
-      if (takesAway && deletedSomewhere.has(collection) && (op.op === 'rename' || renamed.has(collection))) {
-        const advice = 'Give each of them its own objects, or its own stage'
-        throw new IoError('BAD_WORK', `A rename can't share ${op.uris[0]} with a delete or another rename. ${advice}`)
-      }
-      if (op.op === 'rename') renamed.add(collection)
-      if (takesAway) deletedSomewhere.add(collection)
-      else readSomewhere.add(collection)
-      if (op.op === 'put') replaced.add(collection)
-    }
-  }
   const toList: WorkloadOp[] = []
   const sources = work.ops.map((op, position): Source => {
-    const parts = matched[position] ?? []
     if (op.op === 'list' || op.op === 'versions') return { kind: 'folders' }
-    if (parts.length > 0) {
-      const mixed = parts.some(({ collection: c }) => readSomewhere.has(c) && deletedSomewhere.has(c))
-      const sized = parts.every(({ collection: c }) => !replaced.has(c) && !overwritten.has(collections[c]?.id ?? ''))
-      const isHollow = parts.some(({ collection: c }) => collections[c]?.isHollow && !filled?.has(collections[c].id))
-      return { kind: 'collections', parts, mixed, sized, ...(isHollow ? { isHollow } : {}) }
+
+    const matches = collections
+      .map((collection, index) => ({ collection, index, ...(selected[index]?.uses[position] as Use) }))
+      .filter(({ matched }) => matched > 0)
+    if (matches.length === 0) {
+      return needsNames(op, work) ? { kind: 'listing', listing: toList.push(op) - 1 } : { kind: 'fresh' }
     }
-    if (op.op === 'put' || op.op === 'mkdir') return { kind: 'fresh' }
-    if (work.isEpoch !== true && op.uris.every((uri) => kindOf(uri) === 'nothing')) return { kind: 'fresh' }
-    toList.push(op)
-    return { kind: 'listing', listing: toList.length - 1 }
+
+    const missing = matches.flatMap(({ collection, matched, made }) => (made < matched ? gaps.of(collection) : []))
+    for (const { agent } of missing) lost.add(agent)
+
+    // A listing can't stand in for them: it would add foreign and half-written objects, without consent.
+    const used = matches.filter(({ made }) => made > 0)
+    if (used.length === 0 && isOwnOp(op, context) && !isFed(op, work)) {
+      failEmpty(
+        op,
+        [...lost].map((agent) => diagnostic('SHARE_UNFINISHED', { agent })),
+      )
+    }
+
+    const parts = used.map(({ collection, index, numbers, made }): SourcePart => {
+      const first = numbers.count === 0 ? 0 : numberAt(numbers, 0)
+      const hasAllFolders = made === collection.count && first === 0 && numbers.table === null
+      return {
+        collection: index,
+        numbers,
+        rotation: gaps.rotationOf(collection) - first,
+        run: hasAllFolders ? collection.run : 1,
+      }
+    })
+    const sized = used.every(
+      ({ collection, index }) => !overwritten.has(collection.id) && !users[index]?.some((user) => user.op === 'put'),
+    )
+    const isHollow = used.some(({ collection }) => collection.isHollow && !filled?.has(collection.id))
+    return { kind: 'collections', parts, sized, ...(isHollow ? { isHollow } : {}) }
   })
-  return { collections, sources, toList, lost: [...lost] }
+  return { collections, sources, toList, lost: [...lost], consumed: selected.map(({ consumed }) => consumed) }
+}
+
+async function select(job: SelectJob, collections: readonly Collection[], threads: Threads): Promise<Selected[]> {
+  if (collections.reduce((sum, { count }) => sum + count, 0) <= SELECTED_AT_ONCE) return selectObjects(job)
+  return await compute(threads, 'selectObjects', job)
+}
+
+/** `ops`: those that use one collection. Throws IoError BAD_WORK. */
+function checkRenames(ops: readonly WorkloadOp[]): void {
+  const takers = ops.filter(takesAway)
+  if (takers.length < 2 || !takers.some(({ op }) => op === 'rename')) return
+
+  const advice = 'Give each of them its own objects, or its own stage'
+  throw new IoError('BAD_WORK', `A rename can't share ${takers[1]?.uris[0]} with a delete or another rename. ${advice}`)
+}
+
+/** Whether an op lists its objects if its path matches no prepared one. */
+function needsNames({ op, uris }: WorkloadOp, { isEpoch }: ExecuteWork): boolean {
+  if (op === 'put' || op === 'mkdir' || op === 'list' || op === 'versions') return false
+  return isEpoch === true || uris.some((uri) => kindOf(uri) !== 'nothing')
 }
 
 /** The collections in which a complete epoch of this op writes every byte. */
 export function filledIn(op: WorkloadOp, source: Source | undefined, collections: readonly Collection[]): Collection[] {
   if (op.op !== 'write' || source?.kind !== 'collections') return []
-  if (source.mixed || source.parts.some(({ numbers }) => numbers !== null)) return []
+  if (source.parts.some(({ collection, numbers }) => numbers.count !== collections[collection]?.count)) return []
   const used = source.parts.flatMap(({ collection }) => collections[collection] ?? [])
   return used.filter(({ size }) => size.kind === 'fixed' && size.bytes % blockOf(op) === 0)
 }
 
-/** `count`: size of the collection. */
-export function withoutGaps(part: SourcePart, count: number, missing: readonly Gap[]): SourcePart[] {
-  if (missing.length === 0) return [part]
-  if (count > MATCHED_ONE_BY_ONE_MAX) {
-    const unmade = missing.map(({ share }) => share)
-    return objectsIn(unmade) >= count ? [] : [{ ...part, unmade }]
+/** What `planSources` may answer for an op. It is quick for any number of objects, and names too much if it can't tell. */
+export function possibleSources(op: WorkloadOp, work: ExecuteWork): { collections: Collection[]; mayList: boolean } {
+  const paths = pathsOf(op)
+  const usable = collectionsOf(work.prepared, work.trees, work.sharing, { agent: '' }).filter((one) => canUse(op, one))
+  const answers = usable.map((collection) => matchesAny(collection, paths))
+  return {
+    collections: usable.filter((_, at) => answers[at] !== false),
+    mayList: needsNames(op, work) && !answers.includes(true),
   }
-  const all = part.numbers ?? Uint32Array.from({ length: count }, (_, number) => number)
-  const numbers = all.filter((number) => !missing.some(({ share }) => isIn(share, number)))
-  return numbers.length === 0 ? [] : [{ ...part, numbers }]
 }
 
-function matchOp(op: WorkloadOp, collections: readonly Collection[]): SourcePart[] {
-  const patterns = patternsOf(op)
-  return collections.flatMap((collection, index) => {
-    if (collection.isRepeat) return []
-    // Puts write new objects beside prepared ones. Only in trees do they replace existing files.
-    if (op.op === 'put' && (collection instanceof FlatSet || !op.uris.every((uri) => uri.endsWith('/')))) return []
-    const numbers = matchCollection(collection, patterns)
-    return numbers === 'none' ? [] : [{ collection: index, numbers: numbers === 'all' ? null : numbers }]
-  })
-}
-
-/** False if the op surely needs no listing. It only tests a few names, so it is quick for any number of objects. */
-export function mayNeedListing(op: WorkloadOp, { prepared, trees, sharing }: ExecuteWork): boolean {
-  const { does, isOnFolders } = OPERATIONS[op.op]
-  // New objects and folders, and listings, need no names of objects that exist.
-  if (op.op === 'put' || (isOnFolders && does !== 'change')) return false
+/** False if the op surely reads no folder for its objects, whichever agents are lost. It is quick for any number of objects. */
+export function mayNeedListing(op: WorkloadOp, work: ExecuteWork): boolean {
   if (op.uris.every((uri) => kindOf(uri) === 'nothing')) return false
-  const patterns = patternsOf(op)
-  if (patterns.every(({ single }) => single)) return false
-  const collections = isOnFolders ? [] : collectionsOf(prepared, trees, sharing, { agent: '' })
-  return !collections.some((one) => mayMatch(one, patterns) && hitsAmongSamples(one, matcherOf(one, patterns)) > 0)
+  if (op.op !== 'rmdir' && patternsOf(op).every(({ single }) => single)) return false
+  return possibleSources(op, work).mayList
 }
 
-function hitsAmongSamples({ count }: Collection, matches: (number: number) => boolean): number {
-  return Array.from({ length: SAMPLES }, (_, i) => Math.floor((i * (count - 1)) / (SAMPLES - 1))).filter(matches).length
-}
-
-function matchCollection(collection: Collection, patterns: readonly Pattern[]): 'all' | 'none' | Uint32Array {
-  if (!mayMatch(collection, patterns)) return 'none'
-  const { count } = collection
-  const matches = matcherOf(collection, patterns)
-  const hits = hitsAmongSamples(collection, matches)
-  if (hits === SAMPLES) return 'all'
-  if (count > MATCHED_ONE_BY_ONE_MAX) return hits > 0 ? 'all' : 'none'
-  const numbers: number[] = []
-  for (let number = 0; number < count; number++) if (matches(number)) numbers.push(number)
-  if (numbers.length === 0) return 'none'
-  return numbers.length === count ? 'all' : Uint32Array.from(numbers)
-}
-
-/** A cheap first test: a pattern's folder must contain one of the collection's bases, or be inside one. */
-function mayMatch(collection: Collection, patterns: readonly Pattern[]): boolean {
-  return collection.logicalBases.some((base) =>
-    patterns.some(({ folder }) => base.startsWith(folder) || folder.startsWith(base)),
-  )
-}
-
-/**
- * Names are compared without the agent's own folder, on any endpoint. Files of a tree and sharded objects also match as if they
- * were directly in their base folder.
- */
-function matcherOf(collection: Collection, patterns: readonly Pattern[]): (number: number) => boolean {
-  const place = { dir: '', name: '' }
-  return (number) => {
-    collection.locate(number, place)
-    const matches = (uri: string): boolean =>
-      patterns.some(({ folder, rest }) => uri.startsWith(folder) && rest.test(uri.slice(folder.length)))
-    return collection.logicalBases.some(
-      (base) => matches(base + place.dir + place.name) || (place.dir !== '' && matches(base + place.name)),
-    )
-  }
-}
-
-/** Throws IoError NO_OBJECTS, because the stage could only measure errors. */
-export function failEmpty(op: WorkloadOp, causes: readonly Diagnostic[] = []): never {
-  const where = op.uris.join(', ')
-  const maker = op.op === 'rmdir' ? 'a mkdir' : 'a prepare stage'
-  const hint = causes.map(describeDiagnostic).join('. ') || `Add ${maker} that creates them, or correct the path`
-  throw new IoError('NO_OBJECTS', `${op.op} has no objects: nothing matches ${where}. ${hint}`)
+/** The ops whose paths match no prepared object, so that they use whatever is there. Throws IoError BAD_WORK. */
+export async function listingOps(
+  work: ExecuteWork,
+  context: StageContext,
+  { pool, closing }: Threads,
+): Promise<readonly WorkloadOp[]> {
+  const past = { overwritten: new Set<string>(), consumed: new Map(), gaps: new Gaps(), pool, closing }
+  return (await planSources(work, context, past)).toList
 }
 
 /** The puts and writes among `ops`, without those that write the same contents to the same place. */

@@ -49,3 +49,18 @@ export async function inOwnThread<Name extends keyof Tasks>(
     await pool.close()
   }
 }
+
+export interface Threads {
+  /** It must have no job. */
+  readonly pool: LanePool
+  readonly closing: AbortSignal
+}
+
+/** For a task that touches no storage, but whose time grows with the number of objects. */
+export function compute<Name extends keyof Tasks>(
+  { pool, closing }: Threads,
+  name: Name,
+  ...args: Parameters<Tasks[Name]>
+): Answer<Name> {
+  return inThread(pool, { what: name, uris: [], ms: 0, signal: closing }, name, ...args)
+}

@@ -25,7 +25,7 @@ export const checkpoint: Runner<Work> = {
   writes: () => undefined,
   recall({ work, context, startAt }, runtime) {
     runtime.lastStart = Math.max(startAt, runtime.lastStart + work.checkpoint.everyMs)
-    remember(work, context, runtime, { sources: [], isLog: false, cursors: [], isComplete: true })
+    remember(work, context, runtime, { plan: null, isLog: false, cursors: [], isComplete: true })
   },
   arm: (work, context, runtime) =>
     armWorkload(work, new LaneStage(context, runtime), async () => {

@@ -5,6 +5,7 @@ import { isRead } from '../../engine/objects/drop-cache.ts'
 import type { SourcePlan } from '../../engine/objects/sources.ts'
 import type { Listing } from '../../lanes/jobs.ts'
 import { isOnRawDevice, placesOf } from '../../shared/objects/glob.ts'
+import { numberAt } from '../../shared/objects/selection.ts'
 import { transferOf } from '../../shared/operations.ts'
 import { CACHEABLE_OPS } from '../../shared/results/evidence.ts'
 import { localPath, supports } from '../../shared/schemes.ts'
@@ -46,8 +47,8 @@ function samplesOf({ ops }: ExecuteWork, { sources, collections }: SourcePlan, l
     return source.parts.slice(0, SAMPLES_MAX).flatMap(({ collection, numbers }) => {
       const all = collections[collection]
       if (all === undefined) return []
-      return spread(numbers?.length ?? all.count).map((at) => {
-        const number = numbers?.[at] ?? at
+      return spread(numbers.count).map((at) => {
+        const number = numberAt(numbers, at)
         return all.bases[all.baseOf(number)] + all.pathOf(number)
       })
     })

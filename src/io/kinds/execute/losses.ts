@@ -2,9 +2,8 @@
 
 import { lstat } from 'node:fs/promises'
 import { hasForeignName } from '../../engine/objects/foreign-names.ts'
-import { Gaps } from '../../engine/objects/gaps.ts'
 import { batchesOf, inTurns } from '../../engine/objects/listing.ts'
-import { planSources } from '../../engine/objects/sources.ts'
+import { listingOps } from '../../engine/objects/sources.ts'
 import type { PlanRuntime } from '../../engine/runtime.ts'
 import { inOwnThread } from '../../engine/tasks/run-task.ts'
 import type { ReplayLog } from '../../lanes/jobs.ts'
@@ -48,11 +47,12 @@ export async function* lossesOfWorkload(
 ): AsyncGenerator<Loss> {
   if (work.replay != null) return yield* lossesOfReplay(work, work.replay, context, runtime, isAhead)
   // A device has stricter rules, which apply when it is held.
-  if (work.ops.every((op) => OPERATIONS[op.op].destroys === undefined || isOnRawDevice(op))) return
-  // Operations list their objects if no prepare stage names them.
-  for (const op of planSources(work, context, { overwritten: new Set(), gaps: new Gaps() }).toList) {
+  const destroying = work.ops.filter((op) => OPERATIONS[op.op].destroys !== undefined && !isOnRawDevice(op))
+  if (destroying.length === 0) return
+
+  for (const op of await listingOps({ ...work, ops: destroying }, context, runtime)) {
     const { destroys } = OPERATIONS[op.op]
-    for (const { folder } of destroys === undefined ? [] : patternsOf(op)) {
+    for (const { folder } of patternsOf(op)) {
       if (await hasOnlyOwnObjects(folder, work, context, runtime)) continue
       yield { uri: folder, what: `The workload ${destroys} objects in ${folder} that this plan doesn't create` }
     }

@@ -16,15 +16,13 @@ import {
   withWait,
 } from '../../engine/meters/warnings.ts'
 import { cachedPatterns, dropCache, isRead, preparedToRead } from '../../engine/objects/drop-cache.ts'
-import { Gaps } from '../../engine/objects/gaps.ts'
 import { type ListJob, listAll } from '../../engine/objects/op-listing.ts'
-import { formsOf, isSpecial, planSources, type SourcePlan } from '../../engine/objects/sources.ts'
+import { checkOps, formsOf, isSpecial, planSources, type SourcePlan } from '../../engine/objects/sources.ts'
 import type { Armed, Runner } from '../../engine/runtime.ts'
-import { inOwnThread } from '../../engine/tasks/run-task.ts'
+import { compute, inOwnThread } from '../../engine/tasks/run-task.ts'
 import { CONTROL, HEAD } from '../../lanes/counters/board.ts'
 import type { Listing, ReplayPart } from '../../lanes/jobs.ts'
 import { isOwnOp, laneGroups, urisOf } from '../../lanes/lane-plan.ts'
-import { bytesLeftOut, epochLength } from '../../lanes/load/workload-load.ts'
 import { allowReads } from '../../shared/containment.ts'
 import { IoError } from '../../shared/errors.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
@@ -64,7 +62,7 @@ export const workload: Runner<ExecuteWork> = {
   },
   check(work, context, runtime) {
     checkDeviceOps(work, context, runtime)
-    if (work.ops.some(isSpecial)) planSources(work, context, { overwritten: new Set(), gaps: new Gaps() })
+    if (work.ops.some(isSpecial)) checkOps(work)
   },
   owns: claimOfWorkload,
   fills: (work) => claimOfWorkload(work).putUris.map((uri) => uri.slice(0, uri.lastIndexOf('/') + 1)),
@@ -98,6 +96,8 @@ class Workload {
   #replay: ReplayPart | null = null
   #script: Scripted | null = null
   #devices: DeviceLoad | null = null
+  /** This agent's operations, if the stage is an epoch. */
+  #epochLength = 0
   #measure = (result: StageResult): StageResult => result
   #judgeReads: ReturnType<typeof watchDirectReads> = () => null
   #addReach: ReturnType<typeof watchReach> = async (result) => result
@@ -118,7 +118,7 @@ class Workload {
       this.#devices === null ? work : { ...work, ops: work.ops.filter((op) => isOwnOp(op, context) && op.weight > 0) }
     await stage.connect(used, { createsBuckets: true })
     if (work.ops.length === 0) throw new IoError('BAD_WORK', 'This stage has no operations to do')
-    const plan = this.#devices?.plan ?? (this.#replay === null ? planSources(work, context, runtime) : null)
+    const plan = this.#devices?.plan ?? (this.#replay === null ? await planSources(work, context, runtime) : null)
     this.#plan = plan
     // Links in a data set may point to other folders of the plan's target.
     const onlyReads = work.ops.every(({ op }) => OPERATIONS[op].does === 'read')
@@ -220,6 +220,7 @@ class Workload {
     const [stage, work] = [this.#stage, this.#work]
     const { runtime, context } = stage
     const slots = collectionsIn(work, context).length + work.ops.length
+    if (work.isEpoch === true && this.#plan !== null) await this.#measureEpoch(this.#plan, listings)
     const launched = await stage.launch(work, (lanes) => ({
       variant: work.verify && writesOnce(work) ? runtime.variants.newFor(context) : this.#script?.variant,
       variants: work.verify && this.#plan !== null ? new SharedArrayBuffer(8 * slots) : undefined,
@@ -231,13 +232,21 @@ class Workload {
       replay: this.#replay,
       accelerators: work.pace === undefined ? null : acceleratorMemory(work.pace, lanes),
     }))
-    for (const [position, { op, name = op }] of work.ops.entries()) {
-      const bytes = bytesLeftOut(launched.job, work, position)
-      if (bytes > 0) stage.warnings.push(diagnostic('FILE_ENDS_LEFT_OUT', { entry: name, bytes }))
-    }
     this.#judgeReads = watchDirectReads(urisOf(work))
     this.#addReach = watchReach(loadPathOf(work, this.#plan, listings), stage.runtime.mounts)
     return launched
+  }
+
+  async #measureEpoch({ sources }: SourcePlan, listings: readonly Listing[]): Promise<void> {
+    const { runtime, context, warnings } = this.#stage
+    const job = { context, sources, listings, lanes: 1 }
+    const { length, leftOut } = await compute(runtime, 'measureEpoch', job, this.#work)
+    this.#epochLength = length
+
+    for (const [position, { op, name = op }] of this.#work.ops.entries()) {
+      const bytes = leftOut[position] ?? 0
+      if (bytes > 0) warnings.push(diagnostic('FILE_ENDS_LEFT_OUT', { entry: name, bytes }))
+    }
   }
 
   async #run(launched: Launched, options: RunOptions): Promise<StageResult> {
@@ -246,7 +255,12 @@ class Workload {
     const onHalfway = (leftMs: number): void => {
       half = { ...progressIn(pacedBoards(launched)), leftMs }
     }
-    const rules = { done: progressOf(work, launched), load: work, addReach: this.#addReach, onHalfway }
+    const rules = {
+      done: progressOf(work, launched, this.#epochLength),
+      load: work,
+      addReach: this.#addReach,
+      onHalfway,
+    }
     const lost = this.#devices?.lost
     lost?.throwIfAborted()
     const signal = lost === undefined ? options.signal : AbortSignal.any([options.signal, lost])
@@ -284,19 +298,22 @@ class Workload {
   /** `cursors`: how many objects each op has taken. */
   #remember(cursors: Int32Array, isComplete: boolean): void {
     const { runtime, context } = this.#stage
-    const did = { sources: this.#plan?.sources ?? [], isLog: this.#replay?.times === null, cursors, isComplete }
+    const did = { plan: this.#plan, isLog: this.#replay?.times === null, cursors, isComplete }
     remember(this.#work, context, runtime, did)
   }
 }
 
 /** The share of the stage that is done after some seconds, 0..1. Null if it has no end. */
-function progressOf(work: ExecuteWork, { job, boards, control }: Launched): (seconds: number) => number | null {
+function progressOf(
+  work: ExecuteWork,
+  { job, boards, control }: Launched,
+  epochLength: number,
+): (seconds: number) => number | null {
   const { durationMs, warmupMs, opsMax, isEpoch } = work
-  let length: number | undefined
   return (seconds) => {
     if (job.replay !== null || isEpoch === true) {
       const { ops, errors } = totalsOf(boards)
-      length ??= job.replay === null ? epochLength(job, work) : job.replay.own.byteLength / 4
+      const length = job.replay === null ? epochLength : job.replay.own.byteLength / 4
       return length === 0 ? 1 : Math.min(1, (ops + errors) / length)
     }
     const byTime = durationMs === null ? 0 : (seconds * 1000) / (durationMs + warmupMs)

@@ -1,7 +1,6 @@
 /** What a workload rewrites, and which variants its reads must find: see engine/objects/known-variants.ts. */
 
 import type { LaunchedJob } from '../../engine/arming/launched.ts'
-import { Gaps } from '../../engine/objects/gaps.ts'
 import {
   ANY_OBJECTS,
   type DataSet,
@@ -10,7 +9,7 @@ import {
   NEW_OBJECTS,
   type Writes,
 } from '../../engine/objects/known-variants.ts'
-import { filledIn, planSources } from '../../engine/objects/sources.ts'
+import { filledIn, possibleSources } from '../../engine/objects/sources.ts'
 import type { Listing } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
 import { blockOf } from '../../lanes/load/workload-load.ts'
@@ -20,17 +19,17 @@ import { isOnRawDevice } from '../../shared/objects/glob.ts'
 import { transferOf } from '../../shared/operations.ts'
 import type { ExecuteWork, StageContext } from '../../shared/types.ts'
 
-export function writesOfWorkload(work: ExecuteWork, context: StageContext): Writes {
+export function writesOfWorkload(work: ExecuteWork): Writes {
   const ops = work.ops.filter(({ op }) => transferOf(op) === 'put')
   // A log may name any object.
   if (work.replay != null) return { sets: [ANY_OBJECTS], isRewrite: true }
   if (ops.some(isOnRawDevice)) return { sets: [DEVICES], isRewrite: true }
-  const { sources, collections } = planSources({ ...work, ops }, context, { overwritten: new Set(), gaps: new Gaps() })
-  const sets = sources.flatMap((source, at): DataSet[] => {
-    if (source.kind === 'collections') return source.parts.flatMap(({ collection }) => collections[collection] ?? [])
-    return source.kind === 'listing' ? [ANY_OBJECTS] : ops[at]?.versions === undefined ? [] : [NEW_OBJECTS]
+  const sets = ops.flatMap((op): DataSet[] => {
+    const { collections, mayList } = possibleSources(op, work)
+    if (mayList) return [...collections, ANY_OBJECTS]
+    return op.versions === undefined ? collections : [...collections, NEW_OBJECTS]
   })
-  return { sets: [...new Set(sets)], isRewrite: true }
+  return { sets: [...new Map(sets.map((set) => [set.id, set])).values()], isRewrite: true }
 }
 
 /** Whether it is an epoch that writes no block twice, so that one variant gives each block new bytes. */

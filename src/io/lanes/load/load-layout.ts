@@ -8,11 +8,12 @@ export const LAYOUT = {
   Part: [
     ...words('naming bases base_count suffix digits padding per_folder width depth top_level folder_count dirs'),
     ...words('maker has_lane_folders text offsets base_of size sizes forms form_count flags variant origin key'),
-    ...words('turns first step count low end run foreign shuffle all blocks starts numbers unmade unmade_count'),
+    ...words('turns first step count low end run foreign shuffle all blocks starts'),
+    ...words('number_first number_step pages page_before page_stored page_words'),
   ],
   Entry: [
     ...words('cursor in_use _ _ _ _ _ _ kind flags op order is_epoch first_part part_count turns'),
-    ...words('skip batch shuffle limit block own own_count least most sizes size_count tag _ _ _ _'),
+    ...words('batch shuffle limit block own own_count least most sizes size_count tag _ _ _ _ _'),
   ],
   Progress: words('weight first step count made removed ran_out seed period written'),
   Seat: words('interval phase arrivals seed progress'),

@@ -135,7 +135,7 @@ export class LoadMemory {
   }
 
   #entry(entry: LoadEntry): Values<'Entry'> {
-    const { spec, parts, own, step, block, skip, batch, shuffle, limit, op } = entry
+    const { spec, parts, own, step, block, batch, shuffle, limit, op } = entry
     return {
       kind: kindOf(step, block),
       flags: flagsOf({ ...entry, syncs: spec?.syncs ?? false }),
@@ -144,7 +144,7 @@ export class LoadMemory {
       first_part: parts[0] === undefined ? 0 : this.parts.indexOf(parts[0]),
       part_count: parts.length,
       turns: turnsOf(entry),
-      ...{ op: spec === null ? -1 : op, skip, batch, shuffle, limit, block },
+      ...{ op: spec === null ? -1 : op, batch, shuffle, limit, block },
       own: this.#writer.integers(own),
       own_count: own.length,
       ...this.#putSizes(spec?.size ?? null),
@@ -162,7 +162,7 @@ export class LoadMemory {
   }
 
   #part(part: LoadPart): Values<'Part'> {
-    const { naming, turns, first, step, count, low, end, run, foreign, shuffle, all, blocks, unmade } = part
+    const { naming, turns, first, step, count, low, end, run, foreign, shuffle, all, blocks, numbers } = part
     const writer = this.#writer
     const forms = part.forms.slice(0, FORMS_MAX).map(formOf)
     const bases = basesOf(naming).map((uri, at) => this.#base(uri, prefixOf(naming, at, this.#job)))
@@ -180,9 +180,12 @@ export class LoadMemory {
       key: region?.key ?? 0,
       ...{ turns, first, step, count, low, end, run, foreign, shuffle, all, blocks },
       starts: writer.table(part.starts),
-      numbers: writer.table(part.numbers),
-      unmade: writer.table(Float64Array.from(unmade.flatMap((share) => [share.first, share.step, share.count]))),
-      unmade_count: unmade.length,
+      number_first: numbers?.first ?? 0,
+      number_step: numbers?.step ?? 1,
+      pages: numbers?.table?.stored.length ?? 0,
+      page_before: writer.table(numbers?.table?.before ?? null),
+      page_stored: writer.table(numbers?.table?.stored ?? null),
+      page_words: writer.table(numbers?.table?.words ?? null),
     }
   }
 

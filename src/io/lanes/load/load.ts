@@ -6,11 +6,12 @@
  * numbers the files or blocks of all its parts in a row; these numbers are its turns, and its order says which turn comes next.
  *
  * Example: with two parts of 100 and 50 turns, turn 103 is turn 3 of the second part. If this agent's share of that part is every second
- * object from 1, that is position 1 + 2 * 3 = 7. Unless the part shuffles or lists its numbers, the object is `prepared-00000007.dat`.
+ * object from 1, that is position 1 + 2 * 3 = 7. Unless the part shuffles or selects its numbers, the object is `prepared-00000007.dat`.
  */
 
 import type { Collection } from '../../shared/objects/collections.ts'
 import type { Pattern } from '../../shared/objects/glob.ts'
+import type { Selection } from '../../shared/objects/selection.ts'
 import type { Partition, Share } from '../../shared/objects/shares.ts'
 import type { DataSpec, WorkloadOp } from '../../shared/types.ts'
 import type { DeviceFile, Purpose, Step } from '../../stores/operation.ts'
@@ -48,9 +49,7 @@ export interface LoadPart extends Partition {
   readonly blocks: number
   readonly starts: Float64Array | null
   /** The number at each position. Null: they are the same. */
-  readonly numbers: Uint32Array | null
-  /** Numbers that are left out, because a lost agent hasn't created them. */
-  readonly unmade: readonly Share[]
+  readonly numbers: Selection | null
 }
 
 /**
@@ -66,8 +65,6 @@ export interface LoadEntry extends Purpose {
   readonly order: Order
   readonly isEpoch: boolean
   readonly parts: readonly LoadPart[]
-  /** Turns that earlier stages have used up. */
-  readonly skip: number
   /** Most turns that a lane takes from the cursor at once. */
   readonly batch: number
   /** Seed that shuffles the turns of the cursor or of a stretch; -1: they stay in order. */
@@ -95,7 +92,7 @@ export function newPart(
   more: Partial<LoadPart> = {},
 ): LoadPart {
   const { first, step, count } = share
-  const plain = { isHollow: false, shuffle: -1, all: 0, blocks: 0, starts: null, numbers: null, unmade: [] }
+  const plain = { isHollow: false, shuffle: -1, all: 0, blocks: 0, starts: null, numbers: null }
   const end = first + count * step
   return {
     naming,
@@ -122,7 +119,6 @@ export function newEntry(
     gate: null,
     spec: null,
     isEpoch: false,
-    skip: 0,
     batch: 1,
     shuffle: -1,
     limit: 0,

@@ -2,16 +2,14 @@
 
 import { laneTag, renameTag, shardFolder } from '../../shared/objects/collections.ts'
 import { Permutation } from '../../shared/objects/permutation.ts'
-import { isIn, type Share, selectIn } from '../../shared/objects/shares.ts'
+import { lastUpTo, numberAt } from '../../shared/objects/selection.ts'
+import { type Share, selectIn } from '../../shared/objects/shares.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { ObjectRef, Store } from '../../stores/types.ts'
 import type { LaneContext } from '../lane.ts'
 import { basesOf, type LoadEntry, type LoadPart, regionOf, turnsOf } from './load.ts'
 import { ListedNames } from './parts.ts'
 import { expectedVariants, type Rewrites, rewritesOf, variantAt } from './rewrites.ts'
-
-/** An agent's own partition may have only missing objects. After this many choices, it uses all objects. */
-const OWN_CHOICES_MAX = 32
 
 /** One entry in one lane. */
 interface Progress {
@@ -117,19 +115,14 @@ export class Picker {
       turn -= unremoved(made)
     }
     const [part] = partOf(entry, turn)
-    for (let choice = 1; part !== undefined; choice++) {
-      const store = this.#pointToPosition(part, selectIn(part, random, choice < OWN_CHOICES_MAX), ref)
-      if (store !== null) return store
-    }
-    return null
+    return part === undefined ? null : this.#pointToPosition(part, selectIn(part, random), ref)
   }
 
   #nextOnce({ entry, turns, order }: Progress, position: number, ref: ObjectRef): Store | null {
     const { cursors } = this.#lane
-    while (Atomics.load(cursors, position) + entry.skip < turns) {
-      const turn = Atomics.add(cursors, position, 1) + entry.skip
-      const store = turn < turns ? this.#pointToTurn(entry, order?.at(turn) ?? turn, ref) : null
-      if (store !== null) return store
+    if (Atomics.load(cursors, position) < turns) {
+      const turn = Atomics.add(cursors, position, 1)
+      if (turn < turns) return this.#pointToTurn(entry, order?.at(turn) ?? turn, ref)
     }
     const made = entry.own.map((maker) => this.#at(maker)).find((maker) => unremoved(maker) > 0)
     return made === undefined ? null : this.#pointToNew(made, made.removed++, ref)
@@ -137,14 +130,12 @@ export class Picker {
 
   #nextInStretch(own: Progress, ref: ObjectRef): Store | null {
     const { entry, stretch } = own
+    if (stretch.count === 0 || (entry.isEpoch && own.made === stretch.count)) return null
+
     const visits = visitsOf(entry)
-    for (let tries = 0; tries < stretch.count * visits && !(entry.isEpoch && own.made === stretch.count); tries++) {
-      const made = own.made++
-      const store = this.#pointInStretch(own, Math.floor(made / visits), ref)
-      this.#isBack = made % visits === 1
-      if (store !== null) return store
-    }
-    return null
+    const made = own.made++
+    this.#isBack = made % visits === 1
+    return this.#pointInStretch(own, Math.floor(made / visits), ref)
   }
 
   #pointInStretch({ entry, stretch, order }: Progress, visit: number, ref: ObjectRef): Store | null {
@@ -166,11 +157,8 @@ export class Picker {
     return this.#pointToPosition(part, this.#opened(part).order?.at(position) ?? position, ref)
   }
 
-  /** Null if a lost agent hasn't created the object. */
   #pointToPosition(part: LoadPart, position: number, ref: ObjectRef): Store | null {
-    const number = part.numbers?.[position] ?? position
-    const isUnmade = part.unmade.length > 0 && part.unmade.some((share) => isIn(share, number))
-    return isUnmade ? null : this.#point(part, number, ref)
+    return this.#point(part, part.numbers === null ? position : numberAt(part.numbers, position), ref)
   }
 
   #pointToNew({ entry }: Progress, number: number, ref: ObjectRef): Store | null {
@@ -285,15 +273,4 @@ function partOf({ parts }: LoadEntry, turn: number): [LoadPart | undefined, numb
     left -= part.turns
   }
   return [undefined, left]
-}
-
-/** The position of the last of the sorted `values` that isn't above `value`. */
-function lastUpTo(values: Float64Array, value: number): number {
-  let [low, end] = [0, values.length]
-  while (end - low > 1) {
-    const middle = (low + end) >>> 1
-    if ((values[middle] as number) <= value) low = middle
-    else end = middle
-  }
-  return low
 }

@@ -1,16 +1,9 @@
 /** Describes the load of a workload on one agent: see load.ts. Pure. */
 
 import { type Collection, collectionsIn } from '../../shared/objects/collections.ts'
-import { patternsOf } from '../../shared/objects/glob.ts'
-import {
-  partitionOf,
-  rangeFor,
-  type Seat,
-  type Share,
-  seatAmong,
-  shareOf,
-  stretchOf,
-} from '../../shared/objects/shares.ts'
+import { pathsOf, patternsOf } from '../../shared/objects/glob.ts'
+import { numberAt, type Selection } from '../../shared/objects/selection.ts'
+import { partitionOf, type Seat, type Share, seatAmong, shareOf, stretchOf } from '../../shared/objects/shares.ts'
 import { OPERATIONS, OPS, transferOf } from '../../shared/operations.ts'
 import { hashNumbers } from '../../shared/random.ts'
 import type { DataSpec, ExecuteWork, OpName, WorkloadOp } from '../../shared/types.ts'
@@ -23,21 +16,19 @@ const ALONE: Seat = { agentIndex: 0, agents: 1 }
 const DEFAULT_OVERLAP = 0.3
 const DEFAULT_BLOCK_BYTES = 4096
 
-type Given = Pick<Job, 'context' | 'sources' | 'forms' | 'listings' | 'consumed' | 'lanes'>
+type Given = Pick<Job, 'context' | 'sources' | 'forms' | 'listings' | 'lanes'>
 
-/** The objects of one collection or listing that an op may use: the positions from `low` to before `end`. */
+/** The objects of one collection or listing that an op may use. */
 interface Group {
   readonly naming: Naming
   readonly forms: readonly DataSpec[]
-  readonly low: number
-  readonly end: number
+  readonly count: number
   /** This agent among those that perform the op on these objects. With a shift: the agent whose share it works on. */
   readonly seat: Seat
   /** The first position in the share of the first agent. */
   readonly rotation: number
   readonly run: number
-  readonly numbers: Uint32Array | null
-  readonly unmade: readonly Share[]
+  readonly numbers: Selection | null
 }
 
 /** One entry for each op, also for those of other agents. */
@@ -73,18 +64,22 @@ export function blockOf({ op, rangeBytes, blockBytes = DEFAULT_BLOCK_BYTES }: Wo
   return OPERATIONS[op].isOnBlocks ? blockBytes : op === 'get' ? (rangeBytes ?? 0) : 0
 }
 
+/** With files of different sizes, it goes through all of them. `leftOut` has the bytes of each op. */
+export function measureEpoch(job: Given, work: ExecuteWork): { length: number; leftOut: number[] } {
+  return { length: epochLength(job, work), leftOut: work.ops.map((_, position) => bytesLeftOut(job, work, position)) }
+}
+
 /** The operations of this agent in an epoch. */
-export function epochLength(job: Given, work: ExecuteWork): number {
+function epochLength(job: Given, work: ExecuteWork): number {
   const lengthOf = (entry: LoadEntry): number =>
-    entry.order === 'stretch' ? entry.stretchOf(0, 1).count : Math.max(0, turnsOf(entry) - entry.skip)
+    entry.order === 'stretch' ? entry.stretchOf(0, 1).count : turnsOf(entry)
   return describeWorkload(job, work).reduce((sum, entry) => sum + lengthOf(entry), 0)
 }
 
 /** The bytes at the ends of files that an epoch leaves out, because they are less than a block. Of all agents' files. */
-export function bytesLeftOut(job: Given, work: ExecuteWork, position: number): number {
+function bytesLeftOut(job: Given, work: ExecuteWork, position: number): number {
   const [spec, source] = [work.ops[position], job.sources[position]]
-  if (work.isEpoch !== true || spec === undefined || !OPERATIONS[spec.op].isOnBlocks || !isOwnOp(spec, job.context))
-    return 0
+  if (spec === undefined || !OPERATIONS[spec.op].isOnBlocks || !isOwnOp(spec, job.context)) return 0
   const block = blockOf(spec)
   const restOf = (size: number): number => (size > block ? size % block : 0)
   if (source?.kind === 'listing') {
@@ -96,9 +91,9 @@ export function bytesLeftOut(job: Given, work: ExecuteWork, position: number): n
   for (const { collection: index, numbers } of source?.kind === 'collections' ? source.parts : []) {
     const collection = collections[index]
     if (collection === undefined) continue
-    const count = numbers?.length ?? collection.count
+    const { count } = numbers
     if (collection.size.kind === 'fixed') bytes += count * restOf(collection.size.bytes)
-    else for (let at = 0; at < count; at++) bytes += restOf(collection.sizeOf(numbers?.[at] ?? at))
+    else for (let at = 0; at < count; at++) bytes += restOf(collection.sizeOf(numberAt(numbers, at)))
   }
   return bytes
 }
@@ -155,7 +150,7 @@ class Describer {
       const listing = this.#job.listings[source.listing]
       if (listing === undefined) throw new RangeError(`Listing ${source.listing} is missing`)
       const naming = { kind: 'listed', listing, index: source.listing } as const
-      const all = { low: 0, end: listing.count, rotation: 0, run: 1, numbers: null, unmade: [] }
+      const all = { count: listing.count, rotation: 0, run: 1, numbers: null }
       return [
         {
           naming,
@@ -166,18 +161,18 @@ class Describer {
       ]
     }
     const isSized = source.sized || hasStretches(this.#spec, this.#work)
-    return source.parts.flatMap(({ collection: index, numbers, unmade = [], rotation = 0 }) => {
+    return source.parts.flatMap(({ collection: index, numbers, rotation, run }) => {
       const collection = this.#collections[index]
       if (collection === undefined) return []
-      const role = op === 'delete' || op === 'rename' ? 'delete' : 'read'
-      const { first, end } = rangeFor(numbers?.length ?? collection.count, role, source.mixed)
       return {
         naming: { kind: 'numbered', collection, index, isSized },
         // Blocks get the contents that their file was prepared with, so that any read can be verified.
         forms: op === 'write' || (source.sized && op !== 'put') ? [collection.data] : mayHave,
         seat: this.#seatAmong(collection.sharers),
-        run: numbers === null ? collection.run : 1,
-        ...{ low: first, end, rotation, numbers, unmade },
+        count: numbers.count,
+        rotation,
+        run,
+        numbers,
       }
     })
   }
@@ -191,17 +186,17 @@ class Describer {
     return { agentIndex: (agentIndex + shift) % agents, agents }
   }
 
-  #partOf({ naming, forms, numbers, unmade }: Group, share: Share, more: Partial<LoadPart> = {}): LoadPart {
-    return newPart(naming, forms, share, { numbers, unmade, ...more })
+  #partOf({ naming, forms, numbers }: Group, share: Share, more: Partial<LoadPart> = {}): LoadPart {
+    return newPart(naming, forms, share, { numbers, ...more })
   }
 
   /** What the agent of the group's seat has created in the prepare. */
   #sharePart(group: Group): LoadPart {
-    return this.#partOf(group, shareOf(group.seat, group.rotation, group.low, group.end))
+    return this.#partOf(group, shareOf(group.seat, group.rotation, 0, group.count))
   }
 
   #wholePart(group: Group): LoadPart {
-    return this.#partOf(group, { first: group.low, step: 1, count: group.end - group.low })
+    return this.#partOf(group, { first: 0, step: 1, count: group.count })
   }
 
   #randomPart(group: Group): LoadPart {
@@ -210,7 +205,7 @@ class Describer {
     if (shifted !== null && shifted.count > 0) return shifted
     const selection = group.naming.kind === 'listed' ? 'random' : pathSelection
     const rule = { selection, overlap: partitionOverlap, ...group.seat }
-    return { ...this.#wholePart(group), ...partitionOf(group.run, { first: group.low, end: group.end }, rule) }
+    return { ...this.#wholePart(group), ...partitionOf(group.run, { first: 0, end: group.count }, rule) }
   }
 
   /** All agents shuffle the objects alike, and each takes its share. A shift needs the same shares as the stage before. */
@@ -218,9 +213,9 @@ class Describer {
     if (this.#work.shift !== undefined) return groups.map((group) => this.#sharePart(group))
     let before = 0
     return groups.map((group, at) => {
-      const share = shareOf(group.seat, -before, 0, group.end)
-      before += group.end
-      return this.#partOf(group, share, { all: group.end, shuffle: hashNumbers(this.#seed, at) })
+      const share = shareOf(group.seat, -before, 0, group.count)
+      before += group.count
+      return this.#partOf(group, share, { all: group.count, shuffle: hashNumbers(this.#seed, at) })
     })
   }
 
@@ -228,24 +223,20 @@ class Describer {
   #removals(groups: readonly Group[]): Choice {
     const { isEpoch = false } = this.#work
     const { op } = this.#spec
-    const parts = groups.map((group) =>
-      group.naming.kind === 'listed' ? this.#wholePart(group) : this.#sharePart(group),
-    )
-    const key = groups.map(({ naming }) => (naming.kind === 'numbered' ? naming.collection.id : '')).join('\n')
+    // They are dealt out among the agents already.
+    const parts = groups.map((group) => this.#wholePart(group))
     const own = isEpoch ? [] : this.#makers(OPERATIONS[op].maker ?? 'put')
-    return { order: 'once', parts, skip: this.#job.consumed[key] ?? 0, own }
+    return { order: 'once', parts, own }
   }
 
   /** The entries of this kind whose new objects match the op's pattern. */
   #makers(kind: OpName): number[] {
-    const patterns = patternsOf(this.#spec)
-    const matches = (uri: string): boolean =>
-      patterns.some(({ folder, rest }) => uri.startsWith(folder) && rest.test(uri.slice(folder.length)))
+    const paths = pathsOf(this.#spec)
     return this.#work.ops.flatMap((maker, position) => {
       if (maker.op !== kind || this.#job.sources[position]?.kind !== 'fresh') return []
       const isUsed =
         maker.uris[0] === this.#spec.uris[0] ||
-        patternsOf(maker).some(({ folder, prefix }) => matches(`${folder}${prefix}obj_0`))
+        patternsOf(maker).some(({ folder, prefix }) => paths.test(`${folder}${prefix}obj_0`))
       return isUsed ? [position] : []
     })
   }
@@ -255,7 +246,7 @@ class Describer {
     const { order = 'random', op } = this.#spec
     const isEpoch = this.#work.isEpoch === true
     // If the files can be dealt out evenly, an agent gets those that it has prepared.
-    const isDealt = order !== 'interleaved' && groups.every(({ low, end, seat }) => (end - low) % seat.agents === 0)
+    const isDealt = order !== 'interleaved' && groups.every(({ count, seat }) => count % seat.agents === 0)
     const parts = groups.map((group) => this.#inBlocks(isDealt ? this.#sharePart(group) : this.#wholePart(group)))
     const all = { first: 0, step: 1, count: turnsOf({ parts }) }
     const { agentIndex = 0, agents = 1 } = isDealt ? {} : (groups[0]?.seat ?? {})
@@ -287,7 +278,7 @@ class Describer {
     const starts = new Float64Array(count)
     let turns = 0
     for (let at = 0; at < count; at++) {
-      const number = numbers?.[first + at * step] ?? first + at * step
+      const number = numbers === null ? first + at * step : numberAt(numbers, first + at * step)
       starts[at] = turns
       turns += blocksIn(naming.kind === 'numbered' ? naming.collection.sizeOf(number) : (listed[number] ?? 0))
     }

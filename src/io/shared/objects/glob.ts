@@ -9,6 +9,7 @@ import { OPERATIONS } from '../operations.ts'
 import { devicePath } from '../schemes.ts'
 import type { WorkloadOp } from '../types.ts'
 import { splitName } from '../uri.ts'
+import { Automaton, literalSteps, type Step } from './automaton.ts'
 
 export interface Pattern {
   /** The part before the first wildcard, cut after its last slash: where a listing starts. */
@@ -16,13 +17,11 @@ export interface Pattern {
   /** The text between `folder` and the first wildcard: new objects get names that start with it. */
   readonly prefix: string
   /** Tests names relative to `folder`. */
-  readonly rest: Matcher
+  readonly rest: Automaton
+  /** What `rest` is made of. */
+  readonly steps: readonly Step[]
   /** True if it names one object: there is no wildcard and no slash at the end. */
   readonly single: boolean
-}
-
-export interface Matcher {
-  test(name: string): boolean
 }
 
 /**
@@ -33,17 +32,16 @@ export function parsePattern(uri: string, pattern = uri): Pattern {
   if (!uri.endsWith(pattern)) throw new IoError('BAD_WORK', `Cannot use ${uri}: it doesn't end with ${pattern}`)
   const wild = pattern.search(/[*?]/)
   const [folder, prefix] = splitName(wild === -1 ? uri : uri.slice(0, uri.length - pattern.length + wild))
-  const rest = uri.slice(folder.length)
-  if (rest === '') return { folder, prefix, rest: /^[^/]*$/, single: false }
-  const wildcards = rest.slice(prefix.length)
-  const glob = compileGlob(wildcards)
+  const isFolder = uri === folder
+  const wildcards = isFolder ? '*' : uri.slice(folder.length + prefix.length)
   // As in sai3-bench, `a/*` means the objects in `a`. Only wildcards in a folder's name, or `**`, reach into subfolders.
-  const isFlat = !/\/|\*\*/.test(wildcards)
-  const matcher = {
-    test: (name: string) =>
-      name.startsWith(prefix) && glob.test(name.slice(prefix.length)) && !(isFlat && name.includes('/')),
-  }
-  return { folder, prefix, rest: matcher, single: wild === -1 }
+  const steps = [...literalSteps(prefix), ...stepsOf(wildcards, !/\/|\*\*/.test(wildcards))]
+  return { folder, prefix, steps, rest: new Automaton([steps]), single: wild === -1 && !isFolder }
+}
+
+/** Matches the whole URIs of an op's objects, on any of its endpoints. */
+export function pathsOf(op: Pick<WorkloadOp, 'uris' | 'pattern'>): Automaton {
+  return new Automaton(patternsOf(op).map(({ folder, steps }) => [...literalSteps(folder), ...steps]))
 }
 
 /** Where an op finds or puts its objects, one pattern per endpoint. */
@@ -61,68 +59,15 @@ export function placesOf(op: Pick<WorkloadOp, 'op' | 'uris' | 'pattern'>): reado
   return isOnRawDevice(op) ? op.uris : patternsOf(op).map(({ folder }) => folder)
 }
 
-export function compileGlob(glob: string): Matcher {
+/** `isFlat`: stars match no slash. */
+export function stepsOf(glob: string, isFlat: boolean): Step[] {
   // `**/*` means the same as `*`, and so do several stars in a row.
   const plain = glob.replace(/(?:\*\*\/)+(?!\*\*\/)\*+|\*{3,}/g, '*').replace(/(?:\*\*\/)+/g, '**/')
   const tokens: readonly string[] = plain.match(/\*\*\/|\*+|\?|[^*?]+/g) ?? []
-  return tokens.includes('**/') ? new Simulation(tokens) : toRegExp(tokens)
-}
 
-/**
- * If the text between two stars fits in several places, the first one is always good enough. A lookahead finds it, and the regular
- * expression engine doesn't backtrack into a lookahead.
- */
-function toRegExp(tokens: readonly string[]): RegExp {
-  const parts = ['']
-  for (const token of tokens) {
-    if (token.startsWith('*')) parts.push('')
-    else parts[parts.length - 1] += token === '?' ? '[^/]' : token.replace(/[.+^${}()|[\]\\]/g, '\\$&')
-  }
-  const [first = '', ...others] = parts
-  const last = others.pop()
-  const middle = others.map((part, at) => `(?=(.*?${part}))\\${at + 1}`)
-  return new RegExp(`^${first}${middle.join('')}${last === undefined ? '' : `.*${last}`}$`, 's')
-}
-
-/** `char` and `one` match one character, `star` any number, `folders` nothing or, with `within`, everything up to a slash. */
-type Step = { readonly kind: 'char'; readonly text: string } | { readonly kind: 'one' | 'star' | 'folders' | 'within' }
-
-/** Follows all possible matches at the same time, character by character. */
-class Simulation implements Matcher {
-  readonly #steps: readonly Step[]
-
-  constructor(tokens: readonly string[]) {
-    this.#steps = tokens.flatMap((token): Step[] => {
-      if (token === '**/') return [{ kind: 'folders' }, { kind: 'within' }]
-      if (token.startsWith('*')) return [{ kind: 'star' }]
-      return token === '?' ? [{ kind: 'one' }] : token.split('').map((text) => ({ kind: 'char', text }))
-    })
-  }
-
-  test(name: string): boolean {
-    let active = new Set<number>()
-    this.#enter(active, 0)
-    for (const text of name.split('')) {
-      const next = new Set<number>()
-      for (const at of active) this.#take(next, at, text)
-      active = next
-    }
-    return active.has(this.#steps.length)
-  }
-
-  #take(next: Set<number>, at: number, text: string): void {
-    const step = this.#steps[at]
-    if (step?.kind === 'star' || step?.kind === 'within') this.#enter(next, at)
-    const isTaken = step?.kind === 'char' ? step.text === text : step?.kind === 'one' ? text !== '/' : false
-    if (isTaken || (step?.kind === 'within' && text === '/')) this.#enter(next, at + 1)
-  }
-
-  /** Activates a step, and the following ones that need no character. */
-  #enter(active: Set<number>, at: number): void {
-    if (active.has(at)) return
-    active.add(at)
-    const kind = this.#steps[at]?.kind
-    if (kind === 'star' || kind === 'folders') this.#enter(active, at + 1)
-    if (kind === 'folders') this.#enter(active, at + 2)
-  }
+  return tokens.flatMap((token): Step[] => {
+    if (token === '**/') return [{ kind: 'folders' }, { kind: 'within' }]
+    if (token.startsWith('*')) return [{ kind: isFlat ? 'name' : 'star' }]
+    return token === '?' ? [{ kind: 'one' }] : literalSteps(token)
+  })
 }

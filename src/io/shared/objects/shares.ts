@@ -89,15 +89,6 @@ export interface NumberRange {
   readonly end: number
 }
 
-/**
- * Deletes must not remove objects that gets and stats need. If a stage does both on a collection, all agents read the lower half
- * and delete the upper half.
- */
-export function rangeFor(count: number, role: 'read' | 'delete', mixed: boolean): NumberRange {
-  const half = mixed ? Math.ceil(count / 2) : role === 'read' ? count : 0
-  return role === 'read' ? { first: 0, end: half } : { first: half, end: count }
-}
-
 export interface SelectionRule extends Seat {
   readonly selection: PathSelection
   /** Share of choices outside the agent's own partition. */
@@ -120,10 +111,9 @@ export function partitionOf(run: number, { first: low, end }: NumberRange, rule:
   return { ...units, low, end, run, foreign: all ? 1 : rule.selection === 'exclusive' ? 0 : rule.overlap }
 }
 
-/** `prefersOwn` false: all numbers are equally likely. */
-export function selectIn(partition: Partition, random: Random, prefersOwn = true): number {
+export function selectIn(partition: Partition, random: Random): number {
   const { first, step, count, low, end, run, foreign } = partition
-  if (!prefersOwn || foreign === 1 || (foreign > 0 && random.fraction() < foreign)) return low + random.below(end - low)
+  if (foreign === 1 || (foreign > 0 && random.fraction() < foreign)) return low + random.below(end - low)
   const number = (first + random.below(count) * step) * run + (run === 1 ? 0 : random.below(run))
   // The range may begin or end within a folder.
   return Math.min(end - 1, Math.max(low, number))
