@@ -1,6 +1,6 @@
 import { globSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { defineConfig } from 'vitest/config'
+import { defaultExclude, defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
 /** Suites with many processes, hosts, browsers or servers, and those that take more than a few seconds; see CONTRIBUTING.md. */
@@ -9,9 +9,9 @@ const long = ['test/{e2e,hosts,clusters}/**/*.test.ts', 'test/**/*.long.test.ts'
 const smoke = ['test/e2e/policies.test.ts']
 /** Linux shares the CPUs equally among login sessions, so the many sessions of these would starve all suites but each other. */
 const launchers = ['test/hosts/{ssh,ssh-restarts,readme}.test.ts', 'test/clusters/{kubernetes,slurm}.test.ts']
-/** These judge rates or races on hosts of their own, so only work with a low priority runs beside them. */
+/** These judge rates or races on hosts of their own, so nothing runs beside them. */
 const alone = ['test/hosts/diagnose.test.ts', 'test/clusters/nfs.test.ts']
-/** These only compute or build, and depend on no real clock, so CI runs them with a low priority beside suites that wait. */
+/** These only compute or build, so one runs on each core, with long time limits. */
 const compute = [
   'test/{barrier,fuzz,sim}/**/*.long.test.ts',
   'test/io/kinds/{consistency,integrity}/{faults,histories}.long.test.ts',
@@ -57,7 +57,9 @@ export default defineConfig({
     // These only end a test that hangs. Beside other suites, a slow machine needs several times as long as a fast one.
     testTimeout: 180_000,
     hookTimeout: 180_000,
-    tags: [{ name: 'soak', description: 'A slow variant of a test that .ci/run has. `npm run test:soak` runs it.' }],
+    tags: [{ name: 'soak', description: 'A slow variant of another test. `.ci/run slow` runs it.' }],
+    // For .ci/parts.ts: Vitest's flag --exclude doesn't reach projects.
+    exclude: [...defaultExclude, ...(process.env.PACELINE_TEST_EXCLUDE?.split(' ') ?? [])],
     setupFiles: ['test/setup.ts'],
     fsModuleCache: true,
     // Hundreds of processes and threads start from the sources. Without this, each would compile them again.

@@ -4,7 +4,7 @@
  * repaired. Every fifth seed of npm run chaos restarts agents under `rejoin`; --kind returns plays only those.
  * npm run chaos:groups (--groups) plays histories of a group on five such hosts.
  *
- * Plays one history per seed on real processes, starting with `--seed`, until the time is over, and checks what each of
+ * Plays one history per seed on real processes, starting with `--seed`, for `--rounds` or `--minutes`, and checks what each of
  * them left behind. Exits with 1 after the first history that breaks a rule. It then keeps its timeline and files, and
  * prints the command to repeat it.
  */
@@ -48,9 +48,9 @@ interface Options {
 function readOptions(): Options {
   const { values } = parseArgs({
     options: {
-      minutes: { type: 'string', default: '5' },
+      minutes: { type: 'string' },
       seed: { type: 'string', default: '1' },
-      rounds: { type: 'string', default: 'Infinity' },
+      rounds: { type: 'string' },
       kind: { type: 'string', multiple: true, default: [] },
       runtimes: { type: 'string', default: hasDeno ? 'node,deno' : 'node' },
       logs: { type: 'string', default: path.join(tmpdir(), `paceline-chaos-${process.pid}`) },
@@ -59,7 +59,11 @@ function readOptions(): Options {
       groups: { type: 'boolean', default: false },
     },
   })
-  const [minutes, seed, rounds] = [Number(values.minutes), Number(values.seed), Number(values.rounds)]
+
+  // With --rounds alone, a slow machine plays the same histories as a fast one.
+  const minutes = Number(values.minutes ?? (values.rounds === undefined ? 5 : Infinity))
+  const seed = Number(values.seed)
+  const rounds = Number(values.rounds ?? Infinity)
   if (!(minutes > 0)) throw new Error(`--minutes "${values.minutes}": must be more than 0`)
   if (!Number.isSafeInteger(seed)) throw new Error(`--seed "${values.seed}": must be a whole number`)
   if (!(rounds >= 1)) throw new Error(`--rounds "${values.rounds}": must be 1 or more`)
@@ -125,6 +129,10 @@ async function playReturns(seed: number, { runtimes, verbose }: Options): Promis
 async function main(): Promise<number> {
   const options = readOptions()
   const reason = whyNoNamespaces()
+  if (reason !== null && process.env.CI === 'true') {
+    console.log(`Cannot cut networks: ${reason}. With CI=true, this is a failure.`)
+    return 1
+  }
   if (reason !== null && (options.outages || options.groups)) {
     console.log(`skipped: ${reason}`)
     return 0

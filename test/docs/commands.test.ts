@@ -13,7 +13,8 @@ const { scripts }: { scripts: Record<string, string> } = JSON.parse(
 it('CONTRIBUTING.md lists every script', () => {
   const text = readFileSync(path.join(root, 'CONTRIBUTING.md'), 'utf8')
   const listed = [...text.matchAll(/(?:npm run |npm |`)(?!npm |run )([\w:]+)/g)].map(([, name]) => name)
-  expect(Object.keys(scripts).filter((name) => !listed.includes(name))).toEqual([])
+  // `npm run bench` lists the benchmarks.
+  expect(Object.keys(scripts).filter((name) => !listed.includes(name) && !name.startsWith('bench:'))).toEqual([])
 })
 
 describe.each(pages)('%s', (page) => {

@@ -1,6 +1,7 @@
 /** Delays TCP connections. There is one port per host, and all bytes have the same delay and keep their order. */
 
 import { connect, createServer, type Socket } from 'node:net'
+import { Prng } from '../sim/prng.ts'
 
 interface RelayOptions {
   readonly address: string
@@ -13,6 +14,7 @@ interface RelayOptions {
 const HELD_MAX = 16 * 1024 * 1024
 
 const options: RelayOptions = JSON.parse(process.argv[2] ?? '{}')
+const jitter = new Prng(1)
 
 /**
  * Runs the actions of one direction in order, each after the delay. Separate timers could swap two that are due in the
@@ -24,7 +26,7 @@ class Line {
   #last = 0
 
   later(act: () => void): void {
-    this.#last = Math.max(this.#last, performance.now() + options.delayMs + Math.random() * options.jitterMs)
+    this.#last = Math.max(this.#last, performance.now() + options.delayMs + jitter.next() * options.jitterMs)
     this.#acts.push({ act, due: this.#last })
     if (this.#timer === undefined) this.#arm()
   }

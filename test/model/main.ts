@@ -1,6 +1,7 @@
 /**
  * npm run model: checks agreement.pml with spin in several settings, and with each of the planted bugs. Exit code 1 if the model
- * fails or a bug isn't found. Without spin or a C compiler it says so and passes. `--long` adds larger settings.
+ * fails or a bug isn't found. Without spin or a C compiler it says so, and passes unless CI=true. `--long` adds larger settings.
+ * Each `--only TEXT` chooses the settings and bugs whose names contain that text.
  */
 
 import { execFileSync, spawn } from 'node:child_process'
@@ -110,11 +111,12 @@ async function checkAll(jobs: readonly Job[]): Promise<boolean> {
 async function main(): Promise<void> {
   const started = performance.now()
   const { values } = parseArgs({
-    options: { long: { type: 'boolean', default: false }, only: { type: 'string', default: '' } },
+    options: { long: { type: 'boolean', default: false }, only: { type: 'string', multiple: true, default: [''] } },
   })
   const missing = ['spin', 'cc'].filter((command) => !present(command))
   if (missing.length > 0) {
     process.stdout.write(`Skipped: ${missing.join(' and ')} not found (Debian: apt-get install spin gcc libc6-dev)\n`)
+    if (process.env.CI === 'true') process.exitCode = 1
     return
   }
   const jobs: Job[] = [...settings, ...(values.long ? longSettings : [])].map((setting) => {
@@ -122,7 +124,11 @@ async function main(): Promise<void> {
   })
   for (const { name, define, setting } of [...lies, ...(values.long ? longLies : [])])
     jobs.push({ name: `bug: ${name}`, setting, lie: define })
-  const ok = await checkAll(jobs.filter(({ name }) => name.includes(values.only)))
+
+  const unknown = values.only.find((text) => !jobs.some(({ name }) => name.includes(text)))
+  if (unknown !== undefined) throw new Error(`--only: no setting or bug has "${unknown}" in its name`)
+
+  const ok = await checkAll(jobs.filter(({ name }) => values.only.some((text) => name.includes(text))))
   const verdict = ok ? 'The model holds, and every planted bug is found' : 'The model fails, or misses a planted bug'
   process.stdout.write(`${verdict} (${((performance.now() - started) / 1000).toFixed(0)} s)\n`)
   process.exitCode = ok ? 0 : 1

@@ -23,6 +23,8 @@ async function hunt(mutation: VerdictMutation, folder: string, from = 1): Promis
 }
 
 const chosen = mutations.filter(({ name }) => name.includes(values.only))
+if (chosen.length === 0) throw new Error(`--only: no bug has "${values.only}" in its name`)
+
 let found = 0
 for (const mutation of chosen) {
   const parts = ['src', 'test/sim', 'test/verdicts']

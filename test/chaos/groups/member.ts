@@ -6,10 +6,13 @@
 import { createHash, randomUUID } from 'node:crypto'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { hashText } from '../../../src/io/shared/random.ts'
 import { GroupError, type GroupOptions, joinGroup } from '../../../src/mod.ts'
+import { Prng } from '../../sim/prng.ts'
 import type { Brought, Logged } from './rules.ts'
 
 const options: GroupOptions = JSON.parse(process.argv[2] ?? '')
+const pauses = new Prng(hashText(options.name ?? ''))
 const log = (line: Logged): void => void process.stdout.write(`${JSON.stringify(line)}\n`)
 let leaving = new AbortController()
 process.stdin.on('data', () => leaving.abort(new GroupError('LEFT', 'It was told to leave')))
@@ -19,7 +22,7 @@ async function takePart(): Promise<never> {
   const group = await joinGroup('chaos', { ...options, signal: leaving.signal })
   try {
     const life = randomUUID()
-    for (let line: string | null = null; ; await sleep(Math.random() * 100)) {
+    for (let line: string | null = null; ; await sleep(pauses.between(0, 100))) {
       const { data, number, ...rest } = await group.meet<Brought>({ life, token: randomUUID(), line })
       const brought: Brought[] = [...data.values()]
       line =

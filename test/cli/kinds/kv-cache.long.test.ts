@@ -1,11 +1,11 @@
-import { existsSync, readdirSync, writeFileSync } from 'node:fs'
-import path from 'node:path'
+import { readdirSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { scriptOfTrace } from '../../../src/io/kinds/kv-cache/operations.ts'
 import { readKvTrace } from '../../../src/io/kinds/kv-cache/trace.ts'
 import { plainResult } from '../../../src/io/mod.ts'
 import { context, countOf, execute, tempFolder } from '../../io/helpers.ts'
 import { startScript } from '../../io/stores/s3-servers.ts'
+import { outsideFiles } from '../../outside-files.ts'
 import { planOf, startAgents } from '../agents.ts'
 
 const jsonl = (requests: number[][]) =>
@@ -148,14 +148,11 @@ describe('a trace', () => {
   })
 })
 
-/** The Mooncake project publishes them. They aren't in the repository. */
-const traces = path.resolve(import.meta.dirname ?? 'test/cli/kinds', '../../../../shared/traces')
-
-it.skipIf(!existsSync(traces)).each([
+it.skipIf(outsideFiles === null).each([
   ['conversation', 12_031, 288_500, ['36.6', '32.6', '21.1']],
   ['synthetic', 3993, 121_877, ['64.0', '62.4', '42.3']],
 ])("Mooncake's %s trace has the known hits", { timeout: 180_000 }, async (name, requests, blocks, known) => {
-  const trace = await readKvTrace(`${traces}/${name}_trace.jsonl.gz`)
+  const trace = await readKvTrace(`${outsideFiles}/traces/${name}_trace.jsonl.gz`)
   const shares = []
   for (const memoryBlocks of [1e9, 30_000, 10_000]) {
     const work = execute([], { kvCache: { folders: ['null://x/'], blockBytes: 1, memoryBlocks } })

@@ -1,6 +1,6 @@
 /** Plans in the syntax of sai3-bench. */
 
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -12,12 +12,13 @@ import {
   readPlanFile,
   toPlanSpec,
 } from '../../../src/cli/plan/mod.ts'
+import { outsideFiles } from '../../outside-files.ts'
 import { notices } from '../helpers.ts'
 
-const folder = path.resolve(import.meta.dirname ?? 'test/cli', '../../../../shared/plans/sai3-bench')
-const files = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith('.yaml')) : []
+describe.skipIf(outsideFiles === null)('plans of sai3-bench', () => {
+  const folder = `${outsideFiles}/plans/sai3-bench`
+  const files = outsideFiles === null ? [] : readdirSync(folder).filter((name) => name.endsWith('.yaml'))
 
-describe.runIf(files.length > 0)('plans of sai3-bench beside this repository', () => {
   it.each(files)('%s', (name) => {
     const plan = parsePlan(readFileSync(path.join(folder, name), 'utf8'), name)
     const description = describePlan(plan)

@@ -1,4 +1,6 @@
+import { execFileSync } from 'node:child_process'
 import { chmodSync, closeSync, mkdirSync, openSync, readdirSync, unlinkSync, writeFileSync, writeSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import {
   cleanup,
@@ -16,13 +18,20 @@ import {
 } from '../helpers.ts'
 
 describe('storage that misbehaves', () => {
-  it.skipIf(isRoot)('a folder without permission fails validation (needs an ordinary user)', async () => {
-    const { folder, base, engine } = onFiles()
+  it('a folder without permission fails validation', () => {
+    const { folder } = onFiles()
     mkdirSync(`${folder}/data`)
     chmodSync(`${folder}/data`, 0o500)
-    const checked = await runStage(engine, validation(base, true))
+
+    // Without its privileges, root is bound by permissions like any other user.
+    const unprivileged = isRoot ? ['setpriv', '--bounding-set=-all', '--inh-caps=-all'] : []
+    const runtime = process.versions.deno === undefined ? [process.execPath] : [process.execPath, 'run', '-A']
+    const script = fileURLToPath(new URL('../lanes/forbidden.ts', import.meta.url))
+    const output = execFileSync('env', [...unprivileged, ...runtime, script, `file://${folder}/`], { encoding: 'utf8' })
+
+    const checked = JSON.parse(output).validation
     expect(checked).toMatchObject({ status: 'failed', code: 'NOT_WRITABLE' })
-    expect(checked.reason).toContain('permission denied')
+    expect(checked.text).toContain('permission denied')
   })
 
   it('validation fails if the target is a file, or missing and only read', async () => {

@@ -1,12 +1,12 @@
 /** Attacks over libp2p: each is refused and reported, and the run continues. */
 
-import { randomBytes } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import type { Decision, Message } from '../../../src/barrier/mod.ts'
 import { limits, protocols } from '../../../src/mesh/limits.ts'
 import { encodeFrame } from '../../../src/mesh/messages/frames.ts'
 import { generateSecret } from '../../../src/mesh/mod.ts'
 import { normalizeSecret } from '../../../src/mesh/transport/secret.ts'
+import { Prng } from '../../sim/prng.ts'
 import { World } from '../helpers.ts'
 import { Attacker, pour } from './attacker.ts'
 import { closed, finished, refusedBy, rejectedBy, underWay } from './attacks.ts'
@@ -127,6 +127,8 @@ describe.concurrent('noise', () => {
     await using probe = await Attacker.create()
     const spoken = await probe.protocolsOf(leader.address)
     expect(spoken).toEqual(expect.arrayContaining([protocols.peer, protocols.client, '/ipfs/id/1.0.0']))
+    const prng = new Prng(1)
+    const randomBytes = (length: number) => Uint8Array.from({ length }, () => prng.int(0, 255))
     for (const protocol of spoken) {
       await using attacker = await Attacker.create()
       for (const peer of peers) {

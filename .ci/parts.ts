@@ -1,0 +1,176 @@
+/** What .ci/run runs. vitest.config.ts says which suites a project has, and how many of them run at a time. */
+
+import { globSync, readFileSync } from 'node:fs'
+
+export interface Step {
+  /** For bash, in the root of the repository. */
+  readonly command: string
+  /** The command ends with a call of Vitest, and takes more flags for it. */
+  readonly hasSuites?: boolean
+  /** Repeats a failure, if `.ci/run FILE` wouldn't. */
+  readonly again?: string
+}
+
+export interface Part {
+  readonly name: string
+  /** The same in each run: no step depends on a new seed, or ends after a time. */
+  readonly gate: readonly Step[]
+  readonly rest: readonly Step[]
+  /** Not in `all`, because it only adds hours of histories. */
+  readonly isExtra?: boolean
+}
+
+/** Long suites of the gate: one of each kind, those that have found faults, and those that guard verdicts or data in a few seconds. */
+export const GATE_SUITES = {
+  compute: ['fuzz/decoders.long', 'sim/seeds.long', 'cli/results/folder/less-evidence.long'],
+  clusters: ['hosts/readme'],
+  timed: ['e2e/failover', 'io/kinds/execute/error-limits.long', 'io/kinds/execute/last-look.long'],
+  long: [
+    // Released interfaces, and the installed package.
+    'e2e/package',
+    'released/exports.long',
+    // Sanitizers, a browser, MinIO and Azurite.
+    'io/native/native-lanes.long',
+    'e2e/report-page',
+    'io/stores/real-stores.long',
+    // Lost agents, Ctrl-C and failing storage.
+    'e2e/kill',
+    'e2e/partial-results',
+    'e2e/failed-operations',
+    'io/engine/late-start.long',
+    // Other people's data stays.
+    'io/shared/containment.long',
+    'cli/kinds/losses.long',
+    // The gate itself.
+    'ci/parts.long',
+    'ci/runner.long',
+  ],
+}
+
+const ROOT = new URL('..', import.meta.url)
+const WITHOUT_SOAK = "--tags-filter '!soak'"
+
+const script = (words: string): Step => ({ command: `npm run ${words}` })
+export const suites = (flags: string): Step => ({ command: `npm run test:all -- ${flags}`, hasSuites: true })
+
+/** The gate gets the named suites of these projects, and the rest gets all others. So a new suite is in the rest by itself. */
+function divided(projects: string, names: readonly string[]): { gate: Step; rest: Step } {
+  const files = names.map((name) => `test/${name}.test.ts`).join(' ')
+  const all = suites(`${projects} ${WITHOUT_SOAK}`)
+  return {
+    gate: { ...all, command: `${all.command} ${files}` },
+    rest: { ...all, command: `PACELINE_TEST_EXCLUDE='${files}' ${all.command}` },
+  }
+}
+
+/** Without this list, Vitest would load every suite to read its tags. */
+function suitesWithSoak(): string[] {
+  const files = globSync('test/**/*.test.ts', { cwd: ROOT }).sort()
+  return files.filter((file) => /\bsoak\b/.test(readFileSync(new URL(file, ROOT), 'utf8')))
+}
+
+/** `seed`: the first of the new histories. */
+export function partsWith(seed: number): Part[] {
+  const compute = divided('--project compute', GATE_SUITES.compute)
+  const clusters = divided('--project alone --project launchers', GATE_SUITES.clusters)
+  const timed = divided('--project timed', GATE_SUITES.timed)
+  const long = divided("--project long --project 'without addons'", GATE_SUITES.long)
+  // Otherwise two suites that start together would both build it.
+  const executable = script('build:executable -- --if-changed')
+
+  return [
+    {
+      name: 'lint',
+      gate: [script('lint'), script('types')],
+      rest: [],
+    },
+    {
+      name: 'test',
+      gate: [{ command: `npm test -- ${WITHOUT_SOAK}`, hasSuites: true }],
+      rest: [],
+    },
+    {
+      name: 'long',
+      gate: [long.gate],
+      rest: [executable, long.rest],
+    },
+    {
+      name: 'timed',
+      gate: [timed.gate],
+      rest: [timed.rest],
+    },
+    {
+      name: 'clusters',
+      gate: [clusters.gate],
+      rest: [executable, clusters.rest],
+    },
+    {
+      name: 'chaos',
+      gate: [script('chaos -- --seed 1 --rounds 3'), script('chaos:net -- --seed 5 --rounds 1')],
+      rest: [
+        script('chaos -- --seed 4 --rounds 6'),
+        script('chaos:net -- --seed 1 --rounds 4'),
+        script('chaos:groups -- --seed 1 --rounds 1'),
+        script(`chaos -- --seed ${seed} --rounds 2`),
+        script(`chaos:net -- --seed ${seed} --rounds 1`),
+        script(`chaos:groups -- --seed ${seed} --rounds 1`),
+      ],
+    },
+    {
+      name: 'deno',
+      gate: [{ command: '.ci/deno node_modules/deno/deno' }],
+      rest: [],
+    },
+    {
+      name: 'native',
+      gate: [{ command: `.ci/native ${WITHOUT_SOAK}`, hasSuites: true, again: '.ci/run native' }],
+      rest: [],
+    },
+    {
+      name: 'compute',
+      gate: [
+        script('sim -- --runs 600'),
+        script('sim -- --groups --runs 200'),
+        script('sim -- --restarts --runs 300'),
+        script("model -- --only '1 restart' --only 'a quorum is one too small' --only 'votes before it is admitted'"),
+        script('sim:mutations -- --one-in 20'),
+        script('verdicts -- --runs 150'),
+        script("verdicts:mutations -- --only 'a failed request for a success'"),
+        compute.gate,
+      ],
+      rest: [
+        compute.rest,
+        script('verdicts -- --from 151 --runs 450'),
+        script('verdicts:mutations'),
+        script('sim:ci'),
+        script('sim:scale'),
+        script('model'),
+        script('sim:mutations'),
+        script(`sim -- --from ${seed} --runs 600`),
+        script(`sim -- --groups --from ${seed} --runs 200`),
+        script(`sim -- --restarts --from ${seed} --runs 300`),
+        script(`verdicts -- --from ${seed} --runs 150`),
+        script(`fuzz -- --seed ${seed} --minutes 0.25`),
+      ],
+    },
+    {
+      name: 'slow',
+      gate: [],
+      rest: [executable, suites(`--tags-filter soak ${suitesWithSoak().join(' ')}`)],
+    },
+    {
+      name: 'soak',
+      isExtra: true,
+      gate: [],
+      rest: [
+        script('sim:mutations'),
+        script(`sim -- --from ${seed} --runs 30000 --telling`),
+        script(`sim -- --restarts --from ${seed} --runs 30000 --telling`),
+        script(`sim -- --groups --from ${seed} --runs 10000 --telling`),
+        script(`verdicts -- --from ${seed} --runs 10000`),
+        script(`chaos -- --seed ${seed} --rounds 30`),
+        script(`chaos:net -- --seed ${seed} --rounds 14`),
+      ],
+    },
+  ]
+}

@@ -1,0 +1,24 @@
+/** The benchmarks of `npm run bench`. README.md has their figures. */
+
+export interface Benchmark {
+  readonly name: string
+  readonly file: string
+  readonly measures: string
+}
+
+export const BENCHMARKS: readonly Benchmark[] = [
+  { name: 'engine', file: 'engine/main.ts', measures: 'the load engine beside fio' },
+  { name: 'device', file: 'engine/device.ts', measures: 'a profile of a loop device beside fio; needs root' },
+  { name: 'javascript', file: 'engine/javascript.ts', measures: "an agent's CPU time beside its lanes" },
+  { name: 's3', file: 's3/main.ts', measures: 'CPU time and memory for object storage' },
+  { name: 'fio', file: 'fio/main.ts', measures: 'how far apart hosts start a fio job' },
+  { name: 'barrier', file: 'barrier/main.ts', measures: 'a barrier beside etcd and Redis' },
+  { name: 'mesh', file: 'mesh/main.ts', measures: '128 peers meet, run stages and lose 20' },
+  { name: 'memory', file: 'memory/main.ts', measures: 'memory during long stages and listings' },
+  { name: 'idle', file: 'idle/main.ts', measures: 'CPU time and memory of idle peers' },
+  { name: 'start', file: 'start/main.ts', measures: 'the time of a very short run' },
+  { name: 'training', file: 'training/main.ts', measures: 'how busy simulated accelerators are' },
+  { name: 'journal', file: 'journal/main.ts', measures: "what verify doesn't know after a crash" },
+  { name: 'report', file: 'report/main.ts', measures: 'the time of a report on a long run' },
+  { name: 'compare', file: 'compare/main.ts', measures: 'how often a comparison of runs is wrong' },
+]

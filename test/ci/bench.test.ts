@@ -1,0 +1,35 @@
+/** `npm run bench` reaches every benchmark. */
+
+import { spawnSync } from 'node:child_process'
+import { cpSync, globSync, mkdirSync, writeFileSync } from 'node:fs'
+import { expect, it } from 'vitest'
+import { BENCHMARKS } from '../../bench/table.ts'
+import { read, root } from '../docs/pages.ts'
+import { tempFolder } from '../io/helpers.ts'
+
+const bench = (cwd: string, ...args: string[]) =>
+  spawnSync(process.execPath, ['bench/main.ts', ...args], { cwd, encoding: 'utf8' })
+
+it('its table has each folder of bench, and each script bench:NAME', () => {
+  expect(BENCHMARKS.map(({ file }) => file)).toEqual(
+    expect.arrayContaining(globSync('*/main.ts', { cwd: `${root}/bench` })),
+  )
+
+  const scripts = Object.entries(JSON.parse(read('package.json')).scripts).filter(([name]) => name.startsWith('bench:'))
+  const rows = BENCHMARKS.map(({ name, file }) => [`bench:${name}`, `node scripts/with-node.js bench/${file}`])
+  expect(rows).toEqual(expect.arrayContaining(scripts))
+})
+
+it('lists the benchmarks without a name, and after a wrong one', () => {
+  expect(bench(root)).toMatchObject({ status: 0, stdout: expect.stringMatching(/^ {2}barrier +a barrier/m) })
+  expect(bench(root, 'x')).toMatchObject({ status: 2, stderr: expect.stringMatching(/no benchmark "x".*barrier/s) })
+})
+
+it('passes on the flags and the exit code', () => {
+  const folder = tempFolder()
+  mkdirSync(`${folder}/bench/idle`, { recursive: true })
+  for (const file of ['bench/main.ts', 'bench/table.ts']) cpSync(`${root}/${file}`, `${folder}/${file}`)
+  writeFileSync(`${folder}/bench/idle/main.ts`, 'console.log(process.argv.slice(2).join()); process.exitCode = 7')
+
+  expect(bench(folder, 'idle', '--seconds', '1')).toMatchObject({ status: 7, stdout: '--seconds,1\n' })
+})
