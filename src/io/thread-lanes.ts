@@ -7,6 +7,7 @@ import { leftovers } from './kinds/cleanup/hidden-objects.ts'
 import { CleanupLane, describeCleanup } from './kinds/cleanup/lane.ts'
 import { ExecuteLane } from './kinds/execute/lane.ts'
 import { describePrepare, PrepareLane } from './kinds/prepare/lane.ts'
+import { persistenceFor } from './lanes/bulk-work.ts'
 import { untilBeat } from './lanes/counters/beats.ts'
 import { CONTROL, GIVE_UP, HEAD, openBoard, Recorder, SUM, WARM } from './lanes/counters/board.ts'
 import { AddressCounts, EndpointCounts, FirstBytes } from './lanes/counters/details.ts'
@@ -28,7 +29,7 @@ import { codeOf, type IoErrorCode, isIoErrorCode, messageOf } from './shared/err
 import { Ownership } from './shared/objects/ownership.ts'
 import { OPS } from './shared/operations.ts'
 import { Random } from './shared/random.ts'
-import type { Diagnostic } from './shared/results/diagnostics.ts'
+import { type Diagnostic, diagnostic } from './shared/results/diagnostics.ts'
 import { OutageTracker } from './shared/results/outages.ts'
 import type { CleanupWork, ExecuteWork, Works } from './shared/types.ts'
 import { Stores } from './stores/mod.ts'
@@ -179,6 +180,19 @@ function openJob(job: Job, stores: Stores): JobState {
   }
 }
 
+/** Ends a prepare or a cleanup in which no request succeeds any more. */
+function giveUp({ message }: Error): void {
+  if (running === null) return
+  const { job, outcome, control } = running
+
+  stopAll(control)
+  if (!('mode' in job.work))
+    outcome.failure = { code: 'PREPARE_INCOMPLETE', message: `The prepare gave up: ${message}` }
+  else if (job.work.mode !== 'best_effort')
+    outcome.failure = { code: 'CLEANUP_INCOMPLETE', message: `The cleanup gave up: ${message}` }
+  else outcome.diagnostics.push(diagnostic('OBJECTS_NOT_DELETED', { objects: `the remaining objects: ${message}` }))
+}
+
 /** The client is only loaded if it is needed. */
 async function remoteFor(job: Job, addresses: AddressCounts): Promise<Remote | null> {
   const { remote, seats, slots, work } = job
@@ -186,6 +200,7 @@ async function remoteFor(job: Job, addresses: AddressCounts): Promise<Remote | n
   if (remote === null || first === undefined) return null
   const recorder = new Recorder(openBoard(first, slots), slots)
   return await openRemote(remote, {
+    persistence: isWorkload(work) ? undefined : persistenceFor(job, giveUp),
     addresses,
     timeoutMs: isWorkload(work) ? work.opTimeoutMs : null,
     onRepeat: (isThrottle) => {

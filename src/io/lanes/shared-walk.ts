@@ -13,12 +13,12 @@ interface Walk {
   waiting: Promise<void> | null
   /** Thrown by the listing; each lane gets it. */
   error: unknown
-  /** Lanes that have finished their names. */
-  finished: number
 }
 
 export class SharedWalks {
   readonly #walks = new Map<string, Walk>()
+  /** Lanes that have finished their names, by place. */
+  readonly #finished = new Map<string, number>()
 
   /**
    * The next names of the listing `key`, null at its end, or a promise to wait for before asking again. The first call starts the
@@ -42,7 +42,7 @@ export class SharedWalks {
     if (walk === undefined) {
       const given = begin()
       const batches = Symbol.iterator in given ? given[Symbol.iterator]() : given[Symbol.asyncIterator]()
-      walk = { batches, left: [], isOver: false, waiting: null, error: undefined, finished: 0 }
+      walk = { batches, left: [], isOver: false, waiting: null, error: undefined }
       this.#walks.set(key, walk)
     }
     return walk
@@ -74,14 +74,13 @@ export class SharedWalks {
     for (const { batches } of this.#walks.values()) void Promise.resolve(batches.return?.()).catch(() => {})
   }
 
-  /** Called by a lane that has finished its names of this listing. */
+  /** Called by a lane that has finished its names in the place `key`. */
   end(key: string): void {
-    const walk = this.#walks.get(key)
-    if (walk !== undefined) walk.finished++
+    this.#finished.set(key, this.endedBy(key) + 1)
   }
 
   /** Number of lanes that have finished. */
   endedBy(key: string): number {
-    return this.#walks.get(key)?.finished ?? 0
+    return this.#finished.get(key) ?? 0
   }
 }

@@ -279,6 +279,8 @@ export interface CleanupWork extends OnStores {
   readonly putsAreLiteral?: boolean
   /** Puts are spread over this many folders (`key_prefix_shards`). Default: none. */
   readonly putShards?: number
+  /** The plan puts into no other subfolders than these shards, so the others needn't be listed. Default: they are listed. */
+  readonly putsAreShallow?: boolean
   /** Agents that put into the same folders, including this one. Default: all. */
   readonly putSharers?: readonly string[]
   /** Also remove the folders of the objects, up to the targets and with them, if they are empty. */

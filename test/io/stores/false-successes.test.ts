@@ -1,17 +1,14 @@
 /** Servers and proxies that answer with 200 although nothing has happened, and servers that can't delete many objects at once. */
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { parsePlan } from '../../../src/cli/plan/mod.ts'
 import { classOf } from '../../../src/io/shared/errors.ts'
-import { collectionsIn } from '../../../src/io/shared/objects/collections.ts'
-import { deletes, deletionOf } from '../../../src/io/shared/objects/subtrees.ts'
 import type { HttpStore } from '../../../src/io/stores/http/store.ts'
 import { openRemote, readSettings } from '../../../src/io/stores/remote.ts'
 import { ObjectRef } from '../../../src/io/stores/types.ts'
 import { type Lies, LyingS3 } from '../../e2e/lying-s3.ts'
 import { cleanup, context, countOf, objectSet, onCleanup, op, operations, prepare, runStage } from '../helpers.ts'
 import { type Answer, setEnvironment, sharedEngine, startScript } from './s3-servers.ts'
-import { AZURE_KEY, hideClouds, planText } from './store-servers.ts'
+import { AZURE_KEY, hideClouds } from './store-servers.ts'
 
 beforeEach(hideClouds)
 
@@ -157,22 +154,3 @@ describe('stages', () => {
     ])
   })
 })
-
-it.each(['bottom', 'all'])(
-  'each agent looks for the objects of a tree that it deletes (files at %s)',
-  (distribution) => {
-    const directory_structure = { width: 12, depth: 3, files_per_dir: 2, distribution }
-    const text = planText({ target: S3, prepare: { directory_structure } }, [{ name: 'cleanup', type: 'cleanup' }])
-    const work = parsePlan(text).stages[0]?.workFor('a')
-    if (work?.type !== 'cleanup') return expect.unreachable()
-    const members = context({ agent: 'b', agents: ['a', 'b'], agentIndex: 1 })
-    const collections = collectionsIn(work, members)
-    const deletion = deletionOf(work.sharing, collections, members)
-    const { subtrees, first, step, count } = deletion.trees[0] ?? expect.unreachable()
-    const numbers = Array.from({ length: collections[0]?.count ?? 0 }, (_, number) => number)
-    const own = new Set(numbers.filter((number) => deletes(deletion, 0, number)))
-    expect(own.size).toBe(deletion.count)
-    for (let at = 0; at < count * subtrees.objects; at++)
-      expect(own.has(subtrees.numberOf(first + (at % count) * step, Math.floor(at / count)))).toBe(true)
-  },
-)

@@ -76,6 +76,7 @@ function workOf(on: Scene, ownLanes: number | undefined): CleanupWork {
     ...storeOf(plan),
     ...claimOf(plan, whole, place),
     ...(putSharers === undefined ? {} : { putSharers }),
+    ...(whole.puts.length > 0 && whole.mayPut.length === 0 && { putsAreShallow: true }),
     concurrency: lanesOf(on, ownLanes),
     opTimeoutMs: on.plan.settings.opTimeoutMs,
     mode: modes.find((mode) => mode !== 'tolerant') ?? 'tolerant',

@@ -105,6 +105,7 @@ export class LaneWatch {
       warmupSeconds: this.#load.warmupMs / 1000,
       errors: () => this.#errors,
       done,
+      listed: () => Atomics.load(launched.control, CONTROL.LISTED) >>> 0,
       failing: () => this.#failing,
       activity: load === undefined ? null : () => activityOf(boards),
     })

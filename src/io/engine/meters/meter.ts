@@ -29,6 +29,8 @@ export interface MeterOptions extends PerfLogOptions {
   errors(): readonly (readonly ErrorCount[])[]
   /** The share of the stage that is done, 0..1. Null if that is unknown. */
   done(seconds: number): number | null
+  /** Names that the lanes have listed so far. */
+  listed?(): number
   /** Null if the stage doesn't look for pauses. */
   readonly activity: (() => readonly Activity[]) | null
   /** Called at the end: times in which some objects failed. */
@@ -128,6 +130,7 @@ export class StageMeter {
     const { boards, errors, done } = this.#options
     const [measured, warm, last] = [totalsOf(boards), warmupOf(boards), this.#reported]
     const [seconds, ops, bytes] = [(at - this.#startAt) / 1000, measured.ops + warm.ops, measured.bytes + warm.bytes]
+    const listed = this.#options.listed?.() ?? 0
     this.#reported = { seconds, ops, bytes }
     onProgress?.({
       ...this.#reported,
@@ -136,6 +139,7 @@ export class StageMeter {
       bytesPerSecond: (bytes - last.bytes) / (seconds - last.seconds),
       p99Ns: this.#recentP99(),
       done: done(seconds),
+      ...(listed > 0 && { listed }),
       failure: joinFailures(errors())[0]?.reason ?? '',
       latencies: latenciesOf(boards),
       waiting: this.#pauses.waiting(),

@@ -3,17 +3,19 @@
  * Then it finds objects that stay: those that the storage has kept although it acknowledged their deletes, and those of others.
  */
 
-import { beat, isMissing, isStopped, type LaneContext, storesOf } from '../../lanes/lane.ts'
+import { atOnce } from '../../lanes/bulk-work.ts'
+import { isMissing, isStopped, type LaneContext, storesOf } from '../../lanes/lane.ts'
 import { describeOpError } from '../../shared/errors.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
 import { type Owned, type Ownership, ownedPrepared } from '../../shared/objects/ownership.ts'
-import { seatAmong } from '../../shared/objects/shares.ts'
-import { deletes, deletionOf } from '../../shared/objects/subtrees.ts'
+import { isIn, seatAmong } from '../../shared/objects/shares.ts'
 import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
 import type { CleanupWork } from '../../shared/types.ts'
 import { asFolder, isRemote, levelsBelow } from '../../shared/uri.ts'
 import type { Store } from '../../stores/types.ts'
 import { sleep } from '../../system/clock.ts'
+import { type Listed, objectsOf, wasFound } from './listing.ts'
+import { preparedShareOf } from './prepared-share.ts'
 import { PutShare } from './put-share.ts'
 
 /** Maximum number of names to look at, because the plan's folders may contain any number of other objects. */
@@ -22,9 +24,22 @@ const EXAMPLES = 3
 /** The listings of some servers lag behind deletes. So objects are only left if they are still there after this pause, ms. */
 const LAG_MS = 1000
 
+/** What the plan owns in one store, and this agent's part of it. Other agents may still be deleting theirs, and look after it themselves. */
+interface Place {
+  readonly store: Store
+  readonly owned: Owned
+  /** Unfinished uploads are few, so one agent aborts those of all. */
+  readonly abortsUploads: boolean
+  readonly ranges: readonly Owned[]
+  /** The ranges in which something may be left. */
+  readonly checked: readonly Listed[]
+}
+
 /** Call it after the agent's last lane has ended. One note for each folder in which something stays. Only one agent looks at a shared folder. */
 export async function leftovers(lane: LaneContext, work: CleanupWork, owned: Ownership): Promise<Diagnostic[]> {
-  if (!isStopped(lane)) for (const [store, there] of byStore(lane, owned)) await removeHidden(lane, work, store, there)
+  const places = [...preparedPlaces(lane, work), ...putPlaces(lane, work)]
+  for (const place of places) if (!isStopped(lane)) await removeHidden(lane, work, place)
+
   const { context } = lane.job
   const collections = collectionsIn(work, context)
   const puts = seatAmong(work.putSharers, context).agentIndex === 0 ? owned.puts : []
@@ -33,29 +48,63 @@ export async function leftovers(lane: LaneContext, work: CleanupWork, owned: Own
   )
   const folders = [...new Set([...bases, ...puts.map(({ folder }) => folder)])]
   const outermost = folders.filter((folder) => !folders.some((other) => other !== folder && folder.startsWith(other)))
-  const notes = await findLeft(lane, work, owned)
+  const notes = await findLeft(lane, places)
   for (const folder of outermost) {
+    if (isStopped(lane)) break
     const note = await lookAt(lane, folder, owned)
     if (note !== null) notes.push(note)
   }
   return notes
 }
 
-function* byStore(lane: LaneContext, owned: Ownership): Iterable<readonly [Store, Owned]> {
-  for (const { collection, stores } of storesOf(lane)) {
-    for (const [at, store] of stores.entries()) yield [store, ownedPrepared(collection, at)]
-  }
-  for (const puts of owned.puts) yield [lane.openStore(puts.folder), puts]
+function preparedPlaces(lane: LaneContext, work: CleanupWork): Place[] {
+  const { sections } = preparedShareOf(work, lane.job)
+
+  return storesOf(lane).flatMap(({ collection, index, stores }) => {
+    const { agentIndex, agents } = seatAmong(collection.sharers, lane.job.context)
+    const abortsUploads = work.sharing === 'isolated' || index % agents === agentIndex
+
+    return stores.map((store, at) => {
+      const owned = ownedPrepared(collection, at)
+      const ranges = (sections[index] ?? []).map(({ start, shares }) => {
+        const { hasObject } = ownedPrepared(collection, at, (number) => shares.some((share) => isIn(share, number)))
+        return { ...owned, start, hasObject }
+      })
+      return { store, owned, abortsUploads, ranges, checked: ranges }
+    })
+  })
 }
 
-async function removeHidden(lane: LaneContext, work: CleanupWork, store: Store, owned: Owned): Promise<void> {
+function putPlaces(lane: LaneContext, work: CleanupWork): Place[] {
+  const share = new PutShare(work, lane.job.context)
+
+  return share.places.map(({ puts, ranges }) => ({
+    store: lane.openStore(puts.folder),
+    owned: puts,
+    abortsUploads: share.isDealt(0),
+    ranges,
+    checked: ranges.filter((range) => range.kind === 'own' || wasFound(lane, range)),
+  }))
+}
+
+async function removeHidden(
+  lane: LaneContext,
+  work: CleanupWork,
+  { store, owned, abortsUploads, ranges }: Place,
+): Promise<void> {
+  const warned = new Set<string>()
   // A missing bucket has been reported, and some servers have no list of uploads.
   const warn = (what: 'UPLOADS_LEFT' | 'VERSIONS_LEFT' | 'FOLDER_NOT_REMOVED') => (error: unknown) => {
-    if (isMissing(error)) return
+    if (isMissing(error) || warned.has(what)) return
+    warned.add(what)
     lane.warn(diagnostic(what, { folder: store.base, reason: describeOpError('clean up', store.base, error) }))
   }
-  await store.abortUploads?.(owned).catch(warn('UPLOADS_LEFT'))
-  await store.removeHidden?.(owned).catch(warn('VERSIONS_LEFT'))
+
+  if (abortsUploads) await store.abortUploads?.(owned).catch(warn('UPLOADS_LEFT'))
+  await atOnce(lane, ranges, lane.job.lanes, async (range) => {
+    await store.removeHidden?.(range).catch(warn('VERSIONS_LEFT'))
+  })
+
   // The user may have made the folders of a file system, so they only go if the plan says so.
   if (store.hasFolders === true && work.removesFolders !== true) return
   const { targets = [] } = lane.job.context
@@ -63,25 +112,11 @@ async function removeHidden(lane: LaneContext, work: CleanupWork, store: Store, 
   await store.removeBase?.(levelsBelow(store.base, targets) + Number(hasTarget)).catch(warn('FOLDER_NOT_REMOVED'))
 }
 
-/** What this agent has to delete. Other agents may still be deleting their shares, and look for those themselves. */
-function* ownShares(lane: LaneContext, work: CleanupWork, owned: Ownership): Iterable<readonly [Store, Owned]> {
-  const deletion = deletionOf(work.sharing, collectionsIn(work, lane.job.context), lane.job.context)
-  for (const { collection, index, stores } of storesOf(lane)) {
-    const includes = (number: number): boolean => deletes(deletion, index, number)
-    for (const [at, store] of stores.entries()) yield [store, ownedPrepared(collection, at, includes)]
-  }
-  const share = new PutShare({ job: { ...lane.job, threads: 1 }, seat: lane.seat }, work)
-  for (const { folder, prefix, start, hasObject } of owned.puts) {
-    const isOwn = (path: string) => hasObject(path) && share.includes(path.slice(path.lastIndexOf('/') + 1), prefix)
-    yield [lane.openStore(folder), { start, hasObject: isOwn }]
-  }
-}
-
 /** Only on object storage: the answer of a file system to a delete can be trusted. */
-async function findLeft(lane: LaneContext, work: CleanupWork, owned: Ownership): Promise<Diagnostic[]> {
+async function findLeft(lane: LaneContext, places: readonly Place[]): Promise<Diagnostic[]> {
   const notes: Diagnostic[] = []
   let lag: Promise<unknown> | undefined
-  for (const [store, own] of ownShares(lane, work, owned)) {
+  for (const { store, checked: own } of places) {
     try {
       if (!isRemote(store.base) || isStopped(lane) || (await listOwn(lane, store, own)).length === 0) continue
       lag ??= sleep(LAG_MS)
@@ -89,20 +124,27 @@ async function findLeft(lane: LaneContext, work: CleanupWork, owned: Ownership):
       const left = await listOwn(lane, store, own)
       if (left.length > 0) notes.push(diagnostic('OBJECTS_LEFT', valuesOf(store.base, left, left.length >= NAMES_MAX)))
     } catch (error) {
-      if (isMissing(error) || isStopped(lane)) continue
+      if (isStopped(lane)) continue
       notes.push(diagnostic('CLEANUP_UNCHECKED', { reason: describeOpError('list', store.base, error) }))
     }
   }
   return notes
 }
 
-async function listOwn(lane: LaneContext, store: Store, { start, hasObject }: Owned): Promise<string[]> {
+async function listOwn(lane: LaneContext, store: Store, ranges: readonly Listed[]): Promise<string[]> {
   const names: string[] = []
-  for await (const batch of store.walk(start)) {
-    beat(lane)
-    if (names.push(...batch.filter(hasObject)) >= NAMES_MAX) break
+  const errors: unknown[] = []
+  const list = async (range: Listed): Promise<void> => {
+    for await (const batch of objectsOf(lane, store, range)) if (names.push(...batch) >= NAMES_MAX) break
   }
-  return names
+
+  await atOnce(lane, ranges, lane.job.lanes, async (range) => {
+    if (names.length >= NAMES_MAX || errors.length > 0) return
+    // Some servers answer 404 for an empty range.
+    await list(range).catch((error) => isMissing(error) || errors.push(error))
+  })
+  if (errors.length > 0) throw errors[0]
+  return names.sort()
 }
 
 /** Own objects may still be there, because other agents may still be deleting theirs. */

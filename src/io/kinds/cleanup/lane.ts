@@ -20,18 +20,10 @@ import {
 } from '../../lanes/lane.ts'
 import { urisOf } from '../../lanes/lane-plan.ts'
 import { type LoadEntry, newEntry } from '../../lanes/load/load.ts'
-import {
-  type CollectionStores,
-  loadParts,
-  type OwnPart,
-  ownParts,
-  pointIn,
-  TAKEN_AT_ONCE,
-} from '../../lanes/load/parts.ts'
-import { describeOpError, messageOf } from '../../shared/errors.ts'
+import { type CollectionStores, loadParts, TAKEN_AT_ONCE } from '../../lanes/load/parts.ts'
+import { codeOf, describeOpError, messageOf } from '../../shared/errors.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
-import { type OwnedPuts, Ownership } from '../../shared/objects/ownership.ts'
-import { isIn, objectsIn } from '../../shared/objects/shares.ts'
+import { isIn, objectsIn, type Share } from '../../shared/objects/shares.ts'
 import { deletionOf, type TreeShare } from '../../shared/objects/subtrees.ts'
 import { OPS } from '../../shared/operations.ts'
 import { diagnostic } from '../../shared/results/diagnostics.ts'
@@ -41,7 +33,9 @@ import { isHarmlessRmdirError } from '../../stores/file.ts'
 import { Operation } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'
 import { sleep } from '../../system/clock.ts'
-import { PutShare } from './put-share.ts'
+import { noteFound, objectsOf } from './listing.ts'
+import { preparedShareOf } from './prepared-share.ts'
+import { type PutPlace, type PutRange, PutShare } from './put-share.ts'
 
 /** Objects that a lane takes at once if JavaScript chooses them. */
 const CHOSEN_AT_ONCE = 64
@@ -62,15 +56,38 @@ export function describeCleanup({ context }: Job, work: CleanupWork): LoadEntry[
   return [newEntry({ name: 'delete', op: DELETE, step: 'delete', order: 'once', batch: TAKEN_AT_ONCE, parts })]
 }
 
+/** What the agent deletes. It may have thousands of parts, so the lanes of a thread share it. */
+interface Deletes {
+  /** `collection`: its index. */
+  readonly parts: readonly (Share & { readonly collection: number })[]
+  readonly trees: readonly TreeShare[]
+  readonly places: readonly PutPlace[]
+}
+
+const deletesByJob = new WeakMap<Job, Deletes>()
+
+function deletesOf(job: Job, work: CleanupWork): Deletes {
+  const known = deletesByJob.get(job)
+  if (known !== undefined) return known
+
+  const { sections, trees } = preparedShareOf(work, job)
+  const parts = sections.flatMap((own, collection) =>
+    own.flatMap(({ shares }) => shares.map((share) => ({ ...share, collection }))),
+  )
+  const deletes = { parts, trees, places: new PutShare(work, job.context).places }
+  deletesByJob.set(job, deletes)
+  return deletes
+}
+
 export class CleanupLane implements Script {
   readonly #lane: LaneContext
   readonly #work: CleanupWork
   readonly #stores: readonly CollectionStores[]
-  readonly #parts: readonly OwnPart[]
+  readonly #parts: Deletes['parts']
   /** Number of objects that JavaScript has to choose from `#parts`. */
   #count: number
   readonly #trees: readonly TreeShare[]
-  readonly #share: PutShare
+  readonly #places: readonly PutPlace[]
   /** Number of collections that belong to this agent or are shared. The ones after them belonged to lost agents. */
   readonly #ownCollections: number
   readonly #steps: Iterator<Next>
@@ -79,7 +96,9 @@ export class CleanupLane implements Script {
   #isAlone = true
   /** Null if objects are deleted one by one. */
   readonly #batches: Map<Store, string[]> | null
+  /** The first objects that couldn't be deleted, and the number of all. */
   readonly #left: string[] = []
+  #leftCount = 0
   /** Time spent removing folders, ms. */
   #foldersMs = 0
   readonly resumeAt = 0
@@ -90,15 +109,13 @@ export class CleanupLane implements Script {
     this.#lane = lane
     this.#work = work
     const { context } = lane.job
-    const stores = storesOf(lane)
-    const collections = stores.map(({ collection }) => collection)
     this.#ownCollections = collectionsIn(work, { agent: context.agent }).length
-    const { shares, trees } = deletionOf(work.sharing, collections, context)
-    this.#stores = stores
-    this.#parts = ownParts(stores, shares)
-    this.#count = objectsIn(shares)
+    const { parts, trees, places } = deletesOf(lane.job, work)
+    this.#stores = storesOf(lane)
+    this.#parts = parts
+    this.#count = objectsIn(parts)
     this.#trees = trees
-    this.#share = new PutShare(lane, work)
+    this.#places = places
     // A strict cleanup looks at each object, so batches would gain nothing.
     this.#batches = work.mode !== 'strict' && urisOf(work).every(isRemote) ? new Map() : null
     this.#steps = this.#plan()
@@ -126,11 +143,16 @@ export class CleanupLane implements Script {
   *#plan(): Generator<Next> {
     yield* this.#removePrepared()
     yield* this.#removeTrees()
-    const { puts } = new Ownership([this.#work], this.#lane.job.context)
-    for (const place of puts) {
-      const key = place.folder + place.prefix
-      yield* this.#removePuts(key, place)
-      if (puts.length > 1) yield* this.#meetOthers(key)
+
+    const { job, seat } = this.#lane
+    for (const { puts, ranges } of this.#places) {
+      const own = ranges.filter(({ group }) => group % job.threads === seat.index % job.threads)
+      for (const same of Map.groupBy(own, ({ kind }) => kind).values()) {
+        // Lanes begin at different ranges, so that these are listed at the same time. Then they help with the others.
+        const first = Math.floor((seat.index * same.length) / job.lanes)
+        for (const range of [...same.slice(first), ...same.slice(0, first)]) yield* this.#removePuts(puts, range)
+      }
+      if (this.#places.length > 1) yield* this.#meetOthers(puts.folder + puts.prefix)
     }
   }
 
@@ -159,15 +181,27 @@ export class CleanupLane implements Script {
   }
 
   *#removePrepared(): Generator<Next> {
-    for (;;) {
-      const taken = takeNext(this.#lane, this.#count, this.#batches === null ? CHOSEN_AT_ONCE : BATCH)
-      if (taken === null) break
-      for (let turn = taken.first; turn < taken.end; turn++) {
-        this.#op.store = pointIn(this.#parts, turn, this.#op.ref)
-        yield* this.#remove()
+    const take = () => takeNext(this.#lane, this.#count, this.#batches === null ? CHOSEN_AT_ONCE : BATCH)
+    let taken = take()
+    let before = 0
+
+    for (const { collection, first, step, count } of this.#parts) {
+      while (taken !== null && taken.first < before + count) {
+        yield* this.#removeNumber(collection, first + (taken.first - before) * step)
+        if (++taken.first === taken.end) taken = take()
       }
+      before += count
     }
     yield* this.#flush()
+  }
+
+  *#removeNumber(collection: number, number: number): Generator<Next> {
+    const from = this.#stores[collection]
+    if (from === undefined) return
+
+    this.#op.ref.point(from.collection, from.index, number)
+    this.#op.store = from.stores[from.collection.baseOf(number)] ?? null
+    yield* this.#remove()
   }
 
   /** Deletes one subtree after another, each with its folders. */
@@ -177,10 +211,7 @@ export class CleanupLane implements Script {
       const from = this.#stores[at]
       if (from === undefined) continue
       for (let turn = 0; turn < subtrees.objects; turn++) {
-        const number = subtrees.numberOf(next.index, turn)
-        this.#op.ref.point(from.collection, from.index, number)
-        this.#op.store = from.stores[from.collection.baseOf(number)] ?? null
-        yield* this.#remove()
+        yield* this.#removeNumber(at, subtrees.numberOf(next.index, turn))
       }
       for (const dir of subtrees.folders(next.index))
         for (const store of from.stores) yield* this.#removeFolder(store, dir)
@@ -206,15 +237,16 @@ export class CleanupLane implements Script {
     yield 'ready'
   }
 
-  /** Lists the folder, and takes this lane's share of the names, so that no list has to be kept. */
-  *#removePuts(key: string, { folder, prefix, hasObject }: OwnedPuts): Generator<Next> {
+  /** Lists a range, and takes this lane's share of the names, so that no list has to be kept. */
+  *#removePuts({ folder, prefix }: PutPlace['puts'], range: PutRange): Generator<Next> {
     const { walks } = this.#lane
     const store = this.#lane.openStore(folder)
+    const key = JSON.stringify([folder, prefix, range.start])
     for (;;) {
       let names: ReturnType<typeof walks.next>
       const from = performance.now()
       try {
-        names = walks.next(key, () => store.walk(''))
+        names = walks.next(key, () => objectsOf(this.#lane, store, range))
       } catch (error) {
         if (!isMissing(error)) this.#failToList(store, from, error)
         break
@@ -225,12 +257,11 @@ export class CleanupLane implements Script {
         yield 'later'
         continue
       }
+      noteFound(this.#lane, range)
       for (const path of names) {
         const cut = path.lastIndexOf('/') + 1
-        const name = path.slice(cut)
-        if (!hasObject(path) || !this.#share.includes(name, prefix)) continue
         this.#op.store = store
-        this.#op.ref.name(path.slice(0, cut), name)
+        this.#op.ref.name(path.slice(0, cut), path.slice(cut))
         yield* this.#remove()
       }
     }
@@ -296,19 +327,23 @@ export class CleanupLane implements Script {
 
   #report(name: 'delete' | 'list', op: Operation): void {
     const { at: store, ref, error } = op
-    if (this.#batches !== null && name === 'delete') this.#left.push(store.describe(ref))
     const failed = { op: name === 'list' ? LIST : DELETE, name, bytes: 0, measured: true }
     recordFailure(this.#lane, failed, op)
+    if (this.#batches !== null && name === 'delete' && this.#leftCount++ < NAMED_MAX)
+      this.#left.push(store.describe(ref))
+    // Whoever has stopped the stage gives the reason.
+    if (codeOf(error) === 'CANCELLED') return
+
     if (this.#work.mode !== 'best_effort') {
       this.#lane.fail('CLEANUP_INCOMPLETE', describeOpError(name, store.describe(ref), error), false)
     }
   }
 
   #tellLeft(): void {
-    const more = this.#left.length - NAMED_MAX
+    const more = this.#leftCount - NAMED_MAX
     if (this.#left.length === 0) return
     const rest = more > 0 ? ` and ${more} more` : ''
-    this.#lane.warn(diagnostic('OBJECTS_NOT_DELETED', { objects: this.#left.slice(0, NAMED_MAX).join(', ') + rest }))
+    this.#lane.warn(diagnostic('OBJECTS_NOT_DELETED', { objects: this.#left.join(', ') + rest }))
   }
 
   finish(at: number): void {

@@ -1,40 +1,184 @@
-/** Shares the objects that this run has put among the agents and threads of a cleanup. */
+/**
+ * Shares the objects that this run has put among the agents and threads of a cleanup. Each agent deletes its own, because only it knows
+ * that it has stopped putting. On object storage, the listing is divided too: see `PutRange`. Pure.
+ */
 
-import type { LaneContext } from '../../lanes/lane.ts'
-import { putNames } from '../../shared/objects/collections.ts'
+import { putNames, shardFolders } from '../../shared/objects/collections.ts'
+import { type Owned, type OwnedPuts, Ownership } from '../../shared/objects/ownership.ts'
 import { type Seat, seatAmong } from '../../shared/objects/shares.ts'
 import { hashText } from '../../shared/random.ts'
-import type { CleanupWork } from '../../shared/types.ts'
+import type { CleanupWork, StageContext } from '../../shared/types.ts'
+import { isRemote } from '../../shared/uri.ts'
+
+/** More shards than this aren't worth a listing by each agent. */
+const LISTED_SHARDS_MAX = 256
+/** The names of shards and the tags of agents start with one of these. */
+const HEX_DIGITS = [...'0123456789abcdef']
+const SHARD = /^[0-9a-f]{2,}\//
+
+/**
+ * - `own`: the agent's tag in one folder or shard. For files, the whole folder: no part of it can be listed alone.
+ * - `orphans`: the tags of agents that aren't members, such as lost ones.
+ * - `rest`: all other subfolders.
+ */
+type RangeKind = 'own' | 'orphans' | 'rest'
+
+/** One listing, and what the agent deletes of it. */
+export interface PutRange extends Owned {
+  readonly kind: RangeKind
+  /** Counts the ranges that were made for this agent, from 0. */
+  readonly id: number
+  /** Chooses the thread. It is the same in all places, which may show the same objects through different hosts. */
+  readonly group: number
+  /** A start of this path with which the range has no objects, so that the listing can jump past it. */
+  skips?(path: string): string | null
+}
+
+export interface PutPlace {
+  readonly puts: OwnedPuts
+  readonly ranges: readonly PutRange[]
+}
 
 export class PutShare {
+  readonly places: readonly PutPlace[]
   readonly #work: CleanupWork
+  readonly #context: StageContext
+  readonly #all: readonly OwnedPuts[]
   /** How the names of this agent's puts start. */
   readonly #ownTag: string
+  /** The same for all members that put into these folders. */
+  readonly #tags: ReadonlySet<string>
   /** This agent's position among those that see the same puts. */
   readonly #seat: Seat
-  /** How the names of other agents' puts start. These agents delete them. */
-  readonly #othersTags: readonly string[]
-  readonly #threads: number
-  readonly #thread: number
+  /** The folders in which each agent lists its own tag. */
+  readonly #dirs: ReadonlySet<string>
+  readonly #hasManyShards: boolean
+  #ids = 0
 
-  constructor({ job, seat }: Pick<LaneContext, 'job' | 'seat'>, work: CleanupWork) {
-    const { context, threads } = job
+  constructor(work: CleanupWork, context: StageContext) {
     this.#work = work
+    this.#context = context
+    this.#all = new Ownership([work], context).puts
     this.#ownTag = putNames(context, context.agent).agentTag
-    this.#seat = seatAmong(work.putSharers, context)
-    const sharers = work.putSharers ?? context.agents
-    const others = context.agents.filter((agent) => agent !== context.agent && sharers.includes(agent))
-    this.#othersTags = others.map((agent) => putNames(context, agent).agentTag)
-    this.#threads = threads
-    this.#thread = seat.index % threads
+
+    const sharers = new Set(work.putSharers ?? context.agents)
+    const members = context.agents.filter((agent) => sharers.has(agent))
+    this.#tags = new Set([this.#ownTag, ...members.map((agent) => putNames(context, agent).agentTag)])
+    this.#seat = work.sharing === 'isolated' ? { agentIndex: 0, agents: 1 } : seatAmong(work.putSharers, context)
+
+    this.#hasManyShards = (work.putShards ?? 1) > LISTED_SHARDS_MAX
+    this.#dirs = new Set(['', ...(this.#hasManyShards ? [] : shardFolders(work.putShards))])
+
+    this.places = this.#all.map((puts) => ({
+      puts,
+      ranges: isRemote(puts.folder)
+        ? [...this.#own(puts), ...this.#orphans(puts), ...this.#rest(puts)]
+        : [this.#ofFiles(puts)],
+    }))
   }
 
-  /** True for this thread's share of the agent's own puts, and of those of lost agents. `prefix` comes before the tags in `name`. */
-  includes(name: string, prefix: string): boolean {
-    if (hashText(name) % this.#threads !== this.#thread) return false
-    if (name.startsWith(this.#ownTag, prefix.length)) return true
-    if (this.#othersTags.some((tag) => name.startsWith(tag, prefix.length))) return false
-    // Not the hash that selects the thread: agents may have different numbers of threads.
-    return this.#work.sharing === 'isolated' || hashText(name, 1) % this.#seat.agents === this.#seat.agentIndex
+  /** The IDs of all ranges are below this. */
+  get ids(): number {
+    return this.#ids
   }
+
+  /** Whether this agent does the task with this number, which one agent does for all. */
+  isDealt(task: number): boolean {
+    return task % this.#seat.agents === this.#seat.agentIndex
+  }
+
+  #ofFiles(puts: OwnedPuts): PutRange {
+    return this.#range(puts, { kind: 'own', group: 0, start: '' }, (path) => {
+      const name = nameIn(path)
+      const tag = this.#tagAt(name, puts.prefix.length)
+      return this.#tags.has(tag) ? tag === this.#ownTag : this.isDealt(hashText(name, 1))
+    })
+  }
+
+  #own(puts: OwnedPuts): PutRange[] {
+    return [...this.#dirs].map((dir, group) =>
+      this.#range(puts, { kind: 'own', group, start: dir + puts.prefix + this.#ownTag }, () => true),
+    )
+  }
+
+  /** Agents take different shards. Outside shards, they take different first digits of the tags. */
+  #orphans(puts: OwnedPuts): PutRange[] {
+    const ranges = [...this.#dirs].flatMap((dir, group) => {
+      const before = dir + puts.prefix
+      const skips = (path: string): string | null => {
+        const tag = this.#tagAt(path, before.length)
+        return this.#tags.has(tag) ? before + tag : null
+      }
+      const includes = (path: string): boolean => skips(path) === null && this.#taggedStart(puts, path) !== null
+
+      const digits = dir === '' && this.#seat.agents > 1 ? HEX_DIGITS : ['']
+      return digits.map((digit) =>
+        this.#range(puts, { kind: 'orphans', group, start: dir + puts.nameStart + digit, skips }, includes),
+      )
+    })
+    return ranges.filter((_, at) => this.isDealt(at))
+  }
+
+  /** Whoever lists such a range deletes the objects of all agents in it, unless they may have storage of their own. */
+  #rest(puts: OwnedPuts): PutRange[] {
+    const { agent, plan, isNewRun, unfinished = [] } = this.#context
+    // Other plans of the same run may have put into any subfolder.
+    const isShallow = this.#work.putsAreShallow === true && isNewRun === true && plan === 1
+    const starts = [...(this.#hasManyShards ? HEX_DIGITS : []), ...(isShallow ? [] : [''])]
+
+    return starts.flatMap((start, group) => {
+      const isDealt = this.isDealt(group)
+      // A late agent may have put more since the others listed their ranges.
+      if (!isDealt && !unfinished.includes(agent)) return []
+
+      const skips = (path: string): string | null => this.#listedElsewhere(puts, path)
+      return this.#range(puts, { kind: 'rest', group, start, skips }, (path) => {
+        if (skips(path) !== null) return false
+        if (this.#hasManyShards && SHARD.test(path) !== (start !== '')) return false
+
+        const tag = this.#tagAt(nameIn(path), puts.prefix.length)
+        if (tag === this.#ownTag) return true
+        return isDealt && !(this.#work.sharing === 'isolated' && this.#tags.has(tag))
+      })
+    })
+  }
+
+  /** Like `#taggedStart`, also for the other places of puts within this one. */
+  #listedElsewhere({ folder }: OwnedPuts, path: string): string | null {
+    for (const other of this.#all) {
+      const way = other.folder.slice(folder.length)
+      if (!other.folder.startsWith(folder) || !path.startsWith(way)) continue
+
+      const start = this.#taggedStart(other, path.slice(way.length))
+      if (start !== null) return way + start
+    }
+    return null
+  }
+
+  /** The path up to the first digit of its agent's tag, if some agent has it in a range of the kinds `own` and `orphans`. */
+  #taggedStart({ nameStart }: OwnedPuts, path: string): string | null {
+    const dir = path.startsWith(nameStart) ? '' : path.slice(0, path.indexOf('/') + 1)
+    if (!this.#dirs.has(dir) || !path.startsWith(nameStart, dir.length)) return null
+
+    const end = dir.length + nameStart.length
+    return HEX_DIGITS.includes(path.charAt(end)) ? path.slice(0, end + 1) : null
+  }
+
+  #tagAt(text: string, at: number): string {
+    return text.slice(at, at + this.#ownTag.length)
+  }
+
+  /** Whatever `includes` says, a range only has objects that the plan owns. */
+  #range(puts: OwnedPuts, range: Omit<PutRange, 'id' | 'hasObject'>, includes: (path: string) => boolean): PutRange {
+    return {
+      ...puts,
+      ...range,
+      id: this.#ids++,
+      hasObject: (path) => path.startsWith(range.start) && puts.hasObject(path) && includes(path),
+    }
+  }
+}
+
+function nameIn(path: string): string {
+  return path.slice(path.lastIndexOf('/') + 1)
 }

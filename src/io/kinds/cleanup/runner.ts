@@ -7,10 +7,12 @@ import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
 import { urisOf } from '../../lanes/lane-plan.ts'
 import { checkAllowed, narrowed } from '../../shared/containment.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
-import { deletionOf } from '../../shared/objects/subtrees.ts'
 import { withRemoved } from '../../shared/results/result.ts'
 import type { CleanupWork, StageContext } from '../../shared/types.ts'
 import { failedNow } from '../../system/begin.ts'
+import { cursorsFor } from './listing.ts'
+import { preparedShareOf } from './prepared-share.ts'
+import { PutShare } from './put-share.ts'
 
 export const cleanup: Runner<CleanupWork> = {
   ...onLanes,
@@ -52,13 +54,15 @@ async function setUp(stage: LaneStage, work: CleanupWork): Promise<Armed['run']>
   const own = uris.flatMap((uri) => runtime.places.get(uri) ?? [])
   stage.containment = narrowed(stage.containment, own)
   for (const uri of uris) checkAllowed(uri, stage.containment)
-  const collections = collectionsIn(work, context)
-  const unmade = collections.map((collection) => runtime.gaps.of(collection).map(({ share }) => share))
-  const launched = await stage.launch(work, () => ({ unmade }))
-  const { count } = deletionOf(work.sharing, collections, context)
+
+  const unmade = collectionsIn(work, context).map((collection) => runtime.gaps.of(collection).map(({ share }) => share))
+  const launched = await stage.launch(work, () => ({ unmade, cursors: cursorsFor(new PutShare(work, context)) }))
+
+  const { count } = preparedShareOf(work, launched.job)
   return async (options) => {
     const result = await stage.watch(launched, options, {
-      done: () => objectsDone(launched.boards, count),
+      // The number of puts is only known when their listings have ended.
+      done: () => (work.putUris.length > 0 ? null : objectsDone(launched.boards, count)),
       usualOp: 'delete',
     })
     forget(work, context, runtime)

@@ -3,6 +3,7 @@
 import { HEAD } from '../../lanes/counters/board.ts'
 import type { Job } from '../../lanes/jobs.ts'
 import {
+  beat,
   endLane,
   isStopped,
   type LaneContext,
@@ -24,11 +25,16 @@ import type { PrepareWork } from '../../shared/types.ts'
 import { FileStore } from '../../stores/file.ts'
 import type { Operation } from '../../stores/operation.ts'
 import { isLarge, LargeFiles } from './large-files.ts'
+import { Survey } from './survey.ts'
 
 /** Objects that a lane takes at once if JavaScript chooses them. */
 const CHOSEN_AT_ONCE = 16
 /** Attempts for one object, because some errors are temporary. */
 const ATTEMPTS = 3
+/** On object storage, the pause between them, ms. */
+const PAUSE_MS = 100
+/** After passing over this many objects that exist, a lane lets its thread read the answers of the other lanes. */
+const SKIPPED_AT_ONCE = 16_384
 /** Errors that won't go away: the stage ends at once. */
 const HOPELESS = new Set([
   'ENOSPC',
@@ -49,7 +55,6 @@ const HOPELESS = new Set([
 const FAILURES_MAX = 50
 
 const PUT = OPS.indexOf('put')
-const STAT = OPS.indexOf('stat')
 
 /** The shares that lanes take whole objects from, and those whose files all lanes write together. */
 function sharesOf(job: Job, work: PrepareWork): { collections: Collection[]; whole: Share[]; large: Share[] } {
@@ -81,6 +86,7 @@ export function describePrepare(job: Job, work: PrepareWork): LoadEntry[] {
 }
 
 const largeFilesOf = new WeakMap<Job, LargeFiles>()
+const surveyOf = new WeakMap<Job, Survey>()
 
 export class PrepareLane implements Script {
   readonly #lane: LaneContext
@@ -94,15 +100,15 @@ export class PrepareLane implements Script {
   /** The objects that the lane has taken and not yet chosen. */
   #turn = 0
   #end = 0
-  /** On object storage: turns of the objects that must be created, once all were looked at. */
-  readonly #missing: number[] = []
+  /** Null if the lane needn't know beforehand what exists. */
+  readonly #survey: Survey | null
   #isLooking: boolean
   #failuresInARow = 0
   /** Objects that the lane had created at its last failure. */
   #createdBefore = 0
   readonly resumeAt = 0
   readonly deadline = Number.POSITIVE_INFINITY
-  readonly wait = null
+  wait: Promise<void> | null = null
 
   constructor(lane: LaneContext, work: PrepareWork) {
     this.#lane = lane
@@ -118,8 +124,9 @@ export class PrepareLane implements Script {
     const isRemote = lane.job.remote !== null
     // Requests take long: with several objects at once, some lanes would end long before others.
     this.#taken = isRemote ? 1 : CHOSEN_AT_ONCE
-    // There, looking for an object takes about as long as a small put, so it mustn't be part of the rate of puts.
     this.#isLooking = isRemote && !work.forceOverwrite && !work.skipVerification
+    this.#survey = this.#isLooking ? (surveyOf.get(job) ?? new Survey(lane, this.#parts)) : null
+    if (this.#survey !== null) surveyOf.set(job, this.#survey)
     this.#shuffle = work.strategy === 'parallel' ? new Permutation(this.#count, SHUFFLE_SEED) : null
   }
 
@@ -130,18 +137,32 @@ export class PrepareLane implements Script {
   begin(): void {}
 
   next(op: Operation): Next {
-    while (!isStopped(this.#lane)) {
+    if (this.#isLooking) {
+      this.wait = this.#look()
+      return 'later'
+    }
+
+    for (let skipped = 0; !isStopped(this.#lane); skipped++) {
+      if (skipped === SKIPPED_AT_ONCE && this.#survey !== null) {
+        beat(this.#lane)
+        return 'later'
+      }
+
       const turn = this.#nextTurn()
       if (turn === null) return this.#large.next(op)
-      op.renew()
+
       // The turn decides about the object, in order or shuffled.
-      op.store = pointIn(this.#parts, this.#shuffle === null ? turn : this.#shuffle.at(turn), op.ref)
+      const position = this.#shuffle === null ? turn : this.#shuffle.at(turn)
+      if (this.#survey?.has(position) === true) continue
+
+      op.renew()
+      op.store = pointIn(this.#parts, position, op.ref)
       if (op.store === null) continue
       if (this.#work.skipVerification && !this.#work.forceOverwrite) {
         this.#lane.recorder.add(HEAD.EXISTED, 1)
         continue
       }
-      op.step = this.#isLooking ? 'look' : 'put'
+      op.step = 'put'
       op.size = op.ref.size
       op.data = op.ref.collection?.data ?? null
       op.keeps = !this.#work.forceOverwrite
@@ -154,20 +175,25 @@ export class PrepareLane implements Script {
     return 'over'
   }
 
+  /** The time of the survey isn't part of the rate of puts. */
+  async #look(): Promise<void> {
+    await this.#survey?.complete()
+
+    const { recorder, timing } = this.#lane
+    recorder.set(HEAD.MEASURED_AT, performance.now() + timing.toEngineClock)
+    this.#isLooking = false
+    this.wait = null
+  }
+
   #nextTurn(): number | null {
     if (this.#turn < this.#end) return this.#turn++
-    const { recorder, timing } = this.#lane
+
     const taken = takeNext(this.#lane, this.#count, this.#taken)
-    if (taken !== null) {
-      this.#turn = taken.first + 1
-      this.#end = taken.end
-      return taken.first
-    }
-    if (this.#isLooking) {
-      this.#isLooking = false
-      recorder.set(HEAD.MEASURED_AT, performance.now() + timing.toEngineClock)
-    }
-    return this.#missing.shift() ?? null
+    if (taken === null) return null
+
+    this.#turn = taken.first + 1
+    this.#end = taken.end
+    return taken.first
   }
 
   drop(): void {}
@@ -183,16 +209,10 @@ export class PrepareLane implements Script {
   }
 
   end(op: Operation): number {
-    const { recorder } = this.#lane
-    if (op.step === 'look') {
-      recorder.warm(STAT, 0, (op.endedAt - op.begunAt) * 1e6)
-      // Any other problem than a missing object will make the put fail too, which reports it.
-      if (op.error === undefined && op.answer === op.ref.size) recorder.add(HEAD.EXISTED, 1)
-      else this.#missing.push(op.turn)
-      return 0
-    }
     const isHopeless = HOPELESS.has(codeOf(op.error))
-    if (op.error !== undefined && !isHopeless && op.attempt < ATTEMPTS && !isStopped(this.#lane)) return op.endedAt
+    if (op.error !== undefined && !isHopeless && op.attempt < ATTEMPTS && !isStopped(this.#lane)) {
+      return op.endedAt + (this.#lane.job.remote === null ? 0 : PAUSE_MS)
+    }
     const put = op.isPiece ? this.#large.end(op) : op
     if (put !== null) this.#record(put, isHopeless)
     return 0

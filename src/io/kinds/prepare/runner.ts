@@ -11,6 +11,7 @@ import { diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts
 import { failResult } from '../../shared/results/result.ts'
 import type { PrepareWork, StageContext, StageResult } from '../../shared/types.ts'
 import { now, sleep } from '../../system/clock.ts'
+import { surveyMemory } from './survey.ts'
 
 export const prepare: Runner<PrepareWork> = {
   ...onLanes,
@@ -37,8 +38,9 @@ export const prepare: Runner<PrepareWork> = {
     return stage.arm(async () => {
       await stage.connect(work, { createsBuckets: true })
       const variant = work.forceOverwrite ? runtime.variants.newFor(context) : 0
-      const launched = await stage.launch(work, () => ({ variant }))
       const count = objectsIn(creationShares(work.sharing, collectionsIn(work, context), context))
+      const cursors = surveyMemory(stage.remote === null ? 0 : count)
+      const launched = await stage.launch(work, () => ({ variant, cursors }))
       return async (options) => {
         const result = judged(
           work,

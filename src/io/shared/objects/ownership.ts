@@ -8,6 +8,7 @@ import type { CleanupWork, StageContext } from '../types.ts'
 import { asFolder } from '../uri.ts'
 import { type Collection, collectionsOf, isRenamed, putNames, shardFolders } from './collections.ts'
 import { type Pattern, parsePattern } from './glob.ts'
+import { commonStart, numbersByPath } from './sections.ts'
 
 /** The data that a stage or a whole plan calls its own. The work of a cleanup is the claim of its plan. */
 export type Claim = Pick<CleanupWork, 'objects' | 'trees' | 'sharing' | 'putUris' | 'putsAreLiteral' | 'putShards'>
@@ -101,17 +102,11 @@ export function ownedPrepared(
   at: number,
   includes = (_number: number): boolean => true,
 ): Owned {
-  const { prefix, suffix } = collection.layout
+  const numberOf = numbersByPath(collection, (number) => collection.baseOf(number) === at && includes(number))
   let folders: ReadonlySet<string> | undefined
   return {
-    // The names differ only in numbers, which may be padded with spaces.
-    start: collection.pathOf(0).replace(/[\d ].*/s, ''),
-    hasObject(path) {
-      const digits = path.slice(path.lastIndexOf('/') + 1 + prefix.length, path.length - suffix.length)
-      const number = Number(digits)
-      if (!/^ *\d+$/.test(digits) || number >= collection.count || collection.baseOf(number) !== at) return false
-      return includes(number) && collection.pathOf(number) === path
-    },
+    start: commonStart(collection),
+    hasObject: (path) => numberOf(path) >= 0,
     hasFolder(path) {
       folders ??= new Set(collection.folders(Number.POSITIVE_INFINITY))
       return folders.has(path)

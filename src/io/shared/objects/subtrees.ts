@@ -5,7 +5,7 @@
 
 import type { SharingMode, StageContext } from '../types.ts'
 import { type Collection, Tree } from './collections.ts'
-import { deletionShares, isIn, objectsIn, type Seat, type Share, seatAmong } from './shares.ts'
+import { deletionShares, objectsIn, type Seat, type Share, seatAmong } from './shares.ts'
 
 /** Enough for all lanes of an agent to finish at about the same time. */
 const SUBTREES_PER_AGENT = 64
@@ -51,15 +51,6 @@ export class Subtrees {
     return (this.#tree.foldersWithFiles(level - 1) + subtree * size + folder) * run + (position % run)
   }
 
-  /** The subtree that has this object; -1 for the objects above. */
-  subtreeOf(number: number): number {
-    if (number < this.objectsAbove) return -1
-    const folder = Math.floor(number / this.#tree.run)
-    let level = this.level
-    while (level < this.#tree.depth && folder >= this.#tree.foldersWithFiles(level)) level++
-    return Math.floor((folder - this.#tree.foldersWithFiles(level - 1)) / this.#tree.width ** (level - this.level))
-  }
-
   /** Paths of the folders of a subtree, the deepest first. */
   *folders(subtree: number): Iterable<string> {
     const { width, depth } = this.#tree
@@ -84,14 +75,6 @@ export interface Deletion {
   readonly trees: readonly TreeShare[]
   /** Number of objects in all of them. */
   readonly count: number
-}
-
-/** Whether an agent deletes this object of the collection with the index `at`. */
-export function deletes({ shares, trees }: Deletion, at: number, number: number): boolean {
-  const [share, tree] = [shares[at], trees.find(({ collection }) => collection === at)]
-  return (
-    (share !== undefined && isIn(share, number)) || (tree !== undefined && isIn(tree, tree.subtrees.subtreeOf(number)))
-  )
 }
 
 type Members = Pick<StageContext, 'agent' | 'agentIndex' | 'agents'>

@@ -145,6 +145,10 @@ export class AzureStore extends HttpStore {
     for (const [, keys] of [...byDepth].sort(([a], [b]) => b - a)) {
       while (keys.length > 0) await Promise.all(keys.splice(0, FOLDERS_AT_ONCE).map((key) => this.#removeFolder(key)))
     }
+
+    // The listing doesn't show the folders in which it starts. Whoever empties one of them last removes it.
+    const dir = start.slice(0, start.lastIndexOf('/') + 1)
+    if (hasFolder?.(dir) === true) await this.#removeUpwards(prefix + dir, dir.split('/').length - 1)
   }
 
   async *#everything(prefix: string): AsyncIterable<readonly Blob[]> {
@@ -159,7 +163,11 @@ export class AzureStore extends HttpStore {
   }
 
   override async removeBase(levels: number): Promise<void> {
-    const parts = this.layout.prefix.split('/').slice(0, -1)
+    await this.#removeUpwards(this.layout.prefix, levels)
+  }
+
+  async #removeUpwards(folder: string, levels: number): Promise<void> {
+    const parts = folder.split('/').slice(0, -1)
     for (let depth = parts.length; depth > Math.max(0, parts.length - levels); depth--) {
       const key = parts.slice(0, depth).join('/')
       const listing = { prefix: key, entriesMax: 1, deadline: this.endpoint.deadline(), call: undefined }

@@ -13,6 +13,8 @@ import type { Call } from '../types.ts'
 /** What one request deletes, at most. */
 export const DELETES_MAX = 1000
 const PAGE = `${S3_PAGE_ENTRIES}`
+/** For other keys between those of a batch. */
+const SPARE_ENTRIES = 100
 
 /** The error of one key in a batch has only a code. */
 const STATUSES: Readonly<Record<string, number>> = { AccessDenied: 403, TooManyRequests: 429, ServiceUnavailable: 503 }
@@ -104,17 +106,36 @@ export class Bulk {
   async versionsOf(prefix: string, keys: readonly string[]): Promise<ListedVersion[]> {
     const wanted = new Set(keys)
     const sorted = keys.map((key) => Buffer.from(key)).sort(Buffer.compare)
-    const [first, last] = [sorted[0], sorted.at(-1)]
-    if (first === undefined || last === undefined) return []
-    const versions: ListedVersion[] = []
-    // Keys after the marker are listed, so start a little before the first one.
-    const before = first.toString().slice(0, -1)
-    const start = [before.startsWith(prefix) ? before : '']
-    const ask = (markers: readonly string[]) => this.versionPage(prefix, markers.length === 0 ? start : markers)
-    for await (const page of pagesOf(ask, AFTER_VERSION)) {
-      versions.push(...versionsIn(page.text).filter(({ key }) => wanted.has(key)))
-      if (Buffer.compare(Buffer.from(AFTER_VERSION(page)?.[0] ?? ''), last) > 0) break
+    if (sorted.length === 0) return []
+
+    // The first key that the pages haven't passed yet. Keys after a marker are listed, so its marker is a little before it.
+    let next = 0
+    const before = (): string => {
+      const marker = String(sorted[next]).slice(0, -1)
+      return marker.startsWith(prefix) ? marker : ''
     }
+    const markersIn = (page: HttpResponse): readonly string[] | null => {
+      const markers = AFTER_VERSION(page)
+      if (markers === null) return null
+
+      const reached = Buffer.from(markers[0] ?? '')
+      while (sorted[next]?.compare(reached) === -1) next++
+      if (next === sorted.length) return null
+      // Millions of other keys may come first, if the batch goes on in another folder.
+      return Buffer.from(before()).compare(reached) > 0 ? [before()] : markers
+    }
+
+    // A page is only as long as the keys need if each has one version. If that passes none of them, the next one is full.
+    let asked = -1
+    const ask = (markers: readonly string[]): Promise<HttpResponse> => {
+      const entries = next === asked ? S3_PAGE_ENTRIES : Math.min(S3_PAGE_ENTRIES, sorted.length - next + SPARE_ENTRIES)
+      asked = next
+      return this.versionPage(prefix, markers.length === 0 ? [before()] : markers, {}, entries)
+    }
+
+    const versions: ListedVersion[] = []
+    for await (const { text } of pagesOf(ask, markersIn))
+      versions.push(...versionsIn(text).filter(({ key }) => wanted.has(key)))
     return versions
   }
 
@@ -133,8 +154,15 @@ export class Bulk {
     prefix: string | null,
     [key = '', id = '']: readonly string[],
     more?: Partial<HttpRequest>,
+    entries: number = S3_PAGE_ENTRIES,
   ): Promise<HttpResponse> {
-    const query = queryOf({ 'key-marker': key, 'max-keys': PAGE, prefix, 'version-id-marker': id, versions: null })
+    const query = queryOf({
+      'key-marker': key,
+      'max-keys': `${entries}`,
+      prefix,
+      'version-id-marker': id,
+      versions: null,
+    })
     return this.#endpoint
       .getText('listVersions', this.#bucketPath, query, { ...more, headers: this.#versionHeaders })
       .catch(this.#endpoint.failAtBucket)

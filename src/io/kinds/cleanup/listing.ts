@@ -1,0 +1,72 @@
+/** Lists what an agent of a cleanup has to delete. */
+
+import { countListed } from '../../lanes/bulk-work.ts'
+import { isStopped, type LaneContext } from '../../lanes/lane.ts'
+import { isRemote } from '../../shared/uri.ts'
+import type { HttpStore } from '../../stores/http/store.ts'
+import type { Store } from '../../stores/types.ts'
+import type { PutRange, PutShare } from './put-share.ts'
+
+/** Names on a page that may only show where to jump. */
+const GLANCE_NAMES = 20
+/** Sorts after the characters that follow a tag in the names of puts. */
+const PAST_NAMES = '~'
+
+/** The `cursors` of a cleanup have one flag for each range from this position: whether it had any objects. */
+const FOUND = 2
+
+export function cursorsFor({ ids }: PutShare): SharedArrayBuffer {
+  return new SharedArrayBuffer(4 * (FOUND + ids))
+}
+
+export function noteFound({ cursors }: LaneContext, { id }: PutRange): void {
+  Atomics.store(cursors, FOUND + id, 1)
+}
+
+export function wasFound({ cursors }: LaneContext, { id }: PutRange): boolean {
+  return Atomics.load(cursors, FOUND + id) === 1
+}
+
+export type Listed = Pick<PutRange, 'start' | 'hasObject' | 'skips'>
+
+/** The objects of a range, in batches that may be empty. Ends early at a stop. */
+export function objectsOf(lane: LaneContext, store: Store, range: Listed): ReturnType<Store['walk']> {
+  return isRemote(store.base) ? listObjects(lane, store as HttpStore, range) : listFiles(lane, store, range)
+}
+
+function* listFiles(lane: LaneContext, store: Store, { hasObject }: Listed): Iterable<readonly string[]> {
+  for (const names of store.walk('') as Iterable<readonly string[]>) {
+    countListed(lane, names.length)
+    yield names.filter(hasObject)
+    if (isStopped(lane)) return
+  }
+}
+
+/** If a page ends among the names of another agent, a new listing starts behind them. */
+async function* listObjects(
+  lane: LaneContext,
+  store: HttpStore,
+  { start, hasObject, skips }: Listed,
+): AsyncIterable<readonly string[]> {
+  let canJump = skips !== undefined
+
+  for (let next: string | null = ''; next !== null; ) {
+    const after: string = next
+    next = null
+
+    for await (const { names } of store.entries({ start, after, ...(canJump && { firstMax: GLANCE_NAMES }) })) {
+      countListed(lane, names.length)
+      yield names.filter((name) => name > after && hasObject(name))
+      if (isStopped(lane)) return
+
+      // Azure ignores `after`, and some gateways don't sort their listings. These are read to their end.
+      canJump &&= names.every((name, at) => name > (names[at - 1] ?? after))
+      const last = names.at(-1) ?? ''
+      const skipped = canJump && names.length >= GLANCE_NAMES ? skips?.(last) : null
+      if (skipped != null && skipped + PAST_NAMES > last) {
+        next = skipped + PAST_NAMES
+        break
+      }
+    }
+  }
+}

@@ -1,0 +1,39 @@
+/** What the lanes of prepares and cleanups have in common. */
+
+import type { IoError } from '../shared/errors.ts'
+import { patienceOf } from '../shared/progress.ts'
+import { Persistence } from '../stores/http/bulk/persistence.ts'
+import { CONTROL } from './counters/board.ts'
+import type { Job } from './jobs.ts'
+import { beat, isStopped, type LaneContext } from './lane.ts'
+
+/** A success on any thread of the job lets all of them go on. */
+export function persistenceFor(job: Job, onGiveUp: (error: IoError) => void): Persistence {
+  const control = new Int32Array(job.control)
+  return new Persistence({
+    limitMs: patienceOf(job.work).silenceMs,
+    counters: control.subarray(CONTROL.SUCCESSES, CONTROL.UNDER_WAY + 1),
+    isStopped: () => Atomics.load(control, CONTROL.STOP) !== 0,
+    onGiveUp,
+  })
+}
+
+/** Call it for each page of a listing. */
+export function countListed(lane: LaneContext, names: number): void {
+  Atomics.add(lane.control, CONTROL.LISTED, names)
+  beat(lane)
+}
+
+/** Works on `most` items at a time, until none is left or the stage is stopped. */
+export async function atOnce<Item>(
+  lane: LaneContext,
+  items: Iterable<Item>,
+  most: number,
+  act: (item: Item) => Promise<void>,
+): Promise<void> {
+  const left = items[Symbol.iterator]()
+  const work = async (): Promise<void> => {
+    for (let next = left.next(); next.done !== true && !isStopped(lane); next = left.next()) await act(next.value)
+  }
+  await Promise.all(Array.from({ length: most }, work))
+}
