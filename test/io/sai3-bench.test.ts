@@ -2,12 +2,10 @@
 
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { listObjects } from '../../src/io/engine/objects/listing.ts'
 import { decodeResult, encodeResult } from '../../src/io/mod.ts'
 import { sizeOf } from '../../src/io/shared/objects/sizes.ts'
-import { Random } from '../../src/io/shared/random.ts'
-import { Stores } from '../../src/io/stores/mod.ts'
-import { allowing, countOf, objectSet, onFiles, op, operations, prepare, runStage, tempFolder } from './helpers.ts'
+import { listFiles } from './engine/list-files.ts'
+import { countOf, objectSet, onFiles, op, operations, prepare, runStage, tempFolder } from './helpers.ts'
 
 function folderWith(...files: readonly string[]): string {
   const folder = tempFolder()
@@ -16,10 +14,6 @@ function folderWith(...files: readonly string[]): string {
     writeFileSync(`${folder}/${file}`, 'x')
   }
   return folder
-}
-
-function storesOf(folder: string): Stores {
-  return new Stores(allowing(folder), null)
 }
 
 describe('a path with a wildcard matches', () => {
@@ -34,14 +28,8 @@ describe('a path with a wildcard matches', () => {
     ['data/s*/*', ['sub/a.dat', 'sub/deep/a.dat']],
   ])('%s: %j', async (pattern, expected) => {
     const folder = folderWith(...files)
-    const stores = storesOf(folder)
-    const uris = [`file://${folder}/${pattern}`]
-    const { signal } = new AbortController()
-    const { listing } = await listObjects({ uris, pattern }, (base) => stores.open(base), new Random(1), signal)
-    const ends = [...new Uint32Array(listing.offsets).subarray(1)]
-    const names = ends.map((end, at) => Buffer.from(listing.text).toString('utf8', at === 0 ? 0 : ends[at - 1], end))
-    expect(names.sort()).toEqual(expected)
-    stores.close()
+    const { names } = await listFiles(folder, pattern)
+    expect(names).toEqual(expected)
   })
 
   it('sharded objects and files of a tree, but no prepared objects in a subfolder', async () => {

@@ -136,6 +136,10 @@ export class AgentRuntime {
       channel,
       works: own === plan ? works : worksOf(own),
       stages: own.stages.map((stage) => stage.workFor(this.agent)),
+      surroundings: {
+        commandsIn: own.stages.flatMap(({ during = [] }, at) => (during.length > 0 ? at + 1 : [])),
+        targets: [...new Set(this.start.members.flatMap(({ name }) => own.targetsFor(name)))],
+      },
       opLog,
       mayBeReplaced: plan.stages.some(({ spec }) => spec.barrier.rejoinMs !== undefined),
     })

@@ -23,6 +23,7 @@ import { treeFiles } from '../shared/objects/amounts.ts'
 import { HISTOGRAM_LENGTH } from '../shared/results/histogram.ts'
 import type { ExecuteWork, StageWork } from '../shared/types.ts'
 import { isRemote } from '../shared/uri.ts'
+import { isDivided } from './objects/op-listing.ts'
 import { mayNeedListing } from './objects/sources.ts'
 
 const MIB = 1024 * 1024
@@ -85,8 +86,9 @@ function partsOf(work: LaneWork): number {
 
 function entriesOf(work: ExecuteWork): number {
   if (work.replay != null) return REPLAYED_OPS_MAX
-  const listings = work.ops.filter((op) => mayNeedListing(op, work)).length
-  return listings * (work.isEpoch === true ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX)
+  return work.ops
+    .filter((op) => mayNeedListing(op, work))
+    .reduce((sum, op) => sum + (isDivided(op, work) ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX), 0)
 }
 
 function tablesBytes({ prepared, trees, ops }: ExecuteWork): number {

@@ -11,7 +11,9 @@ import { Handover } from './handover.ts'
 import { KnownMounts } from './known-mounts.ts'
 import { type LockRules, Locks } from './locks.ts'
 import { MissingMounts } from './meters/missing-mounts.ts'
+import type { Changes } from './objects/changes.ts'
 import { Gaps } from './objects/gaps.ts'
+import { KeptListings, type Surroundings } from './objects/kept-listings.ts'
 import { KnownVariants, type Writes } from './objects/known-variants.ts'
 import type { Consumed } from './objects/select.ts'
 import { OpLog } from './op-log.ts'
@@ -45,6 +47,8 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
   ): Iterable<Loss> | AsyncIterable<Loss>
   /** Where any agent may write contents that `verify` accepts. Default: nowhere. */
   writes?(work: Work, context: StageContext): Writes | undefined
+  /** Where any agent may create, replace or remove objects, so that earlier listings are outdated. Default: anywhere. */
+  changes?(work: Work): Changes
   /** It deletes what the plan owns. */
   readonly cleans?: boolean
   /** The folders in which it creates objects that a cleanup deletes. If the plan has one, they must allow that. */
@@ -79,6 +83,8 @@ export interface EngineOptions {
   readonly works?: readonly StageWork[]
   /** The work of each sequence from 1 on. Unlike `works`, it includes stages that may be left out. */
   readonly stages?: readonly StageWork[]
+  /** With this and `stages`, listings are kept from stage to stage. Default: each stage lists anew. */
+  readonly surroundings?: Surroundings
   /** S3 endpoint for `s3:` targets without a host. Default: from the environment and `~/.aws`. */
   readonly endpoint?: string | null
   /** A new file for a log of every operation (TSV, zstd); its name may be given later. Default: no log. */
@@ -102,6 +108,7 @@ export class PlanRuntime {
   readonly locks: Locks
   readonly devices: PlanDevices
   readonly variants: KnownVariants
+  readonly listings: KeptListings
   readonly retention = new Retention((work) => this.runnerOf(work).cleans === true)
   readonly pool = newPool()
   readonly mounts = new MissingMounts()
@@ -145,6 +152,11 @@ export class PlanRuntime {
     this.runnerOf = runnerOf
     this.closing = closing
     this.locks = new Locks(runnerOf, (base) => this.retention.keeps(base))
+
+    const { stages, surroundings } = options
+    const changesOf = (work: StageWork): Changes => runnerOf(work).changes?.(work) ?? null
+    this.listings = new KeptListings(this, stages && surroundings ? { stages, ...surroundings, changesOf } : null)
+
     this.retention.expect(options.works ?? [])
     // A stage with invalid work reports that when it is armed.
     for (const work of options.works ?? []) orElse(() => this.claim(work), undefined)

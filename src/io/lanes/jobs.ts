@@ -58,12 +58,14 @@ export interface Listing {
   readonly offsets: SharedArrayBuffer
   /** Index into `bases` of each name. */
   readonly baseOf: SharedArrayBuffer
-  /** Float64: bytes of each object. Only if blocks are counted through all of them. */
+  /** Float64: bytes of each object. Only if lanes need them; -1 if they have to ask. */
   readonly sizes?: SharedArrayBuffer
   /** Set if its one file is a region of a raw device. */
   readonly region?: DeviceFile
   /** It has only the share that this agent works on. Default: all agents have the same listing. */
   readonly isDealt?: boolean
+  /** Puts of this plan have created all its objects. Only known if the stage verifies. */
+  readonly hasOnlyOwnPuts?: boolean
 }
 
 /** The operations of a log in order of time, in shared memory. */

@@ -138,9 +138,17 @@ export interface Loss {
   readonly what: string
 }
 
-/** Throws IoError NOT_ALLOWED if the loss is in a place that only the plan itself names. */
-export function checkLoss({ uri, what }: Loss, { allow, mayDestroyIn }: Containment): void {
-  if (mayDestroyIn === undefined || isAllowed(uri, { allow: mayDestroyIn, allowExec: false })) return
+/** False if the loss is in a place that only the plan itself names. */
+export function mayLose({ uri }: Loss, { mayDestroyIn }: Containment): boolean {
+  return mayDestroyIn === undefined || isAllowed(uri, { allow: mayDestroyIn, allowExec: false })
+}
+
+/** Throws IoError NOT_ALLOWED unless `mayLose`. */
+export function checkLoss(loss: Loss, containment: Containment): void {
+  if (mayLose(loss, containment)) return
+
+  const { uri, what } = loss
+  const { allow, mayDestroyIn = [] } = containment
   if (kindOf(uri) === 'files') checkNotBelowDevice(uri)
   // With --allow, only the places named there may be used.
   const named = allow.filter((place) => !mayDestroyIn.includes(place))

@@ -18,6 +18,8 @@ export const THREAD_BYTES = 96 * 1024 * 1024
 export const LISTED_OBJECTS_MAX = 500_000
 /** The same for an epoch, which needs all of them. */
 export const EPOCH_OBJECTS_MAX = 5_000_000
+/** Listings that an agent keeps for later stages, beside those of the stage that has listed last. */
+export const KEPT_LISTINGS_BYTES = 512 * 1024 * 1024
 /** Operations of a log or a trace: about 2 GiB of memory, most of it for names. */
 export const REPLAYED_OPS_MAX = 10_000_000
 

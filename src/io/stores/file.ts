@@ -153,14 +153,15 @@ export class FileStore implements RowStore {
   }
 
   /** Folders whose names begin with `start`, as paths below the base. Their subfolders come before them. */
-  *foldersCalled(start: string, dir = ''): Iterable<string> {
+  *foldersCalled(start: string, dir = '', onProgress?: () => void): Iterable<string> {
     const names: string[] = []
     for (const { kind, name } of this.#entriesOf(dir, dir !== '')) {
+      onProgress?.()
       if (kind === 'folder' && (dir !== '' || name.startsWith(start))) names.push(name)
     }
     for (const name of names) {
       // Only the folders of lanes, which end with a d, have subfolders.
-      if (dir === '' && name.endsWith('d')) yield* this.foldersCalled(start, `${name}/`)
+      if (dir === '' && name.endsWith('d')) yield* this.foldersCalled(start, `${name}/`, onProgress)
       yield `${dir}${name}/`
     }
   }
@@ -182,11 +183,15 @@ export class FileStore implements RowStore {
   }
 
   /** Links aren't followed. */
-  *walk(dir: string, links?: string[]): Iterable<readonly string[]> {
+  *walk(dir: string, links?: string[], guide?: WalkGuide): Iterable<readonly string[]> {
     const folders = [dir]
     for (let folder = folders.pop(); folder !== undefined; folder = folders.pop()) {
+      if (folder !== dir && guide?.enters(folder) === false) continue
+
+      guide?.onProgress()
       let batch: string[] = []
       for (const entry of this.#entriesOf(folder, folder !== dir)) {
+        guide?.onProgress()
         if (entry.kind === 'folder') folders.push(`${folder}${entry.name}/`)
         else if (entry.kind === 'file') batch.push(folder + entry.name)
         else if (entry.kind === 'link') links?.push(folder + entry.name)
@@ -245,4 +250,11 @@ export class FileStore implements RowStore {
 /** Whether a folder wasn't removed for a harmless reason: it is gone, or contains objects of other agents or of somebody else. */
 export function isHarmlessRmdirError(error: unknown): boolean {
   return isFolderGone(error) || ['ENOTEMPTY', 'EEXIST'].includes(codeOf(error))
+}
+
+interface WalkGuide {
+  /** Whether a subfolder is read. Its path ends with a slash. */
+  enters(dir: string): boolean
+  /** Called for each folder and each of its entries. */
+  onProgress(): void
 }

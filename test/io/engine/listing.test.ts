@@ -1,56 +1,34 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import { expect, it } from 'vitest'
-import { listObjects } from '../../../src/io/engine/objects/listing.ts'
+import { NameSample } from '../../../src/io/engine/objects/name-sample.ts'
 import { SharedWalks } from '../../../src/io/lanes/shared-walk.ts'
-import { Random } from '../../../src/io/shared/random.ts'
 import { FileStore } from '../../../src/io/stores/file.ts'
 import { Folders } from '../../../src/io/stores/folders.ts'
-import { parseListPage } from '../../../src/io/stores/http/xml.ts'
-import { NullStore } from '../../../src/io/stores/null.ts'
 import { allowing, onCleanup, tempFolder } from '../helpers.ts'
+import { listFiles, namesIn } from './list-files.ts'
 
-const PAGES = 400
-const ENTRIES = 1000
-
-/** A listing like that of S3, in pages of about 200 KiB. */
-class PagedStore extends NullStore {
-  /** Heap in use after the last page, with the objects that are still referenced. */
-  heapMib = 0
-
-  override *walk(): Iterable<readonly string[]> {
-    for (let page = 0; page < PAGES; page++) {
-      const entries = Array.from({ length: ENTRIES }, (_, i) => {
-        const key = `a-name-of-usual-length-${page * ENTRIES + i}`
-        return `<Contents><Key>${key}</Key><Size>1</Size><ETag>${'0'.repeat(100)}</ETag></Contents>`
-      })
-      yield parseListPage(`<ListBucketResult>${entries.join('')}</ListBucketResult>`)
-    }
-    this.heapMib = heapMib()
+function sampleOf(numbers: readonly number[], most: number): { names: string[]; mostBytes: number } {
+  const sample = new NameSample(most, 1)
+  let mostBytes = 0
+  for (const number of numbers) {
+    sample.add(`näme-${number}`, 0, number)
+    mostBytes = Math.max(mostBytes, sample.bytes)
   }
+
+  const listing = sample.finish(['null://x/'], true, () => {})
+  const names = namesIn(listing)
+  expect(names).toEqual([...new Float64Array(listing.sizes)].map((size) => `näme-${size}`))
+  return { names, mostBytes }
 }
 
-function heapMib(): number {
-  setFlagsFromString('--expose-gc')
-  runInNewContext('gc')()
-  return process.memoryUsage().heapUsed / 2 ** 20
-}
+it('keeps an even sample of a long listing, which is the same in any order', () => {
+  const numbers = Array.from({ length: 400_000 }, (_, at) => at)
+  const { names, mostBytes } = sampleOf(numbers, 4000)
 
-it('only keeps a sample of a long listing in memory', async () => {
-  const store = new PagedStore('null://x/')
-  const before = heapMib()
-  const { signal } = new AbortController()
-  const { listing, found } = await listObjects({ uris: ['null://x/*'] }, () => store, new Random(1), signal, 4000)
-  expect(store.heapMib - before).toBeLessThan(8)
-  expect([found, listing.count]).toEqual([PAGES * ENTRIES, 4000])
-  const offsets = new Uint32Array(listing.offsets)
-  const names = [...offsets.subarray(1)].map((end, i) => Buffer.from(listing.text).toString('utf8', offsets[i], end))
-  const pages = new Set(
-    names.map((name) => Math.floor(Number(/^a-name-of-usual-length-(\d+)$/.exec(name)?.[1]) / ENTRIES)),
-  )
+  expect(mostBytes).toBeLessThan(4000 * 100)
   expect(new Set(names).size).toBe(4000)
-  expect(pages.size).toBeGreaterThan(0.99 * PAGES)
+  expect(new Set(names.map((name) => name.slice(0, -3))).size).toBeGreaterThan(396)
+  expect(sampleOf(numbers.toReversed(), 4000).names).toEqual(names.toSorted())
 })
 
 it('a listing ends when the lanes that share it stop using it', async () => {
@@ -68,12 +46,18 @@ it('a listing ends when the lanes that share it stop using it', async () => {
   await over.promise
 })
 
-it('leaves out the files of the validation', async () => {
-  const store = new NullStore('null://x/')
-  store.walk = () => [['a', '.hidden', '.paceline-in-use', 'd/b', 'd/.paceline-in-use-0a1b']]
-  const { signal } = new AbortController()
-  const { listing } = await listObjects({ uris: ['null://x/**'] }, () => store, new Random(1), signal)
-  expect(Buffer.from(listing.text).toString()).toBe(['a', '.hidden', 'd/b'].join(''))
+it.each([
+  ['**', ['.hidden', 'a', 'd1/b', 'd1/e/c', 'x/d'], 7],
+  ['*', ['.hidden', 'a'], 3],
+  ['d?/b', ['d1/b'], 5],
+])('%s leaves out the files of the validation, and reads no folder that cannot match', async (pattern, names, seen) => {
+  const folder = tempFolder()
+  for (const dir of ['d1', 'd1/e', 'x']) mkdirSync(`${folder}/${dir}`)
+  for (const file of ['a', '.hidden', '.paceline-in-use', 'd1/b', 'd1/.paceline-in-use-0a1b', 'd1/e/c', 'x/d']) {
+    writeFileSync(`${folder}/${file}`, '')
+  }
+
+  expect(await listFiles(folder, pattern)).toEqual({ names, seen })
 })
 
 it.each([
@@ -94,4 +78,12 @@ it.each([
     if (by === 'a file') writeFileSync(`${folder}/${gone}`, '')
   }
   expect(found).toEqual(['top', gone === 'a' ? 'b/file' : 'a/file'])
+})
+
+it('answers later stages only as far as their names fit in the spare memory', async () => {
+  const folder = tempFolder()
+  writeFileSync(`${folder}/${'a'.repeat(200)}`, '')
+
+  const { names, seen } = await listFiles(folder, '*', { count: 5, spareBytes: 500 })
+  expect([names.length, seen]).toEqual([1 + 2, 1])
 })

@@ -1,30 +1,27 @@
 /** Drops the cached pages of files before a stage, so that its first reads come from the storage. */
 
 import { dirname } from 'node:path'
-import type { Source } from '../../lanes/jobs.ts'
+import type { Listing, Source } from '../../lanes/jobs.ts'
+import { urisOf } from '../../lanes/lane-plan.ts'
+import { ListedNames } from '../../lanes/load/parts.ts'
 import { IoError } from '../../shared/errors.ts'
 import type { Collection } from '../../shared/objects/collections.ts'
-import { patternsOf } from '../../shared/objects/glob.ts'
 import { numberAt } from '../../shared/objects/selection.ts'
 import { transferOf } from '../../shared/operations.ts'
+import { onlyRaised, patienceOf } from '../../shared/progress.ts'
 import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
 import { supports } from '../../shared/schemes.ts'
-import type { Containment, ExecuteWork } from '../../shared/types.ts'
+import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
 import { parseUri } from '../../shared/uri.ts'
-import { FileStore } from '../../stores/file.ts'
-import { Folders } from '../../stores/folders.ts'
+import { whileAnswering } from '../../system/answering.ts'
 import { sleep } from '../../system/clock.ts'
 import { encodeName } from '../../system/names.ts'
 import { moduleAdvice, native } from '../../system/native.ts'
 import { afterDrop } from '../meters/own-caches.ts'
-import { linkedFile } from './listing.ts'
-import type { ListJob } from './op-listing.ts'
 
 /** Files that the C module gets at once. */
 const FILES = 10_000
 const POLL_MS = 5
-/** Folders that stay open. */
-const HELD_MAX = 128
 /** Folders whose file system is looked up. */
 const JUDGED_MAX = 32
 const END = Buffer.of(0)
@@ -39,7 +36,9 @@ export async function dropCache(files: Iterable<string>, signal: AbortSignal): P
   const drop = async (): Promise<void> => {
     if (library.drop(Buffer.concat(list)) !== 1) throw new IoError('FAILED', 'Could not drop cached files: no memory')
     list = []
-    while (library.toDrop() > 0) await sleep(POLL_MS, signal)
+    // It always pauses, so that the agent answers its peers between two batches.
+    do await sleep(POLL_MS, signal)
+    while (library.toDrop() > 0)
   }
   const folders = new Set<string>()
   for (const file of files) {
@@ -51,9 +50,27 @@ export async function dropCache(files: Iterable<string>, signal: AbortSignal): P
   return afterDrop(folders)
 }
 
-/** Lists and drops the files that no prepare stage names. It blocks the thread. */
-export function dropListed({ ops, containment }: ListJob, signal: AbortSignal): Promise<Diagnostic | null> {
-  return dropCache(listedToRead(ops, containment), signal)
+/** The same for a workload. Throws IoError LANE_LOST if a mount hangs. */
+export function dropForWorkload(
+  files: Iterable<string>,
+  work: ExecuteWork,
+  signal: AbortSignal,
+): Promise<Diagnostic | null> {
+  let taken = 0
+  const counted = Iterator.from(files).map((file) => {
+    taken++
+    return file
+  })
+
+  const watched = {
+    what: 'Dropping cached files',
+    uris: urisOf(work),
+    ms: patienceOf(work).silenceMs,
+    stillMs: patienceOf(onlyRaised(work)).longCallMs,
+    progress: () => taken - (native()?.toDrop() ?? 0),
+    signal,
+  }
+  return whileAnswering(watched, (stop) => dropCache(counted, stop))
 }
 
 /** Paths of the prepared files that a workload reads through the page cache. */
@@ -76,38 +93,20 @@ export function* preparedToRead(
   }
 }
 
-export function cachedPatterns(ops: ListJob['ops']): ReturnType<typeof patternsOf> {
-  return ops
-    .filter(isRead)
-    .flatMap(patternsOf)
-    .filter(({ folder }) => supports(folder, 'pageCache'))
+/** Whether an op reads through the page cache. */
+export function readsCached(op: WorkloadOp): boolean {
+  return isRead(op) && op.uris.some((uri) => supports(uri, 'pageCache'))
 }
 
-function* listedToRead(ops: ListJob['ops'], containment: Containment): Iterable<string> {
-  const folders = new Folders(containment, HELD_MAX)
-  try {
-    for (const { folder, prefix, rest, single } of cachedPatterns(ops)) {
-      const root = parseUri(folder).path
-      if (single) yield root + prefix
-      else yield* listed(new FileStore(folder, folders), (name) => rest.test(name), root, containment)
+/** Paths of the listed files that may be in the page cache. */
+export function* listedToRead(listings: Iterable<Listing>): Iterable<string> {
+  for (const listing of listings) {
+    const names = new ListedNames(listing)
+    const bases = listing.bases.map((base) => (supports(base, 'pageCache') ? parseUri(base).path : null))
+    for (let number = 0; number < listing.count; number++) {
+      const base = bases[names.baseOf(number)] ?? null
+      if (base !== null) yield base + names.pathOf(number)
     }
-  } finally {
-    folders.close()
-  }
-}
-
-function* listed(
-  store: FileStore,
-  matches: (name: string) => boolean,
-  root: string,
-  containment: Containment,
-): Iterable<string> {
-  try {
-    const links: string[] = []
-    for (const names of store.walk('', links)) for (const name of names) if (matches(name)) yield root + name
-    yield* links.filter(matches).flatMap((link) => linkedFile(root + link, containment) ?? [])
-  } catch {
-    // The stage lists them too, and reports what is wrong.
   }
 }
 

@@ -1,30 +1,38 @@
-/** Looks for objects that a plan doesn't own in a folder. */
+/** Looks for objects that a plan doesn't own. These are tasks: they block the thread. */
 
+import type { Listing } from '../../lanes/jobs.ts'
+import { ListedNames } from '../../lanes/load/parts.ts'
 import { type Claim, type Owners, Ownership } from '../../shared/objects/ownership.ts'
-import type { Containment } from '../../shared/types.ts'
-import { Stores } from '../../stores/mod.ts'
-import { batchesOf } from './listing.ts'
+import { type ListAccess, openReader, pagesIn } from './listing.ts'
 
-export async function hasForeignName(
-  folder: string,
-  batches: AsyncIterable<readonly string[]>,
-  owned: Ownership,
-): Promise<boolean> {
-  for await (const batch of batches) if (batch.some((path) => owned.isForeign(folder + path))) return true
-  return false
-}
-
-/** For a folder on a file system. It blocks the thread. `claims` and `owners` stand for an Ownership, which can't be sent to a thread. */
-export async function hasForeignFile(
+/** `claims` and `owners` stand for an Ownership, which can't be sent to a thread. */
+export async function hasForeignObject(
   folder: string,
   claims: readonly Claim[],
   owners: Owners,
-  containment: Containment,
+  access: ListAccess,
 ): Promise<boolean> {
-  const stores = new Stores(containment, null)
+  const owned = new Ownership(claims, owners)
+  const reader = await openReader(access)
   try {
-    return await hasForeignName(folder, batchesOf(stores.open(folder)), new Ownership(claims, owners))
+    for await (const { names } of pagesIn(folder, reader)) {
+      if (names.some((path) => owned.isForeign(folder + path))) return true
+    }
+    return false
   } finally {
-    stores.close()
+    reader.close()
   }
+}
+
+/** The bases in which a listing has such objects. */
+export function foreignBases(listing: Listing, claims: readonly Claim[], owners: Owners): string[] {
+  const owned = new Ownership(claims, owners)
+  const names = new ListedNames(listing)
+  const found = new Set<string>()
+
+  for (let number = 0; number < listing.count; number++) {
+    const base = listing.bases[names.baseOf(number)] ?? ''
+    if (!found.has(base) && owned.isForeign(base + names.pathOf(number))) found.add(base)
+  }
+  return [...found]
 }

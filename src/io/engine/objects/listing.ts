@@ -1,105 +1,94 @@
-/** Lists objects that no prepare stage has created, in batches. If there are too many, it keeps an even sample. */
+/** Reads the names in a folder of any storage, and packs names for the lanes. */
 
-import { realpathSync, statSync } from 'node:fs'
-import { relative } from 'node:path'
 import type { Listing } from '../../lanes/jobs.ts'
-import { allowedRoot, resolvePath } from '../../shared/containment.ts'
 import { IoError } from '../../shared/errors.ts'
-import { LISTED_OBJECTS_MAX } from '../../shared/limits.ts'
-import { patternsOf } from '../../shared/objects/glob.ts'
-import { isMark } from '../../shared/objects/ownership.ts'
-import type { Random } from '../../shared/random.ts'
-import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
-import type { Containment, WorkloadOp } from '../../shared/types.ts'
-import { parseUri } from '../../shared/uri.ts'
+import type { Patience } from '../../shared/progress.ts'
+import type { Containment } from '../../shared/types.ts'
+import { isRemote } from '../../shared/uri.ts'
+import { FileStore } from '../../stores/file.ts'
+import type { ListedPage } from '../../stores/http/bulk/listing.ts'
+import { Persistence } from '../../stores/http/bulk/persistence.ts'
+import type { HttpStore } from '../../stores/http/store.ts'
+import { Stores } from '../../stores/mod.ts'
+import { openRemote, type RemoteSettings } from '../../stores/remote.ts'
 import type { Store } from '../../stores/types.ts'
-import { decodeName, encodeName } from '../../system/names.ts'
+import { encodeName } from '../../system/names.ts'
+
+/** Positions in `ListAccess.counters`: the names so far, whether they match or not, and a number that changes with any progress. */
+export const COUNTER = { NAMES: 0, BEATS: 1, LENGTH: 2 } as const
+const BEAT_MS = 100
 
 interface Kept {
   readonly path: string
   readonly base: number
 }
 
-export interface ListedObjects {
-  readonly listing: Listing
-  /** Number of matching objects. Larger than `listing.count` if only a sample was kept. */
-  readonly found: number
-  /** About matching links that were left out. */
-  readonly warnings: readonly Diagnostic[]
+/** Plain data, for a thread. */
+export interface ListAccess {
+  readonly containment: Containment
+  readonly remote: RemoteSettings | null
+  readonly patience: Patience
+  /** In shared memory. Only the thread that lists writes them. */
+  readonly counters: Float64Array
 }
 
-/**
- * Objects that an op can choose from. Missing folders have no objects. `sorts`: all agents need the same order. `linksTo`: a link to a
- * file in these places stands for that file; null leaves all links out.
- */
-export async function listObjects(
-  op: Pick<WorkloadOp, 'uris' | 'pattern'>,
-  open: (base: string) => Store,
-  random: Random,
-  signal: AbortSignal,
-  keepMax = LISTED_OBJECTS_MAX,
-  sorts = false,
-  linksTo: Containment | null = null,
-): Promise<ListedObjects> {
-  const kept: Kept[] = []
-  let found = 0
-  const bases: string[] = []
-  const warnings: Diagnostic[] = []
-  const add = (path: string, base: number): void => {
-    found++
-    // Reservoir sampling: each object has the same chance to be kept.
-    const at = kept.length < keepMax ? kept.length : random.below(found)
-    if (at < keepMax) kept[at] = { path: detached(path), base }
+export interface Reader {
+  open(folder: string): Store
+  /** Shows that the work goes on. */
+  beat(): void
+  count(names: number): void
+  close(): void
+}
+
+/** Its requests outlast a busy storage. A task needs no `signal`: it is cancelled by ending its thread. */
+export async function openReader(
+  { containment, remote, patience, counters }: ListAccess,
+  signal = new AbortController().signal,
+): Promise<Reader> {
+  const persistence = new Persistence({ limitMs: patience.silenceMs })
+  const stores = new Stores(containment, remote && (await openRemote(remote, { persistence, signal })))
+  const add = (counter: number, amount: number): void => {
+    counters[counter] = (counters[counter] as number) + amount
   }
-  for (const [base, { folder, prefix, rest, single }] of patternsOf(op).entries()) {
-    bases.push(folder)
-    if (single) {
-      kept.push({ path: prefix, base })
-      found++
-      continue
-    }
-    const links: string[] = []
-    const skipped = { count: 0, example: '' }
-    for await (const batch of batchesOf(open(folder), links)) {
-      signal.throwIfAborted()
-      for (const path of batch) if (rest.test(path) && !isMark(path)) add(path, base)
-      if (links.length === 0) continue
-      const root = resolvePath(parseUri(folder).path)
-      for (const link of links.splice(0).filter((path) => rest.test(path))) {
-        const file = linksTo && linkedFile(`${root}/${link}`, linksTo)
-        // Lanes never follow links, so they get the way to the file itself.
-        if (file !== null) add(relative(root, file), base)
-        else if (skipped.count++ === 0) skipped.example = link
+  const beat = (): void => add(COUNTER.BEATS, 1)
+
+  // Requests have limits of their own, so waiting for one counts as progress. A call that hangs on a mount stops this timer too.
+  const timer = setInterval(beat, BEAT_MS)
+  return {
+    open: (folder) => stores.open(folder),
+    beat,
+    count: (names) => add(COUNTER.NAMES, names),
+    close() {
+      clearInterval(timer)
+      stores.close()
+    },
+  }
+}
+
+interface Wanted {
+  /** For object storage: see `ListQuery`. */
+  readonly start?: string
+  readonly hasSizes?: boolean
+  /** For files: it gets the paths of links, and says which subfolders are read. */
+  readonly links?: string[]
+  readonly enters?: (dir: string) => boolean
+}
+
+/** A missing folder or bucket has no objects. It blocks the thread while it reads folders. */
+export async function* pagesIn(folder: string, reader: Reader, wanted: Wanted = {}): AsyncIterable<ListedPage> {
+  const { start = '', hasSizes = false, links, enters = () => true } = wanted
+  const store = reader.open(folder)
+  try {
+    if (store instanceof FileStore) {
+      for (const names of store.walk('', links, { enters, onProgress: reader.beat })) {
+        reader.count(names.length)
+        yield { names, sizes: [] }
       }
-    }
-    if (skipped.count > 0) warnings.push(diagnostic('LINKS_SKIPPED', { uri: folder, ...skipped }))
-  }
-  if (sorts) kept.sort((a, b) => a.base - b.base || (a.path < b.path ? -1 : 1))
-  return { listing: await packNames(bases, kept), found, warnings }
-}
-
-/** The regular file that a link leads to. Null if there is none, or if it isn't in an allowed place. */
-export function linkedFile(link: string, containment: Containment): string | null {
-  try {
-    const file = realpathSync(link)
-    return allowedRoot(containment, file) !== null && statSync(file).isFile() ? file : null
-  } catch {
-    return null
-  }
-}
-
-/** Copies a name: as a part of a larger text it would keep the whole page of the listing in memory. */
-function detached(name: string): string {
-  return decodeName(encodeName(name))
-}
-
-/** A missing folder or bucket has no objects. */
-export async function* batchesOf(store: Store, links?: string[]): AsyncIterable<readonly string[]> {
-  try {
-    for await (const batch of store.walk('', links)) {
-      yield batch
-      // Listing files blocks this thread, so let others work in between.
-      await new Promise((resolve) => setImmediate(resolve))
+    } else if (isRemote(folder)) {
+      for await (const page of (store as HttpStore).entries({ start, hasSizes })) {
+        reader.count(page.names.length)
+        yield page
+      }
     }
   } catch (error) {
     if (!isGone(error)) throw error

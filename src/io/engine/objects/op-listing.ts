@@ -1,23 +1,25 @@
-/** Lists what one op of a workload works on, if no prepare stage names it. */
+/** Lists what the ops of a workload work on, if no prepare stage names it, and takes this agent's share. */
 
 import type { Listing } from '../../lanes/jobs.ts'
 import { isOwnOp } from '../../lanes/lane-plan.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
-import { hasStretches } from '../../lanes/load/workload-load.ts'
+import { blockOf, hasStretches } from '../../lanes/load/workload-load.ts'
 import { codeOf, IoError } from '../../shared/errors.ts'
 import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../../shared/limits.ts'
 import { putNames } from '../../shared/objects/collections.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
 import { OPERATIONS } from '../../shared/operations.ts'
-import { hashNumbers, hashText, Random } from '../../shared/random.ts'
+import { hashText } from '../../shared/random.ts'
 import { type Diagnostic, describeDiagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
 import type { Containment, ExecuteWork, StageContext, WorkloadOp } from '../../shared/types.ts'
+import { isRemote } from '../../shared/uri.ts'
 import { FileStore } from '../../stores/file.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
-import { Stores } from '../../stores/mod.ts'
-import { openRemote, type RemoteSettings } from '../../stores/remote.ts'
+import type { RemoteSettings } from '../../stores/remote.ts'
 import { ObjectRef } from '../../stores/types.ts'
-import { inTurns, type ListedObjects, listObjects, packNames } from './listing.ts'
+import { type ListAccess, openReader, packNames, type Reader } from './listing.ts'
+import { NameSample } from './name-sample.ts'
+import { type ListedObjects, type Query, type Survey, survey } from './survey.ts'
 
 /** Sizes that are asked for at the same time. */
 const SIZES_AT_ONCE = 64
@@ -30,42 +32,98 @@ export interface ListJob {
   readonly remote: RemoteSettings | null
 }
 
+export interface ListTask {
+  readonly job: ListJob
+  readonly access: ListAccess
+  /** What has to be listed, and what is known from earlier stages, by `listingKey`. */
+  readonly survey: Survey
+  readonly known: ReadonlyMap<string, ListedObjects>
+}
+
 export interface Listed {
-  /** One for each op. */
+  /** One for each op: what this agent works on. */
   readonly listings: Listing[]
+  /** By `listingKey`: what all agents work on. */
+  readonly objects: ReadonlyMap<string, ListedObjects>
   readonly warnings: Diagnostic[]
 }
 
-interface Lister extends ListJob, Pick<Listed, 'warnings'> {
-  readonly signal: AbortSignal
-  readonly stores: Stores
+interface Lister extends ListJob, Pick<Listed, 'objects' | 'warnings'> {
+  readonly reader: Reader
 }
 
-/** It blocks the thread while it lists files. */
-export async function listAll(job: ListJob, signal: AbortSignal): Promise<Listed> {
-  const stores = new Stores(job.containment, job.remote && (await openRemote(job.remote, { signal })))
-  const { listings, warnings }: Listed = { listings: [], warnings: [] }
+/** Whether the agents divide the objects, so that all need the whole listing in one order. */
+export function isDivided(op: WorkloadOp, work: ExecuteWork): boolean {
+  return work.isEpoch === true || work.shift !== undefined || hasStretches(op, work)
+}
+
+/** Only reads follow links. If the whole stage only reads, they may also lead to other folders of the plan's target. */
+function linksOf({ op, uris }: WorkloadOp, { ops }: ExecuteWork): 'none' | 'allowed' | 'targets' {
+  if (OPERATIONS[op].does !== 'read' || uris.every(isRemote)) return 'none'
+  return ops.every((one) => OPERATIONS[one.op].does === 'read') ? 'targets' : 'allowed'
+}
+
+/** Whether lanes on object storage would otherwise ask for the size of each object. */
+function wantsSizes(op: WorkloadOp): boolean {
+  return op.uris.some(isRemote) && blockOf(op) > 0
+}
+
+/** The same for ops that can use the same listing. */
+export function listingKey(op: WorkloadOp, work: ExecuteWork): string {
+  return JSON.stringify([op.uris, op.pattern, isDivided(op, work), linksOf(op, work), work.store])
+}
+
+/** `allowed`: the agent's places. `targets`: the same with all of the plan's targets. */
+export function queryOf(op: WorkloadOp, work: ExecuteWork, allowed: Containment, targets: Containment): Query {
+  const { uris, pattern } = op
+  return {
+    key: listingKey(op, work),
+    uris,
+    ...(pattern === undefined ? {} : { pattern }),
+    most: isDivided(op, work) ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX,
+    sorts: isDivided(op, work),
+    linksTo: { none: null, allowed, targets }[linksOf(op, work)],
+    wantsSizes: wantsSizes(op),
+  }
+}
+
+/** It blocks the thread. */
+export async function listAll(task: ListTask): Promise<Listed> {
+  const reader = await openReader(task.access)
   try {
-    for (const op of job.ops) listings.push(await listFor(op, { ...job, signal, stores, warnings }))
-    return { listings, warnings }
+    const objects = new Map([...task.known, ...(await survey(task.survey, reader))])
+    const { listings, warnings }: Omit<Listed, 'objects'> = { listings: [], warnings: [] }
+    for (const op of task.job.ops) listings.push(await listFor(op, { ...task.job, reader, objects, warnings }))
+    return { listings, objects, warnings }
   } finally {
-    stores.close()
+    reader.close()
   }
 }
 
 /** Throws IoError NO_OBJECTS if there is nothing, unless the stage itself creates it. */
 async function listFor(op: WorkloadOp, lister: Lister): Promise<Listing> {
-  const { work, context } = lister
+  const { work, context, reader } = lister
   if (!isOwnOp(op, context)) return await packNames([], [])
-  const { listing, found, warnings } = await (op.op === 'rmdir' ? listFolders(op, lister) : listFiles(op, lister))
+  if (op.op === 'rmdir') return await listFolders(op, lister)
+
+  const { listing, found, warnings } = lister.objects.get(listingKey(op, work)) as ListedObjects
   lister.warnings.push(...warnings)
   if (listing.count === 0 && !isFed(op, work)) failEmpty(op, warnings)
   if (found > listing.count) {
     lister.warnings.push(diagnostic('LISTING_SAMPLED', { uri: op.uris.join(', '), found, used: listing.count }))
   }
+
   const countsBlocks = hasStretches(op, work) && op.op !== 'rename'
-  const own = op.op === 'rmdir' ? listing : await dealt(listing, op, lister, countsBlocks)
-  return countsBlocks ? { ...own, sizes: await sizesOf(own, lister) } : own
+  const share = dealt(listing, op, lister, countsBlocks)
+  if (countsBlocks) await findSizes(listing, share, reader)
+
+  const { sizes, ...own } = share === null ? listing : partOf(listing, share, reader)
+  return {
+    ...own,
+    ...(countsBlocks || wantsSizes(op) ? { sizes } : {}),
+    isDealt: share !== null,
+    hasOnlyOwnPuts: work.verify && hasOnlyOwnPuts(own, lister),
+  }
 }
 
 /** The agents that perform an op, and the position of the one whose share this agent works on. */
@@ -76,53 +134,72 @@ function performersOf(op: WorkloadOp, { work, context }: Lister): { agents: stri
 
 /**
  * This agent's share of a listing, if names must decide it instead of positions: a shift needs to know who has put an object, and an
- * agent may list while another one already deletes or renames.
+ * agent may list while another one already deletes or renames. Null: positions decide.
  */
-async function dealt(listing: Listing, op: WorkloadOp, lister: Lister, countsBlocks: boolean): Promise<Listing> {
+function dealt(listing: Listing, op: WorkloadOp, lister: Lister, countsBlocks: boolean): number[] | null {
   const { work, context } = lister
   const takesAway = op.op === 'rename' || (op.op === 'delete' && work.isEpoch === true)
   const isNeeded = countsBlocks ? op.order !== 'interleaved' : takesAway || work.shift !== undefined
-  if (!isNeeded || work.sharing === 'isolated') return listing
+  if (!isNeeded || work.sharing === 'isolated') return null
   const { agents, chosen } = performersOf(op, lister)
   const { runTag, agentTag } = putNames(context, context.agent)
   const makers = new Map(agents.map((agent, at) => [putNames(context, agent).agentTag, at]))
   const [names, place] = [new ListedNames(listing), { dir: '', name: '' }]
-  const own: { path: string; base: number }[] = []
+  const own: number[] = []
   const seen = new Set<number | undefined>()
-  await inTurns(new Uint16Array(listing.baseOf), (base, number) => {
+  for (let number = 0; number < listing.count; number++) {
+    lister.reader.beat()
     names.locate(number, place)
     const [path, from] = [place.dir + place.name, place.name.indexOf(runTag)]
     const maker = from < 0 ? undefined : makers.get(place.name.slice(from, from + agentTag.length))
     // Another agent has created it in this stage, maybe as the other name of a rename.
     if (maker !== undefined && place.name.startsWith(`${context.plan}_${context.sequence}_`, from + agentTag.length))
-      return
+      continue
     seen.add(maker)
-    if ((maker ?? hashText(path) % agents.length) === chosen) own.push({ path, base })
-  })
+    if ((maker ?? hashText(path) % agents.length) === chosen) own.push(number)
+  }
   // Otherwise the agents divide the blocks, which also works for a single file.
-  if (countsBlocks && (seen.has(undefined) || seen.size < agents.length)) return listing
-  return { ...(await packNames(listing.bases, own)), isDealt: true }
+  if (countsBlocks && (seen.has(undefined) || seen.size < agents.length)) return null
+  return own
 }
 
-function listFiles(op: WorkloadOp, { work, context, containment, stores, signal }: Lister): Promise<ListedObjects> {
-  const random = new Random(hashNumbers(context.seed, context.sequence))
-  const isShared = work.isEpoch === true || work.shift !== undefined || hasStretches(op, work)
-  const keepMax = isShared ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX
-  const linksTo = OPERATIONS[op.op].does === 'read' ? containment : null
-  return listObjects(op, (base) => stores.open(base), random, signal, keepMax, isShared, linksTo)
+function partOf(listing: Listing, numbers: readonly number[], { beat }: Reader): ListedObjects['listing'] {
+  const names = new ListedNames(listing)
+  const part = new NameSample(numbers.length, 0)
+  for (const number of numbers) {
+    part.add(names.pathOf(number), names.baseOf(number), names.sizeOf(number))
+    beat()
+  }
+  return part.finish(listing.bases, false, beat)
+}
+
+/** Whether the names end with the numbers of this plan, a stage, a lane and a put. An earlier run with the same ID had these names too. */
+function hasOnlyOwnPuts(listing: Listing, { context, reader }: Lister): boolean {
+  if (context.isNewRun !== true) return false
+
+  const own = new RegExp(`${putNames(context, context.agent).runTag}[0-9a-f]+_${context.plan}_\\d+(_r\\d+)?(_\\d+){2}$`)
+  const names = new ListedNames(listing)
+  for (let number = 0; number < listing.count; number++) {
+    if (!own.test(names.pathOf(number))) return false
+    reader.beat()
+  }
+  return true
 }
 
 /** The folders that this agent has made with mkdir. With a shift: those of another agent. */
-async function listFolders(op: WorkloadOp, lister: Lister): Promise<ListedObjects> {
-  const { context, stores } = lister
+async function listFolders(op: WorkloadOp, lister: Lister): Promise<Listing> {
+  const { work, context, reader } = lister
   const { agents, chosen } = performersOf(op, lister)
   const maker = agents[chosen] ?? context.agent
   const places = patternsOf(op)
   const names: { path: string; base: number }[] = []
   for (const [base, { folder, prefix }] of places.entries()) {
-    const store = stores.open(folder)
+    const store = reader.open(folder)
     try {
-      const dirs = store instanceof FileStore ? store.foldersCalled(prefix + putNames(context, maker).agentTag) : []
+      const dirs =
+        store instanceof FileStore
+          ? store.foldersCalled(prefix + putNames(context, maker).agentTag, '', reader.beat)
+          : []
       for (const dir of dirs) if (!dir.endsWith('d/')) names.push({ path: dir.slice(0, -1), base })
     } catch (error) {
       if (codeOf(error) !== 'ENOENT') throw error
@@ -130,31 +207,34 @@ async function listFolders(op: WorkloadOp, lister: Lister): Promise<ListedObject
   }
   // Several endpoints may show the same folders.
   const distinct = [...new Map(names.map((name) => [name.path, name])).values()]
-  const listing = await packNames(
+  if (distinct.length === 0 && !isFed(op, work)) failEmpty(op)
+
+  return await packNames(
     places.map(({ folder }) => folder),
     distinct,
   )
-  return { listing, found: listing.count, warnings: [] }
 }
 
-async function sizesOf(listing: Listing, { stores, signal }: Lister): Promise<SharedArrayBuffer> {
-  const memory = new SharedArrayBuffer(8 * listing.count)
-  const sizes = new Float64Array(memory)
+/** Fills in the sizes that the listing lacks, so later stages have them too. `numbers` null: of all objects. */
+async function findSizes(listing: ListedObjects['listing'], numbers: number[] | null, reader: Reader): Promise<void> {
+  const sizes = new Float64Array(listing.sizes)
   const names = new ListedNames(listing)
-  const ask = async (number: number): Promise<void> => {
+  const left = numbers?.values() ?? sizes.keys()
+
+  const askInTurn = async (): Promise<void> => {
     const ref = new ObjectRef()
-    ref.pointToListed(names, 0, number)
-    const store = stores.open(listing.bases[names.baseOf(number)] ?? '')
-    sizes[number] = store instanceof FileStore ? store.sizeOf(ref) : await (store as HttpStore).findSize(ref)
+    const place = { dir: '', name: '' }
+    for (const number of left) {
+      if (names.sizeOf(number) >= 0) continue
+      const store = reader.open(listing.bases[names.baseOf(number)] ?? '')
+      // By its name, because a store remembers the sizes of numbered objects, and two listings have the same numbers.
+      names.locate(number, place)
+      ref.name(place.dir, place.name)
+      sizes[number] = store instanceof FileStore ? store.sizeOf(ref) : await (store as HttpStore).findSize(ref)
+      reader.beat()
+    }
   }
-  for (let first = 0; first < listing.count; first += SIZES_AT_ONCE) {
-    await Promise.all(
-      Array.from({ length: Math.min(SIZES_AT_ONCE, listing.count - first) }, (_, at) => ask(first + at)),
-    )
-    await new Promise((resolve) => setImmediate(resolve))
-    signal.throwIfAborted()
-  }
-  return memory
+  await Promise.all(Array.from({ length: SIZES_AT_ONCE }, askInTurn))
 }
 
 /** Throws IoError NO_OBJECTS, because the stage could only measure errors. */

@@ -1,22 +1,19 @@
 /** Work that blocks its thread, so threads.ts runs it in another one. Arguments and results are copied. */
 
 import { measureEpoch } from '../../lanes/load/workload-load.ts'
-import { dropListed } from '../objects/drop-cache.ts'
-import { hasForeignFile } from '../objects/foreign-names.ts'
-import { type ListJob, listAll } from '../objects/op-listing.ts'
+import { foreignBases, hasForeignObject } from '../objects/foreign-names.ts'
+import { listAll } from '../objects/op-listing.ts'
 import { selectObjects } from '../objects/select.ts'
 import { checkFolder } from './folder-check.ts'
 import { checkSpace } from './space.ts'
 
 /** A task is cancelled by ending its thread. */
-const { signal } = new AbortController()
-
 export const TASKS = {
   checkFolder,
   checkSpace,
-  hasForeignFile,
+  foreignBases,
+  hasForeignObject,
   measureEpoch,
   selectObjects,
-  list: (job: ListJob) => listAll(job, signal),
-  drop: (job: ListJob) => dropListed(job, signal),
+  list: listAll,
 }

@@ -1,23 +1,21 @@
 /** Finds the data that a stage would destroy although its plan doesn't own it. Such a stage needs `--allow` for that place. */
 
 import { lstat } from 'node:fs/promises'
-import { hasForeignName } from '../../engine/objects/foreign-names.ts'
-import { batchesOf, inTurns } from '../../engine/objects/listing.ts'
+import { watchListing } from '../../engine/objects/kept-listings.ts'
+import { inTurns, openReader, pagesIn } from '../../engine/objects/listing.ts'
 import { listingOps } from '../../engine/objects/sources.ts'
 import type { PlanRuntime } from '../../engine/runtime.ts'
-import { inOwnThread } from '../../engine/tasks/run-task.ts'
-import type { ReplayLog } from '../../lanes/jobs.ts'
+import { compute, inOwnThread } from '../../engine/tasks/run-task.ts'
+import type { Listing, ReplayLog } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
-import { isAllowed, type Loss } from '../../shared/containment.ts'
+import { checkLoss, isAllowed, type Loss, mayLose } from '../../shared/containment.ts'
 import { codeOf } from '../../shared/errors.ts'
 import { isOnRawDevice, patternsOf } from '../../shared/objects/glob.ts'
 import type { Claim } from '../../shared/objects/ownership.ts'
 import { OPERATIONS, OPS } from '../../shared/operations.ts'
-import { kindOf } from '../../shared/schemes.ts'
-import type { ExecuteWork, ReplaySpec, StageContext } from '../../shared/types.ts'
+import type { ExecuteWork, ReplaySpec, StageContext, WorkloadOp } from '../../shared/types.ts'
 import { isLocal, isRemote, parseUri } from '../../shared/uri.ts'
-import { Stores } from '../../stores/mod.ts'
-import { openRemote, settingsFor } from '../../stores/remote.ts'
+import { settingsFor } from '../../stores/remote.ts'
 import { encodeName } from '../../system/names.ts'
 import { isWriting } from '../replay/lane.ts'
 import { ReplayLogs } from '../replay/log-cache.ts'
@@ -51,26 +49,71 @@ export async function* lossesOfWorkload(
   if (destroying.length === 0) return
 
   for (const op of await listingOps({ ...work, ops: destroying }, context, runtime)) {
-    const { destroys } = OPERATIONS[op.op]
-    for (const { folder } of patternsOf(op)) {
-      if (await hasOnlyOwnObjects(folder, work, context, runtime)) continue
-      yield { uri: folder, what: `The workload ${destroys} objects in ${folder} that this plan doesn't create` }
+    for (const loss of unallowedLosses(op, runtime)) {
+      const mayBeOwn = runtime.ownership(context).putsInto(loss.uri) && isAllowed(loss.uri, runtime.containment)
+      // The stage itself needs no look at the folder: `checkListed` sees each name that it may destroy.
+      if (!mayBeOwn || (isAhead && (await hasForeignObject(loss.uri, work, context, runtime)))) yield loss
     }
   }
 }
 
-/** Whether the plan puts objects into this folder, and owns all that are there. */
-async function hasOnlyOwnObjects(
+/** One for each folder in which an op that lists its objects must not meet foreign ones. */
+function unallowedLosses(op: WorkloadOp, { containment }: PlanRuntime): Loss[] {
+  const { destroys } = OPERATIONS[op.op]
+  if (destroys === undefined) return []
+
+  return patternsOf(op)
+    .map(({ folder }) => ({
+      uri: folder,
+      what: `The workload ${destroys} objects in ${folder} that this plan doesn't create`,
+    }))
+    .filter((loss) => !mayLose(loss, containment))
+}
+
+/** Throws IoError NOT_ALLOWED if an op would destroy a listed object that the plan doesn't own. */
+export async function checkListed(
+  op: WorkloadOp,
+  listing: Listing,
+  context: StageContext,
+  runtime: PlanRuntime,
+): Promise<void> {
+  const losses = unallowedLosses(op, runtime)
+  if (losses.length === 0) return
+
+  const foreign = await compute(runtime, 'foreignBases', listing, runtime.ownership(context).claims, context)
+  for (const loss of losses) if (foreign.includes(loss.uri)) checkLoss(loss, runtime.containment)
+}
+
+/** A validation asks for each entry of each step, but one look is enough. */
+async function hasForeignObject(
   folder: string,
   work: ExecuteWork,
   context: StageContext,
   runtime: PlanRuntime,
 ): Promise<boolean> {
-  const owned = runtime.ownership(context)
-  if (!owned.putsInto(folder) || !isAllowed(folder, runtime.containment)) return false
-  if (kindOf(folder) !== 'files') return !(await hasForeignName(folder, namesIn(folder, work, runtime), owned))
-  const watched = { what: 'The listing', uris: [folder], ms: work.opTimeoutMs, signal: runtime.closing }
-  return !(await inOwnThread(watched, 'hasForeignFile', folder, owned.claims, context, runtime.containment))
+  const key = JSON.stringify([folder, context.sequence])
+  if (runtime.harmless.has(key)) return false
+
+  const { watched, access } = await listingOf(folder, work, runtime)
+  const isFound = await inOwnThread(
+    watched,
+    'hasForeignObject',
+    folder,
+    runtime.ownership(context).claims,
+    context,
+    access,
+  )
+  if (!isFound) runtime.harmless.add(key)
+  return isFound
+}
+
+async function listingOf(
+  folder: string,
+  work: ExecuteWork,
+  runtime: PlanRuntime,
+): Promise<ReturnType<typeof watchListing>> {
+  const remote = isRemote(folder) ? await settingsFor([folder], runtime, work.store) : null
+  return watchListing([folder], { work, containment: runtime.containment, remote }, runtime.closing)
 }
 
 /** A log names each object, so it only destroys those that exist before it starts. */
@@ -129,9 +172,9 @@ async function changesIn(log: ReplayLog, isOwn: (share: number) => boolean): Pro
 async function* filesAmong(base: string, changes: Changes): AsyncGenerator<string> {
   const { scheme, path } = parseUri(base)
   if (!isLocal(scheme)) return
-  const names = [...changes.keys()]
-  for (let from = 0; from < names.length; from += LOOKUPS_AT_ONCE) {
-    const batch = names.slice(from, from + LOOKUPS_AT_ONCE)
+  const names = changes.keys()
+  for (let from = 0; from < changes.size; from += LOOKUPS_AT_ONCE) {
+    const batch = [...names.take(LOOKUPS_AT_ONCE)]
     const found = await Promise.all(batch.map((name) => exists(path + name)))
     yield* batch.filter((_, at) => found[at])
   }
@@ -151,19 +194,15 @@ async function* objectsAmong(
   work: ExecuteWork,
   runtime: PlanRuntime,
 ): AsyncGenerator<string> {
-  for await (const batch of namesIn(base, work, runtime)) yield* batch.filter((name) => changes.has(name))
-}
+  let [start = ''] = changes.keys()
+  await inTurns(changes.keys(), (name) => {
+    while (!name.startsWith(start) || !start.isWellFormed()) start = start.slice(0, -1)
+  })
 
-async function* namesIn(
-  base: string,
-  { store }: ExecuteWork,
-  { containment, endpoint, closing }: PlanRuntime,
-): AsyncGenerator<readonly string[]> {
-  const settings = await settingsFor([base], { containment, endpoint }, store)
-  const stores = new Stores(containment, isRemote(base) ? await openRemote(settings, { signal: closing }) : null)
+  const reader = await openReader((await listingOf(base, work, runtime)).access, runtime.closing)
   try {
-    yield* batchesOf(stores.open(base))
+    for await (const { names } of pagesIn(base, reader, { start })) yield* names.filter((name) => changes.has(name))
   } finally {
-    stores.close()
+    reader.close()
   }
 }

@@ -1,12 +1,15 @@
 /** What later stages must know of a workload: which objects it has replaced, filled or deleted. */
 
+import type { Changes } from '../../engine/objects/changes.ts'
 import { filledIn, planSources, putsOf, type SourcePlan } from '../../engine/objects/sources.ts'
 import type { PlanRuntime } from '../../engine/runtime.ts'
 import type { SourcePart } from '../../lanes/jobs.ts'
 import { codeOf } from '../../shared/errors.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
+import { placesOf } from '../../shared/objects/glob.ts'
 import { slice } from '../../shared/objects/selection.ts'
-import type { ExecuteWork, PastStage, StageContext } from '../../shared/types.ts'
+import { OPERATIONS } from '../../shared/operations.ts'
+import type { ExecuteWork, OpName, PastStage, StageContext } from '../../shared/types.ts'
 
 interface Did {
   /** Null if its lanes didn't choose their objects. */
@@ -69,4 +72,20 @@ export async function recallWorkload(past: PastStage<ExecuteWork>, runtime: Plan
     cursors: deletes ? (past.ownResult()?.taken ?? null) : [],
     isComplete: wasAway || past.isFinished,
   })
+}
+
+/** They change objects, but neither their names nor their sizes. */
+const IN_PLACE: readonly OpName[] = ['write', 'setattr', 'tag']
+
+/** Also for the entries of other agents. */
+export function changesOfWorkload({ ops, replay, sharing, prepared, trees }: ExecuteWork): Changes {
+  // A log may name any object.
+  if (replay != null) return null
+
+  const folders = ops.filter(({ op }) => OPERATIONS[op].does !== 'read' && !IN_PLACE.includes(op)).flatMap(placesOf)
+  if (sharing !== 'isolated') return folders
+
+  // The path `data/d1_3/` then means `data/AGENT/d1_3/`.
+  const bases = [...prepared, ...trees].flatMap(({ baseUris }) => baseUris)
+  return [...folders, ...bases.filter((base) => folders.some((folder) => folder.startsWith(base)))]
 }

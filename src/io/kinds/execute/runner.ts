@@ -15,24 +15,22 @@ import {
   waitOfLanes,
   withWait,
 } from '../../engine/meters/warnings.ts'
-import { cachedPatterns, dropCache, isRead, preparedToRead } from '../../engine/objects/drop-cache.ts'
-import { type ListJob, listAll } from '../../engine/objects/op-listing.ts'
+import { dropForWorkload, isRead, listedToRead, preparedToRead, readsCached } from '../../engine/objects/drop-cache.ts'
+import { type ListJob, listingKey } from '../../engine/objects/op-listing.ts'
 import { checkOps, formsOf, isSpecial, planSources, type SourcePlan } from '../../engine/objects/sources.ts'
 import type { Armed, Runner } from '../../engine/runtime.ts'
-import { compute, inOwnThread } from '../../engine/tasks/run-task.ts'
+import { compute } from '../../engine/tasks/run-task.ts'
 import { CONTROL, HEAD } from '../../lanes/counters/board.ts'
 import type { Listing, ReplayPart } from '../../lanes/jobs.ts'
 import { isOwnOp, laneGroups, urisOf } from '../../lanes/lane-plan.ts'
 import { allowReads } from '../../shared/containment.ts'
 import { IoError } from '../../shared/errors.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
-import { isOnRawDevice, patternsOf } from '../../shared/objects/glob.ts'
+import { isOnRawDevice } from '../../shared/objects/glob.ts'
 import { OPERATIONS } from '../../shared/operations.ts'
-import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { failResult, plainResult } from '../../shared/results/result.ts'
-import { kindOf } from '../../shared/schemes.ts'
 import type { ArmingOptions, ExecuteWork, RunOptions, StageResult } from '../../shared/types.ts'
-import { type Watched, whileAnswering } from '../../system/answering.ts'
 import { announceStart } from '../../system/begin.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { withAccelerators } from '../accelerators/measure.ts'
@@ -40,10 +38,10 @@ import { acceleratorMemory } from '../accelerators/pace.ts'
 import { ReplayLogs } from '../replay/log-cache.ts'
 import { partOf, type Scripted, timedPartOf, workOfLog } from '../replay/scripts.ts'
 import { loadPathOf } from './load-path.ts'
-import { claimOfWorkload, lossesOfWorkload } from './losses.ts'
+import { checkListed, claimOfWorkload, lossesOfWorkload } from './losses.ts'
 import { checkDeviceOps, type DeviceLoad, loadOnDevices } from './on-devices.ts'
 import { readsMixedFiles } from './origins.ts'
-import { recallWorkload, remember } from './remember.ts'
+import { changesOfWorkload, recallWorkload, remember } from './remember.ts'
 import { expectVariants, filledBy, writesOfWorkload, writesOnce } from './variants.ts'
 
 /** After a pause, lanes learn of their start this long before it, ms. */
@@ -68,6 +66,7 @@ export const workload: Runner<ExecuteWork> = {
   fills: (work) => claimOfWorkload(work).putUris.map((uri) => uri.slice(0, uri.lastIndexOf('/') + 1)),
   losses: lossesOfWorkload,
   writes: writesOfWorkload,
+  changes: changesOfWorkload,
   readsShared: ({ pathSelection, isEpoch, shift, ops }) =>
     (pathSelection !== 'exclusive' || isEpoch === true || shift !== undefined) &&
     ops.some(({ op }) => op !== 'put' && op !== 'mkdir' && op !== 'rmdir'),
@@ -139,7 +138,7 @@ class Workload {
     const cached = this.#script?.cached ?? []
     if (work.dropsCache === true && this.#devices === null && (plan !== null || cached.length > 0)) {
       const files = plan === null ? cached : preparedToRead(work, plan)
-      const warning = await dropKnown(files, work, runtime.closing)
+      const warning = await dropForWorkload(files, work, runtime.closing)
       if (warning !== null) warnings.push(warning)
     }
     if (plan === null || plan.toList.length === 0) {
@@ -151,15 +150,22 @@ class Workload {
   }
 
   /** Other agents may change the names until the stage before has ended, so this can't be done ahead. */
-  async #listAndLaunch(job: ListJob, { signal }: ArmingOptions): Promise<Armed['run']> {
-    const { warnings } = this.#stage
-    const watched = watchedListing(job, signal)
-    const hasFiles = watched.uris.some((uri) => kindOf(uri) === 'files')
-    const listed = await (hasFiles ? inOwnThread(watched, 'list', job) : listAll(job, signal))
+  async #listAndLaunch(job: ListJob, options: ArmingOptions): Promise<Armed['run']> {
+    const { warnings, runtime, context } = this.#stage
+    const { work } = job
+    const listed = await runtime.listings.list(job, options)
     warnings.push(...listed.warnings)
 
-    if (this.#work.dropsCache === true && cachedPatterns(job.ops).length > 0) {
-      const warning = await inOwnThread(watched, 'drop', job)
+    const cached = new Set<Listing>()
+    for (const op of job.ops.filter((one) => isOwnOp(one, context))) {
+      const all = listed.objects.get(listingKey(op, work))?.listing
+      if (all === undefined) continue
+      await checkListed(op, all, context, runtime)
+      if (readsCached(op)) cached.add(all)
+    }
+
+    if (work.dropsCache === true && cached.size > 0) {
+      const warning = await dropForWorkload(listedToRead(cached), work, options.signal)
       if (warning !== null && !warnings.some(({ code }) => code === warning.code)) warnings.push(warning)
     }
 
@@ -264,7 +270,8 @@ class Workload {
     const lost = this.#devices?.lost
     lost?.throwIfAborted()
     const signal = lost === undefined ? options.signal : AbortSignal.any([options.signal, lost])
-    const { variants } = this.#stage.runtime
+    const { variants, listings } = this.#stage.runtime
+    listings.release(job.context.sequence)
     expectVariants(job, work, variants)
     const watched = await this.#stage.watch(launched, { ...options, signal }, rules)
     // Only the log knows whether a replay reads. Paceline doesn't know the contents of its objects, so it verifies none.
@@ -320,19 +327,4 @@ function progressOf(
     const byOps = opsMax === null ? 0 : Atomics.load(control, CONTROL.TAKEN) / opsMax
     return durationMs === null && opsMax === null ? null : Math.min(1, Math.max(byTime, byOps))
   }
-}
-
-function watchedListing({ ops, work }: ListJob, signal: AbortSignal): Watched {
-  return {
-    what: 'The listing',
-    uris: ops.flatMap(patternsOf).map(({ folder }) => folder),
-    ms: work.opTimeoutMs,
-    signal,
-  }
-}
-
-/** Drops the files whose names need no listing. Throws IoError LANE_LOST if a mount hangs. */
-async function dropKnown(files: Iterable<string>, work: ExecuteWork, signal: AbortSignal): Promise<Diagnostic | null> {
-  const watched = { what: 'Dropping cached files', uris: urisOf(work), ms: work.opTimeoutMs, signal }
-  return await whileAnswering(watched, (stop) => dropCache(files, stop))
 }

@@ -10,14 +10,12 @@ import {
   type Writes,
 } from '../../engine/objects/known-variants.ts'
 import { filledIn, possibleSources } from '../../engine/objects/sources.ts'
-import type { Listing } from '../../lanes/jobs.ts'
-import { ListedNames } from '../../lanes/load/parts.ts'
 import { blockOf } from '../../lanes/load/workload-load.ts'
 import { PAGE_BYTES } from '../../shared/limits.ts'
-import { collectionsIn, putNames } from '../../shared/objects/collections.ts'
+import { collectionsIn } from '../../shared/objects/collections.ts'
 import { isOnRawDevice } from '../../shared/objects/glob.ts'
 import { transferOf } from '../../shared/operations.ts'
-import type { ExecuteWork, StageContext } from '../../shared/types.ts'
+import type { ExecuteWork } from '../../shared/types.ts'
 
 export function writesOfWorkload(work: ExecuteWork): Writes {
   const ops = work.ops.filter(({ op }) => transferOf(op) === 'put')
@@ -59,19 +57,7 @@ export function expectVariants(job: LaunchedJob, work: ExecuteWork, known: Known
   const ofOps = sources.map((source): DataSet => {
     const listing = source.kind === 'listing' ? listings[source.listing] : undefined
     if (listing?.region !== undefined) return DEVICES
-    return listing === undefined || hasOnlyOwnPuts(listing, context) ? NEW_OBJECTS : ANY_OBJECTS
+    return listing === undefined || listing.hasOnlyOwnPuts === true ? NEW_OBJECTS : ANY_OBJECTS
   })
   new Float64Array(job.variants).set([...collectionsIn(work, context), ...ofOps].map(known.during(context)))
-}
-
-/** Whether the names end with the numbers of this plan, a stage, a lane and a put. An earlier run with the same ID had these names too. */
-function hasOnlyOwnPuts(listing: Listing, context: StageContext): boolean {
-  if (context.isNewRun !== true) return false
-  const own = new RegExp(`${putNames(context, context.agent).runTag}[0-9a-f]+_${context.plan}_\\d+(_r\\d+)?(_\\d+){2}$`)
-  const [names, place] = [new ListedNames(listing), { dir: '', name: '' }]
-  for (let number = 0; number < listing.count; number++) {
-    names.locate(number, place)
-    if (!own.test(place.name)) return false
-  }
-  return true
 }

@@ -4,6 +4,7 @@ import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
 import { locksOfObjects } from '../../engine/locks.ts'
 import { objectsDone } from '../../engine/meters/gauge.ts'
 import type { PlanRuntime, Runner } from '../../engine/runtime.ts'
+import { changedFolders } from '../../lanes/lane-plan.ts'
 import { IoError } from '../../shared/errors.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
 import { creationShares, objectsIn } from '../../shared/objects/shares.ts'
@@ -17,6 +18,7 @@ export const prepare: Runner<PrepareWork> = {
   ...onLanes,
   owns: ({ objects, trees, sharing }) => ({ objects, trees, sharing, putUris: [] }),
   fills: ({ objects, trees }) => [...objects, ...trees].flatMap(({ baseUris }) => baseUris),
+  changes: changedFolders,
   locks: locksOfObjects,
   takeUp: (work) => work,
   writes: (work, context) => ({

@@ -78,8 +78,13 @@ export class ListedNames implements Names {
     return this.#sizes?.[number] ?? -1
   }
 
+  /** Below its base. */
+  pathOf(number: number): string {
+    return decodeName(this.#text, this.#offsets[number], this.#offsets[number + 1])
+  }
+
   locate(number: number, into: ObjectPath): void {
-    const path = decodeName(this.#text, this.#offsets[number], this.#offsets[number + 1])
+    const path = this.pathOf(number)
     const cut = path.lastIndexOf('/') + 1
     into.dir = path.slice(0, cut)
     into.name = path.slice(cut)

@@ -1,0 +1,165 @@
+/**
+ * Collects the names of a listing as bytes, and keeps an even sample if there are too many. Each name draws a lot from its own text, and
+ * the lowest lots stay. So all agents keep the same names, in whatever order and in whichever stage they list them. Pure.
+ */
+
+import type { Listing } from '../../lanes/jobs.ts'
+import { IoError } from '../../shared/errors.ts'
+import { mix32 } from '../../shared/random.ts'
+import { encodeName } from '../../system/names.ts'
+
+/** The sample grows to this many times its size before the highest lots are thrown out. */
+const SLACK = 1.25
+const TEXT_BYTES_MAX = 2 ** 31
+/** Positions in the row of a name. */
+const ROW = { START: 0, END: 1, BASE: 2, SIZE: 3, LOT: 4, LENGTH: 5 } as const
+
+export class NameSample {
+  /** All names that were added. */
+  found = 0
+  readonly #most: number
+  readonly #seed: number
+  #text = Buffer.alloc(1024)
+  #textBytes = 0
+  #rows = new Float64Array(64 * ROW.LENGTH)
+  #count = 0
+  /** Names with this lot or a higher one have lost already. */
+  #losingLot = Number.POSITIVE_INFINITY
+
+  constructor(most: number, seed: number) {
+    this.#most = most
+    this.#seed = seed
+  }
+
+  /** The memory in use. */
+  get bytes(): number {
+    return this.#textBytes + 8 * ROW.LENGTH * this.#count
+  }
+
+  /** `size`: -1 if it isn't known. Throws IoError BAD_WORK. */
+  add(path: string, base: number, size: number): void {
+    this.found++
+    const lot = lotOf(path, this.#seed + base)
+    if (lot >= this.#losingLot) return
+
+    this.#makeRoom(3 * path.length)
+    const start = this.#textBytes
+    this.#textBytes += path.isWellFormed() ? this.#text.write(path, start) : encodeName(path).copy(this.#text, start)
+
+    const row = ROW.LENGTH * this.#count++
+    this.#rows[row + ROW.START] = start
+    this.#rows[row + ROW.END] = this.#textBytes
+    this.#rows[row + ROW.BASE] = base
+    this.#rows[row + ROW.SIZE] = size
+    this.#rows[row + ROW.LOT] = lot
+    if (this.#count > SLACK * this.#most) this.#thin()
+  }
+
+  #makeRoom(bytes: number): void {
+    const needed = this.#textBytes + bytes
+    if (needed >= TEXT_BYTES_MAX) {
+      throw new IoError(
+        'BAD_WORK',
+        'The names of the listed objects take more than 2 GiB. Use a path that matches fewer',
+      )
+    }
+
+    if (needed > this.#text.length) {
+      const text = Buffer.alloc(Math.min(TEXT_BYTES_MAX - 1, 4 * needed))
+      this.#text.copy(text, 0, 0, this.#textBytes)
+      this.#text = text
+    }
+    if (ROW.LENGTH * this.#count === this.#rows.length) {
+      const rows = new Float64Array(2 * this.#rows.length)
+      rows.set(this.#rows)
+      this.#rows = rows
+    }
+  }
+
+  #field(index: number, field: number): number {
+    return this.#rows[ROW.LENGTH * index + field] as number
+  }
+
+  /** Throws out the highest lots. The others keep their order. */
+  #thin(): void {
+    const count = this.#count
+    if (count <= this.#most) return
+
+    const lots = new Float64Array(count).map((_, index) => this.#field(index, ROW.LOT))
+    this.#losingLot = lots.sort()[this.#most] as number
+    this.#count = 0
+    this.#textBytes = 0
+
+    for (let index = 0; index < count; index++) {
+      if (this.#field(index, ROW.LOT) >= this.#losingLot) continue
+      const start = this.#textBytes
+      this.#textBytes = this.#copyName(index, this.#text, start)
+
+      const row = ROW.LENGTH * this.#count++
+      for (let field = 0; field < ROW.LENGTH; field++) this.#rows[row + field] = this.#field(index, field)
+      this.#rows[row + ROW.START] = start
+      this.#rows[row + ROW.END] = this.#textBytes
+    }
+  }
+
+  /** Returns where the copy ends. For texts this short, a loop is quicker than a call. */
+  #copyName(index: number, into: Uint8Array, start: number): number {
+    const text = this.#text
+    const end = this.#field(index, ROW.END)
+    let to = start
+    for (let from = this.#field(index, ROW.START); from < end; from++) into[to++] = text[from] as number
+    return to
+  }
+
+  #compare(a: number, b: number): number {
+    const byBase = this.#field(a, ROW.BASE) - this.#field(b, ROW.BASE)
+    if (byBase !== 0) return byBase
+
+    const text = this.#text
+    const endOfA = this.#field(a, ROW.END)
+    const endOfB = this.#field(b, ROW.END)
+    let inA = this.#field(a, ROW.START)
+    let inB = this.#field(b, ROW.START)
+    for (; inA < endOfA && inB < endOfB; inA++, inB++) {
+      if (text[inA] !== text[inB]) return (text[inA] as number) - (text[inB] as number)
+    }
+    return endOfA - inA - (endOfB - inB)
+  }
+
+  /** `sorts`: by base and bytes; otherwise the names stay in the order in which they were added. `beat` is called while it works. */
+  finish(bases: readonly string[], sorts: boolean, beat: () => void): Listing & { readonly sizes: SharedArrayBuffer } {
+    this.#thin()
+    const count = this.#count
+    const order = Array.from({ length: count }, (_, index) => index)
+    if (sorts) {
+      order.sort((a, b) => {
+        beat()
+        return this.#compare(a, b)
+      })
+    }
+
+    const text = Buffer.from(new SharedArrayBuffer(this.#textBytes))
+    const offsets = new Uint32Array(new SharedArrayBuffer(4 * (count + 1)))
+    const baseOf = new Uint16Array(new SharedArrayBuffer(2 * count))
+    const sizes = new Float64Array(new SharedArrayBuffer(8 * count))
+    order.forEach((index, at) => {
+      offsets[at + 1] = this.#copyName(index, text, offsets[at] as number)
+      baseOf[at] = this.#field(index, ROW.BASE)
+      sizes[at] = this.#field(index, ROW.SIZE)
+      beat()
+    })
+    return { bases, count, text: text.buffer, offsets: offsets.buffer, baseOf: baseOf.buffer, sizes: sizes.buffer }
+  }
+}
+
+/** 52 bits, so that two of 100 million names hardly ever draw the same lot at the edge of the sample. */
+function lotOf(path: string, seed: number): number {
+  let high = mix32(seed) | 0
+  let low = ~high
+  for (let at = 0; at < path.length; at++) {
+    const code = path.charCodeAt(at)
+    high = Math.imul(high ^ code, 0x01000193)
+    low = Math.imul(low ^ code, 0x5bd1e995)
+  }
+  return mix32(high) * 2 ** 20 + (mix32(low) >>> 12)
+}

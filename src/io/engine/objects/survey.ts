@@ -1,0 +1,176 @@
+/** Lists the objects of several paths, and reads each place only once for all of them. It blocks the thread while it reads folders. */
+
+import { realpathSync, statSync } from 'node:fs'
+import { relative } from 'node:path'
+import type { Listing } from '../../lanes/jobs.ts'
+import { allowedRoot, resolvePath } from '../../shared/containment.ts'
+import { type Pattern, patternsOf } from '../../shared/objects/glob.ts'
+import { isMark } from '../../shared/objects/ownership.ts'
+import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import { localPath } from '../../shared/schemes.ts'
+import type { Containment, WorkloadOp } from '../../shared/types.ts'
+import { isRemote, parseUri } from '../../shared/uri.ts'
+import type { ListedPage } from '../../stores/http/bulk/listing.ts'
+import { pagesIn, type Reader } from './listing.ts'
+import { NameSample } from './name-sample.ts'
+
+/** What an op needs to have listed. */
+export interface Query extends Pick<WorkloadOp, 'uris' | 'pattern'> {
+  /** Queries with the same key get the same names. */
+  readonly key: string
+  /** If more objects match, it gets a sample of this many. */
+  readonly most: number
+  /** All agents need the same order. */
+  readonly sorts: boolean
+  /** A link to a file in these places stands for that file; null leaves all links out. */
+  readonly linksTo: Containment | null
+  /** Only object storage has them in its listings. */
+  readonly wantsSizes: boolean
+}
+
+export interface ListedObjects {
+  /** A size is -1 until somebody has asked for it. */
+  readonly listing: Listing & { readonly sizes: SharedArrayBuffer }
+  /** Number of matching objects. Larger than `listing.count` if only a sample was kept. */
+  readonly found: number
+  /** Links have matched, so it also depends on the places that they lead to. */
+  readonly hasLinks: boolean
+  /** About matching links that were left out. */
+  readonly warnings: readonly Diagnostic[]
+}
+
+export interface Survey {
+  readonly queries: readonly Query[]
+  /** Those of later stages, the earliest first. They are answered if their places are read anyway, as far as they fit in `spareBytes`. */
+  readonly later: readonly Query[]
+  readonly spareBytes: number
+  /** For samples. */
+  readonly seed: number
+}
+
+/** The answers by the keys of their queries. Missing folders have no objects. */
+export async function survey(
+  { queries, later, spareBytes, seed }: Survey,
+  reader: Reader,
+): Promise<Map<string, ListedObjects>> {
+  const patterns = queries.flatMap(patternsOf).filter(({ single }) => !single)
+  const walks: Pattern[] = []
+  for (const pattern of patterns.toSorted((a, b) => startOf(a).length - startOf(b).length)) {
+    if (!walks.some((walk) => covers(walk, pattern))) walks.push(pattern)
+  }
+
+  const spare = later.filter((query) => patternsOf(query).every((one) => walks.some((walk) => covers(walk, one))))
+  const collectors = [...queries, ...spare].map((query) => new Collector(query, seed))
+  const spareUsed = (): number => collectors.slice(queries.length).reduce((sum, { sample }) => sum + sample.bytes, 0)
+
+  for (const walk of walks) {
+    for (const collector of collectors) collector.begin(walk)
+    const links: string[] = []
+    const pages = pagesIn(walk.folder, reader, {
+      start: walk.prefix,
+      hasSizes: collectors.some(({ query }) => query.wantsSizes),
+      links,
+      enters: (dir) => collectors.some((collector) => collector.mayMatchIn(dir)),
+    })
+
+    for await (const page of pages) {
+      for (const collector of collectors) collector.take(page, links)
+      links.length = 0
+      while (spareUsed() > spareBytes) collectors.pop()
+    }
+  }
+  return new Map(collectors.map((collector) => [collector.query.key, collector.finish(reader.beat)]))
+}
+
+const startOf = ({ folder, prefix }: Pattern): string => folder + prefix
+
+/** Whether the listing for one pattern passes all objects of another. A subfolder may be a link, which a walk doesn't follow. */
+function covers(walk: Pattern, pattern: Pattern): boolean {
+  if (isRemote(walk.folder)) return startOf(pattern).startsWith(startOf(walk))
+  return (localPath(walk.folder) ?? walk.folder) === (localPath(pattern.folder) ?? pattern.folder)
+}
+
+/** One of a query's patterns in a walk. `lead`: the way from the folder of the walk to its own. */
+interface Sought extends Pattern {
+  readonly base: number
+  readonly lead: string
+}
+
+class Collector {
+  readonly query: Query
+  readonly sample: NameSample
+  readonly #patterns: readonly Pattern[]
+  /** Links that were left out, by folder. */
+  readonly #skipped = new Map<string, { count: number; example: string }>()
+  #sought: readonly Sought[] = []
+  #hasLinks = false
+
+  constructor(query: Query, seed: number) {
+    this.query = query
+    this.sample = new NameSample(query.most, seed)
+    this.#patterns = patternsOf(query)
+    for (const [base, { single, prefix }] of this.#patterns.entries()) if (single) this.sample.add(prefix, base, -1)
+  }
+
+  begin(walk: Pattern): void {
+    this.#sought = this.#patterns.flatMap((pattern, base) => {
+      if (pattern.single || !covers(walk, pattern)) return []
+      return { ...pattern, base, lead: isRemote(walk.folder) ? pattern.folder.slice(walk.folder.length) : '' }
+    })
+  }
+
+  mayMatchIn(dir: string): boolean {
+    return this.#sought.some(({ rest }) => rest.allowsStart(dir))
+  }
+
+  take({ names, sizes }: ListedPage, links: readonly string[]): void {
+    for (const sought of this.#sought) {
+      const { lead, rest, base } = sought
+      names.forEach((name, at) => {
+        if (!name.startsWith(lead)) return
+        const path = name.slice(lead.length)
+        // A lane takes a known size of 0 as intended, and would count a range of nothing as a very fast read. So it has to ask.
+        if (rest.test(path) && !isMark(path)) this.sample.add(path, base, sizes[at] || -1)
+      })
+      if (links.length > 0) this.#takeLinks(sought, links)
+    }
+  }
+
+  #takeLinks({ folder, rest, base }: Sought, links: readonly string[]): void {
+    const { linksTo } = this.query
+    const root = resolvePath(parseUri(folder).path)
+
+    for (const link of links.filter((path) => rest.test(path))) {
+      this.#hasLinks = true
+      const file = linksTo && linkedFile(`${root}/${link}`, linksTo)
+      if (file !== null) {
+        // Lanes never follow links, so they get the way to the file itself.
+        this.sample.add(relative(root, file), base, -1)
+        continue
+      }
+
+      const { count = 0, example = link } = this.#skipped.get(folder) ?? {}
+      this.#skipped.set(folder, { count: count + 1, example })
+    }
+  }
+
+  finish(beat: () => void): ListedObjects {
+    const bases = this.#patterns.map(({ folder }) => folder)
+    return {
+      listing: this.sample.finish(bases, this.query.sorts, beat),
+      found: this.sample.found,
+      hasLinks: this.#hasLinks,
+      warnings: [...this.#skipped].map(([uri, skipped]) => diagnostic('LINKS_SKIPPED', { uri, ...skipped })),
+    }
+  }
+}
+
+/** The regular file that a link leads to. Null if there is none, or if it isn't in an allowed place. */
+function linkedFile(link: string, containment: Containment): string | null {
+  try {
+    const file = realpathSync(link)
+    return allowedRoot(containment, file) !== null && statSync(file).isFile() ? file : null
+  } catch {
+    return null
+  }
+}

@@ -1,0 +1,36 @@
+import { COUNTER, openReader } from '../../../src/io/engine/objects/listing.ts'
+import { survey } from '../../../src/io/engine/objects/survey.ts'
+import type { Listing } from '../../../src/io/lanes/jobs.ts'
+import { ListedNames } from '../../../src/io/lanes/load/parts.ts'
+import { patienceOf } from '../../../src/io/shared/progress.ts'
+import { allowing } from '../helpers.ts'
+
+export function namesIn(listing: Listing): string[] {
+  const names = new ListedNames(listing)
+  return Array.from({ length: listing.count }, (_, number) => names.pathOf(number))
+}
+
+/** The sorted matches, and the number of files in the folders that were read. Later stages want the same files with other keys. */
+export async function listFiles(
+  folder: string,
+  pattern: string,
+  later = { count: 0, spareBytes: 0 },
+): Promise<{ names: string[]; seen: number }> {
+  const counters = new Float64Array(COUNTER.LENGTH)
+  const reader = await openReader({ containment: allowing(folder), remote: null, patience: patienceOf({}), counters })
+  const query = {
+    key: '',
+    uris: [`file://${folder}/${pattern}`],
+    most: 100,
+    sorts: true,
+    linksTo: null,
+    wantsSizes: false,
+  }
+  const others = Array.from({ length: later.count }, (_, at) => ({ ...query, key: `${at}` }))
+
+  const answers = await survey(
+    { queries: [query], later: others, spareBytes: later.spareBytes, seed: 1 },
+    reader,
+  ).finally(reader.close)
+  return { names: [...answers.values()].flatMap(({ listing }) => namesIn(listing)), seen: counters[COUNTER.NAMES] ?? 0 }
+}
