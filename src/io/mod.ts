@@ -63,7 +63,7 @@ export {
 } from './shared/results/diagnostics.ts'
 export * from './shared/results/evidence.ts'
 export { type Burst, type Failing, GAPS_KEPT } from './shared/results/failing.ts'
-export { totalOf } from './shared/results/histogram.ts'
+export { coarsened, coarsenedShare, totalOf } from './shared/results/histogram.ts'
 export { classOfOldText, failuresInOldSamples } from './shared/results/old-errors.ts'
 export { USUAL_TIMES, type Waiting, waitingSchema } from './shared/results/pauses.ts'
 export { checkResult } from './shared/results/result-codec.ts'

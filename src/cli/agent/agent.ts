@@ -18,7 +18,7 @@ import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
 import { agentProgressSchema } from '../control/feed.ts'
 import type { HandedPlan, HandIn } from '../control/hand-in.ts'
 import { exitOf, NO_OUTLINE } from '../model/mod.ts'
-import { toldReport } from '../results/analysis/stage-report.ts'
+import { reportShare, toldReport } from '../results/analysis/stage-report.ts'
 import { sumOf } from '../results/analysis/stage-result.ts'
 import {
   EarlyPosts,
@@ -268,10 +268,11 @@ class PlanWork {
         kill: this.#options.kill,
         witnessed: this.#runtime.witness.of(sequence),
       }
-      const early = toldReport(report)
+      const share = reportShare(this.#start.spec, members.length)
+      const early = toldReport(report, share)
       this.#logFinished(sequence, early.result, sumOf(measured.stats), skipped)
       const commands = skipped === undefined ? await this.#outcomes(sequence, early.result, cancel.signal) : undefined
-      const { result, payload, whole } = commands === undefined ? early : toldReport({ ...report, commands })
+      const { result, payload, whole } = commands === undefined ? early : toldReport({ ...report, commands }, share)
       if (whole !== null) await this.#keepWhole(sequence, whole)
       const { status } = result
       if (hasBegun(result)) this.#own = { peer: mesh.peerId, name: this.agent, sequence, status, payload }

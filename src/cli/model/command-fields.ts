@@ -31,9 +31,11 @@ export const commandFields = {
       'commands of `during`: where and when each ran, for how long, and why it failed; rate and highest p99 of a sample `before` and `after` it, up to the neighbouring commands',
     ),
   recoveries: z
-    .array(z.object({ name: text, fromMs: number, ms: number.nullable(), isOpen: z.boolean() }))
+    .array(
+      z.object({ name: text, fromMs: number, ms: number.nullable(), isOpen: z.boolean(), sampleMs: number.optional() }),
+    )
     .optional()
     .describe(
-      'for each command: the time until the load was [back at its level](pauses.md#thresholds); null without a level before it or samples after it; `isOpen`: the stage ended first',
+      'for each command: the time until the load was [back at its level](pauses.md#thresholds); null without a level before it or samples after it; `isOpen`: the stage ended first; `sampleMs`: the length of the samples, if that is 2 s or more',
     ),
 }

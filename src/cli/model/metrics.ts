@@ -115,6 +115,7 @@ const PAUSE_METRICS = {
     takesWorst: true,
     isSecondary: true,
     resolution: 1,
+    unnoticed: ({ recoveries = [] }) => Math.max(0, ...recoveries.map(({ sampleMs = 0 }) => sampleMs / 1000)),
     atLeast: ({ recoveries }, op) => (recoveries === undefined || op !== null ? null : longestSeconds(recoveries)),
     ofStage: whole(({ recoveries, ...stage }) =>
       recoveries?.every(({ ms, isOpen }) => ms !== null && !isOpen) && !endsDisturbed(stage)

@@ -1,7 +1,7 @@
 /** What a member's READY contains: its result of the stage, its clock offset to the leader, and what it runs on. */
 
 import { z } from 'zod'
-import { barrierLimits } from '../../../barrier/mod.ts'
+import { barrierLimits, encodedBytes, type PlanSpec } from '../../../barrier/mod.ts'
 import {
   checkResult,
   commandNewsSchema,
@@ -20,6 +20,7 @@ import {
 import { type About, aboutSchema } from '../../shared/about.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import type { Yielder } from '../../shared/yielding.ts'
+import { smallerReports } from '../folder/smaller-reports.ts'
 import { type StepLoad, stepLoadSchema } from './step-load.ts'
 
 export interface ReportContent {
@@ -82,13 +83,31 @@ export interface ToldReport {
   readonly whole: string | null
 }
 
+/** The bytes that one member's report may have, because a decision contains the reports of all. */
+export function reportShare({ stages }: Pick<PlanSpec, 'stages'>, members: number): number {
+  // A decision also contains the reports that were late for the one before it, and those of processes that were replaced.
+  const mayBeLate = stages.some(({ barrier }) => barrier.policy === 'best_effort')
+  const usable = barrierLimits.reportsCharsMax * (mayBeLate ? 0.5 : 0.9)
+  return Math.min(barrierLimits.payloadCharsMax, Math.floor(usable / members))
+}
+
 /**
- * The report for other peers. They refuse reports above a certain size, so a result that is too large becomes a failure
- * that says why.
+ * The report for other peers, with as much detail as fits into `shareBytes`. If even the smallest form doesn't fit, it is sent all the
+ * same: other members may need less than their share. A result that no peer would accept becomes a failure that says why.
  */
-export function toldReport(report: ReportContent, charsMax: number = barrierLimits.payloadCharsMax): ToldReport {
+export function toldReport(report: ReportContent, shareBytes: number = barrierLimits.payloadCharsMax): ToldReport {
   const whole = encodeReport(report)
-  if (whole.length <= charsMax) return { result: report.result, payload: whole, whole: null }
+  let told: ToldReport = { result: report.result, payload: whole, whole: null }
+  if (encodedBytes(whole) <= shareBytes) return told
+
+  for (const smaller of smallerReports(report)) {
+    told = { result: smaller.result, payload: encodeReport(smaller), whole }
+    if (encodedBytes(told.payload) <= shareBytes) return told
+  }
+
+  const charsMax = barrierLimits.payloadCharsMax
+  if (told.payload.length <= charsMax) return told
+
   const { stats, perf } = report.result
   const parts = `${stats.length} histograms, ${perf.length} samples`
   const sizes = `has ${whole.length} characters (${parts}), but at most ${charsMax} can be sent`

@@ -21,7 +21,14 @@ import {
 } from '../../model/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { unreported } from './iteration.ts'
-import { type Evidence, hidesLatency, narrowEvidence, type Scaled, scalingEvidence } from './limit-evidence.ts'
+import {
+  type Evidence,
+  hidesLatency,
+  narrowEvidence,
+  type Scaled,
+  scalingEvidence,
+  unlessRounded,
+} from './limit-evidence.ts'
 import { unwatchedIn, withReplaced } from './restarts.ts'
 
 /** A point that the answer is made from. */
@@ -81,10 +88,11 @@ export function judgeExpectations(
       return [{ ...judge(expectation, { doubt }, {}), into: last?.results.at(-1) }]
     }
     return concerned.map((point) => {
-      // Several parts may have the same metrics, so each result names its part.
-      const found = isNarrow(expectation)
+      const measured = isNarrow(expectation)
         ? narrowEvidence(expectation, point)
         : withReplaced(evidenceOf(expectation, point), expectation, point.results)
+      const found = unlessRounded(measured, expectation, point.results)
+      // Several parts may have the same metrics, so each result names its part.
       const part = found.worstIn ?? (concerned.some((other) => other.part !== point.part) ? point.part : undefined)
       const where = { ...stepValues(point.steps), part }
       const doubt = found.doubt ?? gapIn(chosen, gaps) ?? unwatchedIn(expectation, point.all)

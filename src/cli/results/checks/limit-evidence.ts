@@ -34,6 +34,21 @@ export function hidesLatency({ ops }: Pick<StageSummary, 'ops'>, metric: string,
   return timedOut > (metricOf(metric)?.tail ?? 1) * sum(own, timedIn)
 }
 
+/** A p99 of 10.2 ms that was rounded up by up to 3.2 % may be on either side of a limit of 10 ms. */
+export function unlessRounded(
+  found: Evidence,
+  { metric, limit }: MetricExpectation,
+  results: readonly StageSummary[],
+): Evidence {
+  const isPercentile = metricOf(metric)?.unit === 'us' && metric !== 'mean' && metric !== 'max'
+  const roundings = results.flatMap(({ diagnostics }) => diagnostics.filter(({ code }) => code === 'LATENCIES_ROUNDED'))
+  if (!isPercentile || roundings.length === 0 || found.value === undefined) return found
+
+  const percent = Math.max(...roundings.map(({ values }) => Number(values.percent)))
+  const isOpen = found.value >= limit && found.value <= limit * (1 + percent / 100)
+  return isOpen ? { doubt: { code: 'LIMIT_ROUNDED', values: { percent } } } : found
+}
+
 /** The iterations that a step's figures are made from. */
 interface Step extends Pick<AnswerPoint, 'steps'> {
   readonly results: readonly StageSummary[]

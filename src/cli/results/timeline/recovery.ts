@@ -63,6 +63,8 @@ export function recoveriesOf(
   cameBack: readonly boolean[] = [],
 ): Recovery[] {
   const ticks = ticksOf(agents, cameBack)
+  // Samples get longer with the stage and the number of agents: 128 s for an hour of 1,000 agents. A short slowdown hides in them.
+  const sampleMs = 1000 * Math.round(medianOf(ticks.map(({ fromMs, untilMs }) => untilMs - fromMs)) / 1000)
   const sorted = commands.toSorted((a, b) => a.atMs - b.atMs)
   const indexOf = (atMs: number): number => ticks.filter(({ untilMs }) => untilMs <= atMs + SLACK_MS).length
   const starts = sorted.map(({ atMs }) => indexOf(atMs))
@@ -86,7 +88,7 @@ export function recoveriesOf(
     const length = disturbed.slice(0, end).lastIndexOf(true) + 1
     calm = Math.max(calm, length === 0 ? 0 : start + length)
     const ms = length === 0 ? 0 : Math.round((ticks[start + length - 1]?.untilMs ?? 0) - fromMs)
-    return { name, fromMs, ms, isOpen: !isBack(end) }
+    return { name, fromMs, ms, isOpen: !isBack(end), ...(sampleMs > TICK_MS_MIN && { sampleMs }) }
   })
 }
 

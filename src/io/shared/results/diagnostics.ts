@@ -124,6 +124,14 @@ export const IO_DIAGNOSTICS = {
     severity: 'warning',
     text: 'The plan asks for {wanted} lanes; only {possible} are possible (see ulimit -n)',
   },
+  LATENCIES_ROUNDED: {
+    severity: 'warning',
+    text: 'Percentiles may be up to {percent} % too high: latencies were rounded up, so that the results of all agents fit into one message. Counts, rates, means and maxima are exact',
+  },
+  DETAILS_LEFT_OUT: {
+    severity: 'note',
+    text: 'The results lack {details}, so that those of all agents fit into one message',
+  },
   LISTING_SAMPLED: { severity: 'warning', text: '{uri} has {found} objects; only a random {used} are used' },
   ROWS_SKIPPED: { severity: 'warning', text: 'Not repeated: {rows}' },
   SPACE_UNKNOWN: { severity: 'note', text: 'Could not read the free space of {uri}: {reason}' },

@@ -178,6 +178,32 @@ export function addHistogram(into: Float64Array, text: string): void {
   })
 }
 
+/**
+ * A shorter text for the same operations: each 2^`bits` neighbouring counters are joined in the highest of them, with `bits` up to 10.
+ * So no percentile falls. The lowest and the highest latency stay as they are.
+ */
+export function coarsened(text: string, bits: number): string {
+  const fine: { at: number; count: number }[] = []
+  readCounters(text, (at, count) => fine.push({ at, count }))
+  const lowest = fine[0]?.at
+  const highest = fine.at(-1)?.at ?? 0
+
+  const coarse = new Float64Array(highest + 1)
+  for (const { at, count } of fine) {
+    // Below 1,024 ns, a power of two has fewer counters, so fewer may be joined.
+    const power = 31 - Math.clz32(at)
+    const ownBits = Math.max(0, bits - Math.max(0, HALF_BITS - power))
+    const into = at === lowest ? at : Math.min(highest, at | ((1 << ownBits) - 1))
+    coarse[into] = (coarse[into] ?? 0) + count
+  }
+  return encodeHistogram(coarse)
+}
+
+/** By which share `coarsened` may raise a percentile: 1/64 for 4 bits. */
+export function coarsenedShare(bits: number): number {
+  return 2 ** (bits - HALF_BITS)
+}
+
 /** Gets the counters that aren't empty, in order. */
 type TakeCounter = (index: number, count: number) => void
 

@@ -108,3 +108,15 @@ it.each([
   const { stages } = summaryOf(plan, [works], { agents: ['a', 'b', 'c'] })
   expect(stages[0]?.recoveries).toMatchObject([result])
 })
+
+it.each([
+  ['30s', 'unchecked'],
+  ['5m', 'held'],
+])('with samples of 128 s that show nothing, a limit of %s is %s', (limit, result) => {
+  const keys = `during: [{ at: 2560s, name: x, command: x, on: a }], expect: { recovery_below: ${limit} }`
+  const actions = [{ name: 'x', atMs: 2_560_000, ms: 1, exitCode: 0, reason: '' }]
+  const perf = seriesOf(1).map((one) => ({ ...one, second: 128 * one.second }))
+  const work = { ...gets(100, 1, { perf, pauses: [], actions }), seconds: 7680 }
+  const { checks } = summaryOf(planOf(`type: execute, duration: 7680s, ${keys}`), [work])
+  expect(checks.find(({ name }) => name === 'recovery_below')?.result).toBe(result)
+})
