@@ -34,7 +34,7 @@ import { OutageTracker } from './shared/results/outages.ts'
 import type { CleanupWork, ExecuteWork, Works } from './shared/types.ts'
 import { Stores } from './stores/mod.ts'
 import { openRemote, type Remote } from './stores/remote.ts'
-import { now } from './system/clock.ts'
+import { now, sleep } from './system/clock.ts'
 import { measureThread } from './system/cpu.ts'
 import { native, nativeFill, openLanes } from './system/native.ts'
 import type { LaneThreads } from './system/queue.ts'
@@ -46,6 +46,12 @@ if ('flushCompileCache' in module) module.flushCompileCache()
 
 /** Average number of running operations from which they count as simultaneous. */
 const TOGETHER_MIN = 1.2
+
+const BEAT_MS = 200
+/** How often a thread that waits for its start lets its timers run, ms. */
+const TIMERS_MS = 200
+
+const SIGNS = { answered: CONTROL.ANSWERED, waited: CONTROL.WAITED, 'given up': CONTROL.GIVEN_UP } as const
 
 function send(message: FromThread): void {
   port.postMessage(message)
@@ -109,9 +115,12 @@ const kindOf = ({ work }: Job): LaneKind => KINDS[work.type]
 async function runJob(job: Job): Promise<void> {
   const receivedAt = now()
   const addresses = new AddressCounts()
-  const state = openJob(job, new Stores(job.containment, await remoteFor(job, addresses), job.kept.folders))
+  const remote = await remoteFor(job, addresses)
+  const state = openJob(job, new Stores(job.containment, remote, job.kept.folders))
   const { outcome, control } = state
   let threads: LaneThreads | null = null
+  // Lanes on files block the thread, and beat by themselves.
+  const beats = setInterval(() => beat(state), BEAT_MS)
   running = state
   try {
     state.entries = kindOf(job).describe(job, job.work)
@@ -122,12 +131,14 @@ async function runJob(job: Job): Promise<void> {
       threads = openLanes({ lanes: lanes.length, ...job.kept, shared: state.load === null ? 0 : job.kept.shared })
     }
     send({ kind: 'ready', id: job.id, at: now(), receivedAt })
+    if (remote !== null) await renewUntilStart(state, remote)
     Atomics.wait(control, CONTROL.GO, 0)
     if (Atomics.load(control, CONTROL.GO) === 1) await runLanes(state, lanes, threads)
   } catch (error) {
     stopAll(control)
     outcome.failure ??= { code: failureCode(error), message: messageOf(error) }
   } finally {
+    clearInterval(beats)
     running = null
     state.outages.unshareList()
     // The C module may have a load even if its lanes could not be started.
@@ -152,6 +163,17 @@ async function runJob(job: Job): Promise<void> {
     failing: state.outages.finish(performance.now() - state.timing.startAt),
     failure,
   })
+}
+
+/**
+ * A stage may be armed hours before its start, and must begin with fresh credentials. A thread that blocks starts most exactly, but runs
+ * no timer. So it blocks for short times, and not at all during a renewal.
+ */
+async function renewUntilStart({ job, control }: JobState, remote: Remote): Promise<void> {
+  while (Atomics.wait(control, CONTROL.GO, 0, remote.isRenewing() ? 0 : TIMERS_MS) === 'timed-out') await sleep(0)
+
+  const [startAt = 0] = new Float64Array(job.clock)
+  while (startAt - now() > 3 * TIMERS_MS && Atomics.load(control, CONTROL.STOP) === 0) await sleep(TIMERS_MS)
 }
 
 function openJob(job: Job, stores: Stores): JobState {
@@ -199,10 +221,13 @@ async function remoteFor(job: Job, addresses: AddressCounts): Promise<Remote | n
   const [first] = seats
   if (remote === null || first === undefined) return null
   const recorder = new Recorder(openBoard(first, slots), slots)
+  const signs = new Int32Array(job.control)
   return await openRemote(remote, {
     persistence: isWorkload(work) ? undefined : persistenceFor(job, giveUp),
     addresses,
-    timeoutMs: isWorkload(work) ? work.opTimeoutMs : null,
+    timeoutMs: isWorkload(work) ? (work.opTimeoutMs ?? null) : null,
+    limits: work,
+    onSign: (sign) => Atomics.add(signs, SIGNS[sign], 1),
     onRepeat: (isThrottle) => {
       recorder.add(HEAD.REPEATED, 1)
       if (isThrottle) recorder.add(HEAD.THROTTLED, 1)

@@ -12,6 +12,7 @@ import {
   createAgentEngine,
   now,
   type PastStage,
+  patienceOf,
   type StageContext,
   type StageWork,
   untilAnswering,
@@ -123,7 +124,7 @@ export class AgentRuntime {
     const { containment: general, ownPlan, endpoint } = this.#options
     const named = plan.placesFor(this.agent).flatMap(({ uri }) => (uriFault(uri) === null ? uri : []))
     // Allowing the plan's places resolves their paths. The other agents only wait for a part of a long op_timeout.
-    const timeouts = works.flatMap((work) => ('opTimeoutMs' in work ? (work.opTimeoutMs ?? []) : []))
+    const timeouts = works.flatMap((work) => ('opTimeoutMs' in work ? patienceOf(work).silenceMs : []))
     const answerMs = Math.min(plan.agentReadyTimeoutMs / 2, ...new Set(timeouts))
     if (plan.hash === ownPlan) await untilAnswering(named, answerMs)
     const containment = plan.hash === ownPlan ? allowPlan(general, named) : general

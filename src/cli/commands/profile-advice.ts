@@ -1,4 +1,4 @@
-/** What the user of `paceline profile` can change if the storage has refused the plan. That user has flags, but no plan to edit. */
+/** What the user of `paceline profile` can change after a run. That user has flags, but no plan to edit. */
 
 import path from 'node:path'
 import { isFull } from '../../io/mod.ts'
@@ -7,12 +7,29 @@ import { flagWords } from '../arguments/parse-arguments.ts'
 import { sizeText } from '../language/quantities.ts'
 import { placeFlags } from '../session/leftovers.ts'
 import type { SessionEnd } from '../session/session.ts'
+import { formatBytes, withoutZeros } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import { shellWord } from '../shared/width.ts'
 
 const MIB = 2 ** 20
 /** The smallest `--size`. */
 export const BYTES_MIN = 4 * MIB
+
+/** The large files get at least three quarters of the space, so less than this share means that something else has ended their stage. */
+const USED_SHARE_MIN = 0.7
+
+/** A line if the profile has measured with less data than it has announced: a cache may hold that. `bytes`: as below. */
+export function noteOnData({ summary }: Pick<SessionEnd, 'summary'>, bytes: number): string[] {
+  const agents = summary?.stages.find(({ name }) => name === 'sequential-write')?.agents ?? []
+  if (agents.length === 0 || agents.some(({ status }) => status !== 'ok')) return []
+
+  const used = sum(agents.flatMap(({ ops }) => ops).map((one) => one.bytes)) / agents.length
+  if (used >= USED_SHARE_MIN * bytes) return []
+
+  const amounts = `${withoutZeros(formatBytes(used))} of the ${withoutZeros(formatBytes(bytes))}`
+  const who = agents.length === 1 ? 'The profile' : 'On average, each agent'
+  return [`${who} wrote and read only ${amounts} allowed. If a cache can hold that much, use a longer --time`]
+}
 
 /** Lines for people. `bytes`: the most that each agent was to store. */
 export function adviceOnProfile({ summary, results }: SessionEnd, command: Options<'run'>, bytes: number): string[] {

@@ -20,6 +20,11 @@ const [KIB, MIB] = [2 ** 10, 2 ** 20]
 const TIME_PARTS = 8
 /** Few enough to stay open during random I/O. */
 const LARGE_FILES_MAX = 256
+/**
+ * A large file has at most this many bytes for each second of its stage. The last files are finished after that stage's time, which then
+ * takes twice as long at worst if the four lanes together write 32 MiB/s.
+ */
+const LARGE_BYTES_PER_SECOND = 8 * MIB
 /** Few enough to be deleted within seconds. */
 const SMALL_FILES_MAX = 20_000
 const LANES = { sequential: 4, random: 32, files: 16 }
@@ -51,7 +56,7 @@ export function planOfProfile({ target, timeMs, bytes, files }: ProfileSettings)
     const workload = [{ op: 'put', path, size: sizeText(size), ...more }]
     return { name, type: 'hybrid', duration, expected_tasks: Math.max(1, Math.floor(most)), concurrency, workload }
   }
-  const large = MIB * Math.max(1, Math.floor(Math.min(bytes / 16, Math.max(16 * MIB, bytes / LARGE_FILES_MAX)) / MIB))
+  const large = largeSize(bytes, timeMs / TIME_PARTS)
   const block = { path: 'large/*', block_size: '4KiB' }
   const measured = isRemote(target)
     ? [
@@ -79,6 +84,13 @@ export function planOfProfile({ target, timeMs, bytes, files }: ProfileSettings)
     { name: 'cleanup', type: 'cleanup', remove_folders: true, barrier: { type: 'best_effort' } },
   ]
   return planText({ target }, stages)
+}
+
+/** For example, 16 MiB with 4 GiB of space, and 600 MiB with 2 TiB and a stage of 75 s. */
+function largeSize(bytes: number, stageMs: number): number {
+  const wanted = Math.min(bytes / LARGE_FILES_MAX, (LARGE_BYTES_PER_SECOND * stageMs) / 1000)
+  const fitting = Math.min(bytes / 16, Math.max(16 * MIB, wanted))
+  return MIB * Math.max(1, Math.floor(fitting / MIB))
 }
 
 /** `bytes`: how much of the device is used; null: all. Sequential stages come first, so that reads find written blocks. */

@@ -7,7 +7,7 @@ import { launchInOwnFolder, newRunId, ownFolderIn } from '../launch/own-folder.t
 import { formatBytes, formatSeconds, withoutZeros } from '../shared/format.ts'
 import { say } from '../terminal/say.ts'
 import { badTarget, folderOf, writableDisk } from './own-target.ts'
-import { adviceOnProfile, BYTES_MIN } from './profile-advice.ts'
+import { adviceOnProfile, BYTES_MIN, noteOnData } from './profile-advice.ts'
 import { deviceNamed, profileDevice } from './profile-device.ts'
 import { planOfProfile } from './profile-plan.ts'
 
@@ -40,7 +40,7 @@ export async function profileTarget(given: Options<'profile'>): Promise<number> 
   const who = agents === 1 ? 'It stores' : 'Each agent stores'
   const announcement = `The profile takes about ${withoutZeros(formatSeconds(given.time / 1000))}. ${who} up to ${withoutZeros(formatBytes(bytes))} in a new folder, overwrites and reads that data, and deletes it at the end: ${target}`
   return await launchInOwnFolder(command, text, [parent ?? given.target], announcement, {
-    advise: (end) => adviceOnProfile(end, command, bytes),
+    advise: (end) => [...noteOnData(end, bytes), ...adviceOnProfile(end, command, bytes)],
   })
 }
 

@@ -147,7 +147,7 @@ export interface Part<Work extends StageWork = StageWork> {
   readonly isDelayed?: boolean
   readonly dropsCache?: boolean
   /** Default: the stage's `timeout_secs`. `number` counts the part's own `times` from 1. */
-  timeoutMs?(number: number): number
+  timeoutMs?(number: number): number | null
   work(on: Scene): Work
 }
 

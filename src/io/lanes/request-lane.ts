@@ -11,6 +11,7 @@ import { HALT, MARK_TIME, RESULT, ROW } from '../system/rows.ts'
 import { Comparison, tooLong } from './compare-contents.ts'
 import { CONTROL, HEAD } from './counters/board.ts'
 import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
+import { RequestProgress, showNothing, showRow } from './lane-progress.ts'
 import { errorOf } from './row-errors.ts'
 
 /** How often a lane looks whether it may continue, ms. */
@@ -26,6 +27,8 @@ const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout
 /** `thread`: for operations on files, which a stage with S3 may have too. */
 export async function runRequests(lane: LaneContext, script: Script, thread: FileThread | null): Promise<void> {
   const op = new Operation()
+  const progress = new RequestProgress(lane)
+  op.progress = progress
   let last = performance.now()
   startLane(lane, last, script.measuredFrom)
   for (;;) {
@@ -52,7 +55,10 @@ export async function runRequests(lane: LaneContext, script: Script, thread: Fil
       op.endedAt = op.begunAt
       op.firstByteAt = 0
       const check = op.verifies ? new Comparison(op, lane.pools) : null
-      lane.recorder.begin(op.action?.op ?? -1, performance.now() + lane.timing.toEngineClock)
+      const attemptAt = performance.now()
+      progress.begin(attemptAt)
+      lane.recorder.set(HEAD.IS_REPEAT, Number(op.attempt > 1))
+      lane.recorder.begin(op.action?.op ?? -1, attemptAt + lane.timing.toEngineClock)
       try {
         op.answer = await (store === null
           ? performRow(op, thread, lane)
@@ -62,7 +68,10 @@ export async function runRequests(lane: LaneContext, script: Script, thread: Fil
         op.error = error
       }
       lane.recorder.begin(-1, 0)
-      if (store !== null) op.endedAt = performance.now() - (check?.ms ?? 0)
+      if (store !== null) {
+        op.endedAt = performance.now() - (check?.ms ?? 0)
+        op.movingMs += progress.end(op.endedAt)
+      }
       const again = script.end(op)
       if (again === 0) break
       await pauseUntil(lane, again)
@@ -84,6 +93,7 @@ export async function runRequests(lane: LaneContext, script: Script, thread: Fil
       op.error = error
     }
     if (store !== null) op.endedAt = performance.now()
+    showNothing(lane)
     script.end(op)
   }
   script.finish(last)
@@ -156,7 +166,7 @@ export interface FileThread {
 }
 
 /** Performs an operation on a file. A thread of its own does it, while the others of this one continue. */
-async function performRow(op: Operation, thread: FileThread | null, { recorder }: LaneContext): Promise<number> {
+async function performRow(op: Operation, thread: FileThread | null, lane: LaneContext): Promise<number> {
   if (thread === null) throw new TypeError('A lane on S3 has no queue for files')
   const { queue } = thread
   const store = op.at as RowStore
@@ -167,13 +177,14 @@ async function performRow(op: Operation, thread: FileThread | null, { recorder }
   queue.resume(HALT.AGAIN, 0)
   thread.wake()
   for (let looks = 0; !queue.isHalted; looks++) {
-    recorder.set(HEAD.MOVED_AT, Math.max(queue.time(MARK_TIME.BUSY), queue.time(MARK_TIME.MOVED)))
+    showRow(lane, queue)
     await (looks < LOOKS_MAX ? nextTurn() : pause(LOOK_MS))
   }
-  recorder.set(HEAD.MOVED_AT, 0)
+  showNothing(lane)
   store.end?.(op)
   op.begunAt = queue.times[at + ROW.BEGUN] as number
   op.endedAt = queue.times[at + ROW.ENDED] as number
+  op.movingMs += queue.times[at + ROW.MOVING] as number
   const result = queue.times[at + ROW.RESULT] as number
   op.isKept = result === RESULT.KEPT
   if (result >= 0 || op.isKept) return Math.max(0, result)

@@ -11,6 +11,7 @@ import { HALT, MARK, MARK_TIME, RESULT, ROW } from '../system/rows.ts'
 import { hasOtherContents } from './compare-contents.ts'
 import { HEAD } from './counters/board.ts'
 import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
+import { showNothing, showRow } from './lane-progress.ts'
 import type { RunningLoad } from './load/running-load.ts'
 import { LoadReader } from './load/running-load.ts'
 import { errorOf } from './row-errors.ts'
@@ -82,7 +83,7 @@ export class RowLane {
     this.lane.recorder.set(HEAD.RING_BUSY, this.#queue.time(MARK_TIME.OCCUPIED))
     this.lane.recorder.set(HEAD.RING_HELD_UP, this.#queue.time(MARK_TIME.UNAIDED))
     this.lane.recorder.begin(-1, 0)
-    this.lane.recorder.set(HEAD.MOVED_AT, 0)
+    showNothing(this.lane)
     this.#script.finish(Math.max(this.#lastEnd, this.#queue.time(MARK_TIME.BEGUN)))
     return false
   }
@@ -149,6 +150,7 @@ export class RowLane {
     const result = times[at + ROW.RESULT] as number
     const hasFailed = result < 0 && result > RESULT.NOT_DONE
     op.endedAt = times[at + ROW.ENDED] as number
+    op.movingMs += times[at + ROW.MOVING] as number
     if (!this.#isAfterEnd) this.#lastEnd = Math.max(this.#lastEnd, op.endedAt)
     if (op.folder !== null) (op.store as RowStore).end?.(op)
     let again = 0
@@ -222,7 +224,8 @@ export class RowLane {
     const busy = queue.time(MARK_TIME.BUSY)
     const since = this.#again?.begunAt ?? busy
     recorder.begin(this.#again?.action?.op ?? queue.mark(MARK.BUSY_OP), since > 0 ? since + timing.toEngineClock : 0)
-    recorder.set(HEAD.MOVED_AT, busy > 0 ? Math.max(busy, queue.time(MARK_TIME.MOVED)) : 0)
+    recorder.set(HEAD.IS_REPEAT, Number(this.#again !== null && this.#again.attempt > 1))
+    showRow(this.lane, queue)
   }
 
   #write(): void {

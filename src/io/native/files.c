@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "files.h"
 #include "contents.h"
+#include "progress.h"
 #include "system.h"
 #include <dirent.h>
 #include <errno.h>
@@ -33,10 +34,26 @@ static uint64_t up(uint64_t bytes, uint64_t unit) { return (bytes + unit - 1) / 
 
 static double clock_of(const Files *io) { return ms_since(io->origin); }
 
-/** Between the chunks of a long row. Also tells JavaScript that the storage still answers. */
-static bool is_stopped(const Files *io) {
-  SET(io->marks->moved, clock_of(io));
+/** Between the chunks of a long row, of which `total` bytes are done. Also tells JavaScript that the storage still answers. */
+static bool is_stopped(Files *io, uint64_t total) {
+  note_bytes(io->marks, io->origin, total);
   return GET_NOW(io->marks->stop) != 0;
+}
+
+/** A system call. `is_long`: it works on so much data that it may take minutes. */
+static int64_t call_on(Files *io, bool is_long, long number, long a, long b, long c, long d) {
+  if (RARELY(is_long)) begin_long_call(io->marks, io->origin);
+  int64_t result = call(number, a, b, c, d, 0);
+  if (RARELY(is_long)) end_long_call(io->marks, io->origin);
+  return result;
+}
+
+/** Network file systems send the data only when the file is closed, and report write errors only then. */
+static int64_t finish_file(Files *io, bool is_long, int fd) {
+  if (is_long) begin_long_call(io->marks, io->origin);
+  int64_t failed = close_file(fd);
+  if (is_long) end_long_call(io->marks, io->origin);
+  return failed;
 }
 
 /** `name` null: the open file `fd` itself. */
@@ -141,9 +158,10 @@ static uint64_t wanted(const Files *io, const Row *r, uint64_t left, int unit) {
 static int64_t read_all(Files *io, Row *r, int fd, int unit, uint64_t offset, uint64_t length) {
   uint64_t total = 0;
   while (total < length) {
-    if (total > 0 && is_stopped(io)) return CANCELLED;
+    if (total > 0 && is_stopped(io, total)) return CANCELLED;
     uint64_t left = length - total;
-    int64_t got = call(SYS_pread64, fd, (long)io->buffer, wanted(io, r, left, unit), offset + total, 0);
+    uint64_t asked = wanted(io, r, left, unit);
+    int64_t got = call_on(io, asked > CHUNK, SYS_pread64, fd, (long)io->buffer, asked, offset + total);
     if (got < 0) return got;
     if ((uint64_t)got > left) got = left;
     if (!is_right(io, r, got, offset + total)) return CORRUPT;
@@ -197,24 +215,25 @@ static int64_t write_all(Files *io, const Row *r, int fd, uint64_t offset, uint6
   for (uint64_t chunk = chunk_of(io, r), at = 0; at < length; at += chunk) {
     if (at > 0) {
       double from = clock_of(io);
-      if (is_stopped(io)) return CANCELLED;
+      if (is_stopped(io, at)) return CANCELLED;
       fill(io, r, offset + at, length - at);
       io->apart += clock_of(io) - from;
     }
     for (uint64_t end = length - at < chunk ? length : at + chunk; done < end;) {
-      int64_t wrote = call(SYS_pwrite64, fd, (long)(io->buffer + offset % PAGE + done - at), end - done, offset + done, 0);
+      int64_t wrote = call_on(io, end - done > CHUNK, SYS_pwrite64, fd, (long)(io->buffer + offset % PAGE + done - at), end - done, offset + done);
       if (wrote < 0) return wrote;
       done += wrote;
+      if (RARELY(done < end)) note_bytes(io->marks, io->origin, done);
     }
   }
   return 0;
 }
 
-/** Network file systems may report write errors only now. */
-static int64_t release(const Files *io, File *f) {
+static int64_t release(Files *io, File *f) {
   if (f->fd < 0) return 0;
   if (f->needs_sync && io->at_once) return -EAGAIN;
-  int64_t failed = f->needs_sync ? call(SYS_fdatasync, f->fd, 0, 0, 0, 0) : 0, closed = close_file(f->fd);
+  int64_t failed = f->needs_sync ? call_on(io, true, SYS_fdatasync, f->fd, 0, 0, 0) : 0;
+  int64_t closed = finish_file(io, f->is_written, f->fd);
   f->fd = -1;
   return failed ? failed : closed;
 }
@@ -225,7 +244,7 @@ int64_t close_held(Files *io) {
     if (io->held[i].fd < 0) continue;
     int64_t failed = release(io, &io->held[i]);
     if (!first) first = failed;
-    SET(io->marks->moved, clock_of(io));
+    note_progress(io->marks, io->origin);
   }
   return first;
 }
@@ -240,7 +259,7 @@ File *held_file(Files *io, const Row *r) {
   return MOSTLY(f->fd >= 0 && f->owner == r->owner && f->number == r->number) ? f : 0;
 }
 
-__attribute__((noinline)) static int64_t hold(const Files *io, File *f, const Row *r, const char *name) {
+__attribute__((noinline)) static int64_t hold(Files *io, File *f, const Row *r, const char *name) {
   int64_t failed = release(io, f);
   if (failed) return failed;
   int flags = (r->kind == WRITE ? O_WRONLY : O_RDONLY) | direct_flag(r);
@@ -249,6 +268,7 @@ __attribute__((noinline)) static int64_t hold(const Files *io, File *f, const Ro
   int64_t size = r->flags & DEVICE ? check_device(fd) : r->kind == WRITE ? writable_size(fd) : r->size < 0 ? size_of(fd) : 0;
   if (size < 0) return close_file(fd), size;
   *f = (File){.fd = fd, .owner = r->owner, .number = r->number, .size = size, .name = r->name, .place = r->place};
+  f->is_written = r->kind == WRITE && !(r->flags & SYNC);
   if (!(r->flags & DIRECT)) return 0;
   int unit = known_unit(fd);
   f->unit = unit > 0 ? unit : PAGE;
@@ -273,7 +293,7 @@ static void guess_unit(File *f) {
 }
 
 /** For a block that doesn't begin and end at multiples of the unit. Returns 0 or the failure. */
-__attribute__((noinline)) static int64_t check_odd_block(const Files *io, File *f, Row *r) {
+__attribute__((noinline)) static int64_t check_odd_block(Files *io, File *f, Row *r) {
   bool reads_all = r->kind == RANGE && r->length == (r->size < 0 ? f->size : r->size);
   if (f->unit_is == IS_UNTRIED && !reads_all) guess_unit(f);
   if (is_aligned(f, r)) return 0;
@@ -320,7 +340,10 @@ static int64_t end_read(Files *io, Row *r, const File *f, int64_t got) {
 
 static int64_t end_write(Files *io, Row *r, File *f, int64_t got) {
   int64_t failed = got < 0 ? got : got < r->length ? write_all(io, r, f->fd, r->offset, r->length, got) : 0;
-  if (!failed && r->flags & SYNC) failed = call(SYS_fdatasync, f->fd, 0, 0, 0, 0);
+  // The first sync of a file also writes what an earlier stage has left in the cache.
+  bool is_much = r->length > PROGRESS_BYTES || !f->is_written;
+  if (!failed && r->flags & SYNC) failed = call_on(io, is_much, SYS_fdatasync, f->fd, 0, 0, 0);
+  f->is_written = true;
   if (r->flags & SYNC_END) f->needs_sync = true;
   return failed ? failed : (int64_t)r->length;
 }
@@ -344,11 +367,17 @@ double end_block(Files *io, Row *r, int64_t got) {
   return done >= 0 && closed ? closed : done;
 }
 
+__attribute__((noinline)) static double transfer_large_block(Files *io, Row *r, long number, Transfer first) {
+  return end_block(io, r, call_on(io, true, number, first.fd, (long)first.data, first.length, r->offset));
+}
+
 static double transfer_block(Files *io, Row *r, const char *name) {
   Transfer first;
   int64_t failed = begin_block(io, r, name, &first);
   if (failed) return failed;
-  return end_block(io, r, call_once(r->kind == WRITE ? SYS_pwrite64 : SYS_pread64, first.fd, (long)first.data, first.length, r->offset, 0));
+  long number = r->kind == WRITE ? SYS_pwrite64 : SYS_pread64;
+  if (RARELY(first.length > CHUNK)) return transfer_large_block(io, r, number, first);
+  return end_block(io, r, call_once(number, first.fd, (long)first.data, first.length, r->offset, 0));
 }
 
 /** Not all file systems report holes, so this also looks at some pages. Random contents never begin a page with zeros. */
@@ -387,15 +416,15 @@ static int64_t open_to_put(Files *io, const Row *r, const char *name) {
   }
   if (io->expects_new && (fd = open_as(r, name, O_WRONLY | O_CREAT | O_EXCL)) != -EEXIST) return fd;
   if ((fd = open_as(r, name, O_WRONLY | O_CREAT)) < 0) return fd;
-  int64_t size = writable_size(fd), failed = size > 0 ? call(SYS_ftruncate, fd, 0, 0, 0, 0) : size;
+  int64_t size = writable_size(fd), failed = size > 0 ? call_on(io, size > CHUNK, SYS_ftruncate, fd, 0, 0, 0) : size;
   io->expects_new = size == 0;
   return failed ? (close_file(fd), failed) : fd;
 }
 
 static int64_t write_file(Files *io, const Row *r, int fd) {
   if (r->flags & HOLLOW) {
-    if (r->flags & RESERVE && call(SYS_fallocate, fd, 0, 0, r->length, 0) == 0) return 0;
-    return call(SYS_ftruncate, fd, r->length, 0, 0, 0);
+    if (r->flags & RESERVE && call_on(io, r->length > CHUNK, SYS_fallocate, fd, 0, 0, r->length) == 0) return 0;
+    return call_on(io, r->length > CHUNK, SYS_ftruncate, fd, r->length, 0, 0);
   }
   // Direct I/O writes whole pages only.
   uint64_t size = r->size, length = r->flags & DIRECT ? up(size, PAGE) : size;
@@ -407,9 +436,9 @@ static int64_t put(Files *io, Row *r, const char *name) {
   int64_t fd = open_to_put(io, r, name);
   if (fd < 0) return fd;
   int64_t failed = write_file(io, r, fd);
-  if (!failed && r->flags & SYNC) failed = call(SYS_fsync, fd, 0, 0, 0, 0);
-  // Network file systems may report write errors only now.
-  int64_t closed = close_file(fd);
+  bool is_much = r->size > PROGRESS_BYTES;
+  if (!failed && r->flags & SYNC) failed = call_on(io, is_much, SYS_fsync, fd, 0, 0, 0);
+  int64_t closed = finish_file(io, is_much, fd);
   if (!failed) failed = closed;
   // An incomplete file would be read as a good one later.
   if (failed) unlinkat(r->folder, name, 0);
@@ -419,13 +448,16 @@ static int64_t put(Files *io, Row *r, const char *name) {
 /** Whether a folder was removed, or replaced by a file or a link. If another host has done that, network file systems answer ESTALE. */
 static bool is_gone(int64_t failure) { return failure == -ENOENT || failure == -ESTALE || failure == -ENOTDIR || failure == -ELOOP; }
 
-__attribute__((noinline)) static int64_t count_files(int parent, const char *name) {
+__attribute__((noinline)) static int64_t count_files(Files *io, int parent, const char *name) {
+  enum { NAMES_PER_NOTE = 64 };
   int fd = open_in(parent, name, O_RDONLY | O_DIRECTORY);
   if (fd < 0) return fd;
   DIR *folder = fdopendir(fd);
   if (!folder) return close(fd), -ENOMEM;
   int64_t files = 0;
+  uint32_t names = 0;
   for (struct dirent *entry; errno = 0, (entry = readdir(folder)) != 0;) {
+    if (names++ % NAMES_PER_NOTE == 0) note_progress(io->marks, io->origin);
     const char *own = entry->d_name;
     if (own[0] == '.' && (own[1] == 0 || (own[1] == '.' && own[2] == 0))) continue;
     int type = entry->d_type;
@@ -433,7 +465,7 @@ __attribute__((noinline)) static int64_t count_files(int parent, const char *nam
     // Some file systems don't say.
     if (type == DT_UNKNOWN && look(fd, own, STATX_TYPE, &s) == 0)
       type = S_ISREG(s.stx_mode) ? DT_REG : S_ISDIR(s.stx_mode) ? DT_DIR : DT_LNK;
-    int64_t found = type == DT_REG ? 1 : type == DT_DIR ? count_files(fd, own) : 0;
+    int64_t found = type == DT_REG ? 1 : type == DT_DIR ? count_files(io, fd, own) : 0;
     if (is_gone(found)) continue;
     if (found < 0) return closedir(folder), found;
     files += found;
@@ -444,8 +476,8 @@ __attribute__((noinline)) static int64_t count_files(int parent, const char *nam
 }
 
 /** A folder that was removed while it is open reads like an empty one. */
-static int64_t list(int folder) {
-  int64_t files = count_files(folder, ".");
+static int64_t list(Files *io, int folder) {
+  int64_t files = count_files(io, folder, ".");
   struct statx s;
   bool is_removed = files == 0 && look(folder, 0, STATX_NLINK, &s) == 0 && s.stx_mask & STATX_NLINK && s.stx_nlink == 0;
   return is_removed ? -ENOENT : files;
@@ -481,7 +513,7 @@ int64_t make_ready(Files *io, Row *r, const char *name) {
 /** null:// only makes the contents, which is all that its latencies show. */
 static int64_t make_all(Files *io, const Row *r) {
   for (uint64_t at = 0; at < r->size; at += chunk_of(io, r)) {
-    if (at > 0 && is_stopped(io)) return CANCELLED;
+    if (at > 0 && is_stopped(io, at)) return CANCELLED;
     fill(io, r, at, r->size - at);
   }
   return r->length;
@@ -494,8 +526,8 @@ double perform(Files *io, Row *r, const char *name) {
     case GET: return get(io, r, name);
     case PUT: return put(io, r, name);
     case STAT: return stat_file(r, name);
-    case REMOVE: return call(SYS_unlinkat, r->folder, (long)name, 0, 0, 0);
-    case LIST: return list(r->folder);
+    case REMOVE: return call_on(io, r->size < 0 || r->size > CHUNK, SYS_unlinkat, r->folder, (long)name, 0, 0);
+    case LIST: return list(io, r->folder);
     case MKDIR: return call(SYS_mkdirat, r->folder, (long)name, 0777, 0, 0);
     case RMDIR: return call(SYS_unlinkat, r->folder, (long)name, AT_REMOVEDIR, 0, 0);
     case RENAME: return call(SYS_renameat2, r->folder, (long)name, r->folder, (long)(name + strlen(name) + 1), 0);

@@ -8,7 +8,7 @@
 enum { IS_KNOWN, IS_UNTRIED, IS_GUESSED };
 
 /** An open file. `unit`: what direct I/O must be aligned to, or 0. `name`, `place`: see Row. */
-typedef struct { int fd, unit; int32_t owner; bool needs_sync; uint8_t unit_is; double number, size; uint32_t name, place; } File;
+typedef struct { int fd, unit; int32_t owner; bool needs_sync, is_written; uint8_t unit_is; double number, size; uint32_t name, place; } File;
 
 /** What one lane needs for its system calls. */
 typedef struct {

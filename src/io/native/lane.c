@@ -1,5 +1,6 @@
 #define _GNU_SOURCE
 #include "lane.h"
+#include "progress.h"
 #include "urgency.h"
 #include <errno.h>
 #include <stdlib.h>
@@ -210,6 +211,8 @@ Row *next_row(Lane *l, double *t) {
 bool begin_row(Lane *l, Row *r, double t) {
   r->begun = r->ended = t;
   l->io.apart = 0;
+  l->marks->silence = 0;
+  SET(l->marks->unfinished, 0);
   if (is_over(l, t) && r->result != KEPT && r->kind != CLOSE) r->result = NOT_DONE;
   SET(l->marks->busy, t);
   return r->result == 0;
@@ -262,6 +265,7 @@ __attribute__((noinline, cold)) static void tell(Lane *l, const Row *r) {
 void end_row(Lane *l, Row *r) {
   Marks *m = l->marks;
   if (MOSTLY(r == &l->own && count_plain(l, r))) return;
+  r->moving = moving_ms(m, r, l->io.apart);
   bool is_again = r == &l->rows[l->mask + 1], failed = has_failed(r->result);
   if (failed) forget_handles(l, r->result);
   if (r != &l->own) {

@@ -83,7 +83,7 @@ typedef struct {
   int32_t entry, part;    // where in the load the row comes from
   int32_t op;             // what JavaScript counts it as
   uint32_t variant;       // of the contents to write or to find, see contents.h
-  char pad[8];
+  double moving;          // see `moving_ms` in progress.h
 } Row;
 
 /** Whether a row has failed, so that JavaScript decides what to do. */
@@ -110,7 +110,7 @@ typedef struct {
   double measured_from;     // end of the warm-up
   double warm_until;        // rows that were planned for the warm-up belong to it if they begin before this time
   _Atomic double busy;      // when the row in progress began; 0: there is none
-  _Atomic double moved;     // when a long row last transferred a chunk
+  _Atomic double moved;     // when a long row last made progress
   _Atomic double kept;      // files that the load found with the right size
   // Known when the load has ended.
   double lag;               // longest delay after a planned start
@@ -123,7 +123,10 @@ typedef struct {
   _Atomic int32_t busy_op;  // `op` of the row in progress
   _Atomic double occupied;  // in the first lane of a ring: the share of the measured time in which its thread didn't sleep
   _Atomic double unaided;   // how often the lane has held up its ring, because its deputy couldn't start
-  char pad3[32];
+  _Atomic double unfinished; // bytes that the row in progress has transferred
+  _Atomic double long_call;  // 1 while it is in a call that can't show progress
+  double silence;            // its longest time without progress so far, ms
+  char pad3[8];
 } Marks;
 
 // A system call leaves the CPU's branch predictors and instruction cache cold. So the code for a cached block should run straight through.

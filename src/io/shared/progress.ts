@@ -31,7 +31,7 @@ export function patienceOf({ opTimeoutMs, silenceMs = SILENCE_MS }: TimeLimits):
   return { silenceMs, longCallMs: LONG_CALL_TIMES * silenceMs }
 }
 
-/** For work that `op_timeout` doesn't limit, such as a checkpoint: the key can only make it wait longer. */
+/** For work that `op_timeout` doesn't limit, such as a listing: the key can only make it wait longer. */
 export function onlyRaised({ opTimeoutMs = 0, silenceMs = SILENCE_MS }: TimeLimits): TimeLimits {
   return { silenceMs: Math.max(opTimeoutMs, silenceMs) }
 }

@@ -2,6 +2,7 @@
 
 import type { FioWork, KindWork, KindWorks } from '../kinds/data.ts'
 import type { OpName } from './operations.ts'
+import type { TimeLimits } from './progress.ts'
 import type { Failing } from './results/failing.ts'
 import type { Outage } from './results/outages.ts'
 import type { Waiting } from './results/pauses.ts'
@@ -160,7 +161,7 @@ export interface RetrySpec {
   readonly jitter: number
 }
 
-export interface ValidationWork extends OnStores {
+export interface ValidationWork extends TimeLimits, OnStores {
   readonly type: 'validation'
   /** All folders that the plan uses, whether it writes there, and the sizes of its ranges and blocks. */
   readonly targets: readonly {
@@ -187,11 +188,9 @@ export interface ValidationWork extends OnStores {
   readonly works?: readonly StageWork[]
   /** Don't wait for a sign that other agents have the same storage. Default: no. */
   readonly isAlone?: boolean
-  /** How long a mount may take to answer, ms. Default: no limit. */
-  readonly opTimeoutMs?: number
 }
 
-export interface PrepareWork extends OnStores {
+export interface PrepareWork extends TimeLimits, OnStores {
   readonly type: 'prepare'
   readonly objects: readonly ObjectSet[]
   readonly trees: readonly TreeSpec[]
@@ -201,8 +200,6 @@ export interface PrepareWork extends OnStores {
   readonly skipVerification: boolean
   readonly forceOverwrite: boolean
   readonly strategy: 'sequential' | 'parallel'
-  /** The stage fails if a file operation makes no progress for this long, ms. Default: it waits. */
-  readonly opTimeoutMs?: number
   /** Pause after the work, ms. Not included in the results. */
   readonly postDelayMs: number
   /** What S3 puts are sent with. If omitted: as the environment says. */
@@ -221,7 +218,7 @@ export interface ReplaySpec {
   readonly from: string | null
 }
 
-export interface ExecuteWork extends KindWork, OnStores {
+export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
   readonly type: 'execute' | 'hybrid'
   readonly ops: readonly WorkloadOp[]
   readonly concurrency: number
@@ -247,7 +244,6 @@ export interface ExecuteWork extends KindWork, OnStores {
   readonly dynamicPutPool?: boolean
   /** Compare the data that gets return with what was written. */
   readonly verify: boolean
-  readonly opTimeoutMs: number
   /** Default: errors are only counted. */
   readonly errorLimits?: ErrorLimitSpec | null
   /** Default: failed operations are not repeated. */
@@ -269,7 +265,7 @@ export interface ExecuteWork extends KindWork, OnStores {
   readonly replay?: ReplaySpec | null
 }
 
-export interface CleanupWork extends OnStores {
+export interface CleanupWork extends TimeLimits, OnStores {
   readonly type: 'cleanup'
   /** Only these objects, those of `trees`, and what the run's own puts wrote to `putUris` are deleted. */
   readonly objects: readonly ObjectSet[]
@@ -288,8 +284,6 @@ export interface CleanupWork extends OnStores {
   readonly sharing: SharingMode
   readonly concurrency: number
   readonly mode: 'strict' | 'tolerant' | 'best_effort'
-  /** See PrepareWork. */
-  readonly opTimeoutMs?: number
 }
 
 export interface CustomWork {

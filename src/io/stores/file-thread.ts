@@ -6,9 +6,14 @@
 import { closeSync, constants, openSync } from 'node:fs'
 import { parentPort, Worker } from 'node:worker_threads'
 import { classOf, codeOf, type ErrorClass, IoError, messageOf } from '../shared/errors.ts'
+import { whileMoving } from '../system/answering.ts'
 import type { Folders, HeldFolder } from './folders.ts'
 
 type Calls = Record<string, (...args: never[]) => unknown>
+
+/** In place of an answer: the call is still making progress. */
+const MOVED = 'moved'
+const TELL_MS = 100
 
 interface Answer {
   readonly value?: unknown
@@ -19,13 +24,17 @@ export class FileThread<Own extends Calls> {
   readonly #worker: Worker
   /** Oldest first, which is the order of the answers. */
   readonly #waiting: PromiseWithResolvers<Answer>[] = []
+  #moves = 0
   #lost: IoError | null = null
 
   /** Runs the `file-worker` beside the module with the URL `beside`. In a package it is JavaScript, see scripts/dist.js. */
   constructor(beside: string, workerData: unknown) {
     const entry = new URL(beside.endsWith('.ts') ? './file-worker.ts' : './file-worker.js', beside)
     this.#worker = new Worker(entry, { workerData, name: 'files' })
-    this.#worker.on('message', (answer: Answer) => this.#waiting.shift()?.resolve(answer))
+    this.#worker.on('message', (answer: Answer | typeof MOVED) => {
+      if (answer === MOVED) this.#moves++
+      else this.#waiting.shift()?.resolve(answer)
+    })
     this.#worker.on('error', (error) => this.#lose(new IoError('LANE_LOST', `A lane failed: ${error}`)))
   }
 
@@ -41,6 +50,15 @@ export class FileThread<Own extends Calls> {
 
   call<Name extends keyof Own>(name: Name, ...args: Parameters<Own[Name]>): Promise<ReturnType<Own[Name]>> {
     return this.#ask([name, args]) as Promise<ReturnType<Own[Name]>>
+  }
+
+  /** For a call of any length that uses `tellProgress`. Throws IoError NOT_REACHABLE after `ms` without progress. */
+  callWhileMoving<Name extends keyof Own>(
+    ms: number,
+    name: Name,
+    ...args: Parameters<Own[Name]>
+  ): Promise<ReturnType<Own[Name]>> {
+    return whileMoving(String(args[0]), ms, () => this.#moves, this.call(name, ...args))
   }
 
   async #ask(message: unknown): Promise<unknown> {
@@ -68,6 +86,16 @@ export class FileThread<Own extends Calls> {
     if (last === undefined) end()
     else last.then(end, end)
   }
+}
+
+let toldAt = 0
+
+/** Call it after each step of a long call. */
+export function tellProgress(): void {
+  if (performance.now() - toldAt < TELL_MS) return
+
+  toldAt = performance.now()
+  parentPort?.postMessage(MOVED)
 }
 
 /** Answers the calls of a `FileThread`. Their first argument is a folder, which messages name instead of its descriptor. */

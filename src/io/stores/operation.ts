@@ -1,8 +1,9 @@
 /** One operation of a lane: what to do, then what came of it. A lane uses its operations again and again. */
 
+import { SILENCE_MS, type TimeLimits } from '../shared/progress.ts'
 import type { DataSpec, OpName, OpOptions } from '../shared/types.ts'
 import type { RowQueue } from '../system/queue.ts'
-import { ObjectRef, type Store } from './types.ts'
+import { type CallProgress, ObjectRef, type Store } from './types.ts'
 
 /** `look`: whether the object exists. `bulk`: deletes many objects of a store. `close`: closes the files that the lane holds. */
 export type Step = OpName | 'look' | 'bulk' | 'close'
@@ -85,6 +86,9 @@ export class Operation {
   firstByteAt = 0
   /** Without the time that comparing data has taken. */
   endedAt = 0
+  /** The time of its attempts without the longest silence of each. 0 if it has made no progress before its end. */
+  movingMs = 0
+  progress: CallProgress | undefined
   /** Number of the attempt that has ended. */
   attempt = 1
   /** The time was up before the next attempt. */
@@ -100,6 +104,7 @@ export class Operation {
   /** Prepares it for another use. */
   renew(): void {
     this.attempt = 1
+    this.movingMs = 0
     this.key = 0
     this.variant = 0
     this.isCalledOff = false
@@ -124,6 +129,16 @@ export class Operation {
     return this.offset >= 0
       ? this.offset
       : Math.floor(this.pick * Math.max(0, Math.floor(size / this.range))) * this.range
+  }
+
+  /** Whether an operation that has ended took too long. A call on files can't be cut off, so it is judged afterwards. */
+  isOverdue({ opTimeoutMs, silenceMs = SILENCE_MS }: TimeLimits): boolean {
+    const ms = this.endedAt - this.begunAt
+    if (opTimeoutMs !== undefined) return ms > opTimeoutMs
+
+    // Its endpoint has watched a request, and knows whether it was a long call.
+    const wasWatched = this.firstByteAt > 0 && this.attempt === 1
+    return !wasWatched && ms - this.movingMs > silenceMs
   }
 
   get at(): Store {

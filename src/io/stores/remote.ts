@@ -1,10 +1,12 @@
 /** The way to object storage. The code of a service is only loaded when needed, because most plans use files. */
 
-import { IoError, messageOf, orElse } from '../shared/errors.ts'
+import { codeOf, IoError, messageOf, orElse } from '../shared/errors.ts'
+import { SILENCE_MS } from '../shared/progress.ts'
 import { type Diagnostic, diagnostic } from '../shared/results/diagnostics.ts'
 import { type RemoteScheme, SCHEMES, SERVICES, type ServiceTraits } from '../shared/schemes.ts'
 import type { Containment, StoreOptions } from '../shared/types.ts'
 import { isRemote } from '../shared/uri.ts'
+import { within } from '../system/clock.ts'
 import type { ServiceClient } from './http/client.ts'
 import type { Access, Watch } from './http/endpoint.ts'
 import type { KeptProbe } from './http/probe.ts'
@@ -53,9 +55,20 @@ export async function readSettings(
     const { service } = await CLIENTS[scheme]()
     const proxy = readProxySettings(isUsed)
     for (const choice of choicesFor(scheme, endpoint, options).map((one) => ({ ...one, proxy })))
-      settings.push({ scheme, choice, access: { ...(await service.read(choice)), insecure, proxy } })
+      settings.push({
+        scheme,
+        choice,
+        access: { ...(await within(SILENCE_MS, service.read(choice)).catch(explainSilence)), insecure, proxy },
+      })
   }
   return settings
+}
+
+function explainSilence(error: unknown): never {
+  if (codeOf(error) !== 'TIMED_OUT') throw error
+
+  const advice = 'check the program or the service that issues them'
+  throw new IoError('NO_CREDENTIALS', `Got no credentials within ${SILENCE_MS / 1000} s: ${advice}`)
 }
 
 /** What the operator of this node has chosen. A plan can't change it. */
@@ -148,6 +161,8 @@ export async function impliedAws(uris: readonly string[], endpoint: string | nul
 export interface Remote {
   /** `tenant` chooses the credentials, counted in a circle. Sends nothing yet. */
   open(base: string, tenant?: number): HttpStore
+  /** Whether it is fetching credentials, for which the thread must not block. */
+  isRenewing(): boolean
   /** Ends all current operations, and later ones too. */
   cancel(): void
   close(): void
@@ -161,26 +176,22 @@ interface RemoteOptions extends Partial<Watch> {
 }
 
 export async function openRemote(settings: RemoteSettings, options: RemoteOptions = {}): Promise<Remote> {
-  const { timeoutMs = null, onRepeat = () => {}, retries = true, signal, addresses, persistence } = options
+  const { timeoutMs = null, onRepeat = () => {}, retries = true, signal, ...watch } = options
   const { ServiceClient } = await import('./http/client.ts')
   const clients: ServiceClient[] = []
   for (const { scheme, choice, access } of settings) {
     const rules = retries ? access : { ...access, attempts: 1 }
-    clients.push(
-      new ServiceClient((await CLIENTS[scheme]()).service, choice, rules, {
-        timeoutMs,
-        onRepeat,
-        addresses,
-        persistence,
-      }),
-    )
+    clients.push(new ServiceClient((await CLIENTS[scheme]()).service, choice, rules, { ...watch, timeoutMs, onRepeat }))
   }
   const cancel = (): void => {
     for (const client of clients) client.cancel()
   }
   if (signal?.aborted === true) cancel()
   signal?.addEventListener('abort', cancel)
+  await Promise.all(clients.map((client) => client.freshen()))
+
   return {
+    isRenewing: () => clients.some(({ isRenewing }) => isRenewing),
     open(base, tenant = 0) {
       const own = clients.filter((_, at) => settings[at]?.scheme === schemeOf(base))
       const client = own[tenant % own.length]

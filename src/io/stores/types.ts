@@ -122,4 +122,13 @@ export interface Call {
   sentAt: number
   /** When the latest answer began. */
   firstByteAt: number
+  readonly progress?: CallProgress | undefined
+}
+
+/** Hears how far the requests of an operation are. */
+export interface CallProgress {
+  /** Contents were transferred. Negative: they will be sent again. */
+  addBytes(bytes: number): void
+  /** The operation has made progress: see shared/progress.ts. */
+  note(): void
 }

@@ -3,7 +3,7 @@
  * one would look lost to the others.
  */
 
-import { statfs } from 'node:fs/promises'
+import { readFile, stat, statfs } from 'node:fs/promises'
 import path from 'node:path'
 import { codeOf, IoError } from '../shared/errors.ts'
 import { SILENCE_MS, Stillness } from '../shared/progress.ts'
@@ -15,11 +15,22 @@ const LOOK_MS = 200
 /** How often a mount must answer while something works on it, ms. */
 const ASK_MS = 500
 
+/** Positions in a disk's `stat`: finished reads, writes, discards and flushes, and requests in flight. */
+const DISK_FIELDS = { finished: [0, 4, 11, 15], waiting: 8 }
+
 /** Questions without an answer, by path. Each one holds one of the runtime's few threads for files, so none is asked twice. */
 const open = new Map<string, Promise<void>>()
 
-/** Ignores URIs that aren't files. Throws IoError NOT_REACHABLE after `ms` without an answer. An error is an answer. */
-export async function untilAnswering(uris: readonly string[], ms: number, signal?: AbortSignal): Promise<void> {
+/**
+ * Ignores URIs that aren't files. Throws IoError NOT_REACHABLE after `ms` without an answer. An error is an answer. `hasDisk`: a local
+ * disk must show life too.
+ */
+export async function untilAnswering(
+  uris: readonly string[],
+  ms: number,
+  signal?: AbortSignal,
+  hasDisk = false,
+): Promise<void> {
   for (const uri of [...new Set(uris)].slice(0, PLACES_MAX)) {
     const place = localPath(uri)
     if (place === null) continue
@@ -28,7 +39,8 @@ export async function untilAnswering(uris: readonly string[], ms: number, signal
     const answered = new AbortController()
     const waiting = signal === undefined ? answered.signal : AbortSignal.any([answered.signal, signal])
     try {
-      await Promise.race([question, giveUp(uri, ms, waiting)])
+      const answer = hasDisk ? question.then(() => untilDiskMoves(place, waiting)) : question
+      await Promise.race([answer, giveUp(uri, ms, waiting)])
     } finally {
       answered.abort()
     }
@@ -55,8 +67,9 @@ export async function whileAnswering<T>(watched: Watched, act: (signal: AbortSig
   const stop = AbortSignal.any([signal, ended.signal])
   const untilHanging = async (): Promise<never> => {
     for (;;) {
+      const before = progress?.()
       await sleep(ASK_MS, stop)
-      await untilAnswering(uris, ms, stop)
+      if (progress?.() === before) await untilAnswering(uris, ms, stop, true)
     }
   }
   const limits = [untilHanging()]
@@ -72,6 +85,19 @@ export async function whileAnswering<T>(watched: Watched, act: (signal: AbortSig
   }
 }
 
+/** Waits for work on `place`. Throws IoError NOT_REACHABLE once `progress` has stayed the same for `ms`. */
+export async function whileMoving<T>(
+  place: string,
+  ms: number,
+  progress: () => number,
+  work: Promise<T>,
+  signal?: AbortSignal,
+): Promise<T> {
+  const ended = new AbortController()
+  const stop = AbortSignal.any([ended.signal, signal ?? ended.signal])
+  return await Promise.race([work, giveUp(place, ms, stop, progress)]).finally(() => ended.abort())
+}
+
 /** Network file systems and FUSE pass statfs on to the server, whereas they answer stat from their cache. */
 async function ask(place: string): Promise<void> {
   try {
@@ -79,6 +105,28 @@ async function ask(place: string): Promise<void> {
   } catch (error) {
     if (codeOf(error) === 'ENOENT' && place !== '/') await ask(path.dirname(place))
   }
+}
+
+/** A local file system answers statfs from memory. Its disk is alive if it has no request, or finishes one. */
+async function untilDiskMoves(place: string, signal: AbortSignal): Promise<void> {
+  const found = await stat(place).catch(() => null)
+  if (found === null) return place === '/' ? undefined : await untilDiskMoves(path.dirname(place), signal)
+
+  const device = found.isBlockDevice() ? found.rdev : found.dev
+  const before = await requestsOf(device)
+  for (let seen = before; seen.waiting > 0 && seen.finished === before.finished; seen = await requestsOf(device)) {
+    await sleep(LOOK_MS, signal)
+  }
+}
+
+/** Both are 0 if the device isn't a disk. */
+async function requestsOf(device: number): Promise<{ readonly waiting: number; readonly finished: number }> {
+  const major = (device >>> 8) & 0xfff
+  const minor = (device & 0xff) | ((device >>> 12) & 0xfff00)
+  const text = await readFile(`/sys/dev/block/${major}:${minor}/stat`, 'latin1').catch(() => '')
+  const fields = text.trim().split(/\s+/).map(Number)
+  const finished = DISK_FIELDS.finished.reduce((sum, at) => sum + (fields[at] ?? 0), 0)
+  return { waiting: fields[DISK_FIELDS.waiting] ?? 0, finished }
 }
 
 /** Throws once `progress` has stayed the same for `ms`. */

@@ -11,7 +11,6 @@ import {
   lutimesSync,
   mkdirSync,
   openSync,
-  readdirSync,
   readSync,
   renameSync,
   rmdirSync,
@@ -25,11 +24,14 @@ import { ContentPools, type Form, fillPages } from '../shared/contents/content.t
 import { halvingsFor } from '../shared/contents/repeats.ts'
 import { UNKNOWN_VARIANT } from '../shared/contents/variants.ts'
 import { errnoOf } from '../shared/errno.ts'
-import { codeOf, isFolderGone } from '../shared/errors.ts'
+import { codeOf } from '../shared/errors.ts'
 import { CHUNK_BYTES, PAGE_BYTES } from '../shared/limits.ts'
+import { PROGRESS_BYTES } from '../shared/progress.ts'
 import type { DataSpec } from '../shared/types.ts'
 import { guessUnit, pageAligned, SECTOR_MIN } from './direct-io.ts'
 import { RowQueue } from './queue.ts'
+import { RowProgress } from './row-progress.ts'
+import { countFiles, hasHoles } from './row-searches.ts'
 import { CLOSED, hasRows, PATH_BYTES, type RowWorkerData, UP } from './row-workers.ts'
 import { FLAG, HALT, KIND, MARK, MARK_TIME, RESULT, ROW, ROW_WORD, UPPER_HALF } from './rows.ts'
 
@@ -48,6 +50,7 @@ const rings = new Int32Array(bell)
 const toPlanner = performance.timeOrigin - timeOrigin
 const clock = (): number => performance.now() + toPlanner
 const buffer = pageAligned(CHUNK_BYTES)
+const progress = new RowProgress(queue, clock)
 const pools = new ContentPools()
 
 interface HeldFile {
@@ -55,6 +58,7 @@ interface HeldFile {
   readonly fd: number
   readonly size: number
   needsSync: boolean
+  isWritten: boolean
   /** What direct I/O must be aligned to. Missing until a block needs less than a page. */
   unit?: number
 }
@@ -87,9 +91,7 @@ function persist<T>(call: () => T): T {
   }
 }
 
-/** Also tells the other thread that the storage still answers. */
 function isStopped(): boolean {
-  times[MARK_TIME.MOVED] = clock()
   return Atomics.load(words, MARK.STOP) !== 0
 }
 
@@ -185,6 +187,7 @@ function readAll(row: Row, fd: number, offset: number, length: number, directUni
     )
     row.check(offset + total, got)
     total += got
+    if (total < length) progress.noteBytes(total)
     if (got === 0 || total % unit !== 0) break
   }
   return total
@@ -216,9 +219,9 @@ function release(place: number): void {
   if (file === undefined) return
   held.delete(place)
   try {
-    if (file.needsSync) fdatasyncSync(file.fd)
+    if (file.needsSync) progress.call(true, () => fdatasyncSync(file.fd))
   } finally {
-    closeSync(file.fd)
+    progress.call(file.isWritten, () => closeSync(file.fd))
   }
 }
 
@@ -236,6 +239,7 @@ function hold(row: Row, place: number, key: string): HeldFile {
     fd,
     size: isWrite ? writableSize(fd, row.has(FLAG.DEVICE)) : fstatSync(fd).size,
     needsSync: false,
+    isWritten: false,
   }
   held.set(place, file)
   return file
@@ -273,7 +277,9 @@ function transfer(row: Row, file: HeldFile, offset: number, length: number): num
     throw new Refusal(RESULT.MISALIGNED, unit)
   if (row.kind === KIND.WRITE) {
     writeAll(row, fd, offset, length, row.size < 0 ? file.size : row.size)
-    if (row.has(FLAG.SYNC)) fdatasyncSync(fd)
+    // The first sync of a file also writes what an earlier stage has left in the cache.
+    if (row.has(FLAG.SYNC)) progress.call(length > PROGRESS_BYTES || !file.isWritten, () => fdatasyncSync(fd))
+    file.isWritten = true
     file.needsSync = row.has(FLAG.SYNC_END)
     return length
   }
@@ -292,25 +298,27 @@ function openToWrite(row: Row): number {
     if (codeOf(error) !== 'EEXIST') throw error
   }
   const fd = persist(() => openSync(row.path, flags, MODE))
-  if (writableSize(fd) > 0) ftruncateSync(fd, 0)
+  const size = writableSize(fd)
+  if (size > 0) progress.call(size > CHUNK_BYTES, () => ftruncateSync(fd, 0))
   return fd
 }
 
 function put(row: Row): number {
   const fd = openToWrite(row)
+  const isMuch = row.size > PROGRESS_BYTES
   try {
     // Direct I/O writes whole pages only.
     const length = row.has(FLAG.DIRECT) ? Math.ceil(row.size / PAGE_BYTES) * PAGE_BYTES : row.size
-    if (row.has(FLAG.HOLLOW)) ftruncateSync(fd, row.time(ROW.LENGTH))
+    if (row.has(FLAG.HOLLOW)) progress.call(row.size > CHUNK_BYTES, () => ftruncateSync(fd, row.time(ROW.LENGTH)))
     else writeAll(row, fd, 0, length, row.size)
     if (!row.has(FLAG.HOLLOW) && length > row.size) ftruncateSync(fd, row.size)
-    if (row.has(FLAG.SYNC)) fsyncSync(fd)
+    if (row.has(FLAG.SYNC)) progress.call(isMuch, () => fsyncSync(fd))
   } catch (error) {
     closeSync(fd)
     unlinkSync(row.path)
     throw error
   }
-  closeSync(fd)
+  progress.call(isMuch, () => closeSync(fd))
   return row.has(FLAG.HOLLOW) ? 0 : row.size
 }
 
@@ -332,26 +340,9 @@ function writeAll(row: Row, fd: number, offset: number, length: number, size: nu
     apart += clock() - from
     for (let done = 0; done < data.length; ) {
       done += persist(() => writeSync(fd, data, done, data.length - done, offset + at + done))
+      if (at + done < length) progress.noteBytes(at + done)
     }
     at += data.length
-  }
-}
-
-function countFiles(folder: Buffer): number {
-  let files = 0
-  for (const entry of readdirSync(folder, { withFileTypes: true, encoding: 'buffer' })) {
-    if (entry.isFile()) files++
-    else if (entry.isDirectory()) files += countBelow(Buffer.concat([folder, Buffer.from('/'), entry.name]))
-  }
-  return files
-}
-
-function countBelow(subfolder: Buffer): number {
-  try {
-    return countFiles(subfolder)
-  } catch (error) {
-    if (isFolderGone(error)) return 0
-    throw error
   }
 }
 
@@ -360,6 +351,7 @@ function perform(row: Row): number {
     case KIND.NOTHING:
       for (let at = 0; at < row.size; at += CHUNK_BYTES) {
         if (at > 0 && isStopped()) throw new Refusal(RESULT.CANCELLED)
+        progress.noteBytes(at)
         makeChunk(row, at, row.size - at, row.size)
       }
       return times[row.at + ROW.LENGTH] ?? 0
@@ -373,11 +365,13 @@ function perform(row: Row): number {
     case KIND.STAT:
       return lstatSync(row.path).size
     case KIND.REMOVE:
-      unlinkSync(row.path)
+      progress.call(row.size < 0 || row.size > CHUNK_BYTES, () => unlinkSync(row.path))
       return 0
     case KIND.LIST:
       // A folder that was removed while it is open reads like an empty one.
-      return countFiles(row.path) || (statSync(row.path).nlink === 0 ? -os.constants.errno.ENOENT : 0)
+      return (
+        countFiles(row.path, () => progress.note()) || (statSync(row.path).nlink === 0 ? -os.constants.errno.ENOENT : 0)
+      )
     case KIND.RMDIR:
       rmdirSync(row.path)
       return 0
@@ -419,30 +413,16 @@ function resultOf(row: Row): number {
 
 /** Whether a prepare can keep the file: see `is_there` in native/files.c. */
 function isThere(row: Row): boolean {
+  // The look may hang too.
+  progress.begin(clock())
   try {
     const { size, blocks } = lstatSync(row.path)
     const mayBeHollow = row.has(FLAG.HOLLOW) && !row.has(FLAG.RESERVE)
-    return size === row.size && (mayBeHollow || blocks * 512 >= size || !hasHoles(row))
+    return size === row.size && (mayBeHollow || blocks * 512 >= size || !hasHoles(row.path, size))
   } catch {
     return false
-  }
-}
-
-const PROBES = 64
-
-function hasHoles({ path, size }: Row): boolean {
-  const fd = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK)
-  try {
-    const pages = Math.ceil(size / PAGE_BYTES)
-    const probes = Math.min(PROBES, pages)
-    for (let i = 0; i < probes; i++) {
-      const start = Buffer.alloc(8)
-      readSync(fd, start, 0, start.length, Math.floor((i * (pages - 1)) / Math.max(1, probes - 1)) * PAGE_BYTES)
-      if (start.every((byte) => byte === 0)) return true
-    }
-    return false
   } finally {
-    closeSync(fd)
+    progress.end()
   }
 }
 
@@ -462,9 +442,9 @@ function runRow(slot: number): void {
   const begun = row.kind === KIND.CLOSE ? clock() : waitUntil(Math.min(start, deadline))
   const isOver = row.kind !== KIND.CLOSE && (begun >= deadline || isStopped())
   words[MARK.BUSY_OP] = row.word(ROW_WORD.OP)
-  times[MARK_TIME.BUSY] = begun
+  progress.begin(begun)
   const result = isKept ? RESULT.KEPT : isOver ? RESULT.NOT_DONE : resultOf(row)
-  times[MARK_TIME.BUSY] = 0
+  times[row.at + ROW.MOVING] = progress.end(apart)
   times[row.at + ROW.BEGUN] = begun
   times[row.at + ROW.ENDED] = isKept || isOver ? begun : clock() - apart
   times[row.at + ROW.RESULT] = result

@@ -56,13 +56,15 @@ export const MARK = {
 export const MARK_TIME = {
   ...{ START: 18, DEADLINE: 19, RESUME: 20, WAITED: 21, BEGUN: 22, MEASURED_FROM: 23, WARM_UNTIL: 24 },
   ...{ BUSY: 25, MOVED: 26, KEPT: 27, LAG: 28, PLANNED: 29, NEXT_START: 30, ENDED: 31, OCCUPIED: 34, UNAIDED: 35 },
+  UNFINISHED: 36,
+  LONG_CALL: 37,
 } as const
 export const MARKS_BYTES = 320
 
 /** Positions in a row, in words of 8 bytes. */
 export const ROW = {
   ...{ START: 0, OFFSET: 1, LENGTH: 2, SIZE: 3, PICK: 4 },
-  ...{ BEGUN: 8, ENDED: 9, RESULT: 10, DETAIL: 11, NUMBER: 12 },
+  ...{ BEGUN: 8, ENDED: 9, RESULT: 10, DETAIL: 11, NUMBER: 12, MOVING: 15 },
 } as const
 /** The same in words of 4 bytes. The upper half of KIND is for flags, that of FORM for `filled`. */
 export const ROW_WORD = {

@@ -19,6 +19,7 @@ import {
   startEngine,
   tempFolder,
 } from '../helpers.ts'
+import { hangingMount } from './hanging-mount.ts'
 
 const canMount = isRoot && existsSync('/dev/fuse')
 
@@ -136,25 +137,3 @@ it.skipIf(!canMount)('a mount that hangs in the search for foreign files fails t
   )
   expect(result).toMatchObject({ code: 'LANE_LOST', reason: expect.stringContaining('The listing hangs') })
 })
-
-/** `flags`: for slow-mount.ts. */
-async function hangingMount(...flags: string[]) {
-  const folder = tempFolder()
-  const script = path.join(import.meta.dirname ?? 'test/io/engine', 'slow-mount.ts')
-  const server = spawn(process.execPath, [script, folder, ...flags], { stdio: ['pipe', 'pipe', 'inherit'] })
-  const ended = once(server, 'exit')
-  await once(server.stdout, 'data')
-  // Another process wakes the server, also if this one is killed.
-  const rescue = spawn('sh', ['-c', `read _; kill -CONT ${server.pid}`], { stdio: ['pipe', 'ignore', 'ignore'] })
-  return {
-    folder,
-    hasHeld: once(server.stdout, 'data'),
-    hang: () => server.kill('SIGSTOP'),
-    async [Symbol.asyncDispose]() {
-      rescue.stdin.end()
-      await once(rescue, 'exit')
-      server.stdin.end()
-      await ended
-    },
-  }
-}

@@ -5,6 +5,7 @@
  *
  * --together N: it holds the first reads and writes until N have arrived, however late the last one comes.
  * --hangs-at CALL: it suspends itself at the first such call.
+ * --sync-ms N: each sync takes this long.
  * --hangs-in CALL: it answers no such call, prints a line for each, and serves all others.
  */
 
@@ -30,6 +31,7 @@ const CALL = {
   WRITE: 16,
   STATFS: 17,
   RELEASE: 18,
+  FSYNC: 20,
   FLUSH: 25,
   INIT: 26,
   OPENDIR: 27,
@@ -51,6 +53,7 @@ const { positionals, values } = parseArgs({
   allowPositionals: true,
   options: {
     together: { type: 'string', default: '1' },
+    'sync-ms': { type: 'string', default: '0' },
     'hangs-at': { type: 'string' },
     'hangs-in': { type: 'string' },
   },
@@ -176,6 +179,8 @@ function serve(request: Buffer): void {
       return answer(unique, Buffer.concat([entryOf(ROOT + FILES + ++created), Buffer.alloc(16)]))
     case CALL.READDIR:
       return list(unique, Number(body.readBigUInt64LE(8)))
+    case CALL.FSYNC:
+      return void setTimeout(answer, Number(values['sync-ms']), unique, Buffer.alloc(0))
     case CALL.RELEASE:
     case CALL.RELEASEDIR:
     case CALL.FLUSH:

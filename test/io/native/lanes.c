@@ -62,7 +62,7 @@ static Example *new_load(uint32_t lanes, int direct, Int ops_max, Int entry_coun
   *x = (Example){
     .load = {.owners = 1, .entries = PLACE(entries), .entry_count = entry_count, .parts = PLACE(part), .seats = PLACE(seats), .lanes = lanes,
       .allowed = PLACE(root), .allowed_count = 1, .ops_max = ops_max, .endpoints = 1, .held_folders = 2, .slow_ms = INFINITY},
-    .part = {.bases = PLACE(base), .base_count = 1, .suffix = PLACE(nothing), .digits = 2, .padding = '0', .size = BLOCKS * PAGE,
+    .part = {.bases = PLACE(base), .base_count = 1, .suffix = PLACE(nothing), .digits = 2, .padding = '0', .size = BLOCKS * PAGE, .number_step = 1,
       .forms = PLACE(form), .form_count = 1, .turns = FILES, .step = 1, .count = FILES, .end = FILES, .run = 1, .foreign = 1, .shuffle = -1},
     .base = {PLACE(here), PLACE(here), PLACE(prefix), direct, 0},
     .form = FORM, .root = PLACE(slash), .prefix = "item-", .slash = "/", .here = "./"};

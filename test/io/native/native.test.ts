@@ -80,9 +80,10 @@ it.skipIf(!hasCompiler)('rows.ts and load-layout.ts describe the layouts of the 
 })
 
 it('each C file only includes the headers of files before it', () => {
-  const order = 'row load system urgency cache contents tally files names choose lane deputy ring threads module'.split(
-    ' ',
-  )
+  const order =
+    'row load system urgency cache contents tally progress files names choose lane deputy ring threads module'.split(
+      ' ',
+    )
   const folder = `${root}/src/io/native`
   const upwards = readdirSync(folder)
     .filter((name) => /\.[ch]$/.test(name))

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { type Activity, PauseDetector } from '../../../src/io/shared/results/pauses.ts'
 
-type Step = Partial<Pick<Activity, 'succeeded' | 'failed' | 'waiting' | 'bytes'>> | 'suspended'
+type Step = Partial<Pick<Activity, 'succeeded' | 'failed' | 'waiting' | 'bytes' | 'movedAt'>> | 'suspended'
 
 /** Reads the counters every 100 ms. `step` says what has happened in the interval that ends at `ms`. */
 function watch(untilMs: number, step: (ms: number) => Step): PauseDetector {
@@ -19,7 +19,7 @@ function watch(untilMs: number, step: (ms: number) => Step): PauseDetector {
     })
     if (waiting === 0) oldestAt = 0
     else if (succeeded > 0 || oldestAt === 0) oldestAt = 5000 + ms - 50
-    detector.read(5000 + ms, [{ op: 'put', ...sums, waiting, oldestAt }])
+    detector.read(5000 + ms, [{ op: 'put', ...sums, waiting, oldestAt, movedAt: now.movedAt ?? 0 }])
   }
   return detector
 }
@@ -31,6 +31,17 @@ describe('a pause', () => {
   it('is a time in which operations hang', () => {
     const pauses = watch(8000, (ms) => (between(ms, 2000, 5000) ? { waiting: 4 } : busy)).pauses()
     expect(pauses).toEqual([{ op: 'put', fromMs: 1950, ms: 3100 }])
+  })
+
+  it.each([
+    ['is no time in which a large operation moves', 0, 0, []],
+    ['is the part of a large operation in which it stands still', 3000, 0, [{ fromMs: 3950, ms: 3100 }]],
+    ['is the whole time in which operations move and then fail', 0, 1, [{ fromMs: 1950, ms: 8100 }]],
+  ])('%s', (_, stillMs, failed, pauses) => {
+    const large = (ms: number): Step =>
+      between(ms, 4000, 4000 + stillMs) ? { waiting: 4 } : { waiting: 4, failed, movedAt: 5000 + ms }
+
+    expect(watch(12_000, (ms) => (between(ms, 2000, 10_000) ? large(ms) : busy)).pauses()).toMatchObject(pauses)
   })
 
   it('is a time in which operations fail, even if only one is tried each second', () => {

@@ -1,6 +1,6 @@
 /** Checkpoint stages write the checkpoints of a model one after another, then read each of them. */
 
-import type { CheckpointSpec, ExecuteWork } from '../../../io/mod.ts'
+import { type CheckpointSpec, type ExecuteWork, onlyRaised } from '../../../io/mod.ts'
 import type { Place } from '../../language/places.ts'
 import { lanesMax } from '../../language/schema-storage.ts'
 import { count, duration, oneOf, path, size } from '../../language/schema-values.ts'
@@ -19,8 +19,6 @@ const models = {
 
 /** 2 for the weight, 12 for the state of the optimizer. */
 const bytesPerParameter = 14
-/** Without `timeout_secs`, a rank that hangs fails after this time. */
-const checkpointMsMax = 3_600_000
 
 export const checkpoint = stageKind({
   about: 'All ranks write their part at the same moment, with fsync. Then other agents read the parts; see ai.md.',
@@ -55,7 +53,8 @@ export const checkpoint = stageKind({
     const parts = ops.map((op): Part<ExecuteWork> => {
       const isWrite = op.op.op === 'put'
       const everyMs = (number: number): number => (isWrite && number > 1 ? written.every : 0)
-      const timeoutMs = (number: number): number => everyMs(number) + (at.timeoutMs ?? checkpointMsMax)
+      const timeoutMs = (number: number): number | null =>
+        at.timeoutMs === null ? null : everyMs(number) + at.timeoutMs
       const stagesAgo = isWrite ? null : written.count
       return {
         name: isWrite ? name : `${name}-read`,
@@ -93,7 +92,7 @@ export const checkpoint = stageKind({
   }),
 })
 
-function workOf(on: Scene, op: OpTemplate, spec: CheckpointSpec, timeoutMs: number): ExecuteWork {
+function workOf(on: Scene, op: OpTemplate, spec: CheckpointSpec, timeoutMs: number | null): ExecuteWork {
   const { members } = on.place
   const urisAt = (at: Place): string[] => expandOps([op], at).flatMap(({ uris }) => uris)
   const sharers = members.sharersOf(on.place, `checkpoints ${op.path}`, urisAt)
@@ -101,7 +100,8 @@ function workOf(on: Scene, op: OpTemplate, spec: CheckpointSpec, timeoutMs: numb
     ...workloadOf(on, [op], Math.ceil((spec.ranks ?? 1) / members.count)),
     ...(spec.stagesAgo === null ? {} : { dropsCache: true }),
     // A part may take minutes, and a checkpoint needs all of them.
-    opTimeoutMs: timeoutMs,
+    opTimeoutMs: timeoutMs ?? undefined,
+    ...onlyRaised(on.plan.settings),
     errorShareMax: 0,
     checkpoint: { ...spec, ...(sharers === undefined ? {} : { sharers }) },
   }

@@ -7,6 +7,7 @@ import {
   isRemote,
   PROMISES,
   type PromiseName,
+  patienceOf,
   promisesOn,
 } from '../../../io/mod.ts'
 import { ioRate } from '../../language/schema-storage.ts'
@@ -55,7 +56,8 @@ export const consistency = stageKind({
       promises,
       ...(named === undefined ? {} : { areNamed: true }),
       opsPerSecond: rate === undefined ? plan.settings.rate.opsPerSecond : rate.iops,
-      opTimeoutMs: plan.settings.opTimeoutMs,
+      // Its objects are small, so their whole time is silence.
+      opTimeoutMs: patienceOf(plan.settings).silenceMs,
     })
     // An agent whose storage hangs ends late, and may have seen a broken promise.
     const part = { isUneven: true, isDelayed: true, time: { durationMs, warmupMs: 0 }, work }

@@ -10,6 +10,7 @@ import {
   jobLeaves,
   jobNames,
   jobVariables,
+  onlyRaised,
 } from '../../../io/mod.ts'
 import { scalarOf } from '../../language/job-files.ts'
 import { argument, text } from '../../language/schema-values.ts'
@@ -57,6 +58,7 @@ export const fio = stageKind({
           type: 'fio',
           phase: on.isSetup ? 'layout' : 'run',
           job: group.job,
+          ...onlyRaised(on.plan.settings),
           env: environmentOf(on, written.env),
           ...(dropsCache && !on.isSetup ? { dropsCache } : {}),
         }),

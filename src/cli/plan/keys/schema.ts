@@ -176,9 +176,9 @@ export const planSchema = z.strictObject({
     .prefault(false)
     .describe('Gets and stats also use objects that the same lane has put, if their path matches.'),
   op_timeout: duration({ min: 1 })
-    .prefault('60s')
+    .optional()
     .describe(
-      'An operation that takes longer counts as an error. If a file operation hangs this long, a stage without a duration fails.',
+      'An operation that takes longer counts as an error; a prepare or a cleanup fails after this long without progress. Default: only 60 s without progress count; see time-limits.md.',
     ),
   error_handling: errorHandling.prefault({}).describe('What to do about operations of a workload that fail.'),
   perf_log: perfLog.prefault({}).describe('Settings of perf_log.tsv, which has one row per second.'),

@@ -16,6 +16,7 @@ import {
 import { threadsFor } from '../../lanes/thread-count.ts'
 import { checkAllowed, checkOutsideDev, resolveUri } from '../../shared/containment.ts'
 import { IoError } from '../../shared/errors.ts'
+import { patienceOf } from '../../shared/progress.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { kindOf, localPath } from '../../shared/schemes.ts'
 import type { ArmingOptions, Containment, RunOptions, StageContext, StageResult } from '../../shared/types.ts'
@@ -32,7 +33,7 @@ import { Launched, type LaunchedJob } from './launched.ts'
 
 /** The parts of a runner that are the same for all kinds on lanes. */
 export const onLanes = {
-  needsAnswer: (work) => ({ uris: urisOf(work), ms: work.opTimeoutMs }),
+  needsAnswer: (work) => ({ uris: urisOf(work), ms: patienceOf(work).silenceMs }),
   ahead: (_, { pool }) => pool.take(1),
   losses: () => [],
 } satisfies Partial<Runner<LaneWork>>

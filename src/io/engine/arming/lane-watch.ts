@@ -32,9 +32,7 @@ import { StageMeter } from '../meters/meter.ts'
 import { measureTraffic } from '../meters/traffic.ts'
 import { busyPercent, cpuLimits } from '../meters/warnings.ts'
 import type { Launched } from './launched.ts'
-
-/** At the end of a stage, running operations get this long in addition to their timeout, ms. */
-const LATE_GRACE_MS = 1000
+import { GRACE_MS, untilCallHangs, untilServerIsSilent } from './standstill.ts'
 
 /** How long a thread may take to give up lanes that hang, ms. */
 const GIVE_UP_MS = 200
@@ -141,7 +139,7 @@ export class LaneWatch {
       this.#onHalfway?.(since + (durationMs ?? 0) - at)
       return null
     })
-    await this.#finish(startAt, signal)
+    await this.#finish(startAt, options)
     const cpu = { ...room(), ...(this.#busy.includes(null) ? { seesThreads: false } : {}) }
     signal.removeEventListener('abort', onAbort)
     this.#tellStart(options, true)
@@ -192,11 +190,11 @@ export class LaneWatch {
   }
 
   /** Resolves when all lanes have ended or were abandoned. */
-  async #finish(startAt: number, signal: AbortSignal): Promise<void> {
+  async #finish(startAt: number, options: RunOptions): Promise<void> {
     const ended = this.#launched.done.map((done, i) => this.#collect(done, i))
     const all = Promise.all(ended).then(() => 'ended' as const)
     const patience = new AbortController()
-    const late = this.#tooLate(startAt, signal, patience.signal).catch(() => 'ended' as const)
+    const late = this.#tooLate(startAt, options, patience.signal).catch(() => 'ended' as const)
     const outcome = await Promise.race([all, late])
     patience.abort()
     if (outcome === 'late') await this.#giveUp(all)
@@ -221,8 +219,12 @@ export class LaneWatch {
     }
   }
 
-  /** Resolves some time after a cancellation or the end of the stage, when lanes should have ended long ago. */
-  async #tooLate(startAt: number, signal: AbortSignal, patience: AbortSignal): Promise<'late'> {
+  /** Resolves some time after a cancellation, or when lanes stand still. */
+  async #tooLate(
+    startAt: number,
+    { signal, hasFaults = () => false }: RunOptions,
+    patience: AbortSignal,
+  ): Promise<'late'> {
     const aborted = new Promise<number>((resolve) => {
       const grace = (): void => resolve(now() + ABORT_GRACE_MS)
       if (signal.aborted) grace()
@@ -230,27 +232,48 @@ export class LaneWatch {
       patience.addEventListener('abort', () => signal.removeEventListener('abort', grace), { once: true })
     })
     const candidates = [aborted.then((at) => sleep(at - now(), patience))]
-    const { job, control } = this.#launched
-    const [{ opTimeoutMs }, { warmupMs, durationMs, takesLastLook }] = [job.work, this.#load]
-    if (durationMs !== null) {
-      const lookMs = takesLastLook === true ? LAST_LOOK_MS : 0
-      const last = startAt + warmupMs + durationMs + lookMs + (opTimeoutMs ?? 0) + LATE_GRACE_MS
-      candidates.push(sleep(last - now(), patience))
-    } else if (job.usesRows && opTimeoutMs !== undefined) {
-      const [beats, ms] = [job.remote === null ? control : null, opTimeoutMs + LATE_GRACE_MS]
-      candidates.push(sleep(startAt - now(), patience).then(() => untilHanging(this.#boards, beats, ms, patience)))
+    const launched = this.#launched
+    const { work, usesRows, remote } = launched.job
+    const { warmupMs, durationMs, takesLastLook } = this.#load
+
+    // Within a duration the storage may pause for any time: that is what the stage measures.
+    const timedMs = durationMs === null ? 0 : warmupMs + durationMs + (takesLastLook === true ? LAST_LOOK_MS : 0)
+    const afterwards = (watch: () => Promise<void>): void => {
+      candidates.push(sleep(startAt + timedMs - now(), patience).then(watch))
     }
+    const { opTimeoutMs } = work
+    if (durationMs !== null && opTimeoutMs !== undefined) afterwards(() => sleep(opTimeoutMs + GRACE_MS, patience))
+    else if (usesRows) afterwards(() => untilCallHangs(launched, patience))
+    if (durationMs === null && remote !== null) afterwards(() => this.#stopIfSilent(hasFaults, patience))
+
     await Promise.race(candidates)
     return 'late'
   }
 
+  /** Requests can be cancelled, so their lanes get the time to end by themselves. */
+  async #stopIfSilent(hasFaults: () => boolean, patience: AbortSignal): Promise<void> {
+    const ms = await untilServerIsSilent(this.#launched, hasFaults, patience)
+    const what = `The storage has not answered for ${ms / 1000} s (${this.#places})`
+    this.#failure ??= {
+      code: 'NOT_REACHABLE',
+      message: `${what}. Check its server and the network, or raise op_timeout`,
+    }
+
+    this.#launched.stop()
+    await sleep(ABORT_GRACE_MS + GRACE_MS, patience)
+  }
+
+  get #places(): string {
+    return [...new Set(urisOf(this.#launched.job.work))].slice(0, PLACES_NAMED_MAX).join(', ')
+  }
+
   /** Ends the stage without the lanes that hang in the kernel. Their threads end as soon as the storage answers. */
   async #giveUp(all: Promise<unknown>): Promise<void> {
-    const { threads, control, job } = this.#launched
+    const { threads, control } = this.#launched
     const hanging = this.#boards.filter(({ head }) => head[HEAD.ENDED_AT] === 0)
     for (const { head } of hanging) head[HEAD.ENDED_AT] = now()
-    const places = [...new Set(urisOf(job.work))].slice(0, PLACES_NAMED_MAX).join(', ')
-    const lost = { code: 'LANE_LOST', message: `A lane hangs in an operation: the storage does not answer (${places})` }
+    const what = `A lane hangs in an operation: the storage does not answer (${this.#places})`
+    const lost = { code: 'LANE_LOST', message: `${what}. Check its mount and its server, or raise op_timeout` }
     if (hanging.length > 0) {
       this.#diagnostics.push(diagnostic('LANES_ABANDONED', { count: hanging.length }))
       this.#failure ??= lost
@@ -314,30 +337,4 @@ export class LaneWatch {
 function reasonOf(signal: AbortSignal): string {
   const reason = messageOf(signal.reason)
   return signal.reason instanceof DOMException || reason === '' ? '' : `: ${reason}`
-}
-
-/** How often `untilHanging` looks for progress, ms. */
-const HANG_LOOK_MS = 200
-
-/**
- * Resolves when a lane on files, or the thread that looks after these lanes, has made no progress for `ms`. It counts its own looks
- * instead of reading the clock, so that time in which this process was suspended doesn't count. `control`: null if that thread also
- * sends requests, and so has no beat.
- */
-async function untilHanging(
-  boards: readonly Board[],
-  control: Int32Array | null,
-  ms: number,
-  signal: AbortSignal,
-): Promise<void> {
-  const signs = boards.map(({ head }) => ({ read: () => head[HEAD.MOVED_AT] ?? 0, last: 0, stillMs: 0 }))
-  if (control !== null) signs.push({ read: () => Atomics.load(control, CONTROL.BEAT) || -1, last: 0, stillMs: 0 })
-  while (signs.every(({ stillMs }) => stillMs < ms)) {
-    await sleep(HANG_LOOK_MS, signal)
-    for (const sign of signs) {
-      const value = sign.read()
-      sign.stillMs = value !== 0 && value === sign.last ? sign.stillMs + HANG_LOOK_MS : 0
-      sign.last = value
-    }
-  }
 }

@@ -9,6 +9,9 @@ import type { Activity } from '../../shared/results/pauses.ts'
 import { addCounts, byOpAndBucket, mergeStats, unansweredIn } from '../../shared/results/stats.ts'
 import type { LatencyBins, Measuring, OpName, OpStats } from '../../shared/types.ts'
 
+/** Buffers take the first bytes of an operation even while the storage pauses. Only progress after this many ms speaks against a pause. */
+const MOVED_AFTER_MS = 300
+
 export interface Totals {
   readonly ops: number
   readonly bytes: number
@@ -210,7 +213,7 @@ function collectOne(
 
 /** Of a workload or replay, for each kind of operation that has begun. Lanes on files report at each beat, others at once. */
 export function activityOf(boards: readonly Board[]): Activity[] {
-  const all = OPS.map((op) => ({ op, succeeded: 0, failed: 0, bytes: 0, waiting: 0, oldestAt: 0 }))
+  const all = OPS.map((op) => ({ op, succeeded: 0, failed: 0, bytes: 0, waiting: 0, oldestAt: 0, movedAt: 0 }))
   // This runs ten times per second on a core that lanes need, so it goes through each board once.
   for (const { head } of boards) {
     for (let at = 0; at < all.length; at++) {
@@ -221,7 +224,13 @@ export function activityOf(boards: readonly Board[]): Activity[] {
     }
     const since = head[HEAD.BUSY_SINCE] as number
     const busy = since > 0 ? all[head[HEAD.BUSY_OP] as number] : undefined
-    if (busy !== undefined) busy.oldestAt = busy.waiting++ === 0 ? since : Math.min(busy.oldestAt, since)
+    if (busy === undefined || head[HEAD.IS_CLOSING] === 1) continue
+
+    const movedAt = head[HEAD.MOVED_AT] as number
+    const hasMoved = movedAt > since + MOVED_AFTER_MS && head[HEAD.IS_REPEAT] === 0
+    const waitsSince = hasMoved ? movedAt : since
+    if (hasMoved) busy.movedAt = Math.max(busy.movedAt, movedAt)
+    busy.oldestAt = busy.waiting++ === 0 ? waitsSince : Math.min(busy.oldestAt, waitsSince)
   }
   return all.filter(({ succeeded, failed, waiting }) => succeeded + failed + waiting > 0)
 }

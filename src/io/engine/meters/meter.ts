@@ -14,6 +14,7 @@ import type { Watched } from '../../shared/results/watched.ts'
 import type { OpStats, RunOptions, StageResult } from '../../shared/types.ts'
 import { now } from '../../system/clock.ts'
 import { measureCpu } from '../../system/cpu.ts'
+import { ByteRate } from './byte-rate.ts'
 import { collectStats, headSum, latenciesOf, totalsOf, warmupOf } from './gauge.ts'
 import { PerfLog, type PerfLogOptions, recentP99 } from './samples.ts'
 import { engineWarnings } from './warnings.ts'
@@ -42,6 +43,7 @@ export class StageMeter {
   readonly #recentP99: () => number
   readonly #perf: PerfLog
   readonly #cpu = measureCpu()
+  readonly #byteRate = new ByteRate()
   readonly #failures = new FailureLog()
   readonly #timers = new Map<unknown, ReturnType<typeof setTimeout>>()
   #startAt = 0
@@ -77,8 +79,10 @@ export class StageMeter {
     const usualMs = activity === null ? PROGRESS_INTERVAL_MS : READING_MS
     this.callAt(startAt + usualMs, (at) => {
       if (this.#isOnlyRepeating) {
-        this.#atEnd = this.#readLast()
-        return null
+        this.#atEnd ??= this.#readLast()
+        // The others wait for an agent as long as it reports.
+        this.#report(at, onProgress)
+        return at + progressIntervalMs
       }
       this.#stalls.tick(at)
       this.#read(at)
@@ -132,17 +136,22 @@ export class StageMeter {
     const [seconds, ops, bytes] = [(at - this.#startAt) / 1000, measured.ops + warm.ops, measured.bytes + warm.bytes]
     const listed = this.#options.listed?.() ?? 0
     this.#reported = { seconds, ops, bytes }
+    const unfinishedBytes = headSum(boards, HEAD.UNFINISHED)
+    const waiting = this.#pauses.waiting()
+    const isMoving = unfinishedBytes > 0 && waiting === undefined
+
     onProgress?.({
       ...this.#reported,
+      ...(unfinishedBytes > 0 && { unfinishedBytes }),
       errors: measured.errors + warm.errors,
       opsPerSecond: (ops - last.ops) / (seconds - last.seconds),
-      bytesPerSecond: (bytes - last.bytes) / (seconds - last.seconds),
+      bytesPerSecond: this.#byteRate.read(seconds, bytes + unfinishedBytes, isMoving),
       p99Ns: this.#recentP99(),
       done: done(seconds),
       ...(listed > 0 && { listed }),
       failure: joinFailures(errors())[0]?.reason ?? '',
       latencies: latenciesOf(boards),
-      waiting: this.#pauses.waiting(),
+      waiting,
     })
   }
 

@@ -17,6 +17,7 @@ import { basesOf } from '../../lanes/load/load.ts'
 import { Picker } from '../../lanes/load/picker.ts'
 import { codeOf, describeOpError, IoError } from '../../shared/errors.ts'
 import { movesData, OPS } from '../../shared/operations.ts'
+import { patienceOf, type TimeLimits } from '../../shared/progress.ts'
 import { diagnostic } from '../../shared/results/diagnostics.ts'
 import type { ExecuteWork } from '../../shared/types.ts'
 import { FileStore } from '../../stores/file.ts'
@@ -215,6 +216,8 @@ export class ExecuteLane implements Script {
     const [base] = entry?.parts.flatMap(({ naming }) => basesOf(naming)) ?? []
     if (this.#isClosed || entry === undefined || base === undefined) return false
     this.#isClosed = true
+    // After a fault, only the sync may show that the storage isn't back.
+    if (this.#lastLook === null) this.#lane.recorder.set(HEAD.IS_CLOSING, 1)
     op.renew()
     op.ref.name('', '')
     Object.assign(op, { step: 'close', action: entry, store: this.#lane.openStore(base), syncs: entry.spec?.syncs })
@@ -255,9 +258,7 @@ export class ExecuteLane implements Script {
     else if (isPaced && !op.isCalledOff) this.#noteDelay(op)
     this.#lastEnd = endedAt
     const from = isPaced ? op.startAt : begunAt
-    if (op.error === undefined && endedAt - begunAt > this.#work.opTimeoutMs) {
-      op.error = timedOut(endedAt - begunAt, this.#work.opTimeoutMs)
-    }
+    if (op.error === undefined && op.isOverdue(this.#work)) op.error = timedOut(op, this.#work)
     if (op.error !== undefined || this.#lane.outages.isWatching) noteOutcome(this.#lane, op, action)
     const again = op.error === undefined ? 0 : this.#repeatAt(op)
     if (again > 0) return again
@@ -317,11 +318,14 @@ export class ExecuteLane implements Script {
     recorder.set(HEAD.MEASURED_AT, Math.max(endedAt, this.measuredFrom) + timing.toEngineClock)
   }
 
-  #noteLate({ begunAt, endedAt }: Operation, { op }: Purpose): void {
+  #noteLate({ begunAt, endedAt, movingMs }: Operation, { op }: Purpose): void {
     const { recorder } = this.#lane
     this.#lateShare = (endedAt - this.deadline) / (endedAt - begunAt)
     const stageMs = this.deadline - this.measuredFrom
     if (endedAt - this.deadline < Math.max(LATE_MS_MIN, LATE_SHARE_MIN * stageMs)) return
+    // It was only large.
+    if (movingMs > (endedAt - begunAt) / 2) return
+
     recorder.set(HEAD.LATE_MS, endedAt - begunAt)
     recorder.set(HEAD.LATE_OP, op)
   }
@@ -357,7 +361,8 @@ export class ExecuteLane implements Script {
     if (retries == null || hasWrongData(op) || op.isCalledOff || isStopped(this.#lane)) return 0
     const pause = retryPause(retries, op.attempt, this.#lane.random)
     const at = op.endedAt + (pause ?? 0)
-    if (pause === null || at >= Math.min(this.deadline, op.begunAt + opTimeoutMs)) return 0
+    const allowedMs = opTimeoutMs ?? op.movingMs + patienceOf(this.#work).silenceMs
+    if (pause === null || at >= Math.min(this.deadline, op.begunAt + allowedMs)) return 0
     return at
   }
 
@@ -392,7 +397,12 @@ export class ExecuteLane implements Script {
   }
 }
 
-/** `ms`: without waiting for the intended start, which isn't the storage's fault. */
-function timedOut(ms: number, allowedMs: number): IoError {
-  return new IoError('TIMED_OUT', `took ${Math.round(ms)} ms, the limit is ${allowedMs} ms`)
+/** Its time is without waiting for the intended start, which isn't the storage's fault. */
+function timedOut({ begunAt, endedAt, movingMs }: Operation, { opTimeoutMs }: TimeLimits): IoError {
+  const ms = endedAt - begunAt
+  if (opTimeoutMs !== undefined)
+    return new IoError('TIMED_OUT', `took ${Math.round(ms)} ms, the limit is ${opTimeoutMs} ms`)
+
+  const seconds = Math.round((ms - movingMs) / 1000)
+  return new IoError('TIMED_OUT', `no progress for ${seconds} s: check the storage, or raise op_timeout`)
 }

@@ -18,17 +18,17 @@ const REPEATS = 256
 
 export class LastLook {
   readonly #lane: LaneContext
-  readonly #opTimeoutMs: number
+  readonly #work: ExecuteWork
   /** If the workload removes names, a missing object proves nothing. */
   readonly #removes: boolean
   readonly #failed: Operation[] = []
   #left = REPEATS
   #until: number | null = null
 
-  constructor(lane: LaneContext, { ops, opTimeoutMs }: ExecuteWork) {
+  constructor(lane: LaneContext, work: ExecuteWork) {
     this.#lane = lane
-    this.#opTimeoutMs = opTimeoutMs
-    this.#removes = ops.some(({ op }) => op === 'delete' || op === 'rmdir' || op === 'rename')
+    this.#work = work
+    this.#removes = work.ops.some(({ op }) => op === 'delete' || op === 'rmdir' || op === 'rename')
   }
 
   /** Reads and puts can be repeated any number of times; a delete or a rename can't. */
@@ -50,12 +50,21 @@ export class LastLook {
     this.#left--
     this.#lane.recorder.set(HEAD.REPEATS, 1)
     op.copyFrom(kept)
-    Object.assign(op, { action: null, verifies: false, startAt: 0, attempt: 1, isCalledOff: false, error: undefined })
+    Object.assign(op, {
+      action: null,
+      verifies: false,
+      startAt: 0,
+      attempt: 1,
+      movingMs: 0,
+      isCalledOff: false,
+      error: undefined,
+    })
     return true
   }
 
-  end({ error, begunAt, endedAt }: Operation): void {
-    if (this.#isFault(error) || endedAt - begunAt > this.#opTimeoutMs) {
+  end(op: Operation): void {
+    const { error } = op
+    if (this.#isFault(error) || op.isOverdue(this.#work)) {
       this.#lane.recorder.add(HEAD.FAILED_AGAIN, 1)
       this.#left = 0
     } else if (error === undefined) this.#lane.recorder.add(HEAD.SUCCEEDED_AGAIN, 1)

@@ -8,6 +8,8 @@ import { amount, text } from '../../shared/results/result-values.ts'
 export interface FioWork {
   readonly type: 'fio'
   readonly phase: 'layout' | 'run'
+  /** How long its storage may give no answer, outside the job's `runtime`, ms. Default: 60 s. */
+  readonly silenceMs?: number | undefined
   /** Text of a job file whose sections run at the same time. */
   readonly job: string
   readonly env: Readonly<Record<string, string>>

@@ -6,14 +6,15 @@ import path from 'node:path'
 import type { PlanDevices } from '../../engine/plan-devices.ts'
 import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
 import { PROGRESS_INTERVAL_MS } from '../../shared/limits.ts'
+import { patienceOf } from '../../shared/progress.ts'
 import { withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { failResult, type Removed } from '../../shared/results/result.ts'
 import { PAUSE_MS_MIN } from '../../shared/results/spans.ts'
 import { StallMeter } from '../../shared/results/stalls.ts'
-import type { Containment, FioWork, RunOptions, StageContext, StageResult } from '../../shared/types.ts'
+import type { Containment, FioWork, RunOptions, StageContext, StageProgress, StageResult } from '../../shared/types.ts'
 import { asFolder } from '../../shared/uri.ts'
 import { failedNow, resultSince, runStage } from '../../system/begin.ts'
-import { now } from '../../system/clock.ts'
+import { now, sleep } from '../../system/clock.ts'
 import { type PlacedJob, placeJob } from './check-job.ts'
 import { holdDevicesOf } from './devices.ts'
 import { datalessEngine } from './engines.ts'
@@ -23,7 +24,11 @@ import { originIn } from './origins.ts'
 import { namesDevice } from './paths.ts'
 import { FioPauses } from './pauses.ts'
 import { type FioEnd, FioRun } from './process.ts'
-import { firstMeasuredMs, secondsOfSpans, spansOf, trafficOfSpans } from './timing.ts'
+import { type FioWatch, whileLayingOut, whileWorking } from './silence.ts'
+import { firstMeasuredMs, plannedMs, secondsOfSpans, spansOf, trafficOfSpans } from './timing.ts'
+
+/** The others wait for an agent as long as it reports. If fio has no new figures for this long, the last totals are repeated. */
+const REPEAT_SECONDS = 3
 
 /** Starts meters. The returned function ends them. */
 type StartMeters = () => () => Partial<StageResult>
@@ -37,6 +42,7 @@ export class FioStages {
   readonly #madeFolders = new Set<string>()
   #atGate: FioRun | null = null
   #job: PlacedJob | null = null
+  #patience = patienceOf({})
 
   constructor({ containment, devices }: { readonly containment: Containment; readonly devices: PlanDevices }) {
     this.#devices = devices
@@ -78,6 +84,10 @@ export class FioStages {
     return [...new Set(all)].map((place) => `file://${place}`)
   }
 
+  watchOf(signal: AbortSignal): FioWatch {
+    return { ...this.#patience, uris: this.targets, signal }
+  }
+
   /** Process of the job at the gate. */
   get pid(): number | undefined {
     return this.#atGate?.pid
@@ -105,8 +115,16 @@ export class FioStages {
         for (let one = folder; !existsSync(one); one = path.dirname(one)) this.#madeFolders.add(one)
       }
       this.#job = job
+      this.#patience = patienceOf(work)
       const run = new FioRun(job)
-      if (!(await run.atGate(options.signal).catch(() => false))) {
+      const arrival = whileLayingOut(run.pid, this.watchOf(options.signal), (signal) => run.atGate(signal))
+      const isAtGate = await arrival.catch(async (error) => {
+        if (options.signal.aborted) return false
+
+        await run.stop()
+        throw error
+      })
+      if (!isAtGate) {
         throw new IoError('COMMAND_FAILED', `fio could not start the job: ${reasonIn((await run.stop()).messages)}`)
       }
       this.#atGate = run
@@ -156,7 +174,18 @@ export class FioStages {
     const samples = new FioSamples()
     const pauses = new FioPauses()
     const stalls = new StallMeter(startedAt)
-    const ticker = setInterval(() => stalls.tick(now()), PROGRESS_INTERVAL_MS)
+    const still = { opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0 }
+    let last: StageProgress = { ...still, seconds: 0, ops: 0, bytes: 0, errors: 0, done: null }
+    const report = (progress: StageProgress): void => {
+      last = progress
+      options.onProgress?.(progress)
+    }
+    const ticker = setInterval(() => {
+      const seconds = (now() - startedAt) / 1000
+      stalls.tick(now())
+      if (seconds - last.seconds >= REPEAT_SECONDS) report({ ...last, ...still, seconds })
+    }, PROGRESS_INTERVAL_MS)
+
     const perf: StageResult['perf'][number][] = []
     run.onDocument = (document) => {
       const seconds = (now() - startedAt) / 1000
@@ -167,7 +196,7 @@ export class FioStages {
       const length = seconds - (perf.at(-1)?.second ?? 0)
       perf.push(sample)
       const left = etaOf(document)
-      options.onProgress?.({
+      report({
         seconds,
         ...totalsOf(document),
         opsPerSecond: sample.ops / length,
@@ -180,6 +209,7 @@ export class FioStages {
     const onAbort = (): void => void run.stop()
     options.signal.addEventListener('abort', onAbort, { once: true })
     if (options.signal.aborted) onAbort()
+    const hang = await this.#untilEnd(run, options, () => last.ops)
     const end = await run.ended
     clearInterval(ticker)
     options.signal.removeEventListener('abort', onAbort)
@@ -193,16 +223,56 @@ export class FioStages {
       perf,
       ...(seesPauses === true && figures.stats.length > 0 ? { pauses: pauses.pauses() } : {}),
     }
+    if (hang !== null) return failResult(result, hang)
     if (end.exitCode === 0 && end.document !== null) return result
     const reason =
       end.exitCode === 0 ? UNREADABLE : `fio ended with exit code ${end.exitCode}: ${reasonIn(end.messages)}`
     return failResult(result, new IoError('COMMAND_FAILED', reason))
   }
 
-  /** Deletes the files that fio created in this plan. A large file can take seconds, so this doesn't block the thread. */
-  async remove(): Promise<Removed> {
+  /** Returns the error if fio had to be stopped because it hangs, else null. Within its `runtime` the storage may pause for any time. */
+  async #untilEnd(run: FioRun, { hasFaults }: RunOptions, progress: () => number): Promise<unknown> {
+    const ended = new AbortController()
+    void run.ended.then(() => ended.abort())
+
+    const ms = plannedMs(this.#job?.sections ?? [])
+    let watch = this.watchOf(ended.signal)
+    // A test of a failover wants to see the storage come back.
+    if (ms === 0 && hasFaults?.() === true) watch = { ...watch, silenceMs: watch.longCallMs }
+    // Without reports and without a time, only the probes can tell.
+    if (ms === 0 && run.isSlow) watch = { ...watch, longCallMs: Number.POSITIVE_INFINITY }
+
+    try {
+      await sleep(ms, ended.signal)
+      await whileWorking('fio', watch, progress, () => run.ended)
+      return null
+    } catch (error) {
+      if (ended.signal.aborted) return null
+
+      await run.stop()
+      return error
+    }
+  }
+
+  /** Deletes the files that fio created in this plan. A large file can take minutes, so this doesn't block the thread. */
+  async remove(signal: AbortSignal): Promise<Removed> {
+    const uris = [...new Set([...this.#made].map((file) => `file://${path.dirname(file)}/`))]
+    const count = { deleted: 0 }
+    const watch = { ...this.watchOf(signal), uris }
+    try {
+      return await whileWorking(
+        "Deleting fio's files",
+        watch,
+        () => count.deleted,
+        () => this.#removeAll(count),
+      )
+    } catch (error) {
+      return { ...count, failure: messageOf(error) }
+    }
+  }
+
+  async #removeAll(count: { deleted: number }): Promise<Removed> {
     const failures: string[] = []
-    let deleted = 0
     for (const file of this.#made) {
       const stats = await stat(file).catch(() => null)
       // A device may have got this name since.
@@ -210,7 +280,7 @@ export class FioStages {
       try {
         // The engine dircreate makes folders in place of files.
         await (stats.isDirectory() ? rmdir(file) : unlink(file))
-        deleted += 1
+        count.deleted += 1
       } catch (error) {
         failures.push(messageOf(error))
       }
@@ -226,7 +296,7 @@ export class FioStages {
     }
     this.#made.clear()
     this.#madeFolders.clear()
-    return { deleted, failure: failures[0] && `${failures.length} files of fio could not be deleted: ${failures[0]}` }
+    return { ...count, failure: failures[0] && `${failures.length} files of fio could not be deleted: ${failures[0]}` }
   }
 
   /** Ends a job that created its files but was never started. */

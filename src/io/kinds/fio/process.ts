@@ -30,6 +30,8 @@ const ARRIVING_MS = 700
 const REPORT_MS = 1000
 /** After a stop, fio writes its results within 35 ms, unless its storage hangs. */
 const STOP_MS = 700
+/** A process that waits for a dead mount survives SIGKILL. It is left behind this long after the stop. */
+const ABANDON_MS = 3000
 /** fio starts all other threads before the first one reaches the gate. */
 const OWN_THREADS = 2
 const THREAD_FAILED = /^fio: pid=\d+, err=/
@@ -59,6 +61,7 @@ export class FioRun {
   readonly #errors = new FioOutput()
   readonly #fifos: number[] = []
   readonly #timers: NodeJS.Timeout[] = []
+  readonly #abandoned = Promise.withResolvers<null>()
   #isOver = false
   /** When the first thread arrived at the gate. */
   #firstAt: number | null = null
@@ -124,6 +127,7 @@ export class FioRun {
     const failure = await new Promise<unknown>((resolve) => {
       this.#child.once('error', resolve)
       this.#child.once('close', () => resolve(null))
+      void this.#abandoned.promise.then(resolve)
     })
     this.#isOver = true
     this.#endGuard(true)
@@ -208,6 +212,14 @@ export class FioRun {
     this.#report = setTimeout(() => this.#askForReport(), REPORT_MS)
   }
 
+  #abandon(): void {
+    clearTimeout(this.#report)
+    this.#child.stdout?.destroy()
+    this.#child.stderr?.destroy()
+    this.#child.unref()
+    this.#abandoned.resolve(null)
+  }
+
   /** Makes fio write its results so far and end. Kills it if it doesn't. */
   async stop(): Promise<FioEnd> {
     const { pid } = this.#child
@@ -216,8 +228,10 @@ export class FioRun {
       if (this.#fifos.length === 0) signalTo(-pid, 'SIGTERM')
       else signalTo(pid, 'SIGINT')
       const timer = setTimeout(() => endProcesses(pid, this.#mark, 'SIGKILL'), STOP_MS)
+      const last = setTimeout(() => this.#abandon(), ABANDON_MS)
       await this.ended
       clearTimeout(timer)
+      clearTimeout(last)
     }
     return await this.ended
   }

@@ -5,7 +5,7 @@ import { measureTraffic } from '../../engine/meters/traffic.ts'
 import { dropCache } from '../../engine/objects/drop-cache.ts'
 import type { Runner } from '../../engine/runtime.ts'
 import { IoError, orElse } from '../../shared/errors.ts'
-import { withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { type Diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { failResult } from '../../shared/results/result.ts'
 import type { FioWork, StageResult } from '../../shared/types.ts'
 import { failedNow } from '../../system/begin.ts'
@@ -16,6 +16,7 @@ import { placesOf, watchJob } from './evidence.ts'
 import { lossesOfJob } from './losses.ts'
 import { FioStages } from './parts.ts'
 import { namesDevice } from './paths.ts'
+import { whileWorking } from './silence.ts'
 
 export const fio: Runner<FioWork> = {
   losses(work, context, runtime, isAhead) {
@@ -55,12 +56,21 @@ export const fio: Runner<FioWork> = {
       return { run: (options) => jobs.layOut(work, context, options) }
     }
     let lost: AbortSignal
+    let warning: Diagnostic | null = null
     try {
       lost = await jobs.holdOn(context)
+      if (work.dropsCache === true) {
+        const watch = jobs.watchOf(runtime.closing)
+        warning = await whileWorking(
+          'Dropping cached files',
+          watch,
+          () => 0,
+          (signal) => dropCache(jobs.files, signal),
+        )
+      }
     } catch (error) {
       return { run: async ({ startAt }) => failedNow(error, startAt) }
     }
-    const warning = work.dropsCache === true ? await dropCache(jobs.files, runtime.closing) : null
     const devices = jobs.places === null ? null : devicesOf(jobs.places)
     const addEvidence = jobs.job && watchJob(jobs.job, work.dropsCache === true, runtime.mounts)
     const { pid } = jobs

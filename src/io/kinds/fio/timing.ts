@@ -52,6 +52,18 @@ export function firstMeasuredMs(sections: readonly JobSection[]): number {
   return starts.length === 0 ? 0 : Math.min(...starts)
 }
 
+/** The time from the common start that the job's own options fill, ms. Sections without a `runtime` may need longer. */
+export function plannedMs(sections: readonly JobSection[]): number {
+  const lengths = sections.map((section) => {
+    const { ms = 0, spreadMs = 0 } = delayOf(section) ?? {}
+    const runtime = optionOf(section, 'runtime') ?? optionOf(section, 'timeout') ?? '0'
+    return ms + spreadMs + (rampOf(section) ?? 0) + (msIn(runtime) ?? 0)
+  })
+
+  const takeTurns = sections.some((section) => optionOf(section, 'wait_for') !== null)
+  return takeTurns ? lengths.reduce((sum, ms) => sum + ms, 0) : Math.max(0, ...lengths)
+}
+
 /** The measured time of a section. Times count from the common start. */
 export interface Span {
   readonly job: FioJobFigures

@@ -2,13 +2,15 @@
 
 import { checkAllowed } from '../../shared/containment.ts'
 import { codeOf, IoError } from '../../shared/errors.ts'
+import { SILENCE_MS } from '../../shared/progress.ts'
 import { devicePath } from '../../shared/schemes.ts'
 import type { Containment, StoreOptions } from '../../shared/types.ts'
 import { isRemote, parseUri } from '../../shared/uri.ts'
 import { FileThread } from '../../stores/file-thread.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
 import { openRemote, settingsFor } from '../../stores/remote.ts'
-import type { Store } from '../../stores/types.ts'
+import type { Call, Store } from '../../stores/types.ts'
+import { now } from '../../system/clock.ts'
 import type { Disk, Home, Region, Witness } from './data.ts'
 import { placeOf } from './device/regions.ts'
 import type { FileCalls, FileSettings } from './file-worker.ts'
@@ -22,6 +24,8 @@ export interface Access {
   write(folder: string, name: string, data: Buffer, isNew: boolean): Promise<void>
   /** Null only if the storage is there and says that the object isn't. */
   read(folder: string, name: string, witness?: Witness): Promise<Buffer | null>
+  /** When a large read last made progress, by the engine's clock. */
+  movedAt?(): number
   list(folder: string): Promise<string[]>
   remove(folder: string, names: readonly string[]): Promise<void>
 }
@@ -32,6 +36,8 @@ export interface Place {
   readonly lanes: readonly Access[]
   /** Whether reads may have come from the page cache. */
   isCached(): boolean
+  /** Changes while requests make progress. */
+  progress?(): number
   /** Calls that hang are abandoned. */
   close(): void
 }
@@ -42,8 +48,8 @@ export interface PlaceOptions {
   readonly lanes: number
   readonly size: number
   readonly syncs: boolean
-  /** For requests. Calls on files can't be interrupted. */
-  readonly timeoutMs: number
+  /** For whole requests; undefined: only their silence is limited. Calls on files can't be interrupted. */
+  readonly timeoutMs: number | undefined
   readonly containment: Containment
   readonly endpoint: string | null
   readonly store: StoreOptions | undefined
@@ -69,6 +75,7 @@ export async function openPlace(options: PlaceOptions): Promise<Place> {
       create: (folder, former) => of(folder).create(folder, former),
       write: (folder, ...rest) => of(folder).write(folder, ...rest),
       read: (folder, ...rest) => of(folder).read(folder, ...rest),
+      movedAt: () => objects.lanes[lane]?.movedAt?.() ?? 0,
       list: (folder) => of(folder).list(folder),
       remove: (folder, names) => of(folder).remove(folder, names),
     }
@@ -77,14 +84,18 @@ export async function openPlace(options: PlaceOptions): Promise<Place> {
     objects.close()
     files.close()
   }
-  return { ...files, lanes, close }
+  return { ...objects, ...files, lanes, close }
 }
 
 async function openObjects({ bases, lanes, timeoutMs, containment, endpoint, store }: PlaceOptions): Promise<Place> {
   for (const base of bases) checkAllowed(base, containment)
+  let signs = 0
   // The first of two attempts could land after the next version, and make an honest store look like a liar.
   const remote = await openRemote(await settingsFor(bases, { containment, endpoint }, store), {
-    timeoutMs,
+    timeoutMs: timeoutMs ?? null,
+    onSign: (sign) => {
+      if (sign === 'answered') signs++
+    },
     retries: false,
   })
   const stores = new Map<string, HttpStore>()
@@ -97,12 +108,20 @@ async function openObjects({ bases, lanes, timeoutMs, containment, endpoint, sto
     isAtomic: true,
     lanes: Array.from({ length: lanes }, () => objectAccess(storeOf, store?.createBucket !== undefined)),
     isCached: () => false,
+    progress: () => signs,
     close: () => remote.close(),
   }
 }
 
 function objectAccess(storeOf: (folder: string) => HttpStore, createsBucket: boolean): Access {
+  let movedAt = 0
+  const note = (): void => {
+    movedAt = now()
+  }
+  const call: Call = { options: undefined, sentAt: 0, firstByteAt: 0, progress: { addBytes: () => {}, note } }
+
   return {
+    movedAt: () => movedAt,
     create: async (folder) => {
       if (createsBucket) await (await import('../../stores/http/probe.ts')).provideBucket(storeOf(folder), () => {})
       return undefined
@@ -110,7 +129,7 @@ function objectAccess(storeOf: (folder: string) => HttpStore, createsBucket: boo
     write: async (folder, name, data) => await storeOf(folder).overwrite(name, data),
     read: async (folder, name) => {
       const store = storeOf(folder)
-      const data = await store.read(name)
+      const data = await store.read(name, call)
       if (data !== null) return data
       // A proxy without a backend also answers 404. Then the listing fails too.
       await store.glance().catch((error) => (codeOf(error) === 'FORBIDDEN' ? null : Promise.reject(error)))
@@ -133,11 +152,19 @@ function objectAccess(storeOf: (folder: string) => HttpStore, createsBucket: boo
   }
 }
 
-async function openFiles({ bases, lanes, size, syncs, containment, regionOf }: PlaceOptions): Promise<Place> {
+async function openFiles({
+  bases,
+  lanes,
+  size,
+  syncs,
+  containment,
+  regionOf,
+  timeoutMs = 0,
+}: PlaceOptions): Promise<Place> {
   const empty = bases.find((base) => parseUri(base).scheme === 'null')
   if (empty !== undefined) throw new IoError('BAD_URI', `${empty} stores nothing, so nothing can be checked there`)
   const settings = { containment, size, syncs, isDirect: bases.every((base) => parseUri(base).scheme === 'direct') }
-  const threads = Array.from({ length: lanes }, () => new FileAccess(settings))
+  const threads = Array.from({ length: lanes }, () => new FileAccess(settings, Math.max(timeoutMs, SILENCE_MS)))
   const device = devicePath(bases[0] ?? '')
   const close = (): void => {
     for (const thread of threads)
@@ -181,15 +208,18 @@ const pathOf = (uri: string): string => parseUri(uri).path
 
 class FileAccess extends FileThread<FileCalls> implements Access {
   isCached = false
+  readonly #silenceMs: number
 
-  constructor(settings: FileSettings) {
+  constructor(settings: FileSettings, silenceMs: number) {
     super(import.meta.url, settings)
+    this.#silenceMs = silenceMs
   }
 
   readonly create: Access['create'] = (folder, former) => this.call('create', pathOf(folder), former)
   readonly write: Access['write'] = (folder, ...args) => this.call('write', pathOf(folder), ...args)
-  readonly list: Access['list'] = (folder) => this.call('list', pathOf(folder))
-  readonly remove: Access['remove'] = (folder, names) => this.call('remove', pathOf(folder), names)
+  readonly list: Access['list'] = (folder) => this.callWhileMoving(this.#silenceMs, 'list', pathOf(folder))
+  readonly remove: Access['remove'] = (folder, names) =>
+    this.callWhileMoving(this.#silenceMs, 'remove', pathOf(folder), names)
 
   async read(folder: string, name: string, witness: Witness = {}): Promise<Buffer | null> {
     const later = witness.folder && pathOf(witness.folder)

@@ -51,8 +51,17 @@ interface Sweep {
   readonly patienceMs: number
   open: readonly (readonly [Item, Path])[]
   answeredAt: number
+  /** A read has failed since then. */
+  hasFailed: boolean
   /** It hasn't got through its last batch: its time is up, or the audit was stopped. */
   isOver: boolean
+}
+
+/** Bytes count like an answer, unless reads fail: one that breaks off again and again would never end the audit. */
+function lastSignOf({ answeredAt, hasFailed, lanes }: Sweep): number {
+  if (hasFailed) return answeredAt
+
+  return Math.max(answeredAt, ...lanes.map((lane) => lane.movedAt?.() ?? 0))
 }
 
 function batchesOf(ledgers: readonly Ledger[]): Ledger[][] {
@@ -108,6 +117,7 @@ export class Audit {
         patienceMs: dead.includes(via) ? Math.min(patienceMs, settleMs) : patienceMs,
         open: [],
         answeredAt: 0,
+        hasFailed: false,
         isOver: false,
       }),
     )
@@ -184,7 +194,7 @@ export class Audit {
   async #runOutOfTime(sweep: Sweep, stop: AbortSignal): Promise<void> {
     const { clock, settleMs } = this.#options
     const left = (limitAt: number): number =>
-      Math.min(sweep.answeredAt + sweep.patienceMs + AGAIN_MS, limitAt) - clock.now()
+      Math.min(lastSignOf(sweep) + sweep.patienceMs + AGAIN_MS, limitAt) - clock.now()
     while (left(this.#limitAt) > 0) await clock.sleep(left(this.#limitAt), stop)
     const isSettling = (): boolean => sweep.open.some(([, { state, wrong }]) => state === 'open' && wrong !== null)
     while (left(this.#limitAt + settleMs + 2 * AGAIN_MS) > 0 && isSettling()) await clock.sleep(AGAIN_MS, stop)
@@ -217,11 +227,13 @@ export class Audit {
     try {
       data = await measure('read', name, () => access.read(path.folder, name, witness), path.folder)
     } catch (error) {
+      sweep.hasFailed = true
       if (!stop.aborted) path.failure = describeReason(error)
       return await clock.sleep(RETRY_MS, stop)
     }
     stop.throwIfAborted()
     sweep.answeredAt = clock.now()
+    sweep.hasFailed = false
     this.#judge(item, path, data, beganAt)
     if (path.state !== 'open') this.#progress.closed++
   }

@@ -6,7 +6,8 @@ import { workerData } from 'node:worker_threads'
 import { codeOf, IoError } from '../../shared/errors.ts'
 import { PAGE_BYTES } from '../../shared/limits.ts'
 import type { Containment } from '../../shared/types.ts'
-import { inFolder, serve, withFile } from '../../stores/file-thread.ts'
+import { entriesOf } from '../../stores/entries.ts'
+import { inFolder, serve, tellProgress, withFile } from '../../stores/file-thread.ts'
 import { Folders, type HeldFolder } from '../../stores/folders.ts'
 import { pageAligned } from '../../system/direct-io.ts'
 import type { Disk, Home, Witness } from './data.ts'
@@ -135,13 +136,23 @@ function write({ prefix }: HeldFolder, name: string, data: Uint8Array, isNew: bo
 
 function remove(folder: string, names: readonly string[]): void {
   inFolder(folders, folder, ({ prefix }) => {
-    for (const name of names) fs.rmSync(prefix + name, { force: true })
+    for (const name of names) {
+      fs.rmSync(prefix + name, { force: true })
+      tellProgress()
+    }
   })
   try {
     fs.rmdirSync(folder)
   } catch {
     // It holds evidence, or objects of other agents. The last agent removes it.
   }
+}
+
+function namesIn(folder: { readonly prefix: string }): string[] {
+  return Array.from(entriesOf(folder), ({ name }) => {
+    tellProgress()
+    return name
+  })
 }
 
 const calls = {
@@ -152,7 +163,7 @@ const calls = {
   read: (folder: string, name: string, witness: Witness) => ({ data: read(folder, name, witness), isCached }),
   write: (folder: string, name: string, data: Uint8Array, isNew: boolean) =>
     inFolder(folders, folder, (held) => write(held, name, data, isNew)),
-  list: (folder: string) => inFolder(folders, folder, ({ prefix }) => fs.readdirSync(prefix)),
+  list: (folder: string) => inFolder(folders, folder, namesIn),
 }
 
 serve(calls)

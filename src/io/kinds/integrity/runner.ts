@@ -7,12 +7,14 @@ import { CallMeter } from '../../engine/meters/call-meter.ts'
 import { armReach } from '../../engine/meters/reach.ts'
 import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
 import { codeOf, describeReason, IoError } from '../../shared/errors.ts'
+import { patienceOf, SILENCE_MS } from '../../shared/progress.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { failResult, type Removed } from '../../shared/results/result.ts'
 import type { RunOptions, StageContext, StageResult } from '../../shared/types.ts'
 import { writerName, writerNumber } from '../../shared/writers.ts'
 import { regionIn } from '../../stores/device/device.ts'
 import { uncheckedServers } from '../../stores/remote.ts'
+import { whileMoving } from '../../system/answering.ts'
 import { failedNow, resultSince, runStage } from '../../system/begin.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import { openPlace, type Place, withoutDeviceSlash } from './access.ts'
@@ -234,7 +236,7 @@ class IntegrityStages {
     try {
       // Storage that is frozen at the start gets as long as a write that hangs.
       const created = meter.beforeWrites(this.#create(running))
-      load.home = await within(work.durationMs + work.opTimeoutMs, created, options.signal)
+      load.home = await within(work.durationMs + patienceOf(work).silenceMs, created, options.signal)
       if (writer !== context.agent) await this.#announce(load.ledger(), running)
     } catch (cause) {
       stop.abort()
@@ -264,7 +266,7 @@ class IntegrityStages {
     stop.abort()
     meter.endLoad()
     // Operations that hang get their time, so that a pause at the end is measured in full.
-    const defect = await within(work.opTimeoutMs, lanes, options.signal).catch(() => null)
+    const defect = await untilEnded(lanes, running).catch(() => null)
     stopListening()
     const own = load.finish()
     tellLast(own)
@@ -332,6 +334,7 @@ class IntegrityStages {
   async remove(signal: AbortSignal, context: StageContext): Promise<Removed> {
     this.#catchUp(context)
     const notes: Diagnostic[] = []
+    const silent = new Set<string>()
     let deleted = 0
     let failure: string | undefined
     for (const removable of this.#removable.values()) {
@@ -343,11 +346,16 @@ class IntegrityStages {
       // The evidence also names objects on the storage of other hosts.
       const kept = [...evidence].filter((name) => writers.length === 0 || writers.includes(writerOf(name) ?? ''))
       if (kept.length > 0) notes.push(diagnostic('EVIDENCE_KEPT', { count: kept.length, folder: uri }))
+      // Each run would wait for the same storage again.
+      if (silent.has(work.bases.join())) continue
+
+      const from = now()
       try {
         deleted += await this.#remove(removable, signal)
       } catch (error) {
+        if (now() - from >= SILENCE_MS) silent.add(work.bases.join())
         // The former process may have removed the folder.
-        if (context.lateByMs !== undefined && codeOf(error) === 'NOT_REACHABLE') continue
+        else if (context.lateByMs !== undefined && codeOf(error) === 'NOT_REACHABLE') continue
         failure ??= `Could not clean up ${uri}: ${describeReason(error)}`
       }
     }
@@ -370,6 +378,13 @@ class IntegrityStages {
     await within(Number.POSITIVE_INFINITY, remove, signal).finally(() => place.close())
     return deleted.size
   }
+}
+
+/** Rejects if the last operations of a load take too long. */
+function untilEnded<T>(lanes: Promise<T>, { work, place, options }: Running): Promise<T> {
+  if (work.opTimeoutMs !== undefined) return within(work.opTimeoutMs, lanes, options.signal)
+
+  return whileMoving(work.bases.join(', '), SILENCE_MS, () => place.progress?.() ?? 0, lanes, options.signal)
 }
 
 function auditLanes({ concurrency, bases }: IntegrityWork): number {
@@ -399,5 +414,5 @@ async function onAnyEndpoint(
 
 function meterOf({ work, context, place, startedAt, options }: Running, done: (seconds: number) => number): CallMeter {
   const shape = { size: work.size, lanes: place.lanes.length, agents: context.agents.length }
-  return new CallMeter({ ...options, ...shape, timeoutMs: work.opTimeoutMs, startedAt, done })
+  return new CallMeter({ ...options, ...shape, timeoutMs: patienceOf(work).silenceMs, startedAt, done })
 }

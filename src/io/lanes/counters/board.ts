@@ -49,10 +49,17 @@ export const CONTROL = {
   UNDER_WAY: 9,
   /** Names that a prepare or a cleanup has listed, without a sign. */
   LISTED: 10,
+  /** They count each `Sign` of the requests: see stores/http/silence. */
+  ANSWERED: 12,
+  WAITED: 13,
+  GIVEN_UP: 14,
   LENGTH: 16,
 } as const
 
 export const GIVE_UP = 2
+
+/** Values of HEAD.FILE_CALL. A LONG one can't show progress. */
+export const FILE_CALL = { NONE: 0, USUAL: 1, LONG: 2 } as const
 
 /** Positions in `head`, which each lane has. Times are by the engine's clock, ms. */
 export const HEAD = {
@@ -91,7 +98,7 @@ export const HEAD = {
   /** Measured reads whose data was compared and right, and their bytes. */
   VERIFIED: 23,
   VERIFIED_BYTES: 24,
-  /** On files: changes whenever the operation in progress moves on; 0 if there is none. */
+  /** When the operation in progress last made progress. On files, that includes its start. */
   MOVED_AT: 25,
   /** Time in which the lane waited for its writes at its end, ms. */
   SYNC_MS: 26,
@@ -109,11 +116,19 @@ export const HEAD = {
   REPEATS: 33,
   SUCCEEDED_AGAIN: 34,
   FAILED_AGAIN: 35,
+  /** Bytes that the operation in progress has transferred. */
+  UNFINISHED: 36,
+  /** One of FILE_CALL. Unlike a request, such a call can't end itself. */
+  FILE_CALL: 37,
+  /** 1 if the operation in progress has failed before, so that its progress proves nothing yet. */
+  IS_REPEAT: 38,
+  /** 1 once the lane only syncs and closes its files. That takes as long as the cache is large, so it is no pause. */
+  IS_CLOSING: 39,
   /** From here on, for each of OPS: successes, failures and bytes. All include the warm-up. */
-  SUCCEEDED: 36,
-  FAILED: 36 + OPS.length,
-  BYTES: 36 + 2 * OPS.length,
-  LENGTH: 36 + 3 * OPS.length,
+  SUCCEEDED: 40,
+  FAILED: 40 + OPS.length,
+  BYTES: 40 + 2 * OPS.length,
+  LENGTH: 40 + 3 * OPS.length,
 } as const
 
 /** Positions in a slot of `sums`. NS is the time of the successes, WAITED_NS that of the operations without an answer. */

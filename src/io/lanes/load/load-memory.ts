@@ -4,6 +4,7 @@ import { formOf } from '../../shared/contents/content.ts'
 import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { flatLayout, renameTag, stageTag } from '../../shared/objects/collections.ts'
 import { drawSize } from '../../shared/objects/sizes.ts'
+import { patienceOf } from '../../shared/progress.ts'
 import { Random } from '../../shared/random.ts'
 import { WATCHED, type WatchList } from '../../shared/results/outages.ts'
 import { supports } from '../../shared/schemes.ts'
@@ -88,7 +89,7 @@ export class LoadMemory {
       endpoints: this.endpoints.length + 1,
       tells_all: Number(job.opLog !== null),
       held_folders: job.kept.laneFolders,
-      slow_ms: workload?.opTimeoutMs ?? Number.POSITIVE_INFINITY,
+      slow_ms: workload ? patienceOf(workload).silenceMs : Number.POSITIVE_INFINITY,
     })
     this.#words = new BigInt64Array(memory)
     const count = new Int32Array(memory, offsetOf('Load', 'watching'), 1)

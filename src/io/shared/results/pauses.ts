@@ -1,6 +1,6 @@
 /**
- * Finds pauses of the storage: times in which operations of one kind were waiting or failing, and none succeeded. The same readings
- * show single operations that hang. Pure.
+ * Finds pauses of the storage: times in which operations of one kind were waiting or failing, and none succeeded or moved on. The same
+ * readings show single operations that hang. Pure.
  */
 
 import { z } from 'zod'
@@ -16,8 +16,10 @@ export interface Activity {
   readonly bytes: number
   /** Operations that have begun and not ended. */
   readonly waiting: number
-  /** When the oldest of them began, by the engine's clock, ms; 0 if there are none. */
+  /** Since when the oldest of them has waited without progress, by the engine's clock, ms; 0 if there are none. */
   readonly oldestAt: number
+  /** When any of them last made progress. Missing or 0: none has. */
+  readonly movedAt?: number
 }
 
 /** A pause that is going on, for progress reports. */
@@ -53,6 +55,16 @@ interface Gap {
   idleFrom: number | null
   busySince: number
   hasFailed: boolean
+  /** When an unfinished operation last made progress, and the longest time without progress before that. Null if none has. */
+  moved: { readonly from: number; readonly fromMs: number; readonly longest: Span } | null
+}
+
+/** The longest part of a gap up to `clock` in which nothing moved. Operations that fail may have moved in vain, so then it is the whole. */
+function stillPartOf({ from, fromMs, moved, hasFailed }: Gap, clock: number): Span {
+  if (moved === null || hasFailed) return { fromMs, ms: clock - from }
+
+  const last = { fromMs: moved.fromMs, ms: clock - moved.from }
+  return last.ms >= moved.longest.ms ? last : moved.longest
 }
 
 interface Candidate extends Pause {
@@ -175,6 +187,7 @@ class OpWatch {
   /** Successes by the class of their estimated duration. Latencies don't serve: at a fixed rate, a pause raises most of them. */
   readonly #durations: number[] = []
   #weighed = 0
+  #movedAt = 0
 
   constructor(op: string) {
     this.last = { op, succeeded: 0, failed: 0, bytes: 0, waiting: 0, oldestAt: 0 }
@@ -226,11 +239,17 @@ class OpWatch {
     const age = this.last.oldestAt > 0 && !hasFailed ? at - this.last.oldestAt : stepMs
     const ago = Math.max(0, Math.min(stepMs / 2, age))
     const fresh = { fromMs: Math.max(0, atMs - ago), from: clock - ago, until: clock, idleFrom: null, busySince: clock }
-    const gap = this.#gap ?? { ...fresh, hasFailed }
+    const gap = this.#gap ?? { ...fresh, hasFailed, moved: null }
     this.#gap = gap
     gap.until = clock
     gap.hasFailed ||= hasFailed
     if (hasFailed || clock - gap.busySince > PAUSE_MS_MIN) gap.idleFrom = null
+
+    const { movedAt = 0 } = this.last
+    if (movedAt <= this.#movedAt) return
+
+    this.#movedAt = movedAt
+    gap.moved = { from: clock - ago, fromMs: atMs - ago, longest: stillPartOf(gap, clock - ago) }
   }
 
   #succeed(successes: number, bytes: number, waited: number, { atMs, clock, stepMs }: Moment): void {
@@ -246,19 +265,23 @@ class OpWatch {
     this.#weighed += weight
     const wholeMs = gap === null || gap.idleFrom !== null ? ms : Math.max(ms, atMs - stepMs / 2 - gap.fromMs)
     if (gap === null || wholeMs <= PAUSE_MS_MIN) return
+
+    const still = stillPartOf(gap, gap.from + ms)
     this.#candidates.push({
       op: this.last.op,
-      fromMs: gap.fromMs,
-      ms,
+      ...still,
       bytes: bytes / successes,
-      wholeMs,
+      wholeMs: wholeMs - ms + still.ms,
       hasFailed: gap.hasFailed,
     })
     if (this.#candidates.length > 2 * PAUSES_MAX) this.#candidates = longest(this.#candidates)
   }
 
   gapMs(clock: number): number {
-    return this.#gap === null || this.#gap.idleFrom !== null ? 0 : clock - this.#gap.from
+    const gap = this.#gap
+    if (gap === null || gap.idleFrom !== null) return 0
+
+    return clock - (gap.moved === null || gap.hasFailed ? gap.from : gap.moved.from)
   }
 
   /** A longer gap is a pause. An operation that moved more `bytes` than the average may take longer in proportion. */
@@ -295,7 +318,7 @@ class OpWatch {
     const all: Omit<Candidate, 'wholeMs'>[] = this.#candidates.map(({ wholeMs, ...pause }) => pause)
     const gap = this.#gap
     if (gap !== null) {
-      const last = { op: this.last.op, fromMs: gap.fromMs, ms: (gap.idleFrom ?? clock) - gap.from, bytes: 0 }
+      const last = { op: this.last.op, ...stillPartOf(gap, gap.idleFrom ?? clock), bytes: 0 }
       all.push({ ...last, hasFailed: false, isOpen: true })
     }
     return all

@@ -80,6 +80,7 @@ export class AzureStore extends HttpStore {
       ...common,
       kind: 'put',
       query: 'comp=blocklist',
+      isLongCall: true,
       body,
       headers: [...propertiesOf(this.optionsOf(call)), ...ofBlob],
       creates: true,
@@ -91,9 +92,11 @@ export class AzureStore extends HttpStore {
       new URL(from.endpoint.url).origin + from.endpoint.targetOf({ path: from.pathOf(ref.dir + ref.file), query: '' })
     const headers: Header[] = [['x-ms-copy-source', source], ...propertiesOf(this.optionsOf(call))]
     const common = { path: this.pathOf(name), query: '', deadline: this.endpoint.deadline(), call }
+    const until = this.endpoint.longDeadline()
     let answer = await this.endpoint.request({ ...common, kind: 'azureCopy', method: 'PUT', headers, creates: true })
     while (answer.headers['x-ms-copy-status'] === 'pending') {
-      if (performance.now() > common.deadline) throw new IoError('TIMED_OUT', 'the copy was not complete in time')
+      if (performance.now() > until)
+        throw new IoError('TIMED_OUT', 'the copy was not complete in time: raise op_timeout')
       await pause(COPY_LOOK_MS)
       answer = await this.endpoint.request({ ...common, kind: 'azureCopy', method: 'HEAD' })
     }

@@ -41,7 +41,7 @@ export async function findGoogleCredentials(env: Variables, way: IssuerWay): Pro
   if (named !== null) return await tokenFor(named, env, way)
   const boto = sectionsIn(textIn(env.get('BOTO_CONFIG') ?? `${env.get('HOME')}/.boto`)).get('Credentials')
   const ofGsutil = keyOf(boto?.get('gs_access_key_id'), boto?.get('gs_secret_access_key'))
-  if (ofGsutil !== null) return ofGsutil
+  if (ofGsutil !== null) return { ...ofGsutil, isFromFile: true }
   if (env.get('STORAGE_EMULATOR_HOST') !== null) return { token: '', project: 'test', expiresAt: null }
   const login = `${env.get('HOME')}/.config/gcloud/application_default_credentials.json`
   if (textIn(login) !== '') return await tokenFor(login, env, way)

@@ -47,6 +47,7 @@ export const service: Service<GoogleSettings> = {
       ...common,
       credentials: found,
       expiresAt: found.expiresAt,
+      isFromFile: found.isFromFile,
       region: 'auto',
       checksum,
       isVirtual,

@@ -142,6 +142,7 @@ export class JsonStore extends HttpStore {
         body,
         extra,
         tolerates,
+        isLongCall: end === size,
       })
       if (status !== INCOMPLETE) return
       const stored = Math.min(end, Number(/^bytes=0-(\d+)$/.exec(String(headers.range))?.[1] ?? -1) + 1)
@@ -166,7 +167,10 @@ export class JsonStore extends HttpStore {
       deadline: this.endpoint.deadline(),
       call,
     }
+    const until = this.endpoint.longDeadline()
     for (let state = { done: false, rewriteToken: '' }; !state.done; ) {
+      if (performance.now() > until)
+        throw new IoError('TIMED_OUT', 'the copy was not complete in time: raise op_timeout')
       state = await this.#ask({ ...request, query: queryOf({ rewriteToken: state.rewriteToken }) }, rewrite)
     }
   }

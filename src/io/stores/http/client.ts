@@ -1,5 +1,7 @@
 /** One service with one set of credentials, for one stage on one thread. Its stores share connections. */
 
+import { SILENCE_MS } from '../../shared/progress.ts'
+import { within } from '../../system/clock.ts'
 import { BodyBuffers } from './buffers.ts'
 import { type Access, Endpoint, type Watch } from './endpoint.ts'
 import type { Choice, Service } from './service.ts'
@@ -7,10 +9,25 @@ import type { HttpStore } from './store.ts'
 
 /** Credentials are renewed this long before they expire, ms. */
 const RENEW_AHEAD_MS = 5 * 60_000
-/** Shortest time between two attempts: services may return the same credentials until shortly before their end. */
+/** Time between two attempts: services may return the same credentials until shortly before their end. It shrinks towards that end. */
 const RENEW_AGAIN_MS = 10_000
+const RENEW_AGAIN_MS_MIN = 500
+/** A file doesn't say when its credentials expire, so it is read this often. */
+const READ_AGAIN_MS = 2000
+/** Shortest time between two looks that refused requests cause. */
+const REFUSED_MS = { file: 100, issuer: 10_000 } as const
 /** Longer timers fire at once. */
 const TIMER_MS_MAX = 24 * 3600_000
+
+/** Null if the credentials never change, else ms. */
+function untilRenewal({ expiresAt, isFromFile }: Access): number | null {
+  if (expiresAt === null) return isFromFile === true ? READ_AGAIN_MS : null
+
+  const leftMs = expiresAt - Date.now()
+  // After the end the pauses grow again, which spares an issuer that is down.
+  const againMs = Math.min(RENEW_AGAIN_MS, Math.max(RENEW_AGAIN_MS_MIN, Math.abs(leftMs) / 2))
+  return Math.min(TIMER_MS_MAX, Math.max(againMs, leftMs - RENEW_AHEAD_MS))
+}
 
 export class ServiceClient {
   readonly #service: Service
@@ -21,34 +38,68 @@ export class ServiceClient {
   readonly #buffers = new BodyBuffers()
   #access: Access
   #renewal: ReturnType<typeof setTimeout> | null = null
-  #isCancelled = false
+  #renewing: Promise<void> | null = null
+  #refusedAt = Number.NEGATIVE_INFINITY
+  readonly #cancelled = new AbortController()
 
   constructor(service: Service, choice: Choice, access: Access, watch: Watch) {
     this.#service = service
     this.#choice = choice
     this.#access = access
     this.#watch = watch
-    this.#planRenewal(0)
+    this.#planRenewal()
   }
 
-  #planRenewal(waitMs: number): void {
-    const { expiresAt } = this.#access
-    if (expiresAt === null) return
-    const wait = Math.min(Math.max(waitMs, expiresAt - RENEW_AHEAD_MS - Date.now()), TIMER_MS_MAX)
-    this.#renewal = setTimeout(() => void this.#renew(), wait)
+  /** While this is true, the thread must not block. */
+  get isRenewing(): boolean {
+    return this.#renewing !== null
+  }
+
+  /** For settings that may have been read long ago. */
+  async freshen(): Promise<void> {
+    const { expiresAt, isFromFile } = this.#access
+    const isExpiring = expiresAt !== null && expiresAt - Date.now() < 2 * RENEW_AGAIN_MS_MIN
+    if (isFromFile === true || isExpiring) await this.#renew()
+  }
+
+  #planRenewal(): void {
+    const waitMs = untilRenewal(this.#access)
+    if (this.#renewal !== null) clearTimeout(this.#renewal)
+    if (waitMs === null || this.#cancelled.signal.aborted) return
+
+    this.#renewal = setTimeout(() => void this.#renew(), waitMs)
     this.#renewal.unref()
   }
 
+  async #renewAfterRefusal(): Promise<void> {
+    const restMs = this.#access.isFromFile === true ? REFUSED_MS.file : REFUSED_MS.issuer
+    if (performance.now() - this.#refusedAt < restMs) return
+
+    await this.#renew()
+    this.#refusedAt = performance.now()
+  }
+
   /** If it fails, the old credentials stay in use, and the next attempt follows soon. */
-  async #renew(): Promise<void> {
-    const fresh = await this.#service.read(this.#choice).catch(() => null)
-    if (this.#isCancelled) return
-    if (fresh !== null) {
-      this.#access = { ...this.#access, ...fresh, attempts: this.#access.attempts }
-      for (const { endpoint, uri } of this.#endpoints.values())
-        endpoint.authorizer = this.#service.authorizer(uri, fresh)
+  #renew(): Promise<void> {
+    this.#renewing ??= within(SILENCE_MS, this.#service.read(this.#choice), this.#cancelled.signal)
+      .then((fresh) => this.#use(fresh))
+      .catch(() => {})
+      .finally(() => {
+        this.#renewing = null
+        this.#planRenewal()
+      })
+    return this.#renewing
+  }
+
+  #use(fresh: Access): void {
+    // A file that is being rewritten may be empty. The next source would be another identity.
+    if (this.#access.isFromFile === true && fresh.isFromFile !== true) return
+
+    this.#access = { ...this.#access, ...fresh, attempts: this.#access.attempts }
+    for (const [url, { endpoint, uri }] of this.#endpoints) {
+      // Credentials that were written for another server must not go to this one.
+      if (this.#service.urlOf(uri, fresh) === url) endpoint.offer(this.#service.authorizer(uri, fresh))
     }
-    this.#planRenewal(RENEW_AGAIN_MS)
   }
 
   /** Sends nothing yet. Throws IoError BAD_URI or NO_CREDENTIALS. */
@@ -62,7 +113,7 @@ export class ServiceClient {
 
   /** Ends all current operations, and later ones too. */
   cancel(): void {
-    this.#isCancelled = true
+    this.#cancelled.abort()
     if (this.#renewal !== null) clearTimeout(this.#renewal)
     for (const { endpoint } of this.#endpoints.values()) endpoint.cancel()
   }
@@ -79,8 +130,12 @@ export class ServiceClient {
     const known = this.#endpoints.get(url)
     if (known !== undefined) return known.endpoint
     const headers = Object.entries(this.#choice.options.headers ?? {})
-    const endpoint = new Endpoint({ ...this.#watch, url, access, headers }, this.#service.authorizer(uri, access))
-    if (this.#isCancelled) endpoint.cancel()
+    const renew = (): Promise<void> => this.#renewAfterRefusal()
+    const endpoint = new Endpoint(
+      { ...this.#watch, url, access, headers, renew },
+      this.#service.authorizer(uri, access),
+    )
+    if (this.#cancelled.signal.aborted) endpoint.cancel()
     this.#endpoints.set(url, { endpoint, uri })
     return endpoint
   }

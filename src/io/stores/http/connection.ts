@@ -4,6 +4,7 @@ import type { OnReadOpts, Socket } from 'node:net'
 import { IoError } from '../../shared/errors.ts'
 import { AnswerParser, type AnswerSink } from './answer-parser.ts'
 import { HungUp, NO_ANSWER } from './faults.ts'
+import { portsKey } from './silence/send-queues.ts'
 
 const CONNECT_MS = 10_000
 /** Unused connections are closed after this time. */
@@ -32,6 +33,8 @@ export interface Receiver extends AnswerSink {
   /** The answer is complete. */
   onEnd(): void
   onError(error: unknown): void
+  /** The socket has taken more of a large body. */
+  onSent?(bytes: number): void
 }
 
 export class UnsentBody extends IoError {
@@ -54,8 +57,10 @@ export class Connection implements AnswerSink {
   #onReady: (() => void) | null = null
   /** The socket hasn't taken all of the body yet. */
   #isSending = false
+  /** Bytes of the body in the write that is under way. */
+  #writing = 0
   #status = 0
-  /** Time since the last progress, as `age` has counted it; -1 if there was some since its last call. */
+  /** Time since it was opened or last used, as `age` has counted it; -1 if that was after its last call. */
   #quietMs = -1
   #joined: Buffer | null = null
 
@@ -85,6 +90,10 @@ export class Connection implements AnswerSink {
     return this.#socket.remoteAddress
   }
 
+  get ports(): string {
+    return portsKey(this.#socket.localPort, this.#socket.remotePort)
+  }
+
   get isClosed(): boolean {
     return this.#state === 'closed'
   }
@@ -105,16 +114,14 @@ export class Connection implements AnswerSink {
     this.#socket.destroy()
   }
 
-  /** Call it every `ms`; this spares each request a timer. `stallMs`: how long a request may make no progress; 0: for ever. */
-  age(ms: number, stallMs: number): void {
+  /** Call it every `ms`; this spares each connection a timer. */
+  age(ms: number): void {
     this.#quietMs = this.#quietMs < 0 ? 0 : this.#quietMs + ms
     if (this.#state === 'connecting') {
       if (this.#quietMs >= CONNECT_MS)
         this.#fail(new IoError('CONNECTION_LOST', `no connection within ${CONNECT_MS / 1000} s`, NO_ANSWER))
     } else if (this.#receiver === null) {
       if (this.#quietMs + ms >= this.#idleMs) this.close()
-    } else if (stallMs > 0 && this.#quietMs >= stallMs) {
-      this.#fail(new IoError('TIMED_OUT', this.#status === 0 ? 'no answer in time' : 'the answer stalled'))
     }
   }
 
@@ -129,7 +136,10 @@ export class Connection implements AnswerSink {
     else {
       this.#isSending = true
       if ('open' in body) this.#stream(head, body)
-      else this.#writeBoth(head, body, this.#onSent)
+      else {
+        this.#writing = body.length
+        this.#writeBoth(head, body, this.#onSent)
+      }
     }
   }
 
@@ -155,10 +165,14 @@ export class Connection implements AnswerSink {
     let written = 0
     const onWritten = (error?: Error | null): void => {
       chunks.release()
-      this.#quietMs = -1
-      if (left <= 0 || error != null) this.#onSent(error)
+      if (left <= 0 || error != null) {
+        this.#onSent(error)
+        return
+      }
+
+      this.#receiver?.onSent?.(this.#writing)
       // Other lanes get their turn, and an early answer is read before the next write fails.
-      else if (++written % CHUNKS_AT_ONCE === 0) setImmediate(writeNext)
+      if (++written % CHUNKS_AT_ONCE === 0) setImmediate(writeNext)
       else writeNext()
     }
     const writeNext = (): void => {
@@ -167,6 +181,7 @@ export class Connection implements AnswerSink {
         const isFirst = left === body.length
         const chunk = chunks.next()
         left -= chunk.length
+        this.#writing = chunk.length
         if (isFirst) this.#writeBoth(head, chunk, onWritten)
         else this.#socket.write(chunk, onWritten)
       } catch (error) {
@@ -179,6 +194,7 @@ export class Connection implements AnswerSink {
   readonly #onSent = (error?: Error | null): void => {
     // The socket reports the error too.
     if (error != null) return
+    this.#receiver?.onSent?.(this.#writing)
     this.#isSending = false
     this.#quietMs = -1
     if (this.#parser.isDone) this.#end(true)

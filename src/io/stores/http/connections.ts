@@ -42,8 +42,6 @@ export class Connections {
   /** Null for `http:`. */
   readonly #tls: tls.ConnectionOptions | null
   readonly #proxy: URL | null
-  readonly #stallMs: number
-  readonly #tickMs: number
   /** By the position of their address. Some may be closed by now. */
   #idle: Connection[][] = [[]]
   readonly #all = new Set<Connection>()
@@ -53,14 +51,7 @@ export class Connections {
   /** Agents and threads start at different addresses. */
   #turn = Math.floor(Math.random() * 2 ** 16)
 
-  /** `stallMs`: how long a request may make no progress; 0: for ever. */
-  constructor(
-    origin: string,
-    trust: TlsOptions | null,
-    stallMs: number,
-    proxy: URL | null = null,
-    watch?: AddressWatch,
-  ) {
+  constructor(origin: string, trust: TlsOptions | null, proxy: URL | null = null, watch?: AddressWatch) {
     const { protocol, hostname, port } = new URL(origin)
     const isSecure = protocol === 'https:'
     this.#host = hostname.replace(/^\[|\]$/g, '')
@@ -71,8 +62,6 @@ export class Connections {
     this.#proxy = proxy
     this.#origin = origin
     this.#watch = watch
-    this.#stallMs = stallMs
-    this.#tickMs = Math.min(TICK_MS, stallMs || TICK_MS)
   }
 
   /** The start of a request, for `noteEnd`. Only requests to a name with several addresses are timed; others get 0. */
@@ -95,7 +84,7 @@ export class Connections {
       connection = new Connection(this.#dial(turn), turn)
       this.#all.add(connection)
     }
-    this.#ticks ??= setInterval(() => this.#tick(), this.#tickMs)
+    this.#ticks ??= setInterval(() => this.#tick(), TICK_MS)
     if (this.#busy++ === 0) this.#ticks.ref()
     return connection
   }
@@ -115,7 +104,7 @@ export class Connections {
   }
 
   #tick(): void {
-    for (const connection of [...this.#all]) connection.age(this.#tickMs, this.#stallMs)
+    for (const connection of [...this.#all]) connection.age(TICK_MS)
     this.#forgetClosed()
   }
 

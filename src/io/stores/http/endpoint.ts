@@ -1,6 +1,8 @@
 /** The requests to one endpoint: their credentials, deadlines and repetitions. */
 
+import { randomUUID } from 'node:crypto'
 import { IoError } from '../../shared/errors.ts'
+import { patienceOf, type TimeLimits } from '../../shared/progress.ts'
 import type { Persistence } from './bulk/persistence.ts'
 import { type Trust, tlsOptionsFor } from './certificates.ts'
 import type { Header } from './checksum.ts'
@@ -9,10 +11,9 @@ import { bucketError } from './faults.ts'
 import { type HttpRequest, type HttpResponse, Operation, type OperationHost, type RepeatRules } from './operation.ts'
 import { type ProxySettings, type Route, routeTo } from './proxy.ts'
 import { HeadWriter } from './request-head.ts'
+import { type Sign, SilenceWatch } from './silence/silence-watch.ts'
 import type { RequestKind } from './success.ts'
 
-/** How long an answer may make no progress, if there is no limit for whole operations. */
-const STALL_MS = 60_000
 /** How often deadlines are checked, at least and at most. */
 const SWEEP_MS_MAX = 100
 const SWEEP_MS_MIN = 5
@@ -28,6 +29,8 @@ const OF_OBJECTS =
 export interface Access extends RepeatRules, Trust {
   /** When the credentials must be renewed, ms since the epoch; null: never. */
   readonly expiresAt: number | null
+  /** They come from a file, which may be rewritten at any time. */
+  readonly isFromFile?: boolean | undefined
   readonly proxy?: ProxySettings
 }
 
@@ -41,8 +44,12 @@ export interface Authorizer {
 }
 
 export interface Watch {
-  /** For one operation with all its attempts. Null: no limit, except for answers that make no progress. */
+  /** For one operation with all its attempts. Null: only `limits` apply. */
   readonly timeoutMs: number | null
+  /** How long requests without a deadline may make no progress: see `patienceOf`. */
+  readonly limits?: TimeLimits | undefined
+  /** Is called at least ten times a second while there are requests. */
+  readonly onSign?: ((sign: Sign) => void) | undefined
   readonly onRepeat: (isThrottle: boolean) => void
   readonly addresses?: AddressWatch | undefined
   /** For work that has to get done: requests that are told "busy" go on as long as any other one succeeds. */
@@ -52,6 +59,8 @@ export interface Watch {
 export interface EndpointOptions extends Watch {
   readonly url: string
   readonly access: Access
+  /** Looks for newer credentials, after the storage has refused a request. */
+  readonly renew?: () => Promise<void>
   /** Of the plan. */
   readonly headers: readonly Header[]
 }
@@ -67,7 +76,13 @@ export class Endpoint implements OperationHost {
   readonly rules: Access
   readonly connections: Connections
   readonly route: Route
+  readonly silenceMs: number
   authorizer: Authorizer
+  /** The path of a folder in which probes may ask for an object. */
+  probeFolder: string | null = null
+  /** The answer to a request from before a renewal may contain them. */
+  #formerSecrets: readonly string[] = []
+  readonly #silence: SilenceWatch
   readonly #options: EndpointOptions
   /** The path in front of the bucket. */
   readonly #base: string
@@ -92,10 +107,13 @@ export class Endpoint implements OperationHost {
     this.connections = new Connections(
       origin,
       origin.startsWith('https:') ? tlsOptionsFor(options.access) : null,
-      options.timeoutMs === null ? STALL_MS : 0,
       this.route.proxy,
       options.addresses,
     )
+
+    const limits = patienceOf(options.limits ?? {})
+    this.silenceMs = limits.silenceMs
+    this.#silence = new SilenceWatch(limits, this.#underWay, () => this.#probe(), options.onSign)
   }
 
   get url(): string {
@@ -119,6 +137,12 @@ export class Endpoint implements OperationHost {
   deadline(): number {
     const { timeoutMs } = this.#options
     return timeoutMs === null ? Number.POSITIVE_INFINITY : performance.now() + timeoutMs
+  }
+
+  /** The same for a long call that consists of many requests, such as a copy whose state is polled. */
+  longDeadline(): number {
+    const { timeoutMs, limits = {} } = this.#options
+    return performance.now() + (timeoutMs ?? patienceOf(limits).longCallMs)
   }
 
   /** Resolves with a successful answer; rejects with an IoError. */
@@ -145,7 +169,8 @@ export class Endpoint implements OperationHost {
         request.isLast === true ? performance.now() + LAST_WORDS_MS : (request.deadline ?? this.deadline())
       const operation = new Operation(request, deadline, this, (answer) => resolve(conclude(answer)), reject)
       operation.position = this.#underWay.push(operation) - 1
-      if (deadline !== Number.POSITIVE_INFINITY) this.#sweep ??= this.#startSweep()
+      this.#silence.hasAsked = true
+      this.#sweep ??= this.#startSweep()
       operation.start()
     })
   }
@@ -160,9 +185,29 @@ export class Endpoint implements OperationHost {
     throw this.#base === '' ? error : bucketError(error)
   }
 
+  /** Asks for a name that no cache knows. Refusals are answers too, but a proxy without a backend says 502 to 504. */
+  async #probe(): Promise<boolean> {
+    if (this.probeFolder === null) return false
+
+    const request: HttpRequest = {
+      kind: 'set',
+      method: 'HEAD',
+      path: `${this.probeFolder}.paceline-probe-${randomUUID()}`,
+      query: '',
+      isProbe: true,
+      tolerates: () => true,
+      deadline: performance.now() + this.silenceMs,
+    }
+    return await this.#perform(request, ({ status }) => status < 500 || status === 501).catch(() => false)
+  }
+
   #startSweep(): ReturnType<typeof setInterval> {
-    const share = (this.#options.timeoutMs ?? LAST_WORDS_MS) / 10
-    const timer = setInterval(() => this.#cutLate(), Math.min(SWEEP_MS_MAX, Math.max(SWEEP_MS_MIN, share)))
+    const share = (this.#options.timeoutMs ?? this.silenceMs) / 10
+    const ms = Math.min(SWEEP_MS_MAX, Math.max(SWEEP_MS_MIN, share))
+    const timer = setInterval(() => {
+      this.#silence.look(ms)
+      this.#cutLate()
+    }, ms)
     timer.unref()
     return timer
   }
@@ -222,8 +267,25 @@ export class Endpoint implements OperationHost {
     return this.authorizer.headersFor(request, merged)
   }
 
-  redact(text: string): string {
+  /** Signs further requests with it, if its credentials are new. */
+  offer(authorizer: Authorizer): void {
     const { secrets } = this.authorizer
+    if (authorizer.secrets.every((secret, at) => secret === secrets[at])) return
+
+    this.#formerSecrets = secrets
+    this.authorizer = authorizer
+  }
+
+  async renew(): Promise<void> {
+    await this.#options.renew?.()
+  }
+
+  onProgress(): void {
+    this.#silence.hasAnswered = true
+  }
+
+  redact(text: string): string {
+    const secrets = [...this.authorizer.secrets, ...this.#formerSecrets]
     return secrets.reduce((rest, secret) => (secret === '' ? rest : rest.replaceAll(secret, '***')), text)
   }
 
@@ -241,7 +303,10 @@ export class Endpoint implements OperationHost {
       last.position = operation.position
       this.#underWay[last.position] = last
     }
-    if (isSuccess) this.#budget.give(operation.repeatCost)
+    if (!isSuccess) return
+
+    this.#budget.give(operation.repeatCost)
+    this.#silence.noteSuccess(operation)
   }
 }
 

@@ -57,6 +57,11 @@ class MissingObject extends IoError {
   }
 }
 
+/** Whether other credentials may help. The answer to a HEAD has no code. */
+export function refusesCredentials(status: number, code: string): boolean {
+  return status === 401 || status === 403 || (status === 400 && (code === '' || BAD_TOKENS.has(code)))
+}
+
 export function isMissingObject(status: number, code: string): boolean {
   return status === 404 && !MISSING_BUCKETS.has(code)
 }

@@ -1,6 +1,6 @@
 /** Requests to services that issue credentials. They use the proxy and the certificates of the storage, but ignore `--insecure`. */
 
-import { codeOf } from '../../shared/errors.ts'
+import { codeOf, IoError } from '../../shared/errors.ts'
 import { headersIn } from './answer-parser.ts'
 import { tlsOptionsAdding, whyRefused } from './certificates.ts'
 import { Connections } from './connections.ts'
@@ -8,7 +8,7 @@ import { HungUp, transportError } from './faults.ts'
 import { type ProxySettings, routeTo } from './proxy.ts'
 import { HeadWriter } from './request-head.ts'
 
-const STALL_MS = 30_000
+const ANSWER_MS = 30_000
 const ANSWER_BYTES_MAX = 2 ** 20
 /** The connection writes the first two itself, and can't unpack an answer. */
 const LEFT_OUT = /^(host|content-length|accept-encoding)$/i
@@ -34,7 +34,7 @@ export async function askIssuer(request: IssuerRequest, { proxy, caFile = null }
   const headers = Object.entries(request.headers).filter(([name]) => !LEFT_OUT.test(name))
   const head = new HeadWriter(host).write(request.method, pathname + search, headers.flat(), body.length)
   const trust = protocol === 'https:' ? tlsOptionsAdding(caFile) : null
-  const connections = new Connections(origin, trust, STALL_MS, route.proxy)
+  const connections = new Connections(origin, trust, route.proxy)
   const connection = connections.take()
   const answer = { status: 0, headers: {} as Record<string, string>, body: Buffer.alloc(0) }
   const { promise, resolve, reject } = Promise.withResolvers<void>()
@@ -50,6 +50,7 @@ export async function askIssuer(request: IssuerRequest, { proxy, caFile = null }
     onEnd: resolve,
     onError: reject,
   })
+  const timer = setTimeout(() => reject(new IoError('TIMED_OUT', 'no answer in time')), ANSWER_MS)
   try {
     await promise
     return answer
@@ -58,6 +59,7 @@ export async function askIssuer(request: IssuerRequest, { proxy, caFile = null }
     // The makers' libraries repeat a request by this code.
     throw Object.assign(new Error(message), { code: error instanceof HungUp ? 'ECONNRESET' : codeOf(error) })
   } finally {
+    clearTimeout(timer)
     connections.giveBack(connection, false)
     connections.close()
   }

@@ -1,6 +1,7 @@
 /** One request with its repetitions. It gets the answers from its connection. */
 
 import { causeCodeOf, IoError } from '../../shared/errors.ts'
+import { PROGRESS_BYTES } from '../../shared/progress.ts'
 import type { Call } from '../types.ts'
 import { type AnswerHeaders, headersIn, MalformedAnswer } from './answer-parser.ts'
 import type { Persistence } from './bulk/persistence.ts'
@@ -8,7 +9,16 @@ import { BAD_CERTIFICATE, type Trust } from './certificates.ts'
 import type { Header } from './checksum.ts'
 import { type BodyStream, type Connection, type Receiver, UnsentBody } from './connection.ts'
 import type { Connections } from './connections.ts'
-import { answerError, isPassing, isThrottle, isUnconnected, NO_ANSWER, pauseAsked, transportError } from './faults.ts'
+import {
+  answerError,
+  isPassing,
+  isThrottle,
+  isUnconnected,
+  NO_ANSWER,
+  pauseAsked,
+  refusesCredentials,
+  transportError,
+} from './faults.ts'
 import type { Route } from './proxy.ts'
 import { falseSuccess, type RequestKind } from './success.ts'
 import { breaksOff, parseFault } from './xml.ts'
@@ -38,6 +48,10 @@ export interface HttpRequest {
   readonly onData?: ((data: Buffer) => void) | undefined
   /** For cleaning up: is sent even after everything else was cancelled. */
   readonly isLast?: boolean
+  /** The storage may work on much data before it answers. Default: as its kind says. */
+  readonly isLongCall?: boolean
+  /** It only asks whether the storage is there. It is sent once, and is in no figure. */
+  readonly isProbe?: boolean
   /** The whole operation must be finished by then, by `performance.now()`. */
   readonly deadline?: number
 }
@@ -82,6 +96,14 @@ export interface OperationHost {
   readonly route: Route
   /** If set, it repeats the requests that are told "busy". */
   readonly persistence?: Persistence | undefined
+  /** Is replaced when the credentials change. */
+  readonly authorizer: object
+  /** How long a request without a deadline may make no progress. */
+  readonly silenceMs: number
+  /** Resolves when it has looked for newer credentials. */
+  renew(): Promise<void>
+  /** The storage has answered, or has moved bytes. */
+  onProgress(): void
   /** Signs the request. Throws IoError BAD_WORK. */
   headFor(request: HttpRequest): string
   /** Removes credentials from a server's message. */
@@ -92,6 +114,8 @@ export interface OperationHost {
   onEnd(operation: Operation, isSuccess: boolean): void
 }
 
+/** The kernel takes the start of an upload within this time even if the storage is dead, so those bytes are no progress. */
+const FILL_MS = 300
 const BACKOFF_MS_MAX = 20_000
 /** If a server asks for a longer pause (`Retry-After`), the request fails at once. */
 const RETRY_AFTER_MS_MAX = 60_000
@@ -99,6 +123,15 @@ const RETRY_AFTER_MS_MAX = 60_000
 const UNSENT_PAUSE_MS = 100
 /** Longest text that is kept. A page of a listing has up to 1000 keys of up to 1024 bytes, encoded. */
 const TEXT_BYTES_MAX = 8 * 1024 * 1024
+
+const LONG_CALLS: ReadonlySet<RequestKind> = new Set([
+  'completeUpload',
+  'copy',
+  'azureCopy',
+  'googleCopy',
+  'deleteMany',
+  'batch',
+])
 
 export class Operation implements Receiver {
   readonly request: HttpRequest
@@ -108,6 +141,17 @@ export class Operation implements Receiver {
   repeatCost = 0
   /** Among the operations that its endpoint has under way. */
   position = 0
+  /** Time since its last progress as `SilenceWatch` counts it, and the part of it up to the last answer to a probe. */
+  quietMs = 0
+  excusedMs = 0
+  /** Bytes since its last progress. */
+  #moved = 0
+  /** Of the current attempt: bytes that the socket has taken, and those that were still in the kernel at the last look (-1: no look). */
+  #sent = 0
+  #queued = -1
+  #sendsSince = 0
+  #signedWith: object | null = null
+  #hasRenewed = false
   readonly #host: OperationHost
   /** If it throws, the operation fails. */
   readonly #resolve: (response: HttpResponse) => void
@@ -139,9 +183,13 @@ export class Operation implements Receiver {
 
   start(): void {
     const { request } = this
+    if (this.#sent > 0) request.call?.progress?.addBytes(-this.#sent)
+    this.#sent = 0
+    this.#queued = -1
     this.#attempt++
     this.#answer = null
     this.#text = null
+    this.#signedWith = this.#host.authorizer
     let head: string
     try {
       head = this.#host.headFor(request)
@@ -150,8 +198,46 @@ export class Operation implements Receiver {
       this.#failSoon(transportError(error))
       return
     }
-    this.#since = this.#host.connections.startTime()
+    this.#since = request.isProbe === true ? 0 : this.#host.connections.startTime()
     this.#connection.send(head, request.body, request.method === 'HEAD', this)
+  }
+
+  /** Whether it waits for work that can't show progress. */
+  get isLongCall(): boolean {
+    const { kind, body, isLongCall = LONG_CALLS.has(kind) } = this.request
+    const isSending = body !== undefined && 'open' in body && this.#sent < body.length
+    return isLongCall && !isSending
+  }
+
+  onSent(bytes: number): void {
+    if (this.#sent === 0) this.#sendsSince = performance.now()
+    this.#sent += bytes
+    this.#queued = -1
+    this.request.call?.progress?.addBytes(bytes)
+    this.#move(bytes)
+  }
+
+  /** `queues`: see `readSendQueues`. A full queue only grows after the storage has taken bytes, so each change is progress. */
+  noteQueue(queues: ReadonlyMap<string, number>): void {
+    const queued = queues.get(this.#connection?.ports ?? '')
+    if (queued === undefined) return
+
+    if (this.#queued >= 0) this.#move(Math.abs(queued - this.#queued))
+    this.#queued = queued
+  }
+
+  #move(bytes: number): void {
+    this.#moved += bytes
+    if (this.#moved < PROGRESS_BYTES) return
+
+    this.#moved %= PROGRESS_BYTES
+    const isFilling = this.#answer === null && performance.now() - this.#sendsSince < FILL_MS
+    if (isFilling) return
+
+    this.quietMs = 0
+    this.excusedMs = 0
+    this.#host.onProgress()
+    this.request.call?.progress?.note()
   }
 
   /** Ends the operation now, and closes its connection. */
@@ -169,6 +255,11 @@ export class Operation implements Receiver {
   onBody(bytes: Buffer, from: number, to: number): void {
     const answer = this.#answer as HttpResponse
     answer.bytes += to - from
+    if (answer.status < 300) {
+      if (this.request.kind === 'get') this.request.call?.progress?.addBytes(to - from)
+      this.#move(to - from)
+    }
+
     if (answer.status >= 300 || this.request.kind !== 'get') {
       this.#text ??= []
       if (answer.bytes <= TEXT_BYTES_MAX) this.#text.push(Buffer.from(bytes.subarray(from, to)))
@@ -184,6 +275,7 @@ export class Operation implements Receiver {
 
   onEnd(): void {
     this.#release(true)
+    if (this.request.isProbe !== true) this.#host.onProgress()
     const answer = this.#answer as HttpResponse
     if (this.#text !== null) answer.text = Buffer.concat(this.#text).toString('utf8')
     const { status, text } = answer
@@ -195,7 +287,9 @@ export class Operation implements Receiver {
     const wrong = (status < 300 && code === '' ? falseSuccess(this.request.kind, answer) : null) ?? this.#wrong
     if ((status >= 300 || code !== '') && this.request.tolerates?.(status, code) !== true) {
       if (isPassing(status, code) && this.#repeat(isThrottle(status, code), false, pauseAsked(answer))) return
-      this.#fail(answerError(answer, (words) => this.#host.redact(words)))
+      const error = answerError(answer, (words) => this.#host.redact(words))
+      if (refusesCredentials(status, code) && !this.#hasRenewed) void this.#repeatIfRenewed(error)
+      else this.#fail(error)
     } else if (text !== '' && status < 300 && breaksOff(text)) {
       // As with a lost connection, only a POST is repeated.
       if (this.request.method === 'POST' && this.#repeat(false, false, 0)) return
@@ -205,6 +299,8 @@ export class Operation implements Receiver {
     } else if (wrong !== null) {
       this.#fail(transportError(wrong))
     } else {
+      // A part or a page is progress of the operation that it belongs to.
+      if (this.request.deadline !== undefined) this.request.call?.progress?.note()
       this.#end(true)
       try {
         this.#resolve(answer)
@@ -228,6 +324,20 @@ export class Operation implements Receiver {
     if (causeCodeOf(reason) !== BAD_CERTIFICATE && this.#repeat(false, reason.code === 'TIMED_OUT', 0)) return
     if (isUnconnected(error)) this.#failSoon(reason)
     else this.#fail(reason)
+  }
+
+  /** A request that was refused has changed nothing, so this is safe even where no other request is repeated. */
+  async #repeatIfRenewed(error: IoError): Promise<void> {
+    const host = this.#host
+    this.#hasRenewed = true
+    if (host.authorizer === this.#signedWith) await host.renew()
+    if (this.#isOver) return
+
+    if (host.authorizer === this.#signedWith) this.#fail(error)
+    else {
+      host.onRepeat(false)
+      this.start()
+    }
   }
 
   #failSoon(error: IoError): void {
@@ -256,16 +366,22 @@ export class Operation implements Receiver {
   #repeat(isThrottle: boolean, isTimeout: boolean, pauseMs: number): boolean {
     const { attempts, backoffMs, throttledBackoffMs } = this.#host.rules
     if (isThrottle && this.#host.persistence !== undefined) return false
-    if (this.#attempt >= attempts || pauseMs > RETRY_AFTER_MS_MAX) return false
+    if (this.#attempt >= attempts || pauseMs > RETRY_AFTER_MS_MAX || this.request.isProbe === true) return false
     const base = isThrottle ? throttledBackoffMs : backoffMs
     const wait = Math.max(pauseMs, Math.random() * Math.min(BACKOFF_MS_MAX, base * 2 ** (this.#attempt - 1)))
-    if (performance.now() + wait >= this.deadline) return false
+    if (wait >= this.#leftMs) return false
     const cost = this.#host.payRepeat(isTimeout)
     if (cost === 0) return false
     this.repeatCost = cost
     this.#host.onRepeat(isThrottle)
     this.#timer = setTimeout(() => this.start(), wait)
     return true
+  }
+
+  get #leftMs(): number {
+    if (this.deadline !== Number.POSITIVE_INFINITY) return this.deadline - performance.now()
+
+    return this.#host.silenceMs - this.quietMs + this.excusedMs
   }
 
   #fail(error: IoError): void {

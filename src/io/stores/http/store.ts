@@ -84,6 +84,7 @@ export abstract class HttpStore implements Store {
     this.layout = layout
     this.#buffers = buffers
     this.#root = checkPath(layout.root + encodeKey(layout.prefix))
+    endpoint.probeFolder ??= this.#root
   }
 
   /** For the request that creates an object. */
@@ -256,7 +257,8 @@ export abstract class HttpStore implements Store {
 
   /** Deleting something that doesn't exist succeeds. */
   async remove(ref: ObjectRef, call?: Call): Promise<number> {
-    await this.endpoint.request(this.deleteRequest({ name: ref.dir + ref.file }, call))
+    const request = this.deleteRequest({ name: ref.dir + ref.file }, call)
+    await this.endpoint.request(ref.size > CHUNK_BYTES ? { ...request, isLongCall: true } : request)
     return 0
   }
 
@@ -312,12 +314,12 @@ export abstract class HttpStore implements Store {
   }
 
   /** Reads a small object. Null if it doesn't exist. */
-  async read(name: string): Promise<Buffer | null> {
-    const { answer, data } = await this.readWithAnswer(name)
+  async read(name: string, call?: Call): Promise<Buffer | null> {
+    const { answer, data } = await this.readWithAnswer(name, call)
     return answer.status === 404 ? null : data
   }
 
-  async readWithAnswer(name: string): Promise<{ readonly answer: HttpResponse; readonly data: Buffer }> {
+  async readWithAnswer(name: string, call?: Call): Promise<{ readonly answer: HttpResponse; readonly data: Buffer }> {
     const { readHeaders: headers, getQuery: query = '' } = this.layout
     const pieces: Buffer[] = []
     const onData = (data: Buffer): number => pieces.push(Buffer.from(data))
@@ -329,6 +331,7 @@ export abstract class HttpStore implements Store {
       query,
       headers,
       onData,
+      call,
       tolerates: isMissingObject,
     })
     return { answer, data: Buffer.concat(pieces) }

@@ -15,6 +15,7 @@ export interface S3Credentials {
   readonly sessionToken: string | null
   /** When they must be renewed, ms since the epoch; null: never. */
   readonly expiresAt: number | null
+  readonly isFromFile?: boolean
 }
 
 /** What the AWS library returns. */
@@ -87,7 +88,13 @@ async function fromProfile(profile: Profile, env: Variables, way: IssuerWay): Pr
   const [accessKeyId, secretAccessKey] = [profile.get('aws_access_key_id'), profile.get('aws_secret_access_key')]
   const assumesRole = profile.get('role_arn') !== null && (profile.get('source_profile') ?? source) !== null
   if (accessKeyId !== null && secretAccessKey !== null && !assumesRole) {
-    return { accessKeyId, secretAccessKey, sessionToken: profile.get('aws_session_token'), expiresAt: null }
+    return {
+      accessKeyId,
+      secretAccessKey,
+      sessionToken: profile.get('aws_session_token'),
+      expiresAt: null,
+      isFromFile: true,
+    }
   }
   if (ASKING_KEYS.every((key) => profile.get(key) === null)) return null
   return await ask(profile, async () => {

@@ -43,6 +43,7 @@ export async function readS3Settings(choice: Choice): Promise<S3Settings> {
     credentials,
     customerKey,
     expiresAt: credentials.expiresAt,
+    isFromFile: credentials.isFromFile,
     caVariable: 'AWS_CA_BUNDLE',
     backoffMs: 100,
     throttledBackoffMs: 500,

@@ -123,7 +123,10 @@ describe('a connection', () => {
     expect(rig.sockets).toHaveLength(1)
     vi.advanceTimersByTime(3000)
     await closed(rig.sockets[0])
-    await expect(rig.send()).rejects.toMatchObject({ code: 'TIMED_OUT', message: 'no answer in time' })
+    await expect(rig.send()).rejects.toMatchObject({
+      code: 'TIMED_OUT',
+      message: 'no progress for 60 s: check the storage, or raise op_timeout',
+    })
   })
 
   it('gives up if it is not made within 10 s', async () => {

@@ -7,7 +7,7 @@ import { checkAllowed, resolvePath } from '../../../shared/containment.ts'
 import { codeOf, describeReason, IoError, orElse } from '../../../shared/errors.ts'
 import type { Containment } from '../../../shared/types.ts'
 import { asFolder } from '../../../shared/uri.ts'
-import { inFolder, openFile, serve, withFile } from '../../../stores/file-thread.ts'
+import { inFolder, openFile, serve, tellProgress, withFile } from '../../../stores/file-thread.ts'
 import { Folders } from '../../../stores/folders.ts'
 import { now } from '../../../system/clock.ts'
 import { moduleAdvice, native } from '../../../system/native.ts'
@@ -201,6 +201,7 @@ function removeTree(root: string, except: ReadonlySet<string>): number {
     }
   }
   const removeEntry = (file: string, name: string): void => {
+    tellProgress()
     if (fs.lstatSync(file).isDirectory()) removeFolder(`${name}/`)
     else {
       fs.unlinkSync(file)

@@ -36,7 +36,11 @@ export async function openObjects(options: AccessOptions): Promise<Access> {
   const { base, folder, timeoutMs, containment, endpoint } = options
   checkAllowed(base, containment)
   const [server] = await serversOf(base, endpoint, options.store)
-  const remote = await openRemote(await settingsFor([base], options, options.store), { timeoutMs, retries: false })
+  const remote = await openRemote(await settingsFor([base], options, options.store), {
+    timeoutMs,
+    limits: { opTimeoutMs: timeoutMs },
+    retries: false,
+  })
   let store: HttpStore
   try {
     store = remote.open(base + folder)
@@ -77,7 +81,7 @@ export async function openObjects(options: AccessOptions): Promise<Access> {
     read: (name) => deadlines.run(() => read(store, name, bare)),
     list: (name) => deadlines.run(() => list(store, name)),
     remove: (name) => deadlines.run(async () => outcomeOf(await store.deleteOne(name, isThrottled), null)),
-    removeAll: (except) => deadlines.run(() => removeAll(store, except)),
+    removeAll: (except) => deadlines.run(() => removeAll(store, except), undefined, false),
     createFolder: onlyFiles,
     removeFolder: onlyFiles,
     append: onlyFiles,

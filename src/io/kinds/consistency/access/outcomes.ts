@@ -30,8 +30,12 @@ export class Deadlines {
     this.#timeoutMs = timeoutMs
   }
 
-  /** `onLate` gets a value that the caller never saw. */
-  run<Value>(call: () => Promise<Outcome<Value>>, onLate?: (value: Value) => void): Promise<Outcome<Value>> {
+  /** `onLate` gets a value that the caller never saw. `isLimited`: false if the call notices silence by itself. */
+  run<Value>(
+    call: () => Promise<Outcome<Value>>,
+    onLate?: (value: Value) => void,
+    isLimited = true,
+  ): Promise<Outcome<Value>> {
     if (this.#isClosed) return Promise.resolve(unknown('the stage has ended'))
     return new Promise((resolve) => {
       const end = (outcome: Outcome<Value>): void => {
@@ -39,7 +43,8 @@ export class Deadlines {
         if (this.#running.delete(end)) resolve(outcome)
         else if (outcome.is === 'done') onLate?.(outcome.value)
       }
-      const timer = setTimeout(() => end(unknown(`no answer within ${this.#timeoutMs} ms`)), this.#timeoutMs)
+      const onTimeout = (): void => end(unknown(`no answer within ${this.#timeoutMs} ms`))
+      const timer = isLimited ? setTimeout(onTimeout, this.#timeoutMs) : undefined
       this.#running.add(end)
       new Promise<Outcome<Value>>((answer) => answer(call())).then(end, (error) => end(unknown(describeReason(error))))
     })

@@ -1,0 +1,122 @@
+/** Notices when the lanes of a stage stand still, by the rules of shared/progress.ts. */
+
+import { CONTROL, FILE_CALL, HEAD } from '../../lanes/counters/board.ts'
+import type { LaneWork } from '../../lanes/jobs.ts'
+import { isWorkload, urisOf } from '../../lanes/lane-plan.ts'
+import { CHUNK_BYTES } from '../../shared/limits.ts'
+import { largestOf } from '../../shared/objects/sizes.ts'
+import { onlyRaised, patienceOf, Stillness } from '../../shared/progress.ts'
+import { untilAnswering } from '../../system/answering.ts'
+import { sleep } from '../../system/clock.ts'
+import { totalsOf } from '../meters/gauge.ts'
+import type { Launched } from './launched.ts'
+
+const LOOK_MS = 200
+/** Operations get this long in addition to their limit, so that they can end by themselves, ms. */
+export const GRACE_MS = 1000
+/** A mount is probed once a long call has lasted this share of the limit on silence: 2 s. */
+const PROBE_SHARE = 1 / 30
+/** Requests time out one after another. The first one speaks for all if the others have been silent for this share of its time. */
+const NEARLY = 0.9
+
+/** Resolves when a call on files hangs, or the thread that looks after the lanes. Rejects at the signal. */
+export async function untilCallHangs({ boards, control, job }: Launched, signal: AbortSignal): Promise<void> {
+  const { silenceMs, longCallMs } = patienceOf(job.work)
+  const hasLongCalls = longCallMs > silenceMs && !deletesOnlySmallFiles(job.work)
+  const lanes = boards.map(({ head }) => ({ head, stillness: new Stillness() }))
+  const thread = new Stillness()
+  const probe = new MountProbe(urisOf(job.work), silenceMs, signal)
+
+  for (;;) {
+    await sleep(LOOK_MS, signal)
+
+    let waitsForLongCall = false
+    for (const { head, stillness } of lanes) {
+      const call = head[HEAD.FILE_CALL]
+      const stillMs = stillness.look(head[HEAD.MOVED_AT] ?? 0, LOOK_MS)
+      if (call === FILE_CALL.NONE) continue
+
+      const isLong = call === FILE_CALL.LONG && hasLongCalls
+      if (stillMs >= (isLong && !probe.hasFailed ? longCallMs : silenceMs) + GRACE_MS) return
+      waitsForLongCall ||= isLong && stillMs >= PROBE_SHARE * silenceMs
+    }
+
+    if (thread.look(Atomics.load(control, CONTROL.BEAT), LOOK_MS) >= silenceMs + GRACE_MS) return
+    if (waitsForLongCall) void probe.ask()
+  }
+}
+
+/** The lanes of a cleanup don't know sizes, so they take each deletion for a long call. A frozen file system would answer its probes. */
+function deletesOnlySmallFiles(work: LaneWork): boolean {
+  if (!('putUris' in work) || work.putUris.length > 0) return false
+
+  return [...work.objects, ...work.trees].every(({ size }) => largestOf(size) <= CHUNK_BYTES)
+}
+
+class MountProbe {
+  /** The last probe got no answer in time. */
+  hasFailed = false
+  readonly #uris: readonly string[]
+  readonly #ms: number
+  readonly #signal: AbortSignal
+  #isBusy = false
+
+  constructor(uris: readonly string[], ms: number, signal: AbortSignal) {
+    this.#uris = uris
+    this.#ms = ms
+    this.#signal = signal
+  }
+
+  async ask(): Promise<void> {
+    if (this.#isBusy) return
+
+    this.#isBusy = true
+    try {
+      await untilAnswering(this.#uris, this.#ms, this.#signal, true)
+      this.hasFailed = false
+      await sleep(PROBE_SHARE * this.#ms, this.#signal)
+    } catch {
+      this.hasFailed = true
+    }
+    this.#isBusy = false
+  }
+}
+
+/**
+ * Resolves with the limit, ms, when no request of any lane has had an answer or made progress for that long. Each request ends by itself,
+ * but a fixed amount of work would then wait again for each of its objects. Time without requests doesn't count.
+ */
+export async function untilServerIsSilent(
+  { boards, control, job }: Launched,
+  hasFaults: () => boolean,
+  signal: AbortSignal,
+): Promise<number> {
+  const { work } = job
+  const { silenceMs, longCallMs } = patienceOf(isWorkload(work) ? onlyRaised(work) : work)
+  const read = (): Record<'progress' | 'waited' | 'givenUp', number> => ({
+    progress: Atomics.load(control, CONTROL.ANSWERED) + (job.usesRows ? totalsOf(boards).ops : 0),
+    waited: Atomics.load(control, CONTROL.WAITED),
+    givenUp: Atomics.load(control, CONTROL.GIVEN_UP),
+  })
+
+  let before = read()
+  let stillMs = 0
+  for (;;) {
+    await sleep(LOOK_MS, signal)
+    const seen = read()
+
+    // A test of a failover wants to see the storage come back.
+    const expectsOutage = hasFaults() || (isWorkload(work) && work.retries != null)
+    const limitMs = expectsOutage ? longCallMs : silenceMs
+    // If only puts hang, for example, each timeout is followed by a few answers. Only the last objects get another attempt.
+    const hasMoreWork = Atomics.load(control, CONTROL.DONE) === 0
+    if (seen.givenUp !== before.givenUp && hasMoreWork && stillMs > 0 && stillMs + 2 * LOOK_MS >= NEARLY * limitMs)
+      return limitMs
+
+    if (seen.progress !== before.progress) stillMs = 0
+    else if (seen.waited !== before.waited) stillMs += LOOK_MS
+    if (stillMs >= limitMs + 2 * GRACE_MS) return limitMs
+
+    before = seen
+  }
+}

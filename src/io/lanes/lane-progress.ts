@@ -1,0 +1,63 @@
+/** Shows on a lane's board how far its unfinished operation is. */
+
+import type { CallProgress } from '../stores/types.ts'
+import type { RowQueue } from '../system/queue.ts'
+import { MARK_TIME } from '../system/rows.ts'
+import { FILE_CALL, HEAD } from './counters/board.ts'
+import type { LaneContext } from './lane.ts'
+
+/** For an operation on files. */
+export function showRow(lane: LaneContext, queue: RowQueue): void {
+  const { recorder, timing } = lane
+  const busy = queue.time(MARK_TIME.BUSY)
+  if (busy === 0) {
+    showNothing(lane)
+    return
+  }
+
+  const moved = queue.time(MARK_TIME.MOVED)
+  recorder.set(HEAD.FILE_CALL, queue.time(MARK_TIME.LONG_CALL) === 0 ? FILE_CALL.USUAL : FILE_CALL.LONG)
+  recorder.set(HEAD.MOVED_AT, Math.max(busy, moved) + timing.toEngineClock)
+  recorder.set(HEAD.UNFINISHED, moved > busy ? queue.time(MARK_TIME.UNFINISHED) : 0)
+}
+
+export function showNothing({ recorder }: LaneContext): void {
+  recorder.set(HEAD.FILE_CALL, FILE_CALL.NONE)
+  recorder.set(HEAD.MOVED_AT, 0)
+  recorder.set(HEAD.UNFINISHED, 0)
+}
+
+/** For operations on object storage, one attempt at a time. Times are by the thread's clock, ms. */
+export class RequestProgress implements CallProgress {
+  readonly #lane: LaneContext
+  #begunAt = 0
+  #movedAt = 0
+  #silenceMs = 0
+
+  constructor(lane: LaneContext) {
+    this.#lane = lane
+  }
+
+  begin(at: number): void {
+    this.#begunAt = at
+    this.#movedAt = at
+    this.#silenceMs = 0
+  }
+
+  addBytes(bytes: number): void {
+    this.#lane.recorder.add(HEAD.UNFINISHED, bytes)
+  }
+
+  note(): void {
+    const at = performance.now()
+    this.#silenceMs = Math.max(this.#silenceMs, at - this.#movedAt)
+    this.#movedAt = at
+    this.#lane.recorder.set(HEAD.MOVED_AT, at + this.#lane.timing.toEngineClock)
+  }
+
+  /** Returns the time of the attempt without its longest silence. */
+  end(at: number): number {
+    showNothing(this.#lane)
+    return Math.max(0, at - this.#begunAt - Math.max(this.#silenceMs, at - this.#movedAt))
+  }
+}

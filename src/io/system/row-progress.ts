@@ -1,0 +1,66 @@
+/** How a worker tells that its row still moves, like native/progress.c. */
+
+import { PROGRESS_BYTES } from '../shared/progress.ts'
+import type { RowQueue } from './queue.ts'
+import { MARK_TIME } from './rows.ts'
+
+export class RowProgress {
+  readonly #queue: RowQueue
+  readonly #clock: () => number
+  /** The row's longest time without progress so far. */
+  #silenceMs = 0
+
+  constructor(queue: RowQueue, clock: () => number) {
+    this.#queue = queue
+    this.#clock = clock
+  }
+
+  begin(at: number): void {
+    this.#silenceMs = 0
+    this.#queue.times[MARK_TIME.UNFINISHED] = 0
+    this.#queue.times[MARK_TIME.BUSY] = at
+  }
+
+  /** The storage has done a part of the row. */
+  note(): void {
+    const queue = this.#queue
+    const at = this.#clock()
+    const since = Math.max(queue.time(MARK_TIME.BUSY), queue.time(MARK_TIME.MOVED))
+
+    this.#silenceMs = Math.max(this.#silenceMs, at - since)
+    queue.times[MARK_TIME.MOVED] = at
+  }
+
+  /** The row has transferred `total` bytes so far. */
+  noteBytes(total: number): void {
+    if (total < this.#queue.time(MARK_TIME.UNFINISHED) + PROGRESS_BYTES) return
+
+    this.#queue.times[MARK_TIME.UNFINISHED] = total
+    this.note()
+  }
+
+  /** `isLong`: the call works on so much data that it may take minutes. Then its time doesn't count as silence. */
+  call<T>(isLong: boolean, perform: () => T): T {
+    if (!isLong) return perform()
+
+    const { times } = this.#queue
+    this.note()
+    times[MARK_TIME.LONG_CALL] = 1
+    try {
+      return perform()
+    } finally {
+      times[MARK_TIME.MOVED] = this.#clock()
+      times[MARK_TIME.LONG_CALL] = 0
+    }
+  }
+
+  /** Returns the row's time without its longest silence, and without `apartMs`, which it spent on contents. */
+  end(apartMs = 0): number {
+    const queue = this.#queue
+    this.note()
+    const ms = queue.time(MARK_TIME.MOVED) - queue.time(MARK_TIME.BUSY) - apartMs
+
+    queue.times[MARK_TIME.BUSY] = 0
+    return Math.max(0, ms - this.#silenceMs)
+  }
+}
