@@ -8,14 +8,11 @@
  * The exit code is 1 if the second half needs over --grow-mib more than the first.
  */
 
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import path from 'node:path'
 import process from 'node:process'
-import { createInterface } from 'node:readline'
 import { parseArgs } from 'node:util'
 import { createEngine, type Engine, now, resolveContainment, type StageWork } from '../../src/io/mod.ts'
 import { putNames } from '../../src/io/shared/objects/collections.ts'
+import { withListedBucket } from '../listed-bucket.ts'
 
 const { values } = parseArgs({
   options: {
@@ -98,20 +95,12 @@ async function measureWork(): Promise<void> {
 /** A bucket with `keys` objects that seem to come from this run. */
 async function onBucketOf(keys: string, use: (engine: Engine, base: string) => Promise<void>): Promise<void> {
   const { agentTag } = putNames(context, context.agent)
-  const script = path.join(import.meta.dirname, 'listing-server.ts')
-  const server = spawn(process.execPath, [...process.execArgv, script, keys, `data/${agentTag}_`], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  })
-  try {
-    const [port] = await once(createInterface(server.stdout), 'line')
-    Object.assign(process.env, { AWS_ACCESS_KEY_ID: 'nobody', AWS_SECRET_ACCESS_KEY: 'nothing' })
+  await withListedBucket({ count: Number(keys), prefix: `data/${agentTag}_` }, async (endpoint) => {
     const base = 's3://bucket/data/'
-    const engine = createEngine(resolveContainment([base], false), { endpoint: `http://127.0.0.1:${port}` })
+    const engine = createEngine(resolveContainment([base], false), { endpoint })
     await use(engine, base)
     await engine.close()
-  } finally {
-    server.kill()
-  }
+  })
 }
 
 async function measureListing(engine: Engine, base: string): Promise<void> {
