@@ -15,6 +15,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   { name: 'barrier', file: 'barrier/main.ts', measures: 'a barrier beside etcd and Redis' },
   { name: 'mesh', file: 'mesh/main.ts', measures: '128 peers meet, run stages and lose 20' },
   { name: 'memory', file: 'memory/main.ts', measures: 'memory during long stages and listings' },
+  { name: 'scale', file: 'scale/main.ts', measures: 'what ten times the objects cost' },
   { name: 'idle', file: 'idle/main.ts', measures: 'CPU time and memory of idle peers' },
   { name: 'start', file: 'start/main.ts', measures: 'the time of a very short run' },
   { name: 'training', file: 'training/main.ts', measures: 'how busy simulated accelerators are' },

@@ -7,6 +7,7 @@ import { type RemoteScheme, SCHEMES, SERVICES, type ServiceTraits } from '../sha
 import type { Containment, StoreOptions } from '../shared/types.ts'
 import { isRemote } from '../shared/uri.ts'
 import { within } from '../system/clock.ts'
+import { Persistence } from './http/bulk/persistence.ts'
 import type { ServiceClient } from './http/client.ts'
 import type { Access, Watch } from './http/endpoint.ts'
 import type { KeptProbe } from './http/probe.ts'
@@ -250,7 +251,8 @@ export class RemoteProbe {
     const settings = this.#settings.get(schemeOf(folder)) ?? (await settingsFor([folder], this.#access, this.#options))
     this.#settings.set(schemeOf(folder), settings)
     for (const one of settings) {
-      const remote = await openRemote([one], { timeoutMs: PROBE_MS, signal: this.#signal })
+      const persistence = new Persistence({ limitMs: PROBE_MS, isLimitFixed: true })
+      const remote = await openRemote([one], { persistence, timeoutMs: PROBE_MS, signal: this.#signal })
       try {
         await action(remote.open(folder))
       } catch (error) {

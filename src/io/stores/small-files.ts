@@ -9,6 +9,7 @@ import { codeOf, isRefusal } from '../shared/errors.ts'
 import type { StoreOptions } from '../shared/types.ts'
 import { asFolder, isRemote, parseUri } from '../shared/uri.ts'
 import { systemError } from '../system/system-error.ts'
+import { Persistence } from './http/bulk/persistence.ts'
 import type { HttpStore } from './http/store.ts'
 import { openRemote, type StorageAccess, settingsFor } from './remote.ts'
 
@@ -55,7 +56,8 @@ export async function openSmallFiles(
   // Other runs must be able to read the files: no archive class, and no key that only we have.
   const encryption = options.encryption === 'sse-c' ? undefined : options.encryption
   const settings = await settingsFor([uri], access, { ...options, storageClass: undefined, encryption })
-  const remote = await openRemote(settings, { timeoutMs: REQUEST_MS })
+  const persistence = new Persistence({ limitMs: REQUEST_MS, isLimitFixed: true })
+  const remote = await openRemote(settings, { persistence, timeoutMs: REQUEST_MS })
   return new InBucket(remote.open(asFolder(uri)), remote.close)
 }
 

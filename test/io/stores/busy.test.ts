@@ -3,7 +3,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Busy, Persistence } from '../../../src/io/stores/http/bulk/persistence.ts'
 import { sleep } from '../../../src/io/system/clock.ts'
-import { cleanup, context, objectSet, prepare, runStage } from '../helpers.ts'
+import { cleanup, context, objectSet, prepare, runStage, validation } from '../helpers.ts'
 import { SERVICES, startBucket } from './bucket.ts'
 
 /** More than the attempts of a request at any service. */
@@ -28,6 +28,14 @@ it.each(SERVICES)('goes on until all is done (%s)', async (service) => {
   expect(await runStage(engine, cleanup([set]))).toMatchObject({ status: 'ok', objects: { deleted: 10 } })
   expect(bucket.asked).toMatchObject({ batch: 3, key: 10 })
   expect(bucket.objects.size).toBe(0)
+})
+
+it('lets the validation before them wait too', async () => {
+  const { bucket, base, newEngine } = await startBucket()
+  let refusals = REFUSALS
+  bucket.isBusy = () => refusals-- > 0
+
+  expect((await runStage(newEngine(), validation(base, false))).status).toBe('ok')
 })
 
 it('repeats only the part of an upload that was refused', async () => {

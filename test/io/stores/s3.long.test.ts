@@ -104,7 +104,8 @@ describe('objects on S3', () => {
     const held: (() => void)[] = []
     // All lanes get their answers at the same time. If one had more to do than the others, it would wait forever.
     const script = await startScript(({ method }, response) => {
-      held.push(() => response.writeHead(method === 'HEAD' ? 404 : 200).end())
+      if (method === 'GET') return void response.end('<ListBucketResult/>')
+      held.push(() => response.end())
       if (held.length === lanes) for (const answer of held.splice(0)) answer()
     })
     const made = await runStage(engine, prepare([objectSet(script.base, { count: 88 })], { concurrency: lanes }))

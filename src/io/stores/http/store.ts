@@ -455,6 +455,8 @@ export abstract class HttpStore implements Store {
   /** Lists objects page by page, however long that takes. Pages may be empty. */
   async *entries({ start, after, ...rest }: ListQuery): AsyncIterable<ListedPage> {
     const { prefix } = this.layout
+    checkPath(`/${start.slice(0, start.lastIndexOf('/') + 1)}`)
+
     const listing = { ...rest, after: after && prefix + after, deadline: Number.POSITIVE_INFINITY }
     for await (const page of this.#list(start, listing)) yield pageBelow(prefix, page)
   }

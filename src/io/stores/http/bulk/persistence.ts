@@ -30,7 +30,9 @@ export interface PersistenceOptions {
   readonly counters?: Int32Array
   /** Ends the pauses. */
   readonly isStopped?: () => boolean
-  /** Called when the limit is reached. All later requests fail at once with this error. */
+  /** `op_timeout` doesn't change the limit, so the error doesn't name it. */
+  readonly isLimitFixed?: boolean
+  /** If set, the limit ends all work: other failures than "busy" lead there too, and later requests fail at once with this error. */
   readonly onGiveUp?: (error: IoError) => void
 }
 
@@ -80,7 +82,8 @@ export class Persistence {
 
       // "It doesn't exist" answers the question. S3 says that with "access denied" to whoever may not list the bucket.
       if (['NOT_FOUND', 'FORBIDDEN'].includes(codeOf(failure))) this.noteSuccess()
-      else if (codeOf(failure) !== 'CANCELLED') await this.#wait(failure, 0, repeater)
+      else if (codeOf(failure) !== 'CANCELLED' && this.#options.onGiveUp !== undefined)
+        await this.#wait(failure, 0, repeater)
       throw failure
     }
   }
@@ -137,11 +140,13 @@ export class Persistence {
   }
 
   #giveUp(failure: unknown): IoError {
-    const advice = 'check the storage, or raise op_timeout to wait longer'
+    const { isLimitFixed = false, onGiveUp } = this.#options
+    const advice = isLimitFixed ? 'check the storage' : 'check the storage, or raise op_timeout to wait longer'
     const message = `${messageOf(failure)}; no request has succeeded for ${this.#limitMs / 1000} s: ${advice}`
+    const error = new IoError(failure instanceof Busy ? 'THROTTLED' : 'TIMED_OUT', message)
 
-    this.#gaveUp = new IoError(failure instanceof Busy ? 'THROTTLED' : 'TIMED_OUT', message)
-    this.#options.onGiveUp?.(this.#gaveUp)
-    return this.#gaveUp
+    if (onGiveUp !== undefined) this.#gaveUp = error
+    onGiveUp?.(error)
+    return error
   }
 }
