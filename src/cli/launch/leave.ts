@@ -6,7 +6,7 @@ import { describeFailure } from '../shared/failure.ts'
 import { say } from '../terminal/say.ts'
 import type { Answer } from './remote/launcher.ts'
 
-/** A host that hasn't stopped its peer by then doesn't answer any more. */
+/** Hosts don't answer any more if none has stopped its peer for this long. 1,000 hosts together may take much longer. */
 const STOP_MS = 20_000
 /** After this time, the user is told why the command hasn't ended yet. */
 const TELL_AFTER_MS = 5000
@@ -37,10 +37,15 @@ export async function leavePeers<Peer extends PeerToLeave>(peers: readonly Peer[
   const kept = new Set(peers)
   const awaited = new Set(peers)
   const warnings: string[] = []
+  const silence = Promise.withResolvers<'late'>()
+  const timer = setTimeout(() => silence.resolve('late'), STOP_MS)
   const leaveAll = Promise.all(
     peers.map(async (peer) => {
       try {
-        if (await leavePeer(peer, leaving)) kept.delete(peer)
+        if ((await Promise.race([peer.stop(), silence.promise])) === 'late')
+          throw new Error(`${peer.target} does not answer`)
+        timer.refresh()
+        if (await clearPeer(peer, leaving)) kept.delete(peer)
       } catch (error) {
         warnings.push(describeFailure(error).message)
       }
@@ -55,13 +60,13 @@ export async function leavePeers<Peer extends PeerToLeave>(peers: readonly Peer[
     }
     await ended
   }
+  clearTimeout(timer)
   for (const warning of warnings) say(`warning: ${warning}`)
   return leaving.started === 'no' ? [] : [...kept]
 }
 
 /** False if its files stay. */
-async function leavePeer(peer: PeerToLeave, { started, end }: Leaving): Promise<boolean> {
-  if ((await atMost(STOP_MS, peer.stop())) === 'late') throw new Error(`${peer.target} does not answer`)
+async function clearPeer(peer: PeerToLeave, { started, end }: Leaving): Promise<boolean> {
   if (end?.results != null) await peer.fetch(end.results.dir)
   const hasArrived = end?.results != null && end.isWhole
   if (!hasArrived && (started === 'unknown' ? await peer.hasResults() : started) !== 'no') return false

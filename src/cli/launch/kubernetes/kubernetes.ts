@@ -14,7 +14,7 @@ import { printable, shellWord } from '../../shared/width.ts'
 import { say } from '../../terminal/say.ts'
 import { Host, WHILE_INPUT_IS_OPEN, whyFailed } from '../remote/host.ts'
 import { attachCommand, type HostFlags, type Launcher, runClient, type Site } from '../remote/launcher.ts'
-import { adviceOn, type ClusterEvent, reachOfClaim, readEvents, waitOf } from './pod-start.ts'
+import { adviceOn, type ClusterEvent, reachOfClaim, readEvents, StartProgress, waitOf } from './pod-start.ts'
 import { CONTAINER, RUN_LABEL } from './pod-template.ts'
 import {
   claimOf,
@@ -158,8 +158,7 @@ export class KubernetesLauncher implements Launcher {
   async #started(count: number): Promise<void> {
     const since = performance.now()
     let answeredAt = since
-    /** When each pod entered each of its states. */
-    const entered = new Map<string, number>()
+    const progress = new StartProgress()
     const told = new Set<string>()
     for (; !this.#isReleased; await sleep(POLL_MS + Math.min(answeredAt - since, NO_ANSWER_MS) / 20)) {
       const pods = await this.#list().catch((error: unknown) => {
@@ -173,12 +172,10 @@ export class KubernetesLauncher implements Launcher {
       if (waiting.length === 0) return
       if (answeredAt - since < TELL_AFTER_MS && !waiting.some(({ state }) => state === 'failed')) continue
       const events = await this.#events()
+      const stillMs = progress.stillMs(pods, answeredAt)
       const waits = waiting.map((pod) => {
-        const key = `${pod.name} ${pod.state}`
-        const enteredAt = entered.get(key) ?? answeredAt
-        entered.set(key, enteredAt)
         const { reason, limitMs } = waitOf(pod, events)
-        return { name: pod.name, reason: printable(reason), isLate: answeredAt - enteredAt >= limitMs }
+        return { name: pod.name, reason: printable(reason), isLate: stillMs >= limitMs }
       })
       if (waits.some(({ isLate }) => isLate)) {
         const table = renderColumns([['pod', 'problem'], ...waits.map(({ name, reason }) => [name, reason])])

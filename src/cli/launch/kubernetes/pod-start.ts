@@ -27,9 +27,23 @@ export function readEvents(json: string): ClusterEvent[] {
   return z.object({ items: z.array(eventSchema) }).parse(JSON.parse(json)).items
 }
 
+/** A cluster may create 1,000 volumes one after another, so a pod is only late if no pod gets any further. */
+export class StartProgress {
+  readonly #reached = new Set<string>()
+  #lastAt = 0
+
+  /** The time since a pod last reached a state for the first time. */
+  stillMs(pods: readonly Pick<Pod, 'name' | 'state'>[], now: number): number {
+    const before = this.#reached.size
+    for (const { name, state } of pods) this.#reached.add(`${name} ${state}`)
+    if (this.#reached.size > before) this.#lastAt = now
+    return now - this.#lastAt
+  }
+}
+
 export interface Wait {
   readonly reason: string
-  /** How long the pod may stay in its state. */
+  /** How long the pod may stay in its state while no other pod gets further. */
   readonly limitMs: number
 }
 

@@ -80,7 +80,7 @@ export function attachCommand(runId: string, flags: HostFlags, out: string = OUT
   return ['paceline', 'run', ...words].map(shellWord).join(' ')
 }
 
-/** kubectl waits forever for a server that has accepted its connection. This is enough to create 1,000 pods. */
+/** kubectl waits forever for a server that has accepted its connection. It prints each pod that it has created, so only silence counts. */
 const CLIENT_MS = 300_000
 
 /** Runs a client such as kubectl or squeue. Ctrl-C doesn't reach it, so that tidying up can finish. */
@@ -93,7 +93,13 @@ export async function runClient(
   try {
     const client = spawn(program, args, { stdio: 'pipe', detached: true, env })
     const timer = setTimeout(() => client.kill('SIGKILL'), CLIENT_MS)
-    const output = await outputOf(client, [Buffer.from(input)]).finally(() => clearTimeout(timer))
+    async function* printed(): AsyncGenerator<Buffer> {
+      for await (const chunk of client.stdout) {
+        timer.refresh()
+        yield chunk
+      }
+    }
+    const output = await outputOf(client, [Buffer.from(input)], printed()).finally(() => clearTimeout(timer))
     return client.killed ? { ...output, stderr: `${program} got no answer within ${CLIENT_MS / 1000} s` } : output
   } catch (error) {
     const text = `Cannot run ${program}: install it, or add its folder to PATH`

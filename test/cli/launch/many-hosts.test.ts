@@ -1,0 +1,32 @@
+/** The limits of launchers measure silence, so many hosts may take long together. */
+
+import { afterEach, expect, it, vi } from 'vitest'
+import { StartProgress } from '../../../src/cli/launch/kubernetes/pod-start.ts'
+import { leavePeers, type PeerToLeave } from '../../../src/cli/launch/leave.ts'
+
+afterEach(() => vi.useRealTimers())
+
+it('hosts may stop one after another, and only a silent one is kept', async () => {
+  vi.useFakeTimers()
+  const peers = [15, 30, 45, 60, 1000].map(
+    (seconds): PeerToLeave => ({
+      target: `after-${seconds}`,
+      stop: () => new Promise<void>((resolve) => setTimeout(resolve, 1000 * seconds)),
+      hasResults: async () => 'no',
+      fetch: async () => {},
+      remove: async () => {},
+    }),
+  )
+
+  const kept = leavePeers(peers, { started: 'unknown', end: null, quit: null })
+  await vi.advanceTimersByTimeAsync(81_000)
+  expect((await kept).map(({ target }) => target)).toEqual(['after-1000'])
+})
+
+it('the wait for pods begins again when one gets further, but not when it falls back', () => {
+  const progress = new StartProgress()
+  const states = ['starting', 'starting', 'running', 'starting', 'running'] as const
+  const waiting = { name: 'b', state: 'starting' } as const
+  const waits = states.map((state, at) => progress.stillMs([{ name: 'a', state }, waiting], 1000 * at))
+  expect(waits).toEqual([0, 1000, 0, 1000, 2000])
+})
