@@ -28,7 +28,7 @@ export {
   type Way,
 } from './kinds/consistency/data.ts'
 export { consistencyFolder } from './kinds/consistency/runner.ts'
-export { jobDevices, jobFileWrites, jobLeaves } from './kinds/fio/groups.ts'
+export { jobAmounts, jobDevices, jobFileWrites, jobLeaves } from './kinds/fio/groups.ts'
 export { JobLineError } from './kinds/fio/job-file.ts'
 export { withoutDeviceSlash } from './kinds/integrity/access.ts'
 export { auditTopic } from './kinds/integrity/audit-notes.ts'

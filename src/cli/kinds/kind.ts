@@ -48,6 +48,8 @@ export interface StageKind<Keys extends z.ZodRawShape = z.ZodRawShape, Work exte
   }
   /** The most memory that an agent needs for one iteration, if the kind doesn't use the engine's lanes. Default: none. */
   memoryBytes?(work: Work, agents: number): number
+  /** The seconds that an iteration without a duration takes on a slow storage. Default: null, the plan doesn't say how much work it is. */
+  estimate?(work: Work, agents: number): number | null
   /** Everything that the stage writes, deletes and runs. A run announces it before it starts. */
   effects(stage: StageWorks<Work>): Effects
 }

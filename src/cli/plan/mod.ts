@@ -14,5 +14,6 @@ export { curveName, NEVER, SEARCH_GAP, type SteadyRule, type StopRule } from './
 export { planOfLog } from './stages/one-stage.ts'
 export { type Skipped, skippedTypes } from './stages/skip.ts'
 export { TURNS_MAX, TYPICAL_TURNS } from './stages/turns.ts'
+export { type TimeNeeded, timeNeeded } from './time-needed.ts'
 export type * from './types.ts'
 export { agentsNotice, hasRejoin, localPeerNames } from './wanted.ts'

@@ -4,17 +4,9 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import {
-  cpusOn,
-  type Job,
-  minutesToAsk,
-  readJob,
-  timeNeeded,
-  timeWarning,
-  whyEnded,
-} from '../../../src/cli/launch/slurm/job.ts'
+import { cpusOn, type Job, minutesToAsk, readJob, timeNotice, whyEnded } from '../../../src/cli/launch/slurm/job.ts'
 import { SlurmLauncher } from '../../../src/cli/launch/slurm/slurm.ts'
-import { parsePlan } from '../../../src/cli/plan/mod.ts'
+import { parsePlan, timeNeeded } from '../../../src/cli/plan/mod.ts'
 
 const jobOf = (text: string, id = '7') => readJob(text, id) as Job
 
@@ -53,9 +45,12 @@ describe('a job', () => {
   })
 })
 
+const NO_TIME = { seconds: 0, limitedSeconds: 0, estimatedSeconds: 0, unknown: [] }
+
 describe('the time limit', () => {
-  const timed = { seconds: 1800, untimed: [] }
-  const open = { seconds: 1800, untimed: [null] }
+  const timed = { ...NO_TIME, seconds: 1800 }
+  const open = { ...timed, unknown: ['script'] }
+  const day = { ...NO_TIME, estimatedSeconds: 86_400 }
   const partitions = [
     'PartitionName=main Default=YES DefaultTime=00:10:00 MaxTime=10:00:00',
     'PartitionName=debug Default=NO DefaultTime=NONE MaxTime=00:20:00',
@@ -66,13 +61,15 @@ describe('the time limit', () => {
     const stage =
       '{ name: a, order: 1, type: execute, duration: 10m, repeat: 3, workload: [{ op: put, path: a/, size: 1 }] }'
     const plan = parsePlan(`target: null://x/\ndistributed: { stages: [${stage}] }`, 'plan.yaml')
-    expect(timeNeeded(plan)).toEqual(timed)
+    expect(timeNeeded(plan, ['a'])).toEqual(timed)
   })
 
   it.each([
     ['covers the plan', timed, '', 43],
-    ['covers the timeouts of stages without a duration', { seconds: 0, untimed: [60] }, '', 12],
-    ['has an hour for a stage without either', open, '', 109],
+    ['covers the timeouts of stages without a duration', { ...NO_TIME, limitedSeconds: 60 }, '', 12],
+    ['has an hour for a stage whose work is unknown', open, '', 109],
+    ['covers estimated work', day, 'other', 1654],
+    ['is all that the partition allows for more work', day, '', 600],
     ['stays within the partition', timed, 'debug', 20],
     ['is short if the plan says how long it takes', timed, 'long', 43],
     ["is the partition's if that is longer and the plan doesn't say", open, 'long', null],
@@ -81,9 +78,45 @@ describe('the time limit', () => {
     expect(minutesToAsk(needed, partitions, chosen)).toBe(minutes)
   })
 
+  const neededFor = (stages: string) => {
+    const objects = 'prepare: { ensure_objects: [{ base_uri: data/, count: 100000000, size: 1MiB }] }'
+    return timeNeeded(parsePlan(`target: file:///x/\nconcurrency: 10\n${objects}\nstages: [${stages}]`), ['a', 'b'])
+  }
+  const PUTS = 'workload: [{ op: put, path: new/, size: 1MiB }]'
+  const FILL = '{ type: prepare, timeout_secs: 1 }'
+
+  // Each of the two agents does 500 operations and 50 MiB per second.
+  it.each([
+    ['{ type: prepare }', 1_100_000],
+    [`${FILL}, { type: cleanup }`, 100_000],
+    [`${FILL}, { type: execute, duration: 1h, ${PUTS} }, { type: cleanup }`, 103_600],
+    [`${FILL}, { type: execute, epochs: 2, workload: [{ op: get, path: "data/*" }] }`, 2_200_000],
+    [`{ type: hybrid, expected_tasks: 1000000, ${PUTS} }`, 22_000],
+    [`{ type: hybrid, expected_tasks: 1000000, io_rate: 10, ${PUTS} }`, 100_000],
+    ['{ type: checkpoint, size: 1000GiB, count: 2, every: 1h }', 44_560],
+    ['{ type: integrity, duration: 1m, objects: 50000, size: 1MiB, concurrency: 10 }', 4400],
+    ['{ type: fio, job: "[a]\\nsize=5000m\\nruntime=8h\\ntime_based" }', 28_900],
+    ['{ type: custom, command: x, timeout: 5h }', 18_000],
+  ])('is estimated for %s', (stages, seconds) => {
+    expect(neededFor(stages)).toMatchObject({ estimatedSeconds: expect.closeTo(seconds, 0), unknown: [] })
+  })
+
+  it('is not estimated for commands and existing objects', () => {
+    const epoch = '{ name: read, type: execute, epochs: 1, workload: [{ op: get, path: "other/*" }] }'
+    expect(neededFor(`{ type: custom, command: x }, ${epoch}`).unknown).toEqual(['custom', 'read-epoch-1'])
+  })
+
+  it.each([
+    ['10:00:00', day, /^warning: .* in 10h.*estimated.*SALLOC_PARTITION/],
+    ['2-00:00:00', day, /^note: .* left, .*estimated/],
+    ['10:00:00', open, /^note: .*how long script may take/],
+  ])('of %s is said before the start', (left, needed, text) => {
+    expect(timeNotice(jobOf(`7|7|RUNNING|x|${left}|n1|None`), needed)).toMatch(text)
+  })
+
   it('causes a warning only if it comes before the end of the plan', () => {
     const warnings = ['10:00', '31:00', 'UNLIMITED'].map((left) =>
-      timeWarning(jobOf(`7|7|RUNNING|x|${left}|n1|None`), timed),
+      timeNotice(jobOf(`7|7|RUNNING|x|${left}|n1|None`), timed),
     )
     expect(warnings).toEqual([expect.stringMatching(/time limit in 10m 00s.*takes 30m 00s/), null, null])
   })
@@ -95,7 +128,7 @@ describe('after --attach', () => {
   const fake = (program: string, script: string) =>
     writeFileSync(path.join(bin, program), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
   const attached = (job: string | null) =>
-    new SlurmLauncher({ runId: 'a', nodes: null, usualNodes: 1, time: { seconds: 0, untimed: [] }, job })
+    new SlurmLauncher({ runId: 'a', nodes: null, usualNodes: 1, time: () => NO_TIME, job })
 
   beforeEach(() => {
     bin = mkdtempSync(path.join(tmpdir(), 'pl-slurm-'))

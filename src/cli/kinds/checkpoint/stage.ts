@@ -8,6 +8,7 @@ import { expandOps, type OpTemplate } from '../../language/storage.ts'
 import { formatGibibytes, plural } from '../../shared/format.ts'
 import { expectOf, threads, workloadOps } from '../keys.ts'
 import { type Part, type Scene, stageKind } from '../kind.ts'
+import { slowSeconds } from '../slow-storage.ts'
 import { agentsIn, notePlaceless, opIn, threadsOf, workloadOf } from '../work.ts'
 
 /** Ranks as in MLPerf Storage. */
@@ -81,6 +82,11 @@ export const checkpoint = stageKind({
     const ranks = checkpoint.ranks ?? members.count
     const bytes = checkpoint.bytes * (sharing === 'isolated' ? Math.ceil(ranks / members.count) / ranks : 1)
     return { stores: { uris: ops.flatMap(({ uris }) => uris), bytes } }
+  },
+  estimate({ checkpoint, concurrency }, agents) {
+    const { bytes = 0, ranks, everyMs = 0 } = checkpoint ?? {}
+    const working = Math.min(agents, ranks ?? agents)
+    return everyMs / 1000 + slowSeconds({ ops: concurrency, bytes: bytes / working }, concurrency, working)
   },
   effects: ({ iterations }) => ({
     writes: iterations.flatMap((shares) => {

@@ -5,6 +5,7 @@ import type { AgentPlace, Place } from '../../language/places.ts'
 import { flag } from '../../language/schema-values.ts'
 import { lanes, threads, uncounted } from '../keys.ts'
 import { type PlanContext, type Scene, stageKind, type Whole } from '../kind.ts'
+import { secondsOfSets } from '../slow-storage.ts'
 import { isStored, lanesOf, lanesText, placesText, putUrisOf, setsOf, storeOf, threadsOf, urisOf } from '../work.ts'
 
 export const cleanup = stageKind({
@@ -31,6 +32,7 @@ export const cleanup = stageKind({
   needs: ({ removesFolders }, { target, endpoints }) =>
     removesFolders === true ? { folders: endpoints ?? (target === null ? [] : [target]) } : {},
   describe: (work) => `deletes prepared and put objects, ${lanesText(work)}`,
+  estimate: (work, agents) => secondsOfSets(work, agents, false),
   effects({ iterations }) {
     const works = iterations.flat().map(({ work }) => work)
     const sets = works.flatMap(({ objects, trees }) => [...objects, ...trees])

@@ -42,5 +42,6 @@ export const custom = stageKind({
     return [...settings, ...[command, ...args].map(shellWord)].join(' ')
   },
   needs: ({ command }) => ({ commands: [command] }),
+  estimate: ({ timeoutMs }) => (timeoutMs === null ? null : timeoutMs / 1000),
   effects: () => ({ sentences: ['This plan runs commands on each agent.'] }),
 })

@@ -14,6 +14,7 @@ import {
 } from '../accelerators/stage.ts'
 import { length, uncounted, untilSteady } from '../keys.ts'
 import { type Part, type Reading, type Scene, stageKind, type Written } from '../kind.ts'
+import { secondsOfLoad } from '../slow-storage.ts'
 import { placeOfStage } from '../work.ts'
 import {
   describeLoad,
@@ -82,6 +83,7 @@ export const execute = stageKind({
   },
   describe: (work, shares) =>
     work.pace === undefined ? describeLoad(work, shares) : describePace(work.pace, work.concurrency),
+  estimate: secondsOfLoad,
   effects: loadEffects,
 })
 

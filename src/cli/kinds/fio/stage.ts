@@ -4,6 +4,7 @@ import {
   describeJobs,
   type FioWork,
   IoError,
+  jobAmounts,
   jobDevices,
   jobFileWrites,
   jobGroups,
@@ -16,6 +17,7 @@ import { scalarOf } from '../../language/job-files.ts'
 import { argument, text } from '../../language/schema-values.ts'
 import { cache, environment, expectOf, nameFrom, programOps, repeat, steppedProgram, untilSteady } from '../keys.ts'
 import { type Part, type Reading, stageKind, type Written } from '../kind.ts'
+import { slowSeconds } from '../slow-storage.ts'
 import { environmentOf, placesText } from '../work.ts'
 
 /** Variables that every command has; see `commandEnvironment` in src/io. */
@@ -72,6 +74,13 @@ export const fio = stageKind({
       : `fio ${jobNames(job).join(', ')}: ${[...new Set(describeJobs(job, env))].join('; ')}`,
   needs: (work) => (work.phase === 'layout' ? { jobs: [work] } : {}),
   leaves: { what: 'Files that fio created', places: ({ job, env }) => jobLeaves(job, env) },
+  estimate({ phase, job, env }, agents) {
+    const { ms, bytes, blocks } = jobAmounts(job, env)
+    if (phase === 'run' && ms !== null) return ms / 1000
+    return bytes === null
+      ? null
+      : slowSeconds({ ops: phase === 'run' ? blocks : 0, bytes }, Number.POSITIVE_INFINITY, agents)
+  },
   effects({ iterations, isCleaned }) {
     const works = iterations.flat().map(({ work }) => work)
     const places = works.flatMap(({ job, env }) => jobFileWrites(job, env))

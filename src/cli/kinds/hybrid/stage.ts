@@ -16,6 +16,7 @@ import {
 } from '../execute/workload.ts'
 import { length } from '../keys.ts'
 import { type Part, stageKind } from '../kind.ts'
+import { secondsOfLoad } from '../slow-storage.ts'
 
 export const hybrid = stageKind({
   about: 'Runs the workload for a given time or number of operations, whichever ends first.',
@@ -44,5 +45,6 @@ export const hybrid = stageKind({
     return { metrics: ['ops', 'throughput', 'p99'], parts: [part], ops: opsOfAllSteps(written, ops) }
   },
   describe: describeLoad,
+  estimate: secondsOfLoad,
   effects: loadEffects,
 })

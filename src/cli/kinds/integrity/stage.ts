@@ -15,6 +15,7 @@ import { count, duration, flag, size } from '../../language/schema-values.ts'
 import { formatBytes, formatCount, plural } from '../../shared/format.ts'
 import { expectOf, length, repeat, turns } from '../keys.ts'
 import { type Part, type Reading, type Scene, stageKind, type Written } from '../kind.ts'
+import { slowSeconds } from '../slow-storage.ts'
 import { isStored, opIn, storeOf, urisOf } from '../work.ts'
 
 const objectsMax = 100_000
@@ -105,6 +106,13 @@ export const integrity = stageKind({
     what: 'Objects of the integrity stage',
     places: ({ phase, bases, device }, planId, sequence) =>
       phase === 'load' && device === undefined ? bases.map((base) => base + integrityFolder(planId, sequence)) : [],
+  },
+  estimate({ objects, size, concurrency, bases, limitMs }, agents) {
+    if (limitMs !== undefined) return limitMs / 1000
+
+    // An audit reads the hot and the cold objects through each endpoint, and may read them a second time.
+    const ops = 2 * objects * (bases.length + 1)
+    return slowSeconds({ ops, bytes: ops * size }, concurrency, agents)
   },
   effects({ iterations, isCleaned }) {
     const all = iterations.flat().filter(({ work }) => work.phase === 'load')

@@ -6,6 +6,7 @@ import { type PrepareTemplate, readPrepare } from '../../language/storage.ts'
 import { formatBytes } from '../../shared/format.ts'
 import { lanes, threads, uncounted } from '../keys.ts'
 import { type Amount, type Reading, type Scene, type Shares, type StageDraft, stageKind } from '../kind.ts'
+import { secondsOfSets } from '../slow-storage.ts'
 import { lanesOf, lanesText, notePlaceless, setsOf, sizesText, storeOf, threadsOf } from '../work.ts'
 
 export const prepare = stageKind({
@@ -34,6 +35,7 @@ export const prepare = stageKind({
     const sizes = sizesText([...work.objects, ...work.trees].map(({ size }) => size))
     return `${objects} objects${sizes}, ${formatBytes(bytes)}, ${lanesText(work)}`
   },
+  estimate: (work, agents) => secondsOfSets(work, agents, true) + work.postDelayMs / 1000,
   effects: ({ iterations }) => ({
     writes: iterations.map((shares) => ({
       amount: amountOf(shares),

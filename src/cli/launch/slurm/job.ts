@@ -1,7 +1,7 @@
-/** What Slurm says about a job, and how much time a plan needs. Pure. */
+/** What Slurm says about a job, and how much time to ask for. Pure. */
 
-import type { Plan } from '../../plan/mod.ts'
-import { formatSeconds } from '../../shared/format.ts'
+import type { TimeNeeded } from '../../plan/mod.ts'
+import { formatSeconds, listed } from '../../shared/format.ts'
 import { readHostList } from '../remote/host-list.ts'
 
 /** The format of `squeue` that `readJob` reads. The reason is last, because it is free text. */
@@ -69,37 +69,31 @@ export function whyEnded(job: Job): string | null {
 
 export const MORE_TIME = 'Ask for more with SALLOC_TIMELIMIT, or with --time for a job of your own'
 
-export interface TimeNeeded {
-  /** The sum of the stages that have a duration. */
-  readonly seconds: number
-  /** For each stage that runs until its work is done: its timeout in seconds, or null. Then one wait for a lost agent. */
-  readonly untimed: readonly (number | null)[]
-}
-
-export function timeNeeded({ stages }: Pick<Plan, 'stages'>): TimeNeeded {
-  const untimed = stages.filter(({ expectedSeconds, validates }) => expectedSeconds === null && validates !== true)
-  const rejoinMs = stages.reduce((most, { spec }) => Math.max(most, spec.barrier.rejoinMs ?? 0), 0)
-  const timeouts = untimed.map(({ timeoutMs }) => (timeoutMs === null ? null : timeoutMs / 1000))
-  return {
-    seconds: stages.reduce((sum, { expectedSeconds }) => sum + (expectedSeconds ?? 0), 0),
-    untimed: rejoinMs === 0 ? timeouts : [...timeouts, rejoinMs / 1000],
-  }
-}
-
 /** For copying the program, starting the peers and fetching the results. */
 const AROUND_SECONDS = 600
 /** For barriers, and for stages that end late. */
 const MARGIN_PERCENT = 10
-/** For each stage with neither a duration nor a timeout. */
-const UNTIMED_SECONDS = 3600
+/** Once, if any work is estimated: for what no estimate covers, such as listings. */
+const SPARE_SECONDS = 3600
+/** For each iteration whose work can't be estimated. */
+const UNKNOWN_SECONDS = 3600
+
+function workSeconds({ seconds, limitedSeconds, estimatedSeconds, unknown }: TimeNeeded): number {
+  return seconds + limitedSeconds + estimatedSeconds + unknown.length * UNKNOWN_SECONDS
+}
+
+function isOpenEnded({ estimatedSeconds, unknown }: TimeNeeded): boolean {
+  return estimatedSeconds > 0 || unknown.length > 0
+}
 
 /**
  * The time limit to ask for. `partitions`: the output of `scontrol -o show partition`, or '' if that is unknown. `chosen`: the names in
  * SALLOC_PARTITION. Null leaves the limit to the partition, if its default is longer and the plan doesn't say how long it takes.
  */
-export function minutesToAsk({ seconds, untimed }: TimeNeeded, partitions: string, chosen: string): number | null {
-  const work = untimed.reduce<number>((sum, timeout) => sum + (timeout ?? UNTIMED_SECONDS), seconds)
-  const wanted = work + (work * MARGIN_PERCENT) / 100 + AROUND_SECONDS
+export function minutesToAsk(needed: TimeNeeded, partitions: string, chosen: string): number | null {
+  const work = workSeconds(needed)
+  const wanted =
+    work + (work * MARGIN_PERCENT) / 100 + AROUND_SECONDS + (needed.estimatedSeconds > 0 ? SPARE_SECONDS : 0)
   const field = (line: string, name: string) => new RegExp(`\\b${name}=(\\S+)`).exec(line)?.[1] ?? ''
   const lines = partitions
     .split('\n')
@@ -108,7 +102,7 @@ export function minutesToAsk({ seconds, untimed }: TimeNeeded, partitions: strin
     )
   const mostOf = (line: string) => secondsOf(field(line, 'MaxTime')) ?? Number.POSITIVE_INFINITY
   const usual = lines.map((line) => secondsOf(field(line, 'DefaultTime')) ?? mostOf(line))
-  if (untimed.includes(null) && usual.length > 0 && Math.min(...usual) >= wanted) return null
+  if (isOpenEnded(needed) && usual.length > 0 && Math.min(...usual) >= wanted) return null
   // A job that asks for more than its partition allows would wait forever.
   const most = lines.length === 0 ? wanted : Math.max(...lines.map(mostOf))
   return Math.ceil(Math.min(wanted, most) / 60)
@@ -117,11 +111,26 @@ export function minutesToAsk({ seconds, untimed }: TimeNeeded, partitions: strin
 /** The least time for starting the peers and fetching the results. */
 const START_SECONDS = 30
 
-/** Null if the job has time for all stages that have a duration. */
-export function timeWarning({ id, secondsLeft }: Job, { seconds, untimed }: TimeNeeded): string | null {
-  if (secondsLeft >= seconds + START_SECONDS) return null
-  const takes = `${untimed.length > 0 ? 'more than ' : ''}${formatSeconds(seconds)}`
-  return `warning: Slurm job ${id} reaches its time limit in ${formatSeconds(secondsLeft)}, and the plan takes ${takes} after its start. ${MORE_TIME}`
+/** What the user is told about the time limit before the start. Null if the job has none, or if it surely has enough time. */
+export function timeNotice({ id, secondsLeft }: Job, needed: TimeNeeded): string | null {
+  if (secondsLeft === Number.POSITIVE_INFINITY) return null
+
+  const { seconds, limitedSeconds, estimatedSeconds, unknown } = needed
+  const limit = `Slurm job ${id} reaches its time limit in ${formatSeconds(secondsLeft)}`
+  if (secondsLeft < seconds + START_SECONDS) {
+    const takes = `${workSeconds(needed) > seconds ? 'more than ' : ''}${formatSeconds(seconds)}`
+    return `warning: ${limit}, and the plan takes ${takes} after its start. ${MORE_TIME}`
+  }
+
+  const most = Math.ceil(seconds + limitedSeconds + estimatedSeconds)
+  const estimate = `on a slow storage the plan takes an estimated ${formatSeconds(most)}`
+  if (secondsLeft < most + START_SECONDS) {
+    return `warning: ${limit}, and ${estimate}. ${MORE_TIME}. If the partition allows no more, set SALLOC_PARTITION`
+  }
+
+  const note = `note: Slurm job ${id} has ${formatSeconds(secondsLeft)} left`
+  if (unknown.length > 0) return `${note}, and the plan doesn't say how long ${listed(unknown)} may take. ${MORE_TIME}`
+  return estimatedSeconds > 0 ? `${note}, and ${estimate}` : null
 }
 
 /** How many CPUs a job has on a node. `counts` is written as `72(x2),36`, in the order of `nodes`. Null if they don't say. */

@@ -1,10 +1,11 @@
 /** Turns the flags of a command into the launcher for its Slurm job. */
 
-import { hasRejoin, localPeerNames, withAgents } from '../../plan/mod.ts'
+import { hasRejoin, localPeerNames, type TimeNeeded, timeNeeded, withAgents } from '../../plan/mod.ts'
 import { say } from '../../terminal/say.ts'
 import type { LauncherMaker } from '../remote/launcher.ts'
-import { timeNeeded } from './job.ts'
 import { SlurmLauncher } from './slurm.ts'
+
+const NO_TIME: TimeNeeded = { seconds: 0, limitedSeconds: 0, estimatedSeconds: 0, unknown: [] }
 
 export const slurm: LauncherMaker = {
   async forRun({ command, runId, plan }) {
@@ -12,11 +13,14 @@ export const slurm: LauncherMaker = {
       say("note: Slurm removes a failed node from its job, so its agent can't rejoin. To restart hosts, use --hosts")
     }
     const usualNodes = localPeerNames(plan, null).length
-    const time = timeNeeded(withAgents(plan, localPeerNames(plan, command.nodes)))
+    const time = (nodes: number): TimeNeeded => {
+      const names = localPeerNames(plan, nodes)
+      return timeNeeded(withAgents(plan, names), names)
+    }
     return new SlurmLauncher({ runId, nodes: command.nodes, usualNodes, time, job: null })
   },
   async forAttach(_command, runId, site) {
     const job = site?.kind === 'slurm' ? site.job : null
-    return new SlurmLauncher({ runId, nodes: null, usualNodes: 1, time: { seconds: 0, untimed: [] }, job })
+    return new SlurmLauncher({ runId, nodes: null, usualNodes: 1, time: () => NO_TIME, job })
   },
 }

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Options } from '../../arguments/command-table.ts'
 import { setEnvironment } from '../../arguments/env-file.ts'
 import { REPEATS_MAX } from '../../arguments/flags.ts'
-import { hasRejoin, withAgents } from '../../plan/mod.ts'
+import { hasRejoin, timeNeeded, withAgents } from '../../plan/mod.ts'
 import { newFolder, readDecisions } from '../../results/mod.ts'
 import { endOfFolder, folderOfSamePlan } from '../../session/earlier-results.ts'
 import type { Launch } from '../../session/ending.ts'
@@ -23,7 +23,7 @@ import { multiaddrOf } from '../remote/host.ts'
 import { planHosts, readHostList } from '../remote/host-list.ts'
 import { inCache, writePrivate } from '../remote/run-state.ts'
 import { askAboutJob, askWhyEnded } from './ask.ts'
-import { timeNeeded, timeWarning } from './job.ts'
+import { timeNotice } from './job.ts'
 import { endIfOrphaned, forbidRequeue } from './slurm.ts'
 import { useCpusOfJob } from './task-cpus.ts'
 import { endOfOtherTask, TASK_FAILED } from './task-exit.ts'
@@ -75,8 +75,8 @@ export async function runAsTask(given: Options<'run'>, { tell, announcement, ...
     }
     if (given.secretFile === null) await writePrivate(keyFile, (await import('../../../mesh/mod.ts')).generateSecret())
     tellNotices({ plan, announcement }, agents.length)
-    const warning = job && timeWarning(job, timeNeeded(plan))
-    if (warning !== null) say(warning)
+    const notice = job && timeNotice(job, timeNeeded(plan, names))
+    if (notice !== null) say(notice)
     await checkOut(command.out)
     const end = await runOnLocalPeers(command, plan, await readSecret(command.secretFile), {
       ...{ signals: watchSignals(), task },

@@ -3,6 +3,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
+import type { TimeNeeded } from '../../plan/mod.ts'
 import { atMost } from '../../shared/at-most.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import { describeFailure } from '../../shared/failure.ts'
@@ -11,7 +12,7 @@ import { say } from '../../terminal/say.ts'
 import { Host, multiaddrOf, WHILE_INPUT_IS_OPEN } from '../remote/host.ts'
 import { type HostFlags, type Launcher, runClient, type Site } from '../remote/launcher.ts'
 import { ask, askAboutJob, askWhyEnded, FORGOTTEN, plainEnvironment } from './ask.ts'
-import { ENDED, hasEnded, type Job, minutesToAsk, type TimeNeeded, timeWarning } from './job.ts'
+import { ENDED, hasEnded, type Job, minutesToAsk, timeNotice } from './job.ts'
 
 /** Time for salloc to give its job back. */
 const RELEASE_MS = 5000
@@ -86,7 +87,8 @@ export interface SlurmOptions {
   /** Null: all nodes of the job that this command runs in, else `usualNodes`. */
   readonly nodes: number | null
   readonly usualNodes: number
-  readonly time: TimeNeeded
+  /** For this number of nodes. */
+  readonly time: (nodes: number) => TimeNeeded
   /** The job of an earlier command. */
   readonly job: string | null
 }
@@ -126,8 +128,8 @@ export class SlurmLauncher implements Launcher {
       const text = `Slurm job ${this.#job} ${has}. Without SLURM_JOB_ID, Paceline asks for a new job`
       throw new PacelineError('SLURM_FAILED', text)
     }
-    const warning = timeWarning(job, time)
-    if (warning !== null) say(warning)
+    const notice = timeNotice(job, time(wanted ?? nodes.length))
+    if (notice !== null) say(notice)
     const batch = await forbidRequeue(job)
     const other = nodes.findLast((node) => node !== batch)
     if (batch !== null && other !== undefined) {
@@ -140,7 +142,7 @@ export class SlurmLauncher implements Launcher {
     await runClient('salloc', ['--version'])
     const { SALLOC_TIMELIMIT, SALLOC_PARTITION = '' } = process.env
     const partitions = await ask('scontrol', '-a', '-o', 'show', 'partition').catch(() => '')
-    const minutes = SALLOC_TIMELIMIT ? null : minutesToAsk(this.#options.time, partitions, SALLOC_PARTITION)
+    const minutes = SALLOC_TIMELIMIT ? null : minutesToAsk(this.#options.time(nodes), partitions, SALLOC_PARTITION)
     if (this.#isReleased) throw new PacelineError('SLURM_FAILED', 'The run was cancelled before it had a job')
     say(`Asking Slurm for ${plural(nodes, 'node')}${minutes === null ? '' : ` for ${plural(minutes, 'minute')}`}`)
     const flags = [`--job-name=${this.#jobName}`, `--nodes=${nodes}`, '--exclusive', '--mem=0', '--no-kill']

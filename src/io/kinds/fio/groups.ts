@@ -4,8 +4,9 @@ import path from 'node:path'
 import { devicePath } from '../../shared/schemes.ts'
 import { datalessEngine } from './engines.ts'
 import { groupsOf, type JobSection, jobOfGroup, optionOf, readJobFile, writes } from './job-file.ts'
-import { splitPaths } from './paths.ts'
+import { bytesIn, splitPaths } from './paths.ts'
 import { checkOptions } from './refused.ts'
+import { msIn } from './timing.ts'
 
 /** Names of its sections. */
 export function jobNames(text: string): string[] {
@@ -78,6 +79,30 @@ export function jobLeaves(text: string, env: Readonly<Record<string, string>>): 
     if (!path.isAbsolute(file)) return `files in ${folder === '.' ? "fio's working folder" : folder}`
     return file.includes('$') ? `files in ${folder}` : file
   })
+}
+
+/** The longest `runtime` of a group with its delay and ramp, and the sum of its sizes. Each is null unless all sections have one. */
+export function jobAmounts(
+  text: string,
+  env: Readonly<Record<string, string>>,
+): { ms: number | null; bytes: number | null; blocks: number } {
+  const writtenIn = optionsWith(env)
+  // NaN stands for unknown, and stays so in sums.
+  let ms = 0
+  let bytes = 0
+  let blocks = 0
+
+  for (const section of readJobFile(text)) {
+    const time = (name: string): number => msIn(writtenIn(section, name) ?? '0') ?? Number.NaN
+    const ownMs = time('startdelay') + time('ramp_time') + (time('runtime') || Number.NaN)
+    ms = writtenIn(section, 'wait_for') === null ? Math.max(ms, ownMs) : ms + ownMs
+
+    const times = Number(writtenIn(section, 'numjobs') ?? 1) * Number(writtenIn(section, 'loops') ?? 1)
+    const ownBytes = times * (bytesIn(writtenIn(section, 'size')) ?? Number.NaN)
+    bytes += ownBytes
+    blocks += ownBytes / (bytesIn(writtenIn(section, 'bs')) || 4096)
+  }
+  return { ms: Number.isNaN(ms) ? null : ms, bytes: Number.isNaN(bytes) ? null : bytes, blocks }
 }
 
 const isDevice = (place: string): boolean => path.isAbsolute(place) && devicePath(`file://${place}`) !== null
