@@ -1,6 +1,6 @@
 /** An upper bound for the memory that an agent needs in each iteration of a plan. The constants are measured and rounded up. Pure. */
 
-import { memoryOf, PERF_SAMPLES_ALL_MAX, type StageMemory } from '../../io/mod.ts'
+import { KEPT_LISTINGS_BYTES, memoryOf, PERF_SAMPLES_ALL_MAX, type StageMemory } from '../../io/mod.ts'
 import { kinds, type Shares } from '../kinds/mod.ts'
 import type { Plan } from './types.ts'
 
@@ -29,8 +29,11 @@ export function memoriesOf(
   isDeno = 'Deno' in globalThis,
 ): IterationMemory[] {
   let [keptBytes, keptSamples] = [0, 0]
+  const memories = iterations.map((shares) => shares.map(({ work }) => memoryOf(work, hasModule)))
+  const keptListings = keptListingsBytes(plan, memories)
+
   return iterations.map((shares, at) => {
-    const all = shares.map(({ work }) => memoryOf(work, hasModule))
+    const all = memories[at] ?? []
     const most = (key: keyof StageMemory): number => Math.max(0, ...all.map((one) => one[key]))
     const agents = shares.reduce((sum, share) => sum + share.agents, 0)
     const [stage, work] = [plan.stages[at], shares[0]?.work]
@@ -42,9 +45,30 @@ export function memoriesOf(
     keptSamples += samples
     const results = agents * AGENT_BYTES + samples * SAMPLE_BYTES.open + keptSamples * SAMPLE_BYTES.kept
     const own = Math.max(0, ...shares.map(({ work }) => (stage && kinds[stage.type].memoryBytes?.(work, agents)) ?? 0))
-    const engine =
-      keptBytes + (isDeno && keptBytes > 0 ? DENO_TLS_BYTES : 0) + most('entriesBytes') + most('otherBytes')
+    const entriesBytes = most('entriesBytes') + (keptListings.get(at + 1) ?? 0)
+    const engine = keptBytes + (isDeno && keptBytes > 0 ? DENO_TLS_BYTES : 0) + entriesBytes + most('otherBytes')
     const bytes = Math.ceil(NODE_BYTES + (plan.opLog === null ? 0 : OP_LOG_BYTES) + results + own + engine)
-    return { bytes, threads: most('threads'), entriesBytes: most('entriesBytes') }
+    return { bytes, threads: most('threads'), entriesBytes }
   })
+}
+
+/** By sequence: the listings that an agent may hold for other stages. The iterations of one stage have the same paths. */
+function keptListingsBytes({ outline }: Plan, memories: readonly (readonly StageMemory[])[]): Map<number, number> {
+  const listed = outline.stages.map(({ iterations }) =>
+    iterations
+      .flatMap(({ sequence }) => memories[sequence - 1] ?? [])
+      .reduce((most, { listingsBytes }) => Math.max(most, listingsBytes), 0),
+  )
+  const total = listed.reduce((sum, bytes) => sum + bytes, 0)
+  const first = listed.findIndex((bytes) => bytes > 0)
+  const last = listed.findLastIndex((bytes) => bytes > 0)
+
+  const kept = new Map<number, number>()
+  for (const [at, { iterations }] of outline.stages.entries()) {
+    if (at < first || at > last) continue
+    // Collecting names takes twice their size for a moment.
+    const bytes = Math.min(2 * KEPT_LISTINGS_BYTES, total - (listed[at] ?? 0))
+    for (const { sequence } of iterations) kept.set(sequence, bytes)
+  }
+  return kept
 }

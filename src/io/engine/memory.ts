@@ -38,8 +38,8 @@ const COUNTERS_BYTES = MIB / 4
 const REQUEST_BYTES = 2.5 * MIB
 /** A name in a listing or an operation of a log, while it is read. Names of up to about 100 bytes fit. */
 const ENTRY_BYTES = 400
-/** An object in the tables of sizes and of matching names, which are copied for the C module. Larger sets have no tables. */
-const TABLE = { bytes: 32, objectsMax: 20_000_000 }
+/** An object in the tables of sizes and of matching names, which are copied for the C module. Larger sets only have bits. */
+const TABLE = { bytes: 32, objectsMax: 20_000_000, bytesBeyond: 0.5 }
 
 export interface StageMemory {
   /** Threads that send requests. */
@@ -48,10 +48,12 @@ export interface StageMemory {
   readonly keptBytes: number
   /** Of listings and logs, if they are as long as an agent allows. */
   readonly entriesBytes: number
+  /** The part of that which is for listings. */
+  readonly listingsBytes: number
   readonly otherBytes: number
 }
 
-const NOTHING: StageMemory = { threads: 0, keptBytes: 0, entriesBytes: 0, otherBytes: 0 }
+const NOTHING: StageMemory = { threads: 0, keptBytes: 0, entriesBytes: 0, listingsBytes: 0, otherBytes: 0 }
 
 /** Only of lanes. `hasModule`: the C module does the operations on files. */
 export function memoryOf(work: StageWork, hasModule: boolean): StageMemory {
@@ -59,10 +61,12 @@ export function memoryOf(work: StageWork, hasModule: boolean): StageMemory {
   const threads = mayRequest(work) ? mostThreads(work) : 0
   const histograms = 8 * HISTOGRAM_LENGTH * slotsFor(work)
   const requests = threads === 0 ? 0 : mostLanes(work) * partsOf(work)
+  const entriesBytes = isWorkload(work) ? ENTRY_BYTES * entriesOf(work) : 0
   return {
     threads,
     keptBytes: threads * (THREAD_BYTES + histograms) + requests * REQUEST_BYTES,
-    entriesBytes: isWorkload(work) ? ENTRY_BYTES * entriesOf(work) : 0,
+    entriesBytes,
+    listingsBytes: isWorkload(work) && work.replay == null ? entriesBytes : 0,
     otherBytes: histograms + fileLanesBytes(work, hasModule) + (isWorkload(work) ? tablesBytes(work) : 0),
   }
 }
@@ -93,5 +97,6 @@ function entriesOf(work: ExecuteWork): number {
 
 function tablesBytes({ prepared, trees, ops }: ExecuteWork): number {
   const counts = [...prepared.map(({ count }) => count), ...trees.map(treeFiles)]
-  return ops.length * TABLE.bytes * counts.reduce((sum, count) => sum + (count > TABLE.objectsMax ? 0 : count), 0)
+  const bytesOf = (count: number): number => count * (count > TABLE.objectsMax ? TABLE.bytesBeyond : TABLE.bytes)
+  return ops.length * counts.reduce((sum, count) => sum + bytesOf(count), 0)
 }

@@ -57,3 +57,13 @@ it('validate names the parts that an agent may not need', () => {
     /^memory: at most .*\n +19[01][.\d]* MiB of it .* listings or logs.\n +It includes up to 16 threads/m,
   )
 })
+
+it('the bound includes the listings that are kept for other stages, up to their limit', () => {
+  const plan = (count: number): string[] => {
+    const stage = (at: number): string => `{ name: s${at}, type: execute, workload: [{ op: get, path: "old/${at}*" }] }`
+    return ['target: file:///data/', `stages: [${Array.from({ length: count }, (_, at) => stage(at))}]`]
+  }
+
+  expect(mib(...plan(2)) - mib(...plan(1))).toBeCloseTo(191, -1)
+  expect(mib(...plan(20)) - mib(...plan(1))).toBeCloseTo(1024, -1)
+})

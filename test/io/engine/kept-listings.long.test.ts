@@ -156,3 +156,17 @@ it('tells how far it is, and stops when it is cancelled', async () => {
   expect(stop.signal.reason).toBe(1000)
   expect(await stage.run({ startAt: now(), signal: stop.signal })).toMatchObject({ code: 'CANCELLED' })
 })
+
+it('a silent server ends a listing', async () => {
+  const { bucket, base, newEngine } = await filledBucket()
+  const stage = await newEngine().arm(
+    { ...epoch(op('stat', `${base}old/*`)), opTimeoutMs: undefined, silenceMs: 500 },
+    context(),
+  )
+  bucket.hold = () => new Promise(() => {})
+
+  expect(await stage.run({ startAt: now(), signal })).toMatchObject({
+    status: 'failed',
+    reason: expect.stringContaining('op_timeout'),
+  })
+})

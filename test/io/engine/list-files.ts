@@ -2,7 +2,6 @@ import { COUNTER, openReader } from '../../../src/io/engine/objects/listing.ts'
 import { survey } from '../../../src/io/engine/objects/survey.ts'
 import type { Listing } from '../../../src/io/lanes/jobs.ts'
 import { ListedNames } from '../../../src/io/lanes/load/parts.ts'
-import { patienceOf } from '../../../src/io/shared/progress.ts'
 import { allowing } from '../helpers.ts'
 
 export function namesIn(listing: Listing): string[] {
@@ -17,7 +16,7 @@ export async function listFiles(
   later = { count: 0, spareBytes: 0 },
 ): Promise<{ names: string[]; seen: number }> {
   const counters = new Float64Array(COUNTER.LENGTH)
-  const reader = await openReader({ containment: allowing(folder), remote: null, patience: patienceOf({}), counters })
+  const reader = await openReader({ containment: allowing(folder), remote: null, limits: {}, counters })
   const query = {
     key: '',
     uris: [`file://${folder}/${pattern}`],

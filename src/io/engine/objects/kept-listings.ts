@@ -222,17 +222,17 @@ export function watchListing(
   signal: AbortSignal,
 ): { watched: Watched; access: ListAccess } {
   const counters = new Float64Array(new SharedArrayBuffer(8 * COUNTER.LENGTH))
-  const patience = patienceOf(onlyRaised(work))
+  const limits = onlyRaised(work)
   const progress = (): number => counters[COUNTER.BEATS] as number
   return {
     watched: {
       what: 'The listing',
       uris: folders,
       ms: patienceOf(work).silenceMs,
-      stillMs: patience.silenceMs,
+      stillMs: patienceOf(limits).silenceMs,
       progress,
       signal,
     },
-    access: { containment, remote, patience, counters },
+    access: { containment, remote, limits, counters },
   }
 }

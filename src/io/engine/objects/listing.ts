@@ -2,7 +2,7 @@
 
 import type { Listing } from '../../lanes/jobs.ts'
 import { IoError } from '../../shared/errors.ts'
-import type { Patience } from '../../shared/progress.ts'
+import { patienceOf, type TimeLimits } from '../../shared/progress.ts'
 import type { Containment } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
 import { FileStore } from '../../stores/file.ts'
@@ -27,7 +27,7 @@ interface Kept {
 export interface ListAccess {
   readonly containment: Containment
   readonly remote: RemoteSettings | null
-  readonly patience: Patience
+  readonly limits: TimeLimits
   /** In shared memory. Only the thread that lists writes them. */
   readonly counters: Float64Array
 }
@@ -42,11 +42,11 @@ export interface Reader {
 
 /** Its requests outlast a busy storage. A task needs no `signal`: it is cancelled by ending its thread. */
 export async function openReader(
-  { containment, remote, patience, counters }: ListAccess,
+  { containment, remote, limits, counters }: ListAccess,
   signal = new AbortController().signal,
 ): Promise<Reader> {
-  const persistence = new Persistence({ limitMs: patience.silenceMs })
-  const stores = new Stores(containment, remote && (await openRemote(remote, { persistence, signal })))
+  const persistence = new Persistence({ limitMs: patienceOf(limits).silenceMs })
+  const stores = new Stores(containment, remote && (await openRemote(remote, { limits, persistence, signal })))
   const add = (counter: number, amount: number): void => {
     counters[counter] = (counters[counter] as number) + amount
   }

@@ -1,6 +1,7 @@
 /** Decides which prepared objects each op of a workload may use. Pure. With many objects it takes a while, and runs as a task. */
 
 import { isOwnOp } from '../../lanes/lane-plan.ts'
+import type { Automaton } from '../../shared/objects/automaton.ts'
 import { type Collection, collectionsOf, FlatSet } from '../../shared/objects/collections.ts'
 import { pathsOf } from '../../shared/objects/glob.ts'
 import { matchCollection } from '../../shared/objects/matching.ts'
@@ -9,6 +10,7 @@ import {
   intersection,
   NO_NUMBERS,
   numberAt,
+  remembered,
   type Selection,
   slice,
   union,
@@ -88,7 +90,7 @@ export function selectObjects(job: SelectJob): Selected[] {
     const history = job.histories[index] as History
     const unmade = history.unmade.map((share): Selection => ({ ...share, table: null })).reduce(union, NO_NUMBERS)
     const wishes = entries.map(({ op, paths }) => {
-      const matched = canUse(op, collection) ? matchCollection(collection, paths) : NO_NUMBERS
+      const matched = canUse(op, collection) ? matchesOf(op, paths, collection) : NO_NUMBERS
       // A put creates missing objects.
       return { op, matched: matched.count, wanted: op.op === 'put' ? matched : without(matched, unmade) }
     })
@@ -101,6 +103,15 @@ export function selectObjects(job: SelectJob): Selected[] {
     })
     return { uses, consumed: dealer.consumed }
   })
+}
+
+/** A pattern that picks single folders among 100 million takes seconds, and each step of a curve asks again. */
+const recentMatches = new Map<string, Selection>()
+const RECENT_MAX = 8
+
+function matchesOf({ uris, pattern }: WorkloadOp, paths: Automaton, collection: Collection): Selection {
+  const key = JSON.stringify([uris, pattern, collection.id, collection.count, collection.layout])
+  return remembered(recentMatches, key, () => matchCollection(collection, paths), RECENT_MAX)
 }
 
 interface Wish {

@@ -41,7 +41,11 @@ export interface TraceFormat {
 
 /** `agentIndex` of `agents`. */
 export function partOf(log: ReplayLog, agentIndex: number, agents: number): ReplayPart {
-  const own = new Uint32Array(log.shares).reduce((count, share) => count + Number(share % agents === agentIndex), 0)
+  // Plain loops, because this runs on the main thread for up to ten million rows.
+  const shares = new Uint32Array(log.shares)
+  let own = 0
+  for (let at = 0; at < shares.length; at++) if ((shares[at] as number) % agents === agentIndex) own++
+
   const part = {
     log,
     own: new SharedArrayBuffer(4 * own),
@@ -51,8 +55,7 @@ export function partOf(log: ReplayLog, agentIndex: number, agents: number): Repl
   }
   const positions = new Uint32Array(part.own)
   let next = 0
-  for (const [at, share] of new Uint32Array(log.shares).entries())
-    if (share % agents === agentIndex) positions[next++] = at
+  for (let at = 0; at < shares.length; at++) if ((shares[at] as number) % agents === agentIndex) positions[next++] = at
   new Float64Array(part.sizes).fill(-1)
   return part
 }

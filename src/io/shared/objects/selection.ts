@@ -151,11 +151,16 @@ function combine(a: Selection, b: Selection, end: number, join: (one: number, ot
 const REMEMBERED_MAX = 1024
 
 /** The value of a key, which is only computed if the map doesn't have it. */
-export function remembered<Key, Value>(known: Map<Key, Value>, key: Key, compute: () => Value): Value {
+export function remembered<Key, Value>(
+  known: Map<Key, Value>,
+  key: Key,
+  compute: () => Value,
+  most = REMEMBERED_MAX,
+): Value {
   let value = known.get(key)
   if (value === undefined) {
     value = compute()
-    if (known.size === REMEMBERED_MAX) known.clear()
+    if (known.size === most) known.clear()
     known.set(key, value)
   }
   return value
