@@ -24,7 +24,8 @@ const { values } = parseArgs({
 /** What ten times the objects may cost. */
 const WORK_TIMES_MAX = 12
 const MEMORY_TIMES_MAX = 1.5
-const RUN_ID = 'scale'
+/** Runs with the same ID on one machine would join each other. */
+const RUN_ID = `scale-${process.pid}`
 const READ = 'read of existing names'
 
 interface Row extends Usage {

@@ -157,7 +157,7 @@ export interface Job {
    * Float64. [0]: start time by the engine's clock, ms. [1 + lane]: the engine's clock minus the thread's clock, ms.
    */
   readonly clock: SharedArrayBuffer
-  /** Int32 counters from which lanes take the next objects: [op] in a workload, else [0]. [1]: subtrees of a cleanup. */
+  /** Int32 counters from which lanes take the next objects: [op] in a workload, else [0]. Prepares and cleanups add their own. */
   readonly cursors: SharedArrayBuffer
   readonly sources: readonly Source[]
   /** For each op: the contents that its objects may have, if the plan hasn't prepared them or has replaced them. */

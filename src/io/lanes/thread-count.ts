@@ -57,7 +57,7 @@ function neededBy(work: LaneWork, context: Agents | null): number {
     const bytes = sets.reduce((sum, set) => sum + set.count * meanBytes(set), 0) / Math.max(1, count)
     return Math.min(filledBy(work.concurrency, bytes), (count * costOf(bytes)) / WORTH_SECONDS)
   }
-  // Puts don't count: each thread would have to list all of them, which costs more than deleting them.
+  // Puts don't count: their number isn't known, and one thread deletes them as fast as a listing names them.
   const cost = work.mode === 'strict' ? CPU_SECONDS.request : CPU_SECONDS.deleted
   return Math.min(filledBy(work.concurrency, 0), (count * cost) / WORTH_SECONDS)
 }

@@ -62,6 +62,8 @@ interface Deletes {
   readonly parts: readonly (Share & { readonly collection: number })[]
   readonly trees: readonly TreeShare[]
   readonly places: readonly PutPlace[]
+  /** When a lane of this thread last deleted an object, by the thread's clock, ms. */
+  deletedAt: number
 }
 
 const deletesByJob = new WeakMap<Job, Deletes>()
@@ -74,7 +76,7 @@ function deletesOf(job: Job, work: CleanupWork): Deletes {
   const parts = sections.flatMap((own, collection) =>
     own.flatMap(({ shares }) => shares.map((share) => ({ ...share, collection }))),
   )
-  const deletes = { parts, trees, places: new PutShare(work, job.context).places }
+  const deletes = { parts, trees, places: new PutShare(work, job.context).places, deletedAt: 0 }
   deletesByJob.set(job, deletes)
   return deletes
 }
@@ -83,11 +85,9 @@ export class CleanupLane implements Script {
   readonly #lane: LaneContext
   readonly #work: CleanupWork
   readonly #stores: readonly CollectionStores[]
-  readonly #parts: Deletes['parts']
-  /** Number of objects that JavaScript has to choose from `#parts`. */
+  readonly #deletes: Deletes
+  /** Number of objects that JavaScript has to choose from its parts. */
   #count: number
-  readonly #trees: readonly TreeShare[]
-  readonly #places: readonly PutPlace[]
   /** Number of collections that belong to this agent or are shared. The ones after them belonged to lost agents. */
   readonly #ownCollections: number
   readonly #steps: Iterator<Next>
@@ -110,12 +110,9 @@ export class CleanupLane implements Script {
     this.#work = work
     const { context } = lane.job
     this.#ownCollections = collectionsIn(work, { agent: context.agent }).length
-    const { parts, trees, places } = deletesOf(lane.job, work)
+    this.#deletes = deletesOf(lane.job, work)
     this.#stores = storesOf(lane)
-    this.#parts = parts
-    this.#count = objectsIn(parts)
-    this.#trees = trees
-    this.#places = places
+    this.#count = objectsIn(this.#deletes.parts)
     // A strict cleanup looks at each object, so batches would gain nothing.
     this.#batches = work.mode !== 'strict' && urisOf(work).every(isRemote) ? new Map() : null
     this.#steps = this.#plan()
@@ -145,14 +142,14 @@ export class CleanupLane implements Script {
     yield* this.#removeTrees()
 
     const { job, seat } = this.#lane
-    for (const { puts, ranges } of this.#places) {
+    for (const { puts, ranges } of this.#deletes.places) {
       const own = ranges.filter(({ group }) => group % job.threads === seat.index % job.threads)
       for (const same of Map.groupBy(own, ({ kind }) => kind).values()) {
         // Lanes begin at different ranges, so that these are listed at the same time. Then they help with the others.
         const first = Math.floor((seat.index * same.length) / job.lanes)
         for (const range of [...same.slice(first), ...same.slice(0, first)]) yield* this.#removePuts(puts, range)
       }
-      if (this.#places.length > 1) yield* this.#meetOthers(puts.folder + puts.prefix)
+      if (this.#deletes.places.length > 1) yield* this.#meetOthers(puts.folder + puts.prefix)
     }
   }
 
@@ -185,7 +182,7 @@ export class CleanupLane implements Script {
     let taken = take()
     let before = 0
 
-    for (const { collection, first, step, count } of this.#parts) {
+    for (const { collection, first, step, count } of this.#deletes.parts) {
       while (taken !== null && taken.first < before + count) {
         yield* this.#removeNumber(collection, first + (taken.first - before) * step)
         if (++taken.first === taken.end) taken = take()
@@ -220,9 +217,9 @@ export class CleanupLane implements Script {
   }
 
   #nextSubtree(): { readonly tree: TreeShare; readonly index: number } | null {
-    if (this.#trees.length === 0) return null
+    if (this.#deletes.trees.length === 0) return null
     let left = Atomics.add(this.#lane.cursors, 1, 1)
-    for (const tree of this.#trees) {
+    for (const tree of this.#deletes.trees) {
       if (left < tree.count) return { tree, index: tree.first + left * tree.step }
       left -= tree.count
     }
@@ -313,6 +310,7 @@ export class CleanupLane implements Script {
     if (error === undefined) {
       recorder.success(DELETE, 0, (endedAt - begunAt) * 1e6)
       recorder.add(HEAD.DELETED, 1)
+      this.#deletes.deletedAt = endedAt
     } else if (isMissing(error) && (this.#work.mode !== 'strict' || this.#mayBeMissing(op)))
       recorder.add(HEAD.MISSING, 1)
     else this.#report('delete', op)
@@ -335,7 +333,9 @@ export class CleanupLane implements Script {
     if (codeOf(error) === 'CANCELLED') return
 
     if (this.#work.mode !== 'best_effort') {
-      this.#lane.fail('CLEANUP_INCOMPLETE', describeOpError(name, store.describe(ref), error), false)
+      // If only deletes hang, the listings between them look like progress, and each batch would wait for its own timeout.
+      const hangs = codeOf(error) === 'TIMED_OUT' && this.#deletes.deletedAt < (op.begunAt + op.endedAt) / 2
+      this.#lane.fail('CLEANUP_INCOMPLETE', describeOpError(name, store.describe(ref), error), hangs)
     }
   }
 

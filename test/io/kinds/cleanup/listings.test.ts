@@ -51,6 +51,17 @@ it('lists the versions of prepared objects in shards about once', async () => {
   expect(bucket.listed).toBeLessThan(1.5 * set.count)
 })
 
+it('fails after the first batches if only deletes hang', async () => {
+  const { bucket, base, newEngine } = await startBucket()
+  for (let at = 0; at < 6000; at++) bucket.objects.set(laneTag(context(), 0) + at, 1)
+  bucket.hold = (asked) => (asked === 'batch' ? new Promise(() => {}) : undefined)
+
+  const result = await runStage(newEngine(), cleanup([], { putUris: [base], threads: 2, opTimeoutMs: 1000 }))
+
+  expect(result).toMatchObject({ status: 'failed', reason: expect.stringContaining('op_timeout') })
+  expect(bucket.asked.batch).toBeLessThanOrEqual(2)
+})
+
 it('tells the listed names, and no percentage, while it deletes puts', async () => {
   const { bucket, base, newEngine } = await startBucket()
   for (let at = 0; at < 50; at++) bucket.objects.set(laneTag(context(), 0) + at, 1)
