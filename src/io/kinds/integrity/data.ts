@@ -15,6 +15,13 @@ export const DAMAGED_MAX = 500
 export const TIMES_MAX = 4096
 /** Marks of earlier steps in that ledger. */
 export const MARKS_MAX = 1024
+/** The last ledgers of all agents travel in one decision, and a time takes about 3 bytes there. */
+const TIMES_OF_ALL_MAX = 512_000
+
+/** How many of its last writes an agent gives their exact time. Older ones are dated less exactly. */
+export function timesMax(agents: number): number {
+  return Math.min(TIMES_MAX, TIMES_OF_ALL_MAX / agents)
+}
 
 /** An integrity stage has two iterations: `load` writes and reads, and `audit` follows it. */
 export interface IntegrityWork extends OnStores {

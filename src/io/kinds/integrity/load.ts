@@ -237,11 +237,11 @@ export class Load {
     return this.ledger()
   }
 
-  ledger(): Ledger {
+  ledger(timesMax: number = TIMES_MAX): Ledger {
     const { work, run, sequence, agent, agentIndex, clock } = this.#options
     const { lanes } = this.#own
     const at = Math.ceil(clock.now())
-    const times = this.#isOver ? Math.floor(TIMES_MAX / lanes.length) : 0
+    const times = this.#isOver ? Math.floor(timesMax / lanes.length) : 0
     const base = work.bases[agentIndex % work.bases.length] ?? ''
     this.#counts.serial++
     return {

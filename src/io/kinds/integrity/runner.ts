@@ -20,7 +20,7 @@ import { now, sleep, within } from '../../system/clock.ts'
 import { openPlace, type Place, withoutDeviceSlash } from './access.ts'
 import { AuditStage, type Checked, type PastLoad } from './audit-stage.ts'
 import { untilLoad } from './before-load.ts'
-import { type Disk, EXCEPTIONS_MAX, type Home, type IntegrityWork, type Ledger, type Region } from './data.ts'
+import { type Disk, EXCEPTIONS_MAX, type Home, type IntegrityWork, type Ledger, type Region, timesMax } from './data.ts'
 import { regionOf, regionOfWriter } from './device/regions.ts'
 import { folderOf, writerOf } from './ledger.ts'
 import { Load } from './load.ts'
@@ -255,7 +255,9 @@ class IntegrityStages {
     for (const ledger of this.#channel.snapshot(ledgerTopic)) hear(ledger)
     this.#channel.thin(ledgerTopic, (ledger) => ledger.sequence < sequence)
     const stopListening = this.#channel.listen(ledgerTopic, hear)
-    const tellLast = keepTelling(this.#channel, context, options.startAt, () => load.ledger())
+    const tellLast = keepTelling(this.#channel, context, options.startAt, () =>
+      load.ledger(timesMax(context.agents.length)),
+    )
     const lanes = load.run(held === undefined ? stop.signal : AbortSignal.any([stop.signal, held.lost]), begun).then(
       () => null,
       (error: unknown) => error,

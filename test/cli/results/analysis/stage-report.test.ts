@@ -14,11 +14,14 @@ import {
 } from '../../../../src/cli/results/analysis/stage-report.ts'
 import { stepLoadOf } from '../../../../src/cli/results/analysis/step-load.ts'
 import { samplesMax } from '../../../../src/io/engine/meters/samples.ts'
+import { timesMax } from '../../../../src/io/kinds/integrity/data.ts'
 import {
   BUCKET_LABELS,
   decodeHistogram,
   encodeHistogram,
   highestAt,
+  type Ledger,
+  MARKS_MAX,
   type OpStats,
   type PerfSample,
   type StageResult,
@@ -162,6 +165,41 @@ it.each([
   expect(checks.find(({ name }) => limit.startsWith(name))?.result).toBe(result)
   expect(stages[0]?.outcome).toBe('complete')
   expect(stages[0]?.notes.join()).toContain('up to 6.3 % too high')
+})
+
+it('the last ledger of a failover test of hours fits too', () => {
+  const random = new Prng(4)
+  const lanes = Array.from({ length: 16 }, () => {
+    const ages = Array.from({ length: timesMax(1000) / 16 }, () => random.int(0, 1e6)).sort((a, b) => b - a)
+    return { slots: 10_000, steps: 1e7, replaced: [], aside: [], retired: [], ages }
+  })
+  const markAt = (_: unknown, at: number): [number, number] => {
+    const age = random.int(1e7, 1.1e7) / 1.2 ** at
+    return [Math.round(1e7 - age * 0.77), Math.round(age)]
+  }
+  const ledger: Ledger = {
+    run: '0123456789ab',
+    sequence: 1,
+    writer: 'node-0',
+    base: 'file:///x/',
+    size: 4096,
+    serial: 1,
+    at: 1e12,
+    isFinal: true,
+    acknowledged: 1e8,
+    unknown: 0,
+    stale: 0,
+    staleMsMax: 0,
+    damaged: [],
+    examples: [],
+    lanes,
+    marks: lanes.map(() => Array.from({ length: MARKS_MAX / 16 }, markAt)),
+    seen: Array.from({ length: 1000 }, () => `node-${random.int(0, 9999)}`),
+  }
+
+  const { payload } = toldReport(reportOfHours({ stats: STATS.slice(3, 5), ledgers: [ledger] }), shareOf(1000))
+  expect(encodedBytes(payload)).toBeLessThanOrEqual(shareOf(1000))
+  expect(decodeReport(payload).result.ledgers).toEqual([ledger])
 })
 
 it('many endpoints keep their totals', () => {
