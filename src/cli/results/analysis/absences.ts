@@ -2,7 +2,7 @@
 
 import type { Exclusion } from '../../../barrier/mod.ts'
 import type { Absence, RunSummary, StageSummary } from '../../model/mod.ts'
-import { type DecisionLine, figuredAgents, type StageRecord } from './record.ts'
+import { type DecisionLine, figuredAgents, returnedAt, type StageRecord } from './record.ts'
 
 export function absencesOf(
   lines: readonly DecisionLine[],
@@ -38,14 +38,29 @@ export function absencesOf(
 
 /** For a member that was replaced during the stage: when its successor worked or waited again, in the clock of `lostAt`. */
 export function returnOf(lost: Exclusion, stage: StageRecord): { until: number; isInTime: boolean } | undefined {
-  const { name, backAt, dueAt = Number.NEGATIVE_INFINITY } = lost
-  if (backAt === undefined) return undefined
+  const { name, backAt, dueAt } = lost
+  if (backAt === undefined || dueAt === undefined) return returnAtBarrier(lost, stage)
   const isLast = stage.decision?.excluded.findLast((one) => one.name === name && one.backAt !== undefined) === lost
   const { lateByMs } = (isLast && figuredAgents(stage).find(({ agent }) => agent === name)?.result) || {}
   // Agents and leaders have different clocks, and the start of the stage is known in both.
   const { openedAt = Number.NEGATIVE_INFINITY } = stage.decision?.kind === 'release' ? stage.decision : {}
   const until = Math.max(backAt, lateByMs === undefined ? backAt : openedAt + lateByMs)
   return { until, isInTime: until <= dueAt }
+}
+
+/** Only decisions of format 4 admit an agent without `openedAt`. They have no `backAt` either if the barrier didn't have to wait. */
+function returnAtBarrier(lost: Exclusion, { decision }: StageRecord): ReturnType<typeof returnOf> {
+  if (decision?.kind !== 'release' || decision.openedAt !== undefined) return undefined
+  if (!wasReplacedAtBarrier(lost, returnedAt(decision))) return undefined
+  return { until: lost.backAt ?? decision.startAt, isInTime: true }
+}
+
+/** Format 4 records no deadline. There, an agent was back in time if the barrier that had missed it also admitted it again. */
+export function wasReplacedAtBarrier(
+  { name, reason }: StageSummary['excluded'][number],
+  { returned = [] }: Pick<StageSummary, 'returned'>,
+): boolean {
+  return (reason === 'dead' || reason === 'left') && returned.includes(name)
 }
 
 /** The first admission of this name in a later stage. */

@@ -110,7 +110,7 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
   const lacking = stage.iterations.filter(({ sequence }) => !run.bySequence.has(sequence)).map(({ name }) => name)
   const results = iterations.map(({ result }) => result).filter(({ skipped }) => skipped === '')
   const points = metrics.length === 0 ? [] : pointsOf(stage, iterations, run)
-  const limit = run.isRecorded ? undefined : stage.limit
+  const { limit } = stage
   const excusedIn = (one: StageSummary) => excusesIn(one, run.losses).excused
   const wanted = chooseAmong(points, metrics, {
     limit,

@@ -33,7 +33,8 @@ export function clientHadRoom(iteration: Checked): Claim[] {
 
 function roomOf(agent: Agent, own: readonly StageDiagnostic[], harmfulMs: number): Claim {
   const { room, seconds } = agent
-  const { busy = null, throttled = null, waitedMs = Number.POSITIVE_INFINITY } = room ?? {}
+  const { busy = null, throttled = null } = room ?? {}
+  const waitedMs = longestWaitOf(agent, own) ?? Number.POSITIVE_INFINITY
   const isLong = seconds >= JUDGED_SECONDS_MIN
   const isThrottled = isLong && throttled !== null && throttled >= THROTTLED_MAX
   const limit = Math.min(harmfulMs, WAIT_MS_MAX[isThrottled ? 'throttled' : 'usual'])
@@ -59,6 +60,14 @@ function roomOf(agent: Agent, own: readonly StageDiagnostic[], harmfulMs: number
   if (room.seesThreads === false) return claim('THREADS_UNSEEN', {})
   const used = { limit: 100 * CPU_FULL, value: 100 * busy, unit: '%' } as const
   return claim('CPU_TO_SPARE', { percent: Math.round(used.value) }, used)
+}
+
+/** Only at a fixed rate. Format 3 has no `room`, but its `lagMs` also shows whether busy CPUs held an operation back. */
+function longestWaitOf({ room, latencyFrom, lagMs }: Agent, own: readonly StageDiagnostic[]): number | undefined {
+  if (room !== undefined) return room.waitedMs
+
+  const hadBusyCpus = own.some(({ code }) => OF_CPUS.test(code))
+  return hadBusyCpus && latencyFrom === 'intended_start' ? lagMs : undefined
 }
 
 /** More threads only help on object storage, and only if each gets a lane and a CPU. */

@@ -1,4 +1,7 @@
-/** Reads results of formats 1 and 2 into today's model. They have no outline, so this is the one place that parses their plan. */
+/**
+ * Reads summaries of older formats into today's model. A field that they lack is derived from those that they have, because its default
+ * would be taken for a result. Formats 1 and 2 have no outline, so this is the one place that parses their plan.
+ */
 
 import { z } from 'zod'
 import { countsInTotals } from '../../../io/mod.ts'
@@ -12,7 +15,9 @@ import {
   type StageSummary,
 } from '../../model/mod.ts'
 import { describedOutline, readablePlan } from '../../plan/mod.ts'
+import { wasReplacedAtBarrier } from '../analysis/absences.ts'
 import { conclude } from '../analysis/answers.ts'
+import { failureDiagnostic, failuresOf } from '../analysis/failures.ts'
 
 export function outlineIn(yaml: string, members: readonly { readonly name: string }[] = []): Outline {
   const plan = readablePlan(yaml)
@@ -22,18 +27,50 @@ export function outlineIn(yaml: string, members: readonly { readonly name: strin
 /** Releases whose stages have no `expectations` took fio's completion latency. */
 const laterRelease = z.object({ stages: z.array(z.object({ expectations: z.array(z.unknown()) })) })
 
-/** `text`: summary.json as it was written. */
-export function upgraded(summary: RunSummary, text: string, yaml: string): RunSummary {
-  const outline = outlineIn(
+/** `written`: summary.json as it was written. */
+export function upgraded(summary: RunSummary, written: unknown, yaml: string): RunSummary {
+  const planned = outlineIn(
     yaml,
     summary.agents.map((name) => ({ name })),
   )
-  const stages = summary.stages.map(upgradedStage)
-  if (!laterRelease.safeParse(JSON.parse(text)).success) {
+  // In these releases, `stop_when` only ended a curve. It was no limit that a run could miss.
+  const outline = { ...planned, stages: planned.stages.map(({ limit: _, ...stage }) => stage) }
+  const stages = summary.stages
+    .map(upgradedStage)
+    .map((stage) => (summary.format === 1 ? withTroubles(stage, summary.agents) : stage))
+  if (!laterRelease.safeParse(written).success) {
     for (const { jobs, diagnostics } of stages)
       if (jobs.length > 0) diagnostics.push(diagnose('FIO_COMPLETION_LATENCY', {}))
   }
   return conclude({ ...summary, outline, stages })
+}
+
+/** Format 4 has no `isBackInTime`. */
+export function withReturns(summary: RunSummary): RunSummary {
+  const stages = summary.stages.map((stage) => ({
+    ...stage,
+    excluded: stage.excluded.map((one) => (wasReplacedAtBarrier(one, stage) ? { ...one, isBackInTime: true } : one)),
+  }))
+  return { ...summary, stages }
+}
+
+/** Format 1 has no `failures` and no `absent`, and calls a stage with either complete. `agents`: those that began the run. */
+function withTroubles(stage: StageSummary, agents: readonly string[]): StageSummary {
+  const figured = stage.agents.filter(({ name }) => !stage.missing.includes(name))
+  const failures = failuresOf(
+    figured.map(({ name, ops, errors }) => ({
+      agent: name,
+      result: { stats: ops, failures: [], errorSamples: errors },
+    })),
+  )
+  const absent = agents.filter((name) => !stage.members.includes(name))
+
+  const found = failures.map((one) => failureDiagnostic(one, figured.length))
+  if (absent.length > 0) found.push(diagnose('AGENT_ABSENT', {}, absent))
+  if (found.length === 0) return stage
+
+  const outcome = stage.outcome === 'complete' ? 'degraded' : stage.outcome
+  return { ...stage, failures, absent, outcome, diagnostics: [...found, ...stage.diagnostics] }
 }
 
 function upgradedStage(stage: StageSummary): StageSummary {

@@ -13,7 +13,8 @@ import { isLatencyLogNote, type Latency, parseLatencyLine } from '../tables/late
 import { PERF_LOG_HEAD, type PerfRow, perfRowReader } from '../tables/perf-log.ts'
 import { ResultsError } from './errors.ts'
 import { type Observation, observationSchema } from './observed.ts'
-import { outlineIn, upgraded } from './old-formats.ts'
+import { outlineIn, upgraded, withReturns } from './old-formats.ts'
+import { parseSummaryLines } from './summary-text.ts'
 
 /** Of files that are kept in memory. */
 const FILE_BYTES_MAX = 256 * 1024 * 1024
@@ -117,16 +118,28 @@ async function readLines<T>(dir: string, name: string, schema: z.ZodType<T>): Pr
 
 /** The summary in a result folder. Throws ResultsError if it isn't one, is damaged, or too new for this version. */
 export async function readSummary(dir: string): Promise<RunSummary> {
-  const text = await readText(path.join(dir, 'summary.json'), null)
-  const { format } = checkJson(dir, 'summary.json', z.object({ format: z.number() }), text)
+  const document = await readSummaryDocument(dir)
+  const { format } = checkDocument(dir, 'summary.json', z.object({ format: z.number() }), document)
   if (format > FORMAT) {
     throw new ResultsError('RESULTS_NEWER', `${dir} was written by a newer version of Paceline: update to open it`)
   }
-  const summary = checkJson(dir, 'summary.json', summarySchema, text)
-  if (format < 3) return upgraded(summary, text, await readText(path.join(dir, 'plan.yaml'), ''))
+  const summary = checkDocument(dir, 'summary.json', summarySchema, document)
+  if (format < 3) return upgraded(summary, document, await readText(path.join(dir, 'plan.yaml'), ''))
   if (format > 3 && summary.checks.length === 0) damaged(dir, 'summary.json', 'it has no checks')
   // Checks with causes are made from the figures.
-  return format < 5 ? conclude(summary) : summary
+  return format < 5 ? conclude(withReturns(summary)) : summary
+}
+
+/** 1,000 agents add about 4 MB to a summary with each iteration, and no string may have more than 512 MiB. */
+async function readSummaryDocument(dir: string): Promise<unknown> {
+  const name = 'summary.json'
+  if ((await sizeOf(dir, name)) <= FILE_BYTES_MAX)
+    return parseJson(dir, name, await readText(path.join(dir, name), null))
+
+  return await parseSummaryLines(linesIn(dir, name), FILE_BYTES_MAX).catch((error: unknown) => {
+    if (error instanceof ResultsError) throw error
+    return damaged(dir, name, describeFailure(error).message)
+  })
 }
 
 /** Folders of formats 1 and 2 have no such file. Then the outline is made from the plan and the names of its members. */
@@ -173,12 +186,18 @@ export function unreadable(file: string, error: unknown): ResultsError {
 }
 
 export function checkJson<T>(dir: string, name: string, schema: z.ZodType<T>, text: string): T {
-  let document: unknown
+  return checkDocument(dir, name, schema, parseJson(dir, name, text))
+}
+
+function parseJson(dir: string, name: string, text: string): unknown {
   try {
-    document = JSON.parse(text)
+    return JSON.parse(text)
   } catch (error) {
     return damaged(dir, name, describeFailure(error).message)
   }
+}
+
+function checkDocument<T>(dir: string, name: string, schema: z.ZodType<T>, document: unknown): T {
   const parsed = schema.safeParse(document)
   if (parsed.success) return parsed.data
   const [issue] = parsed.error.issues

@@ -14,6 +14,34 @@ export function* summaryText(summary: RunSummary): Generator<string> {
   yield '\n}\n'
 }
 
+/** Reads the lines of `summaryText` one stage at a time. Throws if they aren't JSON, or if a stage and the rest have over `charsMax`. */
+export async function parseSummaryLines(parts: AsyncIterable<readonly string[]>, charsMax: number): Promise<unknown> {
+  const stages: unknown[] = []
+  let rest = ''
+  let stage = ''
+  let isInStages = false
+
+  for await (const lines of parts) {
+    for (const line of lines) {
+      if (line.startsWith('  ]')) isInStages = false
+
+      if (!isInStages) rest += line
+      else if (!line.startsWith('    }')) stage += line
+      else {
+        stages.push(JSON.parse(`${stage}}`))
+        stage = ''
+      }
+
+      if (line === '  "stages": [') isInStages = true
+    }
+    if (rest.length + stage.length > charsMax) throw new RangeError('it is too large to be a Paceline result file')
+  }
+
+  if (stage !== '') throw new SyntaxError('a stage is not complete')
+  const summary = JSON.parse(rest)
+  return stages.length === 0 ? summary : { ...summary, stages }
+}
+
 function* listText(items: readonly unknown[]): Generator<string> {
   for (const [at, item] of items.entries()) yield `${at === 0 ? '[' : ','}\n    ${indented(item, 4)}`
   yield '\n  ]'

@@ -47,7 +47,8 @@ it.each([
   },
   {
     name: '1/majority',
-    read: '2af6031462a7695c4b09a72cc06be9fbb62f42c9bba8de693ede837ad6e8fae9',
+    // Not that of the release, which called the stages after the loss of agent-3 complete.
+    read: 'e8c056b989a93c8e512c6c15a5ae3ef4e0b9de48459b860e5c2c41cf3c13578b',
     rebuilt: '61a57a85cc83336bca94564d5236fffeca2d4e636a5116ea8d0addfe7f00c6f0',
   },
   {
