@@ -22,6 +22,8 @@ import { sleep } from '../../system/clock.ts'
 const FEW = 4
 /** A page of 1,000 names costs about as much as ten looks. So a listing is given up after this many names for each object. */
 const NAMES_PER_OBJECT_MAX = 100
+/** Listings of one thread at a time. Their pages outlive garbage collections, so more of them make the heap grow. */
+const LISTINGS_MAX = 4
 /** How often a thread checks whether the others have ended, ms. */
 const MEET_MS = 5
 
@@ -77,7 +79,7 @@ export class Survey {
     const all = [...this.#areas()]
     const own = all.filter((_, at) => at % threads === lane.seat.index % threads)
     const unlisted: Area[] = []
-    await atOnce(lane, own, lane.job.seats.length, async (area) => {
+    await atOnce(lane, own, Math.min(lane.job.seats.length, LISTINGS_MAX), async (area) => {
       if (area.part.count <= FEW || !(await this.#list(area))) unlisted.push(area)
     })
 
