@@ -90,7 +90,7 @@ export default defineConfig({
         // Without the C module, files are reached by Node's own functions.
         test: {
           name: 'without addons',
-          include: ['test/io/**/{containment,engine,file-faults,last-look}.long.test.ts'],
+          include: ['test/io/**/{containment,engine,file-faults,last-look,silent-mount}.long.test.ts'],
           execArgv: ['--no-addons'],
           ...group(1, 3),
         },

@@ -118,7 +118,6 @@ function request(op: Operation, store: HttpStore, lane: LaneContext, verify: Ver
       return store.put(ref, op.size, content, op.partBytes, op)
     }
     case 'stat':
-    case 'look':
       return store.stat(ref, op)
     case 'list':
     case 'versions':

@@ -21,7 +21,6 @@ const BATCH = 1024
 
 const KINDS: Readonly<Partial<Record<Step, number>>> = {
   ...Object.fromEntries(OPS.map((op) => [op, KIND[OPERATIONS[op].row ?? 'REFUSED']])),
-  look: KIND.STAT,
   close: KIND.CLOSE,
 }
 

@@ -5,8 +5,8 @@ import type { DataSpec, OpName, OpOptions } from '../shared/types.ts'
 import type { RowQueue } from '../system/queue.ts'
 import { type CallProgress, ObjectRef, type Store } from './types.ts'
 
-/** `look`: whether the object exists. `bulk`: deletes many objects of a store. `close`: closes the files that the lane holds. */
-export type Step = OpName | 'look' | 'bulk' | 'close'
+/** `bulk`: deletes many objects of a store. `close`: closes the files that the lane holds. */
+export type Step = OpName | 'bulk' | 'close'
 
 /** What an operation of a workload counts as. */
 export interface Purpose {

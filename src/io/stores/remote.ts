@@ -212,11 +212,14 @@ export class RemoteProbe {
   readonly #access: StorageAccess
   readonly #options: StoreOptions
   readonly #signal: AbortSignal
+  readonly #timeoutMs: number
   readonly #settings = new Map<RemoteScheme, RemoteSettings>()
   /** What users should know about the buckets that were created. */
   readonly notes: Diagnostic[] = []
 
-  constructor(access: StorageAccess, options: StoreOptions, signal: AbortSignal) {
+  /** `opTimeoutMs` can only give requests more time. */
+  constructor(access: StorageAccess, options: StoreOptions, signal: AbortSignal, opTimeoutMs = 0) {
+    this.#timeoutMs = Math.max(PROBE_MS, opTimeoutMs)
     this.#access = access
     this.#options = options
     this.#signal = signal
@@ -252,7 +255,7 @@ export class RemoteProbe {
     this.#settings.set(schemeOf(folder), settings)
     for (const one of settings) {
       const persistence = new Persistence({ limitMs: PROBE_MS, isLimitFixed: true })
-      const remote = await openRemote([one], { persistence, timeoutMs: PROBE_MS, signal: this.#signal })
+      const remote = await openRemote([one], { persistence, timeoutMs: this.#timeoutMs, signal: this.#signal })
       try {
         await action(remote.open(folder))
       } catch (error) {

@@ -164,15 +164,21 @@ class ConsistencyStages {
   }
 
   async remove(signal: AbortSignal): Promise<Removed> {
+    const silent = new Set<string>()
     let deleted = 0
     let failure: string | undefined
     for (const [run, work] of this.#removable) {
       this.#removable.delete(run)
+      // Each run would wait for the same storage again.
+      if (silent.has(work.bases.join())) continue
+
+      const from = now()
       let accesses: Access[] = []
       try {
         accesses = await this.#open(work, run)
         deleted += await within(Number.POSITIVE_INFINITY, removeThrough(accesses, new Set()), signal)
       } catch (error) {
+        if (now() - from >= work.opTimeoutMs) silent.add(work.bases.join())
         failure ??= `Could not clean up ${work.bases[0]}${folderOf(run)}: ${describeReason(error)}`
       }
       for (const access of accesses) access.close()

@@ -130,8 +130,9 @@ async function* lossesOfReplay(
   // If the log can't be read, its stage says so. An earlier stage may also write it yet.
   const log = await runtime
     .stateOf(ReplayLogs)
-    .read(spec, containment)
-    .catch(() => null)
+    .read(spec, containment, work)
+    // A log that only hangs may be there for its stage, which must not run unchecked.
+    .catch((error) => (codeOf(error) === 'LANE_LOST' ? Promise.reject(error) : null))
   if (log === null || 'arrivals' in log) return
   // Other agents may have begun the stage, so by then each looks only for the objects that it changes itself.
   const isOwn = (share: number): boolean => isAhead || share % context.agents.length === context.agentIndex

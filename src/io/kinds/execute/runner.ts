@@ -185,7 +185,7 @@ class Workload {
     const [stage, work] = [this.#stage, this.#work]
     const { context, runtime } = stage
     if (work.replay == null) return
-    const log = await runtime.stateOf(ReplayLogs).read(work.replay, stage.containment)
+    const log = await runtime.stateOf(ReplayLogs).read(work.replay, stage.containment, work)
     if ('arrivals' in log) return this.#follow(await log.script(work, stage))
     this.#replay = partOf(log, context.agentIndex, context.agents.length)
     this.#work = workOfLog(work, log, context.agents.length)

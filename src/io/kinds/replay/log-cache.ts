@@ -1,10 +1,13 @@
 /** The operation logs and traces that a plan repeats. Each is read once, ahead of its stage if it exists by then. */
 
+import { dirname } from 'node:path'
 import type { KindState } from '../../engine/runtime.ts'
 import type { ReplayLog } from '../../lanes/jobs.ts'
 import { checkAllowed } from '../../shared/containment.ts'
 import { IoError } from '../../shared/errors.ts'
+import { onlyRaised, patienceOf, type TimeLimits } from '../../shared/progress.ts'
 import type { Containment, ReplaySpec } from '../../shared/types.ts'
+import { whileAnswering } from '../../system/answering.ts'
 import { TRACE_FORMATS } from '../traces.ts'
 import { checkReplayRows } from './log-rows.ts'
 import { readReplayLog } from './schedule.ts'
@@ -17,9 +20,9 @@ export class ReplayLogs implements KindState {
   readonly #known = new Map<string, Promise<ReplayLog | Trace>>()
 
   /** Throws IoError if the log isn't allowed, can't be read, or would take for ever. */
-  async read(spec: ReplaySpec, containment: Containment): Promise<ReplayLog | Trace> {
+  async read(spec: ReplaySpec, containment: Containment, limits: TimeLimits = {}): Promise<ReplayLog | Trace> {
     checkAllowed(`file://${spec.log}`, containment)
-    const log = await this.#read(spec)
+    const log = await whileReading(spec.log, limits, () => this.#read(spec))
     checkPauses('arrivals' in log ? log.arrivals : new Float64Array(log.starts), spec)
     return log
   }
@@ -41,9 +44,18 @@ export class ReplayLogs implements KindState {
 }
 
 /** Reads only the first lines. Throws IoError if the log isn't allowed, can't be read, or isn't one. */
-export async function checkReplayLog(log: string, containment: Containment): Promise<void> {
+export async function checkReplayLog(log: string, containment: Containment, limits: TimeLimits = {}): Promise<void> {
   checkAllowed(`file://${log}`, containment)
-  if ((await traceFormatOf(log)) === null) await checkReplayRows(log)
+  await whileReading(log, limits, async () => {
+    if ((await traceFormatOf(log)) === null) await checkReplayRows(log)
+  })
+}
+
+/** The log may be on a mount that hangs. Then this throws IoError LANE_LOST. */
+function whileReading<T>(log: string, limits: TimeLimits, read: () => Promise<T>): Promise<T> {
+  const { silenceMs: ms, longCallMs: stillMs } = patienceOf(onlyRaised(limits))
+  const uris = [`file://${dirname(log)}/`]
+  return whileAnswering({ what: 'Reading the log', uris, ms, stillMs, signal: new AbortController().signal }, read)
 }
 
 /** Null for a log of operations. */

@@ -9,13 +9,14 @@ import { codeOf, describeReason, IoError, messageOf, orElse } from '../../shared
 import { fitsInMemory } from '../../shared/objects/amounts.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
 import { parsePattern } from '../../shared/objects/glob.ts'
-import { patienceOf } from '../../shared/progress.ts'
+import { onlyRaised, patienceOf } from '../../shared/progress.ts'
 import { type Diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { failResult } from '../../shared/results/result.ts'
 import { devicePath, kindOf } from '../../shared/schemes.ts'
 import type { StageContext, StageResult, ValidationWork } from '../../shared/types.ts'
 import { asFolder, isRemote } from '../../shared/uri.ts'
 import { RemoteProbe, uncheckedServers } from '../../stores/remote.ts'
+import { whileAnswering } from '../../system/answering.ts'
 import { resultSince, runStage } from '../../system/begin.ts'
 import { checkJob, placeJob } from '../fio/check-job.ts'
 import { holdDevicesOf } from '../fio/devices.ts'
@@ -86,9 +87,9 @@ async function validate(
     await attempt(() => runtime.checkConsent(one, context, true))
     await attempt(() => runtime.runnerOf(one).check?.(one, context, runtime))
   }
-  for (const log of logs) await attempt(() => checkReplayLog(log, containment))
+  for (const log of logs) await attempt(() => checkReplayLog(log, containment, work))
   retention.expect(works)
-  const remote = new RemoteProbe(runtime, work.store ?? {}, signal)
+  const remote = new RemoteProbe(runtime, work.store ?? {}, signal, work.opTimeoutMs)
   // A folder that is written to may have to be created before it can be read.
   for (const target of targets.toSorted((a, b) => Number(b.writes) - Number(a.writes))) {
     await attempt(async () => {
@@ -110,11 +111,15 @@ async function validate(
   const all = targets.map(({ uri }) => uri)
   warnings.push(...remote.notes, ...(await uncheckedServers(all, runtime, work.store)))
   const uris = all.filter((uri) => kindOf(uri) === 'files' && !isDevice(uri))
+  const stillMs = patienceOf(onlyRaised(work)).longCallMs
   if (failures.length === 0 && uris.length > 0) {
-    const watched = { what: 'The check of free space', uris, ms, signal }
+    const watched = { what: 'The check of free space', uris, ms, stillMs, signal }
     await attempt(async () => warnings.push(...(await inThread(pool, watched, 'checkSpace', work, context))))
   }
-  if (failures.length === 0) await attempt(() => locks.make(work, context, runtime, signal))
+  if (failures.length === 0) {
+    const watched = { what: 'Locking the folders', uris, ms, stillMs, signal: runtime.closing }
+    await attempt(() => whileAnswering(watched, () => locks.make(work, context, runtime, signal)))
+  }
   // Deno may hide the size of the memory.
   const limits = works.map((one) => fitsInMemory(one, orElse(totalmem, null)))
   const result = withDiagnostics({ ...resultSince(startedAt), output: fioVersion }, [...warnings, ...limits])

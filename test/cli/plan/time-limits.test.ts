@@ -1,0 +1,24 @@
+import { expect, it } from 'vitest'
+import { planOfProfile } from '../../../src/cli/commands/profile-plan.ts'
+import { parsePlan } from '../../../src/cli/plan/mod.ts'
+
+function checkpointIn(plan: object, stage: object) {
+  const stages = [{ name: 'save', order: 1, type: 'checkpoint', size: '1TiB', ...stage }]
+  const last = parsePlan(JSON.stringify({ target: 'file:///mnt/x/', ...plan, distributed: { stages } })).stages.at(-1)
+  return { timeoutMs: last?.timeoutMs, ...last?.workFor('a') }
+}
+
+it.each([
+  [{}, {}, { timeoutMs: null, opTimeoutMs: undefined, silenceMs: 60_000 }],
+  [{ op_timeout: '1s' }, {}, { timeoutMs: null, opTimeoutMs: undefined, silenceMs: 60_000 }],
+  [{ op_timeout: '5m' }, {}, { timeoutMs: null, opTimeoutMs: undefined, silenceMs: 300_000 }],
+  [{}, { timeout_secs: 90 }, { timeoutMs: 90_000, opTimeoutMs: 90_000 }],
+])('only timeout_secs limits the length of a checkpoint: %j, %j', (plan, stage, limits) => {
+  expect(checkpointIn(plan, stage)).toMatchObject(limits)
+})
+
+it('the large files of a profile fit its time', () => {
+  expect(planOfProfile({ target: 'direct:///mnt/x/', timeMs: 600_000, bytes: 2 ** 41, files: null })).toContain(
+    'size: 600MiB',
+  )
+})
