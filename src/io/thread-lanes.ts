@@ -28,6 +28,7 @@ import { ContentPools } from './shared/contents/content.ts'
 import { codeOf, type IoErrorCode, isIoErrorCode, messageOf } from './shared/errors.ts'
 import { Ownership } from './shared/objects/ownership.ts'
 import { OPS } from './shared/operations.ts'
+import { deadServerMs, onlyRaised } from './shared/progress.ts'
 import { Random } from './shared/random.ts'
 import { type Diagnostic, diagnostic } from './shared/results/diagnostics.ts'
 import { OutageTracker } from './shared/results/outages.ts'
@@ -51,7 +52,12 @@ const BEAT_MS = 200
 /** How often a thread that waits for its start lets its timers run, ms. */
 const TIMERS_MS = 200
 
-const SIGNS = { answered: CONTROL.ANSWERED, waited: CONTROL.WAITED, 'given up': CONTROL.GIVEN_UP } as const
+const SIGNS = {
+  answered: CONTROL.ANSWERED,
+  waited: CONTROL.WAITED,
+  'given up': CONTROL.GIVEN_UP,
+  alive: CONTROL.ALIVE,
+} as const
 
 function send(message: FromThread): void {
   port.postMessage(message)
@@ -226,7 +232,8 @@ async function remoteFor(job: Job, addresses: AddressCounts): Promise<Remote | n
     persistence: isWorkload(work) ? undefined : persistenceFor(job, giveUp),
     addresses,
     timeoutMs: isWorkload(work) ? (work.opTimeoutMs ?? null) : null,
-    limits: work,
+    limits: onlyRaised(work),
+    deadMs: isWorkload(work) ? null : deadServerMs(work),
     onSign: (sign) => Atomics.add(signs, SIGNS[sign], 1),
     onRepeat: (isThrottle) => {
       recorder.add(HEAD.REPEATED, 1)

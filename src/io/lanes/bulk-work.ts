@@ -1,7 +1,7 @@
 /** What the lanes of prepares and cleanups have in common. */
 
 import type { IoError } from '../shared/errors.ts'
-import { patienceOf } from '../shared/progress.ts'
+import { onlyRaised, patienceOf } from '../shared/progress.ts'
 import { Persistence } from '../stores/http/bulk/persistence.ts'
 import { CONTROL } from './counters/board.ts'
 import type { Job } from './jobs.ts'
@@ -11,7 +11,7 @@ import { beat, isStopped, type LaneContext } from './lane.ts'
 export function persistenceFor(job: Job, onGiveUp: (error: IoError) => void): Persistence {
   const control = new Int32Array(job.control)
   return new Persistence({
-    limitMs: patienceOf(job.work).silenceMs,
+    limitMs: patienceOf(onlyRaised(job.work)).silenceMs,
     counters: control.subarray(CONTROL.SUCCESSES, CONTROL.UNDER_WAY + 1),
     isStopped: () => Atomics.load(control, CONTROL.STOP) !== 0,
     onGiveUp,

@@ -36,6 +36,19 @@ export function onlyRaised({ opTimeoutMs = 0, silenceMs = SILENCE_MS }: TimeLimi
   return { silenceMs: Math.max(opTimeoutMs, silenceMs) }
 }
 
+/** A server gets at least this long for a probe, whatever `op_timeout` says, ms. */
+const DEAD_MS_MIN = 10_000
+
+/**
+ * For a prepare or a cleanup on object storage. A short `op_timeout` is meant for the plan's measured operations, so it only says when a
+ * server counts as dead that answers nothing at all, not even probes. Null if it doesn't shorten the default.
+ */
+export function deadServerMs({ opTimeoutMs, silenceMs = SILENCE_MS }: TimeLimits): number | null {
+  if (opTimeoutMs === undefined || opTimeoutMs >= silenceMs) return null
+
+  return Math.max(opTimeoutMs, DEAD_MS_MIN)
+}
+
 /** How long a sign of progress has stayed the same. It adds up its looks, so time in which this process was suspended doesn't count. */
 export class Stillness {
   #sign = Number.NaN

@@ -57,7 +57,7 @@ it.each([
   const { bucket, base, newEngine } = await startBucket()
   bucket.isBusy = (asked) => asked === refused
 
-  const work = workOf([objectSet(base, { count: 1_000_000 })], { opTimeoutMs: 2000, threads: 2 })
+  const work = workOf([objectSet(base, { count: 1_000_000 })], { silenceMs: 2000, threads: 2 })
   const reason = expect.stringMatching(/too busy.*no request has succeeded for 2 s.*op_timeout/)
   expect(await runStage(newEngine(), work)).toMatchObject({ status: 'failed', code, reason })
 })

@@ -178,7 +178,7 @@ export const planSchema = z.strictObject({
   op_timeout: duration({ min: 1 })
     .optional()
     .describe(
-      'An operation that takes longer counts as an error; a prepare or a cleanup fails after this long without progress. Default: only 60 s without progress count; see time-limits.md.',
+      'A measured operation that takes longer counts as an error. It also says how long other work waits for silent storage. Default: only 60 s without progress count; see time-limits.md.',
     ),
   error_handling: errorHandling.prefault({}).describe('What to do about operations of a workload that fail.'),
   perf_log: perfLog.prefault({}).describe('Settings of perf_log.tsv, which has one row per second.'),

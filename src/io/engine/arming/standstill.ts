@@ -5,7 +5,7 @@ import type { LaneWork } from '../../lanes/jobs.ts'
 import { isWorkload, urisOf } from '../../lanes/lane-plan.ts'
 import { CHUNK_BYTES } from '../../shared/limits.ts'
 import { largestOf } from '../../shared/objects/sizes.ts'
-import { onlyRaised, patienceOf, Stillness } from '../../shared/progress.ts'
+import { deadServerMs, onlyRaised, patienceOf, Stillness } from '../../shared/progress.ts'
 import { untilAnswering } from '../../system/answering.ts'
 import { sleep } from '../../system/clock.ts'
 import { totalsOf } from '../meters/gauge.ts'
@@ -92,15 +92,18 @@ export async function untilServerIsSilent(
   signal: AbortSignal,
 ): Promise<number> {
   const { work } = job
-  const { silenceMs, longCallMs } = patienceOf(isWorkload(work) ? onlyRaised(work) : work)
-  const read = (): Record<'progress' | 'waited' | 'givenUp', number> => ({
+  const { silenceMs, longCallMs } = patienceOf(onlyRaised(work))
+  const deadMs = isWorkload(work) ? null : deadServerMs(work)
+  const read = (): Record<'progress' | 'waited' | 'givenUp' | 'alive', number> => ({
     progress: Atomics.load(control, CONTROL.ANSWERED) + (job.usesRows ? totalsOf(boards).ops : 0),
     waited: Atomics.load(control, CONTROL.WAITED),
     givenUp: Atomics.load(control, CONTROL.GIVEN_UP),
+    alive: Atomics.load(control, CONTROL.ALIVE),
   })
 
   let before = read()
   let stillMs = 0
+  let lifelessMs = 0
   for (;;) {
     await sleep(LOOK_MS, signal)
     const seen = read()
@@ -116,6 +119,10 @@ export async function untilServerIsSilent(
     if (seen.progress !== before.progress) stillMs = 0
     else if (seen.waited !== before.waited) stillMs += LOOK_MS
     if (stillMs >= limitMs + 2 * GRACE_MS) return limitMs
+
+    if (stillMs === 0 || seen.alive !== before.alive) lifelessMs = 0
+    else if (seen.waited !== before.waited) lifelessMs += LOOK_MS
+    if (deadMs !== null && !expectsOutage && lifelessMs >= deadMs) return deadMs
 
     before = seen
   }

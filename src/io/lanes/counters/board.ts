@@ -53,6 +53,7 @@ export const CONTROL = {
   ANSWERED: 12,
   WAITED: 13,
   GIVEN_UP: 14,
+  ALIVE: 15,
   LENGTH: 16,
 } as const
 

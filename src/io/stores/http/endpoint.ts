@@ -48,6 +48,8 @@ export interface Watch {
   readonly timeoutMs: number | null
   /** How long requests without a deadline may make no progress: see `patienceOf`. */
   readonly limits?: TimeLimits | undefined
+  /** See `deadServerMs`. */
+  readonly deadMs?: number | null
   /** Is called at least ten times a second while there are requests. */
   readonly onSign?: ((sign: Sign) => void) | undefined
   readonly onRepeat: (isThrottle: boolean) => void
@@ -111,7 +113,7 @@ export class Endpoint implements OperationHost {
       options.addresses,
     )
 
-    const limits = patienceOf(options.limits ?? {})
+    const limits = { ...patienceOf(options.limits ?? {}), deadMs: options.deadMs ?? null }
     this.silenceMs = limits.silenceMs
     this.#silence = new SilenceWatch(limits, this.#underWay, () => this.#probe(), options.onSign)
   }

@@ -99,7 +99,8 @@ it.each([
   const engine = await engineOn(async (request, response) => {
     await request.toArray()
     if (request.method === 'HEAD') return response.writeHead(probeStatus).end()
-    if (request.url?.includes('uploads=')) return succeed(response, '<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>')
+    if (request.url?.includes('uploads='))
+      return succeed(response, '<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>')
     if (request.method !== 'POST') return succeed(response)
 
     ends++
@@ -125,6 +126,18 @@ describe('a fixed amount of work', () => {
     ['a hybrid stage', puts],
   ])('fails on a silent server: %s', async (_, work) => {
     expect(await runStage(await engineOn(() => {}), work)).toMatchObject(SILENT)
+  })
+
+  it('of a prepare outlasts a short op_timeout while the server answers probes', async () => {
+    const engine = await engineOn(async ({ method }, response) => {
+      if (method !== 'PUT') return response.writeHead(404).end()
+
+      await sleep(12_000)
+      return succeed(response)
+    })
+    const work = prepare([objectSet(BASE, { count: 1 })], { opTimeoutMs: 200, forceOverwrite: true })
+
+    expect(await runStage(engine, work)).toMatchObject({ status: 'ok', repeated: 0, objects: { created: 1 } })
   })
 
   it('fails if the server hangs up on every request', async () => {

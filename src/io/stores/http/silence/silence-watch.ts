@@ -9,14 +9,20 @@ import { readSendQueues } from './send-queues.ts'
 const PROBE_SHARE = 1 / 6
 const QUEUE_SHARE = 1 / 30
 
-/** Since the last look, the storage has `answered` or moved bytes, requests have only `waited`, or one was `given up` for its silence. */
-export type Sign = 'answered' | 'waited' | 'given up'
+/**
+ * Since the last look, the storage has `answered` or moved bytes, requests have only `waited`, or one was `given up` for its silence.
+ * `alive`: it has answered a probe, which is no progress by itself.
+ */
+export type Sign = 'answered' | 'waited' | 'given up' | 'alive'
+
+/** `deadMs`: see `deadServerMs`. With it, any request that waits makes probes go out. */
+type Limits = Patience & { readonly deadMs: number | null }
 
 export class SilenceWatch {
   /** Set by requests, and cleared at each look. */
   hasAnswered = false
   hasAsked = false
-  readonly #patience: Patience
+  readonly #patience: Limits
   readonly #underWay: readonly Operation[]
   readonly #probe: () => Promise<boolean>
   readonly #onSign: ((sign: Sign) => void) | undefined
@@ -28,7 +34,7 @@ export class SilenceWatch {
 
   /** `probe`: resolves with whether the storage has answered. */
   constructor(
-    patience: Patience,
+    patience: Limits,
     underWay: readonly Operation[],
     probe: () => Promise<boolean>,
     onSign?: (sign: Sign) => void,
@@ -56,7 +62,7 @@ export class SilenceWatch {
   }
 
   #age(operation: Operation, ms: number): void {
-    const { silenceMs, longCallMs } = this.#patience
+    const { silenceMs, longCallMs, deadMs } = this.#patience
     const { quietMs } = operation
     operation.quietMs += ms
 
@@ -67,12 +73,13 @@ export class SilenceWatch {
     if (operation.deadline !== Number.POSITIVE_INFINITY) return
 
     const mayLast = operation.isLongCall && longCallMs > silenceMs && !this.#hasLostLongCall
+    const needsProbe = mayLast || deadMs !== null
     const unexcusedMs = quietMs - operation.excusedMs
     if (unexcusedMs >= silenceMs) this.#giveUp(operation, `no progress for ${silenceMs / 1000} s`)
     else if (quietMs >= longCallMs) {
       this.#hasLostLongCall = true
       this.#giveUp(operation, `no complete answer within ${longCallMs / 1000} s`)
-    } else if (mayLast && Math.min(unexcusedMs, this.#sinceProbeMs) >= PROBE_SHARE * silenceMs)
+    } else if (needsProbe && Math.min(unexcusedMs, this.#sinceProbeMs) >= PROBE_SHARE * (deadMs ?? silenceMs))
       void this.#excuseLongCalls()
   }
 
@@ -85,9 +92,12 @@ export class SilenceWatch {
     this.#sinceProbeMs = 0
     if (!(await this.#probe())) return
 
-    this.hasAnswered = true
+    this.#onSign?.('alive')
     for (const operation of this.#underWay) {
-      if (operation.isLongCall) operation.excusedMs = operation.quietMs
+      if (!operation.isLongCall || this.#hasLostLongCall) continue
+
+      operation.excusedMs = operation.quietMs
+      this.hasAnswered = true
     }
   }
 
