@@ -24,7 +24,12 @@ export interface Part {
 export const GATE_SUITES = {
   compute: ['fuzz/decoders.long', 'sim/seeds.long', 'cli/results/folder/less-evidence.long'],
   clusters: ['hosts/readme'],
-  timed: ['e2e/failover', 'io/kinds/execute/error-limits.long', 'io/kinds/execute/last-look.long'],
+  timed: [
+    'e2e/failover',
+    'io/kinds/execute/error-limits.long',
+    'io/kinds/execute/last-look.long',
+    'io/stores/http/silence.long',
+  ],
   long: [
     // Released interfaces, and the installed package.
     'e2e/package',
@@ -38,6 +43,10 @@ export const GATE_SUITES = {
     'e2e/partial-results',
     'e2e/failed-operations',
     'io/engine/late-start.long',
+    // Long listings, and which objects a path means.
+    'e2e/common-start',
+    'io/engine/kept-listings.long',
+    'io/shared/matching.long',
     // Other people's data stays.
     'io/shared/containment.long',
     'cli/kinds/losses.long',
