@@ -43,7 +43,7 @@ export interface Reader {
 /** Its requests outlast a busy storage. A task needs no `signal`: it is cancelled by ending its thread. */
 export async function openReader(
   { containment, remote, limits, counters }: ListAccess,
-  signal = new AbortController().signal,
+  signal: AbortSignal = new AbortController().signal,
 ): Promise<Reader> {
   const persistence = new Persistence({ limitMs: patienceOf(limits).silenceMs })
   const stores = new Stores(containment, remote && (await openRemote(remote, { limits, persistence, signal })))
