@@ -56,7 +56,7 @@ it('fails after the first batches if only deletes hang', async () => {
   for (let at = 0; at < 6000; at++) bucket.objects.set(laneTag(context(), 0) + at, 1)
   bucket.hold = (asked) => (asked === 'batch' ? new Promise(() => {}) : undefined)
 
-  const result = await runStage(newEngine(), cleanup([], { putUris: [base], threads: 2, opTimeoutMs: 1000 }))
+  const result = await runStage(newEngine(), cleanup([], { putUris: [base], threads: 2, silenceMs: 1000 }))
 
   expect(result).toMatchObject({ status: 'failed', reason: expect.stringContaining('op_timeout') })
   expect(bucket.asked.batch).toBeLessThanOrEqual(2)
