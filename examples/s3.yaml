@@ -25,4 +25,4 @@ workload:
 
 distributed:
   agents: [{}, {}, {}]
-  barrier_sync: { type: majority, agent_barrier_timeout: 5m }
+  barrier_sync: { type: majority }

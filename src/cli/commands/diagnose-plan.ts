@@ -56,8 +56,7 @@ export function planOfDiagnosis({ uris, timeMs, bytes, concurrency }: DiagnosisS
     ...(hasWays ? { multi_endpoint: { endpoints: uris } } : {}),
     duration: durationText(timeMs),
     concurrency,
-    // Slow hosts are what it looks for, so none is excluded for being late.
-    barrier: { type: 'majority', straggler_grace: '10m', agent_barrier_timeout: '10m' },
+    barrier: { type: 'majority' },
     // Hosts that write to the same files would wait for each other's locks.
     ...(isObjects ? {} : { distributed: { shared_filesystem: false } }),
     stages: [
