@@ -49,7 +49,7 @@ export { isOnRawDevice, placesOf } from './shared/objects/glob.ts'
 export { type Claim, foldersOf } from './shared/objects/ownership.ts'
 export { countsInTotals, MEASURED_OPS, OPERATIONS, OPS, traitsOf, transferOf } from './shared/operations.ts'
 export { isMissingHere, isOfOneHost } from './shared/paths.ts'
-export { onlyRaised, patienceOf } from './shared/progress.ts'
+export { givenTimeoutMs, onlyRaised, onlySilence, patienceOf } from './shared/progress.ts'
 export {
   type Diagnostic,
   type DiagnosticRule,

@@ -28,7 +28,7 @@ import { ContentPools } from './shared/contents/content.ts'
 import { codeOf, type IoErrorCode, isIoErrorCode, messageOf } from './shared/errors.ts'
 import { Ownership } from './shared/objects/ownership.ts'
 import { OPS } from './shared/operations.ts'
-import { deadServerMs, onlyRaised } from './shared/progress.ts'
+import { deadServerMs, givenTimeoutMs, onlyRaised } from './shared/progress.ts'
 import { Random } from './shared/random.ts'
 import { type Diagnostic, diagnostic } from './shared/results/diagnostics.ts'
 import { OutageTracker } from './shared/results/outages.ts'
@@ -231,7 +231,7 @@ async function remoteFor(job: Job, addresses: AddressCounts): Promise<Remote | n
   return await openRemote(remote, {
     persistence: isWorkload(work) ? undefined : persistenceFor(job, giveUp),
     addresses,
-    timeoutMs: isWorkload(work) ? (work.opTimeoutMs ?? null) : null,
+    timeoutMs: isWorkload(work) ? (givenTimeoutMs(work) ?? null) : null,
     limits: onlyRaised(work),
     deadMs: isWorkload(work) ? null : deadServerMs(work),
     onSign: (sign) => Atomics.add(signs, SIGNS[sign], 1),

@@ -84,6 +84,7 @@ export interface PlanContext extends PlacesContext {
     | 'verify'
     | 'dynamicPutPool'
     | 'opTimeoutMs'
+    | 'silenceMs'
     | 'errorLimits'
     | 'errorShareMax'
     | 'retries'

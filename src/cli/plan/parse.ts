@@ -3,8 +3,7 @@
 import { createHash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { PlanSpec, Wanted } from '../../barrier/mod.ts'
-import type { ErrorLimitSpec, RetrySpec } from '../../io/mod.ts'
-import { devicePath, orElse, type SharingMode } from '../../io/mod.ts'
+import { devicePath, type ErrorLimitSpec, onlySilence, orElse, type RetrySpec, type SharingMode } from '../../io/mod.ts'
 import { checkDevices, claimOf, type PlanContext, type StageType, usedPlaces } from '../kinds/mod.ts'
 import type { JobFiles } from '../language/job-files.ts'
 import { storeOptionsOf } from '../language/object-storage.ts'
@@ -158,7 +157,7 @@ function contextOf(source: PlanSource, written: WrittenPlan, buffered: string | 
       ...(written.checksum === undefined ? {} : { checksum: written.checksum }),
       ...(store === undefined ? {} : { store }),
       dynamicPutPool: written.dynamic_put_pool,
-      opTimeoutMs: written.op_timeout,
+      ...(written.op_timeout === undefined ? onlySilence() : { opTimeoutMs: written.op_timeout }),
       errorLimits: errorLimitsOf(error_handling),
       errorShareMax: error_handling.max_error_share,
       retries: retriesOf(source, error_handling),

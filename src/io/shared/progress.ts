@@ -14,7 +14,7 @@ export interface TimeLimits {
    * `silenceMs` limits them.
    */
   readonly opTimeoutMs?: number | undefined
-  /** How long an operation may make no progress if there is no `opTimeoutMs`, ms. Default: 60 s. */
+  /** How long an operation may make no progress if `opTimeoutMs` is missing or has the same value, ms. Default: 60 s. */
   readonly silenceMs?: number | undefined
 }
 
@@ -25,9 +25,21 @@ export interface Patience {
   readonly longCallMs: number
 }
 
-export function patienceOf({ opTimeoutMs, silenceMs = SILENCE_MS }: TimeLimits): Patience {
-  if (opTimeoutMs !== undefined) return { silenceMs: opTimeoutMs, longCallMs: opTimeoutMs }
+/** For work without an `op_timeout`. Released programs read `opTimeoutMs` as a number, and may replace it with a limit of their own. */
+export function onlySilence(ms: number = SILENCE_MS): { readonly opTimeoutMs: number; readonly silenceMs: number } {
+  return { opTimeoutMs: ms, silenceMs: ms }
+}
 
+/** The `op_timeout` that the plan or a program has set, ms. Undefined if only silence is limited. */
+export function givenTimeoutMs({ opTimeoutMs, silenceMs }: TimeLimits): number | undefined {
+  return opTimeoutMs === silenceMs ? undefined : opTimeoutMs
+}
+
+export function patienceOf(limits: TimeLimits): Patience {
+  const givenMs = givenTimeoutMs(limits)
+  if (givenMs !== undefined) return { silenceMs: givenMs, longCallMs: givenMs }
+
+  const { silenceMs = SILENCE_MS } = limits
   return { silenceMs, longCallMs: LONG_CALL_TIMES * silenceMs }
 }
 

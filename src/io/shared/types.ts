@@ -244,6 +244,7 @@ export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
   readonly dynamicPutPool?: boolean
   /** Compare the data that gets return with what was written. */
   readonly verify: boolean
+  readonly opTimeoutMs: number
   /** Default: errors are only counted. */
   readonly errorLimits?: ErrorLimitSpec | null
   /** Default: failed operations are not repeated. */

@@ -1,6 +1,6 @@
 /** One operation of a lane: what to do, then what came of it. A lane uses its operations again and again. */
 
-import { SILENCE_MS, type TimeLimits } from '../shared/progress.ts'
+import { givenTimeoutMs, SILENCE_MS, type TimeLimits } from '../shared/progress.ts'
 import type { DataSpec, OpName, OpOptions } from '../shared/types.ts'
 import type { RowQueue } from '../system/queue.ts'
 import { type CallProgress, ObjectRef, type Store } from './types.ts'
@@ -132,7 +132,9 @@ export class Operation {
   }
 
   /** Whether an operation that has ended took too long. A call on files can't be cut off, so it is judged afterwards. */
-  isOverdue({ opTimeoutMs, silenceMs = SILENCE_MS }: TimeLimits): boolean {
+  isOverdue(limits: TimeLimits): boolean {
+    const { silenceMs = SILENCE_MS } = limits
+    const opTimeoutMs = givenTimeoutMs(limits)
     const ms = this.endedAt - this.begunAt
     if (opTimeoutMs !== undefined) return ms > opTimeoutMs
 

@@ -15,6 +15,7 @@ import {
   type WorkloadOp,
 } from '../../../src/io/mod.ts'
 import { parsePattern } from '../../../src/io/shared/objects/glob.ts'
+import { onlySilence } from '../../../src/io/shared/progress.ts'
 import {
   agentOf,
   allowing,
@@ -159,10 +160,7 @@ it('tells how far it is, and stops when it is cancelled', async () => {
 
 it('a silent server ends a listing', async () => {
   const { bucket, base, newEngine } = await filledBucket()
-  const stage = await newEngine().arm(
-    { ...epoch(op('stat', `${base}old/*`)), opTimeoutMs: undefined, silenceMs: 500 },
-    context(),
-  )
+  const stage = await newEngine().arm({ ...epoch(op('stat', `${base}old/*`)), ...onlySilence(500) }, context())
   bucket.hold = () => new Promise(() => {})
 
   expect(await stage.run({ startAt: now(), signal })).toMatchObject({

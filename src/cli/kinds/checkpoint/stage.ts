@@ -1,6 +1,6 @@
 /** Checkpoint stages write the checkpoints of a model one after another, then read each of them. */
 
-import { type CheckpointSpec, type ExecuteWork, onlyRaised } from '../../../io/mod.ts'
+import { type CheckpointSpec, type ExecuteWork, onlyRaised, onlySilence } from '../../../io/mod.ts'
 import type { Place } from '../../language/places.ts'
 import { lanesMax } from '../../language/schema-storage.ts'
 import { count, duration, oneOf, path, size } from '../../language/schema-values.ts'
@@ -106,8 +106,8 @@ function workOf(on: Scene, op: OpTemplate, spec: CheckpointSpec, timeoutMs: numb
     ...workloadOf(on, [op], Math.ceil((spec.ranks ?? 1) / members.count)),
     ...(spec.stagesAgo === null ? {} : { dropsCache: true }),
     // A part may take minutes, and a checkpoint needs all of them.
-    opTimeoutMs: timeoutMs ?? undefined,
-    ...onlyRaised(on.plan.settings),
+    ...onlySilence(onlyRaised(on.plan.settings).silenceMs),
+    ...(timeoutMs !== null && { opTimeoutMs: timeoutMs }),
     errorShareMax: 0,
     checkpoint: { ...spec, ...(sharers === undefined ? {} : { sharers }) },
   }

@@ -81,6 +81,7 @@ function workOf(on: Scene, ownLanes: number | undefined): CleanupWork {
     ...(whole.puts.length > 0 && whole.mayPut.length === 0 && { putsAreShallow: true }),
     concurrency: lanesOf(on, ownLanes),
     opTimeoutMs: on.plan.settings.opTimeoutMs,
+    silenceMs: on.plan.settings.silenceMs,
     mode: modes.find((mode) => mode !== 'tolerant') ?? 'tolerant',
   }
 }

@@ -164,6 +164,7 @@ function workOf(
     opsPerSecond: own === undefined ? plan.settings.rate.opsPerSecond : own,
     syncs: written.sync,
     opTimeoutMs: plan.settings.opTimeoutMs,
+    silenceMs: plan.settings.silenceMs,
     patienceMs: at.timeoutMs ?? patienceMs,
     ...(at.timeoutMs === null ? {} : { limitMs: at.timeoutMs }),
     ...(isLast && earlierRuns > 0 ? { earlierRuns } : {}),

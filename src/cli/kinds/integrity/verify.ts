@@ -4,6 +4,7 @@ import {
   agentOfWriter,
   auditTopic,
   checkedTopic,
+  givenTimeoutMs,
   IoError,
   isApart,
   isOnOwnStorage,
@@ -232,7 +233,8 @@ async function verifyLoad(
   const reads = [...groups].map(async ([{ writer, base }, group]) => {
     const work = stage.workFor(agentOfWriter(writer))
     if (work.type !== 'integrity') throw damaged
-    const { settleMs, opTimeoutMs, store } = work
+    const { settleMs, store } = work
+    const opTimeoutMs = givenTimeoutMs(work)
     return await read(group as [Ledger], {
       ...options,
       ...{ all, settleMs, opTimeoutMs, ...(store === undefined ? {} : { store }) },

@@ -7,6 +7,7 @@ import { isPaced, spreadsEvenly, UNTIMED, urisOf } from '../../lanes/lane-plan.t
 import { codeOf, IoError, type IoErrorCode, messageOf } from '../../shared/errors.ts'
 import { ABORT_GRACE_MS, LAST_LOOK_MS, QUIET_AFTER_START_MS, READING_MS } from '../../shared/limits.ts'
 import { OPS } from '../../shared/operations.ts'
+import { givenTimeoutMs } from '../../shared/progress.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { CPU_FULL } from '../../shared/results/evidence.ts'
 import type { Suspected } from '../../shared/results/outages.ts'
@@ -241,7 +242,7 @@ export class LaneWatch {
     const afterwards = (watch: () => Promise<void>): void => {
       candidates.push(sleep(startAt + timedMs - now(), patience).then(watch))
     }
-    const { opTimeoutMs } = work
+    const opTimeoutMs = givenTimeoutMs(work)
     if (durationMs !== null && opTimeoutMs !== undefined) afterwards(() => sleep(opTimeoutMs + GRACE_MS, patience))
     else if (usesRows) afterwards(() => untilCallHangs(launched, patience))
     if (durationMs === null && remote !== null) afterwards(() => this.#stopIfSilent(hasFaults, patience))

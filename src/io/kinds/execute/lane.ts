@@ -17,7 +17,7 @@ import { basesOf } from '../../lanes/load/load.ts'
 import { Picker } from '../../lanes/load/picker.ts'
 import { codeOf, describeOpError, IoError } from '../../shared/errors.ts'
 import { movesData, OPS } from '../../shared/operations.ts'
-import { patienceOf, type TimeLimits } from '../../shared/progress.ts'
+import { givenTimeoutMs, patienceOf, type TimeLimits } from '../../shared/progress.ts'
 import { diagnostic } from '../../shared/results/diagnostics.ts'
 import type { ExecuteWork } from '../../shared/types.ts'
 import { FileStore } from '../../stores/file.ts'
@@ -356,12 +356,12 @@ export class ExecuteLane implements Script {
 
   /** When to repeat a failed operation; 0 if there are no more attempts, or if there is no time for one. */
   #repeatAt(op: Operation): number {
-    const { retries, opTimeoutMs } = this.#work
+    const { retries } = this.#work
     // A second read that is right would hide the wrong one.
     if (retries == null || hasWrongData(op) || op.isCalledOff || isStopped(this.#lane)) return 0
     const pause = retryPause(retries, op.attempt, this.#lane.random)
     const at = op.endedAt + (pause ?? 0)
-    const allowedMs = opTimeoutMs ?? op.movingMs + patienceOf(this.#work).silenceMs
+    const allowedMs = givenTimeoutMs(this.#work) ?? op.movingMs + patienceOf(this.#work).silenceMs
     if (pause === null || at >= Math.min(this.deadline, op.begunAt + allowedMs)) return 0
     return at
   }
@@ -398,7 +398,8 @@ export class ExecuteLane implements Script {
 }
 
 /** Its time is without waiting for the intended start, which isn't the storage's fault. */
-function timedOut({ begunAt, endedAt, movingMs }: Operation, { opTimeoutMs }: TimeLimits): IoError {
+function timedOut({ begunAt, endedAt, movingMs }: Operation, limits: TimeLimits): IoError {
+  const opTimeoutMs = givenTimeoutMs(limits)
   const ms = endedAt - begunAt
   if (opTimeoutMs !== undefined)
     return new IoError('TIMED_OUT', `took ${Math.round(ms)} ms, the limit is ${opTimeoutMs} ms`)

@@ -40,7 +40,9 @@ export interface IntegrityWork extends OnStores {
   readonly opsPerSecond: number | null
   /** Files: a write is acknowledged after fsync. */
   readonly syncs: boolean
-  readonly opTimeoutMs?: number | undefined
+  /** See TimeLimits. */
+  readonly opTimeoutMs: number
+  readonly silenceMs?: number | undefined
   /** How long the audit waits for storage that doesn't answer. */
   readonly patienceMs: number
   /** How long the whole audit may take. Default: as long as the storage answers. */

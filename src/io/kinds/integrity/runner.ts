@@ -7,7 +7,7 @@ import { CallMeter } from '../../engine/meters/call-meter.ts'
 import { armReach } from '../../engine/meters/reach.ts'
 import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
 import { codeOf, describeReason, IoError } from '../../shared/errors.ts'
-import { patienceOf, SILENCE_MS } from '../../shared/progress.ts'
+import { givenTimeoutMs, patienceOf, SILENCE_MS } from '../../shared/progress.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { failResult, type Removed } from '../../shared/results/result.ts'
 import type { RunOptions, StageContext, StageResult } from '../../shared/types.ts'
@@ -209,7 +209,9 @@ class IntegrityStages {
     }
   }
 
-  #open({ bases, size, syncs, opTimeoutMs: timeoutMs, store }: IntegrityWork, lanes: number): Promise<Place> {
+  #open(work: IntegrityWork, lanes: number): Promise<Place> {
+    const { bases, size, syncs, store } = work
+    const timeoutMs = givenTimeoutMs(work)
     const { containment, endpoint } = this.#runtime
     const heard = new Map<string, Region | undefined>()
     const find = (run: string, writer: string): Region | undefined => {
@@ -384,7 +386,7 @@ class IntegrityStages {
 
 /** Rejects if the last operations of a load take too long. */
 function untilEnded<T>(lanes: Promise<T>, { work, place, options }: Running): Promise<T> {
-  if (work.opTimeoutMs !== undefined) return within(work.opTimeoutMs, lanes, options.signal)
+  if (givenTimeoutMs(work) !== undefined) return within(work.opTimeoutMs, lanes, options.signal)
 
   return whileMoving(work.bases.join(', '), SILENCE_MS, () => place.progress?.() ?? 0, lanes, options.signal)
 }

@@ -13,7 +13,9 @@ import { timesIn } from './lane-times.ts'
 import { folderOf, recordsOf } from './ledger.ts'
 import { isApart, isOfAgent, outOfReach } from './reach.ts'
 
-export interface VerifyOptions extends Pick<IntegrityWork, 'patienceMs' | 'settleMs' | 'opTimeoutMs' | 'store'> {
+export interface VerifyOptions extends Pick<IntegrityWork, 'patienceMs' | 'settleMs' | 'store'> {
+  /** For whole requests. Default: only their silence is limited. */
+  readonly opTimeoutMs?: number | undefined
   /** The folder that contains the run's folder, with a slash at its end, through each endpoint. */
   readonly bases: readonly string[]
   /** The plan has a cleanup, and it is unknown whether that ran. */

@@ -9,7 +9,7 @@ import { codeOf, describeReason, IoError, messageOf, orElse } from '../../shared
 import { fitsInMemory } from '../../shared/objects/amounts.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
 import { parsePattern } from '../../shared/objects/glob.ts'
-import { onlyRaised, patienceOf } from '../../shared/progress.ts'
+import { givenTimeoutMs, onlyRaised, patienceOf } from '../../shared/progress.ts'
 import { type Diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { failResult } from '../../shared/results/result.ts'
 import { devicePath, kindOf } from '../../shared/schemes.ts'
@@ -89,7 +89,7 @@ async function validate(
   }
   for (const log of logs) await attempt(() => checkReplayLog(log, containment, work))
   retention.expect(works)
-  const remote = new RemoteProbe(runtime, work.store ?? {}, signal, work.opTimeoutMs)
+  const remote = new RemoteProbe(runtime, work.store ?? {}, signal, givenTimeoutMs(work))
   // A folder that is written to may have to be created before it can be read.
   for (const target of targets.toSorted((a, b) => Number(b.writes) - Number(a.writes))) {
     await attempt(async () => {

@@ -5,6 +5,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { createEngine, now, resolveContainment, type StageProgress } from '../../../../src/io/mod.ts'
+import { onlySilence } from '../../../../src/io/shared/progress.ts'
 import {
   cleanup,
   context,
@@ -24,7 +25,7 @@ import { hideClouds, listen } from '../store-servers.ts'
 const KIB = 1024
 const MIB = 1024 * KIB
 const BASE = 's3://bucket/data/'
-const LIMITS = { opTimeoutMs: undefined, silenceMs: 1500, concurrency: 2 }
+const LIMITS = { ...onlySilence(1500), concurrency: 2 }
 const SILENT = { status: 'failed', reason: expect.stringContaining('raise op_timeout') }
 const KEYS = { AWS_ACCESS_KEY_ID: 'made-up', AWS_SECRET_ACCESS_KEY: 'made-up-secret' }
 
@@ -84,7 +85,7 @@ describe('an operation', () => {
     })
     const result = await runStage(
       engine,
-      operations([op('put', BASE, sized(3 * MIB))], 1, { ...LIMITS, silenceMs: 3000 }),
+      operations([op('put', BASE, sized(3 * MIB))], 1, { ...LIMITS, ...onlySilence(3000) }),
     )
 
     expect(countOf(result, 'put')).toMatchObject({ count: 1, errors: 0 })
