@@ -22,9 +22,9 @@ const TIME_PARTS = 8
 const LARGE_FILES_MAX = 256
 /**
  * A large file has at most this many bytes for each second of its stage. The last files are finished after that stage's time, which then
- * takes twice as long at worst if the four lanes together write 32 MiB/s.
+ * takes twice as long at worst if the four lanes together write 48 MiB/s. Smaller files would be more than LARGE_FILES_MAX at 6 GiB/s.
  */
-const LARGE_BYTES_PER_SECOND = 8 * MIB
+const LARGE_BYTES_PER_SECOND = 24 * MIB
 /** Few enough to be deleted within seconds. */
 const SMALL_FILES_MAX = 20_000
 const LANES = { sequential: 4, random: 32, files: 16 }
@@ -86,7 +86,7 @@ export function planOfProfile({ target, timeMs, bytes, files }: ProfileSettings)
   return planText({ target }, stages)
 }
 
-/** For example, 16 MiB with 4 GiB of space, and 600 MiB with 2 TiB and a stage of 75 s. */
+/** For example, 16 MiB with 4 GiB of space, and 1800 MiB with 2 TiB and a stage of 75 s. */
 function largeSize(bytes: number, stageMs: number): number {
   const wanted = Math.min(bytes / LARGE_FILES_MAX, (LARGE_BYTES_PER_SECOND * stageMs) / 1000)
   const fitting = Math.min(bytes / 16, Math.max(16 * MIB, wanted))
