@@ -10,6 +10,8 @@ export interface OpTraits {
   readonly does: 'read' | 'create' | 'change'
   /** What it does to an existing object that can't be undone, as in "The workload deletes objects in …". It then needs `--allow`. */
   readonly destroys?: string
+  /** It changes objects, but neither their names nor their sizes, so listings stay right. */
+  readonly isInPlace?: true
   /** Only this kind of storage can do it. */
   readonly needs?: 'files' | 'objects'
   /** Its path names a folder, so prepared objects mean nothing to it. */
@@ -46,18 +48,26 @@ const TABLE = {
   list: { ...common, group: 'meta', does: 'read', row: 'LIST', isOnFolders: true },
   delete: { ...common, group: 'meta', does: 'change', destroys: 'deletes', row: 'REMOVE', maker: 'put', fio: 'too' },
   copy: { ...onObjects, does: 'create' },
-  tag: { ...onObjects, does: 'change', destroys: 'replaces the tags of' },
+  tag: { ...onObjects, does: 'change', destroys: 'replaces the tags of', isInPlace: true },
   versions: { ...onObjects, does: 'read', isOnFolders: true },
   // Lanes perform it as a get with a range.
   read: { ...onBlocks, group: 'get', does: 'read' },
-  write: { ...onBlocks, group: 'put', does: 'change', destroys: 'overwrites blocks of', needs: 'files', row: 'WRITE' },
+  write: {
+    ...onBlocks,
+    group: 'put',
+    does: 'change',
+    destroys: 'overwrites blocks of',
+    needs: 'files',
+    row: 'WRITE',
+    isInPlace: true,
+  },
   trim: ofFio,
   sync: { ...ofFio, isPartOfWrites: true },
   mkdir: { ...onFiles, does: 'create', row: 'MKDIR', isOnFolders: true, fio: 'too' },
   // It only removes empty folders that a mkdir of the same run has made.
   rmdir: { ...onFiles, does: 'change', row: 'RMDIR', isOnFolders: true, maker: 'mkdir', fio: 'too' },
   rename: { ...onFiles, does: 'change', destroys: 'renames', row: 'RENAME' },
-  setattr: { ...onFiles, does: 'change', destroys: 'changes the times of', row: 'SETATTR' },
+  setattr: { ...onFiles, does: 'change', destroys: 'changes the times of', row: 'SETATTR', isInPlace: true },
   truncate: ofFio,
   allocate: ofFio,
 } as const satisfies Readonly<Record<string, OpTraits>>

@@ -9,7 +9,7 @@ import { collectionsIn } from '../../shared/objects/collections.ts'
 import { placesOf } from '../../shared/objects/glob.ts'
 import { slice } from '../../shared/objects/selection.ts'
 import { OPERATIONS } from '../../shared/operations.ts'
-import type { ExecuteWork, OpName, PastStage, StageContext } from '../../shared/types.ts'
+import type { ExecuteWork, PastStage, StageContext } from '../../shared/types.ts'
 
 interface Did {
   /** Null if its lanes didn't choose their objects. */
@@ -74,15 +74,14 @@ export async function recallWorkload(past: PastStage<ExecuteWork>, runtime: Plan
   })
 }
 
-/** They change objects, but neither their names nor their sizes. */
-const IN_PLACE: readonly OpName[] = ['write', 'setattr', 'tag']
-
 /** Also for the entries of other agents. */
 export function changesOfWorkload({ ops, replay, sharing, prepared, trees }: ExecuteWork): Changes {
   // A log may name any object.
   if (replay != null) return null
 
-  const folders = ops.filter(({ op }) => OPERATIONS[op].does !== 'read' && !IN_PLACE.includes(op)).flatMap(placesOf)
+  const folders = ops
+    .filter(({ op }) => OPERATIONS[op].does !== 'read' && OPERATIONS[op].isInPlace !== true)
+    .flatMap(placesOf)
   if (sharing !== 'isolated') return folders
 
   // The path `data/d1_3/` then means `data/AGENT/d1_3/`.
