@@ -43,6 +43,7 @@ describe('a fio stage', () => {
     expect(stages[3]?.workFor('a')).toEqual({
       type: 'fio',
       phase: 'run',
+      silenceMs: 60_000,
       job: JOB.replace('[read]\nrw=randread\n', ''),
       env: { DIR: '/mnt/x' },
     })

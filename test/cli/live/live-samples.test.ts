@@ -52,9 +52,9 @@ describe('the progress bar', () => {
     expect(totalsOf(view, 3700).done).toBeCloseTo(0.37)
   })
 
-  it('stands still while the agents prepare the load, and then counts from its start', () => {
+  it('is empty while the agents prepare the load, and then counts from its start', () => {
     const preparing = withProgress(view, 'a', 1, progress(0, 0), 0)
-    expect(totalsOf(preparing, 20_000)).toMatchObject({ done: 0, secondsLeft: 10, silence: 'preparing the load' })
+    expect(totalsOf(preparing, 20_000)).toMatchObject({ done: null, secondsLeft: null, silence: 'preparing the load' })
     const begun = withProgress(preparing, 'a', 1, progress(1, 5), 21_000)
     // An agent that comes back prepares while the others work.
     const returned = withProgress(begun, 'b', 1, progress(0, 0), 21_500)

@@ -182,7 +182,8 @@ describe('credentials', () => {
       accessKeyId: 'OLDKEY',
       secretAccessKey: 'x',
       sessionToken: null,
-      expiresAt: Date.now() + 1000,
+      // With less than a second left, they would be renewed before the first request.
+      expiresAt: Date.now() + 8000,
     }
     const rest = { customerKey: null, expiresAt: credentials.expiresAt, backoffMs: 1, throttledBackoffMs: 1 }
     const access = { ...readConnection(server.endpoint, process.env), credentials, ...rest }
