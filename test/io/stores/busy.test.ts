@@ -112,7 +112,10 @@ describe('on a virtual clock', () => {
   it('gives up a minute after the last success', async () => {
     const { outcome, seconds } = await refuse([30_000])
     expect(outcome).toBe('given up')
-    expect(seconds.at(-1)).toBeCloseTo(90, 0)
+    // The pauses are up to 3 s at the success, and up to 6 s at the end.
+    expect(seconds.at(-1)).toBeGreaterThan(84)
+    expect(seconds.at(-1)).toBeLessThan(93)
+    expect(seconds.filter((second) => second > 60).length).toBeLessThan(25)
   })
 
   it('pauses as long as the server asks', async () => {

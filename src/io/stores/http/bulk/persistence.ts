@@ -98,7 +98,9 @@ export class Persistence {
 
     // Pauses only grow as far as needed: 16 refused lanes wait up to 3.2 s each, and the last one 0.2 s. Either way the storage gets
     // about seven attempts a second, and the last object still has many chances against the lanes of other agents.
-    const growth = Math.min(2 ** (refusals - 1), this.#waiting)
+    // If nothing succeeds, they grow further: to a tenth of that time.
+    const needed = Math.max(this.#waiting, this.#failingMs() / TRIES_MIN / FIRST_PAUSE_MS)
+    const growth = Math.min(2 ** (refusals - 1), needed)
     const longest = Math.min(FIRST_PAUSE_MS * growth, this.#limitMs / TRIES_MIN)
     const asked = Math.min(busy.pauseMs, this.#limitMs / 2)
     try {
@@ -123,7 +125,7 @@ export class Persistence {
       if (this.#gaveUp !== null) throw this.#gaveUp
 
       const left = until - performance.now()
-      const isPastLimit = this.#isPastLimit()
+      const isPastLimit = this.#failingMs() >= this.#limitMs
       if (!isPastLimit && left <= 0) return
       if (isPastLimit && Atomics.load(this.#counters, UNDER_WAY) === 0) throw this.#giveUp(failure)
       if (repeater.isCancelled || this.#options.isStopped?.() === true) {
@@ -134,9 +136,10 @@ export class Persistence {
     }
   }
 
-  #isPastLimit(): boolean {
-    if (this.#failing?.successes !== Atomics.load(this.#counters, SUCCESSES)) return false
-    return performance.now() - this.#failing.since >= this.#limitMs
+  /** For how long requests have failed while none succeeded. */
+  #failingMs(): number {
+    if (this.#failing?.successes !== Atomics.load(this.#counters, SUCCESSES)) return 0
+    return performance.now() - this.#failing.since
   }
 
   #giveUp(failure: unknown): IoError {
