@@ -19,6 +19,8 @@ export interface AgentView {
   readonly progress: StageProgress | null
   /** From earlier reports, for the time left. */
   readonly readings?: Readings
+  /** `seconds` of the last report that showed new work. */
+  readonly movedAt?: number
   /** When that report came, own clock, ms. Forgotten when the agent is lost. */
   readonly heardAt?: number
   /** Only while the barrier waits for it to come back: how much longer, ms. */
@@ -165,12 +167,17 @@ export function withProgress(
   heardAt = Date.now(),
 ): PlanView {
   if (sequence !== view.sequence) return view
-  const agents = view.agents.map((agent) =>
-    agent.peer === peer ? { ...agent, progress, heardAt, readings: withReading(progress, agent.readings) } : agent,
-  )
+  const agents = view.agents.map((agent) => (agent.peer === peer ? { ...withReport(agent, progress), heardAt } : agent))
   const hasBegun = agents.some((agent) => agent.progress?.seconds || agent.progress?.isOver)
   if (!hasBegun) return { ...view, agents, loadAt: null }
   return { ...view, agents, ...(view.loadAt === null && { loadAt: heardAt - 1000 * progress.seconds }) }
+}
+
+function withReport(agent: AgentView, progress: StageProgress): AgentView {
+  const signs = ['ops', 'done', 'listed', 'unfinishedBytes'] as const
+  const hasMoved = signs.some((sign) => progress[sign] !== agent.progress?.[sign])
+  const readings = withReading(progress, agent.readings)
+  return { ...agent, progress, readings, ...(hasMoved && { movedAt: progress.seconds }) }
 }
 
 export function withLeader(view: PlanView, leader: string): PlanView {
@@ -189,6 +196,8 @@ export function withEnd(view: PlanView, status: PlanStatus, reason: string, unil
 const SILENT_MS = 4000
 /** A stage that runs this much longer than its duration waits for its last operations, and nobody knows for how long. */
 const OVERTIME_SECONDS = 3
+/** An agent is named if its reports show no new work for this long. */
+const STILL_SECONDS = 10
 
 /** Totals over the agents in the running stage. */
 export interface Totals {
@@ -238,7 +247,7 @@ export function totalsOf(view: PlanView, now: number): Totals {
     p99NsMax,
     failures: describeErrors(view, ops, errors),
     silence: describeSilence(view, now),
-    pause: describePause(view, now),
+    pause: describePause(view, now) || describeStandstill(view),
     underWay: [...describeListings(view), ...describeArming(view), ...describeUnfinished(view, bytesPerSecond)],
     done: isOpenEnded ? null : doneOf(view, now),
     secondsLeft: isOpenEnded ? null : secondsLeft(view, expected, elapsed),
@@ -285,11 +294,12 @@ function secondsLeft({ agents }: PlanView, expected: number | null, elapsed: num
   const estimates = working.flatMap(({ progress, readings }) => (progress && secondsLeftOf(progress, readings)) ?? [])
   const slowest = estimates.length > 0 && estimates.length === working.length ? Math.max(...estimates) : null
   if (expected === null) return slowest
-  return Math.min(Math.max(0, expected - elapsed), slowest ?? expected)
+  // The last operations may take any time.
+  return elapsed >= expected ? null : Math.min(expected - elapsed, slowest ?? expected)
 }
 
 function describeListings({ agents }: PlanView): string[] {
-  const counts = agents.flatMap(({ progress }) => progress?.listed || [])
+  const counts = agents.flatMap(({ state, progress }) => (state === 'working' && progress?.listed) || [])
   if (counts.length === 0) return []
   const names = plural(
     sum(counts, (count) => count),
@@ -339,6 +349,17 @@ function describeSilence({ agents, loadAt }: PlanView, now: number): string {
   return times.length === 0 || ms < SILENT_MS
     ? ''
     : `no news from the agents for ${withoutZeros(formatSeconds(Math.round(ms / 1000)))}`
+}
+
+/** Prepares and cleanups don't look for pauses. A busy storage, a dead one and a long call all look like this. */
+function describeStandstill({ agents }: PlanView): string {
+  const still = agents.flatMap(({ name, state, progress, movedAt }) => {
+    if (state !== 'working' || progress === null || movedAt === undefined) return []
+    return progress.seconds - movedAt < STILL_SECONDS ? [] : { name, seconds: progress.seconds - movedAt }
+  })
+  if (still.length === 0) return ''
+  const time = withoutZeros(formatSeconds(Math.floor(Math.min(...still.map(({ seconds }) => seconds)))))
+  return `no progress on ${someOf(still.map(({ name }) => name))} for ${time}`
 }
 
 function describePause({ agents }: PlanView, now: number): string {

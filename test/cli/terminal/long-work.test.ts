@@ -50,3 +50,10 @@ it('shows the bytes of operations that outlast the duration, instead of 100%', (
   const view = viewOf(10, { a: [{ seconds: 100, done: 1, bytesPerSecond: 2 ** 20, unfinishedBytes: 100 * 2 ** 20 }] })
   expect(plainStatus(view, NOW)).toMatch(/100 MiB in unfinished operations$/)
 })
+
+it('counts down between two slow operations, and names an agent whose work stands still', () => {
+  const steady = [20, 40].map((seconds) => ({ seconds, done: seconds / 200 }))
+  expect(totalsOf(viewOf(null, { a: [...steady, { seconds: 45, done: 0.2 }] }), NOW).secondsLeft).toBeCloseTo(155)
+  const stuck = viewOf(null, { a: [...steady, { seconds: 90, done: 0.2 }] })
+  expect(plainStatus(stuck, NOW)).toMatch(/20%, no progress on a for 50 s$/)
+})
