@@ -21,6 +21,9 @@ export interface Moments {
   readonly observed: readonly Observation[]
 }
 
+/** If the first stage begins later than this, as after a listing, the wait is part of the plan's time. */
+const ARMING_MS = 3000
+
 export function momentsOf({ summary, decisions, observed }: ResultFolder): Moments {
   const leaderOf = new Map(decisions.map(({ sequence, leader }) => [sequence, leader]))
   const reference = leaderOf.get(0) ?? summary.stages[0]?.leader ?? ''
@@ -43,7 +46,10 @@ export function momentsOf({ summary, decisions, observed }: ResultFolder): Momen
   )
   const firstWork = summary.stages[0]?.agents.map(({ name, startedAt }) => startedAt + offsetOf(name, 1)) ?? []
   // The start decision's time is only an announcement: a later start may have replaced it.
-  const origin = firstWork.length === 0 ? (ms.get(0) ?? 0) : Math.min(...firstWork)
+  const announcedAt = ms.get(0) ?? 0
+  const workedAt = Math.min(...firstWork)
+  const hasArmedLong = ms.has(0) && workedAt - announcedAt > ARMING_MS
+  const origin = firstWork.length === 0 || hasArmedLong ? announcedAt : workedAt
   const seconds = (time: number) => Math.round((time - origin) * 10) / 10_000
   const seen = observed.map((one) => ({ ...one, at: seconds(one.at + offsetOf(one.by)) })).sort((a, b) => a.at - b.at)
   const abortedAt = seen.find(({ event }) => event === 'barrier.aborted')?.at ?? 0
