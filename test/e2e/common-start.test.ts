@@ -79,6 +79,6 @@ it("an agent whose listing fails aborts the plan, and ends the others' listing a
   await cluster.until('all have ended the plan', () => cluster.of('run.finished').length === 3)
   const codes = Object.fromEntries(cluster.of('stage.finished').map(({ peer, code }) => [peer, code]))
   expect(codes).toEqual({ a: 'FORBIDDEN', b: 'CANCELLED', c: 'CANCELLED' })
-  expect(submitter.stdout + submitter.stderr).toContain('AccessDenied')
+  expect(submitter.stdout + submitter.stderr).toMatch(/list\s+s3:\/\/bucket\/old\/:.*AccessDenied/s)
   expect([...readers]).toEqual([])
 })

@@ -1,7 +1,7 @@
 /** Reads the names in a folder of any storage, and packs names for the lanes. */
 
 import type { Listing } from '../../lanes/jobs.ts'
-import { IoError } from '../../shared/errors.ts'
+import { describeOpError, IoError } from '../../shared/errors.ts'
 import { patienceOf, type TimeLimits } from '../../shared/progress.ts'
 import type { Containment } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
@@ -91,7 +91,9 @@ export async function* pagesIn(folder: string, reader: Reader, wanted: Wanted = 
       }
     }
   } catch (error) {
-    if (!isGone(error)) throw error
+    if (isGone(error)) return
+    if (error instanceof IoError) error.message = describeOpError('list', folder, error)
+    throw error
   }
 }
 
