@@ -74,15 +74,20 @@ export function setsOf(
   }
 }
 
+/** The agents for which an entry's path leads to the same place, to spread into an op. */
+function sharersOf(place: AgentPlace, template: OpTemplate): Pick<WorkloadOp, 'sharers'> {
+  const urisAt = (at: Place): readonly string[] => expandOps([template], at)[0]?.uris ?? []
+  const sharers = place.members.sharersOf(place, `entry ${template.path}`, urisAt)
+  return sharers === undefined ? {} : { sharers }
+}
+
 /** An entry's own offset and size lie within those of the plan. */
 function deviceUseOf({ place, plan }: Scene, template: OpTemplate): DeviceUse {
   const { offset, bytes } = template.region ?? { offset: 0, bytes: null }
-  const urisAt = (at: Place): readonly string[] => expandOps([template], at)[0]?.uris ?? []
-  const sharers = place.members.sharersOf(place, `device ${template.path}`, urisAt)
   return {
     offset: plan.region.offset + offset,
     bytes: bytes ?? (plan.region.bytes === null ? null : plan.region.bytes - offset),
-    ...(sharers === undefined ? {} : { sharers }),
+    ...sharersOf(place, template),
     ...(plan.endpointsShared ? { isShared: true } : {}),
   }
 }
@@ -94,6 +99,7 @@ function opsOf(on: Scene, templates: readonly OpTemplate[]): WorkloadOp[] {
     expandOps([template], on.place).map((op) => ({
       ...op,
       ...(template.agents === undefined ? {} : { agents: template.agents.map(nameOf) }),
+      ...(op.op === 'delete' ? sharersOf(on.place, template) : {}),
       ...(isOnRawDevice(op) ? { device: deviceUseOf(on, template) } : {}),
     })),
   )

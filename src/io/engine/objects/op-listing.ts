@@ -19,6 +19,7 @@ import type { RemoteSettings } from '../../stores/remote.ts'
 import { ObjectRef } from '../../stores/types.ts'
 import { type ListAccess, openReader, packNames, type Reader } from './listing.ts'
 import { NameSample } from './name-sample.ts'
+import { takesAway } from './select.ts'
 import { type ListedObjects, type Query, type Survey, survey } from './survey.ts'
 
 /** Sizes that are asked for at the same time. */
@@ -128,7 +129,8 @@ async function listFor(op: WorkloadOp, lister: Lister): Promise<Listing> {
 
 /** The agents that perform an op, and the position of the one whose share this agent works on. */
 function performersOf(op: WorkloadOp, { work, context }: Lister): { agents: string[]; chosen: number } {
-  const agents = context.agents.filter((agent) => isOwnOp(op, { agent }))
+  const sharers = new Set(op.sharers ?? context.agents)
+  const agents = context.agents.filter((agent) => sharers.has(agent) && isOwnOp(op, { agent }))
   return { agents, chosen: (agents.indexOf(context.agent) + (work.shift ?? 0)) % agents.length }
 }
 
@@ -138,8 +140,7 @@ function performersOf(op: WorkloadOp, { work, context }: Lister): { agents: stri
  */
 function dealt(listing: Listing, op: WorkloadOp, lister: Lister, countsBlocks: boolean): number[] | null {
   const { work, context } = lister
-  const takesAway = op.op === 'rename' || (op.op === 'delete' && work.isEpoch === true)
-  const isNeeded = countsBlocks ? op.order !== 'interleaved' : takesAway || work.shift !== undefined
+  const isNeeded = countsBlocks ? op.order !== 'interleaved' : takesAway(op) || work.shift !== undefined
   if (!isNeeded || work.sharing === 'isolated') return null
   const { agents, chosen } = performersOf(op, lister)
   const { runTag, agentTag } = putNames(context, context.agent)
