@@ -181,3 +181,16 @@ it('starts every load after all survivors are armed, whoever dies and whatever m
     }
   }
 })
+
+it('keeps the start if all members are replaced before any successor is armed', () => {
+  const story = new Story('majority', { rejoinMs: MINUTE }, { loadArmMs: () => 30_000, stageMs: () => 2 * MINUTE })
+  story.wait(40_000)
+  for (const host of 'abc') {
+    story.cluster.crash(story.on(host), 'kill')
+    const successor = story.cluster.boot(host)
+    story.until(10_000, () => successor.stage !== null)
+  }
+  story.wait(MINUTE)
+  expect(story.seen.filter(({ output }) => output.type === 'start_load')).toHaveLength(6)
+  story.expectCommonStart(['a', 'b', 'c'], 30_000, 30_200)
+})

@@ -63,6 +63,8 @@ export function nextChange(
     waitedMs: 0,
     startAt: now,
     lateByMs: Math.max(0, now - plan.openedAt),
+    // In a rolling restart, all members that know this time may be gone before the new one is armed and asks for it.
+    ...(plan.loadAt !== null && { loadAfterMs: plan.loadAt - Math.min(now, plan.openedAt) }),
     returned: admitted.map((member) => ({ ...member, at: now })),
   }
 }

@@ -99,6 +99,7 @@ export function enterLate(step: Step, { start, releases }: Returning, entry: Rel
   for (const decision of [start, ...releases, entry]) record(step, plan, decision, null)
   const { sequence } = entry
   plan.openedAt = Math.min(now, ownTime(step, entry, entry.startAt)) - (entry.lateByMs ?? 0)
+  plan.loadAt = entry.loadAfterMs === undefined ? null : plan.openedAt + entry.loadAfterMs
   plan.position = sequence
   plan.running = true
   leaveExcludedLeader(step, entry.members)

@@ -85,6 +85,8 @@ export interface ReleaseDecision extends DecisionBase {
    * drops `excluded`, and keeps the reports that these had given.
    */
   readonly lateByMs?: number | undefined
+  /** Only in a change, if the stage's load has its common start: how long after the stage it began, ms. */
+  readonly loadAfterMs?: number | undefined
   /** In a barrier's release: the members that changes have admitted during its stage. It also repeats their `excluded` and `reports`. */
   readonly returned?: readonly Returned[] | undefined
   /** With these: when the stage began, in the same clock. */

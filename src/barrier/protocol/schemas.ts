@@ -110,6 +110,7 @@ const release = z.strictObject({
   startAt: time,
   changes: sequence.optional(),
   lateByMs: duration.optional(),
+  loadAfterMs: time.optional(),
   openedAt: time.optional(),
   returned: z
     .array(member.extend({ at: time }))
