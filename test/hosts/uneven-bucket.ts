@@ -17,8 +17,8 @@ createServer(async (request, response) => {
   if (method === 'PUT' && url.includes('prepared-')) {
     await sleep(isSlow ? 3000 : 1000)
     isHanging ||= isSlow && mode === 'hangs'
-    console.log(url)
+    process.stdout.write(`${url}\n`)
   }
   if (url.includes('list-type')) response.end('<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>')
   else response.writeHead(method === 'PUT' ? 200 : 404, { etag: '"1"', 'content-length': 0 }).end()
-}).listen(Number(port), address, () => console.error('listening'))
+}).listen(Number(port), address, () => process.stderr.write('listening\n'))
