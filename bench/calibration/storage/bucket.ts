@@ -1,0 +1,106 @@
+/** The reference storage as an S3 bucket on loopback. It takes any credentials, and has no uploads in parts. */
+
+import { once } from 'node:events'
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { now, OK, type Service } from './service.ts'
+
+export interface Bucket {
+  readonly port: number
+  /** For `--endpoint`. The bucket is s3://bucket/. */
+  readonly endpoint: string
+  close(): void
+}
+
+/** Paceline needs some credentials, and must not look for the host's. */
+export const BUCKET_ENVIRONMENT = {
+  AWS_ACCESS_KEY_ID: 'reference',
+  AWS_SECRET_ACCESS_KEY: 'reference-secret',
+  AWS_EC2_METADATA_DISABLED: 'true',
+} as const
+
+/** Several buckets with one service are gateways of one storage. */
+export async function startBucket(service: Service): Promise<Bucket> {
+  const server = createServer({ keepAliveTimeout: 600_000 }, (request, response) => {
+    const arrivedAt = now()
+    const chunks: Buffer[] = []
+    request.on('data', (chunk: Buffer) => chunks.push(chunk))
+    request.on('end', () => route(service, { request, response, arrivedAt, body: Buffer.concat(chunks) }))
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+
+  const { port } = server.address() as AddressInfo
+  return { port, endpoint: `http://127.0.0.1:${port}`, close: () => server.close().closeAllConnections() }
+}
+
+interface Exchange {
+  readonly request: IncomingMessage
+  readonly response: ServerResponse
+  readonly arrivedAt: number
+  readonly body: Buffer
+}
+
+function route(service: Service, exchange: Exchange): void {
+  const { request, response, body } = exchange
+  const { pathname, searchParams: query } = new URL(request.url ?? '', 'http://127.0.0.1')
+  const key = decodeURIComponent(pathname).replace(/^\/bucket\/?/, '')
+
+  if (key === '') return reply(response, OK, answerOfBucket(service.objects, query, String(body)))
+  if (request.method === 'POST') return refuse(response, 501, 'NotImplemented')
+  if (request.method === 'PUT') return put(service, key, exchange)
+  if (request.method === 'DELETE') {
+    service.objects.delete(key)
+    return reply(response, 204, '')
+  }
+
+  const contents = service.objects.get(key)
+  if (contents === undefined) return refuse(response, 404, 'NoSuchKey')
+  if (request.method === 'HEAD') return reply(response, OK, contents)
+  get(service, key, contents, exchange)
+}
+
+function put(service: Service, key: string, { request, response, arrivedAt, body }: Exchange): void {
+  const via = request.socket.localPort ?? 0
+  service.serve({ arrivedAt, op: 'put', key, bytes: body.length, via }, (status) => {
+    if (status !== OK) return refuse(response, status, 'PlannedFailure')
+    service.objects.set(key, body)
+    reply(response, OK, '')
+  })
+}
+
+function get(service: Service, key: string, contents: Buffer, { request, response, arrivedAt }: Exchange): void {
+  const range = /^bytes=(\d+)-(\d*)$/.exec(request.headers.range ?? '')
+  const first = Number(range?.[1] ?? 0)
+  const part = contents.subarray(first, range?.[2] ? Number(range[2]) + 1 : undefined)
+
+  const via = request.socket.localPort ?? 0
+  service.serve({ arrivedAt, op: 'get', key, bytes: part.length, via }, (status) => {
+    if (status !== OK) return refuse(response, status, 'PlannedFailure')
+    if (range === null) return reply(response, OK, part)
+    response.setHeader('content-range', `bytes ${first}-${first + part.length - 1}/${contents.length}`)
+    reply(response, 206, part)
+  })
+}
+
+function answerOfBucket(objects: Map<string, Buffer>, query: URLSearchParams, body: string): string {
+  if (query.has('versioning')) return '<VersioningConfiguration/>'
+  if (query.has('uploads')) return '<ListMultipartUploadsResult/>'
+  if (query.has('delete')) {
+    for (const [, key = ''] of body.matchAll(/<Key>(.*?)<\/Key>/g)) objects.delete(key)
+    return '<DeleteResult/>'
+  }
+
+  const prefix = query.get('prefix') ?? ''
+  const after = query.get('start-after') ?? ''
+  const keys = [...objects.keys()].filter((key) => key.startsWith(prefix) && key > after).sort()
+  const rows = keys.map((key) => `<Contents><Key>${key}</Key><Size>${objects.get(key)?.length}</Size></Contents>`)
+  return `<ListBucketResult><IsTruncated>false</IsTruncated>${rows.join('')}</ListBucketResult>`
+}
+
+function refuse(response: ServerResponse, status: number, code: string): void {
+  reply(response, status, `<Error><Code>${code}</Code></Error>`)
+}
+
+function reply(response: ServerResponse, status: number, body: string | Buffer): void {
+  response.writeHead(status, { 'content-length': Buffer.byteLength(body), etag: '"0"' }).end(body)
+}
