@@ -43,6 +43,9 @@ export const PROGRESS_INTERVAL_MS = 200
 /** The counters of a stage are read at multiples of this many ms after its start. */
 export const READING_MS = 100
 
+/** A running stage publishes its result so far this often. */
+export const EDITION_MS = 1000
+
 /** How much of a custom command's output is kept. */
 export const OUTPUT_BYTES_MAX = 64 * 1024
 

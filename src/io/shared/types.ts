@@ -3,6 +3,7 @@
 import type { FioWork, KindWork, KindWorks } from '../kinds/data.ts'
 import type { OpName } from './operations.ts'
 import type { TimeLimits } from './progress.ts'
+import type { Draft, Edition } from './results/editions.ts'
 import type { Failing } from './results/failing.ts'
 import type { Outage } from './results/outages.ts'
 import type { Waiting } from './results/pauses.ts'
@@ -439,6 +440,10 @@ export interface RunOptions {
   readonly onProgress?: (progress: StageProgress) => void
   /** Called with each progress report of a load that looks for pauses. `startedAt`: the start of that load. */
   readonly onWatched?: (watched: Watched, startedAt: number) => void
+  /** Gets the result so far once a second, and at once after wrong data. An error that it throws is ignored. */
+  readonly onEdition?: (edition: Edition) => void
+  /** The engine sets this for its own parts if there is an `onEdition`. */
+  readonly draft?: Draft | undefined
   /** Time between progress reports, ms. The first one comes after 200 ms, which is also the default. fio reports once per second. */
   readonly progressIntervalMs?: number
 }

@@ -8,11 +8,12 @@ import {
   addReading,
   type CounterReading,
   emptyReading,
+  halved,
   type Interval,
   intervalOf,
 } from '../../shared/results/measuring.ts'
 import { addCounts } from '../../shared/results/stats.ts'
-import type { GroupSample, PerfSample } from '../../shared/types.ts'
+import type { PerfSample } from '../../shared/types.ts'
 import { cpuMeter } from '../../system/cpu.ts'
 import { totalsOf, warmupOf } from './gauge.ts'
 
@@ -171,50 +172,7 @@ export class PerfLog {
   }
 }
 
-function halved(samples: readonly PerfSample[]): PerfSample[] {
-  const joined: PerfSample[] = []
-  for (let at = 0; at < samples.length; at++) {
-    const [a, b] = [samples[at], samples[at + 1]]
-    if (a === undefined) break
-    if (b === undefined || a.warm !== b.warm) joined.push(a)
-    else {
-      joined.push(join(a, b))
-      at++
-    }
-  }
-  return joined
-}
-
 /** Drops meaningless digits, because samples are sent to all agents. */
 function rounded(value: number): number {
   return Math.round(value * 10_000) / 10_000
-}
-
-/** Exact percentiles of both intervals together can't be computed from theirs. The higher one is an upper limit. */
-function join(a: PerfSample, b: PerfSample): PerfSample {
-  return {
-    second: b.second,
-    ops: a.ops + b.ops,
-    bytes: a.bytes + b.bytes,
-    errors: a.errors + b.errors,
-    p50Ns: Math.max(a.p50Ns, b.p50Ns),
-    p99Ns: Math.max(a.p99Ns, b.p99Ns),
-    get: joinGroups(a.get, b.get),
-    put: joinGroups(a.put, b.put),
-    meta: joinGroups(a.meta, b.meta),
-    warm: a.warm,
-    cpu: b.cpu,
-  }
-}
-
-function joinGroups(a: GroupSample, b: GroupSample): GroupSample {
-  const ops = a.ops + b.ops
-  return {
-    ops,
-    bytes: a.bytes + b.bytes,
-    meanNs: ops === 0 ? 0 : Math.round((a.meanNs * a.ops + b.meanNs * b.ops) / ops),
-    p50Ns: Math.max(a.p50Ns, b.p50Ns),
-    p90Ns: Math.max(a.p90Ns, b.p90Ns),
-    p99Ns: Math.max(a.p99Ns, b.p99Ns),
-  }
 }

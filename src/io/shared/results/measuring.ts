@@ -97,6 +97,50 @@ function sampleOf(group: GroupCounts | undefined): GroupSample {
   }
 }
 
+/** Joins the samples in pairs. */
+export function halved(samples: readonly PerfSample[]): PerfSample[] {
+  const joined: PerfSample[] = []
+  for (let at = 0; at < samples.length; at++) {
+    const [a, b] = [samples[at], samples[at + 1]]
+    if (a === undefined) break
+    if (b === undefined || a.warm !== b.warm) joined.push(a)
+    else {
+      joined.push(join(a, b))
+      at++
+    }
+  }
+  return joined
+}
+
+/** Exact percentiles of both intervals together can't be computed from theirs. The higher one is an upper limit. */
+function join(a: PerfSample, b: PerfSample): PerfSample {
+  return {
+    second: b.second,
+    ops: a.ops + b.ops,
+    bytes: a.bytes + b.bytes,
+    errors: a.errors + b.errors,
+    p50Ns: Math.max(a.p50Ns, b.p50Ns),
+    p99Ns: Math.max(a.p99Ns, b.p99Ns),
+    get: joinGroups(a.get, b.get),
+    put: joinGroups(a.put, b.put),
+    meta: joinGroups(a.meta, b.meta),
+    warm: a.warm,
+    cpu: b.cpu,
+  }
+}
+
+function joinGroups(a: GroupSample, b: GroupSample): GroupSample {
+  const ops = a.ops + b.ops
+  return {
+    ops,
+    bytes: a.bytes + b.bytes,
+    meanNs: ops === 0 ? 0 : Math.round((a.meanNs * a.ops + b.meanNs * b.ops) / ops),
+    p50Ns: Math.max(a.p50Ns, b.p50Ns),
+    p90Ns: Math.max(a.p90Ns, b.p90Ns),
+    p99Ns: Math.max(a.p99Ns, b.p99Ns),
+  }
+}
+
 /** Checks a sample of another agent; later versions may add fields. A long stage has thousands, for which a schema takes too long. */
 export function isPerfSample(value: unknown): value is PerfSample {
   return (

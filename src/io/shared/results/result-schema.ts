@@ -10,6 +10,7 @@ import { networkSchema, nfsSchema, reachSchema, requestsSchema, roomSchema } fro
 import { isPerfSample, type PerfSample } from './measuring.ts'
 import { classOfOldText } from './old-errors.ts'
 import { amount, count, type Data, histogram, share, text } from './result-values.ts'
+import { soFarSchema } from './so-far.ts'
 
 /** Maximum number of warnings and limits in one result, and the length of each of their values. */
 export const WARNINGS_MAX = 64
@@ -142,6 +143,8 @@ export const resultSchema = z.object({
   /** When the work began and ended, by this agent's clock, ms. Waiting at barriers isn't included. */
   startedAt: amount,
   endedAt: amount,
+  /** Only in an edition: the stage was still running. */
+  soFar: soFarSchema.exactOptional(),
   /** Only for a process that entered the running stage: it began its work this long after `startedAt`. */
   lateByMs: amount.exactOptional(),
   /** Measured time in seconds, without the warm-up. */

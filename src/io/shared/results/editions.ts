@@ -1,0 +1,110 @@
+/** An edition is the result that a running stage would give if it were stopped now. Its samples travel apart from it. Pure. */
+
+import { z } from 'zod'
+import { PERF_SAMPLES_MAX } from '../limits.ts'
+import type { StageResult } from '../types.ts'
+import { emptyReading, halved, intervalOf, isPerfSample, type PerfSample } from './measuring.ts'
+import { amount } from './result-values.ts'
+import type { SoFar } from './so-far.ts'
+
+/** `from`: the second at which the sample begins, so that a receiver notices samples that it has missed. */
+export interface ToldSample {
+  readonly from: number
+  readonly sample: PerfSample
+}
+
+export const toldSamplesSchema: z.ZodType<readonly ToldSample[]> = z
+  .array(z.object({ from: amount, sample: z.custom<PerfSample>(isPerfSample, 'is not a sample') }))
+  .max(PERF_SAMPLES_MAX)
+
+export interface Edition {
+  /** It has `soFar`. Its `perf` has only the newest sample, which may still grow. */
+  readonly result: StageResult
+  /** The samples before that one which no earlier edition has brought. */
+  readonly samples: readonly ToldSample[]
+}
+
+/** Through this, the parts of a running stage say what its editions contain. */
+export interface Draft {
+  /**
+   * From now on, `make` gives the result so far, with all samples. It must not wait, use the storage or change the final result.
+   * `from`: editions follow at whole seconds after this time, ms. Default: their times stay.
+   */
+  show(make: () => StageResult, from?: number): void
+  /** Asks for an extra edition now. */
+  urge(): void
+}
+
+/** Marks a result as not final, or adds to its mark. */
+export function withSoFar(result: StageResult, more: Partial<SoFar> = {}): StageResult & { readonly soFar: SoFar } {
+  const unknown = [...new Set([...(result.soFar?.unknown ?? []), ...(more.unknown ?? [])])]
+  return { ...result, soFar: { at: result.endedAt, ageMs: 0, waitingMs: 0, ...result.soFar, ...more, unknown } }
+}
+
+/** Takes the samples out of a result. Earlier editions have brought those up to the second `toldUntil`. */
+export function editionOf(result: StageResult, toldUntil: number): Edition {
+  const { perf } = result
+  const first = perf.findLastIndex(({ second }) => second <= toldUntil) + 1
+  const samples = perf.slice(first, -1).map((sample, at) => ({ from: perf[first + at - 1]?.second ?? 0, sample }))
+
+  return { result: withSoFar({ ...result, perf: perf.slice(-1) }, { perfFrom: perf.at(-2)?.second ?? 0 }), samples }
+}
+
+/**
+ * Joins an edition and the samples of its process to a whole result with at most `max` samples. They may come in any order, twice, or
+ * from later editions. A final result is returned as it is.
+ */
+export function withSamples(result: StageResult, told: readonly ToldSample[], max = PERF_SAMPLES_MAX): StageResult {
+  const perfFrom = result.soFar?.perfFrom ?? 0
+  if (perfFrom === 0) return result
+
+  // A stage joins samples that it has already told. So the walk goes backwards, and skips those that a later sample covers.
+  const earlier: PerfSample[] = []
+  const missed = new Map<PerfSample, number>()
+  let until = perfFrom
+  const missSince = (from: number, warm: boolean): void => {
+    if (from >= until) return
+    const gap = { ...intervalOf(emptyReading(), 0), second: until, warm, cpu: null }
+    earlier.push(gap)
+    missed.set(gap, until - from)
+  }
+  for (const { from, sample } of told.toSorted((a, b) => b.sample.second - a.sample.second)) {
+    if (sample.second > until || from >= sample.second) continue
+    missSince(sample.second, sample.warm)
+    earlier.push(sample)
+    until = from
+  }
+  missSince(0, result.warmup.ops > 0)
+
+  let perf = withMissedWork([...earlier.reverse(), ...result.perf], missed, result)
+  while (perf.length > max) {
+    const fewer = halved(perf)
+    // Samples of the warm-up aren't joined with others.
+    if (fewer.length === perf.length) break
+    perf = fewer
+  }
+  return withSoFar({ ...result, perf }, { perfFrom: 0, unknown: missed.size > 0 ? ['samples'] : [] })
+}
+
+/** A time without samples must not look like a pause. It gets the work that only the totals have. `missed`: the seconds of each. */
+function withMissedWork(
+  perf: readonly PerfSample[],
+  missed: ReadonlyMap<PerfSample, number>,
+  { stats, warmup }: StageResult,
+): PerfSample[] {
+  const missedSeconds = [...missed.values()].reduce((sum, seconds) => sum + seconds, 0)
+  const rateOf = (key: 'ops' | 'bytes' | 'errors'): number => {
+    const total = stats.reduce((sum, one) => sum + one[key === 'ops' ? 'count' : key], warmup[key])
+    const sampled = perf.reduce((sum, sample) => sum + sample[key], 0)
+    return Math.max(0, total - sampled) / missedSeconds
+  }
+  const rates = { ops: rateOf('ops'), bytes: rateOf('bytes'), errors: rateOf('errors') }
+
+  return perf.map((sample) => {
+    const seconds = missed.get(sample)
+    if (seconds === undefined) return sample
+
+    const part = (rate: number): number => Math.round(rate * seconds)
+    return { ...sample, ops: part(rates.ops), bytes: part(rates.bytes), errors: part(rates.errors) }
+  })
+}

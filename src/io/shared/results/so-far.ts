@@ -1,0 +1,36 @@
+/** The mark of a result that isn't final: until when it knows, and what it lacks. */
+
+import { z } from 'zod'
+import { ACTIONS_MAX, actionSchema } from '../timed-command.ts'
+import { amount, type Data, share } from './result-values.ts'
+
+/**
+ * - `figures`: the stage measures nothing before its end, as with a custom command. Its zeros mean nothing.
+ * - `findings`: the field of its kind is missing, or has only what was found wrong.
+ * - `holes`: the files that it reads may be hollow. Only the end of a stage searches them.
+ * - `samples`: the receiver has missed some. Their time has the mean rate, and no latencies.
+ */
+const UNKNOWN_FACTS = ['figures', 'findings', 'holes', 'samples'] as const
+
+export const soFarSchema = z.object({
+  /** When the edition was made, by the clock of `startedAt`, ms. */
+  at: amount,
+  /** Its figures may lack this much time before `at`: the age of fio's last report, or of the news of a thread. */
+  ageMs: amount,
+  /** How long the oldest operation had waited without progress, or nothing had succeeded. That may be the start of a pause. */
+  waitingMs: amount,
+  /** The load has ended, so no work follows this edition. */
+  isOver: z.literal(true).exactOptional(),
+  /** Percentiles may be too high by this share, because editions have smaller histograms. */
+  roundedShare: share.exactOptional(),
+  /** The second at which the first sample of `perf` begins. Default: 0. */
+  perfFrom: amount.exactOptional(),
+  /** Commands of `during` that have begun on this agent and not ended. Those that have ended are in `actions`. */
+  commands: z
+    .array(actionSchema.pick({ name: true, atMs: true }))
+    .max(ACTIONS_MAX)
+    .exactOptional(),
+  unknown: z.array(z.enum(UNKNOWN_FACTS)).max(UNKNOWN_FACTS.length),
+})
+
+export interface SoFar extends Data<typeof soFarSchema> {}
