@@ -1,6 +1,5 @@
 /** All that today's `paceline report` may say differently about the folder of a release. Any other difference is a fault. */
 
-import { FORMAT } from '../../../src/cli/model/mod.ts'
 import type { Difference } from './differences.ts'
 
 export interface Correction {
@@ -86,11 +85,11 @@ export const CORRECTIONS: readonly Correction[] = [
 
   // Figures
   {
-    why: "A folder that is written again has today's format",
+    why: 'A folder that is written again has format 5, the last one whose rules its reports can follow',
     samples: UP_TO_FORMAT_4,
     isOfRebuild: true,
     path: /^format$/,
-    allows: ({ today }) => today === FORMAT,
+    allows: ({ today }) => today === 5,
   },
   {
     why: 'The highest latency of several runs is that of the worst run, not their median',

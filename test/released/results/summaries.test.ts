@@ -84,7 +84,7 @@ it("each release has a sample of each of its features, and the last one has at l
 
 it.each([...SAMPLES.keys()])('%s keeps its summary, read or rebuilt', async (sample) => {
   const { read, rebuilt, found } = await reported(sample)
-  expect([read.damaged, rebuilt.damaged, rebuilt.format]).toEqual([undefined, undefined, FORMAT])
+  expect([read.damaged, rebuilt.damaged, rebuilt.format]).toEqual([undefined, undefined, Math.max(5, read.format)])
   expect(found.filter((one) => !CORRECTIONS.some((correction) => explains(correction, one)))).toEqual([])
   expect(derivedIn(read)).toEqual(derivedIn(rebuilt))
 })

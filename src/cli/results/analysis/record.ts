@@ -14,7 +14,7 @@ import {
 } from '../../../barrier/mod.ts'
 import type { Action, StageResult } from '../../../io/mod.ts'
 import type { Outline } from '../../model/mod.ts'
-import { KIND_FILES } from '../../model/mod.ts'
+import { FORMAT, KIND_FILES } from '../../model/mod.ts'
 import type { About } from '../../shared/about.ts'
 import { compareNames } from '../../shared/names.ts'
 import { decodeReport, ifReadable, type ReportContent } from './stage-report.ts'
@@ -94,6 +94,8 @@ export type ReadReport = (payload: string) => ReportContent
 export class PlanRecord {
   readonly start: StartDecision
   outline: Outline
+  /** Results that are made again from the reports of formats 1 to 5 have format 5: they weren't measured by later rules. */
+  format: 5 | typeof FORMAT = FORMAT
   readonly lines: DecisionLine[] = []
   /** By agent: what it runs on, from its first report. */
   readonly machines = new Map<string, About>()
@@ -190,6 +192,7 @@ export class PlanRecord {
     stage.version += 1
     try {
       const report = read(payload)
+      if (report.format === undefined) this.format = 5
       if (!this.machines.has(agent)) this.machines.set(agent, report.about)
       if (report.kill !== undefined) this.kills.set(agent, report.kill)
       const partial = isPartial(report.result)

@@ -17,6 +17,7 @@ import {
   type Witnessed,
   witnessedSchema,
 } from '../../../io/mod.ts'
+import { FORMAT } from '../../model/mod.ts'
 import { type About, aboutSchema } from '../../shared/about.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import type { Yielder } from '../../shared/yielding.ts'
@@ -24,6 +25,8 @@ import { smallerReports } from '../folder/smaller-reports.ts'
 import { type StepLoad, stepLoadSchema } from './step-load.ts'
 
 export interface ReportContent {
+  /** The result format by whose rules it was measured. `encodeReport` adds it. Missing up to format 5. */
+  readonly format?: number | undefined
   readonly result: StageResult
   /** Leader's clock minus the own one, as used for the start of the stage, ms. */
   readonly offsetMs: number
@@ -53,6 +56,7 @@ export interface Outage {
 }
 
 const envelope = z.object({
+  format: z.number().optional(),
   /** Also in the result, which takes longer to read. Missing in reports of format 1. */
   startedAt: z.number().optional(),
   offsetMs: z.number(),
@@ -71,7 +75,7 @@ const envelope = z.object({
 
 /** Text of a report; `decodeReport` gives it back. */
 export function encodeReport({ result, ...more }: ReportContent): string {
-  return JSON.stringify({ startedAt: result.startedAt, ...more, result: encodeResult(result) })
+  return JSON.stringify({ format: FORMAT, startedAt: result.startedAt, ...more, result: encodeResult(result) })
 }
 
 export interface ToldReport {
@@ -148,11 +152,8 @@ export function isWholeReport(payload: string): boolean {
   }, false)
 }
 
-function contentOf(
-  { offsetMs, isOffsetUnknown, about, skipped, ioRate, outages, kill, commands, witnessed }: z.infer<typeof envelope>,
-  result: StageResult,
-): ReportContent {
-  return { offsetMs, isOffsetUnknown, about, skipped, ioRate, outages, kill, commands, witnessed, result }
+function contentOf({ startedAt, load, ...content }: z.infer<typeof envelope>, result: StageResult): ReportContent {
+  return { ...content, result }
 }
 
 /** Undefined for a damaged report. The results of its stage say what is wrong with it. */

@@ -12,7 +12,6 @@ import {
 import {
   diagnose,
   type Figures,
-  FORMAT,
   joinFindings,
   type Rule,
   type RunSummary,
@@ -55,7 +54,7 @@ export function summaryOf(record: PlanRecord, runId: string, { status, reason, u
     return withTimeline(summary, stage, planned, record.outline.targets ?? [])
   })
   return conclude({
-    format: FORMAT,
+    format: record.format,
     run: runId,
     plan: start.plan.number,
     hash: start.spec.hash,
