@@ -53,18 +53,15 @@ import {
   onUnreachable,
   tickLiveness,
 } from './leadership/liveness.ts'
-import { bestSample } from './leadership/offset.ts'
 import { answerAgain, onPrevote, onVote } from './leadership/voting.ts'
 import { limits } from './limits.ts'
-import { electorate, isMember, nameOf, openPlan, samePlan, stageAt } from './membership.ts'
+import { electorate, isMember, openPlan, samePlan } from './membership.ts'
 import { askAbort, onAbortRequest } from './plan/aborting.ts'
-import { awaitedNote, vacantNames } from './plan/absence.ts'
 import { finishStage, onCrowd } from './plan/course.ts'
-import { advance, digestSoon, greet, leaderWakeAt, standingsOf, tickLeader } from './plan/leader.ts'
+import { advance, digestSoon, greet, leaderWakeAt, tickLeader } from './plan/leader.ts'
 import { onLoadStart, onOwnStage, startLoadIfDue } from './plan/load-start.ts'
 import {
   keepReport,
-  leaderless,
   memberWakeAt,
   onHeartbeat,
   onPing,
@@ -84,13 +81,14 @@ import {
   submit,
   submitsWakeAt,
   tickSubmits,
-  waitingSubmissions,
   withdraw,
 } from './plan/submission.ts'
+import { answer, deposit, onEditionMessage } from './plan/witnessing.ts'
 import type { Decision } from './protocol/decisions.ts'
 import type { Message } from './protocol/messages.ts'
 import type { Ballot, Member, PeerId } from './protocol/plans.ts'
 import { type CoreState, initialState, type PeerState } from './state.ts'
+import { describe } from './status.ts'
 import { Step } from './step.ts'
 
 /** More rounds than this in one step mean an endless loop. */
@@ -189,6 +187,15 @@ function take(step: Step, input: Input): void {
     case 'ready':
       takeOwnReady(step, input)
       return
+    case 'keeps_editions':
+      step.state.keepsEditions = true
+      return
+    case 'editions':
+      answer(step, input)
+      return
+    case 'deposit':
+      deposit(step, input)
+      return
     case 'armed':
       onArmed(step, input.plan)
       onArmedToReturn(step, input.plan)
@@ -281,6 +288,12 @@ function dispatch(step: Step, known: PeerState, message: Message): void {
       return onDecision(step, from, message)
     case 'ready':
       return onReady(step, from, message)
+    case 'stop':
+    case 'collect':
+    case 'editions':
+    case 'deposit':
+    case 'deposited':
+      return onEditionMessage(step, known.member, message)
     case 'load_start':
       return onLoadStart(step, from, message)
     case 'query':
@@ -392,6 +405,9 @@ function discountLateness(step: Step, lateMs: number): void {
   state.leaderHeardAt = Math.min(now, state.leaderHeardAt + 2 * lateMs)
   const spread = state.lead?.spread ?? null
   if (spread !== null && !isStarved) spread.movedAt = Math.min(now, spread.movedAt + 2 * lateMs)
+  const collection = state.lead?.collection ?? null
+  if (collection !== null && !isStarved)
+    collection.until = Math.min(now + limits.collectMs, collection.until + 2 * lateMs)
   if (campaign !== null) campaign.retryAt = Math.min(campaign.retryAt + 2 * lateMs, campaign.latestAt)
   if (lateMs > limits.pauseMs && !isStarved) afterPause(step)
 }
@@ -410,6 +426,7 @@ function leaveInOrder(step: Step): void {
   const { state, now } = step
   const { leaving, lead } = state
   if (leaving === null || state.left || awaitsFarewell(step)) return
+  if (isCollecting(state) && now < leavesBy(state, leaving)) return
   const proposal = lead?.proposal ?? null
   if (lead !== null && proposal !== null) {
     // Don't start a plan that would lose this member at once: another peer may take its place.
@@ -432,6 +449,19 @@ function leaveInOrder(step: Step): void {
   step.emit({ type: 'left' })
 }
 
+/** A decision waits for editions. If the leader, or most members of an aborted plan, left now, it might never be made. */
+function isCollecting(state: CoreState): boolean {
+  const plan = openPlan(state)
+  if (plan === null || !plan.editions.areKept || plan.openSequence === 0) return false
+  const { lead, leader } = state
+  if (lead === null) return leader !== null && plan.abortReason !== null
+  return lead.aborting !== null || lead.collection !== null
+}
+
+function leavesBy(state: CoreState, { since }: { readonly since: number }): number {
+  return since + limits.leaveWaitMs + (isCollecting(state) ? limits.collectMs : 0)
+}
+
 /** A leader accepts its own start last, so it hasn't accepted this one. The next leader doesn't need to carry it over. */
 function giveUpOwnStart(step: Step, ballot: Ballot, { plan, members }: Decision): void {
   for (const { peer } of members) refuse(step, peer, ballot, plan, 'leaving the run')
@@ -439,7 +469,7 @@ function giveUpOwnStart(step: Step, ballot: Ballot, { plan, members }: Decision)
 
 function wakeAt(step: Step): number | null {
   const { state } = step
-  const leaveAt = state.leaving === null ? null : state.leaving.since + limits.leaveWaitMs
+  const leaveAt = state.leaving === null ? null : leavesBy(state, state.leaving)
   const times = [
     electionWakeAt(step),
     livenessWakeAt(step),
@@ -453,35 +483,4 @@ function wakeAt(step: Step): number | null {
   let earliest: number | null = null
   for (const at of times) if (at !== null && (earliest === null || at < earliest)) earliest = at
   return earliest === null ? null : Math.max(earliest, step.now)
-}
-
-function describe(state: CoreState, now: number): CoreStatus {
-  const { plan, leader } = state
-  const leaderPeer = leader === null ? undefined : state.peers.get(leader.peer)
-  const best = bestSample(leaderPeer?.offsets ?? [])
-  const own = state.lead === null ? null : { offsetMs: 0, roundTripMs: 0 }
-  const vacant = plan === null || own === null ? [] : vacantNames(plan, standingsOf({ state, now }, plan))
-  return {
-    self: state.self,
-    role: state.lead !== null ? 'leader' : state.campaign !== null ? 'candidate' : 'follower',
-    term: state.promised.term,
-    leader: leader === null ? null : { peer: leader.peer, name: nameOf(state, leader.peer) },
-    plan: plan?.ref ?? null,
-    sequence: plan?.openSequence ?? 0,
-    stage: plan === null ? null : (stageAt(plan, plan.position)?.name ?? null),
-    members: plan?.members ?? [],
-    ready: plan === null ? [] : [...(plan.reports.get(plan.openSequence)?.keys() ?? [])],
-    submissions: waitingSubmissions(state),
-    unilateral: plan?.unilateral ?? false,
-    leaderless: leaderless(state, now),
-    ...(plan && awaitedNote(plan, now)),
-    ...(vacant.length > 0 && plan?.group === null && { vacant }),
-    peers: [...state.peers.values()].map(({ member, connected, lastHeardAt }) => ({
-      member,
-      connected,
-      lastHeardMs: now - lastHeardAt,
-    })),
-    clock: own ?? (best === undefined ? null : { offsetMs: best.offsetMs, roundTripMs: best.roundTripMs }),
-    rejected: Object.fromEntries(state.rejected),
-  }
 }

@@ -1,7 +1,7 @@
 /** What goes into the core and what comes out of it. Data only. */
 
 import type { Decision, ReadyStatus, ReleaseDecision, StageReport, StartDecision } from './protocol/decisions.ts'
-import type { Message, MessageType, ReadinessDigest, SubmitOutcome } from './protocol/messages.ts'
+import type { Message, MessageType, ReadinessDigest, SubmitOutcome, WantedEdition } from './protocol/messages.ts'
 import type { Ballot, Member, PeerId, PlanRef, PlanSpec } from './protocol/plans.ts'
 
 /** Many peers on this host, which connect on demand and wait for the same processors. */
@@ -9,6 +9,14 @@ export interface Crowd {
   readonly peers: readonly PeerId[]
   /** How long one of them needs to connect to all others; 0 if they are few. */
   readonly connectMs: number
+}
+
+/** A leader's question for editions. */
+export interface EditionRequest {
+  readonly plan: PlanRef
+  readonly asker: PeerId
+  readonly nonce: number
+  readonly wanted: readonly WantedEdition[]
 }
 
 /** What the driver tells the core. Each input comes with the time (own clock, ms) and a random number in [0, 1). */
@@ -30,6 +38,18 @@ export type Input =
   /** This peer finished the stage of `sequence`. If it was admitted during the stage and only waits, its payload is empty. */
   | {
       readonly type: 'ready'
+      readonly plan: PlanRef
+      readonly sequence: number
+      readonly status: ReadyStatus
+      readonly payload: string
+    }
+  /** In later plans, the driver answers `editions_wanted` and `stop_stage`. Without this input it gets neither. */
+  | { readonly type: 'keeps_editions' }
+  /** The answer to `editions_wanted`: its request, and the newest edition that the driver has of each wanted report. */
+  | ({ readonly type: 'editions'; readonly reports: readonly StageReport[] } & EditionRequest)
+  /** This process is about to end. Other members keep its final report, but it doesn't become ready. `deposited` may follow. */
+  | {
+      readonly type: 'deposit'
       readonly plan: PlanRef
       readonly sequence: number
       readonly status: ReadyStatus
@@ -126,6 +146,11 @@ export type Output =
     }
   /** The members have admitted the processes in `returned`, while the barrier of `sequence` stays open (`rejoin`). */
   | { readonly type: 'members_changed'; readonly change: ReleaseDecision }
+  | ({ readonly type: 'editions_wanted' } & EditionRequest)
+  /** Another member holds the report of a `deposit`. */
+  | { readonly type: 'deposited'; readonly plan: PlanRef; readonly sequence: number }
+  /** The plan is about to be aborted. Stop the running stage and send `ready`, with an empty payload if its work hasn't begun. */
+  | { readonly type: 'stop_stage'; readonly plan: PlanRef; readonly sequence: number; readonly reason: string }
   /** Stop the running stage: the plan ended for this peer. `plan_finished` comes next. */
   | { readonly type: 'cancel_stage'; readonly plan: PlanRef; readonly sequence: number; readonly reason: string }
   /** Record it (decisions.jsonl, results). `unilateral`: this peer continued alone; the members didn't agree on it. */

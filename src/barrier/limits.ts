@@ -8,6 +8,13 @@ export const limits = {
   payloadCharsMax: 4 * 1024 * 1024,
   /** All payloads of one decision, in encoded bytes, because it is sent as one message. */
   reportsCharsMax: 28 * 1024 * 1024,
+  /** The number of reports in one decision. */
+  reportsMax: 16_384,
+  /** A leader waits this long for editions, and repeats its question at this interval. */
+  collectMs: 1000,
+  collectAgainMs: 250,
+  /** Before an abort, members have this part of that time to stop and give their final reports. */
+  stopMs: 700,
   /** The payload of a ready that is sent along with a vote. */
   promisedReadyCharsMax: 64 * 1024,
   /** The leader sends a proposal up to this size to every member itself: that is faster than passing it on. */

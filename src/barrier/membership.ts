@@ -3,7 +3,7 @@
 import { isNamed } from './invariants.ts'
 import { idleBarrier } from './limits.ts'
 import { majorityOf } from './plan/policy.ts'
-import type { Decision } from './protocol/decisions.ts'
+import type { Decision, ReadyNote } from './protocol/decisions.ts'
 import type { StageNote } from './protocol/messages.ts'
 import type { Member, PeerId, PlanRef, StageSpec } from './protocol/plans.ts'
 import { isChange } from './protocol/slots.ts'
@@ -103,6 +103,11 @@ export function ownStageNote(plan: PlanState, now: number): StageNote | undefine
     ...(loadAt !== null && { sinceLoadMs: now - loadAt }),
     ...(workedAt !== null && { idleMs: Math.max(0, now - workedAt) }),
   }
+}
+
+/** The part of a ready that keeps every leader from releasing a stage that was cut short. */
+export function stoppedNote({ isStopped, abortReason }: PlanState): Pick<ReadyNote, 'stopped'> {
+  return isStopped && abortReason !== null ? { stopped: abortReason } : {}
 }
 
 /** The stage whose barrier is `sequence`; undefined for 0. */

@@ -7,12 +7,14 @@ import { NO_BALLOT } from './protocol/ballot.ts'
 import type {
   Accepted,
   Decision,
+  Exclusion,
   GroupNote,
   ReadyStatus,
   ReleaseDecision,
+  StageReport,
   StartDecision,
 } from './protocol/decisions.ts'
-import type { Message, ReadinessDigest, StageNote, SubmitOutcome } from './protocol/messages.ts'
+import type { Message, ReadinessDigest, StageNote, SubmitOutcome, WantedEdition } from './protocol/messages.ts'
 import type { Ballot, Member, PeerId, PlanRef, PlanSpec } from './protocol/plans.ts'
 
 /** An open question whether a peer is alive. */
@@ -53,6 +55,35 @@ export interface HeldReport {
   readonly payload: string
   /** Own clock, when the member became ready. */
   readonly readyAt: number
+}
+
+/** The work of members that aren't ready. Both maps are by `workKey`. */
+export interface EditionState {
+  /** The driver keeps editions. */
+  readonly areKept: boolean
+  /** Collected editions and deposited reports, until a release carries them. */
+  readonly held: Map<string, StageReport>
+  /** The stages that were released without a member's final report (`best_effort`), with the serial that was carried. */
+  readonly overdue: Map<string, WantedEdition>
+}
+
+/** A leader's open question for editions. */
+export interface Collection {
+  readonly nonce: number
+  /** The `workKey` of each report that it has asked for. */
+  readonly keys: ReadonlySet<string>
+  readonly answered: Set<PeerId>
+  askAt: number
+  until: number
+}
+
+/** The abort that a leader proposes once it has the members' work. */
+export interface Aborting {
+  readonly reason: string
+  readonly excluded: readonly Exclusion[]
+  readonly since: number
+  /** When to send `stop` (again). */
+  stopAt: number
 }
 
 /** A group keeps two decisions. All members were ready at the last meeting, so they have all meetings before it. */
@@ -148,6 +179,7 @@ export interface PlanState {
   workedAt: number | null
   /** Reports by sequence, then peer. Dropped once a decision carries them. */
   reports: Map<number, Map<PeerId, HeldReport>>
+  readonly editions: EditionState
   /** When this peer last reported each sequence to its leader. */
   reportedAt: Map<number, number>
   /** Decisions up to `until` were requested, and none has arrived since `at`. They may be large and still on their way. */
@@ -160,6 +192,8 @@ export interface PlanState {
   waitingSince: number
   unilateral: boolean
   abortReason: string | null
+  /** A leader has stopped this peer's work, because of `abortReason`. */
+  isStopped: boolean
   /** Members that are alive but have left this plan. */
   gone: Set<PeerId>
   readonly waits: Map<PeerId, Wait>
@@ -271,6 +305,8 @@ export interface LeaderState {
   digestAt: number | null
   /** When the policy's verdict may change merely because time has passed. */
   recheckAt: number | null
+  collection: Collection | null
+  aborting: Aborting | null
   gathering: Gathering | null
   readonly applicants: Map<PeerId, Applicant>
   /** Lost members whose report of the open sequence it has sent to its successors. */
@@ -362,6 +398,7 @@ export interface CoreState {
   /** What the last `plan_elsewhere` said. */
   elsewhere: { readonly plan: PlanRef; readonly isReturning: boolean } | null
   isConnecting: boolean
+  keepsEditions: boolean
   /** It waits for the decision that drops it from its group. `to`: the leader that it last told. */
   departing: { readonly since: number; to: PeerId | null; askAt: number } | null
   leaving: { readonly since: number } | null
@@ -409,6 +446,7 @@ export function initialState(self: Member, now: number, dice: number): CoreState
     returning: null,
     elsewhere: null,
     isConnecting: false,
+    keepsEditions: false,
     departing: null,
     leaving: null,
     farewell: null,

@@ -2,8 +2,8 @@
 
 import type { Input, Output } from './interface.ts'
 import { showBallot } from './protocol/ballot.ts'
-import type { AcceptedNote, Decision, Exclusion } from './protocol/decisions.ts'
-import type { Message } from './protocol/messages.ts'
+import type { AcceptedNote, Decision, Exclusion, StageReport } from './protocol/decisions.ts'
+import type { Message, WantedEdition } from './protocol/messages.ts'
 import type { Member, PeerId, PlanRef } from './protocol/plans.ts'
 import { isChange } from './protocol/slots.ts'
 
@@ -11,8 +11,11 @@ export function showInput(input: Input): string {
   switch (input.type) {
     case 'tick':
     case 'leave':
+    case 'keeps_editions':
     case 'join':
       return input.type
+    case 'editions':
+      return `editions #${input.nonce} ${showReports(input.reports)}`
     case 'connecting':
       return `connecting ${input.isConnecting}`
     case 'message':
@@ -31,7 +34,8 @@ export function showInput(input: Input): string {
     case 'withdraw':
       return `withdraw ${input.submission} "${input.reason}"`
     case 'ready':
-      return `ready ${at(input.plan, input.sequence)} ${input.status}`
+    case 'deposit':
+      return `${input.type} ${at(input.plan, input.sequence)} ${input.status}`
     case 'load_armed':
     case 'working':
       return `${input.type} ${at(input.plan, input.sequence)}`
@@ -61,8 +65,11 @@ export function showOutput(output: Output): string {
       return `start_load ${at(output.plan, output.sequence)} startAt=${ms(output.startAt)}`
     case 'members_changed':
       return `members_changed ${showDecision(output.change)}`
+    case 'editions_wanted':
+      return `editions_wanted #${output.nonce} ${showWanted(output.wanted)}`
+    case 'stop_stage':
     case 'cancel_stage':
-      return `cancel_stage ${at(output.plan, output.sequence)}: ${output.reason}`
+      return `${output.type} ${at(output.plan, output.sequence)}: ${output.reason}`
     case 'decided':
       return `decided ${showDecision(output.decision)}${output.unilateral ? ' unilateral' : ''}`
     case 'plan_finished': {
@@ -76,7 +83,8 @@ export function showOutput(output: Output): string {
     case 'leader_lost':
       return `leader_lost ${showBallot(output.ballot)}: ${output.reason}`
     case 'waiting':
-      return `waiting ${at(output.plan, output.sequence)}`
+    case 'deposited':
+      return `${output.type} ${at(output.plan, output.sequence)}`
     case 'progress': {
       const { plan, sequence, ready, failed, waiting, dead } = output.digest
       const lists = [`ready=${list(ready)}`, `failed=${list(failed)}`, `waiting=${list(waiting)}`, `dead=${list(dead)}`]
@@ -138,6 +146,14 @@ function details(message: Message): string[] {
       return [showBallot(message.ballot), at(message.plan, message.sequence)]
     case 'refuse':
       return [showBallot(message.ballot), message.plan.uid, `"${message.reason}"`]
+    case 'stop':
+      return [showBallot(message.ballot), at(message.plan, message.sequence), `"${message.reason}"`]
+    case 'collect':
+      return [showBallot(message.ballot), `#${message.nonce}`, showWanted(message.wanted)]
+    case 'editions':
+      return [`#${message.nonce}`, showReports(message.reports)]
+    case 'deposit':
+    case 'deposited':
     case 'catchup':
     case 'farewell':
     case 'farewell_reply':
@@ -148,6 +164,7 @@ function details(message: Message): string[] {
       return [
         at(message.plan, message.sequence),
         message.status,
+        ...(message.stopped === undefined ? [] : ['stopped']),
         ...(message.of === undefined ? [] : [`of ${message.of.peer}`]),
       ]
     case 'query':
@@ -183,11 +200,7 @@ function details(message: Message): string[] {
 export function showDecision(decision: Decision): string {
   const head = `${decision.kind} ${at(decision.plan, decision.sequence)} by ${showBallot(decision.ballot)}`
   if (decision.kind === 'start') return `${head} ${names(decision.members)}`
-  const reports = decision.reports.map(({ name, sequence, status }) => {
-    const late = sequence === decision.sequence ? '' : `@${sequence}`
-    return `${name}${late}${status === 'ok' ? '' : `:${status}`}`
-  })
-  const tail = `${showExclusions(decision.excluded)} reports=[${reports.join(' ')}]`
+  const tail = `${showExclusions(decision.excluded)} reports=${showReports(decision.reports, decision.sequence)}`
   if (decision.kind === 'abort') return `${head} "${decision.reason}"${tail}`
   if (decision.group !== undefined) {
     const { meeting, meetings, newcomers } = decision.group
@@ -197,6 +210,19 @@ export function showDecision(decision: Decision): string {
   const returned = decision.returned === undefined ? '' : ` returned=${names(decision.returned)}`
   if (isChange(decision)) return `${head} change next=${names(decision.members)}${returned}${tail}`
   return `${head} ${decision.policy} ready=${list(decision.ready)} next=${names(decision.members)}${returned}${tail}`
+}
+
+/** `b@2~7` is the edition with serial 7 of b's report of stage 2. The sequence `usual` isn't shown. */
+function showReports(reports: readonly StageReport[], usual?: number): string {
+  const shown = reports.map(({ name, sequence, status, serial }) => {
+    const late = sequence === usual ? '' : `@${sequence}`
+    return `${name}${late}${serial === undefined ? '' : `~${serial}`}${status === 'ok' ? '' : `:${status}`}`
+  })
+  return list(shown)
+}
+
+function showWanted(wanted: readonly WantedEdition[]): string {
+  return list(wanted.map(({ name, sequence, after }) => `${name}@${sequence}>${after}`))
 }
 
 function showExclusions(excluded: readonly Exclusion[]): string {

@@ -1,4 +1,16 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+
 /** The own clock: milliseconds with fractions, near wall time, never falling while the process lives. */
 export function now(): number {
   return performance.timeOrigin + performance.now()
+}
+
+/** Waits for something, at most `ms`. Leaves no timer that would keep the process running. */
+export async function atMost(ms: number, something: Promise<void> | void): Promise<void> {
+  const over = new AbortController()
+  try {
+    await Promise.race([something, sleep(ms, undefined, { signal: over.signal })])
+  } finally {
+    over.abort()
+  }
 }

@@ -123,6 +123,8 @@ export const limits = {
   streamOpenMs: 3000,
   linkOpenMs: 15_000,
   leaveMs: 2000,
+  /** A process that is about to end waits this long until another member holds its report. */
+  depositMs: 2000,
   peersInHelloMax: 1024,
   /** Peers that join within this time are introduced to the others together. */
   introductionMs: 500,

@@ -1,7 +1,6 @@
 /** One peer of the mesh: libp2p below, the barrier core inside, the command line above. */
 
 import { randomBytes } from 'node:crypto'
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Stream } from '@libp2p/interface'
 import {
   barrierLimits,
@@ -16,7 +15,7 @@ import {
   type StartDecision,
 } from '../barrier/mod.ts'
 import { clientChannel, requestBudget } from './client.ts'
-import { now } from './clock.ts'
+import { atMost, now } from './clock.ts'
 import { CrowdWatch } from './crowd.ts'
 import { AddressBook, type FailedAddress } from './discovery/address-book.ts'
 import { whyUnreached } from './discovery/dial-errors.ts'
@@ -24,6 +23,7 @@ import { keepJoining } from './discovery/join.ts'
 import { type Entry, Rendezvous, sealOf } from './discovery/rendezvous.ts'
 import { Successors } from './discovery/successors.ts'
 import { type Carrier, Driver } from './driver.ts'
+import { EditionDesk } from './editions.ts'
 import { allMessages, MeshError } from './errors.ts'
 import { limits, protocols } from './limits.ts'
 import { showVersion } from './links/greeting.ts'
@@ -32,7 +32,7 @@ import { GossipTopic } from './messages/gossip.ts'
 import { answeredAtOnce, isForLinked } from './messages/handling.ts'
 import { PostOffice } from './messages/posts.ts'
 import { Subscribers } from './messages/subscribers.ts'
-import { checkMessage, checkProgress, isOfType } from './messages/wire.ts'
+import { checkMessage, checkOwn, checkProgress, isOfType } from './messages/wire.ts'
 import { checkOptions } from './options.ts'
 import { listenWhenFree } from './transport/busy-port.ts'
 import { Gate } from './transport/connection-gate.ts'
@@ -61,6 +61,7 @@ class RunningMesh implements Mesh {
   readonly name: string
   readonly incarnation = randomBytes(8).toString('hex')
   readonly posts: PostOffice
+  readonly editions = new EditionDesk((input) => this.#agent().feed(input))
   readonly #node: Node
   readonly #options: MeshOptions
   readonly #peers: Peers
@@ -379,6 +380,7 @@ class RunningMesh implements Mesh {
     // Listeners may take long or wait for a start, so first send what others are waiting for.
     this.#peers.writeOut()
     this.#emit(output)
+    this.editions.hear(output)
     if (output.type === 'plan_proposed') void this.#arm(output.decision)
     if (output.type === 'plan_started' || output.type === 'plan_finished') {
       this.#isAfterPlan = output.type === 'plan_finished'
@@ -477,21 +479,5 @@ class RunningMesh implements Mesh {
   #agent(): Driver {
     if (this.#driver === undefined) throw new MeshError('MESH_CLOSED', 'A client cannot take part in plans')
     return this.#driver
-  }
-}
-
-/** Throws if other peers would refuse the message, because the caller would wait for them in vain. */
-function checkOwn(message: Message): void {
-  const checked = checkMessage(message)
-  if (!checked.ok) throw new MeshError('MESH_VALUE', `Wrong value: ${checked.fault}`)
-}
-
-/** Waits for something, at most `ms`. Leaves no timer that would keep the process running. */
-async function atMost(ms: number, something: Promise<void> | void): Promise<void> {
-  const over = new AbortController()
-  try {
-    await Promise.race([something, sleep(ms, undefined, { signal: over.signal })])
-  } finally {
-    over.abort()
   }
 }

@@ -1,6 +1,15 @@
 /** What the mesh offers to the command line. No libp2p type appears here. */
 
-import type { CoreStatus, Output, PlanRef, PlanSpec, ReadyStatus, StartDecision } from '../barrier/mod.ts'
+import type {
+  CoreStatus,
+  Output,
+  PlanRef,
+  PlanSpec,
+  ReadyStatus,
+  StageReport,
+  StartDecision,
+  WantedEdition,
+} from '../barrier/mod.ts'
 import type { FailedAddress } from './discovery/address-book.ts'
 import type { UnreachedKind } from './discovery/dial-errors.ts'
 import type { MeshError } from './errors.ts'
@@ -114,6 +123,23 @@ export interface Posts {
   onPost(hear: (from: string, text: string) => void): void
 }
 
+/** The newest edition that this agent has of a report, if it is newer than `wanted.after`. It must not throw. */
+export type EditionSource = (
+  plan: PlanRef,
+  wanted: WantedEdition,
+) => Pick<StageReport, 'status' | 'payload' | 'serial'> | undefined
+
+/** Brings the work of processes that don't become ready into the decisions. */
+export interface Editions {
+  /** Call it before a plan is proposed. The agent must then answer the event `stop_stage` with `ready`. */
+  keep(source: EditionSource): void
+  /**
+   * Sends the final report without becoming ready. Resolves to true as soon as another member holds it, and to false after 2 s or at
+   * the end of the plan.
+   */
+  deposit(plan: PlanRef, sequence: number, status: ReadyStatus, payload: string): Promise<boolean>
+}
+
 export interface Mesh {
   readonly peerId: string
   readonly name: string
@@ -153,6 +179,7 @@ export interface Mesh {
   /** `isForAll`: every agent gets it, also in a large run in which only some watch. */
   publishProgress(data: unknown, isForAll?: boolean): void
   readonly posts?: Posts
+  readonly editions?: Editions
   /** Role agent: called for each client stream. */
   onClient(handler: (channel: ClientChannel) => void): void
   /**

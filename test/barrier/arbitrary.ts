@@ -142,8 +142,30 @@ export class Arbitrary {
       type: 'ready',
       plan: this.#plan(),
       ...this.#ready(),
+      ...(this.#prng.chance(0.1) && { stopped: 'by hand' }),
       ...(this.#prng.chance(0.2) ? { of: this.#prng.pick(this.#world.members) } : {}),
     }),
+    stop: () => ({
+      type: 'stop',
+      ballot: this.#ballot(),
+      plan: this.#plan(),
+      sequence: this.#sequence(),
+      reason: 'by hand',
+    }),
+    collect: () => ({
+      type: 'collect',
+      ballot: this.#ballot(),
+      plan: this.#plan(),
+      nonce: this.#small(),
+      wanted: this.#some(this.#world.members).map((one) => ({
+        ...one,
+        sequence: this.#sequence(),
+        after: this.#small() - 1,
+      })),
+    }),
+    editions: () => ({ type: 'editions', plan: this.#plan(), nonce: this.#small(), reports: this.#reports() }),
+    deposit: () => ({ type: 'deposit', plan: this.#plan(), sequence: this.#sequence(), status: 'ok', payload: 'x' }),
+    deposited: () => ({ type: 'deposited', plan: this.#plan(), sequence: this.#sequence() }),
     query: () => ({ type: 'query', nonce: this.#small() }),
     answer: () => ({ type: 'answer', nonce: this.#small(), plan: this.#planOrNone() }),
     leave: () => ({ type: 'leave' }),
@@ -275,8 +297,9 @@ export class Arbitrary {
   }
 
   #reports(): StageReport[] {
-    return this.#some(this.#world.members).map(({ peer, name }) => {
-      return { peer, name, sequence: this.#sequence(), status: 'ok', payload: 'x' }
+    return this.#some(this.#world.members).map(({ peer, name, incarnation }) => {
+      const edition = this.#prng.pick([{}, { incarnation }, { incarnation, serial: this.#small() }])
+      return { peer, name, sequence: this.#sequence(), status: 'ok', payload: 'x', ...edition }
     })
   }
 

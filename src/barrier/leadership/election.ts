@@ -279,6 +279,8 @@ function newLeader(ballot: Ballot, promises: LeaderState['promises'], now: numbe
     gathering: null,
     applicants: new Map(),
     rescued: new Set(),
+    collection: null,
+    aborting: null,
     deafSince: null,
     successor: null,
   }

@@ -2,7 +2,7 @@
 
 import { askDecisions, knownUntil, NOT_IN_PLAN, refuse } from '../agreement/catchup.ts'
 import { limits } from '../limits.ts'
-import { isMember, nameOf, openPlan, samePlan, showPlan } from '../membership.ts'
+import { isMember, nameOf, openPlan, samePlan, showPlan, stoppedNote } from '../membership.ts'
 import { compareBallots, sameBallot } from '../protocol/ballot.ts'
 import type { ReadyNote } from '../protocol/decisions.ts'
 import type { Message } from '../protocol/messages.ts'
@@ -164,5 +164,5 @@ export function ownReady(step: Step): ReadyNote | null {
   const report = plan?.reports.get(plan.openSequence)?.get(state.self.peer)
   if (plan === null || report === undefined) return null
   const { status, payload, readyAt } = report
-  return { sequence: plan.openSequence, status, payload, waitedMs: Math.max(0, now - readyAt) }
+  return { sequence: plan.openSequence, status, payload, waitedMs: Math.max(0, now - readyAt), ...stoppedNote(plan) }
 }

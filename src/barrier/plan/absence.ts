@@ -82,6 +82,13 @@ export function withLastSign(step: Step, plan: PlanState, one: Exclusion): Exclu
   return wasAwaited ? { ...one, lostAt: lastSignOf(step, plan, one.name) } : one
 }
 
+/** Marks a lost member whose process may have worked on after its last edition: it was only cut off, for all that the leader knows. */
+export function withSilence({ state }: Step, plan: PlanState, one: Exclusion): Exclusion {
+  if (!plan.editions.areKept || (one.reason !== 'dead' && one.reason !== 'left')) return one
+  const isSilent = state.peers.get(one.peer)?.verdict === 'silent' || plan.gone.has(one.peer)
+  return isSilent ? { ...one, isSilent } : one
+}
+
 /** `majority` would exclude it even if it were still there. */
 function hasFailed(plan: PlanState, { barrier, optional }: StageSpec, peer: PeerId): boolean {
   const status = plan.reports.get(plan.openSequence)?.get(peer)?.status

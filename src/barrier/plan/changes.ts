@@ -4,13 +4,13 @@ import { admit } from '../group/admission.ts'
 import { isNamed } from '../invariants.ts'
 import { limits } from '../limits.ts'
 import { mayRejoin } from '../membership.ts'
-import type { Exclusion, ReleaseDecision } from '../protocol/decisions.ts'
+import type { Exclusion, ReleaseDecision, StageReport } from '../protocol/decisions.ts'
 import { fitting } from '../protocol/payloads.ts'
 import type { Member, StageSpec } from '../protocol/plans.ts'
 import { changesAt } from '../protocol/slots.ts'
 import type { LeaderState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
-import { isLost, lastSignOf } from './absence.ts'
+import { isLost, lastSignOf, withSilence } from './absence.ts'
 import type { Standing } from './policy.ts'
 import { heldReports, keptReports } from './reports.ts'
 
@@ -43,13 +43,23 @@ export function nextChange(
   const excluded = replaced.map(({ peer, name, state }): Exclusion => {
     const lostAt = lastSignOf(step, plan, name)
     const dueAt = lostAt + (stage.barrier.rejoinMs ?? 0)
-    return { peer, name, reason: state === 'left' ? 'left' : 'dead', lostAt, backAt: now, dueAt }
+    return withSilence(step, plan, {
+      peer,
+      name,
+      reason: state === 'left' ? 'left' : 'dead',
+      lostAt,
+      backAt: now,
+      dueAt,
+    })
   })
-  const kept = keptReports(plan, plan.openSequence)
-  const reports = heldReports(plan, plan.openSequence).filter(
-    (one) =>
-      one.sequence === plan.openSequence && !kept.includes(one) && replaced.some(({ peer }) => peer === one.peer),
-  )
+  const kept = new Set(keptReports(plan, plan.openSequence))
+  // Also those that nobody replaces: a rolling restart may take all their witnesses before the barrier is released.
+  const lost = new Set(standings.filter(isLost).map(({ peer }) => peer))
+  const isCarried = (one: StageReport): boolean => {
+    if (plan.editions.areKept) return lost.has(one.peer)
+    return one.sequence === plan.openSequence && replaced.some(({ peer }) => peer === one.peer)
+  }
+  const reports = heldReports(plan, plan.openSequence).filter((one) => !kept.has(one) && isCarried(one))
   const byName = new Map([...plan.members, ...admitted].map((member) => [member.name, member]))
   return {
     kind: 'release',

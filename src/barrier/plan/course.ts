@@ -20,11 +20,13 @@ import {
   stageAt,
 } from '../membership.ts'
 import type { Decision, Exclusion, GroupNote, ReleaseDecision, StartDecision } from '../protocol/decisions.ts'
+import { finalsOf, workKey } from '../protocol/editions.ts'
 import type { Member, PeerId } from '../protocol/plans.ts'
 import { admittedBy, isChange, slotOf } from '../protocol/slots.ts'
 import { type CoreState, type GroupState, type HeldReport, newPeer, type PlanState, type Returning } from '../state.ts'
 import type { Step } from '../step.ts'
-import { dropCarried, heldReports, keptReports, reportsOf } from './reports.ts'
+import { emitStop } from './aborting.ts'
+import { carriedFinals, dropCarried, heldReports, keptReports, reportsOf, settleEditions } from './reports.ts'
 
 /** idle -> bound: the start of a plan was proposed to this peer, or it learned of the start later. `entry` names this peer. */
 export function bind(step: Step, start: StartDecision, entry: Decision = start): PlanState {
@@ -54,6 +56,7 @@ export function bind(step: Step, start: StartDecision, entry: Decision = start):
     load: 'unarmed',
     workedAt: null,
     reports: new Map(),
+    editions: { areKept: state.keepsEditions && start.spec.group === undefined, held: new Map(), overdue: new Map() },
     reportedAt: new Map(),
     catchup: null,
     announced: null,
@@ -61,6 +64,7 @@ export function bind(step: Step, start: StartDecision, entry: Decision = start):
     waitingSince: now,
     unilateral: false,
     abortReason: null,
+    isStopped: false,
     gone: new Set(),
     waits: new Map(),
     refusals: new Map(),
@@ -108,7 +112,7 @@ export function enterLate(step: Step, { start, releases }: Returning, entry: Rel
   const startAt = now + limits.startLeadMaxMs
   const late = {
     byMs: startAt - plan.openedAt,
-    mayWork: members.some(isOwn) && !keptReports(plan, sequence).some(isOwn),
+    mayWork: members.some(isOwn) && !finalsOf(keptReports(plan, sequence), sequence).some(isOwn),
   }
   const offsetMs = offsetTo(step, entry.ballot.peer) ?? 0
   step.emit({ type: 'run_stage', plan: plan.ref, sequence, startAt, offsetMs, members, late })
@@ -215,6 +219,7 @@ function record(step: Step, plan: PlanState, decision: Decision, startAt: number
   // Abandoned starts don't use up a number: the first plan that begins is plan 1.
   if (decision.kind === 'start') state.planMax = Math.max(state.planMax, plan.ref.number)
   keepPace(step, silence)
+  settleEditions(plan, decision)
   dropCarried(plan, decision)
   plan.waits.clear()
   plan.stageNotes.clear()
@@ -237,8 +242,10 @@ function takeBack(step: Step, plan: PlanState, change: ReleaseDecision): void {
     for (const { peer } of admitted) said?.delete(peer)
   }
   // The change says whether a replaced member has reported. This peer keeps its own results in any case.
-  const isOwn = (peer: PeerId): boolean => peer === state.self.peer && !change.reports.some((one) => one.peer === peer)
+  const finals = finalsOf(change.reports, change.sequence)
+  const isOwn = (peer: PeerId): boolean => peer === state.self.peer && !finals.some((one) => one.peer === peer)
   for (const { peer } of change.excluded) if (!isOwn(peer)) plan.reports.get(change.sequence)?.delete(peer)
+  settleEditions(plan, change)
   meet(step, plan.members)
   for (const { peer, name } of admitted) {
     plan.signs.set(name, now)
@@ -336,7 +343,10 @@ export function finishStage(step: Step, input: Extract<Input, { type: 'ready' }>
   plan.running = false
   plan.waitingSince = now
   const held = { status: input.status, payload: input.payload, readyAt: now }
-  reportsOf(plan, plan.position).set(state.self.peer, held)
+  // A leader may have collected this report from the driver before the driver said ready.
+  const own = workKey({ ...state.self, sequence: plan.position })
+  const isCarried = carriedFinals(plan, plan.position).some((report) => workKey(report) === own)
+  if (!isCarried) reportsOf(plan, plan.position).set(state.self.peer, held)
   if (plan.decisions[input.sequence] === undefined) {
     step.emit({ type: 'waiting', plan: plan.ref, sequence: input.sequence })
   }
@@ -372,6 +382,7 @@ export function releaseAlone(step: Step): void {
     waitedMs: now - plan.waitingSince,
     startAt: now,
   }
+  for (const report of decision.reports) plan.editions.held.delete(workKey(report))
   dropCarried(plan, decision)
   step.emit({ type: 'decided', decision, unilateral: true, waitedMs: now - plan.waitingSince })
   startNext(step, plan, now, 0)
@@ -443,6 +454,7 @@ function startNext(step: Step, plan: PlanState, startAt: number, offsetMs: numbe
   plan.workedAt = null
   const members = plan.unilateral ? [step.state.self] : (plan.decisions[plan.position - 1]?.members ?? plan.members)
   step.emit({ type: 'run_stage', plan: plan.ref, sequence: plan.position, startAt, offsetMs, members })
+  emitStop(step, plan)
 }
 
 /** The other peer's clock minus our own; null if never measured. */
@@ -462,6 +474,8 @@ function resetLead(step: Step): void {
   lead.recheckAt = null
   lead.digestAt = null
   lead.rescued.clear()
+  lead.collection = null
+  lead.aborting = null
 }
 
 function exclusionOf(self: Member, decision: Decision): Exclusion | undefined {

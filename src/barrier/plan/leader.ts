@@ -34,18 +34,21 @@ import {
 } from '../membership.ts'
 import { sameBallot } from '../protocol/ballot.ts'
 import type { Accepted, Decision, Exclusion, StageReport, StartDecision } from '../protocol/decisions.ts'
+import { isFinal } from '../protocol/editions.ts'
 import type { ReadinessDigest } from '../protocol/messages.ts'
 import { someOf } from '../protocol/names.ts'
-import { encodedBytes, fitting } from '../protocol/payloads.ts'
+import { encodedBytes } from '../protocol/payloads.ts'
 import type { Member, PeerId, StageSpec } from '../protocol/plans.ts'
 import type { Gathering, LeaderState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
-import { awaitedNote, judgeWithWaits, rejoinNote, withLastSign } from './absence.ts'
+import { awaitsWork } from './aborting.ts'
+import { awaitedNote, judgeWithWaits, rejoinNote, withLastSign, withSilence } from './absence.ts'
 import { changesSoFar, headOf, nextChange } from './changes.ts'
+import { awaitsEditions, ofLost, unreported } from './collecting.ts'
 import { bind } from './course.ts'
 import { startIfAllArmed } from './load-start.ts'
 import { firstReady, majorityOf, type Standing } from './policy.ts'
-import { heldReports, onlyWaits } from './reports.ts'
+import { fittingReports, heldReports, onlyWaits } from './reports.ts'
 import { closeGathering, wantedPeers } from './submission.ts'
 
 /** Does one step of what can be done now. True if something changed and there may be more to do. */
@@ -193,6 +196,7 @@ function nextDecision(step: Step, plan: PlanState, lead: LeaderState, carried: A
   }
   if (carried !== null) return carried.decision
   if (plan.abortReason !== null) return abort(step, plan, lead, plan.abortReason, [])
+  if (lead.aborting !== null) return abort(step, plan, lead, lead.aborting.reason, lead.aborting.excluded)
   const stage = stageAt(plan, plan.openSequence)
   assert(stage !== undefined, 'an open sequence has a stage')
   const { group } = plan
@@ -209,15 +213,21 @@ function judgeStage(step: Step, plan: PlanState, lead: LeaderState, stage: Stage
   if (plan.waits.size > missed) digestSoon(step)
   // A change comes first, so that the barrier misses no process that is back.
   const change = nextChange(step, plan, lead, stage, standings)
-  if (change !== null) return change
+  if (change !== null)
+    return awaitsEditions(step, plan, lead, standings, ofLost(unreported(plan), standings)) ? null : change
   lead.recheckAt = verdict.kind === 'pending' ? verdict.recheckAt : null
   if (verdict.kind === 'pending') {
+    // A lost member is back, so the answers would be outdated at the next loss.
+    lead.collection = null
     startIfAllArmed(step, plan, standings, startLeadMs(step, lead))
     return null
   }
   if (verdict.kind === 'abort') return abort(step, plan, lead, verdict.reason, verdict.excluded)
-  const reports = heldReports(plan, plan.openSequence)
-  if (fitting(reports).length < reports.length) return abort(step, plan, lead, tooLarge(stage, reports), [])
+  if (awaitsEditions(step, plan, lead, standings, unreported(plan))) return null
+  const held = heldReports(plan, plan.openSequence)
+  const finals = held.filter(isFinal)
+  const reports = fittingReports(plan, held)
+  if (reports.filter(isFinal).length < finals.length) return abort(step, plan, lead, tooLarge(stage, finals), [])
   const stay = new Set(verdict.stay)
   const members = plan.members.filter(({ peer }) => stay.has(peer))
   const { excluded, returned } = changesSoFar(plan, members)
@@ -227,7 +237,7 @@ function judgeStage(step: Step, plan: PlanState, lead: LeaderState, stage: Stage
     policy: stage.barrier.policy,
     members,
     ready: verdict.ready,
-    excluded: [...excluded, ...verdict.excluded.map((one) => withLastSign(step, plan, one))],
+    excluded: [...excluded, ...verdict.excluded.map((one) => withSilence(step, plan, withLastSign(step, plan, one)))],
     reports,
     waitedMs: Math.max(0, now - (firstReady(standings) ?? now)),
     // After a return, all members prepare their next stage anew.
@@ -236,21 +246,29 @@ function judgeStage(step: Step, plan: PlanState, lead: LeaderState, stage: Stage
   }
 }
 
+/** Null while the leader waits for the members' work. It keeps its first reason, because the members that it stops report failures. */
 function abort(
   step: Step,
   plan: PlanState,
   lead: LeaderState,
   reason: string,
   excluded: readonly Exclusion[],
-): Decision {
+): Decision | null {
+  lead.aborting ??= {
+    reason,
+    excluded: excluded.map((one) => withSilence(step, plan, one)),
+    since: step.now,
+    stopAt: step.now,
+  }
+  if (plan.openSequence > 0 && awaitsWork(step, plan, lead, lead.aborting, standingsOf(step, plan))) return null
   return {
     kind: 'abort',
     ...headOf(step, plan, lead),
     policy: stageAt(plan, Math.max(1, plan.openSequence))?.barrier.policy ?? 'all_or_nothing',
     members: plan.members,
-    reason,
-    excluded,
-    reports: fitting(heldReports(plan, plan.openSequence)),
+    reason: lead.aborting.reason,
+    excluded: lead.aborting.excluded,
+    reports: fittingReports(plan, heldReports(plan, plan.openSequence)),
   }
 }
 

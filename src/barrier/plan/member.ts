@@ -23,6 +23,7 @@ import {
   showPlan,
   silenceMs,
   stageAt,
+  stoppedNote,
 } from '../membership.ts'
 import { sameBallot, showBallot } from '../protocol/ballot.ts'
 import type { Message } from '../protocol/messages.ts'
@@ -36,7 +37,7 @@ import { finish, releaseAlone } from './course.ts'
 import { digestSoon, greet } from './leader.ts'
 import { noteStage, startLoad } from './load-start.ts'
 import { limitRules, majorityOf } from './policy.ts'
-import { reportsOf } from './reports.ts'
+import { carriedFinals, reportsOf } from './reports.ts'
 
 type Of<T extends Message['type']> = Extract<Message, { type: T }>
 
@@ -173,8 +174,9 @@ export function keepReport(
   step: Step,
   plan: PlanState,
   from: PeerId,
-  note: Pick<Of<'ready'>, 'sequence' | 'status' | 'payload' | 'waitedMs'>,
+  note: Pick<Of<'ready'>, 'sequence' | 'status' | 'payload' | 'waitedMs' | 'stopped'>,
 ): void {
+  if (note.stopped !== undefined) plan.abortReason ??= note.stopped
   const reports = reportsOf(plan, note.sequence)
   if (reports.has(from)) return
   reports.set(from, { status: note.status, payload: note.payload, readyAt: step.now - note.waitedMs })
@@ -194,7 +196,7 @@ export function sendReady(step: Step): void {
 }
 
 /** The members that stand first for election (`placeInLine`), and the one that a leader hands over to. */
-function successors(state: CoreState, plan: PlanState): PeerId[] {
+export function successors(state: CoreState, plan: PlanState): PeerId[] {
   // A meeting doesn't need the data of a leader that has died.
   if (plan.group !== null) return []
   const others = plan.members.filter(({ peer }) => peer !== state.self.peer)
@@ -219,7 +221,15 @@ export function sendLateReport(step: Step, sequence: number): void {
   if (plan === null || report === undefined || state.leader === null) return
   const { status, payload } = report
   plan.reportedAt.set(sequence, step.now)
-  step.send(state.leader.peer, { type: 'ready', plan: plan.ref, sequence, status, payload, waitedMs: 0 })
+  step.send(state.leader.peer, {
+    type: 'ready',
+    plan: plan.ref,
+    sequence,
+    status,
+    payload,
+    waitedMs: 0,
+    ...stoppedNote(plan),
+  })
 }
 
 export function tickMember(step: Step): void {
@@ -250,7 +260,9 @@ function rescueReports(step: Step): void {
     lead.rescued.add(peer)
     const { status, payload, readyAt } = report
     const note = { sequence: plan.openSequence, status, payload, waitedMs: Math.max(0, now - readyAt) }
-    step.sendEach(successors(state, plan), { type: 'ready', plan: plan.ref, ...note, of: member })
+    // The member may have been stopped before it was lost.
+    const stopped = plan.editions.areKept && plan.abortReason !== null && { stopped: plan.abortReason }
+    step.sendEach(successors(state, plan), { type: 'ready', plan: plan.ref, ...note, ...stopped, of: member })
   }
 }
 
@@ -318,11 +330,7 @@ function followFor(
 function isLateReport(plan: PlanState, from: PeerId, sequence: number): boolean {
   const decision = plan.decisions[sequence]
   if (decision?.kind !== 'release' || decision.policy !== 'best_effort') return false
-  if (decision.reports.some((report) => report.peer === from && report.sequence === sequence)) return false
-  return !plan.decisions.some(
-    (later) =>
-      later.kind === 'release' && later.reports.some((report) => report.peer === from && report.sequence === sequence),
-  )
+  return !carriedFinals(plan, sequence).some((report) => report.peer === from)
 }
 
 /**
@@ -425,6 +433,8 @@ function loseQuorum(step: Step): void {
     state.campaign = null
     state.electionAt = step.now + limits.campaignRetryMaxMs
   }
+  // A stopped peer must not continue alone with the next stage.
+  if (plan.isStopped) return finish(step, 'quorum_lost', reason, true)
   if (stage?.barrier.policy !== 'best_effort') finish(step, 'quorum_lost', reason, true)
   else if (plan.running) startLoad(step, plan, step.now)
   else releaseAlone(step)

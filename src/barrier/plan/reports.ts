@@ -1,8 +1,11 @@
 /** The reports that a peer holds until a decision carries them. */
 
+import { isNamed } from '../invariants.ts'
 import type { Decision, StageReport } from '../protocol/decisions.ts'
-import type { PeerId } from '../protocol/plans.ts'
-import { admittedBy, changesAt } from '../protocol/slots.ts'
+import { finalsOf, isFinal, NO_EDITION, newestReports, rankOf, workKey } from '../protocol/editions.ts'
+import { fitting } from '../protocol/payloads.ts'
+import type { Member, PeerId } from '../protocol/plans.ts'
+import { admittedBy, changesAt, isChange } from '../protocol/slots.ts'
 import type { HeldReport, PlanState } from '../state.ts'
 
 export function reportsOf(plan: PlanState, sequence: number): Map<PeerId, HeldReport> {
@@ -21,20 +24,86 @@ export function heldReports(plan: PlanState, sequence: number): StageReport[] {
     for (const [peer, { status, payload }] of reports) {
       if (onlyWaits(plan, about, peer)) continue
       const name = plan.roster.find((member) => member.peer === peer)?.name ?? peer
-      list.push({ peer, name, sequence: about, status, payload })
+      list.push({ peer, name, sequence: about, status, payload, ...incarnationNote(plan, about, peer) })
     }
   }
-  return list.sort((a, b) => a.sequence - b.sequence || (a.name < b.name ? -1 : 1))
+  for (const edition of plan.editions.held.values()) if (edition.sequence <= sequence) list.push(edition)
+  const newest = plan.editions.areKept ? newestReports(list) : list
+  return newest.sort((a, b) => a.sequence - b.sequence || (a.name < b.name ? -1 : 1))
 }
 
-/** The reports of members that changes have replaced. */
+function incarnationNote(plan: PlanState, sequence: number, peer: PeerId): Pick<StageReport, 'incarnation'> {
+  if (!plan.editions.areKept) return {}
+  const hasId = (member: Member): boolean => member.peer === peer
+  return { incarnation: (plan.decisions[sequence]?.members.find(hasId) ?? plan.roster.findLast(hasId))?.incarnation }
+}
+
+/**
+ * The reports that fit into a release or an abort. Final reports come first. The editions that it only repeats come last, because
+ * every member has them from the changes: after 300 restarts with 100 KiB each, they alone would be too large.
+ */
+export function fittingReports(plan: PlanState, reports: readonly StageReport[]): readonly StageReport[] {
+  if (reports.every(isFinal)) return fitting(reports)
+  const kept = new Set(keptReports(plan, plan.openSequence))
+  const editions = reports.filter((one) => !isFinal(one))
+  const fresh = editions.filter((one) => !kept.has(one))
+  const repeated = editions.filter((one) => kept.has(one))
+  const chosen = new Set(fitting([...reports.filter(isFinal), ...fresh, ...repeated]))
+  return reports.filter((one) => chosen.has(one))
+}
+
+/** The final reports that releases have carried for the stage of `sequence`. */
+export function carriedFinals({ decisions }: PlanState, sequence: number): StageReport[] {
+  const reports = decisions.slice(sequence).flatMap((one) => (one.kind === 'release' ? one.reports : []))
+  return finalsOf(reports, sequence)
+}
+
+/** Keeps an edition or a deposited report for the next decision, unless a newer one is held or was carried. */
+export function keepEdition(plan: PlanState, report: StageReport): void {
+  const { held } = plan.editions
+  const key = workKey(report)
+  if (isDue(plan, report) && rankOf(report) > rankOf(held.get(key))) held.set(key, report)
+}
+
+function isDue({ editions, members, openSequence, spec }: PlanState, report: StageReport): boolean {
+  const { sequence, incarnation } = report
+  if (incarnation === undefined || !isNamed(members, { ...report, incarnation })) return false
+  if (sequence >= openSequence) return sequence <= spec.stages.length
+  const overdue = editions.overdue.get(workKey(report))
+  return overdue !== undefined && rankOf(report) > overdue.after
+}
+
+/** Notes which final reports are still missing after a decision, and forgets the editions that no later one may carry. */
+export function settleEditions(plan: PlanState, decision: Decision): void {
+  if (decision.kind === 'start') return
+  const { areKept, held, overdue } = plan.editions
+  if (areKept && decision.kind === 'release' && !isChange(decision)) {
+    const ready = new Set(decision.ready)
+    for (const member of decision.members.filter(({ peer }) => !ready.has(peer))) {
+      const wanted = { ...member, sequence: decision.sequence, after: NO_EDITION }
+      overdue.set(workKey(wanted), wanted)
+    }
+  }
+  if (overdue.size + held.size === 0) return
+
+  const carried = new Map(decision.reports.map((report) => [workKey(report), report]))
+  for (const [key, wanted] of overdue) {
+    const after = Math.max(wanted.after, rankOf(carried.get(key)))
+    if (Number.isFinite(after) && isNamed(plan.members, wanted)) overdue.set(key, { ...wanted, after })
+    else overdue.delete(key)
+  }
+  for (const [key, report] of held) if (!isDue(plan, report)) held.delete(key)
+}
+
+/** The reports of lost members that changes have carried. */
 export function keptReports({ log }: PlanState, sequence: number): StageReport[] {
   return changesAt(log, sequence).flatMap(({ reports }) => reports)
 }
 
-/** True for a member that was admitted during the stage, and is ready without having worked in it. */
-export function onlyWaits({ reports, log }: PlanState, sequence: number, peer: PeerId): boolean {
+/** True for a member that was admitted during the stage, or stopped before it, and is ready without having worked in it. */
+export function onlyWaits({ reports, log, editions }: PlanState, sequence: number, peer: PeerId): boolean {
   if (reports.get(sequence)?.get(peer)?.payload !== '') return false
+  if (editions.areKept) return true
   return changesAt(log, sequence).some((change) => admittedBy(change).some((one) => one.peer === peer))
 }
 
@@ -43,7 +112,7 @@ export function dropCarried(plan: PlanState, decision: Decision): void {
   const { sequence } = decision
   const ready = decision.kind === 'release' ? decision.ready : []
   const idle = ready.flatMap((peer) => (onlyWaits(plan, sequence, peer) ? [{ peer, sequence }] : []))
-  for (const report of [...decision.reports, ...idle]) {
+  for (const report of [...decision.reports.filter(isFinal), ...idle]) {
     const held = plan.reports.get(report.sequence)
     held?.delete(report.peer)
     if (held?.size === 0) plan.reports.delete(report.sequence)

@@ -12,6 +12,8 @@ export interface Exclusion {
   readonly peer: PeerId
   readonly name: string
   readonly reason: ExclusionReason
+  /** Only if the drivers keep editions: it stopped answering, and nothing showed that its process had ended. */
+  readonly isSilent?: true | undefined
   /** With `rejoin`: its last sign of life. In the clock of `ballot.peer`, ms. */
   readonly lostAt?: number | undefined
   /** Only if a change has replaced it: when the new process was admitted, and when `rejoin` was over. In the same clock. */
@@ -34,6 +36,8 @@ export interface ReadyNote {
   readonly payload: string
   /** How long the member has been waiting, ms. */
   readonly waitedMs: number
+  /** Only if a leader has stopped the stage: the reason of its abort. */
+  readonly stopped?: string | undefined
 }
 
 /** One member's results of one stage, as part of a decision. `payload` is opaque text, at most `limits.payloadCharsMax` long. */
@@ -44,6 +48,10 @@ export interface StageReport {
   readonly sequence: number
   readonly status: ReadyStatus
   readonly payload: string
+  /** The process that did the work. Only if the drivers keep editions. */
+  readonly incarnation?: string | undefined
+  /** Only in an edition: a report of the work so far. A higher serial replaces it, and so does the final report, which has none. */
+  readonly serial?: number | undefined
 }
 
 interface DecisionBase {
@@ -82,7 +90,7 @@ export interface ReleaseDecision extends DecisionBase {
   readonly changes?: number | undefined
   /**
    * Only in a change: for how long the stage of `sequence` had run at `startAt`, ms. A change releases nothing. It admits `returned`,
-   * drops `excluded`, and keeps the reports that these had given.
+   * drops `excluded`, and keeps the reports that these had given, and the editions of all lost members.
    */
   readonly lateByMs?: number | undefined
   /** Only in a change, if the stage's load has its common start: how long after the stage it began, ms. */

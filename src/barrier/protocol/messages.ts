@@ -1,6 +1,14 @@
 /** What peers say to each other. Data only. */
 
-import type { AcceptedNote, Decision, ReadyNote, ReadyStatus, ReleaseDecision, StartDecision } from './decisions.ts'
+import type {
+  AcceptedNote,
+  Decision,
+  ReadyNote,
+  ReadyStatus,
+  ReleaseDecision,
+  StageReport,
+  StartDecision,
+} from './decisions.ts'
 import type { Ballot, Member, PeerId, PlanRef, PlanSpec } from './plans.ts'
 
 /** Who is ready at the open sequence, as the leader sees it. `digestSequence` counts up within one ballot. */
@@ -44,9 +52,16 @@ export interface ReturnNote {
   readonly isArmed: boolean
 }
 
+/** The leader lacks the final report of this process for the stage of `sequence`. */
+export interface WantedEdition extends Member {
+  readonly sequence: number
+  /** The highest serial that the leader has; -1 for none. */
+  readonly after: number
+}
+
 /**
- * Everything peers say to each other about agreement. The mesh adds sender, incarnation and run. Readies, digests and starts of
- * loads are about barriers. Any other `sequence` is a slot, which also counts the changes of members (slots.ts).
+ * Everything peers say to each other about agreement. The mesh adds sender, incarnation and run. Readies, stops, deposits, digests and
+ * starts of loads are about barriers. Any other `sequence` is a slot, which also counts the changes of members (slots.ts).
  */
 export type Message =
   /** Member to leader, each heartbeat interval. `sentAt` is t1 of the four timestamps. */
@@ -197,7 +212,39 @@ export type Message =
       readonly waitedMs: number
       /** Only from a leader: the report is that of this lost member. */
       readonly of?: Member | undefined
+      readonly stopped?: ReadyNote['stopped']
     }
+  /** Leader to members that still work: it will abort the plan at `sequence`, and waits briefly for their reports. */
+  | {
+      readonly type: 'stop'
+      readonly ballot: Ballot
+      readonly plan: PlanRef
+      readonly sequence: number
+      readonly reason: string
+    }
+  /** Leader to members. Each answers with `editions`, also if it has no newer ones. */
+  | {
+      readonly type: 'collect'
+      readonly ballot: Ballot
+      readonly plan: PlanRef
+      readonly nonce: number
+      readonly wanted: readonly WantedEdition[]
+    }
+  | {
+      readonly type: 'editions'
+      readonly plan: PlanRef
+      readonly nonce: number
+      readonly reports: readonly StageReport[]
+    }
+  /** The final report of a member that is about to end without being ready. A member that holds it answers with `deposited`. */
+  | {
+      readonly type: 'deposit'
+      readonly plan: PlanRef
+      readonly sequence: number
+      readonly status: ReadyStatus
+      readonly payload: string
+    }
+  | { readonly type: 'deposited'; readonly plan: PlanRef; readonly sequence: number }
   | { readonly type: 'query'; readonly nonce: number }
   | { readonly type: 'answer'; readonly nonce: number; readonly plan: PlanRef | null }
   | { readonly type: 'leave' }

@@ -7,6 +7,7 @@ import { z } from 'zod'
 import type { CoreStatus, Leaderless, PlanStatus } from '../interface.ts'
 import { limits } from '../limits.ts'
 import type { Decision, StageReport } from './decisions.ts'
+import { NO_EDITION } from './editions.ts'
 import type { Message, ReadinessDigest, SubmitOutcome } from './messages.ts'
 import type { Member, PlanRef } from './plans.ts'
 
@@ -72,11 +73,21 @@ const exclusion = z.strictObject({
   peer: id,
   name,
   reason: exclusionReason,
+  isSilent: z.literal(true).optional(),
   lostAt: time.optional(),
   backAt: time.optional(),
   dueAt: time.optional(),
 })
-const report = z.strictObject({ peer: id, name, sequence, status: readyStatus, payload })
+const report = z.strictObject({
+  peer: id,
+  name,
+  sequence,
+  status: readyStatus,
+  payload,
+  incarnation: id.optional(),
+  serial: count.optional(),
+})
+const reports = z.array(report).max(limits.reportsMax)
 const decisionBase = { plan, sequence, ballot, leader: name }
 const names = z.array(name).max(limits.membersMax)
 const lost = z.strictObject({ name, reason: z.enum(['left', 'lost', 'late', 'out of step']) })
@@ -105,7 +116,7 @@ const release = z.strictObject({
   members,
   ready: peers,
   excluded: z.array(exclusion).max(limits.exclusionsMax),
-  reports: z.array(report).max(4 * limits.membersMax),
+  reports,
   waitedMs: duration,
   startAt: time,
   changes: sequence.optional(),
@@ -128,12 +139,12 @@ const decision = z.discriminatedUnion('kind', [
     members,
     reason: text,
     excluded: z.array(exclusion).max(limits.exclusionsMax),
-    reports: z.array(report).max(4 * limits.membersMax),
+    reports,
     changes: sequence.optional(),
   }),
 ])
 const accepted = z.strictObject({ ballot, decision: decision.nullable() })
-const readyNote = { sequence, status: readyStatus, payload, waitedMs: duration }
+const readyNote = { sequence, status: readyStatus, payload, waitedMs: duration, stopped: text.optional() }
 const awaited = z
   .array(z.strictObject({ peer: id, name, forMs: duration }))
   .max(limits.membersMax)
@@ -257,6 +268,18 @@ const memberMessages = [
   z.strictObject({ type: z.literal('abort_request'), plan, reason: text }),
 ] as const
 
+const wantedEditions = z
+  .array(member.extend({ sequence, after: count.or(z.literal(NO_EDITION)) }))
+  .max(limits.reportsMax)
+
+const editionMessages = [
+  z.strictObject({ type: z.literal('stop'), ballot, plan, sequence, reason: text }),
+  z.strictObject({ type: z.literal('collect'), ballot, plan, nonce: count, wanted: wantedEditions }),
+  z.strictObject({ type: z.literal('editions'), plan, nonce: count, reports }),
+  z.strictObject({ type: z.literal('deposit'), plan, sequence, status: readyStatus, payload }),
+  z.strictObject({ type: z.literal('deposited'), plan, sequence }),
+] as const
+
 const groupMessages = [
   z.strictObject({
     type: z.literal('join'),
@@ -275,6 +298,7 @@ const message: z.ZodType<Message> = z.discriminatedUnion('type', [
   ...electionMessages,
   ...consensusMessages,
   ...memberMessages,
+  ...editionMessages,
   ...groupMessages,
 ])
 

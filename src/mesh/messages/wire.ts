@@ -3,6 +3,7 @@
 import { multiaddr } from '@multiformats/multiaddr'
 import { z } from 'zod'
 import { type Message, namePattern, schemas } from '../../barrier/mod.ts'
+import { MeshError } from '../errors.ts'
 import { limits } from '../limits.ts'
 
 /** Rises with every change of a message between releases, and the version of the package rises with it. */
@@ -100,4 +101,10 @@ function check<T>(schema: z.ZodType<T>, document: unknown): Checked<T> {
   const issue = result.error.issues[0]
   const where = issue === undefined || issue.path.length === 0 ? 'message' : issue.path.join('.')
   return { ok: false, fault: `${where}: ${issue?.message ?? 'malformed'}`.slice(0, 300) }
+}
+
+/** Throws if other peers would refuse the message, because the caller would wait for them in vain. */
+export function checkOwn(message: Message): void {
+  const checked = checkMessage(message)
+  if (!checked.ok) throw new MeshError('MESH_VALUE', `Wrong value: ${checked.fault}`)
 }

@@ -1,0 +1,86 @@
+/**
+ * Before a leader decides without a member's final report, it collects the newest edition of that report from all members.
+ *
+ * It asks its own driver first, and tells the others which serial it has. They send only newer editions, so a leader that is a
+ * witness itself usually gets empty answers. Collecting only delays a proposal: a new leader simply begins again.
+ */
+
+import { limits } from '../limits.ts'
+import { NO_EDITION, rankOf, workKey } from '../protocol/editions.ts'
+import type { WantedEdition } from '../protocol/messages.ts'
+import type { PeerId } from '../protocol/plans.ts'
+import type { Collection, LeaderState, PlanState } from '../state.ts'
+import type { Step } from '../step.ts'
+import { isLost } from './absence.ts'
+import type { Standing } from './policy.ts'
+import { heldReports } from './reports.ts'
+
+/** The work of members for which this peer has no final report. Empty if the driver keeps no editions. */
+export function unreported(plan: PlanState): WantedEdition[] {
+  const { editions, members, reports, openSequence } = plan
+  if (!editions.areKept) return []
+  const open = members.map((member) => ({ ...member, sequence: openSequence, after: NO_EDITION }))
+  const lacking = [...editions.overdue.values(), ...open].filter(
+    ({ sequence, peer }) => !reports.get(sequence)?.has(peer),
+  )
+  if (lacking.length === 0) return []
+
+  const held = new Map(heldReports(plan, openSequence).map((report) => [workKey(report), report]))
+  return lacking
+    .map((one) => ({ ...one, after: Math.max(one.after, rankOf(held.get(workKey(one)))) }))
+    .filter(({ after }) => Number.isFinite(after))
+    .slice(0, limits.reportsMax)
+}
+
+export function ofLost(wanted: readonly WantedEdition[], standings: readonly Standing[]): WantedEdition[] {
+  const lost = new Set(standings.filter(isLost).map(({ peer }) => peer))
+  return wanted.filter(({ peer }) => lost.has(peer))
+}
+
+/** The members that can answer the leader, which is one of them. */
+export function reachable({ state }: Step, standings: readonly Standing[]): PeerId[] {
+  const present = standings.filter((one) => !isLost(one)).map(({ peer }) => peer)
+  return present.filter((peer) => peer === state.self.peer || state.peers.get(peer)?.connected === true)
+}
+
+/** Asks for `wanted`. True until all reachable members have answered, or the time is over. It sets the leader's `recheckAt`. */
+export function awaitsEditions(
+  step: Step,
+  plan: PlanState,
+  lead: LeaderState,
+  standings: readonly Standing[],
+  wanted: readonly WantedEdition[],
+): boolean {
+  if (wanted.length === 0) return false
+  const { now } = step
+  const collection = collectionFor(step, plan, lead, wanted)
+  const awaited = reachable(step, standings).filter((peer) => !collection.answered.has(peer))
+  if (awaited.length === 0 || now >= collection.until) return false
+
+  if (now >= collection.askAt) {
+    collection.askAt = now + limits.collectAgainMs
+    step.sendEach(awaited, { type: 'collect', ballot: lead.ballot, plan: plan.ref, nonce: collection.nonce, wanted })
+  }
+  lead.recheckAt = Math.min(collection.askAt, collection.until)
+  return true
+}
+
+/** Earlier answers say nothing about a member that was lost after the question. So all are asked again, and get time to answer. */
+function collectionFor(step: Step, plan: PlanState, lead: LeaderState, wanted: readonly WantedEdition[]): Collection {
+  const { state, now } = step
+  const before = lead.collection
+  const keys = wanted.map(workKey)
+  if (before !== null && keys.every((key) => before.keys.has(key))) return before
+
+  const until = before?.until ?? (lead.aborting?.since ?? now) + limits.collectMs
+  state.nonce += 1
+  lead.collection = {
+    nonce: state.nonce,
+    keys: new Set(keys),
+    answered: new Set(),
+    askAt: now + limits.collectAgainMs,
+    until: Math.max(until, now + limits.collectMs - limits.stopMs),
+  }
+  step.emit({ type: 'editions_wanted', plan: plan.ref, asker: state.self.peer, nonce: state.nonce, wanted })
+  return lead.collection
+}

@@ -1,0 +1,115 @@
+/** How members pass on the work of a process that won't be ready: they answer the leader's `collect`, and hold deposited reports. */
+
+import type { Input } from '../interface.ts'
+import { isMember, nameOf, openPlan, samePlan, showPlan } from '../membership.ts'
+import { compareBallots, showBallot } from '../protocol/ballot.ts'
+import { newestReports, rankOf, workKey } from '../protocol/editions.ts'
+import type { Message } from '../protocol/messages.ts'
+import { fitting } from '../protocol/payloads.ts'
+import type { Member, PeerId } from '../protocol/plans.ts'
+import type { PlanState } from '../state.ts'
+import type { Step } from '../step.ts'
+import { stopStage } from './aborting.ts'
+import { successors } from './member.ts'
+import { heldReports, keepEdition } from './reports.ts'
+
+type Of<T extends Message['type']> = Extract<Message, { type: T }>
+type EditionMessage = Of<'stop' | 'collect' | 'editions' | 'deposit' | 'deposited'>
+
+export function onEditionMessage(step: Step, sender: Member, message: EditionMessage): void {
+  const plan = planOf(step, sender.peer, message)
+  if (plan === null) return
+  switch (message.type) {
+    case 'stop':
+      return stopStage(step, plan, message)
+    case 'collect':
+      return onCollect(step, plan, sender.peer, message)
+    case 'editions':
+      return onEditions(step, plan, sender.peer, message)
+    case 'deposit':
+      return onDeposit(step, plan, sender, message)
+    case 'deposited':
+      return step.emit({ type: 'deposited', plan: plan.ref, sequence: message.sequence })
+  }
+}
+
+/** The open plan; null if the message is rejected. */
+function planOf(step: Step, from: PeerId, message: EditionMessage): PlanState | null {
+  const { state } = step
+  const { type } = message
+  const plan = openPlan(state)
+  if (plan === null || plan.group !== null || !samePlan(plan.ref, message.plan)) {
+    step.reject(
+      plan === null ? 'no_plan' : 'stale_plan',
+      from,
+      type,
+      showPlan(plan?.ref ?? null),
+      showPlan(message.plan),
+    )
+  } else if (!isMember(state, plan.members, from)) {
+    step.reject('not_member', from, type, `a member of sequence ${plan.openSequence}`, nameOf(state, from))
+  } else if ('ballot' in message && message.ballot.peer !== from) {
+    step.reject('not_leader', from, type, from, message.ballot.peer)
+  } else if ('ballot' in message && compareBallots(message.ballot, state.promised) < 0) {
+    step.reject('stale_term', from, type, showBallot(state.promised), showBallot(message.ballot))
+  } else return plan
+  return null
+}
+
+function onCollect(step: Step, plan: PlanState, asker: PeerId, { nonce, wanted }: Of<'collect'>): void {
+  const request = { plan: plan.ref, asker, nonce, wanted }
+  if (plan.editions.areKept) step.emit({ type: 'editions_wanted', ...request })
+  else answer(step, { type: 'editions', ...request, reports: [] })
+}
+
+/** Passes on the driver's editions, and the reports that only the core has, such as that of a former leader. */
+export function answer(step: Step, input: Extract<Input, { type: 'editions' }>): void {
+  const { state } = step
+  const plan = openPlan(state)
+  if (plan === null || !samePlan(plan.ref, input.plan)) return
+
+  const serials = new Map(input.wanted.map((one) => [workKey(one), one.after]))
+  const known = newestReports([...heldReports(plan, plan.spec.stages.length), ...input.reports])
+  const newer = known.filter((one) => rankOf(one) > (serials.get(workKey(one)) ?? Number.POSITIVE_INFINITY))
+  const message = { type: 'editions', plan: plan.ref, nonce: input.nonce, reports: fitting(newer) } as const
+  if (input.asker === state.self.peer) onEditions(step, plan, input.asker, message)
+  else step.send(input.asker, message)
+}
+
+/** An answer to an earlier question may still bring a newer edition, but doesn't end the wait for its sender. */
+function onEditions({ state, now }: Step, plan: PlanState, from: PeerId, { nonce, reports }: Of<'editions'>): void {
+  for (const report of reports) keepEdition(plan, report)
+  const collection = state.lead?.collection
+  if (collection?.nonce !== nonce) return
+  collection.answered.add(from)
+  if (from === state.self.peer) collection.askAt = now
+}
+
+/** Sends the final report to the leader, and to the members that would replace it. This peer doesn't become ready. */
+export function deposit(
+  step: Step,
+  { plan: ref, sequence, status, payload }: Extract<Input, { type: 'deposit' }>,
+): void {
+  const { state } = step
+  const plan = openPlan(state)
+  if (plan === null || plan.group !== null || !samePlan(plan.ref, ref)) return
+  keepEdition(plan, { ...state.self, sequence, status, payload })
+  const leader = state.leader === null ? [] : [state.leader.peer]
+  step.sendEach(new Set([...leader, ...successors(state, plan)]), {
+    type: 'deposit',
+    plan: ref,
+    sequence,
+    status,
+    payload,
+  })
+}
+
+function onDeposit(step: Step, plan: PlanState, sender: Member, { sequence, status, payload }: Of<'deposit'>): void {
+  const report = { ...sender, sequence, status, payload }
+  keepEdition(plan, report)
+  if (!plan.editions.held.has(workKey(report))) {
+    step.reject('stale_sequence', sender.peer, 'deposit', `${plan.openSequence}`, `${sequence}`)
+    return
+  }
+  step.send(sender.peer, { type: 'deposited', plan: plan.ref, sequence })
+}

@@ -1,0 +1,38 @@
+/** An edition is the report that a process would give if it were stopped now. Its final report is its last edition. */
+
+import type { StageReport } from './decisions.ts'
+
+/** Ranks below every serial. */
+export const NO_EDITION = -1
+
+/** Names the work of one process in one stage. */
+export function workKey({
+  sequence,
+  peer,
+  incarnation,
+}: Pick<StageReport, 'sequence' | 'peer' | 'incarnation'>): string {
+  return `${sequence} ${peer} ${incarnation ?? ''}`
+}
+
+export function isFinal({ serial }: StageReport): boolean {
+  return serial === undefined
+}
+
+export function finalsOf(reports: readonly StageReport[], sequence: number): StageReport[] {
+  return reports.filter((report) => report.sequence === sequence && isFinal(report))
+}
+
+/** A report replaces those of the same work with a lower rank. */
+export function rankOf(report: StageReport | undefined): number {
+  return report === undefined ? NO_EDITION : (report.serial ?? Number.POSITIVE_INFINITY)
+}
+
+/** One report for each process and stage: the final one, or else the edition with the highest serial. Among equals, the first counts. */
+export function newestReports(reports: Iterable<StageReport>): StageReport[] {
+  const newest = new Map<string, StageReport>()
+  for (const report of reports) {
+    const key = workKey(report)
+    if (rankOf(report) > rankOf(newest.get(key))) newest.set(key, report)
+  }
+  return [...newest.values()]
+}
