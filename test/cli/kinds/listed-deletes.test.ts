@@ -25,3 +25,16 @@ it('agents divide the objects that they list in the same place, and not those in
   expect(counts.map((count) => count > 0 && count < 40)).toEqual([true, true, false])
   expect([...readdirSync(`${root}/shared`), ...readdirSync(`${root}/own`)]).toEqual([])
 })
+
+it('deletes with overlapping paths take each listed object once', async () => {
+  const root = tempFolder()
+  for (let at = 0; at < 40; at++) writeFileSync(`${root}/f${at}`, '')
+  const workload = '[{ op: delete, path: "f*" }, { op: delete, path: "f1*" }]'
+  const stage = `type: hybrid, expected_tasks: 100, concurrency: 1, workload: ${workload}`
+  const [planned] = parsePlan(planOf(`file://${root}/`, [stage])).stages
+
+  const work = planned?.workFor('a', ['a']) ?? expect.unreachable()
+  const result = await runStage(startEngine(allowing(root)), work, agentOf(['a'], 0))
+  expect(countOf(result, 'delete')).toMatchObject({ count: 40, errors: 0 })
+  expect(readdirSync(root)).toEqual([])
+})

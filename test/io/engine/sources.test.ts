@@ -44,6 +44,15 @@ it.each([
   expect(numbersIn(await planSources(work, context(), newRuntime()))).toEqual(expected)
 })
 
+it.each([
+  ['*', '*', [range(0, 150), range(150, 300)]],
+  ['*', '*1??.dat', [[...range(0, 150), ...range(200, 300)], range(150, 200)]],
+  ['*0??.dat', '*1??.dat', [range(0, 100), range(100, 200)]],
+])('deletes of %s and %s never take the same object', async (first, second, expected) => {
+  const work = execute([op('delete', BASE + first), op('delete', BASE + second)], { prepared })
+  expect(numbersIn(await planSources(work, context(), newRuntime()))).toEqual(expected)
+})
+
 it('deletes with any paths divide exactly what is left among the agents', async () => {
   const random = new Random(7)
   const paths = Object.entries({ '*': /./, '*6.dat': /6$/, '*1??.dat': /1..$/, '*2*': /2/, '*5?.dat': /5.$/ })

@@ -7,7 +7,7 @@ import { blockOf, hasStretches } from '../../lanes/load/workload-load.ts'
 import { codeOf, IoError } from '../../shared/errors.ts'
 import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../../shared/limits.ts'
 import { putNames } from '../../shared/objects/collections.ts'
-import { patternsOf } from '../../shared/objects/glob.ts'
+import { pathsOf, patternsOf } from '../../shared/objects/glob.ts'
 import { OPERATIONS } from '../../shared/operations.ts'
 import { hashText } from '../../shared/random.ts'
 import { type Diagnostic, describeDiagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
@@ -115,7 +115,7 @@ async function listFor(op: WorkloadOp, lister: Lister): Promise<Listing> {
   }
 
   const countsBlocks = hasStretches(op, work) && op.op !== 'rename'
-  const share = dealt(listing, op, lister, countsBlocks)
+  const share = uncontested(listing, dealt(listing, op, lister, countsBlocks), op, lister)
   if (countsBlocks) await findSizes(listing, share, reader)
 
   const { sizes, ...own } = share === null ? listing : partOf(listing, share, reader)
@@ -162,6 +162,27 @@ function dealt(listing: Listing, op: WorkloadOp, lister: Lister, countsBlocks: b
   // Otherwise the agents divide the blocks, which also works for a single file.
   if (countsBlocks && (seen.has(undefined) || seen.size < agents.length)) return null
   return own
+}
+
+/** An object that several deletes of a stage match goes to one of them. Its name decides, so all agents choose the same one. */
+function uncontested(listing: Listing, share: number[] | null, op: WorkloadOp, lister: Lister): number[] | null {
+  const { ops, work, context, reader } = lister
+  const sharers = work.sharing === 'isolated' ? [context.agent] : (op.sharers ?? context.agents)
+  const rivals = ops
+    .filter((one) => one.op === 'delete' && sharers.some((agent) => isOwnOp(one, { agent })))
+    .map((one) => ({ isOwn: one === op, paths: pathsOf(one) }))
+  if (op.op !== 'delete' || rivals.length < 2) return share
+
+  const names = new ListedNames(listing)
+  const numbers = share ?? Array.from({ length: listing.count }, (_, number) => number)
+  return numbers.filter((number) => {
+    reader.beat()
+    const uri = `${listing.bases[names.baseOf(number)]}${names.pathOf(number)}`
+    const takers = rivals.filter(({ isOwn, paths }) => isOwn || paths.test(uri))
+    // Agents may reach the folder through different endpoints. The seed differs from the one that chooses the agent.
+    const name = uri.slice(uri.lastIndexOf('/') + 1)
+    return takers[hashText(name, 1) % takers.length]?.isOwn === true
+  })
 }
 
 function partOf(listing: Listing, numbers: readonly number[], { beat }: Reader): ListedObjects['listing'] {

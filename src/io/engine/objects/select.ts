@@ -97,9 +97,15 @@ export function selectObjects(job: SelectJob): Selected[] {
 
     const { kept, taken } = divideContested(wishes)
     const dealer = new Dealer(job, collection, history)
-    const uses = wishes.map(({ op, matched, wanted }) => {
-      const free = without(wanted, takesAway(op) ? kept : taken)
-      return { matched, made: wanted.count, numbers: op.op === 'delete' ? dealer.leftFor(op, free) : free }
+    const deleted = divideAmong(
+      wishes.map(({ op, wanted }) => (dealer.deletes(op) ? without(wanted, kept) : NO_NUMBERS)),
+    )
+    const uses = wishes.map(({ op, matched, wanted }, position) => {
+      const numbers =
+        op.op === 'delete'
+          ? dealer.leftFor(op, deleted[position] ?? NO_NUMBERS)
+          : without(wanted, takesAway(op) ? kept : taken)
+      return { matched, made: wanted.count, numbers }
     })
     return { uses, consumed: dealer.consumed }
   })
@@ -129,17 +135,40 @@ function divideContested(wishes: readonly Wish[]): { kept: Selection; taken: Sel
   const users = wishes.filter(({ op }) => !takesAway(op)).map(({ wanted }) => wanted)
   const contested = takers.flatMap((one) => users.map((other) => intersection(one, other))).reduce(union, NO_NUMBERS)
 
-  let groups = [contested]
-  for (const { wanted } of wishes) {
-    groups = groups
-      .flatMap((group) => [intersection(group, wanted), without(group, wanted)])
-      .filter(({ count }) => count > 0)
-  }
-
+  const groups = groupsOf(
+    contested,
+    wishes.map(({ wanted }) => wanted),
+  )
   return {
     kept: groups.map((group) => slice(group, 0, Math.ceil(group.count / 2))).reduce(union, NO_NUMBERS),
     taken: groups.map((group) => slice(group, Math.ceil(group.count / 2))).reduce(union, NO_NUMBERS),
   }
+}
+
+/** Gives an object that several deletes want to one of them. S3 answers a second delete with a success, which would raise the rate. */
+function divideAmong(wishes: readonly Selection[]): readonly Selection[] {
+  if (wishes.filter(({ count }) => count > 0).length < 2) return wishes
+
+  const rivals = wishes.map((wanted) => ({ wanted, given: NO_NUMBERS }))
+  for (const group of groupsOf(wishes.reduce(union), wishes)) {
+    const takers = rivals.filter(({ wanted }) => intersection(group, wanted).count > 0)
+    const startOf = (turn: number): number => Math.ceil((group.count * turn) / takers.length)
+    for (const [turn, taker] of takers.entries()) {
+      taker.given = union(taker.given, slice(group, startOf(turn), startOf(turn + 1)))
+    }
+  }
+  return rivals.map(({ given }) => given)
+}
+
+/** Cuts `all` into groups, so that each wish has all objects of a group or none. */
+function groupsOf(all: Selection, wishes: readonly Selection[]): Selection[] {
+  let groups = [all]
+  for (const wanted of wishes) {
+    groups = groups
+      .flatMap((group) => [intersection(group, wanted), without(group, wanted)])
+      .filter(({ count }) => count > 0)
+  }
+  return groups
 }
 
 /** Divides the objects of one collection among the agents that delete them. */
@@ -160,6 +189,11 @@ class Dealer {
 
   get consumed(): Consumed {
     return { deals: this.#deals, gone: [this.#gone] }
+  }
+
+  /** Whether any agent deletes in this collection with that op. */
+  deletes(op: WorkloadOp): boolean {
+    return op.op === 'delete' && this.#performersOf(op).length > 0
   }
 
   /** This agent's share of `wanted`, without what it has deleted. */
