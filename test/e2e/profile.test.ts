@@ -58,8 +58,7 @@ it.each([4 * 2 ** 20, 10 ** 8, 2 ** 32, 2 ** 44])('the plan for %d bytes stores 
       )
       .reduce((sum, one) => sum + one)
     expect(most / bytes).toBeLessThanOrEqual(1)
-    // No storage takes more than 2 TiB in the 7.5 s of a stage.
-    expect(most / Math.min(bytes, 2 ** 41)).toBeGreaterThan(0.7)
+    expect(most / bytes).toBeGreaterThan(0.7)
     expect(describePlan(plan, 1).notices).toEqual([])
   }
 })

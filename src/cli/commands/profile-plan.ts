@@ -52,7 +52,8 @@ export function planOfProfile({ target, timeMs, bytes, files }: ProfileSettings)
     share: number,
     more: Stage = {},
   ): Stage => {
-    const most = Math.min((share * bytes) / size, SMALL_FILES_MAX, (files ?? Number.POSITIVE_INFINITY) / 2)
+    const countMax = size < MIB ? SMALL_FILES_MAX : Number.POSITIVE_INFINITY
+    const most = Math.min((share * bytes) / size, countMax, (files ?? Number.POSITIVE_INFINITY) / 2)
     const workload = [{ op: 'put', path, size: sizeText(size), ...more }]
     return { name, type: 'hybrid', duration, expected_tasks: Math.max(1, Math.floor(most)), concurrency, workload }
   }
