@@ -1,4 +1,4 @@
-/** Fails a stage if it takes longer than `timeout_secs` on this agent. Its listing counts, but not the wait for other agents. */
+/** Fails a stage if it takes longer than `timeout_secs` on this agent. Its listing counts, but no drop of caches, and no wait for others. */
 
 import { type ArmedStage, now, sleep } from '../../io/mod.ts'
 
@@ -8,25 +8,28 @@ export function withTimeLimit(stage: ArmedStage, timeoutMs: number | null): Arme
   const limit = new AbortController()
   let leftMs = timeoutMs
 
-  /** The time counts from `from`, until the work ends. */
-  const timed = async <T>(from: number, signal: AbortSignal, work: (signal: AbortSignal) => Promise<T>): Promise<T> => {
-    const ended = new AbortController()
+  /** The time counts from `from`, until the returned function is first called. */
+  const startClock = (from: number): (() => void) => {
+    const stopped = new AbortController()
     const onTimeout = () => limit.abort(new Error(reason))
-    void sleep(from + leftMs - now(), ended.signal).then(onTimeout, () => {})
-    try {
-      return await work(AbortSignal.any([signal, limit.signal]))
-    } finally {
-      ended.abort()
-      leftMs -= now() - from
+    void sleep(from + leftMs - now(), stopped.signal).then(onTimeout, () => {})
+    return () => {
+      if (!stopped.signal.aborted) leftMs -= now() - from
+      stopped.abort()
     }
   }
 
   return {
-    finishArming: (options) =>
-      timed(now(), options.signal, async (signal) => (await stage.finishArming?.({ ...options, signal })) ?? true),
+    finishArming: async (options) => {
+      if (stage.finishArming === undefined) return true
+      const stopClock = startClock(now())
+      const signal = AbortSignal.any([options.signal, limit.signal])
+      return await stage.finishArming({ ...options, signal, onAllListed: stopClock }).finally(stopClock)
+    },
     run: async (options) => {
-      const from = Math.max(now(), options.startAt)
-      const result = await timed(from, options.signal, (signal) => stage.run({ ...options, signal }))
+      const stopClock = startClock(Math.max(now(), options.startAt))
+      const signal = AbortSignal.any([options.signal, limit.signal])
+      const result = await stage.run({ ...options, signal }).finally(stopClock)
       const wasEnded = limit.signal.aborted && !options.signal.aborted && result.status === 'failed'
       return wasEnded ? { ...result, code: 'STAGE_TIMED_OUT', reason } : result
     },

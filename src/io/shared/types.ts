@@ -452,6 +452,8 @@ export interface ArmingOptions {
   readonly signal: AbortSignal
   /** Gets the number of names that were listed so far. */
   readonly onListed?: (count: number) => void
+  /** The listing has ended. Cached files may still have to be dropped. */
+  readonly onAllListed?: () => void
 }
 
 /** A stage that is ready to start: its lanes are running, but no storage has been used yet, except to drop cached files. */

@@ -30,3 +30,12 @@ it("the wait for other agents doesn't count", async () => {
   await sleep(50)
   expect(await stage.run({ signal, startAt: now() })).toMatchObject({ status: 'ok' })
 })
+
+it("a drop of caches after the listing doesn't count", async () => {
+  const finishArming: ArmedStage['finishArming'] = async (options) => {
+    options.onAllListed?.()
+    await sleep(50)
+    return !options.signal.aborted
+  }
+  expect(await withTimeLimit({ run, finishArming }, 20).finishArming?.({ signal })).toBe(true)
+})

@@ -154,6 +154,7 @@ class Workload {
     const { warnings, runtime, context } = this.#stage
     const { work } = job
     const listed = await runtime.listings.list(job, options)
+    options.onAllListed?.()
     warnings.push(...listed.warnings)
 
     const cached = new Set<Listing>()
