@@ -24,6 +24,7 @@ describe.skipIf(!hasBindfs)('a dead mount (needs root)', () => {
       cluster.command(['run', '--out', path.join(mount, 'results')]),
       cluster.command(['run', path.join(mount, 'plan.yaml')]),
       cluster.command(['validate', path.join(mount, 'plan.yaml')]),
+      cluster.command(['node', '--run-id', cluster.runId, '--no-mdns', '--allow', `file://${mount}/data`]),
       cluster.command(['replay', path.join(mount, 'log.tsv')]),
     ]
     for (const program of hurried) {

@@ -18,7 +18,7 @@ import { peerStatus, serveClients } from '../control/serve-clients.ts'
 import type { HttpServer, openPages } from '../live/mod.ts'
 import { killAtBarrier } from '../session/kill.ts'
 import { readSecret, rendezvousDir } from '../session/mesh-options.ts'
-import { checkOut } from '../session/mounts.ts'
+import { checkAllowed, checkOut } from '../session/mounts.ts'
 import { type StopSignals, watchSignals } from '../session/signals.ts'
 import { EXIT_INTERRUPTED, EXIT_OF_STATUS, EXIT_TERMINATED } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
@@ -49,6 +49,7 @@ export async function runNode(command: Options<'node'>): Promise<number> {
   if (command.kill !== null) observers.add(killAtBarrier(command.kill, name, observers.log))
   // Fail now rather than after an hour of work.
   await checkOut(command.out)
+  await checkAllowed(command.allow)
   const { insecureTls: insecure, proxy } = command
   const containment = { ...resolveContainment(command.allow, command.allowExec), insecure, proxy }
   const look = await startLook(command)

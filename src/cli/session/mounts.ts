@@ -2,6 +2,7 @@
 
 import { once } from 'node:events'
 import { statfs } from 'node:fs/promises'
+import { localPath } from '../../io/mod.ts'
 import { checkWritable } from '../results/mod.ts'
 import { atMost } from '../shared/at-most.ts'
 import { PacelineError } from '../shared/errors.ts'
@@ -51,6 +52,14 @@ export async function checkAnswering(file: string): Promise<void> {
     file,
     statfs(file).catch(() => null),
   )
+}
+
+/** Call it before the places of `--allow` are resolved, which blocks the thread. */
+export async function checkAllowed(places: readonly string[]): Promise<void> {
+  for (const place of places) {
+    const folder = place.startsWith('/') ? place : localPath(place)
+    if (folder !== null) await checkAnswering(folder)
+  }
 }
 
 /** Throws unless result folders can be made in `out`. */
