@@ -1,8 +1,7 @@
 /** Starts a plan in the place that the command line and the environment choose. */
 
 import { stat } from 'node:fs/promises'
-import path from 'node:path'
-import { type Options, PORT_DEFAULT, QUICKSTART } from '../arguments/command-table.ts'
+import { type Options, PORT_DEFAULT } from '../arguments/command-table.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
 import { PlanError, parsePlan, readPlanFile, skippedTypes } from '../plan/mod.ts'
 import { type Launch, tellEnd } from '../session/ending.ts'
@@ -10,7 +9,7 @@ import { checkAnswering } from '../session/mounts.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { shellWord } from '../shared/width.ts'
 import { runWithLauncher } from './launchers.ts'
-import { fittedQuickstart } from './quickstart.ts'
+import { fittedExample } from './quickstart.ts'
 
 interface Generated {
   /** A plan that the command has made, instead of the file `command.plan`. */
@@ -30,7 +29,7 @@ export async function launch(
     throw usage('--port needs --hosts, --slurm or --kubernetes')
   }
   if (text === undefined) await refuseTarget(command.plan)
-  const own = text ?? (path.resolve(command.plan) === QUICKSTART ? await fittedQuickstart(command) : null)
+  const own = text ?? (await fittedExample(command))
   const skipped = skippedTypes(command)
   const plan =
     own === null ? await readPlanFile(command.plan, skipped) : parsePlan(own, command.plan, new Map(), skipped)

@@ -1,17 +1,36 @@
-/** Fits the built-in example to the machine: it should measure a disk, and it must run everywhere. */
+/** Fits the built-in examples to the machine: they must run for every user, and the quickstart should measure a disk. */
 
 import { access, constants, readFile } from 'node:fs/promises'
+import path from 'node:path'
 import { type Options, QUICKSTART } from '../arguments/command-table.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
+import { readPlanText } from '../plan/read.ts'
 import { lookAtDisk } from './disk.ts'
 
-const WRITTEN = 'direct:///tmp/paceline/'
+const USUAL_FOLDER = '/tmp/paceline/'
+const WRITTEN = `direct://${USUAL_FOLDER}`
+
+/** The text of a built-in example with another place. Null if the plan runs as it is written. */
+export async function fittedExample(command: Options<'run'>): Promise<string | null> {
+  const file = path.resolve(command.plan)
+  if (file === QUICKSTART) return await fittedQuickstart(command)
+  if (path.dirname(file) !== path.dirname(QUICKSTART) || !runsHere(command) || command.allow.length > 0) return null
+
+  const folder = await ownFolderIn('/tmp')
+  if (folder === USUAL_FOLDER) return null
+  const text = await readPlanText(command.plan)
+  return text.includes(USUAL_FOLDER) ? text.replaceAll(USUAL_FOLDER, folder) : null
+}
+
+function runsHere(command: Options<'run'>): boolean {
+  return !hasLauncher(command) && !isSlurmTask(command)
+}
 
 /** The text of the example, with another place if /tmp isn't on a disk with direct I/O. */
-export async function fittedQuickstart(command: Options<'run'>): Promise<string> {
+async function fittedQuickstart(command: Options<'run'>): Promise<string> {
   const text = await readFile(QUICKSTART, 'utf8')
   // The /tmp of other hosts is unknown, and --allow was written for /tmp.
-  const isHere = !hasLauncher(command) && !isSlurmTask(command)
+  const isHere = runsHere(command)
   const placeIn = async (folder: string) =>
     isHere && command.allow.length === 0 ? await ownFolderIn(folder) : `${folder}/paceline/`
   for (const folder of !isHere ? [] : command.allow.length > 0 ? ['/tmp'] : ['/tmp', '/var/tmp']) {
