@@ -42,7 +42,7 @@ it('with majority, another leader takes over and the plan completes', async () =
     excluded: [{ name: killed.agent, reason: 'dead' }],
   })
   expect(killed.takeoverMs).toBeGreaterThan(0)
-  expect(summary.stages.map(({ counted }: { counted: string[] }) => counted.length)).toEqual([3, 2, 2])
+  expect(summary.stages.map(({ counted }: { counted: string[] }) => counted.length)).toEqual([3, 3, 2])
   const log = await readFile(path.join(results, 'agents', killed.agent, 'events.jsonl'), 'utf8')
   const last = log.trimEnd().split('\n').slice(-2)
   expect(last.map((line) => JSON.parse(line))).toMatchObject([
@@ -76,7 +76,7 @@ it("an agent that crashes before that barrier wasn't killed, and the run doesn't
   }
 })
 
-it('spares the only agent that has read wrong data, and the run ends with DATA LOST', async () => {
+it('kills the only agent that has read wrong data, and the run ends with DATA LOST', async () => {
   await using cluster = await Cluster.create()
   const damage = `for file in ${cluster.folder}/data/*.dat; do printf wrong | dd of=$file bs=1 seek=2000 conv=notrunc; done`
   const plan = `
@@ -92,10 +92,10 @@ stages:
   await writeFile(path.join(cluster.folder, 'plan.yaml'), plan)
   const program = cluster.command(['run', 'plan.yaml', '--kill', 'agent-3@read', '--json'])
   await program.ended
-  expect(JSON.parse(program.stdout), program.stderr).toMatchObject({ exit: 8, killed: null })
+  expect(JSON.parse(program.stdout), program.stderr).toMatchObject({ exit: 8, killed: { agent: 'agent-3' } })
 })
 
-it("spares an agent whose stage has failed, and the run doesn't pass", async () => {
+it("kills an agent whose stage has failed, and the run doesn't pass", async () => {
   await using cluster = await Cluster.create()
   const stage = { name: 'x', type: 'custom', command: 'sh', args: ['-c', '[ "$PACELINE_PEER" != agent-3 ]'] }
   const plan = { barrier: { type: 'majority' }, stages: [stage] }
@@ -103,8 +103,9 @@ it("spares an agent whose stage has failed, and the run doesn't pass", async () 
   const program = cluster.command(['run', 'plan.yaml', '--kill', 'agent-3@x', '--json'])
   await program.ended
   const { killed, summary } = JSON.parse(program.stdout)
-  expect(killed).toBeNull()
-  expect(summary.stages[0].excluded).toMatchObject([{ name: 'agent-3', reason: 'failed' }])
+  expect(killed).toMatchObject({ agent: 'agent-3' })
+  expect(summary.stages[0].excluded).toMatchObject([{ name: 'agent-3', reason: 'dead' }])
+  expect(summary.stages[0].agents).toContainEqual(expect.objectContaining({ name: 'agent-3', status: 'failed' }))
   expect(summary.verdict).not.toBe('passed')
 })
 
@@ -153,13 +154,13 @@ it('counts the errors that only the killed agent saw', async () => {
 })
 
 it.each([
-  ['has errors that it has not told yet', 'rm -f $file', {}, 'no_errors'],
+  ['has had errors for less than a second', 'rm -f $file', {}, 'no_errors'],
   ['has broken max_below', '', { expect: { max_below: '1us' } }, 'max_below'],
-])('spares an agent that %s', async (_, damage, more, name) => {
+])('judges the work of a killed agent that %s', async (_, damage, more, name) => {
   await using cluster = await Cluster.create()
   const short = { duration: '900ms', io_rate: 200, ...more }
   const { killed, summary } = await readOnOneAgent(cluster, damage, short, '--kill', 'agent-3@read')
-  expect(killed).toBeNull()
+  expect(killed).toMatchObject({ agent: 'agent-3' })
   expect(summary.checks).toContainEqual(expect.objectContaining({ name, result: 'broken' }))
 })
 

@@ -38,7 +38,7 @@ import { describeFailure } from '../shared/failure.ts'
 import { AgentRuntime } from './agent-runtime.ts'
 import type { Wires } from './channel-end.ts'
 import { completeResults } from './complete-results.ts'
-import type { Observer } from './observer.ts'
+import type { BeforeReady, Observer } from './observer.ts'
 import { Outages } from './outages.ts'
 import { ownAbout } from './own-about.ts'
 import { runFrom } from './stage-run.ts'
@@ -62,6 +62,7 @@ export interface AgentOptions {
   readonly atEnd: 'all' | 'verdict' | 'nothing'
   /** The flag `--kill`. Reports carry it, so that every result folder knows that a loss was asked for. */
   readonly kill?: string | undefined
+  readonly beforeReady?: BeforeReady | undefined
   readonly handIn: HandIn
   readonly observers: Required<Observer>
 }
@@ -278,6 +279,7 @@ class PlanWork {
       if (hasBegun(result)) this.#own = { peer: mesh.peerId, name: this.agent, sequence, status, payload }
       // The plan has ended for this agent: nobody waits for its report.
       if (cancel.signal.aborted) return
+      await this.#options.beforeReady?.(plan, { sequence, status, payload })
       // Arm first: the last agent to be ready would otherwise start late.
       if (status === 'ok') await this.#armAhead(sequence + 1, members)
       mesh.ready(plan, sequence, status, payload)
@@ -307,7 +309,6 @@ class PlanWork {
   #logFinished(sequence: number, result: StageResult, sums: ReturnType<typeof sumOf>, skipped?: string): void {
     const { status, seconds, reason, code } = result
     const { ops, bytes, errors } = sums
-    this.#options.observers.measured(result, this.#runtime.witness.hasUntold(sequence, result))
     this.#options.observers.log({
       event: 'stage.finished',
       ...{ plan: this.#start.plan.number, sequence, stage: this.#stageName(sequence) },

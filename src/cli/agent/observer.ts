@@ -1,11 +1,14 @@
 /** What happens on a node, for everything that shows or records it: log, traces, clients, live view and metrics. */
 
 import type { PlanRef, StageReport } from '../../barrier/mod.ts'
-import type { Post, StageResult } from '../../io/mod.ts'
+import type { Post } from '../../io/mod.ts'
 import type { MeshEvent } from '../../mesh/mod.ts'
 import type { AgentProgress } from '../control/feed.ts'
 import type { Outline } from '../model/mod.ts'
 import type { LogEvent } from './events.ts'
+
+/** Gets this agent's final report of a stage. The agent becomes ready when it resolves. */
+export type BeforeReady = (plan: PlanRef, report: Pick<StageReport, 'sequence' | 'status' | 'payload'>) => Promise<void>
 
 /** Methods must not throw. */
 export interface Observer {
@@ -17,8 +20,6 @@ export interface Observer {
   readonly outline?: (plan: PlanRef, outline: Outline) => void
   /** Progress of this agent's stage, once a second. */
   readonly progress?: (progress: AgentProgress) => void
-  /** This agent's work in a stage has ended. Its report isn't sent yet. `hasUntold`: no other agent knows of some of its errors or pauses. */
-  readonly measured?: (result: StageResult, hasUntold: boolean) => void
   /** A state on the channel that is news to this agent. */
   readonly post?: (plan: PlanRef, post: Post) => void
   /** At the end of a plan: the reports that no decision contains. */
@@ -39,7 +40,6 @@ export class Observers implements Required<Observer> {
   readonly log = this.#toAll((one) => one.log)
   readonly outline = this.#toAll((one) => one.outline)
   readonly progress = this.#toAll((one) => one.progress)
-  readonly measured = this.#toAll((one) => one.measured)
   readonly post = this.#toAll((one) => one.post)
   readonly undelivered = this.#toAll((one) => one.undelivered)
   readonly planFinished = this.#toAll((one) => one.planFinished)

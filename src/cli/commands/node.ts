@@ -46,7 +46,6 @@ export async function runNode(command: Options<'node'>): Promise<number> {
     log: observers.log,
   })
   observers.add(tracing)
-  if (command.kill !== null) observers.add(killAtBarrier(command.kill, name, observers.log))
   // Fail now rather than after an hour of work.
   await checkOut(command.out)
   await checkAllowed(command.allow)
@@ -144,6 +143,7 @@ async function takePart({ command, mesh, observers, containment, signals, look }
     // A parent that holds our standard input follows the plan itself.
     atEnd: command.results !== 'reports' ? 'all' : command.once && !command.stopOnEof ? 'verdict' : 'nothing',
     kill: command.kill ?? undefined,
+    beforeReady: command.kill === null ? undefined : killAtBarrier(command.kill, mesh, observers.log),
     handIn,
     observers,
   })

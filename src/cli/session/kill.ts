@@ -1,15 +1,14 @@
 /**
- * `--kill WHO@STAGE`: a peer dies at a barrier, so that users see what their plan does then. The peer sends the signal to itself,
- * because a signal from outside could arrive after the barrier's release.
+ * `--kill WHO@STAGE`: a peer dies at a barrier, so that users see what their plan does then. It gives its report to
+ * another member without becoming ready, so the barrier is still open, and then sends the signal to itself.
  */
 
 import { readFile } from 'node:fs/promises'
 import { z } from 'zod'
 import { someOf } from '../../barrier/mod.ts'
-import { type StageResult, summarizeTimes } from '../../io/mod.ts'
+import type { Mesh } from '../../mesh/mod.ts'
 import type { Log } from '../agent/log.ts'
-import type { Observer } from '../agent/observer.ts'
-import type { StageOutline } from '../model/mod.ts'
+import type { BeforeReady } from '../agent/observer.ts'
 import { curveName, type Plan } from '../plan/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { formatMilliseconds } from '../shared/format.ts'
@@ -68,40 +67,28 @@ export function backAfterNotice(kill: string | null, backAfter: number | null, {
   return `--back-after: the plan has no rejoin at that barrier, so ${what}. Add "barrier: { type: majority, rejoin: 1m }" to the plan`
 }
 
-/** For a node. `leader` is the peer that started the stage, so that its successor doesn't die at the same barrier. */
-export function killAtBarrier(kill: string, name: string, log: Log): Observer {
-  const { who, stage } = partsOf(kill)
+/**
+ * For a node: what its agent does before it is ready. `leader` is the peer that started the stage, so that its successor doesn't die
+ * at the same barrier.
+ */
+export function killAtBarrier(kill: string, mesh: Mesh, log: Log): BeforeReady {
+  const { who, stage: wanted } = partsOf(kill)
   let starter = ''
-  let stages: readonly StageOutline[] = []
-  let running = 0
-  // The proof of a fault must not die with the peer, or the run would pass.
-  let isSpared = false
-  return {
-    outline: (_, outline) => {
-      stages = outline.stages
-    },
-    measured: (result, hasUntold) => {
-      const own = stages.find(({ iterations }) => iterations.some(({ sequence }) => sequence === running))
-      isSpared = hasUntold || provesFault(result, own?.expect ?? [])
-    },
-    log: (event) => {
-      if (event.event === 'barrier.released') starter = event.leader
-      if (event.event === 'stage.started') running = event.sequence
-      if (event.event !== 'barrier.waiting' || isSpared || name !== (who === LEADER ? starter : who)) return
-      if (stage !== (/^\d+$/.test(stage) ? `${event.sequence}` : event.stage)) return
-      log({ event: 'node.warning', code: 'KILLED', message: `Killing this node with SIGKILL, as --kill ${kill} asks` })
-      process.kill(process.pid, 'SIGKILL')
-    },
-  }
-}
+  mesh.onEvent((event) => {
+    if (event.type === 'decided') starter = event.decision.leader
+  })
 
-/** A failed stage, wrong data, or an operation that broke `max_below`. */
-function provesFault({ status, failures, stats }: StageResult, expect: StageOutline['expect']): boolean {
-  const limits = expect.filter(({ metric, side }) => metric === 'max' && side === 'below')
-  const isTooSlow = limits.some(({ op, limit }) =>
-    stats.some((one) => (op ?? one.op) === one.op && summarizeTimes(one).maxUs >= limit),
-  )
-  return status !== 'ok' || isTooSlow || failures.some((one) => one.class === 'wrong_data')
+  return async (plan, { sequence, status, payload }) => {
+    const { stage, sequence: open } = mesh.status()
+    // Under best_effort, the barrier may have been released without this agent.
+    if (stage === null || sequence < open || mesh.name !== (who === LEADER ? starter : who)) return
+    if (wanted !== (/^\d+$/.test(wanted) ? `${sequence}` : stage)) return
+
+    log({ event: 'barrier.waiting', plan: plan.number, sequence, stage })
+    await mesh.editions?.deposit(plan, sequence, status, payload)
+    log({ event: 'node.warning', code: 'KILLED', message: `Killing this node with SIGKILL, as --kill ${kill} asks` })
+    process.kill(process.pid, 'SIGKILL')
+  }
 }
 
 const logLine = z.object({
@@ -156,8 +143,7 @@ async function readLog(file: string): Promise<LogLine[]> {
 }
 
 export function describeKilled(killed: Killed | null): string {
-  if (killed === null)
-    return '--kill: nobody was killed, because the agent did not reach that barrier, or had the only proof of a fault.'
+  if (killed === null) return '--kill: nobody was killed, because the agent did not reach that barrier.'
   const { agent, returnedAt } = killed
   if (returnedAt === undefined) return describeDeath(killed)
   const back = returnedAt === null ? 'was started again, but was never admitted' : `came back in stage ${returnedAt}`
