@@ -17,7 +17,7 @@ export { commandsTopic } from './engine/commands/topic.ts'
 export { memoryOf, type StageMemory } from './engine/memory.ts'
 export { samplesMax } from './engine/meters/samples.ts'
 export { deviceTopic } from './engine/plan-devices.ts'
-export { Witness, type Witnessed, witnessedSchema } from './engine/witness.ts'
+export { Witness } from './engine/witness.ts'
 export {
   type ConsistencyWork,
   keyOfWay,
@@ -65,13 +65,16 @@ export {
 } from './shared/results/diagnostics.ts'
 export { type Edition, type ToldSample, toldSamplesSchema, withSamples } from './shared/results/editions.ts'
 export * from './shared/results/evidence.ts'
-export { type Burst, type Failing, GAPS_KEPT } from './shared/results/failing.ts'
+export { type Burst, type Failing, failingSchema, GAPS_KEPT } from './shared/results/failing.ts'
 export { coarsened, coarsenedShare, totalOf } from './shared/results/histogram.ts'
 export { classOfOldText, failuresInOldSamples } from './shared/results/old-errors.ts'
+export { outageSchema } from './shared/results/outages.ts'
 export { USUAL_TIMES, type Waiting, waitingSchema } from './shared/results/pauses.ts'
 export { checkResult } from './shared/results/result-codec.ts'
+export { resultSchema } from './shared/results/result-schema.ts'
+export type { Data } from './shared/results/result-values.ts'
 export type { SoFar } from './shared/results/so-far.ts'
-export { PAUSE_MS_MIN, type Pause, type Span } from './shared/results/spans.ts'
+export { PAUSE_MS_MIN, type Pause, pauseSchema, type Span } from './shared/results/spans.ts'
 export { timedIn } from './shared/results/stats.ts'
 export {
   devicePath,

@@ -15,14 +15,12 @@ import {
   type ToldAction,
 } from '../../io/mod.ts'
 import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
-import { agentProgressSchema } from '../control/feed.ts'
 import type { HandedPlan, HandIn } from '../control/hand-in.ts'
 import { exitOf, NO_OUTLINE } from '../model/mod.ts'
 import { reportShare, toldReport } from '../results/analysis/stage-report.ts'
 import { sumOf } from '../results/analysis/stage-result.ts'
 import {
   EarlyPosts,
-  HeardWork,
   Journal,
   markOwner,
   type Observation,
@@ -164,7 +162,6 @@ class PlanWork {
   readonly #runtime: AgentRuntime
   readonly #results: Promise<Journal | null>
   readonly #outages = new Outages(now)
-  readonly #heard = new HeardWork()
   /** Set if this process asks to be admitted again. Resolves to whether it was. */
   #return: PromiseWithResolvers<boolean> | null = null
   /** Set if a later process may take over the result folder. */
@@ -365,7 +362,6 @@ class PlanWork {
   record({ decision, unilateral }: Event<'decided'>): void {
     if (decision.plan.uid !== this.#start.plan.uid) return
     this.#runtime.note(decision)
-    for (const one of this.#heard.lostAt(decision, this.agent, now())) this.observe(one)
     const { peerId } = this.#options.mesh
     const isOwn = ({ peer, sequence }: StageReport) => peer === peerId && sequence === this.#own?.sequence
     if (decision.kind !== 'start' && decision.reports.some(isOwn)) this.#own = null
@@ -385,8 +381,6 @@ class PlanWork {
   hear(from: PeerId, data: unknown): void {
     if (this.#finished !== null) return
     this.#runtime.channelEnd.receive(from, data)
-    const told = this.#owner === null || typeof data === 'string' ? undefined : agentProgressSchema.safeParse(data).data
-    if (told?.uid === this.planId) this.#heard.add(from, told.sequence, told.progress)
   }
 
   /** The plan isn't over for this process before `settleReturn`, although it was excluded. */

@@ -74,12 +74,15 @@ function ofThreads(what: string) {
   return { ...client.broken, when: what, text }
 }
 
+/** Lists of agents. `away`: all their processes are in the results. `resumed`: only the last one is. */
+type WorkValues = { count: number; killed: string; back: string; resumed?: string; away?: string }
+
 const GENERAL = {
   WORK_COUNTED: {
     ...complete.held,
-    when: 'The results have the work of all agents, except those that --kill ended or that came back within rejoin',
-    text: ({ count, killed, back, resumed = '' }: { count: number; killed: string; back: string; resumed?: string }) =>
-      `The results have the work of ${plural(count, 'agent')}${killed && `, without ${killed}, which --kill ended`}${back && `, without ${back}, which came back within rejoin`}${resumed && `; that of ${resumed} only since the return`}`,
+    when: 'The results have the work of all agents, except for absences after --kill or within rejoin',
+    text: ({ count, killed, back, resumed = '', away = '' }: WorkValues) =>
+      `The results have the work of ${plural(count, 'agent')}${killed && `, without ${killed}, which --kill ended`}${back && `, without ${back}, which came back within rejoin`}${resumed && `; that of ${resumed} only since the return`}${away && `; ${away} worked for a part of the time`}`,
   },
   PLAN_COMPLETED: { ...complete.held, text: 'The plan ran to its end, with results of {count:iteration}' },
   PLAN_NOT_COMPLETED: { ...complete.unchecked, followsEnd: true, text: 'The plan did not complete' },

@@ -62,6 +62,17 @@ export const DIAGNOSTICS = {
     ...afterLoss,
     text: 'The results have the work of {agents} only from {seconds} s on, after it came back',
   },
+  AGENT_WAS_AWAY: {
+    ...absence,
+    isExact: true,
+    text: 'The results have no work of {agents} from second {from} to {until}',
+  },
+  AGENT_KNOWN_UNTIL: {
+    ...absence,
+    isExact: true,
+    text: 'The results have the work of {agents} up to second {seconds}',
+  },
+  AGENT_WITHOUT_FIGURES: { ...absence, text: '{agents} had reported no figures yet' },
   AGENT_STOPPED_APART: {
     ...absence,
     text: '{agents} {was} stopped before the end; its work is listed separately and not included in the totals',

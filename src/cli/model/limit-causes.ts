@@ -173,6 +173,14 @@ export const LIMIT_CAUSES = {
   ),
   LIMIT_NOT_RUN: open('there are no results of {iteration}'),
   LIMIT_CUT_SHORT: open('{iteration} did not run to its end'),
+  LIMIT_WORKED_ON: open('{missing} may have worked on unseen after second {from} of {iteration}'),
+  LIMIT_GAP: open('more than 2 s of the work of {missing} are missing after second {from} of {iteration}'),
+  LIMIT_ONLY_AT_END: open('{missing} had not reported this figure yet when it was lost in {iteration}'),
+  LIMIT_LACKS_SAMPLES: open('some samples of {missing} in {iteration} did not reach its witnesses'),
+  LIMIT_LEFT_OPEN: open(
+    'operations of {missing} waited or failed from second {from} of {iteration}, and nobody saw that end within the limit',
+  ),
+  // The next three are only in folders of format 5.
   LIMIT_LACKS_BEGINNING: open(
     'all agents were restarted, so the results lack the beginning of {iteration}. Add an agent that keeps running',
   ),

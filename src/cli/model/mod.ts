@@ -21,6 +21,7 @@ export {
   backInTime,
   type Figures,
   figuresSchema,
+  isReleased,
   lacksBeginning,
   type OpFailures,
 } from './stage-schema.ts'

@@ -75,7 +75,7 @@ export const agentSchema = z.object({
   code: text.optional().describe('the [code](troubleshooting.md) of that reason'),
   cause: text.optional().describe('the code of the error behind it, such as `ENOSPC`'),
   late: z.boolean().describe('it finished after the barrier was released'),
-  partial: z.boolean().default(false).describe('it was stopped before the end'),
+  partial: z.boolean().default(false).describe('it was stopped or lost before the end, and no successor continued'),
   startedAt: number.describe("Unix time in ms by the agent's clock"),
   endedAt: number.describe("Unix time in ms by the agent's clock"),
   offsetMs: number.default(0).describe("add this to get the leader's clock"),
@@ -83,7 +83,7 @@ export const agentSchema = z.object({
     .boolean()
     .optional()
     .describe("its clock wasn't compared with the leader's, so `offsetMs` is only assumed"),
-  seconds: number.describe('measured time, without warm-up and waiting'),
+  seconds: number.describe('measured time, without warm-up, waiting and absences; its own rates are based on it'),
   parts: z
     .array(z.object({ name: text, afterMs: number, ms: number }))
     .optional()
@@ -97,7 +97,13 @@ export const agentSchema = z.object({
   errors: z.array(z.object({ message: text, count: number })).describe('an example of each kind of error'),
   lateByMs: number
     .optional()
-    .describe('if it came back during the iteration: its work began this long after `startedAt`'),
+    .describe('if it came back during the iteration: its last process began this long after `startedAt`'),
+  processes: z
+    .array(z.object({ fromMs: number, untilMs: number, isFinal: z.boolean() }))
+    .optional()
+    .describe(
+      'if it was lost, stopped or restarted: the time of each process whose work this row contains, after `startedAt`. Without `isFinal`, that is its last [edition](policies.md#the-work-of-a-lost-process)',
+    ),
   exitCode: number.nullable().describe('of a custom command'),
   cpu: z
     .object({ host: number.nullable(), process: number.nullable() })
@@ -161,7 +167,7 @@ export const firstFields = {
   partial: names
     .default([])
     .describe(
-      'agents that were stopped early, or came back during the iteration; that part of their work is in the results',
+      'agents that were stopped, lost or restarted during the iteration; the work that they did is in the results',
     ),
   missing: names.describe('members whose work is not in the results'),
   absent: names.default([]).describe('agents that were lost or excluded in an earlier stage'),
@@ -172,7 +178,7 @@ export const firstFields = {
       'processes that were replaced (with `isBackInTime`), or excluded at its barrier: `dead`, `failed`, `straggler` or `left`',
     ),
   returned: names.optional().describe('lost agents that were admitted again during it'),
-  seconds: number.describe('measured time of the slowest agent; all rates are based on it'),
+  seconds: number.describe('measured time of the slowest agent, with its absences; all total rates are based on it'),
   waitedMs: number.describe('time from the first ready agent to the release; not included in other results'),
   startSpreadMs: number
     .nullable()
@@ -269,7 +275,12 @@ export function backInTime({ excluded, returned = [] }: CommonStage): string[] {
   })
 }
 
-/** True if the results lack the beginning of the iteration, because no process that began it has reported. */
+/** False if the run was aborted in this iteration, or ended without a decision about it. */
+export function isReleased({ outcome, diagnostics }: CommonStage): boolean {
+  return outcome !== 'aborted' && !diagnostics.some(({ code }) => code === 'NOT_RELEASED')
+}
+
+/** Only for format 5. True if the results lack the beginning of the iteration, because no process that began it has reported. */
 export function lacksBeginning({ excluded, counted }: CommonStage): boolean {
   return counted.length === 0 && excluded.some(({ isBackInTime }) => isBackInTime !== undefined)
 }

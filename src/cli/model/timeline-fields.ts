@@ -37,6 +37,16 @@ const windowSchema = z.object({
   untilMs: number.nullable(),
 })
 
+const unseenSchema = z.object({
+  agent: text,
+  why: z.enum(['no_report', 'worked_on', 'gap', 'figures', 'findings', 'samples', 'waiting', 'failing']),
+  /** After the start of the load. */
+  fromMs: number,
+  /** Only for `waiting` and `failing`, and only if they are known: the operation, and the longest that it can have lasted. */
+  op: text.optional(),
+  atMostMs: number.optional(),
+})
+
 /** Fields of an entry in `stages`. They are missing if they would be empty. */
 export const timelineFields = {
   disturbances: z
@@ -51,6 +61,12 @@ export const timelineFields = {
     .describe(
       'for each command, and each agent that came back within `rejoin`: the [time that this fault excuses](pauses.md#the-rules), ms; `untilMs` is null if the storage never recovered',
     ),
+  unseen: z
+    .array(unseenSchema)
+    .optional()
+    .describe(
+      'if it was released, and an agent has no final report of the whole stage: [what nobody saw](policies.md#what-nobody-saw); empty if all limits can be judged',
+    ),
   replaced: z
     .object({
       mayHideMs: number.nullable(),
@@ -58,13 +74,19 @@ export const timelineFields = {
     })
     .optional()
     .describe(
-      'the `ops` that [lost or replaced processes](policies.md#agents-that-come-back) had measured, and the longest pause that their loss may hide; `mayHideMs` is null if that is unknown',
+      'if processes were lost in its load: the longest pause that their loss may hide, or null if that is unknown. `ops` is empty, because their work is in the totals; in format 5, it has their operations',
     ),
 }
 
 export type Disturbance = z.infer<typeof disturbanceSchema>
 export type RunDisturbance = z.infer<typeof runDisturbanceSchema>
+export type Unseen = z.infer<typeof unseenSchema>
 export type FaultWindow = z.infer<typeof windowSchema>
+
+/** Whether operations are missing from the figures, and not only a detail of them. */
+export function lacksWork({ why }: Unseen): boolean {
+  return why === 'no_report' || why === 'worked_on' || why === 'gap' || why === 'figures'
+}
 
 export function endOf({ fromMs, ms }: Pick<Disturbance, 'fromMs' | 'ms'>): number {
   return fromMs + ms

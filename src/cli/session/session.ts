@@ -20,13 +20,12 @@ import {
 } from '../control/progress.ts'
 import { TimedCommands } from '../control/timed-commands.ts'
 import { newSubmission } from '../control/trace-parent.ts'
-import { exitAfterSignal, exitOf, SUBMITTER } from '../model/mod.ts'
+import { exitAfterSignal, exitOf } from '../model/mod.ts'
 import { describedOutline, type Plan } from '../plan/mod.ts'
 import { writeReport } from '../report/mod.ts'
 import type { OpenFolder } from '../results/mod.ts'
 import {
   EarlyPosts,
-  HeardWork,
   type Observation,
   openResults,
   type PlanEnd,
@@ -134,7 +133,6 @@ class Session {
   #view: PlanView
   #results: OpenFolder | null = null
   readonly #posts = new EarlyPosts()
-  readonly #heard = new HeardWork()
   readonly #toldReleases = new Set<string>()
   readonly #commands: TimedCommands
   #decisions: DecisionDocument[] = []
@@ -259,7 +257,6 @@ class Session {
         if (this.#options.attachedTo === null) this.#commands.decided(document.decision)
         for (const peer of stoppedBy(document.decision)) this.#collector.ask(peer)
         this.#show(withDecision(this.#view, document.decision, document.unilateral, now))
-        for (const one of this.#heard.lostAt(document.decision, SUBMITTER, now)) this.#observe(one)
         this.#write(document)
         return
       case 'members':
@@ -270,7 +267,6 @@ class Session {
         return this.#show(withDigest(this.#view, document.digest))
       case 'progress':
         this.#commands.progressed(document.sequence, document.progress)
-        this.#heard.add(document.peer, document.sequence, document.progress)
         return this.#show(withProgress(this.#view, document.peer, document.sequence, document.progress))
       case 'leader':
         return this.#show(withLeader(this.#view, document.name))

@@ -10,11 +10,15 @@ const TOGETHER_SHARE = 0.9
 const SECONDS_MIN = 1
 
 export interface Sampled {
+  readonly joined?: readonly Sampled[]
   readonly offsetMs: number
   readonly result: Pick<StageResult, 'startedAt' | 'seconds' | 'stats' | 'perf' | 'lateByMs'>
 }
 
 export function whileAllWorked(agents: readonly Sampled[]): Pick<StageSummary, 'allWorking'> {
+  // Restarts leave no single time in which all worked.
+  if (agents.some(({ joined }) => joined !== undefined)) return {}
+
   const loads = agents.filter(({ result }) => result.stats.some(({ count }) => count > 0)).map(loadOf)
   if (loads.length < 2 || loads.some(({ samples }) => samples.length === 0)) return {}
   const from = Math.max(...loads.map(({ begin }) => begin))

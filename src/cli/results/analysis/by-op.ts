@@ -26,8 +26,6 @@ export function withoutJobs(stats: readonly OpStats[]): readonly OpStats[] {
 
 export interface JobStats {
   readonly name: string
-  /** Measured time of the part on its slowest agent. */
-  readonly seconds: number
   readonly stats: readonly OpStats[]
 }
 
@@ -36,6 +34,6 @@ export function jobsIn(stats: readonly OpStats[]): JobStats[] {
   const names = [...new Set(stats.flatMap(({ job }) => job ?? []))].sort()
   return names.map((name) => {
     const own = stats.filter(({ job }) => job === name)
-    return { name, seconds: Math.max(0, ...own.map(({ seconds }) => seconds ?? 0)), stats: withoutJobs(own) }
+    return { name, stats: withoutJobs(own) }
   })
 }

@@ -4,12 +4,13 @@ import type { Action } from '../../../io/mod.ts'
 import {
   diagnose,
   type IterationOutline,
+  isReleased,
   type StageDiagnostic,
   type StageSummary,
   SUBMITTER,
   withAdvice,
 } from '../../model/mod.ts'
-import type { AgentStage } from './record.ts'
+import type { AgentStage, StageRecord } from './record.ts'
 
 /** The commands whose outcomes the reports contain, with `atMs` from the start of the first agent's load. */
 export function actionsOf(figured: readonly AgentStage[]): StageSummary['actions'] {
@@ -43,23 +44,24 @@ export function withActions(
   stage: StageSummary,
   planned: NonNullable<IterationOutline['actions']>,
   submitted: readonly Action[],
-  agents: readonly AgentStage[],
+  { agents, reports, isBeforeEditions }: StageRecord,
 ): StageSummary {
   if (planned.length === 0 || stage.skipped !== '') return stage
   const known = [...stage.actions, ...submitted.map((action) => ({ ...action, on: SUBMITTER }))]
   const found: StageDiagnostic[] = []
+  const isCutShort = isBeforeEditions ? stage.outcome === 'aborted' : !isReleased(stage)
   const actions = planned.flatMap(({ name, on, atMs }) => {
     const action = known.find((one) => one.name === name)
     if (action !== undefined) return action
     if (on !== null) return { name, on, atMs, ms: 0, exitCode: null, reason: `${on} never reported that it ran` }
     // Reports up to format 4 have no `commands`.
-    const isOld = agents.length > 0 && agents.every(({ commands }) => commands === undefined)
-    if (!isOld && stage.outcome === 'aborted') return cutShort(name, atMs, agents)
+    const isOld = isBeforeEditions && reports.length > 0 && reports.every(({ commands }) => commands === undefined)
+    if (!isOld && stage.outcome === 'aborted') return cutShort(name, atMs, reports)
     found.push(diagnose(isOld ? 'ACTION_ELSEWHERE' : 'ACTION_UNKNOWN', { name }))
     return []
   })
-  // If the stage was aborted, that is the cause.
-  const failed = stage.outcome === 'aborted' ? [] : actions.filter(({ reason }) => reason !== '')
+  // If the stage didn't reach its end, that is the cause.
+  const failed = isCutShort ? [] : actions.filter(({ reason }) => reason !== '')
   found.push(...failed.map(({ name, reason }) => diagnose('ACTION_FAILED', { name, reason })))
   const counted = agents.filter(({ agent }) => !stage.missing.includes(agent))
   return {
@@ -91,7 +93,7 @@ function loadBetween(
   toMs: number,
   agents: readonly AgentStage[],
 ): StageSummary['actions'][number]['before'] {
-  const loads = agents.flatMap(({ samples: perf = [] }) => {
+  const loads = agents.flatMap(({ samples: perf = [], partial }) => {
     const samples = perf.flatMap((sample, at) => {
       const seconds = sample.second - (perf[at - 1]?.second ?? 0)
       const middleMs = 1000 * (sample.second - seconds / 2)
@@ -99,9 +101,15 @@ function loadBetween(
     })
     const sum = (key: 'ops' | 'seconds'): number => samples.reduce((total, sample) => total + sample[key], 0)
     const p99Ns = samples.reduce((most, sample) => Math.max(most, sample.p99Ns), 0)
-    return sum('seconds') > 0 ? { rate: sum('ops') / sum('seconds'), p99Ns } : []
+    return sum('seconds') > 0 ? { ops: sum('ops'), seconds: sum('seconds'), partial, p99Ns } : []
   })
   if (loads.length === 0) return undefined
   const p99Ns = Math.max(...loads.map((load) => load.p99Ns))
-  return { opsPerSecond: loads.reduce((total, { rate }) => total + rate, 0), p99Us: p99Ns === 0 ? null : p99Ns / 1000 }
+  // The time after the loss of an agent has no samples, and counts all the same.
+  const longest = Math.max(...loads.map(({ seconds }) => seconds))
+  const opsPerSecond = loads.reduce(
+    (total, { ops, seconds, partial }) => total + ops / (partial ? longest : seconds),
+    0,
+  )
+  return { opsPerSecond, p99Us: p99Ns === 0 ? null : p99Ns / 1000 }
 }

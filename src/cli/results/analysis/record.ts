@@ -17,11 +17,17 @@ import type { Outline } from '../../model/mod.ts'
 import { FORMAT, KIND_FILES } from '../../model/mod.ts'
 import type { About } from '../../shared/about.ts'
 import { compareNames } from '../../shared/names.ts'
+import { joinProcesses, processesOf } from './processes.ts'
 import { decodeReport, ifReadable, type ReportContent } from './stage-report.ts'
 import { isPartial } from './stage-result.ts'
 
+/** The report of one process, or those of all processes of an agent as one. */
 export interface AgentStage extends ReportContent {
   readonly agent: string
+  /** Its peer ID, which tells the processes of one agent apart. */
+  readonly process: string
+  /** Only if it is made from several reports. */
+  readonly joined?: readonly AgentStage[]
   /** Without samples and histograms once `forget` has dropped them. */
   result: StageResult
   witnessed?: ReportContent['witnessed']
@@ -29,7 +35,7 @@ export interface AgentStage extends ReportContent {
   readonly samples?: StageResult['perf'] | undefined
   /** It reported after the barrier had been released without it. */
   readonly late: boolean
-  /** It was stopped before the end; these are its results up to then. */
+  /** It was stopped or lost before the end; these are its results up to then. */
   readonly partial: boolean
   /** A decision contained the report. Otherwise this peer got it from the agent itself. */
   readonly delivered: boolean
@@ -44,8 +50,17 @@ export interface StageRecord {
   readonly name: string
   readonly optional: boolean
   readonly policy: Policy
-  /** By name, sorted. */
+  /** With the warm-up; null if no duration ends it. */
+  readonly plannedSeconds: number | null
+  /**
+   * By name, and then in the order in which the processes began. A process has the newest report that a decision contained, and
+   * after it a newer one if only this peer has that.
+   */
+  readonly reports: AgentStage[]
+  /** One for each name, sorted: its processes together. */
   readonly agents: AgentStage[]
+  /** Its reports are of format 5 or older, so lost processes have none. */
+  isBeforeEditions: boolean
   /** Members of this stage, by name. */
   readonly members: readonly string[]
   decision: Exclude<Decision, StartDecision> | null
@@ -71,7 +86,16 @@ export const decisionLineSchema = z.object({
   leader: name,
   policy: schemas.policy.nullable(),
   members: z.array(name),
-  excluded: z.array(z.object({ name, reason: schemas.exclusionReason, lostAt: time, backAt: time, dueAt: time })),
+  excluded: z.array(
+    z.object({
+      name,
+      reason: schemas.exclusionReason,
+      lostAt: time,
+      backAt: time,
+      dueAt: time,
+      isSilent: z.literal(true).optional(),
+    }),
+  ),
   /** Members that were admitted during the stage under the name of a lost one, and when. */
   returned: z.array(name).optional(),
   returnedAt: z.array(z.number()).optional(),
@@ -130,10 +154,12 @@ export class PlanRecord {
     stage.unilateral = unilateral
     stage.waitedMs = waitedMs
     stage.version += 1
+    // Reports that this peer got before the decision may no longer be in the figures.
+    for (const { agent } of [...stage.agents]) renewRow(stage, agent)
     for (const report of decision.reports) {
       changed.add(report.sequence)
-      const how = { late: report.sequence < decision.sequence, delivered: true, read, payload: report.payload }
-      this.#addReport(report.sequence, this.#names.get(report.peer) ?? report.name, how)
+      const how = { late: report.sequence < decision.sequence, delivered: true, read }
+      this.#addReport(report, this.#names.get(report.peer) ?? report.name, how)
     }
     if (decision.kind === 'release') {
       for (const { peer, name } of decision.returned ?? []) this.#names.set(peer, name)
@@ -143,13 +169,14 @@ export class PlanRecord {
   }
 
   /** A report that no decision contained. False if it adds nothing, or isn't from a member of this plan. */
-  addUndelivered({ peer, name, sequence, payload }: StageReport): boolean {
+  addUndelivered(report: StageReport): boolean {
+    const { peer, name, sequence } = report
     // Only a release names the processes that came back, and the plan may end before it.
     const agent = this.#names.get(peer) ?? (mayReturnAs(this.start, name) ? name : undefined)
     if (agent === undefined) return false
     const known = this.#stages.find((stage) => stage.sequence === sequence)
     const how = { late: known?.decision?.kind === 'release', delivered: false }
-    return this.#addReport(sequence, agent, { ...how, read: decodeReport, payload })
+    return this.#addReport(report, agent, { ...how, read: decodeReport })
   }
 
   addAction(sequence: number, action: Action): void {
@@ -159,7 +186,7 @@ export class PlanRecord {
   /** Drops the details of a stage, and keeps only its summary. */
   forget(stage: StageRecord): void {
     stage.isForgotten = true
-    for (const agent of stage.agents) {
+    for (const agent of new Set([...stage.reports, ...stage.agents])) {
       const result = { ...agent.result, stats: [], perf: [], output: '' }
       for (const { field } of KIND_FILES) delete result[field]
       agent.result = result
@@ -168,41 +195,51 @@ export class PlanRecord {
     }
   }
 
-  /**
-   * Restores what `forget` dropped, unless some of it can't be read. `payloads`: the reports of its agents, by name.
-   */
-  remember(stage: StageRecord, payloads: ReadonlyMap<string, string>): void {
-    const results = stage.agents.map(({ agent }) => ifReadable(decodeReport, payloads.get(agent) ?? '')?.result)
-    if (results.includes(undefined)) return
-    for (const [at, agent] of stage.agents.entries()) {
-      agent.payload = payloads.get(agent.agent) ?? ''
-      agent.result = { ...(results[at] ?? agent.result), perf: [] }
+  /** Restores what `forget` dropped, unless some of it can't be read. `saved`: the reports in the stage's files. */
+  remember(stage: StageRecord, saved: readonly Pick<AgentStage, 'agent' | 'payload'>[]): void {
+    const read = saved.map((one) => ({ ...one, result: ifReadable(decodeReport, one.payload)?.result }))
+    const found = stage.reports.map(({ agent, result }) =>
+      read.find(
+        (one) =>
+          one.agent === agent && one.result?.endedAt === result.endedAt && one.result.soFar?.at === result.soFar?.at,
+      ),
+    )
+    if (found.includes(undefined)) return
+
+    for (const [at, report] of stage.reports.entries()) {
+      report.payload = found[at]?.payload ?? ''
+      report.result = { ...(found[at]?.result ?? report.result), perf: [] }
     }
+    for (const row of stage.agents) row.result = rowOf(stage, row.agent)?.result ?? row.result
     stage.isForgotten = false
   }
 
-  /** False if there is a report of this agent already. */
+  /** False if it adds nothing to the reports that the stage has of this process. */
   #addReport(
-    sequence: number,
+    { sequence, peer: process, payload }: StageReport,
     agent: string,
-    { read, payload, ...how }: Pick<AgentStage, 'late' | 'delivered' | 'payload'> & { readonly read: ReadReport },
+    { read, late, delivered }: Pick<AgentStage, 'late' | 'delivered'> & { readonly read: ReadReport },
   ): boolean {
     const stage = this.#stage(sequence)
-    if (stage.isForgotten || stage.agents.some((one) => one.agent === agent)) return false
-    stage.version += 1
+    if (stage.isForgotten) return false
+
     try {
       const report = read(payload)
+      const { result } = report
       if (report.format === undefined) this.format = 5
+      stage.isBeforeEditions = this.format < 6
       if (!this.machines.has(agent)) this.machines.set(agent, report.about)
       if (report.kill !== undefined) this.kills.set(agent, report.kill)
-      const partial = isPartial(report.result)
-      const at = 1 + stage.agents.findLastIndex((one) => compareNames(one.agent, agent) <= 0)
-      const samples = stage.hasActions || report.result.pauses?.length ? report.result.perf : undefined
-      stage.agents.splice(at, 0, { agent, ...report, samples, ...how, late: how.late && !partial, partial, payload })
+
+      const partial = isPartial(result)
+      const samples = stage.hasActions || result.pauses?.length ? result.perf : undefined
+      const how = { late: late && !partial, partial, delivered }
+      if (!keep(stage, { ...report, agent, process, samples, ...how, payload })) return false
     } catch (error) {
       // A damaged report must not cost the results of the other agents.
       stage.unreadable.push(`${agent}: ${error instanceof Error ? error.message : String(error)}`)
     }
+    stage.version += 1
     return true
   }
 
@@ -210,14 +247,16 @@ export class PlanRecord {
     const known = this.#stages.find((stage) => stage.sequence === sequence)
     if (known !== undefined) return known
     const spec = this.start.spec.stages[sequence - 1]
+    const planned = this.outline.stages.flatMap(({ iterations }) => iterations).find((one) => one.sequence === sequence)
     const stage: StageRecord = {
       sequence,
       name: spec?.name ?? `stage-${sequence}`,
       optional: spec?.optional ?? false,
       policy: spec?.barrier.policy ?? 'all_or_nothing',
-      hasActions: this.outline.stages.some(({ iterations }) =>
-        iterations.some((one) => one.sequence === sequence && one.actions?.length),
-      ),
+      hasActions: Boolean(planned?.actions?.length),
+      plannedSeconds: planned?.expectedSeconds ?? null,
+      isBeforeEditions: this.format < 6,
+      reports: [],
       agents: [],
       members: this.#members,
       decision: null,
@@ -233,12 +272,73 @@ export class PlanRecord {
   }
 }
 
+/** The final report of a process is newer than all its editions. */
+function madeAt({ result }: AgentStage): number {
+  return result.soFar?.at ?? Number.MAX_VALUE
+}
+
+/** Puts a report in the place of older ones of its process. False if it is the older one. */
+function keep(stage: StageRecord, report: AgentStage): boolean {
+  const { reports } = stage
+  const own = reports.filter(({ agent }) => agent === report.agent)
+  if (stage.isBeforeEditions && own.length > 0) return false
+
+  const same = own.filter((one) => one.process === report.process)
+  const replaces = (a: AgentStage, b: AgentStage): boolean => madeAt(a) >= madeAt(b) && (a.delivered || !b.delivered)
+  if (same.some((one) => replaces(one, report))) return false
+
+  for (const one of same) if (replaces(report, one)) reports.splice(reports.indexOf(one), 1)
+  const order = (one: AgentStage): number =>
+    compareNames(one.agent, report.agent) ||
+    (one.result.lateByMs ?? -1) - (report.result.lateByMs ?? -1) ||
+    madeAt(one) - madeAt(report)
+  reports.splice(1 + reports.findLastIndex((one) => order(one) <= 0), 0, report)
+  renewRow(stage, report.agent)
+  return true
+}
+
+/** An agent whose work is in no figure still has a row, with what this peer knows. */
+function rowOf({ reports, decision }: StageRecord, name: string): AgentStage | undefined {
+  const own = reports.filter(({ agent }) => agent === name)
+  const figured = figuredProcesses({ reports: own, decision })
+  const [first, ...later] = figured.length > 0 ? figured : own
+  return first && joinProcesses([first, ...later])
+}
+
+/** A row stays the same object as long as it has the same reports, so that the logs get it only once. */
+function renewRow(stage: StageRecord, name: string): void {
+  const { agents } = stage
+  const row = rowOf(stage, name)
+  if (row === undefined) return
+
+  const at = agents.findIndex(({ agent }) => agent === name)
+  const known = agents[at]
+  if (known === undefined) agents.splice(1 + agents.findLastIndex((one) => compareNames(one.agent, name) <= 0), 0, row)
+  else if (!hasSameReports(known, row)) agents[at] = row
+}
+
+function hasSameReports(a: AgentStage, b: AgentStage): boolean {
+  const others = processesOf(b)
+  return processesOf(a).length === others.length && processesOf(a).every((one) => others.includes(one))
+}
+
 /**
- * Agents whose work the results of a stage contain. For a released stage, those that decisions contain, so that all peers have
- * the same results; for others, everything that was measured.
+ * One report for each process whose work the results of a stage contain. A report in a decision comes first, so that all peers have
+ * the same results. Unless the stage was released, the processes that only this peer knows count too.
  */
+export function figuredProcesses({ reports, decision }: Pick<StageRecord, 'reports' | 'decision'>): AgentStage[] {
+  const decided = new Set(reports.filter(({ delivered }) => delivered).map(({ process }) => process))
+  return reports.filter((one) => one.delivered || (decision?.kind !== 'release' && !decided.has(one.process)))
+}
+
+/** The same work with one entry for each name. */
 export function figuredAgents({ agents, decision }: StageRecord): AgentStage[] {
   return agents.filter(({ delivered }) => delivered || decision?.kind !== 'release')
+}
+
+/** The newest report of each process, whether or not it is in the figures. */
+export function newestProcesses({ reports }: StageRecord): AgentStage[] {
+  return [...new Map(reports.map((one) => [one.process, one])).values()]
 }
 
 /** The names that a decision admits again; nothing if there are none. */
@@ -247,12 +347,13 @@ export function returnedAt(decision: Decision | null): { returned?: string[] } {
   return returned.length === 0 ? {} : { returned: returned.map(({ name }) => name) }
 }
 
-function exclusionOf({ name, reason, lostAt, backAt, dueAt }: Exclusion): DecisionLine['excluded'][number] {
+function exclusionOf({ name, reason, lostAt, backAt, dueAt, isSilent }: Exclusion): DecisionLine['excluded'][number] {
   return {
     name,
     reason,
     ...(lostAt === undefined ? {} : { lostAt }),
     ...(backAt === undefined ? {} : { backAt, dueAt }),
+    ...(isSilent && { isSilent }),
   }
 }
 

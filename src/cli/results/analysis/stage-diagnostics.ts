@@ -14,14 +14,15 @@ import {
 import { formatTimeOfDay } from '../../shared/format.ts'
 import { startsApart } from '../checks/in-step.ts'
 import { failureDiagnostic } from './failures.ts'
-import { type AgentStage, figuredAgents, type StageRecord } from './record.ts'
+import { isWhole, knownSpanOf, processesOf, shiftOf } from './processes.ts'
+import { type AgentStage, figuredAgents, figuredProcesses, type StageRecord } from './record.ts'
 
 type Facts = FactsOf<StageSummary>
 
 export function diagnosticsOf(stage: StageRecord, facts: Facts): StageDiagnostic[] {
   const { decision } = stage
   const figured = figuredAgents(stage)
-  const reports = { figured, all: stage.agents, isReleased: decision?.kind === 'release' }
+  const reports = { figured: figuredProcesses(stage), all: stage.agents, isReleased: decision?.kind === 'release' }
   const found = FINDINGS.flatMap((kind) => kind.diagnose?.(facts, reports) ?? [])
   if (decision === null) found.push(diagnose('NOT_RELEASED', {}))
   if (stage.unilateral) found.push(diagnose('RELEASED_ALONE', {}))
@@ -64,15 +65,44 @@ function missingWork(
     ['RESULTS_LACKING', missing.filter((name) => !lateNames.includes(name))],
     ['RESULTS_TOO_LATE', lateNames],
     ['AGENT_ABSENT', absent],
-    ['AGENT_STOPPED', partial.filter((name) => agents.some((one) => one.agent === name && one.partial))],
+    [
+      'AGENT_STOPPED',
+      partial.filter((name) => agents.some((one) => one.agent === name && one.partial && !one.result.soFar)),
+    ],
   ]
   return lists.flatMap(([code, names]) => (names.length === 0 ? [] : [diagnosed(code, {}, names)]))
 }
 
-function ofAgent({ agent, result, late, partial }: AgentStage, isCounted: boolean): StageDiagnostic[] {
-  const { diagnostics = [], status, reason, lateByMs } = result
+/** Says which part of an agent's time is in the results, unless all of it is. */
+function ofAbsences(row: AgentStage): StageDiagnostic[] {
+  const processes = processesOf(row)
+  if (processes.some(isWhole)) return []
+
   const found: StageDiagnostic[] = []
-  if (lateByMs !== undefined) found.push(diagnose('AGENT_CAME_BACK', { seconds: tenths(lateByMs) }, [agent]))
+  let until: number | undefined
+  for (const one of processes) {
+    const { fromMs, untilMs } = knownSpanOf(one.result)
+    // This successor had nothing left to do.
+    if (until !== undefined && one.result.seconds === 0 && fromMs > (row.result.lateByMs ?? 0)) break
+
+    const shift = shiftOf(one, row)
+    const seconds = tenths(shift + fromMs)
+    if (until !== undefined) found.push(diagnose('AGENT_WAS_AWAY', { from: until, until: seconds }, [row.agent]))
+    else if (one.result.lateByMs !== undefined) found.push(diagnose('AGENT_CAME_BACK', { seconds }, [row.agent]))
+    until = tenths(shift + untilMs)
+  }
+
+  const { soFar } = row.result
+  if (soFar?.unknown.includes('figures')) return [...found, diagnose('AGENT_WITHOUT_FIGURES', {}, [row.agent])]
+  if (soFar && row.partial) found.push(diagnose('AGENT_KNOWN_UNTIL', { seconds: until ?? 0 }, [row.agent]))
+  return found
+}
+
+function ofAgent(row: AgentStage, isCounted: boolean): StageDiagnostic[] {
+  const { agent, late, partial } = row
+  const { status, reason } = row.result
+  const diagnostics = processesOf(row).flatMap(({ result }) => result.diagnostics ?? [])
+  const found = isCounted ? ofAbsences(row) : []
   if (late) found.push(diagnose(isCounted ? 'AGENT_LATE' : 'AGENT_LATE_APART', {}, [agent]))
   if (partial && !isCounted) found.push(diagnose('AGENT_STOPPED_APART', {}, [agent]))
   if (status === 'failed' && !partial) found.push(diagnose('AGENT_FAILED', { reason }, [agent]))
@@ -91,7 +121,7 @@ function ofAgent({ agent, result, late, partial }: AgentStage, isCounted: boolea
 function joinAgents(all: readonly StageDiagnostic[]): StageDiagnostic[] {
   const groups = Map.groupBy(all, ({ code, values }) => JSON.stringify([code, values]))
   return [...groups.values()].flatMap((group) => {
-    const agents = group.flatMap((one) => one.agents)
+    const agents = [...new Set(group.flatMap((one) => one.agents))]
     return group.slice(0, 1).map(({ code, values }) => diagnosed(code, values, agents))
   })
 }

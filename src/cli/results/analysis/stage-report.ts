@@ -14,14 +14,13 @@ import {
   readResult,
   type StageResult,
   type ToldAction,
-  type Witnessed,
-  witnessedSchema,
 } from '../../../io/mod.ts'
 import { FORMAT } from '../../model/mod.ts'
 import { type About, aboutSchema } from '../../shared/about.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import type { Yielder } from '../../shared/yielding.ts'
 import { smallerReports } from '../folder/smaller-reports.ts'
+import { type Witnessed, witnessedSchema } from './format-5.ts'
 import { type StepLoad, stepLoadSchema } from './step-load.ts'
 
 export interface ReportContent {
@@ -45,7 +44,7 @@ export interface ReportContent {
   readonly kill?: string | undefined
   /** What the agent has heard of the submitter's commands. Missing if the stage has none, and up to format 4. */
   readonly commands?: readonly ToldAction[] | undefined
-  /** With `rejoin`: what the agent has heard of the loads of other processes. */
+  /** Only in format 5: what the agent has heard of the loads of other processes. */
   readonly witnessed?: Witnessed | undefined
 }
 

@@ -10,9 +10,10 @@ export function failedStage(error: unknown, now: number): StageResult {
   return { ...plainResult({ startedAt: now, endedAt: now }), status: 'failed', reason: message, code }
 }
 
-/** Whether something outside the stage stopped it. It has the results up to then. */
-export function isPartial({ code }: StageResult): boolean {
-  return code === 'CANCELLED'
+/** Whether something outside the stage stopped it, or it is an edition of unfinished work. It has the results up to then. */
+export function isPartial({ status, code, soFar }: StageResult): boolean {
+  if (soFar === undefined || status === 'failed') return code === 'CANCELLED'
+  return soFar.isOver !== true || soFar.unknown.includes('figures')
 }
 
 /** What operations of several kinds did together. */

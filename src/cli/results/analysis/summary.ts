@@ -22,7 +22,6 @@ import {
   withAdvice,
 } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
-import { lostIn } from '../timeline/replaced.ts'
 import { watchedBy, withTimeline } from '../timeline/timeline.ts'
 import type { ResultsEnd } from '../types.ts'
 import { absencesOf, returnOf } from './absences.ts'
@@ -32,14 +31,26 @@ import { byOp, jobsIn, mergeIgnoringBucket, summaryOfOp } from './by-op.ts'
 import { actionsOf, withActions } from './command-results.ts'
 import { deviceShares, serverShares } from './device-shares.ts'
 import { failuresOf } from './failures.ts'
+import { heardOfLost } from './format-5.ts'
 import { memo } from './memo.ts'
 import { mergedStats } from './merged.ts'
-import { type AgentStage, figuredAgents, type PlanRecord, returnedAt, type StageRecord } from './record.ts'
+import { isWhole, knownSpanOf, processesOf, shiftOf } from './processes.ts'
+import {
+  type AgentStage,
+  figuredAgents,
+  figuredProcesses,
+  newestProcesses,
+  type PlanRecord,
+  returnedAt,
+  type StageRecord,
+} from './record.ts'
 import { diagnosticsOf } from './stage-diagnostics.ts'
 import { isKilled } from './stage-report.ts'
 import { sumOf } from './stage-result.ts'
+import { stageSeconds } from './stage-time.ts'
 import { startSpread } from './start-spread.ts'
 import { storageOf } from './target-storage.ts'
+import { unseenIn } from './unseen.ts'
 import { wrongDataIn } from './wrong-data.ts'
 
 export function summaryOf(record: PlanRecord, runId: string, { status, reason, unilateral }: ResultsEnd): RunSummary {
@@ -50,7 +61,7 @@ export function summaryOf(record: PlanRecord, runId: string, { status, reason, u
   const stages = record.stages.map((stage) => {
     const planned = outlines.get(stage.sequence)
     const submitted = record.actions.get(stage.sequence) ?? []
-    const summary = withActions(summaryOfStage(stage, record), planned?.actions ?? [], submitted, stage.agents)
+    const summary = withActions(summaryOfStage(stage, record), planned?.actions ?? [], submitted, stage)
     return withTimeline(summary, stage, planned, record.outline.targets ?? [])
   })
   return conclude({
@@ -76,11 +87,6 @@ function figuresByOp(stats: readonly OpStats[], seconds: number): Figures[] {
   return byOp(stats).map((one) => ({ op: one.op, ...summaryOfOp(one, seconds) }))
 }
 
-/** The run time of the slowest agent, so that the total rate isn't higher than what was really reached. */
-export function secondsOf(agents: readonly AgentStage[]): number {
-  return agents.reduce((longest, { result }) => Math.max(longest, result.seconds), 0)
-}
-
 /** Kept, because a stage rarely changes after its decision. */
 export const summaryOfStage: (stage: StageRecord, record: PlanRecord) => StageSummary = memo(
   summarizeStage,
@@ -98,6 +104,9 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
   const { start } = record
   const { agents, decision } = stage
   const figured = figuredAgents(stage)
+  const processes = figuredProcesses(stage)
+  // A stage that was cut short gets no later audit, so what it found wrong counts from any report.
+  const telling = decision?.kind === 'release' ? processes : newestProcesses(stage)
   const planned = record.outline.stages
     .flatMap(({ iterations }) => iterations)
     .find((one) => one.sequence === stage.sequence)
@@ -106,7 +115,7 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
   )
   // A process that comes back does work without a duration from its beginning, or not at all.
   const isPart = (one: AgentStage): boolean =>
-    one.partial || (one.result.lateByMs !== undefined && planned?.expectedSeconds !== null)
+    one.partial || (!processesOf(one).some(isWhole) && planned?.expectedSeconds !== null)
   const counted = figured.filter((one) => !isPart(one)).map(({ agent }) => agent)
   const partial = figured.filter(isPart).map(({ agent }) => agent)
   const missing = stage.members.filter((name) => !counted.includes(name) && !partial.includes(name))
@@ -115,14 +124,14 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
     return { name: one.name, reason: one.reason, ...(back && { isBackInTime: back.isInTime }) }
   })
   const absent = start.members.map(({ name }) => name).filter((name) => !stage.members.includes(name))
-  const lost = lostIn(stage).map(({ agent, watched }) => ({ agent, result: { ...watched, errorSamples: [] } }))
-  const failures = failuresOf([...figured, ...lost])
-  const seconds = secondsOf(figured)
+  const lost = heardOfLost(stage).map(({ agent, heard }) => ({ agent, result: { ...heard, errorSamples: [] } }))
+  const failures = failuresOf([...processes, ...lost])
+  const seconds = stageSeconds(stage)
   const startSpreadMs = startSpread(beginnings(figured))
-  const outages = outagesOf(agents)
+  const outages = outagesOf(agents.flatMap(processesOf))
   const ops = figuresByOp(mergedStats(stage), seconds)
   const has = (name: string): boolean => ops.some(({ op }) => op === name)
-  const ioRate = agents.find((one) => one.ioRate !== undefined)?.ioRate
+  const ioRate = stage.reports.find((one) => one.ioRate !== undefined)?.ioRate
   const facts = {
     sequence: stage.sequence,
     name: stage.name,
@@ -141,14 +150,15 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
     ...killedAt(stage, record),
     excluded,
     ...returnedAt(decision),
+    ...unseenIn(stage),
     seconds,
     waitedMs: decision?.kind === 'release' ? decision.waitedMs : 0,
     startSpreadMs,
     outages,
     ops,
     ...(onlySetsUp ? {} : whileAllWorked(figured)),
-    ...deviceShares(figured.map(({ result }) => result)),
-    ...serverShares(figured.map(({ result }) => result)),
+    ...deviceShares(figured.flatMap(withTraffic)),
+    ...serverShares(figured.flatMap(withTraffic)),
     endpoints: addEndpoints(figured.map(({ result }) => result.endpoints ?? [])).map(endpointOf),
     firstByte: addFirstBytes(figured.flatMap(({ result }) => result.firstByte ?? [])).map((one) => ({
       // On object storage, a `read` is a get of a range.
@@ -159,16 +169,18 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
     steady: null,
     repeated: null,
     expectations: [],
-    ...verifiedBy(figured),
-    ...watchedBy(figured),
-    actions: actionsOf(figured),
-    ...joinFindings(figured),
-    jobs: jobsIn(mergedStats(stage)).map((job) => ({
-      name: job.name,
-      seconds: job.seconds,
-      ops: figuresByOp(job.stats, job.seconds),
+    ...verifiedBy(processes),
+    ...watchedBy(processes),
+    actions: actionsOf(telling),
+    ...joinFindings(telling),
+    jobs: jobsIn(mergedStats(stage)).map(({ name, stats }) => {
+      const own = stageSeconds(stage, name)
+      return { name, seconds: own, ops: figuresByOp(stats, own) }
+    }),
+    agents: agents.map((agent) => ({
+      ...agentOf(agent, decision?.kind === 'release' ? decision.startAt : null),
+      ...(!stage.isBeforeEditions && spansOf(agent)),
     })),
-    agents: agents.map((agent) => agentOf(agent, decision?.kind === 'release' ? decision.startAt : null)),
   }
   const diagnostics = [
     ...diagnosticsOf(stage, facts),
@@ -184,6 +196,25 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
   }
   const reported = figured.map(({ result }) => result.metrics ?? {})
   return { ...measured, metrics: readingsOf(measured, togetherOf(mergedStats(stage), seconds), reported) }
+}
+
+/** A process that has no counters of devices stays apart, so that its work isn't taken for reads from a cache. */
+function withTraffic(agent: AgentStage): StageResult[] {
+  const blind = processesOf(agent).filter((one) => one !== agent && one.result.traffic === undefined)
+  return [agent, ...blind].map(({ result }) => result)
+}
+
+/** Nothing for one process that has reported the whole stage. */
+function spansOf(agent: AgentStage): Pick<StageSummary['agents'][number], 'processes'> {
+  if (agent.joined === undefined && isWhole(agent) && agent.result.soFar === undefined) return {}
+
+  const processes = processesOf(agent).map((one) => {
+    const { fromMs, untilMs } = knownSpanOf(one.result)
+    const shift = shiftOf(one, agent)
+    const isFinal = one.result.soFar === undefined
+    return { fromMs: Math.round(shift + fromMs), untilMs: Math.round(shift + untilMs), isFinal }
+  })
+  return { processes }
 }
 
 function endpointOf({ times, ...totals }: EndpointTotals): StageSummary['endpoints'][number] {
@@ -288,6 +319,8 @@ function outcomeOf(
   effects: readonly Rule['effect'][],
 ): StageSummary['outcome'] {
   if (stage.decision?.kind === 'abort') return 'aborted'
+  // Nobody knows how a stage without a decision would have ended.
+  if (stage.decision === null && figured.some(({ result }) => result.soFar !== undefined)) return 'degraded'
   const whole = figured.filter(({ partial }) => !partial)
   const isFailed = whole.length > 0 && whole.every(({ result }) => result.status === 'failed')
   if ((isFailed && !stage.optional) || effects.includes('failed')) return 'failed'

@@ -3,25 +3,21 @@
 import type { Failure } from '../../../io/mod.ts'
 import { diagnose, type StageDiagnostic } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
-import { onlyHeardIn } from '../timeline/replaced.ts'
-import type { PlanRecord, StageRecord } from './record.ts'
+import { heardIn } from './format-5.ts'
+import { newestProcesses, type PlanRecord, type StageRecord } from './record.ts'
 
 /** It counts the reads of the warm-up too, and those of agents whose work is in no total. */
 export function wrongDataIn(stage: StageRecord, { stages }: PlanRecord): StageDiagnostic[] {
-  const heard = onlyHeardIn(stage).filter(
-    ({ agent, watched }) =>
-      !stage.agents.some((one) => one.agent === agent && (one.result.lateByMs ?? 0) === watched.lateByMs),
-  )
-  const reads = [...stage.agents, ...heard].flatMap(({ agent, result }) =>
+  const reads = [...newestProcesses(stage), ...heardIn(stage)].flatMap(({ agent, result }) =>
     result.failures.flatMap((one) => (one.origin === undefined ? [] : { agent, ...one })),
   )
   if (reads.length === 0) return []
   const earlier = stages.filter(({ sequence }) => sequence < stage.sequence)
-  const before = earlier.flatMap(({ agents }) => agents.map(({ result }) => result))
+  const before = earlier.flatMap(newestProcesses).map(({ result }) => result)
   // A prepare keeps any object of the right size, and fio writes contents of its own.
   const hasPreparedAll =
     before.some(({ objects }) => objects.created > 0) &&
-    before.every(({ objects, fioJson }) => objects.existed === 0 && !fioJson)
+    before.every(({ objects, fioJson, parts }) => objects.existed === 0 && !fioJson && parts === undefined)
   const hasWrittenAll = [...earlier, stage].every(hasFinishedWrites)
   const isProof = ({ origin, code }: Failure): boolean => {
     if (origin === 'written') return code !== 'TRUNCATED' || hasWrittenAll
@@ -39,7 +35,7 @@ function hasFinishedWrites({ members, agents, decision }: StageRecord): boolean 
   return (
     agents.length === members.length &&
     !decision?.excluded.some(({ backAt }) => backAt !== undefined) &&
-    agents.every(({ result }) => result.lateByMs === undefined) &&
+    agents.every(({ result }) => result.lateByMs === undefined && result.soFar === undefined) &&
     agents.every(({ result }) => result.failures.every(({ op }) => op !== 'put' && op !== 'write'))
   )
 }

@@ -7,11 +7,18 @@ const name = 'complete'
 
 export function complete(iteration: Checked): Claim[] {
   const { result, killed, excused } = iteration
-  const lacking = excused.filter((one) => !killed.includes(one) && !result.counted.includes(one))
-  const [back, resumed] = [false, true].map((is) => lacking.filter((one) => result.partial.includes(one) === is))
-  const count = result.counted.length + (resumed?.length ?? 0)
-  const named = { killed: killed.join(', '), back: back?.join(', ') ?? '' }
-  const held = claim('WORK_COUNTED', { count, ...named, ...(resumed?.length ? { resumed: resumed.join(', ') } : {}) })
+  const lacking = excused.filter((one) => !result.counted.includes(one) && !result.partial.includes(one))
+  const inPart = excused.filter((one) => result.partial.includes(one))
+  const away = inPart.filter((one) => result.agents.find((row) => row.name === one)?.processes?.[0]?.fromMs === 0)
+  const resumed = inPart.filter((one) => !away.includes(one))
+
+  const held = claim('WORK_COUNTED', {
+    count: result.counted.length + inPart.length,
+    killed: lacking.filter((one) => killed.includes(one)).join(', '),
+    back: lacking.filter((one) => !killed.includes(one)).join(', '),
+    ...(resumed.length > 0 && { resumed: resumed.join(', ') }),
+    ...(away.length > 0 && { away: away.join(', ') }),
+  })
   return [held, ...ofOutcome(iteration), ...claimsAbout(name, iteration)]
 }
 

@@ -10,6 +10,7 @@ import {
   describeLimit,
   describeReached,
   isNarrow,
+  isReleased,
   type LimitValues,
   type MetricExpectation,
   metricOf,
@@ -20,6 +21,7 @@ import {
   valuesOfLimit,
 } from '../../model/mod.ts'
 import { listed } from '../../shared/format.ts'
+import { unwatchedIn, withReplaced } from './format-5.ts'
 import { unreported } from './iteration.ts'
 import {
   type Evidence,
@@ -29,7 +31,7 @@ import {
   scalingEvidence,
   unlessRounded,
 } from './limit-evidence.ts'
-import { unwatchedIn, withReplaced } from './restarts.ts'
+import { unseenDoubt } from './unseen-limits.ts'
 
 /** A point that the answer is made from. */
 export interface Chosen extends Pick<AnswerPoint, 'part' | 'metrics' | 'steps' | 'isWhole'> {
@@ -68,12 +70,13 @@ export function judgeExpectations(
   chosen: readonly Chosen[],
   gaps: Gaps,
 ): Judged[] {
+  const ran = chosen.flatMap((point) => point.all)
   return expectations.flatMap((expectation) => {
     if (expectation.metric === 'efficiency') {
       const found = scalingEvidence(expectation, gaps.scaled ?? [])
       const judged = judge(
         expectation,
-        { ...found, doubt: gapIn(chosen, gaps) ?? found.doubt },
+        { ...found, doubt: gapIn(chosen, gaps) ?? unseenDoubt(expectation, ran) ?? found.doubt },
         stepValues(found.steps),
       )
       return [{ ...judged, into: chosen.at(-1)?.results.at(-1) }]
@@ -95,7 +98,8 @@ export function judgeExpectations(
       // Several parts may have the same metrics, so each result names its part.
       const part = found.worstIn ?? (concerned.some((other) => other.part !== point.part) ? point.part : undefined)
       const where = { ...stepValues(point.steps), part }
-      const doubt = found.doubt ?? gapIn(chosen, gaps) ?? unwatchedIn(expectation, point.all)
+      const doubt =
+        unseenDoubt(expectation, ran) ?? found.doubt ?? gapIn(chosen, gaps) ?? unwatchedIn(expectation, point.all)
       const judged = judge(expectation, { ...found, doubt }, where)
       return { ...judged, into: point.isWhole ? point.results.at(-1) : undefined }
     })
@@ -184,9 +188,11 @@ function faultsIn(expectation: MetricExpectation, all: readonly StageSummary[]):
 function gapIn(points: readonly Chosen[], { lacking, excusedIn }: Gaps): Doubt | undefined {
   if (lacking[0] !== undefined) return { code: 'LIMIT_NOT_RUN', values: { iteration: lacking[0] } }
   const all = points.flatMap((point) => point.all)
-  const stopped = all.find(({ outcome }) => outcome === 'aborted' || outcome === 'failed')
+  const stopped = all.find((one) => !isReleased(one) || one.outcome === 'failed')
   if (stopped !== undefined) return { code: 'LIMIT_CUT_SHORT', values: { iteration: stopped.name } }
-  const agents = [...new Set(all.flatMap((one) => unreported(one, excusedIn(one))))]
+  // `unseenDoubt` judges what nobody saw, for each limit.
+  const others = all.map((one) => (one.unseen === undefined ? one : { ...one, unseen: [] }))
+  const agents = [...new Set(others.flatMap((one) => unreported(one, excusedIn(one))))]
   return agents.length === 0 ? undefined : { code: 'LIMIT_LACKS_AGENTS', values: { missing: listed(agents) } }
 }
 

@@ -66,7 +66,10 @@ function judge(stage: Stage): Judged | null {
   return all.find(({ claim }) => claim.result === 'unchecked') ?? all[0] ?? null
 }
 
-function wholeLoad({ startedAt, endedAt, offsetMs, seconds, exitCode, parts = [], lateByMs = 0 }: Agent): Load {
+function wholeLoad(agent: Agent): Load {
+  const { startedAt, endedAt, offsetMs, seconds, exitCode, parts = [] } = agent
+  // The stage's time includes absences, so a return can't make the total too high. Up to format 5, it didn't include them.
+  const lateByMs = agent.processes === undefined ? (agent.lateByMs ?? 0) : 0
   const ms = seconds * 1000
   const afterMs = parts.length === 0 ? 0 : Math.min(...parts.map((part) => part.afterMs))
   const earliest = startedAt + offsetMs + lateByMs + afterMs

@@ -4,6 +4,7 @@ import {
   type Claim,
   claimsIn,
   type IterationOutline,
+  lacksWork,
   type StageDiagnostic,
   type StageOutline,
   type StageSummary,
@@ -43,8 +44,9 @@ export function claimsAbout(name: string, { problems }: Checked): Claim[] {
   return claimsIn(problems).filter((claim) => claim.name === name)
 }
 
-/** Members whose work is missing from an iteration in whole or in part, although nobody asked for that. */
-export function unreported({ missing, partial, agents }: StageSummary, excused: readonly string[]): string[] {
-  const failed = agents.filter(({ status }) => status === 'failed').map(({ name }) => name)
-  return [...new Set([...missing, ...partial, ...failed])].filter((name) => !excused.includes(name))
+/** Members whose work is missing from an iteration in whole or in part, although nobody asked for that. An absence is no missing work. */
+export function unreported({ missing, partial, agents, unseen }: StageSummary, excused: readonly string[]): string[] {
+  const failed = agents.filter((one) => one.status === 'failed' && !one.partial).map(({ name }) => name)
+  const lacking = unseen?.filter(lacksWork).map(({ agent }) => agent) ?? [...missing, ...partial]
+  return [...new Set([...lacking, ...failed])].filter((name) => !excused.includes(name))
 }

@@ -28,9 +28,19 @@ export interface Evidence {
 }
 
 /** Whether so many operations timed out that the latency only shows how long they were allowed to wait. */
-export function hidesLatency({ ops }: Pick<StageSummary, 'ops'>, metric: string, op: string | null): boolean {
+export function hidesLatency(
+  { ops, agents }: Pick<StageSummary, 'ops' | 'agents'>,
+  metric: string,
+  op: string | null,
+): boolean {
   const own = ops.filter((one) => (op === null ? countsInTotals(one.op) : one.op === op))
-  const timedOut = sum(own, ({ unanswered = 0, errors }) => Math.min(unanswered, errors))
+  let timedOut = sum(own, ({ unanswered = 0, errors }) => Math.min(unanswered, errors))
+  // In an edition, the operations in flight have no answer either.
+  if (agents.some(({ processes }) => processes?.some(({ isFinal }) => !isFinal)))
+    timedOut = Math.min(
+      timedOut,
+      sum(agents, (one) => one.timedOut ?? 0),
+    )
   return timedOut > (metricOf(metric)?.tail ?? 1) * sum(own, timedIn)
 }
 
@@ -54,11 +64,13 @@ interface Step extends Pick<AnswerPoint, 'steps'> {
   readonly results: readonly StageSummary[]
 }
 
-/** The figures of an entry, or those of the worst agent. A lost agent may have been the worst, even if its loss was planned. */
+/** The figures of an entry, or those of the worst agent. An agent without figures may have been the worst, even if its loss was planned. */
 export function narrowEvidence(expectation: MetricExpectation, { results, steps }: Step): Evidence {
   const working = Number(steps.find(({ setting }) => setting === 'agents')?.value ?? Number.POSITIVE_INFINITY)
   const agents = [...new Set(results.flatMap(({ members, absent }) => [...members, ...absent].slice(0, working)))]
-  const lost = agents.filter((name) => results.some(({ counted }) => !counted.includes(name)))
+  const hasFigures = ({ counted, partial, unseen }: StageSummary, name: string): boolean =>
+    counted.includes(name) || (unseen !== undefined && partial.includes(name))
+  const lost = agents.filter((name) => results.some((one) => !hasFigures(one, name)))
   const { entry } = expectation
   const found =
     entry === undefined
@@ -85,7 +97,7 @@ function ofRuns(
   const runs = results.map((result) => {
     const all = listIn(result).find((one) => one.name === name)?.ops ?? []
     const ops = all.filter((one) => (op ?? one.op) === one.op && timedIn(one) + one.errors > 0)
-    const isCut = ops.some((one) => hidesLatency({ ops }, metric, one.op))
+    const isCut = ops.some((one) => hidesLatency({ ...result, ops }, metric, one.op))
     return { iteration: result.name, isCut, ...ofOperations(expectation, ops) }
   })
   const values = runs.flatMap(({ value }) => value ?? [])

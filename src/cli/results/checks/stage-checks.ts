@@ -7,6 +7,7 @@ import {
   claim,
   claimsIn,
   FINDINGS,
+  isReleased,
   joinClaims,
   type StageOutline,
 } from '../../model/mod.ts'
@@ -77,7 +78,7 @@ function unseen(claims: readonly Claim[], iterations: readonly Checked[], lackin
   const [iteration] = lacking
   if (iteration !== undefined) return names.map((name) => claim('UNSEEN_ITERATION', { iteration }, { name }))
   // An abort stops all agents, and the end of the run says why.
-  const isAborted = iterations.some(({ result }) => result.outcome === 'aborted')
+  const isAborted = iterations.some(({ result }) => !isReleased(result))
   return names
     .filter((name) => !checkRuleOf(name).survivesLoss)
     .map((name) => claim(isAborted ? 'UNSEEN_REST' : 'UNSEEN_AGENTS', { count: agents.length }, { name, agents }))

@@ -8,12 +8,11 @@ import type { MeshEvent } from '../../../mesh/mod.ts'
 
 const name = z.string().max(256)
 const REASON_MAX = 1000
-export const HEARD_ROWS_MAX = 600
+const HEARD_ROWS_MAX = 600
 
 const amount = z.number().min(0)
 /** What an agent did from the end of the row before until `second` of the stage. */
 const heardRow = z.object({ second: amount, ops: amount, bytes: amount, errors: amount, p99Us: amount })
-export type HeardRow = z.infer<typeof heardRow>
 
 export const observationSchema = z.object({
   /** The observing peer, and the time, ms. */
@@ -25,7 +24,7 @@ export const observationSchema = z.object({
   /** For leaders and aborts; otherwise null. */
   term: z.number().int().min(0).nullable(),
   reason: z.string().max(REASON_MAX),
-  /** For `work.heard`: the progress of a process that was lost before its report. It is only for the chart. */
+  /** For `work.heard`, which only format 5 has: the progress of a process that was lost before its report. It is only for the chart. */
   work: z.object({ sequence: z.number().int().min(1), rows: z.array(heardRow).max(HEARD_ROWS_MAX) }).optional(),
 })
 

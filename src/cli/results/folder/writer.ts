@@ -17,7 +17,8 @@ import {
   type StageRecord,
 } from '../analysis/record.ts'
 import { readAhead } from '../analysis/stage-report.ts'
-import { secondsOf, summaryOfStage } from '../analysis/summary.ts'
+import { stageSeconds } from '../analysis/stage-time.ts'
+import { summaryOfStage } from '../analysis/summary.ts'
 import { LATENCY_LOG_HEAD, latencyLines } from '../tables/latency-log.ts'
 import { PERF_LOG_HEAD, perfLines } from '../tables/perf-log.ts'
 import { totalLines } from '../tables/perf-total.ts'
@@ -125,7 +126,7 @@ export class ResultsFolder implements OpenFolder {
       if (stage?.isForgotten !== true) continue
       // If that fails, the late report is ignored: the results of the others matter more.
       const kept = await readReportsOf(this.dir, sequence).catch(() => [])
-      this.#record.remember(stage, new Map(kept.map(({ agent, payload }) => [agent, payload])))
+      this.#record.remember(stage, kept)
     }
   }
 
@@ -232,7 +233,7 @@ export class ResultsFolder implements OpenFolder {
   *#stageFiles(stage: StageRecord): Generator<FileToWrite> {
     const { sequence } = stage
     const prefix = stagePrefix(sequence, stage.name)
-    yield this.#file(`${prefix}_results.tsv`, () => resultsTsv(mergedStats(stage), secondsOf(figuredAgents(stage))))
+    yield this.#file(`${prefix}_results.tsv`, () => resultsTsv(mergedStats(stage), stageSeconds(stage)))
     for (const one of stage.agents) {
       if (this.#saved.has(one)) continue
       const { agent, result, late, delivered, payload } = one

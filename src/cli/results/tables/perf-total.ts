@@ -1,6 +1,7 @@
 /** perf_log_all.tsv has the columns of perf_log.tsv, with one row for all agents together. No I/O. */
 
 import type { Yielder } from '../../shared/yielding.ts'
+import { processesOf } from '../analysis/processes.ts'
 import type { AgentStage } from '../analysis/record.ts'
 import { type PerfGroup, type PerfRow, perfLine, rowsOf, volumeOf } from './perf-log.ts'
 
@@ -15,7 +16,7 @@ export async function totalLines(
   agents: readonly AgentStage[],
   yielder: Yielder,
 ): Promise<Iterable<string>> {
-  const totals = new Totals(agents.map(({ result }) => result.perf[0]?.second ?? 0))
+  const totals = new Totals(agents.flatMap(processesOf).map(sampleSeconds))
   for (const agent of agents) {
     for (const row of rowsOf(stage, agent)) totals.add(row)
     await yielder.yieldIfDue()
@@ -24,12 +25,18 @@ export async function totalLines(
   return totals.rows().values().map(perfLine)
 }
 
+/** The first sample of a successor stands for the time before it, so the second one has the usual length. */
+function sampleSeconds({ result: { perf, lateByMs } }: AgentStage): number {
+  const [first = 0, second = first] = perf.slice(0, 2).map((one) => one.second)
+  return lateByMs ? second - first : first
+}
+
 /** Totals of the rows of one stage, which may come in any order. */
 export class Totals {
   readonly #width: number
   readonly #intervals = new Map<number, { count: number; sum: PerfRow }>()
 
-  /** `firstSeconds`: the end of each agent's first sample. */
+  /** `firstSeconds`: the length of each process's first sample. */
   constructor(firstSeconds: readonly number[]) {
     this.#width = Math.max(1e-9, ...firstSeconds)
   }

@@ -13,6 +13,7 @@ import {
 } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import type { Excuses } from '../checks/iteration.ts'
+import { absencesIn } from './absent.ts'
 
 /** A limit of `expect` for a pause or for the recovery that is met. */
 export interface MetLimit {
@@ -46,26 +47,6 @@ export function excusesIn(result: StageSummary, eventful: readonly StageSummary[
 export function disturbancesOf(stage: StageSummary, given: Circumstances, away: readonly Absence[]): RunDisturbance[] {
   const all = [...(stage.disturbances ?? []), ...absencesIn(stage, away)].sort((a, b) => a.fromMs - b.fromMs)
   return all.map((one) => ({ sequence: stage.sequence, ...one, isResult: isResult(one, stage, given) }))
-}
-
-/** Without the time of a loss, the agent counts as absent from the start. */
-function absencesIn(stage: StageSummary, away: readonly Absence[]): Disturbance[] {
-  const { sequence, agents, missing, absent, excluded, returned = [] } = stage
-  const startAt = Math.min(...agents.map(({ startedAt, offsetMs }) => startedAt + offsetMs))
-  const lost = excluded.flatMap(({ name, reason }) => (reason === 'failed' ? [] : name))
-  const since = (at: number): number => Math.max(0, Math.round(at - startAt))
-  return [...new Set([...missing, ...absent, ...lost])].flatMap((name) => {
-    const timed = away.filter(
-      ({ agent, lostIn, backIn }) => agent === name && (lostIn === sequence || backIn === sequence),
-    )
-    const untimed = { from: startAt, until: null, backIn: returned.includes(name) ? sequence : null }
-    return (timed.length > 0 && agents.length > 0 ? timed : [untimed]).map(({ from, until, backIn }): Disturbance => {
-      const fromMs = agents.length === 0 ? 0 : since(from)
-      const isOpen = backIn !== sequence
-      const untilMs = isOpen || until === null ? Math.round(1000 * stage.seconds) : since(until)
-      return { kind: 'absence', agents: [name], op: null, fromMs, ms: Math.max(0, untilMs - fromMs), isOpen }
-    })
-  })
 }
 
 function isResult(one: Disturbance, stage: StageSummary, { excused, limits, isOverloaded }: Circumstances): boolean {

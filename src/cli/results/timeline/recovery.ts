@@ -7,6 +7,9 @@ import { medianOf, sum } from '../../shared/numbers.ts'
 export type Recovery = NonNullable<StageSummary['recoveries']>[number]
 type Samples = StageResult['perf']
 
+/** The times in which an agent was there; undefined if it always was. */
+type Presence = readonly { readonly fromMs: number; readonly untilMs: number }[] | undefined
+
 /** The load of all agents in one interval. */
 interface Tick {
   readonly fromMs: number
@@ -53,16 +56,16 @@ const FAR_FACTOR = 2
 const STAYS_TICKS = 2
 
 /**
- * `agents`: the samples of each. `isPaced`: the load has a fixed rate. `cameBack`: for each, whether it joined during the stage. One entry
+ * `agents`: the samples of each. `isPaced`: the load has a fixed rate. `presences`: one for each agent. One entry
  * for each command, the earliest first.
  */
 export function recoveriesOf(
   commands: readonly { readonly name: string; readonly atMs: number }[],
   agents: readonly Samples[],
   isPaced = false,
-  cameBack: readonly boolean[] = [],
+  presences: readonly Presence[] = [],
 ): Recovery[] {
-  const ticks = ticksOf(agents, cameBack)
+  const ticks = ticksOf(agents, presences, Math.min(...commands.map(({ atMs }) => atMs)))
   // Samples get longer with the stage and the number of agents: 128 s for an hour of 1,000 agents. A short slowdown hides in them.
   const sampleMs = 1000 * Math.round(medianOf(ticks.map(({ fromMs, untilMs }) => untilMs - fromMs)) / 1000)
   const sorted = commands.toSorted((a, b) => a.atMs - b.atMs)
@@ -147,8 +150,8 @@ function disturbedIn(ticks: readonly Tick[], level: Level, commands: readonly nu
   return off.map((isOff, at) => isOff && (sure[at] === true || sure[at - 1] === true))
 }
 
-/** Joins the samples after the warm-up. Those of different agents may differ in their lengths. */
-function ticksOf(agents: readonly Samples[], cameBack: readonly boolean[]): Tick[] {
+/** Joins the samples after the warm-up. Those of different agents may differ in their lengths. `calmUntilMs`: the first command. */
+function ticksOf(agents: readonly Samples[], presences: readonly Presence[], calmUntilMs: number): Tick[] {
   const spans = agents.map((samples) =>
     samples
       .map((sample, at) => ({
@@ -158,7 +161,17 @@ function ticksOf(agents: readonly Samples[], cameBack: readonly boolean[]): Tick
       }))
       .filter(({ warm, fromMs, untilMs }) => !warm && untilMs > fromMs),
   )
-  const [finest = []] = spans.toSorted((a, b) => b.length - a.length)
+  const isThere = (agent: number, fromMs: number, untilMs: number): boolean =>
+    presences[agent]?.some((one) => one.fromMs <= fromMs + SLACK_MS && one.untilMs >= untilMs - SLACK_MS) ?? true
+  const worked = spans.map((own, agent) => own.filter((one) => isThere(agent, one.fromMs, one.untilMs)))
+  const usualRates = worked.map((own) => {
+    const calm = own.filter(({ untilMs }) => untilMs <= calmUntilMs + SLACK_MS)
+    return sum(calm, ({ ops }) => ops) / sum(calm, (one) => one.untilMs - one.fromMs) || 0
+  })
+
+  // If no agent was there all the time, only the samples of all together cover the stage.
+  const stayed = worked.filter((_, agent) => presences[agent] === undefined)
+  const [finest = worked.flat().sort((a, b) => a.untilMs - b.untilMs)] = stayed.sort((a, b) => b.length - a.length)
   const bounds = finest.slice(0, 1).map(({ fromMs }) => fromMs)
   for (const { untilMs } of finest) if (untilMs - (bounds.at(-1) ?? 0) >= 0.9 * TICK_MS_MIN) bounds.push(untilMs)
   const next = spans.map(() => 0)
@@ -181,9 +194,12 @@ function ticksOf(agents: readonly Samples[], cameBack: readonly boolean[]): Tick
       return { rate: total('ops'), errors: total('errors'), p50: highest('p50Ns'), p99: highest('p99Ns') }
     })
     const [successes, errors] = [sum(loads, (one) => one.rate), sum(loads, (one) => one.errors)]
-    // The level lacks the work of a lost process, so the rate of its successor would hide that the others are still slow.
-    const stayed = loads.filter((_, agent) => cameBack[agent] !== true)
-    const rate = stayed.length === 0 ? successes : sum(stayed, (one) => one.rate)
+    // An absence isn't a slow storage. If the agents that are there usually do two thirds of the work, their rate counts 1.5 times.
+    const present = [...loads.keys()].filter(
+      (agent) => isThere(agent, fromMs, untilMs) && (presences[agent] === undefined || usualRates[agent] !== 0),
+    )
+    const share = sum(present, (agent) => usualRates[agent] ?? 0) / sum(usualRates)
+    const rate = share > 0 ? sum(present, (agent) => loads[agent]?.rate ?? 0) / share : successes
     const [p50, p99] = [Math.max(...loads.map((one) => one.p50)), Math.max(...loads.map((one) => one.p99))]
     return { fromMs, untilMs, rate, errorShare: errors / (successes + errors) || 0, p50, p99 }
   })

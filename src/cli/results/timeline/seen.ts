@@ -16,10 +16,10 @@ const LONG_CALM = { ms: 3000, gaps: 3 }
 const AFTER_TIMEOUT_MS = 1500
 
 export interface Load {
-  /** The agents whose work is in the figures, and the lost processes that they have heard. */
+  /** The processes whose work is in the figures. */
   readonly agents: readonly AgentStage[]
-  /** `--kill` ended these agents after their load, so what they left open hasn't recovered. */
-  readonly killed?: readonly string[]
+  /** These were lost, and others have shown that the disturbances which they left open have ended. See left-open.ts. */
+  readonly outlived?: readonly AgentStage[]
   /** The planned length with the warm-up, ms; infinite if no duration ends it. */
   readonly plannedMs: number
   /** When each command began. */
@@ -34,8 +34,7 @@ export function seenIn(load: Load): Disturbance[] {
   const own = load.agents.flatMap((one) => {
     const lagMs = lagOf(one, startAt)
     const commandsAt = load.commandsAt.map((atMs) => atMs - lagMs)
-    // The load went on without a lost process: coverage.ts judges the disturbances that it left open.
-    const closed = 'watched' in one && !load.killed?.includes(one.agent) && { isOpen: false }
+    const closed = load.outlived?.includes(one) && { isOpen: false }
     return seenBy(one, { ...load, commandsAt }).map((seen) => ({ ...seen, ...closed, fromMs: seen.fromMs + lagMs }))
   })
   const kinds = [...Map.groupBy(own, ({ kind, op }) => `${kind} ${op}`).values()]

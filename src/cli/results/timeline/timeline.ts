@@ -5,14 +5,17 @@ import {
   backInTime,
   type Disturbance,
   type IterationOutline,
+  lacksWork,
   readingsOf,
   type StageSummary,
+  type Unseen,
   withAdvice,
 } from '../../model/mod.ts'
-import { type AgentStage, figuredAgents, type StageRecord } from '../analysis/record.ts'
-import { coverageOf } from './coverage.ts'
+import { heardOfLost, replacedOf } from '../analysis/format-5.ts'
+import { knownSpanOf } from '../analysis/processes.ts'
+import { type AgentStage, figuredAgents, figuredProcesses, type StageRecord } from '../analysis/record.ts'
+import { leftOpenIn } from './left-open.ts'
 import { type Recovery, recoveriesOf, slowLoadOf } from './recovery.ts'
-import { lostIn } from './replaced.ts'
 import { lagOf, loadEndOf, seenIn, startOf } from './seen.ts'
 import { sentencesOf } from './sentences.ts'
 import { type Fault, windowsOf } from './windows.ts'
@@ -39,20 +42,22 @@ export function withTimeline(
   planned: IterationOutline | undefined,
   targets: readonly string[],
 ): StageSummary {
-  const replaced = lostIn(record)
-  const agents = [...figuredAgents(record), ...replaced]
+  const agents = [...figuredProcesses(record), ...heardOfLost(record)]
   if (stage.skipped !== '' || !agents.some(({ result }) => result.pauses !== undefined)) return stage
   const startAt = startOf(agents)
   const plannedMs = 1000 * (planned?.expectedSeconds ?? Number.POSITIVE_INFINITY)
   const loadEndMs = Math.max(...agents.map((one) => lagOf(one, startAt) + loadEndOf(one.result, plannedMs)))
   const commands = commandsOf(stage, planned)
   const commandsAt = commands.map(({ fromMs }) => fromMs)
-  const load = { agents, plannedMs, commandsAt, killed: stage.killed ?? [], canTimeOut: targets.some(isRemote) }
-  const seen = seenIn(load)
+  const load = { agents, plannedMs, commandsAt, canTimeOut: targets.some(isRemote) }
+  const slowestMs = Math.max(0, ...stage.ops.map(({ p90Us }) => p90Us / 1000))
+  const lost = [...leftOpenIn(load, slowestMs)]
+  const outlived = lost.flatMap(([one, open]) => (open.every(({ atMostMs }) => atMostMs !== undefined) ? one : []))
+  const seen = seenIn({ ...load, outlived })
   const usualMs = (op: string): number => (stage.ops.find((one) => one.op === op)?.p50Us ?? 0) / 1000
   const faults = [...commands, ...lossesOf(stage, record, startAt, loadEndMs)]
   const { windows, disturbances: placed } = windowsOf(faults, seen, usualMs, loadEndMs)
-  const recoveries = recoveriesIn(stage, agents, commands)
+  const recoveries = recoveriesIn(stage, figuredAgents(record), commands)
   const slow = (recoveries ?? []).flatMap((one) => slowLoadOf(one, stage))
   const disturbances = [...placed, ...slow].sort((a, b) => a.fromMs - b.fromMs)
   const timed: StageSummary = {
@@ -61,12 +66,31 @@ export function withTimeline(
     ...(recoveries && { recoveries }),
     ...(disturbances.length > 0 && { disturbances }),
     ...(windows.length > 0 && { windows }),
-    ...(replaced.length > 0 && { replaced: coverageOf(stage, load, replaced) }),
+    ...(lost.length > 0 &&
+      afterLosses(
+        stage,
+        record,
+        lost.flatMap(([, open]) => open),
+      )),
   }
   const outlasting = commands.filter(({ endMs }) => endMs > loadEndMs).map(({ name }) => name)
   const { first, last } = sentencesOf(timed, agents, outlasting)
   const diagnostics = [...first, ...stage.diagnostics, ...last]
   return { ...timed, diagnostics, notes: diagnostics.map(withAdvice), metrics: metricsOf(timed) }
+}
+
+/** `open`: the disturbances in which processes were lost. */
+function afterLosses(
+  stage: StageSummary,
+  record: StageRecord,
+  open: readonly Unseen[],
+): Pick<StageSummary, 'unseen' | 'replaced'> {
+  const longestMs = Math.max(0, ...open.map(({ atMostMs = Number.POSITIVE_INFINITY }) => atMostMs))
+  const mayHideMs = Number.isFinite(longestMs) && !stage.unseen?.some(lacksWork) ? longestMs : null
+  if (stage.unseen !== undefined) return { unseen: [...stage.unseen, ...open], replaced: { mayHideMs, ops: [] } }
+
+  const heard = heardOfLost(record)
+  return heard.length === 0 ? {} : { replaced: replacedOf(stage, heard, mayHideMs) }
 }
 
 /** A command whose outcome is unknown has its planned time. */
@@ -99,11 +123,15 @@ function recoveriesIn(
 ): Recovery[] | undefined {
   const sampled = agents.filter(({ samples = [] }) => samples.length > 0)
   const samples = sampled.map(({ samples = [] }) => samples)
-  const cameBack = sampled.map(({ result }) => result.lateByMs !== undefined)
+  const presences = sampled.map(({ agent, result }) => {
+    const spans = figures.find(({ name }) => name === agent)?.processes
+    // Results of format 5 only say when an agent came back.
+    return spans ?? (result.lateByMs === undefined ? undefined : [knownSpanOf(result)])
+  })
   const times = commands.map(({ name, fromMs }) => ({ name, atMs: fromMs }))
   const isPaced = figures.some(({ latencyFrom }) => latencyFrom === 'intended_start')
   return watchesPauses && samples.length > 0 && times.length > 0
-    ? recoveriesOf(times, samples, isPaced, cameBack)
+    ? recoveriesOf(times, samples, isPaced, presences)
     : undefined
 }
 

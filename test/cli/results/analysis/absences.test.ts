@@ -9,7 +9,6 @@ import { describePauses } from '../../../../src/cli/model/findings.ts'
 import { reportOf } from '../../../../src/cli/report/data.ts'
 import { Journal } from '../../../../src/cli/results/folder/journal.ts'
 import { rebuildResults } from '../../../../src/cli/results/folder/rebuild.ts'
-import { HeardWork } from '../../../../src/cli/results/mod.ts'
 import { sameInOtherWords } from '../../reworded.ts'
 import { madeUpRun, STARTED_AT, type StageSketch } from '../../samples.ts'
 import { gets, planOf } from '../runs.ts'
@@ -174,16 +173,6 @@ it('counts an absence until the load is back, and judges no limit on the worst i
     [600, false],
   ])
   expect(limitsOf(late)).toEqual(['p99_below unchecked', 'max_below unchecked'])
-})
-
-it('keeps what was heard of a lost process in a bounded number of rows, with all its operations', () => {
-  const heard = new HeardWork()
-  const progress = { ops: 0, bytes: 0, errors: 0, opsPerSecond: 10, bytesPerSecond: 0, p99Ns: 0, done: null }
-  for (let seconds = 1; seconds <= 20_000; seconds++) heard.add('peer-a', 1, { ...progress, seconds })
-  const [, release] = runOf(IN_TURN).decisions
-  const rows = (release && heard.lostAt(release, 'b', 0)[0]?.work?.rows) ?? []
-  expect(rows.length).toBeLessThan(600)
-  expect([rows.at(-1)?.second, rows.reduce((sum, { ops }) => sum + ops, 0)]).toEqual([20_000, 200_000])
 })
 
 it("makes the same results from a node's journal, and again from the reports", async () => {

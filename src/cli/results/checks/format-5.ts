@@ -1,4 +1,4 @@
-/** Limits on the worst, in iterations whose agents were restarted. Pure. */
+/** Limits on the worst in results of format 5, whose totals lack the work of lost processes. Pure. */
 
 import { countsInTotals } from '../../../io/mod.ts'
 import { type Doubt, lacksBeginning, type MetricExpectation, metricOf, type StageSummary } from '../../model/mod.ts'
@@ -17,7 +17,7 @@ export function withReplaced(
   if (metric !== 'max' && metric !== 'errors') return found
   let worst = found
   for (const { name, ops, replaced } of all) {
-    const rows = replaced === undefined ? [] : [...ops, ...replaced.ops].filter((one) => (op ?? one.op) === one.op)
+    const rows = !replaced?.ops.length ? [] : [...ops, ...replaced.ops].filter((one) => (op ?? one.op) === one.op)
     for (const own of Map.groupBy(rows, (one) => countsInTotals(one.op) || one.op).values()) {
       const share = sum(own, ({ errors }) => errors) / sum(own, ({ count, errors }) => count + errors)
       const value = metric === 'max' ? Math.max(...own.map(({ maxUs }) => maxUs)) : 100 * share
@@ -31,7 +31,8 @@ export function withReplaced(
 export function unwatchedIn({ metric, op, limit }: MetricExpectation, all: readonly StageSummary[]): Doubt | undefined {
   const perMs = PER_HIDDEN_MS[metric]
   const doubtOf = (result: StageSummary): Doubt | [] => {
-    const { name: iteration, replaced } = result
+    const { name: iteration, replaced, unseen } = result
+    if (unseen !== undefined) return []
     if (replaced === undefined || perMs === undefined)
       return lacksBeginning(result) ? { code: 'LIMIT_LACKS_BEGINNING', values: { iteration } } : []
     if (replaced.mayHideMs === null) return { code: 'LIMIT_UNWATCHED', values: { iteration } }

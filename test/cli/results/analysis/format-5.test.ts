@@ -1,9 +1,10 @@
-/** Limits on the worst when a, b and c restart in turn, in a stage of 100 s. */
+/** Results that are made again from reports of format 5: limits on the worst when a, b and c restart in turn, in a stage of 100 s. */
 
 import { expect, it } from 'vitest'
 import { ResultsSoFar } from '../../../../src/cli/mod.ts'
+import type { Witnessed } from '../../../../src/cli/results/analysis/format-5.ts'
 import { decodeReport, encodeReport } from '../../../../src/cli/results/analysis/stage-report.ts'
-import type { Pause, Witnessed } from '../../../../src/io/mod.ts'
+import type { Pause } from '../../../../src/io/mod.ts'
 import { madeUpRun, STARTED_AT } from '../../samples.ts'
 import { gets, planOf } from '../runs.ts'
 
@@ -43,7 +44,10 @@ function checksOf(story: Story) {
     const reports = (decision.kind === 'start' ? [] : decision.reports).map((one) => {
       const report = decodeReport(one.payload)
       const { startedAt: openedAt, lateByMs = 0 } = report.result
-      return { ...one, payload: encodeReport({ ...report, witnessed: { openedAt, lateByMs, heard } }) }
+      return {
+        ...one,
+        payload: encodeReport({ ...report, format: undefined, witnessed: { openedAt, lateByMs, heard } }),
+      }
     })
     results.add(decision.kind === 'start' ? decision : { ...decision, reports }, false, 0)
   }
@@ -64,8 +68,6 @@ const unknown = { pause_below: 'unchecked' }
 it.each<[string, Story, object]>([
   ['nothing was wrong', {}, { ...all('held'), verdict: 'passed' }],
   ['one process was never heard', { a: null }, all('unchecked')],
-  ['nobody was heard for a while', { b: { ms: 25_000 }, c: { ms: 29_000 } }, all('unchecked')],
-  ['the only witnesses stood still', { b: { hasStalled: true }, c: { hasStalled: true } }, all('unchecked')],
   ['only a lost process saw a long pause', { a: { pauses: [pause(2, 9)] } }, { pause_below: 'broken' }],
   ['it saw a short pause without a fault', { a: { pauses: [pause(2, 5)] } }, { verdict: 'doubtful' }],
   ['it saw a pause while another was away', { b: { pauses: [pause(20, 23)] } }, { verdict: 'passed' }],

@@ -1,0 +1,97 @@
+/**
+ * Reads what the reports of format 5 have in place of editions: the disturbances and errors that agents had heard of lost processes.
+ * That work is in no total. Pure.
+ */
+
+import { z } from 'zod'
+import {
+  type Data,
+  failingSchema,
+  outageSchema,
+  pauseSchema,
+  plainResult,
+  resultSchema,
+  type StageResult,
+  USUAL_TIMES,
+} from '../../../io/mod.ts'
+import { lacksBeginning, type StageSummary } from '../../model/mod.ts'
+import type { AgentStage, StageRecord } from './record.ts'
+
+const number = z.number()
+
+const heardSchema = z.object({
+  agent: z.string(),
+  /** Tells the processes of one agent apart. 0: it began the stage. */
+  lateByMs: number,
+  serial: number,
+  /** The start of its load after that of the stage, and its length. */
+  fromMs: number,
+  ms: number,
+  /** The longest time that may hide a pause. */
+  unsureMs: number,
+  pauses: z.array(pauseSchema),
+  partialOutages: z.array(outageSchema),
+  failing: failingSchema.exactOptional(),
+  failures: resultSchema.shape.failures,
+  stats: z.array(
+    z.object({ op: z.string(), count: number, errors: number, unanswered: number, p90Us: number, maxUs: number }),
+  ),
+})
+
+/** `openedAt`: the start of the stage by the reporter's clock. `lateByMs`: that of the reporter. */
+export const witnessedSchema = z.object({ openedAt: number, lateByMs: number, heard: z.array(heardSchema) })
+export type Witnessed = Data<typeof witnessedSchema>
+
+/** Its result only has times, disturbances and failures. */
+export interface HeardProcess extends AgentStage {
+  readonly heard: Data<typeof heardSchema>
+}
+
+/** The processes of which the stage has no report. */
+export function heardIn({ reports, isBeforeEditions }: StageRecord): HeardProcess[] {
+  const newest = new Map<string, HeardProcess>()
+  for (const reporter of isBeforeEditions ? reports : []) {
+    if (reporter.witnessed === undefined || reporter.result.pauses === undefined) continue
+    for (const heard of reporter.witnessed.heard) {
+      const { agent, lateByMs, serial, fromMs, ms, pauses, partialOutages, failing, failures } = heard
+      const key = `${agent} ${lateByMs}`
+      const hasReported = reports.some((one) => one.agent === agent && one.witnessed?.lateByMs === lateByMs)
+      if (hasReported || serial <= (newest.get(key)?.heard.serial ?? -1)) continue
+
+      const startedAt = reporter.witnessed.openedAt + fromMs
+      const seen = { pauses, partialOutages, failures, ...(failing && { failing }) }
+      const result: StageResult = { ...plainResult({ startedAt, endedAt: startedAt + ms }), ...seen }
+      newest.set(key, { ...reporter, agent, result, samples: undefined, partial: true, heard })
+    }
+  }
+  return [...newest.values()]
+}
+
+/** Without agents whose report is only late. An abort doesn't say who was replaced, but the report of a successor does. */
+export function heardOfLost(stage: StageRecord): HeardProcess[] {
+  const names = [...(stage.decision?.excluded ?? []).map(({ name }) => name), ...stage.agents.map(({ agent }) => agent)]
+  return heardIn(stage).filter(({ agent }) => names.includes(agent))
+}
+
+/** The field `replaced`. `openMs`: how long the disturbances may have lasted in which the processes were lost. */
+export function replacedOf(
+  stage: StageSummary,
+  lost: readonly HeardProcess[],
+  openMs: number | null,
+): NonNullable<StageSummary['replaced']> {
+  const all = lost.map(({ heard }) => heard)
+  const ops = all.flatMap(({ stats }) => stats)
+  const isPaced = stage.agents.some(({ latencyFrom }) => latencyFrom === 'intended_start')
+  const hidden = [
+    // These processes didn't look for outages, so their errors may have been one.
+    ...all.flatMap(({ unsureMs, failing }) => [unsureMs, ...(failing?.bursts ?? []).map(({ ms }) => ms)]),
+    ...(isPaced ? [] : ops.map(({ p90Us, maxUs }) => Math.min(maxUs, USUAL_TIMES * p90Us) / 1000)),
+  ]
+  const isHeard = (name: string): boolean => all.some(({ agent, lateByMs }) => agent === name && lateByMs === 0)
+  const isKnown = openMs !== null && (!lacksBeginning(stage) || stage.members.every(isHeard))
+
+  return {
+    mayHideMs: isKnown ? Math.round(Math.max(openMs, ...hidden)) : null,
+    ops: ops.map(({ p90Us, ...figures }) => figures),
+  }
+}

@@ -1,0 +1,187 @@
+/**
+ * Joins the processes that have worked under one name in a stage. An agent that was restarted has several, and of a lost one there
+ * is only its last edition. Pure.
+ */
+
+import {
+  addEndpoints,
+  addFirstBytes,
+  type Measuring,
+  mergeStats,
+  type PerfSample,
+  type StageResult,
+} from '../../../io/mod.ts'
+import { sum } from '../../shared/numbers.ts'
+import type { AgentStage } from './record.ts'
+
+/** From when to when the results have the work of a process, ms after its `startedAt`. That is the start of the stage, also for a successor. */
+export function knownSpanOf({ startedAt, endedAt, lateByMs = 0, soFar }: StageResult): {
+  fromMs: number
+  untilMs: number
+} {
+  const knownAt = soFar === undefined ? endedAt : Math.min(endedAt, soFar.at - soFar.ageMs)
+  return { fromMs: lateByMs, untilMs: Math.max(lateByMs, knownAt - startedAt) }
+}
+
+/** The reports that an entry of a stage's `agents` is made from. */
+export function processesOf(row: AgentStage): readonly AgentStage[] {
+  return row.joined ?? [row]
+}
+
+/** Whether a process has worked from the start of the stage to its end. */
+export function isWhole({ partial, result }: AgentStage): boolean {
+  return !partial && result.lateByMs === undefined
+}
+
+/** How much later than `first` a process has put the start of the stage, ms. A clock that wasn't compared says nothing. */
+export function shiftOf(one: AgentStage, first: AgentStage): number {
+  if (one.isOffsetUnknown === true || first.isOffsetUnknown === true) return 0
+  return Math.max(0, one.result.startedAt + one.offsetMs - (first.result.startedAt + first.offsetMs))
+}
+
+/**
+ * The work of an agent, from its processes in their order. Amounts add up. What can't be added, such as the use of CPUs, is that of the
+ * process that has measured longest. The timeline and the findings of kinds read the processes themselves.
+ */
+export function joinProcesses(processes: readonly [AgentStage, ...AgentStage[]]): AgentStage {
+  const [first] = processes
+  if (processes.length === 1) return first
+
+  const results = processes.map(({ result }) => result)
+  const longest = results.reduce((most, one) => (one.seconds > most.seconds ? one : most))
+  // A successor that had nothing left to do doesn't complete the work of a lost process.
+  const last = processes.findLast(({ result }) => result.seconds > 0 || result.stats.length > 0) ?? first
+  const ending = processes.find(({ partial, result }) => !partial && result.status === 'failed') ?? last
+  const { status, reason, code, cause, exitCode } = ending.result
+  const { soFar: _, lateByMs: __, cause: ___, ...conditions } = longest
+  const { startedAt } = first.result
+  const endedAt = Math.max(
+    ...[first, last].map((one) => startedAt + shiftOf(one, first) + one.result.endedAt - one.result.startedAt),
+  )
+
+  const result: StageResult = {
+    ...conditions,
+    status,
+    reason,
+    code,
+    ...(cause !== undefined && { cause }),
+    exitCode,
+    startedAt,
+    endedAt,
+    ...(last.result.lateByMs !== undefined && { lateByMs: last.result.lateByMs }),
+    ...(last.result.soFar && { soFar: last.result.soFar }),
+    ...amountsOf(results),
+    measuring: measuringOf(results, longest),
+    perf: joinSamples(processes, ({ result }) => result.perf),
+  }
+  return {
+    ...first,
+    joined: processes,
+    result,
+    samples: first.samples && joinSamples(processes, ({ samples = [] }) => samples),
+    late: ending.late,
+    partial: ending.partial && !processes.some(isWhole),
+  }
+}
+
+function amountsOf(results: readonly StageResult[]): Partial<StageResult> {
+  const total = (of: (one: StageResult) => number): number => sum(results, of)
+  const endpoints = addEndpoints(results.map((one) => one.endpoints ?? []))
+  const addresses = addEndpoints(results.map((one) => one.addresses ?? []))
+  const firstByte = addFirstBytes(results.flatMap((one) => one.firstByte ?? []))
+  const errors = Map.groupBy(
+    results.flatMap((one) => one.errorSamples),
+    ({ message }) => message,
+  )
+
+  return {
+    seconds: total((one) => one.seconds),
+    lastLaneDoneSeconds: total((one) => one.lastLaneDoneSeconds),
+    stats: mergeStats(results.map((one) => one.stats)),
+    warmup: {
+      ops: total((one) => one.warmup.ops),
+      bytes: total((one) => one.warmup.bytes),
+      errors: total((one) => one.warmup.errors),
+    },
+    ...(endpoints.length > 0 && { endpoints }),
+    ...(addresses.length > 0 && { addresses }),
+    ...(firstByte.length > 0 && { firstByte }),
+    ...trafficOf(results),
+    errorSamples: [...errors].map(([message, own]) => ({ message, count: sum(own, ({ count }) => count) })),
+    warnings: [...new Set(results.flatMap((one) => one.warnings))],
+    limits: [...new Set(results.flatMap((one) => one.limits))],
+    storage: results.flatMap((one) => one.storage),
+  }
+}
+
+/** The processes have watched the same devices at different times, so their counters add up. */
+function trafficOf(results: readonly StageResult[]): Pick<StageResult, 'traffic'> {
+  const all = results.flatMap(({ traffic }) => traffic ?? [])
+  if (all.length === 0) return {}
+
+  const byId = Map.groupBy(
+    all.flatMap((one) => one.devices),
+    ({ id }) => id,
+  )
+  const devices = [...byId].map(([id, seen]) => {
+    const known = seen.flatMap((one) => one.requests ?? [])
+    const total = (key: keyof (typeof known)[number]): number => sum(known, (one) => one[key])
+    const requests = { stat: total('stat'), list: total('list'), setattr: total('setattr'), folders: total('folders') }
+    return {
+      id,
+      read: sum(seen, ({ read }) => read),
+      written: sum(seen, ({ written }) => written),
+      ...(known.length > 0 && { requests }),
+    }
+  })
+  const ownRead = all.some((one) => one.ownRead === null) ? null : sum(all, (one) => one.ownRead ?? 0)
+  return { traffic: { devices, ownRead } }
+}
+
+function measuringOf(results: readonly StageResult[], longest: StageResult): Measuring {
+  const all = results.map(({ measuring }) => measuring)
+  const hungMs = all.findLast((one) => one.hungMs !== undefined)?.hungMs
+  return {
+    ...longest.measuring,
+    lagMs: Math.max(...all.map(({ lagMs }) => lagMs)),
+    timedOut: sum(all, ({ timedOut }) => timedOut),
+    stalledMs: sum(all, ({ stalledMs }) => stalledMs),
+    ...(hungMs !== undefined && { hungMs }),
+  }
+}
+
+/** A successor's samples begin with an empty one, which then stands for the absence. */
+function joinSamples(
+  processes: readonly [AgentStage, ...AgentStage[]],
+  samplesOf: (one: AgentStage) => readonly PerfSample[],
+): PerfSample[] {
+  const joined: PerfSample[] = []
+  for (const one of processes) {
+    const shift = Math.round(shiftOf(one, processes[0])) / 1000
+    for (const sample of samplesOf(one)) {
+      const second = sample.second + shift
+      // A process that was only cut off may have worked beside its successor.
+      const at = 1 + joined.findLastIndex((earlier) => earlier.second < second)
+      const beside = joined[at]
+      joined[at] = beside === undefined ? { ...sample, second } : withWorkOf(beside, sample)
+    }
+  }
+  return joined
+}
+
+function withWorkOf(sample: PerfSample, other: PerfSample): PerfSample {
+  const added = <Part extends Pick<PerfSample, 'ops' | 'bytes' | 'p50Ns' | 'p99Ns'>>(a: Part, b: Part): Part => ({
+    ...a,
+    ops: a.ops + b.ops,
+    bytes: a.bytes + b.bytes,
+    p50Ns: Math.max(a.p50Ns, b.p50Ns),
+    p99Ns: Math.max(a.p99Ns, b.p99Ns),
+  })
+  return {
+    ...added(sample, other),
+    errors: sample.errors + other.errors,
+    get: added(sample.get, other.get),
+    put: added(sample.put, other.put),
+    meta: added(sample.meta, other.meta),
+  }
+}

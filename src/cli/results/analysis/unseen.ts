@@ -1,0 +1,89 @@
+/** The work of a released iteration that no report shows. It only reads decisions, so all result folders say the same. Pure. */
+
+import type { Exclusion } from '../../../barrier/mod.ts'
+import type { StageSummary, Unseen } from '../../model/mod.ts'
+import { isWhole, knownSpanOf } from './processes.ts'
+import { type AgentStage, figuredProcesses, type StageRecord } from './record.ts'
+
+/** A lost process may take this much of its work with it, ms. */
+const LOST_MS_MAX = 2000
+/** The time of a loss is that of a message at the leader, so it may be this much too late, ms. */
+const DELAY_MS = 1000
+
+/** Nothing if every member has one final report. timeline/left-open.ts adds the disturbances whose end nobody saw. */
+export function unseenIn(stage: StageRecord): Pick<StageSummary, 'unseen'> {
+  const { decision, members } = stage
+  if (decision?.kind !== 'release' || stage.isBeforeEditions) return {}
+
+  const processes = figuredProcesses(stage)
+  const byAgent = Map.groupBy(processes, ({ agent }) => agent)
+  const isFinal = (one: AgentStage): boolean => isWhole(one) && one.result.soFar === undefined
+  const eventful = members.filter((name) => !byAgent.get(name)?.some(isFinal))
+  if (eventful.length === 0) return {}
+
+  const starts = processes.map(({ result, offsetMs }) => result.startedAt + offsetMs)
+  // A new leader has another clock than the one that the agents compared theirs with. Then `openedAt` is the start by its clock.
+  const startAt = Math.max(starts.length === 0 ? 0 : Math.min(...starts), decision.openedAt ?? 0)
+  const unseen = eventful.flatMap((agent) => {
+    const losses = decision.excluded.filter(({ name, reason }) => name === agent && isLoss(reason))
+    return unseenOf(byAgent.get(agent) ?? [], losses, startAt).map((one) => ({ agent, ...one }))
+  })
+  return { unseen }
+}
+
+function isLoss(reason: Exclusion['reason']): boolean {
+  return reason === 'dead' || reason === 'left'
+}
+
+type Found = Omit<Unseen, 'agent'>
+
+/** The processes and the losses of one agent, each in their order. */
+function unseenOf(processes: readonly AgentStage[], losses: readonly Exclusion[], startAt: number): Found[] {
+  if (processes.length + losses.length === 0) return [{ why: 'no_report', fromMs: 0 }]
+
+  const found: Found[] = []
+  const left = [...processes]
+  for (const [at, loss] of losses.entries()) {
+    const lostMs = loss.lostAt === undefined ? undefined : loss.lostAt - startAt
+    const own = left[0] !== undefined && isLostIn(left[0], at, lostMs) ? left.shift() : undefined
+
+    if (own !== undefined) found.push(...lacksOf(own), ...afterLastReport(own, loss, lostMs))
+    // A process that ended before the load began has done nothing.
+    else if (lostMs === undefined || lostMs > 0 || mayWorkOn(loss))
+      found.push({ why: 'no_report', fromMs: Math.max(0, Math.round((losses[at - 1]?.backAt ?? startAt) - startAt)) })
+  }
+
+  // These weren't lost. If one isn't done, the barrier went on while it still worked.
+  for (const one of left) found.push(...lacksOf(one), ...(one.partial ? [from(one, 'worked_on')] : []))
+  return found
+}
+
+/** Whether the loss with this index is that of this process. The first one is that of the process that began the stage. */
+function isLostIn({ result, partial }: AgentStage, index: number, lostMs: number | undefined): boolean {
+  if (result.lateByMs === undefined || index === 0) return result.lateByMs === undefined
+  return lostMs === undefined ? partial : result.lateByMs <= lostMs
+}
+
+/** A host that falls silent may have lost its power, or only its network. A successor shows that it was restarted. */
+function mayWorkOn({ isSilent, backAt }: Exclusion): boolean {
+  return isSilent === true && backAt === undefined
+}
+
+function afterLastReport(one: AgentStage, loss: Exclusion, lostMs: number | undefined): Found[] {
+  const { soFar } = one.result
+  if (soFar === undefined || soFar.isOver) return []
+  if (mayWorkOn(loss)) return [from(one, 'worked_on')]
+
+  const livedOnMs = (lostMs ?? 0) - (soFar.at - one.result.startedAt)
+  return soFar.ageMs > LOST_MS_MAX || livedOnMs > LOST_MS_MAX + DELAY_MS ? [from(one, 'gap')] : []
+}
+
+/** What an edition says that it lacks. */
+function lacksOf({ result }: AgentStage): Found[] {
+  const fromMs = Math.round(knownSpanOf(result).fromMs)
+  return (result.soFar?.unknown ?? []).flatMap((why) => (why === 'holes' ? [] : { why, fromMs }))
+}
+
+function from({ result }: AgentStage, why: Unseen['why']): Found {
+  return { why, fromMs: Math.round(knownSpanOf(result).untilMs) }
+}
