@@ -24,6 +24,7 @@ import { describeWorkload } from './lanes/load/workload-load.ts'
 import { runRequests } from './lanes/request-lane.ts'
 import { RowLane } from './lanes/row-lane.ts'
 import { SharedWalks } from './lanes/shared-walk.ts'
+import { noteStop } from './lanes/stop-time.ts'
 import { ContentPools } from './shared/contents/content.ts'
 import { codeOf, type IoErrorCode, isIoErrorCode, messageOf } from './shared/errors.ts'
 import { Ownership } from './shared/objects/ownership.ts'
@@ -134,7 +135,9 @@ async function runJob(job: Job): Promise<void> {
     if (job.usesRows) {
       state.load = startLoad(state)
       if (state.load !== null) state.outages.shareList(state.load.memory.watchList)
-      threads = openLanes({ lanes: lanes.length, ...job.kept, shared: state.load === null ? 0 : job.kept.shared })
+      const shared = state.load === null ? 0 : job.kept.shared
+      const schedules = job.seats.map(({ schedule }) => schedule)
+      threads = openLanes({ lanes: lanes.length, ...job.kept, shared, schedules })
     }
     send({ kind: 'ready', id: job.id, at: now(), receivedAt })
     if (remote !== null) await renewUntilStart(state, remote)
@@ -273,8 +276,9 @@ function runRows(state: JobState, seated: readonly Seated[], threads: LaneThread
   let isFlowing = false
   while (open.length > 0 && Atomics.load(control, CONTROL.STOP) !== GIVE_UP) {
     let ms = untilBeat(performance.now() - timing.startAt, job.work, isFlowing)
-    for (const { halfMs } of open) ms = Math.min(ms, halfMs)
+    for (const { turnInMs } of open) ms = Math.min(ms, turnInMs)
     threads.turn(ms)
+    load?.memory.copySchedules(performance.now() - timing.startAt)
     beat(state)
     open = open.filter((lane) => lane.serve())
     // They may have waited for operations that have just been recorded.
@@ -362,7 +366,9 @@ function createLane(state: JobState, seat: LaneSeat): Seated {
     warn: (found) => outcome.diagnostics.push(found),
     fail: (code, message, stop) => {
       outcome.failure ??= { code, message }
-      if (stop) stopAll(control)
+      if (!stop) return
+      noteStop(job, performance.now() + state.timing.toEngineClock)
+      stopAll(control)
     },
   }
   return { lane, script: kindOf(job).script(lane, work) }

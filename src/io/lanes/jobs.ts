@@ -4,6 +4,7 @@ import type { Selection } from '../shared/objects/selection.ts'
 import type { Share } from '../shared/objects/shares.ts'
 import type { Diagnostic } from '../shared/results/diagnostics.ts'
 import type { Suspected } from '../shared/results/outages.ts'
+import type { SharedSchedule } from '../shared/schedule.ts'
 import type {
   CleanupWork,
   Containment,
@@ -13,7 +14,6 @@ import type {
   Failure,
   FirstByte,
   PrepareWork,
-  RateSpec,
   StageContext,
 } from '../shared/types.ts'
 import type { Ends } from '../stores/http/connections.ts'
@@ -106,9 +106,10 @@ export interface LaneSeat extends BoardMemory {
   readonly index: number
   /** Positions of the ops that this lane performs in a workload. */
   readonly ops: readonly number[]
-  /** Its position among the lanes that perform the same ops, and their number. They share the rate. */
+  /** Its position among the lanes that perform the same ops, and their number. They share the schedule. */
   readonly peers: { readonly index: number; readonly count: number }
-  readonly rate: RateSpec
+  /** Missing without a fixed rate. */
+  readonly schedule?: SharedSchedule | undefined
 }
 
 /** Memory that the operation log shares with a thread. */
@@ -155,6 +156,7 @@ export interface Job {
   readonly control: SharedArrayBuffer
   /**
    * Float64. [0]: start time by the engine's clock, ms. [1 + lane]: the engine's clock minus the thread's clock, ms.
+   * [1 + lanes]: see stop-time.ts.
    */
   readonly clock: SharedArrayBuffer
   /** Int32 counters from which lanes take the next objects: [op] in a workload, else [0]. Prepares and cleanups add their own. */
@@ -172,6 +174,8 @@ export interface Job {
    */
   readonly variants?: SharedArrayBuffer | undefined
   readonly listings: readonly Listing[]
+  /** This agent's operations, if the stage is an epoch. */
+  readonly epochLength?: number | undefined
   /** Null if the stage repeats no log. */
   readonly replay: ReplayPart | null
   /** Null if no accelerators set the pace. */

@@ -6,8 +6,10 @@ import { isOnRawDevice, placesOf } from '../shared/objects/glob.ts'
 import { putPatternsOf } from '../shared/objects/ownership.ts'
 import { BUCKETS, bucketOf, largestOf, smallestOf } from '../shared/objects/sizes.ts'
 import { movesData, OPERATIONS } from '../shared/operations.ts'
+import { hashNumbers } from '../shared/random.ts'
+import { newSchedule, type SharedSchedule } from '../shared/schedule.ts'
 import { supports } from '../shared/schemes.ts'
-import type { ExecuteWork, RateSpec, StageWork, WorkloadOp } from '../shared/types.ts'
+import type { ExecuteWork, RateSpec, StageContext, StageWork, WorkloadOp } from '../shared/types.ts'
 import { asFolder, isRemote, parseUri } from '../shared/uri.ts'
 import { HELD_FOLDERS_MAX } from '../stores/mod.ts'
 import { hasOneQueue, isOnDevice } from '../stores/mounts.ts'
@@ -73,7 +75,8 @@ export function isOwnOp({ agents }: WorkloadOp, { agent }: { readonly agent: str
 const NO_RATE: RateSpec = { opsPerSecond: null, arrivals: 'fixed' }
 
 /** Lanes that perform the same ops. */
-export interface LaneGroup extends Pick<LaneSeat, 'ops' | 'rate'> {
+export interface LaneGroup extends Pick<LaneSeat, 'ops'> {
+  readonly rate: RateSpec
   readonly lanes: number
 }
 
@@ -90,12 +93,32 @@ export function laneGroups(work: LaneWork, context: { readonly agent: string } |
 }
 
 /** The lanes of all groups. If they are more than `possible`, each group gives up the same share. */
-export function lanesOf(groups: readonly LaneGroup[], possible: number): Pick<LaneSeat, 'ops' | 'rate' | 'peers'>[] {
+export function lanesOf(
+  work: LaneWork,
+  context: StageContext,
+  possible: number,
+): Pick<LaneSeat, 'ops' | 'schedule' | 'peers'>[] {
+  const groups = laneGroups(work, context)
+  const durationMs = isWorkload(work) ? work.durationMs : null
   const wanted = groups.reduce((sum, { lanes }) => sum + lanes, 0)
-  return groups.flatMap(({ ops, rate, lanes }) => {
+  return groups.flatMap(({ ops, rate, lanes }, group) => {
+    const schedule = scheduleOf(rate, group, context, durationMs)
     const count = Math.max(1, Math.min(lanes, Math.floor((lanes * possible) / wanted)))
-    return Array.from({ length: count }, (_, index) => ({ ops, rate, peers: { index, count } }))
+    return Array.from({ length: count }, (_, index) => ({ ops, schedule, peers: { index, count } }))
   })
+}
+
+/** Each group, agent and stage has other times. Undefined without a fixed rate. */
+function scheduleOf(
+  { opsPerSecond, arrivals }: RateSpec,
+  group: number,
+  context: StageContext,
+  durationMs: number | null,
+): SharedSchedule | undefined {
+  if (opsPerSecond === null) return undefined
+  const { sequence, agentIndex, agents, working = agents.length } = context
+  const seed = hashNumbers(context.seed, sequence, agentIndex, group)
+  return newSchedule({ perSecond: opsPerSecond, arrivals, seed, phase: (agentIndex % working) / working, durationMs })
 }
 
 /** Whether any lane of the stage has a fixed rate. */

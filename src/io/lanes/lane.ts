@@ -25,10 +25,6 @@ export type Next = 'ready' | 'later' | 'over'
 
 /** What the C module knows about a lane when its load has ended. */
 export interface LoadEnd {
-  /** At a fixed rate: the longest delay, the operations planned for the measured time, and the start of the one after them. */
-  readonly lagMs: number
-  readonly planned: number
-  readonly nextStart: number
   /** Turns of each entry's stretch. */
   readonly made: readonly number[]
   readonly ranOut: readonly LoadEntry[]
@@ -63,6 +59,10 @@ export interface Script {
   readonly measuredFrom: number
   /** Operations that were planned for the warm-up belong to it if they begin before this time, ms. Default: `measuredFrom`. */
   readonly warmUntil?: number
+  /** After `later`: the time for which the lane waits, ms. 0: it waits for something else. */
+  readonly heldUntil?: number
+  /** Whether `next` only gives an operation after the one before has ended. */
+  readonly takesOne?: boolean
   /** What to wait for after `later`; null: operations of other lanes. */
   readonly wait: Promise<unknown> | null
 }
@@ -121,10 +121,10 @@ export function isStopped(lane: LaneContext): boolean {
   return Atomics.load(lane.control, CONTROL.STOP) !== 0
 }
 
-/** `at`: by the thread's clock, ms. */
-export function startLane({ recorder, timing }: LaneContext, at: number, measuredFrom = at): void {
+/** Times are by the thread's clock, ms. A lane that gets its CPU late measures from the same time as the others. */
+export function startLane({ recorder, timing }: LaneContext, at: number, measuredFrom: number): void {
   recorder.set(HEAD.STARTED_AT, at + timing.toEngineClock)
-  recorder.set(HEAD.MEASURED_AT, Math.max(at, measuredFrom) + timing.toEngineClock)
+  recorder.set(HEAD.MEASURED_AT, measuredFrom + timing.toEngineClock)
 }
 
 /** `at`: by the thread's clock, ms. */

@@ -36,15 +36,21 @@ export async function runRequests(lane: LaneContext, script: Script, thread: Fil
     const next = script.next(op, true)
     if (next === 'over') break
     if (next === 'later') {
-      await (script.wait ?? pause(LOOK_MS))
+      const { heldUntil = 0 } = script
+      await (heldUntil > 0 ? pauseUntil(lane, heldUntil) : (script.wait ?? pause(LOOK_MS)))
       last = performance.now()
       if (isStopped(lane) || last >= script.deadline) break
       continue
     }
     const startAt = Math.max(op.startAt, script.resumeAt)
-    if (startAt > 0) await pauseUntil(lane, Math.min(startAt, script.deadline))
     op.begunAt = performance.now()
-    if (isStopped(lane) || op.begunAt >= script.deadline) {
+    // If the lane is free and the operation is due before the deadline, a late timer doesn't cancel it.
+    const turnAt = Math.max(startAt, op.begunAt)
+    if (startAt > op.begunAt) {
+      await pauseUntil(lane, Math.min(startAt, script.deadline))
+      op.begunAt = performance.now()
+    }
+    if (isStopped(lane) || turnAt >= script.deadline) {
       script.drop(op)
       last = op.begunAt
       break

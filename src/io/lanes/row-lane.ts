@@ -50,15 +50,22 @@ export class RowLane {
   /** The next operation waits for one of another lane. */
   isHeld = false
   #lastEnd = 0
-  /** How soon the lane needs its next turn, ms: when it has done half of what was written ahead. */
-  halfMs: number
+  /** The time in which the lane does half of what was written ahead, ms. */
+  #halfMs: number
 
   constructor(lane: LaneContext, script: Script, queue: RowQueue, load: RunningLoad | null) {
     this.lane = lane
     this.#script = script
     this.#queue = queue
     this.#reader = load === null ? null : new LoadReader(lane, queue, load)
-    this.halfMs = load === null ? 1 : Number.POSITIVE_INFINITY
+    this.#halfMs = load === null ? 1 : Number.POSITIVE_INFINITY
+  }
+
+  /** How soon the lane needs its next turn, ms. A thread that has finished all its rows calls by itself. */
+  get turnInMs(): number {
+    const { heldUntil = 0, takesOne = false } = this.#script
+    if (this.isHeld && heldUntil > 0) return Math.max(0, heldUntil - performance.now())
+    return takesOne && !this.isHeld ? Number.POSITIVE_INFINITY : this.#halfMs
   }
 
   begin(): void {
@@ -111,7 +118,7 @@ export class RowLane {
     queue.hear(told)
     if (!hasEnded) return
     this.#reader = null
-    this.halfMs = 1
+    this.#halfMs = 1
     this.#lastEnd = queue.time(MARK_TIME.ENDED)
     this.#script.endLoad(reader.end())
   }
@@ -124,6 +131,7 @@ export class RowLane {
     for (; this.#read !== finished; this.#read = (this.#read + 1) | 0) {
       const op = this.#ops[this.#read & mask] as Operation
       const at = queue.at(this.#read & mask)
+      op.startAt = times[at + ROW.START] as number
       op.begunAt = times[at + ROW.BEGUN] as number
       this.#record(op, at, false)
     }
@@ -141,7 +149,7 @@ export class RowLane {
     // A lane that had to wait seems slower than it is.
     const wanted = this.#read === this.#written ? 2 * this.#ahead : Math.ceil(AHEAD_MS / Math.max(ms, Number.EPSILON))
     this.#ahead = Math.max(AHEAD_MIN, Math.min(this.#queue.extra, wanted))
-    this.halfMs = Math.min(TURN_MS_MAX, (this.#ahead * ms) / 2)
+    this.#halfMs = Math.min(TURN_MS_MAX, (this.#ahead * ms) / 2)
   }
 
   /** `wasAgain`: it is the extra row, after which the lane waits as it does after a failure. */
@@ -231,7 +239,9 @@ export class RowLane {
   #write(): void {
     this.isHeld = false
     while (((this.#written - this.#read) | 0) < this.#ahead) {
-      const next = this.#script.next(this.#next, this.#written === this.#read && this.#again === null)
+      const isAlone = this.#written === this.#read && this.#again === null
+      if (this.#script.takesOne === true && !isAlone) break
+      const next = this.#script.next(this.#next, isAlone)
       if (next !== 'ready') {
         this.isHeld = next === 'later'
         if (next === 'over' || this.#isLate()) this.#isOver = true

@@ -25,19 +25,6 @@ static uint64_t random_of(Chooser *c) {
 static Int below(Chooser *c, Int n) { return RARELY(n == 1) ? 0 : (Int)((unsigned __int128)random_of(c) * (uint64_t)n >> 64); }
 static double fraction(Chooser *c) { return (random_of(c) >> 11) * 0x1p-53; }
 
-/** For 0 < x <= 1, to 7 digits. The C library's would need glibc 2.29. */
-static double logarithm(double x) {
-  int halvings = 0;
-  for (; x < 0.7; x *= 2) halvings++;
-  double y = (x - 1) / (x + 1), y2 = y * y;
-  return 2 * y * (1 + y2 * (1. / 3 + y2 * (1. / 5 + y2 / 7))) - halvings * 0.6931471805599453;
-}
-
-double next_gap(Chooser *c) {
-  const Seat *s = c->seat;
-  return s->interval * (s->arrivals == FIXED ? 1 : s->arrivals == UNIFORM ? 2 * fraction(c) : -logarithm(1 - fraction(c)));
-}
-
 /** The same order as Permutation in shared/objects/permutation.ts, because agents with and without this module share an epoch. */
 static Int shuffled(Int index, Int count, Int seed) {
   if (seed < 0) return index;
@@ -59,7 +46,7 @@ static Int shuffled(Int index, Int count, Int seed) {
 
 Chooser new_chooser(Load *load, Int lane) {
   const Seat *seat = AT(Seat, load, load->seats) + lane;
-  Chooser c = {load, seat, AT(Progress, load, seat->progress), 0, seat->seed};
+  Chooser c = {load, AT(Progress, load, seat->progress), 0, seat->seed};
   c.random = random_of(&c);
   for (Int i = 0; i < load->entry_count; i++) c.weights += c.progress[i].weight;
   return c;
@@ -180,10 +167,11 @@ static bool choose_once(Chooser *c, Entry *e, Progress *own, Row *r) {
   return false;
 }
 
-static bool choose_in_stretch(Chooser *c, const Entry *e, Progress *own, Row *r) {
+static bool choose_in_stretch(Chooser *c, Entry *e, Progress *own, Row *r) {
   // Outside of epochs, each file is renamed and at once renamed back.
   Int visits = e->kind == RENAME && !e->is_epoch ? 2 : 1;
-  if (own->count == 0 || (e->is_epoch && own->made == own->count)) return false;
+  if (RARELY(e->shares_stretch)) own->made = atomic_fetch_add(&e->cursor, 1);
+  if (own->count == 0 || (e->is_epoch && own->made >= own->count)) return false;
 
   Int made = own->made++;
   Int turn = own->first + own->step * shuffled(made / visits % own->count, own->count, e->shuffle);

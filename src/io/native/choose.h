@@ -1,4 +1,4 @@
-// Chooses the operations of one lane from its load: the entry by weight, then the file, the offset and the start.
+// Chooses the operations of one lane from its load: the entry by weight, then the file and the offset.
 #ifndef CHOOSE_H
 #define CHOOSE_H
 
@@ -7,7 +7,6 @@
 
 typedef struct {
   Load *load;
-  const Seat *seat;
   Progress *progress;
   Int weights;
   uint64_t random;
@@ -19,7 +18,5 @@ Chooser new_chooser(Load *load, Int lane);
  * back. False if the lane has nothing left to do.
  */
 bool choose(Chooser *c, Row *r);
-/** The time from one start to the next, ms. */
-double next_gap(Chooser *c);
 
 #endif

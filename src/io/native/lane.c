@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "lane.h"
 #include "progress.h"
+#include "schedule.h"
 #include "urgency.h"
 #include <errno.h>
 #include <stdlib.h>
@@ -23,6 +24,8 @@ static bool join_load(Lane *l, Load *load, Int index) {
   l->load = load;
   l->marks->loading = 1;
   l->chooser = new_chooser(load, index);
+  At schedule = AT(Seat, load, load->seats)[index].schedule;
+  l->schedule = schedule ? AT(Schedule, load, schedule) : 0;
   l->folders = (Folders){.load = load, .lane = index, .held = calloc(load->held_folders, sizeof(Folder))};
   return l->folders.held && open_tallies(&l->tallies, keys_of(load));
 }
@@ -104,11 +107,14 @@ static void leave_entry(Lane *l) {
 /** Waits until fewer lanes than its limit perform the entry, or the time is up. Returns the time. */
 __attribute__((noinline, cold)) static double enter(Lane *l, Entry *e, double t) {
   SET(l->marks->busy, 0);
+  bool was_held = false;
   for (; !l->entered && !is_over(l, t); t = clock_of(l)) {
     uint32_t used = atomic_load(&e->in_use);
+    was_held |= used >= e->limit;
     if (used >= e->limit) futex_wait(&e->in_use, used, NAP_NS / 10);
     else if (atomic_compare_exchange_strong(&e->in_use, &used, used + 1)) l->entered = e;
   }
+  if (was_held) l->free_at = t;
   return t;
 }
 
@@ -154,30 +160,32 @@ static int64_t aim(Lane *l, const Entry *e, Row *r) {
   return found;
 }
 
+/** Waits until the lane may take from its schedule: after its pause, and never if nothing more is due in time. Returns the time. */
+__attribute__((noinline)) static double await_turn(Lane *l, double t) {
+  const Marks *m = l->marks;
+  if (m->resume > t) t = wait_until(l, m->resume);
+  return m->start + next_due(l->schedule) < m->deadline ? t : wait_until(l, m->deadline);
+}
+
 /** Chooses nothing that would start too late: another lane or stage may need the file. */
 static Row *next_of_load(Lane *l, double *t, int64_t *state) {
   Marks *m = l->marks;
   Load *load = l->load;
-  const Seat *seat = l->chooser.seat;
   Row *r = &l->own;
   leave_entry(l);
   if (RARELY(!has_room(l))) return 0;
-  if (RARELY(seat->interval > 0 && m->next_start == 0)) {
-    m->next_start = m->start + (seat->arrivals == FIXED ? seat->interval * seat->phase : next_gap(&l->chooser));
-  }
-  if (RARELY(m->next_start >= m->deadline || m->resume >= m->deadline)) *t = wait_until(l, m->deadline);
+  if (RARELY(m->resume >= m->deadline)) *t = wait_until(l, m->deadline);
+  else if (RARELY(l->schedule)) *t = await_turn(l, *t);
   if (is_over(l, *t)) return end_load(l, *t);
   bool is_allowed = MOSTLY(load->ops_max < 0) || atomic_fetch_add(&load->taken, 1) < load->ops_max;
   if (RARELY(!is_allowed || !choose(&l->chooser, r))) {
     if (load->ops_max >= 0) atomic_fetch_sub(&load->taken, 1);
     return end_load(l, *t);
   }
-  if (RARELY((r->start = m->next_start) > 0)) {
-    m->planned += r->start >= m->measured_from;
-    m->next_start += next_gap(&l->chooser);
-  }
+  // The time comes after the file: a lane that has no file left would take a time with it.
+  r->start = RARELY(l->schedule) ? m->start + take_due(l->schedule) : 0;
   Entry *e = AT(Entry, load, load->entries) + r->entry;
-  if (RARELY(e->limit > 0)) *t = enter(l, e, wait_until(l, r->start));
+  if (RARELY(e->limit > 0)) *t = enter(l, e, wait_until(l, r->start < m->deadline ? r->start : m->deadline));
   // Opening a folder may hang too.
   SET(m->busy_op, e->op), SET(m->busy, *t);
   *state = aim(l, e, r);
@@ -208,12 +216,12 @@ Row *next_row(Lane *l, double *t) {
   return r;
 }
 
-bool begin_row(Lane *l, Row *r, double t) {
+bool begin_row(Lane *l, Row *r, double turn, double t) {
   r->begun = r->ended = t;
   l->io.apart = 0;
   l->marks->silence = 0;
   SET(l->marks->unfinished, 0);
-  if (is_over(l, t) && r->result != KEPT && r->kind != CLOSE) r->result = NOT_DONE;
+  if (is_over(l, turn) && r->result != KEPT && r->kind != CLOSE) r->result = NOT_DONE;
   SET(l->marks->busy, t);
   return r->result == 0;
 }
@@ -239,12 +247,8 @@ static bool count_plain(Lane *l, const Row *r) {
   if (RARELY(r->result < 0 || l->load->tells_all || r->ended - r->begun > l->load->slow_ms || r->ended > m->deadline)) return false;
   if (RARELY(GET_NOW(l->load->watching) != 0) && is_watched(l->load, r)) return false;
   bool is_warm = r->begun < m->measured_from || (is_paced && r->start < m->measured_from && r->begun < m->warm_until);
-  // These two decide when the lane's measured time begins.
+  // This one decides when the lane's measured time begins.
   if (RARELY(is_warm && r->ended >= m->measured_from)) return false;
-  if (RARELY(is_paced)) {
-    if (!is_warm && !l->has_measured) return l->has_measured = true, false;
-    if (r->begun - r->start > m->lag) m->lag = r->begun - r->start;
-  }
   enum Kind kind = AT(Entry, l->load, l->load->entries)[r->entry].kind;
   int64_t bytes = 1 << kind & (1 << RANGE | 1 << GET | 1 << PUT | 1 << WRITE) ? (int64_t)r->result : 0;
   uint32_t key = (r->entry * l->load->endpoints + l->endpoint) * (SIZE_BUCKETS + 1) + (is_warm ? WARM_BUCKET : bucket_of(bytes));
@@ -262,8 +266,36 @@ __attribute__((noinline, cold)) static void tell(Lane *l, const Row *r) {
   if (failed || told - atomic_load(&m->heard) == (l->mask + 1) / 2) ring_bell();
 }
 
+/** Counts how long a row of the schedule has waited for this lane. As `LaneWaits` in lanes/counters/lane-waits.ts. */
+__attribute__((noinline)) static void note_wait(Lane *l, const Row *r) {
+  Marks *m = l->marks;
+  if (r->result == NOT_DONE) return;
+  if (r != &l->own) {
+    // A retry and the pause before it have kept the lane busy.
+    l->free_at = r->ended;
+    return;
+  }
+
+  double turn = l->free_at > r->start ? l->free_at : r->start;
+  l->free_at = turn + r->ended - r->begun;
+  if (r->begun - r->start > GET_NOW(m->lag)) SET(m->lag, r->begun - r->start);
+  if (r->start < m->measured_from) return;
+
+  SET(m->planned, GET_NOW(m->planned) + 1);
+  if (turn <= r->start) return;
+  SET(m->queued, GET_NOW(m->queued) + 1);
+  SET(m->queued_ms, GET_NOW(m->queued_ms) + turn - r->start);
+}
+
+/** The time was up before a row of the load could begin. If it was due, JavaScript counts its wait. */
+__attribute__((noinline, cold)) static void drop_row(Lane *l, const Row *r) {
+  if (l->load->ops_max >= 0) atomic_fetch_sub(&l->load->taken, 1);
+  if (l->schedule) tell(l, r);
+}
+
 void end_row(Lane *l, Row *r) {
   Marks *m = l->marks;
+  if (RARELY(l->schedule)) note_wait(l, r);
   if (MOSTLY(r == &l->own && count_plain(l, r))) return;
   r->moving = moving_ms(m, r, l->io.apart);
   bool is_again = r == &l->rows[l->mask + 1], failed = has_failed(r->result);
@@ -274,7 +306,7 @@ void end_row(Lane *l, Row *r) {
     if (failed || is_again) ring_bell();
   } else if (r->result == KEPT) SET(m->kept, GET_NOW(m->kept) + 1);
   else if (r->result != NOT_DONE) tell(l, r);
-  else if (l->load->ops_max >= 0) atomic_fetch_sub(&l->load->taken, 1);
+  else drop_row(l, r);
 }
 
 /**
@@ -290,8 +322,13 @@ __attribute__((noinline, cold)) static double perform_anew(Lane *l, Row *r) {
 }
 
 static double perform_row(Lane *l, Row *r, double t) {
-  if (RARELY(r->start > t || l->marks->resume > t)) t = wait_until(l, start_of(l, r));
-  if (MOSTLY(begin_row(l, r, t))) {
+  double turn = t;
+  if (RARELY(r->start > t || l->marks->resume > t)) {
+    double start = start_of(l, r);
+    if (start > t) turn = start;
+    t = wait_until(l, start);
+  }
+  if (MOSTLY(begin_row(l, r, turn, t))) {
     r->result = perform(&l->io, r, name_of(l, r));
     if (RARELY(r->result < 0) && (r->result == -ESTALE || r->result == -ENOTCONN)) r->result = perform_anew(l, r);
     t = clock_of(l);

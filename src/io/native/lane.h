@@ -33,7 +33,8 @@ typedef struct {
   Tallies tallies;
   Row own; char own_name[NAME]; // the current row of the load
   Int endpoint;
-  bool has_measured;
+  Schedule *schedule; // null without a fixed rate
+  double free_at;     // see lanes/counters/lane-waits.ts
   Entry *entered;     // whose limit of concurrency this lane counts against
 } Lane;
 
@@ -55,8 +56,11 @@ double await_start(Lane *l);
  * which is read again after anything slow.
  */
 Row *next_row(Lane *l, double *t);
-/** Begins a row at `t`. False if its result is known without performing it. */
-bool begin_row(Lane *l, Row *r, double t);
+/**
+ * Begins a row at `t`. False if its result is known without performing it. `turn`: when it was due and the lane was free. If that was
+ * before the deadline, a late timer doesn't cancel the row.
+ */
+bool begin_row(Lane *l, Row *r, double turn, double t);
 /** Counts a row, or leaves it to JavaScript. */
 void end_row(Lane *l, Row *r);
 /** Performs rows by blocking system calls until there are none, or only one. `t`: the time. Returns it again. */

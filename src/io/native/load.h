@@ -57,7 +57,8 @@ typedef struct {
   /** Of puts: `least` to `most`, or one of `size_count` in `sizes`. Below 0: the part knows them. */
   Int least, most; At sizes; Int size_count;
   At tag;
-  Int pad2[5];
+  Int shares_stretch;
+  Int pad2[4];
 } Entry;
 
 /**
@@ -66,9 +67,19 @@ typedef struct {
  */
 typedef struct { Int weight, first, step, count, made, removed, ran_out, seed, period, written; } Progress;
 
-/** `interval`: between starts, ms; 0: no fixed rate. `phase`: the first start, as a share of it, if `arrivals` are FIXED. */
-typedef struct { double interval, phase; Int arrivals, seed; At progress; } Seat;
 enum Arrivals { FIXED, UNIFORM, EXPONENTIAL };
+enum { TICKS_PER_GAP = 4096 };
+
+/** See shared/schedule.ts. It fills one cache line. */
+typedef struct {
+  _Atomic Int ticks, drawn;
+  double per_second, first_ms;
+  Int arrivals, seed;
+  Int pad[2];
+} Schedule;
+
+/** `schedule`: 0 without a fixed rate. */
+typedef struct { At schedule; Int seed; At progress; } Seat;
 
 typedef struct {
   _Atomic Int owners, taken; Int pad[6];

@@ -114,7 +114,7 @@ static void begin_next(Ring *ring, Lane *l, uint32_t number, double *t) {
     if (RARELY((r = next_row(l, t)) == 0)) return;
     bool is_block = r->kind == RANGE || r->kind == WRITE;
     if (RARELY(!is_block || r->result != 0 || r->start > *t)) return hand_over(ring, number, WHOLE_ROW, r, 0);
-    if (RARELY(!begin_row(l, r, *t))) continue;
+    if (RARELY(!begin_row(l, r, *t, *t))) continue;
     Transfer first;
     r->result = begin_block(&l->io, r, name_of(l, r), &first);
     if (RARELY(r->result != 0)) return hand_over(ring, number, WHOLE_ROW, r, 0);

@@ -112,11 +112,10 @@ typedef struct {
   _Atomic double busy;      // when the row in progress began; 0: there is none
   _Atomic double moved;     // when a long row last made progress
   _Atomic double kept;      // files that the load found with the right size
-  // Known when the load has ended.
-  double lag;               // longest delay after a planned start
-  double planned;           // rows that were planned for the measured time
-  double next_start;        // of the first row that wasn't chosen any more
-  double ended;
+  _Atomic double lag;       // at a fixed rate: the longest delay of a row after it was due
+  _Atomic double planned;   // rows that were due in the measured time
+  _Atomic double queued;    // those of them that have waited for a free lane
+  double ended;             // of the load
   _Atomic uint32_t told;    // rows of the load that the lane has written
   _Atomic uint32_t heard;   // those that JavaScript has read
   _Atomic uint32_t loading; // 1 until the load has ended
@@ -126,7 +125,7 @@ typedef struct {
   _Atomic double unfinished; // bytes that the row in progress has transferred
   _Atomic double long_call;  // 1 while it is in a call that can't show progress
   double silence;            // its longest time without progress so far, ms
-  char pad3[8];
+  _Atomic double queued_ms;  // the sum of the waits of `queued`
 } Marks;
 
 // A system call leaves the CPU's branch predictors and instruction cache cold. So the code for a cached block should run straight through.

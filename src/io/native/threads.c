@@ -49,7 +49,7 @@ uint32_t take_turns(Thread **all, uint32_t count, uint32_t seen, double ms) {
 static void work_alone(Thread *thread) {
   Lane *l = thread->lanes[0];
   if (!await_work(thread)) return;
-  bool is_paced = l->load ? l->chooser.seat->interval > 0 : atomic_load(&l->marks->halt) == RUNS && l->rows[0].start > 0;
+  bool is_paced = l->load ? l->schedule != 0 : atomic_load(&l->marks->halt) == RUNS && l->rows[0].start > 0;
   perform_rows(l, await_start(l), true);
   SET(l->marks->busy, 0);
   if (!is_paced) sleep_ns(OTHERS_BEGIN_NS);

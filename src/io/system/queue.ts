@@ -1,5 +1,6 @@
 /** The JavaScript side of a lane's queue: see native/row.h. */
 
+import type { SharedSchedule } from '../shared/schedule.ts'
 import { encodeName } from './names.ts'
 import { HALT, KIND, MARK, MARK_TIME, MARKS_BYTES, NAME_BYTES, ROW, ROW_BYTES, ROW_WORD } from './rows.ts'
 import { systemError } from './system-error.ts'
@@ -165,4 +166,6 @@ export interface LaneSizes {
   readonly transferBytes: number
   /** Threads that lanes share through io_uring; 0: each lane has its own. */
   readonly shared: number
+  /** Of each lane with a fixed rate. Only workers need them: the C module has them in its load. */
+  readonly schedules?: readonly (SharedSchedule | undefined)[]
 }

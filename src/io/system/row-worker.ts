@@ -27,13 +27,14 @@ import { errnoOf } from '../shared/errno.ts'
 import { codeOf } from '../shared/errors.ts'
 import { CHUNK_BYTES, PAGE_BYTES } from '../shared/limits.ts'
 import { PROGRESS_BYTES } from '../shared/progress.ts'
+import { Schedule } from '../shared/schedule.ts'
 import type { DataSpec } from '../shared/types.ts'
 import { guessUnit, pageAligned, SECTOR_MIN } from './direct-io.ts'
 import { RowQueue } from './queue.ts'
 import { RowProgress } from './row-progress.ts'
 import { countFiles, hasHoles } from './row-searches.ts'
 import { CLOSED, hasRows, PATH_BYTES, type RowWorkerData, UP } from './row-workers.ts'
-import { FLAG, HALT, KIND, MARK, MARK_TIME, RESULT, ROW, ROW_WORD, UPPER_HALF } from './rows.ts'
+import { FLAG, HALT, KIND, MARK, MARK_TIME, RESULT, ROW, ROW_WORD, UPPER_HALF, WHEN_DUE } from './rows.ts'
 
 const { O_RDONLY, O_WRONLY, O_CREAT, O_EXCL, O_NOFOLLOW = 0, O_NONBLOCK = 0, O_DIRECT = 0 } = constants
 const SAFE = O_NOFOLLOW | O_NONBLOCK
@@ -43,7 +44,8 @@ const NAP_MS = 100
 /** EAGAIN usually passes at once; from a pipe it may last forever. */
 const TRIES_MAX = 100
 
-const { memory, rows, files, bell, timeOrigin }: RowWorkerData = workerData
+const { memory, rows, files, bell, timeOrigin, schedule: shared }: RowWorkerData = workerData
+const schedule = shared === undefined ? null : new Schedule(shared)
 const queue = new RowQueue(memory, rows, PATH_BYTES)
 const { words, times } = queue
 const rings = new Int32Array(bell)
@@ -433,14 +435,27 @@ function waitUntil(start: number): number {
   return at
 }
 
+/** When the row is due and the lane is free. If that is before the deadline, a late timer doesn't cancel the row. */
+function turnOf({ at }: Row, deadline: number): number {
+  const resumeAt = Math.min(times[MARK_TIME.RESUME] ?? 0, deadline)
+  if (schedule === null || times[at + ROW.START] !== WHEN_DUE)
+    return Math.max(times[at + ROW.START] ?? 0, resumeAt, clock())
+
+  const freeAt = waitUntil(resumeAt)
+  if (freeAt >= deadline || isStopped()) return freeAt
+  const dueAt = (times[MARK_TIME.START] ?? 0) + schedule.take()
+  times[at + ROW.START] = dueAt
+  return Math.max(dueAt, freeAt)
+}
+
 function runRow(slot: number): void {
   const row = new Row(slot)
   const deadline = times[MARK_TIME.DEADLINE] ?? 0
-  const start = Math.max(times[row.at + ROW.START] ?? 0, times[MARK_TIME.RESUME] ?? 0)
+  const start = turnOf(row, deadline)
   apart = 0
   const isKept = row.kind === KIND.PUT && row.has(FLAG.KEEP) && isThere(row)
   const begun = row.kind === KIND.CLOSE ? clock() : waitUntil(Math.min(start, deadline))
-  const isOver = row.kind !== KIND.CLOSE && (begun >= deadline || isStopped())
+  const isOver = row.kind !== KIND.CLOSE && (start >= deadline || isStopped())
   words[MARK.BUSY_OP] = row.word(ROW_WORD.OP)
   progress.begin(begun)
   const result = isKept ? RESULT.KEPT : isOver ? RESULT.NOT_DONE : resultOf(row)

@@ -1,6 +1,7 @@
 /** Lanes for systems without the C module: one worker for each, which performs the same rows through `node:fs`. */
 
 import { Worker } from 'node:worker_threads'
+import type { SharedSchedule } from '../shared/schedule.ts'
 import { type LaneSizes, type LaneThreads, RowQueue } from './queue.ts'
 import { HALT, MARK, NAME_BYTES, queueBytes } from './rows.ts'
 
@@ -13,6 +14,7 @@ export interface RowWorkerData {
   readonly bell: SharedArrayBuffer
   /** `performance.timeOrigin` of that thread. */
   readonly timeOrigin: number
+  readonly schedule: SharedSchedule | undefined
 }
 
 /** In a package it is JavaScript, see scripts/dist.js. */
@@ -25,14 +27,15 @@ const START_WITHIN_MS = 10_000
 export const UP = 1
 export const CLOSED = 2
 
-export function openWorkers({ lanes, rows, files }: LaneSizes): LaneThreads {
+export function openWorkers({ lanes, rows, files, schedules = [] }: LaneSizes): LaneThreads {
   const bell = new SharedArrayBuffer(4)
   const rings = new Int32Array(bell)
   const length = Math.min(rows, ROWS_MAX)
   const memories = Array.from({ length: lanes }, () => new SharedArrayBuffer(queueBytes(length, PATH_BYTES)))
   const queues = memories.map((memory) => new RowQueue(memory, length, PATH_BYTES))
-  const workers = memories.map((memory) => {
-    const workerData: RowWorkerData = { memory, rows: length, files, bell, timeOrigin: performance.timeOrigin }
+  const workers = memories.map((memory, lane) => {
+    const { timeOrigin } = performance
+    const workerData: RowWorkerData = { memory, rows: length, files, bell, timeOrigin, schedule: schedules[lane] }
     return new Worker(ENTRY, { workerData })
   })
   // They must be up before the stage starts.

@@ -55,11 +55,15 @@ export const MARK = {
 /** The same in words of 8 bytes. */
 export const MARK_TIME = {
   ...{ START: 18, DEADLINE: 19, RESUME: 20, WAITED: 21, BEGUN: 22, MEASURED_FROM: 23, WARM_UNTIL: 24 },
-  ...{ BUSY: 25, MOVED: 26, KEPT: 27, LAG: 28, PLANNED: 29, NEXT_START: 30, ENDED: 31, OCCUPIED: 34, UNAIDED: 35 },
+  ...{ BUSY: 25, MOVED: 26, KEPT: 27, LAG: 28, PLANNED: 29, QUEUED: 30, ENDED: 31, OCCUPIED: 34, UNAIDED: 35 },
   UNFINISHED: 36,
   LONG_CALL: 37,
+  QUEUED_MS: 39,
 } as const
 export const MARKS_BYTES = 320
+
+/** As the START of a row, only for workers: the worker takes the time from its schedule, and writes it there. */
+export const WHEN_DUE = -1
 
 /** Positions in a row, in words of 8 bytes. */
 export const ROW = {

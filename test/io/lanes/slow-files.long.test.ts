@@ -7,6 +7,7 @@ import { CONTROL, HEAD, newBoard, newCounts, openBoard, Recorder } from '../../.
 import { ErrorCounter } from '../../../src/io/lanes/counters/error-counts.ts'
 import type { Job } from '../../../src/io/lanes/jobs.ts'
 import { type LaneContext, startLane } from '../../../src/io/lanes/lane.ts'
+import { lanesOf } from '../../../src/io/lanes/lane-plan.ts'
 import { describeWorkload } from '../../../src/io/lanes/load/workload-load.ts'
 import { SharedWalks } from '../../../src/io/lanes/shared-walk.ts'
 import type { ExecuteWork, OpStats } from '../../../src/io/mod.ts'
@@ -29,7 +30,7 @@ function laneFor(work: ExecuteWork): LaneContext {
     index: 0,
     ops: [0],
     peers: { index: 0, count: 1 },
-    rate: work.rate,
+    schedule: lanesOf(work, context(), 1)[0]?.schedule,
     board: newBoard(BUCKETS),
     counts: newCounts(BUCKETS),
   }

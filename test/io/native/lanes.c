@@ -48,6 +48,7 @@ typedef struct {
   Entry entries[3];
   Part part;
   Base base;
+  Schedule schedule;
   Seat seats[LANES];
   Progress progress[LANES][3];
   Int form, root;
@@ -75,6 +76,11 @@ static Example *new_load(uint32_t lanes, int direct, Int ops_max, Int entry_coun
     for (int i = 0; i < 3; i++) x->progress[n][i] = (Progress){.weight = 1, .first = n, .step = lanes};
   }
   return x;
+}
+
+static void set_rate(Example *x, double per_second, enum Arrivals arrivals) {
+  x->schedule = (Schedule){.per_second = per_second, .arrivals = arrivals};
+  for (Int n = 0; n < x->load.lanes; n++) x->seats[n].schedule = PLACE(schedule);
 }
 
 typedef struct { double counted, bytes, in_histograms, told; } Outcome;
@@ -126,6 +132,14 @@ static void test_loads(int direct, uint32_t lanes_each) {
   o = run_load(new_load(ALL, direct, OPS, lanes_each > 1 ? 2 : 3, mix), lanes_each, 0);
   CHECK(o.counted == OPS && o.told == 0);
 
+  // Threads that share a schedule take each time once, also through a ring.
+  x = new_load(ALL, direct, OPS, 1, mix);
+  set_rate(x, 1900, FIXED);
+  x->load.owners++;
+  o = run_load(x, lanes_each, 0);
+  CHECK(o.counted == OPS && x->schedule.ticks == OPS * TICKS_PER_GAP);
+  leave_load(&x->load);
+
   // With an operation log, JavaScript hears of every row, and the lanes wait for it.
   x = new_load(ALL, direct, OPS, 1, mix);
   x->load.tells_all = 1;
@@ -133,7 +147,8 @@ static void test_loads(int direct, uint32_t lanes_each) {
   CHECK(o.counted == 0 && o.told == OPS);
 
   x = new_load(1, 0, 10, 1, &(Entry){.kind = RENAME, .order = STRETCH, .shuffle = -1});
-  x->progress[0][0].count = 3, x->seats[0].interval = 0.1, x->seats[0].arrivals = EXPONENTIAL;
+  x->progress[0][0].count = 3;
+  set_rate(x, 10000, EXPONENTIAL);
   o = run_load(x, 1, 0);
   CHECK(o.counted + o.told == 10 && exists("item-00") && exists("item-01") && exists("item-02"));
 

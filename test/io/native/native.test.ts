@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import { LAYOUT, NAMINGS, ORDERS } from '../../../src/io/lanes/load/load-layout.ts'
+import { ARRIVALS, LAYOUT, NAMINGS, ORDERS } from '../../../src/io/lanes/load/load-layout.ts'
 import { BUCKETS } from '../../../src/io/shared/objects/sizes.ts'
 import { HISTOGRAM_LENGTH } from '../../../src/io/shared/results/histogram.ts'
 import {
@@ -65,7 +65,7 @@ it.skipIf(!hasCompiler)('rows.ts and load-layout.ts describe the layouts of the 
     ['sizeof(Row)', ROW_BYTES],
     ['COUNTERS', HISTOGRAM_LENGTH],
     ['SIZE_BUCKETS', BUCKETS],
-    ...[ORDERS, NAMINGS].flatMap((names) => names.map((name, at) => [name.toUpperCase(), at])),
+    ...[ORDERS, NAMINGS, ARRIVALS].flatMap((names) => names.map((name, at) => [name.toUpperCase(), at])),
     ...Object.entries(LAYOUT).flatMap(([type, names]) => [
       [`sizeof(${type})`, 8 * names.length],
       ...names.flatMap((name, at) => (name === '_' ? [] : [[`offsetof(${type}, ${name})`, 8 * at]])),
@@ -81,7 +81,7 @@ it.skipIf(!hasCompiler)('rows.ts and load-layout.ts describe the layouts of the 
 
 it('each C file only includes the headers of files before it', () => {
   const order =
-    'row load system urgency cache contents tally progress files names choose lane deputy ring threads module'.split(
+    'row load system urgency cache contents tally progress files names choose schedule lane deputy ring threads module'.split(
       ' ',
     )
   const folder = `${root}/src/io/native`

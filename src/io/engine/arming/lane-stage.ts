@@ -127,7 +127,7 @@ export class LaneStage {
     if (native() === null && urisOf(work).some((uri) => kindOf(uri) === 'files')) {
       this.warnings.push(diagnostic('NO_NATIVE_MODULE', { reason: moduleAdvice() }))
     }
-    const lanes = lanesOf(groups, possible)
+    const lanes = lanesOf(work, this.context, possible)
     const slots = slotsFor(work)
     const rows = rowsOf('ops' in work ? work : {})
     const host = { cpus: usableCpus(), memoryBytes: usableMemory() }
@@ -154,7 +154,7 @@ export class LaneStage {
       usesRows: needsRows(work),
       remote: this.remote,
       control: new SharedArrayBuffer(4 * CONTROL.LENGTH),
-      clock: new SharedArrayBuffer(8 * (1 + lanes.length)),
+      clock: new SharedArrayBuffer(8 * (2 + lanes.length)),
       cursors: new SharedArrayBuffer(4 * 2),
       sources: [],
       listings: [],

@@ -31,6 +31,7 @@ import {
 } from '../meters/gauge.ts'
 import { StageMeter } from '../meters/meter.ts'
 import { measureTraffic } from '../meters/traffic.ts'
+import { unsentOf, withUnsent } from '../meters/unsent.ts'
 import { busyPercent, cpuLimits } from '../meters/warnings.ts'
 import type { Launched } from './launched.ts'
 import { GRACE_MS, untilCallHangs, untilServerIsSilent } from './standstill.ts'
@@ -303,7 +304,9 @@ export class LaneWatch {
     const ends = at(HEAD.ENDED_AT).map((end) => Math.max(0, end - measuredAt) / 1000)
     const seconds = measuredSeconds(boards, this.#load.durationMs)
     const all = withWaiting(collectStats(boards), this.#abandoned(startAt + this.#load.warmupMs))
-    const stats = all.map((one) => (one.job === undefined ? one : { ...one, seconds }))
+    const stats = withUnsent(all, unsentOf(this.#launched, endedAt)).map((one) =>
+      one.job === undefined ? one : { ...one, seconds },
+    )
     const sum = (position: number): number => headSum(boards, position)
     return {
       ...plainResult({ startedAt, endedAt }),

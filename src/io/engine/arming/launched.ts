@@ -3,6 +3,7 @@
 import { type Board, CONTROL, openBoard } from '../../lanes/counters/board.ts'
 import type { ErrorCount, Job, LaneSeat } from '../../lanes/jobs.ts'
 import type { LaneThread } from '../../lanes/pool.ts'
+import { noteStop } from '../../lanes/stop-time.ts'
 import { now } from '../../system/clock.ts'
 import type { OpLog } from '../op-log.ts'
 
@@ -60,6 +61,7 @@ export class Launched {
   }
 
   stop(): void {
+    noteStop(this.job, now())
     Atomics.store(this.control, CONTROL.STOP, 1)
     Atomics.notify(this.control, CONTROL.STOP)
     for (const thread of this.threads) thread.stop(this.job.id)

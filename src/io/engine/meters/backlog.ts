@@ -1,6 +1,7 @@
 /** Whether operations at a fixed rate pile up. With enough lanes they all start on time, so only their ends show it. Pure. */
 
 import { type Board, HEAD, SUM } from '../../lanes/counters/board.ts'
+import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
 import { headSum, slotSum } from './gauge.ts'
 
 /** A fixed rate counts as reached from this share of it. */
@@ -9,6 +10,13 @@ export const RATE_SHARE_MIN = 0.95
 const RISE_MS_MIN = 50
 /** A rise must be this many standard errors, if latencies vary by as much as their mean. */
 const ERRORS_MIN = 2
+/** The wait for a free lane is a large part of a latency from this share of it. */
+const WAIT_SHARE_MIN = 0.2
+/** If this share of the operations has waited, the p99 shows it. */
+const QUEUED_SHARE_MIN = 0.01
+/** Shorter waits come from any hiccup of a host, ms. They only count if it is usual to wait. */
+const WAIT_MS_MIN = 2
+const QUEUED_SHARE_USUAL = 0.25
 
 /** What lanes have measured so far. */
 export interface Progress {
@@ -49,4 +57,28 @@ export function rateBehind(half: Halfway, end: Progress, planned: number, durati
   const chance = (ERRORS_MIN * before) / Math.sqrt(Math.max(1, half.timed))
   const isRising = rise > Math.max(RISE_MS_MIN, chance, ((1 - RATE_SHARE_MIN) * durationMs) / 2)
   return isRising ? (1000 * ended) / half.leftMs : null
+}
+
+/**
+ * Says so if the wait for a free lane is a large part of the mean or of the p99. Example: operations take 100 ms, and 3 % of them have
+ * waited for 40 ms on average. That is 29 % of their latency. Lanes can only be compared if they share a schedule.
+ */
+export function waitWarning(boards: readonly Board[]): Diagnostic | null {
+  const { timed, totalMs } = progressIn(boards)
+  const queued = headSum(boards, HEAD.QUEUED)
+  const queuedMs = headSum(boards, HEAD.QUEUED_MS)
+  if (queued === 0 || timed === 0) return null
+
+  const share = queued / headSum(boards, HEAD.PLANNED)
+  const waitMs = queuedMs / queued
+  if (waitMs < WAIT_MS_MIN && share < QUEUED_SHARE_USUAL) return null
+
+  const meanMs = totalMs / timed
+  const storageMs = meanMs - share * waitMs
+  const isInMean = share * waitMs >= Math.max(WAIT_MS_MIN, WAIT_SHARE_MIN * meanMs)
+  const isInTail = share >= QUEUED_SHARE_MIN && waitMs >= WAIT_SHARE_MIN * (storageMs + waitMs)
+  if (!isInMean && !isInTail) return null
+
+  const rounded = (value: number): number => Number(value.toPrecision(2))
+  return diagnostic('WAITED_FOR_LANES', { percent: rounded(100 * share), ms: rounded(waitMs) })
 }

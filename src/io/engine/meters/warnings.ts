@@ -7,8 +7,9 @@ import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts
 import { CPU_FULL, JUDGED_SECONDS_MIN, THROTTLED_MAX } from '../../shared/results/evidence.ts'
 import type { ExecuteWork, StageResult } from '../../shared/types.ts'
 import type { Launched } from '../arming/launched.ts'
-import { type Halfway, progressIn, RATE_SHARE_MIN, rateBehind } from './backlog.ts'
+import { type Halfway, progressIn, RATE_SHARE_MIN, rateBehind, waitWarning } from './backlog.ts'
 import { busyNs, headSum, totalsOf } from './gauge.ts'
+import { countOf, unsentOf } from './unsent.ts'
 
 /** Without a fixed rate, lanes should spend at least this share of their time in operations. */
 const BUSY_SHARE_MIN = 0.8
@@ -38,14 +39,23 @@ export function loadWarnings(launched: Launched, result: StageResult, half: Half
   const { boards, job } = launched
   const late = describeLate(boards)
   const found = late === '' ? [] : [diagnostic('SLOW_OPERATIONS', { operations: late })]
-  // Lanes plan ahead, so a stage that was cancelled has planned operations that were never due.
-  if (!isPaced(job.work) || result.code === 'CANCELLED') return found
-  return [...found, ...rateWarnings(launched, result, half, late !== '')]
+  if (!isPaced(job.work)) return found
+
+  // A stage that was cancelled may have been about to catch up.
+  const rate = result.code === 'CANCELLED' ? [] : rateWarnings(launched, result, half, late !== '')
+  const namesLanes = rate.some(({ code }) => code === 'RATE_LAGGED')
+  return [...found, ...rate, ...(namesLanes ? [] : waitWarnings(launched))]
+}
+
+/** For the first schedule whose operations had to wait. */
+function waitWarnings({ boards, seats }: Launched): Diagnostic[] {
+  const groups = Map.groupBy(boards, (_, lane) => seats[lane]?.schedule)
+  return [...groups.values()].flatMap((group) => waitWarning(group) ?? []).slice(0, 1)
 }
 
 /** Those of the lanes that have a fixed rate. */
 export function pacedBoards({ boards, seats }: Launched): Board[] {
-  return boards.filter((_, lane) => seats[lane]?.rate.opsPerSecond !== null)
+  return boards.filter((_, lane) => seats[lane]?.schedule !== undefined)
 }
 
 /** Such as "5 gets took 20 s". Empty if no operation held up the end. */
@@ -85,10 +95,13 @@ function rateWarnings(
   const { lagMs, lanes } = measuring
   const [boards, { work }] = [pacedBoards(launched), launched.job]
   const durationMs = (isWorkload(work) ? work.durationMs : null) ?? Number.POSITIVE_INFINITY
-  const [planned, totals] = [headSum(boards, HEAD.PLANNED), totalsOf(boards)]
+  const unsent = unsentOf(launched, result.endedAt).flatMap(({ due }) => due)
+  const warmupMs = isWorkload(work) ? work.warmupMs : 0
+  const planned = headSum(boards, HEAD.PLANNED) + countOf(unsent.filter(([dueMs]) => dueMs >= warmupMs))
+  const totals = totalsOf(boards)
   const ops = totals.ops + totals.errors
   if (seconds < JUDGED_SECONDS_MIN || ops === 0) return []
-  // The end of the stage may cut off the last operation of each lane.
+  // A short queue at the end of the stage may be chance.
   const isShort = ops + lanes < planned && ops < planned * RATE_SHARE_MIN
   const reached = isShort ? ops / seconds : half && rateBehind(half, progressIn(boards), planned, durationMs)
   if (reached === null) return []
@@ -151,7 +164,7 @@ export function withWait(result: StageResult, waitedMs: number | null): StageRes
 /** The longest wait of a workload whose lanes all had a fixed rate and reached it, ms. Otherwise null. */
 export function waitOfLanes({ seats }: Launched, { diagnostics = [], measuring }: StageResult): number | null {
   const isReached = !diagnostics.some(({ code }) => code === 'RATE_NOT_REACHED' || code === 'RATE_LAGGED')
-  return isReached && seats.every(({ rate }) => rate.opsPerSecond !== null) ? measuring.lagMs : null
+  return isReached && seats.every(({ schedule }) => schedule !== undefined) ? measuring.lagMs : null
 }
 
 /** Whether the load may use the page cache, and the devices have transferred less than half of the data. */

@@ -22,15 +22,14 @@ import { diagnostic } from '../../shared/results/diagnostics.ts'
 import type { ExecuteWork } from '../../shared/types.ts'
 import { FileStore } from '../../stores/file.ts'
 import { Operation, type Purpose } from '../../stores/operation.ts'
-import { sleep } from '../../system/clock.ts'
 import { Accelerators } from '../accelerators/pace.ts'
 import { ReplayScript } from '../replay/lane.ts'
 import { ErrorLimits } from './error-limits.ts'
+import { LanePace } from './lane-pace.ts'
 import { LastLook } from './last-look.ts'
 import { buildActions, type LaneAction } from './op-actions.ts'
 import { hasWrongData, originOf } from './origins.ts'
 import { noteOutcome } from './outcomes.ts'
-import { Pacer } from './pacer.ts'
 import { retryPause } from './retries.ts'
 
 const DELETE = OPS.indexOf('delete')
@@ -41,8 +40,6 @@ const DELETE = OPS.indexOf('delete')
  */
 const WARM_LATE_MS_MAX = 250
 const WARM_LATE_SHARE_MAX = 0.1
-/** A lane that has no more starts before the deadline notices a stop within this time, ms. */
-const IDLE_MS = 100
 
 /** An operation that ends this long after the stage's time is worth a note: ms, and a share of that time. */
 const LATE_MS_MIN = 1000
@@ -55,22 +52,23 @@ export class ExecuteLane implements Script {
   /** Null if operations are chosen by weight. */
   readonly #replay: ReplayScript | null
   readonly #accelerators: Accelerators | null
-  /** A step or a script waits for several operations, so a lane takes only one at a time: another lane may be free sooner. */
-  readonly #takesOne: boolean
+  /** Null without a fixed rate. */
+  readonly #pace: LanePace | null
+  /** An operation that has a time, or that a step or a script waits for, isn't taken ahead: another lane may be free sooner. */
+  readonly takesOne: boolean
+  readonly wait = null
+  heldUntil = 0
   readonly #picker: Picker
   readonly #lastLook: LastLook | null
   #weights = 0
   /** An operation that was chosen and waits for other lanes. */
-  #held: LaneAction | null = null
-  #pacer: Pacer | null = null
+  #held: { readonly action: LaneAction; readonly op: Operation } | null = null
   #limits: ErrorLimits | null = null
   measuredFrom = Number.NaN
   warmUntil = Number.NaN
   deadline = Number.NaN
-  #isMeasuring = false
-  /** When the last chosen operation of a replay should start, and when the last finished one ended. */
-  #lastStart = 0
-  #lastEnd = 0
+  /** How long the last operation of the warm-up has reached into the measured time, ms. */
+  #warmOverMs = 0
   /** Whether the files that the lane writes to are closed, and when their sync ended. */
   #isClosed = false
   #syncedAt = 0
@@ -85,7 +83,8 @@ export class ExecuteLane implements Script {
     const { pace } = work
     this.#accelerators = accelerators === null || pace === undefined ? null : new Accelerators(accelerators, pace, work)
     this.#replay = replay === null ? null : new ReplayScript(lane, replay, work)
-    this.#takesOne = this.#accelerators !== null || this.#replay?.isScripted === true
+    this.#pace = lane.seat.schedule === undefined ? null : new LanePace(lane, work, this, this.#replay)
+    this.takesOne = this.#isStepped || this.#pace?.choosesAhead === false
     this.#picker = new Picker(lane)
     this.#lastLook = work.takesLastLook === true ? new LastLook(lane, work) : null
     this.#actions = this.#replay === null ? buildActions(lane, work, this.#picker) : [...this.#replay.actions]
@@ -93,34 +92,22 @@ export class ExecuteLane implements Script {
   }
 
   begin(): void {
-    const { timing, control, seat, random } = this.#lane
+    const { timing, control } = this.#lane
     const { warmupMs, durationMs, errorLimits } = this.#work
     this.measuredFrom = timing.startAt + warmupMs
     this.deadline = this.measuredFrom + (durationMs ?? Number.POSITIVE_INFINITY)
     this.warmUntil = this.measuredFrom + Math.min(WARM_LATE_MS_MAX, WARM_LATE_SHARE_MAX * (durationMs ?? 0))
-    const { opsPerSecond, arrivals } = seat.rate
-    if (opsPerSecond !== null && this.#replay === null) {
-      const { index, count } = seat.peers
-      this.#pacer = new Pacer({ opsPerSecond, arrivals }, count, index / count, timing.startAt, random)
-    }
     this.#limits = errorLimits == null ? null : new ErrorLimits(errorLimits, control, timing.startAt)
   }
 
-  get #isPaced(): boolean {
-    return this.#lane.seat.rate.opsPerSecond !== null
-  }
-
-  /** Whether the next start is after the deadline. Then the lane takes no object, which another lane or stage may need. */
-  get #isIdle(): boolean {
-    return this.#held === null && (this.#pacer?.nextStart ?? 0) >= this.deadline
-  }
-
-  get wait(): Promise<void> | null {
-    return this.#isIdle ? sleep(Math.min(IDLE_MS, this.deadline - performance.now())) : null
+  get #isStepped(): boolean {
+    return this.#accelerators !== null || this.#replay?.isScripted === true
   }
 
   #isWarm({ begunAt, startAt }: Operation): boolean {
-    return begunAt < this.measuredFrom || (this.#isPaced && startAt < this.measuredFrom && begunAt < this.warmUntil)
+    return (
+      begunAt < this.measuredFrom || (this.#pace !== null && startAt < this.measuredFrom && begunAt < this.warmUntil)
+    )
   }
 
   #weigh(): void {
@@ -141,21 +128,40 @@ export class ExecuteLane implements Script {
 
   next(op: Operation, isAlone: boolean): Next {
     if (this.#actions.length === 0) return 'over'
-    if ((this.#takesOne && !isAlone) || this.#isIdle) return 'later'
-    const action = this.#held ?? this.#choose(op)
+    if (this.takesOne && !isAlone) return 'later'
+    this.heldUntil = this.#held === null ? this.#restsUntil() : 0
+    if (this.heldUntil > 0) return 'later'
+
+    const action = this.#held?.action ?? this.#choose(op)
     if (action === null) return 'over'
-    const { gate } = action
+    this.#held = this.#enter(action, op, isAlone) ? null : { action, op }
+    return this.#held === null ? 'ready' : 'later'
+  }
+
+  /** Until when a lane with a fixed rate takes no operation; 0 if it takes one now. */
+  #restsUntil(): number {
+    if (this.#pace === null || this.#pace.choosesAhead) return 0
+    // It would take an object that another stage may need.
+    if (this.#pace.nextDue >= this.deadline) return this.deadline
+    const isPausing = this.resumeAt > 0 && this.resumeAt > performance.now()
+    return isPausing ? Math.min(this.resumeAt, this.deadline) : 0
+  }
+
+  /** Whether nothing holds a chosen operation back. */
+  #enter({ gate }: LaneAction, op: Operation, isAlone: boolean): boolean {
+    const limitedPace = gate?.isAhead === false ? this.#pace : null
+    // An operation that isn't due yet would take the place of one that is.
+    if (limitedPace !== null && op.startAt > performance.now()) {
+      this.heldUntil = Math.min(op.startAt, this.deadline)
+      return false
+    }
     if (gate !== null && !((isAlone || gate.isAhead) && gate.tryEnter(op))) {
-      this.#held = action
-      return 'later'
+      if (limitedPace !== null) limitedPace.wasHeld = true
+      return false
     }
-    if (this.#accelerators !== null && !this.#enterStep(this.#accelerators, op)) {
-      gate?.leave(op)
-      this.#held = action
-      return 'later'
-    }
-    this.#held = null
-    return 'ready'
+    if (this.#accelerators === null || this.#enterStep(this.#accelerators, op)) return true
+    gate?.leave(op)
+    return false
   }
 
   #enterStep(accelerators: Accelerators, op: Operation): boolean {
@@ -175,11 +181,8 @@ export class ExecuteLane implements Script {
       if (action === undefined) break
       op.renew()
       if (action.next(op)) {
-        if (this.#isPaced) {
-          op.startAt = this.#pacer?.next() ?? this.#replay?.next(op) ?? 0
-          this.#lastStart = op.startAt
-          if (op.startAt >= this.measuredFrom && op.startAt < this.deadline) this.#lane.recorder.add(HEAD.PLANNED, 1)
-        }
+        // The time comes after the object: a lane that has no object left would take a time with it.
+        if (this.#pace !== null) op.startAt = this.#pace.take(op)
         return action
       }
       if (opsMax !== null) Atomics.sub(control, CONTROL.TAKEN, 1)
@@ -191,20 +194,19 @@ export class ExecuteLane implements Script {
 
   drop(op: Operation): void {
     op.action?.gate?.leave(op)
+    this.#pace?.noteUnsent(op)
     if (this.#work.opsMax !== null) Atomics.sub(this.#lane.control, CONTROL.TAKEN, 1)
   }
 
-  endLoad({ lagMs, planned, nextStart, made, ranOut }: LoadEnd): void {
-    const { recorder } = this.#lane
-    recorder.raise(HEAD.LAG_MS, lagMs)
-    recorder.add(HEAD.PLANNED, planned)
-    if (this.#pacer !== null) this.#pacer.nextStart = nextStart
+  endLoad({ made, ranOut }: LoadEnd): void {
     this.#picker.noteMade(made)
     for (const entry of ranOut) this.#warnRanOut(entry)
     this.#actions.length = 0
   }
 
   last(op: Operation): boolean {
+    if (this.#held !== null) this.#pace?.noteUnsent(this.#held.op)
+    this.#held = null
     return this.#close(op) || this.#lastLook?.next(op, this.deadline) === true
   }
 
@@ -253,15 +255,13 @@ export class ExecuteLane implements Script {
       return 0
     }
     if (op.step === 'close') return this.#endClose(op, action)
-    const isPaced = this.#isPaced
     if (op.attempt > 1 && !op.isCalledOff) recorder.add(HEAD.REPEATED, 1)
-    else if (isPaced && !op.isCalledOff) this.#noteDelay(op)
-    this.#lastEnd = endedAt
-    const from = isPaced ? op.startAt : begunAt
+    const from = this.#pace === null ? begunAt : op.startAt
     if (op.error === undefined && op.isOverdue(this.#work)) op.error = timedOut(op, this.#work)
     if (op.error !== undefined || this.#lane.outages.isWatching) noteOutcome(this.#lane, op, action)
     const again = op.error === undefined ? 0 : this.#repeatAt(op)
     if (again > 0) return again
+    this.#pace?.noteEnded(op)
     if (endedAt > this.deadline && begunAt >= this.measuredFrom && !isStopped(this.#lane)) this.#noteLate(op, action)
     if (op.step === 'bulk') this.#recordEach(op, action, from)
     else this.#record(op, action, from)
@@ -301,26 +301,16 @@ export class ExecuteLane implements Script {
     if (this.#limits !== null && op.error !== undefined && !isStopped(this.#lane)) this.#heed(this.#limits, op, action)
   }
 
-  /** At a fixed rate: how late the operation has begun, and when the lane began to measure. */
-  #noteDelay(op: Operation): void {
-    const { startAt, begunAt } = op
-    const { recorder, timing } = this.#lane
-    recorder.raise(HEAD.LAG_MS, begunAt - startAt)
-    if (this.#isMeasuring || this.#isWarm(op)) return
-    this.#isMeasuring = true
-    // If the lane has waited for this start, an operation of the warm-up hasn't delayed it.
-    if (startAt >= this.#lastEnd) recorder.set(HEAD.MEASURED_AT, this.measuredFrom + timing.toEngineClock)
-  }
-
   /** After an operation of the warm-up: it isn't counted, so the lane's measured time can't begin before its end. */
   #delayMeasuring({ endedAt }: Operation): void {
     const { recorder, timing } = this.#lane
-    recorder.set(HEAD.MEASURED_AT, Math.max(endedAt, this.measuredFrom) + timing.toEngineClock)
+    this.#warmOverMs = Math.max(0, endedAt - this.measuredFrom)
+    recorder.set(HEAD.MEASURED_AT, this.measuredFrom + this.#warmOverMs + timing.toEngineClock)
   }
 
   #noteLate({ begunAt, endedAt, movingMs }: Operation, { op }: Purpose): void {
     const { recorder } = this.#lane
-    this.#lateShare = (endedAt - this.deadline) / (endedAt - begunAt)
+    if (begunAt < this.deadline) this.#lateShare = (endedAt - this.deadline) / (endedAt - begunAt)
     const stageMs = this.deadline - this.measuredFrom
     if (endedAt - this.deadline < Math.max(LATE_MS_MIN, LATE_SHARE_MIN * stageMs)) return
     // It was only large.
@@ -379,19 +369,17 @@ export class ExecuteLane implements Script {
   finish(lastEnd: number): void {
     const { recorder, timing } = this.#lane
     const at = Math.max(lastEnd, this.#syncedAt)
-    // Such a lane may have waited long for its first operation.
-    if (this.#takesOne) recorder.set(HEAD.MEASURED_AT, this.measuredFrom + timing.toEngineClock)
-    // A lane that was too slow has never chosen its last operations.
-    if (this.#pacer !== null && lastEnd >= this.deadline)
-      recorder.add(HEAD.PLANNED, this.#pacer.countUntil(this.deadline))
-    if (lastEnd >= this.deadline || isStopped(this.#lane)) {
-      // At a fixed rate, the lane may have waited for its next start, which would be after the end.
-      const isWaiting = !isStopped(this.#lane) && (this.#pacer?.nextStart ?? this.#lastStart) >= this.deadline
-      const hasSynced = this.#syncedAt > 0
-      const isCut = this.#lateShare > 0 && !isWaiting && !hasSynced
-      if (isCut) recorder.set(HEAD.LATE_SHARE, this.#lateShare)
-      const until = (isWaiting && !hasSynced) || isCut ? this.deadline : at
-      recorder.set(HEAD.MEASURED_UNTIL, until + timing.toEngineClock)
+    // At a fixed rate, a slow operation only costs work if the lanes haven't caught up by the end.
+    const behindMs =
+      this.#pace === null ? Number.POSITIVE_INFINITY : Math.max(0, Math.min(at, this.#pace.endsAt) - this.#pace.nextDue)
+    const lostMs = this.#isStepped ? 0 : Math.min(this.#warmOverMs, behindMs)
+    recorder.set(HEAD.MEASURED_AT, this.measuredFrom + lostMs + timing.toEngineClock)
+
+    if (lastEnd < this.deadline && !isStopped(this.#lane)) recorder.set(HEAD.RAN_OUT, 1)
+    else if (this.#syncedAt > 0 || isStopped(this.#lane)) recorder.set(HEAD.MEASURED_UNTIL, at + timing.toEngineClock)
+    else {
+      if (behindMs > 0) recorder.set(HEAD.LATE_SHARE, this.#lateShare)
+      recorder.set(HEAD.MEASURED_UNTIL, this.deadline + timing.toEngineClock)
     }
     endLane(this.#lane, at)
   }

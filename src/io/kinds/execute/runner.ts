@@ -236,6 +236,7 @@ class Workload {
       forms: formsOf(work, stage.runtime.written),
       readsMixedFiles: readsMixedFiles(work, this.#plan?.sources ?? [], stage.runtime.written),
       listings,
+      epochLength: work.isEpoch === true ? this.#epochLength : undefined,
       replay: this.#replay,
       accelerators: work.pace === undefined ? null : acceleratorMemory(work.pace, lanes),
     }))

@@ -86,7 +86,7 @@ export const HEAD = {
   MEASURED_UNTIL: 15,
   /** How long the lane has waited for its next operation, ms. */
   TURN_MS: 16,
-  /** With a fixed rate: operations that should have started in the measured time. */
+  /** With a fixed rate: operations that the lane has taken, and that were due in the measured time. */
   PLANNED: 17,
   /** The part (0..1) of the lane's last operation that was after the measured time. */
   LATE_SHARE: 18,
@@ -125,11 +125,16 @@ export const HEAD = {
   IS_REPEAT: 38,
   /** 1 once the lane only syncs and closes its files. That takes as long as the cache is large, so it is no pause. */
   IS_CLOSING: 39,
+  /** Those of PLANNED that have waited for a free lane, and the sum of these waits, ms. */
+  QUEUED: 40,
+  QUEUED_MS: 41,
+  /** 1 if the lane of a workload has ended because it had nothing left to do. */
+  RAN_OUT: 42,
   /** From here on, for each of OPS: successes, failures and bytes. All include the warm-up. */
-  SUCCEEDED: 40,
-  FAILED: 40 + OPS.length,
-  BYTES: 40 + 2 * OPS.length,
-  LENGTH: 40 + 3 * OPS.length,
+  SUCCEEDED: 43,
+  FAILED: 43 + OPS.length,
+  BYTES: 43 + 2 * OPS.length,
+  LENGTH: 43 + 3 * OPS.length,
 } as const
 
 /** Positions in a slot of `sums`. NS is the time of the successes, WAITED_NS that of the operations without an answer. */

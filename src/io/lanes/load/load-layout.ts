@@ -13,10 +13,11 @@ export const LAYOUT = {
   ],
   Entry: [
     ...words('cursor in_use _ _ _ _ _ _ kind flags op order is_epoch first_part part_count turns'),
-    ...words('batch shuffle limit block own own_count least most sizes size_count tag _ _ _ _ _'),
+    ...words('batch shuffle limit block own own_count least most sizes size_count tag shares_stretch _ _ _ _'),
   ],
   Progress: words('weight first step count made removed ran_out seed period written'),
-  Seat: words('interval phase arrivals seed progress'),
+  Schedule: words('ticks drawn per_second first_ms arrivals seed _ _'),
+  Seat: words('schedule seed progress'),
   Load: [
     ...words('owners taken _ _ _ _ _ _ entries entry_count parts seats lanes allowed allowed_count'),
     ...words('ops_max endpoints tells_all held_folders slow_ms watching watched'),
@@ -24,10 +25,11 @@ export const LAYOUT = {
 } as const
 
 export const ORDERS = ['random', 'once', 'stretch', 'fresh'] as const
+export const ARRIVALS = ['fixed', 'uniform', 'exponential'] as const
 export const NAMINGS = ['numbered', 'listed', 'new', 'folders'] as const
 
 /** The other fields are integers. */
-const DOUBLES: ReadonlySet<string> = new Set(['foreign', 'interval', 'phase', 'slow_ms'])
+const DOUBLES: ReadonlySet<string> = new Set(['foreign', 'per_second', 'first_ms', 'slow_ms'])
 /** Structures that lanes change begin at a cache line. */
 const CACHE_LINE = 64
 

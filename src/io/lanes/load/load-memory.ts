@@ -7,6 +7,7 @@ import { drawSize } from '../../shared/objects/sizes.ts'
 import { patienceOf } from '../../shared/progress.ts'
 import { Random } from '../../shared/random.ts'
 import { WATCHED, type WatchList } from '../../shared/results/outages.ts'
+import { Schedule } from '../../shared/schedule.ts'
 import { supports } from '../../shared/schemes.ts'
 import type { SizeSpec } from '../../shared/types.ts'
 import { asFolder, parseUri } from '../../shared/uri.ts'
@@ -16,7 +17,7 @@ import { FLAG } from '../../system/rows.ts'
 import type { Job, LaneSeat } from '../jobs.ts'
 import { isWorkload } from '../lane-plan.ts'
 import { basesOf, type LoadEntry, type LoadPart, type Naming, regionOf, turnsOf } from './load.ts'
-import { LAYOUT, LoadWriter, NAMINGS, ORDERS, offsetOf, type Values } from './load-layout.ts'
+import { ARRIVALS, LAYOUT, LoadWriter, NAMINGS, ORDERS, offsetOf, type Values } from './load-layout.ts'
 import { laneSeed } from './parts.ts'
 import { expectedVariants, rewritesOf } from './rewrites.ts'
 
@@ -26,7 +27,6 @@ const SIZES_MAX = 20_000_000
 const DRAWN_SIZES = 65_536
 /** The C module has one bit for each form. */
 const FORMS_MAX = 64
-const ARRIVALS = ['fixed', 'uniform', 'exponential'] as const
 
 export function fitsInMemory(entries: readonly LoadEntry[]): boolean {
   return entries
@@ -50,6 +50,8 @@ export class LoadMemory {
   readonly #partsAt: number
   /** By lane. */
   readonly #progressAt: readonly number[]
+  /** Where the C module has each schedule. */
+  readonly #schedules: { readonly at: number; readonly copy: Schedule }[] = []
   readonly #words: BigInt64Array
 
   /** `allocate`: returns empty memory that the lanes will read. */
@@ -107,6 +109,17 @@ export class LoadMemory {
     }
   }
 
+  /** Shows other threads how far the lanes are in their schedules. `atMs`: now, after the start of the stage. */
+  copySchedules(atMs: number): void {
+    for (const { at, copy } of this.#schedules) {
+      copy.copyFrom(
+        this.#read(at + offsetOf('Schedule', 'ticks')),
+        this.#read(at + offsetOf('Schedule', 'drawn')),
+        atMs,
+      )
+    }
+  }
+
   /** Operations that count against the stage's limit. */
   get taken(): number {
     return this.#read(offsetOf('Load', 'taken'))
@@ -142,6 +155,7 @@ export class LoadMemory {
       flags: flagsOf({ ...entry, syncs: spec?.syncs ?? false }),
       order: ORDERS.indexOf(entry.order),
       is_epoch: Number(entry.isEpoch),
+      shares_stretch: Number(entry.sharesStretch),
       first_part: parts[0] === undefined ? 0 : this.parts.indexOf(parts[0]),
       part_count: parts.length,
       turns: turnsOf(entry),
@@ -245,11 +259,15 @@ export class LoadMemory {
     )
   }
 
-  #seat({ index, rate, peers }: LaneSeat): Values<'Seat'> {
+  /** The lanes of a group follow each other, and the first one adds their schedule. */
+  #seat({ index, schedule, peers }: LaneSeat): Values<'Seat'> {
+    if (schedule !== undefined && peers.index === 0) {
+      const { perSecond, firstMs, arrivals, seed } = schedule
+      const values = { per_second: perSecond, first_ms: firstMs, arrivals: ARRIVALS.indexOf(arrivals), seed }
+      this.#schedules.push({ at: this.#writer.records('Schedule', [values]), copy: new Schedule(schedule) })
+    }
     return {
-      interval: rate.opsPerSecond === null ? 0 : (1000 * peers.count) / rate.opsPerSecond,
-      phase: peers.index / peers.count,
-      arrivals: ARRIVALS.indexOf(rate.arrivals),
+      schedule: schedule === undefined ? 0 : (this.#schedules.at(-1)?.at ?? 0),
       seed: laneSeed(this.#job.context, index),
       progress: this.#progressAt[index] ?? 0,
     }

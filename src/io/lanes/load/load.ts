@@ -78,6 +78,8 @@ export interface LoadEntry extends Purpose {
   readonly verifies: boolean
   /** Puts leave objects that have the right size. */
   readonly keeps: boolean
+  /** All lanes have the same stretch, and go through it once with one cursor. */
+  readonly sharesStretch: boolean
   /** The turns of one of the lanes that perform it. */
   stretchOf(lane: number, lanes: number): Share
 }
@@ -126,6 +128,7 @@ export function newEntry(
     own: [],
     verifies: false,
     keeps: false,
+    sharesStretch: false,
     stretchOf: () => NO_SHARE,
     ...given,
   }

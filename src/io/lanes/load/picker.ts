@@ -98,7 +98,7 @@ export class Picker {
       case 'once':
         return this.#nextOnce(own, position, ref)
       case 'stretch':
-        return this.#nextInStretch(own, ref)
+        return this.#nextInStretch(own, position, ref)
       case 'fresh':
         return this.#pointToNew(own, own.made++, ref)
     }
@@ -128,9 +128,10 @@ export class Picker {
     return made === undefined ? null : this.#pointToNew(made, made.removed++, ref)
   }
 
-  #nextInStretch(own: Progress, ref: ObjectRef): Store | null {
+  #nextInStretch(own: Progress, position: number, ref: ObjectRef): Store | null {
     const { entry, stretch } = own
-    if (stretch.count === 0 || (entry.isEpoch && own.made === stretch.count)) return null
+    if (entry.sharesStretch) own.made = Atomics.add(this.#lane.cursors, position, 1) >>> 0
+    if (stretch.count === 0 || (entry.isEpoch && own.made >= stretch.count)) return null
 
     const visits = visitsOf(entry)
     const made = own.made++

@@ -16,6 +16,14 @@ import { Picker } from './picker.ts'
 /** Numbers for each key: the key, operations, bytes and ns. */
 const SUMS = 4
 
+/** Sums that a lane keeps in its marks, and their places on its board. */
+const MARKED_SUMS = [
+  { mark: MARK_TIME.KEPT, head: HEAD.EXISTED },
+  { mark: MARK_TIME.PLANNED, head: HEAD.PLANNED },
+  { mark: MARK_TIME.QUEUED, head: HEAD.QUEUED },
+  { mark: MARK_TIME.QUEUED_MS, head: HEAD.QUEUED_MS },
+] as const
+
 /** What the lanes count under one key. `bucket`: null for the warm-up. */
 interface Key {
   readonly entry: LoadEntry
@@ -86,7 +94,8 @@ export class LoadReader {
   readonly #queue: RowQueue
   readonly #load: RunningLoad
   #picker: Picker | null = null
-  #kept = 0
+  /** For each of MARKED_SUMS: how much of it is on the board. */
+  readonly #collected = MARKED_SUMS.map(() => 0)
 
   constructor(lane: LaneContext, queue: RowQueue, load: RunningLoad) {
     this.#lane = lane
@@ -97,9 +106,13 @@ export class LoadReader {
   /** Adds what the lane has counted since the last call to its board. */
   collect(): void {
     this.#load.collectSums(this.#lane)
-    const kept = this.#queue.time(MARK_TIME.KEPT)
-    this.#lane.recorder.add(HEAD.EXISTED, kept - this.#kept)
-    this.#kept = kept
+    const { recorder } = this.#lane
+    recorder.raise(HEAD.LAG_MS, this.#queue.time(MARK_TIME.LAG))
+    for (const [at, { mark, head }] of MARKED_SUMS.entries()) {
+      const sum = this.#queue.time(mark)
+      recorder.add(head, sum - (this.#collected[at] ?? 0))
+      this.#collected[at] = sum
+    }
   }
 
   /** Fills in the operation of the row that begins at `at`. */
@@ -125,14 +138,11 @@ export class LoadReader {
 
   /** Call it once the load has ended. */
   end(): LoadEnd {
-    const queue = this.#queue
     const { index } = this.#lane.seat
     const { memory } = this.#load
+    memory.copySchedules(performance.now() - this.#lane.timing.startAt)
     const ranOut = memory.progressOf(index, 'ran_out')
     return {
-      lagMs: queue.time(MARK_TIME.LAG),
-      planned: queue.time(MARK_TIME.PLANNED),
-      nextStart: queue.time(MARK_TIME.NEXT_START),
       made: memory.progressOf(index, 'made'),
       ranOut: memory.entries.filter((_, at) => ranOut[at] === 1),
     }

@@ -52,7 +52,9 @@ export function describeWorkload(job: Given, work: ExecuteWork): LoadEntry[] {
       spec,
       block,
       isEpoch: work.isEpoch === true,
-      limit: spec.concurrency !== null && spec.concurrency < job.lanes ? spec.concurrency : 0,
+      // An entry with its own rate has no more lanes than its concurrency.
+      limit:
+        spec.rate === undefined && spec.concurrency !== null && spec.concurrency < job.lanes ? spec.concurrency : 0,
       verifies: work.verify && transferOf(spec.op) === 'get' && !('isHollow' in source),
       ...choice,
       parts: choice.parts.map((part) => ({ ...part, variantSlot: slotOf(part.naming) })),
@@ -252,11 +254,17 @@ class Describer {
     const { agentIndex = 0, agents = 1 } = isDealt ? {} : (groups[0]?.seat ?? {})
     const isInterleaved = order === 'interleaved'
     const own = stretchOf(all, agentIndex, agents, isInterleaved)
+    // At a fixed rate, the last blocks of a slow lane would wait for it while the others have ended. A sequential stretch stays with
+    // its lane, whose open file reads ahead, and so do renames, which the lane takes back.
+    const isPaced = (this.#spec.rate ?? this.#work.rate).opsPerSecond !== null
+    const sharesStretch = isEpoch && isPaced && order !== 'sequential' && op !== 'rename'
     return {
       order: 'stretch',
+      sharesStretch,
       parts,
       shuffle: order === 'random' && op !== 'rename' ? this.#seed : -1,
       stretchOf(lane, lanes) {
+        if (sharesStretch) return own
         const stretch = stretchOf(own, lane, lanes, isInterleaved)
         // With more lanes than blocks, they share some.
         return stretch.count > 0 || isEpoch || op === 'rename' ? stretch : own.count > 0 ? own : all

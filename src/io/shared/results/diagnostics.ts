@@ -31,6 +31,7 @@ const belowRate = { ...missing, breaks: ['rate_reached'], tells: 'slow' } as con
 const leftOver = { ...missing, breaks: ['cleaned_up'] } as const
 const limit = { severity: 'warning', isLimit: true } as const
 const ofClient = { ...limit, toldBy: 'client_had_room' } as const
+const MORE_LANES = 'Raise concurrency. If the latencies stay as high, the storage is at its limit'
 
 export const IO_DIAGNOSTICS = {
   STALLED: {
@@ -42,6 +43,13 @@ export const IO_DIAGNOSTICS = {
   RATE_LAGGED: {
     ...belowRate,
     text: 'Only {reached} of {planned} ops/s were reached. Operations started up to {lagMs} ms late',
+    advice: MORE_LANES,
+  },
+  WAITED_FOR_LANES: {
+    severity: 'warning',
+    tells: 'slow',
+    text: '{percent} % of the operations waited for a free lane, {ms} ms on average, because concurrency allowed no more at once. The latencies include this',
+    advice: MORE_LANES,
   },
   ERROR_SHARE_EXCEEDED: {
     ...missing,

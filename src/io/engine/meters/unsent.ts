@@ -1,0 +1,135 @@
+/**
+ * Operations of a fixed rate that were due, and that no lane has taken. They count as unanswered, with the time that they had waited.
+ * Otherwise a storage that stands still for the second half of a stage would show one slow operation for each lane, and a good p99.
+ */
+
+import { CONTROL, HEAD } from '../../lanes/counters/board.ts'
+import type { LaneSeat, ReplayPart } from '../../lanes/jobs.ts'
+import { isWorkload } from '../../lanes/lane-plan.ts'
+import { stoppedAt } from '../../lanes/stop-time.ts'
+import { BUCKET_LABELS } from '../../shared/objects/sizes.ts'
+import { OPS } from '../../shared/operations.ts'
+import { mix32 } from '../../shared/random.ts'
+import { countsOf, encodeHistogram } from '../../shared/results/histogram.ts'
+import { mergeStats, timedIn } from '../../shared/results/stats.ts'
+import { BACKLOG_STEPS, type Due, Schedule } from '../../shared/schedule.ts'
+import type { ExecuteWork, OpStats, WorkloadOp } from '../../shared/types.ts'
+import type { Launched } from '../arming/launched.ts'
+import { totalsOf, warmupOf } from './gauge.ts'
+
+type Lanes = Pick<Launched, 'job' | 'seats' | 'boards' | 'control'>
+type WeightedOp = Pick<WorkloadOp, 'op' | 'name' | 'weight' | 'batch'>
+
+/** The unsent operations of one entry. They have waited until `untilMs`, which counts from the start of the stage. */
+export interface Unsent {
+  readonly entry: Omit<WeightedOp, 'weight'>
+  readonly due: readonly Due[]
+  readonly untilMs: number
+}
+
+/** What is unsent at `at` (the engine's clock, ms), or was at the end of the stage's time or at its stop. It changes nothing. */
+export function unsentOf(lanes: Lanes, at: number): Unsent[] {
+  const { job, seats, boards } = lanes
+  const { work } = job
+  if (!isWorkload(work)) return []
+
+  const [startAt = at] = new Float64Array(job.clock)
+  const endMs = work.warmupMs + (work.durationMs ?? Number.POSITIVE_INFINITY)
+  const untilMs = Math.min(endMs, Math.min(at, stoppedAt(job)) - startAt)
+  if (untilMs <= work.warmupMs) return []
+
+  const withWork = seats.filter(({ index }) => boards[index]?.head[HEAD.RAN_OUT] === 0)
+  const groups = new Map<LaneSeat['schedule'], readonly number[]>(withWork.map(({ schedule, ops }) => [schedule, ops]))
+  let left = workLeft(lanes, work)
+  return [...groups].flatMap(([schedule, ops]) => {
+    if (schedule === undefined) return []
+    if (job.replay !== null) {
+      const taken = Atomics.load(new Int32Array(job.cursors), 0)
+      return unsentOfLog(job.replay, taken, work.replay?.speed ?? 1, untilMs)
+    }
+
+    const due = new Schedule(schedule).backlog(untilMs, left)
+    left -= countOf(due)
+    return dealOut(
+      due,
+      ops.flatMap((position) => work.ops[position] ?? []),
+      untilMs,
+    )
+  })
+}
+
+export function countOf(due: readonly Due[]): number {
+  return due.reduce((sum, [, count]) => sum + count, 0)
+}
+
+/** No more operations can be due than the stage still has to do. */
+function workLeft({ job, boards, control }: Lanes, { opsMax }: ExecuteWork): number {
+  if (opsMax !== null) return Math.max(0, opsMax - Atomics.load(control, CONTROL.TAKEN))
+  if (job.epochLength === undefined) return Number.POSITIVE_INFINITY
+
+  const ended = [totalsOf(boards), warmupOf(boards)].reduce((sum, { ops, errors }) => sum + ops + errors, 0)
+  // If there is a backlog, each lane has one more.
+  return Math.max(0, job.epochLength - ended - boards.length)
+}
+
+/** No lane has chosen what these operations are, so each entry gets the share of its weight, from old and young ones alike. */
+export function dealOut(due: readonly Due[], entries: readonly WeightedOp[], untilMs: number): Unsent[] {
+  const rest = due.map(([dueMs, count]) => ({ dueMs, count }))
+  return entries.map((entry, position) => {
+    const share = entry.weight / entries.slice(position).reduce((sum, { weight }) => sum + weight, 0)
+    const own: Due[] = []
+    let owed = 0.5
+    for (const one of rest) {
+      owed += share * one.count
+      const count = Math.min(one.count, Math.floor(owed))
+      owed -= count
+      one.count -= count
+      if (count > 0) own.push([one.dueMs, count])
+    }
+    return { entry, due: own, untilMs }
+  })
+}
+
+/** In a long backlog, one operation stands for each slice. */
+function unsentOfLog({ log, own }: ReplayPart, taken: number, speed: number, untilMs: number): Unsent[] {
+  const positions = new Uint32Array(own)
+  const starts = new Float64Array(log.starts)
+  const kinds = new Uint8Array(log.ops)
+  const dueAt = (turn: number): number => (starts[positions[turn] ?? 0] ?? 0) / speed
+
+  let end = taken
+  for (let step = 2 ** 31; step >= 1; step /= 2) {
+    if (end + step <= positions.length && dueAt(end + step - 1) < untilMs) end += step
+  }
+
+  const found = OPS.map((op) => ({ entry: { op }, due: [] as Due[], untilMs }))
+  const slice = Math.ceil((end - taken) / BACKLOG_STEPS)
+  for (let first = taken; first < end; first += slice) {
+    const count = Math.min(slice, end - first)
+    // Always the same place in a slice would find only the gets of a log that alternates between gets and puts.
+    const turn = first + (mix32(first) % count)
+    found[kinds[positions[turn] ?? 0] ?? 0]?.due.push([dueAt(turn), count])
+  }
+  return found
+}
+
+/** Their sizes are unknown, so they join the size bucket in which their entry has most operations. */
+export function withUnsent(stats: readonly OpStats[], unsent: readonly Unsent[]): OpStats[] {
+  const added = unsent.flatMap(({ entry, due, untilMs }): OpStats[] => {
+    if (due.length === 0) return []
+    const { op, name, batch = 1 } = entry
+    const [usual] = stats.filter((one) => one.op === op && one.job === name).sort((a, b) => timedIn(b) - timedIn(a))
+    const row = usual ?? {
+      op,
+      ...(name !== undefined && { job: name }),
+      bucket: BUCKET_LABELS[0] ?? '',
+      bucketIndex: 0,
+    }
+
+    const waits = due.map(([dueMs, count]) => [Math.max(0, untilMs - dueMs) * 1e6, count * batch] as const)
+    const totalNs = Math.round(waits.reduce((sum, [ns, count]) => sum + ns * count, 0))
+    const histogram = encodeHistogram(countsOf(waits))
+    return [{ ...row, count: 0, bytes: 0, errors: 0, unanswered: batch * countOf(due), totalNs, histogram }]
+  })
+  return mergeStats([stats, added])
+}

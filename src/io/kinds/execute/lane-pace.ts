@@ -1,0 +1,87 @@
+/** One lane at a fixed rate: when it may take an operation, when that is due, and what it counts if it never sends it. */
+
+import { HEAD } from '../../lanes/counters/board.ts'
+import { LaneWaits } from '../../lanes/counters/lane-waits.ts'
+import type { LaneContext } from '../../lanes/lane.ts'
+import { stoppedAt } from '../../lanes/stop-time.ts'
+import { movesData } from '../../shared/operations.ts'
+import { Schedule } from '../../shared/schedule.ts'
+import type { ExecuteWork } from '../../shared/types.ts'
+import type { Operation } from '../../stores/operation.ts'
+import { native } from '../../system/native.ts'
+import { WHEN_DUE } from '../../system/rows.ts'
+import type { ReplayScript } from '../replay/lane.ts'
+
+/** By the lane's clock, ms, like all times here. */
+interface Window {
+  readonly measuredFrom: number
+  readonly deadline: number
+}
+
+export class LanePace {
+  /** Whether operations may be chosen ahead, because the lane's worker takes their times when it is free. */
+  readonly choosesAhead: boolean
+  /** The current operation has waited for the `concurrency` of its entry. */
+  wasHeld = false
+  readonly #lane: LaneContext
+  readonly #window: Window
+  /** A replay has the times of its log instead. */
+  readonly #schedule: Schedule | null
+  readonly #replay: ReplayScript | null
+  readonly #waits: LaneWaits
+  /** Null until this class has given a time. It never does if the C module runs the load, which then counts the waits. */
+  #lastDue: number | null = null
+
+  constructor(lane: LaneContext, work: ExecuteWork, window: Window, replay: ReplayScript | null) {
+    const { job, seat, entries } = lane
+    this.#lane = lane
+    this.#window = window
+    this.#replay = replay
+    this.#schedule = seat.schedule === undefined || replay !== null ? null : new Schedule(seat.schedule)
+    this.#waits = new LaneWaits(lane.recorder)
+
+    // If the work is limited, a slow lane would keep its last operations from the free lanes.
+    const isEndless = work.opsMax === null && work.isEpoch !== true
+    const isIndependent = seat.ops.every((at) => entries[at]?.order !== 'once' && entries[at]?.limit === 0)
+    const hasWorker = job.remote === null && native() === null
+    this.choosesAhead = this.#schedule !== null && hasWorker && isEndless && isIndependent
+  }
+
+  /** When the first operation that no lane has taken is due. In a replay: not before this time. */
+  get nextDue(): number {
+    return this.#schedule === null ? (this.#lastDue ?? 0) : this.#lane.timing.startAt + this.#schedule.nextMs
+  }
+
+  /** No operation becomes due from this time on. */
+  get endsAt(): number {
+    return Math.min(this.#window.deadline, stoppedAt(this.#lane.job) - this.#lane.timing.toEngineClock)
+  }
+
+  /** Returns when an operation that the lane has just chosen is due. */
+  take(op: Operation): number {
+    this.wasHeld = false
+    if (this.choosesAhead) this.#lastDue = WHEN_DUE
+    else if (this.#schedule === null) this.#lastDue = this.#replay?.next(op) ?? 0
+    else this.#lastDue = this.#lane.timing.startAt + this.#schedule.take()
+    return this.#lastDue
+  }
+
+  /** After the last attempt of an operation. */
+  noteEnded(op: Operation): void {
+    if (this.#lastDue !== null) this.#waits.note(op, this.#window.measuredFrom, this.wasHeld)
+  }
+
+  /** The lane has taken an operation, and the stage ended before it could begin. engine/meters/unsent.ts counts those that nobody took. */
+  noteUnsent({ action, startAt, range, size, step, paths }: Operation): void {
+    const { endsAt } = this
+    const { measuredFrom } = this.#window
+    const isDue = startAt !== WHEN_DUE && startAt < endsAt && Number.isFinite(endsAt)
+    if (action === null || !isDue || endsAt <= measuredFrom) return
+
+    const { recorder } = this.#lane
+    const bytes = movesData(action.name) ? range || Math.max(0, size) : 0
+    const objects = step === 'bulk' ? paths.length : 1
+    for (let left = objects; left > 0; left--) recorder.unanswered(action.row, bytes, (endsAt - startAt) * 1e6)
+    if (startAt >= measuredFrom) recorder.add(HEAD.PLANNED, 1)
+  }
+}

@@ -1,0 +1,36 @@
+/** Counts how long the operations of one lane have waited for it, at a fixed rate. As `note_wait` in native/lane.c. */
+
+import { HEAD, type Recorder } from './board.ts'
+
+/** `startAt`: when the operation was due. All are ms. */
+interface Times {
+  readonly startAt: number
+  readonly begunAt: number
+  readonly endedAt: number
+}
+
+export class LaneWaits {
+  readonly #recorder: Recorder
+  /**
+   * When the lane would be free if it always woke up on time. A late timer or a busy CPU delays operations too, but more lanes wouldn't
+   * help against that.
+   */
+  #freeAt = 0
+
+  constructor(recorder: Recorder) {
+    this.#recorder = recorder
+  }
+
+  /** Call it once for each operation. `wasHeld`: it has also waited because its entry has a `concurrency`. */
+  note({ startAt, begunAt, endedAt }: Times, measuredFrom: number, wasHeld = false): void {
+    const turnAt = wasHeld ? begunAt : Math.max(startAt, this.#freeAt)
+    this.#freeAt = turnAt + endedAt - begunAt
+    this.#recorder.raise(HEAD.LAG_MS, begunAt - startAt)
+    if (startAt < measuredFrom) return
+
+    this.#recorder.add(HEAD.PLANNED, 1)
+    if (turnAt <= startAt) return
+    this.#recorder.add(HEAD.QUEUED, 1)
+    this.#recorder.add(HEAD.QUEUED_MS, turnAt - startAt)
+  }
+}
