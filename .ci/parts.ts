@@ -36,6 +36,7 @@ export const GATE_SUITES = {
     'released/exports.long',
     // Sanitizers, a browser, MinIO and Azurite.
     'io/native/native-lanes.long',
+    'io/native/schedule.long',
     'e2e/report-page',
     'io/stores/real-stores.long',
     // Lost agents, Ctrl-C and failing storage.

@@ -1,0 +1,163 @@
+/** Runs the lanes of a workload on a virtual clock: a test can't make a real storage take an exact time. */
+
+import { ExecuteLane } from '../../../src/io/kinds/execute/lane.ts'
+import { CONTROL, newBoard, newCounts, openBoard, Recorder } from '../../../src/io/lanes/counters/board.ts'
+import { ErrorCounter } from '../../../src/io/lanes/counters/error-counts.ts'
+import type { Job, LaneSeat } from '../../../src/io/lanes/jobs.ts'
+import { type LaneContext, startLane } from '../../../src/io/lanes/lane.ts'
+import { lanesOf } from '../../../src/io/lanes/lane-plan.ts'
+import { describeWorkload } from '../../../src/io/lanes/load/workload-load.ts'
+import { SharedWalks } from '../../../src/io/lanes/shared-walk.ts'
+import type { ExecuteWork } from '../../../src/io/mod.ts'
+import { ContentPools } from '../../../src/io/shared/contents/content.ts'
+import { allBelow } from '../../../src/io/shared/objects/selection.ts'
+import { BUCKETS } from '../../../src/io/shared/objects/sizes.ts'
+import { Random } from '../../../src/io/shared/random.ts'
+import { OutageTracker } from '../../../src/io/shared/results/outages.ts'
+import { NullStore } from '../../../src/io/stores/null.ts'
+import { Operation } from '../../../src/io/stores/operation.ts'
+import { context } from '../works.ts'
+import type { Sent } from './one-queue.ts'
+
+export const BASE = 'null://slow/'
+export const START = 1_000_000
+
+function jobFor(work: ExecuteWork): Job {
+  const counts = newCounts(BUCKETS)
+  const seats = lanesOf(work, context(), 64).map((seat, index) => ({
+    ...seat,
+    index,
+    board: newBoard(BUCKETS),
+    counts,
+  }))
+  const clock = new SharedArrayBuffer(8 * (2 + seats.length))
+  new Float64Array(clock)[0] = START
+  return {
+    kind: 'job',
+    id: 1,
+    work,
+    context: context(),
+    containment: { allow: [BASE], allowExec: false },
+    lanes: seats.length,
+    threads: 1,
+    seats,
+    slots: BUCKETS,
+    usesRows: true,
+    remote: null,
+    control: new SharedArrayBuffer(4 * CONTROL.LENGTH),
+    clock,
+    cursors: new SharedArrayBuffer(8 * work.ops.length),
+    sources: work.ops.map(() => ({
+      kind: 'collections',
+      parts: [{ collection: 0, numbers: allBelow(work.prepared[0]?.count ?? 0), rotation: 0, run: 1 }],
+      sized: true,
+    })),
+    listings: [],
+    replay: null,
+    accelerators: null,
+    unmade: [],
+    kept: { rows: 16, files: 8, folders: 8, laneFolders: 8, transferBytes: 4096, shared: 0 },
+    opLog: null,
+    sentAt: 0,
+  }
+}
+
+function laneFor(job: Job, work: ExecuteWork, seat: LaneSeat): LaneContext {
+  const board = openBoard(seat, BUCKETS)
+  const store = new NullStore(BASE)
+  return {
+    job,
+    seat,
+    entries: describeWorkload(job, work),
+    board,
+    recorder: new Recorder(board, BUCKETS),
+    control: new Int32Array(job.control),
+    cursors: new Int32Array(job.cursors),
+    errors: new ErrorCounter(() => {}),
+    outages: new OutageTracker(() => 0),
+    random: new Random(1),
+    pools: new ContentPools(),
+    walks: new SharedWalks(),
+    rows: null,
+    timing: { startAt: START, toEngineClock: 0 },
+    endpoints: null,
+    firstBytes: null,
+    openStore: () => store,
+    alternativesTo: () => [store],
+    warn: () => {},
+    fail: () => {},
+  }
+}
+
+/** `number` counts the operations as they begin. All are ms. */
+interface World {
+  takesMs(number: number): number
+  /** The lane pauses after the operation, as after too many errors. */
+  pausesMs?(number: number): number
+  beginsMs?(lane: number): number
+  /** Of each timer. */
+  readonly lateMs?: number
+}
+
+/** Does what `runRequests` does, and yields the times until which the lane sleeps. */
+function* runLane(lane: LaneContext, work: ExecuteWork, world: World, sent: Sent[]): Generator<number, void> {
+  const script = new ExecuteLane(lane, work)
+  const op = new Operation()
+  yield START + (world.beginsMs?.(lane.seat.index) ?? 0)
+  script.begin()
+  startLane(lane, performance.now(), script.measuredFrom)
+
+  for (let next = script.next(op, true); next !== 'over'; next = script.next(op, true)) {
+    if (next === 'later') {
+      yield script.heldUntil || performance.now() + 1
+      if (performance.now() >= script.deadline) break
+      continue
+    }
+    const turnAt = Math.max(op.startAt, script.resumeAt, performance.now())
+    if (turnAt > performance.now()) yield Math.min(turnAt, script.deadline) + (world.lateMs ?? 0)
+    if (turnAt >= script.deadline) {
+      script.drop(op)
+      break
+    }
+
+    op.begunAt = performance.now()
+    const number = sent.push({ dueMs: op.startAt - START, begunMs: op.begunAt - START }) - 1
+    yield op.begunAt + world.takesMs(number)
+    op.endedAt = performance.now()
+    op.answer = 4096
+    script.end(op)
+    script.resumeAt = op.endedAt + (world.pausesMs?.(number) ?? 0)
+  }
+  script.last(op)
+  script.finish(performance.now())
+}
+
+/** Runs all lanes to their end. */
+export function play(work: ExecuteWork, world: World) {
+  const job = jobFor(work)
+  const lanes = job.seats.map((seat) => laneFor(job, work, seat))
+  const sent: Sent[] = []
+  const sleeping = lanes.map((lane) => ({ until: START, steps: runLane(lane, work, world, sent) }))
+
+  let at = START
+  const realNow = performance.now
+  performance.now = () => at
+  try {
+    for (let first = sleeping.shift(); first !== undefined; first = sleeping.shift()) {
+      at = Math.max(at, first.until)
+      const step = first.steps.next()
+      if (step.done !== true) sleeping.push({ ...first, until: step.value })
+      sleeping.sort((a, b) => a.until - b.until)
+    }
+  } finally {
+    performance.now = realNow
+  }
+  return {
+    job,
+    seats: job.seats,
+    lanes,
+    boards: lanes.map(({ board }) => board),
+    control: new Int32Array(job.control),
+    sent,
+  }
+}
