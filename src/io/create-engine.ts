@@ -1,5 +1,6 @@
 /** The engine runs the stages of one plan, one at a time, and keeps its lanes from stage to stage. */
 
+import { amending, beforeLoad, withEditions } from './engine/editor.ts'
 import { onStageClock } from './engine/late-start.ts'
 import { type Armed, type EngineOptions, PlanRuntime } from './engine/runtime.ts'
 import { TargetLog } from './engine/target-log.ts'
@@ -80,7 +81,7 @@ class PlanEngine implements AgentEngine {
   arm(work: StageWork, context: StageContext): Promise<ArmedStage> {
     const armed = this.#arming.then(() => this.#arm(work, context))
     this.#arming = armed.catch(() => {})
-    return armed
+    return armed.then((stage) => ({ ...stage, run: (options) => withEditions(options, stage.run) }))
   }
 
   /** After a restart, the other agents say what the former processes have found and written. */
@@ -103,6 +104,7 @@ class PlanEngine implements AgentEngine {
     const until = Math.max(now(), options.startAt) + (runnerOf(work).mountWaitMs?.(work) ?? MOUNT_WAIT_MS)
     await this.#disarm()
     options.onDelayed?.()
+    options.draft?.show(beforeLoad)
     while (fault() !== null && now() < until && !options.signal.aborted) {
       // The look also wakes an automounter.
       await untilAnswering(targets, 0, options.signal).catch(() => {})
@@ -166,7 +168,9 @@ class PlanEngine implements AgentEngine {
         runtime.variants.start(context)
         runtime.devices.releaseBefore(context.sequence)
         runtime.devices.tell(context.agent)
-        const result = await onClock(armed).run(options)
+        const result = await onClock(armed).run(
+          amending(options, (soFar) => ({ ...soFar, ...runtime.devices.forResult() })),
+        )
         runtime.devices.tell(context.agent)
         return {
           ...result,

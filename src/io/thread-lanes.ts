@@ -12,8 +12,9 @@ import { untilBeat } from './lanes/counters/beats.ts'
 import { CONTROL, GIVE_UP, HEAD, openBoard, Recorder, SUM, WARM } from './lanes/counters/board.ts'
 import { AddressCounts, EndpointCounts, FirstBytes } from './lanes/counters/details.ts'
 import { ErrorCounter } from './lanes/counters/error-counts.ts'
+import { NewsClock } from './lanes/counters/news.ts'
 import { OpRows } from './lanes/counters/op-rows.ts'
-import type { FromThread, Job, LaneSeat, LaneWork, Timing, ToThread } from './lanes/jobs.ts'
+import type { FromThread, Job, LaneSeat, LaneWork, ThreadFacts, Timing, ToThread } from './lanes/jobs.ts'
 import { beat, type LaneContext, type Script } from './lanes/lane.ts'
 import { isPaced, isWorkload } from './lanes/lane-plan.ts'
 import type { LoadEntry } from './lanes/load/load.ts'
@@ -76,8 +77,8 @@ let running: JobState | null = null
 interface Outcome {
   failure: { code: IoErrorCode; message: string } | null
   readonly diagnostics: Diagnostic[]
-  /** See `busy` in the message `done`. */
-  busy: number | null
+  /** See `busy` in `ThreadFacts`. */
+  busy(): number | null
 }
 
 type Common = 'job' | 'control' | 'outages' | 'walks' | 'timing' | 'rows' | 'endpoints' | 'firstBytes' | 'pools'
@@ -128,6 +129,9 @@ async function runJob(job: Job): Promise<void> {
   let threads: LaneThreads | null = null
   // Lanes on files block the thread, and beat by themselves.
   const beats = setInterval(() => beat(state), BEAT_MS)
+  const news = new NewsClock(state.timing, () =>
+    send({ kind: 'news', id: job.id, ...factsOf(state, addresses, false) }),
+  )
   running = state
   try {
     state.entries = kindOf(job).describe(job, job.work)
@@ -142,12 +146,13 @@ async function runJob(job: Job): Promise<void> {
     send({ kind: 'ready', id: job.id, at: now(), receivedAt })
     if (remote !== null) await renewUntilStart(state, remote)
     Atomics.wait(control, CONTROL.GO, 0)
-    if (Atomics.load(control, CONTROL.GO) === 1) await runLanes(state, lanes, threads)
+    if (Atomics.load(control, CONTROL.GO) === 1) await runLanes(state, lanes, threads, news)
   } catch (error) {
     stopAll(control)
     outcome.failure ??= { code: failureCode(error), message: messageOf(error) }
   } finally {
     clearInterval(beats)
+    news.stop()
     running = null
     state.outages.unshareList()
     // The C module may have a load even if its lanes could not be started.
@@ -156,22 +161,22 @@ async function runJob(job: Job): Promise<void> {
     state.stores.close()
     state.rows?.flush()
   }
-  const errors = state.errors.flatMap((counter) => counter.totals())
-  const { diagnostics, failure, busy } = outcome
-  const endpoints = state.endpoints?.totals() ?? []
-  send({
-    kind: 'done',
-    id: job.id,
-    errors,
+  send({ kind: 'done', id: job.id, ...factsOf(state, addresses, true) })
+}
+
+function factsOf(state: JobState, addresses: AddressCounts, isDone: boolean): ThreadFacts {
+  const { diagnostics, failure, busy } = state.outcome
+  return {
+    errors: state.errors.flatMap((counter) => counter.totals()),
     diagnostics,
-    busy,
-    endpoints,
-    addresses: addresses.totals(),
+    busy: busy(),
+    endpoints: state.endpoints?.totals() ?? [],
+    addresses: addresses.totals({ hasTimes: isDone }),
     connections: [...addresses.connections.values()],
     firstByte: state.firstBytes?.totals() ?? [],
-    failing: state.outages.finish(performance.now() - state.timing.startAt),
+    failing: isDone ? state.outages.finish(performance.now() - state.timing.startAt) : [],
     failure,
-  })
+  }
 }
 
 /**
@@ -198,7 +203,7 @@ function openJob(job: Job, stores: Stores): JobState {
     entries: [],
     load: null,
     control: new Int32Array(job.control),
-    outcome: { failure: null, diagnostics: [], busy: 0 },
+    outcome: { failure: null, diagnostics: [], busy: () => 0 },
     stores,
     errors: [],
     outages: new OutageTracker(successesOf),
@@ -245,7 +250,12 @@ async function remoteFor(job: Job, addresses: AddressCounts): Promise<Remote | n
   })
 }
 
-async function runLanes(state: JobState, lanes: readonly Seated[], threads: LaneThreads | null): Promise<void> {
+async function runLanes(
+  state: JobState,
+  lanes: readonly Seated[],
+  threads: LaneThreads | null,
+  news: NewsClock,
+): Promise<void> {
   const { job, timing } = state
   const clock = new Float64Array(job.clock)
   timing.toEngineClock = performance.timeOrigin + (clock[1 + (job.seats[0]?.index ?? 0)] ?? 0)
@@ -253,7 +263,8 @@ async function runLanes(state: JobState, lanes: readonly Seated[], threads: Lane
   const [first] = lanes
   if (first === undefined) return
   state.load?.memory.expectVariants()
-  if (job.remote === null && threads !== null) runRows(state, lanes, threads)
+  news.keepSending()
+  if (job.remote === null && threads !== null) runRows(state, lanes, threads, news)
   else await runTogether(state, lanes, threads)
   if (Atomics.load(state.control, CONTROL.STOP) === GIVE_UP) return
   for (const { script } of lanes) script.tidy?.()
@@ -261,7 +272,7 @@ async function runLanes(state: JobState, lanes: readonly Seated[], threads: Lane
 }
 
 /** Looks after the threads that work on files until all lanes are done. */
-function runRows(state: JobState, seated: readonly Seated[], threads: LaneThreads): void {
+function runRows(state: JobState, seated: readonly Seated[], threads: LaneThreads, news: NewsClock): void {
   const { control, timing, job, load } = state
   let open = seated.flatMap(({ lane, script }, at) => {
     const queue = threads.queues[at]
@@ -280,11 +291,14 @@ function runRows(state: JobState, seated: readonly Seated[], threads: LaneThread
     threads.turn(ms)
     load?.memory.copySchedules(performance.now() - timing.startAt)
     beat(state)
+    const seenAt = performance.now() + timing.toEngineClock
     open = open.filter((lane) => lane.serve())
     // They may have waited for operations that have just been recorded.
     open = open.filter((lane) => !lane.isHeld || lane.serve())
     if (Atomics.load(control, CONTROL.DONE) !== 0) for (const { lane } of open) lane.recorder.noteFirstDone()
     if (load !== null && seated[0] !== undefined) isFlowing = load.collectLatencies(seated[0].lane)
+    for (const { lane } of open) lane.recorder.set(HEAD.SEEN_AT, seenAt)
+    news.sendIfDue()
     if (load === null || !isWorkload(job.work)) continue
     Atomics.store(control, CONTROL.TAKEN, load.memory.taken)
     for (const position of state.entries.keys()) cursors[position] = load.memory.cursorOf(position)
@@ -305,6 +319,12 @@ async function runTogether(state: JobState, lanes: readonly Seated[], threads: L
   waitFor(timing.startAt, control)
   if (Atomics.load(control, CONTROL.STOP) !== 0) return
   const [busy, startedAt] = [measureThread(), performance.now()]
+  outcome.busy = () => {
+    // Lanes wait for their next start by running the event loop, which would look like work.
+    if (isPaced(job.work) || job.accelerators !== null) return 0
+    // If operations ran one after another, they didn't have to wait for the thread.
+    return workedMs(lanes) > TOGETHER_MIN * (performance.now() - startedAt) ? busy() : 0
+  }
   await Promise.all(
     lanes.map(({ lane, script }, at) => {
       script.begin()
@@ -312,10 +332,8 @@ async function runTogether(state: JobState, lanes: readonly Seated[], threads: L
       return runRequests(lane, script, queue === undefined ? null : { queue, wake: () => threads?.turn(0) })
     }),
   )
-  // Lanes wait for their next start by running the event loop, which would look like work.
-  if (isPaced(job.work) || job.accelerators !== null) return
-  // If operations ran one after another, they didn't have to wait for the thread.
-  if (workedMs(lanes) > TOGETHER_MIN * (performance.now() - startedAt)) outcome.busy = busy()
+  const share = outcome.busy()
+  outcome.busy = () => share
 }
 
 /** Sum of all latencies, ms. */

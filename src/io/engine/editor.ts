@@ -6,6 +6,8 @@ import type { RunOptions, StageResult } from '../shared/types.ts'
 import { resultSince } from '../system/begin.ts'
 import { now } from '../system/clock.ts'
 
+/** An edition comes this long after the sample of its second, ms. */
+export const AFTER_SAMPLE_MS = 5
 /** Urgent editions are at least this far apart, because hundreds of lanes may find the same fault, ms. */
 const URGENT_GAP_MS = 200
 

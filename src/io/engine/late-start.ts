@@ -4,6 +4,7 @@ import { PERF_SAMPLES_MAX } from '../shared/limits.ts'
 import { emptyReading, intervalOf } from '../shared/results/measuring.ts'
 import type { Span } from '../shared/results/spans.ts'
 import type { ArmedStage, StageResult } from '../shared/types.ts'
+import { amending } from './editor.ts'
 
 /** A shorter load would measure little more than its own start, ms. */
 const LEFT_MS_MIN = 1000
@@ -23,7 +24,7 @@ export function onStageClock(stage: ArmedStage, lateByMs: number): ArmedStage {
   return {
     run: async (options) => {
       const result = await stage.run({
-        ...options,
+        ...amending(options, (soFar) => movedResult(soFar, lateByMs)),
         onStarted: (at) => options.onStarted?.(at - lateByMs),
         onProgress: ({ seconds, done, ...progress }) => {
           const moved = seconds === 0 ? 0 : seconds + lateByMs / 1000

@@ -9,10 +9,8 @@ import type {
   CleanupWork,
   Containment,
   DataSpec,
-  EndpointTotals,
   ExecuteWork,
   Failure,
-  FirstByte,
   PrepareWork,
   StageContext,
 } from '../shared/types.ts'
@@ -20,6 +18,7 @@ import type { Ends } from '../stores/http/connections.ts'
 import type { DeviceFile } from '../stores/operation.ts'
 import type { RemoteSettings } from '../stores/remote.ts'
 import type { BoardMemory } from './counters/board.ts'
+import type { CountedEndpoint, CountedFirstByte } from './counters/details.ts'
 
 /** Stages that need lanes: all but validation and commands. */
 export type LaneWork = PrepareWork | ExecuteWork | CleanupWork
@@ -220,22 +219,24 @@ export type FromThread =
   | { readonly kind: 'ready'; readonly id: number; readonly at: number; readonly receivedAt: number }
   | { readonly kind: 'error'; readonly id: number; readonly lane: number; readonly error: ErrorCount }
   | { readonly kind: 'rows'; readonly id: number; readonly text: string }
-  | {
-      readonly kind: 'done'
-      readonly id: number
-      /** Totals of this thread. They replace the errors sent before. */
-      readonly errors: readonly ErrorCount[]
-      readonly diagnostics: readonly Diagnostic[]
-      /** Share of the time in which the thread was busy, 0..1. 0 if no request had to wait for it, null if unknown. */
-      readonly busy: number | null
-      readonly endpoints: readonly EndpointTotals[]
-      readonly addresses: readonly EndpointTotals[]
-      readonly connections: readonly Ends[]
-      readonly firstByte: readonly FirstByte[]
-      readonly failing: readonly Suspected[]
-      /** Set if the stage must fail. The code is that of an IoError or a system error. */
-      readonly failure: { readonly code: string; readonly message: string } | null
-    }
+  | ({ readonly kind: 'news'; readonly id: number } & ThreadFacts)
+  | ({ readonly kind: 'done'; readonly id: number } & ThreadFacts)
+
+/** What a thread knows beside its shared counters. It sends all of it once a second, and when it is done. */
+export interface ThreadFacts {
+  /** Totals of this thread. They replace the errors sent before. */
+  readonly errors: readonly ErrorCount[]
+  readonly diagnostics: readonly Diagnostic[]
+  /** Share of the time in which the thread was busy, 0..1. 0 if no request had to wait for it, null if unknown. */
+  readonly busy: number | null
+  readonly endpoints: readonly CountedEndpoint[]
+  readonly addresses: readonly CountedEndpoint[]
+  readonly connections: readonly Ends[]
+  readonly firstByte: readonly CountedFirstByte[]
+  readonly failing: readonly Suspected[]
+  /** Set if the stage must fail. The code is that of an IoError or a system error. */
+  readonly failure: { readonly code: string; readonly message: string } | null
+}
 
 /** When a stage starts, by the clock of a lane thread. Filled in at the start, after the lanes have been created. */
 export interface Timing {

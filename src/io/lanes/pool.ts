@@ -5,13 +5,14 @@ import process from 'node:process'
 import { Worker } from 'node:worker_threads'
 import { IoError, messageOf } from '../shared/errors.ts'
 import { now } from '../system/clock.ts'
-import type { FromThread, Job, TaskAnswer, ToThread } from './jobs.ts'
+import type { FromThread, Job, TaskAnswer, ThreadFacts, ToThread } from './jobs.ts'
 
 /** Number of messages exchanged to measure the difference between a thread's clock and the engine's. */
 const PINGS = 4
 
 export interface JobHandlers {
   onError(lane: number, error: Extract<FromThread, { kind: 'error' }>['error']): void
+  onNews(facts: ThreadFacts): void
   /** Rows for the operation log. */
   onRows(text: string): void
 }
@@ -86,6 +87,7 @@ export class LaneThread {
       this.#bound(running.job.sentAt, message.receivedAt, message.at)
       running.ready.resolve()
     } else if (message.kind === 'error') running.handlers.onError(message.lane, message.error)
+    else if (message.kind === 'news') running.handlers.onNews(message)
     else if (message.kind === 'rows') running.handlers.onRows(message.text)
     else {
       this.#running = null

@@ -63,7 +63,10 @@ describe('holes', () => {
 })
 
 it.skipIf(mountOf('/dev/shm')?.fileSystem !== 'tmpfs')('a target in memory is named', async () => {
-  const addReach = watchReach({ uris: ['file:///dev/shm/a/'], reads: 'cached', syncs: 'none' }, new MissingMounts())
+  const addReach = watchReach(
+    { uris: ['file:///dev/shm/a/'], reads: 'cached', syncs: 'none' },
+    new MissingMounts(),
+  ).finish
   const { reach } = await addReach(plainResult({ startedAt: 0, endedAt: 1 }))
   expect(reach).toMatchObject({ on: 'files', inMemory: { folder: '/dev/shm/a', fileSystem: 'tmpfs' } })
 })

@@ -226,7 +226,7 @@ it('uses all addresses of a name evenly, and the others if one is gone', async (
   for (let i = 0; i < 6; i++) await send()
   expect(seen).toHaveLength(18)
   const having = (what: 'ops' | 'errors') =>
-    new Set(counts.totals().flatMap((one) => (one[what] > 0 ? one.address : [])))
+    new Set(counts.totals({ hasTimes: true }).flatMap((one) => (one[what] > 0 ? one.address : [])))
   expect(having('ops')).toEqual(new Set(addresses))
   expect(having('errors')).toContain('127.0.0.2')
   expect(new Set([...counts.connections.values()].map(({ remote }) => remote))).toEqual(new Set(addresses))

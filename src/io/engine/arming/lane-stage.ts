@@ -26,6 +26,7 @@ import { announceStart, failedNow } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
 import { usableCpus, usableMemory } from '../../system/cpu.ts'
 import { moduleAdvice, native } from '../../system/native.ts'
+import { amending, beforeLoad } from '../editor.ts'
 import { type Device, devicesOf } from '../meters/devices.ts'
 import type { Armed, PlanRuntime, Runner } from '../runtime.ts'
 import { LaneWatch, type WatchRules } from './lane-watch.ts'
@@ -83,6 +84,7 @@ export class LaneStage {
     }
     const disarm = async (): Promise<void> => await this.#launched?.cancel()
     const run = async (options: RunOptions): Promise<StageResult> => {
+      options.draft?.show(beforeLoad)
       let result: StageResult
       try {
         options.signal.throwIfAborted()
@@ -172,6 +174,7 @@ export class LaneStage {
 
   /** Starts the lanes, and resolves when they have ended. */
   async watch(launched: Launched, options: RunOptions, rules: WatchRules): Promise<StageResult> {
-    return withDiagnostics(await new LaneWatch(launched, this.#devices, rules).run(options), this.warnings)
+    const warned = (result: StageResult): StageResult => withDiagnostics(result, this.warnings)
+    return warned(await new LaneWatch(launched, this.#devices, rules).run(amending(options, warned)))
   }
 }

@@ -1,23 +1,21 @@
 /** Watches the lanes of a running stage (start, progress, cancellation, lanes that hang) and builds the result. */
 
 import { type Board, CONTROL, GIVE_UP, HEAD } from '../../lanes/counters/board.ts'
-import { ADDRESSES_MAX } from '../../lanes/counters/details.ts'
-import type { ErrorCount } from '../../lanes/jobs.ts'
 import { isPaced, spreadsEvenly, UNTIMED, urisOf } from '../../lanes/lane-plan.ts'
 import { codeOf, IoError, type IoErrorCode, messageOf } from '../../shared/errors.ts'
 import { ABORT_GRACE_MS, LAST_LOOK_MS, QUIET_AFTER_START_MS, READING_MS } from '../../shared/limits.ts'
 import { OPS } from '../../shared/operations.ts'
 import { givenTimeoutMs } from '../../shared/progress.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { editionBits, withSoFar } from '../../shared/results/editions.ts'
 import { CPU_FULL } from '../../shared/results/evidence.ts'
-import type { Suspected } from '../../shared/results/outages.ts'
+import { coarsenedShare } from '../../shared/results/histogram.ts'
 import { failResult, plainResult } from '../../shared/results/result.ts'
-import { addEndpoints, addFirstBytes } from '../../shared/results/stats.ts'
-import type { EndpointTotals, ExecuteWork, FirstByte, OpName, RunOptions, StageResult } from '../../shared/types.ts'
-import type { Ends } from '../../stores/http/connections.ts'
+import type { ExecuteWork, OpName, OpStats, RunOptions, StageResult } from '../../shared/types.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import { clockReadNs } from '../../system/clock-cost.ts'
 import { measureRoom } from '../../system/cpu.ts'
+import { AFTER_SAMPLE_MS } from '../editor.ts'
 import type { Device } from '../meters/devices.ts'
 import {
   activityOf,
@@ -25,11 +23,15 @@ import {
   headSum,
   loadOf,
   measuredSeconds,
+  slotsUsed,
+  stoppedAt,
   type Waiting,
   warmupOf,
   withWaiting,
 } from '../meters/gauge.ts'
 import { StageMeter } from '../meters/meter.ts'
+import type { ReachWatch } from '../meters/reach.ts'
+import { FactsOfThreads } from '../meters/thread-facts.ts'
 import { measureTraffic } from '../meters/traffic.ts'
 import { unsentOf, withUnsent } from '../meters/unsent.ts'
 import { busyPercent, cpuLimits } from '../meters/warnings.ts'
@@ -56,7 +58,7 @@ export interface WatchRules {
   /** Called in the middle of the measured time, with the time that is left. */
   readonly onHalfway?: (leftMs: number) => void
   /** Adds what may have kept the load from the storage: see `watchReach`. */
-  readonly addReach?: (result: StageResult) => Promise<StageResult>
+  readonly reach?: ReachWatch | undefined
 }
 
 export class LaneWatch {
@@ -65,19 +67,11 @@ export class LaneWatch {
   readonly #devices: readonly Device[] | null
   readonly #load: NonNullable<WatchRules['load']>
   readonly #meter: StageMeter
-  readonly #addReach: NonNullable<WatchRules['addReach']>
+  readonly #reach: WatchRules['reach']
   readonly #usualOp: OpName
   readonly #onHalfway: WatchRules['onHalfway']
   readonly #diagnostics: Diagnostic[] = []
-  /** Errors by thread. While a thread is running: the first error of each kind in each of its lanes. */
-  readonly #errors: (readonly ErrorCount[])[]
-  readonly #firstBytes: FirstByte[] = []
-  readonly #endpoints: (readonly EndpointTotals[])[] = []
-  readonly #addresses: (readonly EndpointTotals[])[] = []
-  readonly #connections: Ends[] = []
-  readonly #failing: Suspected[] = []
-  /** How busy each thread was with requests, 0..1; null if unknown. */
-  readonly #busy: (number | null)[] = []
+  readonly #facts: FactsOfThreads
   #failure: LaneFailure | null = null
   #startSeen = false
   /** The start as it was reported. The result has the same, even if a lane that had no core notes an earlier one later. */
@@ -87,37 +81,39 @@ export class LaneWatch {
   constructor(
     launched: Launched,
     devices: readonly Device[] | null,
-    { done, load, addReach, usualOp = 'put', onHalfway }: WatchRules,
+    { done, load, reach, usualOp = 'put', onHalfway }: WatchRules,
   ) {
     const { boards, threads, job } = launched
     this.#launched = launched
     this.#boards = boards
     this.#devices = devices
     this.#load = load ?? UNTIMED
-    this.#addReach = addReach ?? (async (result) => result)
+    this.#reach = reach
     this.#usualOp = usualOp
     this.#onHalfway = onHalfway
-    this.#errors = threads.map(() => [])
+    this.#facts = new FactsOfThreads(threads.length)
     this.#meter = new StageMeter({
       boards,
       agents: job.context.agents.length,
       intervalSeconds: Math.max(100, this.#load.perfLogIntervalMs) / 1000,
       warmupSeconds: this.#load.warmupMs / 1000,
-      errors: () => this.#errors,
+      errors: () => this.#facts.all.map(({ errors }) => errors),
       done,
       listed: () => Atomics.load(launched.control, CONTROL.LISTED) >>> 0,
-      failing: () => this.#failing,
+      failing: () => this.#facts.all.flatMap(({ failing }) => failing),
       activity: load === undefined ? null : () => activityOf(boards),
     })
   }
 
   async run(options: RunOptions): Promise<StageResult> {
-    const [launched, meter, { signal }] = [this.#launched, this.#meter, options]
+    const [launched, meter, { signal, draft }] = [this.#launched, this.#meter, options]
     launched.onError = (lane, error) => {
-      const thread = lane % launched.threads.length
-      this.#errors[thread] = [...(this.#errors[thread] ?? []), error]
+      this.#facts.hearError(lane % launched.threads.length, error)
+      if (error.class === 'wrong_data') draft?.urge()
     }
-    const connections = launched.job.remote === null ? undefined : () => this.#connections
+    launched.onNews = (thread, facts) => this.#facts.hear(thread, facts, now())
+    const connections =
+      launched.job.remote === null ? undefined : () => this.#facts.all.flatMap((facts) => facts.connections)
     let [traffic, room] = [measureTraffic(this.#devices, { connections }), measureRoom()]
     const onAbort = (): void => launched.stop()
     signal.addEventListener('abort', onAbort, { once: true })
@@ -141,26 +137,59 @@ export class LaneWatch {
       this.#onHalfway?.(since + (durationMs ?? 0) - at)
       return null
     })
+
+    const evidence = (): Partial<StageResult> => {
+      const seesThreads = this.#facts.all.every(({ busy }) => busy !== null)
+      return { room: { ...room(), ...(seesThreads ? {} : { seesThreads }) }, ...traffic() }
+    }
+    const asEdition = (result: StageResult): StageResult => this.#withLimits(this.#reach?.soFar(result) ?? result)
+    const soFar = (): StageResult => this.#withFailure(meter.soFar({ ...this.#soFar(startAt), ...evidence() }), signal)
+    draft?.show(() => asEdition(soFar()), startAt + AFTER_SAMPLE_MS)
+
     await this.#finish(startAt, options)
-    const cpu = { ...room(), ...(this.#busy.includes(null) ? { seesThreads: false } : {}) }
     signal.removeEventListener('abort', onAbort)
     this.#tellStart(options, true)
-    const measured = meter.finish(() => ({ ...traffic(), ...this.#result(startAt), room: cpu }))
-    const result = await this.#addReach(this.#withFailure(measured, signal))
+    const measured = meter.finish(() => ({ ...evidence(), ...this.#result(startAt, this.#boards, 0) }))
+    const result = this.#withFailure(measured, signal)
+    draft?.show(() => asEdition(withSoFar(result, { isOver: true })))
+    return this.#withLimits((await this.#reach?.finish(result)) ?? result)
+  }
+
+  /** What `#result` would give if all lanes were given up now. */
+  #soFar(startAt: number): StageResult {
+    const at = now()
+    const boards = stoppedAt(this.#boards, at)
+    const bits = editionBits(slotsUsed(boards) + this.#facts.histograms)
+    const result = this.#result(startAt, boards, bits)
+
+    // Lanes in the middle of long operations would look idle.
+    const { measuring, seconds } = result
+    const waitedMs = this.#waiting(boards, startAt, []).reduce((sum, { ms }) => sum + ms, 0)
+    const busyShare = seconds === 0 ? 0 : Math.min(1, measuring.busyShare + waitedMs / 1000 / seconds / boards.length)
+
+    const ageMs = Math.round(Math.max(0, at - Math.max(startAt, this.#facts.knownUntil)))
+    return withSoFar(
+      { ...result, measuring: { ...measuring, busyShare } },
+      { ageMs, roundedShare: coarsenedShare(bits) },
+    )
+  }
+
+  #withLimits(result: StageResult): StageResult {
+    const ofThreads = this.#facts.all.flatMap(({ diagnostics }) => diagnostics)
     const limits = [this.#requestLimit(), ...cpuLimits(result), this.#ringLimit(result), this.#threadLimit()]
-    return withDiagnostics(result, [...this.#diagnostics, ...limits])
+    return withDiagnostics(result, [...this.#diagnostics, ...ofThreads, ...limits])
   }
 
   #withFailure(result: StageResult, signal: AbortSignal): StageResult {
     if (signal.aborted)
       return failResult(result, new IoError('CANCELLED', `The stage was cancelled${reasonOf(signal)}`))
-    const failure = this.#failure
+    const failure = this.#failure ?? this.#facts.all.find((facts) => facts.failure !== null)?.failure ?? null
     return failure === null ? result : failResult(result, new IoError(failure.code as IoErrorCode, failure.message))
   }
 
   /** Answers have to wait for a thread that is always busy. */
   #requestLimit(): Diagnostic | null {
-    const most = Math.max(...this.#busy.map((busy) => busy ?? 0))
+    const most = Math.max(...this.#facts.all.map(({ busy }) => busy ?? 0))
     return most > CPU_FULL ? diagnostic('THREAD_BUSY', { percent: Math.round(most * 100) }) : null
   }
 
@@ -204,16 +233,9 @@ export class LaneWatch {
 
   async #collect(done: Launched['done'][number], thread: number): Promise<void> {
     try {
-      const { errors, diagnostics, busy, endpoints, addresses, connections, firstByte, failing, failure } = await done
-      this.#errors[thread] = errors
-      this.#diagnostics.push(...diagnostics)
-      this.#busy.push(busy)
-      this.#endpoints.push(endpoints)
-      this.#addresses.push(addresses)
-      this.#connections.push(...connections)
-      this.#failing.push(...failing)
-      this.#firstBytes.push(...firstByte)
-      if (failure !== null) this.#failure ??= failure
+      const facts = await done
+      this.#facts.hear(thread, facts, Number.POSITIVE_INFINITY)
+      this.#failure ??= facts.failure
     } catch (error) {
       // The lane is lost, but its results aren't. The stage has failed, so the other lanes can stop.
       this.#failure ??= { code: codeOf(error), message: messageOf(error) }
@@ -286,24 +308,35 @@ export class LaneWatch {
     for (const thread of threads) thread.abandon()
   }
 
-  /** The operations in which lanes were given up, with their waits since `measuredFrom`. */
-  #abandoned(measuredFrom: number): Waiting[] {
-    return this.#boards.flatMap(({ head }) => {
+  /** The operations in which lanes were given up, with their waits in the measured time. Each gets the likeliest of `rows`. */
+  #waiting(boards: readonly Board[], startAt: number, rows: readonly OpStats[]): Waiting[] {
+    const { seats, job } = this.#launched
+    const entries = 'ops' in job.work ? job.work.ops : []
+    const byCount = rows.toSorted((a, b) => b.count - a.count)
+
+    return boards.flatMap(({ head }, lane) => {
       const [since = 0, until = 0] = [head[HEAD.BUSY_SINCE], head[HEAD.ENDED_AT]]
-      const ms = until - Math.max(since, measuredFrom)
-      return since > 0 && ms > 0 ? { op: OPS[head[HEAD.BUSY_OP] ?? -1] ?? this.#usualOp, ms } : []
+      const ms = until - Math.max(since, startAt + this.#load.warmupMs)
+      if (since === 0 || ms <= 0) return []
+
+      const op = OPS[head[HEAD.BUSY_OP] ?? -1] ?? this.#usualOp
+      const names = seats[lane]?.ops.flatMap((at) => (entries[at]?.op === op ? [entries[at].name] : [])) ?? []
+      return { op, ms, row: byCount.find((row) => row.op === op && (names.length === 0 || names.includes(row.job))) }
     })
   }
 
-  #result(startAt: number): StageResult {
-    const boards = this.#boards
+  /** `bits`: see `encodeRounded`. Only an edition has more than 0. */
+  #result(startAt: number, boards: readonly Board[], bits: number): StageResult {
+    const counted = collectStats(boards, bits)
+    // Every edition has operations in flight. They must not add a row for an unknown size to a healthy load.
+    const waiting = this.#waiting(boards, startAt, bits > 0 ? counted : [])
     const at = (position: number): number[] => boards.map(({ head }) => head[position] ?? 0).filter((time) => time > 0)
     const endedAt = Math.max(startAt, ...at(HEAD.ENDED_AT))
     const startedAt = Math.min(endedAt, this.#startedAt ?? endedAt)
     const measuredAt = Math.min(endedAt, ...at(HEAD.MEASURED_AT))
     const ends = at(HEAD.ENDED_AT).map((end) => Math.max(0, end - measuredAt) / 1000)
     const seconds = measuredSeconds(boards, this.#load.durationMs)
-    const all = withWaiting(collectStats(boards), this.#abandoned(startAt + this.#load.warmupMs))
+    const all = withWaiting(counted, waiting)
     const stats = withUnsent(all, unsentOf(this.#launched, endedAt)).map((one) =>
       one.job === undefined ? one : { ...one, seconds },
     )
@@ -330,10 +363,8 @@ export class LaneWatch {
       },
       firstLaneDoneSeconds: ends.length === 0 ? 0 : Math.min(...ends),
       lastLaneDoneSeconds: ends.length === 0 ? 0 : Math.max(...ends),
-      ...(this.#firstBytes.length === 0 ? {} : { firstByte: addFirstBytes(this.#firstBytes) }),
-      ...(this.#endpoints.flat().length === 0 ? {} : { endpoints: addEndpoints(this.#endpoints) }),
+      ...this.#facts.details(bits),
       ...(spreadsEvenly(this.#launched.job.work) && { hasEndpointsAlike: true }),
-      ...(this.#addresses.flat().length > 0 && { addresses: addEndpoints(this.#addresses).slice(0, ADDRESSES_MAX) }),
     }
   }
 }

@@ -1,7 +1,7 @@
 /** Controls lanes that have received their job: start, stop, or cancel. */
 
 import { type Board, CONTROL, openBoard } from '../../lanes/counters/board.ts'
-import type { ErrorCount, Job, LaneSeat } from '../../lanes/jobs.ts'
+import type { ErrorCount, Job, LaneSeat, ThreadFacts } from '../../lanes/jobs.ts'
 import type { LaneThread } from '../../lanes/pool.ts'
 import { noteStop } from '../../lanes/stop-time.ts'
 import { now } from '../../system/clock.ts'
@@ -19,6 +19,7 @@ export class Launched {
   readonly done: readonly ReturnType<LaneThread['begin']>['done'][]
   readonly #ready: readonly Promise<void>[]
   onError: (lane: number, error: ErrorCount) => void = () => {}
+  onNews: (thread: number, facts: ThreadFacts) => void = () => {}
 
   constructor(job: LaunchedJob, seats: readonly LaneSeat[], threads: readonly LaneThread[], opLog: OpLog | null) {
     this.job = job
@@ -33,6 +34,7 @@ export class Launched {
         { ...job, seats: own, sentAt: now(), opLog: link },
         {
           onError: (lane, error) => this.onError(lane, error),
+          onNews: (facts) => this.onNews(i, facts),
           onRows: (text) => (link === null ? undefined : opLog?.take(text, link)),
         },
       )

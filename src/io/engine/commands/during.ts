@@ -1,8 +1,10 @@
 /** Runs the commands of `during`, each at its time. */
 
+import { withSoFar } from '../../shared/results/editions.ts'
 import type { Action, TimedCommand } from '../../shared/timed-command.ts'
-import type { ArmedStage, Containment, RunOptions, StageContext } from '../../shared/types.ts'
+import type { ArmedStage, Containment, RunOptions, StageContext, StageResult } from '../../shared/types.ts'
 import { now, sleep } from '../../system/clock.ts'
+import { amending, withEditions } from '../editor.ts'
 import { runCommand } from './run-command.ts'
 
 /** The end of a failed command's output that its reason quotes. */
@@ -104,25 +106,43 @@ export function withCommands(
   const { lateByMs = 0 } = place.context
   // The former process may have run the others, and a fault must not happen twice.
   const due = commands.filter(({ atMs }) => place.context.lateByMs === undefined || atMs > lateByMs)
-  return {
-    run: async (options) => {
-      const ended = new AbortController()
-      const start = new LoadStart(Number.POSITIVE_INFINITY)
-      const onStarted = (at: number): void => {
-        start.started(at)
-        options.onStarted?.(at)
+  const run = async (options: RunOptions): Promise<StageResult> => {
+    const ended = new AbortController()
+    const start = new LoadStart(Number.POSITIVE_INFINITY)
+    const onStarted = (at: number): void => {
+      start.started(at)
+      options.onStarted?.(at)
+    }
+    const onProgress: RunOptions['onProgress'] = (progress) => {
+      start.progressed(progress.seconds)
+      options.onProgress?.(progress)
+    }
+    const onDelayed = (): void => onProgress(NOT_BEGUN)
+    const timing = { start, ended: ended.signal, signal: options.signal }
+
+    const running = new Map<TimedCommand, Pick<Action, 'name' | 'atMs'>>()
+    const finished: Action[] = []
+    const runOne = async (command: TimedCommand): Promise<Action> => {
+      // The command may end this process, or its host.
+      const onBegun = (): void => {
+        running.set(command, { name: command.name, atMs: Math.round(Math.max(0, now() - start.at)) })
+        options.draft?.urge()
       }
-      const onProgress: RunOptions['onProgress'] = (progress) => {
-        start.progressed(progress.seconds)
-        options.onProgress?.(progress)
-      }
-      const onDelayed = (): void => onProgress(NOT_BEGUN)
-      const timing = { start, ended: ended.signal, signal: options.signal }
-      const actions = Promise.all(due.map((command) => runAction(command, { ...place, ...timing })))
-      const result = await stage
-        .run({ ...options, onStarted, onProgress, onDelayed, hasFaults: () => true })
-        .finally(() => ended.abort())
-      return { ...result, actions: await actions }
-    },
+      const action = await runAction(command, { ...place, ...timing, onBegun })
+      running.delete(command)
+      finished.push(action)
+      return action
+    }
+    const actions = Promise.all(due.map(runOne))
+
+    const inner = amending(options, (soFar) =>
+      withSoFar({ ...soFar, actions: [...finished] }, { commands: [...running.values()] }),
+    )
+    const result = await stage
+      .run({ ...inner, onStarted, onProgress, onDelayed, hasFaults: () => true })
+      .finally(() => ended.abort())
+    inner.draft?.show(() => withSoFar(result, { isOver: true }))
+    return { ...result, actions: await actions }
   }
+  return { run: (options) => withEditions(options, run) }
 }

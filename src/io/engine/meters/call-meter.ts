@@ -5,6 +5,8 @@ import { ErrorCounter } from '../../lanes/counters/error-counts.ts'
 import { isUnanswered } from '../../lanes/lane.ts'
 import { OPS } from '../../shared/operations.ts'
 import { hashText } from '../../shared/random.ts'
+import { editionBits, withSoFar } from '../../shared/results/editions.ts'
+import { coarsenedShare } from '../../shared/results/histogram.ts'
 import { keyOf, OutageTracker } from '../../shared/results/outages.ts'
 import type { Activity } from '../../shared/results/pauses.ts'
 import { PAUSE_MS_MIN } from '../../shared/results/spans.ts'
@@ -174,13 +176,21 @@ export class CallMeter {
   }
 
   finish(): StageResult {
-    return this.#meter.finish(() => {
-      const plain = resultSince(this.#startedAt)
-      const measuring = { ...plain.measuring, lanes: this.#options.lanes }
-      const waiting = [...this.#running].flatMap(({ call, since }) =>
-        call === undefined ? [] : { op: call === 'read' ? ('get' as const) : ('put' as const), ms: now() - since },
-      )
-      return { ...plain, measuring, stats: withWaiting(collectStats([this.#board]), waiting).map(renamed) }
-    })
+    return this.#meter.finish(() => this.#result(0))
+  }
+
+  /** What `finish` would give now. */
+  soFar(): StageResult {
+    const bits = editionBits(SLOTS)
+    return withSoFar(this.#meter.soFar(this.#result(bits)), { roundedShare: coarsenedShare(bits) })
+  }
+
+  #result(bits: number): StageResult {
+    const plain = resultSince(this.#startedAt)
+    const measuring = { ...plain.measuring, lanes: this.#options.lanes }
+    const waiting = [...this.#running].flatMap(({ call, since }) =>
+      call === undefined ? [] : { op: call === 'read' ? ('get' as const) : ('put' as const), ms: now() - since },
+    )
+    return { ...plain, measuring, stats: withWaiting(collectStats([this.#board], bits), waiting).map(renamed) }
   }
 }

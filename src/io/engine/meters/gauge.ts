@@ -3,7 +3,7 @@
 import { type Board, HEAD, onePerThread, SUM, WARM } from '../../lanes/counters/board.ts'
 import { BUCKET_LABELS, BUCKETS } from '../../shared/objects/sizes.ts'
 import { OPS } from '../../shared/operations.ts'
-import { countsOf, encodeHistogram, HISTOGRAM_LENGTH, totalOf } from '../../shared/results/histogram.ts'
+import { countsOf, encodeHistogram, encodeRounded, HISTOGRAM_LENGTH, totalOf } from '../../shared/results/histogram.ts'
 import { binsByOp } from '../../shared/results/latency-bins.ts'
 import type { Activity } from '../../shared/results/pauses.ts'
 import { addCounts, byOpAndBucket, mergeStats, unansweredIn } from '../../shared/results/stats.ts'
@@ -151,8 +151,26 @@ export function latenciesOf(boards: readonly Board[]): LatencyBins[] {
   return binsByOp(histograms)
 }
 
-/** Exact sums over all lanes, by op and size bucket. */
-export function collectStats(boards: readonly Board[]): OpStats[] {
+/** Copies of the boards in which all lanes end at `at`, or when their counters were last collected. */
+export function stoppedAt(boards: readonly Board[], at: number): Board[] {
+  return boards.map((board) => {
+    // It is read first, so that an operation which has ended meanwhile gets no longer wait than it had.
+    const seenAt = board.head[HEAD.SEEN_AT] || at
+    const head = board.head.slice()
+    head[HEAD.ENDED_AT] ||= seenAt
+    // These calls follow the load, and are in no latency.
+    if (head[HEAD.IS_CLOSING] === 1 || head[HEAD.REPEATS] === 1) head[HEAD.BUSY_SINCE] = 0
+    return { ...board, head }
+  })
+}
+
+/** The most combinations of op and size that one thread has counted. */
+export function slotsUsed(boards: readonly Board[]): number {
+  return Math.max(0, ...[...onePerThread(boards)].map(({ slotOf }) => Math.max(...slotOf)))
+}
+
+/** Exact sums over all lanes, by op and size bucket. `bits`: see `encodeRounded`. */
+export function collectStats(boards: readonly Board[], bits = 0): OpStats[] {
   const stats: OpStats[] = []
   for (const [row, { op, name }] of (boards[0]?.rows ?? []).entries()) {
     const named = { op: OPS[op] ?? 'get', ...(name === undefined ? {} : { job: name }) }
@@ -160,7 +178,7 @@ export function collectStats(boards: readonly Board[]): OpStats[] {
       const collected = collectOne(boards, row * BUCKETS + bucket)
       if (collected === null) continue
       const { counts, ...sums } = collected
-      const histogram = encodeHistogram(counts)
+      const histogram = encodeRounded(counts, bits)
       stats.push({ ...named, bucket: BUCKET_LABELS[bucket] ?? '', bucketIndex: bucket, ...sums, histogram })
     }
   }
@@ -171,14 +189,17 @@ export function collectStats(boards: readonly Board[]): OpStats[] {
 export interface Waiting {
   readonly op: OpName
   readonly ms: number
+  /** The row of the results that it counts in, if the caller has chosen one. */
+  readonly row?: OpStats | undefined
 }
 
 /** Nobody knows the size or the entry of such operations, unless all others of their kind have the same. */
 export function withWaiting(stats: readonly OpStats[], waiting: readonly Waiting[]): OpStats[] {
-  const added = [...Map.groupBy(waiting, ({ op }) => op)].map(([op, all]): OpStats => {
+  const added = [...Map.groupBy(waiting, ({ op, row }) => row ?? op).values()].map((all): OpStats => {
+    const { op, row: chosen } = all[0] as Waiting
     const [first, second] = stats.filter((one) => one.op === op)
-    const row =
-      first !== undefined && second === undefined ? first : { op, bucket: BUCKET_LABELS[0] ?? '', bucketIndex: 0 }
+    const only = second === undefined ? first : undefined
+    const row = chosen ?? only ?? { op, bucket: BUCKET_LABELS[0] ?? '', bucketIndex: 0 }
     const totalNs = Math.round(all.reduce((sum, { ms }) => sum + ms * 1e6, 0))
     const histogram = encodeHistogram(countsOf(all.map(({ ms }) => [ms * 1e6, 1])))
     return { ...row, count: 0, bytes: 0, errors: 0, unanswered: all.length, totalNs, histogram }

@@ -5,6 +5,7 @@ import { joinErrors, joinFailures } from '../../lanes/counters/error-counts.ts'
 import type { ErrorCount } from '../../lanes/jobs.ts'
 import { PROGRESS_INTERVAL_MS, READING_MS } from '../../shared/limits.ts'
 import { diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { withSoFar } from '../../shared/results/editions.ts'
 import { FailureLog } from '../../shared/results/failing.ts'
 import type { Suspected } from '../../shared/results/outages.ts'
 import { type Activity, PauseDetector } from '../../shared/results/pauses.ts'
@@ -34,7 +35,7 @@ export interface MeterOptions extends PerfLogOptions {
   listed?(): number
   /** Null if the stage doesn't look for pauses. */
   readonly activity: (() => readonly Activity[]) | null
-  /** Called at the end: times in which some objects failed. */
+  /** Times so far in which some objects failed. */
   failing(): readonly Suspected[]
 }
 
@@ -181,14 +182,28 @@ export class StageMeter {
 
   /** Stops watching, and adds what it has seen to the result. `build` may take a while, so it is only called then. */
   finish(build: () => StageResult): StageResult {
-    const { boards, errors, activity, failing } = this.#options
     this.stop()
+    const cpu = this.#atEnd ?? this.#readLast()
+    const built = build()
+    return this.#withSeen({ ...built, cpu, perf: this.#perf.finish((built.endedAt - this.#startAt) / 1000) })
+  }
+
+  /** The same for an edition. The meter goes on as if nobody had asked. */
+  soFar(built: StageResult): StageResult {
+    const at = now()
+    const perf = this.#perf.soFar((built.endedAt - this.#startAt) / 1000)
+    const waits = (this.#options.activity?.() ?? []).map(({ oldestAt }) => at - (oldestAt || at))
+    const waitingMs = Math.round(Math.max(this.#pauses.gapMs, ...waits))
+
+    return withSoFar(this.#withSeen({ ...built, cpu: this.#atEnd ?? this.#cpu(), perf }), { waitingMs })
+  }
+
+  #withSeen(built: StageResult): StageResult {
+    const { boards, errors, activity, failing } = this.#options
     const again = { succeeded: headSum(boards, HEAD.SUCCEEDED_AGAIN), failed: headSum(boards, HEAD.FAILED_AGAIN) }
-    const [cpu, built, failed] = [this.#atEnd ?? this.#readLast(), build(), this.#failures.failing(again)]
+    const failed = this.#failures.failing(again)
     const result = {
       ...built,
-      cpu,
-      perf: this.#perf.finish((built.endedAt - this.#startAt) / 1000),
       measuring: { ...built.measuring, stalledMs: this.#stalls.totalMs },
       errorSamples: joinErrors(errors()),
       failures: joinFailures(errors()),

@@ -3,12 +3,14 @@
 import { resolvePath } from '../../shared/containment.ts'
 import { transferOf } from '../../shared/operations.ts'
 import { isBlockDevice } from '../../shared/paths.ts'
+import { withSoFar } from '../../shared/results/editions.ts'
 import { REACHED_MIN } from '../../shared/results/evidence.ts'
 import { kindOf, localPath } from '../../shared/schemes.ts'
-import type { Reach, StageResult } from '../../shared/types.ts'
+import type { Reach, RunOptions, StageResult } from '../../shared/types.ts'
 import { type Mount, mountOf } from '../../stores/mounts.ts'
 import { untilAnswering } from '../../system/answering.ts'
 import { within } from '../../system/clock.ts'
+import { amending } from '../editor.ts'
 import { devicesOf } from './devices.ts'
 import { findHollowFile } from './holes.ts'
 import type { MissingMounts } from './missing-mounts.ts'
@@ -30,8 +32,15 @@ const FILE_SYSTEMS_MAX = 8
 /** The search for holes delays the barrier by at most this time, ms. */
 const SEARCH_MS = 1000
 
-/** Call it when the stage is armed and its mounts answer. The returned function adds the evidence to its result. */
-export function watchReach(load: LoadPath, mounts: MissingMounts): (result: StageResult) => Promise<StageResult> {
+/** Adds the evidence to a result. */
+export interface ReachWatch {
+  /** It searches no holes, because that would read files beside the load. */
+  soFar(result: StageResult): StageResult
+  finish(result: StageResult): Promise<StageResult>
+}
+
+/** Call it when the stage is armed and its mounts answer. */
+export function watchReach(load: LoadPath, mounts: MissingMounts): ReachWatch {
   const { uris, reads, syncs, samples = [] } = load
   const paths = [...new Set(uris.flatMap((uri) => localPath(uri) ?? []))].slice(0, PLACES_MAX).map(resolvePath)
   const places = paths.map((folder) => ({ folder, mount: mountOf(folder) }))
@@ -45,12 +54,17 @@ export function watchReach(load: LoadPath, mounts: MissingMounts): (result: Stag
   const reach: Reach = { on, reads, syncs, fileSystems, inMemory, missingMount, hollowFile: null }
   // The program behind a FUSE mount may report any number of blocks.
   const showsHoles = inMemory === null && !fileSystems.some((name) => name.startsWith('fuse'))
-  return async (result) => {
-    // After a failure the mount may hang, and after Ctrl-C nobody wants to wait.
-    const isSearched = showsHoles && result.status === 'ok' && mayHaveReadHoles(result)
-    const search = findHollowFile(isSearched ? samples : [], result.traffic?.ownRead != null)
-    const hollowFile = await within(SEARCH_MS, search).catch(() => null)
-    return { ...result, reach: { ...reach, hollowFile } }
+  // After a failure the mount may hang, and after Ctrl-C nobody wants to wait.
+  const suspects = (result: StageResult): readonly string[] =>
+    showsHoles && result.status === 'ok' && mayHaveReadHoles(result) ? samples : []
+
+  return {
+    soFar: (result) => withSoFar({ ...result, reach }, { unknown: suspects(result).length > 0 ? ['holes'] : [] }),
+    async finish(result) {
+      const search = findHollowFile(suspects(result), result.traffic?.ownRead != null)
+      const hollowFile = await within(SEARCH_MS, search).catch(() => null)
+      return { ...result, reach: { ...reach, hollowFile } }
+    },
   }
 }
 
@@ -58,16 +72,17 @@ export function watchReach(load: LoadPath, mounts: MissingMounts): (result: Stag
 export async function armReach(
   path: LoadPath,
   mounts: MissingMounts,
-): Promise<(load: () => Promise<StageResult>) => Promise<StageResult>> {
+): Promise<(options: RunOptions, load: (options: RunOptions) => Promise<StageResult>) => Promise<StageResult>> {
   const isAnswering = await untilAnswering(path.uris, SEARCH_MS).then(
     () => true,
     () => false,
   )
-  if (!isAnswering) return (load) => load()
-  const [addReach, devices] = [watchReach(path, mounts), devicesOf(path.uris.flatMap((uri) => localPath(uri) ?? []))]
-  return async (load) => {
+  if (!isAnswering) return (options, load) => load(options)
+  const [reach, devices] = [watchReach(path, mounts), devicesOf(path.uris.flatMap((uri) => localPath(uri) ?? []))]
+  return async (options, load) => {
     const traffic = measureTraffic(devices)
-    return await addReach({ ...(await load()), ...traffic() })
+    const result = await load(amending(options, (soFar) => reach.soFar({ ...soFar, ...traffic() })))
+    return await reach.finish({ ...result, ...traffic() })
   }
 }
 

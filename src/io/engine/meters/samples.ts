@@ -79,17 +79,24 @@ class IntervalGauge {
     this.#beforeLast = this.#before
   }
 
+  /** The interval so far. It goes on. */
+  peek(): Interval {
+    return between(this.#before, read(this.#boards))
+  }
+
   /** `isLonger`: the interval also covers the last one. */
   take(isLonger = false): Interval {
     const now = read(this.#boards)
     const before = isLonger ? this.#beforeLast : this.#before
     this.#beforeLast = before
     this.#before = now
-    return intervalOf(
-      addReading(addReading(emptyReading(), now.groups, 1), before.groups, -1),
-      now.errors - before.errors,
-    )
+    return between(before, now)
   }
+}
+
+function between(before: ReturnType<typeof read>, now: ReturnType<typeof read>): Interval {
+  const groups = addReading(addReading(emptyReading(), now.groups, 1), before.groups, -1)
+  return intervalOf(groups, now.errors - before.errors)
 }
 
 /** How many samples each agent may keep: an even number. */
@@ -100,6 +107,8 @@ export function samplesMax(agents: number): number {
 
 /** An interval is too short for a sample of its own below this share of the usual length: single operations would distort its rate. */
 const SHARE_MIN = 0.9
+/** For the same reason, an edition leaves out an unfinished interval that is shorter than this. */
+const OPEN_SECONDS_MIN = 0.9
 
 export interface PerfLogOptions {
   /** Number of agents in the stage. */
@@ -162,6 +171,13 @@ export class PerfLog {
     const cpu = this.#cpu()
     const shares = cpu && { user: rounded(cpu.user), system: rounded(cpu.system), iowait: rounded(cpu.iowait) }
     this.#samples.push({ second: rounded(second), ...interval, warm, cpu: shares })
+  }
+
+  /** All samples so far. After hours an interval lasts many seconds, so the unfinished one is among them. */
+  soFar(second: number): readonly PerfSample[] {
+    if (second - (this.#samples.at(-1)?.second ?? 0) < OPEN_SECONDS_MIN) return [...this.#samples]
+
+    return [...this.#samples, { second: rounded(second), ...this.#gauge.peek(), warm: this.#isWarm, cpu: null }]
   }
 
   /** Adds the last interval and returns all samples: none for a short stage without operations. */

@@ -1,22 +1,25 @@
 /** Turns the steps that the lanes have noted into the result of a workload with a pace. */
 
 import type { LaunchedJob } from '../../engine/arming/launched.ts'
+import { isUnderWay } from '../../shared/results/editions.ts'
 import type { ExecuteWork, StageResult } from '../../shared/types.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { Accelerators } from './pace.ts'
 
 /** Adds how busy the accelerators were. An epoch ends when they have computed their last step. */
-export async function withAccelerators(
-  result: StageResult,
-  work: ExecuteWork,
-  job: LaunchedJob,
-  signal: AbortSignal,
-): Promise<StageResult> {
+export function withAccelerators(result: StageResult, work: ExecuteWork, job: LaunchedJob): StageResult {
   if (job.accelerators === null || work.pace === undefined || result.status === 'failed') return result
   const [startAt = 0] = new Float64Array(job.clock)
-  const { busy, endedAt } = new Accelerators(job.accelerators, work.pace, work).finish(result.endedAt - startAt)
+  // It finishes a copy, because the lanes may still be at work.
+  const { busy, endedAt } = new Accelerators(job.accelerators.slice(0), work.pace, work).finish(
+    result.endedAt - startAt,
+  )
   const accelerators = { count: work.pace.accelerators, busy, needed: work.pace.needed }
-  if (work.durationMs !== null) return { ...result, accelerators }
-  await sleep(startAt + endedAt - now(), signal).catch(() => {})
+  if (work.durationMs !== null || isUnderWay(result)) return { ...result, accelerators }
   return { ...result, accelerators, endedAt: startAt + endedAt, seconds: endedAt / 1000 }
+}
+
+/** Waits for the end of that last step. */
+export async function untilComputed({ accelerators, endedAt }: StageResult, signal: AbortSignal): Promise<void> {
+  if (accelerators !== undefined && endedAt > now()) await sleep(endedAt - now(), signal).catch(() => {})
 }

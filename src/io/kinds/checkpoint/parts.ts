@@ -5,6 +5,7 @@ import { laneTag } from '../../shared/objects/collections.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
 import { OPS } from '../../shared/operations.ts'
 import { diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { isUnderWay, withSoFar } from '../../shared/results/editions.ts'
 import { supports } from '../../shared/schemes.ts'
 import type { ExecuteWork, StageContext } from '../../shared/types.ts'
 import { parseUri } from '../../shared/uri.ts'
@@ -53,6 +54,11 @@ export async function scriptOfCheckpoint(
         const end = times(at)?.endedAt
         return end === undefined ? [] : { rank, seconds: end / 1000 }
       })
+      // The slowest rank is one that hasn't ended.
+      if (isUnderWay(result) && ends.length < own.length) {
+        return withSoFar({ ...result, checkpoint: { op, ranks: all.length, slowest: null } }, { unknown: ['findings'] })
+      }
+
       const [slowest = null] = ends.sort((a, b) => b.seconds - a.seconds)
       return {
         ...withDiagnostics(result, isAlone ? [diagnostic('READ_OWN_PARTS', {})] : []),

@@ -1,6 +1,7 @@
 /** Runs cleanup stages. Their lanes are in kinds/cleanup/lane.ts; other kinds delete the data whose names only they know. */
 
 import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
+import { amending } from '../../engine/editor.ts'
 import { locksOfObjects } from '../../engine/locks.ts'
 import { objectsDone } from '../../engine/meters/gauge.ts'
 import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
@@ -8,7 +9,7 @@ import { urisOf } from '../../lanes/lane-plan.ts'
 import { checkAllowed, narrowed } from '../../shared/containment.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
 import { withRemoved } from '../../shared/results/result.ts'
-import type { CleanupWork, StageContext } from '../../shared/types.ts'
+import type { CleanupWork, StageContext, StageResult } from '../../shared/types.ts'
 import { failedNow } from '../../system/begin.ts'
 import { cursorsFor } from './listing.ts'
 import { preparedShareOf } from './prepared-share.ts'
@@ -40,7 +41,8 @@ export const cleanup: Runner<CleanupWork> = {
         const removed = await Promise.all(
           [...runtime.states.values()].flatMap((state) => state.remove?.(options.signal, context) ?? []),
         )
-        return removed.reduce(withRemoved, await run(options))
+        const complete = (result: StageResult): StageResult => removed.reduce(withRemoved, result)
+        return complete(await run(amending(options, complete)))
       },
     }
   },

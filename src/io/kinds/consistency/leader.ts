@@ -120,7 +120,7 @@ export class Leader {
     const evidence = [...this.#scores].flatMap(([promise, score]) =>
       [...score.evidence].map((name) => `${own}/${promise}/${tag}${name}`),
     )
-    return { report: this.#report(), evidence }
+    return { report: this.report(), evidence }
   }
 
   async #play(promise: PromiseName, score: Score): Promise<void> {
@@ -241,10 +241,11 @@ export class Leader {
     if (this.#isOver || news.broken === told.broken || (news.promises === told.promises && news.at - told.at < 1000))
       return
     this.#told = news
-    this.#options.tell(this.#report())
+    this.#options.tell(this.report())
   }
 
-  #report(): Report {
+  /** Of the rounds so far. */
+  report(): Report {
     const { work, peers, run, accesses } = this.#options
     return {
       ...{ agent: peers.own.name, run, serial: ++this.#serial, isFinal: this.#isOver },

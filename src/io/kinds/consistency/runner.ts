@@ -1,12 +1,14 @@
 /** Runs consistency stages. Each agent removes the names of its own rounds; a cleanup removes the evidence, and what lost agents left. */
 
 import { createHash } from 'node:crypto'
+import { AFTER_SAMPLE_MS } from '../../engine/editor.ts'
 import { forTimeLeft } from '../../engine/late-start.ts'
 import { CallMeter, UNCOUNTED } from '../../engine/meters/call-meter.ts'
 import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
 import { describeReason, IoError } from '../../shared/errors.ts'
 import { putNames } from '../../shared/objects/collections.ts'
-import { withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { type Diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { withSoFar } from '../../shared/results/editions.ts'
 import { failResult, type Removed } from '../../shared/results/result.ts'
 import type { RunOptions, StageContext, StageResult } from '../../shared/types.ts'
 import { writerNumber } from '../../shared/writers.ts'
@@ -51,6 +53,7 @@ interface Running {
   readonly run: string
   readonly accesses: readonly Access[]
   readonly peers: Peers
+  readonly warnings: readonly Diagnostic[]
 }
 
 class ConsistencyStages {
@@ -70,7 +73,9 @@ class ConsistencyStages {
     const { channel } = this.#runtime
     const run = runOf(channel.id, context.sequence)
     let accesses: Access[]
+    let warnings: readonly Diagnostic[]
     try {
+      warnings = await uncheckedServers(work.bases, this.#runtime, work.store)
       accesses = await this.#open(work, run)
     } catch (error) {
       return { run: async ({ startAt }) => failedNow(error, startAt) }
@@ -89,7 +94,7 @@ class ConsistencyStages {
       peers.asking.close()
       for (const access of accesses) access.close()
     }
-    const running = { work, context, run, accesses, peers }
+    const running = { work, context, run, accesses, peers, warnings }
     return {
       disarm: async () => close(),
       run: (options) => runStage(options, (startedAt) => this.#run(running, options, startedAt)).finally(close),
@@ -110,13 +115,13 @@ class ConsistencyStages {
   }
 
   async #run(
-    { work, context, run, accesses, peers }: Running,
+    { work, context, run, accesses, peers, warnings }: Running,
     options: RunOptions,
     startedAt: number,
   ): Promise<StageResult> {
     const { agent, agents, lateByMs } = context
     const { channel } = this.#runtime
-    const { signal } = options
+    const { signal, draft } = options
     const done = (seconds: number): number => Math.min(1, (1000 * seconds) / work.durationMs)
     const meter = new CallMeter({
       timeoutMs: work.opTimeoutMs,
@@ -131,12 +136,19 @@ class ConsistencyStages {
     // A round has up to 6 steps while it holds a lock.
     const caller = new Caller({ accesses, clock, tag, holdMs: 6 * work.opTimeoutMs, measure: measureWith(meter, run) })
     const tell = (report: Report): void => {
+      draft?.urge()
       channel.spread(brokenTopic, report)
       // Gossip takes its time, and this agent may not have it.
       if (channel.isDirect) channel.send(brokenTopic, report, peers.others().slice(0, 3))
     }
     const leader = new Leader({ work, run, tag, agent, agents, accesses, peers, caller, clock, tell, lateByMs })
     this.#removable.set(run, work)
+    const complete = (measured: StageResult, report: Report): StageResult => {
+      const consistency = [report, ...othersBeside(report, channel.snapshot(brokenTopic))]
+      return withDiagnostics({ ...measured, consistency }, warnings)
+    }
+    draft?.show(() => complete(meter.soFar(), leader.report()), startedAt + AFTER_SAMPLE_MS)
+
     const rounds = leader.run().then(
       () => null,
       (error: unknown) => error,
@@ -146,6 +158,7 @@ class ConsistencyStages {
     clearTimeout(ending)
     const { report, evidence } = leader.finish()
     const measured = meter.finish()
+    draft?.show(() => withSoFar(complete(measured, report), { isOver: true }))
     // Other agents may still judge the names in their folders.
     const others = [...agents.keys()].map(String).filter((folder) => folder !== peers.own.folder)
     const kept = new Set([...evidence, ...others, RETURNED])
@@ -153,10 +166,7 @@ class ConsistencyStages {
     await within(ENDING_MS, removal, signal).catch(() =>
       within(signal.aborted ? CANCELLED_MS : 0, removal).catch(() => {}),
     )
-    const result = withDiagnostics(
-      { ...measured, consistency: [report, ...othersBeside(report, channel.snapshot(brokenTopic))] },
-      await uncheckedServers(work.bases, this.#runtime, work.store),
-    )
+    const result = complete(measured, report)
     if (defect !== null) return failResult(result, defect)
     if (caller.hasWritten) return result
     const why = result.errorSamples[0]?.message ?? 'the storage did not answer'

@@ -2,11 +2,12 @@
 
 import { LaneStage, onLanes, type SetUp } from '../../engine/arming/lane-stage.ts'
 import type { Launched } from '../../engine/arming/launched.ts'
+import { amending } from '../../engine/editor.ts'
 import { forTimeLeft } from '../../engine/late-start.ts'
 import { type Halfway, progressIn } from '../../engine/meters/backlog.ts'
 import { headSum, totalsOf } from '../../engine/meters/gauge.ts'
 import { watchDirectReads } from '../../engine/meters/own-caches.ts'
-import { watchReach } from '../../engine/meters/reach.ts'
+import { type ReachWatch, watchReach } from '../../engine/meters/reach.ts'
 import {
   engineLimits,
   errorShareFault,
@@ -29,11 +30,12 @@ import { collectionsIn } from '../../shared/objects/collections.ts'
 import { isOnRawDevice } from '../../shared/objects/glob.ts'
 import { OPERATIONS } from '../../shared/operations.ts'
 import { diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { isUnderWay } from '../../shared/results/editions.ts'
 import { failResult, plainResult } from '../../shared/results/result.ts'
 import type { ArmingOptions, ExecuteWork, RunOptions, StageResult } from '../../shared/types.ts'
 import { announceStart } from '../../system/begin.ts'
 import { now, sleep } from '../../system/clock.ts'
-import { withAccelerators } from '../accelerators/measure.ts'
+import { untilComputed, withAccelerators } from '../accelerators/measure.ts'
 import { acceleratorMemory } from '../accelerators/pace.ts'
 import { ReplayLogs } from '../replay/log-cache.ts'
 import { partOf, type Scripted, timedPartOf, workOfLog } from '../replay/scripts.ts'
@@ -99,7 +101,7 @@ class Workload {
   #epochLength = 0
   #measure = (result: StageResult): StageResult => result
   #judgeReads: ReturnType<typeof watchDirectReads> = () => null
-  #addReach: ReturnType<typeof watchReach> = async (result) => result
+  #reach: ReachWatch | undefined
 
   constructor(stage: LaneStage, work: ExecuteWork) {
     this.#stage = stage
@@ -241,7 +243,7 @@ class Workload {
       accelerators: work.pace === undefined ? null : acceleratorMemory(work.pace, lanes),
     }))
     this.#judgeReads = watchDirectReads(urisOf(work))
-    this.#addReach = watchReach(loadPathOf(work, this.#plan, listings), stage.runtime.mounts)
+    this.#reach = watchReach(loadPathOf(work, this.#plan, listings), stage.runtime.mounts)
     return launched
   }
 
@@ -258,7 +260,7 @@ class Workload {
   }
 
   async #run(launched: Launched, options: RunOptions): Promise<StageResult> {
-    const [work, { job, boards }] = [this.#work, launched]
+    const [work, { job }] = [this.#work, launched]
     let half: Halfway | null = null
     const onHalfway = (leftMs: number): void => {
       half = { ...progressIn(pacedBoards(launched)), leftMs }
@@ -266,7 +268,7 @@ class Workload {
     const rules = {
       done: progressOf(work, launched, this.#epochLength),
       load: work,
-      addReach: this.#addReach,
+      reach: this.#reach,
       onHalfway,
     }
     const lost = this.#devices?.lost
@@ -275,7 +277,21 @@ class Workload {
     const { variants, listings } = this.#stage.runtime
     listings.release(job.context.sequence)
     expectVariants(job, work, variants)
-    const watched = await this.#stage.watch(launched, { ...options, signal }, rules)
+
+    const complete = (watched: StageResult): StageResult => this.#complete(watched, launched, half, options)
+    const result = complete(await this.#stage.watch(launched, amending({ ...options, signal }, complete), rules))
+    if (result.status === 'ok' && result.stats.every(({ errors }) => errors === 0)) this.#devices?.noteComplete()
+    await untilComputed(result, options.signal)
+    this.#remember(new Int32Array(job.cursors), result.status === 'ok')
+    if (job.variant !== undefined) variants.claim(filledBy(job, work), job.variant, result, job.context)
+    return result
+  }
+
+  /** Adds what only a workload knows, to the final result and to each edition. */
+  #complete(watched: StageResult, launched: Launched, half: Halfway | null, options: RunOptions): StageResult {
+    const work = this.#work
+    const { job, boards } = launched
+    const lost = this.#devices?.lost
     // Only the log knows whether a replay reads. Paceline doesn't know the contents of its objects, so it verifies none.
     const hasReplayedReads = work.replay != null && watched.stats.some(({ op }) => op === 'get')
     const verifies = work.verify && (hasReplayedReads || work.ops.some((op) => isOwnOp(op, job.context) && isRead(op)))
@@ -286,17 +302,16 @@ class Workload {
     )
     result = withWait(result, waitOfLanes(launched, result))
     const tooMany = errorShareFault(result, work.errorShareMax)
+    // A part of a load may have more errors than the whole. Then, as after faults, the results of all agents decide.
+    const isJudgedLater = isUnderWay(result) || options.hasFaults?.() === true
     // A stage that allows no error at all lacks work after one.
-    if (tooMany !== null && options.hasFaults?.() === true && work.errorShareMax) {
+    if (tooMany !== null && isJudgedLater && work.errorShareMax) {
       const percent = Number((100 * work.errorShareMax).toFixed(1))
       result = withDiagnostics(result, [diagnostic('ERROR_SHARE_EXCEEDED', { percent })])
     } else if (tooMany !== null) result = failResult(result, new IoError('TOO_MANY_ERRORS', tooMany))
     if (lost?.aborted === true) result = failResult({ ...result, status: 'ok' }, lost.reason)
-    if (result.status === 'ok' && result.stats.every(({ errors }) => errors === 0)) this.#devices?.noteComplete()
-    result = await withAccelerators(this.#measure(result), work, job, options.signal)
+    result = withAccelerators(this.#measure(result), work, job)
     const cursors = new Int32Array(job.cursors)
-    this.#remember(cursors, result.status === 'ok')
-    if (job.variant !== undefined) variants.claim(filledBy(job, work), job.variant, result, job.context)
     if (this.#plan !== null && work.ops.some(({ op }) => op === 'delete')) {
       result = { ...result, taken: work.ops.map((_, position) => cursors[position] ?? 0) }
     }

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { z } from 'zod'
 import { RATE_SHARE_MIN } from '../../engine/meters/backlog.ts'
 import type { MissingMounts } from '../../engine/meters/missing-mounts.ts'
-import { type LoadPath, SAMPLES_MAX, watchReach } from '../../engine/meters/reach.ts'
+import { type LoadPath, type ReachWatch, SAMPLES_MAX, watchReach } from '../../engine/meters/reach.ts'
 import { busyPercent, cpuLimits, withWait } from '../../engine/meters/warnings.ts'
 import { orElse } from '../../shared/errors.ts'
 import { diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
@@ -19,12 +19,8 @@ export function placesOf({ sections }: PlacedJob): string[] {
   return [...new Set(sections.flatMap(({ files, folders }) => (files.length > 0 ? files.map(placeOf) : folders)))]
 }
 
-/** Call it when the job waits at the gate. The returned function adds the evidence to a result that has `traffic` and `room`. */
-export function watchJob(
-  job: PlacedJob,
-  isDropped: boolean,
-  mounts: MissingMounts,
-): (result: StageResult) => Promise<StageResult> {
+/** Call it when the job waits at the gate. It adds the evidence to a result that has `traffic` and `room`. */
+export function watchJob(job: PlacedJob, isDropped: boolean, mounts: MissingMounts): ReachWatch {
   const sections = job.sections.filter((one) => !/^(null|cpp_null|cpuio|exec)$/.test(optionOf(one, 'ioengine') ?? ''))
   const readers = sections.filter((one) => !/^(rand)?(write|trim|trimwrite)(:|$)/.test(optionOf(one, 'rw') ?? 'read'))
   const load: LoadPath = {
@@ -34,11 +30,15 @@ export function watchJob(
     syncs: syncsOf(sections.filter(writes)),
     samples: [...new Set(readers.flatMap(({ files }) => files.slice(0, SAMPLES_MAX)))].slice(0, 4 * SAMPLES_MAX),
   }
-  const addReach = watchReach(load, mounts)
-  return async (measured) => {
-    const result = withWait(await addReach(measured), waitOfRate(job.sections, measured.stats))
+  const reach = watchReach(load, mounts)
+  const withLimits = (measured: StageResult): StageResult => {
+    const result = withWait(measured, waitOfRate(job.sections, measured.stats))
     const busy = busyPercent(result, busiestThread(sections, result.fioJson))
     return withDiagnostics(result, [...cpuLimits(result), busy && diagnostic('FIO_THREAD_BUSY', busy)])
+  }
+  return {
+    soFar: (result) => withLimits(reach.soFar(result)),
+    finish: async (result) => withLimits(await reach.finish(result)),
   }
 }
 

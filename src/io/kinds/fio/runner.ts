@@ -1,5 +1,6 @@
 /** Runs fio stages. */
 
+import { amending } from '../../engine/editor.ts'
 import { devicesOf } from '../../engine/meters/devices.ts'
 import { measureTraffic } from '../../engine/meters/traffic.ts'
 import { dropCache } from '../../engine/objects/drop-cache.ts'
@@ -72,7 +73,7 @@ export const fio: Runner<FioWork> = {
       return { run: async ({ startAt }) => failedNow(error, startAt) }
     }
     const devices = jobs.places === null ? null : devicesOf(jobs.places)
-    const addEvidence = jobs.job && watchJob(jobs.job, work.dropsCache === true, runtime.mounts)
+    const evidence = jobs.job && watchJob(jobs.job, work.dropsCache === true, runtime.mounts)
     const { pid } = jobs
     const startMeters = (): (() => Partial<StageResult>) => {
       const traffic = measureTraffic(devices, { child: pid })
@@ -82,9 +83,10 @@ export const fio: Runner<FioWork> = {
     }
     return {
       async run(options) {
-        const ran = await jobs.run({ ...options, signal: AbortSignal.any([options.signal, lost]) }, startMeters)
+        const inner = amending(options, (soFar) => withDiagnostics(evidence?.soFar(soFar) ?? soFar, [warning]))
+        const ran = await jobs.run({ ...inner, signal: AbortSignal.any([options.signal, lost]) }, startMeters)
         const result = withDiagnostics(lost.aborted ? failResult(ran, lost.reason) : ran, [warning])
-        return (await addEvidence?.(result)) ?? result
+        return (await evidence?.finish(result)) ?? result
       },
     }
   },

@@ -28,7 +28,8 @@ export interface PastLoad {
   readonly evidence: ReadonlySet<string>
 }
 
-export interface AuditStageOptions extends Pick<AuditOptions, 'place' | 'clock' | 'measure' | 'signal'> {
+export interface AuditStageOptions
+  extends Pick<AuditOptions, 'place' | 'clock' | 'measure' | 'signal' | 'onFirstWrong'> {
   readonly work: Pick<IntegrityWork, 'bases' | 'patienceMs' | 'limitMs' | 'settleMs'>
   readonly context: Pick<StageContext, 'agent' | 'agents' | 'incarnation' | 'lateByMs'>
   /** This process has taken the place of a lost one. */
@@ -107,6 +108,7 @@ export class AuditStage {
       includes,
       // A former process may have begun this audit, and found objects wrong that are right by now.
       audits: options.channel.snapshot(auditTopic).filter(({ run }) => run === runs[0].run),
+      onFirstWrong: options.onFirstWrong,
       onWrong: (run, name, finding) => this.#notes.add(run, name, finding),
     })
   }
@@ -126,6 +128,14 @@ export class AuditStage {
   /** 0..1. */
   get done(): number {
     return this.#audit.done
+  }
+
+  /** One entry for each writer with objects that have read wrong so far. All its other objects count as unchecked. */
+  wrongSoFar(): Audited[] {
+    const [{ run }] = this.#options.runs
+    return this.#audit
+      .wrongSoFar()
+      .map(({ ledger, audited }) => (ledger.run === run ? audited : asEarlier(ledger.run, audited, unaudited(ledger))))
   }
 
   /** `audited` has one entry for each writer of each run, also for those that other agents audit. */

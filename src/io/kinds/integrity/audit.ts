@@ -3,7 +3,7 @@
 import { describeReason } from '../../shared/errors.ts'
 import type { Access, Place } from './access.ts'
 import { type AuditResult, type Evidence, type Item, type Path, resultOf, unread, verdictOf } from './audited.ts'
-import type { Disk, Finding, Ledger } from './data.ts'
+import { type Audited, DAMAGED_MAX, type Disk, type Finding, type Ledger } from './data.ts'
 import { judge } from './judge.ts'
 import { type Acknowledged, folderOf, recordsOf } from './ledger.ts'
 import { type Clock, type Measure, RETRY_MS } from './load.ts'
@@ -37,6 +37,8 @@ export interface AuditOptions extends Evidence {
   readonly signal: AbortSignal
   /** Called at once. Whether a missing object is lost only shows in `results`. */
   onWrong?(run: string, name: string, finding: Finding): void
+  /** Called when the first object is wrong or missing for good. */
+  readonly onFirstWrong?: (() => void) | undefined
 }
 
 /** Time between two reads of an object that is still old. */
@@ -77,6 +79,10 @@ function batchesOf(ledgers: readonly Ledger[]): Ledger[][] {
 export class Audit {
   readonly #options: AuditOptions
   readonly #items = new Map<Ledger, readonly Item[]>()
+  /** The first objects that are wrong or missing for good. */
+  readonly #wrong = new Set<Item>()
+  /** What they amount to. It takes a pass over all objects of a writer, so it is kept until another one is wrong. */
+  readonly #soFar = new Map<Ledger, Audited>()
   #limitAt = Number.POSITIVE_INFINITY
   readonly #progress = { batch: 0, batches: 1, paths: 0, closed: 0 }
 
@@ -176,6 +182,35 @@ export class Audit {
     }))
   }
 
+  /** For an edition: the ledgers with objects that are wrong so far. */
+  wrongSoFar(): { readonly ledger: Ledger; readonly audited: Audited }[] {
+    return [...Map.groupBy(this.#wrong, ({ ledger }) => ledger)].map(([ledger, wrong]) => {
+      const audited = this.#soFar.get(ledger) ?? this.#partialResult(ledger, wrong)
+      this.#soFar.set(ledger, audited)
+      return { ledger, audited }
+    })
+  }
+
+  #partialResult(ledger: Ledger, wrong: readonly Item[]): Audited {
+    // One object that exists shows that the writer's storage was reached, so that missing ones are lost.
+    const existing = this.#itemsOf(ledger).find(({ paths }) => paths.some(({ exists }) => exists))
+    const { audited } = resultOf(ledger, [...new Set(wrong.concat(existing ?? []))], this.#options)
+    if (audited.found === undefined) return audited
+
+    const { lost, corrupt, diverged = 0 } = audited.found
+    const unchecked = Math.max(0, audited.objects - lost - corrupt - diverged)
+    const reason = `no agent completed the audit of ${ledger.writer}: its auditor was lost or stopped`
+    return { ...audited, found: { ...audited.found, unchecked, reason } }
+  }
+
+  #noteWrong(item: Item): void {
+    if (this.#wrong.size === 0) this.#options.onFirstWrong?.()
+    if (this.#wrong.size === DAMAGED_MAX) return
+
+    this.#wrong.add(item)
+    this.#soFar.delete(item.ledger)
+  }
+
   #indexes(ledger: Ledger, isWanted: (item: Item) => boolean): number[] {
     return (this.#items.get(ledger) ?? []).filter(isWanted).map(({ index }) => index)
   }
@@ -236,6 +271,7 @@ export class Audit {
     sweep.hasFailed = false
     this.#judge(item, path, data, beganAt)
     if (path.state !== 'open') this.#progress.closed++
+    if (path.state === 'lost' || path.state === 'corrupt') this.#noteWrong(item)
   }
 
   #judge({ ledger, object }: Item, path: Path, data: Buffer | null, beganAt: number): void {

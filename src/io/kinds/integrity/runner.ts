@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import type { Channel } from '../../engine/channel.ts'
+import { AFTER_SAMPLE_MS, amending, beforeLoad } from '../../engine/editor.ts'
 import { forTimeLeft } from '../../engine/late-start.ts'
 import { CallMeter } from '../../engine/meters/call-meter.ts'
 import { armReach } from '../../engine/meters/reach.ts'
@@ -9,6 +10,7 @@ import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
 import { codeOf, describeReason, IoError } from '../../shared/errors.ts'
 import { givenTimeoutMs, patienceOf, SILENCE_MS } from '../../shared/progress.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { withSoFar } from '../../shared/results/editions.ts'
 import { failResult, type Removed } from '../../shared/results/result.ts'
 import type { RunOptions, StageContext, StageResult } from '../../shared/types.ts'
 import { writerName, writerNumber } from '../../shared/writers.ts'
@@ -193,12 +195,24 @@ class IntegrityStages {
     } as const
     const watched = work.phase === 'load' ? await armReach(path, this.#runtime.mounts) : null
     const perform = async (options: RunOptions, startedAt: number): Promise<StageResult> => {
-      const running = { work, context, run, place, startedAt, options, held: held ?? undefined }
-      const result = watched ? await watched(() => this.#load(running)) : await this.#audit(running)
-      return withDiagnostics(result, [
-        ...(await uncheckedServers(work.bases, this.#runtime, work.store)),
-        place.isCached() ? diagnostic('READS_CACHED', { uri: work.bases.join(', ') }) : null,
-      ])
+      const unchecked = await uncheckedServers(work.bases, this.#runtime, work.store)
+      const warned = (result: StageResult): StageResult =>
+        withDiagnostics(result, [
+          ...unchecked,
+          place.isCached() ? diagnostic('READS_CACHED', { uri: work.bases.join(', ') }) : null,
+        ])
+      const running = {
+        work,
+        context,
+        run,
+        place,
+        startedAt,
+        options: amending(options, warned),
+        held: held ?? undefined,
+      }
+      if (watched === null) return warned(await this.#audit(running))
+
+      return warned(await watched(running.options, (inner) => this.#load({ ...running, options: inner })))
     }
     return {
       disarm: async () => place.close(),
@@ -235,6 +249,13 @@ class IntegrityStages {
     const others = () => context.agents.filter((name) => name !== context.agent).map(latestOf)
     const stop = new AbortController()
     const begun = untilLoad({ meter, load, others, signal: AbortSignal.any([stop.signal, options.signal]) })
+    const soFar = (): StageResult => {
+      const measured = meter.isReporting ? meter.soFar() : beforeLoad()
+      // Ledgers travel by themselves. An edition only needs one that shows wrong reads.
+      const own = this.#channel.snapshot(ledgerTopic).filter((one) => one.run === run && one.writer === writer)
+      return { ...measured, ledgers: own.filter(({ damaged, stale }) => damaged.length + stale > 0) }
+    }
+    options.draft?.show(soFar)
     try {
       // Storage that is frozen at the start gets as long as a write that hangs.
       const created = meter.beforeWrites(this.#create(running))
@@ -257,14 +278,27 @@ class IntegrityStages {
     for (const ledger of this.#channel.snapshot(ledgerTopic)) hear(ledger)
     this.#channel.thin(ledgerTopic, (ledger) => ledger.sequence < sequence)
     const stopListening = this.#channel.listen(ledgerTopic, hear)
-    const tellLast = keepTelling(this.#channel, context, options.startAt, () =>
-      load.ledger(timesMax(context.agents.length)),
-    )
+    let hasToldDamage = false
+    const tellLast = keepTelling(this.#channel, context, options.startAt, () => {
+      const ledger = load.ledger(timesMax(context.agents.length))
+      const hasDamage = ledger.damaged.length > 0 || ledger.vanished !== undefined
+      if (hasDamage && !hasToldDamage) options.draft?.urge()
+      hasToldDamage = hasDamage
+      return ledger
+    })
     const lanes = load.run(held === undefined ? stop.signal : AbortSignal.any([stop.signal, held.lost]), begun).then(
       () => null,
       (error: unknown) => error,
     )
     await begun
+    // The other warnings are about what hasn't happened by the end.
+    const warnings = (): (Diagnostic | null)[] => [
+      load.exceptions >= EXCEPTIONS_MAX ? diagnostic('WRITING_STOPPED', { count: load.exceptions }) : null,
+      work.objects < running.work.objects
+        ? diagnostic('FEWER_OBJECTS', { count: work.objects, wanted: running.work.objects })
+        : null,
+    ]
+    options.draft?.show(() => withDiagnostics(soFar(), warnings()), meter.startedAt + AFTER_SAMPLE_MS)
     const ended = held === undefined ? options.signal : AbortSignal.any([options.signal, held.lost])
     await sleep(meter.startedAt + work.durationMs - now(), ended).catch(() => {})
     stop.abort()
@@ -276,17 +310,14 @@ class IntegrityStages {
     tellLast(own)
     // The result takes these to all agents, for the audit.
     const silent = [...heard.values()].flatMap(({ ledger, at }) => (isSilent(ledger, now() - at) ? ledger : []))
-    const stopped = load.exceptions >= EXCEPTIONS_MAX ? diagnostic('WRITING_STOPPED', { count: load.exceptions }) : null
     const few =
       load.cold < work.objects ? diagnostic('FEW_COLD_OBJECTS', { count: load.cold, wanted: work.objects }) : null
-    const wanted = running.work.objects
-    const fewer = work.objects < wanted ? diagnostic('FEWER_OBJECTS', { count: work.objects, wanted }) : null
     const measured = { ...meter.finish(), ledgers: [own, ...silent] }
     const unused = [
       ...load.dead.map((index) => diagnostic('ENDPOINT_SILENT', { uri: work.bases[index] ?? '' })),
       ...load.readOnly.map((index) => diagnostic('ENDPOINT_READ_ONLY', { uri: work.bases[index] ?? '' })),
     ]
-    const result = withDiagnostics(measured, [stopped, few, fewer, ...unused])
+    const result = withDiagnostics(measured, [...warnings(), few, ...unused])
     if (held?.lost.aborted) return failResult(result, held.lost.reason)
     if (defect !== null) return failResult(result, defect)
     if (own.acknowledged > 0) return result
@@ -322,7 +353,11 @@ class IntegrityStages {
       },
       runs: [pastOf(0), ...Array.from({ length: work.earlierRuns ?? 0 }, (_, before) => pastOf(before + 1))],
       openAgain: () => this.#open(work, auditLanes(work)),
+      onFirstWrong: () => options.draft?.urge(),
     })
+    options.draft?.show(() =>
+      withSoFar({ ...resultSince(startedAt), audit: stage.wrongSoFar() }, { unknown: ['findings'] }),
+    )
     const { audited, checked } = await stage.run().finally(() => meter.finish())
     for (const found of checked) {
       // A cleanup leaves a device as it is.

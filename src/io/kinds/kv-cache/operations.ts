@@ -9,12 +9,13 @@ import { checkAllowed } from '../../shared/containment.ts'
 import { IoError } from '../../shared/errors.ts'
 import { laneTag } from '../../shared/objects/collections.ts'
 import { OPS } from '../../shared/operations.ts'
-import { countsOf, encodeHistogram } from '../../shared/results/histogram.ts'
+import { editionBits, isUnderWay } from '../../shared/results/editions.ts'
 import type { ExecuteWork, StageContext } from '../../shared/types.ts'
 import { ReplayRows } from '../replay/log-rows.ts'
 import { ownLog } from '../replay/schedule.ts'
-import { type Scripted, type Times, type TraceFormat, workOfLog } from '../replay/scripts.ts'
+import { type Scripted, type TraceFormat, workOfLog } from '../replay/scripts.ts'
 import type { KvCacheSpec } from './data.ts'
+import { type Prefix, PrefixLoads } from './loads.ts'
 import { isKvTrace, type KvRequest, type KvTrace, readKvTrace } from './trace.ts'
 
 const GET = OPS.indexOf('get')
@@ -25,12 +26,6 @@ const REQUESTS_AT_ONCE = 500
 /** A block is common, like a system prompt, if this share of all requests and this many of them use it. */
 const COMMON_SHARE = 0.05
 const COMMON_USES = 100
-
-/** The gets of one request, as positions in the agent's log. */
-interface Prefix {
-  readonly at: number
-  readonly gets: readonly number[]
-}
 
 export const kvCacheTraces: TraceFormat = {
   matches: isKvTrace,
@@ -64,6 +59,8 @@ export async function scriptOfTrace(work: ExecuteWork, trace: KvTrace, context: 
   warnings.push(...checkSpaceIn(spec.folders, bytes))
   const log = { ...(await ownLog(cache.rows, spec.folders)), warnings }
   const { counts, prefixes } = cache
+  const speed = work.replay?.speed ?? null
+  const soFar = new PrefixLoads(prefixes, speed)
   return {
     work: workOfLog(work, log, 1, [GET, PUT]),
     log,
@@ -71,7 +68,18 @@ export async function scriptOfTrace(work: ExecuteWork, trace: KvTrace, context: 
     measure: (result, times) => {
       // The counts are those of the whole trace.
       if (result.status === 'failed') return result
-      return { ...result, kvCache: { ...counts, histogram: loadTimes(prefixes, times, work.replay?.speed ?? null) } }
+
+      if (isUnderWay(result)) {
+        soFar.read(
+          times,
+          result.stats.reduce((sum, { count, errors }) => sum + count + errors, result.measuring.lanes),
+        )
+        return { ...result, kvCache: { ...soFar.counts, histogram: soFar.histogram(editionBits(1)) } }
+      }
+
+      const all = new PrefixLoads(prefixes, speed)
+      all.read(times, log.count)
+      return { ...result, kvCache: { ...counts, histogram: all.histogram(0) } }
     },
   }
 }
@@ -131,7 +139,7 @@ class Cache {
     if (!isOwn || !isAsked) return
     this.counts.requests++
     this.counts.blocks += blocks.length
-    if (gets.length > 0) this.prefixes.push({ at, gets })
+    if (gets.length > 0) this.prefixes.push({ at, gets, counts: { ...this.counts } })
   }
 
   /** Returns whether the block was in memory. */
@@ -149,16 +157,4 @@ class Cache {
     this.rows.add(op, `${folders[block % folders.length]}${this.#tag}block-${block}`, bytes, at)
     return this.rows.count - 1
   }
-}
-
-/** From the arrival of a request, or from its first get if there are no pauses, to the end of its last get. */
-function loadTimes(prefixes: readonly Prefix[], times: Times, speed: number | null): string {
-  const loads = prefixes.flatMap(({ at, gets }) => {
-    const done = gets.flatMap((get) => times(get) ?? [])
-    if (done.length < gets.length) return []
-    const until = done.reduce((last, { endedAt }) => Math.max(last, endedAt), 0)
-    const from = done.reduce((first, { begunAt }) => Math.min(first, begunAt), speed === null ? until : at / speed)
-    return [[(until - from) * 1e6, 1] as const]
-  })
-  return encodeHistogram(countsOf(loads))
 }

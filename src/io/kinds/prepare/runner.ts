@@ -1,6 +1,7 @@
 /** Runs prepare stages. Their lanes are in kinds/prepare/lane.ts. */
 
 import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
+import { amending } from '../../engine/editor.ts'
 import { locksOfObjects } from '../../engine/locks.ts'
 import { objectsDone } from '../../engine/meters/gauge.ts'
 import type { PlanRuntime, Runner } from '../../engine/runtime.ts'
@@ -44,10 +45,9 @@ export const prepare: Runner<PrepareWork> = {
       const cursors = surveyMemory(stage.remote === null ? 0 : count)
       const launched = await stage.launch(work, () => ({ variant, cursors }))
       return async (options) => {
-        const result = judged(
-          work,
-          await stage.watch(launched, options, { done: () => objectsDone(launched.boards, count) }),
-        )
+        const inner = amending(options, (soFar) => judged(work, soFar))
+        const watched = await stage.watch(launched, inner, { done: () => objectsDone(launched.boards, count) })
+        const result = judged(work, watched)
         remember(work, context, runtime)
         runtime.variants.claim(collectionsIn(work, context), variant, result, context)
         // This gives the storage time to show new objects, and isn't included in the results.

@@ -130,11 +130,13 @@ export const HEAD = {
   QUEUED_MS: 41,
   /** 1 if the lane of a workload has ended because it had nothing left to do. */
   RAN_OUT: 42,
+  /** When its counters were last collected. 0 for a lane that keeps them up to date itself. */
+  SEEN_AT: 43,
   /** From here on, for each of OPS: successes, failures and bytes. All include the warm-up. */
-  SUCCEEDED: 43,
-  FAILED: 43 + OPS.length,
-  BYTES: 43 + 2 * OPS.length,
-  LENGTH: 43 + 3 * OPS.length,
+  SUCCEEDED: 44,
+  FAILED: 44 + OPS.length,
+  BYTES: 44 + 2 * OPS.length,
+  LENGTH: 44 + 3 * OPS.length,
 } as const
 
 /** Positions in a slot of `sums`. NS is the time of the successes, WAITED_NS that of the operations without an answer. */

@@ -1,12 +1,24 @@
 /** What a thread measures besides the latencies by operation: results by endpoint and address, and times to the first byte. */
 
-import { encodeHistogram, HISTOGRAM_LENGTH, HISTOGRAM_MAX_NS, histogramIndex } from '../../shared/results/histogram.ts'
-import type { EndpointTotals, FirstByte, Times } from '../../shared/types.ts'
+import { HISTOGRAM_LENGTH, HISTOGRAM_MAX_NS, histogramIndex } from '../../shared/results/histogram.ts'
+import type { EndpointTotals, FirstByte } from '../../shared/types.ts'
 import { asFolder } from '../../shared/uri.ts'
 import type { AddressWatch, Attempt, Ends } from '../../stores/http/connections.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'
 import type { Counted } from './board.ts'
+
+/** `pairs`: each counter of the histogram that isn't empty, and its count. Encoding them here would delay the thread's requests. */
+export interface CountedTimes {
+  readonly totalNs: number
+  readonly pairs: Float64Array
+}
+
+export interface CountedEndpoint extends Omit<EndpointTotals, 'times'> {
+  readonly times?: CountedTimes
+}
+
+export interface CountedFirstByte extends CountedTimes, Pick<FirstByte, 'op'> {}
 
 class Tally {
   ops = 0
@@ -43,8 +55,13 @@ class Tally {
     this.bytes += bytes
   }
 
-  get times(): Times {
-    return { totalNs: this.#totalNs, histogram: encodeHistogram(this.#counts ?? []) }
+  get times(): CountedTimes {
+    const counts = this.#counts ?? []
+    const pairs: number[] = []
+    for (let at = 0; at < counts.length; at += 8) {
+      if (counts[at] !== 0) pairs.push(at, counts[at] as number)
+    }
+    return { totalNs: this.#totalNs, pairs: Float64Array.from(pairs) }
   }
 }
 
@@ -81,7 +98,7 @@ export class EndpointCounts {
     if (tally !== undefined) tally.errors++
   }
 
-  totals(): readonly EndpointTotals[] {
+  totals(): readonly CountedEndpoint[] {
     return this.#tallies.map(([uri, { ops, bytes, errors, times }]) => ({ uri, ops, bytes, errors, times }))
   }
 
@@ -118,9 +135,11 @@ export class AddressCounts implements AddressWatch {
     }
   }
 
-  totals(): readonly EndpointTotals[] {
-    return [...this.#tallies.values()].map(([{ uri, address, request }, { ops, bytes, errors, times }]) => {
-      return { uri, address, request, ops, bytes, errors, times }
+  /** The latencies of up to 64 addresses are too large for an edition. */
+  totals({ hasTimes }: { readonly hasTimes: boolean }): readonly CountedEndpoint[] {
+    return [...this.#tallies.values()].map(([{ uri, address, request }, tally]) => {
+      const { ops, bytes, errors } = tally
+      return { uri, address, request, ops, bytes, errors, ...(hasTimes && { times: tally.times }) }
     })
   }
 }
@@ -134,7 +153,7 @@ export class FirstBytes {
       this.#tallies[step].add(firstByteAt - Math.max(begunAt, sentAt))
   }
 
-  totals(): FirstByte[] {
+  totals(): CountedFirstByte[] {
     return (['get', 'put'] as const).flatMap((op) =>
       this.#tallies[op].ops === 0 ? [] : { op, ...this.#tallies[op].times },
     )

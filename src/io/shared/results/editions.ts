@@ -35,6 +35,20 @@ export interface Draft {
   urge(): void
 }
 
+/**
+ * The `bits` of `encodeRounded` for an edition with this many histograms. A full one takes up to 15 KB, and goes to 12 receivers each
+ * second. Percentiles rise by up to 0.8 % with one histogram, 1.6 % with two or three, and 3.1 % with more.
+ */
+export function editionBits(histograms: number): number {
+  if (histograms <= 1) return 3
+  return histograms <= 3 ? 4 : 5
+}
+
+/** Whether work may still follow this result. */
+export function isUnderWay({ soFar }: StageResult): boolean {
+  return soFar !== undefined && soFar.isOver !== true
+}
+
 /** Marks a result as not final, or adds to its mark. */
 export function withSoFar(result: StageResult, more: Partial<SoFar> = {}): StageResult & { readonly soFar: SoFar } {
   const unknown = [...new Set([...(result.soFar?.unknown ?? []), ...(more.unknown ?? [])])]

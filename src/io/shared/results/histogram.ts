@@ -183,20 +183,30 @@ export function addHistogram(into: Float64Array, text: string): void {
  * So no percentile falls. The lowest and the highest latency stay as they are.
  */
 export function coarsened(text: string, bits: number): string {
-  const fine: { at: number; count: number }[] = []
-  readCounters(text, (at, count) => fine.push({ at, count }))
-  const lowest = fine[0]?.at
-  const highest = fine.at(-1)?.at ?? 0
+  return encodeRounded(decodeHistogram(text), bits)
+}
 
-  const coarse = new Float64Array(highest + 1)
-  for (const { at, count } of fine) {
+/** The same from counts, which it changes. With 0 `bits`, nothing is rounded. */
+export function encodeRounded(counts: Float64Array, bits: number): string {
+  if (bits === 0) return encodeHistogram(counts)
+
+  let highest = counts.length - 1
+  while (highest > 0 && counts[highest] === 0) highest--
+  let lowest = 0
+  while (lowest < highest && counts[lowest] === 0) lowest++
+
+  for (let at = lowest + 1; at < highest; at++) {
+    const count = counts[at] as number
+    if (count === 0) continue
+
     // Below 1,024 ns, a power of two has fewer counters, so fewer may be joined.
     const power = 31 - Math.clz32(at)
     const ownBits = Math.max(0, bits - Math.max(0, HALF_BITS - power))
-    const into = at === lowest ? at : Math.min(highest, at | ((1 << ownBits) - 1))
-    coarse[into] = (coarse[into] ?? 0) + count
+    const into = Math.min(highest, at | ((1 << ownBits) - 1))
+    counts[at] = 0
+    counts[into] = (counts[into] as number) + count
   }
-  return encodeHistogram(coarse)
+  return encodeHistogram(counts.subarray(0, highest + 1))
 }
 
 /** By which share `coarsened` may raise a percentile: 1/64 for 4 bits. */

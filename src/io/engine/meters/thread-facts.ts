@@ -1,0 +1,97 @@
+/** Keeps the newest facts of each thread of a stage, and adds them up. */
+
+import { ADDRESSES_MAX, type CountedEndpoint, type CountedTimes } from '../../lanes/counters/details.ts'
+import type { ErrorCount, ThreadFacts } from '../../lanes/jobs.ts'
+import { encodeRounded, HISTOGRAM_LENGTH } from '../../shared/results/histogram.ts'
+import type { EndpointTotals, StageResult, Times } from '../../shared/types.ts'
+
+const NO_FACTS: ThreadFacts = {
+  errors: [],
+  diagnostics: [],
+  busy: 0,
+  endpoints: [],
+  addresses: [],
+  connections: [],
+  firstByte: [],
+  failing: [],
+  failure: null,
+}
+
+export class FactsOfThreads {
+  readonly #facts: ThreadFacts[]
+  readonly #heardAt: number[]
+
+  constructor(threads: number) {
+    this.#facts = Array.from({ length: threads }, () => NO_FACTS)
+    this.#heardAt = this.#facts.map(() => 0)
+  }
+
+  get all(): readonly ThreadFacts[] {
+    return this.#facts
+  }
+
+  /** Until when the facts of all threads are known, ms. 0 before the first ones. */
+  get knownUntil(): number {
+    return Math.min(...this.#heardAt)
+  }
+
+  /** `at`: infinite if the thread has ended. */
+  hear(thread: number, facts: ThreadFacts, at: number): void {
+    this.#facts[thread] = facts
+    this.#heardAt[thread] = at
+  }
+
+  /** A lane tells its first error of each kind at once. The next facts of its thread include that error. */
+  hearError(thread: number, error: ErrorCount): void {
+    const facts = this.#facts[thread] ?? NO_FACTS
+    this.#facts[thread] = { ...facts, errors: [...facts.errors, error] }
+  }
+
+  /** About how many histograms `details` gives in an edition. */
+  get histograms(): number {
+    return Math.max(...this.#facts.map(({ endpoints, firstByte }) => endpoints.length + firstByte.length))
+  }
+
+  /** `bits`: see `encodeRounded`. */
+  details(bits: number): Pick<StageResult, 'firstByte' | 'endpoints' | 'addresses'> {
+    const firstByte = (['get', 'put'] as const).flatMap((op) => {
+      const own = this.#facts.flatMap((facts) => facts.firstByte).filter((one) => one.op === op)
+      return own.length === 0 ? [] : { op, ...addTimes(own, bits) }
+    })
+    const groupsOf = (field: 'endpoints' | 'addresses'): CountedEndpoint[][] => {
+      const all = this.#facts.flatMap((facts) => facts[field])
+      return [...Map.groupBy(all, ({ uri, address, request }) => `${uri} ${address} ${request}`).values()]
+    }
+    const endpoints = groupsOf('endpoints').map((group) => addEndpoint(group, bits))
+    const addresses = groupsOf('addresses')
+      .slice(0, ADDRESSES_MAX)
+      .map((group) => addEndpoint(group, bits))
+
+    return {
+      ...(firstByte.length > 0 && { firstByte }),
+      ...(endpoints.length > 0 && { endpoints }),
+      ...(addresses.length > 0 && { addresses }),
+    }
+  }
+}
+
+/** It has latencies only if every thread has sent them. */
+function addEndpoint(group: readonly CountedEndpoint[], bits: number): EndpointTotals {
+  const { times: _, ...first } = group[0] as CountedEndpoint
+  const sum = (key: 'ops' | 'bytes' | 'errors'): number => group.reduce((total, one) => total + one[key], 0)
+  const times = group.flatMap((one) => one.times ?? [])
+  const totals = { ...first, ops: sum('ops'), bytes: sum('bytes'), errors: sum('errors') }
+
+  return times.length < group.length ? totals : { ...totals, times: addTimes(times, bits) }
+}
+
+function addTimes(all: readonly CountedTimes[], bits: number): Times {
+  const counts = new Float64Array(HISTOGRAM_LENGTH)
+  for (const { pairs } of all) {
+    for (let at = 0; at < pairs.length; at += 2) {
+      const index = pairs[at] as number
+      counts[index] = (counts[index] as number) + (pairs[at + 1] as number)
+    }
+  }
+  return { totalNs: all.reduce((sum, { totalNs }) => sum + totalNs, 0), histogram: encodeRounded(counts, bits) }
+}

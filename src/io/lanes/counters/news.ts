@@ -1,0 +1,44 @@
+/** A thread sends what only it knows shortly before each edition of its stage. */
+
+import { EDITION_MS } from '../../shared/limits.ts'
+import type { Timing } from '../jobs.ts'
+
+/** Lanes on files always have a beat within this time before an edition: see beats.ts. */
+const LEAD_MS = 30
+
+export class NewsClock {
+  readonly #timing: Timing
+  readonly #send: () => void
+  /** After the start of the stage. */
+  #dueMs = EDITION_MS - LEAD_MS
+  #timer: ReturnType<typeof setTimeout> | undefined
+
+  constructor(timing: Timing, send: () => void) {
+    this.#timing = timing
+    this.#send = send
+  }
+
+  /** For a thread that blocks, and so runs no timers. */
+  sendIfDue(): void {
+    const lateMs = performance.now() - this.#timing.startAt - this.#dueMs
+    if (lateMs < 0) return
+
+    this.#dueMs += EDITION_MS * (1 + Math.floor(lateMs / EDITION_MS))
+    try {
+      this.#send()
+    } catch {
+      // The load goes on, and editions say how old the last news is.
+    }
+  }
+
+  /** Call it once the start is known. */
+  keepSending(): void {
+    this.sendIfDue()
+    const leftMs = this.#timing.startAt + this.#dueMs - performance.now()
+    this.#timer = setTimeout(() => this.keepSending(), Math.max(1, leftMs))
+  }
+
+  stop(): void {
+    clearTimeout(this.#timer)
+  }
+}
