@@ -7,6 +7,7 @@ import path from 'node:path'
 import {
   type Containment,
   createEngine,
+  type Edition,
   type Engine,
   now,
   resolveContainment,
@@ -88,6 +89,7 @@ export interface RunSettings {
   readonly delayMs?: number
   readonly onStarted?: (at: number) => void
   readonly onProgress?: (progress: StageProgress) => void
+  readonly onEdition?: (edition: Edition) => void
   readonly progressIntervalMs?: number
 }
 

@@ -21,6 +21,7 @@ import {
   activityOf,
   collectStats,
   headSum,
+  inFlightOf,
   loadOf,
   measuredSeconds,
   slotsUsed,
@@ -164,13 +165,14 @@ export class LaneWatch {
 
     // Lanes in the middle of long operations would look idle.
     const { measuring, seconds } = result
-    const waitedMs = this.#waiting(boards, startAt, []).reduce((sum, { ms }) => sum + ms, 0)
+    const waiting = this.#waiting(boards, startAt, [])
+    const waitedMs = waiting.reduce((sum, { ms }) => sum + ms, 0)
     const busyShare = seconds === 0 ? 0 : Math.min(1, measuring.busyShare + waitedMs / 1000 / seconds / boards.length)
 
     const ageMs = Math.round(Math.max(0, at - Math.max(startAt, this.#facts.knownUntil)))
     return withSoFar(
       { ...result, measuring: { ...measuring, busyShare } },
-      { ageMs, roundedShare: coarsenedShare(bits) },
+      { ageMs, inFlight: inFlightOf(waiting), roundedShare: coarsenedShare(bits) },
     )
   }
 

@@ -14,7 +14,7 @@ import type { StageResult } from '../../shared/types.ts'
 import { ObjectRef } from '../../stores/types.ts'
 import { resultSince } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
-import { collectStats, withWaiting } from './gauge.ts'
+import { collectStats, inFlightOf, type Waiting, withWaiting } from './gauge.ts'
 import { type Reporting, StageMeter } from './meter.ts'
 
 type Op = 'read' | 'write'
@@ -182,15 +182,19 @@ export class CallMeter {
   /** What `finish` would give now. */
   soFar(): StageResult {
     const bits = editionBits(SLOTS)
-    return withSoFar(this.#meter.soFar(this.#result(bits)), { roundedShare: coarsenedShare(bits) })
+    const inFlight = inFlightOf(this.#waiting()).map(renamed)
+    return withSoFar(this.#meter.soFar(this.#result(bits)), { inFlight, roundedShare: coarsenedShare(bits) })
+  }
+
+  #waiting(): Waiting[] {
+    return [...this.#running].flatMap(({ call, since }) =>
+      call === undefined ? [] : { op: call === 'read' ? ('get' as const) : ('put' as const), ms: now() - since },
+    )
   }
 
   #result(bits: number): StageResult {
     const plain = resultSince(this.#startedAt)
     const measuring = { ...plain.measuring, lanes: this.#options.lanes }
-    const waiting = [...this.#running].flatMap(({ call, since }) =>
-      call === undefined ? [] : { op: call === 'read' ? ('get' as const) : ('put' as const), ms: now() - since },
-    )
-    return { ...plain, measuring, stats: withWaiting(collectStats([this.#board], bits), waiting).map(renamed) }
+    return { ...plain, measuring, stats: withWaiting(collectStats([this.#board], bits), this.#waiting()).map(renamed) }
   }
 }

@@ -6,6 +6,7 @@ import { OPS } from '../../shared/operations.ts'
 import { countsOf, encodeHistogram, encodeRounded, HISTOGRAM_LENGTH, totalOf } from '../../shared/results/histogram.ts'
 import { binsByOp } from '../../shared/results/latency-bins.ts'
 import type { Activity } from '../../shared/results/pauses.ts'
+import type { SoFar } from '../../shared/results/so-far.ts'
 import { addCounts, byOpAndBucket, mergeStats, unansweredIn } from '../../shared/results/stats.ts'
 import type { LatencyBins, Measuring, OpName, OpStats } from '../../shared/types.ts'
 
@@ -191,6 +192,12 @@ export interface Waiting {
   readonly ms: number
   /** The row of the results that it counts in, if the caller has chosen one. */
   readonly row?: OpStats | undefined
+}
+
+export function inFlightOf(waiting: readonly Waiting[]): NonNullable<SoFar['inFlight']> {
+  return [...Map.groupBy(waiting, ({ op }) => op)].map(([op, all]) => {
+    return { op, count: all.length, oldestMs: Math.round(Math.max(...all.map(({ ms }) => ms))) }
+  })
 }
 
 /** Nobody knows the size or the entry of such operations, unless all others of their kind have the same. */

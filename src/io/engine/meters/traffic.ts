@@ -32,15 +32,15 @@ interface Counters {
 const SECTOR_BYTES = 512
 
 export interface TrafficOptions {
-  /** A process whose reads count too. It must have ended when the returned function is called. */
+  /** A process whose reads count too. */
   readonly child?: number | undefined
   /** When the load began, ms. If this thread was busy and is late, the time until now counts like the rest. */
   readonly since?: number
-  /** Only on object storage: the connections that the load has used. Called at the end. */
+  /** Only on object storage: the connections that the load has used. */
   readonly connections?: (() => readonly Ends[]) | undefined
 }
 
-/** Call the returned function at the end. Its result lacks what the system doesn't say. */
+/** The returned function gives the traffic so far. Its result lacks what the system doesn't say. */
 export function measureTraffic(
   devices: readonly Device[] | null,
   { child, since, connections }: TrafficOptions = {},
@@ -72,7 +72,9 @@ export function measureTraffic(
     if (known.length < moved.length) return ways
     // On a network file system, the kernel reads for the program.
     const isOwn = devices.every((device) => 'disk' in device)
-    const ownRead = after.ownRead - before.ownRead - childRead
+    // The reads of a child only count for this process once it has ended.
+    const runningRead = child === undefined ? 0 : ownReadIn(textOf(`/proc/${child}/io`)) || 0
+    const ownRead = after.ownRead + runningRead - before.ownRead - childRead
     const traffic = { devices: known, ownRead: isOwn && ownRead >= 0 ? whole(ownRead) : null }
     return {
       ...ways,

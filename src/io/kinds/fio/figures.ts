@@ -5,7 +5,7 @@ import { classOf, type ErrorClass } from '../../shared/errors.ts'
 import { meanBucket } from '../../shared/objects/sizes.ts'
 import { GROUPS, type MeasuredOp, OPERATIONS } from '../../shared/operations.ts'
 import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
-import { countsOf, encodeHistogram, HISTOGRAM_MAX_NS, histogramIndex } from '../../shared/results/histogram.ts'
+import { countsOf, encodeRounded, HISTOGRAM_MAX_NS, histogramIndex } from '../../shared/results/histogram.ts'
 import { binsByOp } from '../../shared/results/latency-bins.ts'
 import { addReading, type CounterReading, emptyReading, intervalOf } from '../../shared/results/measuring.ts'
 import type { LatencyBins, OpStats, PerfSample } from '../../shared/types.ts'
@@ -53,8 +53,8 @@ export function measuredOpsOf(job: FioJobFigures): OpFigures[] {
   return isInRamp(job) ? opsOf(job).map((one) => ({ ...one, count: 0, bytes: 0, runtimeMs: 0 })) : opsOf(job)
 }
 
-/** The entries of one job section, for each operation that did something or failed. `ms`: its measured time, if known. */
-export function statsOf(job: FioJobFigures, ms?: number): OpStats[] {
+/** The entries of one job section, for each operation that did something or failed. `ms`: its measured time, if known. `bits`: see `encodeRounded`. */
+export function statsOf(job: FioJobFigures, ms?: number, bits = 0): OpStats[] {
   const ops = measuredOpsOf(job)
   // Threads that start one after another take longer than fio says.
   const laterMs = ms === undefined ? 0 : ms - Math.max(...ops.map(({ runtimeMs }) => runtimeMs))
@@ -69,7 +69,7 @@ export function statsOf(job: FioJobFigures, ms?: number): OpStats[] {
       minNs: latency.min,
       maxNs: latency.max,
     }
-    const histogram = encodeHistogram(binsOf(latency))
+    const histogram = encodeRounded(binsOf(latency), bits)
     return [{ op, job: job.jobname, ...meanBucket(count, bytes), count, bytes, errors, ...times, histogram }]
   })
 }

@@ -5,33 +5,23 @@ import { rmdir, stat, unlink } from 'node:fs/promises'
 import path from 'node:path'
 import type { PlanDevices } from '../../engine/plan-devices.ts'
 import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
-import { PROGRESS_INTERVAL_MS } from '../../shared/limits.ts'
 import { patienceOf } from '../../shared/progress.ts'
-import { withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { failResult, type Removed } from '../../shared/results/result.ts'
-import { PAUSE_MS_MIN } from '../../shared/results/spans.ts'
-import { StallMeter } from '../../shared/results/stalls.ts'
-import type { Containment, FioWork, RunOptions, StageContext, StageProgress, StageResult } from '../../shared/types.ts'
+import type { Containment, FioWork, RunOptions, StageContext, StageResult } from '../../shared/types.ts'
 import { asFolder } from '../../shared/uri.ts'
 import { failedNow, resultSince, runStage } from '../../system/begin.ts'
-import { now, sleep } from '../../system/clock.ts'
+import { sleep } from '../../system/clock.ts'
 import { type PlacedJob, placeJob } from './check-job.ts'
 import { holdDevicesOf } from './devices.ts'
 import { datalessEngine } from './engines.ts'
-import { classOfJob, etaOf, FioSamples, latenciesOf, notesOf, opsOf, statsOf, totalsOf } from './figures.ts'
-import { isOn, isReported, type JobSection, optionOf } from './job-file.ts'
-import { originIn } from './origins.ts'
+import { isReported, optionOf } from './job-file.ts'
+import { DelayedMeters, FioMeter, reasonIn, type StartMeters } from './meter.ts'
 import { namesDevice } from './paths.ts'
-import { FioPauses } from './pauses.ts'
-import { type FioEnd, FioRun } from './process.ts'
-import { type FioWatch, whileLayingOut, whileWorking } from './silence.ts'
-import { firstMeasuredMs, plannedMs, secondsOfSpans, spansOf, trafficOfSpans } from './timing.ts'
+import { FioRun } from './process.ts'
+import { type FioWatch, whileLayingOut, whileRunning, whileWorking } from './silence.ts'
+import { firstMeasuredMs, plannedMs } from './timing.ts'
 
-/** The others wait for an agent as long as it reports. If fio has no new figures for this long, the last totals are repeated. */
-const REPEAT_SECONDS = 3
-
-/** Starts meters. The returned function ends them. */
-type StartMeters = () => () => Partial<StageResult>
+const UNREADABLE = 'fio ended without results that Paceline can read: check "fio --version" on this host'
 
 /** fio's files and processes of one plan. */
 export class FioStages {
@@ -145,7 +135,7 @@ export class FioStages {
   }
 
   /** Opens the gate at the common start, and waits for fio to end. The meters start with the measured time. */
-  async run(options: RunOptions, startMeters: StartMeters): Promise<StageResult> {
+  async run(options: RunOptions, startMeters: StartMeters, agents: number): Promise<StageResult> {
     const run = this.#atGate
     this.#atGate = null
     if (run === null) {
@@ -163,66 +153,29 @@ export class FioStages {
       options.onStarted?.(at)
     }
     try {
-      return await runStage({ ...options, onStarted }, (at) => this.#follow(run, at, options, meters))
+      return await runStage({ ...options, onStarted }, (at) => this.#follow(run, at, options, meters, agents))
     } finally {
       meters.cancel()
       await run.stop()
     }
   }
 
-  async #follow(run: FioRun, startedAt: number, options: RunOptions, meters: DelayedMeters): Promise<StageResult> {
-    const samples = new FioSamples()
-    const pauses = new FioPauses()
-    const stalls = new StallMeter(startedAt)
-    const still = { opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0 }
-    let last: StageProgress = { ...still, seconds: 0, ops: 0, bytes: 0, errors: 0, done: null }
-    const report = (progress: StageProgress): void => {
-      last = progress
-      options.onProgress?.(progress)
-    }
-    const ticker = setInterval(() => {
-      const seconds = (now() - startedAt) / 1000
-      stalls.tick(now())
-      if (seconds - last.seconds >= REPEAT_SECONDS) report({ ...last, ...still, seconds })
-    }, PROGRESS_INTERVAL_MS)
-
-    const perf: StageResult['perf'][number][] = []
-    run.onDocument = (document) => {
-      const seconds = (now() - startedAt) / 1000
-      stalls.tick(now())
-      pauses.read(document, seconds * 1000, stalls.totalMs)
-      const sample = samples.next(document, seconds)
-      if (sample === null) return
-      const length = seconds - (perf.at(-1)?.second ?? 0)
-      perf.push(sample)
-      const left = etaOf(document)
-      report({
-        seconds,
-        ...totalsOf(document),
-        opsPerSecond: sample.ops / length,
-        bytesPerSecond: sample.bytes / length,
-        p99Ns: sample.p99Ns,
-        done: left === null ? null : seconds / (seconds + left),
-        latencies: latenciesOf(document),
-      })
-    }
+  async #follow(
+    run: FioRun,
+    startedAt: number,
+    options: RunOptions,
+    meters: DelayedMeters,
+    agents: number,
+  ): Promise<StageResult> {
+    const meter = new FioMeter({ run, sections: this.#job?.sections ?? [], startedAt, agents, meters }, options)
     const onAbort = (): void => void run.stop()
     options.signal.addEventListener('abort', onAbort, { once: true })
     if (options.signal.aborted) onAbort()
-    const hang = await this.#untilEnd(run, options, () => last.ops)
+    const hang = await this.#untilEnd(run, options, () => meter.ops)
     const end = await run.ended
-    clearInterval(ticker)
     options.signal.removeEventListener('abort', onAbort)
-    const figures = measured(resultSince(startedAt), end, this.#job?.sections ?? [], meters)
-    // A single report can't tell a pause from a slow operation, and one without operations shows neither.
-    const seesPauses = end.document?.jobs
-      .flatMap(opsOf)
-      .every(({ latency }) => !run.isSlow || latency.max / 1e6 <= PAUSE_MS_MIN)
-    const result = {
-      ...figures,
-      perf,
-      ...(seesPauses === true && figures.stats.length > 0 ? { pauses: pauses.pauses() } : {}),
-    }
+
+    const result = meter.finish(end)
     if (hang !== null) return failResult(result, hang)
     if (end.exitCode === 0 && end.document !== null) return result
     const reason =
@@ -239,12 +192,10 @@ export class FioStages {
     let watch = this.watchOf(ended.signal)
     // A test of a failover wants to see the storage come back.
     if (ms === 0 && hasFaults?.() === true) watch = { ...watch, silenceMs: watch.longCallMs }
-    // Without reports and without a time, only the probes can tell.
-    if (ms === 0 && run.isSlow) watch = { ...watch, longCallMs: Number.POSITIVE_INFINITY }
 
     try {
       await sleep(ms, ended.signal)
-      await whileWorking('fio', watch, progress, () => run.ended)
+      await whileRunning(run, watch, progress)
       return null
     } catch (error) {
       if (ended.signal.aborted) return null
@@ -305,89 +256,4 @@ export class FioStages {
     this.#atGate = null
     await run?.stop()
   }
-}
-
-/** Meters that leave out the delay and the ramp time of a job. */
-class DelayedMeters {
-  /** When they started, in ms after the common start. */
-  sinceMs = 0
-  /** What they have measured; nothing if they never started. */
-  read: () => Partial<StageResult> = () => ({})
-  #timer: NodeJS.Timeout | undefined
-
-  start(startMeters: StartMeters, startedAt: number, delayMs: number): void {
-    if (delayMs === 0) this.read = startMeters()
-    else {
-      this.#timer = setTimeout(() => {
-        this.sinceMs = now() - startedAt
-        this.read = startMeters()
-      }, delayMs)
-    }
-  }
-
-  cancel(): void {
-    clearTimeout(this.#timer)
-  }
-}
-
-function measured(
-  result: StageResult,
-  end: FioEnd,
-  sections: readonly JobSection[],
-  meters: DelayedMeters,
-): StageResult {
-  const { document, json, messages, exitCode } = end
-  const { traffic: seen, ...metered } = meters.read()
-  const ended = { ...result, ...metered, exitCode, fioJson: compact(json), output: messages.join('\n') }
-  if (document === null) return ended
-  const spans = spansOf(document, sections, end.departures, result.endedAt - result.startedAt)
-  const stats = document.jobs.flatMap((job) => statsOf(job, spans?.find((span) => span.job === job)?.ms))
-  const failures = stats.flatMap(({ op, job, errors }) => {
-    if (errors === 0) return []
-    const reason = `fio job ${job}: ${reasonIn(messages)}`.slice(0, 500)
-    const found = classOfJob(document.jobs.find(({ jobname }) => jobname === job))
-    return {
-      op,
-      reason,
-      class: found,
-      ...(found === 'wrong_data' && { origin: originIn(sections, messages) }),
-      count: errors,
-    }
-  })
-  const traffic = seen && spans && trafficOfSpans(seen, spans, meters.sinceMs)
-  const hasHiddenStarts = sections.length > 1 && sections.some((section) => isOn(section, 'pre_read'))
-  const parts = spans?.map(({ job, beganMs, ms }) => ({ name: job.jobname.slice(0, 1000), afterMs: beganMs, ms }))
-  const all = {
-    ...ended,
-    stats,
-    failures,
-    measuring: { ...ended.measuring, lanes: depthOf(sections) },
-    // Without spans, sections may have taken turns, and only the whole time is sure not to overstate the rates.
-    seconds: spans === null || spans.length === 0 ? result.seconds : secondsOfSpans(spans),
-    ...(traffic ? { traffic } : {}),
-    ...(parts === undefined || hasHiddenStarts ? {} : { parts }),
-  }
-  return withDiagnostics(all, notesOf(document))
-}
-
-/** How many operations the sections have in flight together. Synchronous engines ignore iodepth. 0 if it is unknown. */
-function depthOf(sections: readonly JobSection[]): number {
-  const depth = sections.reduce((all, one) => {
-    const isSync = /sync|mmap|^file|^dir/.test(optionOf(one, 'ioengine') ?? 'psync')
-    return all + Number(optionOf(one, 'numjobs') ?? 1) * (isSync ? 1 : Number(optionOf(one, 'iodepth') ?? 1))
-  }, 0)
-  return Number.isSafeInteger(depth) && depth > 0 ? depth : 0
-}
-
-const UNREADABLE = 'fio ended without results that Paceline can read: check "fio --version" on this host'
-
-/** fio prints the cause first, then its consequences. */
-function reasonIn(messages: readonly string[]): string {
-  return (
-    messages.find((line) => /error|fail|bad |cannot|not |need to/i.test(line)) ?? messages[0] ?? 'it gave no reason'
-  )
-}
-
-function compact(json: string): string {
-  return json === '' ? '' : JSON.stringify(JSON.parse(json))
 }

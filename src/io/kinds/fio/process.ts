@@ -20,8 +20,9 @@ import { now, sleep } from '../../system/clock.ts'
 import { endProcesses, MARK_VARIABLE, newMark, signalTo, startGuarded } from '../../system/processes.ts'
 import type { PlacedJob } from './check-job.ts'
 import { fifoOf, gatedJob, gateVariables, isSlow, type Passage, passagesOf, WAIT_SCRIPT } from './gate.ts'
-import type { JobSection } from './job-file.ts'
+import { isOn, type JobSection } from './job-file.ts'
 import { type FioDocument, FioOutput, withOptions } from './output.ts'
+import { OWN_THREADS } from './silence.ts'
 
 /** How often arrivals at the gate are counted, ms. */
 const GATE_POLL_MS = 20
@@ -32,8 +33,6 @@ const REPORT_MS = 1000
 const STOP_MS = 700
 /** A process that waits for a dead mount survives SIGKILL. It is left behind this long after the stop. */
 const ABANDON_MS = 3000
-/** fio starts all other threads before the first one reaches the gate. */
-const OWN_THREADS = 2
 const THREAD_FAILED = /^fio: pid=\d+, err=/
 
 export interface FioEnd {
@@ -63,9 +62,11 @@ export class FioRun {
   readonly #timers: NodeJS.Timeout[] = []
   readonly #abandoned = Promise.withResolvers<null>()
   #isOver = false
+  #departed: FioEnd['departures'] = new Map()
   /** When the first thread arrived at the gate. */
   #firstAt: number | null = null
-  /** fio isn't asked for reports while it runs. */
+  #document: FioDocument | null = null
+  /** A thread may do nothing for seconds, and a report waits for it. */
   readonly isSlow: boolean
   #report: NodeJS.Timeout | undefined
 
@@ -116,10 +117,9 @@ export class FioRun {
   }
 
   async #follow(): Promise<FioEnd> {
-    let document: FioDocument | null = null
     this.#output.onDocument = (next) => {
-      document = withOptions(next, this.#sections)
-      this.onDocument(document)
+      this.#document = withOptions(next, this.#sections)
+      this.onDocument(this.#document)
     }
     this.#child.stdout?.setEncoding('utf8').on('data', (text: string) => this.#output.add(text))
     this.#child.stderr?.setEncoding('utf8').on('data', (text: string) => this.#errors.add(text))
@@ -133,12 +133,25 @@ export class FioRun {
     this.#endGuard(true)
     for (const timer of this.#timers) clearTimeout(timer)
     for (const fifo of this.#fifos) closeSync(fifo)
-    const departures = orElse(() => this.#departures(), new Map<number, number[]>())
+    const last = this.soFar()
     rmSync(this.#folder, { recursive: true, force: true })
     const missing = codeOf(failure) === 'ENOENT' ? ['fio is not installed on this host; install it'] : []
     const others = failure === null || missing.length > 0 ? [] : [messageOf(failure)]
-    const messages = [...missing, ...others, ...this.#messages()]
-    return { exitCode: this.#child.exitCode, document, json: this.#output.last, messages, departures }
+    return { ...last, messages: [...missing, ...others, ...last.messages] }
+  }
+
+  /** With fio's last report. */
+  soFar(): FioEnd {
+    // The gate's folder goes when fio ends.
+    this.#departed = orElse(() => this.#departures(), this.#departed)
+    const { exitCode } = this.#child
+    return {
+      exitCode,
+      document: this.#document,
+      json: this.#output.last,
+      messages: this.#messages(),
+      departures: this.#departed,
+    }
   }
 
   #messages(): string[] {
@@ -195,7 +208,11 @@ export class FioRun {
       if (ms === 0) openFifo(ms)
       else this.#timers.push(setTimeout(openFifo, ms, ms))
     }
-    if (!this.isSlow) this.#report = setTimeout(() => this.#askForReport(), REPORT_MS / 2)
+
+    // While a report waits for a slow thread, another one that ends fails after 5 s. A single thread is in no such danger.
+    const isSingle = this.#passages.reduce((sum, { threads }) => sum + threads, 0) === 1
+    const readsAhead = this.#sections.some((section) => isOn(section, 'pre_read'))
+    if (!this.isSlow || (isSingle && !readsAhead)) this.#report = setTimeout(() => this.#askForReport(), REPORT_MS / 2)
   }
 
   /** Makes fio write its figures so far. It would wait for threads that are still at the gate, and end others meanwhile. */

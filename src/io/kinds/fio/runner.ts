@@ -83,8 +83,16 @@ export const fio: Runner<FioWork> = {
     }
     return {
       async run(options) {
-        const inner = amending(options, (soFar) => withDiagnostics(evidence?.soFar(soFar) ?? soFar, [warning]))
-        const ran = await jobs.run({ ...inner, signal: AbortSignal.any([options.signal, lost]) }, startMeters)
+        const inner = amending(options, (soFar) => {
+          // The evidence reads fio's own report, which is too large to be sent each second.
+          const { fioJson: _, ...result } = evidence?.soFar(soFar) ?? soFar
+          return withDiagnostics(result, [warning])
+        })
+        const ran = await jobs.run(
+          { ...inner, signal: AbortSignal.any([options.signal, lost]) },
+          startMeters,
+          context.agents.length,
+        )
         const result = withDiagnostics(lost.aborted ? failResult(ran, lost.reason) : ran, [warning])
         return (await evidence?.finish(result)) ?? result
       },

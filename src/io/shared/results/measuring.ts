@@ -97,6 +97,44 @@ function sampleOf(group: GroupCounts | undefined): GroupSample {
   }
 }
 
+/** Keeps up to `max` samples. Whenever it is full, each sample gets twice as many intervals. */
+export class SampleList {
+  readonly #max: number
+  #samples: PerfSample[] = []
+  #every = 1
+  /** Intervals that the last sample still takes. */
+  #room = 0
+
+  constructor(max: number) {
+    this.#max = max
+  }
+
+  /** The second at which the last sample ends. */
+  get until(): number {
+    return this.#samples.at(-1)?.second ?? 0
+  }
+
+  all(): PerfSample[] {
+    return [...this.#samples]
+  }
+
+  add(sample: PerfSample): void {
+    const last = this.#samples.at(-1)
+    if (this.#room > 0 && last?.warm === sample.warm) {
+      this.#room--
+      this.#samples.splice(-1, 1, join(last, sample))
+      return
+    }
+
+    if (this.#samples.length >= this.#max) {
+      this.#every *= 2
+      this.#samples = halved(this.#samples)
+    }
+    this.#room = this.#every - 1
+    this.#samples.push(sample)
+  }
+}
+
 /** Joins the samples in pairs. */
 export function halved(samples: readonly PerfSample[]): PerfSample[] {
   const joined: PerfSample[] = []

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { ACTIONS_MAX, actionSchema } from '../timed-command.ts'
-import { amount, type Data, share } from './result-values.ts'
+import { amount, count, type Data, share, text } from './result-values.ts'
 
 /**
  * - `figures`: the stage measures nothing before its end, as with a custom command. Its zeros mean nothing.
@@ -19,6 +19,11 @@ export const soFarSchema = z.object({
   ageMs: amount,
   /** How long the oldest operation had waited without progress, or nothing had succeeded. That may be the start of a pause. */
   waitingMs: amount,
+  /** Measured operations that were under way, and the longest of their waits. They are among the `unanswered` of `stats`. */
+  inFlight: z
+    .array(z.object({ op: text(32), count, oldestMs: amount }))
+    .max(64)
+    .exactOptional(),
   /** The load has ended, so no work follows this edition. */
   isOver: z.literal(true).exactOptional(),
   /** Percentiles may be too high by this share, because editions have smaller histograms. */

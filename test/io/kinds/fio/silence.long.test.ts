@@ -1,10 +1,11 @@
 /** The real fio on a mount that hangs, with the limit on silence scaled down to 3 s. */
 
+import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { resolveContainment, type StageProgress } from '../../../../src/io/mod.ts'
 import { hangingMount } from '../../engine/hanging-mount.ts'
-import { context, isRoot, runStage, startEngine } from '../../helpers.ts'
+import { context, isRoot, mountSmall, runStage, startEngine, tempFolder } from '../../helpers.ts'
 import { hasFio } from './fio-program.ts'
 
 const SILENT = { status: 'failed', reason: expect.stringContaining('raise op_timeout') }
@@ -32,6 +33,31 @@ describe.skipIf(!hasFio || !isRoot || !existsSync('/dev/fuse'))('fio (needs root
 
     expect(await run('layout')).toMatchObject({ status: 'ok' })
     expect(await run('run')).toMatchObject(SILENT)
+  })
+
+  it.each([
+    ['that reports', ''],
+    ['that is too slow to report', 'numjobs=2\nthinktime=3s'],
+  ])('fails a job without a runtime %s on a frozen file system', async (_, options) => {
+    const folder = mountSmall(16 * 2 ** 20)
+    const run = phasesOn(folder, `rw=write\noverwrite=1\ndirect=1\n${options}`)
+    await run('layout')
+
+    execFileSync('fsfreeze', ['--freeze', folder])
+    try {
+      expect(await run('run')).toMatchObject(SILENT)
+    } finally {
+      execFileSync('fsfreeze', ['--unfreeze', folder])
+      // The killed fio holds its files until its last call has returned.
+      await expect.poll(() => spawnSync('mount', ['-o', 'remount,ro', folder]).status, { timeout: 10_000 }).toBe(0)
+    }
+  })
+
+  it('lets a job think for longer than its storage may be silent', async () => {
+    const run = phasesOn(tempFolder(), 'rw=write\nnumjobs=2\nthinktime=7s\nthinktime_blocks=3')
+    await run('layout')
+
+    expect(await run('run')).toMatchObject({ status: 'ok', reason: '' })
   })
 
   it('keeps reporting during a long sync', async () => {

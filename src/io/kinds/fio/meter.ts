@@ -1,0 +1,216 @@
+/** Turns the reports of a running fio into progress, editions and the final result. */
+
+import { withoutFigures } from '../../engine/editor.ts'
+import { samplesMax } from '../../engine/meters/samples.ts'
+import { PROGRESS_INTERVAL_MS } from '../../shared/limits.ts'
+import { withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { editionBits, withSoFar } from '../../shared/results/editions.ts'
+import { coarsenedShare } from '../../shared/results/histogram.ts'
+import { SampleList } from '../../shared/results/measuring.ts'
+import { plainResult } from '../../shared/results/result.ts'
+import { PAUSE_MS_MIN } from '../../shared/results/spans.ts'
+import { StallMeter } from '../../shared/results/stalls.ts'
+import type { RunOptions, StageProgress, StageResult } from '../../shared/types.ts'
+import { resultSince } from '../../system/begin.ts'
+import { now } from '../../system/clock.ts'
+import { classOfJob, etaOf, FioSamples, latenciesOf, notesOf, opsOf, statsOf, totalsOf } from './figures.ts'
+import { isOn, type JobSection, optionOf } from './job-file.ts'
+import { originIn } from './origins.ts'
+import type { FioDocument } from './output.ts'
+import { FioPauses } from './pauses.ts'
+import type { FioEnd, FioRun } from './process.ts'
+import { secondsOfSpans, spansOf, trafficOfSpans } from './timing.ts'
+
+/** The others wait for an agent as long as it reports. If fio has no new figures for this long, the last totals are repeated. */
+const REPEAT_SECONDS = 3
+/** Each report gets an edition. If the next report is this late, an edition goes out without it, ms. */
+const LATE_REPORT_MS = 200
+
+const STILL = { opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0 }
+
+/** Starts meters. The returned function reads them. */
+export type StartMeters = () => () => Partial<StageResult>
+
+export interface MeteredJob {
+  readonly run: FioRun
+  readonly sections: readonly JobSection[]
+  readonly startedAt: number
+  /** Number of agents in the stage. */
+  readonly agents: number
+  readonly meters: DelayedMeters
+}
+
+export class FioMeter {
+  readonly #job: MeteredJob
+  readonly #options: RunOptions
+  readonly #samples = new FioSamples()
+  readonly #pauses = new FioPauses()
+  readonly #perf: SampleList
+  readonly #stalls: StallMeter
+  readonly #ticker: NodeJS.Timeout
+  #last: StageProgress = { ...STILL, seconds: 0, ops: 0, bytes: 0, errors: 0, done: null }
+
+  /** Watches until `finish`. */
+  constructor(job: MeteredJob, options: RunOptions) {
+    const { run, startedAt, agents } = job
+    this.#job = job
+    this.#options = options
+    this.#perf = new SampleList(samplesMax(agents))
+    this.#stalls = new StallMeter(startedAt)
+    this.#ticker = setInterval(() => this.#tick(), PROGRESS_INTERVAL_MS)
+
+    options.draft?.show(() => withSoFar(withoutFigures(startedAt), { ageMs: Math.round(now() - startedAt) }))
+    run.onDocument = (document) => {
+      const at = now()
+      this.#read(document, at)
+      options.draft?.show(() => this.#soFar(at), at + LATE_REPORT_MS)
+      options.draft?.urge()
+    }
+  }
+
+  /** All operations up to the last report. */
+  get ops(): number {
+    return this.#last.ops
+  }
+
+  finish(end: FioEnd): StageResult {
+    clearInterval(this.#ticker)
+    return { ...this.#result(resultSince(this.#job.startedAt), end, 0), fioJson: compact(end.json) }
+  }
+
+  #soFar(reportedAt: number): StageResult {
+    const { run, startedAt } = this.#job
+    const state = run.soFar()
+    const bits = editionBits(state.document?.jobs.flatMap(opsOf).filter(({ count }) => count > 0).length ?? 0)
+    const result = this.#result(plainResult({ startedAt, endedAt: reportedAt }), state, bits)
+    // In a ramp time, nothing has been measured yet.
+    const seconds = result.stats.length === 0 ? 0 : result.seconds
+
+    const ageMs = Math.round(now() - reportedAt)
+    return withSoFar({ ...result, seconds, fioJson: state.json }, { ageMs, roundedShare: coarsenedShare(bits) })
+  }
+
+  /** `bits`: see `encodeRounded`. */
+  #result(plain: StageResult, end: FioEnd, bits: number): StageResult {
+    const figures = measured(plain, end, this.#job, bits)
+    // Rare reports can't tell a pause from a slow operation, and one without operations shows neither.
+    const seesPauses = end.document?.jobs
+      .flatMap(opsOf)
+      .every(({ latency }) => !this.#job.run.isSlow || latency.max / 1e6 <= PAUSE_MS_MIN)
+    return {
+      ...figures,
+      perf: this.#perf.all(),
+      ...(seesPauses === true && figures.stats.length > 0 ? { pauses: this.#pauses.pauses() } : {}),
+    }
+  }
+
+  #tick(): void {
+    const seconds = (now() - this.#job.startedAt) / 1000
+    this.#stalls.tick(now())
+    if (seconds - this.#last.seconds >= REPEAT_SECONDS) this.#report({ ...this.#last, ...STILL, seconds })
+  }
+
+  #read(document: FioDocument, at: number): void {
+    const seconds = (at - this.#job.startedAt) / 1000
+    this.#stalls.tick(at)
+    this.#pauses.read(document, seconds * 1000, this.#stalls.totalMs)
+    const sample = this.#samples.next(document, seconds)
+    if (sample === null) return
+
+    const length = seconds - this.#perf.until
+    this.#perf.add(sample)
+    const left = etaOf(document)
+    this.#report({
+      seconds,
+      ...totalsOf(document),
+      opsPerSecond: sample.ops / length,
+      bytesPerSecond: sample.bytes / length,
+      p99Ns: sample.p99Ns,
+      done: left === null ? null : seconds / (seconds + left),
+      latencies: latenciesOf(document),
+    })
+  }
+
+  #report(progress: StageProgress): void {
+    this.#last = progress
+    this.#options.onProgress?.(progress)
+  }
+}
+
+/** Meters that leave out the delay and the ramp time of a job. */
+export class DelayedMeters {
+  /** When they started, in ms after the common start. */
+  sinceMs = 0
+  /** What they have measured; nothing if they never started. */
+  read: () => Partial<StageResult> = () => ({})
+  #timer: NodeJS.Timeout | undefined
+
+  start(startMeters: StartMeters, startedAt: number, delayMs: number): void {
+    if (delayMs === 0) this.read = startMeters()
+    else {
+      this.#timer = setTimeout(() => {
+        this.sinceMs = now() - startedAt
+        this.read = startMeters()
+      }, delayMs)
+    }
+  }
+
+  cancel(): void {
+    clearTimeout(this.#timer)
+  }
+}
+
+function measured(result: StageResult, end: FioEnd, { sections, meters }: MeteredJob, bits: number): StageResult {
+  const { document, messages, exitCode } = end
+  const { traffic: seen, ...metered } = meters.read()
+  const ended = { ...result, ...metered, exitCode, output: messages.join('\n') }
+  if (document === null) return ended
+  const spans = spansOf(document, sections, end.departures, result.endedAt - result.startedAt)
+  const stats = document.jobs.flatMap((job) => statsOf(job, spans?.find((span) => span.job === job)?.ms, bits))
+  const failures = stats.flatMap(({ op, job, errors }) => {
+    if (errors === 0) return []
+    const reason = `fio job ${job}: ${reasonIn(messages)}`.slice(0, 500)
+    const found = classOfJob(document.jobs.find(({ jobname }) => jobname === job))
+    return {
+      op,
+      reason,
+      class: found,
+      ...(found === 'wrong_data' && { origin: originIn(sections, messages) }),
+      count: errors,
+    }
+  })
+  const traffic = seen && spans && trafficOfSpans(seen, spans, meters.sinceMs)
+  const hasHiddenStarts = sections.length > 1 && sections.some((section) => isOn(section, 'pre_read'))
+  const parts = spans?.map(({ job, beganMs, ms }) => ({ name: job.jobname.slice(0, 1000), afterMs: beganMs, ms }))
+  const all = {
+    ...ended,
+    stats,
+    failures,
+    measuring: { ...ended.measuring, lanes: depthOf(sections) },
+    // Without spans, sections may have taken turns, and only the whole time is sure not to overstate the rates.
+    seconds: spans === null || spans.length === 0 ? result.seconds : secondsOfSpans(spans),
+    ...(traffic ? { traffic } : {}),
+    ...(parts === undefined || hasHiddenStarts ? {} : { parts }),
+  }
+  return withDiagnostics(all, notesOf(document))
+}
+
+/** How many operations the sections have in flight together. Synchronous engines ignore iodepth. 0 if it is unknown. */
+function depthOf(sections: readonly JobSection[]): number {
+  const depth = sections.reduce((all, one) => {
+    const isSync = /sync|mmap|^file|^dir/.test(optionOf(one, 'ioengine') ?? 'psync')
+    return all + Number(optionOf(one, 'numjobs') ?? 1) * (isSync ? 1 : Number(optionOf(one, 'iodepth') ?? 1))
+  }, 0)
+  return Number.isSafeInteger(depth) && depth > 0 ? depth : 0
+}
+
+/** fio prints the cause first, then its consequences. */
+export function reasonIn(messages: readonly string[]): string {
+  return (
+    messages.find((line) => /error|fail|bad |cannot|not |need to/i.test(line)) ?? messages[0] ?? 'it gave no reason'
+  )
+}
+
+function compact(json: string): string {
+  return json === '' ? '' : JSON.stringify(JSON.parse(json))
+}
