@@ -7,7 +7,7 @@ import { BENCHMARKS } from './table.ts'
 
 const [name, ...flags] = process.argv.slice(2)
 const chosen = BENCHMARKS.find((benchmark) => benchmark.name === name)
-const rows = BENCHMARKS.map((benchmark) => `  ${benchmark.name.padEnd(12)}${benchmark.measures}`)
+const rows = BENCHMARKS.map((benchmark) => `  ${benchmark.name.padEnd(13)}${benchmark.measures}`)
 const usage = ['Usage: npm run bench -- NAME [FLAG...]', '', ...rows].join('\n')
 
 if (chosen !== undefined) {

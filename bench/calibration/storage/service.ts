@@ -49,7 +49,7 @@ export class Service {
   /** Calls `answer` when the request has taken its time. */
   serve(request: Omit<Served, 'endedAt' | 'status'>, answer: (status: number) => void): void {
     const { arrivedAt, op, key, bytes } = request
-    if (BOOKKEEPING.test(key) || !this.#only.test(`${op} ${key}`)) return answer(OK)
+    if (BOOKKEEPING.test(key) || !this.#only.test(`${op} ${key} ${bytes}`)) return answer(OK)
 
     const { endsAt, fails } = this.#timetable.book(arrivedAt, op, bytes)
     const open = until(endsAt).then(() => {

@@ -22,7 +22,7 @@ export const behaviorSchema = z.strictObject({
   failEvery: positive.optional(),
   /** The HTTP status of these failures. Default: 500. A folder answers EIO. */
   failStatus: z.int().min(400).max(599).optional(),
-  /** A regular expression for "get KEY" and "put KEY". Other requests are answered at once, and aren't logged. Default: all. */
+  /** A regular expression for "get KEY BYTES" and "put KEY BYTES". Other requests are answered at once, and aren't logged. Default: all. */
   only: z.string().optional(),
   /** Objects that exist from the start, full of ones: data/0, data/1 and so on. */
   objects: z

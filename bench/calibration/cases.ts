@@ -1,0 +1,182 @@
+/**
+ * The cases: each load, with the routes on which it runs. No percentile lies near a jump of the latencies, where one operation more or
+ * less would decide it: in the long tail, 2.5 % are slow, so the p90 is always a fast answer and the p99 a slow one.
+ */
+
+import {
+  GETS,
+  integrity,
+  kvCache,
+  queued,
+  randomGaps,
+  replay,
+  searched,
+  training,
+  unqueued,
+  withPause,
+} from './loads.ts'
+import type { Case, Load, Route } from './run.ts'
+
+const BUCKET: Route = { on: 'bucket' }
+const THREADS: Route = { on: 'bucket', threads: 2 }
+const AGENTS: Route = { on: 'bucket', agents: 3 }
+const FOLDER: Route = { on: 'folder' }
+const NO_C: Route = { on: 'folder', runtime: 'no C module' }
+
+const CONSTANT = { ms: 100 }
+const TAIL = { ms: 50, tail: { every: 40, ms: 1000 } }
+const LARGE_FILES = { count: 4, bytes: 2 ** 22 }
+
+const PUTS = { op: 'put', path: 'new/', size: '8KiB' }
+const READS = { op: 'read', path: 'data/*', block_size: '16KiB' }
+const WRITES = { ...READS, op: 'write' }
+
+function on(routes: readonly Route[], load: Load): Case[] {
+  return routes.map((route) => ({ route, load }))
+}
+
+const withoutRate = [
+  on([BUCKET, FOLDER], unqueued('no rate, constant', { storage: CONSTANT, seconds: 4 })),
+  on([THREADS, NO_C], unqueued('no rate, long tail', { storage: TAIL, seconds: 5 })),
+  on(
+    [{ on: 'io_uring' }],
+    unqueued('no rate, long tail, blocks', {
+      // Before the load, Paceline looks for signatures on the device, with reads of other sizes.
+      storage: { ...TAIL, objects: LARGE_FILES, only: ' 12288$' },
+      seconds: 5,
+      workload: [{ op: 'read', block_size: 12_288 }],
+    }),
+  ),
+  on([AGENTS], unqueued('no rate, 8 slots', { storage: { ms: 30, slots: 8 }, seconds: 6 })),
+  on(
+    [BUCKET],
+    unqueued('no rate, puts at 1 MB/s', { storage: { ms: 10, bytesPerSecond: 1e6 }, seconds: 6, workload: [PUTS] }),
+  ),
+  on(
+    [BUCKET, FOLDER],
+    unqueued('no rate, errors', { storage: { ...TAIL, failEvery: 37, failStatus: 403 }, seconds: 4 }),
+  ),
+  // The warm-up ends 200 ms after its slow answers, in the middle of the next ones.
+  on(
+    [FOLDER],
+    unqueued('no rate, warm-up', {
+      storage: { ms: 400, pauses: [{ atMs: 100, ms: 500 }] },
+      seconds: 4,
+      warmupMs: 1100,
+    }),
+  ),
+]
+
+const atEqualGaps = [
+  on(
+    [BUCKET, THREADS, FOLDER, NO_C, { ...BUCKET, runtime: 'Deno' }],
+    queued('equal gaps, long tail', 80, { storage: TAIL, seconds: 6 }, { steps: { io_rate: [80] } }),
+  ),
+  on(
+    [THREADS, FOLDER, NO_C],
+    queued('equal gaps, lanes often full', 50, {
+      storage: { ms: 70, tail: { every: 40, ms: 400 } },
+      seconds: 6,
+      lanes: 4,
+    }),
+  ),
+  on([AGENTS, FOLDER, NO_C], queued('equal gaps, overload', 100, { storage: CONSTANT, seconds: 6, lanes: 4 })),
+  on([BUCKET], queued('equal gaps, overload of 4 slots', 250, { storage: { ms: 40, slots: 4 }, seconds: 6 })),
+  on(
+    [BUCKET, FOLDER],
+    queued('equal gaps, warm-up', 80, {
+      storage: { ...CONSTANT, pauses: [{ atMs: 0, ms: 400 }] },
+      seconds: 4,
+      warmupMs: 2000,
+    }),
+  ),
+  on(
+    [FOLDER],
+    unqueued('a rate for each entry', {
+      storage: { ...CONSTANT, putMs: 150 },
+      seconds: 8,
+      lanes: 32,
+      workload: [
+        { ...GETS, io_rate: 60 },
+        { ...PUTS, io_rate: 40 },
+      ],
+    }),
+  ),
+]
+
+const atRandomGaps = [
+  on([BUCKET, FOLDER], randomGaps('random gaps, constant', 60, { storage: CONSTANT, seconds: 20 })),
+  on([AGENTS, NO_C], randomGaps('random gaps, long tail', 80, { storage: TAIL, seconds: 10, lanes: 20 })),
+  on(
+    [THREADS],
+    randomGaps('random gaps, gets and puts', 100, {
+      storage: { ...CONSTANT, putMs: 150 },
+      seconds: 10,
+      lanes: 40,
+      workload: [GETS, PUTS],
+    }),
+  ),
+  on(
+    [{ ...FOLDER, runtime: 'Deno' }],
+    randomGaps('random gaps, mixed blocks', 100, {
+      storage: { ...CONSTANT, putMs: 150, objects: LARGE_FILES },
+      seconds: 10,
+      lanes: 40,
+      workload: [READS, WRITES],
+    }),
+  ),
+  // Of 60,000 operations, few are sent. The others wait from their time until the end, so equal gaps give the same latencies within 0.5 %.
+  on([BUCKET, FOLDER], queued('random gaps, overload', 10_000, { storage: CONSTANT, seconds: 6 }, { io_rate: 10_000 })),
+]
+
+const otherKinds = [
+  on([THREADS, FOLDER, NO_C], replay('replay, long tail', 80, { storage: TAIL, seconds: 4 })),
+  on([AGENTS, FOLDER], replay('replay, overload', 400, { storage: CONSTANT, seconds: 0.6, lanes: 4 })),
+  on(
+    [BUCKET, FOLDER],
+    kvCache('KV cache', 4, 12, { storage: { ms: 40, putMs: 300, tail: { every: 40, ms: 200 } }, seconds: 4, lanes: 4 }),
+  ),
+  on(
+    [BUCKET, FOLDER],
+    training(
+      'accelerators',
+      { ms: 50, tail: { every: 40, ms: 300 } },
+      { lanes: 4, steps: 40, samples: 8, computeMs: 80, prefetch: 2 },
+    ),
+  ),
+  on([BUCKET], integrity('integrity, no rate', 'max', { storage: { ...CONSTANT, putMs: 150 }, seconds: 8 })),
+  on([BUCKET, FOLDER], integrity('integrity, equal gaps', 60, { storage: { ...CONSTANT, putMs: 150 }, seconds: 8 })),
+]
+
+const TWO_PAUSES = [
+  { atMs: 1000, ms: 1500 },
+  { atMs: 4000, ms: 2500 },
+]
+
+const pauses = [
+  on([AGENTS, FOLDER], withPause(unqueued('two pauses', { storage: { ms: 60, pauses: TWO_PAUSES }, seconds: 8 }))),
+  on(
+    [BUCKET],
+    withPause(
+      queued('a pause at equal gaps', 50, { storage: { ms: 60, pauses: [{ atMs: 1500, ms: 2000 }] }, seconds: 7 }),
+    ),
+  ),
+  on(
+    [FOLDER],
+    withPause(unqueued('one get hangs', { storage: { ...CONSTANT, tail: { every: 500, ms: 2000 } }, seconds: 6 })),
+  ),
+]
+
+const searches = [
+  on([BUCKET], searched('io_rate: auto, long tail', TAIL, { lanes: 16, stepMs: 4000, p99Ms: 1100 })),
+  on(
+    [FOLDER],
+    searched(
+      'io_rate: auto, rare slow answers',
+      { ms: 50, tail: { every: 200, ms: 500 } },
+      { lanes: 16, stepMs: 3000, p99Ms: 150 },
+    ),
+  ),
+]
+
+export const CASES: readonly Case[] = [withoutRate, atEqualGaps, atRandomGaps, otherKinds, pauses, searches].flat(2)

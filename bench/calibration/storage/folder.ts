@@ -1,0 +1,151 @@
+/** The reference storage as a folder. Each read and write takes its time, and all other calls are answered at once. It has no renames. */
+
+import { constants } from 'node:os'
+import { posix } from 'node:path'
+import {
+  type Answer,
+  attributesOut,
+  CALL,
+  type Call,
+  entryOut,
+  folderEntry,
+  type Inode,
+  mountFuse,
+  openOut,
+  spaceOut,
+} from './fuse.ts'
+import { now, OK, type Service } from './service.ts'
+
+const { EIO, ENOENT, ENOSYS, ENOTEMPTY } = constants.errno
+const DONE = 0
+const EMPTY = Buffer.alloc(0)
+/** The bit of `fuse_setattr_in` that says that the size changes. */
+const SETS_SIZE = 8
+
+/** Needs root. Returns a function that unmounts. The calling thread must not use the folder synchronously. */
+export function mountFolder(service: Service, folder: string): Promise<() => Promise<void>> {
+  const files = new Files(service)
+  return mountFuse(folder, (call) => files.serve(call))
+}
+
+class Files {
+  readonly #service: Service
+  readonly #objects: Map<string, Buffer>
+  /** By node. The root is node 1. */
+  readonly #paths = ['', '.']
+  /** Of all that exists, in the order of the nodes. */
+  readonly #nodes = new Map<string, number>()
+  /** Contents that belong to one file, so that a write needn't copy them. */
+  readonly #unshared = new WeakSet<Buffer>()
+
+  constructor(service: Service) {
+    this.#service = service
+    this.#objects = service.objects
+    for (const key of service.objects.keys()) this.#add(key)
+  }
+
+  serve(call: Call): void {
+    const path = this.#paths[call.node] ?? ''
+    if (call.code === CALL.READ) this.#read(call, path)
+    else if (call.code === CALL.WRITE) this.#write(call, path)
+    else call.answer(this.#answerAtOnce(call, path))
+  }
+
+  #answerAtOnce({ code, node, body }: Call, path: string): Answer {
+    const childAt = (offset: number): string => posix.join(path, body.toString('utf8', offset, body.indexOf(0, offset)))
+    switch (code) {
+      case CALL.LOOKUP: {
+        const found = this.#nodes.get(childAt(0))
+        return found === undefined ? ENOENT : entryOut(this.#inode(found))
+      }
+      case CALL.GETATTR:
+        return attributesOut(this.#inode(node))
+      case CALL.SETATTR:
+        if ((body.readUInt32LE(0) & SETS_SIZE) !== 0) this.#resize(path, Number(body.readBigUInt64LE(16)))
+        return attributesOut(this.#inode(node))
+      case CALL.MKDIR:
+        return entryOut(this.#add(childAt(8)))
+      case CALL.CREATE:
+        this.#objects.set(childAt(16), EMPTY)
+        return Buffer.concat([entryOut(this.#add(childAt(16))), openOut()])
+      case CALL.UNLINK:
+      case CALL.RMDIR:
+        return this.#remove(childAt(0))
+      case CALL.OPEN:
+        return openOut()
+      case CALL.OPENDIR:
+        return Buffer.alloc(16)
+      case CALL.READDIR:
+        return this.#list(path, Number(body.readBigUInt64LE(8))).subarray(0, body.readUInt32LE(16))
+      case CALL.STATFS:
+        return spaceOut()
+      case CALL.RELEASE:
+      case CALL.RELEASEDIR:
+        return DONE
+      default:
+        // After this answer, the kernel lets syncs and flushes succeed without asking.
+        return ENOSYS
+    }
+  }
+
+  #read({ body, thread, answer }: Call, key: string): void {
+    const offset = Number(body.readBigUInt64LE(8))
+    const part = (this.#objects.get(key) ?? EMPTY).subarray(offset, offset + body.readUInt32LE(16))
+    // A get reads once more to find the end of the file.
+    if (part.length === 0) return answer(EMPTY)
+
+    const request = { arrivedAt: now(), op: 'get', key, bytes: part.length, via: thread } as const
+    this.#service.serve(request, (status) => answer(status === OK ? part : EIO))
+  }
+
+  #write({ body, thread, answer }: Call, key: string): void {
+    const offset = Number(body.readBigUInt64LE(8))
+    const data = body.subarray(40)
+
+    this.#service.serve({ arrivedAt: now(), op: 'put', key, bytes: data.length, via: thread }, (status) => {
+      if (status !== OK) return answer(EIO)
+      const size = Math.max(this.#objects.get(key)?.length ?? 0, offset + data.length)
+      data.copy(this.#resize(key, size), offset)
+
+      const written = Buffer.alloc(8)
+      written.writeUInt32LE(data.length, 0)
+      answer(written)
+    })
+  }
+
+  /** Returns contents that may be changed. */
+  #resize(key: string, size: number): Buffer {
+    const old = this.#objects.get(key) ?? EMPTY
+    if (old.length === size && this.#unshared.has(old)) return old
+
+    const contents = Buffer.alloc(size)
+    old.copy(contents)
+    this.#unshared.add(contents)
+    this.#objects.set(key, contents)
+    return contents
+  }
+
+  #add(path: string): Inode {
+    const parent = posix.dirname(path)
+    if (parent !== '.' && !this.#nodes.has(parent)) this.#add(parent)
+
+    const node = this.#paths.push(path) - 1
+    this.#nodes.set(path, node)
+    return this.#inode(node)
+  }
+
+  #remove(path: string): Answer {
+    if (!this.#objects.delete(path) && this.#list(path, 0).length > 0) return ENOTEMPTY
+    this.#nodes.delete(path)
+    return DONE
+  }
+
+  #inode(node: number): Inode {
+    return { node, size: this.#objects.get(this.#paths[node] ?? '')?.length ?? null }
+  }
+
+  #list(folder: string, afterNode: number): Buffer {
+    const inside = [...this.#nodes].filter(([path, node]) => node > afterNode && posix.dirname(path) === folder)
+    return Buffer.concat(inside.map(([path, node]) => folderEntry(this.#inode(node), posix.basename(path))))
+  }
+}
