@@ -9,6 +9,7 @@ import { CASES } from './cases.ts'
 import { type Outcome, verdictOf } from './comparison.ts'
 import { detailsOf, markdownOf } from './print.ts'
 import { type Case, nameOf, runCase, type Settings } from './run.ts'
+import { warmUpBucket } from './storage/bucket.ts'
 
 const USAGE = `Usage: npm run bench:calibration -- [FLAG...]
 
@@ -48,6 +49,7 @@ async function calibrate(cases: readonly Case[], settings: Settings): Promise<bo
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop.abort())
   process.stdout.on('error', () => stop.abort())
 
+  await warmUpBucket()
   const outcomes: Outcome[] = []
   for (const one of cases) {
     if (stop.signal.aborted) break

@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { now, OK, type Service } from './service.ts'
+import { now, OK, Service } from './service.ts'
 
 export interface Bucket {
   readonly port: number
@@ -31,6 +31,18 @@ export async function startBucket(service: Service): Promise<Bucket> {
 
   const { port } = server.address() as AddressInfo
   return { port, endpoint: `http://127.0.0.1:${port}`, close: () => server.close().closeAllConnections() }
+}
+
+/** Code that runs for the first time is slow, and a request that waits for it isn't in the log yet. Call this once before measuring. */
+export async function warmUpBucket(): Promise<void> {
+  const { endpoint, close } = await startBucket(new Service({ ms: 0 }))
+  const use = async (): Promise<void> => {
+    for (let round = 0; round < 20; round++) {
+      await fetch(`${endpoint}/bucket/key`, { method: 'PUT', body: 'contents' })
+      await (await fetch(`${endpoint}/bucket/key`)).arrayBuffer()
+    }
+  }
+  await Promise.all(Array.from({ length: 32 }, use)).finally(close)
 }
 
 interface Exchange {

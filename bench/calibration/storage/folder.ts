@@ -14,7 +14,7 @@ import {
   openOut,
   spaceOut,
 } from './fuse.ts'
-import { now, OK, type Service } from './service.ts'
+import { OK, type Service } from './service.ts'
 
 const { EIO, ENOENT, ENOSYS, ENOTEMPTY } = constants.errno
 const DONE = 0
@@ -71,38 +71,31 @@ class Files {
       case CALL.UNLINK:
       case CALL.RMDIR:
         return this.#remove(childAt(0))
-      case CALL.OPEN:
-        return openOut()
-      case CALL.OPENDIR:
-        return Buffer.alloc(16)
       case CALL.READDIR:
         return this.#list(path, Number(body.readBigUInt64LE(8))).subarray(0, body.readUInt32LE(16))
       case CALL.STATFS:
         return spaceOut()
-      case CALL.RELEASE:
-      case CALL.RELEASEDIR:
-        return DONE
       default:
         // After this answer, the kernel lets syncs and flushes succeed without asking.
         return ENOSYS
     }
   }
 
-  #read({ body, thread, answer }: Call, key: string): void {
+  #read({ arrivedAt, body, thread, answer }: Call, key: string): void {
     const offset = Number(body.readBigUInt64LE(8))
     const part = (this.#objects.get(key) ?? EMPTY).subarray(offset, offset + body.readUInt32LE(16))
     // A get reads once more to find the end of the file.
     if (part.length === 0) return answer(EMPTY)
 
-    const request = { arrivedAt: now(), op: 'get', key, bytes: part.length, via: thread } as const
+    const request = { arrivedAt, op: 'get', key, bytes: part.length, via: thread } as const
     this.#service.serve(request, (status) => answer(status === OK ? part : EIO))
   }
 
-  #write({ body, thread, answer }: Call, key: string): void {
+  #write({ arrivedAt, body, thread, answer }: Call, key: string): void {
     const offset = Number(body.readBigUInt64LE(8))
     const data = body.subarray(40)
 
-    this.#service.serve({ arrivedAt: now(), op: 'put', key, bytes: data.length, via: thread }, (status) => {
+    this.#service.serve({ arrivedAt, op: 'put', key, bytes: data.length, via: thread }, (status) => {
       if (status !== OK) return answer(EIO)
       const size = Math.max(this.#objects.get(key)?.length ?? 0, offset + data.length)
       data.copy(this.#resize(key, size), offset)

@@ -1,9 +1,11 @@
 /** The kernel's side of a FUSE mount, without a library: see fuse(4) and linux/fuse.h. It needs root. */
 
 import { execFile, execFileSync } from 'node:child_process'
+import { once } from 'node:events'
 import { writeSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { promisify } from 'node:util'
+import { Worker } from 'node:worker_threads'
 
 export const CALL = {
   LOOKUP: 1,
@@ -30,7 +32,13 @@ export const CALL = {
 /** The body of an answer, or the number of an error. */
 export type Answer = Buffer | number
 
+export interface Arrival {
+  readonly arrivedAt: number
+  readonly bytes: Uint8Array
+}
+
 export interface Call {
+  readonly arrivedAt: number
   readonly code: number
   readonly node: number
   readonly thread: number
@@ -38,11 +46,10 @@ export interface Call {
   answer(answer: Answer): void
 }
 
-const UNANSWERED: readonly number[] = [CALL.FORGET, CALL.BATCH_FORGET, CALL.INTERRUPT]
 const CALL_HEAD_BYTES = 40
 const ANSWER_HEAD_BYTES = 16
 /** The kernel splits larger reads and writes. */
-const TRANSFER_BYTES_MAX = 2 ** 20
+export const TRANSFER_BYTES_MAX = 2 ** 20
 const FEATURE = { BIG_WRITES: 1 << 5, ASYNC_DIO: 1 << 15, PARALLEL_DIROPS: 1 << 18, MAX_PAGES: 1 << 22 } as const
 /** With the default of 12, the kernel would queue the reads of a loop device, and the log wouldn't show it. */
 const BACKGROUND_MAX = 1024
@@ -60,27 +67,21 @@ export async function mountFuse(folder: string, serve: (call: Call) => void): Pr
     throw error
   }
 
-  const listen = async (): Promise<void> => {
-    const buffer = Buffer.alloc(2 * TRANSFER_BYTES_MAX)
-    for (;;) {
-      const read = await device.read(buffer).catch(() => null)
-      // It was unmounted.
-      if (read === null) return device.close()
-      const call = callOf(Buffer.from(buffer.subarray(0, read.bytesRead)), device)
-      if (call.code === CALL.INIT) call.answer(settings())
-      else if (!UNANSWERED.includes(call.code)) serve(call)
-    }
-  }
-  const listening = listen()
+  const reader = new Worker(new URL('fuse-reader.ts', import.meta.url), { workerData: { fd: device.fd } })
+  reader.on('message', (arrival: Arrival) => serve(callOf(arrival, device)))
+  const ended = once(reader, 'exit')
 
   return async () => {
     await promisify(execFile)('umount', ['--force', '--lazy', folder])
-    await listening
+    await ended
+    await device.close()
   }
 }
 
-function callOf(message: Buffer, device: { readonly fd: number }): Call {
+export function callOf({ arrivedAt, bytes }: Arrival, device: { readonly fd: number }): Call {
+  const message = Buffer.from(bytes.buffer)
   return {
+    arrivedAt,
     code: message.readUInt32LE(4),
     node: Number(message.readBigUInt64LE(16)),
     thread: message.readUInt32LE(32),
@@ -102,7 +103,7 @@ function callOf(message: Buffer, device: { readonly fd: number }): Call {
 }
 
 /** `struct fuse_init_out`, for version 7.31. */
-function settings(): Buffer {
+export function initOut(): Buffer {
   const out = Buffer.alloc(64)
   out.writeUInt32LE(7, 0)
   out.writeUInt32LE(31, 4)
