@@ -22,7 +22,7 @@ export interface Part {
 
 /** Long suites of the gate: one of each kind, those that have found faults, and those that guard verdicts or data in a few seconds. */
 export const GATE_SUITES = {
-  compute: ['fuzz/decoders.long', 'sim/seeds.long', 'cli/results/folder/less-evidence.long'],
+  compute: ['fuzz/decoders.long', 'sim/seeds.long', 'sim/editions.long', 'cli/results/folder/less-evidence.long'],
   clusters: ['hosts/readme'],
   timed: [
     'e2e/failover',
@@ -142,6 +142,8 @@ export function partsWith(seed: number): Part[] {
         script('sim -- --runs 600'),
         script('sim -- --groups --runs 200'),
         script('sim -- --restarts --runs 300'),
+        script('sim -- --editions --runs 200'),
+        script('sim -- --editions --restarts --runs 200'),
         script("model -- --only '1 restart' --only 'a quorum is one too small' --only 'votes before it is admitted'"),
         script('sim:mutations -- --one-in 20'),
         script('verdicts -- --runs 150'),
@@ -159,6 +161,7 @@ export function partsWith(seed: number): Part[] {
         script(`sim -- --from ${seed} --runs 600`),
         script(`sim -- --groups --from ${seed} --runs 200`),
         script(`sim -- --restarts --from ${seed} --runs 300`),
+        script(`sim -- --editions --restarts --from ${seed} --runs 300`),
         script(`verdicts -- --from ${seed} --runs 150`),
         script(`fuzz -- --seed ${seed} --minutes 0.25`),
       ],
@@ -176,6 +179,7 @@ export function partsWith(seed: number): Part[] {
         script('sim:mutations'),
         script(`sim -- --from ${seed} --runs 30000 --telling`),
         script(`sim -- --restarts --from ${seed} --runs 30000 --telling`),
+        script(`sim -- --editions --restarts --from ${seed} --runs 10000 --telling`),
         script(`sim -- --groups --from ${seed} --runs 10000 --telling`),
         script(`verdicts -- --from ${seed} --runs 10000`),
         script(`chaos -- --seed ${seed} --rounds 30`),

@@ -453,8 +453,8 @@ function leaveInOrder(step: Step): void {
 function isCollecting(state: CoreState): boolean {
   const plan = openPlan(state)
   if (plan === null || !plan.editions.areKept || plan.openSequence === 0) return false
-  const { lead, leader } = state
-  if (lead === null) return leader !== null && plan.abortReason !== null
+  const { lead } = state
+  if (lead === null) return plan.abortReason !== null
   return lead.aborting !== null || lead.collection !== null
 }
 

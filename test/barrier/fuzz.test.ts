@@ -60,6 +60,7 @@ function history(seed: number): Map<string, number> {
     status: () => subject.status,
   })
   for (const member of members.slice(1)) subject.feed({ type: 'peer_up', member })
+  if (seed % 2 === 0) subject.feed({ type: 'keeps_editions' })
   const policy = prng.pick(['all_or_nothing', 'majority', 'best_effort'] as const)
   if (prng.chance(0.7)) {
     const agents = prng.int(1, 3)

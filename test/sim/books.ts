@@ -61,6 +61,8 @@ export interface ProcBook {
   /** The stage at `position` is neither finished nor cancelled. */
   running: boolean
   unilateral: boolean
+  /** A leader has stopped its work. */
+  isStopped: boolean
   /** Reports in the releases that it made alone. */
   readonly reportedAlone: Set<string>
   /** Own clock. */
@@ -95,6 +97,7 @@ export class Books {
       enteredAt: null,
       running: false,
       unilateral: false,
+      isStopped: false,
       reportedAlone: new Set(),
       waitingSince: 0,
       planNumberMax: 0,

@@ -79,6 +79,11 @@ export class Checker implements Watcher {
       case 'members_changed':
         this.#course.changed(proc, output.change)
         return
+      case 'stop_stage':
+        this.books.ofPeer(proc).isStopped = true
+        // A later leader may carry this abort out.
+        this.#agreement.abortAsked(output.reason)
+        return
       case 'cancel_stage':
         this.#course.cancelled(proc, output)
         return

@@ -3,6 +3,7 @@
 import { InvariantError, type Output, type PlanSpec } from '../../src/barrier/mod.ts'
 import { Checker } from './checker.ts'
 import { Cluster } from './cluster.ts'
+import { withEditions, witnessesOf } from './editions.ts'
 import { SimFailure } from './failure.ts'
 import { IncarnationRule } from './incarnations.ts'
 import { fairWeather } from './network.ts'
@@ -12,16 +13,20 @@ import type { Proc } from './proc.ts'
 import { checkProgress } from './progress.ts'
 import { PromiseRule } from './promises.ts'
 import { withRestarts } from './restarts.ts'
+import { EditionRule } from './rules/edition-rule.ts'
 import { MembershipRule } from './rules/membership-rule.ts'
 import { makeScenario, planSpec, type Scenario, stageCourse, type Trigger, type Trouble } from './scenario.ts'
 import { SteadyRule } from './steady.ts'
 import { SubmissionRule } from './submissions.ts'
+import { Witnesses } from './witnesses.ts'
 
 export interface HistoryOptions {
   readonly trace?: (line: string) => void
   readonly members?: number
   /** Barriers have `rejoin`, and processes restart often. */
   readonly restarts?: boolean
+  /** The drivers keep editions, as agents do. Without it they act like programs that use the library. */
+  readonly editions?: boolean
 }
 
 export interface History {
@@ -31,8 +36,10 @@ export interface History {
 
 /** Runs one history. Throws SimFailure. */
 export function runHistory(seed: number, options: HistoryOptions = {}): History {
-  const scenario = makeScenario(seed, options.members)
-  const act = new Performance(options.restarts === true ? withRestarts(scenario) : scenario, options.trace ?? null)
+  let scenario = makeScenario(seed, options.members)
+  if (options.restarts === true) scenario = withRestarts(scenario)
+  if (options.editions === true) scenario = withEditions(scenario)
+  const act = new Performance(scenario, options)
   try {
     return act.play()
   } catch (error) {
@@ -52,18 +59,19 @@ class Performance {
   readonly #cluster: Cluster
   readonly #checker: Checker
   readonly #steady: SteadyRule
+  readonly #witnesses: Witnesses | null = null
   readonly #outcomes = new Map<Proc, Set<string>>()
   #lastPlan = false
   #armed: { trigger: Trigger; left: number }[]
 
-  constructor(scenario: Scenario, trace: ((line: string) => void) | null) {
+  constructor(scenario: Scenario, options: HistoryOptions) {
     this.#scenario = scenario
     this.#prng = scenario.chance
     const courses = scenario.chance.fork()
     this.#cluster = new Cluster({
       prng: scenario.chance.fork(),
       hosts: scenario.hosts,
-      trace,
+      trace: options.trace ?? null,
       clockOffsetMs: scenario.clockOffsetMs,
       clockDrift: scenario.clockDrift,
       copyMessages: scenario.copyMessages,
@@ -93,6 +101,10 @@ class Performance {
     )
     if (scenario.lightWeather && !scenario.clocksJump) {
       cluster.watchers.push(this.#steady, new MembershipRule(cluster, this.#checker))
+    }
+    if (options.editions === true) {
+      this.#witnesses = new Witnesses(cluster, witnessesOf(scenario))
+      cluster.watchers.push(this.#witnesses, new EditionRule(cluster, this.#checker, this.#witnesses))
     }
     cluster.network.weather = { ...scenario.weather }
   }
@@ -167,7 +179,7 @@ class Performance {
         this.#rebootAfter(proc.host, lastsMs)
         return
       case 'reboot':
-        cluster.leave(proc)
+        this.#leave(proc)
         return this.#rebootAfter(proc.host, lastsMs)
       case 'twin':
         return this.#double(proc, lastsMs)
@@ -176,13 +188,26 @@ class Performance {
         cluster.after(lastsMs, () => cluster.resume(proc))
         return
       case 'leave':
-        return cluster.leave(proc)
+        return this.#leave(proc)
       case 'jump':
         return proc.clock.jump(cluster.now, this.#prng.pick([50, 2000, 100_000]))
       default:
         this.#cut(proc, trouble, lastsMs)
         cluster.after(lastsMs, () => cluster.heal())
     }
+  }
+
+  /** A process with editions deposits its report first. Then it leaves, or dies as with `--kill`. */
+  #leave(proc: Proc): void {
+    const cluster = this.#cluster
+    if (this.#witnesses === null) return cluster.leave(proc)
+    const isKilled = this.#prng.chance(0.5)
+    this.#witnesses.deposit(proc, () => {
+      if (proc.state === 'gone') return
+      this.#steady.disturbed(proc.host, 0)
+      if (isKilled) cluster.crash(proc, 'kill')
+      else cluster.leave(proc)
+    })
   }
 
   /** Soon after the repair at the latest, so that the second part has fixed members. */

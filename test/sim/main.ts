@@ -3,6 +3,7 @@
 import { execFileSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads'
+import { rareWithEditions } from './editions.ts'
 import { exitCodes, type FailureKind, SimFailure } from './failure.ts'
 import { runHistory } from './fuzz.ts'
 import { type GroupHistory, rareInGroups, runGroupHistory } from './groups/history.ts'
@@ -13,6 +14,7 @@ import { Tally } from './tally.ts'
 interface Kind {
   readonly isGroup: boolean
   readonly restarts: boolean
+  readonly editions: boolean
   readonly members: number | null
 }
 
@@ -60,9 +62,14 @@ function tryHistory(
   trace?: (line: string) => void,
 ): Found | null {
   try {
-    const { isGroup, members, restarts } = kind
+    const { isGroup, members, restarts, editions } = kind
     const run = isGroup ? runGroupHistory : runHistory
-    const options = { restarts, ...(members === null ? {} : { members }), ...(trace === undefined ? {} : { trace }) }
+    const options = {
+      restarts,
+      editions,
+      ...(members === null ? {} : { members }),
+      ...(trace === undefined ? {} : { trace }),
+    }
     take(run(seed, options))
     return null
   } catch (error) {
@@ -82,13 +89,14 @@ async function main(): Promise<void> {
       members: { type: 'string' },
       groups: { type: 'boolean', default: false },
       restarts: { type: 'boolean', default: false },
+      editions: { type: 'boolean', default: false },
       'keep-going': { type: 'boolean', default: false },
       // Each rare case must have occurred at least once.
       telling: { type: 'boolean', default: false },
     },
   })
   const members = values.members === undefined ? null : wholeNumber('--members', values.members)
-  const kind = { isGroup: values.groups, restarts: values.restarts, members }
+  const kind = { isGroup: values.groups, restarts: values.restarts, editions: values.editions, members }
   if (values.seed !== undefined) {
     one(wholeNumber('--seed', values.seed), kind, values.trace)
     return
@@ -97,11 +105,16 @@ async function main(): Promise<void> {
   const runs = wholeNumber('--runs', values.runs)
   const workers = Math.max(1, wholeNumber('--workers', values.workers))
   const tally = await many(from, runs, workers, kind, values['keep-going'])
-  const rare = values.groups ? rareInGroups : values.restarts ? rareWithRestarts : undefined
-  const missing = values.telling && process.exitCode === 0 ? tally.missing(rare) : []
+  const missing = values.telling && process.exitCode === 0 ? tally.missing(rareIn(kind)) : []
   if (missing.length === 0) return
   process.stdout.write(`These histories prove little: none had ${missing.join(', ')}\n`)
   process.exitCode = 1
+}
+
+function rareIn({ isGroup, restarts, editions }: Kind): readonly string[] | undefined {
+  if (isGroup) return rareInGroups
+  if (editions) return restarts ? [...rareWithEditions, 'editions in a change'] : rareWithEditions
+  return restarts ? rareWithRestarts : undefined
 }
 
 function wholeNumber(flag: string, text: string): number {
@@ -164,11 +177,13 @@ async function many(from: number, runs: number, workers: number, kind: Kind, kee
   return tally
 }
 
-function tell(found: Found, { isGroup, restarts, members }: Kind): void {
+function tell(found: Found, { isGroup, restarts, editions, members }: Kind): void {
   const size = members === null ? '' : ` --members ${members}`
   const flag = isGroup ? ' --groups' : restarts ? ' --restarts' : ''
   process.stdout.write(`FAILED ${found.kind} seed=${found.seed} git=${commit()}\n  ${found.message}\n`)
-  process.stdout.write(`  replay: npm run sim -- --seed ${found.seed}${size}${flag} --trace\n`)
+  process.stdout.write(
+    `  replay: npm run sim -- --seed ${found.seed}${size}${flag}${editions ? ' --editions' : ''} --trace\n`,
+  )
 }
 
 function commit(): string {

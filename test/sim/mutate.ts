@@ -107,6 +107,7 @@ function simulate(folder: string, mutation: Mutation | null, runs: number, worke
     `${workers}`,
     ...(mutation?.inGroups === true ? ['--groups'] : []),
     ...(mutation?.withRestarts === true ? ['--restarts'] : []),
+    ...(mutation?.withEditions === true ? ['--editions'] : []),
   ]
   return run(args, folder)
 }

@@ -19,6 +19,8 @@ export interface Mutation {
   readonly inGroups?: boolean
   /** Histories with `rejoin` and restarts find it. */
   readonly withRestarts?: boolean
+  /** Histories whose drivers keep editions find it. */
+  readonly withEditions?: boolean
   /** The scenario in test/barrier/scenarios that finds it, if no history does. */
   readonly story?: string
   /** The test in test/sim that finds it. */

@@ -2,6 +2,7 @@
 
 import type { Mutation } from './mutation.ts'
 import { liesOfAgreement } from './mutations/lies-of-agreement.ts'
+import { liesOfEditions } from './mutations/lies-of-editions.ts'
 import { liesOfGroups } from './mutations/lies-of-groups.ts'
 import { liesOfLiveness } from './mutations/lies-of-liveness.ts'
 import { liesOfLongWork } from './mutations/lies-of-long-work.ts'
@@ -17,4 +18,5 @@ export const mutations: readonly Mutation[] = [
   ...liesOfGroups,
   ...liesOfReturns,
   ...liesOfLongWork,
+  ...liesOfEditions,
 ]

@@ -8,9 +8,11 @@ import type { CutMode } from './network.ts'
 import { Prng } from './prng.ts'
 import type { Proc } from './proc.ts'
 import { PromiseRule } from './promises.ts'
+import { EditionRule } from './rules/edition-rule.ts'
 import { MembershipRule } from './rules/membership-rule.ts'
 import { hostName } from './scenario.ts'
 import { SteadyRule } from './steady.ts'
+import { Witnesses, type WitnessOptions } from './witnesses.ts'
 
 const LOOK_MS = 5
 
@@ -72,6 +74,13 @@ export class Rehearsal {
         if (output.type !== 'send' && output.type !== 'broadcast') this.seen.push({ at: cluster.now, host, output })
       },
     })
+  }
+
+  /** Lets the drivers keep editions. Call it before `start`. */
+  keepEditions(options: WitnessOptions): Witnesses {
+    const witnesses = new Witnesses(this.cluster, options)
+    this.cluster.watchers.push(witnesses, new EditionRule(this.cluster, this.checker, witnesses))
+    return witnesses
   }
 
   /** Waits until all peers are up, one of them leads, and all run the first stage of the plan. Returns the leader. */

@@ -55,6 +55,7 @@ export class CourseRule {
     own.running = false
     own.unilateral = false
     own.reportedAlone.clear()
+    own.isStopped = false
     own.lastDecision = null
     own.waitingSince = this.#ownNow(proc)
     const founders = wasCutOff ? [] : output.decision.members
@@ -106,6 +107,7 @@ export class CourseRule {
     if (decision.kind !== 'release' || decision.ready.some((peer) => peer !== proc.member.peer)) {
       violated('7 honesty', `${proc.member.peer}, alone, speaks for others`)
     }
+    if (own.isStopped) violated('4 policy', `${proc.member.peer} continues alone although it was stopped`)
     this.#checkAlone(proc, decision)
     if (!own.unilateral) this.#mustHaveWaited(proc, stage.barrier.barrierTimeoutMs)
     if (this.#options.calm) violated('5 progress', `${proc.member.peer} continues alone although there is no fault`)
@@ -124,7 +126,8 @@ export class CourseRule {
     if (!isAlone || named.includes(proc.member.peer) || !(others ?? []).every((peer) => named.includes(peer))) {
       violated('7 honesty', `${proc.member.peer} continues alone, and says ${showDecision(decision)}`)
     }
-    for (const { peer, sequence } of decision.reports) {
+    for (const { peer, sequence, serial } of decision.reports) {
+      if (serial !== undefined) continue
       const key = readyKey(sequence, peer)
       if (own.reportedAlone.has(key)) violated('6 nothing lost', `${proc.member.peer}, alone, carries ${key} twice`)
       own.reportedAlone.add(key)
@@ -195,7 +198,8 @@ export class CourseRule {
     const own = this.#books.ofPeer(proc)
     if (own.enteredAt !== sequence - 1) violated('2 no early start', `${peer} joins stage ${sequence} unadmitted`)
     const known = changesIn(book, sequence).filter((change) => slotOf(change) < own.slots)
-    const isDone = known.some(({ reports }) => reports.some((report) => report.name === name))
+    const finals = known.flatMap(({ reports }) => reports).filter(({ serial }) => serial === undefined)
+    const isDone = finals.some((report) => report.name === name && report.sequence === sequence)
     if (late?.mayWork !== (!isDone && members.some((member) => member.name === name))) {
       violated(
         '7 honesty',
@@ -250,7 +254,7 @@ export class CourseRule {
     const own = this.#books.ofPeer(proc)
     const name = proc.member.peer
     const stage = book.stages[own.position - 1]
-    if (!own.unilateral && stage?.barrier.policy === 'best_effort') {
+    if (!own.unilateral && !own.isStopped && stage?.barrier.policy === 'best_effort') {
       violated('4 policy', `${name} stops at a best_effort barrier instead of going on`)
     }
     if (this.#options.calm) violated('5 progress', `${name} loses a quorum although all is well`)

@@ -25,6 +25,7 @@ import {
   returnedBy,
 } from '../books.ts'
 import { violated } from '../failure.ts'
+import { isDeposit } from '../witnesses.ts'
 
 export interface ChosenCase {
   readonly book: PlanBook
@@ -43,7 +44,7 @@ const SLACK_MS = 60
 export function checkPolicy(chosen: ChosenCase): void {
   const { decision, book } = chosen
   if (decision.kind === 'start') return checkRoster(decision)
-  checkReports(chosen, decision)
+  checkReports(chosen, readiesIn(decision))
   const stage = book.stages[decision.sequence - 1]
   if (decision.kind === 'abort') {
     checkAbort(chosen, decision, stage)
@@ -73,9 +74,14 @@ function checkRoster(start: StartDecision): void {
   violated('4 policy', `${showDecision(start)}, but wanted are ${JSON.stringify(wanted)}`)
 }
 
-function checkReports({ book, decision }: ChosenCase, { reports }: { reports: readonly StageReport[] }): void {
+/** The rule of editions checks the other reports. */
+function readiesIn({ reports }: AbortDecision | ReleaseDecision): StageReport[] {
+  return reports.filter((report) => report.serial === undefined && !isDeposit(report))
+}
+
+function checkReports({ book, decision }: ChosenCase, reports: readonly StageReport[]): void {
   // The barrier's decision repeats the reports that changes have kept.
-  const kept = isChange(decision) ? [] : changesIn(book, decision.sequence).flatMap((change) => change.reports)
+  const kept = isChange(decision) ? [] : changesIn(book, decision.sequence).flatMap(readiesIn)
   if (kept.some(({ payload }) => reports.filter((report) => report.payload === payload).length !== 1)) {
     violated('6 nothing lost', `${showDecision(decision)} lacks the results of a member that was replaced`)
   }
@@ -104,7 +110,7 @@ function checkReady({ book, members }: ChosenCase, decision: ReleaseDecision, st
     }
     if (
       !given.isIdle &&
-      !decision.reports.some((report) => report.peer === peer && report.sequence === decision.sequence)
+      !readiesIn(decision).some((report) => report.peer === peer && report.sequence === decision.sequence)
     ) {
       violated('6 nothing lost', `${showDecision(decision)} lacks the results of ${peer}`)
     }

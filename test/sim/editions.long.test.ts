@@ -1,0 +1,306 @@
+/** Which edition a decision carries, and what collecting costs. The checkers watch as in every history. */
+
+import { expect, it } from 'vitest'
+import {
+  type BarrierSpec,
+  barrierLimits,
+  type Decision,
+  type Message,
+  type Policy,
+  schemas,
+} from '../../src/barrier/mod.ts'
+import { barrierSpec, planOf } from '../barrier/plans.ts'
+import type { Proc } from './proc.ts'
+import { Rehearsal } from './rehearsal.ts'
+import type { Witnesses } from './witnesses.ts'
+
+interface Setting {
+  readonly policy?: Policy
+  readonly barrier?: Partial<BarrierSpec>
+  readonly stageMs?: number
+  /** Size of an edition. */
+  readonly chars?: number
+  readonly keepsEditions?: boolean
+}
+
+/** Five members at the start of stage 2 of 3: the leader `first`, and its followers `w`, `x`, `y` and `z`. */
+class Story {
+  readonly world: Rehearsal
+  readonly witnesses: Witnesses | null
+  readonly first: Proc
+  readonly w: Proc
+  readonly x: Proc
+  readonly y: Proc
+  readonly z: Proc
+  /** The processes that get editions; null: all. */
+  listeners: readonly Proc[] | null = null
+  /** Their stages never stop. */
+  readonly hanging = new Set<Proc>()
+  readonly sent: Message[] = []
+
+  /** `lateMs`: `z` needs this much longer for stage 2. */
+  constructor(
+    { policy = 'majority', barrier, stageMs = 10_000, chars = 0, keepsEditions = true }: Setting = {},
+    lateMs = 0,
+  ) {
+    const durationOf = (host: string, sequence: number): number =>
+      sequence === 2 ? stageMs + (host === this.z.host ? lateMs : 0) : 1000
+    const world = new Rehearsal({ count: 5, stageMs: durationOf })
+    const { cluster } = world
+    const options = {
+      everyMs: 1000,
+      chars,
+      hostsOf: () => this.listeners?.map(({ host }) => host) ?? cluster.hosts,
+      stopMs: (proc: Proc) => (this.hanging.has(proc) ? Number.POSITIVE_INFINITY : 50),
+    }
+    this.world = world
+    this.witnesses = keepsEditions ? world.keepEditions(options) : null
+    this.onSend((message) => this.sent.push(message))
+
+    this.first = world.start(planOf({ submission: 'p', stages: 3, barrier: barrierSpec(policy, barrier), agents: 5 }))
+    const [w, x, y, z] = world.others(this.first)
+    if (!(w && x && y && z)) throw new Error('a member is missing')
+    this.w = w
+    this.x = x
+    this.y = y
+    this.z = z
+    world.until(5000, () => cluster.live().every(({ stage }) => stage?.sequence === 2))
+  }
+
+  onSend(act: (message: Message) => void): void {
+    this.world.cluster.watchers.push({
+      booted: () => undefined,
+      fed: () => undefined,
+      carried: (_, output) => output.type === 'send' && act(output.message),
+    })
+  }
+
+  wait(ms: number): void {
+    this.world.cluster.run(this.world.cluster.now + ms)
+  }
+
+  kill(proc: Proc): void {
+    this.world.cluster.crash(proc, 'kill')
+  }
+
+  restart({ host }: Proc, awayMs: number): void {
+    const { cluster } = this.world
+    const running = cluster.procOn(host)
+    if (running !== undefined) this.kill(running)
+    this.wait(awayMs)
+    const next = cluster.boot(host, true)
+    this.world.until(20_000, () => next.stage !== null)
+  }
+
+  /** Runs until the barrier is decided. */
+  decision(sequence = 2): Exclude<Decision, { kind: 'start' }> {
+    const [book] = this.world.checker.books.plans.values()
+    this.world.until(1_000_000, () => book?.chosen.has(sequence) === true)
+    const decision = book?.chosen.get(sequence)?.decision
+    if (decision === undefined || decision.kind === 'start') throw new Error(`barrier ${sequence} wasn't decided`)
+    return decision
+  }
+
+  msUntilDecided(): number {
+    const since = this.world.cluster.now
+    this.decision()
+    return this.world.cluster.now - since
+  }
+
+  /** The serials of that name's reports about stage 2, in the decision of `sequence`. */
+  carried({ member }: Proc, sequence = 2): (number | 'final')[] {
+    const own = this.decision(sequence).reports.filter((one) => one.name === member.name && one.sequence === 2)
+    return own.map(({ serial }) => serial ?? 'final')
+  }
+
+  /** The messages that only editions need. */
+  extras(): Message[] {
+    return this.sent.filter(({ type }) => ['stop', 'collect', 'editions', 'deposit'].includes(type))
+  }
+
+  /** Kills `z` after four editions. The leader has serial 1, `w` has 2, and `x` has 3. */
+  loseWithDifferentEditions(): void {
+    this.wait(2500)
+    this.listeners = [this.w, this.x]
+    this.wait(1000)
+    this.listeners = [this.x]
+    this.wait(1000)
+    this.listeners = null
+    this.kill(this.z)
+  }
+}
+
+it.each(['all_or_nothing', 'majority', 'best_effort'] as const)(
+  '%s carries the newest edition of any witness',
+  (policy) => {
+    const story = new Story({ policy })
+    story.loseWithDifferentEditions()
+    expect(story.carried(story.z)).toEqual([3])
+    expect(story.decision().excluded).toEqual([{ peer: story.z.member.peer, name: story.z.host, reason: 'dead' }])
+    expect(story.decision().reports.filter(({ serial }) => serial === undefined)).toHaveLength(4)
+  },
+)
+
+it('nobody sends an edition that the leader has', () => {
+  const story = new Story()
+  story.wait(4500)
+  story.kill(story.z)
+  expect(story.carried(story.z)).toEqual([3])
+  expect(story.sent.flatMap((one) => (one.type === 'editions' ? one.reports.length : []))).toEqual([0, 0, 0])
+})
+
+it('waits one second for a witness that does not answer', () => {
+  const story = new Story()
+  story.loseWithDifferentEditions()
+  story.onSend(({ type }) => type === 'collect' && story.world.cluster.pause(story.x))
+  story.world.until(10_000, () => story.x.state === 'paused')
+  expect(story.msUntilDecided()).toBeCloseTo(1000, -2)
+  expect(story.carried(story.z)).toEqual([2])
+})
+
+it('asks again if an answer is lost', () => {
+  const story = new Story()
+  story.loseWithDifferentEditions()
+  story.world.cluster.run(Number.POSITIVE_INFINITY, () => story.extras().length > 0)
+  story.world.cut([story.x], [story.first])
+  story.wait(100)
+  story.world.cluster.heal()
+  expect(story.carried(story.z)).toEqual([3])
+})
+
+it('the next leader collects again if the first dies while it collects', () => {
+  const story = new Story()
+  story.loseWithDifferentEditions()
+  story.onSend(({ type }) => type === 'editions' && story.kill(story.first))
+  story.world.until(10_000, () => story.first.state === 'gone')
+  expect(story.msUntilDecided()).toBeLessThan(100)
+  expect(story.carried(story.z)).toEqual([3])
+  expect(story.carried(story.first)).toEqual(['final'])
+})
+
+it('a healthy plan needs no further message', () => {
+  const story = new Story()
+  story.decision(3)
+  expect(story.extras()).toEqual([])
+})
+
+it('without editions, a loss and an abort need no further message', () => {
+  const story = new Story({ keepsEditions: false })
+  story.kill(story.z)
+  expect(Object.keys(story.decision().reports[0] ?? {})).toEqual(['peer', 'name', 'sequence', 'status', 'payload'])
+  story.wait(200)
+  story.world.cluster.abort(story.x, 'by hand')
+  expect(story.decision(3)).toMatchObject({ kind: 'abort', reports: [] })
+  expect(story.extras()).toEqual([])
+})
+
+it('a leader that is killed while all wait is replaced without collecting', () => {
+  const story = new Story({}, 500)
+  story.world.cluster.run(Number.POSITIVE_INFINITY, () => story.z.stage === null)
+  story.kill(story.first)
+  expect(story.msUntilDecided()).toBeLessThan(100)
+  expect(story.carried(story.first)).toEqual(['final'])
+  expect(story.extras()).toEqual([])
+})
+
+it.each(['first', 'z'] as const)('a deposited report is carried, and its member is not ready: %s', (who) => {
+  const story = new Story()
+  const victim = story[who]
+  story.wait(9900)
+  story.witnesses?.deposit(victim, () => story.kill(victim))
+  story.world.until(20, () => victim.state === 'gone')
+  expect(story.carried(victim)).toEqual(['final'])
+  expect(story.decision()).toMatchObject({ ready: expect.not.arrayContaining([victim.member.peer]) })
+})
+
+it('a deposited report is carried if only one follower holds it', () => {
+  const story = new Story()
+  story.wait(2500)
+  story.world.cut([story.z], [story.first, story.w, story.x])
+  story.witnesses?.deposit(story.z, () => story.kill(story.z))
+  expect(story.carried(story.z)).toEqual(['final'])
+})
+
+it("a straggler's final report replaces its edition in a later decision", () => {
+  const story = new Story({ policy: 'best_effort', barrier: { barrierTimeoutMs: 2500 } }, 3000)
+  expect(story.carried(story.z)).toEqual([11])
+  expect(story.carried(story.z, 3)).toEqual(['final'])
+})
+
+it('an abort has the final reports of those that stop, and editions of the others', () => {
+  const story = new Story()
+  story.loseWithDifferentEditions()
+  story.hanging.add(story.y)
+  story.world.cluster.abort(story.w, 'by hand')
+  expect(story.msUntilDecided()).toBeLessThan(1000)
+  const { first, w, x, y, z } = story
+  expect([first, w, x, y, z].flatMap((proc) => story.carried(proc))).toEqual(['final', 'final', 'final', 4, 3])
+})
+
+it('a stopped stage is never released, also if the leader dies after it has stopped one member', () => {
+  const story = new Story({ policy: 'best_effort' }, 5000)
+  story.wait(11_000)
+  story.hanging.add(story.z)
+  story.onSend(({ type }) => type === 'stop' && story.kill(story.first))
+  story.world.cluster.abort(story.first, 'by hand')
+  // The next leader misses the request that z repeats to it, and only gets its ready.
+  story.world.cut([story.z], [story.w, story.x, story.y])
+  story.wait(2500)
+  story.world.cluster.heal()
+  expect(story.decision()).toMatchObject({ kind: 'abort', reason: 'by hand' })
+})
+
+it('members that leave right after an abort decide it first', () => {
+  const story = new Story()
+  story.wait(2500)
+  story.hanging.add(story.z)
+  story.world.cluster.abort(story.first, 'by hand')
+  story.wait(10)
+  for (const proc of story.world.cluster.live()) story.world.cluster.leave(proc)
+  story.wait(2000)
+  expect(Object.values(story.world.endings())).toEqual(Array(5).fill('aborted'))
+  expect(story.world.cluster.live()).toEqual([])
+})
+
+it('a process that was cut off during a change has one report when it is back', () => {
+  const story = new Story({ barrier: { rejoinMs: 60_000 }, stageMs: 30_000 })
+  story.wait(2500)
+  story.world.separate([story.z], story.world.others(story.z), 'hold', 10_000)
+  story.restart(story.y, 8000)
+  story.world.cluster.heal()
+  const change = story.world.seen.find(({ output }) => output.type === 'members_changed')?.output
+  expect(change).toMatchObject({ change: { reports: [{ serial: 1 }, { name: story.z.host, serial: 1 }] } })
+  expect(story.carried(story.z)).toEqual(['final'])
+  expect(story.carried(story.y).toSorted()).toEqual([1, 'final'])
+})
+
+it('a process that is dropped while it is cut off keeps its edition, also when it returns', () => {
+  const story = new Story({ barrier: { rejoinMs: 1000 } })
+  story.wait(2500)
+  story.world.separate([story.z], story.world.others(story.z), 'hold', 10_000)
+  expect(story.carried(story.z)).toEqual([1])
+  expect(story.decision().excluded).toMatchObject([{ reason: 'dead', isSilent: true }])
+  story.world.cluster.heal()
+  expect(story.carried(story.z, 3)).toEqual([])
+})
+
+it('an edition outlives a rolling restart of all its witnesses', () => {
+  const story = new Story({ barrier: { rejoinMs: 20_000 }, stageMs: 30_000 })
+  story.loseWithDifferentEditions()
+  for (const proc of [story.w, story.x, story.y, story.first]) story.restart(proc, 1000)
+  expect(story.carried(story.z)).toEqual([3])
+  expect(story.decision().reports).toHaveLength(9)
+})
+
+it('after 200 restarts, the release has all final reports and as many editions as fit', () => {
+  const chars = 150 * 1024
+  const story = new Story({ barrier: { rejoinMs: 600_000 }, stageMs: 700_000, chars })
+  for (let count = 0; count < 200; count += 1) {
+    story.wait(1100)
+    story.restart(story.z, 10)
+  }
+  const decision = story.decision()
+  expect(schemas.decision.parse(decision).kind).toBe('release')
+  expect(decision.reports.filter(({ serial }) => serial === undefined)).toHaveLength(5)
+  expect(decision.reports).toHaveLength(5 + Math.floor(barrierLimits.reportsCharsMax / chars))
+})
