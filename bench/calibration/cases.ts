@@ -36,7 +36,7 @@ function on(routes: readonly Route[], load: Load): Case[] {
 }
 
 const withoutRate = [
-  on([BUCKET, FOLDER], unqueued('no rate, constant', { storage: CONSTANT, seconds: 4 })),
+  on([BUCKET, FOLDER], unqueued('no rate, constant', { storage: { ms: 600 }, seconds: 4 })),
   on([THREADS, NO_C], unqueued('no rate, long tail', { storage: TAIL, seconds: 5 })),
   on(
     [{ on: 'io_uring' }],

@@ -96,7 +96,7 @@ export interface ReplayPart {
   readonly sizes: SharedArrayBuffer
   /** Int32, two for each object: operations and writes that have ended. */
   readonly ended: SharedArrayBuffer
-  /** Float64, two for each operation that succeeded: its start and end, ms since the start. Null for logs that users bring. */
+  /** Float64, for each operation: its start and end in ms since the start, and whether it got an answer. Null for logs that users bring. */
   readonly times: SharedArrayBuffer | null
 }
 

@@ -86,6 +86,37 @@ it('reads the blocks of a prefix together, and waits for the last one', async ()
   expect(kvCache?.prefixes.p50Us).toBeGreaterThan(150_000)
 })
 
+it('counts a prefix whose get timed out with the time that it had waited', async () => {
+  let gets = 0
+  const server = await startScript((request, response) => {
+    if (request.method === 'PUT' || ++gets !== 5) response.end(request.method === 'PUT' ? '' : 'x')
+  })
+  const trace = saved(jsonl(Array.from({ length: 21 }, () => [1])))
+  const stage = await startAgents(
+    planOf(server.base, [`type: replay, log: ${trace}, block_size: 1`], 'op_timeout: 2s'),
+    ['a'],
+  )()
+
+  expect(stage.kvCache?.prefixes.count).toBe(20)
+  expect(stage.kvCache?.prefixes.p99Us).toBeGreaterThan(1_900_000)
+})
+
+it('names concurrency if the lanes that wait for a block keep other operations waiting', async () => {
+  let puts = 0
+  const server = await startScript((request, response) => {
+    if (request.method === 'PUT') setTimeout(() => response.end(), ++puts === 1 ? 2000 : 0)
+    else response.end('x')
+  })
+  // One lane puts block 0, and the other 15 wait to read it. Then 16 new blocks are due, long before that put ends.
+  const lines = Array.from({ length: 32 }, (_, at) =>
+    JSON.stringify({ timestamp: 30 * at, hash_ids: [at < 16 ? 0 : at] }),
+  )
+  const { results } = await replay(lines.join('\n'), 'block_size: 1', ['a'], server.base)
+
+  const warning = results[0]?.diagnostics?.find(({ code }) => code === 'WAITED_FOR_LANES')
+  expect(Number(warning?.values.percent)).toBe(50)
+})
+
 it('repeats what a CSV trace did on the storage, with its sizes', async () => {
   const { kvCache, sum } = await replay(CSV, 'speed: 1')
   expect(kvCache).toMatchObject({ requests: 5, memoryHitShare: 1 / 5, storageHitShare: 2 / 5 })

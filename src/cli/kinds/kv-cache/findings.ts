@@ -36,6 +36,8 @@ export const kvCache = {
       description: '99th percentile of the time to load a prefix of a KV cache from the storage',
       unit: 'us',
       better: 'lower',
+      // A prefix can have any number of gets, so no share of timeouts is too small to reach its p99.
+      tail: 0,
       ofStage: whole(({ kvCache }) => (kvCache?.prefixes.count ? kvCache.prefixes.p99Us : null)),
       sentences: ofPrefixes,
     },

@@ -51,8 +51,8 @@ export async function scriptOfCheckpoint(
     cached: op === 'get' ? written.flatMap(({ uri }) => (supports(uri, 'pageCache') ? parseUri(uri).path : [])) : [],
     measure: (result, times) => {
       const ends = own.flatMap(({ rank }, at) => {
-        const end = times(at)?.endedAt
-        return end === undefined ? [] : { rank, seconds: end / 1000 }
+        const part = times(at)
+        return part?.isAnswered ? { rank, seconds: part.endedAt / 1000 } : []
       })
       // The slowest rank is one that hasn't ended.
       if (isUnderWay(result) && ends.length < own.length) {

@@ -66,6 +66,11 @@ export class LanePace {
     return this.#lastDue
   }
 
+  /** The current operation of a replay still waits for an earlier one on its object. */
+  noteBlocked(): void {
+    this.#waits.blockedUntil = performance.now()
+  }
+
   /** After the last attempt of an operation. */
   noteEnded(op: Operation): void {
     if (this.#lastDue !== null) this.#waits.note(op, this.#window.measuredFrom, this.wasHeld)

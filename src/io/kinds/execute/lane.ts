@@ -157,6 +157,7 @@ export class ExecuteLane implements Script {
     }
     if (gate !== null && !((isAlone || gate.isAhead) && gate.tryEnter(op))) {
       if (limitedPace !== null) limitedPace.wasHeld = true
+      else this.#pace?.noteBlocked()
       return false
     }
     if (this.#accelerators === null || this.#enterStep(this.#accelerators, op)) return true
@@ -295,8 +296,8 @@ export class ExecuteLane implements Script {
         this.#delayMeasuring(op)
       }
       if (action.op === DELETE) recorder.add(HEAD.DELETED, 1)
-      this.#replay?.noteSuccess(op)
     }
+    this.#replay?.noteEnd(op)
     logOperation(this.#lane, op, action.name, from, isWarm)
     if (this.#limits !== null && op.error !== undefined && !isStopped(this.#lane)) this.#heed(this.#limits, op, action)
   }

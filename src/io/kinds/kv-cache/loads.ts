@@ -53,7 +53,10 @@ export class PrefixLoads {
     if (counts.requests > this.counts.requests) this.counts = counts
   }
 
-  /** From the arrival of a request, or from its first get if there are no pauses, to the end of its last get. Null if a get is missing. */
+  /**
+   * From the arrival of a request, or from its first get if there are no pauses, to the end of its last get. A get that timed out ends
+   * there: without it, the slowest prefixes would be missing. Null if a get was refused or hasn't ended.
+   */
   #loadMs({ at, gets }: Prefix, times: Times): number | null {
     const done = gets.flatMap((get) => times(get) ?? [])
     if (done.length < gets.length) return null

@@ -4,7 +4,7 @@
  */
 
 import type { ReplayPart } from '../../lanes/jobs.ts'
-import type { LaneContext } from '../../lanes/lane.ts'
+import { isUnanswered, type LaneContext } from '../../lanes/lane.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
 import { anyVariant, UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { OPS } from '../../shared/operations.ts'
@@ -12,6 +12,9 @@ import type { DataSpec, ExecuteWork } from '../../shared/types.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'
 import type { LaneAction } from '../execute/op-actions.ts'
+
+/** Numbers for each operation in `ReplayPart.times`: its begin, its end, and 1 or 0 for whether it got an answer. */
+export const NOTED_LENGTH = 3
 
 /** Whether an operation (an index in OPS) changes its object. */
 export function isWriting(op: number): boolean {
@@ -90,12 +93,13 @@ export class ReplayScript {
     return this.#times !== null
   }
 
-  noteSuccess({ turn, step, begunAt, endedAt }: Operation): void {
-    if (this.#times === null) return
+  /** Keeps the times of a success, and how long an operation without an answer has waited. */
+  noteEnd({ turn, step, begunAt, endedAt, error }: Operation): void {
+    if (this.#times === null || (error !== undefined && !isUnanswered(error))) return
     const { startAt } = this.#lane.timing
     // The latency of a put leaves out the time for making its contents, in which the storage keeps working.
     const end = step === 'put' ? performance.now() : endedAt
-    this.#times.set([begunAt - startAt, Math.max(0, end - startAt)], 2 * turn)
+    this.#times.set([begunAt - startAt, Math.max(0, end - startAt), Number(error === undefined)], NOTED_LENGTH * turn)
   }
 
   /** When the operation should start, by the lane's clock, ms. */

@@ -4,9 +4,12 @@ import type { LaneStage } from '../../engine/arming/lane-stage.ts'
 import type { ReplayLog, ReplayPart } from '../../lanes/jobs.ts'
 import { OPS } from '../../shared/operations.ts'
 import type { ExecuteWork, OpName, StageResult, WorkloadOp } from '../../shared/types.ts'
+import { NOTED_LENGTH } from './lane.ts'
 
-/** When the operation at a position of the log began and ended, in ms since the start. Null unless it succeeded. */
-export type Times = (position: number) => { readonly begunAt: number; readonly endedAt: number } | null
+/** When the operation at a position of the log began and ended, in ms since the start. Null unless it succeeded, or ended without an answer. */
+export type Times = (
+  position: number,
+) => { readonly begunAt: number; readonly endedAt: number; readonly isAnswered: boolean } | null
 
 /** A stage whose operations on this agent are chosen before its start. */
 export interface Scripted {
@@ -62,11 +65,11 @@ export function partOf(log: ReplayLog, agentIndex: number, agents: number): Repl
 
 /** All operations of a scripted stage, and how to read their times afterwards. */
 export function timedPartOf(log: ReplayLog): { readonly part: ReplayPart; readonly times: Times } {
-  const memory = new SharedArrayBuffer(16 * log.count)
+  const memory = new SharedArrayBuffer(8 * NOTED_LENGTH * log.count)
   const noted = new Float64Array(memory).fill(-1)
   const times: Times = (position) => {
-    const [begunAt = -1, endedAt = -1] = noted.subarray(2 * position)
-    return endedAt < 0 ? null : { begunAt, endedAt }
+    const [begunAt = -1, endedAt = -1, answered = -1] = noted.subarray(NOTED_LENGTH * position)
+    return endedAt < 0 || answered < 0 ? null : { begunAt, endedAt, isAnswered: answered === 1 }
   }
   return { part: { ...partOf(log, 0, 1), times: memory }, times }
 }

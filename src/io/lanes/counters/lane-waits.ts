@@ -10,6 +10,8 @@ interface Times {
 }
 
 export class LaneWaits {
+  /** In a replay, an operation has kept the lane until then, while it waited for its object. More lanes only help those behind it. */
+  blockedUntil = 0
   readonly #recorder: Recorder
   /**
    * When the lane would be free if it always woke up on time. A late timer or a busy CPU delays operations too, but more lanes wouldn't
@@ -24,7 +26,7 @@ export class LaneWaits {
   /** Call it once for each operation. `wasHeld`: it has also waited because its entry has a `concurrency`. */
   note({ startAt, begunAt, endedAt }: Times, measuredFrom: number, wasHeld = false): void {
     const turnAt = wasHeld ? begunAt : Math.max(startAt, this.#freeAt)
-    this.#freeAt = turnAt + endedAt - begunAt
+    this.#freeAt = Math.max(turnAt, this.blockedUntil) + endedAt - begunAt
     this.#recorder.raise(HEAD.LAG_MS, begunAt - startAt)
     if (startAt < measuredFrom) return
 
