@@ -20,7 +20,9 @@ const STORIES = {
   'the command outlasts the load': 1,
   'wrong data': 2,
 } as const
-export type Story = keyof typeof STORIES
+/** Stories that are about the length of a pause. Their loads are quick enough to measure it, and their limits are close to it. */
+const MEASURED_STORIES = ['endpoints return one by one', 'faults in a row'] as const
+export type Story = keyof typeof STORIES | (typeof MEASURED_STORIES)[number]
 
 export interface Fault {
   readonly effect: 'errors' | 'hangs' | 'wrong data'
@@ -30,6 +32,8 @@ export interface Fault {
   readonly isRandom?: true
   /** Null: all agents. */
   readonly agent: string | null
+  /** From 0. Missing: all endpoints. */
+  readonly endpoint?: number
   readonly fromMs: number
   /** Infinite if it never heals. */
   readonly untilMs: number
@@ -62,6 +66,9 @@ export interface History {
   readonly rate: number
   readonly isFixed: boolean
   readonly lanes: number
+  readonly endpoints: number
+  /** That gets choose from. */
+  readonly objects: number
   readonly opTimeoutMs: number
   readonly limits: { readonly pause_below?: number; readonly recovery_below?: number }
   readonly verifies: boolean
@@ -76,16 +83,80 @@ const NEVER = Number.POSITIVE_INFINITY
 /** Every fault that heals is far within the first limit. One of SLOW_MS or more is far beyond the second. */
 const LIMIT_MS = { wide: 30_000, tight: 1500 }
 const SLOW_MS = 3500
+const MEASURED_EVERY = 7
 const PROMISES = ['exclusive_create', 'compare_and_swap', 'read_after_write', 'list_after_write', 'atomic_replace']
 
 export function historyOf(seed: number): History {
+  const history = judgedHistoryOf(seed)
+  return seed % MEASURED_EVERY === 0 ? measured(history) : history
+}
+
+export const isMeasured = ({ story }: History): boolean => MEASURED_STORIES.some((one) => one === story)
+
+/** One command lasts as long as all the faults, so only their lengths decide. */
+function measured(history: History): History {
+  const random = new Prng(~history.seed)
+  const story = random.pick(MEASURED_STORIES)
+  const endpoints = random.int(story === 'faults in a row' ? 1 : 2, 3)
+  const atMs = 2000
+  const faults: Fault[] = []
+  let untilMs = atMs
+  for (let left = story === 'faults in a row' ? random.int(2, 3) : random.int(1, 2); left > 0; left--) {
+    const fromMs = untilMs + random.pick([600, random.int(1200, 4000)])
+    faults.push(...(story === 'faults in a row' ? [oneOfRow(random, fromMs)] : returns(random, fromMs, endpoints)))
+    untilMs = Math.max(...faults.map((one) => one.untilMs))
+  }
+
+  const longestMs = Math.max(...faults.map((one) => one.untilMs - one.fromMs))
+  return {
+    ...history,
+    stage: random.chance(0.75) ? 'execute' : 'integrity',
+    story,
+    agents: history.agents.slice(0, 2),
+    runs: [{ faults, commandMs: untilMs - atMs, exitCode: 0 }],
+    eventful: 0,
+    takesTurns: false,
+    durationMs: 1000 * Math.ceil(untilMs / 1000 + 3),
+    commandAtMs: atMs,
+    repairAtMs: null,
+    commandOn: 'a',
+    rate: random.pick([50, 100]),
+    isFixed: true,
+    lanes: random.pick([4, 16, 64]),
+    endpoints,
+    objects: random.pick([20, 200]),
+    opTimeoutMs: 20_000,
+    limits: { pause_below: Math.max(LIMIT_MS.tight, longestMs + random.pick([-500, 500])) },
+    verifies: false,
+  }
+}
+
+function oneOfRow(random: Prng, fromMs: number): Fault {
+  return {
+    effect: random.pick(['errors', 'errors', 'hangs']),
+    share: random.pick([1, 1, 0.5]),
+    agent: null,
+    fromMs,
+    untilMs: fromMs + random.pick([700, random.int(1500, 4000), random.int(1500, 4000)]),
+  }
+}
+
+/** All endpoints stop answering at once. The first may be back so soon that there is no pause. */
+function returns(random: Prng, fromMs: number, endpoints: number): Fault[] {
+  return Array.from({ length: endpoints }, (_, endpoint) => {
+    const untilMs = fromMs + random.int(endpoint === 0 ? 0 : 1500, 7000)
+    return { effect: 'hangs', share: 1, agent: null, endpoint, fromMs, untilMs }
+  })
+}
+
+function judgedHistoryOf(seed: number): History {
   const random = new Prng(seed)
   const stage = random.weighted<History['stage']>([
     ['execute', 12],
     ['integrity', 1],
     ['consistency', 1],
   ])
-  const story = random.weighted(Object.entries(STORIES) as [Story, number][])
+  const story = random.weighted(Object.entries(STORIES) as [keyof typeof STORIES, number][])
   const count = random.pick(stage === 'consistency' ? [2, 2, 2, 3] : [1, 1, 1, 2, 2, 3])
   const names = ['a', 'b', 'c'].slice(0, count)
   const hasCommand = story !== 'no fault' && story !== 'without a command'
@@ -133,6 +204,8 @@ export function historyOf(seed: number): History {
     rate: random.chance(0.01) ? 300 : random.pick(rates),
     isFixed,
     lanes: random.pick([2, 4]),
+    endpoints: 1,
+    objects: 20,
     opTimeoutMs: random.pick([2000, 6000, 6000]),
     limits,
     verifies: stage === 'execute' && ops.includes('get') && random.chance(story === 'wrong data' ? 0.9 : 0.2),
@@ -142,7 +215,7 @@ export function historyOf(seed: number): History {
   }
 }
 
-function faultsOf(story: Story, random: Prng, atMs: number, agents: readonly string[]): Fault[] {
+function faultsOf(story: keyof typeof STORIES, random: Prng, atMs: number, agents: readonly string[]): Fault[] {
   const oneAgent = (): string | null => (agents.length > 1 && random.chance(0.3) ? random.pick(agents) : null)
   const some = (fromMs: number, ms = random.pick([400, random.int(2200, 4000), random.int(2200, 4000)])): Fault => ({
     effect: random.pick(['errors', 'errors', 'hangs']),
@@ -208,6 +281,12 @@ function limitsOf(story: Story, stage: History['stage'], random: Prng): History[
 
 export const isPrepared = ({ stage, ops }: History): boolean => stage === 'execute' && ops.includes('get')
 
+/** The URIs of the storage. The port of an endpoint is its number, from 1. */
+export function targetsOf({ endpoints }: History): string[] {
+  if (endpoints === 1) return ['s3://bucket/']
+  return Array.from({ length: endpoints }, (_, at) => `s3://gateway.invalid:${at + 1}/bucket/`)
+}
+
 /** As JSON, which is YAML too. */
 export function planOf(history: History): string {
   const { stage, runs, commandAtMs, repairAtMs, commandOn: on, limits, lanes } = history
@@ -223,7 +302,7 @@ export function planOf(history: History): string {
   const entries = { get: { op: 'get', path: 'old/*' }, put: { op: 'put', path: 'new/', object_size: 1024 } }
   const own = {
     execute: { concurrency: lanes, workload: history.ops.map((op) => entries[op]) },
-    integrity: { concurrency: lanes, objects: 10, size: 512, settle: '1s' },
+    integrity: { concurrency: lanes, objects: Math.max(10, 2 * lanes), size: 512, settle: '1s' },
     consistency: { promises: history.promises },
   }
   const test = {
@@ -237,12 +316,14 @@ export function planOf(history: History): string {
     ...(history.takesTurns && { steps: { 'env.HOST': runs.map((_, turn) => `store${turn + 1}`) } }),
     ...(!history.takesTurns && runs.length > 1 && { repeat: runs.length }),
   }
+  const targets = targetsOf(history)
   const fills = isPrepared(history)
   return JSON.stringify({
-    target: 's3://bucket/',
+    target: targets[0],
+    ...(targets.length > 1 && { multi_endpoint: { endpoints: targets } }),
     op_timeout: `${history.opTimeoutMs}ms`,
     ...(history.verifies && { verify: true }),
-    ...(fills && { prepare: { ensure_objects: [{ base_uri: 'old/', count: 20, size: 1024 }] } }),
+    ...(fills && { prepare: { ensure_objects: [{ base_uri: 'old/', count: history.objects, size: 1024 }] } }),
     stages: [...(fills ? [{ name: 'fill', type: 'prepare', concurrency: 2 }] : []), test],
   })
 }
@@ -256,15 +337,16 @@ export function inWords(history: History): string {
   const ending = exitCode === null ? "can't be started" : `takes ${seconds(commandMs)}${exitCode ? ' and fails' : ''}`
   const effects = { errors: `errors (${history.error})`, hangs: 'hangs', 'wrong data': 'wrong data' }
   return [
-    `${stage}${stage === 'execute' ? ` (${history.ops.join(', ')})` : ''} for ${seconds(history.durationMs)} on ${agents.map(({ name }) => name).join(', ')} at ${rate}`,
+    `${stage}${stage === 'execute' ? ` (${history.ops.join(', ')})` : ''} for ${seconds(history.durationMs)} on ${agents.map(({ name }) => name).join(', ')} at ${rate} in ${history.lanes} lanes`,
     ...(history.verifies ? ['verify'] : []),
     ...Object.entries(limits).map(([name, ms]) => `${name} ${seconds(ms)}`),
     ...(runs.length > 1 ? [`in ${history.takesTurns ? 'turn' : 'run'} ${eventful + 1} of ${runs.length}`] : []),
     commandAtMs === null ? 'no command' : `a command at ${seconds(commandAtMs)} ${ending}`,
     ...(repairAtMs === null ? [] : [`another at ${seconds(repairAtMs)}`]),
-    ...faults.map(({ effect, share, isRandom, agent, fromMs, untilMs }) => {
+    ...faults.map(({ effect, share, isRandom, agent, endpoint, fromMs, untilMs }) => {
+      const via = endpoint === undefined ? '' : ` at endpoint ${endpoint + 1}`
       const where = `${share === 1 ? 'all' : `${100 * share} % of the`} ${isRandom ? 'requests' : 'objects'}${agent === null ? '' : ` for ${agent}`}`
-      return `${effects[effect]} on ${where} from ${seconds(fromMs)} ${untilMs < NEVER ? `to ${seconds(untilMs)}` : 'on'}`
+      return `${effects[effect]} on ${where}${via} from ${seconds(fromMs)} ${untilMs < NEVER ? `to ${seconds(untilMs)}` : 'on'}`
     }),
   ].join('; ')
 }

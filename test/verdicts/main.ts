@@ -1,8 +1,9 @@
-/** npm run verdicts: plays histories of a storage, and compares each verdict with the truth. Exit code 1: one is wrong. */
+/** npm run verdicts: plays histories of a storage, and compares each verdict and longest pause with the truth. Exit code 1: one is wrong. */
 
 import console from 'node:console'
 import { parseArgs } from 'node:util'
 import { type History, historyOf, inWords, planOf } from './history.ts'
+import { wrongLengthIn } from './lengths.ts'
 import { loadWorld } from './load.ts'
 import { mistakeIn, type Truth, truthOf } from './truth.ts'
 import type { Played } from './world.ts'
@@ -45,7 +46,8 @@ async function judge(history: History): Promise<Judged> {
   try {
     const played = await play(history)
     const truth = truthOf(history, played.hits)
-    return { mistake: mistakeIn(played.summary, truth), played: { ...played, truth } }
+    const mistake = wrongLengthIn(played, history) ?? mistakeIn(played.summary, truth)
+    return { mistake, played: { ...played, truth } }
   } catch (error) {
     if (values.trace) console.error(error)
     return { mistake: `no verdict (${String(error).replace(/\s+/g, ' ').slice(0, 160)})`, played: null }

@@ -10,6 +10,8 @@ import { after, now } from './time.ts'
 /** A request that met a fault. It lasted until its answer, or until the agent gave up. */
 export interface Hit {
   readonly fault: Fault
+  /** The host in its URL, and its method. With one endpoint, each agent has a host of its own. */
+  readonly sender: string
   readonly fromMs: number
   untilMs: number
 }
@@ -37,7 +39,7 @@ const refusal = (status: number): Answer => ({
   body: Buffer.from(`<Error><Code>${CODES[status]}</Code></Error>`),
 })
 
-/** One request. The head that it gets is only the name of the agent. */
+/** One request. The head that it gets is only the URL of its endpoint. */
 class Line {
   isOpen = true
   hit: Hit | null = null
@@ -47,8 +49,8 @@ class Line {
     this.#storage = storage
   }
 
-  send(agent: string, _body: unknown, _isHead: boolean, operation: Operation): void {
-    this.#storage.receive(agent, operation, this)
+  send(url: string, _body: unknown, _isHead: boolean, operation: Operation): void {
+    this.#storage.receive(new URL(url), operation, this)
   }
 }
 
@@ -75,7 +77,7 @@ export class Storage {
       },
     })
     Endpoint.prototype.headFor = function (this: Endpoint): string {
-      return this.url.slice('http://'.length, -'.invalid'.length)
+      return this.url
     }
   }
 
@@ -89,18 +91,21 @@ export class Storage {
     this.#load = null
   }
 
-  receive(agent: string, operation: Operation, line: Line): void {
+  receive(url: URL, operation: Operation, line: Line): void {
+    const agent = url.hostname.slice(0, -'.invalid'.length)
+    const endpoint = Number(url.port) - 1
+    const isOnWay = (one: Fault): boolean => (one.agent ?? agent) === agent && (one.endpoint ?? endpoint) === endpoint
     const { isFixed, lanes, rate, error } = this.#history
     const { request } = operation
     const latencyMs =
       (isFixed || this.#load === null ? QUICK_MS : (1000 * lanes) / rate) * this.#random.between(0.9, 1.1)
     const ms = now() - (this.#load?.startAt ?? 0)
     const fault = this.#load?.faults.find(
-      (one) => ms >= one.fromMs && ms < one.untilMs && (one.agent ?? agent) === agent && this.#isIn(one, request),
+      (one) => ms >= one.fromMs && ms < one.untilMs && isOnWay(one) && this.#isIn(one, request),
     )
     const note = (): void => {
       if (fault === undefined) return
-      line.hit = { fault, fromMs: ms, untilMs: Number.POSITIVE_INFINITY }
+      line.hit = { fault, sender: `${agent} ${request.method}`, fromMs: ms, untilMs: Number.POSITIVE_INFINITY }
       this.#load?.hits.push(line.hit)
     }
     if (fault?.effect !== 'wrong data') note()

@@ -4,7 +4,8 @@
  */
 
 import type { RunSummary } from '../../src/cli/model/mod.ts'
-import type { Fault, History, Run } from './history.ts'
+import { type Fault, type History, isMeasured, type Run } from './history.ts'
+import { lengthOf } from './lengths.ts'
 import type { Hit } from './storage.ts'
 
 const ORDER = ['passed', 'doubtful', 'not_met', 'unfinished', 'failed', 'data_lost'] as const
@@ -60,6 +61,8 @@ function ofFaults(history: History, run: Run, all: readonly Hit[]): Truth {
   const [first] = hits
   if (first === undefined) return all.length === 0 ? healthy('no request met a fault') : open('the fault showed late')
 
+  if (isMeasured(history)) return ofLength(history, hits)
+
   const named = Object.keys(limits)
   const lasting = hits.filter(({ fault }) => fault.untilMs > durationMs)
   if (lasting.some((hit) => isProblem(hit) && hit.untilMs > durationMs - END_MS))
@@ -94,6 +97,13 @@ function ofFaults(history: History, run: Run, all: readonly Hit[]): Truth {
   return isBlip
     ? healthy('errors in a closed window are results')
     : open('it may or may not be a pause without a limit')
+}
+
+function ofLength(history: History, hits: readonly Hit[]): Truth {
+  const { leastMs, mostMs } = lengthOf(history, hits)
+  const limitMs = history.limits.pause_below ?? 0
+  if (leastMs >= limitMs) return atBest('not_met', 'the longest pause is beyond its limit', ['pause_below'])
+  return mostMs < limitMs ? healthy('each pause is within the limit') : open('the pause is close to its limit')
 }
 
 function ofWrongData({ stage, verifies }: History, reads: number): Truth {

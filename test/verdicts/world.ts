@@ -3,6 +3,7 @@
 import type { Decision, Member, StageReport, StartDecision } from '../../src/barrier/mod.ts'
 import { AgentRuntime } from '../../src/cli/agent/agent-runtime.ts'
 import { ownAbout } from '../../src/cli/agent/own-about.ts'
+import { describePauses } from '../../src/cli/model/findings.ts'
 import { NO_OUTLINE, type RunSummary } from '../../src/cli/model/mod.ts'
 import { parsePlan, toPlanSpec } from '../../src/cli/plan/mod.ts'
 import { toldReport } from '../../src/cli/results/analysis/stage-report.ts'
@@ -10,7 +11,7 @@ import { ResultsSoFar } from '../../src/cli/results/folder/so-far.ts'
 import { now as engineNow } from '../../src/io/mod.ts'
 import { resolveContainment } from '../../src/io/shared/containment.ts'
 import { Prng } from '../sim/prng.ts'
-import { type History, isPrepared, planOf } from './history.ts'
+import { type History, isPrepared, planOf, targetsOf } from './history.ts'
 import { current } from './stand-ins/run-command.ts'
 import { endpointOf, type Hit, Storage } from './storage.ts'
 import { after, inVirtualTime, now } from './time.ts'
@@ -19,6 +20,8 @@ export interface Played {
   readonly summary: RunSummary
   /** For each run that began. */
   readonly hits: readonly (readonly Hit[])[]
+  /** Only this file may load the product, because the stand-ins must be in place first. */
+  readonly describePauses: typeof describePauses
 }
 
 const LEAD_MS = 25
@@ -65,7 +68,7 @@ class World {
     return new AgentRuntime({
       self,
       runId: 'simulated',
-      containment: resolveContainment(['s3://bucket/'], true),
+      containment: resolveContainment(targetsOf(this.#history), true),
       endpoint: endpointOf(self.name),
       start: this.#start,
       versionOf: () => ownAbout().version,
@@ -90,7 +93,7 @@ class World {
       }
       const end = decision.kind === 'abort' ? decision.reason : ''
       const summary = results.summary({ status: end === '' ? 'completed' : 'aborted', reason: end, unilateral: false })
-      return { summary, hits: this.#hits }
+      return { summary, hits: this.#hits, describePauses }
     } finally {
       for (const agent of this.#agents) await agent.close()
     }

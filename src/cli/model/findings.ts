@@ -13,7 +13,7 @@ import type { Table } from './table.ts'
 
 export type { StageDiagnostic } from './answer-schema.ts'
 export type { Claim } from './check-schema.ts'
-export { describePauses } from './pause-sentence.ts'
+export { describePauses, feltPauseMs } from './pause-sentence.ts'
 export { claimerOf, diagnoserOf, failure, type Rule, rowsAbout } from './rules.ts'
 export type { Column, Row, Table } from './table.ts'
 

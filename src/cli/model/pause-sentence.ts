@@ -4,18 +4,18 @@ import { PAUSE_MS_MIN } from '../../io/mod.ts'
 import { tenths } from './pause-fields.ts'
 import { backInTime, type CommonStage, lacksBeginning } from './stage-schema.ts'
 
+/** The metric `pause`, or its lower bound if it is unknown, ms. The field `longestPauseMs` lacks the outages, so people never see it. */
+export function feltPauseMs({ longestPauseMs, longestOutageMs = 0 }: CommonStage): number {
+  return Math.max(longestPauseMs, longestOutageMs)
+}
+
 /** "Longest pause 8.1 s". `loads`: the iterations that should have looked for pauses. */
 export function describePauses(loads: readonly CommonStage[]): string {
-  const pauseMs = Math.max(0, ...loads.map(({ longestPauseMs }) => longestPauseMs))
-  const outageMs = Math.max(0, ...loads.map(({ longestOutageMs = 0 }) => longestOutageMs))
+  const ms = Math.max(0, ...loads.map(feltPauseMs))
   const isUnknown = loads.length === 0 || !loads.every(isWatchedInFull)
-  const length = (ms: number): string => `${isUnknown ? 'at least ' : ''}${tenths(ms)} s`
-  const said = [
-    ...(pauseMs === 0 ? [] : [`Longest pause ${length(pauseMs)}`]),
-    ...(outageMs === 0 ? [] : [`Some objects were out of reach for ${length(outageMs)}`]),
-  ]
-  if (said.length === 0) said.push(isUnknown ? 'Longest pause unknown' : 'No pause')
-  return said.join('. ')
+  if (ms === 0) return isUnknown ? 'Longest pause unknown' : 'No pause'
+
+  return `Longest pause ${isUnknown ? 'at least ' : ''}${tenths(ms)} s`
 }
 
 /** An agent whose work is missing may have seen the longest pause. */
@@ -28,7 +28,7 @@ function isWatchedInFull(stage: CommonStage): boolean {
 }
 
 function mayHidePause(stage: CommonStage): boolean {
-  const { replaced, longestPauseMs, longestOutageMs = 0 } = stage
+  const { replaced } = stage
   if (replaced === undefined) return lacksBeginning(stage)
-  return replaced.mayHideMs === null || replaced.mayHideMs > Math.max(longestPauseMs, longestOutageMs) + PAUSE_MS_MIN
+  return replaced.mayHideMs === null || replaced.mayHideMs > feltPauseMs(stage) + PAUSE_MS_MIN
 }

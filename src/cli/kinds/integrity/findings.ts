@@ -16,6 +16,7 @@ import {
   type Claim,
   claimerOf,
   describePauses,
+  feltPauseMs,
   diagnoserOf,
   type Findings,
   failure,
@@ -250,7 +251,7 @@ export const integrity = {
   diagnose: diagnosticsOf,
   answer,
   states: (metric, loads) =>
-    metric === 'pause' && loads.some((one) => one.type === 'integrity' && one.longestPauseMs > 0),
+    metric === 'pause' && loads.some((one) => one.type === 'integrity' && feltPauseMs(one) > 0),
   table: (stages: readonly Own[]) => examplesTable(stages.flatMap((one) => one.integrity?.examples ?? [])),
   isAfterPauses: true,
 } as const satisfies Findings<Own>

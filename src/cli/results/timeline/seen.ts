@@ -1,6 +1,6 @@
 /** Joins what the agents of one iteration saw into disturbances on one clock. Pure. */
 
-import { type Burst, type Failing, GAPS_KEPT, type Span, type StageResult } from '../../../io/mod.ts'
+import { type Burst, type Failing, GAPS_KEPT, PAUSE_MS_MIN, type Span, type StageResult } from '../../../io/mod.ts'
 import { type Disturbance, endOf, tenths } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import type { AgentStage } from '../analysis/record.ts'
@@ -69,10 +69,12 @@ export function seenBy({ agent, result, samples }: AgentStage, load: Load): Dist
     const isEnding = (burst: Burst): boolean =>
       burst.fromMs <= endOf(span) + SLACK_MS &&
       (hasHung ? endOf(burst) : burst.fromMs) >= endOf(span) - AFTER_TIMEOUT_MS
+    // An operation that began in the load's last second didn't hang yet. It has one more second for its answer.
+    const isOnlyLate = hasHung && fromMs > load.plannedMs - PAUSE_MS_MIN && endOf(span) < load.plannedMs + PAUSE_MS_MIN
     return {
       ...{ kind, agents: [agent], op, fromMs, ms },
       // An answer that comes after the load has ended doesn't show that the storage works again.
-      isOpen: span.isOpen === true || endOf(span) > load.plannedMs,
+      isOpen: span.isOpen === true || (endOf(span) > load.plannedMs && !isOnlyLate),
       ...(kind === 'outage' && { hasHung }),
       ...(hasTimeouts && !span.isOpen && failing.bursts.some(isEnding) && { hasTimedOut: true }),
     }

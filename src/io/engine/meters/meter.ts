@@ -20,9 +20,8 @@ import { collectStats, headSum, latenciesOf, totalsOf, warmupOf } from './gauge.
 import { PerfLog, type PerfLogOptions, recentP99 } from './samples.ts'
 import { engineWarnings } from './warnings.ts'
 
-/** Once nothing has succeeded for CLOSE_AFTER_MS, readings follow more closely, to find the end of the pause. */
+/** During a pause or a hang, readings follow more closely, to find its end. */
 const CLOSE_READING_MS = 20
-const CLOSE_AFTER_MS = 800
 
 export type Reporting = Pick<RunOptions, 'onProgress' | 'onWatched' | 'progressIntervalMs'>
 
@@ -92,7 +91,7 @@ export class StageMeter {
         if (activity !== null) onWatched?.(this.#watched(at, activity()), startAt)
         reportAt = this.#next(at, READING_MS) - READING_MS + progressIntervalMs
       }
-      return this.#next(at, this.#pauses.gapMs > CLOSE_AFTER_MS ? CLOSE_READING_MS : usualMs)
+      return this.#next(at, this.#pauses.needsCloseReadings ? CLOSE_READING_MS : usualMs)
     })
   }
 

@@ -1,17 +1,17 @@
 /** Finds outages from failed operations: times in which some objects can't be used while others can. Pure. */
 
 import { z } from 'zod'
-import { longest, overlapMs, PAUSE_MS_MIN, PAUSES_MAX, pauseSchema } from './spans.ts'
+import { CalmFinder, cutAt } from './calms.ts'
+import { endOf, isMostlyIn, longest, PAUSE_MS_MIN, PAUSES_MAX, pauseSchema } from './spans.ts'
 
 /** `hasHung`: it is one operation that got no answer for this long. Otherwise operations failed. */
 export const outageSchema = pauseSchema.extend({ hasHung: z.literal(true).exactOptional() })
 export type Outage = z.infer<typeof outageSchema>
 
-/** An outage, unless a pause explains it. `seenMs`: up to its last failure. */
+/** An outage from the start of its first failure to the end of its last one, unless a pause explains it. */
 export interface Suspected extends Outage {
-  readonly seenMs: number
-  /** One object timed out again and again. So it didn't work between two pauses either. */
-  readonly isUnbroken?: boolean
+  /** Its last failure came after a long wait, as with a timeout. Then the next try may have waited too before it succeeded. */
+  readonly hasWaited?: boolean
 }
 
 /** Failed objects that are watched at the same time. The same as in native/load.h. */
@@ -38,8 +38,8 @@ const UNBROKEN_SHARE = 0.75
 const CHANCE_MAX = 0.01
 /** An object that hasn't failed for this long gives its place in the list to another one, ms. */
 const KEPT_MS = 10_000
-/** If an object's success comes later than this after its last failure, it may have worked long before. Then that failure is the end. */
-const NEXT_MS = 1000
+/** A failure that took this long was no refusal: the storage didn't answer. Timers of 1 s may fire a little early. */
+const WAITED_MS = 900
 /** An object still fails at the end if its last failure is less than this many of its usual gaps ago. */
 const OPEN_GAPS = 5
 /** A wave goes on while one operation in ten fails: each failure allows for this many successes, and they add up to a limit. */
@@ -52,11 +52,13 @@ const BACK_MAX = 3
 /** Failures of one object, or of a wave. */
 interface Failures {
   readonly op: string
-  readonly fromMs: number
+  fromMs: number
   untilMs: number
   count: number
   /** Time in which one of these operations was under way. */
   waitedMs: number
+  /** How long the last one took. */
+  lastMs: number
 }
 
 /** Failures of many objects. It shows an outage of objects that are chosen too seldom to fail twice. */
@@ -68,8 +70,13 @@ interface Wave extends Failures {
   back: number
 }
 
-/** A candidate. `inRow`: failures of its object; null for a wave. */
-type Found = Suspected & { readonly inRow: number | null }
+/** An outage, unless it is chance or calms divide it. */
+interface Found extends Suspected {
+  /** Failures of its object; null for a wave. */
+  readonly inRow: number | null
+  /** Its object timed out again and again, which is never chance. */
+  readonly isUnbroken: boolean
+}
 
 /** Times are ms from the start of the stage. A key stands for one kind of operation on one object. */
 export class OutageTracker {
@@ -80,6 +87,7 @@ export class OutageTracker {
   readonly #waves = new Map<string, Wave>()
   /** By operation: objects that failed once, and then worked. */
   readonly #sporadic = new Map<string, number>()
+  readonly #calms = new Map<string, CalmFinder>()
   #found: Found[] = []
   /** When a failed object last worked again. */
   #backMs = Number.NEGATIVE_INFINITY
@@ -106,13 +114,19 @@ export class OutageTracker {
 
   /** `key`: null for an object that is never used again. */
   failed(op: string, key: number | null, fromMs: number, untilMs: number): void {
-    const first = { op, fromMs: Math.max(0, fromMs), untilMs, count: 0, waitedMs: 0 }
+    const first = { op, fromMs: Math.max(0, fromMs), untilMs, count: 0, waitedMs: 0, lastMs: 0 }
+    const calms = this.#calms.get(op) ?? new CalmFinder()
+    this.#calms.set(op, calms)
+    calms.failed(first.fromMs, untilMs, this.#successesOf(op))
+
     const wave = this.#waveOf(first)
     const object = key === null ? undefined : this.#watch(key, first)
     if (object !== undefined && object.count > 0) wave.back--
     for (const one of object === undefined ? [wave] : [wave, object]) {
       one.waitedMs += Math.max(0, untilMs - Math.max(first.fromMs, one.count > 0 ? one.untilMs : 0))
       one.count++
+      one.lastMs = untilMs - first.fromMs
+      one.fromMs = Math.min(one.fromMs, first.fromMs)
       one.untilMs = Math.max(one.untilMs, untilMs)
     }
   }
@@ -121,9 +135,10 @@ export class OutageTracker {
     const slot = key & (WATCHED - 1)
     const object = this.#list.keys[slot] === key ? this.#objects.get(slot) : undefined
     if (object === undefined) return
-    const { op, fromMs, untilMs, count } = object
-    const isNext = atMs - untilMs <= NEXT_MS
-    this.#release(slot, object, isNext ? Math.max(atMs, untilMs) : untilMs)
+
+    const { op, fromMs, count } = object
+    this.#release(slot, object)
+    this.#calms.get(op)?.recovered()
     this.#backMs = atMs
     if (count === 1) this.#sporadic.set(op, (this.#sporadic.get(op) ?? 0) + 1)
     const wave = this.#waves.get(op)
@@ -133,15 +148,15 @@ export class OutageTracker {
     if (wave.back >= BACK_MAX || !this.isWatching) this.#endWave(wave)
   }
 
-  /** Call it once, when the load has ended. */
+  /** The outages, if the load ends at this time. It changes nothing, so the load may go on. */
   finish(atMs: number): Suspected[] {
     const isOpen = (one: Failures): boolean =>
       one.untilMs > this.#backMs && atMs - one.untilMs <= Math.max(PAUSE_MS_MIN, OPEN_GAPS * gapOf(one))
-    for (const [slot, object] of this.#objects) this.#release(slot, object, object.untilMs, isOpen(object))
-    for (const wave of this.#waves.values()) {
-      this.#endWave(wave, isOpen(wave) && this.#successesOf(wave.op) - wave.successes <= CREDIT_MAX)
-    }
-    return this.#kept().map(({ inRow: _, ...outage }) => outage)
+    const objects = [...this.#objects.values()].flatMap((object) => ofObject(object, isOpen(object)))
+    const waves = [...this.#waves.values()].flatMap((wave) =>
+      ofWave(wave, isOpen(wave) && this.#successesOf(wave.op) - wave.successes <= CREDIT_MAX),
+    )
+    return this.#sifted([...this.#found, ...objects, ...waves]).map(({ inRow, isUnbroken, ...outage }) => outage)
   }
 
   #waveOf(first: Failures): Wave {
@@ -155,9 +170,9 @@ export class OutageTracker {
     return wave
   }
 
-  #endWave(wave: Wave, isOpen = false): void {
+  #endWave(wave: Wave): void {
     this.#waves.delete(wave.op)
-    if (wave.count >= WAVE_FAILURES_MIN) this.#add(wave, wave.untilMs, isOpen, null)
+    this.#add(ofWave(wave, false))
   }
 
   /** Undefined if another object has its place. */
@@ -167,17 +182,17 @@ export class OutageTracker {
     if (known !== undefined) {
       if (this.#list.keys[slot] === key) return known
       if (first.untilMs - known.untilMs < KEPT_MS) return undefined
-      this.#release(slot, known, known.untilMs)
+      this.#release(slot, known)
     }
     this.#objects.set(slot, first)
     this.#publish(slot, key)
     return first
   }
 
-  #release(slot: number, object: Failures, endMs: number, isOpen = false): void {
+  #release(slot: number, object: Failures): void {
     this.#objects.delete(slot)
     this.#publish(slot, 0)
-    if (object.count >= FAILURES_MIN || isUnbroken(object)) this.#add(object, endMs, isOpen, object.count)
+    this.#add(ofObject(object, false))
   }
 
   #publish(slot: number, key: number): void {
@@ -185,22 +200,49 @@ export class OutageTracker {
     this.#list.count[0] = this.#objects.size
   }
 
-  #add(failures: Failures, endMs: number, isOpen: boolean, inRow: number | null): void {
-    const { op, fromMs, untilMs } = failures
-    const [seenMs, ms] = [untilMs - fromMs, endMs - fromMs]
-    const signs = { ...(isOpen && { isOpen }), ...(inRow !== null && isUnbroken(failures) && { isUnbroken: true }) }
-    if (seenMs > PAUSE_MS_MIN) this.#found.push({ op, fromMs, ms, seenMs, inRow, ...signs })
-    if (this.#found.length > 2 * PAUSES_MAX) this.#found = this.#kept()
+  #add(found: readonly Found[]): void {
+    this.#found.push(...found)
+    if (this.#found.length > 2 * PAUSES_MAX) this.#found = this.#sifted(this.#found)
   }
 
-  #kept(): Found[] {
-    const isChance = ({ op, inRow, isUnbroken }: Found): boolean => {
-      const sporadic = this.#sporadic.get(op) ?? 0
-      if (inRow === null || isUnbroken || sporadic === 0) return false
-      return sporadic * (sporadic / Math.max(sporadic, this.#successesOf(op))) ** (inRow - 1) > CHANCE_MAX
-    }
-    return distinct(this.#found.filter((one) => !isChance(one)))
+  #sifted(found: readonly Found[]): Found[] {
+    return distinct(found.filter((one) => !this.#isChance(one)).flatMap((one) => this.#partsOf(one)))
   }
+
+  #isChance({ op, inRow, isUnbroken }: Found): boolean {
+    const sporadic = this.#sporadic.get(op) ?? 0
+    if (inRow === null || isUnbroken || sporadic === 0) return false
+    return sporadic * (sporadic / Math.max(sporadic, this.#successesOf(op))) ** (inRow - 1) > CHANCE_MAX
+  }
+
+  /**
+   * An object may fail in two faults without being chosen in between. If other objects recovered in the calm, nothing says that this
+   * one didn't. If none did, the failures of an object in a row are all that is known about it, and they stay one outage.
+   */
+  #partsOf({ isOpen, ...found }: Found): Found[] {
+    const calms = this.#calms.get(found.op)?.calms() ?? []
+    const parts = cutAt(found, found.inRow === null ? calms : calms.filter(({ hasRecovery }) => hasRecovery))
+    return parts
+      .map((part) => ({ ...found, ...part, ...(isOpen && part === parts.at(-1) && { isOpen }) }))
+      .filter(({ ms }) => ms > PAUSE_MS_MIN)
+  }
+}
+
+function ofObject(object: Failures, isOpen: boolean): Found[] {
+  return object.count >= FAILURES_MIN || isUnbroken(object) ? foundIn(object, isOpen, object.count) : []
+}
+
+function ofWave(wave: Wave, isOpen: boolean): Found[] {
+  return wave.count >= WAVE_FAILURES_MIN ? foundIn(wave, isOpen, null) : []
+}
+
+/** It ends with its last failure: an object may have worked long before it was chosen again. */
+function foundIn(failures: Failures, isOpen: boolean, inRow: number | null): Found[] {
+  const { op, fromMs, untilMs, lastMs } = failures
+  if (untilMs - fromMs <= PAUSE_MS_MIN) return []
+
+  const span = { op, fromMs, ms: untilMs - fromMs, ...(isOpen && { isOpen }) }
+  return [{ ...span, hasWaited: lastMs > WAITED_MS, inRow, isUnbroken: isUnbroken(failures) }]
 }
 
 function isUnbroken({ fromMs, untilMs, count, waitedMs }: Failures): boolean {
@@ -212,14 +254,23 @@ function gapOf({ fromMs, untilMs, count }: Failures): number {
   return (untilMs - fromMs) / Math.max(1, count - 1)
 }
 
-/** Many objects show the same outage, and the longest stands for them. Keeps at most PAUSES_MAX. */
+/** Many objects and operations show the same outage. Joins them, and keeps at most PAUSES_MAX. */
 export function distinct<T extends Outage>(outages: readonly T[]): T[] {
   const kept: T[] = []
   for (const one of outages.toSorted((a, b) => b.ms - a.ms)) {
-    const at = kept.findIndex((longer) => longer.op === one.op && overlapMs(longer, one) > one.ms / 2)
+    const at = kept.findIndex((longer) => longer.op === one.op && isMostlyIn(one, longer))
     const longer = kept[at]
     if (longer === undefined) kept.push(one)
-    else if (one.isOpen) kept[at] = { ...longer, isOpen: true }
+    else kept[at] = joined(longer, one)
   }
   return longest(kept)
+}
+
+/** Each object is only chosen now and then, so failures last from the first of any to the last of any. A hang stays one operation's. */
+function joined<T extends Outage>(longer: T, other: T): T {
+  const both = { ...longer, ...(other.isOpen && { isOpen: true }) }
+  if (longer.hasHung || other.hasHung) return both
+
+  const fromMs = Math.min(longer.fromMs, other.fromMs)
+  return { ...both, fromMs, ms: Math.max(endOf(longer), endOf(other)) - fromMs }
 }

@@ -5,7 +5,8 @@
 
 import { z } from 'zod'
 import { distinct, type Outage, type Suspected } from './outages.ts'
-import { longest, overlapMs, PAUSE_MS_MIN, PAUSES_MAX, type Pause, type Span } from './spans.ts'
+import { endOf, isMostlyIn, longest, overlapMs, PAUSE_MS_MIN, PAUSES_MAX, type Pause, type Span, TOLERANCE_MS } from './spans.ts'
+import { USUAL_TIMES, UsualTime } from './usual-time.ts'
 
 /** What one kind of operation has done so far. The counters only rise. */
 export interface Activity {
@@ -34,16 +35,14 @@ export const waitingSchema = z.object({
 })
 export type Waiting = z.infer<typeof waitingSchema>
 
-/** A pause is longer than this many usual operations. */
-export const USUAL_TIMES = 5
-/** "Usual" is the time that this share of the operations needs at most. */
-export const USUAL_SHARE = 0.9
 /** If a reading comes this much too late, the agent itself stood still. */
 export const STOOD_STILL_MS = 400
 /** After this long without a waiting or failing operation, a later success no longer ends the same pause. */
 const IDLE_MS = 500
-/** Times are counted in classes that grow by a quarter of a power of two, from 1 ms. */
-const CLASSES_PER_DOUBLING = 4
+/** The start of a pause lies between two readings. So a wait or an outage that is at most this much longer is that pause. */
+const SAME_MS = 150
+/** Readings should follow closely once a wait has this share of the length from which it counts. */
+const CLOSE_SHARE = 0.8
 
 /** A time without a success. Times are by the detector's clock, which stops while the agent stands still. */
 interface Gap {
@@ -75,13 +74,18 @@ interface Candidate extends Pause {
   readonly hasFailed: boolean
 }
 
-/** The oldest waiting operation. */
+/** The oldest waiting operation. The longest wait is always that of an oldest one. */
 interface Oldest {
   readonly at: number
   readonly fromMs: number
-  /** By the detector's clock, like `from` of a gap: when it began, and when another operation last succeeded. */
+  /** When it began, by the detector's clock. */
   readonly from: number
-  othersUntil: number
+}
+
+/** Of one operation. It lasts until the first reading without it, so that it is never too short. */
+interface Wait extends Pause {
+  /** Until the last reading with it. */
+  readonly surelyMs: number
 }
 
 export class PauseDetector {
@@ -90,9 +94,8 @@ export class PauseDetector {
   readonly #ops = new Map<string, OpWatch>()
   #lastAt: number
   #clock = 0
-  /** Times in which the agent stood still, and the end of the last one. */
+  /** Times in which the agent stood still. */
   #stills: Span[] = []
-  #awakeAt = 0
 
   /** `intervalMs`: the longest planned time between two readings. */
   constructor(startAt: number, intervalMs: number) {
@@ -106,20 +109,25 @@ export class PauseDetector {
     const stepMs = elapsed > this.#intervalMs + STOOD_STILL_MS ? this.#intervalMs : elapsed
     if (stepMs < elapsed) {
       this.#stills = longest([...this.#stills, { fromMs: this.#lastAt - this.#startAt, ms: elapsed - stepMs }])
-      this.#awakeAt = at
     }
     this.#lastAt = at
     this.#clock += stepMs
     for (const activity of activities) {
       const watch = this.#ops.get(activity.op) ?? new OpWatch(activity.op)
       this.#ops.set(activity.op, watch)
-      watch.read(activity, { at, atMs: at - this.#startAt, clock: this.#clock, stepMs, awakeAt: this.#awakeAt })
+      watch.read(activity, { at, atMs: at - this.#startAt, clock: this.#clock, stepMs, stills: this.#stills })
     }
   }
 
-  /** The longest time without a success that is going on. More frequent readings then find its end more exactly. */
+  /** The longest time without a success that is going on. */
   get gapMs(): number {
     return Math.max(0, ...[...this.#ops.values()].map((watch) => watch.gapMs(this.#clock)))
+  }
+
+  /** A pause or a hang may be going on. More frequent readings then find its end more exactly. */
+  get needsCloseReadings(): boolean {
+    const mayHang = (watch: OpWatch): boolean => watch.oldestMs(this.#clock) > CLOSE_SHARE * watch.limitMs(0)
+    return this.gapMs > CLOSE_SHARE * PAUSE_MS_MIN || [...this.#ops.values()].some(mayHang)
   }
 
   /** Undefined unless a pause is going on. */
@@ -150,24 +158,39 @@ export class PauseDetector {
   }
 
   /**
-   * Operations that hung and times in which some `failed`, unless pauses explain them; the earliest first. `largest`: the bytes of the
-   * largest operations of a kind, which may take longer.
+   * Operations that hung and times in which some `failed`, the earliest first. `largest`: the bytes of the largest operations of a
+   * kind, which may take longer.
+   *
+   * Only one pause of the same length explains an outage. If one gateway is back after 5 s and the other after 10 s, the few answers of
+   * the first make two pauses of 5 s, but the operations at the second have hung for 10 s.
    */
   outages(failed: readonly Suspected[], largest: (op: string) => number): Outage[] {
     const pauses = this.pauses()
+    const isExplained = (outage: Outage): boolean => {
+      // A pause already has the length of the waits that are the same.
+      const ms = Math.round(outage.ms) - (outage.hasHung ? 0 : SAME_MS)
+      return pauses.some((pause) => pause.op === outage.op && isMostlyIn(outage, pause) && ms <= pause.ms)
+    }
+
     const hung = [...this.#ops.values()].flatMap((watch) => watch.hangs(this.#clock, largest(watch.last.op)))
-    const covered = (spans: readonly Span[], span: Span): number =>
-      spans.reduce((sum, one) => sum + overlapMs(one, span), 0)
-    const found = [...failed, ...hung].flatMap(({ seenMs, isUnbroken, ...outage }) => {
-      const seen = { fromMs: outage.fromMs, ms: seenMs }
-      const stillMs = outage.hasHung ? 0 : covered(this.#stills, seen)
-      const own = pauses.filter(({ op }) => op === outage.op)
-      const pausedMs = isUnbroken ? Math.max(0, ...own.map((one) => overlapMs(one, seen))) : covered(own, seen)
-      if (seenMs - stillMs - pausedMs <= PAUSE_MS_MIN) return []
-      return { ...outage, fromMs: Math.round(outage.fromMs), ms: Math.round(outage.ms - stillMs) }
-    })
-    return distinct(found).sort((a, b) => a.fromMs - b.fromMs)
+    const found = [...distinct(failed).map((one) => this.#measured(one)), ...hung]
+    return distinct(found.filter((one) => one.ms > PAUSE_MS_MIN && !isExplained(one)))
+      .map((one) => ({ ...one, fromMs: Math.round(one.fromMs), ms: Math.round(one.ms) }))
+      .sort((a, b) => a.fromMs - b.fromMs)
   }
+
+  /** Leaves out the agent's stalls, and adds the last wait: if tries time out at 3 s and 6 s, and the third is answered at 8 s, it is 8 s. */
+  #measured({ hasWaited, ...outage }: Suspected): Outage {
+    const waits = hasWaited ? (this.#ops.get(outage.op)?.waits(this.#clock) ?? []) : []
+    const begun = waits.filter(({ fromMs }) => fromMs <= endOf(outage) + TOLERANCE_MS)
+    const ms = Math.max(endOf(outage), ...begun.map(endOf)) - outage.fromMs
+    return { ...outage, ms: awakeMs({ fromMs: outage.fromMs, ms }, this.#stills) }
+  }
+}
+
+/** The length of a span, without the times in which the agent stood still. */
+function awakeMs(span: Span, stills: readonly Span[]): number {
+  return stills.reduce((ms, still) => ms - overlapMs(still, span), span.ms)
 }
 
 interface Moment {
@@ -175,7 +198,7 @@ interface Moment {
   readonly atMs: number
   readonly clock: number
   readonly stepMs: number
-  readonly awakeAt: number
+  readonly stills: readonly Span[]
 }
 
 class OpWatch {
@@ -183,10 +206,8 @@ class OpWatch {
   #gap: Gap | null = null
   #candidates: Candidate[] = []
   #oldest: Oldest | null = null
-  #hangs: Suspected[] = []
-  /** Successes by the class of their estimated duration. Latencies don't serve: at a fixed rate, a pause raises most of them. */
-  readonly #durations: number[] = []
-  #weighed = 0
+  #waits: Wait[] = []
+  readonly #usual = new UsualTime()
   #movedAt = 0
 
   constructor(op: string) {
@@ -198,7 +219,8 @@ class OpWatch {
     this.last = now
     const successes = now.succeeded - before.succeeded
     const hasFailed = now.failed > before.failed
-    this.#followOldest(successes > 0, moment)
+    this.#followOldest(moment)
+    this.#usual.noteOldest(this.oldestMs(moment.clock), moment.clock)
     if (successes > 0) this.#succeed(successes, now.bytes - before.bytes, before.waiting, moment)
     if (now.waiting > 0 || hasFailed) this.#wait(hasFailed, moment)
     else if (this.#gap !== null && moment.clock - this.#gap.until > IDLE_MS) {
@@ -207,31 +229,37 @@ class OpWatch {
     }
   }
 
-  #followOldest(hasSuccess: boolean, { at, atMs, clock, stepMs, awakeAt }: Moment): void {
-    const { oldestAt } = this.last
-    if (this.#oldest?.at === oldestAt) {
-      if (hasSuccess) this.#oldest.othersUntil = clock
-      return
+  #followOldest({ at, atMs, clock, stepMs, stills }: Moment): void {
+    const { op, oldestAt } = this.last
+    if (this.#oldest?.at === oldestAt) return
+
+    const ms = this.oldestMs(clock)
+    if (this.#oldest !== null && (ms > PAUSE_MS_MIN || this.#usual.isUnusual(ms))) {
+      this.#waits.push({ op, fromMs: this.#oldest.fromMs, ms, surelyMs: ms - stepMs })
+      if (this.#waits.length > 2 * PAUSES_MAX) this.#waits = longest(this.#waits)
     }
-    const hang = this.#hangUntil(clock - stepMs / 2)
-    if (hang !== null) this.#hangs = longest([...this.#hangs, hang])
-    const age = Math.max(0, at - Math.max(oldestAt, awakeAt))
-    const oldest = { at: oldestAt, fromMs: Math.max(0, atMs - age), from: clock - age, othersUntil: 0 }
-    this.#oldest = oldestAt === 0 ? null : oldest
+
+    const fromMs = Math.max(0, atMs - Math.max(0, at - oldestAt))
+    const age = awakeMs({ fromMs, ms: atMs - fromMs }, stills)
+    this.#oldest = oldestAt === 0 ? null : { at: oldestAt, fromMs, from: clock - age }
   }
 
-  /** Null unless other operations have succeeded long after the oldest one began. */
-  #hangUntil(clock: number): Suspected | null {
-    if (this.#oldest === null) return null
-    const { fromMs, from, othersUntil } = this.#oldest
-    const [seenMs, ms] = [othersUntil - from, clock - from]
-    return seenMs > PAUSE_MS_MIN ? { op: this.last.op, fromMs, ms, seenMs, hasHung: true } : null
+  /** The age of the oldest waiting operation; 0 if there is none. */
+  oldestMs(clock: number): number {
+    return clock - (this.#oldest?.from ?? clock)
   }
 
-  hangs(clock: number, bytes: number): Suspected[] {
-    const open = this.#hangUntil(clock)
-    const all = open === null ? this.#hangs : [...this.#hangs, { ...open, isOpen: true as const }]
-    return all.filter(({ ms }) => ms > this.limitMs(bytes))
+  /** The long waits so far, and the one that is going on. */
+  waits(clock: number): Wait[] {
+    if (this.#oldest === null) return this.#waits
+
+    const ms = this.oldestMs(clock)
+    return [...this.#waits, { op: this.last.op, fromMs: this.#oldest.fromMs, ms, surelyMs: ms, isOpen: true }]
+  }
+
+  hangs(clock: number, bytes: number): Outage[] {
+    const limitMs = this.limitMs(bytes)
+    return this.waits(clock).flatMap(({ surelyMs, ...wait }) => (surelyMs > limitMs ? { ...wait, hasHung: true } : []))
   }
 
   #wait(hasFailed: boolean, { at, atMs, clock, stepMs }: Moment): void {
@@ -258,11 +286,9 @@ class OpWatch {
     const ms = gap === null ? 0 : (gap.idleFrom ?? clock - stepMs / 2) - gap.from
     // Little's law: the time of one operation, from how many waited and how many ended.
     const each = (Math.max(ms, stepMs) * waited) / successes
-    const index = Math.ceil(Math.log2(Math.max(1, each)) * CLASSES_PER_DOUBLING)
     // All that waited through one long gap count once, or a pause with many lanes would pass for the usual time.
-    const weight = ms > PAUSE_MS_MIN ? 1 : successes
-    this.#durations[index] = (this.#durations[index] ?? 0) + weight
-    this.#weighed += weight
+    this.#usual.learn(each, ms > PAUSE_MS_MIN ? 1 : successes)
+
     const wholeMs = gap === null || gap.idleFrom !== null ? ms : Math.max(ms, atMs - stepMs / 2 - gap.fromMs)
     if (gap === null || wholeMs <= PAUSE_MS_MIN) return
 
@@ -289,13 +315,9 @@ class OpWatch {
     const { succeeded, failed } = this.last
     // Nothing says yet how long these operations take.
     if (succeeded === 0) return failed > 0 ? PAUSE_MS_MIN : Number.POSITIVE_INFINITY
-    let index = 0
-    for (let seen = 0; index < this.#durations.length; index++) {
-      seen += this.#durations[index] ?? 0
-      if (seen >= this.#weighed * USUAL_SHARE) break
-    }
+
     const larger = bytes === 0 || this.last.bytes === 0 ? 1 : Math.max(1, (bytes * succeeded) / this.last.bytes)
-    return Math.max(PAUSE_MS_MIN, USUAL_TIMES * 2 ** (index / CLASSES_PER_DOUBLING) * larger)
+    return Math.max(PAUSE_MS_MIN, USUAL_TIMES * this.#usual.ms * larger)
   }
 
   /** Slow operations explain a long wait, but no failures. */
@@ -321,12 +343,21 @@ class OpWatch {
       const last = { op: this.last.op, ...stillPartOf(gap, gap.idleFrom ?? clock), bytes: 0 }
       all.push({ ...last, hasFailed: false, isOpen: true })
     }
+
+    const waits = this.waits(clock)
     return all
       .filter(({ ms, bytes, hasFailed }) => this.#isPause(ms, bytes, hasFailed))
+      .map((pause) => ({ ...pause, ms: exactMs(pause, waits) }))
       .map(({ bytes, hasFailed, ...pause }) => ({
         ...pause,
         fromMs: Math.round(pause.fromMs),
         ms: Math.round(pause.ms),
       }))
   }
+}
+
+/** The start of an operation is known exactly. So if one has waited through a pause, the pause is no shorter than that wait. */
+function exactMs(pause: Span, waits: readonly Span[]): number {
+  const same = waits.filter((wait) => isMostlyIn(wait, pause) && wait.ms <= pause.ms + SAME_MS)
+  return Math.max(pause.ms, ...same.map(({ ms }) => ms))
 }

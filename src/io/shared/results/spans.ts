@@ -6,6 +6,8 @@ import { z } from 'zod'
 export const PAUSES_MAX = 200
 /** Shorter times count neither as a pause nor as an outage. */
 export const PAUSE_MS_MIN = 1000
+/** Their lengths are this exact. */
+export const TOLERANCE_MS = 200
 
 export const pauseSchema = z.object({
   op: z.string().max(32),
@@ -23,6 +25,15 @@ export function longest<T extends Span>(spans: readonly T[]): T[] {
   return spans.toSorted((a, b) => b.ms - a.ms).slice(0, PAUSES_MAX)
 }
 
+export function endOf({ fromMs, ms }: Span): number {
+  return fromMs + ms
+}
+
 export function overlapMs(a: Span, b: Span): number {
-  return Math.max(0, Math.min(a.fromMs + a.ms, b.fromMs + b.ms) - Math.max(a.fromMs, b.fromMs))
+  return Math.max(0, Math.min(endOf(a), endOf(b)) - Math.max(a.fromMs, b.fromMs))
+}
+
+/** Whether more than half of `span` lies in `other`. Edges are inexact, so that is how two views of one event are known. */
+export function isMostlyIn(span: Span, other: Span): boolean {
+  return overlapMs(span, other) > span.ms / 2
 }

@@ -30,7 +30,7 @@ it('joins the outage that two agents saw, and names it in the headline', () => {
   const { stages } = summaryOf(planOf('type: execute'), [works], { agents: ['a', 'b'] })
   expect(stages[0]?.partialOutages).toEqual([{ ...OUTAGE, agents: ['a', 'b'], isOpen: false, hasHung: false }])
   expect(stages[0]?.diagnostics[0]?.text).toMatch(/^Some gets failed on every agent for 10 s while others worked/)
-  expect(describePauses(stages)).toBe('Some objects were out of reach for 10 s')
+  expect(describePauses(stages)).toBe('Longest pause 10 s')
 })
 
 it('joins one pause that agents saw at different times of their loads, and keeps two pauses apart', () => {

@@ -1,0 +1,106 @@
+/**
+ * Finds the calms between faults: times in which so many operations succeeded in a row that the failures before and after them can't
+ * have one cause. Pure.
+ *
+ * The length alone doesn't tell. If one object of 500 is broken, 1,000 successes between two failures are normal. If every operation
+ * failed before and after them, they lie between two faults. So a gap is compared with its neighbours on both sides.
+ */
+
+import { endOf, PAUSE_MS_MIN, type Span, TOLERANCE_MS } from './spans.ts'
+
+/** A gap is the number of successes between two failures. It is compared with this many gaps before it, and this many after it. */
+const NEIGHBOURS = 16
+/** A calm has this many times the successes of a large gap on either side. */
+const CALM_TIMES = 12
+/** Of the gaps on one side, this share isn't larger than the "large" one. The largest doesn't serve: it may be the next calm. */
+const LARGE_SHARE = 0.75
+/** If nine of ten operations fail, a few successes in a row are still luck. A slow load has few in any calm, so there time counts. */
+const SUCCESSES_MIN = { short: 5, long: 2 }
+/** Of more calms, the oldest are forgotten. */
+const CALMS_MAX = 2000
+
+export interface Calm extends Span {
+  /** An object that had failed worked again in it. Otherwise the load may just not have come to the broken objects. */
+  readonly hasRecovery: boolean
+}
+
+/** A calm, unless the failures after it turn out to be as rare. */
+interface Candidate extends Calm {
+  ms: number
+  readonly successes: number
+  readonly gapsAfter: number[]
+}
+
+/** For one kind of operation. Times are ms from the start of the stage. */
+export class CalmFinder {
+  readonly #calms: Calm[] = []
+  readonly #candidates: Candidate[] = []
+  readonly #gaps: number[] = []
+  #last: { readonly untilMs: number; readonly successes: number } | null = null
+  #hasRecovery = false
+
+  /** An object that had failed has worked again. */
+  recovered(): void {
+    this.#hasRecovery = true
+  }
+
+  /** `successes`: of all objects, so far. */
+  failed(fromMs: number, untilMs: number, successes: number): void {
+    const last = this.#last
+    const hasRecovery = this.#hasRecovery
+    this.#last = { untilMs: Math.max(untilMs, last?.untilMs ?? 0), successes }
+    this.#hasRecovery = false
+    if (last === null) return
+
+    const gap = successes - last.successes
+    this.#followCandidates(gap, fromMs)
+
+    const candidate = { fromMs: last.untilMs, ms: fromMs - last.untilMs, hasRecovery, successes: gap, gapsAfter: [] }
+    if (standsOut(candidate, this.#gaps)) this.#candidates.push(candidate)
+
+    this.#gaps.push(gap)
+    if (this.#gaps.length > NEIGHBOURS) this.#gaps.shift()
+  }
+
+  /** The earliest first. */
+  calms(): Calm[] {
+    return [...this.#calms, ...this.#candidates.filter((one) => standsOut(one, one.gapsAfter))]
+  }
+
+  #followCandidates(gap: number, failedFromMs: number): void {
+    for (const one of this.#candidates) {
+      one.gapsAfter.push(gap)
+      // An operation that times out was already waiting long before.
+      one.ms = Math.min(one.ms, failedFromMs - one.fromMs)
+    }
+
+    const [oldest] = this.#candidates
+    if (oldest?.gapsAfter.length !== NEIGHBOURS) return
+
+    this.#candidates.shift()
+    if (standsOut(oldest, oldest.gapsAfter)) this.#calms.push(oldest)
+    if (this.#calms.length > CALMS_MAX) this.#calms.shift()
+  }
+}
+
+function standsOut({ ms, successes }: Candidate, gaps: readonly number[]): boolean {
+  if (ms <= TOLERANCE_MS) return false
+  if (successes < (ms > PAUSE_MS_MIN ? SUCCESSES_MIN.long : SUCCESSES_MIN.short)) return false
+
+  const large = gaps.toSorted((a, b) => a - b)[Math.floor(LARGE_SHARE * gaps.length)] ?? 0
+  return successes > CALM_TIMES * large
+}
+
+/** The parts of a span between the calms, which must be in order. Seconds 2 to 11, with a calm from 6 to 10, are 2 to 6 and 10 to 11. */
+export function cutAt(span: Span, calms: readonly Span[]): Span[] {
+  const parts: Span[] = []
+  let fromMs = span.fromMs
+  for (const calm of calms) {
+    const middleMs = calm.fromMs + calm.ms / 2
+    if (middleMs < fromMs || middleMs > endOf(span)) continue
+
+    parts.push({ fromMs, ms: calm.fromMs - fromMs })
+    fromMs = endOf(calm)
+  }
+  return [...parts, { fromMs, ms: endOf(span) - fromMs }]
+}
