@@ -70,13 +70,13 @@ export { coarsened, coarsenedShare, totalOf } from './shared/results/histogram.t
 export { classOfOldText, failuresInOldSamples } from './shared/results/old-errors.ts'
 export { outageSchema } from './shared/results/outages.ts'
 export { type Waiting, waitingSchema } from './shared/results/pauses.ts'
-export { USUAL_TIMES } from './shared/results/usual-time.ts'
 export { checkResult } from './shared/results/result-codec.ts'
 export { resultSchema } from './shared/results/result-schema.ts'
 export type { Data } from './shared/results/result-values.ts'
 export type { SoFar } from './shared/results/so-far.ts'
 export { PAUSE_MS_MIN, type Pause, pauseSchema, type Span } from './shared/results/spans.ts'
 export { timedIn } from './shared/results/stats.ts'
+export { USUAL_TIMES } from './shared/results/usual-time.ts'
 export {
   devicePath,
   type Feature,

@@ -14,9 +14,8 @@ const TOLERANCE_MS = 200
 const COUNTS = { ms: 1300, usualTimes: 10 }
 
 /** Of one run. */
-export function lengthOf(history: History, all: readonly Hit[]): Length {
+export function lengthOf(history: History, hits: readonly Hit[]): Length {
   const { isFixed, lanes, rate, durationMs } = history
-  const hits = all.filter(({ fault }) => fault.effect !== 'wrong data')
   const usualMs = isFixed ? 0 : (1000 * lanes) / rate
   const counting = (ms: number): number => (ms > Math.max(COUNTS.ms, COUNTS.usualTimes * usualMs) ? ms : 0)
 

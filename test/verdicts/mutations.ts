@@ -22,6 +22,20 @@ export const mutations: readonly VerdictMutation[] = [
     'ms: Math.round(pause.ms / 4)',
   ),
   bug(
+    'any pause explains a hang that it touches',
+    'endpoints return one by one',
+    'io/shared/results/pauses.ts',
+    'isMostlyIn(outage, pause) && ms <= pause.ms',
+    'overlapMs(outage, pause) > 0',
+  ),
+  bug(
+    'no calm divides two faults',
+    'execute: faults in a row',
+    'io/shared/results/calms.ts',
+    'return successes > CALM_TIMES * large',
+    'return false',
+  ),
+  bug(
     'every pause lasts until the end',
     'execute: heals',
     'io/shared/results/pauses.ts',

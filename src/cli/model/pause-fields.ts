@@ -14,7 +14,9 @@ export const pauseFields = {
     .array(span)
     .default([])
     .describe('its [pauses](pauses.md#the-timeline), from the start of the stage; `isOpen`: the stage ended first'),
-  longestPauseMs: number.default(0).describe('the longest of `pauses`; 0 without one. The metric `pause` also counts outages'),
+  longestPauseMs: number
+    .default(0)
+    .describe('the longest of `pauses`; 0 without one. The metric `pause` also counts outages'),
   partialOutages: z
     .array(span.extend({ hasHung: z.boolean() }))
     .optional()

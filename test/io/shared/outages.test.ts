@@ -52,6 +52,76 @@ describe('an outage of 10 s is found', () => {
   })
 })
 
+describe.each([20, 500, 1e9])('among %d objects', (objects) => {
+  const expectLengths = (fails: Fails, lengths: readonly number[]): void => {
+    for (const seed of SEEDS) {
+      const found = outagesOf(objects, seed, fails).map(({ ms }) => ms)
+      expect(found).toHaveLength(lengths.length)
+      for (const [at, ms] of lengths.entries()) expect(Math.abs((found[at] ?? 0) - ms)).toBeLessThan(200)
+    }
+  }
+
+  it.each([600, 4000])('two faults with a calm of %d ms between them stay two', (calmMs) => {
+    const isEither = (ms: number): boolean => isDown(ms) || (ms >= 15_000 + calmMs && ms < 17_000 + calmMs)
+
+    expectLengths((_, ms) => isEither(ms), [])
+    expectLengths((object, ms) => object % 2 === 0 && isEither(ms), [10_000, 2000])
+  })
+
+  it('half of them are back 0.7 s after the others, and the outage lasts until then', () => {
+    expectLengths((object, ms) => isDown(ms) || (object % 2 === 0 && isDown(ms - 700)), [10_700])
+  })
+})
+
+it('an object that stays broken after a pause has one outage, although it is seldom chosen', () => {
+  for (const seed of SEEDS) {
+    const [outage] = outagesOf(200, seed, (object, ms) => isDown(ms) || (object === 7 && ms > 5000))
+    expect(outage?.ms).toBeGreaterThan(20_000)
+  }
+})
+
+describe('with an operation that waits from second 2 to 12', () => {
+  type Step = { readonly successes: number; readonly waiting: number }
+
+  function watch(during: (ms: number) => Step): PauseDetector {
+    const detector = new PauseDetector(0, 100)
+    let succeeded = 0
+    for (let ms = 100; ms <= 14_000; ms += 100) {
+      const hangs = ms > 2000 && ms < 12_000
+      const { successes, waiting } = hangs ? during(ms) : { successes: 4, waiting: 0 }
+      succeeded += successes
+      detector.read(ms, [{ op: 'get', succeeded, failed: 0, bytes: 0, waiting, oldestAt: hangs ? 2000 : 0 }])
+    }
+    return detector
+  }
+
+  it.each<[string, (ms: number) => Step]>([
+    ['a few answers divide the pause', (ms) => ({ successes: ms === 7000 ? 16 : 0, waiting: 32 })],
+    ['the pause begins 0.8 s later', (ms) => ({ successes: ms <= 2800 ? 2 : 0, waiting: 16 })],
+    ['more and more lanes wait with it', (ms) => ({ successes: 2, waiting: (ms - 2000) / 50 })],
+  ])('the hang counts whole if %s', (_, during) => {
+    expect(watch(during).outages([], () => 0)).toEqual([{ op: 'get', fromMs: 2000, ms: 10_000, hasHung: true }])
+  })
+
+  it('an outage lasts until its answer, if it is the try after a timeout', () => {
+    const timeouts = { op: 'get', fromMs: 0, ms: 2000, hasWaited: true }
+    const detector = watch(() => ({ successes: 4, waiting: 1 }))
+
+    expect(detector.outages([timeouts], () => 0)).toEqual([{ op: 'get', fromMs: 0, ms: 12_000 }])
+  })
+})
+
+it('nothing hangs on a storage that has become slower for good', () => {
+  const detector = new PauseDetector(0, 100)
+  let succeeded = 0
+  for (let ms = 100; ms <= 60_000; ms += 100) {
+    succeeded += ms <= 5000 ? 20 : 1
+    const oldestAt = ms <= 5000 ? ms - 99 : Math.max(5000, ms - 2000)
+    detector.read(ms, [{ op: 'get', succeeded, failed: 0, bytes: 0, waiting: 20, oldestAt }])
+  }
+  expect(detector.outages([], () => 0)).toEqual([])
+})
+
 describe('there is no outage', () => {
   const cases: Record<string, Fails> = {
     'after one error': (_, ms) => ms === 5000,
@@ -90,7 +160,7 @@ describe('an operation that hangs from second 2', () => {
   }
 
   it('is an outage while others work, and open if it never ends', () => {
-    expect(hangs(8000)).toEqual([{ op: 'get', fromMs: 2000, ms: 6050, hasHung: true }])
+    expect(hangs(8000)).toEqual([{ op: 'get', fromMs: 2000, ms: 6100, hasHung: true }])
     expect(hangs(10_000)).toEqual([{ op: 'get', fromMs: 2000, ms: 8000, hasHung: true, isOpen: true }])
   })
 
@@ -117,5 +187,5 @@ it.each([2, 4])('%i timeouts of one object in a row are one outage, although eac
     detector.read(ms, [{ op: 'put', ...sums, bytes: 0, waiting: 1, oldestAt }])
   }
   expect(detector.pauses()).toHaveLength(timeouts)
-  expect(detector.outages(tracker.finish(END_MS), () => 0)).toEqual([{ op: 'put', fromMs: 3000, ms: backMs - 2900 }])
+  expect(detector.outages(tracker.finish(END_MS), () => 0)).toEqual([{ op: 'put', fromMs: 3000, ms: backMs - 3000 }])
 })

@@ -30,13 +30,13 @@ const between = (ms: number, from: number, until: number): boolean => ms > from 
 describe('a pause', () => {
   it('is a time in which operations hang', () => {
     const pauses = watch(8000, (ms) => (between(ms, 2000, 5000) ? { waiting: 4 } : busy)).pauses()
-    expect(pauses).toEqual([{ op: 'put', fromMs: 1950, ms: 3100 }])
+    expect(pauses).toEqual([{ op: 'put', fromMs: 1950, ms: 3150 }])
   })
 
   it.each([
     ['is no time in which a large operation moves', 0, 0, []],
     ['is the part of a large operation in which it stands still', 3000, 0, [{ fromMs: 3950, ms: 3100 }]],
-    ['is the whole time in which operations move and then fail', 0, 1, [{ fromMs: 1950, ms: 8100 }]],
+    ['is the whole time in which operations move and then fail', 0, 1, [{ fromMs: 1950, ms: 8150 }]],
   ])('%s', (_, stillMs, failed, pauses) => {
     const large = (ms: number): Step =>
       between(ms, 4000, 4000 + stillMs) ? { waiting: 4 } : { waiting: 4, failed, movedAt: 5000 + ms }
@@ -65,7 +65,7 @@ describe('a pause', () => {
   it('leaves out the time in which the agent stood still', () => {
     const step = (ms: number): Step =>
       between(ms, 3000, 5000) ? 'suspended' : between(ms, 2000, 6000) ? { waiting: 4 } : busy
-    expect(watch(8000, step).pauses()).toEqual([{ op: 'put', fromMs: 1950, ms: 2100 }])
+    expect(watch(8000, step).pauses()).toEqual([{ op: 'put', fromMs: 1950, ms: 2150 }])
   })
 })
 

@@ -3,8 +3,8 @@
  * operation took very long, and hardly any others ended meanwhile. Pure.
  */
 
-import { USUAL_SHARE, USUAL_TIMES } from '../../shared/results/usual-time.ts'
 import { PAUSE_MS_MIN, PAUSES_MAX, type Pause } from '../../shared/results/spans.ts'
+import { USUAL_SHARE, USUAL_TIMES } from '../../shared/results/usual-time.ts'
 import { opsOf } from './figures.ts'
 import type { FioDocument } from './output.ts'
 

@@ -5,7 +5,17 @@
 
 import { z } from 'zod'
 import { distinct, type Outage, type Suspected } from './outages.ts'
-import { endOf, isMostlyIn, longest, overlapMs, PAUSE_MS_MIN, PAUSES_MAX, type Pause, type Span, TOLERANCE_MS } from './spans.ts'
+import {
+  endOf,
+  isMostlyIn,
+  longest,
+  overlapMs,
+  PAUSE_MS_MIN,
+  PAUSES_MAX,
+  type Pause,
+  type Span,
+  TOLERANCE_MS,
+} from './spans.ts'
 import { USUAL_TIMES, UsualTime } from './usual-time.ts'
 
 /** What one kind of operation has done so far. The counters only rise. */
