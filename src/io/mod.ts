@@ -17,7 +17,6 @@ export { commandsTopic } from './engine/commands/topic.ts'
 export { memoryOf, type StageMemory } from './engine/memory.ts'
 export { samplesMax } from './engine/meters/samples.ts'
 export { deviceTopic } from './engine/plan-devices.ts'
-export { Witness } from './engine/witness.ts'
 export {
   type ConsistencyWork,
   keyOfWay,

@@ -17,11 +17,10 @@ import {
   type StageWork,
   untilAnswering,
   uriFault,
-  Witness,
   withCommands,
 } from '../../io/mod.ts'
 import { describedOutline, type Plan, type PlanStage, parsePlan } from '../plan/mod.ts'
-import { decodeReport, ifReadable } from '../results/analysis/stage-report.ts'
+import { decodeReport, ifReadable, isFinal } from '../results/analysis/stage-report.ts'
 import { ChannelEnd, type Wires } from './channel-end.ts'
 import { findNoDirect, type NoDirect, withNoDirect } from './path-target.ts'
 import { withSameVersion } from './same-version.ts'
@@ -79,7 +78,6 @@ export class AgentRuntime {
   /** This process takes the place of a lost one. */
   readonly isReturned: boolean
   readonly channelEnd: ChannelEnd
-  readonly witness: Witness
   readonly #options: AgentRuntimeOptions
   readonly #opLog = Promise.withResolvers<string | null>()
   readonly #prepared: Promise<Prepared>
@@ -105,7 +103,6 @@ export class AgentRuntime {
     this.start = start
     this.agent = start.members.find(({ peer }) => peer === self.peer)?.name ?? self.name
     this.channelEnd = new ChannelEnd(start, self.peer, options.wires)
-    this.witness = new Witness(this.channelEnd.channel)
     this.isReturned = options.wasMember === true || !start.members.some(({ peer }) => peer === self.peer)
     this.#missed = this.isReturned ? [] : null
     this.#prepared = this.#prepare()
@@ -201,7 +198,7 @@ export class AgentRuntime {
   enter(mayWork: boolean): void {
     const missed = this.#missed ?? []
     const reports = [...missed.flatMap((one) => (one.kind === 'release' ? one.reports : [])), ...this.#kept]
-    this.#recalled = this.#recall(mayWork ? missed.slice(0, -1) : missed, reports)
+    this.#recalled = this.#recall(mayWork ? missed.slice(0, -1) : missed, reports.filter(isFinal))
     // The next stage reports it.
     this.#recalled.catch(() => {})
     this.#missed = null
@@ -253,7 +250,7 @@ export class AgentRuntime {
       const { planned, work, context: whole } = this.#partIn(plan, sequence, members, incarnations)
       const context = lateByMs === undefined ? whole : { ...whole, lateByMs }
       const plain = await engine.arm(work, context)
-      const armed = this.#witnessed(withNoDirect(plain, noDirect), context, planned)
+      const armed = this.#withRestarts(withNoDirect(plain, noDirect), context, planned)
       const commands = planned.during?.filter(({ on }) => on === agent) ?? []
       const timed = planned.during?.length ? withCommands(armed, commands, { context, containment }) : armed
       const limited = withTimeLimit({ ...plain, run: timed.run }, planned.timeoutMs)
@@ -266,15 +263,13 @@ export class AgentRuntime {
     return stage
   }
 
-  /** If the plan can go on without this process, other agents must know what it has seen. */
-  #witnessed(stage: ArmedStage, context: StageContext, { spec: { barrier } }: PlanStage): ArmedStage {
-    if (barrier.rejoinMs === undefined)
-      return barrier.policy === 'all_or_nothing' ? stage : this.witness.telling(stage, context, 'first trouble')
-    // A loss within `rejoin` is a fault that the user has asked for.
+  /** A loss within `rejoin` is a fault that the user has asked for. */
+  #withRestarts(stage: ArmedStage, context: StageContext, { spec: { barrier } }: PlanStage): ArmedStage {
+    if (barrier.rejoinMs === undefined) return stage
     const hasFaults = (): boolean =>
       context.lateByMs !== undefined ||
       Object.entries(this.#incarnations).some(([name, count]) => count !== context.incarnations?.[name])
-    return this.witness.telling({ run: (options) => stage.run({ hasFaults, ...options }) }, context, 'start')
+    return { run: (options) => stage.run({ hasFaults, ...options }) }
   }
 
   /** Shares go by position, so an agent that has come back takes its old one. */
@@ -351,7 +346,7 @@ export class AgentRuntime {
 
 /** Under some policies, members continue although they were late or their stage failed. One that is back may only have waited. */
 function unfinishedIn({ sequence, members, ready, reports, returned = [] }: ReleaseDecision): string[] {
-  const own = reports.filter((report) => report.sequence === sequence)
+  const own = reports.filter((report) => report.sequence === sequence && isFinal(report))
   const failed = own.filter(({ status }) => status === 'failed').map(({ peer }) => peer)
   return members.flatMap(({ peer, name }) => {
     const isDone = returned.some((one) => one.peer === peer)

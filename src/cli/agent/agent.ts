@@ -1,47 +1,39 @@
 /**
  * One agent's part in a plan. When a plan is proposed, it reads the plan, starts the engine and arms stage 1 before it
  * accepts. When the plan starts, it opens its journal. It runs each stage that is released, reports ready, and arms the next
- * one while it waits. When the plan ends, it completes the results. The agreement itself is in src/barrier.
+ * one while it waits. When the plan ends, it completes the results. own-stages.ts has the steps of one stage, and the
+ * agreement itself is in src/barrier.
  */
 
-import type { Member, Output, PeerId, PlanStatus, StageReport, StartDecision } from '../../barrier/mod.ts'
-import {
-  type CommandNews,
-  type Containment,
-  NOT_BEGUN,
-  now,
-  type StageProgress,
-  type StageResult,
-  type ToldAction,
-} from '../../io/mod.ts'
-import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
+import type { Output, PeerId, PlanStatus, StageReport, StartDecision, WantedEdition } from '../../barrier/mod.ts'
+import { type CommandNews, type Containment, now } from '../../io/mod.ts'
+import type { Mesh } from '../../mesh/mod.ts'
 import type { HandedPlan, HandIn } from '../control/hand-in.ts'
 import { exitOf, NO_OUTLINE } from '../model/mod.ts'
-import { reportShare, toldReport } from '../results/analysis/stage-report.ts'
-import { sumOf } from '../results/analysis/stage-result.ts'
 import {
   EarlyPosts,
+  EditionJournal,
   Journal,
   markOwner,
   type Observation,
   type Owner,
   observationOf,
-  stepLoadOf,
+  rankOf,
+  readEditions,
+  removeEditions,
   takeOverFormer,
   wasTakenOver,
+  wholeReport,
 } from '../results/mod.ts'
-import { atMost } from '../shared/at-most.ts'
 import { EXIT_INTERRUPTED, EXIT_OF_STATUS } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
+import { jsonIn } from '../shared/json-in.ts'
 import { AgentRuntime } from './agent-runtime.ts'
 import type { Wires } from './channel-end.ts'
 import { completeResults } from './complete-results.ts'
+import { EditionExchange } from './edition-exchange.ts'
 import type { BeforeReady, Observer } from './observer.ts'
-import { Outages } from './outages.ts'
-import { ownAbout } from './own-about.ts'
-import { runFrom } from './stage-run.ts'
-import { hasBegun, hasSatOut, startOf } from './stage-start.ts'
-import { SubmitterCommands } from './submitter-commands.ts'
+import { OwnStages } from './own-stages.ts'
 
 export interface AgentOptions {
   readonly mesh: Mesh
@@ -67,10 +59,11 @@ export interface AgentOptions {
 
 type Event<T extends Output['type']> = Extract<Output, { type: T }>
 
-/** The next stage is armed before this one is reported ready, unless arming takes longer than this. */
-const ARM_AHEAD_MS = 3000
+const LEFT = 'this peer left the run'
 
 export interface Agent {
+  /** Call it before the peer leaves a running plan: stops the stage, and gives its report to another member. */
+  handOver(): Promise<void>
   /**
    * Ends the plan for this agent, whose peer has left the run: cancels the stage and completes the results. Resolves to the
    * exit code of the plan: `exit`, unless the plan had ended already; null if there was no plan.
@@ -91,7 +84,8 @@ export function startAgent(options: AgentOptions): Agent {
     send: (peer, text) => mesh.posts?.send(peer, text),
     spread: (data) => mesh.publishProgress(data, true),
   }
-  mesh.posts?.onPost((from, text) => work?.hear(from, text))
+  mesh.posts?.onPost((from, text) => work?.hear(from, jsonIn(text)))
+  mesh.editions?.keep((plan, wanted) => (plan.uid === work?.planId ? work.editionFor(wanted) : undefined))
   const runtimeFor = (start: StartDecision): AgentRuntime => {
     const wasMember = work?.planId === start.plan.uid
     const { runId, containment, ownPlan, endpoint } = options
@@ -123,12 +117,14 @@ export function startAgent(options: AgentOptions): Agent {
     if (event.type === 'plan_withdrawn' || event.type === 'plan_started')
       work?.settleReturn(event.type === 'plan_started')
     if (event.type === 'plan_elsewhere' && event.isReturning && event.plan.uid === work?.planId) work.awaitReturn()
-    if (event.type === 'plan_started') work = new PlanWork(options, takeProposed() ?? runtimeFor(event.decision))
+    if (event.type === 'plan_started') work = new PlanWork(options, takeProposed() ?? runtimeFor(event.decision), work)
     if (work === null) return
-    work.noteOutage(event)
+    work.stages.noteOutage(event)
     if (event.type === 'agent_progress') work.hear(event.from, event.data)
-    if (event.type === 'run_stage') work.runStage(event)
-    if (event.type === 'cancel_stage') work.cancelStage(event.reason)
+    if (event.type === 'run_stage') work.stages.run(event)
+    if (event.type === 'cancel_stage') work.stages.cancel(event.reason)
+    if (event.type === 'stop_stage') work.stages.stopForAbort(event.reason)
+    if (event.type === 'progress') work.exchange.noteLost(event.digest.dead)
     if (event.type === 'decided') work.record(event)
     if (event.type === 'members_changed') work.change(event)
     if (event.type === 'plan_finished') void work.finish(event)
@@ -136,6 +132,7 @@ export function startAgent(options: AgentOptions): Agent {
   })
   return {
     passOn: (submission, news) => work?.passOn(submission, news),
+    handOver: async () => await work?.stages.handOver(LEFT),
     leave: async (exit) => {
       await withdraw()
       return (await work?.leave(exit)) ?? null
@@ -156,34 +153,43 @@ interface AgentEnd {
 class PlanWork {
   readonly agent: string
   readonly planId: string
+  readonly stages: OwnStages
+  readonly exchange: EditionExchange
   readonly #options: AgentOptions
   readonly #start: StartDecision
   readonly #handed: HandedPlan
   readonly #runtime: AgentRuntime
   readonly #results: Promise<Journal | null>
-  readonly #outages = new Outages(now)
+  #editionJournal: EditionJournal | null = null
   /** Set if this process asks to be admitted again. Resolves to whether it was. */
   #return: PromiseWithResolvers<boolean> | null = null
   /** Set if a later process may take over the result folder. */
   #owner: Owner | null = null
-  readonly #commands: SubmitterCommands
-  /** The last progress of the running stage. */
-  #progress: StageProgress = NOT_BEGUN
-  #running: { readonly cancel: AbortController; readonly done: Promise<void> } | null = null
-  /** Our report of the last stage, until a decision contains it. */
-  #own: StageReport | null = null
   /** Resolves to the exit code. */
   #finished: Promise<number> | null = null
-  /** Resolves when all decisions so far are written. They are written one after another. */
+  /** Resolves when all decisions so far are written. */
   #recorded: Promise<void> = Promise.resolve()
 
-  constructor(options: AgentOptions, runtime: AgentRuntime) {
+  /** `before`: the last plan of this process. It is the same plan if the process was cut off, and comes back. */
+  constructor(options: AgentOptions, runtime: AgentRuntime, before: PlanWork | null) {
+    const { mesh, observers, kill, beforeReady } = options
     this.#options = options
     this.#runtime = runtime
     this.#start = runtime.start
     this.agent = runtime.agent
     this.planId = runtime.start.plan.uid
-    this.#commands = new SubmitterCommands(runtime.channelEnd.channel, runtime.agent)
+
+    const exchange = new EditionExchange({
+      start: runtime.start,
+      self: { peer: mesh.peerId, name: runtime.agent },
+      send: (peer, text) => mesh.posts?.send(peer, text),
+    })
+    this.exchange = exchange
+    if (before?.planId === this.planId) exchange.editions.addAllOf(before.exchange.editions)
+    observers.editions(runtime.start.plan, exchange.editions)
+    const keepWhole = (sequence: number, report: string): void => this.#keepWhole(sequence, report)
+    this.stages = new OwnStages({ mesh, observers, kill, beforeReady, runtime, exchange, keepWhole })
+
     this.#handed = options.handIn.begin(runtime.start.spec.submission)
     this.#results = this.#open()
     const kept = new EarlyPosts()
@@ -211,6 +217,9 @@ class PlanWork {
       const outline = (await this.#runtime.outline(this.#start.members)) ?? NO_OUTLINE
       observers.outline(this.#start.plan, outline)
       const journal = await Journal.open({ out, runId, start: this.#start, outline })
+      this.#editionJournal = new EditionJournal(journal.folder.dir, this.exchange.editions, (error) =>
+        this.#warn('Could not write the results of the running stage', error),
+      )
       await this.#takeOver(journal).catch((error) =>
         this.#warn("Could not take over the former process's results", error),
       )
@@ -227,160 +236,55 @@ class PlanWork {
     const owner = { planId: plan.uid, agent: this.agent }
     await markOwner(folder.dir, owner)
     this.#owner = owner
-    if (this.#runtime.isReturned) await takeOverFormer(folder, owner)
-  }
+    if (!this.#runtime.isReturned) return
 
-  runStage(event: Event<'run_stage'>): void {
-    const { plan, sequence, members, late } = event
-    const { mesh } = this.#options
-    const cancel = new AbortController()
-    this.#commands.stageBegins()
-    this.#progress = NOT_BEGUN
-    // The engine ends a stage whose work stands still. So while it reports, the stage is worth waiting for.
-    const onProgress = (progress: StageProgress): void => {
-      mesh.working?.(plan, sequence)
-      this.#tell(sequence, progress)
+    for (const former of await takeOverFormer(folder, owner)) {
+      for (const report of await readEditions(former, this.#start)) this.exchange.editions.add(report)
+      await removeEditions(former)
     }
-    const run = async (): Promise<void> => {
-      if (late !== undefined) this.#runtime.enter(late.mayWork)
-      if (late?.mayWork === false) return this.#onlyWait(event)
-      if (late !== undefined) this.#tell(sequence, NOT_BEGUN)
-      const stage = { event, runtime: this.#runtime, mesh, signal: cancel.signal, onProgress }
-      const start = await startOf(stage)
-      // The core assumes 0 if it has no measurement. Only on the leader is that exact.
-      const isOffsetUnknown = start.offsetMs === 0 && mesh.status().clock?.offsetMs !== 0
-      const measured = await runFrom(start, stage, (at) => this.#logStarted(sequence, at, start.offsetMs))
-      if (hasSatOut(measured)) return this.#onlyWait(event)
-      const skipped = this.#runtime.reasonToSkip(sequence)
-      const load = this.#runtime.mayEndAfter(sequence) ? stepLoadOf(measured) : undefined
-      const outages = this.#outages.take()
-      const report = {
-        result: measured,
-        offsetMs: start.offsetMs,
-        ...(isOffsetUnknown ? { isOffsetUnknown } : {}),
-        about: ownAbout(),
-        load,
-        skipped,
-        ioRate: this.#runtime.searchedRate(sequence),
-        outages: outages.length > 0 ? outages : undefined,
-        kill: this.#options.kill,
-        witnessed: this.#runtime.witness.of(sequence),
-      }
-      const share = reportShare(this.#start.spec, members.length)
-      const early = toldReport(report, share)
-      this.#logFinished(sequence, early.result, sumOf(measured.stats), skipped)
-      const commands = skipped === undefined ? await this.#outcomes(sequence, early.result, cancel.signal) : undefined
-      const { result, payload, whole } = commands === undefined ? early : toldReport({ ...report, commands }, share)
-      if (whole !== null) await this.#keepWhole(sequence, whole)
-      const { status } = result
-      if (hasBegun(result)) this.#own = { peer: mesh.peerId, name: this.agent, sequence, status, payload }
-      // The plan has ended for this agent: nobody waits for its report.
-      if (cancel.signal.aborted) return
-      await this.#options.beforeReady?.(plan, { sequence, status, payload })
-      // Arm first: the last agent to be ready would otherwise start late.
-      if (status === 'ok') await this.#armAhead(sequence + 1, members)
-      mesh.ready(plan, sequence, status, payload)
-      if (status !== 'ok') void this.#armAhead(sequence + 1, members)
-    }
-    this.#running = { cancel, done: run() }
-  }
-
-  /** For a stage that this process was admitted to, and has no work in. A ready without results starts no time limit for the others. */
-  #onlyWait({ plan, sequence, members }: Event<'run_stage'>): void {
-    this.#options.mesh.ready(plan, sequence, 'ok', '')
-    void this.#armAhead(sequence + 1, members)
-  }
-
-  #logStarted(sequence: number, at: number, offsetMs: number): void {
-    const plan = this.#start.plan.number
-    this.#options.observers.log({
-      event: 'stage.started',
-      plan,
-      sequence,
-      stage: this.#stageName(sequence),
-      at,
-      offsetMs,
-    })
-  }
-
-  #logFinished(sequence: number, result: StageResult, sums: ReturnType<typeof sumOf>, skipped?: string): void {
-    const { status, seconds, reason, code } = result
-    const { ops, bytes, errors } = sums
-    this.#options.observers.log({
-      event: 'stage.finished',
-      ...{ plan: this.#start.plan.number, sequence, stage: this.#stageName(sequence) },
-      ...{ status, ops, bytes, errors, seconds },
-      ...(status === 'ok' ? {} : { reason, code }),
-      ...(skipped === undefined ? {} : { skipped }),
-    })
-  }
-
-  /** Waits for the commands that the submitter runs during the stage. Undefined if there are none. */
-  async #outcomes(sequence: number, { status }: StageResult, signal: AbortSignal): Promise<ToldAction[] | undefined> {
-    const names = await this.#runtime.submitterCommands(sequence)
-    if (names.length === 0) return undefined
-    const { optional, barrier } = this.#start.spec.stages[sequence - 1] ?? {}
-    // A failure that excludes this agent or aborts the plan is reported at once.
-    if (status === 'ok' || optional || barrier?.policy === 'best_effort') {
-      const over = { ...this.#progress, opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0, waiting: undefined, isOver: true }
-      const crowdedMs = this.#options.mesh.crowdedMs?.() ?? 0
-      await this.#commands.untilEnded(sequence, names, {
-        signal,
-        crowdedMs,
-        onWaiting: () => this.#tell(sequence, over),
-      })
-    }
-    return this.#commands.known(sequence)
-  }
-
-  #tell(sequence: number, { latencies, ...progress }: StageProgress): void {
-    this.#progress = { ...progress, latencies }
-    this.#options.observers.progress({ uid: this.#start.plan.uid, sequence, progress, latencies })
   }
 
   passOn(submission: string, news: CommandNews): void {
-    if (this.#finished === null && submission === this.#start.spec.submission) this.#commands.passOn(news)
+    if (this.#finished === null && submission === this.#start.spec.submission) this.stages.commands.passOn(news)
   }
 
-  async #keepWhole(sequence: number, report: string): Promise<void> {
-    try {
-      await (await this.#results)?.folder.keepWhole(this.agent, sequence, report)
-    } catch (error) {
-      this.#warn('Could not write a result that is too large to send', error)
-    }
+  /** The newest edition of a process's report that is here, unless the leader has it already. */
+  editionFor(wanted: WantedEdition): StageReport | undefined {
+    const held = this.exchange.editions.get(wanted)
+    return held !== undefined && rankOf(held.report) > wanted.after ? wholeReport(held, this.#start) : undefined
   }
 
-  async #armAhead(sequence: number, members: readonly Member[]): Promise<void> {
-    if (sequence > this.#start.spec.stages.length) return
-    await atMost(ARM_AHEAD_MS, this.#runtime.arm(sequence, members)).catch(() => {})
+  #keepWhole(sequence: number, report: string): void {
+    this.#write('a result that is too large to send', ({ folder }) => folder.keepWhole(this.agent, sequence, report))
   }
 
-  cancelStage(reason: string): void {
-    this.#running?.cancel.abort(new Error(reason))
+  /** Writes happen one after another, and no stage or barrier waits for them. */
+  #write(what: string, write: (results: Journal) => Promise<void>): void {
+    this.#recorded = this.#recorded.then(async () => {
+      const results = await this.#results
+      if (results !== null) await write(results).catch((error) => this.#warn(`Could not write ${what}`, error))
+    })
   }
 
   record({ decision, unilateral }: Event<'decided'>): void {
     if (decision.plan.uid !== this.#start.plan.uid) return
     this.#runtime.note(decision)
-    const { peerId } = this.#options.mesh
-    const isOwn = ({ peer, sequence }: StageReport) => peer === peerId && sequence === this.#own?.sequence
-    if (decision.kind !== 'start' && decision.reports.some(isOwn)) this.#own = null
-    this.#recorded = this.#recorded.then(async () => {
-      try {
-        await (await this.#results)?.record(decision, unilateral)
-      } catch (error) {
-        this.#warn(`Could not write decision ${decision.sequence}`, error)
-      }
+    this.exchange.note(decision)
+    this.#write(`decision ${decision.sequence}`, async (results) => {
+      await results.record(decision, unilateral)
+      this.#editionJournal?.recorded(decision.sequence)
     })
   }
 
   change({ change }: Event<'members_changed'>): void {
-    if (change.plan.uid === this.planId) this.#runtime.noteChange(change)
+    if (change.plan.uid !== this.planId) return
+    this.#runtime.noteChange(change)
+    this.exchange.noteChange(change)
   }
 
-  hear(from: PeerId, data: unknown): void {
-    if (this.#finished !== null) return
-    this.#runtime.channelEnd.receive(from, data)
+  hear(from: PeerId, document: unknown): void {
+    this.exchange.receive(from, document)
+    if (this.#finished === null) this.#runtime.channelEnd.receive(from, document)
   }
 
   /** The plan isn't over for this process before `settleReturn`, although it was excluded. */
@@ -396,19 +300,14 @@ class PlanWork {
     await this.#finished
   }
 
-  noteOutage(event: MeshEvent): void {
-    this.#outages.note(event, () => this.#options.mesh.status())
-  }
-
   observe(observation: Observation | null): void {
     if (observation === null || this.#finished !== null) return
     void this.#results.then((results) => results?.observe(observation))
   }
 
   async leave(exit: number): Promise<number> {
-    const reason = 'this peer left the run'
-    this.cancelStage(reason)
-    return await this.#end({ status: 'excluded', reason, unilateral: false, reports: [], exit })
+    this.stages.cancel(LEFT)
+    return await this.#end({ status: 'excluded', reason: LEFT, unilateral: false, reports: [], exit })
   }
 
   async finish({ plan, status, reason, unilateral, reports }: Event<'plan_finished'>): Promise<void> {
@@ -423,12 +322,13 @@ class PlanWork {
   }
 
   async #close({ status, reason, unilateral, reports, ...end }: AgentEnd): Promise<number> {
-    await this.#running?.done
+    await this.stages.ended()
     const undelivered = this.#undelivered(reports)
     // If the plan completed, its decisions contain all reports.
     this.#handed.end(status === 'completed' ? [] : undelivered)
     if (undelivered.length > 0) this.#options.observers.undelivered(this.#start.plan, undelivered)
     await this.#recorded
+    await this.#editionJournal?.close()
     const results = await this.#ownResults()
     const onFailure = (error: unknown) => this.#warn('Could not complete the results', error)
     const ending = {
@@ -458,15 +358,11 @@ class PlanWork {
     return (await wasTakenOver(results.folder, this.#owner)) ? null : results
   }
 
-  /** `held`: reports that the core has. It doesn't have ours if it cancelled the stage. */
-  #undelivered(held: readonly StageReport[]): readonly StageReport[] {
-    const own = this.#own
-    if (own === null) return held
-    return [own, ...held.filter(({ peer, sequence }) => peer !== own.peer || sequence !== own.sequence)]
-  }
-
-  #stageName(sequence: number): string {
-    return this.#start.spec.stages[sequence - 1]?.name ?? `stage ${sequence}`
+  /** The newest edition of each report that no decision contains. `ofCore`: those that the core still has. */
+  #undelivered(ofCore: readonly StageReport[]): readonly StageReport[] {
+    const { editions } = this.exchange
+    for (const report of ofCore) editions.add(report)
+    return editions.reports(this.#start)
   }
 
   #warn(what: string, error: unknown): void {

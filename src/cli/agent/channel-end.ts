@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import type { Decision, Member, PeerId, StartDecision } from '../../barrier/mod.ts'
 import { Channel, type Post, postSchema, stateKeyOf, topicOf } from '../../io/mod.ts'
-import { decodeReport, ifReadable } from '../results/analysis/stage-report.ts'
+import { decodeReport, ifReadable, isFinal } from '../results/analysis/stage-report.ts'
 import { Packer, Unpacker } from '../shared/differences.ts'
 import { jsonIn } from '../shared/json-in.ts'
 
@@ -47,7 +47,7 @@ export class ChannelEnd {
   readonly #self: PeerId
   readonly #gathered: Post[] = []
   #gathering: NodeJS.Timeout | undefined
-  /** The reports of the last barrier, not decoded. */
+  /** The final reports of the last barrier, not decoded. An edition would look like a stage that was finished. */
   #reports: readonly string[] = []
 
   constructor({ plan: { uid }, members }: StartDecision, self: PeerId, wires?: Wires) {
@@ -105,6 +105,6 @@ export class ChannelEnd {
 
   note(decision: Decision): void {
     this.#passOn()
-    this.#reports = decision.kind === 'release' ? decision.reports.map(({ payload }) => payload) : []
+    this.#reports = decision.kind === 'release' ? decision.reports.filter(isFinal).map(({ payload }) => payload) : []
   }
 }

@@ -3,7 +3,14 @@
 import type { StageReport } from '../../barrier/mod.ts'
 import type { Verdict } from '../model/mod.ts'
 import { writeReport } from '../report/mod.ts'
-import { type Journal, type ResultsEnd, type RunSummary, unpackJournal, withUnwritten } from '../results/mod.ts'
+import {
+  type Journal,
+  type ResultsEnd,
+  type RunSummary,
+  removeEditions,
+  unpackJournal,
+  withUnwritten,
+} from '../results/mod.ts'
 import { describeFailure } from '../shared/failure.ts'
 
 export interface Ending {
@@ -23,6 +30,7 @@ export async function completeResults(results: Journal, ending: Ending): Promise
   let summary: RunSummary | null = null
   try {
     await results.end(end, undelivered, agent)
+    await removeEditions(dir)
     // The parent judges the results, so this exit code only says how the plan ended.
     if (atEnd === 'nothing') return 'passed'
     summary = atEnd === 'all' ? await unpackJournal(dir) : await results.summary()

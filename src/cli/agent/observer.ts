@@ -5,6 +5,7 @@ import type { Post } from '../../io/mod.ts'
 import type { MeshEvent } from '../../mesh/mod.ts'
 import type { AgentProgress } from '../control/feed.ts'
 import type { Outline } from '../model/mod.ts'
+import type { Editions } from '../results/mod.ts'
 import type { LogEvent } from './events.ts'
 
 /** Gets this agent's final report of a stage. The agent becomes ready when it resolves. */
@@ -22,6 +23,8 @@ export interface Observer {
   readonly progress?: (progress: AgentProgress) => void
   /** A state on the channel that is news to this agent. */
   readonly post?: (plan: PlanRef, post: Post) => void
+  /** At the start of a plan: where this agent will keep its own editions, and those that it witnesses. */
+  readonly editions?: (plan: PlanRef, editions: Editions) => void
   /** At the end of a plan: the reports that no decision contains. */
   readonly undelivered?: (plan: PlanRef, reports: readonly StageReport[]) => void
   /** The plan has ended for this agent, and its results are written. */
@@ -41,6 +44,7 @@ export class Observers implements Required<Observer> {
   readonly outline = this.#toAll((one) => one.outline)
   readonly progress = this.#toAll((one) => one.progress)
   readonly post = this.#toAll((one) => one.post)
+  readonly editions = this.#toAll((one) => one.editions)
   readonly undelivered = this.#toAll((one) => one.undelivered)
   readonly planFinished = this.#toAll((one) => one.planFinished)
 

@@ -45,6 +45,11 @@ export class Outages {
     return { heardAt, at, closed: isConnected(status, leader) ? null : leader }
   }
 
+  /** Those that `take` would give now. */
+  soFar(): readonly Outage[] {
+    return this.#ended
+  }
+
   /** Those that have ended since the last call. */
   take(): readonly Outage[] {
     const ended = this.#ended

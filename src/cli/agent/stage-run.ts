@@ -1,16 +1,22 @@
 /** Runs one stage from its start, and tells how far it is. */
 
-import { IoError, NOT_BEGUN, now, type StageResult } from '../../io/mod.ts'
+import { type Edition, IoError, NOT_BEGUN, now, type StageResult } from '../../io/mod.ts'
 import { PROGRESS_INTERVAL_SECONDS } from '../control/feed.ts'
 import { failedStage } from '../results/analysis/stage-result.ts'
 import { unlessAborted } from '../shared/at-most.ts'
 import type { ReleasedStage, Start } from './stage-start.ts'
 
-/** Never rejects. `onStarted` gets the time at which this process began to work, own clock, ms. */
+interface Listeners {
+  /** Gets the time at which this process began to work, own clock, ms. */
+  readonly onStarted: (at: number) => void
+  readonly onEdition: (edition: Edition) => void
+}
+
+/** Never rejects. */
 export async function runFrom(
   start: Start,
   stage: ReleasedStage,
-  onStarted: (at: number) => void,
+  { onStarted, onEdition }: Listeners,
 ): Promise<StageResult> {
   const { runtime, signal, onProgress } = stage
   const { sequence, members } = stage.event
@@ -29,6 +35,7 @@ export async function runFrom(
       },
       onDelayed: () => onProgress(NOT_BEGUN),
       onProgress,
+      onEdition,
       progressIntervalMs: PROGRESS_INTERVAL_SECONDS * 1000,
     })
   } catch (error) {

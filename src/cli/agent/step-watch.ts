@@ -18,9 +18,11 @@ import {
   type StepRate,
   type StepRun,
   stepIn,
+  stepLoadOf,
   stepRateOf,
   type Tried,
 } from '../results/mod.ts'
+import { decodeReport, ifReadable, isFinal } from '../results/analysis/stage-report.ts'
 import { plural } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import { searchOn } from './rate-search.ts'
@@ -34,6 +36,9 @@ interface Iteration extends IterationOutline, Pick<PlanStage, 'stopWhen' | 'agen
 
 /** The rate of one agent, and how many have reported. */
 type Rate = StepRate & { readonly agents?: number }
+
+/** `isCutShort`: the process was lost, left or was late, so this is only a part of its work. */
+type ProcessLoad = StepLoad & { readonly name: string; readonly isCutShort: boolean }
 
 /** A run of a step, and how many agents worked when it began. */
 type Run = StepRun & { readonly agents: number }
@@ -78,11 +83,16 @@ export class StepWatch {
   note(decision: StartDecision | ReleaseDecision): void {
     const { sequence, members, leader } = decision
     if (decision.kind !== 'start' && (this.mayEndAfter(sequence) || this.mayEndAfter(sequence + 1))) {
-      const loads = new Map<string, StepLoad>()
+      const loads: ProcessLoad[] = []
       for (const report of decision.reports) {
         const { load, kill } = stepIn(report.payload)
         this.#kills.set(report.name, kill)
-        if (load !== undefined && report.sequence === sequence) loads.set(report.name, load)
+        if (report.sequence !== sequence) continue
+
+        const known = isFinal(report) ? load : loadSoFarIn(report.payload)
+        const hasLeft = decision.excluded.some(({ peer, reason }) => peer === report.peer && reason === 'left')
+        const isCutShort = !isFinal(report) || (hasLeft && report.status === 'failed')
+        if (known !== undefined) loads.push({ ...known, name: report.name, isCutShort })
       }
       this.#judge(decision, loads)
     }
@@ -90,22 +100,21 @@ export class StepWatch {
     this.#began = { members, leader }
   }
 
-  #judge(decision: ReleaseDecision, byAgent: ReadonlyMap<string, StepLoad>): void {
+  #judge(decision: ReleaseDecision, loads: readonly ProcessLoad[]): void {
     const { sequence } = decision
     const iteration = this.#iterations[sequence - 1]
     if (iteration === undefined || !this.mayEndAfter(sequence) || this.#endBefore(iteration) !== undefined) return
     const { stopWhen, steady, curve, step, series, steps, repeat } = iteration
-    const loads = [...byAgent.values()]
     const isRound = steady !== null && this.reasonToSkip(sequence) === undefined
-    const each = stepRateOf(loads) ?? (isRound ? STANDSTILL : null)
-    const runs = this.#add(series, each && { ...each, agents: loads.length })
+    const each = rateOfAgents(loads) ?? (isRound ? STANDSTILL : null)
+    const runs = this.#add(series, each)
     if (steady !== null && each !== null && reasonToStop({ ...NEVER, steady }, runs) !== null) {
       this.#ended.set(series, { sequence, reason: `steady after ${repeat?.number} rounds` })
     }
     // A step is judged when all its runs are done. Without runs, its last rounds count.
     const goesOn = this.#iterations.slice(sequence).some((later) => later.step === step && !this.#endBefore(later))
     if (stopWhen == null || (this.reasonToSkip(sequence) !== undefined && stopWhen.searchFrom === undefined)) return
-    const all = [...(this.#runs.get(series) ?? []), this.#runOf(decision, byAgent, iteration)]
+    const all = [...(this.#runs.get(series) ?? []), this.#runOf(decision, loads, iteration)]
     this.#runs.set(series, all)
     if (goesOn) return
     const counted = <T>(each: readonly T[]): T[] => each.slice(steady === null ? 0 : -steady.window)
@@ -122,14 +131,14 @@ export class StepWatch {
       this.#ended.set(curve, { sequence, reason: `${reason}, at ${steps[0]?.setting} ${steps[0]?.value}` })
   }
 
-  #runOf(decision: ReleaseDecision, byAgent: ReadonlyMap<string, StepLoad>, iteration: Iteration): Run {
+  #runOf(decision: ReleaseDecision, loads: readonly ProcessLoad[], iteration: Iteration): Run {
     const { sequence, excluded, reports } = decision
     const { members = [], leader } = this.#began ?? {}
     const working = this.#order
       .filter((name) => members.some((one) => one.name === name))
       .slice(0, iteration.agents || undefined)
     const workers = working.flatMap((name) => {
-      const { status } = reports.find((one) => one.sequence === sequence && one.name === name) ?? {}
+      const { status } = reports.find((one) => one.sequence === sequence && one.name === name && isFinal(one)) ?? {}
       const losses = excluded.filter((one) => one.name === name)
       const isBack = losses.length > 0 && losses.every(({ backAt = Number.NaN, dueAt = 0 }) => backAt <= dueAt)
       const flags = this.#kills.has(name) ? [this.#kills.get(name)] : [...this.#kills.values()]
@@ -139,10 +148,9 @@ export class StepWatch {
         : {
             name,
             isDone: status === 'ok' && losses.every(({ backAt }) => backAt === undefined),
-            hungMs: byAgent.get(name)?.hungMs,
+            hungMs: loads.findLast((load) => load.name === name)?.hungMs,
           }
     })
-    const loads = [...byAgent.values()]
     const errors = sum(loads, (load) => load.errors ?? 0)
     const p99Ns = stepRateOf(loads)?.p99Ns
     return {
@@ -208,6 +216,28 @@ export class StepWatch {
     if (members < (iteration?.agents ?? 0)) return `the run had only ${plural(members, 'agent')}`
     return iteration && this.#endBefore(iteration)
   }
+}
+
+/** Editions don't carry their load beside the result, because that would double their size. */
+function loadSoFarIn(payload: string): StepLoad | undefined {
+  const result = ifReadable(decodeReport, payload)?.result
+  return result && stepLoadOf(result)
+}
+
+/**
+ * The latencies of all processes count, as in the results. The rate of one agent leaves out agents that didn't reach the end: if one of
+ * three is lost halfway, the storage hasn't become a sixth slower, and the curve must go on.
+ */
+function rateOfAgents(loads: readonly ProcessLoad[]): Rate | null {
+  const all = stepRateOf(loads)
+  if (all === null) return null
+
+  const byAgent = [...Map.groupBy(loads, ({ name }) => name).values()]
+  const finished = byAgent.filter((own) => own.some(({ isCutShort }) => !isCutShort))
+  const counted = finished.length > 0 ? finished : byAgent
+  const ops = sum(counted.flat(), (load) => load.ops)
+  const seconds = Math.max(...counted.map((own) => sum(own, (load) => load.seconds)))
+  return { ...all, opsPerSecond: ops === 0 ? 0 : ops / seconds / counted.length, agents: counted.length }
 }
 
 /** With `steps: { agents }`, only some members work. */

@@ -71,6 +71,12 @@ export const report = command({
       'join the limits of the runs in these folders into one acceptance record: --record results/*',
       'all',
     ),
+    join: several(
+      'DIR',
+      path,
+      'add what the other folders of one run know about its unfinished stage to the folder after this flag: --join hosts/*/*',
+      'all',
+    ),
     junit,
     failAbove: optional(
       'SHARE',
@@ -85,6 +91,7 @@ export const report = command({
   },
   rules: [
     { given: ['record'], with: ['compare'], error: '--record: cannot be combined with --compare' },
+    { given: ['join'], with: ['compare', 'record'], error: '--join: cannot be combined with --compare or --record' },
     { given: ['junit'], without: ['record'], error: '--junit needs --record' },
     { given: ['failAbove', 'markdown'], without: ['compare'], error: '--fail-above and --markdown need --compare' },
     { given: ['markdown'], with: ['json'], error: '--markdown: cannot be combined with --json' },

@@ -101,7 +101,7 @@ async function takePart({ command, mesh, observers, containment, signals, look }
   const broken = Promise.withResolvers<'a defect'>()
   observers.add(
     { meshEvent: (event) => feed.onMeshEvent(event), progress: (own) => feed.onProgress(mesh.peerId, own) },
-    { post: (plan, post) => feed.onPost(plan, post) },
+    { post: (plan, post) => feed.onPost(plan, post), editions: (plan, editions) => feed.onEditions(plan, editions) },
     meshLog(mesh, log, look?.server.url ?? null),
     spareMemory(mesh),
     { progress: (own) => mesh.publishProgress(own) },
@@ -176,6 +176,7 @@ async function leaveRun(why: string, { command, mesh, observers, signals, agent 
   const isUnderWay = mesh.status().plan !== null
   const isByHand = why === 'SIGINT'
   observers.log({ event: 'node.leaving', reason: why })
+  if (isUnderWay && why !== 'a defect') await agent.handOver()
   // A broken core can't say goodbye.
   if (why === 'a defect') await mesh.close()
   else await (command.once && !isUnderWay ? leaveAfterPlan(mesh, signals) : mesh.leave(LEAVE_MS))

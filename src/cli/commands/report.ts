@@ -25,6 +25,7 @@ import {
   readInspected,
   readPerf,
   rebuildResults,
+  reportsToJoin,
 } from '../results/mod.ts'
 import { shortPath } from '../session/ending.ts'
 import { PacelineError } from '../shared/errors.ts'
@@ -39,11 +40,12 @@ import { recordFolders } from './record.ts'
 export async function rebuildReport(command: Options<'report'>): Promise<number> {
   if (command.record.length > 0) return await recordFolders([...command.record, command.dir], command)
   if (command.compare.length > 0) return await compare([...command.compare, command.dir], command)
-  const summary = await rebuild(command.dir)
+  const [dir = command.dir, ...others] = new Set([...command.join, command.dir])
+  const summary = await rebuild(dir, others)
   if (command.json) printJson(summary)
   else {
     const look = lookOf(process.stdout)
-    const page = shortPath(path.join(command.dir, 'report.html'))
+    const page = shortPath(path.join(dir, 'report.html'))
     const last = isDiagnosed(summary) ? `report: ${printable(page)}` : verdictLine(summary.verdict, page, look.color)
     process.stdout.write(`${renderTable(summary, look)}\n\n${last}\n`)
   }
@@ -54,14 +56,15 @@ function exitOfFolders(summaries: readonly Pick<RunSummary, 'damaged'>[]): numbe
   return summaries.some(({ damaged }) => damaged !== undefined) ? VERDICTS.unfinished.exit : 0
 }
 
-/** Writes into the result folder itself; no flag changes that. */
-async function rebuild(dir: string): Promise<RunSummary> {
+/** Writes into the result folder itself; no flag changes that. `others`: folders of the same run, which are only read. */
+async function rebuild(dir: string, others: readonly string[]): Promise<RunSummary> {
+  const joined = others.length === 0 ? [] : await reportsToJoin(dir, others)
   try {
     let restored: readonly Damage[] = []
     const onRestored = (files: readonly Damage[]): void => {
       restored = files
     }
-    const summary = await withProgress((progress) => rebuildResults(dir, undefined, onRestored, progress))
+    const summary = await withProgress((progress) => rebuildResults(dir, undefined, onRestored, progress, joined))
     if (restored.length > 0) tellRestored(restored)
     warnOfDamage(dir, summary)
     await withProgress((progress) => writeReport(dir, summary, progress))

@@ -8,7 +8,7 @@ import { barrierLimits, type CoreStatus, schemas } from '../../barrier/mod.ts'
 import type { StageProgress } from '../../io/mod.ts'
 import { commandNewsSchema, postSchema, stateKeyOf, waitingSchema } from '../../io/mod.ts'
 import type { PeerInfo } from '../../mesh/mod.ts'
-import { observationSchema } from '../results/mod.ts'
+import { observationSchema, toldEditionSchema } from '../results/mod.ts'
 import { gatheringSchema } from './gathering.ts'
 
 /** A node with nothing else to send sends `alive` this often. After SILENCE_MAX_MS without a document the client gives up. */
@@ -134,6 +134,8 @@ const documentSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('progress'), peer: z.string(), sequence, progress: progressSchema }),
   /** A state on the channel. It travels as `{ type: 'packed', packed }`; see shared/differences.ts. */
   z.object({ type: z.literal('post'), post: postSchema }),
+  /** Editions that the node holds, each with the samples that this stream hasn't brought yet. */
+  z.object({ type: z.literal('editions'), editions: z.array(toldEditionSchema) }),
   z.object({ type: z.literal('leader'), name }),
   z.object({ type: z.literal('observed'), observation: observationSchema }),
   z.object({

@@ -5,6 +5,7 @@
  */
 
 import type { Decision, PeerId, StageReport } from '../../barrier/mod.ts'
+import { isFinal } from '../results/analysis/stage-report.ts'
 import { type AskedMesh, askPeer } from './ask-peers.ts'
 import type { NodeDocument } from './client-protocol.ts'
 
@@ -54,6 +55,6 @@ export function stoppedBy(decision: Decision): PeerId[] {
   const { excluded, reports } = decision
   if (decision.kind === 'release') return excluded.flatMap(({ peer, reason }) => (reason === 'straggler' ? [peer] : []))
   const gone = excluded.filter(({ reason }) => reason === 'dead' || reason === 'left').map(({ peer }) => peer)
-  const told = reports.filter((report) => report.sequence === sequence).map(({ peer }) => peer)
+  const told = reports.filter((report) => report.sequence === sequence && isFinal(report)).map(({ peer }) => peer)
   return members.map(({ peer }) => peer).filter((peer) => !gone.includes(peer) && !told.includes(peer))
 }

@@ -7,7 +7,7 @@ import { z } from 'zod'
 import { type Leaderless, mayReturnAs, type PlanRef, type StartDecision } from '../../barrier/mod.ts'
 import { type Post, stateKeyOf, topicOf } from '../../io/mod.ts'
 import { type ClientChannel, type MeshEvent, now } from '../../mesh/mod.ts'
-import { OBSERVATIONS_MAX, observationOf } from '../results/mod.ts'
+import { EditionCursor, type Editions, OBSERVATIONS_MAX, observationOf } from '../results/mod.ts'
 import { atMost } from '../shared/at-most.ts'
 import { type Packed, Packer } from '../shared/differences.ts'
 import { ALIVE_INTERVAL_MS, enqueue, type NodeDocument, progressSchema } from './client-protocol.ts'
@@ -64,6 +64,8 @@ export class PlanFeed {
   readonly #progress = new Map<string, AgentProgress>()
   /** Newest states on the channel of the latest plan. */
   readonly #posts = new Map<string | null, Post>()
+  /** The editions that this node holds in its latest plan. */
+  #held: { readonly plan: PlanRef; readonly editions: Editions } | null = null
   /** Callers of `started` that are still waiting. */
   readonly #awaited = new Set<{ readonly submission: string; settle(plan: KeptPlan | null): void }>()
 
@@ -161,6 +163,14 @@ export class PlanFeed {
     this.#tell(plan, { type: 'post', post })
   }
 
+  /** From now on, followers get all editions that this node holds. */
+  onEditions(plan: PlanRef, editions: Editions): void {
+    this.#held = { plan, editions }
+    editions.listen(() => {
+      for (const follower of this.#followers) if (follower.plan.uid === plan.uid) follower.offer(editions)
+    })
+  }
+
   /** Sends all decisions after sequence `after`, then everything new, until the plan ends or the client disconnects. */
   follow(channel: ClientChannel, record: KeptPlan, after: number): void {
     const leaderless = () => {
@@ -175,7 +185,17 @@ export class PlanFeed {
     for (const document of record.observed) follower.push(document)
     // The client's last peer may have died with the writer of one of these.
     if (record === this.latest) for (const post of this.#posts.values()) follower.push({ type: 'post', post })
-    if (record.finished !== null) follower.end(record.finished)
+    if (record.finished !== null) this.#end(follower, record.finished)
+    else this.#offerEditions(follower)
+  }
+
+  #offerEditions(follower: Follower): void {
+    if (this.#held?.plan.uid === follower.plan.uid) follower.offer(this.#held.editions)
+  }
+
+  #end(follower: Follower, document: FinishedDocument): void {
+    this.#offerEditions(follower)
+    follower.end(document)
   }
 
   /**
@@ -229,7 +249,7 @@ export class PlanFeed {
     const document: FinishedDocument = { type: 'finished', plan, status, reason, unilateral }
     const record = this.#records.find((one) => one.plan.uid === document.plan.uid)
     if (record !== undefined) record.finished = document
-    for (const follower of this.#followers) if (follower.plan.uid === document.plan.uid) follower.end(document)
+    for (const follower of this.#followers) if (follower.plan.uid === document.plan.uid) this.#end(follower, document)
   }
 
   #tell(plan: PlanRef, document: NodeDocument): void {
@@ -241,6 +261,8 @@ export class PlanFeed {
 const SAME_DIGESTS = 10
 /** States in one document. Each has 1 MiB at most, so they fit into a frame. */
 const PACKED_MAX = 16
+/** Editions in one document. Each has 5 MiB at most. */
+const EDITIONS_MAX = 6
 
 /**
  * One client's queue: decisions always arrive, in order; a slow client misses progress. It leaves out what tells the client nothing
@@ -252,6 +274,9 @@ class Follower {
   readonly #channel: ClientChannel
   readonly #queue: NodeDocument[] = []
   readonly #packer = new Packer()
+  readonly #cursor = new EditionCursor()
+  /** Set while the queue has a place for editions. */
+  #offered: Editions | null = null
   readonly #alive: NodeJS.Timeout
   #wake: () => void = () => {}
   #ended = false
@@ -288,6 +313,24 @@ class Follower {
     this.#wake()
   }
 
+  /** Keeps a place in the queue. When its turn comes, the client gets the editions that are newest then. */
+  offer(editions: Editions): void {
+    const hasPlace = this.#offered !== null
+    this.#offered = editions
+    if (!hasPlace) this.push({ type: 'editions', editions: [] })
+  }
+
+  async #sendEditions(): Promise<void> {
+    const lacking = this.#offered?.all().filter((held) => this.#cursor.lacks(held)) ?? []
+    this.#queue.shift()
+    this.#offered = null
+
+    while (lacking.length > 0) {
+      const editions = lacking.splice(0, EDITIONS_MAX).map((held) => this.#cursor.tell(held))
+      await this.#channel.send({ type: 'editions', editions })
+    }
+  }
+
   #sayAlive(leaderless: Leaderless | null): void {
     const isKnown = this.#hasSent && this.#isLed && leaderless === null
     if (!isKnown) this.push({ type: 'alive', leaderless })
@@ -314,6 +357,10 @@ class Follower {
 
   async #pump(): Promise<void> {
     while (true) {
+      if (this.#queue[0]?.type === 'editions') {
+        await this.#sendEditions()
+        continue
+      }
       const document = this.#take()
       if (document !== undefined) await this.#channel.send(document)
       else if (this.#ended) return await this.#channel.close()

@@ -85,11 +85,15 @@ export class WorkTally {
     this.#partOf(agent, sequence)?.take([progress.ops, progress.bytes, progress.errors], latencies, now)
   }
 
-  result(sequence: number, { agent, result: { stats, warmup } }: Pick<AgentStage, 'agent' | 'result'>): void {
+  result(sequence: number, { agent, result, joined }: Pick<AgentStage, 'agent' | 'result' | 'joined'>): void {
     const part = this.#partOf(agent, sequence)
-    if (part === null || part.isFinal) return
+    // An edition is no newer than the progress, and a late agent works on after it.
+    if (part === null || part.isFinal || result.soFar !== undefined) return
+
+    // The progress of former processes has been counted, and that of the last one began at 0 again.
+    const { stats, warmup } = joined?.at(-1)?.result ?? result
     const { ops, bytes, errors } = sumOf(stats)
-    const histograms = stats.map(({ op, totalNs, histogram }) => ({ op, totalNs, counts: decodeHistogram(histogram) }))
+    const histograms = result.stats.map(({ op, totalNs, histogram }) => ({ op, totalNs, counts: decodeHistogram(histogram) }))
     part.take([ops + warmup.ops, bytes + warmup.bytes, errors + warmup.errors], binsByOp(histograms), null)
   }
 

@@ -26,13 +26,17 @@ import { writeReport } from '../report/mod.ts'
 import type { OpenFolder } from '../results/mod.ts'
 import {
   EarlyPosts,
+  EditionJournal,
+  Editions,
   type Observation,
   openResults,
   type PlanEnd,
   type PlanResults,
   ResultsSoFar,
   type RunSummary,
+  removeEditions,
   rewindResults,
+  type ToldEdition,
   withUnwritten,
 } from '../results/mod.ts'
 import { atMost } from '../shared/at-most.ts'
@@ -45,6 +49,7 @@ import { type ProgressDisplay, showProgress } from '../terminal/mod.ts'
 import { deviceLine } from '../terminal/notices.ts'
 import { isWatched, say } from '../terminal/say.ts'
 import type { Killed } from './kill.ts'
+import { longestRunMs } from './longest-run.ts'
 import type { StopSignals } from './signals.ts'
 
 export interface SessionOptions {
@@ -111,17 +116,6 @@ export const QUIT_BY_HAND: SessionEnd = {
   summary: null,
 }
 
-/** A stage whose duration nobody knows is given this long. */
-const UNTIMED_STAGE_MS = 60 * 60 * 1000
-
-/** How long a plan can take until its end, as far as it says so. */
-function longestRunMs({ stages }: Plan): number {
-  return stages.reduce((sum, { expectedSeconds, timeoutMs, spec }) => {
-    const workMs = expectedSeconds === null ? (timeoutMs ?? UNTIMED_STAGE_MS) : expectedSeconds * 1000
-    return sum + workMs + spec.barrier.barrierTimeoutMs + (spec.barrier.rejoinMs ?? 0)
-  }, 0)
-}
-
 export async function followSession(options: SessionOptions): Promise<SessionEnd> {
   const session = new Session(options)
   return { ...(await session.run()), source: options.plan, planId: session.planId }
@@ -133,6 +127,8 @@ class Session {
   #view: PlanView
   #results: OpenFolder | null = null
   readonly #posts = new EarlyPosts()
+  readonly #editions = new Editions()
+  #editionJournal: EditionJournal | null = null
   readonly #toldReleases = new Set<string>()
   readonly #commands: TimedCommands
   #decisions: DecisionDocument[] = []
@@ -140,8 +136,6 @@ class Session {
   readonly #collector: Collector
   /** No stage will start any more. */
   readonly #isOver = Promise.withResolvers<void>()
-  /** Reports that no decision contained, received from the agents themselves. */
-  #undelivered: StageReport[] = []
   /** Number of the plan; 0 until it is accepted. */
   #accepted = 0
   #written: Promise<void> = Promise.resolve()
@@ -204,10 +198,11 @@ class Session {
       hasEnded = true
       this.#commands.cancel()
       this.#display.close()
+      void this.#editionJournal?.close()
     }
   }
 
-  /** Doesn't wait for the plan. Data that its finished stages have lost still decides the exit code. */
+  /** Doesn't wait for the plan. Data that it has lost so far still decides the exit code. */
   #quit(): SessionEnd {
     const quit = { ...QUIT_BY_HAND, plan: this.#accepted, results: this.#results }
     const end = { status: 'aborted', reason: quit.reason, unilateral: false } as const
@@ -253,6 +248,7 @@ class Session {
       case 'decision':
         this.#accepted = document.decision.plan.number
         this.#decisions.push(document)
+        this.#editions.settle(document.decision)
         // The process that submitted the plan may have run some of them already.
         if (this.#options.attachedTo === null) this.#commands.decided(document.decision)
         for (const peer of stoppedBy(document.decision)) this.#collector.ask(peer)
@@ -280,6 +276,9 @@ class Session {
       case 'post':
         this.#tell(deviceLine(this.#options.plan, document.post))
         return this.#posts.add(document.post)
+      case 'editions':
+        for (const edition of document.editions) this.#keep(edition)
+        return
       case 'observed':
         return this.#observe(document.observation)
       default:
@@ -311,8 +310,14 @@ class Session {
     this.#gathering = text ?? this.#gathering
   }
 
-  #keep(report: StageReport): void {
-    if (report.sequence >= 1 && report.sequence <= this.#view.stages.length) this.#undelivered.push(report)
+  #keep(report: ToldEdition): void {
+    if (report.sequence >= 1 && report.sequence <= this.#view.stages.length) this.#editions.add(report)
+  }
+
+  /** The newest edition of each report that no decision contains. */
+  #undelivered(): StageReport[] {
+    const start = this.#decisions[0]?.decision
+    return start?.kind === 'start' ? this.#editions.reports(start) : []
   }
 
   #show(view: PlanView): void {
@@ -328,7 +333,7 @@ class Session {
       'The other peers are back and continued as a group; discarding the results of the peer that ran alone',
     )
     this.#decisions = this.#decisions.filter(({ decision }) => decision.sequence <= sequence)
-    this.#undelivered = this.#undelivered.filter((report) => report.sequence <= sequence)
+    this.#editions.forgetAfter(sequence)
     const kept = [...this.#decisions]
     const now = Date.now()
     let view = newPlanView(this.#options.runId, this.#view.stages, now)
@@ -361,6 +366,7 @@ class Session {
       try {
         if (this.#results === null) await this.#open(decision.sequence)
         else await record(this.#results, document)
+        this.#editionJournal?.recorded(decision.sequence)
       } catch (error) {
         this.#unwritten('could not write the results', error)
       }
@@ -376,6 +382,8 @@ class Session {
     const results = await openResults({ out, runId, start, outline: describedOutline(plan, start.members) })
     this.#results = results
     this.#posts.passTo(results)
+    const onFailure = (error: unknown) => this.#unwritten('could not write the results', error)
+    this.#editionJournal = new EditionJournal(results.dir, this.#editions, onFailure)
     let failure: unknown = null
     for (const document of documents) {
       // Results that can't be written now are written with the next decision.
@@ -396,7 +404,7 @@ class Session {
     if (start?.kind !== 'start') return null
     const results = new ResultsSoFar(this.#options.runId, start, describedOutline(this.#options.plan, start.members))
     for (const { decision, unilateral, waitedMs } of this.#decisions) results.add(decision, unilateral, waitedMs)
-    for (const report of this.#undelivered) results.addUndelivered(report)
+    for (const report of this.#undelivered()) results.addUndelivered(report)
     return results.summary(end)
   }
 
@@ -467,9 +475,11 @@ class Session {
     }
     const results = this.#results
     if (results === null) return this.#inMemory(end)
-    for (const report of this.#undelivered) results.addUndelivered(report)
+    for (const report of this.#undelivered()) results.addUndelivered(report)
     try {
+      await this.#editionJournal?.close()
       await results.finish(end)
+      await removeEditions(results.dir)
       await writeReport(results.dir)
       // What failed earlier is written now.
       this.#whyUnwritten = null

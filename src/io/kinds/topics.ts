@@ -6,7 +6,6 @@ import { commandsTopic } from '../engine/commands/topic.ts'
 import { handoverTopic } from '../engine/handover.ts'
 import { mountsTopic } from '../engine/known-mounts.ts'
 import { deviceTopic } from '../engine/plan-devices.ts'
-import { confirmedTopic, watchedTopic } from '../engine/witness.ts'
 import { brokenTopic, roundsTopic } from './consistency/topic.ts'
 import { auditTopic } from './integrity/audit-notes.ts'
 import { secondReadsTopic } from './integrity/second-reads.ts'
@@ -23,19 +22,10 @@ export const TOPICS: readonly Topic[] = [
   deviceTopic,
   commandsTopic,
   mountsTopic,
-  watchedTopic,
-  confirmedTopic,
 ]
 
 /** The states that an agent gets when it comes back. Ledgers come last: if an answer is cut short, a run must not lack its evidence. */
-export const HANDED_OVER: readonly Topic[] = [
-  mountsTopic,
-  watchedTopic,
-  brokenTopic,
-  checkedTopic,
-  auditTopic,
-  ledgerTopic,
-]
+export const HANDED_OVER: readonly Topic[] = [mountsTopic, brokenTopic, checkedTopic, auditTopic, ledgerTopic]
 
 /** Hundreds of messages arrive a second, so the first of each topic compiles its schema. */
 const postSchemaOf = ({ name, schema }: Topic) =>

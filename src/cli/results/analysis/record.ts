@@ -172,7 +172,8 @@ export class PlanRecord {
   addUndelivered(report: StageReport): boolean {
     const { peer, name, sequence } = report
     // Only a release names the processes that came back, and the plan may end before it.
-    const agent = this.#names.get(peer) ?? (mayReturnAs(this.start, name) ? name : undefined)
+    // Decisions that are restored from a folder have names in the place of peer IDs.
+    const agent = this.#names.get(peer) ?? (this.#names.has(name) || mayReturnAs(this.start, name) ? name : undefined)
     if (agent === undefined) return false
     const known = this.#stages.find((stage) => stage.sequence === sequence)
     const how = { late: known?.decision?.kind === 'release', delivered: false }
@@ -208,7 +209,7 @@ export class PlanRecord {
 
     for (const [at, report] of stage.reports.entries()) {
       report.payload = found[at]?.payload ?? ''
-      report.result = { ...(found[at]?.result ?? report.result), perf: [] }
+      report.result = found[at]?.result ?? report.result
     }
     for (const row of stage.agents) row.result = rowOf(stage, row.agent)?.result ?? row.result
     stage.isForgotten = false

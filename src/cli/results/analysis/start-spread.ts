@@ -22,5 +22,7 @@ export function startSpread(agents: readonly Began[]): number | null {
 export const startSpreadOf: (decision: Decision) => number | null = memo((decision) => {
   const reports =
     decision.kind === 'start' ? [] : decision.reports.filter(({ sequence }) => sequence === decision.sequence)
-  return startSpread(reports.flatMap(({ payload }) => beginningIn(payload) ?? []))
+  // An agent that was restarted has several reports, and only its first process began the stage.
+  const firsts = [...Map.groupBy(reports, ({ name }) => name).values()].flatMap((own) => own.slice(0, 1))
+  return startSpread(firsts.flatMap(({ payload }) => beginningIn(payload) ?? []))
 })

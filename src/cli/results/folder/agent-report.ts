@@ -4,11 +4,14 @@ import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
 import { describeFailure } from '../../shared/failure.ts'
+import { agentFolder, stagePrefix } from './atomic-files.ts'
 import { ResultsError } from './errors.ts'
 import { checkJson, readText } from './reader.ts'
 
 export interface AgentReport {
   readonly agent: string
+  /** The peer ID, which tells the processes of one agent apart. Missing up to format 5. */
+  readonly process?: string | undefined
   readonly sequence: number
   /** It came after the barrier was released. */
   readonly late: boolean
@@ -21,6 +24,7 @@ export interface AgentReport {
 const agentReportSchema = z
   .object({
     agent: z.string().max(256),
+    process: z.string().max(256).optional(),
     sequence: z.number().int().min(1),
     late: z.boolean(),
     undelivered: z.literal(true).optional(),
@@ -33,6 +37,11 @@ const agentReportSchema = z
       payload: JSON.stringify(report),
     }),
   )
+
+/** An agent may have several reports of a stage: 02_load_report.json, 02_load.2_report.json, and so on. `index` counts from 0. */
+export function reportStem(agent: string, sequence: number, stage: string, index: number): string {
+  return `${agentFolder(agent)}/${stagePrefix(sequence, stage)}${index === 0 ? '' : `.${index + 1}`}`
+}
 
 export function agentReportText({ payload, undelivered, ...rest }: AgentReport): string {
   const head = JSON.stringify({ ...rest, ...(undelivered ? { undelivered } : {}) })

@@ -41,12 +41,13 @@ export async function wasTakenOver(folder: Pick<OpenFolder, 'dir' | 'saveHeard'>
   return true
 }
 
-/** Takes over the folders that former processes of this agent have left beside `folder`. Throws if one can't be moved. */
-export async function takeOverFormer(folder: Pick<OpenFolder, 'dir' | 'addPost'>, owner: Owner): Promise<void> {
+/** Takes over the folders that former processes of this agent have left beside `folder`, and returns their new paths. Throws if one can't be moved. */
+export async function takeOverFormer(folder: Pick<OpenFolder, 'dir' | 'addPost'>, owner: Owner): Promise<string[]> {
   const { dir } = folder
   const out = path.dirname(dir)
   // All folders of a plan have the same name up to their time.
   const start = path.basename(dir).replace(/\d{8}T\d{6}Z(-\d+)?$/, '')
+  const taken: string[] = []
   let count = 0
   for (const name of (await readdir(out)).sort()) {
     const former = path.join(out, name)
@@ -65,7 +66,9 @@ export async function takeOverFormer(folder: Pick<OpenFolder, 'dir' | 'addPost'>
     await rename(former, moved)
     for (const log of await readdir(moved)) if (log.endsWith('.jsonl')) await detach(path.join(moved, log))
     await moveOwnFiles(moved, dir, owner.agent, count)
+    taken.push(moved)
   }
+  return taken
 }
 
 /** The former process may wake up and append to a log that it has open, so a copy takes its place. On a full disk, the log stays. */

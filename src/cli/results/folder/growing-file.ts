@@ -32,6 +32,8 @@ export class GrowingFile {
       const handle = await open(this.#temporary ?? this.#file, constants.O_WRONLY | constants.O_CREAT)
       try {
         const length = await this.#write(handle, lines, yielder)
+        // `paceline report` may have added the rows of the running stage meanwhile.
+        if (this.#head !== '') await handle.truncate(length)
         await handle.datasync()
         this.#length = length
       } catch (error) {

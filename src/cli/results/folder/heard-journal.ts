@@ -4,31 +4,18 @@
  * Nothing here blocks or queues up: while the disk hangs, only the newest state of each key waits.
  */
 
-import * as fs from 'node:fs'
 import { appendFile, readFile, rm } from 'node:fs/promises'
 import path from 'node:path'
-import { promisify } from 'node:util'
 import { type Post, postSchema } from '../../../io/mod.ts'
 import { Packer, Unpacker } from '../../shared/differences.ts'
 import { jsonIn } from '../../shared/json-in.ts'
 import { unreadable } from './reader.ts'
+import { SyncedFile, syncFolder } from './synced-file.ts'
 
 const FILES = ['failover-1.jsonl', 'failover-2.jsonl'] as const
 export const ARCHIVE = 'failover-0.jsonl'
 /** The other file gets its turn when this one is longer. */
 const CHARS_MAX = 1024 * 1024
-/** A sync is followed by a rest of this many times its duration, because the folder may be on the storage under test. */
-const REST_PER_SYNC = 4
-/** Only a power cut needs the sync: what was written survives the death of the process. */
-const REST_MS_MIN = 50
-
-// Plain descriptors: a folder may be given up without being closed.
-const [open, append, sync, close] = [
-  promisify(fs.open),
-  promisify(fs.write),
-  promisify(fs.fdatasync),
-  promisify(fs.close),
-] as const
 
 export class HeardJournal {
   readonly #dir: string
@@ -36,7 +23,8 @@ export class HeardJournal {
   /** Counts the changes of the file. */
   #turn = 0
   #wantsTurn = false
-  #file: OpenFile | null = null
+  #file: SyncedFile | null = null
+  #packer = new Packer()
   #writing: Promise<void> | null = null
   #wasUsed = false
 
@@ -97,67 +85,19 @@ export class HeardJournal {
     const isNewTurn = this.#wantsTurn
     const file = path.join(this.#dir, FILES[(this.#turn + Number(isNewTurn)) % 2] ?? '')
     if (isNewTurn) this.#closeFile()
-    this.#file ??= new OpenFile(await open(file, isNewTurn ? 'w' : 'a'), this.#dir)
+    this.#file ??= await SyncedFile.open(file)
     if (isNewTurn) {
+      await this.#file.empty()
       this.#turn++
       this.#wantsTurn = false
     }
-    await this.#file.append(posts)
+    await this.#file.append(posts.map(([key, post]) => this.#packer.pack(key, post)))
   }
 
   #closeFile(): void {
     this.#file?.close()
     this.#file = null
-  }
-}
-
-/** The name of a new file must survive a power cut too. */
-function syncFolder(dir: string): Promise<void> {
-  return open(dir, 'r')
-    .then((folder) => sync(folder).finally(() => close(folder)))
-    .catch(() => {})
-}
-
-/** It is synced beside its writes, so that these never wait for a sync. */
-class OpenFile {
-  chars = 0
-  readonly #descriptor: number
-  readonly #packer = new Packer()
-  #isSynced = true
-  #syncing: Promise<void> | null
-
-  constructor(descriptor: number, dir: string) {
-    this.#descriptor = descriptor
-    this.#syncing = syncFolder(dir).then(() => this.#keepSyncing())
-  }
-
-  async append(posts: readonly (readonly [string, Post])[]): Promise<void> {
-    // The file may end with a torn line.
-    let text = this.chars === 0 ? '\n' : ''
-    for (const [key, post] of posts) text += `${JSON.stringify(this.#packer.pack(key, post))}\n`
-    this.chars += text.length
-    for (let rest = Buffer.from(text); rest.length > 0; ) {
-      rest = rest.subarray((await append(this.#descriptor, rest)).bytesWritten)
-    }
-    this.#isSynced = false
-    this.#syncing ??= this.#keepSyncing()
-  }
-
-  close(): void {
-    void Promise.resolve(this.#syncing)
-      .then(() => close(this.#descriptor))
-      .catch(() => {})
-  }
-
-  async #keepSyncing(): Promise<void> {
-    while (!this.#isSynced) {
-      this.#isSynced = true
-      const began = performance.now()
-      await sync(this.#descriptor).catch(() => {})
-      const restMs = Math.max(REST_MS_MIN, REST_PER_SYNC * (performance.now() - began))
-      await new Promise((resolve) => setTimeout(resolve, restMs).unref())
-    }
-    this.#syncing = null
+    this.#packer = new Packer()
   }
 }
 

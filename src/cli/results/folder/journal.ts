@@ -9,9 +9,11 @@ import { z } from 'zod'
 import { type Decision, mayReturnAs, type PeerId, type StageReport, type StartDecision } from '../../../barrier/mod.ts'
 import { type RunSummary, summarySchema } from '../../model/mod.ts'
 import { type DecisionLine, decisionLine, decisionLineSchema } from '../analysis/record.ts'
+import { isFinal } from '../analysis/stage-report.ts'
 import type { OpenFolder, ResultsEnd, ResultsInit } from '../types.ts'
-import { agentReportText } from './agent-report.ts'
-import { agentFolder, stagePrefix, writeWhole } from './atomic-files.ts'
+import { agentReportText, readReports, reportFilesIn, reportStem } from './agent-report.ts'
+import { writeWhole } from './atomic-files.ts'
+import { readEditions } from './edition-journal.ts'
 import { JsonLog } from './growing-file.ts'
 import { OBSERVATIONS_MAX, type Observation, observationSchema } from './observed.ts'
 import {
@@ -33,7 +35,12 @@ import { openResults, ResultsFolder } from './writer.ts'
 export const JOURNAL = 'journal.jsonl'
 
 const name = z.string().max(256)
-const report = z.object({ agent: name, sequence: z.number().int().min(1), payload: z.string() })
+const report = z.object({
+  agent: name,
+  process: name.optional(),
+  sequence: z.number().int().min(1),
+  payload: z.string(),
+})
 
 /** One line. Reports stand before their decision, and only count once that is there too. */
 const entrySchema = z
@@ -57,6 +64,8 @@ export class Journal {
   readonly #journal: JsonLog<Entry>
   /** Small, and read by those who only want to know how far a plan has come. */
   readonly #decisionLog: JsonLog<DecisionLine>
+  /** The processes of which a decision had only an edition. */
+  readonly #unfinished: Omit<Report, 'payload'>[] = []
   #observations = 0
 
   /** Creates the result folder. Throws ResultsError. */
@@ -79,8 +88,11 @@ export class Journal {
   async record(decision: Decision, unilateral: boolean): Promise<void> {
     const line = decisionLine(this.#start, decision, unilateral)
     if (decision.kind === 'release') for (const { peer, name } of decision.returned ?? []) this.#names.set(peer, name)
-    for (const one of decision.kind === 'start' ? [] : decision.reports)
-      this.#journal.waiting.push({ report: this.#reportOf(one) })
+    for (const one of decision.kind === 'start' ? [] : decision.reports) {
+      const { payload, ...key } = this.#reportOf(one)
+      this.#journal.waiting.push({ report: { ...key, payload } })
+      if (!isFinal(one)) this.#unfinished.push(key)
+    }
     const ready = decision.kind === 'release' ? decision.ready.flatMap((peer) => this.#names.get(peer) ?? []) : []
     this.#journal.waiting.push({ decision: { ...line, ready } })
     this.#decisionLog.waiting.push(line)
@@ -101,10 +113,17 @@ export class Journal {
     await this.#save()
     await this.folder.saveHeard()
     // No other journal may have this report. As a file, it can be copied into the folder of any peer.
-    for (const own of reports.filter(({ agent }) => agent === self)) {
-      const prefix = stagePrefix(own.sequence, this.#start.spec.stages[own.sequence - 1]?.name ?? '')
-      const file = path.join(this.folder.dir, agentFolder(self), `${prefix}_report.json`)
-      await writeWhole(file, agentReportText({ ...own, late: false, undelivered: true }))
+    const own = reports.filter(({ agent }) => agent === self)
+    for (const [at, report] of own.entries()) {
+      const { sequence } = report
+      // There it must not take the name of a report that the figures contain.
+      const earlier = [...this.#unfinished, ...own.slice(0, at)].filter(
+        (one) => one.agent === self && one.sequence === sequence,
+      )
+      const index = new Set(earlier.map(({ process }) => process)).size
+      const stem = reportStem(self, sequence, this.#start.spec.stages[sequence - 1]?.name ?? '', index)
+      const text = agentReportText({ ...report, late: false, undelivered: true })
+      await writeWhole(path.join(this.folder.dir, `${stem}_report.json`), text)
     }
   }
 
@@ -125,7 +144,7 @@ export class Journal {
   }
 
   #reportOf({ peer, name, sequence, payload }: StageReport): Report {
-    return { agent: this.#names.get(peer) ?? name, sequence, payload }
+    return { agent: this.#names.get(peer) ?? name, process: peer, sequence, payload }
   }
 
   async #save(): Promise<void> {
@@ -151,6 +170,16 @@ export async function decisionsInJournal(dir: string): Promise<DecisionLine[]> {
   const lines: DecisionLine[] = []
   for await (const { decision } of entriesIn(dir)) if (decision !== undefined) lines.push(decision)
   return lines
+}
+
+/** The reports of the stages after `sequence`. Throws ResultsError. */
+export async function reportsInJournal(dir: string, sequence: number): Promise<Report[]> {
+  const reports: Report[] = []
+  for await (const entry of entriesIn(dir)) {
+    const found = entry.report ?? entry.undelivered
+    if (found !== undefined && found.sequence > sequence) reports.push(found)
+  }
+  return reports
 }
 
 /** Null if the folder has no journal with a start. */
@@ -189,6 +218,8 @@ export async function play(
     const decision = line.sequence === 0 ? start : decisionOf(line, reports.splice(0), ready)
     await reader.add(decision, line.unilateral === true, line.waitedMs ?? 0)
   }
+
+  for (const edition of await readEditions(dir, start)) reader.addUndelivered(edition)
   return { lines, end: endOf(dir, null, lines, outline), isClosed: false }
 }
 
@@ -199,6 +230,11 @@ export async function unpackJournal(dir: string): Promise<RunSummary | null> {
   const results = new ResultsFolder(dir, init)
   try {
     const { lines, end, isClosed } = await play(dir, init, results)
+    // The folder may have newer reports from other folders, whose files must not be overwritten with older ones.
+    for (const [sequence, files] of await reportFilesIn(dir)) {
+      const saved = sequence < lines.length ? [] : await readReports(dir, files)
+      for (const one of saved) if (one.undelivered) results.addUndelivered(stageReport(one))
+    }
     // The agent may have been killed between its two files.
     const logged = await readDecisions(dir).catch(() => [])
     if (logged.length < lines.length)

@@ -2,12 +2,13 @@
 
 import { readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
-import type { Decision, StartDecision } from '../../../barrier/mod.ts'
+import type { Decision, StageReport, StartDecision } from '../../../barrier/mod.ts'
 import type { Damage, RunSummary } from '../../model/mod.ts'
 import type { Progress } from '../../shared/progress.ts'
-import type { OpenFolder, ResultsInit } from '../types.ts'
+import type { OpenFolder, ResultsEnd, ResultsInit } from '../types.ts'
 import { type AgentReport, readReports } from './agent-report.ts'
 import { damageError, withDamage } from './damage.ts'
+import { editionFilesIn, readEditions, removeEditions } from './edition-journal.ts'
 import { readHeard } from './heard-log.ts'
 import { type Inspected, inspect } from './inspect.ts'
 import { JOURNAL, play, readAnySummary, unpackJournal } from './journal.ts'
@@ -20,13 +21,14 @@ import { ResultsFolder, writeOutline } from './writer.ts'
  * Rebuilds a result folder from its decisions and reports, if other files are old, damaged or missing; `onRestored` gets those.
  * Decisions and reports never change, so this can be interrupted. If some of them aren't whole, all files stay as they are, because
  * new results would lack that work: `onMissing` gets their names, and the summary has `damaged` and doesn't pass. Throws
- * ResultsError if `dir` has no results that can be read.
+ * ResultsError if `dir` has no results that can be read. `joined`: reports from other folders, which this one keeps from now on.
  */
 export async function rebuildResults(
   dir: string,
   onMissing: (files: readonly string[]) => void = () => {},
   onRestored: (files: readonly Damage[]) => void = () => {},
   progress?: Progress,
+  joined: readonly StageReport[] = [],
 ): Promise<RunSummary> {
   const packed = await inspect(dir, progress)
   const isUnpacked = packed.hasJournal && packed.lost.length === 0
@@ -35,17 +37,26 @@ export async function rebuildResults(
     await unpackJournal(dir)
   }
   const found = isUnpacked ? await inspect(dir, progress) : packed
-  const { summary, reports, lost, restorable } = found
+  const { summary, lost, restorable } = found
   if (lost.length > 0) {
     onMissing(lost.map(({ file }) => file))
     return await damagedSummary(dir, found)
   }
-  // A report may have been copied from the folder of another peer.
-  const count = [...reports.values()].flat().length
-  const isCurrent = summary?.status !== 'running' && count === summary?.stages.flatMap(({ agents }) => agents).length
-  const rebuilt = isCurrent && restorable.length === 0 ? summary : await rebuild(dir, found, progress)
+  const hasEditions = joined.length > 0 || (await editionFilesIn(dir)).length > 0
+  const isCurrent = summary !== null && summary.status !== 'running' && !hasEditions && !hasNewReports(found)
+  const rebuilt = isCurrent && restorable.length === 0 ? summary : await rebuild(dir, found, progress, joined)
+  // While the plan may be running, its peer still writes these files.
+  if (rebuilt.status !== 'running') await removeEditions(dir)
   if (packed.restorable.length > 0) onRestored(packed.restorable)
   return rebuilt
+}
+
+/** A report may have been copied from the folder of another peer. */
+function hasNewReports({ summary, list, reports }: Inspected): boolean {
+  const files = [...reports.values()].flat()
+  // Formats 1 to 3 have no list, and one report for each agent.
+  if (list === null) return files.length !== summary?.stages.flatMap(({ agents }) => agents).length
+  return files.some((file) => list.files[file] === undefined)
 }
 
 /** Makes the results again, now that it is known that `--kill` killed nobody: the agent that it names crashed. Throws ResultsError. */
@@ -89,7 +100,10 @@ async function damagedSummary(dir: string, found: Inspected): Promise<RunSummary
   return marked({ ...results.summary(end), notReached: [] })
 }
 
-function restoredFrom(dir: string, { summary, list, lines, yaml, outline }: Inspected) {
+export function restoredFrom(
+  dir: string,
+  { summary, list, lines, yaml, outline }: Inspected,
+): { end: ResultsEnd; init: ResultsInit } {
   const [first] = lines
   if (first === undefined) throw damageError(dir, [{ file: 'decisions.jsonl', problem: 'cut short' }])
   const end = endOf(dir, list?.end ?? summary, lines, outline)
@@ -97,12 +111,18 @@ function restoredFrom(dir: string, { summary, list, lines, yaml, outline }: Insp
   return { end, init: { out: path.dirname(dir), runId: end.run, start, outline } }
 }
 
-async function rebuild(dir: string, found: Inspected, progress?: Progress): Promise<RunSummary> {
+async function rebuild(
+  dir: string,
+  found: Inspected,
+  progress?: Progress,
+  joined: readonly StageReport[] = [],
+): Promise<RunSummary> {
   const { init, end } = restoredFrom(dir, found)
   const results = new ResultsFolder(dir, init)
   try {
     await restoreOwn(results)
     await restore(results, dir, found, init.start, progress)
+    for (const report of joined) results.addUndelivered(report)
     await writeOutline(dir, init.outline)
     return await results.finish(end)
   } finally {
@@ -145,6 +165,7 @@ async function restore(
     if (sequence <= last) continue
     for (const report of await readReports(dir, files)) results.addUndelivered(stageReport(report))
   }
+  for (const edition of await readEditions(dir, start)) results.addUndelivered(edition)
 }
 
 /** Restores the folder to its state after the given decisions, in order. Removes everything later. */

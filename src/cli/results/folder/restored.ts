@@ -8,7 +8,7 @@ import type { DecisionLine } from '../analysis/record.ts'
 import type { AgentReport } from './agent-report.ts'
 import { ResultsError } from './errors.ts'
 
-export type Report = Pick<AgentReport, 'agent' | 'sequence' | 'payload'>
+export type Report = Pick<AgentReport, 'agent' | 'process' | 'sequence' | 'payload'>
 type End = Pick<RunSummary, 'run' | 'status' | 'reason' | 'unilateral'>
 
 /** Peers are known by name here. */
@@ -87,8 +87,8 @@ export function decisionOf(line: DecisionLine, here: readonly Report[], ready: r
   }
 }
 
-export function stageReport({ agent, sequence, payload }: Report): StageReport {
-  return { peer: agent, name: agent, sequence, status: 'ok', payload }
+export function stageReport({ agent, process = agent, sequence, payload }: Report): StageReport {
+  return { peer: process, name: agent, sequence, status: 'ok', payload }
 }
 
 /** `told`: what the folder says. A peer that was killed couldn't write the end, but its decisions may show it. */

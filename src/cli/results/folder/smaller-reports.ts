@@ -15,6 +15,8 @@ const OUTPUT_CHARS_MAX = 2000
 /** For `coarsened`: percentiles rise by up to 0.4 % to 6.3 %, or by up to 12.5 % and 25 %. */
 const FINE_BITS = [2, 3, 4, 5, 6]
 const COARSE_BITS = [7, 8]
+/** For editions: by up to 0.8 % to 3.2 %. */
+export const EDITION_BITS: readonly number[] = [3, 4, 5]
 const LEFT_OUT_FILE = '{"leftOut":"Too large to be sent. See the file that ends with _whole.json"}'
 
 /** In the order in which to try them. What no figure is made from goes first. */
@@ -36,12 +38,24 @@ function* rounded<Report extends { readonly result: StageResult }>(
 ): Generator<Report> {
   let last = report
   for (const bits of steps) {
-    // Operations, endpoints, steps of curves and kinds of stages all call their histograms by this name.
-    last = JSON.parse(JSON.stringify(last, (key, value) => (key === 'histogram' ? coarsened(value, bits) : value)))
+    last = withCoarseHistograms(last, bits)
 
     const percent = Math.ceil(1000 * coarsenedShare(bits)) / 10
     yield { ...last, result: withDiagnostics(last.result, [diagnostic('LATENCIES_ROUNDED', { percent })]) }
   }
+}
+
+/** An edition whose histograms are rounded by at least `bits`. */
+export function roundedEdition(result: StageResult, bits: number): StageResult {
+  const { soFar } = result
+  const roundedShare = coarsenedShare(bits)
+  if (soFar === undefined || bits === 0 || roundedShare <= (soFar.roundedShare ?? 0)) return result
+  return { ...withCoarseHistograms(result, bits), soFar: { ...soFar, roundedShare } }
+}
+
+/** Operations, endpoints, steps of curves and kinds of stages all call their histograms by the same name. */
+function withCoarseHistograms<Data>(data: Data, bits: number): Data {
+  return JSON.parse(JSON.stringify(data, (key, value) => (key === 'histogram' ? coarsened(value, bits) : value)))
 }
 
 /** All operations of a kind count in the size bucket that has most of them. */

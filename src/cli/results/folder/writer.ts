@@ -24,7 +24,7 @@ import { PERF_LOG_HEAD, perfLines } from '../tables/perf-log.ts'
 import { totalLines } from '../tables/perf-total.ts'
 import { resultsTsv } from '../tables/tsv.ts'
 import type { OpenFolder, PlanResults, ResultsEnd, ResultsInit } from '../types.ts'
-import { agentReportText, readReportsOf } from './agent-report.ts'
+import { agentReportText, readReportsOf, reportStem } from './agent-report.ts'
 import {
   agentFolder,
   type FileToWrite,
@@ -77,11 +77,16 @@ export class ResultsFolder implements OpenFolder {
   readonly #undelivered: StageReport[] = []
   /** Stages with results that aren't written yet. */
   readonly #unsaved = new Set<StageRecord>()
-  /** Agents whose results are already in each log. */
-  readonly #logged = { perf: new WeakSet<AgentStage>(), latencies: new WeakSet<AgentStage>() }
+  /** The agents whose results are already in each log, as "sequence name". */
+  readonly #logged = { perf: new Set<string>(), latencies: new Set<string>() }
+  /** Stages with an agent whose results may still be replaced. Logs only grow, so they wait for these results. */
+  readonly #unlogged = new Set<StageRecord>()
+  #isFinishing = false
   /** Stages that are already in the log of all agents together. */
   readonly #totalled = new WeakSet<StageRecord>()
-  readonly #saved = new WeakSet<AgentStage>()
+  readonly #savedRows = new WeakSet<AgentStage>()
+  /** The start of the names of the files that each report was written to. */
+  readonly #savedAs = new WeakMap<AgentStage, string>()
   #summaryDue = 0
 
   /** Unless the folder `isNew`, its old logs stay until `finish` or `replaceLogs`. */
@@ -119,13 +124,13 @@ export class ResultsFolder implements OpenFolder {
     for (const stage of this.#record.stages) if (sequences.includes(stage.sequence)) this.#unsaved.add(stage)
   }
 
-  /** Reads results again that were dropped from memory, for the stages of these reports. */
-  async #remember(reports: readonly StageReport[]): Promise<void> {
+  /** Reads results and samples again that were dropped from memory, for the stages of these reports. */
+  async #remember(reports: readonly Pick<StageReport, 'sequence'>[]): Promise<void> {
     for (const sequence of new Set(reports.map((report) => report.sequence))) {
       const stage = this.#record.stages.find((one) => one.sequence === sequence)
-      if (stage?.isForgotten !== true) continue
+      if (stage === undefined) continue
       // If that fails, the late report is ignored: the results of the others matter more.
-      const kept = await readReportsOf(this.dir, sequence).catch(() => [])
+      const kept = stage.isForgotten ? await readReportsOf(this.dir, sequence).catch(() => []) : stage.reports
       this.#record.remember(stage, kept)
     }
   }
@@ -164,7 +169,9 @@ export class ResultsFolder implements OpenFolder {
 
   async finish(end: ResultsEnd): Promise<RunSummary> {
     const undelivered = this.#undelivered.splice(0)
-    await this.#remember(undelivered)
+    this.#isFinishing = true
+    await this.#remember([...undelivered, ...this.#unlogged])
+    for (const stage of this.#unlogged) if (!stage.isForgotten) this.#unsaved.add(stage)
     this.#changed(undelivered.filter((report) => this.#record.addUndelivered(report)).map(({ sequence }) => sequence))
     await this.#saveStages()
     await this.#logs.observed.flush(true)
@@ -211,37 +218,49 @@ export class ResultsFolder implements OpenFolder {
     await mergeAhead(stage, yielder)
     // The summary is kept, and needs data that is dropped below.
     summaryOfStage(stage, this.#record)
-    for (const { result } of stage.agents) this.#heard.addResult(result)
+    for (const { result } of stage.reports) this.#heard.addResult(result)
     await writeAllWhole(this.#stageFiles(stage), yielder)
-    for (const agent of stage.agents) this.#saved.add(agent)
+    for (const row of stage.agents) this.#savedRows.add(row)
+    for (const [report, stem] of stemsOf(stage)) this.#savedAs.set(report, stem)
+
+    const settled = stage.agents.filter((row) => this.#isFinishing || !mayBeReplaced(row, stage))
+    if (settled.length < stage.agents.length) this.#unlogged.add(stage)
+    else this.#unlogged.delete(stage)
+
     const { perf, latencies } = this.#logged
-    const unlogged = (log: WeakSet<AgentStage>) => stage.agents.filter((agent) => !log.has(agent))
-    const [forPerf, forLatencies] = [unlogged(perf), unlogged(latencies)]
+    const keyOf = ({ agent }: AgentStage): string => `${stage.sequence} ${agent}`
+    const forPerf = settled.filter((row) => !perf.has(keyOf(row)))
+    const forLatencies = settled.filter((row) => !latencies.has(keyOf(row)))
     await this.#logs.perf.append(perfLines(stage.name, forPerf), yielder)
-    for (const agent of forPerf) perf.add(agent)
+    for (const agent of forPerf) perf.add(keyOf(agent))
     // Written only once, so an agent that reports later isn't included.
     if (!this.#totalled.has(stage)) {
       await this.#logs.perfOfAll.append(await totalLines(stage.name, figuredAgents(stage), yielder), yielder)
     }
     this.#totalled.add(stage)
     await this.#logs.latencies.append(latencyLines(stage, forLatencies), yielder)
-    for (const agent of forLatencies) latencies.add(agent)
+    for (const agent of forLatencies) latencies.add(keyOf(agent))
     // Samples are the largest part of a result, and they are in the logs now.
-    for (const agent of stage.agents) agent.result = { ...agent.result, perf: [] }
+    for (const agent of [...stage.agents, ...stage.reports]) agent.result = { ...agent.result, perf: [] }
   }
 
   *#stageFiles(stage: StageRecord): Generator<FileToWrite> {
     const { sequence } = stage
     const prefix = stagePrefix(sequence, stage.name)
     yield this.#file(`${prefix}_results.tsv`, () => resultsTsv(mergedStats(stage), stageSeconds(stage)))
-    for (const one of stage.agents) {
-      if (this.#saved.has(one)) continue
-      const { agent, result, late, delivered, payload } = one
-      const name = `${agentFolder(agent)}/${prefix}`
+    for (const row of stage.agents) {
+      if (this.#savedRows.has(row)) continue
+      const { stats, seconds } = row.result
+      yield this.#file(`${agentFolder(row.agent)}/${prefix}_results.tsv`, () => resultsTsv(stats, seconds))
+    }
+
+    for (const [report, name] of stemsOf(stage)) {
+      if (this.#savedAs.get(report) === name) continue
+      const { agent, result, late, delivered, payload } = report
+      const process = stage.isBeforeEditions ? undefined : report.process
       yield this.#file(`${name}_report.json`, () =>
-        agentReportText({ agent, sequence, late, undelivered: !delivered, payload }),
+        agentReportText({ agent, process, sequence, late, undelivered: !delivered, payload }),
       )
-      yield this.#file(`${name}_results.tsv`, () => resultsTsv(result.stats, result.seconds))
       for (const { field, ending } of KIND_FILES) {
         if (result[field]) yield this.#file(`${name}_${ending}`, () => `${result[field]}\n`)
       }
@@ -266,4 +285,17 @@ export class ResultsFolder implements OpenFolder {
   #file(name: string, text: () => string): FileToWrite {
     return { file: path.join(this.dir, name), text }
   }
+}
+
+/** Reports that decisions contain get their names first, so that these are the same in every folder. */
+function stemsOf({ reports, sequence, name }: StageRecord): [AgentStage, string][] {
+  const ordered = reports.toSorted((a, b) => Number(b.delivered) - Number(a.delivered))
+  return [...Map.groupBy(ordered, ({ agent }) => agent)].flatMap(([agent, own]) =>
+    own.map((report, index): [AgentStage, string] => [report, reportStem(agent, sequence, name, index)]),
+  )
+}
+
+/** A barrier under `best_effort` has only an edition of a late member. A later decision brings its final report. */
+function mayBeReplaced({ agent, result }: AgentStage, { decision }: StageRecord): boolean {
+  return result.soFar !== undefined && decision?.members.some(({ name }) => name === agent) === true
 }

@@ -1,0 +1,35 @@
+/** Which members keep the editions of an agent, and how large an edition may be. Pure. */
+
+/** Up to this many agents are all witnesses of each other. */
+const ALL_WITNESS_MAX = 12
+const WITNESSES = 3
+
+/** An agent may send 100 KB of editions a second. The rest of that is for the frames. */
+const BYTES_PER_SECOND = 96_000
+/** The key and one sample, which travel with each copy. */
+const HEAD_BYTES = 700
+
+/**
+ * `roster`: the names at the start of the plan. Neighbours in it often share a rack, so the witnesses are a quarter, a half and three
+ * quarters of the way round: of 32 agents, number 1 has 9, 17 and 25. If 9 is lost, 10 takes its place.
+ */
+export function witnessesOf(agent: string, roster: readonly string[], isPresent: (name: string) => boolean): string[] {
+  const at = roster.indexOf(agent)
+  const others = [...roster.slice(at + 1), ...roster.slice(0, at)]
+  if (roster.length <= ALL_WITNESS_MAX) return others.filter(isPresent)
+
+  const chosen: string[] = []
+  for (let number = 1; number <= WITNESSES; number++) {
+    const first = Math.round((number * roster.length) / (WITNESSES + 1)) - 1
+    const candidates = [...others.slice(first), ...others.slice(0, first)]
+    const witness = candidates.find((name) => isPresent(name) && !chosen.includes(name))
+    if (witness !== undefined) chosen.push(witness)
+  }
+  return chosen
+}
+
+/** The agent that the submitter follows sends most: its own edition to each witness, and all that it holds to the submitter. */
+export function editionShare(agents: number): number {
+  const witnesses = agents <= ALL_WITNESS_MAX ? agents - 1 : WITNESSES
+  return Math.floor(BYTES_PER_SECOND / (2 * witnesses + 1)) - HEAD_BYTES
+}

@@ -1,0 +1,96 @@
+/** A file of lines that must survive a power cut. It is synced beside its writes, so that these never wait for a sync. */
+
+import * as fs from 'node:fs'
+import path from 'node:path'
+import { promisify } from 'node:util'
+
+/** A sync is followed by a rest of this many times its duration, because the folder may be on the storage under test. */
+const REST_PER_SYNC = 4
+/** Only a power cut needs the sync: what was written survives the death of the process. */
+const REST_MS_MIN = 50
+
+// Plain descriptors: a folder may be given up without being closed.
+const open = promisify(fs.open)
+const write = promisify(fs.write)
+const truncate = promisify(fs.ftruncate)
+const sync = promisify(fs.fdatasync)
+const close = promisify(fs.close)
+
+/** The name of a new file must survive a power cut too. */
+export function syncFolder(dir: string): Promise<void> {
+  return open(dir, 'r')
+    .then((folder) => sync(folder).finally(() => close(folder)))
+    .catch(() => {})
+}
+
+export class SyncedFile {
+  /** Written since the file was opened or emptied. */
+  chars = 0
+  /** The first append since then is on the disk. */
+  hasSynced = false
+  readonly #descriptor: number
+  #timesEmptied = 0
+  #isSynced = true
+  #syncing: Promise<void> | null
+  #restsUntil = 0
+
+  /** Keeps what the file has. */
+  static async open(file: string): Promise<SyncedFile> {
+    return new SyncedFile(await open(file, 'a'), path.dirname(file))
+  }
+
+  private constructor(descriptor: number, dir: string) {
+    this.#descriptor = descriptor
+    this.#syncing = syncFolder(dir).then(() => this.#keepSyncing())
+  }
+
+  /** Writes one line for each document. Wait for each call. */
+  async append(documents: readonly unknown[]): Promise<void> {
+    // The file may end with a torn line.
+    let text = this.chars === 0 ? '\n' : ''
+    for (const document of documents) text += `${JSON.stringify(document)}\n`
+    this.chars += text.length
+
+    for (let rest = Buffer.from(text); rest.length > 0; ) {
+      rest = rest.subarray((await write(this.#descriptor, rest)).bytesWritten)
+    }
+    this.#isSynced = false
+    this.#syncing ??= this.#keepSyncing()
+  }
+
+  async empty(): Promise<void> {
+    this.#timesEmptied += 1
+    this.#isSynced = true
+    this.hasSynced = false
+    this.chars = 0
+    await truncate(this.#descriptor, 0)
+  }
+
+  /** Closes the file after its last sync. */
+  close(): void {
+    void Promise.resolve(this.#syncing)
+      .then(() => close(this.#descriptor))
+      .catch(() => {})
+  }
+
+  async #keepSyncing(): Promise<void> {
+    while (!this.#isSynced) {
+      const restMs = this.#restsUntil - performance.now()
+      if (restMs > 0) await new Promise((resolve) => setTimeout(resolve, restMs).unref())
+      if (!this.#isSynced) await this.#sync()
+    }
+    this.#syncing = null
+  }
+
+  async #sync(): Promise<void> {
+    this.#isSynced = true
+    const timesEmptied = this.#timesEmptied
+    const began = performance.now()
+    // A file system that can't sync still keeps the lines when the process dies.
+    await sync(this.#descriptor).catch(() => {})
+
+    if (timesEmptied === this.#timesEmptied) this.hasSynced = true
+    const ended = performance.now()
+    this.#restsUntil = ended + Math.max(REST_MS_MIN, REST_PER_SYNC * (ended - began))
+  }
+}

@@ -1,0 +1,14 @@
+/** How long a submitter looks for agents that it can't reach. Pure. */
+
+import type { Plan } from '../plan/mod.ts'
+
+/** A stage whose duration nobody knows is given this long. */
+const UNTIMED_STAGE_MS = 60 * 60 * 1000
+
+/** How long a plan can take until its end, as far as it says so. */
+export function longestRunMs({ stages }: Plan): number {
+  return stages.reduce((sum, { expectedSeconds, timeoutMs, spec }) => {
+    const workMs = expectedSeconds === null ? (timeoutMs ?? UNTIMED_STAGE_MS) : expectedSeconds * 1000
+    return sum + workMs + spec.barrier.barrierTimeoutMs + (spec.barrier.rejoinMs ?? 0)
+  }, 0)
+}
