@@ -8,6 +8,7 @@ import { type ArmedStage, plainResult } from '../../io/mod.ts'
 import type { IterationOutline, StageOutline } from '../model/mod.ts'
 import { describeOutside, outsideValues } from '../model/mod.ts'
 import { NEVER, type Plan, type PlanStage } from '../plan/mod.ts'
+import { decodeReport, ifReadable, isFinal } from '../results/analysis/stage-report.ts'
 import {
   isKilled,
   leftOutOf,
@@ -22,7 +23,6 @@ import {
   stepRateOf,
   type Tried,
 } from '../results/mod.ts'
-import { decodeReport, ifReadable, isFinal } from '../results/analysis/stage-report.ts'
 import { plural } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import { searchOn } from './rate-search.ts'

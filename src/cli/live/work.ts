@@ -93,7 +93,11 @@ export class WorkTally {
     // The progress of former processes has been counted, and that of the last one began at 0 again.
     const { stats, warmup } = joined?.at(-1)?.result ?? result
     const { ops, bytes, errors } = sumOf(stats)
-    const histograms = result.stats.map(({ op, totalNs, histogram }) => ({ op, totalNs, counts: decodeHistogram(histogram) }))
+    const histograms = result.stats.map(({ op, totalNs, histogram }) => ({
+      op,
+      totalNs,
+      counts: decodeHistogram(histogram),
+    }))
     part.take([ops + warmup.ops, bytes + warmup.bytes, errors + warmup.errors], binsByOp(histograms), null)
   }
 

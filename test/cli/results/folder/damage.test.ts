@@ -50,7 +50,8 @@ async function report(dir: string, more: Partial<Parameters<typeof rebuildReport
   const exit = await rebuildReport({
     dir,
     compare: [],
-    record: [], join: [],
+    record: [],
+    join: [],
     junit: null,
     failAbove: null,
     markdown: false,

@@ -140,7 +140,8 @@ it('if the folder cannot be written, the error says what to do', async () => {
   const command = {
     dir: results.dir,
     compare: [],
-    record: [], join: [],
+    record: [],
+    join: [],
     junit: null,
     failAbove: null,
     markdown: false,
