@@ -3,7 +3,8 @@
 import { createHash } from 'node:crypto'
 import type { Decision, Exclusion, Member, Policy, StartDecision } from '../../src/barrier/mod.ts'
 import { encodeReport, type ReportContent } from '../../src/cli/results/analysis/stage-report.ts'
-import { encodeHistogram, type OpStats, plainResult, type StageResult } from '../../src/io/mod.ts'
+import { encodeHistogram, type OpStats, plainResult, type SoFar, type StageResult } from '../../src/io/mod.ts'
+import { withSoFar } from '../../src/io/shared/results/editions.ts'
 import { HISTOGRAM_LENGTH, histogramIndex } from '../../src/io/shared/results/histogram.ts'
 import { classOfOldText } from '../../src/io/shared/results/old-errors.ts'
 import { barrierSpec } from '../barrier/plans.ts'
@@ -27,6 +28,8 @@ export interface Work {
   readonly warnings?: readonly string[]
   readonly output?: string
   readonly latenciesNs?: readonly number[]
+  /** Only for an edition. */
+  readonly soFar?: Partial<SoFar>
   /** Replaces parts of the result. */
   readonly result?: Partial<StageResult>
   /** Number of failed gets, by reason. */
@@ -38,6 +41,8 @@ export interface StageSketch {
   readonly policy?: Policy
   /** What each member that reported did, by name. */
   readonly works: Readonly<Record<string, Work>>
+  /** The last editions of processes that were lost, with the names of their agents. */
+  readonly lost?: readonly (readonly [string, Work])[]
   readonly leader: string
   readonly term: number
   readonly excluded?: readonly Omit<Exclusion, 'peer'>[]
@@ -86,8 +91,10 @@ export function madeUpRun(sketch: RunSketch): { start: StartDecision; decisions:
   const peerOf = (name: string): string => newPeers.get(name) ?? `peer-${name}`
   for (const [index, stage] of sketch.stages.entries()) {
     const sequence = index + 1
-    const reports = Object.entries(stage.works).map(([name, work]) => ({
-      peer: peerOf(name),
+    const { lost = [] } = stage
+    const all = [...lost, ...Object.entries(stage.works)]
+    const reports = all.map(([name, work], at) => ({
+      peer: all.findIndex(([one]) => one === name) === at ? peerOf(name) : `peer-${name}-${sequence}`,
       name,
       sequence,
       status: work.failed === undefined ? ('ok' as const) : ('failed' as const),
@@ -98,7 +105,7 @@ export function madeUpRun(sketch: RunSketch): { start: StartDecision; decisions:
         skipped: work.skipped,
         ioRate: work.ioRate,
         commands: work.commands,
-        result: resultOf(work, startAt + skewOf(name)),
+        result: (at < lost.length ? editionOf : resultOf)(work, startAt + skewOf(name)),
       }),
     }))
     const excluded = (stage.excluded ?? []).map((one) => ({ peer: peerOf(one.name), ...one }))
@@ -148,6 +155,10 @@ function specOf({ stages, yaml = 'stages: made up' }: RunSketch): StartDecision[
     wanted: { kind: 'all' },
     agentReadyTimeoutMs: 30_000,
   }
+}
+
+function editionOf(work: Work, startAt: number): StageResult {
+  return withSoFar(resultOf(work, startAt), work.soFar)
 }
 
 function resultOf(work: Work, startAt: number): StageResult {

@@ -36,7 +36,7 @@ export interface AgentResult {
 
 /** What the agents reported about one iteration. */
 export interface Reports {
-  /** The agents whose work is in the figures. */
+  /** The processes whose work is in the figures. */
   readonly figured: readonly AgentResult[]
   /** Also those that were too late, or whose work is listed separately. */
   readonly all: readonly AgentResult[]
@@ -58,7 +58,10 @@ export interface StageFacts {
 export interface Findings<Own = object> {
   /** Its fields in an entry of `stages` in summary.json. All are optional, and have a description for the manual. */
   readonly fields?: z.ZodRawShape
-  /** Joins the results of the agents whose work is in the figures. The schema of their fields is in src/io/kinds/KIND/data.ts. */
+  /**
+   * Joins the results of the processes whose work is in the figures: several for an agent that was restarted, and an edition for one
+   * that was lost. The schema of their fields is in src/io/kinds/KIND/data.ts.
+   */
   join?(agents: readonly AgentResult[]): Own
   /** Its rows in the table of metrics. Each row says how iterations are joined. */
   readonly metrics?: Readonly<Record<string, MetricOf<StageWith<Own>>>>

@@ -21,7 +21,9 @@ export const figuresSchema = z.object({
   count: number.describe('operations that succeeded'),
   bytes: number.describe('bytes transferred by them'),
   errors: number.describe('failed operations; not in rates, and only in latencies if they had no answer'),
-  unanswered: number.optional().describe('operations that timed out or still waited at the end'),
+  unanswered: number
+    .optional()
+    .describe('operations that timed out or still waited at the end, or in the last edition of a lost process'),
   opsPerSecond: number.describe('`count` / `seconds` of the stage'),
   mibPerSecond: number.describe('MiB/s: `bytes` / 1,048,576 / `seconds`'),
   meanUs: number.describe('exact mean latency'),
@@ -99,10 +101,10 @@ export const agentSchema = z.object({
     .optional()
     .describe('if it came back during the iteration: its last process began this long after `startedAt`'),
   processes: z
-    .array(z.object({ fromMs: number, untilMs: number, isFinal: z.boolean() }))
+    .array(z.object({ fromMs: number, untilMs: number, isFinal: z.boolean(), roundedShare: number.optional() }))
     .optional()
     .describe(
-      'if it was lost, stopped or restarted: the time of each process whose work this row contains, after `startedAt`. Without `isFinal`, that is its last [edition](policies.md#the-work-of-a-lost-process)',
+      'if it was lost, stopped or restarted: the time of each process whose work this row contains, after `startedAt`. Without `isFinal`, that is its last [edition](policies.md#the-work-of-a-lost-process), whose percentiles may be too high by `roundedShare`',
     ),
   exitCode: number.nullable().describe('of a custom command'),
   cpu: z

@@ -1,6 +1,6 @@
 /** Says when agents were away, and which iterations lack their work. Pure. */
 
-import type { Absence, RunSummary } from '../model/mod.ts'
+import { type Absence, lacksWork, type RunSummary } from '../model/mod.ts'
 import { formatSeconds, formatTimeOfDay, listed, plural } from '../shared/format.ts'
 import type { Row, ShownCheck, Table } from './shown.ts'
 import { textColumns } from './tables.ts'
@@ -17,16 +17,13 @@ export function shownReturns(run: RunSummary): ShownCheck[] {
   return [...Map.groupBy(returns, ({ isInTime }) => isInTime)].flatMap(([isInTime, own]) => {
     const how = isInTime ? 'came back within rejoin' : 'came back later than rejoin allows'
     const texts = own.map((one) => {
-      const lacking =
-        one.lacking.length === 0
-          ? ''
-          : `. Its work is not${isPart(one, run) ? ' whole' : ''} in ${lackingText([one], run)}`
+      const lacking = one.lacking.length === 0 ? '' : `. ${whatLacks(one, run)} ${lackingText([one], run)}`
       const since = `from ${formatTimeOfDay(one.from)} UTC`
       return `${one.agent} was away for ${formatSeconds(secondsOf(one))} ${since}, and ${how}${lacking}`
     })
     const agents = plural(new Set(own.map(({ agent }) => agent)).size, 'agent')
     const longest = formatSeconds(Math.max(...own.map(secondsOf)))
-    const all = `${agents} ${how}, after up to ${longest}. Work is missing in ${lackingText(own, run)}`
+    const all = `${agents} ${how}, after up to ${longest}. They missed time in ${lackingText(own, run)}`
     return (texts.length > LINES_MAX ? [all] : texts).map((text) => ({ ...(isInTime ? IN_TIME : TOO_LATE), text }))
   })
 }
@@ -43,12 +40,16 @@ export function absencesTable(run: RunSummary): Table {
     ]
     return { cells: texts.map((text) => ({ text })) }
   })
-  const columns = textColumns('agent', 'from (UTC)', 'until', 'away for', 'came back', 'work is missing in')
+  const columns = textColumns('agent', 'from (UTC)', 'until', 'away for', 'came back', 'missed time in')
   return { title: 'Agents that were away', isExact: true, columns, rows }
 }
 
-function isPart({ agent, lacking }: Absence, { stages }: RunSummary): boolean {
-  return stages.some(({ sequence, partial }) => lacking.includes(sequence) && partial.includes(agent))
+function whatLacks({ agent, lacking }: Absence, { stages }: RunSummary): string {
+  const inPart = stages.filter(({ sequence, partial }) => lacking.includes(sequence) && partial.includes(agent))
+  if (inPart.length === 0) return 'Its work is not in'
+
+  const isKnown = inPart.every(({ unseen }) => unseen?.every((one) => one.agent !== agent || !lacksWork(one)))
+  return isKnown ? 'Its absence lowers the totals of' : 'Its work is not whole in'
 }
 
 function secondsOf({ from, until }: Absence): number {

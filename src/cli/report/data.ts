@@ -114,7 +114,7 @@ function notesOf(clock: Moments, series: readonly StageSeries[], histograms: num
   const step = series[0]?.step
   const notes = [
     `All times use ${clock.reference}'s clock; the other hosts' clock offsets are corrected.`,
-    "Rates are based on the slowest agent's run time. Time spent waiting at barriers isn't counted.",
+    "Rates are based on the slowest agent's run time, with its absences. Time spent waiting at barriers isn't counted.",
     'Percentiles cover all operations of all agents (merged histograms, not averages).',
   ]
   if (clock.unknown.length > 0) {

@@ -5,6 +5,7 @@ import {
   describeValue,
   FINDINGS,
   isMeasurement,
+  isReleased,
   metricOf,
   type Reading,
   readingIn,
@@ -14,7 +15,7 @@ import {
   speedOf,
   VERDICTS,
 } from '../model/mod.ts'
-import { formatBytes, formatCount, formatShare, formatValue, plural, withoutZeros } from '../shared/format.ts'
+import { formatBytes, formatCount, formatShare, formatValue, listed, plural, withoutZeros } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import type { Part } from './charts.ts'
 import type { Figure, Headline, Line } from './shown.ts'
@@ -115,14 +116,25 @@ function agentsIn(results: readonly StageSummary[]): { fewest: number; all: numb
 
 function whoseWork(results: readonly StageSummary[]): Line[] {
   const { fewest, all } = agentsIn(results)
-  const isResumed = ({ agents, partial }: StageSummary): boolean =>
-    agents.some((one) => !one.partial && partial.includes(one.name))
+  const inPart = results
+    .filter(isReleased)
+    .flatMap(({ agents, partial }) => agents.filter(({ name }) => partial.includes(name)))
+  // Results up to format 5 only have the last process of each agent.
+  const {
+    away = [],
+    resumed = [],
+    stopped = [],
+  } = Object.groupBy(inPart, ({ processes, partial }) => {
+    if (processes?.[0]?.fromMs === 0) return 'away'
+    return partial ? 'stopped' : 'resumed'
+  })
+  const names = [...new Set(away.map(({ name }) => name))]
+
   const texts = [
     ...(fewest < all ? [`the work of ${fewest} of ${plural(all, 'agent')}`] : []),
-    ...(results.some((one) => one.outcome === 'aborted' || (one.partial.length > 0 && !isResumed(one)))
-      ? ['stopped early']
-      : []),
-    ...(results.some(isResumed) ? ['agents that came back count only since their return'] : []),
+    ...(stopped.length > 0 || !results.every(isReleased) ? ['stopped early'] : []),
+    ...(names.length > 0 ? [`${listed(names)} worked for a part of the time`] : []),
+    ...(resumed.length > 0 ? ['agents that came back count only since their return'] : []),
   ]
   return texts.map((text) => ({ text, tone: 'warning' }))
 }

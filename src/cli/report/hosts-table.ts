@@ -2,6 +2,7 @@
 
 import { countsInTotals } from '../../io/mod.ts'
 import type { RunSummary, StageSummary } from '../model/mod.ts'
+import { isCompared } from '../shared/compared-agents.ts'
 import { formatCount } from '../shared/format.ts'
 import { medianOf, sum } from '../shared/numbers.ts'
 import type { Part } from './charts.ts'
@@ -55,7 +56,7 @@ export function hostsTable(parts: readonly Part[], { machines }: Pick<RunSummary
 
 function rowsOf({ name: stage, chosen: { results, slow = [] } }: Part, labelOf: (agent: string) => string): Row[] {
   if (slow.length === 0) return []
-  const all = results.flatMap(({ agents, counted }) => agents.filter(({ name }) => counted.includes(name)))
+  const all = results.flatMap((result) => result.agents.filter((one) => isCompared(result, one)))
   const others = [...new Set(all.map(({ name }) => name))].filter((name) => !slow.includes(name))
   const each = (names: readonly string[]) => names.map((name) => ({ label: labelOf(name), names: [name] }))
   const together = (names: readonly string[], what: string) =>

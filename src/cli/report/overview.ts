@@ -111,7 +111,8 @@ function incompleteLine(stage: StageSummary, began: number): Line {
   const { sequence, name, outcome, counted, partial, seconds } = stage
   const of = (count: number): string =>
     count === began ? plural(count, 'agent') : `${count} of ${plural(began, 'agent')}`
-  const how = stage.agents.some(({ lateByMs }) => lateByMs !== undefined) ? 'for a part of the time' : 'stopped early'
+  const wereAway = stage.unseen !== undefined || stage.agents.some(({ lateByMs }) => lateByMs !== undefined)
+  const how = wereAway ? 'for a part of the time' : 'stopped early'
   const stopped =
     counted.length === 0 ? `${of(partial.length)}, ${how}` : `${of(counted.length)}, ${partial.length} ${how}`
   const parts = [

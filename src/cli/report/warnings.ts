@@ -98,8 +98,13 @@ export function warningOf(group: readonly Found[], run: Run): Warning[] {
   if (first === undefined) return []
   const rule = ruleOf(first.code)
   const own = group.filter(({ code }) => code === first.code)
-  const consequence = group.length > own.length ? rule?.consequence : undefined
-  const stages = stageNames(new Set((consequence === undefined ? own : group).map(({ sequence }) => sequence)), run)
+  const sequencesOf = (found: readonly Found[]): Set<number> => new Set(found.map(({ sequence }) => sequence))
+  const lacking = sequencesOf(group.filter(({ code }) => code !== first.code))
+  const consequence = lacking.size > 0 ? rule?.consequence : undefined
+  // The stage in which an agent was lost usually has its work, and only the later ones lack it.
+  const isOnlyLater = consequence !== undefined && own.some(({ sequence }) => !lacking.has(sequence))
+  const when = isOnlyLater ? ` in ${listed(stageNames(sequencesOf(own), run))}` : ''
+  const stages = stageNames(consequence === undefined ? sequencesOf(own) : lacking, run)
   const concerned = new Set(own.flatMap(({ agents }) => agents))
   const agents = run.agents.filter((name) => concerned.has(name))
   // If some agents are missing or failed, a reader needs to know where to look.
@@ -111,7 +116,7 @@ export function warningOf(group: readonly Found[], run: Run): Warning[] {
   const { code, severity, text, advice } = rule === undefined ? first : joined
   const more =
     consequence === undefined ? '' : `. ${fillIn(consequence, { them: agents.length === 1 ? 'it' : 'them' })}`
-  return [{ code, severity, text: text + more + worstOf(own, rule?.worstBy), advice, stages }]
+  return [{ code, severity, text: text + when + more + worstOf(own, rule?.worstBy), advice, stages }]
 }
 
 /** Numbers that differ become a range: "2.3 to 3.5". */

@@ -43,7 +43,7 @@ function leftToUser(
 ): string[] {
   if (summary === null || planId === undefined) return []
   const reached = stages.slice(0, summary.stages.length)
-  const cleanupAt = reached.findLastIndex(({ cleans }, at) => cleans && summary.stages[at]?.missing.length === 0)
+  const cleanupAt = reached.findLastIndex(({ cleans }, at) => cleans && !lacksReports(summary.stages[at]))
   const uncleaned = reached.slice(cleanupAt + 1)
   // An agent that was lost in a cleanup may have deleted all of its share, or nothing.
   const isUnsure = uncleaned.some(({ cleans }) => cleans)
@@ -125,9 +125,7 @@ function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): stri
     const hasWorked = sinceCleanup.some((stage) => !plan.stages[stage.sequence - 1]?.validates)
     // Without a quorum, the stage that was running may be missing from the results.
     const mayHaveWorked = summary.status === 'quorum_lost' && summary.stages.length > 0
-    const lacksDeletes = sinceCleanup.some(
-      ({ sequence, missing }) => plan.stages[sequence - 1]?.cleans && missing.length > 0,
-    )
+    const lacksDeletes = sinceCleanup.some((stage) => plan.stages[stage.sequence - 1]?.cleans && lacksReports(stage))
     if (lacksDeletes) return 'may have left objects'
     if (hasWorked || mayHaveWorked) return amountOf(sinceCleanup, summary.agents, summary.status === 'quorum_lost')
   }
@@ -137,6 +135,12 @@ function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): stri
   const unreached = lostAgents(summary).filter((agent) => !cleaners.some((other) => hostOf(other) === hostOf(agent)))
   if (cleanupAt < 0 || unreached.length === 0 || !hasOwnFiles(plan, summary.agents)) return null
   return `${amountOf(summary.stages, unreached, true)} of ${someOf(unreached)}`
+}
+
+/** An agent has no report, or only an edition, so it may have done more than the results say. */
+function lacksReports(stage: StageSummary | undefined): boolean {
+  if (stage === undefined || stage.missing.length > 0) return true
+  return stage.agents.some(({ processes }) => processes?.at(-1)?.isFinal === false)
 }
 
 function hasCleaned({ outcome, agents, missing, ops }: StageSummary): boolean {
@@ -157,7 +161,7 @@ function amountOf(stages: readonly StageSummary[], names: readonly string[], has
   const bytes = (total(['put', 'copy'], 'bytes') * objects) / created
   const isShort =
     hasGaps ||
-    stages.some(({ missing, agents }) => missing.length > 0 || agents.some(({ lateByMs }) => lateByMs !== undefined))
+    stages.some((stage) => lacksReports(stage) || stage.agents.some(({ lateByMs }) => lateByMs !== undefined))
   return `has left ${isShort ? 'at least' : 'about'} ${plural(objects, 'object')} (${formatBytes(bytes)})`
 }
 

@@ -14,7 +14,7 @@ import {
   whole,
 } from '../../model/findings.ts'
 import { formatShare, plural } from '../../shared/format.ts'
-import { meanOfAll } from '../../shared/numbers.ts'
+import { meanOfAll, sum } from '../../shared/numbers.ts'
 
 const number = z.number()
 
@@ -93,14 +93,27 @@ export const accelerators = {
 
 /** All agents have the same number of accelerators. */
 function join(agents: readonly AgentResult[]): Own {
-  const all = agents.flatMap(({ result }) => result.accelerators ?? [])
-  if (all[0] === undefined) return {}
-  const { count, needed } = all[0]
-  const busy = meanOfAll(all.map((one) => one.busy))
+  const paced = agents.filter(({ result }) => result.accelerators !== undefined)
+  const first = paced[0]?.result.accelerators
+  if (first === undefined) return {}
+
+  const { count, needed } = first
+  const all = [...Map.groupBy(paced, ({ agent }) => agent).values()]
+  const busy = meanOfAll(all.map(busyOf))
   // A read that fails may be quick, but feeds nobody.
   const hasErrors = agents.some(({ result }) => result.stats.some(({ errors }) => errors > 0))
   const isFed = busy !== null && busy >= needed && !hasErrors
   return { accelerators: { count: count * all.length, busy, needed, isFed } }
+}
+
+/** Of one agent, in the time that its processes were there. One that was lost before its second batch has no value. */
+function busyOf(processes: readonly AgentResult[]): number | null {
+  const known = processes.flatMap(({ result: { accelerators, seconds } }) =>
+    accelerators?.busy == null ? [] : { busy: accelerators.busy, seconds },
+  )
+  const seconds = sum(known, (one) => one.seconds)
+  if (known.length < 2 || seconds === 0) return known[0]?.busy ?? null
+  return sum(known, (one) => one.busy * one.seconds) / seconds
 }
 
 function claims(iterations: readonly Stage[]): Claim[] {

@@ -1,6 +1,8 @@
-/** Result format 5 counts some figures differently. That alone is no change of the storage. Pure. */
+/** Result formats 5 and 6 count some figures differently. That alone is no change of the storage. Pure. */
 
-import { metricOf, type StageSummary } from '../../model/mod.ts'
+import { PAUSE_MS_MIN } from '../../../io/mod.ts'
+import { metricOf, readingIn, type StageSummary } from '../../model/mod.ts'
+import { isBelowRate } from '../../results/analysis/step-load.ts'
 import { sum } from '../../shared/numbers.ts'
 import { SAME_SHARE } from './changes.ts'
 import type { Subject } from './subjects.ts'
@@ -10,25 +12,112 @@ export interface Recounted {
   readonly how: string
   /** The figure of the older format may look better by up to this factor. */
   readonly factor: number
+  /** It may also look worse, by any factor. */
+  readonly mayLookWorse?: boolean
 }
 
-/** Null unless the two runs have counted this figure differently. `op`: null for all operations. */
-export function recounted(pair: readonly (Subject | undefined)[], metric: string, op: string | null): Recounted | null {
-  const [older, newer] = [false, true].map((counts) => pair.find((one) => one?.countsWaiting === counts))
-  if (older === undefined || newer === undefined) return null
+type Rule = (older: Subject, newer: Subject, metric: string, op: string | null) => Recounted | null
+
+const ANY = Number.POSITIVE_INFINITY
+
+/** Each with the format that introduced it. */
+const RULES: readonly (readonly [number, Rule])[] = [
+  [5, waitingCounts],
+  [6, oneSchedule],
+  [6, dueCounts],
+  [6, wholeTime],
+  [6, feltPause],
+  [6, lostWorkCounts],
+]
+
+/** The rules by which two runs may have counted this figure differently. `op`: null for all operations. */
+export function recounted(a: Subject, b: Subject, metric: string, op: string | null): Recounted[] {
+  const older = a.format < b.format ? a : b
+  const newer = older === a ? b : a
+  const between = RULES.filter(([format]) => older.format < format && format <= newer.format)
+  return between.flatMap(([, rule]) => rule(older, newer, metric, op) ?? [])
+}
+
+/** By how much these rules alone may make `base` look better than `other`. */
+export function factorOfFormats(
+  base: Subject | undefined,
+  other: Subject | undefined,
+  metric: string,
+  op: string | null,
+): number {
+  if (base === undefined || other === undefined) return 1
+
+  const rules = recounted(base, other, metric, op)
+  if (base.format > other.format) return rules.some(({ mayLookWorse }) => mayLookWorse) ? ANY : 1
+  return rules.reduce((product, { factor }) => product * factor, 1)
+}
+
+const isRate = (metric: string): boolean => metric === 'ops' || metric === 'throughput'
+const isLatency = (metric: string): boolean => metricOf(metric)?.unit === 'us'
+
+function isPaced({ results }: Subject): boolean {
+  return results.some(({ agents }) => agents.some(({ latencyFrom }) => latencyFrom === 'intended_start'))
+}
+
+/** With a schedule for each lane, operations waited for their own lane while others were free. That also lowered what a search found. */
+function oneSchedule(older: Subject, _: Subject, metric: string): Recounted | null {
+  const wasHeldBack = older.results.some((one) => one.ioRate !== undefined || isBelowRate(one))
+  if (!isPaced(older) || !(isLatency(metric) || (isRate(metric) && wasHeldBack))) return null
+  return { how: 'gives each operation of a fixed rate to the next free lane', factor: 1, mayLookWorse: true }
+}
+
+function dueCounts(older: Subject, newer: Subject, metric: string, op: string | null): Recounted | null {
+  if (!isPaced(newer) || !isLatency(metric)) return null
+
+  // An older run that kept its rate had no such operations to leave out.
+  const leftOut = older.results.some(isBelowRate) && has(newer, 'unanswered', op)
+  // Failover tests at a fixed rate measured from the actual start of each operation.
+  if (!leftOut && isPaced(older)) return null
+  return { how: 'counts the wait of every operation that was due, also if it was never sent', factor: ANY }
+}
+
+/** Lanes that began late shortened the older run's time. Its true time was no longer than its agents worked. */
+function wholeTime(older: Subject, newer: Subject, metric: string): Recounted | null {
+  const newerSeconds = Math.max(0, ...newer.results.map(({ seconds }) => seconds))
+  const factors = older.results.map(({ seconds, agents }) => {
+    const worked = Math.max(0, ...agents.map(({ startedAt, endedAt }) => (endedAt - startedAt) / 1000))
+    return seconds === 0 ? 1 : Math.min(newerSeconds, worked) / seconds
+  })
+  const factor = isRate(metric) ? Math.max(1, ...factors) : 1
+  return factor > 1 + SAME_SHARE ? { how: "divides its work by the stage's whole time", factor } : null
+}
+
+/** By the newer rule, the older run's pause would be at least as long as its slowest operation. */
+function feltPause(older: Subject, newer: Subject, metric: string, op: string | null): Recounted | null {
+  const pauseOf = ({ metrics }: Subject): number => readingIn(metrics, 'pause', op)?.value ?? 0
+  if (metric !== 'pause' || pauseOf(older) + pauseOf(newer) === 0) return null
+
+  const slowest = Math.max(0, ...older.results.flatMap(({ ops }) => ops.map(({ maxUs }) => maxUs / 1e6)))
+  const factor = 1000 * slowest > PAUSE_MS_MIN ? Math.max(1, slowest / pauseOf(older)) : 1
+  return { how: 'measures a pause as a client felt it', factor, mayLookWorse: true }
+}
+
+function lostWorkCounts(older: Subject): Recounted | null {
+  const lacksWork = older.results.some(({ excluded, counted }) => excluded.some(({ name }) => !counted.includes(name)))
+  return lacksWork ? { how: 'keeps the work of lost processes in its figures', factor: ANY, mayLookWorse: true } : null
+}
+
+function has({ results }: Subject, key: 'errors' | 'unanswered', op: string | null): boolean {
+  return results.some(({ ops }) => ops.some((one) => (op ?? one.op) === one.op && (one[key] ?? 0) > 0))
+}
+
+function waitingCounts(older: Subject, newer: Subject, metric: string, op: string | null): Recounted | null {
   const { ofOp, takesWorst, tail } = metricOf(metric) ?? {}
-  const has = ({ results }: Subject, key: 'errors' | 'unanswered'): boolean =>
-    results.some(({ ops }) => ops.some((one) => (op ?? one.op) === one.op && (one[key] ?? 0) > 0))
-  if (tail !== undefined && has(newer, 'unanswered')) {
+  if (tail !== undefined && has(newer, 'unanswered', op)) {
     // Without failures, the older run had no such operations to leave out.
-    const factor = has(older, 'errors') ? Number.POSITIVE_INFINITY : 1
+    const factor = has(older, 'errors', op) ? ANY : 1
     return { how: 'has operations without an answer in its latencies', factor }
   }
   if (ofOp !== undefined && takesWorst) {
     const varies = newer.metrics.some(({ name, worstIn }) => name === metric && worstIn !== undefined)
-    return varies ? { how: `takes the worst run for ${metric}`, factor: Number.POSITIVE_INFINITY } : null
+    return varies ? { how: `takes the worst run for ${metric}`, factor: ANY } : null
   }
-  const factor = metric === 'ops' || metric === 'throughput' ? Math.max(1, ...older.results.map(overstated)) : 1
+  const factor = isRate(metric) ? Math.max(1, ...older.results.map(overstated)) : 1
   return factor > 1 + SAME_SHARE
     ? { how: 'keeps operations that ended after the stage out of its rates', factor }
     : null

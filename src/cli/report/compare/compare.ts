@@ -13,7 +13,7 @@ import {
 import { describeDamage, type PerfRow } from '../../results/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { warningOf } from '../warnings.ts'
-import { recounted } from './across-formats.ts'
+import { factorOfFormats, recounted } from './across-formats.ts'
 import { SAME_SHARE } from './changes.ts'
 import {
   type ComparedRun,
@@ -236,9 +236,10 @@ function measureOf(
     change === null || isCount || base === undefined || other === undefined
       ? null
       : noiseBetween(base, other, metric, op, change)
-  const { factor = 1 } = (!isCount && other?.countsWaiting && recounted([base, other], metric, op)) || {}
+  const factor = isCount ? 1 : factorOfFormats(base, other, metric, op)
   const own = change === null || factor === 1 ? change : withoutFactor(change, factor, rule.better)
-  const isSame = first === last || (own !== null && Math.abs(own) < Math.max(SAME_SHARE, noise ?? 0))
+  const isExplained = first === 0 && factor === Number.POSITIVE_INFINITY && rule.better === 'lower'
+  const isSame = first === last || isExplained || (own !== null && Math.abs(own) < Math.max(SAME_SHARE, noise ?? 0))
   const isBetter = rule.better === 'higher' ? last > first : last < first
   const measure: ComparedMeasure = {
     name: USUAL.find((one) => one.metric === metric)?.name ?? rule.title,
@@ -257,20 +258,23 @@ function measureOf(
 /** What is left of a change for the worse if the first value looked better by `factor`. */
 function withoutFactor(change: number, factor: number, better: 'higher' | 'lower'): number {
   return better === 'higher'
-    ? Math.max(change, Math.min(0, (1 + change) * factor - 1))
+    ? Math.max(change, Math.min(0, ((1 + change) * factor || 0) - 1))
     : Math.min(change, Math.max(0, (1 + change) / factor - 1))
 }
 
 /** One sentence for each way in which the formats of the first and the last run have changed figures. */
 function recounts(first: Subjects, last: Subjects, called: readonly string[]): string[] {
   const found = [...first].flatMap(([name, base]) => {
-    const metrics = new Set([...base.main, ...base.followed.map((one) => one.name), 'ops', 'p99'])
-    const hows = [...metrics].flatMap((metric) => recounted([base, last.get(name)], metric, null)?.how ?? [])
-    return hows.map((how) => ({ name, text: `only ${called.at(base.countsWaiting ? 0 : -1)} ${how}` }))
+    const metrics = new Set([...base.main, ...base.followed.map((one) => one.name), 'ops', 'p99', 'pause'])
+    const other = last.get(name)
+    if (other === undefined) return []
+
+    const rules = [...metrics].flatMap((metric) => recounted(base, other, metric, null))
+    return rules.map(({ how }) => ({ name, text: `only ${called.at(base.format > other.format ? 0 : -1)} ${how}` }))
   })
   return [...Map.groupBy(found, ({ text }) => text)].map(
     ([text, own]) =>
-      `the result formats differ: ${text}, which changes ${listed([...new Set(own.map(({ name }) => name))])}`,
+      `the result formats differ: ${text}, which may change ${listed([...new Set(own.map(({ name }) => name))])}`,
   )
 }
 

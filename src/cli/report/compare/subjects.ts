@@ -36,8 +36,8 @@ export interface ComparedRun {
 export interface Subject {
   /** The same for all steps of a curve. */
   readonly part: string
-  /** By the format of its run. */
-  readonly countsWaiting: boolean
+  /** The result format of its run. */
+  readonly format: number
   /** Metrics that are judged, the headline first; none if it isn't a measurement. */
   readonly main: readonly string[]
   /** What a trend follows, the headline first. Empty unless it ran to its end, and is the answer of its part. */
@@ -93,7 +93,6 @@ export function startOf({ stages }: RunSummary): number | null {
 
 /** By name, in order. Names can repeat: the second stage of a name becomes `name (2)`. */
 export function subjectsOf({ format, stages, answers, outline }: RunSummary, log: readonly PerfRow[] = []): Subjects {
-  const rules = { countsWaiting: countsWaiting(format) }
   const samples = samplesOf(stages, log)
   const subjects = new Map<string, Subject>()
   const add = (
@@ -108,16 +107,16 @@ export function subjectsOf({ format, stages, answers, outline }: RunSummary, log
     // Logs only stand for a single iteration.
     const [only] = results.length === 1 ? results.filter((one) => !FINDINGS.some((kind) => kind.endsAtOnce?.(one))) : []
     const own = samples.filter(({ sequence, agent }) => sequence === only?.sequence && only.counted.includes(agent))
-    subjects.set(name, { part, ...rules, main, followed, metrics, errors: errorsOf(results), results, samples: own })
+    subjects.set(name, { part, format, main, followed, metrics, errors: errorsOf(results), results, samples: own })
     const ofOps = main.filter((metric) => metricOf(metric)?.ofOp !== undefined)
     for (const [job, alone] of jobsIn(results)) {
       const measured = {
-        metrics: joinReadings(alone, rules.countsWaiting),
+        metrics: joinReadings(alone, countsWaiting(format)),
         errors: errorsOf(alone),
         results: alone,
         samples: [],
       }
-      subjects.set(`${name}, ${job}`, { part, ...rules, main: ofOps, followed: [], ...measured })
+      subjects.set(`${name}, ${job}`, { part, format, main: ofOps, followed: [], ...measured })
     }
   }
   for (const { sequence, name, metrics } of stages) {

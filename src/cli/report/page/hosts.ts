@@ -1,5 +1,6 @@
 /** A bar for each agent and measured stage, the slowest first, to find the one that holds the others back. */
 
+import { isCompared } from '../../shared/compared-agents.ts'
 import { formatChange, formatMicroseconds, formatRate, formatThroughput, plural } from '../../shared/format.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
 import type { ReportData, ReportStage } from '../types.ts'
@@ -50,10 +51,10 @@ function latencyIn({ diagnostics }: ReportStage): { op: string; metric: 'p50' | 
 
 /** The slowest first. `lag` orders hosts of all stages: the higher, the slower. */
 function hostsOf(stage: ReportStage) {
-  const { agents, counted, medianRate, diagnostics } = stage
+  const { agents, medianRate, diagnostics } = stage
   const latency = latencyIn(stage)
   const slow = new Set(diagnostics.flatMap(({ code, agents: names }) => (code.startsWith('SLOW_AGENT') ? names : [])))
-  const included = new Set(counted)
+  const included = new Set(agents.filter((one) => isCompared(stage, one)).map(({ name }) => name))
   const hosts = agents.flatMap(({ name, ops }) => {
     if (!included.has(name) || ops.length === 0) return []
     const [rate, mibPerSecond] = [sum(ops, (one) => one.opsPerSecond), sum(ops, (one) => one.mibPerSecond)]

@@ -75,13 +75,15 @@ const FIGURES: readonly Detail<Row>[] = [
   ),
 ]
 
+function whoseTime({ processes = [], partial, lateByMs, seconds }: AgentFigures): string {
+  if (processes.length > 1) return ` (${processes.length} processes, ${formatSeconds(seconds)})`
+  if (partial) return processes[0]?.isFinal === false ? ` (known for ${formatSeconds(seconds)})` : ' (stopped early)'
+  return lateByMs === undefined ? '' : ' (since its return)'
+}
+
 const BY_AGENT: readonly Detail<Row & { readonly agent: AgentFigures }>[] = [
   STAGE,
-  [
-    'Agent',
-    ({ agent }) =>
-      `${agent.name}${agent.partial ? ' (stopped early)' : agent.lateByMs === undefined ? '' : ' (since its return)'}`,
-  ],
+  ['Agent', ({ agent }) => agent.name + whoseTime(agent)],
   ...FIGURES,
   ['CPU', ({ agent }) => cell(agent.cpu.host, formatPercent), { hint: "CPU use of the agent's whole host" }],
 ]
@@ -94,7 +96,11 @@ const STAGES: readonly Detail<ReportStage>[] = [
   ['Type', ({ type }) => type],
   ['Policy', ({ policy }) => policy],
   ['Outcome', ({ outcome }) => outcome],
-  ['Agents', ({ counted, members }) => `${counted.length} of ${members.length}`],
+  [
+    'Agents',
+    ({ counted, partial, members }) =>
+      `${counted.length + partial.length} of ${members.length}${partial.length === 0 ? '' : `, ${partial.length} in part`}`,
+  ],
   ['Run time', ({ seconds }) => cell(seconds, formatSeconds), { unit: 's' }],
   ['Barrier wait', ({ barrierWaitMs }) => cell(barrierWaitMs, formatMilliseconds), WAIT],
   ['Start skew', ({ startSpreadMs }) => cell(startSpreadMs, formatMilliseconds), SKEW],

@@ -44,7 +44,8 @@ function endingOf(name: string, { summary, decisions }: ResultFolder, moments: M
     const reason = decision.excluded.findLast((one) => one.name === name)?.reason
     // An abort excludes nobody: it names the agents that caused it, and its stragglers were simply still running.
     if (reason === undefined || (decision.kind === 'abort' && reason === 'straggler')) continue
-    return gone(name, reason, decision, moments)
+    const stage = summary.stages.find(({ sequence }) => sequence === decision.sequence)
+    return gone(name, reason, decision, moments, stage?.partial.includes(name))
   }
   const last = summary.stages.findLast(({ members }) => members.includes(name))
   if (last === undefined || last.sequence <= back || last.counted.includes(name) || summary.status === 'running') {
@@ -94,7 +95,7 @@ function interruptionsOf(name: string, sequence: number, { summary, decisions }:
     if (backIn === null || until === null || decision === undefined || reason === undefined) return []
     const back = moments.decided(backIn, until)
     const at = Math.max(workedUntil ?? moments.startOf(sequence), moments.decided(sequence, from))
-    const { fate, text } = gone(name, reason, decision, moments, workedUntil === undefined)
+    const { fate, text } = gone(name, reason, decision, moments, workedUntil === undefined || report?.partial)
     return [{ fate, text, at: Math.min(back, at), back, backIn }]
   })
 }
@@ -109,8 +110,11 @@ function laneOf(name: string, folder: ResultFolder, moments: Moments, last: Endi
     const whole = moments.workOf(sequence, name)
     const isResumed = whole !== undefined && report?.lateByMs !== undefined
     const work = isResumed ? { ...whole, from: whole.from + (report.lateByMs ?? 0) / 1000 } : whole
+    const former = isResumed ? formerWork(stage, report, whole.from) : []
     if (stage.members.includes(name)) {
-      if (work === undefined || isResumed) spans.push(silence(stage, moments, aways[0] ?? last))
+      spans.push(...former)
+      if (work === undefined || (isResumed && former[0]?.from !== whole.from))
+        spans.push(silence(stage, moments, aways[0] ?? last))
       if (work !== undefined && !isResumed) spans.push(...worked(name, stage, work, moments, aways[0] ?? last))
     }
     for (const [index, { fate, text, at, back, backIn }] of aways.entries()) {
@@ -120,7 +124,8 @@ function laneOf(name: string, folder: ResultFolder, moments: Moments, last: Endi
       const to = lostAgainAt ?? (isResumed && backIn === sequence ? back : moments.endOf(backIn))
       const [kind, what] =
         lostAgainAt === undefined ? (['wait', 'waiting for the others'] as const) : (['silent', 'no result'] as const)
-      if (to > back) spans.push({ kind, sequence: backIn, from: back, to, text: `back, ${what}` })
+      const hasWorked = former.some((one) => one.to > back && one.from < to)
+      if (to > back && !hasWorked) spans.push({ kind, sequence: backIn, from: back, to, text: `back, ${what}` })
     }
     const isGone = stage.excluded.filter((one) => one.name === name).length > aways.length
     if (work !== undefined && isResumed) spans.push(...worked(name, stage, work, moments, isGone ? last : TOOK_PART))
@@ -135,6 +140,23 @@ function laneOf(name: string, folder: ResultFolder, moments: Moments, last: Endi
       marks.push({ kind: fate, at: at ?? moments.endOf(sequence), text })
   }
   return { spans, marks }
+}
+
+/** The processes of an agent before its last one. `startAt`: the start of its stage, s. */
+function formerWork(
+  { sequence, name }: StageSummary,
+  { processes = [], lateByMs = 0 }: StageSummary['agents'][number],
+  startAt: number,
+): Span[] {
+  return processes
+    .filter(({ fromMs }) => fromMs < Math.floor(lateByMs))
+    .map(({ fromMs, untilMs }) => ({
+      kind: 'work',
+      sequence,
+      from: startAt + fromMs / 1000,
+      to: startAt + untilMs / 1000,
+      text: `${name}: worked until it was lost`,
+    }))
 }
 
 function silence(stage: StageSummary, moments: Moments, ending: Ending): Span {
@@ -156,7 +178,8 @@ function worked(
   const { sequence } = stage
   const report = stage.agents.find((one) => one.name === name)
   if (report?.partial === true) {
-    return [{ kind: 'partial', sequence, ...work, text: `${stage.name}: stopped early, ${report.reason}` }]
+    const how = report.reason === '' ? 'its work is known up to here' : `stopped early, ${report.reason}`
+    return [{ kind: 'partial', sequence, ...work, text: `${stage.name}: ${how}` }]
   }
   const failed = report?.status === 'failed'
   const text = `${stage.name}: ${failed ? `failed, ${report.reason}` : 'done'}`

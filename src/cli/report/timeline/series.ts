@@ -25,6 +25,7 @@ export function seriesOf(
   return stages.flatMap(({ sequence, from, agents }) => {
     const startOf = (agent: string) => Math.max(0, (agents.find(({ name }) => name === agent)?.from ?? from) - from)
     const own = samples.filter((one) => one.sequence === sequence)
+    // Only folders of format 5 have these rows: their samples lack the work of lost processes.
     const heard = observed.filter(({ work }) => work?.sequence === sequence)
     const names = new Set([...own.map(({ agent }) => agent), ...heard.map(({ name }) => name)])
     const rows = [...names].map((name) => {

@@ -55,7 +55,7 @@ export function withActions(
     if (action !== undefined) return action
     if (on !== null) return { name, on, atMs, ms: 0, exitCode: null, reason: `${on} never reported that it ran` }
     // Reports up to format 4 have no `commands`.
-    const isOld = isBeforeEditions && reports.length > 0 && reports.every(({ commands }) => commands === undefined)
+    const isOld = reports.length > 0 && reports.every(({ commands, result }) => commands === undefined && !result.soFar)
     if (!isOld && stage.outcome === 'aborted') return cutShort(name, atMs, reports)
     found.push(diagnose(isOld ? 'ACTION_ELSEWHERE' : 'ACTION_UNKNOWN', { name }))
     return []

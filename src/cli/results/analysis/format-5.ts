@@ -55,7 +55,9 @@ export function heardIn({ reports, isBeforeEditions }: StageRecord): HeardProces
     for (const heard of reporter.witnessed.heard) {
       const { agent, lateByMs, serial, fromMs, ms, pauses, partialOutages, failing, failures } = heard
       const key = `${agent} ${lateByMs}`
-      const hasReported = reports.some((one) => one.agent === agent && one.witnessed?.lateByMs === lateByMs)
+      const hasReported = reports.some(
+        (one) => one.agent === agent && ((one.witnessed ?? one.result).lateByMs ?? 0) === lateByMs,
+      )
       if (hasReported || serial <= (newest.get(key)?.heard.serial ?? -1)) continue
 
       const startedAt = reporter.witnessed.openedAt + fromMs

@@ -40,7 +40,7 @@ export function shiftOf(one: AgentStage, first: AgentStage): number {
 }
 
 /**
- * The work of an agent, from its processes in their order. Amounts add up. What can't be added, such as the use of CPUs, is that of the
+ * The work of an agent, from its processes in their order. Amounts add up. What can't be added, such as the number of lanes, is that of the
  * process that has measured longest. The timeline and the findings of kinds read the processes themselves.
  */
 export function joinProcesses(processes: readonly [AgentStage, ...AgentStage[]]): AgentStage {
@@ -71,6 +71,7 @@ export function joinProcesses(processes: readonly [AgentStage, ...AgentStage[]])
     ...(last.result.lateByMs !== undefined && { lateByMs: last.result.lateByMs }),
     ...(last.result.soFar && { soFar: last.result.soFar }),
     ...amountsOf(results),
+    ...evidenceOf(results, longest),
     measuring: measuringOf(results, longest),
     perf: joinSamples(processes, ({ result }) => result.perf),
   }
@@ -125,17 +126,61 @@ function trafficOf(results: readonly StageResult[]): Pick<StageResult, 'traffic'
   )
   const devices = [...byId].map(([id, seen]) => {
     const known = seen.flatMap((one) => one.requests ?? [])
-    const total = (key: keyof (typeof known)[number]): number => sum(known, (one) => one[key])
-    const requests = { stat: total('stat'), list: total('list'), setattr: total('setattr'), folders: total('folders') }
     return {
       id,
       read: sum(seen, ({ read }) => read),
       written: sum(seen, ({ written }) => written),
-      ...(known.length > 0 && { requests }),
+      ...(known[0] && { requests: withSums(known[0], known) }),
     }
   })
   const ownRead = all.some((one) => one.ownRead === null) ? null : sum(all, (one) => one.ownRead ?? 0)
   return { traffic: { devices, ownRead } }
+}
+
+/** One process that was held back, or that missed the storage, is enough for a doubt. */
+function evidenceOf(results: readonly StageResult[], longest: StageResult): Partial<StageResult> {
+  const mean = (of: (one: StageResult) => number | null | undefined): number | null => {
+    const known = results.filter((one) => one.seconds > 0 && of(one) != null)
+    if (known.length === 0) return null
+    return sum(known, (one) => one.seconds * (of(one) ?? 0)) / sum(known, (one) => one.seconds)
+  }
+  const waits = results.flatMap(({ room }) => room?.waitedMs ?? [])
+  const room = longest.room && {
+    ...longest.room,
+    busy: mean((one) => one.room?.busy),
+    throttled: mean((one) => one.room?.throttled),
+    ...(longest.room.waitedMs !== undefined && { waitedMs: Math.max(...waits) }),
+  }
+  const { reach } =
+    results.find((one) => one.reach?.missingMount ?? one.reach?.inMemory ?? one.reach?.hollowFile) ?? longest
+  const { network, nfs } = longest
+
+  return {
+    cpu: { host: mean(({ cpu }) => cpu.host), process: mean(({ cpu }) => cpu.process) },
+    ...(room && { room }),
+    ...(reach && { reach }),
+    ...(nfs && {
+      nfs: withSums(
+        nfs,
+        results.flatMap((one) => one.nfs ?? []),
+      ),
+    }),
+    ...(network && {
+      network: {
+        ...withSums(
+          network,
+          results.flatMap((one) => one.network ?? []),
+        ),
+        speedMbps: network.speedMbps,
+      },
+    }),
+  }
+}
+
+/** `one`, with the sum of `all` in place of each of its numbers. */
+function withSums<Counters extends object>(one: Counters, all: readonly Counters[]): Counters {
+  const keys = (Object.keys(one) as (keyof Counters)[]).filter((key) => typeof one[key] === 'number')
+  return { ...one, ...Object.fromEntries(keys.map((key) => [key, sum(all, (other) => Number(other[key]))])) }
 }
 
 function measuringOf(results: readonly StageResult[], longest: StageResult): Measuring {

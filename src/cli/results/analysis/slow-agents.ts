@@ -2,6 +2,7 @@
 
 import { CPU_FULL } from '../../../io/mod.ts'
 import { FINDINGS, type Figures, type KindValues, type StageSummary } from '../../model/mod.ts'
+import { isCompared } from '../../shared/compared-agents.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
 
 /** An agent that is slower than the median by this share gets a warning. */
@@ -75,8 +76,8 @@ export function lateAgentsIn(stage: Compared): Late[] {
   if (FINDINGS.some((kind) => kind.isUneven?.(stage))) return []
   const slackUs = schedulerSlack(stage)
   const found = alikeIn(stage).flatMap((agents) => {
-    const all = agents.flatMap(({ name, ops }) =>
-      stage.counted.includes(name) ? ops.map((one) => ({ ...one, name })) : [],
+    const all = agents.flatMap((agent) =>
+      isCompared(stage, agent) ? agent.ops.map((one) => ({ ...one, name: agent.name })) : [],
     )
     return [...Map.groupBy(all, ({ op }) => op).values()].flatMap((figures) =>
       lateAmong(figures, stage.seconds, slackUs),
@@ -140,9 +141,8 @@ export function slowAgentsNow(agents: readonly Running[], isUneven = false): { n
 }
 
 function ratesOf(stage: Compared): Rated[] {
-  const { agents, counted } = stage
   if (FINDINGS.some((kind) => kind.isUneven?.(stage))) return []
-  return agents
-    .filter(({ name, ops }) => counted.includes(name) && ops.length > 0)
+  return stage.agents
+    .filter((one) => isCompared(stage, one) && one.ops.length > 0)
     .map(({ name, ops }) => ({ name, rate: sum(ops, (one) => one.opsPerSecond) }))
 }

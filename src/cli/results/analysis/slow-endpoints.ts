@@ -1,6 +1,7 @@
 /** Finds endpoints, and addresses behind one name, that fail or are much slower than the others. Pure. */
 
 import { diagnose, type StageDiagnostic, type StageSummary } from '../../model/mod.ts'
+import { isCompared } from '../../shared/compared-agents.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
 import { lateAmong, schedulerSlack } from './slow-agents.ts'
 
@@ -22,7 +23,7 @@ type Compared = Pick<StageSummary, 'seconds' | 'agents' | 'counted' | 'failures'
 type Way = StageSummary['endpoints'][number] & { readonly name: string; readonly request?: string | undefined }
 
 export function endpointDiagnostics(stage: Compared): StageDiagnostic[] {
-  const agents = stage.agents.filter(({ name }) => stage.counted.includes(name))
+  const agents = stage.agents.filter((one) => isCompared(stage, one))
   const mayFail = stage.failures.some(({ classes }) => classes.some((one) => !OF_OBJECTS.includes(one)))
   const endpoints = ({ endpoints = [], hasEndpointsAlike }: Agent): Way[][] =>
     hasEndpointsAlike === true ? [endpoints.map((one) => ({ ...one, name: one.uri }))] : []

@@ -211,8 +211,13 @@ function spansOf(agent: AgentStage): Pick<StageSummary['agents'][number], 'proce
   const processes = processesOf(agent).map((one) => {
     const { fromMs, untilMs } = knownSpanOf(one.result)
     const shift = shiftOf(one, agent)
-    const isFinal = one.result.soFar === undefined
-    return { fromMs: Math.round(shift + fromMs), untilMs: Math.round(shift + untilMs), isFinal }
+    const { soFar } = one.result
+    return {
+      fromMs: Math.round(shift + fromMs),
+      untilMs: Math.round(shift + untilMs),
+      isFinal: soFar === undefined,
+      ...(soFar?.roundedShare !== undefined && { roundedShare: soFar.roundedShare }),
+    }
   })
   return { processes }
 }
@@ -233,6 +238,10 @@ function killedAt(stage: StageRecord, { kills, machines, lines, outline }: PlanR
   const starter = lines.find(({ sequence }) => sequence === stage.sequence - 1)?.leader
   const dead = (stage.decision?.excluded ?? []).flatMap(({ name, reason }) => (reason === 'dead' ? name : []))
   const killed = dead.filter((name) => {
+    // `--kill` waits for the end of the work, so an agent that was lost before it has crashed.
+    const own = figuredProcesses(stage).filter(({ agent }) => agent === name)
+    if (own.length > 0 && own.every(({ partial }) => partial)) return false
+
     // Before its first report, only the flags of the other agents are known.
     const flags = machines.has(name) ? [kills.get(name)] : [...kills.values()]
     return isKilled(name, flags, stage, starter)

@@ -48,8 +48,8 @@ function unseenOf(processes: readonly AgentStage[], losses: readonly Exclusion[]
     const own = left[0] !== undefined && isLostIn(left[0], at, lostMs) ? left.shift() : undefined
 
     if (own !== undefined) found.push(...lacksOf(own), ...afterLastReport(own, loss, lostMs))
-    // A process that ended before the load began has done nothing.
-    else if (lostMs === undefined || lostMs > 0 || mayWorkOn(loss))
+    // A process that ended before the load began has done nothing, and its successor does the work.
+    else if (lostMs === undefined || lostMs > 0 || loss.backAt === undefined)
       found.push({ why: 'no_report', fromMs: Math.max(0, Math.round((losses[at - 1]?.backAt ?? startAt) - startAt)) })
   }
 

@@ -31,7 +31,7 @@ import {
   scalingEvidence,
   unlessRounded,
 } from './limit-evidence.ts'
-import { unseenDoubt } from './unseen-limits.ts'
+import { unseenDoubt, unseenGain } from './unseen-limits.ts'
 
 /** A point that the answer is made from. */
 export interface Chosen extends Pick<AnswerPoint, 'part' | 'metrics' | 'steps' | 'isWhole'> {
@@ -70,13 +70,12 @@ export function judgeExpectations(
   chosen: readonly Chosen[],
   gaps: Gaps,
 ): Judged[] {
-  const ran = chosen.flatMap((point) => point.all)
   return expectations.flatMap((expectation) => {
     if (expectation.metric === 'efficiency') {
       const found = scalingEvidence(expectation, gaps.scaled ?? [])
       const judged = judge(
         expectation,
-        { ...found, doubt: gapIn(chosen, gaps) ?? unseenDoubt(expectation, ran) ?? found.doubt },
+        { ...found, doubt: gapIn(chosen, gaps) ?? found.doubt },
         stepValues(found.steps),
       )
       return [{ ...judged, into: chosen.at(-1)?.results.at(-1) }]
@@ -98,9 +97,10 @@ export function judgeExpectations(
       // Several parts may have the same metrics, so each result names its part.
       const part = found.worstIn ?? (concerned.some((other) => other.part !== point.part) ? point.part : undefined)
       const where = { ...stepValues(point.steps), part }
-      const doubt =
-        unseenDoubt(expectation, ran) ?? found.doubt ?? gapIn(chosen, gaps) ?? unwatchedIn(expectation, point.all)
-      const judged = judge(expectation, { ...found, doubt }, where)
+      const gain = unseenGain(expectation, found.value, point.results)
+      const unseen = gain ?? unseenDoubt(expectation, point.all)
+      const doubt = unseen ?? found.doubt ?? gapIn(chosen, gaps) ?? unwatchedIn(expectation, point.all)
+      const judged = judge(expectation, { ...found, doubt, ...(gain && { isLowerBound: true }) }, where)
       return { ...judged, into: point.isWhole ? point.results.at(-1) : undefined }
     })
   })

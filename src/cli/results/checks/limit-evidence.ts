@@ -52,9 +52,14 @@ export function unlessRounded(
 ): Evidence {
   const isPercentile = metricOf(metric)?.unit === 'us' && metric !== 'mean' && metric !== 'max'
   const roundings = results.flatMap(({ diagnostics }) => diagnostics.filter(({ code }) => code === 'LATENCIES_ROUNDED'))
-  if (!isPercentile || roundings.length === 0 || found.value === undefined) return found
+  const editions = results.flatMap(({ agents }) => agents.flatMap(({ processes = [] }) => processes))
+  const percent = Math.max(
+    0,
+    ...roundings.map(({ values }) => Number(values.percent)),
+    ...editions.map(({ roundedShare = 0 }) => Math.ceil(1000 * roundedShare) / 10),
+  )
+  if (!isPercentile || percent === 0 || found.value === undefined) return found
 
-  const percent = Math.max(...roundings.map(({ values }) => Number(values.percent)))
   const isOpen = found.value >= limit && found.value <= limit * (1 + percent / 100)
   return isOpen ? { doubt: { code: 'LIMIT_ROUNDED', values: { percent } } } : found
 }

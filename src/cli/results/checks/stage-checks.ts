@@ -6,10 +6,12 @@ import {
   checkRuleOf,
   claim,
   claimsIn,
+  claimsOfCheck,
   FINDINGS,
   isReleased,
   joinClaims,
   type StageOutline,
+  weightOf,
 } from '../../model/mod.ts'
 import { clientHadRoom } from './client-had-room.ts'
 import { complete, notRun } from './complete.ts'
@@ -45,7 +47,16 @@ export function checksOfStage({ stage, iterations, lacking, expected }: StageEvi
     ...conditionsMet(iterations.filter(({ overload }) => overload === undefined)),
     ...lacking.slice(0, 1).map(notRun),
   ]
-  return joinClaims(stage.name, [...expected, ...claims, ...unseen(claims, iterations, lacking)])
+  const checks = joinClaims(stage.name, [...expected, ...claims, ...unseen(claims, iterations, lacking)])
+  const undecided = results.find((one) => !isReleased(one) && one.outcome === 'degraded')
+  return undecided === undefined ? checks : checks.map((check) => asUnfinished(check, undecided.name))
+}
+
+/** An iteration without a decision hasn't failed: an audit, for example, might still have checked the rest of its objects. */
+function asUnfinished(check: Check, undecided: string): Check {
+  const failing = claimsOfCheck(check).filter((one) => weightOf(one) === 'failed')
+  const isEarlier = failing.some(({ iterations = [] }) => iterations.some((name) => name !== undecided))
+  return check.verdict === 'failed' && !isEarlier ? { ...check, verdict: 'unfinished' } : check
 }
 
 function claimsOf(iteration: Checked): Claim[] {

@@ -3,6 +3,7 @@
 import { timedIn } from '../../../io/mod.ts'
 import {
   type Doubt,
+  lacksWork,
   type MetricExpectation,
   metricOf,
   type StageSummary,
@@ -28,8 +29,25 @@ const CODES = {
 
 /** Undefined if the limit can be judged. */
 export function unseenDoubt(expectation: MetricExpectation, all: readonly StageSummary[]): Doubt | undefined {
+  return doubtAbout(all, (one, stage) => couldBreak(one, expectation, stage))
+}
+
+/** For a total rate that is too low, and that the work which nobody saw might raise above its limit. */
+export function unseenGain(
+  expectation: MetricExpectation,
+  value: number | undefined,
+  all: readonly StageSummary[],
+): Doubt | undefined {
+  if (value === undefined || value > expectation.limit) return undefined
+  return doubtAbout(all, (one, stage) => lacksWork(one) && onlyGains(one, expectation, stage))
+}
+
+function doubtAbout(
+  all: readonly StageSummary[],
+  matters: (one: Unseen, stage: StageSummary) => boolean,
+): Doubt | undefined {
   for (const stage of all) {
-    const concerned = (stage.unseen ?? []).filter((one) => couldBreak(one, expectation, stage))
+    const concerned = (stage.unseen ?? []).filter((one) => matters(one, stage))
     const [first] = concerned
     if (first === undefined) continue
 
@@ -42,6 +60,9 @@ export function unseenDoubt(expectation: MetricExpectation, all: readonly StageS
 
 function couldBreak(unseen: Unseen, expectation: MetricExpectation, stage: StageSummary): boolean {
   const { metric } = expectation
+  // Other counts of faults, such as lost objects, come from records that outlive a process, and say themselves if they are unknown.
+  if (metricOf(metric)?.atLeast !== undefined && !OF_TIMELINE.includes(metric)) return false
+
   switch (unseen.why) {
     case 'no_report':
     case 'worked_on':

@@ -42,6 +42,7 @@ const lost = (name: string, times = {}) => ({ excluded: [{ name, reason: 'dead',
 const restarted = (name: string, times = {}) => ({
   ...lost(name, { lostAt: STARTED_AT + 1250, backAt: STARTED_AT + 2500, dueAt: STARTED_AT + 60_000, ...times }),
   returned: [name],
+  lost: [[name, { ...gets(3), seconds: 0.3 }] as const],
 })
 const IN_TURN: readonly Sketch[] = [
   ['bc', restarted('a', { lostAt: STARTED_AT + 300, backAt: STARTED_AT + 800 })],
@@ -69,9 +70,9 @@ it('passes if agents come back within rejoin, and says when they were away', () 
       lacking: [2],
     },
   ])
-  expect(summary.stages[1]?.diagnostics.map(({ code }) => code)).toEqual(['AGENT_LOST', 'RESULTS_LACKING'])
+  expect(summary.stages[1]?.diagnostics.map(({ code }) => code)).toEqual(['AGENT_LOST', 'AGENT_KNOWN_UNTIL'])
   expect(report.overview.checks.map(({ text }) => text)).toContain(
-    'a was away for 500 ms from 08:00:00 UTC, and came back within rejoin. Its work is not in x',
+    'a was away for 500 ms from 08:00:00 UTC, and came back within rejoin. Its absence lowers the totals of x',
   )
   expect(report.overview.warnings).toEqual([])
   expect(report.agents.map(({ name, fate }) => `${name} ${fate}`)).toEqual([
@@ -80,7 +81,7 @@ it('passes if agents come back within rejoin, and says when they were away', () 
     'c took_part',
   ])
   expect(report.agents[0]?.marks.map(({ kind, at }) => `${kind} ${at}`)).toEqual(['lost 0.3', 'back 0.8'])
-  expect(report.agents[0]?.spans.slice(0, 4).map(({ kind }) => kind)).toEqual(['silent', 'away', 'wait', 'work'])
+  expect(report.agents[0]?.spans.slice(0, 4).map(({ kind }) => kind)).toEqual(['partial', 'away', 'wait', 'work'])
 })
 
 it('knows the longest pause, and names the storage once, although an agent came back', () => {
@@ -128,19 +129,25 @@ it.each<[string, readonly Sketch[], string | undefined, string, unknown]>([
   ],
   [
     'is killed, and comes back late',
-    [['bc', lost('a')], ['bc', { returned: ['a'] }], ['abc']],
+    [['abc', lost('a')], ['bc', { returned: ['a'] }], ['abc']],
     'a@x',
     'passed',
-    [[2, [1, 2]]],
+    [[2, [2]]],
   ],
   [
     'is back in the same stage, but after rejoin',
     [['bc', restarted('a', { dueAt: STARTED_AT + 2000 })], ['abc'], ['abc']],
     undefined,
-    'not_met',
+    'doubtful',
     [[1, [1]]],
   ],
-  ['restarts after its report', [['abc'], ['abc'], ['abc', restarted('a')]], undefined, 'passed', [[3, []]]],
+  [
+    'restarts after its report',
+    [['abc'], ['abc'], ['abc', { ...restarted('a'), lost: [] }]],
+    undefined,
+    'passed',
+    [[3, []]],
+  ],
   ['is lost without rejoin', [['abc'], ['abc'], ['bc', lost('a')]], undefined, 'not_met', undefined],
 ])('an agent that %s', (_, sketches, kill, verdict, away) => {
   const { summary, report } = runOf(sketches, kill)
@@ -148,7 +155,7 @@ it.each<[string, readonly Sketch[], string | undefined, string, unknown]>([
   expect(report.agents[0]?.fate).toBe(sketches.at(-1)?.[0] === 'abc' ? 'took_part' : 'lost')
 })
 
-it('counts an absence until the load is back, and judges no limit on the worst if nobody saw the whole stage', () => {
+it('counts an absence until the load is back, and judges no limit if the lost processes left no edition', () => {
   const resumed = (lateByMs: number) => gets(10, 1, { lateByMs })
   const times = { lostAt: STARTED_AT + 100, backAt: STARTED_AT + 200, dueAt: STARTED_AT + 500 }
   const excluded = [...'abc'].map((name) => ({ name, reason: 'dead', ...times }) as const)
@@ -165,7 +172,7 @@ it('counts an absence until the load is back, and judges no limit on the worst i
   }
   const limitsOf = ({ checks }: ReturnType<typeof summaryOf>) =>
     checks.flatMap(({ name, result }) => (name.endsWith('_below') ? `${name} ${result}` : []))
-  expect(limitsOf(summaryOf(450))).toEqual(['p99_below held', 'max_below unchecked'])
+  expect(limitsOf(summaryOf(450))).toEqual(['p99_below unchecked', 'max_below unchecked'])
   const late = summaryOf(700)
   expect(late.away?.map(({ from, until, isInTime }) => [(until ?? 0) - from, isInTime])).toEqual([
     [200, true],

@@ -7,7 +7,7 @@ import { judge } from '../../../../src/cli/report/compare/regressions.ts'
 import { overviewOf } from '../../../../src/cli/report/overview.ts'
 import { conclude } from '../../../../src/cli/results/analysis/answers.ts'
 import { plainResult } from '../../../../src/io/mod.ts'
-import { statsOf } from '../../samples.ts'
+import { statsOf, type Work } from '../../samples.ts'
 import { gets, planOf, summaryOf } from '../runs.ts'
 
 const stage = (keys: string): string => planOf(`name: s, type: execute, ${keys}`)
@@ -70,4 +70,30 @@ it('does not fail a comparison because only the newer format counts timeouts', (
   expect(compareRuns(older(10), newer).warnings.join()).toContain('the result formats differ')
   expect(judge(compareRuns(older(10), newer), 0.1).changes).toEqual([])
   expect(judge(compareRuns(older(0), newer), 0.1).changes.map(({ name }) => name)).toEqual(['p99'])
+})
+
+const paced = {
+  measuring: { ...plainResult({ startedAt: 0, endedAt: 1 }).measuring, latencyFrom: 'intended_start' },
+} as const
+const paused = (ms: number) => gets(100, 3000, { pauses: [{ op: 'get', fromMs: 0, ms }] })
+const ofTwo = (work: Work, last = {}) =>
+  summaryOf(stage('duration: 9s, expect: { pause_below: 9s }'), [work], { agents: ['a', 'b'], last })
+const withoutB = { works: { a: gets(100) }, excluded: [{ name: 'b', reason: 'dead' }] }
+
+it.each([
+  ['keeps the work of lost processes', () => [ofTwo(gets(100), withoutB), ofTwo(gets(100, 9))], 0],
+  ["divides its work by the stage's whole time", () => [ofTwo(gets(100, 1, { seconds: 0.4 })), ofTwo(gets(100))], 0],
+  ['counts the wait of every operation that was due', () => [ofTwo(gets(100)), ofTwo(gets(100, 9, paced))], 0],
+  ['gives each operation of a fixed rate', () => [ofTwo(gets(100, 1, paced)), ofTwo(gets(100, 9, paced))], 1],
+  ['measures a pause as a client felt it', () => [ofTwo(paused(1500)), ofTwo(paused(3000))], 0],
+])('a comparison says that only format 6 %s, and takes that for no regression', (rule, make, olderAt) => {
+  const compared = (format: 5 | 6) => {
+    const [base, other] = make().map((run, at) => (at === olderAt ? { ...run, format } : run))
+    return compareRuns(base as RunSummary, other as RunSummary)
+  }
+  const isWorse = (format: 5 | 6): boolean =>
+    compared(format).stages.some(({ measures }) => measures.some(({ verdict }) => verdict === 'worse'))
+
+  expect(compared(5).warnings.join()).toContain(rule)
+  expect([isWorse(5), isWorse(6)]).toEqual([false, true])
 })

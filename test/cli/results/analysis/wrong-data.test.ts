@@ -32,7 +32,7 @@ it.each<readonly [NonNullable<Failure['origin']>, number, string]>([
 
 const WRONG = { op: 'get', code: 'CORRUPT', class: 'wrong_data', reason: 'odd', origin: 'written', count: 1 } as const
 
-/** `told`: the failures that the first process of c has told a and b. `ofC`: the result of c, if it has reported. */
+/** In format 5. `told`: the failures that the first process of c has told a and b. `ofC`: the result of c, if it has reported. */
 function stageWith(end: Partial<StageSketch>, told: readonly Failure[], ofC?: Partial<StageResult>) {
   const work = { seconds: 1, latenciesNs: [1000], result: { pauses: [] } }
   const works = { a: work, b: work, ...(ofC && { c: { ...work, result: ofC } }) }
@@ -44,7 +44,9 @@ function stageWith(end: Partial<StageSketch>, told: readonly Failure[], ofC?: Pa
   const results = new ResultsSoFar('made-up', start)
   for (const decision of decisions) {
     const reports = (decision.kind === 'start' ? [] : decision.reports).map((one) =>
-      one.name === 'c' ? one : { ...one, payload: encodeReport({ ...decodeReport(one.payload), witnessed }) },
+      one.name === 'c'
+        ? one
+        : { ...one, payload: encodeReport({ ...decodeReport(one.payload), format: undefined, witnessed }) },
     )
     results.add(decision.kind === 'start' ? decision : { ...decision, reports }, false, 0)
   }

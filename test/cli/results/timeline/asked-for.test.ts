@@ -59,7 +59,7 @@ describe('the leader a dies at the second barrier', () => {
       ...{ agents: ['a', 'b', 'c'], kill, yaml: planOf(...['x', 'y', 'z'].map((name) => `name: ${name}, ${keys}`)) },
       stages: [
         { name: 'x', leader: 'a', term: 1, works: { a: gets(10), ...rest.works } },
-        { name: 'y', ...rest, excluded: [{ name: 'a', reason: 'dead' }] },
+        { name: 'y', ...rest, works: { a: gets(10), ...rest.works }, excluded: [{ name: 'a', reason: 'dead' }] },
         { name: 'z', ...rest },
       ],
     })
@@ -71,14 +71,14 @@ describe('the leader a dies at the second barrier', () => {
   it.each(['leader@2', 'a@2', 'a@y'])('--kill %s passes, and says whose work is missing', (kill) => {
     const summary = runWith(kill)
     expect([summary.verdict, brokenIn(summary)]).toEqual(['passed', []])
-    expect(summary.stages).toMatchObject([{}, { killed: ['a'], counted: ['b', 'c'] }, { absent: ['a'] }])
-    expect(renderTable(summary)).toContain("a was lost. Results don't include it")
+    expect(summary.stages).toMatchObject([{}, { killed: ['a'], counted: ['a', 'b', 'c'] }, { absent: ['a'] }])
+    expect(renderTable(summary)).toContain("a was lost in y. Results don't include it (stage z)")
+    expect(summary.disturbances).toMatchObject([{ kind: 'absence', sequence: 3 }])
   })
 
   it.each([undefined, 'b@2', 'leader@3'])('--kill %s does not explain it', (kill) => {
     const summary = runWith(kill)
-    expect([summary.verdict, brokenIn(summary)]).toEqual(['not_met', ['complete']])
-    expect(renderTable(summary)).toMatch(/\? y: not checked: p99 below 1 s: 1 ms, but the work of a is missing/)
+    expect([summary.verdict, brokenIn(summary)]).toEqual(['doubtful', ['complete']])
   })
 })
 

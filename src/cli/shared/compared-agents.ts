@@ -1,0 +1,18 @@
+/** Which agents of a stage can be compared with each other. The page uses it too. Pure. */
+
+interface Stage {
+  readonly seconds: number
+  readonly counted: readonly string[]
+  readonly partial?: readonly string[]
+  /** Only a stage that was released has it. */
+  readonly unseen?: unknown
+}
+
+/** The storage may change over time, so an agent that was away for more than half of the stage has met another one. */
+export function isCompared(
+  stage: Stage,
+  { name, seconds }: { readonly name: string; readonly seconds: number },
+): boolean {
+  if (stage.counted.includes(name)) return true
+  return stage.unseen !== undefined && stage.partial?.includes(name) === true && 2 * seconds >= stage.seconds
+}

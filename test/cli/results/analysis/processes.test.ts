@@ -1,0 +1,199 @@
+/** The work of lost processes in the figures and limits of a stage of 100 s. Each agent does 10 gets a second. */
+
+import { describe, expect, it } from 'vitest'
+import type { Decision, Exclusion } from '../../../../src/barrier/mod.ts'
+import { ResultsSoFar, type RunSummary } from '../../../../src/cli/mod.ts'
+import { reportOf } from '../../../../src/cli/report/data.ts'
+import { sum } from '../../../../src/cli/shared/numbers.ts'
+import type { Pause, StageResult } from '../../../../src/io/mod.ts'
+import { emptyReading, intervalOf } from '../../../../src/io/shared/results/measuring.ts'
+import { madeUpRun, STARTED_AT, type StageSketch, statsOf, type Work } from '../../samples.ts'
+import { MS, planOf } from '../runs.ts'
+
+const LIMITS =
+  'p99_below: 400ms, max_below: 5s, pause_below: 5s, errors_below: 1%, ops_above: 15, each_agent: { ops_above: 9 }'
+const END = { status: 'completed', reason: '', unilateral: false } as const
+const WRONG = { op: 'get', code: 'CORRUPT', class: 'wrong_data', reason: 'odd', origin: 'written', count: 1 } as const
+
+/** A process that works between these seconds of the stage. */
+function worked(from: number, until: number, more: Partial<StageResult> = {}, ms = 1): Work {
+  const seconds = until - from
+  const sample = (second: number, ops: number) => ({
+    ...intervalOf(emptyReading(), 0),
+    second,
+    ops,
+    warm: false,
+    cpu: null,
+  })
+  const perf = Array.from({ length: seconds }, (_, at) => sample(from + at + 1, 10))
+  const stats = [statsOf('get', Array(10 * seconds).fill(ms * MS))]
+  const late = from > 0 && { lateByMs: 1000 * from, perf: [sample(from, 0), ...perf] }
+  return { seconds: until, result: { seconds, stats, perf, pauses: [], partialOutages: [], ...late, ...more } }
+}
+
+function restart(name: string, second: number): Omit<Exclusion, 'peer'> {
+  const lostAt = STARTED_AT + 1000 * second
+  return { name, reason: 'dead', lostAt, backAt: lostAt + 9000, dueAt: lostAt + 60_000 }
+}
+
+function sketchOf(sketch: Partial<StageSketch>, keys = `expect: { ${LIMITS} }`) {
+  const { start, decisions } = madeUpRun({
+    agents: ['a', 'b', 'c'],
+    yaml: planOf(`name: x, type: execute, duration: 100s, barrier: { type: majority }, ${keys}`),
+    stages: [{ name: 'x', leader: 'c', term: 1, works: {}, ...sketch }],
+  })
+  const results = new ResultsSoFar('made-up', start)
+  results.add(start, false, 0)
+  return { results, decision: decisions[1] as Exclude<Decision, { kind: 'start' }> }
+}
+
+function resultsOf(sketch: Partial<StageSketch>, keys?: string): ResultsSoFar {
+  const { results, decision } = sketchOf(sketch, keys)
+  results.add(decision, false, 0)
+  return results
+}
+
+/** The limits that didn't hold: "!" if broken, "?" if unchecked. */
+function unmet({ checks }: RunSummary): string {
+  const own = checks.filter(({ name, result }) => /_(above|below)$/.test(name) && result !== 'held')
+  const marked = own.map(({ name, result }) => name.replace(/_(above|below)$/, result === 'broken' ? '!' : '?'))
+  return marked.sort().join(' ')
+}
+
+const pause = (from: number, until: number): Pause => ({ op: 'get', fromMs: 1000 * from, ms: 1000 * (until - from) })
+const inPause = worked(0, 20, { pauses: [{ ...pause(18, 20), isOpen: true }] })
+const ALL_BUT_RATE = 'each_agent.ops? errors? max? p99? pause?'
+
+describe('a rolling restart', () => {
+  const rolling = ({ a = worked(0, 20), b = worked(0, 40), next = worked(30, 100) } = {}): Partial<StageSketch> => ({
+    lost: Object.entries({ a, b, c: worked(0, 60) }),
+    works: { a: next, b: worked(50, 100), c: worked(70, 100) },
+    excluded: [restart('a', 20), restart('b', 40), restart('c', 60)],
+    returned: ['a', 'b', 'c'],
+  })
+
+  it("divides the total by the stage's time, and an agent's work by its own", () => {
+    const folder = resultsOf(rolling()).folder(END)
+    const own = { seconds: 90, partial: false, ops: [{ count: 900, opsPerSecond: 10 }] }
+    expect(folder.summary).toMatchObject({
+      verdict: 'passed',
+      stages: [
+        { seconds: 100, ops: [{ count: 2700, opsPerSecond: 27 }], agents: [own, own, own], replaced: { ops: [] } },
+      ],
+    })
+    expect(sum(folder.perf, ({ ops }) => ops)).toBe(2700)
+
+    const { series, agents } = reportOf(folder, { madeBy: '1' })
+    expect([19, 20, 29, 30].map((at) => series[0]?.agents[0]?.opsPerSecond[at])).toEqual([10, 0, 0, 10])
+    expect(agents[0]?.spans.map(({ kind, from }) => `${kind} ${from}`).join()).toBe('work 0,away 20,work 30,wait 100')
+  })
+
+  it('has its whole time if no successor works', () => {
+    const [stage] = resultsOf({ ...rolling(), works: {} }).summary(END).stages
+    expect(stage).toMatchObject({ seconds: 100, ops: [{ opsPerSecond: 12 }] })
+  })
+
+  it('leaves the warm-up out of that time', () => {
+    const lost = Object.entries({ a: worked(0, 20, { seconds: 5 }), b: worked(0, 40, { seconds: 25 }) })
+    expect(resultsOf({ ...rolling(), lost }).summary(END).stages[0]?.seconds).toBe(85)
+  })
+
+  it("doesn't take an absence for a slow storage", () => {
+    const actions = [{ name: 'fault', atMs: 19_000, ms: 1, exitCode: 0, reason: '' }]
+    const keys = 'during: [{ at: 19s, name: fault, command: x, on: b }], expect: { recovery_below: 3s }'
+    expect(resultsOf(rolling({ b: worked(0, 40, { actions }) }), keys).summary(END).verdict).toBe('passed')
+  })
+
+  const sawEnd = worked(0, 40, { pauses: [pause(18, 22)] })
+  const inFlight = { stats: [{ ...statsOf('get', Array(204).fill(MS), 1), count: 200, unanswered: 4 }] }
+  it.each<[string, Parameters<typeof rolling>[0], string]>([
+    ['was slow', { a: worked(0, 20, {}, 600) }, 'p99!'],
+    ['saw a long pause', { a: worked(0, 20, { pauses: [pause(2, 9)] }) }, 'pause!'],
+    [
+      'had an error, and short operations in flight',
+      { a: { ...worked(0, 20, inFlight), soFar: { waitingMs: 3 } } },
+      '',
+    ],
+    ['had begun to wait', { a: { ...worked(0, 20), soFar: { waitingMs: 800 } } }, 'max? pause?'],
+    ['was in a pause', { a: inPause }, 'max? pause?'],
+    ['was in a pause that another agent saw end', { a: inPause, b: sawEnd }, ''],
+    [
+      'left its pause to its successor',
+      { a: inPause, b: sawEnd, next: worked(30, 100, { pauses: [pause(30, 32)] }) },
+      'max? pause?',
+    ],
+    ['had no report of fio for 3 s', { a: { ...worked(0, 20), soFar: { ageMs: 3000 } } }, ALL_BUT_RATE],
+    ['lived on for 10 s after its last edition', { a: worked(0, 10) }, ALL_BUT_RATE],
+    ['had rounded latencies at the limit', { a: { ...worked(0, 20, {}, 404), soFar: { roundedShare: 0.03 } } }, 'p99?'],
+  ])('judges each limit if a lost process %s', (_, story, expected) => {
+    expect(unmet(resultsOf(rolling(story)).summary(END))).toBe(expected)
+  })
+})
+
+describe('an agent that is lost for good', () => {
+  const losing = (edition: Work | null, how: Partial<Exclusion> = {}): Partial<StageSketch> => ({
+    lost: edition === null ? [] : [['a', edition]],
+    works: { b: worked(0, 100), c: worked(0, 100) },
+    excluded: [{ name: 'a', reason: 'dead', ...how }],
+  })
+
+  it.each<[string, Partial<StageSketch>, string]>([
+    ['was killed', losing(worked(0, 20)), ''],
+    ['was killed in a pause', losing(inPause), 'max? pause?'],
+    ['left no edition', losing(null), ALL_BUT_RATE],
+    ['fell silent', losing(worked(0, 20), { isSilent: true }), ALL_BUT_RATE],
+    [
+      'ran a command',
+      losing({ seconds: 20, soFar: { unknown: ['figures'] } }),
+      ALL_BUT_RATE.replace('p99', 'ops? p99'),
+    ],
+  ])('judges each limit if it %s', (_, sketch, expected) => {
+    const summary = resultsOf(sketch).summary(END)
+    expect([summary.verdict, unmet(summary)]).toEqual([expected === '' ? 'doubtful' : 'not_met', expected])
+  })
+
+  it('misses a rate only if all its work is known', () => {
+    const judged = [worked(0, 20), null].map((one) => resultsOf(losing(one), 'expect: { ops_above: 25 }').summary(END))
+    expect(judged.map(unmet)).toEqual(['ops!', 'ops?'])
+  })
+
+  it('counts the edition of the decision once, and only the wrong data of a newer one', () => {
+    const results = resultsOf(losing(worked(0, 20)))
+    for (const one of [worked(0, 19), worked(0, 21, { failures: [WRONG] }), worked(0, 20)])
+      for (const report of sketchOf(losing(one)).decision.reports) results.addUndelivered(report)
+
+    expect(results.summary(END)).toMatchObject({
+      verdict: 'data_lost',
+      stages: [{ ops: [{ count: 2200 }], agents: [{ ops: [{ count: 200 }] }, {}, {}] }],
+      disturbances: [{ kind: 'absence', agents: ['a'], fromMs: 20_000, ms: 80_000 }],
+    })
+  })
+})
+
+it.each([
+  ['unfinished', []],
+  ['unfinished', [{ ...WRONG, origin: 'unknown' } as const]],
+  ['data_lost', [WRONG]],
+])('a stage without a decision is %s, and says until when each agent is known', (verdict, failures) => {
+  const lost = Object.entries({ a: worked(0, 20, { failures }), b: worked(0, 19) })
+  const { results, decision } = sketchOf(
+    { lost },
+    'during: [{ at: 50s, command: x, on: b }], expect: { p99_below: 1s }',
+  )
+  for (const report of decision.reports) results.addUndelivered(report)
+
+  const summary = results.summary({ ...END, status: 'running' })
+  expect(summary).toMatchObject({ verdict, disturbances: [], stages: [{ seconds: 20, ops: [{ count: 390 }] }] })
+  expect(summary.stages[0]?.notes).toContain('The results have the work of b up to second 19')
+  expect(summary.checks.filter(({ result }) => result === 'held')).toEqual([])
+})
+
+it('calls only the lost agent absent after an abort', () => {
+  const excluded = [
+    { name: 'a', reason: 'dead' },
+    { name: 'b', reason: 'straggler' },
+  ] as const
+  const lost = Object.entries({ a: worked(0, 19), b: worked(0, 20) })
+  const summary = resultsOf({ lost, excluded, aborted: 'a was lost' }).summary({ ...END, status: 'aborted' })
+  expect(summary.disturbances).toMatchObject([{ agents: ['a'], fromMs: 19_000, ms: 1000 }])
+})
