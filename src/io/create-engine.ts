@@ -1,6 +1,6 @@
 /** The engine runs the stages of one plan, one at a time, and keeps its lanes from stage to stage. */
 
-import { amending, beforeLoad, withEditions } from './engine/editor.ts'
+import { amending, beforeLoad, withEditions, withoutFigures } from './engine/editor.ts'
 import { onStageClock } from './engine/late-start.ts'
 import { type Armed, type EngineOptions, PlanRuntime } from './engine/runtime.ts'
 import { TargetLog } from './engine/target-log.ts'
@@ -168,7 +168,7 @@ class PlanEngine implements AgentEngine {
         runtime.variants.start(context)
         runtime.devices.releaseBefore(context.sequence)
         runtime.devices.tell(context.agent)
-        const result = await onClock(armed).run(
+        const result = await onClock(withFirstDraft(armed)).run(
           amending(options, (soFar) => ({ ...soFar, ...runtime.devices.forResult() })),
         )
         runtime.devices.tell(context.agent)
@@ -220,6 +220,16 @@ function amongWorkers(context: StageContext): StageContext {
   const { agent, agents, working, turnOf } = context
   if (turnOf === undefined) return { ...context, agents: agents.slice(0, working) }
   return { ...context, agents: [turnOf], agentIndex: turnOf === agent ? 0 : 1 }
+}
+
+/** A kind that shows nothing, such as a custom stage, still gets what the steps around it add to its editions. */
+function withFirstDraft(stage: ArmedStage): ArmedStage {
+  return {
+    run: (options) => {
+      options.draft?.show(() => withoutFigures(options.startAt))
+      return stage.run(options)
+    },
+  }
 }
 
 const idle: Armed = {

@@ -298,7 +298,7 @@ function runRows(state: JobState, seated: readonly Seated[], threads: LaneThread
     if (Atomics.load(control, CONTROL.DONE) !== 0) for (const { lane } of open) lane.recorder.noteFirstDone()
     if (load !== null && seated[0] !== undefined) isFlowing = load.collectLatencies(seated[0].lane)
     for (const { lane } of open) lane.recorder.set(HEAD.SEEN_AT, seenAt)
-    news.sendIfDue()
+    if (news.sendIfDue()) for (const lane of open) lane.noteThreadTimes()
     if (load === null || !isWorkload(job.work)) continue
     Atomics.store(control, CONTROL.TAKEN, load.memory.taken)
     for (const position of state.entries.keys()) cursors[position] = load.memory.cursorOf(position)

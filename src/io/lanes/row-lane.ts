@@ -86,13 +86,18 @@ export class RowLane {
     if (!this.#isOver) this.#write()
     if (!this.#isOver || this.#read !== this.#written || this.#again !== null || this.#writeLast()) return true
     if (!this.#hasBegun) this.#noteBegin()
-    this.lane.recorder.set(HEAD.TURN_MS, this.#queue.time(MARK_TIME.WAITED))
-    this.lane.recorder.set(HEAD.RING_BUSY, this.#queue.time(MARK_TIME.OCCUPIED))
-    this.lane.recorder.set(HEAD.RING_HELD_UP, this.#queue.time(MARK_TIME.UNAIDED))
+    this.noteThreadTimes()
     this.lane.recorder.begin(-1, 0)
     showNothing(this.lane)
     this.#script.finish(Math.max(this.#lastEnd, this.#queue.time(MARK_TIME.BEGUN)))
     return false
+  }
+
+  /** They are only needed for results, so not at each turn. */
+  noteThreadTimes(): void {
+    this.lane.recorder.set(HEAD.TURN_MS, this.#queue.time(MARK_TIME.WAITED))
+    this.lane.recorder.set(HEAD.RING_BUSY, this.#queue.time(MARK_TIME.OCCUPIED))
+    this.lane.recorder.set(HEAD.RING_HELD_UP, this.#queue.time(MARK_TIME.UNAIDED))
   }
 
   #noteBegin(): void {

@@ -1,6 +1,7 @@
 /** What each kind of stage publishes while it runs. Counts are compared with the log of the reference bucket. */
 
-import { readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { expect, it, vi } from 'vitest'
 import { BUCKET_ENVIRONMENT, startBucket } from '../../../bench/calibration/storage/bucket.ts'
 import { Service } from '../../../bench/calibration/storage/service.ts'
@@ -12,7 +13,7 @@ import { hasFio } from '../kinds/fio/fio-program.ts'
 
 const GETS = 'type: execute, duration: 60s, concurrency: 4, workload: [{ op: get, path: "data/*", weight: 1 }]'
 const OBJECTS = { count: 10, bytes: 4096 }
-const PREPARE = 'prepare: { ensure_objects: [{ base_uri: data/, count: 20, size_spec: 4096 }] }'
+const PREPARE = 'verify: true\nprepare: { ensure_objects: [{ base_uri: data/, count: 20, size_spec: 4096 }] }'
 
 interface Settings {
   readonly context?: Partial<StageContext>
@@ -23,7 +24,7 @@ interface Settings {
 function planOn(target: string, stages: readonly string[], more = '', endpoint: string | null = null) {
   const list = stages.map((keys, at) => `{ name: s${at}, ${keys} }`)
   const iterations = parsePlan(`target: ${target}\n${more}\nstages: [${list}]`).stages
-  const containment = resolveContainment([target], true)
+  const containment = resolveContainment([target, `file://${realpathSync(tmpdir())}`], true)
   const engine = createAgentEngine(containment, { endpoint })
   onCleanup(() => engine.close())
   let sequence = 0
@@ -48,6 +49,7 @@ function planOn(target: string, stages: readonly string[], more = '', endpoint: 
 
   async function until(isWanted: (result: StageResult) => unknown, settings?: Settings): Promise<StageResult> {
     const { final, editions } = await run(isWanted, settings)
+    if (final.code==='') console.log(JSON.stringify([final.audit,final.seconds,editions.length]))
     expect(final.code, final.reason).toBe('CANCELLED')
     expect(final.soFar).toBeUndefined()
     return editions.at(-1) as StageResult
@@ -65,7 +67,8 @@ async function onBucket(behavior: Behavior, stages: readonly string[], more = ''
   /** Each lane may have an answer on its way. */
   const expectLogged = ({ stats, warmup, soFar, measuring }: StageResult): void => {
     const logged = service.log.filter(({ endedAt }) => endedAt <= (soFar?.at ?? Number.POSITIVE_INFINITY)).length
-    const counted = stats.reduce((sum, { count, errors }) => sum + count + errors, warmup.ops)
+    const transfers = stats.filter(({ op }) => op === 'get' || op === 'put')
+    const counted = transfers.reduce((sum, { count, errors }) => sum + count + errors, warmup.ops)
     expect(counted).toBeGreaterThan(0)
     expect(logged - counted).toBeGreaterThanOrEqual(0)
     expect(logged - counted).toBeLessThanOrEqual(soFar === undefined ? 0 : measuring.lanes)
@@ -123,7 +126,7 @@ it('a process that came late has its editions on the clock of the stage', async 
 })
 
 it('lanes on files have their verified reads, and no wait that is longer than an operation took', async () => {
-  const { next } = planOn(`file://${tempFolder()}/`, ['type: prepare', `${GETS.replace('60s', '3s')}, verify: true`], PREPARE)
+  const { next } = planOn(`file://${tempFolder()}/`, ['type: prepare', GETS.replace('60s', '3s')], PREPARE)
   await next()
   const { final, editions } = await next()
 
@@ -136,7 +139,7 @@ it('lanes on files have their verified reads, and no wait that is longer than an
 })
 
 it('wrong data gets an edition before the first regular one', async () => {
-  const { service, next, until } = await onBucket({ ms: 5 }, ['type: prepare', `${GETS}, verify: true`], PREPARE)
+  const { service, next, until } = await onBucket({ ms: 5 }, ['type: prepare', GETS], PREPARE)
   await next()
   for (const key of service.objects.keys()) if (!key.includes('.paceline')) service.objects.set(key, Buffer.alloc(4096))
 
@@ -192,7 +195,7 @@ it('an integrity load has its operations and the damage that it has read', async
 
 it('an audit has what it has found wrong, and calls the rest unchecked', async () => {
   const folder = tempFolder()
-  const { next, until } = planOn(`file://${folder}/`, ['type: integrity, duration: 1s, objects: 4, io_rate: 50, settle: 30s'])
+  const { next, until } = planOn(`file://${folder}/`, ['type: integrity, duration: 1s, objects: 4, io_rate: 50, size: 4096, settle: 20s'])
   await next()
   const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((one) => one.isFile() && !one.name.startsWith('.'))
   const [damaged = '', missing = ''] = files.map(({ parentPath, name }) => `${parentPath}/${name}`)

@@ -18,10 +18,10 @@ export class NewsClock {
     this.#send = send
   }
 
-  /** For a thread that blocks, and so runs no timers. */
-  sendIfDue(): void {
+  /** For a thread that blocks, and so runs no timers. Returns whether it was due. */
+  sendIfDue(): boolean {
     const lateMs = performance.now() - this.#timing.startAt - this.#dueMs
-    if (lateMs < 0) return
+    if (lateMs < 0) return false
 
     this.#dueMs += EDITION_MS * (1 + Math.floor(lateMs / EDITION_MS))
     try {
@@ -29,6 +29,7 @@ export class NewsClock {
     } catch {
       // The load goes on, and editions say how old the last news is.
     }
+    return true
   }
 
   /** Call it once the start is known. */
