@@ -49,7 +49,6 @@ function planOn(target: string, stages: readonly string[], more = '', endpoint: 
 
   async function until(isWanted: (result: StageResult) => unknown, settings?: Settings): Promise<StageResult> {
     const { final, editions } = await run(isWanted, settings)
-    if (final.code==='') console.log(JSON.stringify([final.audit,final.seconds,editions.length]))
     expect(final.code, final.reason).toBe('CANCELLED')
     expect(final.soFar).toBeUndefined()
     return editions.at(-1) as StageResult

@@ -1,5 +1,6 @@
 /** Warnings for results that don't show what the plan asked for, or that show the engine instead of the storage. Pure. */
 
+import { isUnderWay } from '../../shared/results/editions.ts'
 import { type Board, HEAD } from '../../lanes/counters/board.ts'
 import { isPaced, isWorkload } from '../../lanes/lane-plan.ts'
 import { OPS, transferOf } from '../../shared/operations.ts'
@@ -23,6 +24,8 @@ const LANE_SHARE_MIN = 0.1
 const LANE_OPS_MIN = 200
 /** An operation held up the end of its stage if it took at least this many times as long as the others. */
 const LATE_FACTOR_MIN = 10
+/** An edition only says that a rate is missed from this delay: in its first second, a hiccup of 60 ms would be enough, ms. */
+const CAUGHT_UP_MS = 1000
 
 /** For all stages that measure. `throttled`: attempts that were retried because the storage was too busy. */
 export function engineWarnings({ measuring, repeated }: StageResult, throttled: number): Diagnostic[] {
@@ -42,7 +45,9 @@ export function loadWarnings(launched: Launched, result: StageResult, half: Half
   if (!isPaced(job.work)) return found
 
   // A stage that was cancelled may have been about to catch up.
-  const rate = result.code === 'CANCELLED' ? [] : rateWarnings(launched, result, half, late !== '')
+  const mayCatchUp = result.code === 'CANCELLED' || (isUnderWay(result) && result.measuring.lagMs < CAUGHT_UP_MS)
+  // The second half of a stage can only be judged when it is over.
+  const rate = mayCatchUp ? [] : rateWarnings(launched, result, isUnderWay(result) ? null : half, late !== '')
   const namesLanes = rate.some(({ code }) => code === 'RATE_LAGGED')
   return [...found, ...rate, ...(namesLanes ? [] : waitWarnings(launched))]
 }

@@ -298,8 +298,7 @@ class Workload {
     const verified = { reads: headSum(boards, HEAD.VERIFIED), bytes: headSum(boards, HEAD.VERIFIED_BYTES) }
     let result = withDiagnostics(
       { ...watched, ...(verifies ? { verified } : {}) },
-      // The second half of a stage can only be judged when it is over.
-      loadWarnings(launched, watched, isUnderWay(watched) ? null : half),
+      loadWarnings(launched, watched, half),
     )
     result = withWait(result, waitOfLanes(launched, result))
     const tooMany = errorShareFault(result, work.errorShareMax)

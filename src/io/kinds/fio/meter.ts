@@ -3,8 +3,8 @@
 import { withoutFigures } from '../../engine/editor.ts'
 import { samplesMax } from '../../engine/meters/samples.ts'
 import { PROGRESS_INTERVAL_MS } from '../../shared/limits.ts'
-import { withDiagnostics } from '../../shared/results/diagnostics.ts'
-import { editionBits, withSoFar } from '../../shared/results/editions.ts'
+import { type Diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { editionBits, isUnderWay, withSoFar } from '../../shared/results/editions.ts'
 import { coarsenedShare } from '../../shared/results/histogram.ts'
 import { SampleList } from '../../shared/results/measuring.ts'
 import { plainResult } from '../../shared/results/result.ts'
@@ -82,7 +82,7 @@ export class FioMeter {
     const { run, startedAt } = this.#job
     const state = run.soFar()
     const bits = editionBits(state.document?.jobs.flatMap(opsOf).filter(({ count }) => count > 0).length ?? 0)
-    const result = this.#result(plainResult({ startedAt, endedAt: reportedAt }), state, bits)
+    const result = this.#result(withSoFar(plainResult({ startedAt, endedAt: reportedAt })), state, bits)
     // In a ramp time, nothing has been measured yet.
     const seconds = result.stats.length === 0 ? 0 : result.seconds
 
@@ -192,7 +192,8 @@ function measured(result: StageResult, end: FioEnd, { sections, meters }: Metere
     ...(traffic ? { traffic } : {}),
     ...(parts === undefined || hasHiddenStarts ? {} : { parts }),
   }
-  return withDiagnostics(all, notesOf(document))
+  const isEarly = (note: Diagnostic | null): boolean => isUnderWay(result) && note?.code === 'FIO_ENDED_IN_RAMP'
+  return withDiagnostics(all, notesOf(document).filter((note) => !isEarly(note)))
 }
 
 /** How many operations the sections have in flight together. Synchronous engines ignore iodepth. 0 if it is unknown. */
