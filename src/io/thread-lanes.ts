@@ -174,7 +174,7 @@ function factsOf(state: JobState, addresses: AddressCounts, isDone: boolean): Th
     addresses: addresses.totals({ hasTimes: isDone }),
     connections: [...addresses.connections.values()],
     firstByte: state.firstBytes?.totals() ?? [],
-    failing: isDone ? state.outages.finish(performance.now() - state.timing.startAt) : [],
+    failing: state.outages.finish(performance.now() - state.timing.startAt),
     failure,
   }
 }

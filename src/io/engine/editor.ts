@@ -49,6 +49,16 @@ export function withoutFigures(startedAt: number): StageResult {
   return withSoFar(resultSince(startedAt), { unknown: ['figures'] })
 }
 
+/** For a mean since the time `since` that is costly to read: it is read again when its time has grown by a fifth. */
+export function rarely<T>(read: () => T, since: number): () => T {
+  let last: { readonly value: T; readonly ms: number } | undefined
+  return () => {
+    const ms = now() - since
+    if (last === undefined || ms > 1.2 * last.ms) last = { value: read(), ms }
+    return last.value
+  }
+}
+
 class Editor implements Draft {
   readonly #onEdition: (edition: Edition) => void
   #make: () => StageResult

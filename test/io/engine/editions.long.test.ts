@@ -1,13 +1,29 @@
 /** What each kind of stage publishes while it runs. Counts are compared with the log of the reference bucket. */
 
-import { tmpdir } from 'node:os'
 import { readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { expect, it, vi } from 'vitest'
 import { BUCKET_ENVIRONMENT, startBucket } from '../../../bench/calibration/storage/bucket.ts'
 import { Service } from '../../../bench/calibration/storage/service.ts'
 import type { Behavior } from '../../../bench/calibration/storage/timetable.ts'
 import { parsePlan } from '../../../src/cli/plan/mod.ts'
-import { createAgentEngine, decodeHistogram, decodeResult, type Edition, encodeResult, now, resolveContainment, type StageContext, type StageResult, summarize, type TimedCommand, type ToldSample, totalOf, withCommands, withSamples } from '../../../src/io/mod.ts'
+import {
+  createAgentEngine,
+  decodeHistogram,
+  decodeResult,
+  type Edition,
+  encodeResult,
+  now,
+  resolveContainment,
+  type StageContext,
+  type StageResult,
+  summarize,
+  type TimedCommand,
+  type ToldSample,
+  totalOf,
+  withCommands,
+  withSamples,
+} from '../../../src/io/mod.ts'
 import { context, countOf, onCleanup, tempFolder } from '../helpers.ts'
 import { hasFio } from '../kinds/fio/fio-program.ts'
 
@@ -66,8 +82,7 @@ async function onBucket(behavior: Behavior, stages: readonly string[], more = ''
   /** Each lane may have an answer on its way. */
   const expectLogged = ({ stats, warmup, soFar, measuring }: StageResult): void => {
     const logged = service.log.filter(({ endedAt }) => endedAt <= (soFar?.at ?? Number.POSITIVE_INFINITY)).length
-    const transfers = stats.filter(({ op }) => op === 'get' || op === 'put')
-    const counted = transfers.reduce((sum, { count, errors }) => sum + count + errors, warmup.ops)
+    const counted = stats.reduce((sum, { count, errors }) => sum + count + errors, warmup.ops)
     expect(counted).toBeGreaterThan(0)
     expect(logged - counted).toBeGreaterThanOrEqual(0)
     expect(logged - counted).toBeLessThanOrEqual(soFar === undefined ? 0 : measuring.lanes)
@@ -149,7 +164,8 @@ it('a prepare has the objects that it has created', async () => {
   const { until, expectLogged } = await onBucket({ ms: 400 }, ['type: prepare, concurrency: 2'], PREPARE)
   const edition = await until(({ objects }) => objects.created > 0)
 
-  expectLogged(edition)
+  // Its listing counts as a warm-up, and isn't in the log.
+  expectLogged({ ...edition, warmup: { ...edition.warmup, ops: 0 } })
 })
 
 it('an unfinished checkpoint has its finished parts, but no time', async () => {
@@ -172,7 +188,9 @@ it('accelerators are as busy as their reads allow', async () => {
 it('a KV cache has the requests so far, each once', async () => {
   const log = `${tempFolder()}/trace.jsonl`
   writeFileSync(log, Array.from({ length: 600 }, (_, at) => `{"timestamp": ${100 * at}, "hash_ids": [1]}\n`).join(''))
-  const { until, expectLogged } = await onBucket({ ms: 5 }, [`type: replay, log: ${log}, cache_blocks: 0, block_size: 1000`])
+  const { until, expectLogged } = await onBucket({ ms: 5 }, [
+    `type: replay, log: ${log}, cache_blocks: 0, block_size: 1000`,
+  ])
   const edition = await until(after(2.5))
 
   expectLogged(edition)
@@ -182,7 +200,9 @@ it('a KV cache has the requests so far, each once', async () => {
 })
 
 it('an integrity load has its operations and the damage that it has read', async () => {
-  const { service, until } = await onBucket({ ms: 2 }, ['type: integrity, duration: 60s, objects: 4, size: 4096, io_rate: 50'])
+  const { service, until } = await onBucket({ ms: 2 }, [
+    'type: integrity, duration: 60s, objects: 4, size: 4096, io_rate: 50',
+  ])
   const edition = await until(({ ledgers = [] }) => {
     for (const key of service.objects.keys()) service.objects.set(key, Buffer.alloc(4096, 7))
     return ledgers.length > 0
@@ -194,9 +214,13 @@ it('an integrity load has its operations and the damage that it has read', async
 
 it('an audit has what it has found wrong, and calls the rest unchecked', async () => {
   const folder = tempFolder()
-  const { next, until } = planOn(`file://${folder}/`, ['type: integrity, duration: 1s, objects: 4, io_rate: 50, size: 4096, settle: 20s'])
+  const { next, until } = planOn(`file://${folder}/`, [
+    'type: integrity, duration: 1s, objects: 4, io_rate: 50, size: 4096, settle: 20s',
+  ])
   await next()
-  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((one) => one.isFile() && !one.name.startsWith('.'))
+  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter(
+    (one) => one.isFile() && !one.name.startsWith('.'),
+  )
   const [damaged = '', missing = ''] = files.map(({ parentPath, name }) => `${parentPath}/${name}`)
   writeFileSync(damaged, Buffer.alloc(4096, 7))
   rmSync(missing)
@@ -209,7 +233,9 @@ it('an audit has what it has found wrong, and calls the rest unchecked', async (
 
 it('a consistency stage has its rounds so far', async () => {
   const { until } = planOn(`file://${tempFolder()}/`, ['type: consistency, duration: 60s, io_rate: 100'])
-  const { consistency, stats } = await until(({ consistency }) => consistency?.[0]?.tallies.some(({ rounds }) => rounds > 0))
+  const { consistency, stats } = await until(({ consistency }) =>
+    consistency?.[0]?.tallies.some(({ rounds }) => rounds > 0),
+  )
 
   expect(consistency).toMatchObject([{ agent: 'agent-1', isFinal: false }])
   expect(stats).not.toEqual([])
@@ -217,7 +243,14 @@ it('a consistency stage has its rounds so far', async () => {
 
 it('a custom stage has unknown figures, and the commands of `during` so far', async () => {
   const { until } = planOn('null://x/', ['type: custom, command: sleep, args: ["60"]'])
-  const commands = ['0', '60'].map((name) => ({ name, atMs: 0, command: 'sleep', args: [name], env: {}, timeoutMs: null }))
+  const commands = ['0', '60'].map((name) => ({
+    name,
+    atMs: 0,
+    command: 'sleep',
+    args: [name],
+    env: {},
+    timeoutMs: null,
+  }))
 
   expect(await until(({ actions }) => actions?.length, { commands })).toMatchObject({
     actions: [{ name: '0', exitCode: 0 }],

@@ -1,6 +1,15 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { amending, withEditions } from '../../../src/io/engine/editor.ts'
-import { type Edition, now, type PerfSample, plainResult, type RunOptions, type StageResult, type ToldSample, withSamples } from '../../../src/io/mod.ts'
+import {
+  type Edition,
+  now,
+  type PerfSample,
+  plainResult,
+  type RunOptions,
+  type StageResult,
+  type ToldSample,
+  withSamples,
+} from '../../../src/io/mod.ts'
 import { editionOf } from '../../../src/io/shared/results/editions.ts'
 import { emptyReading, intervalOf, SampleList } from '../../../src/io/shared/results/measuring.ts'
 

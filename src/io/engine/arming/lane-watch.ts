@@ -8,6 +8,7 @@ import { OPS } from '../../shared/operations.ts'
 import { givenTimeoutMs } from '../../shared/progress.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { editionBits, withSoFar } from '../../shared/results/editions.ts'
+import type { CpuRoom } from '../../shared/results/evidence.ts'
 import { CPU_FULL } from '../../shared/results/evidence.ts'
 import { coarsenedShare } from '../../shared/results/histogram.ts'
 import { failResult, plainResult } from '../../shared/results/result.ts'
@@ -15,7 +16,7 @@ import type { ExecuteWork, OpName, OpStats, RunOptions, StageResult } from '../.
 import { now, sleep, within } from '../../system/clock.ts'
 import { clockReadNs } from '../../system/clock-cost.ts'
 import { measureRoom } from '../../system/cpu.ts'
-import { AFTER_SAMPLE_MS } from '../editor.ts'
+import { AFTER_SAMPLE_MS, rarely } from '../editor.ts'
 import type { Device } from '../meters/devices.ts'
 import {
   activityOf,
@@ -139,18 +140,20 @@ export class LaneWatch {
       return null
     })
 
-    const evidence = (): Partial<StageResult> => {
+    const evidence = (cpus: CpuRoom): Partial<StageResult> => {
       const seesThreads = this.#facts.all.every(({ busy }) => busy !== null)
-      return { room: { ...room(), ...(seesThreads ? {} : { seesThreads }) }, ...traffic() }
+      return { room: { ...cpus, ...(seesThreads ? {} : { seesThreads }) }, ...traffic() }
     }
+    const roomSoFar = rarely(() => room(), since)
     const asEdition = (result: StageResult): StageResult => this.#withLimits(this.#reach?.soFar(result) ?? result)
-    const soFar = (): StageResult => this.#withFailure(meter.soFar({ ...this.#soFar(startAt), ...evidence() }), signal)
+    const soFar = (): StageResult =>
+      this.#withFailure(meter.soFar({ ...this.#soFar(startAt), ...evidence(roomSoFar()) }), signal)
     draft?.show(() => asEdition(soFar()), startAt + AFTER_SAMPLE_MS)
 
     await this.#finish(startAt, options)
     signal.removeEventListener('abort', onAbort)
     this.#tellStart(options, true)
-    const measured = meter.finish(() => ({ ...evidence(), ...this.#result(startAt, this.#boards, 0) }))
+    const measured = meter.finish(() => ({ ...evidence(room()), ...this.#result(startAt, this.#boards, 0) }))
     const result = this.#withFailure(measured, signal)
     draft?.show(() => asEdition(withSoFar(result, { isOver: true })))
     return this.#withLimits((await this.#reach?.finish(result)) ?? result)

@@ -3,7 +3,14 @@
 import { type Board, HEAD, onePerThread, SUM, WARM } from '../../lanes/counters/board.ts'
 import { BUCKET_LABELS, BUCKETS } from '../../shared/objects/sizes.ts'
 import { OPS } from '../../shared/operations.ts'
-import { countsOf, encodeHistogram, encodeRounded, HISTOGRAM_LENGTH, totalOf } from '../../shared/results/histogram.ts'
+import {
+  countsOf,
+  encodeHistogram,
+  encodePairs,
+  HISTOGRAM_LENGTH,
+  pairsOf,
+  scratchCounts,
+} from '../../shared/results/histogram.ts'
 import { binsByOp } from '../../shared/results/latency-bins.ts'
 import type { Activity } from '../../shared/results/pauses.ts'
 import type { SoFar } from '../../shared/results/so-far.ts'
@@ -178,8 +185,8 @@ export function collectStats(boards: readonly Board[], bits = 0): OpStats[] {
     for (let bucket = 0; bucket < BUCKETS; bucket++) {
       const collected = collectOne(boards, row * BUCKETS + bucket)
       if (collected === null) continue
-      const { counts, ...sums } = collected
-      const histogram = encodeRounded(counts, bits)
+      const { pairs, ...sums } = collected
+      const histogram = encodePairs(pairs, bits)
       stats.push({ ...named, bucket: BUCKET_LABELS[bucket] ?? '', bucketIndex: bucket, ...sums, histogram })
     }
   }
@@ -208,7 +215,12 @@ export function withWaiting(stats: readonly OpStats[], waiting: readonly Waiting
     const only = second === undefined ? first : undefined
     const row = chosen ?? only ?? { op, bucket: BUCKET_LABELS[0] ?? '', bucketIndex: 0 }
     const totalNs = Math.round(all.reduce((sum, { ms }) => sum + ms * 1e6, 0))
-    const histogram = encodeHistogram(countsOf(all.map(({ ms }) => [ms * 1e6, 1])))
+    const histogram = encodeHistogram(
+      countsOf(
+        all.map(({ ms }) => [ms * 1e6, 1]),
+        scratchCounts(),
+      ),
+    )
     return { ...row, count: 0, bytes: 0, errors: 0, unanswered: all.length, totalNs, histogram }
   })
   return mergeStats([stats, added])
@@ -217,10 +229,9 @@ export function withWaiting(stats: readonly OpStats[], waiting: readonly Waiting
 function collectOne(
   boards: readonly Board[],
   key: number,
-): (Pick<OpStats, 'count' | 'bytes' | 'errors' | 'unanswered' | 'totalNs'> & { counts: Float64Array }) | null {
+): (Pick<OpStats, 'count' | 'bytes' | 'errors' | 'unanswered' | 'totalNs'> & { pairs: number[] }) | null {
   let [bytes, errors, unanswered, totalNs] = [0, 0, 0, 0]
   if (boards.every(({ slotOf }) => slotOf[key] === 0)) return null
-  const counts = new Float64Array(HISTOGRAM_LENGTH)
   for (const { slotOf, sums } of boards) {
     const slot = (slotOf[key] ?? 0) - 1
     if (slot < 0) continue
@@ -230,13 +241,23 @@ function collectOne(
     unanswered += sums[at + SUM.UNANSWERED] ?? 0
     totalNs += (sums[at + SUM.NS] ?? 0) + (sums[at + SUM.WAITED_NS] ?? 0)
   }
-  for (const { slotOf, fine } of onePerThread(boards)) {
+  const ofThreads = [...onePerThread(boards)].flatMap(({ slotOf, fine }) => {
     const end = (slotOf[key] ?? 0) * HISTOGRAM_LENGTH
-    if (end > 0) addCounts(counts, fine.subarray(end - HISTOGRAM_LENGTH, end))
-  }
+    return end > 0 ? [fine.subarray(end - HISTOGRAM_LENGTH, end)] : []
+  })
+  const pairs = pairsOf(sumOf(ofThreads))
   // Counted from the histogram, so that both agree: an abandoned lane may have been interrupted between two additions.
-  const count = totalOf(counts) - unanswered
-  return { count, bytes, errors, ...unansweredIn(unanswered), totalNs: Math.round(totalNs), counts }
+  let count = 0 - unanswered
+  for (let at = 1; at < pairs.length; at += 2) count += pairs[at] as number
+  return { count, bytes, errors, ...unansweredIn(unanswered), totalNs: Math.round(totalNs), pairs }
+}
+
+function sumOf(histograms: readonly Float64Array[]): Float64Array {
+  if (histograms.length === 1) return histograms[0] as Float64Array
+
+  const sum = scratchCounts()
+  for (const counts of histograms) addCounts(sum, counts)
+  return sum
 }
 
 /** Of a workload or replay, for each kind of operation that has begun. Lanes on files report at each beat, others at once. */

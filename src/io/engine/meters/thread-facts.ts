@@ -2,7 +2,7 @@
 
 import { ADDRESSES_MAX, type CountedEndpoint, type CountedTimes } from '../../lanes/counters/details.ts'
 import type { ErrorCount, ThreadFacts } from '../../lanes/jobs.ts'
-import { encodeRounded, HISTOGRAM_LENGTH } from '../../shared/results/histogram.ts'
+import { encodeRounded, scratchCounts } from '../../shared/results/histogram.ts'
 import type { EndpointTotals, StageResult, Times } from '../../shared/types.ts'
 
 const NO_FACTS: ThreadFacts = {
@@ -86,7 +86,7 @@ function addEndpoint(group: readonly CountedEndpoint[], bits: number): EndpointT
 }
 
 function addTimes(all: readonly CountedTimes[], bits: number): Times {
-  const counts = new Float64Array(HISTOGRAM_LENGTH)
+  const counts = scratchCounts()
   for (const { pairs } of all) {
     for (let at = 0; at < pairs.length; at += 2) {
       const index = pairs[at] as number

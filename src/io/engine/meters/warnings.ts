@@ -1,10 +1,10 @@
 /** Warnings for results that don't show what the plan asked for, or that show the engine instead of the storage. Pure. */
 
-import { isUnderWay } from '../../shared/results/editions.ts'
 import { type Board, HEAD } from '../../lanes/counters/board.ts'
 import { isPaced, isWorkload } from '../../lanes/lane-plan.ts'
 import { OPS, transferOf } from '../../shared/operations.ts'
 import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import { isUnderWay } from '../../shared/results/editions.ts'
 import { CPU_FULL, JUDGED_SECONDS_MIN, THROTTLED_MAX } from '../../shared/results/evidence.ts'
 import type { ExecuteWork, StageResult } from '../../shared/types.ts'
 import type { Launched } from '../arming/launched.ts'

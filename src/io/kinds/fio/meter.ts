@@ -193,7 +193,10 @@ function measured(result: StageResult, end: FioEnd, { sections, meters }: Metere
     ...(parts === undefined || hasHiddenStarts ? {} : { parts }),
   }
   const isEarly = (note: Diagnostic | null): boolean => isUnderWay(result) && note?.code === 'FIO_ENDED_IN_RAMP'
-  return withDiagnostics(all, notesOf(document).filter((note) => !isEarly(note)))
+  return withDiagnostics(
+    all,
+    notesOf(document).filter((note) => !isEarly(note)),
+  )
 }
 
 /** How many operations the sections have in flight together. Synchronous engines ignore iodepth. 0 if it is unknown. */

@@ -4,7 +4,7 @@
  * can read. Pure.
  */
 
-import { deflateSync, inflateSync } from 'node:zlib'
+import { deflateSync, inflateSync, type ZlibOptions } from 'node:zlib'
 import { IoError } from '../errors.ts'
 
 /** One hour. Longer latencies are counted as one hour; the mean stays right, because it comes from an exact sum. */
@@ -34,8 +34,10 @@ export function histogramIndex(ns: number): number {
 }
 
 /** A histogram from latencies in ns, each with how often it occurred. */
-export function countsOf(latencies: Iterable<readonly [ns: number | string, times: number]>): Float64Array {
-  const counts = new Float64Array(HISTOGRAM_LENGTH)
+export function countsOf(
+  latencies: Iterable<readonly [ns: number | string, times: number]>,
+  counts: Float64Array = new Float64Array(HISTOGRAM_LENGTH),
+): Float64Array {
   for (const [ns, times] of latencies) {
     const at = histogramIndex(Math.min(Number(ns), HISTOGRAM_MAX_NS))
     counts[at] = (counts[at] ?? 0) + times
@@ -117,22 +119,10 @@ const RAW_BYTES_MAX = HEADER_BYTES + HISTOGRAM_LENGTH * 9
 
 /** V2, compressed, base64. Counts must be whole numbers up to 2^53. */
 export function encodeHistogram(counts: Counts): string {
-  let end = counts.length
-  while (end > 0 && counts[end - 1] === 0) end--
-  const payload: number[] = []
-  for (let i = 0; i < end; i++) {
-    const count = counts[i] ?? 0
-    if (count !== 0) {
-      putZigZag(payload, count)
-      continue
-    }
-    let zeros = 1
-    while (i + 1 < end && counts[i + 1] === 0) {
-      zeros++
-      i++
-    }
-    putZigZag(payload, zeros === 1 ? 0 : -zeros)
-  }
+  return encodeRounded(counts instanceof Float64Array ? counts : Float64Array.from(counts, (count) => count ?? 0), 0)
+}
+
+function packed(payload: readonly number[], compression: ZlibOptions = {}): string {
   const raw = new DataView(new ArrayBuffer(HEADER_BYTES + payload.length))
   raw.setInt32(0, COOKIE)
   raw.setInt32(4, payload.length)
@@ -142,7 +132,7 @@ export function encodeHistogram(counts: Counts): string {
   raw.setFloat64(32, 1)
   const bytes = new Uint8Array(raw.buffer)
   bytes.set(payload, HEADER_BYTES)
-  const compressed = deflateSync(bytes)
+  const compressed = deflateSync(bytes, compression)
   const outer = Buffer.alloc(8 + compressed.length)
   outer.writeInt32BE(COOKIE_COMPRESSED, 0)
   outer.writeInt32BE(compressed.length, 4)
@@ -183,30 +173,58 @@ export function addHistogram(into: Float64Array, text: string): void {
  * So no percentile falls. The lowest and the highest latency stay as they are.
  */
 export function coarsened(text: string, bits: number): string {
-  return encodeRounded(decodeHistogram(text), bits)
+  const pairs: number[] = []
+  readCounters(text, (at, count) => pairs.push(at, count))
+  return encodePairs(pairs, bits)
 }
 
-/** The same from counts, which it changes. With 0 `bits`, nothing is rounded. */
+/** The same from counts. With 0 `bits`, nothing is rounded. */
 export function encodeRounded(counts: Float64Array, bits: number): string {
-  if (bits === 0) return encodeHistogram(counts)
+  return encodePairs(pairsOf(counts), bits)
+}
 
-  let highest = counts.length - 1
-  while (highest > 0 && counts[highest] === 0) highest--
-  let lowest = 0
-  while (lowest < highest && counts[lowest] === 0) lowest++
-
-  for (let at = lowest + 1; at < highest; at++) {
+/** Each counter that isn't empty, followed by its count. */
+export function pairsOf(counts: Float64Array): number[] {
+  const pairs: number[] = []
+  for (let at = 0; at < counts.length; at++) {
     const count = counts[at] as number
-    if (count === 0) continue
+    if (count !== 0) pairs.push(at, count)
+  }
+  return pairs
+}
 
+/** Rounded histograms are short, and are made each second. zlib takes longer to set up its usual tables than to compress them. */
+const SMALL_TABLES: ZlibOptions = { windowBits: 10, memLevel: 5, chunkSize: 2048 }
+
+/** The same from the result of `pairsOf`. */
+export function encodePairs(pairs: readonly number[], bits: number): string {
+  const highest = pairs.at(-2) ?? 0
+  const payload: number[] = []
+  let written = 0
+  for (let next = 0; next < pairs.length; ) {
+    const at = pairs[next] as number
     // Below 1,024 ns, a power of two has fewer counters, so fewer may be joined.
     const power = 31 - Math.clz32(at)
     const ownBits = Math.max(0, bits - Math.max(0, HALF_BITS - power))
-    const into = Math.min(highest, at | ((1 << ownBits) - 1))
-    counts[at] = 0
-    counts[into] = (counts[into] as number) + count
+    const into = next === 0 ? at : Math.min(highest, at | ((1 << ownBits) - 1))
+
+    let count = 0
+    for (; next < pairs.length && (pairs[next] as number) <= into; next += 2) count += pairs[next + 1] as number
+
+    const zeros = into - written
+    if (zeros > 0) putZigZag(payload, zeros === 1 ? 0 : -zeros)
+    putZigZag(payload, count)
+    written = into + 1
   }
-  return encodeHistogram(counts.subarray(0, highest + 1))
+  return packed(payload, bits === 0 ? {} : SMALL_TABLES)
+}
+
+let scratch: Float64Array | undefined
+
+/** Empty counts that are only valid until the next call. New ones of this size take 66 page faults. */
+export function scratchCounts(): Float64Array {
+  scratch ??= new Float64Array(HISTOGRAM_LENGTH)
+  return scratch.fill(0)
 }
 
 /** By which share `coarsened` may raise a percentile: 1/64 for 4 bits. */

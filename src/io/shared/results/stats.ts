@@ -2,7 +2,7 @@
 
 import { MEASURED_OPS } from '../operations.ts'
 import type { EndpointTotals, FirstByte, OpStats, Times } from '../types.ts'
-import { addHistogram, type Counts, encodeHistogram, HISTOGRAM_LENGTH, readPercentiles } from './histogram.ts'
+import { addHistogram, type Counts, encodeHistogram, readPercentiles, scratchCounts } from './histogram.ts'
 
 /**
  * Adds up statistics of the same op and size bucket, so that percentiles cover all latencies.
@@ -135,7 +135,7 @@ export function addFirstBytes(all: readonly FirstByte[]): FirstByte[] {
 }
 
 function addTimes(all: readonly Times[]): Times {
-  const counts = new Float64Array(HISTOGRAM_LENGTH)
+  const counts = scratchCounts()
   for (const { histogram } of all) addHistogram(counts, histogram)
   return { totalNs: all.reduce((sum, { totalNs }) => sum + totalNs, 0), histogram: encodeHistogram(counts) }
 }
