@@ -23,7 +23,9 @@ export const figuresSchema = z.object({
   errors: number.describe('failed operations; not in rates, and only in latencies if they had no answer'),
   unanswered: number
     .optional()
-    .describe('operations that timed out or still waited at the end, or in the last edition of a lost process'),
+    .describe(
+      'operations that timed out or still waited at the end, also those that were due and never sent, or in the last edition of a lost process',
+    ),
   opsPerSecond: number.describe('`count` / `seconds` of the stage'),
   mibPerSecond: number.describe('MiB/s: `bytes` / 1,048,576 / `seconds`'),
   meanUs: number.describe('exact mean latency'),

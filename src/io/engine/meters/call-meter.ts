@@ -1,10 +1,11 @@
 /** Measures operations that run on the main thread, with the counters that lanes use. */
 
-import { newBoard, newCounts, openBoard, Recorder } from '../../lanes/counters/board.ts'
+import { HEAD, newBoard, newCounts, openBoard, Recorder } from '../../lanes/counters/board.ts'
 import { ErrorCounter } from '../../lanes/counters/error-counts.ts'
 import { isUnanswered } from '../../lanes/lane.ts'
 import { OPS } from '../../shared/operations.ts'
 import { hashText } from '../../shared/random.ts'
+import type { Diagnostic } from '../../shared/results/diagnostics.ts'
 import { editionBits, withSoFar } from '../../shared/results/editions.ts'
 import { coarsenedShare } from '../../shared/results/histogram.ts'
 import { keyOf, OutageTracker } from '../../shared/results/outages.ts'
@@ -14,6 +15,7 @@ import type { StageResult } from '../../shared/types.ts'
 import { ObjectRef } from '../../stores/types.ts'
 import { resultSince } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
+import { waitWarning } from './backlog.ts'
 import { collectStats, inFlightOf, type Waiting, withWaiting } from './gauge.ts'
 import { type Reporting, StageMeter } from './meter.ts'
 
@@ -48,6 +50,8 @@ interface Running {
   readonly call?: Op
   readonly ops: readonly Op[]
   readonly since: number
+  /** At a fixed rate: how long it had waited for a free lane before that. Its latency includes this, and no pause does. */
+  readonly waitedMs?: number
 }
 
 export class CallMeter {
@@ -132,10 +136,12 @@ export class CallMeter {
     name: string,
     perform: () => Promise<T>,
     folder: string,
+    waitedMs = 0,
   ): Promise<T> => {
     const { size, timeoutMs = Number.POSITIVE_INFINITY } = this.#options
     const op: Op = kind === 'write' || kind === 'cold' ? 'write' : 'read'
-    const running = { call: op, ops: kind === 'check' ? (['read', 'write'] as const) : [op], since: now() }
+    const running = { call: op, ops: kind === 'check' ? (['read', 'write'] as const) : [op], since: now(), waitedMs }
+    if (kind !== 'cold') this.#noteWait(waitedMs)
     this.#running.add(running)
     try {
       const answer = await perform()
@@ -143,7 +149,7 @@ export class CallMeter {
       this.#counts[op].succeeded++
       if (!this.#isOver) this.#succeededAt[op] = now()
       const bytes = op === 'read' && answer === null ? 0 : size
-      if (kind !== 'cold') this.#recorder.success(ON_BOARD[op], bytes, (now() - running.since) * 1e6)
+      if (kind !== 'cold') this.#recorder.success(ON_BOARD[op], bytes, (waitedMs + now() - running.since) * 1e6)
       if (this.#outages.isWatching)
         this.#outages.succeeded(keyOf(ON_BOARD[op], hashText(name)), now() - this.#startedAt)
       return answer
@@ -151,7 +157,8 @@ export class CallMeter {
       for (const one of running.ops) this.#counts[one].failed++
       this.#recorder.failure(ON_BOARD[op], size)
       const ms = now() - running.since
-      if (isUnanswered(error) || ms >= timeoutMs - EARLY_MS) this.#recorder.unanswered(ON_BOARD[op], size, ms * 1e6)
+      if (isUnanswered(error) || ms >= timeoutMs - EARLY_MS)
+        this.#recorder.unanswered(ON_BOARD[op], size, (waitedMs + ms) * 1e6)
       this.#errors.add(op, error, { describe: () => folder + name }, new ObjectRef())
       const fromMs = Math.max(0, running.since - this.#startedAt)
       this.#outages.failed(op, keyOf(ON_BOARD[op], hashText(name)), fromMs, now() - this.#startedAt)
@@ -159,6 +166,18 @@ export class CallMeter {
     } finally {
       this.#running.delete(running)
     }
+  }
+
+  #noteWait(waitedMs: number): void {
+    this.#recorder.add(HEAD.PLANNED, 1)
+    if (waitedMs === 0) return
+    this.#recorder.add(HEAD.QUEUED, 1)
+    this.#recorder.add(HEAD.QUEUED_MS, waitedMs)
+    this.#recorder.raise(HEAD.LAG_MS, waitedMs)
+  }
+
+  get waitWarning(): Diagnostic | null {
+    return waitWarning([this.#board])
   }
 
   /** Writes count as waiting until `needed` has settled. */
@@ -187,14 +206,16 @@ export class CallMeter {
   }
 
   #waiting(): Waiting[] {
-    return [...this.#running].flatMap(({ call, since }) =>
-      call === undefined ? [] : { op: call === 'read' ? ('get' as const) : ('put' as const), ms: now() - since },
+    return [...this.#running].flatMap(({ call, since, waitedMs = 0 }) =>
+      call === undefined
+        ? []
+        : { op: call === 'read' ? ('get' as const) : ('put' as const), ms: waitedMs + now() - since },
     )
   }
 
   #result(bits: number): StageResult {
     const plain = resultSince(this.#startedAt)
-    const measuring = { ...plain.measuring, lanes: this.#options.lanes }
+    const measuring = { ...plain.measuring, lanes: this.#options.lanes, lagMs: this.#board.head[HEAD.LAG_MS] ?? 0 }
     return { ...plain, measuring, stats: withWaiting(collectStats([this.#board], bits), this.#waiting()).map(renamed) }
   }
 }

@@ -252,6 +252,15 @@ export const integrityDiagnostics = {
     text: 'Only {count} of {wanted} cold objects were written in the time that they get',
     advice: 'Raise duration, or lower objects',
   },
+  // The stage tests data and not speed, so this doesn't lower the verdict.
+  INTEGRITY_RATE_MISSED: {
+    severity: 'warning',
+    breaks: ['rate_reached'],
+    verdict: 'passed',
+    tells: 'slow',
+    text: 'Only {reached} of {planned} ops/s were reached. The latencies include the wait for a free lane',
+    advice: 'Raise concurrency, or lower io_rate',
+  },
   FEWER_OBJECTS: {
     severity: 'note',
     text: "An agent's region of the device only has room for {count} of {wanted} objects, and as many cold ones",

@@ -19,20 +19,18 @@ import { Observed, type Read } from './observed.ts'
 import { mayBeApart } from './reach.ts'
 import { contentsOf } from './sectors.ts'
 import { Endpoints } from './turns/endpoints.ts'
+import { type Clock, Pace } from './turns/pace.ts'
 import { Retries } from './turns/retries.ts'
 
-/** Time for the load and the audit. Tests pass a simulated one. */
-export interface Clock {
-  now(): number
-  sleep(ms: number, signal?: AbortSignal): Promise<void>
-}
+export type { Clock }
 
-/** Counts an operation. `check`: the read that a write has to wait for. `cold`: the write of a cold object. */
+/** Counts an operation. `check`: the read that a write has to wait for. `cold`: the write of a cold object. `waitedMs`: for a lane. */
 export type Measure = <T>(
   op: 'read' | 'write' | 'check' | 'cold',
   name: string,
   perform: () => Promise<T>,
   folder: string,
+  waitedMs?: number,
 ) => Promise<T>
 
 export interface LoadOptions {
@@ -66,8 +64,6 @@ const RECENT_STEPS = 4
 const COLD_EVERY = 3
 /** Before the load, cold objects get as long as its duration, and at least this. */
 const COLD_MS_MIN = 60_000
-/** Operations may catch up with the rate by this much: timers are coarser than their intervals. */
-const CATCH_UP_MS = 20
 
 /** One lane of a writer, as far as this agent has heard of it. */
 interface Lane {
@@ -91,6 +87,8 @@ interface Expected {
   readonly folder?: string
 }
 
+type Outcome = 'right' | 'wrong' | 'failed'
+
 interface Writer {
   serial: number
   readonly lanes: Lane[]
@@ -113,6 +111,7 @@ function marksOf(lanes: readonly Lane[], at: number): NonNullable<Ledger['marks'
 export class Load {
   /** Set it before the first ledger is made or heard. */
   home: Home | undefined
+  readonly pace: Pace
   readonly #options: LoadOptions
   readonly #own: Writer
   readonly #others = new Map<string, Writer>()
@@ -130,12 +129,12 @@ export class Load {
   #coldDone = 0
   #hasBegun = false
   #reads = 0
-  #nextAt = 0
   #isOver = false
 
   constructor(options: LoadOptions) {
     const { work, run, agent, agentIndex, place, clock } = options
     this.#options = options
+    this.pace = new Pace(work.opsPerSecond, clock)
     this.#random = new Random(hashText(agent))
     this.#endpoints = new Endpoints(
       work.bases.map((base) => base + folderOf(run)),
@@ -152,6 +151,7 @@ export class Load {
 
   /** Only cold objects are written before `begun`. Lanes begin no operation after `stop`. Resolves when their last ones have ended. */
   async run(stop: AbortSignal, begun = Promise.resolve()): Promise<void> {
+    stop.addEventListener('abort', () => this.pace.end(), { once: true })
     const gate = begun.then(() => {
       this.#hasBegun = true
     })
@@ -255,17 +255,6 @@ export class Load {
     }
   }
 
-  /** Waits for the next turn of the rate. Throws the reason of `stop`. */
-  async #turn(stop: AbortSignal): Promise<void> {
-    const { work, clock } = this.#options
-    if (work.opsPerSecond !== null) {
-      const at = Math.max(this.#nextAt, clock.now() - CATCH_UP_MS)
-      this.#nextAt = at + 1000 / work.opsPerSecond
-      if (at > clock.now()) await clock.sleep(at - clock.now(), stop)
-    }
-    stop.throwIfAborted()
-  }
-
   /** The rate doesn't apply. If the load begins first, they get half of it; time in which the storage is away doesn't count. */
   async #writeCold(access: Access, lane: Lane, stop: AbortSignal): Promise<void> {
     const { work, clock } = this.#options
@@ -288,10 +277,7 @@ export class Load {
       if (retired !== undefined && (await this.#retry(access, retired, stop)) === 'hung') continue
       const { before } = record.next()
       if (before === null || (await this.#check(access, { object: before, lane }, stop))) {
-        stop.throwIfAborted()
-        // The wait for the rate comes last: the write would hide a loss between the check and itself.
-        await this.#write(access, lane, stop)
-        await this.#turn(stop)
+        await this.pace.ahead(stop, (waitedMs) => this.#write(access, lane, stop, waitedMs))
       } else {
         this.#writing.delete(record)
         record.setAside(this.#options.clock.now())
@@ -301,14 +287,14 @@ export class Load {
   }
 
   /** Returns whether the storage has acknowledged the lane's next write. */
-  async #write(access: Access, lane: Lane, stop: AbortSignal): Promise<boolean> {
+  async #write(access: Access, lane: Lane, stop: AbortSignal, waitedMs = 0): Promise<boolean> {
     const { clock } = this.#options
     const { record, times, isCold, isFailing } = lane
     const write = record.next()
     const beganAt = clock.now()
     const folder = this.#endpoints.forWrite(beganAt)
     this.#writing.add(record)
-    const isAcknowledged = await this.#send(access, isCold ? 'cold' : 'write', folder, write)
+    const isAcknowledged = await this.#send(access, isCold ? 'cold' : 'write', folder, write, waitedMs)
     if (this.#isOver) throw stop.reason
     lane.isFailing = !isAcknowledged
     this.#endpoints.noteWrite(folder, isAcknowledged, clock.now())
@@ -330,18 +316,22 @@ export class Load {
   }
 
   async #retry(access: Access, retired: Retired, stop: AbortSignal): Promise<'hung' | 'ended'> {
-    const { clock, place } = this.#options
     const { owed, lane } = retired
     if (owed !== null && !(await this.#check(access, { object: owed, lane }, stop))) {
       this.#retries.giveBack('done')
       return 'ended'
     }
-    stop.throwIfAborted()
+    return await this.pace.ahead(stop, (waitedMs) => this.#rewrite(access, retired, stop, waitedMs))
+  }
+
+  async #rewrite(access: Access, retired: Retired, stop: AbortSignal, waitedMs: number): Promise<'hung' | 'ended'> {
+    const { clock, place } = this.#options
+    const { owed, lane } = retired
     retired.folder = this.#endpoints.after(retired.folder)
     // No put is sent twice. A file gets the same bytes, because the judge must know all versions that a tear can mix.
     const version = retired.version + (place.isAtomic ? retired.tries++ : 0)
     const beganAt = clock.now()
-    const isAcknowledged = await this.#send(access, 'write', retired.folder, { ...retired, version })
+    const isAcknowledged = await this.#send(access, 'write', retired.folder, { ...retired, version }, waitedMs)
     if (this.#isOver) throw stop.reason
     const hasHung = !isAcknowledged && clock.now() - beganAt > PAUSE_MS_MIN / 2
     this.#retries.giveBack(isAcknowledged ? 'done' : 'failed')
@@ -352,15 +342,15 @@ export class Load {
       this.#counts.acknowledged++
       retired.owed = lane.record.acknowledgeRetry(retired, clock.now())
     }
-    await this.#turn(stop)
     return hasHung ? 'hung' : 'ended'
   }
 
   /** Returns whether the storage has acknowledged the write. */
-  #send(access: Access, op: 'write' | 'cold', folder: string, { name, version, before }: Write): Promise<boolean> {
+  #send(access: Access, op: 'write' | 'cold', folder: string, write: Write, waitedMs: number): Promise<boolean> {
+    const { name, version, before } = write
     const { work, run, measure } = this.#options
     const data = contentsOf({ run, name }, version, work.size)
-    return measure(op, name, () => access.write(folder, name, data, before === null), folder).then(
+    return measure(op, name, () => access.write(folder, name, data, before === null), folder, waitedMs).then(
       () => true,
       () => false,
     )
@@ -375,9 +365,9 @@ export class Load {
   /** Whether the object may be overwritten: an overwrite must not hide a loss. */
   async #check(access: Access, expected: Expected, stop: AbortSignal): Promise<boolean> {
     for (let tries = 0; tries < READ_TRIES; ) {
-      await this.#turn(stop)
+      const waitedMs = await this.pace.turn(stop)
       const reads = this.#reads
-      const outcome = await this.#read(access, 'check', expected)
+      const outcome = await this.#read(access, 'check', expected, waitedMs)
       if (outcome !== 'failed') return outcome === 'right'
       await this.#options.clock.sleep(RETRY_MS, stop)
       if (this.#reads > reads) tries++
@@ -388,9 +378,9 @@ export class Load {
   async #readLane(access: Access, stop: AbortSignal): Promise<void> {
     const { clock } = this.#options
     while (true) {
-      await this.#turn(stop)
+      const waitedMs = await this.pace.turn(stop)
       const expected = this.#dueFailing() ?? this.#due() ?? this.#choose()
-      const outcome = expected === null ? 'failed' : await this.#read(access, 'read', expected)
+      const outcome = expected === null ? 'failed' : await this.#read(access, 'read', expected, waitedMs)
       if (outcome === 'failed') await clock.sleep(RETRY_MS, stop)
     }
   }
@@ -433,13 +423,13 @@ export class Load {
   }
 
   /** If an endpoint fails, the next one is asked: the object is only out of reach if none has it. */
-  async #read(access: Access, op: 'read' | 'check', expected: Expected): Promise<'right' | 'wrong' | 'failed'> {
+  async #read(access: Access, op: 'read' | 'check', expected: Expected, waitedMs: number): Promise<Outcome> {
     const { clock, measure } = this.#options
     const { name } = expected.object
     const folders = expected.folder === undefined ? [] : [expected.folder]
     for (const folder of new Set([...folders, ...this.#endpoints.forRead()])) {
       const beganAt = clock.now()
-      const data = await measure(op, name, () => access.read(folder, name), folder).catch(() => undefined)
+      const data = await measure(op, name, () => access.read(folder, name), folder, waitedMs).catch(() => undefined)
       if (this.#isOver) return 'failed'
       if (data === undefined) continue
       if (this.#failing?.object.name === name) this.#failing = null

@@ -250,7 +250,7 @@ class IntegrityStages {
     const stop = new AbortController()
     const begun = untilLoad({ meter, load, others, signal: AbortSignal.any([stop.signal, options.signal]) })
     const soFar = (): StageResult => {
-      const measured = meter.isReporting ? meter.soFar() : beforeLoad()
+      const measured = meter.isReporting ? load.pace.complete(meter.soFar(), meter.waitWarning) : beforeLoad()
       // Ledgers travel by themselves. An edition only needs one that shows wrong reads.
       const own = this.#channel.snapshot(ledgerTopic).filter((one) => one.run === run && one.writer === writer)
       return { ...measured, ledgers: own.filter(({ damaged, stale }) => damaged.length + stale > 0) }
@@ -312,7 +312,7 @@ class IntegrityStages {
     const silent = [...heard.values()].flatMap(({ ledger, at }) => (isSilent(ledger, now() - at) ? ledger : []))
     const few =
       load.cold < work.objects ? diagnostic('FEW_COLD_OBJECTS', { count: load.cold, wanted: work.objects }) : null
-    const measured = { ...meter.finish(), ledgers: [own, ...silent] }
+    const measured = { ...load.pace.complete(meter.finish(), meter.waitWarning), ledgers: [own, ...silent] }
     const unused = [
       ...load.dead.map((index) => diagnostic('ENDPOINT_SILENT', { uri: work.bases[index] ?? '' })),
       ...load.readOnly.map((index) => diagnostic('ENDPOINT_READ_ONLY', { uri: work.bases[index] ?? '' })),

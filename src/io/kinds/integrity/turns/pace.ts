@@ -1,0 +1,74 @@
+/** The fixed rate of an integrity load. Its writers and readers share one schedule with equal gaps, which begins with the first turn. */
+
+import { RATE_SHARE_MIN } from '../../../engine/meters/backlog.ts'
+import { countOf, dealOut, withUnsent } from '../../../engine/meters/unsent.ts'
+import { type Diagnostic, diagnostic, withDiagnostics } from '../../../shared/results/diagnostics.ts'
+import { newSchedule, Schedule } from '../../../shared/schedule.ts'
+import type { StageResult } from '../../../shared/types.ts'
+
+/** Time for the load and the audit. Tests pass a simulated one. */
+export interface Clock {
+  now(): number
+  sleep(ms: number, signal?: AbortSignal): Promise<void>
+}
+
+export class Pace {
+  readonly #clock: Clock
+  /** Null without a fixed rate. */
+  readonly #schedule: Schedule | null
+  #startAt: number | null = null
+  #endAt = Number.POSITIVE_INFINITY
+  #taken = 0
+
+  constructor(perSecond: number | null, clock: Clock) {
+    const equalGaps = { arrivals: 'fixed', seed: 0, phase: 0, durationMs: null } as const
+    this.#clock = clock
+    this.#schedule = perSecond === null ? null : new Schedule(newSchedule({ ...equalGaps, perSecond }))
+  }
+
+  /** Sleeps until the next operation is due. Returns how long it has waited for a free lane, ms. Throws the reason of `stop`. */
+  turn(stop: AbortSignal): Promise<number> {
+    return this.ahead(stop, async (waitedMs) => waitedMs)
+  }
+
+  /** Performs an operation at once, and sleeps for its turn afterwards. A write that slept first would hide a loss after its check. */
+  async ahead<T>(stop: AbortSignal, perform: (waitedMs: number) => Promise<T>): Promise<T> {
+    stop.throwIfAborted()
+    const clock = this.#clock
+    const freeAt = clock.now()
+    this.#startAt ??= freeAt
+    this.#taken++
+    const dueAt = this.#schedule === null ? freeAt : this.#startAt + this.#schedule.take()
+
+    const answer = await perform(Math.max(0, freeAt - dueAt))
+    if (dueAt > clock.now()) await clock.sleep(dueAt - clock.now(), stop)
+    stop.throwIfAborted()
+    return answer
+  }
+
+  /** No operation becomes due from now on. */
+  end(): void {
+    this.#endAt = this.#clock.now()
+  }
+
+  /** Adds the operations that were due and never sent, in the mix of the others. `waited`: the warning about waits for a lane. */
+  complete(result: StageResult, waited: Diagnostic | null): StageResult {
+    if (this.#schedule === null || this.#startAt === null) return result
+    const untilMs = Math.min(this.#endAt, this.#clock.now()) - this.#startAt
+    const due = this.#schedule.backlog(untilMs)
+    const mix = (['read', 'write'] as const).map((op) => {
+      const own = result.stats.filter((one) => one.op === op)
+      return { op, weight: own.reduce((sum, { count, errors }) => sum + count + errors, 1) }
+    })
+    const stats = withUnsent(result.stats, dealOut(due, mix, untilMs))
+    const measuring = { ...result.measuring, latencyFrom: 'intended_start' } as const
+
+    const planned = this.#taken + countOf(due)
+    const isShort = this.#taken + measuring.lanes < planned && this.#taken < RATE_SHARE_MIN * planned
+    const rateOf = (count: number): number => Math.round((1000 * count) / untilMs)
+    const said = isShort
+      ? diagnostic('INTEGRITY_RATE_MISSED', { reached: rateOf(this.#taken), planned: rateOf(planned) })
+      : waited
+    return withDiagnostics({ ...result, stats, measuring }, [said])
+  }
+}
