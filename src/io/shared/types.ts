@@ -9,7 +9,6 @@ import type { Outage } from './results/outages.ts'
 import type { Waiting } from './results/pauses.ts'
 import type { CommonResults } from './results/result-schema.ts'
 import type { Pause } from './results/spans.ts'
-import type { Watched } from './results/watched.ts'
 import type { OnStores, OpOptions } from './store-options.ts'
 import type { Action } from './timed-command.ts'
 
@@ -438,8 +437,6 @@ export interface RunOptions {
    */
   readonly hasFaults?: () => boolean
   readonly onProgress?: (progress: StageProgress) => void
-  /** Called with each progress report of a load that looks for pauses. `startedAt`: the start of that load. */
-  readonly onWatched?: (watched: Watched, startedAt: number) => void
   /** Gets the result so far once a second, and at once after wrong data. An error that it throws is ignored. */
   readonly onEdition?: (edition: Edition) => void
   /** The engine sets this for its own parts if there is an `onEdition`. */

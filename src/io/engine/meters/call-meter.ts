@@ -104,7 +104,7 @@ export class CallMeter {
   }
 
   #start(): StageMeter {
-    const { agents, done, onProgress, onWatched } = this.#options
+    const { agents, done, onProgress } = this.#options
     const startedAt = this.#startedAt
     const meter = new StageMeter({
       boards: [this.#board],
@@ -121,11 +121,6 @@ export class CallMeter {
       onProgress: (progress) => {
         if (this.isReporting) onProgress?.({ ...progress, latencies: progress.latencies?.map(renamed) })
       },
-      ...(onWatched && {
-        onWatched: (watched, at) => {
-          if (this.isReporting) onWatched({ ...watched, stats: watched.stats.map(renamed) }, at)
-        },
-      }),
     })
     return meter
   }

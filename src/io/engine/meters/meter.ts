@@ -10,20 +10,18 @@ import { FailureLog } from '../../shared/results/failing.ts'
 import type { Suspected } from '../../shared/results/outages.ts'
 import { type Activity, PauseDetector } from '../../shared/results/pauses.ts'
 import { StallMeter } from '../../shared/results/stalls.ts'
-import { summarizeTimes } from '../../shared/results/stats.ts'
-import type { Watched } from '../../shared/results/watched.ts'
 import type { OpStats, RunOptions, StageResult } from '../../shared/types.ts'
 import { now } from '../../system/clock.ts'
 import { measureCpu } from '../../system/cpu.ts'
 import { ByteRate } from './byte-rate.ts'
-import { collectStats, headSum, latenciesOf, totalsOf, warmupOf } from './gauge.ts'
+import { headSum, latenciesOf, totalsOf, warmupOf } from './gauge.ts'
 import { PerfLog, type PerfLogOptions, recentP99 } from './samples.ts'
 import { engineWarnings } from './warnings.ts'
 
 /** During a pause or a hang, readings follow more closely, to find its end. */
 const CLOSE_READING_MS = 20
 
-export type Reporting = Pick<RunOptions, 'onProgress' | 'onWatched' | 'progressIntervalMs'>
+export type Reporting = Pick<RunOptions, 'onProgress' | 'progressIntervalMs'>
 
 export interface MeterOptions extends PerfLogOptions {
   readonly boards: readonly Board[]
@@ -60,7 +58,7 @@ export class StageMeter {
   }
 
   /** Watches from `startAt` (the engine's clock, ms) until `finish`. */
-  start(startAt: number, { onProgress, onWatched, progressIntervalMs = PROGRESS_INTERVAL_MS }: Reporting): void {
+  start(startAt: number, { onProgress, progressIntervalMs = PROGRESS_INTERVAL_MS }: Reporting): void {
     const { activity } = this.#options
     this.#startAt = startAt
     this.#stalls = new StallMeter(startAt)
@@ -88,7 +86,6 @@ export class StageMeter {
       this.#read(at)
       if (at > reportAt - CLOSE_READING_MS / 2) {
         this.#report(at, onProgress)
-        if (activity !== null) onWatched?.(this.#watched(at, activity()), startAt)
         reportAt = this.#next(at, READING_MS) - READING_MS + progressIntervalMs
       }
       return this.#next(at, this.#pauses.needsCloseReadings ? CLOSE_READING_MS : usualMs)
@@ -153,26 +150,6 @@ export class StageMeter {
       latencies: latenciesOf(boards),
       waiting,
     })
-  }
-
-  #watched(at: number, activities: readonly Activity[]): Watched {
-    const [stats, failing] = [collectStats(this.#options.boards), this.#failures.failing()]
-    return {
-      ms: at - this.#startAt,
-      waitingMs: Math.max(this.#pauses.gapMs, ...activities.map(({ oldestAt }) => at - (oldestAt || at))),
-      unsureMs: this.#pauses.unsureMs,
-      hasStalled: this.#stalls.totalMs > 0,
-      pauses: this.#pauses.pauses(),
-      partialOutages: this.#pauses.outages([], largestIn(stats)),
-      ...(failing && { failing }),
-      failures: joinFailures(this.#options.errors()),
-      stats: stats.map((one) => {
-        const { p90Us, maxUs } = summarizeTimes(one)
-        const { op, count, errors, unanswered = 0 } = one
-        // A lane may be between two additions.
-        return { op, count: Math.max(0, count), errors, unanswered, p90Us, maxUs }
-      }),
-    }
   }
 
   stop(): void {
