@@ -1,6 +1,7 @@
 /** Makes the history of a storage from a seed, with the plan that tests it. Times are ms from the start of a run's load. */
 
 import { Prng } from '../sim/prng.ts'
+import { type Kill, withKills } from './kills.ts'
 
 export const STAGES = ['execute', 'integrity', 'consistency'] as const
 
@@ -56,6 +57,7 @@ export interface History {
   readonly runs: readonly Run[]
   /** The run in which the story happens. */
   readonly eventful: number
+  readonly kills: readonly Kill[]
   readonly takesTurns: boolean
   readonly durationMs: number
   readonly commandAtMs: number | null
@@ -84,11 +86,13 @@ const NEVER = Number.POSITIVE_INFINITY
 const LIMIT_MS = { wide: 30_000, tight: 1500 }
 const SLOW_MS = 3500
 const MEASURED_EVERY = 7
+const KILLS_EVERY = 5
 const PROMISES = ['exclusive_create', 'compare_and_swap', 'read_after_write', 'list_after_write', 'atomic_replace']
 
 export function historyOf(seed: number): History {
   const history = judgedHistoryOf(seed)
-  return seed % MEASURED_EVERY === 0 ? measured(history) : history
+  if (seed % MEASURED_EVERY === 0) return measured(history)
+  return seed % KILLS_EVERY === 0 && history.stage === 'execute' ? withKills(history) : history
 }
 
 export const isMeasured = ({ story }: History): boolean => MEASURED_STORIES.some((one) => one === story)
@@ -196,6 +200,7 @@ function judgedHistoryOf(seed: number): History {
     agents: names.map((name) => ({ name, lateMs: random.pick([0, random.between(0, 30)]) })),
     runs: Array.from({ length: runs }, (_, run) => (run === eventful ? told : other)),
     eventful,
+    kills: [],
     takesTurns: runs > 1 && hasCommand && stage !== 'consistency' && random.chance(0.5),
     durationMs,
     commandAtMs: hasCommand ? atMs : null,
@@ -321,6 +326,7 @@ export function planOf(history: History): string {
   return JSON.stringify({
     target: targets[0],
     ...(targets.length > 1 && { multi_endpoint: { endpoints: targets } }),
+    ...(history.kills.length > 0 && { barrier: { type: 'majority', rejoin: '1m' } }),
     op_timeout: `${history.opTimeoutMs}ms`,
     ...(history.verifies && { verify: true }),
     ...(fills && { prepare: { ensure_objects: [{ base_uri: 'old/', count: history.objects, size: 1024 }] } }),
@@ -343,6 +349,10 @@ export function inWords(history: History): string {
     ...(runs.length > 1 ? [`in ${history.takesTurns ? 'turn' : 'run'} ${eventful + 1} of ${runs.length}`] : []),
     commandAtMs === null ? 'no command' : `a command at ${seconds(commandAtMs)} ${ending}`,
     ...(repairAtMs === null ? [] : [`another at ${seconds(repairAtMs)}`]),
+    ...history.kills.map(
+      ({ agent, atMs, backAtMs }) =>
+        `${agent} is killed at ${seconds(atMs)}${backAtMs === null ? '' : ` and back at ${seconds(backAtMs)}`}`,
+    ),
     ...faults.map(({ effect, share, isRandom, agent, endpoint, fromMs, untilMs }) => {
       const via = endpoint === undefined ? '' : ` at endpoint ${endpoint + 1}`
       const where = `${share === 1 ? 'all' : `${100 * share} % of the`} ${isRandom ? 'requests' : 'objects'}${agent === null ? '' : ` for ${agent}`}`

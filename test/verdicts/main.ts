@@ -3,6 +3,7 @@
 import console from 'node:console'
 import { parseArgs } from 'node:util'
 import { type History, historyOf, inWords, planOf } from './history.ts'
+import { mistakeInTotals } from './kills.ts'
 import { wrongLengthIn } from './lengths.ts'
 import { loadWorld } from './load.ts'
 import { mistakeIn, type Truth, truthOf } from './truth.ts'
@@ -28,7 +29,7 @@ const { values } = parseArgs({
   },
 })
 const say = (line: string): boolean => process.stdout.write(`${line}\n`)
-const kindOf = ({ stage, story }: History): string => `${stage}: ${story}`
+const kindOf = ({ stage, story, kills }: History): string => `${kills.length > 0 ? 'kills' : stage}: ${story}`
 // Each failed request makes an error, and its stack costs more than the request.
 if (!values.trace) Error.stackTraceLimit = 0
 const { play } = await loadWorld()
@@ -46,7 +47,10 @@ async function judge(history: History): Promise<Judged> {
   try {
     const played = await play(history)
     const truth = truthOf(history, played.hits)
-    const mistake = wrongLengthIn(played, history) ?? mistakeIn(played.summary, truth)
+    const mistake =
+      mistakeInTotals(history, played.summary, played.served) ??
+      wrongLengthIn(played, history) ??
+      mistakeIn(played.summary, truth)
     return { mistake, played: { ...played, truth } }
   } catch (error) {
     if (values.trace) console.error(error)
@@ -79,7 +83,8 @@ function trace({ hits, summary }: Played): void {
   for (const stage of summary.stages) {
     say(`${stage.name}: ${stage.ops.map(({ op, count, errors }) => `${count} ${op}, ${errors} failed`).join('; ')}`)
     for (const [key, value] of Object.entries(stage))
-      if (/^(disturbances|pauses|partialOutages|recoveries|notes)$/.test(key)) say(`  ${key}: ${JSON.stringify(value)}`)
+      if (/^(disturbances|pauses|partialOutages|recoveries|unseen|notes)$/.test(key))
+        say(`  ${key}: ${JSON.stringify(value)}`)
   }
   for (const { name, result, verdict, text } of summary.checks) say(`${name}: ${result}, ${verdict}. ${text}`)
 }

@@ -36,6 +36,20 @@ export const mutations: readonly VerdictMutation[] = [
     'return false',
   ),
   bug(
+    'an agent has only the work of its longest process',
+    'kills',
+    'cli/results/analysis/processes.ts',
+    'mergeStats(results.map((one) => one.stats))',
+    'longest.stats',
+  ),
+  bug(
+    'a process without an edition leaves no limit unchecked',
+    'kills',
+    'cli/results/checks/unseen-limits.ts',
+    'return !onlyGains(unseen, expectation, stage)',
+    'return false',
+  ),
+  bug(
     'every pause lasts until the end',
     'execute: heals',
     'io/shared/results/pauses.ts',

@@ -16,6 +16,13 @@ export interface Hit {
   untilMs: number
 }
 
+/** A get or a put of an object that was answered with a success. */
+export interface Served {
+  readonly agent: string
+  readonly ms: number
+  readonly isRight: boolean
+}
+
 interface Answer {
   readonly status: number
   readonly body?: Buffer
@@ -57,6 +64,8 @@ class Line {
 export const endpointOf = (agent: string): string => `http://${agent}.invalid`
 
 export class Storage {
+  /** With times of the virtual clock. */
+  readonly served: Served[] = []
   readonly #history: History
   readonly #random: Prng
   readonly #objects = new Map<string, { readonly body: Buffer; readonly version: number }>()
@@ -117,6 +126,8 @@ export class Storage {
         return
       }
       const answer = this.#perform(request)
+      if (answer.status === 200 && request.method !== 'HEAD' && /\/(old|new)\//.test(request.path))
+        this.served.push({ agent, ms: now(), isRight: fault?.effect !== 'wrong data' })
       if (fault?.effect !== 'wrong data' || answer.version === undefined || !answer.body?.length)
         return reply(operation, answer)
       note()

@@ -5,6 +5,7 @@
 
 import type { RunSummary } from '../../src/cli/model/mod.ts'
 import { type Fault, type History, isMeasured, type Run } from './history.ts'
+import { truthAfterKills } from './kills.ts'
 import { lengthOf } from './lengths.ts'
 import type { Hit } from './storage.ts'
 
@@ -17,6 +18,8 @@ export interface Truth {
   /** Limits that must not hold. */
   readonly unmet: readonly string[]
   readonly why: string
+  /** No window can excuse it. */
+  readonly isLasting?: true
 }
 
 /** A fault is there at the end if a request met it this late. */
@@ -36,8 +39,13 @@ const atBest = (best: Verdict, why: string, unmet: string[] = []): Truth => ({ b
 const open = (why: string): Truth => atBest('passed', why)
 const rank = (verdict: Verdict): number => ORDER.indexOf(verdict)
 
-/** The worst run decides. */
 export function truthOf(history: History, hits: readonly (readonly Hit[])[]): Truth {
+  if (history.kills.length === 0) return ofRuns(history, hits)
+  return truthAfterKills(history, hits[0] ?? [], (own) => ofRuns(history, [own]))
+}
+
+/** The worst run decides. */
+function ofRuns(history: History, hits: readonly (readonly Hit[])[]): Truth {
   const all = history.runs.flatMap((run, at) => [ofCommand(history, run), ofFaults(history, run, hits[at] ?? [])])
   const [first] = all.toSorted((a, b) => rank(b.best) - rank(a.best) || rank(b.worst) - rank(a.worst))
   const own = ofFaults(history, history.runs[history.eventful] as Run, hits[history.eventful] ?? [])
@@ -66,7 +74,10 @@ function ofFaults(history: History, run: Run, all: readonly Hit[]): Truth {
   const named = Object.keys(limits)
   const lasting = hits.filter(({ fault }) => fault.untilMs > durationMs)
   if (lasting.some((hit) => isProblem(hit) && hit.untilMs > durationMs - END_MS))
-    return atBest(named.length > 0 ? 'not_met' : 'doubtful', 'requests still fail or hang at the end', named)
+    return {
+      ...atBest(named.length > 0 ? 'not_met' : 'doubtful', 'requests still fail or hang at the end', named),
+      isLasting: true,
+    }
 
   const commandEndMs = (commandAtMs ?? 0) + run.commandMs
   const isOutside = (hit: Hit): boolean => {

@@ -1,25 +1,28 @@
 /** Plays a history with real agents: their plan, engines, lanes, meters, channel and reports, and the summary that judges them. */
 
-import type { Decision, Member, StageReport, StartDecision } from '../../src/barrier/mod.ts'
+import type { Decision, Exclusion, Member, StageReport, StartDecision } from '../../src/barrier/mod.ts'
 import { AgentRuntime } from '../../src/cli/agent/agent-runtime.ts'
 import { ownAbout } from '../../src/cli/agent/own-about.ts'
+import { hasSatOut } from '../../src/cli/agent/stage-start.ts'
 import { describePauses } from '../../src/cli/model/findings.ts'
 import { NO_OUTLINE, type RunSummary } from '../../src/cli/model/mod.ts'
 import { parsePlan, toPlanSpec } from '../../src/cli/plan/mod.ts'
 import { toldReport } from '../../src/cli/results/analysis/stage-report.ts'
 import { ResultsSoFar } from '../../src/cli/results/folder/so-far.ts'
-import { now as engineNow } from '../../src/io/mod.ts'
+import { type Edition, now as engineNow, type StageResult, withSamples } from '../../src/io/mod.ts'
 import { resolveContainment } from '../../src/io/shared/containment.ts'
 import { Prng } from '../sim/prng.ts'
 import { type History, isPrepared, planOf, targetsOf } from './history.ts'
 import { current } from './stand-ins/run-command.ts'
-import { endpointOf, type Hit, Storage } from './storage.ts'
-import { after, inVirtualTime, now } from './time.ts'
+import { endpointOf, type Hit, type Served, Storage } from './storage.ts'
+import { after, inVirtualTime, now, wait } from './time.ts'
 
 export interface Played {
   readonly summary: RunSummary
   /** For each run that began. */
   readonly hits: readonly (readonly Hit[])[]
+  /** In the last iteration, with times from its start. */
+  readonly served: readonly Served[]
   /** Only this file may load the product, because the stand-ins must be in place first. */
   readonly describePauses: typeof describePauses
 }
@@ -40,6 +43,7 @@ class World {
   readonly #start: StartDecision
   readonly #agents: AgentRuntime[]
   readonly #hits: Hit[][] = []
+  #served: readonly Served[] = []
 
   constructor(history: History) {
     const members = history.agents.map(({ name }): Member => ({ peer: name, name, incarnation: '1' }))
@@ -93,7 +97,7 @@ class World {
       }
       const end = decision.kind === 'abort' ? decision.reason : ''
       const summary = results.summary({ status: end === '' ? 'completed' : 'aborted', reason: end, unilateral: false })
-      return { summary, hits: this.#hits, describePauses }
+      return { summary, hits: this.#hits, served: this.#served, describePauses }
     } finally {
       for (const agent of this.#agents) await agent.close()
     }
@@ -105,11 +109,11 @@ class World {
     return Number.isInteger(run) && run >= 0 ? run : null
   }
 
-  /** One iteration, and the decision of an `all_or_nothing` barrier after it. */
+  /** One iteration, and the decision after it. An agent that fails aborts the plan. */
   async #iterate(sequence: number, startAt: number): Promise<Decision> {
     const { plan, leader, ballot, members } = this.#start
     const run = this.#runAt(sequence)
-    const { agents, runs, commandOn } = this.#history
+    const { agents, runs, commandOn, commandAtMs } = this.#history
     // The faults count from where the commands do: the load of their agent.
     const onLoad = (seconds: number): void => {
       if (run === null || run < this.#hits.length || seconds === 0) return
@@ -118,25 +122,58 @@ class World {
       this.#hits.push(hits)
       this.#storage.begin(now() - 1000 * seconds, runs[run]?.faults ?? [], hits)
     }
-    const work = async (runtime: AgentRuntime, index: number): Promise<StageReport> => {
+    const kills = run === null ? [] : this.#history.kills
+    const loadAt = now() + startAt - engineNow()
+    const work = async (runtime: AgentRuntime, index: number): Promise<StageReport[]> => {
       const { agent } = runtime
+      const reportOf = (peer: string, measured: StageResult): StageReport => {
+        const { result, payload } = toldReport({ result: measured, offsetMs: 0, about: { ...ownAbout(), host: agent } })
+        return { peer, name: agent, sequence, status: result.status, payload }
+      }
+      const kill = kills.find((one) => one.agent === agent)
+      const death = new AbortController()
+      if (kill !== undefined) after(loadAt + kill.atMs - now(), () => death.abort())
+
+      const editions: Edition[] = []
       const armed = await runtime.arm(sequence, members)
       const measured = await armed.run({
         startAt: startAt + (agents[index]?.lateMs ?? 0),
-        signal: new AbortController().signal,
-        onProgress: ({ seconds }) => onLoad(agent === commandOn ? seconds : 0),
+        signal: death.signal,
+        onProgress: ({ seconds }) => onLoad(agent === commandOn || commandAtMs === null ? seconds : 0),
         // Only the first report matters here.
         progressIntervalMs: 60_000,
+        ...(kill && { onEdition: (one: Edition) => void editions.push(one) }),
       })
-      const { result, payload } = toldReport({ result: measured, offsetMs: 0, about: { ...ownAbout(), host: agent } })
-      return { peer: agent, name: agent, sequence, status: result.status, payload }
+      if (kill === undefined || !death.signal.aborted) return [reportOf(agent, measured)]
+
+      // Of a killed process, only the editions are left. Its successor uses the same engine.
+      const samples = editions.flatMap((one) => one.samples)
+      const left = editions.slice(-1).map(({ result }) => reportOf(agent, withSamples(result, samples)))
+      if (kill.backAtMs === null) return left
+
+      await wait(Math.max(0, loadAt + kill.backAtMs - LEAD_MS - now()))
+      const lateByMs = engineNow() + LEAD_MS - startAt
+      const successor = await runtime.arm(sequence, members, lateByMs)
+      const rest = await successor.run({ startAt: startAt + lateByMs, signal: new AbortController().signal })
+      return hasSatOut(rest) ? left : [...left, reportOf(`${agent}-2`, rest)]
     }
-    const reports = await Promise.all(this.#agents.map(work))
+    const reports = (await Promise.all(this.#agents.map(work))).flat()
     this.#storage.end()
-    const common = { plan, leader, ballot, sequence, policy: 'all_or_nothing', members, excluded: [], reports } as const
+    this.#served = this.#storage.served.splice(0).map((one) => ({ ...one, ms: one.ms - loadAt }))
+
+    const excluded = kills.map(({ agent, atMs, backAtMs }): Exclusion => {
+      const back = backAtMs !== null && { backAt: startAt + backAtMs, dueAt: startAt + atMs + 60_000 }
+      return { peer: agent, name: agent, reason: 'dead', lostAt: startAt + atMs, ...back }
+    })
+    const returned = excluded.flatMap(({ name, backAt }) =>
+      backAt === undefined ? [] : { peer: `${name}-2`, name, incarnation: '2', at: backAt },
+    )
+    const returns = returned.length > 0 && { returned, openedAt: startAt }
+    const policy = kills.length > 0 ? 'majority' : 'all_or_nothing'
+    const common = { plan, leader, ballot, sequence, policy, members, excluded, reports } as const
     const failed = reports.find(({ status }) => status === 'failed')
     if (failed !== undefined) return { kind: 'abort', ...common, reason: `${failed.name} failed` }
     const ready = members.map(({ peer }) => peer)
-    return { kind: 'release', ...common, ready, waitedMs: 0, startAt: engineNow() + LEAD_MS }
+    return { kind: 'release', ...common, ...returns, ready, waitedMs: 0, startAt: engineNow() + LEAD_MS }
   }
 }

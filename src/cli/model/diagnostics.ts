@@ -29,6 +29,13 @@ function failurePhrases({ onlyOn, error1, error2, error3, otherErrors }: Errors)
   return { details: (onlyOn === undefined ? '' : `, all on ${onlyOn}`) + why }
 }
 
+type Ending = { isOpen?: number; lost?: string }
+
+function endingPhrase(what: string, { isOpen, lost }: Ending): string {
+  if (lost !== undefined) return `. After the loss of ${lost}, nobody saw this ${what} end`
+  return isOpen ? `. The stage ended during this ${what}` : ''
+}
+
 /** A text may begin with `{agents}`, and `{was}` agrees with them. Other texts about agents follow their names and a colon. */
 export const DIAGNOSTICS = {
   NOT_RELEASED: { ...afterEnd, text: 'The run ended before this stage was released' },
@@ -113,8 +120,8 @@ export const DIAGNOSTICS = {
     tells: 'pause',
     isExact: true,
     text: 'No {ops} succeeded on {agents} for {seconds} s, from second {from} ({time} UTC){rest}',
-    phrases: ({ continued, isOpen }: { continued?: string; isOpen?: number }) => ({
-      rest: (continued ? `; ${continued} continued` : '') + (isOpen ? '. The stage ended during this pause' : ''),
+    phrases: ({ continued, ...ending }: Ending & { continued?: string }) => ({
+      rest: (continued ? `; ${continued} continued` : '') + endingPhrase('pause', ending),
     }),
   },
   MORE_PAUSES: { severity: 'warning', text: 'summary.json lists {count:shorter pause} too' },
@@ -124,9 +131,9 @@ export const DIAGNOSTICS = {
     tells: 'pause',
     isExact: true,
     text: 'Some {ops} {what} on {agents} for {seconds} s while others worked, from second {from} ({time} UTC){rest}',
-    phrases: ({ hasHung, isOpen }: { hasHung?: number; isOpen?: number }) => ({
+    phrases: ({ hasHung, ...ending }: Ending & { hasHung?: number }) => ({
       what: hasHung ? 'hung' : 'failed',
-      rest: isOpen ? '. The stage ended during this outage' : '',
+      rest: endingPhrase('outage', ending),
     }),
   },
   MORE_OUTAGES: { severity: 'warning', text: 'summary.json lists {count:shorter outage} too' },

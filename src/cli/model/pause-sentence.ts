@@ -3,6 +3,7 @@
 import { PAUSE_MS_MIN } from '../../io/mod.ts'
 import { tenths } from './pause-fields.ts'
 import { backInTime, type CommonStage, lacksBeginning } from './stage-schema.ts'
+import { lacksWork } from './timeline-fields.ts'
 
 /** The metric `pause`, or its lower bound if it is unknown, ms. The field `longestPauseMs` lacks the outages, so people never see it. */
 export function feltPauseMs({ longestPauseMs, longestOutageMs = 0 }: CommonStage): number {
@@ -20,15 +21,16 @@ export function describePauses(loads: readonly CommonStage[]): string {
 
 /** An agent whose work is missing may have seen the longest pause. */
 function isWatchedInFull(stage: CommonStage): boolean {
-  const { metrics, missing, partial, killed = [], agents } = stage
+  const { metrics, missing, partial, killed = [], agents, unseen } = stage
   const excused = [...killed, ...backInTime(stage)]
-  const failed = agents.filter(({ status }) => status === 'failed').map(({ name }) => name)
-  const isWhole = [...missing, ...partial, ...failed].every((name) => excused.includes(name))
+  const failed = agents.filter((one) => one.status === 'failed' && !one.partial).map(({ name }) => name)
+  const lacking = unseen === undefined ? [...missing, ...partial, ...failed] : failed
+  const isWhole = lacking.every((name) => excused.includes(name)) && !unseen?.some(lacksWork)
   return isWhole && !mayHidePause(stage) && metrics.some(({ name, op }) => name === 'pause' && op === null)
 }
 
 function mayHidePause(stage: CommonStage): boolean {
   const { replaced } = stage
-  if (replaced === undefined) return lacksBeginning(stage)
+  if (replaced === undefined) return stage.unseen === undefined && lacksBeginning(stage)
   return replaced.mayHideMs === null || replaced.mayHideMs > feltPauseMs(stage) + PAUSE_MS_MIN
 }

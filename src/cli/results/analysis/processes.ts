@@ -44,9 +44,10 @@ export function shiftOf(one: AgentStage, first: AgentStage): number {
  * process that has measured longest. The timeline and the findings of kinds read the processes themselves.
  */
 export function joinProcesses(processes: readonly [AgentStage, ...AgentStage[]]): AgentStage {
-  const [first] = processes
-  if (processes.length === 1) return first
+  if (processes.length === 1) return processes[0]
 
+  // A process that was lost before its load doesn't know when that began.
+  const first = processes.find(({ result }) => result.perf.length + result.stats.length > 0) ?? processes[0]
   const results = processes.map(({ result }) => result)
   const longest = results.reduce((most, one) => (one.seconds > most.seconds ? one : most))
   // A successor that had nothing left to do doesn't complete the work of a lost process.
@@ -73,13 +74,13 @@ export function joinProcesses(processes: readonly [AgentStage, ...AgentStage[]])
     ...amountsOf(results),
     ...evidenceOf(results, longest),
     measuring: measuringOf(results, longest),
-    perf: joinSamples(processes, ({ result }) => result.perf),
+    perf: joinSamples(processes, first, ({ result }) => result.perf),
   }
   return {
     ...first,
     joined: processes,
     result,
-    samples: first.samples && joinSamples(processes, ({ samples = [] }) => samples),
+    samples: first.samples && joinSamples(processes, first, ({ samples = [] }) => samples),
     late: ending.late,
     partial: ending.partial && !processes.some(isWhole),
   }
@@ -197,12 +198,13 @@ function measuringOf(results: readonly StageResult[], longest: StageResult): Mea
 
 /** A successor's samples begin with an empty one, which then stands for the absence. */
 function joinSamples(
-  processes: readonly [AgentStage, ...AgentStage[]],
+  processes: readonly AgentStage[],
+  first: AgentStage,
   samplesOf: (one: AgentStage) => readonly PerfSample[],
 ): PerfSample[] {
   const joined: PerfSample[] = []
   for (const one of processes) {
-    const shift = Math.round(shiftOf(one, processes[0])) / 1000
+    const shift = Math.round(shiftOf(one, first)) / 1000
     for (const sample of samplesOf(one)) {
       const second = sample.second + shift
       // A process that was only cut off may have worked beside its successor.

@@ -6,6 +6,7 @@ import {
   diagnose,
   diagnosed,
   endOf,
+  isReleased,
   isSlowAnswer,
   type StageDiagnostic,
   type StageSummary,
@@ -33,14 +34,14 @@ export function sentencesOf(
   const [timedOut] = disturbances.filter(({ hasTimedOut }) => hasTimedOut).sort(byLength)
   const first = [
     ...told(own('pause'), (group) => describePause(group, stage, agents), 'MORE_PAUSES'),
-    ...told(outages, (group) => describeOutage(group, agents), 'MORE_OUTAGES'),
+    ...told(outages, (group) => describeOutage(group, stage, agents), 'MORE_OUTAGES'),
     ...(slowest
       ? [diagnose('SLOW_ANSWER', { op: slowest.op ?? '', seconds: tenths(slowest.ms) }, slowest.agents)]
       : []),
     ...(timedOut ? [diagnose('ENDED_BY_TIMEOUT', { from: tenths(timedOut.fromMs) })] : []),
   ]
   // If a command failed or the run was stopped, that is the cause.
-  if (windows === undefined || stage.outcome === 'aborted' || stage.actions.some(({ reason }) => reason !== ''))
+  if (windows === undefined || !isReleased(stage) || stage.actions.some(({ reason }) => reason !== ''))
     return { first, last: [] }
   const outside = disturbances.find((one) => one.fault === undefined && !isSlowAnswer(one))
   const failing = [...new Set(own('errors').flatMap(({ isOpen, agents }) => (isOpen ? agents : [])))]
@@ -96,26 +97,36 @@ function located(
   return diagnosed(kind, values, agents, isEverywhere ? all : agents.join(', '))
 }
 
-function describeOutage(group: Group, figured: readonly AgentStage[]): StageDiagnostic {
+/** `lost`: the agents that were lost in it, if nobody saw it end. */
+function endingOf(group: Group, { unseen = [] }: StageSummary): { isOpen: number; lost?: string } {
+  const open = group.filter(({ isOpen }) => isOpen)
+  const left = unseen.filter(
+    ({ agent, why, atMostMs }) =>
+      why === 'waiting' && atMostMs === undefined && open.some(({ agents }) => agents.includes(agent)),
+  )
+  const lost = [...new Set(left.map(({ agent }) => agent))]
+  return { isOpen: Number(open.length > 0), ...(lost.length > 0 && { lost: listed(lost) }) }
+}
+
+function describeOutage(group: Group, stage: StageSummary, figured: readonly AgentStage[]): StageDiagnostic {
   return located('OUTAGE', group, figured, {
     ops: listed([...new Set(group.map(({ op }) => `${op}s`))]),
     hasHung: Number(group.every(({ hasHung }) => hasHung)),
-    isOpen: Number(group.some(({ isOpen }) => isOpen)),
+    ...endingOf(group, stage),
   })
 }
 
-function describePause(group: Group, { ops }: StageSummary, figured: readonly AgentStage[]): StageDiagnostic {
+function describePause(group: Group, stage: StageSummary, figured: readonly AgentStage[]): StageDiagnostic {
   const paused = [...new Set(group.map(({ op }) => op))]
   const affected = figured.filter(({ agent }) => group.some(({ agents }) => agents.includes(agent)))
   const startAt = startOf(figured)
-  const going = ops
+  const going = stage.ops
     .filter(({ op }) => !paused.includes(op) && affected.some((one) => wentOn(op, one, longestOf(group), startAt)))
     .map(({ op }) => `${op}s`)
-  const isOpen = Number(group.some((one) => one.isOpen))
   return located('PAUSED', group, figured, {
     ops: paused.join(' or '),
     continued: going.length === 0 ? '' : listed(going),
-    isOpen,
+    ...endingOf(group, stage),
   })
 }
 

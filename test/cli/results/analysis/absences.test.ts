@@ -42,7 +42,7 @@ const lost = (name: string, times = {}) => ({ excluded: [{ name, reason: 'dead',
 const restarted = (name: string, times = {}) => ({
   ...lost(name, { lostAt: STARTED_AT + 1250, backAt: STARTED_AT + 2500, dueAt: STARTED_AT + 60_000, ...times }),
   returned: [name],
-  lost: [[name, { ...gets(3), seconds: 0.3 }] as const],
+  lost: [[name, { ...gets(3, 1, { pauses: [] }), seconds: 0.3 }] as const],
 })
 const IN_TURN: readonly Sketch[] = [
   ['bc', restarted('a', { lostAt: STARTED_AT + 300, backAt: STARTED_AT + 800 })],

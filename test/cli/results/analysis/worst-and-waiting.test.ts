@@ -77,7 +77,13 @@ const paced = {
 } as const
 const paused = (ms: number) => gets(100, 3000, { pauses: [{ op: 'get', fromMs: 0, ms }] })
 const ofTwo = (work: Work, last = {}) =>
-  summaryOf(stage('duration: 9s, expect: { pause_below: 9s }'), [work], { agents: ['a', 'b'], last })
+  summaryOf(
+    work.result?.pauses
+      ? planOf('type: integrity, duration: 9s').replace('null://x/', 's3://bucket/')
+      : stage('duration: 9s'),
+    [work],
+    { agents: ['a', 'b'], last },
+  )
 const withoutB = { works: { a: gets(100) }, excluded: [{ name: 'b', reason: 'dead' }] }
 
 it.each([
