@@ -21,6 +21,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   { name: 'start', file: 'start/main.ts', measures: 'the time of a very short run' },
   { name: 'training', file: 'training/main.ts', measures: 'how busy simulated accelerators are' },
   { name: 'journal', file: 'journal/main.ts', measures: "what verify doesn't know after a crash" },
+  { name: 'editions', file: 'editions/main.ts', measures: 'what the reports so far cost in a long stage' },
   { name: 'report', file: 'report/main.ts', measures: 'the time of a report on a long run' },
   { name: 'compare', file: 'compare/main.ts', measures: 'how often a comparison of runs is wrong' },
 ]

@@ -21,7 +21,7 @@ function opsOf({ agents }: StageSummary): Record<string, number> {
   return Object.fromEntries(agents.map(({ name, ops }) => [name, ops[0]?.count ?? 0]))
 }
 
-it('after an abort during a stage, each agent keeps its results, and submit has all of them, marked as partial', async () => {
+it('after an abort during a stage, each agent and submit have the results of all, marked as partial', async () => {
   await using cluster = await Cluster.create()
   cluster.start('a', { args: ['--once'] })
   cluster.start('b', { args: ['--once'], runtime: hasDeno ? 'deno' : 'node' })
@@ -44,7 +44,7 @@ it('after an abort during a stage, each agent keeps its results, and submit has 
   for (const name of ['a', 'b']) {
     await cluster.ended(name)
     const own = await cluster.results(name)
-    expect(opsOf(await stageOf(own))).toEqual({ [name]: name === 'a' ? a : b })
+    expect(opsOf(await stageOf(own))).toEqual({ a, b })
     expect(existsSync(path.join(own, `agents/${name}/02_execute_results.tsv`))).toBe(true)
     expect(await readFile(path.join(own, 'decisions.jsonl'), 'utf8')).toBe(
       await readFile(path.join(dir, 'decisions.jsonl'), 'utf8'),

@@ -16,11 +16,23 @@ const truncate = promisify(fs.ftruncate)
 const sync = promisify(fs.fdatasync)
 const close = promisify(fs.close)
 
+let lastSync: Promise<void> = Promise.resolve()
+
+/**
+ * Syncs run one at a time. On a disk that hangs, each would keep one of the runtime's four threads for files, which stages need too.
+ * Failures are ignored: a file system that can't sync still keeps the lines when the process dies.
+ */
+function inTurn(work: () => Promise<void>): Promise<void> {
+  lastSync = lastSync.then(work).catch(() => {})
+  return lastSync
+}
+
 /** The name of a new file must survive a power cut too. */
 export function syncFolder(dir: string): Promise<void> {
-  return open(dir, 'r')
-    .then((folder) => sync(folder).finally(() => close(folder)))
-    .catch(() => {})
+  return inTurn(async () => {
+    const folder = await open(dir, 'r')
+    await sync(folder).finally(() => close(folder))
+  })
 }
 
 export class SyncedFile {
@@ -77,16 +89,17 @@ export class SyncedFile {
     while (!this.#isSynced) {
       const restMs = this.#restsUntil - performance.now()
       if (restMs > 0) await new Promise((resolve) => setTimeout(resolve, restMs).unref())
-      if (!this.#isSynced) await this.#sync()
+      await inTurn(() => this.#sync())
     }
     this.#syncing = null
   }
 
   async #sync(): Promise<void> {
+    // The file may have been emptied while it waited for its turn.
+    if (this.#isSynced) return
     this.#isSynced = true
     const timesEmptied = this.#timesEmptied
     const began = performance.now()
-    // A file system that can't sync still keeps the lines when the process dies.
     await sync(this.#descriptor).catch(() => {})
 
     if (timesEmptied === this.#timesEmptied) this.hasSynced = true
