@@ -16,7 +16,7 @@ import { ObjectRef } from '../../stores/types.ts'
 import { resultSince } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
 import { waitWarning } from './backlog.ts'
-import { collectStats, inFlightOf, type Waiting, withWaiting } from './gauge.ts'
+import { collectStats, inFlightOf, totalsOf, type Waiting, withWaiting } from './gauge.ts'
 import { type Reporting, StageMeter } from './meter.ts'
 
 type Op = 'read' | 'write'
@@ -64,7 +64,8 @@ export class CallMeter {
   readonly #counts = { read: { succeeded: 0, failed: 0 }, write: { succeeded: 0, failed: 0 } }
   readonly #running = new Set<Running>()
   readonly #succeededAt = { read: 0, write: 0 }
-  #isOver = false
+  /** The time and the successes of the load, once no more operations begin. */
+  #load: { readonly seconds: number; readonly ops: number } | null = null
   #outages = this.#newOutages()
   #meter: StageMeter
   #startedAt: number
@@ -96,7 +97,20 @@ export class CallMeter {
 
   /** No operation begins from now on. One that hung while others succeeded stays an outage, and starts no pause. */
   endLoad(): void {
-    this.#isOver = true
+    this.#load ??= { seconds: (now() - this.#startedAt) / 1000, ops: totalsOf([this.#board]).ops }
+  }
+
+  get #isOver(): boolean {
+    return this.#load !== null
+  }
+
+  /**
+   * Lanes that wait for one slow last answer don't lower the rate, as in `measuredSeconds` of gauge.ts. If 1,000 operations succeed in a
+   * load of 10 s, and 4 more up to 2 s later, the measured time is 10.04 s instead of 12 s.
+   */
+  #measuredSeconds(wholeSeconds: number): number {
+    if (this.#load === null || this.#load.ops === 0) return wholeSeconds
+    return Math.min(wholeSeconds, (this.#load.seconds * totalsOf([this.#board]).ops) / this.#load.ops)
   }
 
   #newOutages(): OutageTracker {
@@ -211,6 +225,11 @@ export class CallMeter {
   #result(bits: number): StageResult {
     const plain = resultSince(this.#startedAt)
     const measuring = { ...plain.measuring, lanes: this.#options.lanes, lagMs: this.#board.head[HEAD.LAG_MS] ?? 0 }
-    return { ...plain, measuring, stats: withWaiting(collectStats([this.#board], bits), this.#waiting()).map(renamed) }
+    return {
+      ...plain,
+      seconds: this.#measuredSeconds(plain.seconds),
+      measuring,
+      stats: withWaiting(collectStats([this.#board], bits), this.#waiting()).map(renamed),
+    }
   }
 }

@@ -12,8 +12,8 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
-/** Four lanes read for 6 s. `msOf`: how long a read takes that begins at this time. Returns the lengths in seconds. */
-async function measured(msOf: (lane: number, atMs: number) => number) {
+/** Four lanes read for 6 s. `msOf`: how long a read takes that begins at this time. */
+async function resultOf(msOf: (lane: number, atMs: number) => number) {
   const meter = new CallMeter({ startedAt: now(), size: 512, lanes: 4, agents: 1, done: () => 0 })
   const lanes = [0, 1, 2, 3].map(async (lane) => {
     while (Date.now() < 6000) await meter.measure('read', `${lane}`, () => sleep(msOf(lane, Date.now())), '')
@@ -21,7 +21,12 @@ async function measured(msOf: (lane: number, atMs: number) => number) {
   setTimeout(() => meter.endLoad(), 6000)
   const result = Promise.all(lanes).then(() => meter.finish())
   await vi.advanceTimersByTimeAsync(20_000)
-  const { pauses = [], partialOutages = [] } = await result
+  return await result
+}
+
+/** Returns the lengths in seconds. */
+async function measured(msOf: (lane: number, atMs: number) => number) {
+  const { pauses = [], partialOutages = [] } = await resultOf(msOf)
   const seconds = (all: readonly { ms: number }[]): number[] => all.map(({ ms }) => Math.round(ms / 1000))
   return { pauses: seconds(pauses), outages: seconds(partialOutages) }
 }
@@ -36,4 +41,9 @@ it.each([3, 9])(
 
 it('measures a pause in full that begins just before the end of the load', async () => {
   expect(await measured((_lane, atMs) => (atMs >= 5900 ? 5000 : 20))).toEqual({ pauses: [5], outages: [] })
+})
+
+it('keeps its rate if the last answer of one lane is slow', async () => {
+  const { stats, seconds } = await resultOf((lane, atMs) => (lane === 0 && atMs === 5980 ? 3000 : 20))
+  expect((stats[0]?.count ?? 0) / seconds / 200).toBeCloseTo(1)
 })
