@@ -1,6 +1,8 @@
 /**
  * The cases: each load, with the routes on which it runs. No percentile lies near a jump of the latencies, where one operation more or
  * less would decide it: in the long tail, 2.5 % are slow, so the p90 is always a fast answer and the p99 a slow one.
+ *
+ * A stage lasts at least 50 mean answers, or its lanes stay in step. Otherwise the unfinished work at its end would be over 1 % of its rate.
  */
 
 import {
@@ -25,6 +27,7 @@ const NO_C: Route = { on: 'folder', runtime: 'no C module' }
 
 const CONSTANT = { ms: 100 }
 const TAIL = { ms: 50, tail: { every: 40, ms: 1000 } }
+const MIXED = { ms: 80, putMs: 120, tail: { every: 20, ms: 400 } }
 const LARGE_FILES = { count: 4, bytes: 2 ** 22 }
 
 const PUTS = { op: 'put', path: 'new/', size: '8KiB' }
@@ -36,6 +39,7 @@ function on(routes: readonly Route[], load: Load): Case[] {
 }
 
 const withoutRate = [
+  // The first request of each lane also opens its connection. Here these are over 1 %, so the answers must take far longer than that.
   on([BUCKET, FOLDER], unqueued('no rate, constant', { storage: { ms: 600 }, seconds: 4 })),
   on([THREADS, NO_C], unqueued('no rate, long tail', { storage: TAIL, seconds: 5 })),
   on(
@@ -47,7 +51,7 @@ const withoutRate = [
       workload: [{ op: 'read', block_size: 12_288 }],
     }),
   ),
-  on([AGENTS], unqueued('no rate, 8 slots', { storage: { ms: 30, slots: 8 }, seconds: 6 })),
+  on([AGENTS], unqueued('no rate, 8 slots', { storage: { ms: 20, slots: 8 }, seconds: 6 })),
   on(
     [BUCKET],
     unqueued('no rate, puts at 1 MB/s', { storage: { ms: 10, bytesPerSecond: 1e6 }, seconds: 6, workload: [PUTS] }),
@@ -74,43 +78,33 @@ const atEqualGaps = [
   ),
   on(
     [THREADS, FOLDER, NO_C],
-    queued('equal gaps, lanes often full', 50, {
-      storage: { ms: 70, tail: { every: 40, ms: 400 } },
-      seconds: 6,
-      lanes: 4,
+    // 42 % wait, but the queue often runs empty. One that never does would add up every microsecond between the client and the log.
+    queued('equal gaps, lanes often full', 12, {
+      storage: { ms: 120, tail: { every: 20, ms: 600 } },
+      seconds: 8,
+      lanes: 2,
     }),
   ),
   on([AGENTS, FOLDER, NO_C], queued('equal gaps, overload', 100, { storage: CONSTANT, seconds: 6, lanes: 4 })),
-  on([BUCKET], queued('equal gaps, overload of 4 slots', 250, { storage: { ms: 40, slots: 4 }, seconds: 6 })),
+  on([BUCKET], queued('equal gaps, overload of 4 slots', 250, { storage: { ms: 30, slots: 4 }, seconds: 6 })),
   on(
     [BUCKET, FOLDER],
     queued('equal gaps, warm-up', 80, {
-      storage: { ...CONSTANT, pauses: [{ atMs: 0, ms: 400 }] },
+      storage: { ...MIXED, pauses: [{ atMs: 0, ms: 600 }] },
       seconds: 4,
       warmupMs: 2000,
-    }),
-  ),
-  on(
-    [FOLDER],
-    unqueued('a rate for each entry', {
-      storage: { ...CONSTANT, putMs: 150 },
-      seconds: 8,
-      lanes: 32,
-      workload: [
-        { ...GETS, io_rate: 60 },
-        { ...PUTS, io_rate: 40 },
-      ],
     }),
   ),
 ]
 
 const atRandomGaps = [
-  on([BUCKET, FOLDER], randomGaps('random gaps, constant', 60, { storage: CONSTANT, seconds: 20 })),
+  // With 16 lanes, a burst would raise the true p99 above that of the log in about one run of 2,000.
+  on([BUCKET, FOLDER], randomGaps('random gaps, constant', 60, { storage: CONSTANT, seconds: 20, lanes: 20 })),
   on([AGENTS, NO_C], randomGaps('random gaps, long tail', 80, { storage: TAIL, seconds: 10, lanes: 20 })),
   on(
     [THREADS],
     randomGaps('random gaps, gets and puts', 100, {
-      storage: { ...CONSTANT, putMs: 150 },
+      storage: MIXED,
       seconds: 10,
       lanes: 40,
       workload: [GETS, PUTS],
@@ -119,10 +113,22 @@ const atRandomGaps = [
   on(
     [{ ...FOLDER, runtime: 'Deno' }],
     randomGaps('random gaps, mixed blocks', 100, {
-      storage: { ...CONSTANT, putMs: 150, objects: LARGE_FILES },
+      storage: { ...MIXED, objects: LARGE_FILES },
       seconds: 10,
       lanes: 40,
       workload: [READS, WRITES],
+    }),
+  ),
+  on(
+    [FOLDER],
+    unqueued('random gaps for each entry', {
+      storage: MIXED,
+      seconds: 8,
+      lanes: 32,
+      workload: [
+        { ...GETS, io_rate: 60 },
+        { ...PUTS, io_rate: 40 },
+      ],
     }),
   ),
   // Of 60,000 operations, few are sent. The others wait from their time until the end, so equal gaps give the same latencies within 0.5 %.
@@ -131,21 +137,27 @@ const atRandomGaps = [
 
 const otherKinds = [
   on([THREADS, FOLDER, NO_C], replay('replay, long tail', 80, { storage: TAIL, seconds: 4 })),
-  on([AGENTS, FOLDER], replay('replay, overload', 400, { storage: CONSTANT, seconds: 0.6, lanes: 4 })),
+  on([AGENTS], replay('replay, overload', 500, { storage: CONSTANT, seconds: 1, lanes: 4 })),
+  on([FOLDER], replay('replay, overload', 160, { storage: CONSTANT, seconds: 1, lanes: 4 })),
   on(
     [BUCKET, FOLDER],
-    kvCache('KV cache', 4, 12, { storage: { ms: 40, putMs: 300, tail: { every: 40, ms: 200 } }, seconds: 4, lanes: 4 }),
+    kvCache('KV cache', 2.5, 8, {
+      storage: { ms: 100, putMs: 900, tail: { every: 30, ms: 400 } },
+      seconds: 4,
+      lanes: 4,
+    }),
   ),
   on(
     [BUCKET, FOLDER],
     training(
       'accelerators',
-      { ms: 50, tail: { every: 40, ms: 300 } },
-      { lanes: 4, steps: 40, samples: 8, computeMs: 80, prefetch: 2 },
+      { ms: 150, tail: { every: 40, ms: 900 } },
+      { lanes: 4, steps: 14, samples: 8, computeMs: 240, prefetch: 2 },
     ),
   ),
-  on([BUCKET], integrity('integrity, no rate', 'max', { storage: { ...CONSTANT, putMs: 150 }, seconds: 8 })),
-  on([BUCKET, FOLDER], integrity('integrity, equal gaps', 60, { storage: { ...CONSTANT, putMs: 150 }, seconds: 8 })),
+  on([BUCKET], integrity('integrity, no rate', 'max', { storage: MIXED, seconds: 8 })),
+  on([BUCKET, FOLDER], integrity('integrity, equal gaps', 60, { storage: MIXED, seconds: 8 })),
+  on([BUCKET], integrity('integrity, overload', 200, { storage: CONSTANT, seconds: 6, lanes: 8 })),
 ]
 
 const TWO_PAUSES = [
@@ -163,7 +175,9 @@ const pauses = [
   ),
   on(
     [FOLDER],
-    withPause(unqueued('one get hangs', { storage: { ...CONSTANT, tail: { every: 500, ms: 2000 } }, seconds: 6 })),
+    withPause(
+      unqueued('single gets hang', { storage: { ms: 80, tail: { every: 50, ms: 1500 } }, seconds: 7, lanes: 2 }),
+    ),
   ),
 ]
 

@@ -19,6 +19,7 @@ import {
   compareLatencies,
   comparePause,
   compareRates,
+  compareTimes,
   type Latency,
   metricOf,
   percentile,
@@ -138,9 +139,21 @@ export function searched(name: string, storage: Behavior, search: Search): Load 
   return execute(name, timed, keys, ({ summary }) => {
     const timetable = new Timetable(storage)
     const times = Array.from({ length: storage.tail?.every ?? 1 }, () => timetable.book(0, 'get', 0).endsAt)
-    const truth = highestRate(search, (position) => times[position % times.length] ?? 0)
+    const timeOf = (position: number): number => times[position % times.length] ?? 0
+    const rate = highestRate(search, timeOf)
+
+    // Near the limit, a short step ends with a backlog, so it does less than it was asked for.
+    const { lanes, stepMs } = search
+    const done = simulateQueue(equalGaps(rate, stepMs), lanes, timeOf).filter(({ endedAt }) => endedAt <= stepMs)
+    const chosen = summary.answers[0]?.points.find(({ isChosen }) => isChosen)
     return [
-      { name: 'highest rate', kind: 'search', truth, figure: metricOf(summary.answers[0] ?? { metrics: [] }, 'ops') },
+      { name: 'io_rate', kind: 'search', truth: rate, figure: Number(chosen?.steps[0]?.value) },
+      {
+        name: 'highest rate',
+        kind: 'search',
+        truth: (1000 * done.length) / stepMs,
+        figure: metricOf(chosen ?? { metrics: [] }, 'ops'),
+      },
     ]
   })
 }
@@ -170,9 +183,9 @@ export function replay(name: string, rate: number, { storage, seconds, lanes = 1
   }
 }
 
-/** All requests have the same `blocks`. The first one puts them, and must have ended before the second. */
+/** All requests have the same `blocks`. The first one puts them, and gets 1.8 s more for that. */
 export function kvCache(name: string, rate: number, blocks: number, { storage, seconds, lanes = 16 }: Timed): Load {
-  const arrivals = equalGaps(rate, 1000 * seconds).map((at) => (at === 0 ? 0 : Math.round(at) + 1000))
+  const arrivals = equalGaps(rate, 1000 * seconds).map((at) => (at === 0 ? 0 : Math.round(at) + 1800))
   const ids = Array.from({ length: blocks }, (_, id) => id)
   return {
     name,
@@ -213,7 +226,7 @@ export function training(name: string, storage: Behavior, epoch: Training): Load
   }
 }
 
-/** With a rate, it needs so many lanes that no operation waits. */
+/** Nobody knows whether an unsent operation would have read or written. So at a fixed rate, this compares the latencies of both together. */
 export function integrity(name: string, rate: number | 'max', { storage, seconds, lanes = 16 }: Timed): Load {
   const objects = lanes
   return {
@@ -223,11 +236,13 @@ export function integrity(name: string, rate: number | 'max', { storage, seconds
     compare({ log, stage }) {
       // The writes of the cold objects come before the load. After it, the audit reads each hot and cold object once.
       const load = log.slice(objects, -2 * objects)
-      return [
-        ...compareCounts(load, stage),
-        ...compareRates(load, stage, 1000 * seconds),
-        ...compareLatencies(load, stage),
-      ]
+      const queue =
+        rate === 'max' ? null : simulateQueue(equalGaps(rate, 1000 * seconds), lanes, timesIn(load), 1000 * seconds)
+      const latencies =
+        queue === null
+          ? compareLatencies(load, stage)
+          : compareTimes(queue.map(latencyOf), (name) => metricOf(stage, name))
+      return [...compareCounts(load, stage), ...compareRates(load, stage, 1000 * seconds), ...latencies]
     },
   }
 }

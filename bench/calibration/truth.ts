@@ -73,13 +73,22 @@ export function compareLatencies(
 ): Comparison[] {
   return forEachOp(log, stage, (op, row) => {
     const all = latencies.filter((one) => one.op === op).map(({ ms }) => ms)
-    return [
-      { name: 'mean', kind: 'latency', truth: sum(all) / all.length, figure: Number(row?.meanUs) / 1000 },
-      { name: 'p50', kind: 'latency', truth: percentile(all, 0.5), figure: Number(row?.p50Us) / 1000 },
-      { name: 'p90', kind: 'latency', truth: percentile(all, 0.9), figure: Number(row?.p90Us) / 1000 },
-      { name: 'p99', kind: 'latency', truth: percentile(all, 0.99), figure: Number(row?.p99Us) / 1000 },
-    ]
+    return compareTimes(all, (name) => Number(row?.[`${name}Us`]))
   })
+}
+
+/** `shownUs`: Paceline's figure. */
+export function compareTimes(
+  all: readonly number[],
+  shownUs: (name: 'mean' | 'p50' | 'p90' | 'p99') => number,
+): Comparison[] {
+  const truths = [
+    ['mean', sum(all) / all.length],
+    ['p50', percentile(all, 0.5)],
+    ['p90', percentile(all, 0.9)],
+    ['p99', percentile(all, 0.99)],
+  ] as const
+  return truths.map(([name, truth]) => ({ name, kind: 'latency', truth, figure: shownUs(name) / 1000 }))
 }
 
 /**

@@ -54,6 +54,13 @@ it('counts timeouts in latencies, and lets no limit above them hold', () => {
   expect(run.stages[0]?.ops[0]).toMatchObject({ count: 90, opsPerSecond: 90, meanUs: 200_900 })
 })
 
+it('lets no limit for the prefixes of a KV cache hold after timeouts', () => {
+  const plan = planOf('name: s, type: replay, log: /trace.jsonl, expect: { prefix_load_below: 9s }')
+  const kvCache = { requests: 1, blocks: 100, memoryHits: 0, histogram: statsOf('get', [2e9]).histogram }
+  const runs = [gets(100), timeouts].map((work) => summaryOf(plan, [{ ...work, result: { ...work.result, kvCache } }]))
+  expect(runs.map((run) => checkOf(run, 'prefix_load_below')?.result)).toEqual(['held', 'unchecked'])
+})
+
 it('does not choose a step in which all lanes of an agent hung', () => {
   const hung = gets(100, 1, { measuring: { ...plainResult({ startedAt: 0, endedAt: 1 }).measuring, hungMs: 3000 } })
   const yaml = stage('steps: { concurrency: [1, 2] }, stop_when: { p99_above: 5ms }')
