@@ -12,36 +12,16 @@ import {
   type StartDecision,
   schemas,
 } from '../../../barrier/mod.ts'
-import type { Action, StageResult } from '../../../io/mod.ts'
+import type { Action } from '../../../io/mod.ts'
 import type { Outline } from '../../model/mod.ts'
 import { FORMAT, KIND_FILES } from '../../model/mod.ts'
 import type { About } from '../../shared/about.ts'
 import { compareNames } from '../../shared/names.ts'
-import { joinProcesses, processesOf } from './processes.ts'
+import { type AgentStage, joinProcesses, processesOf } from '../processes/join.ts'
 import { decodeReport, ifReadable, type ReportContent } from './stage-report.ts'
 import { isPartial } from './stage-result.ts'
 
-/** The report of one process, or those of all processes of an agent as one. */
-export interface AgentStage extends ReportContent {
-  readonly agent: string
-  /** Its peer ID, which tells the processes of one agent apart. */
-  readonly process: string
-  /** Only if it is made from several reports. */
-  readonly joined?: readonly AgentStage[]
-  /** Without samples and histograms once `forget` has dropped them. */
-  result: StageResult
-  witnessed?: ReportContent['witnessed']
-  /** Kept for the timeline, if the stage has commands or this agent saw a pause. */
-  readonly samples?: StageResult['perf'] | undefined
-  /** It reported after the barrier had been released without it. */
-  readonly late: boolean
-  /** It was stopped or lost before the end; these are its results up to then. */
-  readonly partial: boolean
-  /** A decision contained the report. Otherwise this peer got it from the agent itself. */
-  readonly delivered: boolean
-  /** The report as it was received. */
-  payload: string
-}
+export type { AgentStage }
 
 export interface StageRecord {
   /** The plan runs commands during it. */

@@ -13,8 +13,8 @@ import {
 } from '../../model/mod.ts'
 import { formatTimeOfDay } from '../../shared/format.ts'
 import { startsApart } from '../checks/in-step.ts'
+import { isWhole, knownSpanOf, processesOf, shiftOf } from '../processes/join.ts'
 import { failureDiagnostic } from './failures.ts'
-import { isWhole, knownSpanOf, processesOf, shiftOf } from './processes.ts'
 import { type AgentStage, figuredAgents, figuredProcesses, type StageRecord } from './record.ts'
 
 type Facts = FactsOf<StageSummary>

@@ -20,7 +20,7 @@ import { type About, aboutSchema } from '../../shared/about.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import type { Yielder } from '../../shared/yielding.ts'
 import { smallerReports } from '../folder/smaller-reports.ts'
-import { type Witnessed, witnessedSchema } from './format-5.ts'
+import { type Witnessed, witnessedSchema } from '../processes/format-5-schema.ts'
 import { type StepLoad, stepLoadSchema } from './step-load.ts'
 
 export interface ReportContent {

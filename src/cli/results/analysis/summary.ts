@@ -22,6 +22,10 @@ import {
   withAdvice,
 } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { heardOfLost } from '../processes/format-5.ts'
+import { isWhole, knownSpanOf, processesOf, shiftOf } from '../processes/join.ts'
+import { stageSeconds } from '../processes/stage-time.ts'
+import { unseenIn } from '../processes/unseen.ts'
 import { watchedBy, withTimeline } from '../timeline/timeline.ts'
 import type { ResultsEnd } from '../types.ts'
 import { absencesOf, returnOf } from './absences.ts'
@@ -31,10 +35,8 @@ import { byOp, jobsIn, mergeIgnoringBucket, summaryOfOp } from './by-op.ts'
 import { actionsOf, withActions } from './command-results.ts'
 import { deviceShares, serverShares } from './device-shares.ts'
 import { failuresOf } from './failures.ts'
-import { heardOfLost } from './format-5.ts'
 import { memo } from './memo.ts'
 import { mergedStats } from './merged.ts'
-import { isWhole, knownSpanOf, processesOf, shiftOf } from './processes.ts'
 import {
   type AgentStage,
   figuredAgents,
@@ -47,10 +49,8 @@ import {
 import { diagnosticsOf } from './stage-diagnostics.ts'
 import { isKilled } from './stage-report.ts'
 import { sumOf } from './stage-result.ts'
-import { stageSeconds } from './stage-time.ts'
 import { startSpread } from './start-spread.ts'
 import { storageOf } from './target-storage.ts'
-import { unseenIn } from './unseen.ts'
 import { wrongDataIn } from './wrong-data.ts'
 
 export function summaryOf(record: PlanRecord, runId: string, { status, reason, unilateral }: ResultsEnd): RunSummary {

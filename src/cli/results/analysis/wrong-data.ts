@@ -3,7 +3,7 @@
 import type { Failure } from '../../../io/mod.ts'
 import { diagnose, type StageDiagnostic } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
-import { heardIn } from './format-5.ts'
+import { heardIn } from '../processes/format-5.ts'
 import { newestProcesses, type PlanRecord, type StageRecord } from './record.ts'
 
 /** It counts the reads of the warm-up too, and those of agents whose work is in no total. */

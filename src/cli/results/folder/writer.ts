@@ -17,8 +17,8 @@ import {
   type StageRecord,
 } from '../analysis/record.ts'
 import { readAhead } from '../analysis/stage-report.ts'
-import { stageSeconds } from '../analysis/stage-time.ts'
 import { summaryOfStage } from '../analysis/summary.ts'
+import { stageSeconds } from '../processes/stage-time.ts'
 import { LATENCY_LOG_HEAD, latencyLines } from '../tables/latency-log.ts'
 import { PERF_LOG_HEAD, perfLines } from '../tables/perf-log.ts'
 import { totalLines } from '../tables/perf-total.ts'

@@ -161,9 +161,10 @@ function ticksOf(agents: readonly Samples[], presences: readonly Presence[], cal
       }))
       .filter(({ warm, fromMs, untilMs }) => !warm && untilMs > fromMs),
   )
-  const isThere = (agent: number, fromMs: number, untilMs: number): boolean =>
-    presences[agent]?.some((one) => one.fromMs <= fromMs + SLACK_MS && one.untilMs >= untilMs - SLACK_MS) ?? true
-  const worked = spans.map((own, agent) => own.filter((one) => isThere(agent, one.fromMs, one.untilMs)))
+  // The sample that stands for an absence says nothing about the storage.
+  const isAt = (presence: Presence, ms: number): boolean =>
+    presence?.some(({ fromMs, untilMs }) => fromMs <= ms && ms <= untilMs) ?? true
+  const worked = spans.map((own, agent) => own.filter((one) => isAt(presences[agent], (one.fromMs + one.untilMs) / 2)))
   const usualRates = worked.map((own) => {
     const calm = own.filter(({ untilMs }) => untilMs <= calmUntilMs + SLACK_MS)
     return sum(calm, ({ ops }) => ops) / sum(calm, (one) => one.untilMs - one.fromMs) || 0
@@ -175,9 +176,9 @@ function ticksOf(agents: readonly Samples[], presences: readonly Presence[], cal
   const bounds = finest.slice(0, 1).map(({ fromMs }) => fromMs)
   for (const { untilMs } of finest) if (untilMs - (bounds.at(-1) ?? 0) >= 0.9 * TICK_MS_MIN) bounds.push(untilMs)
   const next = spans.map(() => 0)
-  return bounds.slice(1).map((untilMs, at): Tick => {
+  return bounds.slice(1).flatMap((untilMs, at): Tick | [] => {
     const fromMs = bounds[at] ?? 0
-    const loads = spans.map((own, agent) => {
+    const loads = worked.map((own, agent) => {
       const parts: typeof own = []
       for (
         let index = next[agent] ?? 0, one = own[index];
@@ -191,12 +192,15 @@ function ticksOf(agents: readonly Samples[], presences: readonly Presence[], cal
       const seconds = sum(parts, (one) => one.untilMs - one.fromMs) / 1000 || 1
       const total = (key: 'ops' | 'errors'): number => sum(parts, (one) => one[key]) / seconds
       const highest = (key: 'p50Ns' | 'p99Ns'): number => Math.max(0, ...parts.map((one) => one[key]))
-      return { rate: total('ops'), errors: total('errors'), p50: highest('p50Ns'), p99: highest('p99Ns') }
+      const isPresent = presences[agent] === undefined || (parts.length > 0 && 1000 * seconds >= (untilMs - fromMs) / 2)
+      return { isPresent, rate: total('ops'), errors: total('errors'), p50: highest('p50Ns'), p99: highest('p99Ns') }
     })
+    if (!loads.some(({ isPresent }) => isPresent)) return []
+
     const [successes, errors] = [sum(loads, (one) => one.rate), sum(loads, (one) => one.errors)]
     // An absence isn't a slow storage. If the agents that are there usually do two thirds of the work, their rate counts 1.5 times.
     const present = [...loads.keys()].filter(
-      (agent) => isThere(agent, fromMs, untilMs) && (presences[agent] === undefined || usualRates[agent] !== 0),
+      (agent) => loads[agent]?.isPresent && (presences[agent] === undefined || usualRates[agent] !== 0),
     )
     const share = sum(present, (agent) => usualRates[agent] ?? 0) / sum(usualRates)
     const rate = share > 0 ? sum(present, (agent) => loads[agent]?.rate ?? 0) / share : successes

@@ -1,7 +1,7 @@
 /** The time by which the totals of a stage are divided. An absence doesn't shorten it. Pure. */
 
-import { isWhole, knownSpanOf } from './processes.ts'
-import { type AgentStage, figuredProcesses, type StageRecord } from './record.ts'
+import { type AgentStage, figuredProcesses, type StageRecord } from '../analysis/record.ts'
+import { isWhole, knownSpanOf } from './join.ts'
 
 /** A named part was still running at a loss if its time is this close to that of its process, s. */
 const RUNNING_SLACK = 1.5

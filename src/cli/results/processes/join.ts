@@ -12,7 +12,29 @@ import {
   type StageResult,
 } from '../../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
-import type { AgentStage } from './record.ts'
+import type { ReportContent } from '../analysis/stage-report.ts'
+
+/** The report of one process, or those of all processes of an agent as one. */
+export interface AgentStage extends ReportContent {
+  readonly agent: string
+  /** Its peer ID, which tells the processes of one agent apart. */
+  readonly process: string
+  /** Only if it is made from several reports. */
+  readonly joined?: readonly AgentStage[]
+  /** Without samples and histograms once `forget` has dropped them. */
+  result: StageResult
+  witnessed?: ReportContent['witnessed']
+  /** Kept for the timeline, if the stage has commands or this agent saw a pause. */
+  readonly samples?: StageResult['perf'] | undefined
+  /** It reported after the barrier had been released without it. */
+  readonly late: boolean
+  /** It was stopped or lost before the end; these are its results up to then. */
+  readonly partial: boolean
+  /** A decision contained the report. Otherwise this peer got it from the agent itself. */
+  readonly delivered: boolean
+  /** The report as it was received. */
+  payload: string
+}
 
 /** From when to when the results have the work of a process, ms after its `startedAt`. That is the start of the stage, also for a successor. */
 export function knownSpanOf({ startedAt, endedAt, lateByMs = 0, soFar }: StageResult): {

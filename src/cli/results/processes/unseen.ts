@@ -2,8 +2,8 @@
 
 import type { Exclusion } from '../../../barrier/mod.ts'
 import type { StageSummary, Unseen } from '../../model/mod.ts'
-import { isWhole, knownSpanOf } from './processes.ts'
-import { type AgentStage, figuredProcesses, type StageRecord } from './record.ts'
+import { type AgentStage, figuredProcesses, type StageRecord } from '../analysis/record.ts'
+import { isWhole, knownSpanOf } from './join.ts'
 
 /** A lost process may take this much of its work with it, ms. */
 const LOST_MS_MAX = 2000

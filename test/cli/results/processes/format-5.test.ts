@@ -2,8 +2,8 @@
 
 import { expect, it } from 'vitest'
 import { ResultsSoFar } from '../../../../src/cli/mod.ts'
-import type { Witnessed } from '../../../../src/cli/results/analysis/format-5.ts'
 import { decodeReport, encodeReport } from '../../../../src/cli/results/analysis/stage-report.ts'
+import type { Witnessed } from '../../../../src/cli/results/processes/format-5-schema.ts'
 import type { Pause } from '../../../../src/io/mod.ts'
 import { madeUpRun, STARTED_AT } from '../../samples.ts'
 import { gets, planOf } from '../runs.ts'

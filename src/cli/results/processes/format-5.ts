@@ -3,48 +3,14 @@
  * That work is in no total. Pure.
  */
 
-import { z } from 'zod'
-import {
-  type Data,
-  failingSchema,
-  outageSchema,
-  pauseSchema,
-  plainResult,
-  resultSchema,
-  type StageResult,
-  USUAL_TIMES,
-} from '../../../io/mod.ts'
+import { plainResult, type StageResult, USUAL_TIMES } from '../../../io/mod.ts'
 import { lacksBeginning, type StageSummary } from '../../model/mod.ts'
-import type { AgentStage, StageRecord } from './record.ts'
-
-const number = z.number()
-
-const heardSchema = z.object({
-  agent: z.string(),
-  /** Tells the processes of one agent apart. 0: it began the stage. */
-  lateByMs: number,
-  serial: number,
-  /** The start of its load after that of the stage, and its length. */
-  fromMs: number,
-  ms: number,
-  /** The longest time that may hide a pause. */
-  unsureMs: number,
-  pauses: z.array(pauseSchema),
-  partialOutages: z.array(outageSchema),
-  failing: failingSchema.exactOptional(),
-  failures: resultSchema.shape.failures,
-  stats: z.array(
-    z.object({ op: z.string(), count: number, errors: number, unanswered: number, p90Us: number, maxUs: number }),
-  ),
-})
-
-/** `openedAt`: the start of the stage by the reporter's clock. `lateByMs`: that of the reporter. */
-export const witnessedSchema = z.object({ openedAt: number, lateByMs: number, heard: z.array(heardSchema) })
-export type Witnessed = Data<typeof witnessedSchema>
+import type { AgentStage, StageRecord } from '../analysis/record.ts'
+import type { Witnessed } from './format-5-schema.ts'
 
 /** Its result only has times, disturbances and failures. */
 export interface HeardProcess extends AgentStage {
-  readonly heard: Data<typeof heardSchema>
+  readonly heard: Witnessed['heard'][number]
 }
 
 /** The processes of which the stage has no report. */
