@@ -93,7 +93,6 @@ stages:
   const load = summary.stages.find(({ name }) => name === 'load')
   if (load === undefined) throw new Error(`The stage has no results: ${submit.stderr}`)
   const counted = load.ops.reduce((sum, { count }) => sum + count, 0)
-  if (process.env.SHOW) console.log(submit.stdout, service.log.length, counted)
 
   // An abort cancels one request of each lane, which the storage may still answer.
   const cancelled = load.outcome === 'aborted' ? 2 * LANES : 0
