@@ -169,7 +169,7 @@ it('ends with DATA LOST if the only agent that has read wrong data crashes', asy
   const during = [{ at: '4s', on: 'agent-3', command: 'sh', args: ['-c', 'kill -9 $PPID'] }]
   const damage = 'printf wrong | dd of=$file bs=1 seek=2000 conv=notrunc'
   const { exit, summary } = await readOnOneAgent(cluster, damage, { during })
-  expect(summary.stages[2].missing).toEqual(['agent-3'])
+  expect(summary.stages[2].excluded).toMatchObject([{ name: 'agent-3', reason: 'dead' }])
   expect(exit).toBe(8)
 })
 

@@ -240,13 +240,12 @@ it('an abort has the final reports of those that stop, and editions of the other
 it('a stopped stage is never released, also if the leader dies after it has stopped one member', () => {
   const story = new Story({ policy: 'best_effort' }, 5000)
   story.wait(11_000)
-  story.hanging.add(story.z)
-  story.onSend(({ type }) => type === 'stop' && story.kill(story.first))
+  story.world.cut([story.z], [story.first])
   story.world.cluster.abort(story.first, 'by hand')
-  // The next leader misses the request that z repeats to it, and only gets its ready.
-  story.world.cut([story.z], [story.w, story.x, story.y])
-  story.wait(2500)
-  story.world.cluster.heal()
+  story.wait(200)
+  story.kill(story.first)
+  // The next leader gets the ready of z, but not the request to abort that would follow it.
+  story.onSend((message) => message.type === 'ready' && message.status === 'failed' && story.kill(story.z))
   expect(story.decision()).toMatchObject({ kind: 'abort', reason: 'by hand' })
 })
 
