@@ -160,7 +160,7 @@ export interface PlanState {
   loadAt: number | null
   /** Leader: what the last ping of each member said about that stage. */
   readonly stageNotes: Map<PeerId, StageNote>
-  /** With `rejoin`, by name: the last sign of life of the member that has or had it, own clock. */
+  /** With `rejoin` or editions, by name: the last sign of life of the member that has or had it, own clock. */
   readonly signs: Map<string, number>
   /** Members of the open slot. */
   members: readonly Member[]

@@ -136,7 +136,9 @@ it.each(['all_or_nothing', 'majority', 'best_effort'] as const)(
     const story = new Story({ policy })
     story.loseWithDifferentEditions()
     expect(story.carried(story.z)).toEqual([3])
-    expect(story.decision().excluded).toEqual([{ peer: story.z.member.peer, name: story.z.host, reason: 'dead' }])
+    expect(story.decision().excluded).toEqual([
+      { peer: story.z.member.peer, name: story.z.host, reason: 'dead', heardForMs: expect.any(Number) },
+    ])
     expect(story.decision().reports.filter(({ serial }) => serial === undefined)).toHaveLength(4)
   },
 )
@@ -176,6 +178,20 @@ it('the next leader collects again if the first dies while it collects', () => {
   expect(story.msUntilDecided()).toBeLessThan(100)
   expect(story.carried(story.z)).toEqual([3])
   expect(story.carried(story.first)).toEqual(['final'])
+})
+
+it('says until when a lost member was heard, also if its witnesses and that leader are gone', () => {
+  const story = new Story({ stageMs: 60_000 })
+  story.wait(2500)
+  story.listeners = [story.first]
+  story.wait(28_000)
+  story.kill(story.z)
+  story.wait(10_000)
+  story.kill(story.first)
+  expect(story.carried(story.z)).toEqual([1])
+  const heardForMs = story.decision().excluded.find(({ name }) => name === story.z.host)?.heardForMs
+  expect(heardForMs).toBeGreaterThan(29_000)
+  expect(heardForMs).toBeLessThan(30_600)
 })
 
 it('a healthy plan needs no further message', () => {

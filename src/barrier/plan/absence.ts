@@ -38,12 +38,13 @@ function noteOwnSigns({ state, now }: Step, { members, signs, gone }: PlanState)
 
 type RejoinNote = Pick<Extract<Message, { type: 'heartbeat' }>, 'vacant' | 'changes' | 'silentMs'>
 
-/** The part of a heartbeat for processes that want a name, and for the next leader. Empty if no barrier may admit them any more. */
+/** The part of a heartbeat for processes that want a name, and for the next leader. Empty without `rejoin` and editions. */
 export function rejoinNote(step: Step, plan: PlanState, standings: () => readonly Standing[]): RejoinNote {
   const [start] = plan.decisions
-  if (start === undefined || !plan.spec.stages.slice(plan.openSequence - 1).some(mayRejoin)) return {}
+  const mayAdmit = plan.spec.stages.slice(plan.openSequence - 1).some(mayRejoin)
+  if (start === undefined || !(mayAdmit || plan.editions.areKept)) return {}
   noteOwnSigns(step, plan)
-  const vacant = vacantNames(plan, standings())
+  const vacant = mayAdmit ? vacantNames(plan, standings()) : []
   const silentMs = start.members.map(({ name }) =>
     Math.max(0, Math.round(step.now - (plan.signs.get(name) ?? plan.openedAt))),
   )
@@ -82,11 +83,12 @@ export function withLastSign(step: Step, plan: PlanState, one: Exclusion): Exclu
   return wasAwaited ? { ...one, lostAt: lastSignOf(step, plan, one.name) } : one
 }
 
-/** Marks a lost member whose process may have worked on after its last edition: it was only cut off, for all that the leader knows. */
-export function withSilence({ state }: Step, plan: PlanState, one: Exclusion): Exclusion {
+/** Adds what shows whether a lost member may have worked on after its newest edition: until when it was heard, and how it was lost. */
+export function withSilence(step: Step, plan: PlanState, one: Exclusion): Exclusion {
   if (!plan.editions.areKept || (one.reason !== 'dead' && one.reason !== 'left')) return one
-  const isSilent = state.peers.get(one.peer)?.verdict === 'silent' || plan.gone.has(one.peer)
-  return isSilent ? { ...one, isSilent } : one
+  const isSilent = step.state.peers.get(one.peer)?.verdict === 'silent' || plan.gone.has(one.peer)
+  const heardForMs = Math.max(0, lastSignOf(step, plan, one.name) - (plan.loadAt ?? plan.openedAt))
+  return { ...one, heardForMs, ...(isSilent && { isSilent }) }
 }
 
 /** `majority` would exclude it even if it were still there. */

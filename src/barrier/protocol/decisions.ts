@@ -14,6 +14,8 @@ export interface Exclusion {
   readonly reason: ExclusionReason
   /** Only if the drivers keep editions: it stopped answering, and nothing showed that its process had ended. */
   readonly isSilent?: true | undefined
+  /** For each lost member, if the drivers keep editions: from the start of the stage's load to its last sign of life, ms. */
+  readonly heardForMs?: number | undefined
   /** With `rejoin`: its last sign of life. In the clock of `ballot.peer`, ms. */
   readonly lostAt?: number | undefined
   /** Only if a change has replaced it: when the new process was admitted, and when `rejoin` was over. In the same clock. */

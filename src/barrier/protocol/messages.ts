@@ -111,7 +111,7 @@ export type Message =
       readonly foundedAt?: number | undefined
       /** Only with `rejoin`: the names of lost members, which a new process may take. */
       readonly vacant?: readonly string[] | undefined
-      /** Only with `rejoin`: the changes so far, and for each name of the start how long ago its member was last heard, ms. */
+      /** With `rejoin` or editions: the changes so far, and for each name of the start how long ago its member was last heard, ms. */
       readonly changes?: number | undefined
       readonly silentMs?: readonly number[] | undefined
     }

@@ -74,6 +74,7 @@ const exclusion = z.strictObject({
   name,
   reason: exclusionReason,
   isSilent: z.literal(true).optional(),
+  heardForMs: duration.optional(),
   lostAt: time.optional(),
   backAt: time.optional(),
   dueAt: time.optional(),
