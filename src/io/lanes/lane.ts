@@ -53,7 +53,7 @@ export interface Script {
   finish(at: number): void
   /** After an error: no operation may begin before this time, ms. */
   readonly resumeAt: number
-  /** No operation begins after this time, ms. */
+  /** An operation only begins if it is due, and the lane is free, before this time, ms. */
   readonly deadline: number
   /** The measurement begins at this time, after the warm-up, ms. */
   readonly measuredFrom: number

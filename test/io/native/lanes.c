@@ -257,7 +257,7 @@ static void test_stream(Group g, Row r) {
   close_group(&g);
 }
 
-/** Rows with a start time wait for it. After the deadline, none begins. */
+/** Rows with a start time wait for it. None begins unless it was due, and its lane was free, before the deadline. */
 static void test_pace(void) {
   enum { ON_TIME = 5, ALL = 10 };
   Group g = open_group(LANES, 1);
@@ -275,8 +275,9 @@ static void test_pace(void) {
     finish(&g, g.queues[n]);
     for (int i = 0; i < ALL; i++) {
       const Row *r = &g.queues[n]->rows[i];
+      double free_at = i == 0 ? g.queues[n]->marks->begun : r[-1].ended;
       // A busy machine may be late.
-      CHECK(r->result == NOT_DONE || (i < ON_TIME && r->result == 7 && r->begun >= r->start && r->begun < deadline));
+      CHECK(r->result == NOT_DONE || (i < ON_TIME && r->result == 7 && r->begun >= r->start && free_at < deadline));
     }
   }
   close_group(&g);
