@@ -110,6 +110,12 @@ describe('operations that were never sent', () => {
     expect(figuresOf(played)).toMatchObject([{ count: 2, unanswered: 198 }])
   })
 
+  it('are named as a wait for a lane', () => {
+    const played = play(workOf(2, equal(100)), { takesMs: (number) => (number < 968 ? 1 : 500) })
+    const warning = waitWarning(played.boards, unsentOf(played, START + DURATION_MS))
+    expect(warning?.values).toEqual({ percent: 3, ms: 160 })
+  })
+
   it('are no more than the work that is left', () => {
     const played = play(workOf(2, equal(100), { opsMax: 50 }), hangs)
     expect(countOf(unsentOf(played, START + DURATION_MS).flatMap(({ due }) => due))).toBe(48)

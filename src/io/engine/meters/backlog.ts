@@ -3,6 +3,7 @@
 import { type Board, HEAD, SUM } from '../../lanes/counters/board.ts'
 import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
 import { headSum, slotSum } from './gauge.ts'
+import type { Unsent } from './unsent.ts'
 
 /** A fixed rate counts as reached from this share of it. */
 export const RATE_SHARE_MIN = 0.95
@@ -61,20 +62,28 @@ export function rateBehind(half: Halfway, end: Progress, planned: number, durati
 
 /**
  * Says so if the wait for a free lane is a large part of the mean or of the p99. Example: operations take 100 ms, and 3 % of them have
- * waited for 40 ms on average. That is 29 % of their latency. Lanes can only be compared if they share a schedule.
+ * waited for 40 ms on average. That is 29 % of their latency. `boards`: of the lanes of one schedule.
  */
-export function waitWarning(boards: readonly Board[]): Diagnostic | null {
+export function waitWarning(boards: readonly Board[], unsent: readonly Unsent[] = []): Diagnostic | null {
   const { timed, totalMs } = progressIn(boards)
-  const queued = headSum(boards, HEAD.QUEUED)
-  const queuedMs = headSum(boards, HEAD.QUEUED_MS)
-  if (queued === 0 || timed === 0) return null
+  let planned = headSum(boards, HEAD.PLANNED)
+  let queued = headSum(boards, HEAD.QUEUED)
+  let queuedMs = headSum(boards, HEAD.QUEUED_MS)
+  const storageMs = Math.max(0, totalMs / Math.max(1, timed) - queuedMs / Math.max(1, planned))
+  for (const { due, untilMs } of unsent) {
+    for (const [dueMs, count] of due) {
+      planned += count
+      queued += count
+      queuedMs += count * (untilMs - dueMs)
+    }
+  }
+  if (queued === 0) return null
 
-  const share = queued / headSum(boards, HEAD.PLANNED)
+  const share = queued / planned
   const waitMs = queuedMs / queued
   if (waitMs < WAIT_MS_MIN && share < QUEUED_SHARE_USUAL) return null
 
-  const meanMs = totalMs / timed
-  const storageMs = meanMs - share * waitMs
+  const meanMs = storageMs + share * waitMs
   const isInMean = share * waitMs >= Math.max(WAIT_MS_MIN, WAIT_SHARE_MIN * meanMs)
   const isInTail = share >= QUEUED_SHARE_MIN && waitMs >= WAIT_SHARE_MIN * (storageMs + waitMs)
   if (!isInMean && !isInTail) return null

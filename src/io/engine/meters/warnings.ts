@@ -49,13 +49,17 @@ export function loadWarnings(launched: Launched, result: StageResult, half: Half
   // The second half of a stage can only be judged when it is over.
   const rate = mayCatchUp ? [] : rateWarnings(launched, result, isUnderWay(result) ? null : half, late !== '')
   const namesLanes = rate.some(({ code }) => code === 'RATE_LAGGED')
-  return [...found, ...rate, ...(namesLanes ? [] : waitWarnings(launched))]
+  return [...found, ...rate, ...(namesLanes ? [] : waitWarnings(launched, result.endedAt))]
 }
 
 /** For the first schedule whose operations had to wait. */
-function waitWarnings({ boards, seats }: Launched): Diagnostic[] {
-  const groups = Map.groupBy(boards, (_, lane) => seats[lane]?.schedule)
-  return [...groups.values()].flatMap((group) => waitWarning(group) ?? []).slice(0, 1)
+function waitWarnings({ job, boards, seats, control }: Launched, at: number): Diagnostic[] {
+  for (const group of Map.groupBy(seats, ({ schedule }) => schedule).values()) {
+    const own = group.flatMap(({ index }) => boards[index] ?? [])
+    const warning = waitWarning(own, unsentOf({ job, boards, control, seats: group }, at))
+    if (warning !== null) return [warning]
+  }
+  return []
 }
 
 /** Those of the lanes that have a fixed rate. */
@@ -104,7 +108,9 @@ function rateWarnings(
   const warmupMs = isWorkload(work) ? work.warmupMs : 0
   const planned = headSum(boards, HEAD.PLANNED) + countOf(unsent.filter(([dueMs]) => dueMs >= warmupMs))
   const totals = totalsOf(boards)
-  const ops = totals.ops + totals.errors
+  // The rate counts a delete of many objects once, and the totals count each object.
+  const hasBatches = isWorkload(work) && work.ops.some(({ batch }) => batch !== undefined)
+  const ops = hasBatches ? headSum(boards, HEAD.PLANNED) : totals.ops + totals.errors
   if (seconds < JUDGED_SECONDS_MIN || ops === 0) return []
   // A short queue at the end of the stage may be chance.
   const isShort = ops + lanes < planned && ops < planned * RATE_SHARE_MIN

@@ -1,6 +1,5 @@
 /** One lane at a fixed rate: when it may take an operation, when that is due, and what it counts if it never sends it. */
 
-import { HEAD } from '../../lanes/counters/board.ts'
 import { LaneWaits } from '../../lanes/counters/lane-waits.ts'
 import type { LaneContext } from '../../lanes/lane.ts'
 import { stoppedAt } from '../../lanes/stop-time.ts'
@@ -87,6 +86,6 @@ export class LanePace {
     const bytes = movesData(action.name) ? range || Math.max(0, size) : 0
     const objects = step === 'bulk' ? paths.length : 1
     for (let left = objects; left > 0; left--) recorder.unanswered(action.row, bytes, (endsAt - startAt) * 1e6)
-    if (startAt >= measuredFrom) recorder.add(HEAD.PLANNED, 1)
+    this.#waits.note({ startAt, begunAt: endsAt, endedAt: endsAt }, measuredFrom, true)
   }
 }

@@ -141,10 +141,10 @@ export class ExecuteLane implements Script {
   /** Until when a lane with a fixed rate takes no operation; 0 if it takes one now. */
   #restsUntil(): number {
     if (this.#pace === null || this.#pace.choosesAhead) return 0
+    const at = performance.now()
     // It would take an object that another stage may need.
-    if (this.#pace.nextDue >= this.deadline) return this.deadline
-    const isPausing = this.resumeAt > 0 && this.resumeAt > performance.now()
-    return isPausing ? Math.min(this.resumeAt, this.deadline) : 0
+    if (Math.max(at, this.#pace.nextDue) >= this.deadline) return this.deadline
+    return this.resumeAt > at ? Math.min(this.resumeAt, this.deadline) : 0
   }
 
   /** Whether nothing holds a chosen operation back. */
