@@ -6,6 +6,7 @@ import { expect, it, vi } from 'vitest'
 import { BUCKET_ENVIRONMENT, startBucket } from '../../../bench/calibration/storage/bucket.ts'
 import { Service } from '../../../bench/calibration/storage/service.ts'
 import type { Behavior } from '../../../bench/calibration/storage/timetable.ts'
+import { integrityOf } from '../../../src/cli/kinds/integrity/findings.ts'
 import { parsePlan } from '../../../src/cli/plan/mod.ts'
 import {
   createAgentEngine,
@@ -225,7 +226,14 @@ it('an audit has what it has found wrong, and calls the rest unchecked', async (
   writeFileSync(damaged, Buffer.alloc(4096, 7))
   rmSync(missing)
 
-  expect(await until(({ audit = [] }) => audit.length > 0)).toMatchObject({
+  const edition = await until(({ audit = [] }) => audit.length > 0)
+  const { audit = [] } = edition
+  // A successor repeats the audit. It may find the same, or nothing because the object is right by then.
+  const repeated = (corrupt: number) =>
+    audit.map((one) => ({ ...one, found: { lost: 0, corrupt, unchecked: 0, reason: '', examples: [] } }))
+  expect(integrityOf([...audit, ...repeated(1)])).toMatchObject({ corrupt: 1, unchecked: 0 })
+  expect(integrityOf([...repeated(0), ...audit])).toMatchObject({ corrupt: 1 })
+  expect(edition).toMatchObject({
     audit: [{ found: { corrupt: 1, lost: 0, unchecked: files.length - 1 } }],
     soFar: { unknown: ['findings'] },
   })
@@ -278,8 +286,9 @@ it.skipIf(!hasFio).each([
   expect(edition.stats[0]?.count).toBeLessThan(rate * edition.seconds + 3)
 })
 
-it.skipIf(!hasFio)('a fio job that cannot report has unknown figures', async () => {
+it.skipIf(!hasFio)('a fio job that cannot report says for how long it has not', async () => {
   const edition = await fioUntil('thinktime=3s\nnumjobs=2', ({ soFar }) => (soFar?.ageMs ?? 0) > 1500)
 
-  expect(edition.soFar?.unknown).toEqual(['figures'])
+  expect(edition).toMatchObject({ seconds: 0, stats: [] })
+  expect(edition.soFar?.ageMs).toBeCloseTo((edition.soFar?.at ?? 0) - edition.startedAt, -3)
 })

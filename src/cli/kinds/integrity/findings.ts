@@ -299,12 +299,20 @@ function isFarAhead(view: Audited, audited: Audited): boolean {
   return view.heardUntil === null || view.heardUntil - audited.heardUntil > LAST_MOMENT_MS
 }
 
+/** A restarted auditor has two views of a writer: its last edition, and the repeated audit. No wrong object may be forgotten. */
+function byFindings({ found: a }: Audited, { found: b }: Audited): number {
+  if (a === undefined || b === undefined) return 0
+
+  const wrong = ({ lost, corrupt, diverged = 0 }: typeof a): number => lost + corrupt + diverged
+  return wrong(b) - wrong(a) || a.unchecked - b.unchecked
+}
+
 /** Adds up what all auditors found. The objects of a writer whose auditor is missing are unchecked. */
 export function integrityOf(audited: readonly Audited[]): IntegritySummary {
   const entries = Map.groupBy(audited, ({ writer, earlierRun = '' }) => `${earlierRun} ${writer}`)
   const writers = [...entries.values()].flatMap((views): (Audited & Required<Pick<Audited, 'found'>>)[] => {
     const [best] = views.toSorted(
-      (a, b) => Number('found' in b) - Number('found' in a) || b.acknowledged - a.acknowledged,
+      (a, b) => Number('found' in b) - Number('found' in a) || byFindings(a, b) || b.acknowledged - a.acknowledged,
     )
     if (best === undefined) return []
     const reason = `no agent completed the audit of ${best.writer}: its auditor was lost or stopped`

@@ -36,6 +36,21 @@ function cutShort(name: string, atMs: number, agents: readonly AgentStage[]): St
   return { name, on: SUBMITTER, atMs: told?.atMs ?? atMs, ms: 0, exitCode: null, reason }
 }
 
+/** A command of an agent whose outcome is in no report. An edition may show that it has begun. */
+function unreported(
+  name: string,
+  on: string,
+  atMs: number,
+  reports: readonly AgentStage[],
+): StageSummary['actions'][number] {
+  const begun = reports.flatMap(({ result }) => result.soFar?.commands ?? []).find((one) => one.name === name)
+  const reason =
+    begun === undefined
+      ? `${on} never reported that it ran`
+      : `${on} was lost while it ran, so its outcome is unknown. If it ends an agent, run it on the submitter`
+  return { name, on, atMs: begun?.atMs ?? atMs, ms: 0, exitCode: null, reason }
+}
+
 /**
  * Completes the commands of an iteration with those that were planned. `submitted`: those that only the submitter's folder
  * knows, up to format 4.
@@ -53,7 +68,7 @@ export function withActions(
   const actions = planned.flatMap(({ name, on, atMs }) => {
     const action = known.find((one) => one.name === name)
     if (action !== undefined) return action
-    if (on !== null) return { name, on, atMs, ms: 0, exitCode: null, reason: `${on} never reported that it ran` }
+    if (on !== null) return unreported(name, on, atMs, reports)
     // Reports up to format 4 have no `commands`.
     const isOld = reports.length > 0 && reports.every(({ commands, result }) => commands === undefined && !result.soFar)
     if (!isOld && stage.outcome === 'aborted') return cutShort(name, atMs, reports)

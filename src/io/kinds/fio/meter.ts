@@ -1,9 +1,8 @@
 /** Turns the reports of a running fio into progress, editions and the final result. */
 
-import { withoutFigures } from '../../engine/editor.ts'
 import { samplesMax } from '../../engine/meters/samples.ts'
 import { PROGRESS_INTERVAL_MS } from '../../shared/limits.ts'
-import { type Diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { editionBits, isUnderWay, withSoFar } from '../../shared/results/editions.ts'
 import { coarsenedShare } from '../../shared/results/histogram.ts'
 import { SampleList } from '../../shared/results/measuring.ts'
@@ -59,7 +58,7 @@ export class FioMeter {
     this.#stalls = new StallMeter(startedAt)
     this.#ticker = setInterval(() => this.#tick(), PROGRESS_INTERVAL_MS)
 
-    options.draft?.show(() => withSoFar(withoutFigures(startedAt), { ageMs: Math.round(now() - startedAt) }))
+    options.draft?.show(() => this.#beforeReports())
     run.onDocument = (document) => {
       const at = now()
       this.#read(document, at)
@@ -76,6 +75,12 @@ export class FioMeter {
   finish(end: FioEnd): StageResult {
     clearInterval(this.#ticker)
     return { ...this.#result(resultSince(this.#job.startedAt), end, 0), fioJson: compact(end.json) }
+  }
+
+  /** Its age says how much work may be missing. */
+  #beforeReports(): StageResult {
+    const { startedAt } = this.#job
+    return withSoFar(plainResult({ startedAt, endedAt: startedAt }), { ageMs: Math.round(now() - startedAt) })
   }
 
   #soFar(reportedAt: number): StageResult {
@@ -98,10 +103,18 @@ export class FioMeter {
       .flatMap(opsOf)
       .every(({ latency }) => !this.#job.run.isSlow || latency.max / 1e6 <= PAUSE_MS_MIN)
     return {
-      ...figures,
+      ...withDiagnostics(figures, [this.#unsurePause(figures)]),
       perf: this.#perf.all(),
       ...(seesPauses === true && figures.stats.length > 0 ? { pauses: this.#pauses.pauses() } : {}),
     }
+  }
+
+  /** Pauses leave out the time in which this agent was stalled. But fio is another process, and may have waited for the storage then. */
+  #unsurePause({ stats }: StageResult): Diagnostic | null {
+    const slowestMs = Math.max(0, ...stats.map(({ maxNs = 0 }) => maxNs / 1e6))
+    if (this.#stalls.totalMs === 0 || slowestMs <= PAUSE_MS_MIN) return null
+
+    return diagnostic('PAUSE_UNSURE', { seconds: Math.round(slowestMs / 100) / 10 })
   }
 
   #tick(): void {
