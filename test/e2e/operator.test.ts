@@ -271,16 +271,16 @@ it('submit writes to ./results by default, and nowhere with --detach', async () 
 it('a straggler is excluded after the grace period and exits with 5, and the others complete', async () => {
   await using cluster = await Cluster.of(THREE, { args: ['--once'] })
   await hold(cluster, 'c')
-  const settings = ['straggler_grace: 1s']
+  const settings = ['straggler_grace: 3s']
   const submit = await cluster.submit(heldPlan(cluster, { policy: 'majority', settings }), ['--agents', '3'])
   expect(await cluster.ended('c')).toEqual({ code: 5, signal: null })
   for (const name of ['a', 'b']) expect(await cluster.ended(name)).toEqual({ code: 0, signal: null })
   expect((await submit.ended).code).toBe(0)
   expect((await cluster.decisions('a'))[HELD]?.excluded).toEqual([{ name: 'c', reason: expect.any(String) }])
-  // Its work until then is kept, but not included in the totals.
+  // The release has its last edition.
   for (const dir of [await cluster.results('c'), await cluster.results()]) {
     const stage = (await readSummary(dir)).stages[HELD - 1]
-    expect(stage).toMatchObject({ outcome: 'degraded', counted: ['a', 'b'], missing: ['c'] })
+    expect(stage).toMatchObject({ outcome: 'degraded', counted: ['a', 'b'], partial: ['c'] })
     expect(stage?.agents.map(({ name, partial }) => [name, partial])).toEqual([
       ['a', false],
       ['b', false],
@@ -347,7 +347,7 @@ describe('without a majority', () => {
     expect(await cluster.ended('c')).toEqual({ code: 3, signal: null })
     expect((await submit.ended).code).toBe(3)
     for (const dir of [await cluster.results('c'), await cluster.results()]) {
-      expect((await readSummary(dir)).stages[HELD - 1]).toMatchObject({ counted: ['c'], missing: ['a', 'b'] })
+      expect((await readSummary(dir)).stages[HELD - 1]).toMatchObject({ counted: ['c'], members: THREE })
     }
   })
 })

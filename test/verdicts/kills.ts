@@ -15,8 +15,6 @@ export interface Kill {
 
 /** A lost process may take this much with it. */
 const LOST_MS = 2000
-/** Until then, a process has published no edition. */
-const FIRST_EDITION_MS = 1100
 /** A successor sits the rest of the load out if less than this is left. */
 const LEFT_MS = 1100
 
@@ -51,7 +49,7 @@ export function truthAfterKills(
   hits: readonly Hit[],
   truthOf: (hits: readonly Hit[]) => Truth,
 ): Truth {
-  const { kills, limits, durationMs } = history
+  const { kills, durationMs } = history
   const killOf = (hit: Hit): Kill | undefined =>
     kills.find(({ agent, atMs }) => hit.sender.startsWith(`${agent} `) && hit.fromMs <= atMs + 50)
   const known = hits.flatMap((hit) => {
@@ -79,12 +77,6 @@ export function truthAfterKills(
     ({ fault }) => fault.share === 1 && fault.agent === null && fault.untilMs - fault.fromMs > LOST_MS,
   )
   if (meeting.some(isForGood) && !isShared) truth = { ...truth, worst: loosely }
-
-  const hasLimits = Object.keys(limits).length > 0
-  if (hasLimits && kills.some(({ atMs }) => atMs < FIRST_EDITION_MS)) {
-    const isUnheard = kills.some(({ atMs }) => atMs < FIRST_EDITION_MS - 200)
-    truth = { ...truth, worst: loosely, ...(isUnheard && { unmet: Object.keys(limits) }) }
-  }
 
   if (kills.every(({ backAtMs }) => backAtMs !== null)) return truth
   const doubted = (verdict: Truth['best']): Truth['best'] => (verdict === 'passed' ? 'doubtful' : verdict)

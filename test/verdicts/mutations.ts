@@ -43,11 +43,11 @@ export const mutations: readonly VerdictMutation[] = [
     'longest.stats',
   ),
   bug(
-    'a process without an edition leaves no limit unchecked',
+    'a pause in which a process was lost never ends',
     'kills',
-    'cli/results/checks/unseen-limits.ts',
-    'return !onlyGains(unseen, expectation, stage)',
-    'return false',
+    'cli/results/timeline/left-open.ts',
+    'return hasEnded ? Math.max(...ends) : worksAgainMs',
+    'return NEVER',
   ),
   bug(
     'every pause lasts until the end',

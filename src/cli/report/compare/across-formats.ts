@@ -10,8 +10,8 @@ import type { Subject } from './subjects.ts'
 export interface Recounted {
   /** What the newer format does, to follow "only A". */
   readonly how: string
-  /** The figure of the older format may look better by up to this factor. */
-  readonly factor: number
+  /** The figure of the older format may look better by up to this factor. Null if the results don't show by how much. */
+  readonly factor: number | null
   /** It may also look worse, by any factor. */
   readonly mayLookWorse?: boolean
 }
@@ -38,18 +38,20 @@ export function recounted(a: Subject, b: Subject, metric: string, op: string | n
   return between.flatMap(([, rule]) => rule(older, newer, metric, op) ?? [])
 }
 
-/** By how much these rules alone may make `base` look better than `other`. */
+/** By how much these rules alone may make `base` look better than `other`. Null if that is unknown. */
 export function factorOfFormats(
   base: Subject | undefined,
   other: Subject | undefined,
   metric: string,
   op: string | null,
-): number {
+): number | null {
   if (base === undefined || other === undefined) return 1
 
   const rules = recounted(base, other, metric, op)
-  if (base.format > other.format) return rules.some(({ mayLookWorse }) => mayLookWorse) ? ANY : 1
-  return rules.reduce((product, { factor }) => product * factor, 1)
+  if (base.format > other.format) return rules.some(({ mayLookWorse }) => mayLookWorse) ? null : 1
+
+  const factors = rules.flatMap(({ factor }) => factor ?? [])
+  return factors.length < rules.length ? null : factors.reduce((product, factor) => product * factor, 1)
 }
 
 const isRate = (metric: string): boolean => metric === 'ops' || metric === 'throughput'
@@ -73,7 +75,7 @@ function dueCounts(older: Subject, newer: Subject, metric: string, op: string | 
   const leftOut = older.results.some(isBelowRate) && has(newer, 'unanswered', op)
   // Failover tests at a fixed rate measured from the actual start of each operation.
   if (!leftOut && isPaced(older)) return null
-  return { how: 'counts the wait of every operation that was due, also if it was never sent', factor: ANY }
+  return { how: 'counts the wait of every operation that was due, also if it was never sent', factor: null }
 }
 
 /** Lanes that began late shortened the older run's time. Its true time was no longer than its agents worked. */
@@ -94,12 +96,17 @@ function feltPause(older: Subject, newer: Subject, metric: string, op: string | 
 
   const slowest = Math.max(0, ...older.results.flatMap(({ ops }) => ops.map(({ maxUs }) => maxUs / 1e6)))
   const factor = 1000 * slowest > PAUSE_MS_MIN ? Math.max(1, slowest / pauseOf(older)) : 1
-  return { how: 'measures a pause as a client felt it', factor, mayLookWorse: true }
+  return { how: 'measures a pause as a client felt it', factor: factor < ANY ? factor : null, mayLookWorse: true }
 }
 
-function lostWorkCounts(older: Subject): Recounted | null {
+function lostWorkCounts(older: Subject, _: Subject, metric: string): Recounted | null {
   const lacksWork = older.results.some(({ excluded, counted }) => excluded.some(({ name }) => !counted.includes(name)))
-  return lacksWork ? { how: 'keeps the work of lost processes in its figures', factor: ANY, mayLookWorse: true } : null
+  if (!lacksWork) return null
+
+  // Missing work lowered a rate, unless all agents were restarted: that shortened the time too.
+  const hadWholeTime = older.results.every(({ counted }) => counted.length > 0)
+  const factor = isRate(metric) && hadWholeTime ? 1 : null
+  return { how: 'keeps the work of lost processes in its figures', factor, mayLookWorse: true }
 }
 
 function has({ results }: Subject, key: 'errors' | 'unanswered', op: string | null): boolean {

@@ -110,6 +110,8 @@ export interface ComparedMeasure {
   readonly noise?: number
   /** If the first run has an older format: what is left of `change` if its figure is counted as that of the last run. */
   readonly ownChange?: number
+  /** A rule of the newer result format may explain any change for the worse. */
+  readonly mayBeOfFormat?: true
   readonly verdict: 'better' | 'worse' | 'same'
 }
 
@@ -237,9 +239,8 @@ function measureOf(
       ? null
       : noiseBetween(base, other, metric, op, change)
   const factor = isCount ? 1 : factorOfFormats(base, other, metric, op)
-  const own = change === null || factor === 1 ? change : withoutFactor(change, factor, rule.better)
-  const isExplained = first === 0 && factor === Number.POSITIVE_INFINITY && rule.better === 'lower'
-  const isSame = first === last || isExplained || (own !== null && Math.abs(own) < Math.max(SAME_SHARE, noise ?? 0))
+  const own = change === null || factor === null || factor === 1 ? change : withoutFactor(change, factor, rule.better)
+  const isSame = first === last || (own !== null && Math.abs(own) < Math.max(SAME_SHARE, noise ?? 0))
   const isBetter = rule.better === 'higher' ? last > first : last < first
   const measure: ComparedMeasure = {
     name: USUAL.find((one) => one.metric === metric)?.name ?? rule.title,
@@ -249,6 +250,7 @@ function measureOf(
     values,
     change,
     ...(own === null || own === change ? {} : { ownChange: own }),
+    ...(factor === null && { mayBeOfFormat: true }),
     ...(noise === null ? {} : { noise }),
     verdict: isSame ? 'same' : isBetter ? 'better' : 'worse',
   }

@@ -120,9 +120,10 @@ const CHANCES = {
 function judgedGroups({ limit, changes, unjudged = [] }: Judgement): ShownComparison['judged'] {
   const share = formatShare(limit)
   if (changes.length + unjudged.length === 0) return [{ title: `Nothing is worse by more than ${share}.`, items: [] }]
-  const groups = Map.groupBy(changes, ({ verdict, noise }) =>
-    verdict === 'worse' && noise === undefined ? '' : `, ${CHANCES[verdict]}`,
-  )
+  const groups = Map.groupBy(changes, ({ verdict, noise, mayBeOfFormat }) => {
+    if (mayBeOfFormat) return ', but the result formats count this differently. Repeat the older run'
+    return verdict === 'worse' && noise === undefined ? '' : `, ${CHANCES[verdict]}`
+  })
   return [
     ...[...groups].map(([why, own]) => ({
       title: `Worse by more than ${share}${why}:`,

@@ -13,10 +13,10 @@ export interface Judgement {
   readonly unjudged?: readonly string[]
 }
 
-export interface JudgedChange extends Pick<ComparedMeasure, 'name' | 'change' | 'noise'> {
+export interface JudgedChange extends Pick<ComparedMeasure, 'name' | 'change' | 'noise' | 'mayBeOfFormat'> {
   readonly stage: string
   readonly op: string
-  /** `noise`: equal runs vary as much. `unknown`: the runs are too short to tell. */
+  /** `noise`: equal runs vary as much. `unknown`: the runs are too short to tell, or their formats count differently. */
   readonly verdict: 'worse' | 'noise' | 'unknown'
 }
 
@@ -34,6 +34,7 @@ export function judge({ stages, unjudged }: Comparison, limit: number): Judgemen
           name,
           change,
           ...(noise === undefined ? {} : { noise }),
+          ...(measure.mayBeOfFormat && { mayBeOfFormat: true }),
           verdict: verdictOf({ ...measure, change: ownChange }),
         },
       ]
@@ -45,7 +46,8 @@ export function judge({ stages, unjudged }: Comparison, limit: number): Judgemen
 /** Even runs that are too short for an estimate don't lose this share of their rate by chance. */
 const CERTAIN_LOSS = 0.5
 
-function verdictOf({ metric, change, noise }: ComparedMeasure): JudgedChange['verdict'] {
+function verdictOf({ metric, change, noise, mayBeOfFormat }: ComparedMeasure): JudgedChange['verdict'] {
+  if (mayBeOfFormat) return 'unknown'
   if (change === null) return 'worse'
   if (noise !== undefined) return Math.abs(change) > noise ? 'worse' : 'noise'
   // A longer stage gives no estimate for metrics that aren't logged, so the limit alone decides.

@@ -71,6 +71,7 @@ export const decisionLineSchema = z.object({
       name,
       reason: schemas.exclusionReason,
       lostAt: time,
+      lastSignAt: time,
       backAt: time,
       dueAt: time,
       isSilent: z.literal(true).optional(),
@@ -328,12 +329,21 @@ export function returnedAt(decision: Decision | null): { returned?: string[] } {
   return returned.length === 0 ? {} : { returned: returned.map(({ name }) => name) }
 }
 
-function exclusionOf({ name, reason, lostAt, backAt, dueAt, isSilent }: Exclusion): DecisionLine['excluded'][number] {
+function exclusionOf({
+  name,
+  reason,
+  lostAt,
+  backAt,
+  dueAt,
+  isSilent,
+  lastSignAt,
+}: Exclusion): DecisionLine['excluded'][number] {
   return {
     name,
     reason,
     ...(lostAt === undefined ? {} : { lostAt }),
     ...(backAt === undefined ? {} : { backAt, dueAt }),
+    ...(lostAt === undefined && lastSignAt !== undefined && { lastSignAt }),
     ...(isSilent && { isSilent }),
   }
 }

@@ -22,11 +22,15 @@ export function unseenIn(stage: StageRecord): Pick<StageSummary, 'unseen'> {
   if (eventful.length === 0) return {}
 
   const starts = processes.map(({ result, offsetMs }) => result.startedAt + offsetMs)
-  // A new leader has another clock than the one that the agents compared theirs with. Then `openedAt` is the start by its clock.
-  const startAt = Math.max(starts.length === 0 ? 0 : Math.min(...starts), decision.openedAt ?? 0)
+  // Losses have the time of the deciding leader, and that may not be the one with which the agents compared their clocks.
+  const leaderOffsetMs = byAgent.get(decision.leader)?.[0]?.offsetMs ?? 0
+  const load: Load = {
+    startAt: Math.max(starts.length === 0 ? 0 : Math.min(...starts) - leaderOffsetMs, decision.openedAt ?? 0),
+    isLong: processes.some(({ result }) => result.pauses !== undefined && knownSpanOf(result).untilMs > LOST_MS_MAX),
+  }
   const unseen = eventful.flatMap((agent) => {
     const losses = decision.excluded.filter(({ name, reason }) => name === agent && isLoss(reason))
-    return unseenOf(byAgent.get(agent) ?? [], losses, startAt).map((one) => ({ agent, ...one }))
+    return unseenOf(byAgent.get(agent) ?? [], losses, load).map((one) => ({ agent, ...one }))
   })
   return { unseen }
 }
@@ -35,22 +39,36 @@ function isLoss(reason: Exclusion['reason']): boolean {
   return reason === 'dead' || reason === 'left'
 }
 
+interface Load {
+  /** By the clock of the losses, ms. */
+  readonly startAt: number
+  /** It measures as it goes, and for longer than a process may lose. */
+  readonly isLong: boolean
+}
+
 type Found = Omit<Unseen, 'agent'>
 
 /** The processes and the losses of one agent, each in their order. */
-function unseenOf(processes: readonly AgentStage[], losses: readonly Exclusion[], startAt: number): Found[] {
+function unseenOf(processes: readonly AgentStage[], losses: readonly Exclusion[], { startAt, isLong }: Load): Found[] {
   if (processes.length + losses.length === 0) return [{ why: 'no_report', fromMs: 0 }]
 
   const found: Found[] = []
   const left = [...processes]
   for (const [at, loss] of losses.entries()) {
-    const lostMs = loss.lostAt === undefined ? undefined : loss.lostAt - startAt
+    const lostAt = loss.lostAt ?? loss.lastSignAt
+    const lostMs = lostAt === undefined ? undefined : lostAt - startAt
     const own = left[0] !== undefined && isLostIn(left[0], at, lostMs) ? left.shift() : undefined
 
-    if (own !== undefined) found.push(...lacksOf(own), ...afterLastReport(own, loss, lostMs))
-    // A process that ended before the load began has done nothing, and its successor does the work.
-    else if (lostMs === undefined || lostMs > 0 || loss.backAt === undefined)
-      found.push({ why: 'no_report', fromMs: Math.max(0, Math.round((losses[at - 1]?.backAt ?? startAt) - startAt)) })
+    if (own !== undefined) {
+      found.push(...lacksOf(own), ...afterLastReport(own, loss, lostMs))
+      continue
+    }
+
+    // The first edition comes after a second. A process that dies before it loses no more than any other.
+    const fromMs = Math.max(0, Math.round((losses[at - 1]?.backAt ?? startAt) - startAt))
+    const livedMs = (lostMs ?? Number.POSITIVE_INFINITY) - fromMs
+    const hasLostLittle = isLong ? livedMs <= LOST_MS_MAX : livedMs <= 0 && loss.backAt !== undefined
+    if (!hasLostLittle || mayWorkOn(loss)) found.push({ why: 'no_report', fromMs })
   }
 
   // These weren't lost. If one isn't done, the barrier went on while it still worked.

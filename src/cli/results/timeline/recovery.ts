@@ -165,10 +165,6 @@ function ticksOf(agents: readonly Samples[], presences: readonly Presence[], cal
   const isAt = (presence: Presence, ms: number): boolean =>
     presence?.some(({ fromMs, untilMs }) => fromMs <= ms && ms <= untilMs) ?? true
   const worked = spans.map((own, agent) => own.filter((one) => isAt(presences[agent], (one.fromMs + one.untilMs) / 2)))
-  const usualRates = worked.map((own) => {
-    const calm = own.filter(({ untilMs }) => untilMs <= calmUntilMs + SLACK_MS)
-    return sum(calm, ({ ops }) => ops) / sum(calm, (one) => one.untilMs - one.fromMs) || 0
-  })
 
   // If no agent was there all the time, only the samples of all together cover the stage.
   const stayed = worked.filter((_, agent) => presences[agent] === undefined)
@@ -176,7 +172,7 @@ function ticksOf(agents: readonly Samples[], presences: readonly Presence[], cal
   const bounds = finest.slice(0, 1).map(({ fromMs }) => fromMs)
   for (const { untilMs } of finest) if (untilMs - (bounds.at(-1) ?? 0) >= 0.9 * TICK_MS_MIN) bounds.push(untilMs)
   const next = spans.map(() => 0)
-  return bounds.slice(1).flatMap((untilMs, at): Tick | [] => {
+  const intervals = bounds.slice(1).map((untilMs, at) => {
     const fromMs = bounds[at] ?? 0
     const loads = worked.map((own, agent) => {
       const parts: typeof own = []
@@ -195,16 +191,37 @@ function ticksOf(agents: readonly Samples[], presences: readonly Presence[], cal
       const isPresent = presences[agent] === undefined || (parts.length > 0 && 1000 * seconds >= (untilMs - fromMs) / 2)
       return { isPresent, rate: total('ops'), errors: total('errors'), p50: highest('p50Ns'), p99: highest('p99Ns') }
     })
+    return { fromMs, untilMs, loads }
+  })
+
+  const calm = intervals.filter(({ untilMs }) => untilMs <= calmUntilMs + SLACK_MS).map(({ loads }) => loads)
+  const weights = weightsOf(calm, agents.length)
+  return intervals.flatMap(({ fromMs, untilMs, loads }): Tick | [] => {
     if (!loads.some(({ isPresent }) => isPresent)) return []
 
     const [successes, errors] = [sum(loads, (one) => one.rate), sum(loads, (one) => one.errors)]
     // An absence isn't a slow storage. If the agents that are there usually do two thirds of the work, their rate counts 1.5 times.
     const present = [...loads.keys()].filter(
-      (agent) => loads[agent]?.isPresent && (presences[agent] === undefined || usualRates[agent] !== 0),
+      (agent) => loads[agent]?.isPresent && (presences[agent] === undefined || weights[agent] !== 0),
     )
-    const share = sum(present, (agent) => usualRates[agent] ?? 0) / sum(usualRates)
+    const share = sum(present, (agent) => weights[agent] ?? 0) / sum(weights)
     const rate = share > 0 ? sum(present, (agent) => loads[agent]?.rate ?? 0) / share : successes
     const [p50, p99] = [Math.max(...loads.map((one) => one.p50)), Math.max(...loads.map((one) => one.p99))]
     return { fromMs, untilMs, rate, errorShare: errors / (successes + errors) || 0, p50, p99 }
+  })
+}
+
+/** How much each agent does, compared with the mean of those that were there at the same time. 0 if it never was. */
+function weightsOf(
+  intervals: readonly (readonly { readonly isPresent: boolean; readonly rate: number }[])[],
+  agents: number,
+): number[] {
+  const means = intervals.map((loads) => {
+    const present = loads.filter(({ isPresent }) => isPresent)
+    return sum(present, ({ rate }) => rate) / present.length
+  })
+  return Array.from({ length: agents }, (_, agent) => {
+    const own = [...intervals.entries()].filter(([, loads]) => loads[agent]?.isPresent)
+    return sum(own, ([, loads]) => loads[agent]?.rate ?? 0) / sum(own, ([at]) => means[at] ?? 0) || 0
   })
 }

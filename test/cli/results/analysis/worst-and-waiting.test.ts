@@ -105,8 +105,19 @@ it.each([
     return compareRuns(base as RunSummary, other as RunSummary)
   }
   const isWorse = (format: 5 | 6): boolean =>
-    compared(format).stages.some(({ measures }) => measures.some(({ verdict }) => verdict === 'worse'))
+    compared(format).stages.some(({ measures }) =>
+      measures.some((one) => one.verdict === 'worse' && !one.mayBeOfFormat),
+    )
 
   expect(compared(5).warnings.join()).toContain(rule)
   expect([isWorse(5), isWorse(6)]).toEqual([false, true])
+})
+
+it('still finds a regression across formats, and lists a change that a rule may explain', () => {
+  const older = { ...ofTwo(gets(100), withoutB), format: 5 } as const
+  expect(judge(compareRuns(older, ofTwo(gets(10, 9))), 0.1).changes).toMatchObject([
+    { verdict: 'worse' },
+    { verdict: 'worse' },
+    { name: 'p99', verdict: 'unknown', mayBeOfFormat: true },
+  ])
 })
