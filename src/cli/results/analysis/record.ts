@@ -66,17 +66,9 @@ export const decisionLineSchema = z.object({
   leader: name,
   policy: schemas.policy.nullable(),
   members: z.array(name),
-  excluded: z.array(
-    z.object({
-      name,
-      reason: schemas.exclusionReason,
-      lostAt: time,
-      lastSignAt: time,
-      backAt: time,
-      dueAt: time,
-      isSilent: z.literal(true).optional(),
-    }),
-  ),
+  excluded: z.array(z.object({ name, reason: schemas.exclusionReason, lostAt: time, backAt: time, dueAt: time })),
+  /** If a member was lost, one for each of `excluded`: how long it was heard in the load, and whether it only fell silent. */
+  losses: z.array(z.object({ heardForMs: time, isSilent: z.literal(true).optional() })).optional(),
   /** Members that were admitted during the stage under the name of a lost one, and when. */
   returned: z.array(name).optional(),
   returnedAt: z.array(z.number()).optional(),
@@ -329,22 +321,18 @@ export function returnedAt(decision: Decision | null): { returned?: string[] } {
   return returned.length === 0 ? {} : { returned: returned.map(({ name }) => name) }
 }
 
-function exclusionOf({
-  name,
-  reason,
-  lostAt,
-  backAt,
-  dueAt,
-  isSilent,
-  lastSignAt,
-}: Exclusion): DecisionLine['excluded'][number] {
+function lossesIn(decision: Decision): Pick<DecisionLine, 'losses'> {
+  const excluded = decision.kind === 'start' ? [] : decision.excluded
+  const losses = excluded.map(({ heardForMs, isSilent }) => ({ heardForMs, isSilent }))
+  return losses.some(({ heardForMs, isSilent }) => heardForMs !== undefined || isSilent) ? { losses } : {}
+}
+
+function exclusionOf({ name, reason, lostAt, backAt, dueAt }: Exclusion): DecisionLine['excluded'][number] {
   return {
     name,
     reason,
     ...(lostAt === undefined ? {} : { lostAt }),
     ...(backAt === undefined ? {} : { backAt, dueAt }),
-    ...(lostAt === undefined && lastSignAt !== undefined && { lastSignAt }),
-    ...(isSilent && { isSilent }),
   }
 }
 
@@ -361,6 +349,7 @@ export function decisionLine(start: StartDecision, decision: Decision, unilatera
     policy: policyOf(decision),
     members: decision.members.map(({ name }) => name),
     excluded: decision.kind === 'start' ? [] : decision.excluded.map(exclusionOf),
+    ...lossesIn(decision),
     ...returnedAt(decision),
     ...(decision.kind === 'release' &&
       decision.openedAt !== undefined && {

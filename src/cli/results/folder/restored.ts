@@ -67,7 +67,7 @@ export function decisionOf(line: DecisionLine, here: readonly Report[], ready: r
   const common = {
     ...baseOf(line),
     policy: line.policy ?? 'all_or_nothing',
-    excluded: line.excluded.map((one) => ({ peer: one.name, ...one })),
+    excluded: line.excluded.map((one, at) => ({ peer: one.name, ...one, ...line.losses?.[at] })),
     reports: here.map(stageReport),
   }
   if (line.kind === 'abort') return { ...common, kind: 'abort', reason: line.reason ?? '' }

@@ -55,8 +55,7 @@ function unseenOf(processes: readonly AgentStage[], losses: readonly Exclusion[]
   const found: Found[] = []
   const left = [...processes]
   for (const [at, loss] of losses.entries()) {
-    const lostAt = loss.lostAt ?? loss.lastSignAt
-    const lostMs = lostAt === undefined ? undefined : lostAt - startAt
+    const lostMs = loss.lostAt === undefined ? loss.heardForMs : loss.lostAt - startAt
     const own = left[0] !== undefined && isLostIn(left[0], at, lostMs) ? left.shift() : undefined
 
     if (own !== undefined) {

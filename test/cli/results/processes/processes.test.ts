@@ -141,8 +141,8 @@ describe('an agent that is lost for good', () => {
     ['was killed', losing(worked(0, 20)), ''],
     ['was killed in a pause', losing(inPause), 'max? pause?'],
     ['left no edition', losing(null), ALL_BUT_RATE],
-    ['died before its first edition', losing(null, { lastSignAt: STARTED_AT + 700 }), 'each_agent.ops?'],
-    ['outlived its witnesses', losing(worked(0, 20), { lastSignAt: STARTED_AT + 80_000 }), ALL_BUT_RATE],
+    ['died before its first edition', losing(null, { heardForMs: 700 }), 'each_agent.ops?'],
+    ['outlived its witnesses', losing(worked(0, 20), { heardForMs: 80_000 }), ALL_BUT_RATE],
     ['fell silent', losing(worked(0, 20), { isSilent: true }), ALL_BUT_RATE],
     [
       'ran a command',
