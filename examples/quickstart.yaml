@@ -1,7 +1,7 @@
 # Purpose: run five stages in step: validate, create 200 small files per agent, read them, run a mixed load, clean up.
 # Prerequisites: none; works in /tmp, which nodes may use by default. If /tmp isn't on a disk, `run` uses /var/tmp.
 # Command: npm start     (or: paceline run examples/quickstart.yaml)
-# Look for: npm start adds --kill leader@mixed. Another agent takes over, and the remaining two finish the plan.
+# Look for: npm start adds --kill leader@mixed. Another agent takes over, and the totals still have the work of all three.
 
 target: direct:///tmp/paceline/quickstart/
 concurrency: 4

@@ -65,7 +65,8 @@ it.each([
       expect(command.includes('run load.yaml') ? [0, 7] : [0], text).toContain(code)
       if (command === 'npm start') {
         const lastScreen = program.stdout.split('\n').slice(-24).join('\n')
-        expect(lastScreen).toMatch(/total of up to 3 agents.*the work of 2 of 3 agents.*\nKilled the leader /s)
+        expect(lastScreen).toMatch(/total of 3 agents.*\nKilled the leader .* took over /s)
+        expect(lastScreen).not.toContain('the work of 2')
       }
       if (command.includes('run failover')) expect(text).toContain('none lost')
       if (command.includes('run plan.yaml')) resultsOfPlan.push(/^results: (\S+)/m.exec(text)?.[1] ?? '')
