@@ -28,6 +28,7 @@ export {
   type Way,
 } from './kinds/consistency/data.ts'
 export { consistencyFolder } from './kinds/consistency/runner.ts'
+export { describeFolder, workingFolder } from './kinds/fio/folder.ts'
 export { jobAmounts, jobDevices, jobFileWrites, jobLeaves } from './kinds/fio/groups.ts'
 export { JobLineError } from './kinds/fio/job-file.ts'
 export { withoutDeviceSlash } from './kinds/integrity/access.ts'
@@ -91,7 +92,7 @@ export {
   shortUri,
   supports,
 } from './shared/schemes.ts'
-export { readText, readTextSync, readWithin } from './shared/text.ts'
+export { readText, readWithin } from './shared/text.ts'
 export * from './shared/timed-command.ts'
 export type * from './shared/types.ts'
 export { agentOfWriter } from './shared/writers.ts'

@@ -36,6 +36,17 @@ describe.skipIf(!hasBindfs)('a dead mount (needs root)', () => {
     expect(patient.stderr).toContain(`the file system of ${mount} doesn't answer. Check its server [MOUNT_HANGS]`)
   })
 
+  it('is given up if the job file of a plan is on it', async () => {
+    await using cluster = await Cluster.create()
+    const { mount, server } = await mountIn(cluster)
+    writeFileSync(path.join(cluster.folder, 'plan.yaml'), `stages: [{ type: fio, job_file: "${mount}/job.fio" }]`)
+    await freeze(server)
+
+    const program = cluster.command(['validate', 'plan.yaml'])
+    expect((await program.ended).code).toBe(2)
+    expect(program.stderr).toContain(`${mount}/job.fio: its file system gave no answer for 15 s`)
+  })
+
   it('leaves the objects of verify unchecked', async () => {
     await using cluster = await Cluster.create()
     const { mount, server } = await mountIn(cluster)

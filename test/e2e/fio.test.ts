@@ -49,6 +49,7 @@ describe.skipIf(!hasFio)('a fio stage', () => {
     await using cluster = await threePeers()
     const client = await cluster.submit(plan('1s'), ['--agents', '3'])
     expect({ ...(await client.ended), text: client.stderr }).toMatchObject({ code: 0 })
+    for (const name of NAMES) expect(client.stderr).toContain(`${name}: fio's working folder is /`)
     const dir = await cluster.results()
     const stages = Object(await cluster.summary()).stages as Stage[]
     for (const [prefix, op] of [

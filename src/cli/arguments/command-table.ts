@@ -186,6 +186,7 @@ export const node = command({
       z.string().regex(/^[0-9a-f]{64}$/, 'must be the SHA-256 of a plan, in hex'),
       'allow what the plan with this checksum names, with its commands; --allow still limits its storage',
     ),
+    workHere: toggle('with --allow-plan: fio works in the current folder, unless --allow names a folder'),
     endpoint,
     // This command's --insecure is about the mesh, and neither flag may imply the other.
     insecureTls: insecure,
@@ -214,7 +215,11 @@ export const node = command({
     noRendezvous: toggle('do not look for peers on this host through the temp directory'),
     stopOnEof: toggle('leave when standard input closes; ignore Ctrl-C, which the parent process handles'),
   },
-  rules: [lingerAlone, { given: ['metrics'], without: ['http'], error: '--metrics needs --http' }],
+  rules: [
+    lingerAlone,
+    { given: ['metrics'], without: ['http'], error: '--metrics needs --http' },
+    { given: ['workHere'], without: ['allowPlan'], error: '--work-here needs --allow-plan' },
+  ],
   notes: [
     'SIGTERM and Ctrl-C make the node leave the run cleanly: a leader hands over, and finished stages and their ' +
       'results are kept. The exit code is then 0. If a plan was running, it is 130 after Ctrl-C, and 5 (excluded) ' +

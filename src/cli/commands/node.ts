@@ -50,7 +50,12 @@ export async function runNode(command: Options<'node'>): Promise<number> {
   await checkOut(command.out)
   await checkAllowed(command.allow)
   const { insecureTls: insecure, proxy } = command
-  const containment = { ...resolveContainment(command.allow, command.allowExec), insecure, proxy }
+  const containment = {
+    ...resolveContainment(command.allow, command.allowExec),
+    insecure,
+    proxy,
+    ...(command.workHere && { currentFolder: process.cwd() }),
+  }
   const look = await startLook(command)
   const mesh = await startMesh(command, name)
   // Ctrl-C reaches every process of a terminal, but a parent that holds our standard input decides when to stop.

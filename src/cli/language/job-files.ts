@@ -1,26 +1,7 @@
 /** The job files that a plan names, and their texts as YAML. */
 
-import path from 'node:path'
-import { readTextSync } from '../../io/mod.ts'
-import { PlanError } from '../language/errors.ts'
-
 /** Texts of job files, by the names that a plan uses. */
 export type JobFiles = Pick<ReadonlyMap<string, string>, 'get'>
-
-/** Relative names start in the folder of the plan. Throws PlanError for a file that can't be read. */
-export function jobFilesBeside(plan: string): JobFiles {
-  return {
-    get: (name) => {
-      const place = path.resolve(path.dirname(plan), name)
-      try {
-        return `${readTextSync(place, true).trimEnd()}\n`
-      } catch (error) {
-        const why = error instanceof Error ? error.message : String(error)
-        throw new PlanError('PLAN_UNREADABLE', `Cannot read the fio job file ${place}: ${why}`, { cause: error })
-      }
-    },
-  }
-}
 
 /** Readable lines, if YAML can represent them exactly. `before`: what is before the key in its line. */
 export function scalarOf(job: string, before: string): string {

@@ -3,7 +3,7 @@
 import { isRemote } from '../../io/mod.ts'
 import { kinds, type StageType } from '../kinds/mod.ts'
 import { PlanError } from '../language/errors.ts'
-import { jobFilesBeside } from '../language/job-files.ts'
+import type { JobFiles } from '../language/job-files.ts'
 import { PlanSource } from '../language/source.ts'
 import { printable } from '../shared/width.ts'
 import { checkPlan } from './keys/check-keys.ts'
@@ -13,6 +13,8 @@ import type { Plan } from './types.ts'
 /** As the target of a plan, this path stands for any folder or bucket. With `file://` or `direct://` before it, it must be a folder. */
 const ANY_FOLDER = '/TARGET'
 const SCHEME_OF_FILES = /^(file|direct):\/\//
+/** A stage with a job is refused whatever the job says, so its file isn't read. */
+const UNREAD_JOBS: JobFiles = { get: () => '[job]\n' }
 
 const placeIn = (uri: string): string => uri.replace(SCHEME_OF_FILES, '').replace(/\/+$/, '')
 
@@ -31,7 +33,7 @@ export function planInFolder(text: string, file: string, parent: string, folder:
   source.finish()
   const scheme = (SCHEME_OF_FILES.exec(target ?? '') ?? SCHEME_OF_FILES.exec(parent))?.[0] ?? ''
   const moved = withTarget(source, text, `target: ${JSON.stringify(`${scheme}${placeIn(folder)}/`)}`)
-  const plan = parsePlan(moved, file, jobFilesBeside(file))
+  const plan = parsePlan(moved, file, UNREAD_JOBS)
   const refusal = (why: string) => new PlanError('PLAN_INVALID', printable(`${file} ${why}`))
   const other = placesOf(plan).find((uri) => !isInside(uri, folder))
   if (other !== undefined) throw refusal(`names another place, ${other}. Use paths that are relative to the target`)

@@ -4,9 +4,9 @@ import { type FileHandle, open } from 'node:fs/promises'
 import { decoderFor, isJobFile, readWithin } from '../../io/mod.ts'
 import type { StageType } from '../kinds/mod.ts'
 import { PlanError } from '../language/errors.ts'
-import { jobFilesBeside } from '../language/job-files.ts'
 import { planBytesMax } from '../language/source.ts'
 import { parsePlan } from './parse.ts'
+import { readJobFiles } from './read-jobs.ts'
 import { planOfJob } from './stages/one-stage.ts'
 import type { Plan } from './types.ts'
 
@@ -25,7 +25,7 @@ export async function readPlanFile(
   const shown = file === '-' ? '<stdin>' : file
   const text = await readPlanText(file, shown)
   const plan = isJobFile(text) ? planOfJob(text, shown, process.env) : text
-  return parsePlan(plan, shown, jobFilesBeside(file), skipped, cleanupRun)
+  return parsePlan(plan, shown, await readJobFiles(plan, file, shown), skipped, cleanupRun)
 }
 
 /** `shown`: how messages name the file. Throws PlanError. */

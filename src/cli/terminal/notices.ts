@@ -2,18 +2,22 @@
 
 import {
   describeDevice,
+  describeFolder,
   devicePath,
   deviceTopic,
   impliedClouds,
   lookAtDevice,
   orElse,
   type Post,
+  resolveContainment,
+  workingFolder,
 } from '../../io/mod.ts'
+import { kinds } from '../kinds/mod.ts'
 import { describePlan, type Plan } from '../plan/mod.ts'
 import { printable } from '../shared/width.ts'
 import { say } from './say.ts'
 
-/** The plans that people were told about, each with the sentences on devices of this host. */
+/** The plans that people were told about, each with the sentences on devices and folders of this host. */
 const announced = new WeakMap<Plan, Set<string>>()
 
 /** Also says what the plan writes and deletes, or `announcement` instead. `agents`: from the command line. `hostBytes`: memory of the agents' host, if it is known. */
@@ -44,7 +48,16 @@ export function tellDevices(plan: Plan, agents: readonly string[]): void {
   }
 }
 
-/** The line for what an agent has found on its raw device. Null for other posts, if it was said, or if a program runs the plan. */
+/** For agents on this host. Those on other hosts tell their folders themselves. `allow`: from the command line. */
+export function tellWorkingFolder(plan: Plan, allow: readonly string[]): void {
+  if (!plan.stages.some(({ type }) => kinds[type].programs?.includes('fio'))) return
+
+  const text = describeFolder(workingFolder({ ...resolveContainment(allow, true), currentFolder: process.cwd() }))
+  announced.get(plan)?.add(text)
+  say(printable(`${text}.`))
+}
+
+/** The line for what an agent tells about its raw device or its working folder. Null for other posts, if it was said, or if a program runs the plan. */
 export function deviceLine(plan: Plan, { topic, message }: Post): string | null {
   const news = topic === deviceTopic.name ? deviceTopic.schema.parse(message) : null
   return news !== null && announced.get(plan)?.has(news.text) === false

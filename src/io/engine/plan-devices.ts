@@ -146,6 +146,14 @@ export class PlanDevices {
     }
   }
 
+  /** Tells the submitter at once about another place that only this agent knows, unless it has done so. */
+  tellPlace(agent: string, path: string, text: string): void {
+    if (this.#untold.has(path)) return
+
+    this.#untold.set(path, null)
+    this.#channel.send(deviceTopic, { agent, path, text: text.slice(0, TEXT_CHARS_MAX) })
+  }
+
   /** Releases what only earlier stages need. All agents have ended those, so none of them relies on this agent's hold any more. */
   releaseBefore(next: number): void {
     for (const [number, { held, sequence }] of this.#held) {

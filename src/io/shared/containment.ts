@@ -136,6 +136,8 @@ export function checkOutsideDev(uri: string): void {
 export interface Loss {
   readonly uri: string
   readonly what: string
+  /** The place that the advice names, if the stage needs more than `uri`. */
+  readonly needs?: string
 }
 
 /** False if the loss is in a place that only the plan itself names. */
@@ -147,13 +149,14 @@ export function mayLose({ uri }: Loss, { mayDestroyIn }: Containment): boolean {
 export function checkLoss(loss: Loss, containment: Containment): void {
   if (mayLose(loss, containment)) return
 
-  const { uri, what } = loss
+  const { uri, what, needs } = loss
   const { allow, mayDestroyIn = [] } = containment
   if (kindOf(uri) === 'files') checkNotBelowDevice(uri)
   // With --allow, only the places named there may be used.
   const named = allow.filter((place) => !mayDestroyIn.includes(place))
-  const isNamed = isAllowed(uri, { allow: named, allowExec: false })
-  const flags = [...new Set([...(isNamed ? [] : [resolveUri(uri)]), ...named])].map((place) => `--allow ${place}`)
+  const wanted = [...(needs === undefined ? [] : [needs]), ...named]
+  const isWanted = isAllowed(uri, { allow: wanted, allowExec: false })
+  const flags = [...new Set([...(isWanted ? [] : [resolveUri(uri)]), ...wanted])].map((place) => `--allow ${place}`)
   throw new IoError('NOT_ALLOWED', `${what}. If that is what you want, add ${flags.join(' ')}`)
 }
 

@@ -13,10 +13,10 @@ export function decoderFor(start: Uint8Array, fatal = false): TextDecoder {
   return new TextDecoder(isLittle ? 'utf-16le' : isBig ? 'utf-16be' : 'utf-8', { fatal })
 }
 
-/** Throws the errors of the file system, and with `fatal` those of the decoder. */
-export function readTextSync(file: string, fatal = false): string {
+/** Throws the errors of the file system. */
+export function readTextSync(file: string): string {
   const bytes = readFileSync(file)
-  return decoderFor(bytes, fatal).decode(bytes)
+  return decoderFor(bytes).decode(bytes)
 }
 
 /** Null as soon as there are more than `max` bytes: the size of a pipe isn't known before its end. */

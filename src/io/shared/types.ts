@@ -422,6 +422,8 @@ export interface Containment {
    * all of `allow`.
    */
   readonly mayDestroyIn?: readonly string[]
+  /** The folder in which a user has started the run on this machine. It allows nothing, but relative paths of jobs begin there. */
+  readonly currentFolder?: string
 }
 
 export interface RunOptions {

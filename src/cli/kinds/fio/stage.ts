@@ -49,8 +49,9 @@ export const fio = stageKind({
     }
     const groups = readGroups(written, at)
     const dropsCache = written.cache === 'drop'
+    const hasDelays = groups.some(({ job }) => job.includes('startdelay'))
     const parts = groups.map(
-      (group): Part<FioWork> => ({
+      (group, position): Part<FioWork> => ({
         name: groups.length === 1 ? at.name : `${at.name}-${nameFrom(group.first)}`,
         setup: '-layout',
         // The first groups may only prepare the disk.
@@ -60,6 +61,8 @@ export const fio = stageKind({
           type: 'fio',
           phase: on.isSetup ? 'layout' : 'run',
           job: group.job,
+          ...(hasDelays &&
+            position > 0 && { group: groupAfter(groups.slice(0, position), environmentOf(on, written.env)) }),
           ...onlyRaised(on.plan.settings),
           env: environmentOf(on, written.env),
           ...(dropsCache && !on.isSetup ? { dropsCache } : {}),
@@ -74,8 +77,8 @@ export const fio = stageKind({
       : `fio ${jobNames(job).join(', ')}: ${[...new Set(describeJobs(job, env))].join('; ')}`,
   needs: (work) => (work.phase === 'layout' ? { jobs: [work] } : {}),
   leaves: { what: 'Files that fio created', places: ({ job, env }) => jobLeaves(job, env) },
-  estimate({ phase, job, env }, agents) {
-    const { ms, bytes, blocks } = jobAmounts(job, env)
+  estimate({ phase, job, env, group }, agents) {
+    const { ms, bytes, blocks } = jobAmounts(job, env, group?.plannedAtMs)
     if (phase === 'run' && ms !== null) return ms / 1000
     return bytes === null
       ? null
@@ -96,6 +99,11 @@ export const fio = stageKind({
     return { sentences: [sentences.join(' ')] }
   },
 })
+
+function groupAfter(earlier: readonly { job: string }[], env: FioWork['env']): NonNullable<FioWork['group']> {
+  const plannedAtMs = earlier.reduce((spentMs, { job }) => spentMs + (jobAmounts(job, env, spentMs).ms ?? 0), 0)
+  return { position: earlier.length, plannedAtMs }
+}
 
 /** The variables that a job needs from its plan. */
 export function variablesOf(job: string): string[] {

@@ -249,7 +249,7 @@ export class LocalPeers {
       proxy: command.proxy,
       kill: this.#processes.has(name) ? null : command.kill,
       results: 'reports',
-      ...(task === undefined ? {} : { listen: task.listen, join: task.join }),
+      ...(task === undefined ? { workHere: true } : { listen: task.listen, join: task.join }),
       ...(isShown ? { http, httpTokenFile, metrics: 'all', linger: String((linger ?? 0) / 1000) } : {}),
     })
     const [program, ...before] = ownProgram(this.#options, this.scratch)
@@ -321,7 +321,7 @@ function ownProgram(
     .flatMap((name) => [...plan.targetsFor(name), ...plan.placesFor(name).map(({ uri }) => uri)])
     .map((uri) => localPath(uri) ?? uri)
     .filter((path) => path.startsWith('/'))
-  const defaults = ['paceline', path.join(tmpdir(), 'paceline'), rendezvousDir(), tmpdir()].map((one) =>
+  const defaults = ['.', 'paceline', path.join(tmpdir(), 'paceline'), rendezvousDir(), tmpdir()].map((one) =>
     path.resolve(one),
   )
   const folders = [

@@ -14,12 +14,13 @@ import { localPeerNames, type Plan, withAgents } from '../../plan/mod.ts'
 import { agentFolder, OWN_FILES } from '../../results/mod.ts'
 import { backAfterNotice, killOfPeers } from '../../session/kill.ts'
 import { joinAsClient, readSecret } from '../../session/mesh-options.ts'
+import { checkAllowed } from '../../session/mounts.ts'
 import type { SessionEnd } from '../../session/session.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import { describeFailure } from '../../shared/failure.ts'
 import { plural } from '../../shared/format.ts'
 import { showSpinner } from '../../terminal/mod.ts'
-import { tellAws, tellDevices, tellNotices } from '../../terminal/notices.ts'
+import { tellAws, tellDevices, tellNotices, tellWorkingFolder } from '../../terminal/notices.ts'
 import { isWatched, say } from '../../terminal/say.ts'
 import { type Caller, FIND_PEER_MS, type PeerSet, runOnPeers } from '../flow.ts'
 import { type Leaving, leavePeers, type PeerToLeave } from '../leave.ts'
@@ -39,6 +40,8 @@ export async function localPeersFor(given: LocalRun): Promise<PeerSet> {
   if (!command.json) say(describeStart(run, names))
   tellNotices(run, command.agents ?? names.length, ownAbout().memoryBytes)
   tellDevices(plan, names)
+  await checkAllowed(command.allow)
+  tellWorkingFolder(plan, command.allow)
   const back = backAfterNotice(killOfPeers(command.kill, plan, names), command.backAfter, plan)
   if (back !== null) say(`note: ${back}`)
   await tellAws(plan, command.endpoint)

@@ -12,6 +12,7 @@ import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts
 import type { Containment, FioWork, StageContext } from '../../shared/types.ts'
 import { checkFreeSpace, sizeOfFile } from '../../system/free-space.ts'
 import { datalessEngine } from './engines.ts'
+import { allowedFolder, checkWritable, workingFolder } from './folder.ts'
 import { gatedJob, gateVariables } from './gate.ts'
 import { type JobSection, jobVariables, optionIn, optionOf, readJobFile } from './job-file.ts'
 import { filesOf, namesDevice, type SectionFiles } from './paths.ts'
@@ -32,6 +33,8 @@ export interface PlacedJob {
   readonly env: Readonly<Record<string, string>>
   /** fio's working folder. */
   readonly folder: string
+  /** It is the user's current folder, which may hold anything, and no place that was set aside for tests. */
+  readonly isCurrentFolder: boolean
 }
 
 /**
@@ -46,10 +49,9 @@ export function placeJob(work: FioWork, context: StageContext, containment: Cont
     const text = `\${${unset}} in the fio job is not set; set it under "env" of the stage or of the agent`
     throw new IoError('BAD_JOB', text)
   }
-  const roots = containment.allow.flatMap((uri) => (uri.startsWith('file://') ? [uri.slice('file://'.length)] : []))
-  const root = roots.find((one) => statSync(one, { throwIfNoEntry: false })?.isDirectory() ?? !namesDevice(one))
-  if (root !== undefined) mkdirSync(root, { recursive: true })
-  const folder = root ?? tmpdir()
+  const root = allowedFolder(containment)
+  const folder = workingFolder(containment)
+  if (folder === root) mkdirSync(root, { recursive: true })
   // Agents may share a file system. Jobs that name their files themselves aren't affected.
   const prefix = `[global]\nfilename_format=${context.agent}.$jobname.$jobnum.$filenum\n`
   const text = context.agents.length > 1 ? prefix + work.job : work.job
@@ -67,9 +69,9 @@ export function placeJob(work: FioWork, context: StageContext, containment: Cont
     if (containment.mayDestroyIn === undefined)
       for (const one of [...folders, ...places]) checkAllowed(`file://${one}`, containment)
     // fio needs existing folders. Elsewhere, a missing one may be a forgotten mount.
-    for (const one of folders) if (one.startsWith(`${root}/`)) mkdirSync(one, { recursive: true })
+    for (const one of folders) if (`${one}/`.startsWith(`${root}/`)) mkdirSync(one, { recursive: true })
   }
-  return { text, sections, env, folder }
+  return { text, sections, env, folder, isCurrentFolder: folder === containment.currentFolder }
 }
 
 /** A line as fio reads it. */
@@ -108,6 +110,7 @@ export async function checkJob(
       )
     }
   }
+  if (job.isCurrentFolder) checkWritable(job.sections, job.folder)
   const warnings = checkSpace(job)
   await checkOptions(job)
   return { version, warnings }

@@ -12,6 +12,11 @@ export interface FioWork {
   readonly silenceMs?: number | undefined
   /** Text of a job file whose sections run at the same time. */
   readonly job: string
+  /**
+   * Only for a later group of a job with delays: its position from 0, and the job's time at its start if the groups before it take
+   * their `runtime`.
+   */
+  readonly group?: { readonly position: number; readonly plannedAtMs: number }
   readonly env: Readonly<Record<string, string>>
   /** Drop the cached pages of the job's files before the start. Default: no. */
   readonly dropsCache?: boolean

@@ -81,10 +81,14 @@ export function jobLeaves(text: string, env: Readonly<Record<string, string>>): 
   })
 }
 
-/** The longest `runtime` of a group with its delay and ramp, and the sum of its sizes. Each is null unless all sections have one. */
+/**
+ * The longest `runtime` of a group with its delay and ramp, and the sum of its sizes. Each is null unless all sections have one.
+ * `spentMs`: the time of the groups before it, which counts for its delays.
+ */
 export function jobAmounts(
   text: string,
   env: Readonly<Record<string, string>>,
+  spentMs = 0,
 ): { ms: number | null; bytes: number | null; blocks: number } {
   const writtenIn = optionsWith(env)
   // NaN stands for unknown, and stays so in sums.
@@ -94,7 +98,7 @@ export function jobAmounts(
 
   for (const section of readJobFile(text)) {
     const time = (name: string): number => msIn(writtenIn(section, name) ?? '0') ?? Number.NaN
-    const ownMs = time('startdelay') + time('ramp_time') + (time('runtime') || Number.NaN)
+    const ownMs = Math.max(0, time('startdelay') - spentMs) + time('ramp_time') + (time('runtime') || Number.NaN)
     ms = writtenIn(section, 'wait_for') === null ? Math.max(ms, ownMs) : ms + ownMs
 
     const times = Number(writtenIn(section, 'numjobs') ?? 1) * Number(writtenIn(section, 'loops') ?? 1)

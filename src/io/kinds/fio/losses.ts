@@ -1,38 +1,49 @@
 /** Finds the data that a fio job would destroy although it doesn't own it. */
 
-import { statSync } from 'node:fs'
+import { type Stats, statSync } from 'node:fs'
 import path from 'node:path'
 import type { Loss } from '../../shared/containment.ts'
 import type { PlacedJob } from './check-job.ts'
 import { datalessEngine } from './engines.ts'
+import { deletesFiles, isInside } from './folder.ts'
 import { optionOf, writes } from './job-file.ts'
-import { bytesIn } from './paths.ts'
+import { bytesIn, namesDevice } from './paths.ts'
 
 /**
- * A job owns the files that fio names itself. It also owns a file that has exactly the name and size that the job gives it,
- * because an earlier run of the job leaves such a file. `own`: files known to be the plan's; this adds those that it finds.
+ * A job owns the files that fio names itself. It also owns a file that is empty, or has exactly the name and size that the job gives it,
+ * because an earlier run of the job leaves such a file. That guess is too bold in the user's current folder: `filename=disk.img` with
+ * `size=1g` may meet a real image there. `own`: files known to be the plan's; this adds those that it finds.
  */
-export function* lossesOfJob({ sections, folder }: PlacedJob, own: Set<string>): Generator<Loss> {
-  const loss = (place: string, what: string): Loss => ({ uri: `file://${place}`, what })
+export function* lossesOfJob({ sections, folder, isCurrentFolder }: PlacedJob, own: Set<string>): Generator<Loss> {
+  const loss = (place: string, what: string): Loss => {
+    // With --allow, a job may only use what is named, and it may have more files in its folder.
+    const needsFolder = isCurrentFolder && place.startsWith(`${folder}/`) && !namesDevice(place)
+    return { uri: `file://${place}`, what, ...(needsFolder && { needs: `file://${folder}` }) }
+  }
   for (const section of sections) {
     const option = (name: string): string | null => optionOf(section, name)
     const log = option('read_iolog')
     if (log !== null) yield loss(path.resolve(folder, log), `The I/O log ${log} may write to any file or device`)
-    const unlinks = section.options.some(({ name, value }) => /^unlink(_each_loop)?$/.test(name) && value !== '0')
     const engineDeletes = datalessEngine(option('ioengine'))?.does === 'delete'
-    const does = writes(section) && !engineDeletes ? 'overwrites' : unlinks || engineDeletes ? 'deletes' : null
+    const does = writes(section) && !engineDeletes ? 'overwrites' : deletesFiles(section) ? 'deletes' : null
     if (does !== null && option('opendir') !== null) {
       for (const one of section.folders) yield loss(one, `This fio job ${does} the files in ${one}`)
     }
     const isNamedByFio =
       option('filename') === null && /\$(jobnum|filenum)/.test(option('filename_format') ?? '$jobnum')
     const needed = section.bytes === null ? null : section.bytes + (bytesIn(option('offset')) ?? 0)
+    const isRelative = !path.isAbsolute(option('directory') ?? option('filename') ?? option('filename_format') ?? '')
+    const seemsOwn = (file: string, stats: Stats): boolean => {
+      if (isCurrentFolder && (isRelative || isInside(folder, file)) && !isNew(stats)) return false
+      return stats.size === 0 || (does !== null && stats.size === needed)
+    }
+
     for (const file of section.files) {
       const stats = statSync(file, { throwIfNoEntry: false })
       if (stats?.isDirectory() === true || file === '/dev/null') continue
       if (stats?.isFile() === false) {
         if (does !== null) yield loss(file, `This fio job ${does} the device ${file}`)
-      } else if (stats === undefined || stats.size === 0 || isNamedByFio || (does !== null && stats.size === needed)) {
+      } else if (stats === undefined || isNamedByFio || seemsOwn(file, stats)) {
         own.add(file)
       } else if (!own.has(file) && (does !== null || stats.size < (needed ?? 0))) {
         // Before it reads a file that is too small, fio deletes it and writes a new one.
@@ -43,4 +54,9 @@ export function* lossesOfJob({ sections, folder }: PlacedJob, own: Set<string>):
       }
     }
   }
+}
+
+/** It was created during this run, as by another agent of the same job. A file system that doesn't know says 0. */
+function isNew({ birthtimeMs }: Stats): boolean {
+  return birthtimeMs > performance.timeOrigin && birthtimeMs <= Date.now()
 }

@@ -105,7 +105,7 @@ export class FioMeter {
     return {
       ...withDiagnostics(figures, [this.#unsurePause(figures)]),
       perf: this.#perf.all(),
-      ...(seesPauses === true && figures.stats.length > 0 ? { pauses: this.#pauses.pauses() } : {}),
+      ...(seesPauses === true && figures.stats.length > 0 ? this.#pauses.found() : {}),
     }
   }
 

@@ -14,6 +14,8 @@ import { sleep } from '../../system/clock.ts'
 import { type PlacedJob, placeJob } from './check-job.ts'
 import { holdDevicesOf } from './devices.ts'
 import { datalessEngine } from './engines.ts'
+import { checkWritable, describeFolder, workingFolder } from './folder.ts'
+import { JobClock, withDelayLeft } from './job-clock.ts'
 import { isReported, optionOf } from './job-file.ts'
 import { DelayedMeters, FioMeter, reasonIn, type StartMeters } from './meter.ts'
 import { namesDevice } from './paths.ts'
@@ -30,6 +32,7 @@ export class FioStages {
   /** Files that didn't exist before fio created them. */
   readonly #made = new Set<string>()
   readonly #madeFolders = new Set<string>()
+  readonly #clock = new JobClock()
   #atGate: FioRun | null = null
   #job: PlacedJob | null = null
   #patience = patienceOf({})
@@ -90,11 +93,22 @@ export class FioStages {
     if (created === unknown.length) for (const file of unknown) this.#made.add(file)
   }
 
+  /** Only the agent knows its working folder, so it tells the user. */
+  tellFolder({ agent }: StageContext): void {
+    const folder = workingFolder(this.#containment)
+    this.#devices.tellPlace(agent, folder, describeFolder(folder))
+  }
+
   /** Ends when every thread of the job waits at the gate. */
   layOut(work: FioWork, context: StageContext, options: RunOptions): Promise<StageResult> {
     return runStage(options, async (startedAt) => {
       await this.close()
-      const job = placeJob(work, context, this.#containment)
+      const placed = placeJob(work, context, this.#containment)
+      const spentMs = this.#clock.layOut(work.group, options.startAt)
+      const job = { ...placed, sections: placed.sections.map((section) => withDelayLeft(section, spentMs)) }
+      this.tellFolder(context)
+      if (job.isCurrentFolder) checkWritable(job.sections, job.folder)
+
       await holdDevicesOf(job, context, this.#devices)
       this.#devices.tell(context.agent)
       const files = new Set(job.sections.flatMap((section) => section.files))
@@ -146,6 +160,7 @@ export class FioStages {
     }
     const sections = this.#job?.sections ?? []
     const meters = new DelayedMeters()
+    this.#clock.run(options.startAt)
     const onStarted = (at: number): void => {
       // Before the gate opens, because a short job could end while the meters start.
       meters.start(startMeters, at, firstMeasuredMs(sections))

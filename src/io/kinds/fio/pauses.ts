@@ -1,9 +1,10 @@
 /**
  * Finds pauses in fio's reports. fio doesn't say what is waiting, and reports nothing while a job hangs. So a pause shows afterwards: an
- * operation took very long, and hardly any others ended meanwhile. Pure.
+ * operation took very long, and hardly any others ended meanwhile. If others did, that operation has hung. Pure.
  */
 
-import { PAUSE_MS_MIN, PAUSES_MAX, type Pause } from '../../shared/results/spans.ts'
+import { distinct, type Outage } from '../../shared/results/outages.ts'
+import { longest, overlapMs, PAUSE_MS_MIN, type Pause } from '../../shared/results/spans.ts'
 import { USUAL_SHARE, USUAL_TIMES } from '../../shared/results/usual-time.ts'
 import { opsOf } from './figures.ts'
 import type { FioDocument } from './output.ts'
@@ -12,6 +13,8 @@ import type { FioDocument } from './output.ts'
 const SLACK_MS = 1000
 /** Around a pause, at least this share of the operations that usually fit into it is missing. */
 const MISSING_SHARE = 0.6
+/** The usual rate is that of the last hour's reports. */
+const COUNTS_MAX = 3600
 
 interface Reading {
   readonly atMs: number
@@ -36,7 +39,9 @@ export class FioPauses {
   /** By operation: the last report in which some had ended. */
   readonly #last = new Map<string, Reading>()
   readonly #counts = new Map<string, Count[]>()
-  readonly #suspects: Suspect[] = []
+  #suspects: Suspect[] = []
+  /** The slowest operation of each report, if it took long. */
+  #waits: Pause[] = []
 
   /** `atMs`: since the start. `stalledMs`: how long this agent has stood still so far. */
   read(document: FioDocument, atMs: number, stalledMs: number): void {
@@ -53,6 +58,7 @@ export class FioPauses {
       const counts = this.#counts.get(op) ?? []
       this.#counts.set(op, counts)
       counts.push({ atMs, count })
+      if (counts.length > COUNTS_MAX) counts.shift()
       this.#compare(op, before, now)
     }
   }
@@ -62,20 +68,40 @@ export class FioPauses {
     const fresh = [...now.bins].flatMap(([ms, count]) => (count > (before.bins.get(ms) ?? 0) ? ms : []))
     const slowest = now.maxMs > before.maxMs ? now.maxMs : Math.max(0, ...fresh)
     const interval = now.atMs - before.atMs
-    const ms = Math.round(Math.min(slowest, interval + SLACK_MS) - (now.stalledMs - before.stalledMs))
+    const stalledMs = now.stalledMs - before.stalledMs
+    const wait = { op, fromMs: Math.round(Math.max(0, now.atMs - slowest)), ms: Math.round(slowest - stalledMs) }
+    if (wait.ms > PAUSE_MS_MIN) this.#waits = longest([...this.#waits, wait])
+
+    const ms = Math.round(Math.min(slowest, interval + SLACK_MS) - stalledMs)
     if (ms <= PAUSE_MS_MIN || interval < slowest / 2) return
     const fromMs = Math.round(Math.max(0, now.atMs - ms))
     const start = this.#counts.get(op)?.findLast(({ atMs }) => atMs <= fromMs - SLACK_MS) ?? NOTHING
-    this.#suspects.push({ op, fromMs, ms, count: now.count - start.count, windowMs: now.atMs - start.atMs })
+    const suspect = { op, fromMs, ms, count: now.count - start.count, windowMs: now.atMs - start.atMs }
+    this.#suspects = longest([...this.#suspects, suspect])
   }
 
-  pauses(): Pause[] {
-    const pauses = this.#suspects.filter(({ op, ms, count, windowMs }) => {
-      const isEmpty = count <= usualRate(this.#counts.get(op) ?? []) * (windowMs - MISSING_SHARE * ms)
-      return isEmpty && ms > USUAL_TIMES * usualMs(this.#last.get(op) ?? NOTHING)
-    })
-    return pauses.slice(0, PAUSES_MAX).map(({ op, fromMs, ms }) => ({ op, fromMs, ms }))
+  /** fio doesn't say which files fail. An empty list of outages would claim that there were none, so it is left out. */
+  found(): { pauses: Pause[]; partialOutages?: Outage[] } {
+    const rates = new Map([...this.#counts].map(([op, counts]) => [op, usualRate(counts)]))
+    const limits = new Map([...this.#last].map(([op, reading]) => [op, USUAL_TIMES * usualMs(reading)]))
+    const isLong = ({ op, ms }: Pause): boolean => ms > (limits.get(op) ?? 0)
+    const isEmpty = ({ op, ms, count, windowMs }: Suspect): boolean =>
+      count <= (rates.get(op) ?? 0) * (windowMs - MISSING_SHARE * ms)
+    const pauses = this.#suspects
+      .filter((one) => isLong(one) && isEmpty(one))
+      .map(({ op, fromMs, ms }) => ({ op, fromMs, ms }))
+
+    const isExplained = (wait: Pause): boolean =>
+      pauses.some((pause) => pause.op === wait.op && overlapMs(pause, wait) > 0 && pause.ms >= wait.ms)
+    const hung = this.#waits.filter((one) => isLong(one) && !isExplained(one))
+    const hangs = distinct(hung.map((one): Outage => ({ ...one, hasHung: true })))
+
+    return { pauses: pauses.sort(byStart), ...(hangs.length > 0 && { partialOutages: hangs.sort(byStart) }) }
   }
+}
+
+function byStart(a: Pause, b: Pause): number {
+  return a.fromMs - b.fromMs
 }
 
 /** The median between two reports, per ms. */

@@ -14,6 +14,7 @@ import { now } from '../../system/clock.ts'
 import { measureCpu, measureRoom } from '../../system/cpu.ts'
 import { placeJob } from './check-job.ts'
 import { placesOf, watchJob } from './evidence.ts'
+import { writes } from './job-file.ts'
 import { lossesOfJob } from './losses.ts'
 import { FioStages } from './parts.ts'
 import { namesDevice } from './paths.ts'
@@ -31,6 +32,7 @@ export const fio: Runner<FioWork> = {
       throw error
     }
   },
+  check: (_, context, runtime) => runtime.stateOf(FioStages).tellFolder(context),
   targets(work, runtime, context) {
     if (work.phase === 'run') return runtime.stateOf(FioStages).targets
     // If the plan ends here, its results must already say which names are devices.
@@ -43,6 +45,10 @@ export const fio: Runner<FioWork> = {
     const own = ownResult()
     if (own !== null)
       orElse(() => jobs.adopt(placeJob(work, context, runtime.containment), own.objects.created), undefined)
+    // The former process had the consent for the files that the job writes. They are older than this one, but not foreign.
+    const sections = own?.status === 'ok' ? orElse(() => placeJob(work, context, runtime.containment).sections, []) : []
+    for (const file of sections.filter(writes).flatMap(({ files }) => files)) runtime.harmless.add(file)
+
     // The fio that waited for the next stage has died with the former process.
     if (later.length > 1) return
     await runtime.checkConsent(work, context, false)

@@ -5,7 +5,7 @@ import { FioPauses } from '../../../../src/io/kinds/fio/pauses.ts'
 /** A report: its time, and the writes that have ended since the last one, by latency in ms. */
 type Report = readonly [atMs: number, writes: Readonly<Record<number, number>>, stalledMs?: number]
 
-function pausesIn(reports: readonly Report[]) {
+function foundIn(reports: readonly Report[]) {
   const pauses = new FioPauses()
   const bins: Record<number, number> = {}
   for (const [atMs, writes, stalledMs = 0] of reports) {
@@ -20,8 +20,10 @@ function pausesIn(reports: readonly Report[]) {
     } as unknown as FioDocument
     pauses.read(document, atMs, stalledMs)
   }
-  return pauses.pauses()
+  return pauses.found()
 }
+
+const pausesIn = (reports: readonly Report[]) => foundIn(reports).pauses
 
 const usual = { 1: 1000 }
 const before: Report[] = [
@@ -47,3 +49,11 @@ it.each<[string, Report[]]>([
   ['the host stood still', [...before, [7500, { 1: 500, 5000: 1 }, 5000]]],
   ['all writes are slow', [1, 2, 3].map((n) => [3000 * n, { 3000: 1 }])],
 ])('finds none if %s', (_, reports) => expect(pausesIn(reports)).toEqual([]))
+
+it.each<[string, Report, number[] | undefined]>([
+  ['has hung if others went on', [7500, { 1: 5000, 5000: 1 }], [5000]],
+  ['is only a pause if no others did', [7500, { 1: 500, 5000: 1 }], undefined],
+  ['has not hung if the host stood still', [7500, { 1: 500, 5000: 1 }, 5000], undefined],
+])('a write of 5 s %s', (_, report, lengths) => {
+  expect(foundIn([...before, report]).partialOutages?.map(({ ms }) => ms)).toEqual(lengths)
+})

@@ -1,0 +1,84 @@
+/** Chooses fio's working folder, where the relative paths of a job begin, and checks that the job can write there. */
+
+import { closeSync, existsSync, mkdtempSync, openSync, rmdirSync, statSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { describeReason, IoError } from '../../shared/errors.ts'
+import type { Containment } from '../../shared/types.ts'
+import { datalessEngine } from './engines.ts'
+import { isOn, type JobSection, optionOf, writes } from './job-file.ts'
+import { namesDevice, type SectionFiles } from './paths.ts'
+
+/** Options whose value is the path of a log, or its start. Without a value, fio names the log after the section. */
+const LOGS = /^write_(bw_log|lat_log|iops_log|hist_log|iolog)$/
+
+/** The first allowed place that is a folder, or may become one. */
+export function allowedFolder({ allow }: Containment): string | undefined {
+  const roots = allow.flatMap((uri) => (uri.startsWith('file://') ? [uri.slice('file://'.length)] : []))
+  return roots.find((one) => statSync(one, { throwIfNoEntry: false })?.isDirectory() ?? !namesDevice(one))
+}
+
+/** A folder that `--allow` names comes first, then the folder in which the user has started the run, then the node's default. */
+export function workingFolder(containment: Containment): string {
+  const { currentFolder, isDefault, mayDestroyIn } = containment
+  const lacksAllow = isDefault === true || mayDestroyIn !== undefined
+  if (lacksAllow && currentFolder !== undefined) return currentFolder
+
+  return allowedFolder(containment) ?? currentFolder ?? tmpdir()
+}
+
+/** A sentence without its full stop. */
+export function describeFolder(folder: string): string {
+  return `fio's working folder is ${folder}`
+}
+
+export function isInside(folder: string, place: string): boolean {
+  return `${place}/`.startsWith(path.join(folder, '/'))
+}
+
+export function deletesFiles(section: JobSection): boolean {
+  const engine = datalessEngine(optionOf(section, 'ioengine'))
+  return engine?.does === 'delete' || isOn(section, 'unlink') || isOn(section, 'unlink_each_loop')
+}
+
+/**
+ * Throws IoError NOT_WRITABLE if the job must write in `folder` or below it, and can't. A job that only reads existing files passes.
+ * It really tries, because permission bits know nothing of a server that maps root to another user.
+ */
+export function checkWritable(sections: readonly (JobSection & SectionFiles)[], folder: string): void {
+  const changedFolders = new Set<string>()
+  const changedFiles = new Set<string>()
+  for (const section of sections) {
+    for (const { name, value } of section.options) {
+      if (LOGS.test(name)) changedFolders.add(path.dirname(path.resolve(folder, value || 'log')))
+    }
+    for (const file of section.files.filter((one) => isInside(folder, one) && !namesDevice(one))) {
+      const stats = statSync(file, { throwIfNoEntry: false })
+      if (stats?.isFile() === false) continue
+
+      if (stats === undefined || deletesFiles(section)) changedFolders.add(path.dirname(file))
+      else if (writes(section)) changedFiles.add(file)
+      // Before it reads a file that is too small, fio deletes it and writes a new one.
+      else if (stats.size < (section.bytes ?? 0)) changedFolders.add(path.dirname(file))
+    }
+  }
+
+  for (const one of new Set([...changedFolders].map(nearestExisting))) {
+    if (isInside(folder, one)) attempt(one, () => rmdirSync(mkdtempSync(path.join(one, '.paceline-probe-'))))
+  }
+  for (const file of changedFiles) attempt(file, () => closeSync(openSync(file, 'r+')))
+}
+
+function nearestExisting(folder: string): string {
+  return existsSync(folder) || folder === '/' ? folder : nearestExisting(path.dirname(folder))
+}
+
+function attempt(place: string, write: () => void): void {
+  try {
+    write()
+  } catch (error) {
+    const advice = 'Change to a folder on the storage under test in which you may write, or name one with --allow'
+    const text = `The fio job must write to ${place}, but cannot (${describeReason(error)}). ${advice}`
+    throw new IoError('NOT_WRITABLE', text, { cause: error })
+  }
+}

@@ -1,0 +1,52 @@
+/**
+ * fio counts every `startdelay` from the start of the whole job, once all files exist. Here each group of a job is a process of its own,
+ * so its delays are shortened by the time that the groups before it took. Pure.
+ */
+
+import type { FioWork } from './data.ts'
+import type { JobSection } from './job-file.ts'
+import { delayOf } from './timing.ts'
+
+/**
+ * A group lasts from its common start to the common start of the next layout. Both are agreed, so all hosts get the same delays. The
+ * layouts don't count: they would use up the rest that the job gives the storage.
+ */
+export class JobClock {
+  /** The group that was laid out last, and the job's time at its start, ms. */
+  #last = { position: 0, spentMs: 0 }
+  /** When it started to run; null if it hasn't. */
+  #startAt: number | null = null
+
+  /** The job's time at the start of the group whose layout starts at `startAt`, ms. */
+  layOut(group: FioWork['group'], startAt: number): number {
+    this.#last = { position: group?.position ?? 0, spentMs: this.#spentMs(group, startAt) }
+    this.#startAt = null
+    return this.#last.spentMs
+  }
+
+  run(startAt: number): void {
+    this.#startAt = startAt
+  }
+
+  #spentMs(group: FioWork['group'], at: number): number {
+    if (group === undefined) return 0
+
+    const { position, spentMs } = this.#last
+    // `until_steady` repeats the last group, and each round gets the same rest.
+    if (group.position === position) return spentMs
+    // A process that replaces a lost one hasn't seen the earlier groups.
+    if (group.position !== position + 1 || this.#startAt === null) return group.plannedAtMs
+
+    return spentMs + at - this.#startAt
+  }
+}
+
+/** The section with what is left of its delay: of `startdelay=13`, 1 s is left after 12 s. */
+export function withDelayLeft<Section extends JobSection>(section: Section, spentMs: number): Section {
+  const delay = delayOf(section)
+  if (delay === null || spentMs === 0) return section
+
+  const ends = [delay.ms, delay.ms + delay.spreadMs].map((ms) => `${Math.max(0, Math.round(ms - spentMs))}ms`)
+  const left = { name: 'startdelay', value: ends.join('-'), line: section.from }
+  return { ...section, options: [...section.options, left] }
+}
