@@ -7,7 +7,10 @@ import type { AgentStage } from '../analysis/record.ts'
 
 /** The times of commands and of disturbances come from different clocks, and agree to about this much, ms. */
 export const SLACK_MS = 500
-/** Failures have stopped after this many times as many successes as usually lay between two of them, and after at least SUCCESSES_MIN. */
+/**
+ * Failures have stopped after this many times as many successes as usually lay between two of them, and after at least SUCCESSES_MIN.
+ * If one get in 100 failed, that is 1,200 successes. Failures that go on at random leave such a gap about once in 160,000 times.
+ */
 const STOPPED_GAPS = 12
 const SUCCESSES_MIN = 5
 /** A slow load takes minutes for that. There it is enough if none fails for this long, and for this many times the longest gap. */
