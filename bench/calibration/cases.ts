@@ -95,6 +95,15 @@ const atEqualGaps = [
       warmupMs: 2000,
     }),
   ),
+  // In a steady overload, sent and unsent operations wait about equally long. Here the p90 is only right with the unsent ones.
+  on(
+    [BUCKET, FOLDER],
+    queued('equal gaps, stall until the end', 25, {
+      storage: { ms: 70, pauses: [{ atMs: 4500, ms: 1510 }] },
+      seconds: 6,
+      lanes: 2,
+    }),
+  ),
 ]
 
 const atRandomGaps = [

@@ -35,7 +35,7 @@ function worstOf(comparisons: readonly Comparison[], ...kinds: readonly Comparis
   return comparisons.filter(({ kind }) => kinds.includes(kind)).sort((a, b) => strain(b) - strain(a))[0]
 }
 
-/** One row for each case: its worst count, its worst rate, and the figure that the case is about, or else its worst latency. */
+/** One row for each case: its worst count, rate and latency. If that latency is right, the figure that the case is about replaces it. */
 export function markdownOf(outcomes: readonly Outcome[]): string {
   const head = ['case', 'counts', 'rates', 'figure', 'truth', 'Paceline', 'deviation', 'result']
   const rows = outcomes.map((outcome) => {
@@ -43,7 +43,11 @@ export function markdownOf(outcomes: readonly Outcome[]): string {
     const totals = [worstOf(comparisons, 'count'), worstOf(comparisons, 'rate')].map((one) =>
       one === undefined ? '' : deviationOf(one),
     )
-    const shown = worstOf(comparisons, 'pause', 'search', 'busy') ?? worstOf(comparisons, 'latency')
+    const latency = worstOf(comparisons, 'latency')
+    const shown =
+      latency !== undefined && !isWithin(latency)
+        ? latency
+        : (worstOf(comparisons, 'pause', 'search', 'busy') ?? latency)
     return [name, ...totals, ...(shown === undefined ? ['', '', '', ''] : cellsOf(shown)), verdictOf(outcome)]
   })
 
