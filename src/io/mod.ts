@@ -63,7 +63,7 @@ export {
   type ValuesOf,
   withDiagnostics,
 } from './shared/results/diagnostics.ts'
-export { type Edition, type ToldSample, toldSamplesSchema, withSamples } from './shared/results/editions.ts'
+export { type Edition, toldSamplesSchema, withSamples } from './shared/results/editions.ts'
 export * from './shared/results/evidence.ts'
 export { type Burst, type Failing, failingSchema, GAPS_KEPT } from './shared/results/failing.ts'
 export { coarsened, coarsenedShare, totalOf } from './shared/results/histogram.ts'
@@ -73,7 +73,7 @@ export { type Waiting, waitingSchema } from './shared/results/pauses.ts'
 export { checkResult } from './shared/results/result-codec.ts'
 export { resultSchema } from './shared/results/result-schema.ts'
 export type { Data } from './shared/results/result-values.ts'
-export type { SoFar } from './shared/results/so-far.ts'
+export type { SoFar, ToldSample } from './shared/results/so-far.ts'
 export { PAUSE_MS_MIN, type Pause, pauseSchema, type Span } from './shared/results/spans.ts'
 export { timedIn } from './shared/results/stats.ts'
 export { USUAL_TIMES } from './shared/results/usual-time.ts'

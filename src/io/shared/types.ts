@@ -3,11 +3,11 @@
 import type { FioWork, KindWork, KindWorks } from '../kinds/data.ts'
 import type { OpName } from './operations.ts'
 import type { TimeLimits } from './progress.ts'
-import type { Draft, Edition } from './results/editions.ts'
 import type { Failing } from './results/failing.ts'
 import type { Outage } from './results/outages.ts'
 import type { Waiting } from './results/pauses.ts'
 import type { CommonResults } from './results/result-schema.ts'
+import type { DraftOf, EditionOf } from './results/so-far.ts'
 import type { Pause } from './results/spans.ts'
 import type { OnStores, OpOptions } from './store-options.ts'
 import type { Action } from './timed-command.ts'
@@ -440,9 +440,9 @@ export interface RunOptions {
   readonly hasFaults?: () => boolean
   readonly onProgress?: (progress: StageProgress) => void
   /** Gets the result so far once a second, and at once after wrong data. An error that it throws is ignored. */
-  readonly onEdition?: (edition: Edition) => void
+  readonly onEdition?: (edition: EditionOf<StageResult>) => void
   /** The engine sets this for its own parts if there is an `onEdition`. */
-  readonly draft?: Draft | undefined
+  readonly draft?: DraftOf<StageResult> | undefined
   /** Time between progress reports, ms. The first one comes after 200 ms, which is also the default. fio reports once per second. */
   readonly progressIntervalMs?: number
 }

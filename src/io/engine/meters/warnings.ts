@@ -45,11 +45,16 @@ export function loadWarnings(launched: Launched, result: StageResult, half: Half
   if (!isPaced(job.work)) return found
 
   // A stage that was cancelled may have been about to catch up.
-  const mayCatchUp = result.code === 'CANCELLED' || (isUnderWay(result) && result.measuring.lagMs < CAUGHT_UP_MS)
+  const mayCatchUp = result.code === 'CANCELLED' || isOnlyBehind(result)
   // The second half of a stage can only be judged when it is over.
   const rate = mayCatchUp ? [] : rateWarnings(launched, result, isUnderWay(result) ? null : half, late !== '')
   const namesLanes = rate.some(({ code }) => code === 'RATE_LAGGED')
   return [...found, ...rate, ...(namesLanes ? [] : waitWarnings(launched, result.endedAt))]
+}
+
+/** Whether a load that is under way may soon make up for what it lacks of its rate. */
+export function isOnlyBehind(result: StageResult): boolean {
+  return isUnderWay(result) && result.measuring.lagMs < CAUGHT_UP_MS
 }
 
 /** For the first schedule whose operations had to wait. */

@@ -5,35 +5,14 @@ import { PERF_SAMPLES_MAX } from '../limits.ts'
 import type { StageResult } from '../types.ts'
 import { emptyReading, halved, intervalOf, isPerfSample, type PerfSample } from './measuring.ts'
 import { amount } from './result-values.ts'
-import type { SoFar } from './so-far.ts'
-
-/** `from`: the second at which the sample begins, so that a receiver notices samples that it has missed. */
-export interface ToldSample {
-  readonly from: number
-  readonly sample: PerfSample
-}
+import type { DraftOf, EditionOf, SoFar, ToldSample } from './so-far.ts'
 
 export const toldSamplesSchema: z.ZodType<readonly ToldSample[]> = z
   .array(z.object({ from: amount, sample: z.custom<PerfSample>(isPerfSample, 'is not a sample') }))
   .max(PERF_SAMPLES_MAX)
 
-export interface Edition {
-  /** It has `soFar`. Its `perf` has only the newest sample, which may still grow. */
-  readonly result: StageResult
-  /** The samples before that one which no earlier edition has brought. */
-  readonly samples: readonly ToldSample[]
-}
-
-/** Through this, the parts of a running stage say what its editions contain. */
-export interface Draft {
-  /**
-   * From now on, `make` gives the result so far, with all samples. It must not wait, use the storage or change the final result.
-   * `from`: editions follow at whole seconds after this time, ms. Default: their times stay.
-   */
-  show(make: () => StageResult, from?: number): void
-  /** Asks for an extra edition now. */
-  urge(): void
-}
+export type Edition = EditionOf<StageResult>
+export type Draft = DraftOf<StageResult>
 
 /**
  * The `bits` of `encodeRounded` for an edition with this many histograms. A full one takes up to 15 KB, and goes to 12 receivers each

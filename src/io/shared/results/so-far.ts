@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import { ACTIONS_MAX, actionSchema } from '../timed-command.ts'
+import type { PerfSample } from './measuring.ts'
 import { amount, count, type Data, share, text } from './result-values.ts'
 
 /**
@@ -39,3 +40,28 @@ export const soFarSchema = z.object({
 })
 
 export interface SoFar extends Data<typeof soFarSchema> {}
+
+/** `from`: the second at which the sample begins, so that a receiver notices samples that it has missed. */
+export interface ToldSample {
+  readonly from: number
+  readonly sample: PerfSample
+}
+
+/** `Result` is always `StageResult`, whose type is made from this file. */
+export interface EditionOf<Result> {
+  /** It has `soFar`. Its `perf` has only the newest sample, which may still grow. */
+  readonly result: Result
+  /** The samples before that one which no earlier edition has brought. */
+  readonly samples: readonly ToldSample[]
+}
+
+/** Through this, the parts of a running stage say what its editions contain. */
+export interface DraftOf<Result> {
+  /**
+   * From now on, `make` gives the result so far, with all samples. It must not wait, use the storage or change the final result.
+   * `from`: editions follow at whole seconds after this time, ms. Default: their times stay.
+   */
+  show(make: () => Result, from?: number): void
+  /** Asks for an extra edition now. */
+  urge(): void
+}

@@ -2,6 +2,7 @@
 
 import { RATE_SHARE_MIN } from '../../../engine/meters/backlog.ts'
 import { countOf, dealOut, withUnsent } from '../../../engine/meters/unsent.ts'
+import { isOnlyBehind } from '../../../engine/meters/warnings.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../../../shared/results/diagnostics.ts'
 import { newSchedule, Schedule } from '../../../shared/schedule.ts'
 import type { StageResult } from '../../../shared/types.ts'
@@ -66,9 +67,10 @@ export class Pace {
     const planned = this.#taken + countOf(due)
     const isShort = this.#taken + measuring.lanes < planned && this.#taken < RATE_SHARE_MIN * planned
     const rateOf = (count: number): number => Math.round((1000 * count) / untilMs)
-    const said = isShort
-      ? diagnostic('INTEGRITY_RATE_MISSED', { reached: rateOf(this.#taken), planned: rateOf(planned) })
-      : waited
+    const said =
+      isShort && !isOnlyBehind(result)
+        ? diagnostic('INTEGRITY_RATE_MISSED', { reached: rateOf(this.#taken), planned: rateOf(planned) })
+        : waited
     return withDiagnostics({ ...result, stats, measuring }, [said])
   }
 }
