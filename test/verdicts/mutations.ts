@@ -32,7 +32,7 @@ export const mutations: readonly VerdictMutation[] = [
     'no calm divides two faults',
     'execute: faults in a row',
     'io/shared/results/calms.ts',
-    'return successes > CALM_TIMES * large',
+    'return share ** successes < CHANCE_MAX',
     'return false',
   ),
   bug(

@@ -10,10 +10,8 @@ import { endOf, PAUSE_MS_MIN, type Span, TOLERANCE_MS } from './spans.ts'
 
 /** A gap is the number of successes between two failures. It is compared with this many gaps before it, and this many after it. */
 const NEIGHBOURS = 16
-/** A calm has this many times the successes of a large gap on either side. */
-const CALM_TIMES = 12
-/** Of the gaps on one side, this share isn't larger than the "large" one. The largest doesn't serve: it may be the next calm. */
-const LARGE_SHARE = 0.75
+/** A gap is a calm if failures as frequent as its neighbours would leave it with less than this chance: 20 successes if every second operation fails. */
+const CHANCE_MAX = 1e-6
 /** If nine of ten operations fail, a few successes in a row are still luck. A slow load has few in any calm, so there time counts. */
 const SUCCESSES_MIN = { short: 5, long: 2 }
 /** Of more calms, the oldest are forgotten. */
@@ -87,8 +85,11 @@ function standsOut({ ms, successes }: Candidate, gaps: readonly number[]): boole
   if (ms <= TOLERANCE_MS) return false
   if (successes < (ms > PAUSE_MS_MIN ? SUCCESSES_MIN.long : SUCCESSES_MIN.short)) return false
 
-  const large = gaps.toSorted((a, b) => a - b)[Math.floor(LARGE_SHARE * gaps.length)] ?? 0
-  return successes > CALM_TIMES * large
+  // The largest gap is left out, because it may be another calm.
+  const others = gaps.toSorted((a, b) => a - b).slice(0, Math.max(1, gaps.length - 1))
+  const succeeded = others.reduce((sum, gap) => sum + gap, 0)
+  const share = succeeded / Math.max(1, succeeded + others.length)
+  return share ** successes < CHANCE_MAX
 }
 
 /** The parts of a span between the calms, which must be in order. Seconds 2 to 11, with a calm from 6 to 10, are 2 to 6 and 10 to 11. */
