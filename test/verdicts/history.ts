@@ -102,19 +102,24 @@ function measured(history: History): History {
   const random = new Prng(~history.seed)
   const story = random.pick(MEASURED_STORIES)
   const endpoints = random.int(story === 'faults in a row' ? 1 : 2, 3)
+  const stage = random.chance(0.75) ? 'execute' : 'integrity'
+  // A short calm has too few successes to tell two partial faults from one. In an integrity stage it may have hardly any reads.
+  const isQuick = stage === 'execute' && random.chance(0.4)
   const atMs = 2000
   const faults: Fault[] = []
   let untilMs = atMs
   for (let left = story === 'faults in a row' ? random.int(2, 3) : random.int(1, 2); left > 0; left--) {
-    const fromMs = untilMs + random.pick([600, random.int(1200, 4000)])
-    faults.push(...(story === 'faults in a row' ? [oneOfRow(random, fromMs)] : returns(random, fromMs, endpoints)))
+    const fromMs = untilMs + (isQuick ? 600 : random.int(2000, 4000))
+    faults.push(
+      ...(story === 'faults in a row' ? [oneOfRow(random, fromMs, isQuick)] : returns(random, fromMs, endpoints)),
+    )
     untilMs = Math.max(...faults.map((one) => one.untilMs))
   }
 
   const longestMs = Math.max(...faults.map((one) => one.untilMs - one.fromMs))
   return {
     ...history,
-    stage: random.chance(0.75) ? 'execute' : 'integrity',
+    stage,
     story,
     agents: history.agents.slice(0, 2),
     runs: [{ faults, commandMs: untilMs - atMs, exitCode: 0 }],
@@ -135,10 +140,10 @@ function measured(history: History): History {
   }
 }
 
-function oneOfRow(random: Prng, fromMs: number): Fault {
+function oneOfRow(random: Prng, fromMs: number, isTotal: boolean): Fault {
   return {
     effect: random.pick(['errors', 'errors', 'hangs']),
-    share: random.pick([1, 1, 0.5]),
+    share: isTotal ? 1 : random.pick([1, 0.5]),
     agent: null,
     fromMs,
     untilMs: fromMs + random.pick([700, random.int(1500, 4000), random.int(1500, 4000)]),

@@ -12,7 +12,6 @@ import {
   resolveContainment,
   workingFolder,
 } from '../../io/mod.ts'
-import { kinds } from '../kinds/mod.ts'
 import { describePlan, type Plan } from '../plan/mod.ts'
 import { printable } from '../shared/width.ts'
 import { say } from './say.ts'
@@ -50,8 +49,6 @@ export function tellDevices(plan: Plan, agents: readonly string[]): void {
 
 /** For agents on this host. Those on other hosts tell their folders themselves. `allow`: from the command line. */
 export function tellWorkingFolder(plan: Plan, allow: readonly string[]): void {
-  if (!plan.stages.some(({ type }) => kinds[type].programs?.includes('fio'))) return
-
   const text = describeFolder(workingFolder({ ...resolveContainment(allow, true), currentFolder: process.cwd() }))
   announced.get(plan)?.add(text)
   say(printable(`${text}.`))

@@ -9,6 +9,7 @@ import type { Mesh } from '../../../mesh/mod.ts'
 import { ownAbout } from '../../agent/own-about.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { setEnvironment } from '../../arguments/env-file.ts'
+import { kinds } from '../../kinds/mod.ts'
 import { DIAGNOSIS } from '../../model/mod.ts'
 import { localPeerNames, type Plan, withAgents } from '../../plan/mod.ts'
 import { agentFolder, OWN_FILES } from '../../results/mod.ts'
@@ -40,8 +41,10 @@ export async function localPeersFor(given: LocalRun): Promise<PeerSet> {
   if (!command.json) say(describeStart(run, names))
   tellNotices(run, command.agents ?? names.length, ownAbout().memoryBytes)
   tellDevices(plan, names)
-  await checkAllowed(command.allow)
-  tellWorkingFolder(plan, command.allow)
+  if (plan.stages.some(({ type }) => kinds[type].programs?.includes('fio'))) {
+    await checkAllowed(command.allow)
+    tellWorkingFolder(plan, command.allow)
+  }
   const back = backAfterNotice(killOfPeers(command.kill, plan, names), command.backAfter, plan)
   if (back !== null) say(`note: ${back}`)
   await tellAws(plan, command.endpoint)
