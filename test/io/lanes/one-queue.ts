@@ -38,7 +38,10 @@ export function timesOf(shared: SharedSchedule | undefined): number[] {
 }
 
 /** An operation begins as soon as it is due and fewer than `lanes` earlier ones are running. */
-export function oneQueue(times: readonly number[], { lanes, takesMs }: (typeof CASES)[number]): Sent[] {
+export function oneQueue(
+  times: readonly number[],
+  { lanes, takesMs }: { readonly lanes: number; takesMs(number: number): number },
+): Sent[] {
   let ends: number[] = []
   const all = times.map((dueMs, number) => {
     ends = ends.filter((end) => end > dueMs).sort((a, b) => b - a)
