@@ -154,7 +154,10 @@ export class RowLane {
     // A lane that had to wait seems slower than it is.
     const wanted = this.#read === this.#written ? 2 * this.#ahead : Math.ceil(AHEAD_MS / Math.max(ms, Number.EPSILON))
     this.#ahead = Math.max(AHEAD_MIN, Math.min(this.#queue.extra, wanted))
-    this.#halfMs = Math.min(TURN_MS_MAX, (this.#ahead * ms) / 2)
+    // At a fixed rate, the lane also sleeps between its rows.
+    const { schedule, peers } = this.lane.seat
+    const gapMs = schedule === undefined ? 0 : (1000 * peers.count) / schedule.perSecond
+    this.#halfMs = Math.min(TURN_MS_MAX, (this.#ahead * Math.max(ms, gapMs)) / 2)
   }
 
   /** `wasAgain`: it is the extra row, after which the lane waits as it does after a failure. */

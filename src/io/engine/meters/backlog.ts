@@ -18,6 +18,8 @@ const QUEUED_SHARE_MIN = 0.01
 /** Shorter waits come from any hiccup of a host, ms. They only count if it is usual to wait. */
 const WAIT_MS_MIN = 2
 const QUEUED_SHARE_USUAL = 0.25
+/** All waits together, ms. In a stage with few operations, one hiccup would be enough otherwise. */
+const WAITS_MS_MIN = 50
 
 /** What lanes have measured so far. */
 export interface Progress {
@@ -77,7 +79,7 @@ export function waitWarning(boards: readonly Board[], unsent: readonly Unsent[] 
       queuedMs += count * (untilMs - dueMs)
     }
   }
-  if (queued === 0) return null
+  if (queuedMs < WAITS_MS_MIN) return null
 
   const share = queued / planned
   const waitMs = queuedMs / queued
