@@ -14,7 +14,9 @@ export function agentsOf(folder: ResultFolder, moments: Moments): ReportAgent[] 
       name,
       fate: ending.fate,
       fateText: ending.text,
-      delivered: summary.stages.filter(({ counted }) => counted.includes(name)).map(({ sequence }) => sequence),
+      delivered: summary.stages
+        .filter(({ counted, partial, unseen }) => counted.includes(name) || (unseen && partial.includes(name)))
+        .map(({ sequence }) => sequence),
       machine: machines.get(name) ?? null,
       ...laneOf(name, folder, moments, ending),
     }

@@ -342,9 +342,10 @@ function isSamePoint(a: IterationOutline, b: IterationOutline | undefined): bool
   return a.part === b?.part && a.repeat?.word === b.repeat?.word && JSON.stringify(a.steps) === JSON.stringify(b.steps)
 }
 
-/** Operations per second of one agent, as the members calculated it from the reports that came in time. */
+/** Operations per second of one agent, as the members calculated it from the reports that came in time. A lost agent doesn't lower it. */
 function rateOf({ agents, counted, partial }: StageSummary): number {
-  const loads = agents
+  const finished = agents.filter((one) => !one.partial)
+  const loads = (finished.length > 0 ? finished : agents)
     .filter(({ name, late }) => !late && (counted.includes(name) || partial.includes(name)))
     .map(({ ops, seconds }) => ({ seconds, ops: ops.filter(({ op }) => countsInTotals(op)) }))
     .filter(({ ops }) => ops.some(({ count, errors }) => count + errors > 0))

@@ -28,7 +28,9 @@ export async function totalLines(
 /** The first sample of a successor stands for the time before it, so the second one has the usual length. */
 function sampleSeconds({ result: { perf, lateByMs } }: AgentStage): number {
   const [first = 0, second = first] = perf.slice(0, 2).map((one) => one.second)
-  return lateByMs ? second - first : first
+  const seconds = lateByMs ? second - first : first
+  // Samples are taken a little late. With 1.02 s instead of 1 s, the intervals would drift across the samples of a successor.
+  return Math.abs(seconds - Math.round(seconds)) < 0.1 ? Math.round(seconds) || seconds : seconds
 }
 
 /** Totals of the rows of one stage, which may come in any order. */

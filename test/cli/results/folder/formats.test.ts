@@ -3,7 +3,8 @@
  * quickstart, and a run under `majority` in which agent-3 was killed while it read. Format 2: failed operations, a fio job
  * with two sections, and a command that reports results. Format 3: two runs that miss their expectation, and a checkpoint.
  * Format 4: limits, failed operations and a failover test; a failover with a pause; promises; a curve with a limit.
- * Format 5: a fault that heals, with its disturbances, its window and the causes of its checks. Each plan.yaml has the command that made it.
+ * Format 5: a fault that heals, with its disturbances, its window and the causes of its checks.
+ * Format 6: an agent that is restarted, and one that is lost. Each plan.yaml has the command that made it.
  */
 
 import { execFile } from 'node:child_process'
@@ -149,7 +150,7 @@ it.each([
 })
 
 const OF_FORMAT_4 = ['4/checks', '4/failover', '4/consistency', '4/curve']
-const WITH_CHECKS = [...OF_FORMAT_4, '5/fault']
+const WITH_CHECKS = [...OF_FORMAT_4, '5/fault', '6/lost']
 const ALL = ['1/quickstart', '1/majority', '2/mixed', '3/answers', ...WITH_CHECKS]
 
 it.each(ALL)('the checks of the sample %s get causes, and no sentence decides anything', async (name) => {
@@ -198,6 +199,19 @@ it('the sample of format 5 keeps its timeline and its causes, read or rebuilt', 
     const failed = summary.checks.flatMap(({ causes }) => causes).find(({ code }) => code === 'OPERATIONS_FAILED')
     expect(Object.keys(failed?.values ?? {}).sort()).toEqual(['error1', 'failed', 'of', 'op', 'share'])
   }
+})
+
+it('the sample of format 6 has the work of its lost processes, also when it is rebuilt', async () => {
+  const dir = path.join(folder, '6/lost')
+  const stored = await original('6/lost')
+  await rm(path.join(dir, 'summary.json'))
+  const rebuilt = await rebuildResults(dir)
+
+  expect([rebuilt.format, rebuilt.verdict, figuresOf(rebuilt)]).toEqual([6, stored.verdict, figuresOf(stored)])
+  expect(rebuilt.stages.slice(2, 4)).toMatchObject([
+    { unseen: [], ops: [{ count: 2094 }], agents: [{}, { processes: [{ isFinal: false }, { isFinal: true }] }, {}] },
+    { unseen: [], ops: [{ count: 581 }], agents: [{}, {}, { processes: [{ isFinal: false }] }] },
+  ])
 })
 
 it('"paceline verify" names a file that is missing, and does not pass', async () => {
