@@ -418,6 +418,8 @@ function afterPause(step: Step): void {
   forgiveSilence(step)
   state.leaderHeardAt = Math.max(state.leaderHeardAt, now)
   state.campaign = null
+  // The answers that wait for it are old, and a lost member may have spoken after them.
+  if (state.lead !== null) state.lead.collection = null
   if (state.leader === null) scheduleElection(step, limits.campaignRetryMs)
   state.pingAt = now
 }

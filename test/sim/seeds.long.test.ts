@@ -41,6 +41,10 @@ it('seed 12757 with restarts: the wait for a lost member begins when a new leade
   expect(runHistory(12757, { restarts: true }).simulatedMs).toBeGreaterThan(0)
 })
 
+it('seed 1753 with editions: a leader that was suspended while it collected asks again', () => {
+  expect(runHistory(1753, { restarts: true, editions: true }).simulatedMs).toBeGreaterThan(0)
+})
+
 it('a seed always gives the same history', () => {
   for (const seed of [3, 260, 4482]) {
     const traces = [0, 1].map(() => {
