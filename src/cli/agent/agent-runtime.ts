@@ -3,7 +3,15 @@
  * the plan is proposed, and doesn't touch storage or write files before the plan starts.
  */
 
-import type { Decision, Member, PeerId, ReleaseDecision, StageReport, StartDecision } from '../../barrier/mod.ts'
+import {
+  type Decision,
+  isFinal,
+  type Member,
+  type PeerId,
+  type ReleaseDecision,
+  type StageReport,
+  type StartDecision,
+} from '../../barrier/mod.ts'
 import {
   type AgentEngine,
   type ArmedStage,
@@ -20,7 +28,7 @@ import {
   withCommands,
 } from '../../io/mod.ts'
 import { describedOutline, type Plan, type PlanStage, parsePlan } from '../plan/mod.ts'
-import { decodeReport, ifReadable, isFinal } from '../results/analysis/stage-report.ts'
+import { decodeReport, ifReadable } from '../results/analysis/stage-report.ts'
 import { ChannelEnd, type Wires } from './channel-end.ts'
 import { findNoDirect, type NoDirect, withNoDirect } from './path-target.ts'
 import { withSameVersion } from './same-version.ts'

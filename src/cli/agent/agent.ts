@@ -5,7 +5,15 @@
  * agreement itself is in src/barrier.
  */
 
-import type { Output, PeerId, PlanStatus, StageReport, StartDecision, WantedEdition } from '../../barrier/mod.ts'
+import {
+  type Output,
+  type PeerId,
+  type PlanStatus,
+  rankOf,
+  type StageReport,
+  type StartDecision,
+  type WantedEdition,
+} from '../../barrier/mod.ts'
 import { type CommandNews, type Containment, now } from '../../io/mod.ts'
 import type { Mesh } from '../../mesh/mod.ts'
 import type { HandedPlan, HandIn } from '../control/hand-in.ts'
@@ -18,7 +26,6 @@ import {
   type Observation,
   type Owner,
   observationOf,
-  rankOf,
   readEditions,
   removeEditions,
   takeOverFormer,

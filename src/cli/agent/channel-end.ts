@@ -1,9 +1,9 @@
 /** Connects the engine's channel with the other members of a plan, and with this agent's result folder. */
 
 import { z } from 'zod'
-import type { Decision, Member, PeerId, StartDecision } from '../../barrier/mod.ts'
+import { type Decision, isFinal, type Member, type PeerId, type StartDecision } from '../../barrier/mod.ts'
 import { Channel, type Post, postSchema, stateKeyOf, topicOf } from '../../io/mod.ts'
-import { decodeReport, ifReadable, isFinal } from '../results/analysis/stage-report.ts'
+import { decodeReport, ifReadable } from '../results/analysis/stage-report.ts'
 import { Packer, Unpacker } from '../shared/differences.ts'
 import { jsonIn } from '../shared/json-in.ts'
 

@@ -3,12 +3,12 @@
  * members come to the same result, also under a new leader.
  */
 
-import type { ReleaseDecision, StartDecision } from '../../barrier/mod.ts'
+import { isFinal, type ReleaseDecision, type StartDecision } from '../../barrier/mod.ts'
 import { type ArmedStage, plainResult } from '../../io/mod.ts'
 import type { IterationOutline, StageOutline } from '../model/mod.ts'
 import { describeOutside, outsideValues } from '../model/mod.ts'
 import { NEVER, type Plan, type PlanStage } from '../plan/mod.ts'
-import { decodeReport, ifReadable, isFinal } from '../results/analysis/stage-report.ts'
+import { decodeReport, ifReadable } from '../results/analysis/stage-report.ts'
 import {
   isKilled,
   leftOutOf,

@@ -4,8 +4,8 @@
 const ALL_WITNESS_MAX = 12
 const WITNESSES = 3
 
-/** An agent may send 100 KB of editions a second. The rest of that is for the frames. */
-const BYTES_PER_SECOND = 96_000
+/** An agent may send 100 KB a second. With 12 agents, progress and heartbeats take up to 16 KB of that. */
+const BYTES_PER_SECOND = 84_000
 /** The key and one sample, which travel with each copy. */
 const HEAD_BYTES = 700
 

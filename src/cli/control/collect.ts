@@ -4,8 +4,7 @@
  * The client waits only a short time.
  */
 
-import type { Decision, PeerId, StageReport } from '../../barrier/mod.ts'
-import { isFinal } from '../results/analysis/stage-report.ts'
+import { type Decision, isFinal, type PeerId, type StageReport } from '../../barrier/mod.ts'
 import { type AskedMesh, askPeer } from './ask-peers.ts'
 import type { NodeDocument } from './client-protocol.ts'
 

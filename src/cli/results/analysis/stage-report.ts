@@ -1,7 +1,7 @@
 /** What a member's READY contains: its result of the stage, its clock offset to the leader, and what it runs on. */
 
 import { z } from 'zod'
-import { barrierLimits, encodedBytes, type PlanSpec, type StageReport } from '../../../barrier/mod.ts'
+import { barrierLimits, encodedBytes, type PlanSpec } from '../../../barrier/mod.ts'
 import {
   checkResult,
   commandNewsSchema,
@@ -142,11 +142,6 @@ export async function readAhead(
 export function decodeReport(payload: string): ReportContent {
   const opened = openEnvelope(payload)
   return contentOf(opened, decodeResult(opened.result))
-}
-
-/** False for an edition of a stage that was still running. */
-export function isFinal({ serial }: Pick<StageReport, 'serial'>): boolean {
-  return serial === undefined
 }
 
 export function isWholeReport(payload: string): boolean {

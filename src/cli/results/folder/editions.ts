@@ -8,6 +8,7 @@ import {
   barrierLimits,
   type Decision,
   type PeerId,
+  rankOf,
   type StageReport,
   type StartDecision,
 } from '../../../barrier/mod.ts'
@@ -42,9 +43,6 @@ export interface HeldEdition {
 type Key = Pick<StageReport, 'sequence' | 'peer'>
 
 export const keyOf = ({ sequence, peer }: Key): string => `${sequence} ${peer}`
-
-/** Higher is newer. The final report is the last edition. */
-export const rankOf = ({ serial }: Pick<ToldEdition, 'serial'>): number => serial ?? Number.POSITIVE_INFINITY
 
 export class Editions {
   readonly #held = new Map<string, HeldEdition>()

@@ -6,10 +6,16 @@
 import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
-import { type Decision, mayReturnAs, type PeerId, type StageReport, type StartDecision } from '../../../barrier/mod.ts'
+import {
+  type Decision,
+  isFinal,
+  mayReturnAs,
+  type PeerId,
+  type StageReport,
+  type StartDecision,
+} from '../../../barrier/mod.ts'
 import { type RunSummary, summarySchema } from '../../model/mod.ts'
 import { type DecisionLine, decisionLine, decisionLineSchema } from '../analysis/record.ts'
-import { isFinal } from '../analysis/stage-report.ts'
 import type { OpenFolder, ResultsEnd, ResultsInit } from '../types.ts'
 import { agentReportText, readReports, reportFilesIn, reportStem } from './agent-report.ts'
 import { writeWhole } from './atomic-files.ts'
