@@ -19,6 +19,8 @@ import { errorOf } from './row-errors.ts'
 /** How far ahead rows are written, ms: enough for a busy host to give this thread its turn. */
 const AHEAD_MS = 8
 const AHEAD_MIN = 2
+/** At a fixed rate, a lane gets at most its share of this time, ms. That is enough to stand in for lanes that hang. */
+const PACED_AHEAD_MS = 250
 /** Longest time between two turns for scripted rows, ms. */
 const TURN_MS_MAX = 5
 
@@ -151,12 +153,13 @@ export class RowLane {
 
   /** Chooses how many rows to write ahead. `ms`: the time that each of the last ones took. */
   #adapt(ms: number): void {
-    // A lane that had to wait seems slower than it is.
-    const wanted = this.#read === this.#written ? 2 * this.#ahead : Math.ceil(AHEAD_MS / Math.max(ms, Number.EPSILON))
-    this.#ahead = Math.max(AHEAD_MIN, Math.min(this.#queue.extra, wanted))
     // At a fixed rate, the lane also sleeps between its rows.
     const { schedule, peers } = this.lane.seat
     const gapMs = schedule === undefined ? 0 : (1000 * peers.count) / schedule.perSecond
+    const enough = Math.ceil(Math.min(AHEAD_MS / Math.max(ms, Number.EPSILON), PACED_AHEAD_MS / gapMs))
+    // A lane that had to wait seems slower than it is.
+    const wanted = this.#read === this.#written ? 2 * this.#ahead : enough
+    this.#ahead = Math.max(AHEAD_MIN, Math.min(this.#queue.extra, wanted))
     this.#halfMs = Math.min(TURN_MS_MAX, (this.#ahead * Math.max(ms, gapMs)) / 2)
   }
 
