@@ -32,12 +32,18 @@ export { speedText } from './bottlenecks/sentences.ts'
 export { type HostSample, type Trial, trialsIn } from './bottlenecks/trials.ts'
 export { agentFolder, checkWritable, makeFolder, newFolder, safeName, writeWhole } from './folder/atomic-files.ts'
 export { damageClaim, damageError, withDamage, withUnwritten } from './folder/damage.ts'
-export { EditionJournal, readEditions, removeEditions } from './folder/edition-journal.ts'
-export { EditionCursor, Editions, type ToldEdition, toldEditionSchema, wholeReport } from './folder/editions.ts'
+export { EditionJournal, readEditions, removeEditions } from './folder/editions/edition-journal.ts'
+export {
+  EditionCursor,
+  Editions,
+  type ToldEdition,
+  toldEditionSchema,
+  wholeReport,
+} from './folder/editions/editions.ts'
+export { reportsToJoin } from './folder/editions/join.ts'
 export { markOwner, OWN_FILES, type Owner, takeOverFormer, wasTakenOver } from './folder/former.ts'
 export { EarlyPosts, readHeard } from './folder/heard-log.ts'
 export { inspect } from './folder/inspect.ts'
-export { reportsToJoin } from './folder/join.ts'
 export {
   Journal,
   readAnyResults as readResults,

@@ -19,7 +19,7 @@ import { type DecisionLine, decisionLine, decisionLineSchema } from '../analysis
 import type { OpenFolder, ResultsEnd, ResultsInit } from '../types.ts'
 import { agentReportText, readReports, reportFilesIn, reportStem } from './agent-report.ts'
 import { writeWhole } from './atomic-files.ts'
-import { readEditions } from './edition-journal.ts'
+import { readEditions } from './editions/edition-journal.ts'
 import { JsonLog } from './growing-file.ts'
 import { OBSERVATIONS_MAX, type Observation, observationSchema } from './observed.ts'
 import {

@@ -11,7 +11,7 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import { readSummary, rebuildResults } from '../../../../src/cli/mod.ts'
-import { FORMAT, verdictOf } from '../../../../src/cli/model/mod.ts'
+import { verdictOf } from '../../../../src/cli/model/mod.ts'
 import { tempFolder } from '../../../io/helpers.ts'
 
 const samples = fileURLToPath(new URL('../../formats/', import.meta.url))
@@ -71,8 +71,8 @@ it.each([
   const file = path.join(dir, 'summary.json')
   await rm(file)
   await rebuildResults(dir)
-  // A folder that is written again has today's format.
-  const text = (await readFile(file, 'utf8')).replace(`"format": ${FORMAT},`, '"format": 3,').replace(ADDED, '')
+  // An old folder that is written again has format 5, because it wasn't measured by later rules.
+  const text = (await readFile(file, 'utf8')).replace('"format": 5,', '"format": 3,').replace(ADDED, '')
   expect(
     digestOf(
       withMedians(text)

@@ -9,10 +9,12 @@
 
 import { readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
-import type { StageReport, StartDecision } from '../../../barrier/mod.ts'
-import { jsonIn } from '../../shared/json-in.ts'
-import { isWholeReport } from '../analysis/stage-report.ts'
-import { unwritable } from './atomic-files.ts'
+import type { StageReport, StartDecision } from '../../../../barrier/mod.ts'
+import { jsonIn } from '../../../shared/json-in.ts'
+import { isWholeReport } from '../../analysis/stage-report.ts'
+import { unwritable } from '../atomic-files.ts'
+import { linesIn, unreadable } from '../reader.ts'
+import { SyncedFile } from '../synced-file.ts'
 import {
   EditionCursor,
   Editions,
@@ -22,9 +24,7 @@ import {
   toldEditionSchema,
   wholeReport,
 } from './editions.ts'
-import { linesIn, unreadable } from './reader.ts'
 import { SampleLog } from './sample-log.ts'
-import { SyncedFile } from './synced-file.ts'
 
 const EDITION_FILE = /^editions-[\w-]+\.jsonl$/
 /** The files take turns about once a second. Editions that arrive sooner are appended, ms. */

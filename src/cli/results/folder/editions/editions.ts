@@ -11,9 +11,9 @@ import {
   rankOf,
   type StageReport,
   type StartDecision,
-} from '../../../barrier/mod.ts'
-import { samplesMax, withSamples } from '../../../io/mod.ts'
-import { decodeReport, ifReadable, reportShare, toldReport } from '../analysis/stage-report.ts'
+} from '../../../../barrier/mod.ts'
+import { samplesMax, withSamples } from '../../../../io/mod.ts'
+import { decodeReport, ifReadable, reportShare, toldReport } from '../../analysis/stage-report.ts'
 import { SampleLog, sampleNewsSchema } from './sample-log.ts'
 
 /** Agents publish at the same moments. Listeners hear of a change this much later, so that one write has the editions of all, ms. */

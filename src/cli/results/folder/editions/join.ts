@@ -1,15 +1,15 @@
 /** With more than 12 agents, each folder has the editions of only a few. This collects those of several folders. */
 
-import type { StageReport } from '../../../barrier/mod.ts'
-import { decodeReport, ifReadable } from '../analysis/stage-report.ts'
-import { readReports } from './agent-report.ts'
+import type { StageReport } from '../../../../barrier/mod.ts'
+import { decodeReport, ifReadable } from '../../analysis/stage-report.ts'
+import { readReports } from '../agent-report.ts'
+import { ResultsError } from '../errors.ts'
+import { type Inspected, inspect } from '../inspect.ts'
+import { JOURNAL, reportsInJournal } from '../journal.ts'
+import { restoredFrom } from '../rebuild.ts'
+import { stageReport } from '../restored.ts'
 import { readEditions } from './edition-journal.ts'
 import { keyOf } from './editions.ts'
-import { ResultsError } from './errors.ts'
-import { type Inspected, inspect } from './inspect.ts'
-import { JOURNAL, reportsInJournal } from './journal.ts'
-import { restoredFrom } from './rebuild.ts'
-import { stageReport } from './restored.ts'
 
 /** The newest reports that `others` have of the stages that `dir` has no decision about. It only reads. Throws ResultsError. */
 export async function reportsToJoin(dir: string, others: readonly string[]): Promise<StageReport[]> {

@@ -5,7 +5,7 @@
 
 import { deflateSync, inflateSync } from 'node:zlib'
 import { z } from 'zod'
-import { orElse, type ToldSample, toldSamplesSchema } from '../../../io/mod.ts'
+import { orElse, type ToldSample, toldSamplesSchema } from '../../../../io/mod.ts'
 
 /** Samples in one block. At least this many stay uncompressed, for receivers that are a little behind. */
 const BLOCK_SAMPLES = 64
