@@ -18,6 +18,7 @@ const WAIT_MS = 90_000
 const LOST_MS = 2000
 const OBJECTS = { count: 10, bytes: 4096 }
 const ROLLING = 'type: majority, rejoin: 2m'
+const ROLLING_SECONDS = 25
 
 interface Trial {
   readonly barrier: string
@@ -103,7 +104,9 @@ stages:
 
   const secondsOf = (log: readonly Served[]): number => ((log.at(-1)?.endedAt ?? 0) - (log[0]?.arrivedAt ?? 0)) / 1000
   expect(load.seconds).toBeGreaterThan(secondsOf(sure) - 1)
-  expect(load.seconds).toBeLessThan(secondsOf(service.log) + 1)
+  // Successors sit a fio job out, so its log ends with the last kill.
+  if (isRolling) expect(Math.abs(load.seconds - ROLLING_SECONDS)).toBeLessThan(1)
+  else expect(load.seconds).toBeLessThan(secondsOf(service.log) + 1)
   return Object.fromEntries(summary.checks.map(({ name, result }) => [name, result]))
 }
 
@@ -145,7 +148,7 @@ describe.each([
   itHere(
     'keeps the work of all agents through a rolling restart',
     async () => {
-      const checks = await runAndKill({ ...trial, barrier: ROLLING, stage: stageFor(25) })
+      const checks = await runAndKill({ ...trial, barrier: ROLLING, stage: stageFor(ROLLING_SECONDS) })
 
       expect(checks).toMatchObject({
         pause_below: 'broken',
