@@ -74,7 +74,7 @@ export const report = command({
     join: several(
       'DIR',
       path,
-      'add what the other folders of one run know about its unfinished stage to the folder after this flag: --join hosts/*/*',
+      'add what the other folders of one run know about its unfinished stage to the folder after this flag: --join copies/*',
       'all',
     ),
     junit,
