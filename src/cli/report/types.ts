@@ -63,7 +63,7 @@ export interface ReportAgent {
   readonly fate: Fate
   /** How the plan ended for it, as a sentence; empty if it finished. */
   readonly fateText: string
-  /** Sequences of the stages whose results it delivered. */
+  /** Sequences of the stages whose results it delivered, if only as its last edition. */
   readonly delivered: readonly number[]
   readonly machine: Machine | null
   readonly spans: readonly Span[]

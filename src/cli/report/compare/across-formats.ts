@@ -25,6 +25,7 @@ const RULES: readonly (readonly [number, Rule])[] = [
   [5, waitingCounts],
   [6, oneSchedule],
   [6, dueCounts],
+  [6, timeoutsCount],
   [6, wholeTime],
   [6, feltPause],
   [6, lostWorkCounts],
@@ -76,6 +77,13 @@ function dueCounts(older: Subject, newer: Subject, metric: string, op: string | 
   // Failover tests at a fixed rate measured from the actual start of each operation.
   if (!leftOut && isPaced(older)) return null
   return { how: 'counts the wait of every operation that was due, also if it was never sent', factor: null }
+}
+
+/** For a time that is made from several operations, such as the load of a prefix. */
+function timeoutsCount(older: Subject, _: Subject, metric: string): Recounted | null {
+  const { ofOp, tail, title } = metricOf(metric) ?? {}
+  if (ofOp !== undefined || tail === undefined || !has(older, 'unanswered', null)) return null
+  return { how: `has operations without an answer in its ${title}`, factor: null }
 }
 
 /** Lanes that began late shortened the older run's time. Its true time was no longer than its agents worked. */
