@@ -49,7 +49,7 @@ function whatLacks({ agent, lacking }: Absence, { stages }: RunSummary): string 
   if (inPart.length === 0) return 'Its work is not in'
 
   const isKnown = inPart.every(({ unseen }) => unseen?.every((one) => one.agent !== agent || !lacksWork(one)))
-  return isKnown ? 'Its absence lowers the totals of' : 'Its work is not whole in'
+  return isKnown ? 'Its earlier work counts in' : 'Its work is not whole in'
 }
 
 function secondsOf({ from, until }: Absence): number {
