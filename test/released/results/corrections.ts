@@ -159,6 +159,26 @@ export const CORRECTIONS: readonly Correction[] = [
 
   // Wording
   {
+    why: 'The check of a rate that was not reached has advice',
+    samples: /^3380ace\/s3/,
+    path: /^checks\[mixed rate_reached\]\.text$/,
+    allows: differsIn(/\. Raise concurrency[^;]*/g),
+  },
+  {
+    why: 'The warning about a rate that was not reached has advice',
+    samples: /^(fee0bd6|3380ace|d3d8a52)/,
+    isOfRebuild: true,
+    path: /\.diagnostics\[RATE_LAGGED(#\d+)?\]\.advice$/,
+    allows: ({ released, today }) => released === '' && String(today).startsWith('Raise concurrency'),
+  },
+  {
+    why: 'Notes and warnings about that rate have the advice too',
+    samples: /^(fee0bd6|3380ace|d3d8a52)/,
+    isOfRebuild: true,
+    path: /\.(notes|warnings)\[.*Only [\d,.]+ of [\d,.]+ ops\/s were reached\. Operations started/,
+    allows: isAddedOrRemoved,
+  },
+  {
     why: 'A pause has the same length, in tenths of a second, in every sentence',
     samples: /^(fee0bd6|3380ace)\/failover$/,
     path: /(\.expectations\[\]\.value|^checks\[failover pause_below\]\.text)$/,
