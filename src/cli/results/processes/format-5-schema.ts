@@ -15,6 +15,9 @@ const heardSchema = z.object({
   ms: number,
   /** The longest time that may hide a pause. */
   unsureMs: number,
+  /** How long its oldest operation had waited. */
+  waitingMs: number,
+  hasStalled: z.boolean(),
   pauses: z.array(pauseSchema),
   partialOutages: z.array(outageSchema),
   failing: failingSchema.exactOptional(),

@@ -90,7 +90,7 @@ function afterLosses(
   if (stage.unseen !== undefined) return { unseen: [...stage.unseen, ...open], replaced: { mayHideMs, ops: [] } }
 
   const heard = heardOfLost(record)
-  return heard.length === 0 ? {} : { replaced: replacedOf(stage, heard, mayHideMs) }
+  return heard.length === 0 ? {} : { replaced: replacedOf(stage, figuredProcesses(record), heard, mayHideMs) }
 }
 
 /** A command whose outcome is unknown has its planned time. */

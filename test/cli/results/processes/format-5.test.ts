@@ -68,6 +68,8 @@ const unknown = { pause_below: 'unchecked' }
 it.each<[string, Story, object]>([
   ['nothing was wrong', {}, { ...all('held'), verdict: 'passed' }],
   ['one process was never heard', { a: null }, all('unchecked')],
+  ['nobody was heard for a while', { b: { ms: 25_000 }, c: { ms: 29_000 } }, all('unchecked')],
+  ['the only witnesses stood still', { b: { hasStalled: true }, c: { hasStalled: true } }, all('unchecked')],
   ['only a lost process saw a long pause', { a: { pauses: [pause(2, 9)] } }, { pause_below: 'broken' }],
   ['it saw a short pause without a fault', { a: { pauses: [pause(2, 5)] } }, { verdict: 'doubtful' }],
   ['it saw a pause while another was away', { b: { pauses: [pause(20, 23)] } }, { verdict: 'passed' }],
