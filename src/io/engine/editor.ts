@@ -61,6 +61,7 @@ export function rarely<T>(read: () => T, since: number): () => T {
 
 class Editor implements Draft {
   readonly #onEdition: (edition: Edition) => void
+  readonly #startAt: number
   #make: () => StageResult
   #regular: ReturnType<typeof setTimeout> | undefined
   #urgent: ReturnType<typeof setTimeout> | undefined
@@ -70,6 +71,7 @@ class Editor implements Draft {
 
   constructor(startAt: number, onEdition: (edition: Edition) => void) {
     this.#onEdition = onEdition
+    this.#startAt = startAt
     this.#make = () => withoutFigures(startAt)
     this.#planAfter(startAt)
   }
@@ -109,7 +111,9 @@ class Editor implements Draft {
 
   #publish(): void {
     try {
-      const edition = editionOf(withSoFar(this.#make(), { at: now() }), this.#toldUntil)
+      const result = this.#make()
+      const ranMs = Math.max(0, Math.round(now() - this.#startAt))
+      const edition = editionOf(withSoFar(result, { at: now(), ranMs }), this.#toldUntil)
       this.#onEdition(edition)
       this.#toldUntil = edition.samples.at(-1)?.sample.second ?? this.#toldUntil
     } catch {

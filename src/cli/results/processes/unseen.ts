@@ -91,7 +91,10 @@ function afterLastReport(one: AgentStage, loss: Exclusion, lostMs: number | unde
   if (soFar === undefined || soFar.isOver) return []
   if (mayWorkOn(loss)) return [from(one, 'worked_on')]
 
-  const livedOnMs = (lostMs ?? 0) - (soFar.at - one.result.startedAt)
+  // `heardForMs` counts from the start that the leader has announced.
+  const sinceLoadMs = soFar.at - one.result.startedAt
+  const madeMs = loss.lostAt === undefined ? Math.max(sinceLoadMs, soFar.ranMs ?? 0) : sinceLoadMs
+  const livedOnMs = (lostMs ?? 0) - madeMs
   return soFar.ageMs > LOST_MS_MAX || livedOnMs > LOST_MS_MAX + DELAY_MS ? [from(one, 'gap')] : []
 }
 

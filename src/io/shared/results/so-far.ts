@@ -16,6 +16,8 @@ const UNKNOWN_FACTS = ['figures', 'findings', 'holes', 'samples'] as const
 export const soFarSchema = z.object({
   /** When the edition was made, by the clock of `startedAt`, ms. */
   at: amount,
+  /** How long the stage had run in this process by then. Its load may have begun later, if it had to write objects first. */
+  ranMs: amount.exactOptional(),
   /** Its figures may lack this much time before `at`: the age of fio's last report, or of the news of a thread. */
   ageMs: amount,
   /** How long the oldest operation had waited without progress, or nothing had succeeded. That may be the start of a pause. */
