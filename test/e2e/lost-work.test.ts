@@ -104,9 +104,8 @@ stages:
 
   const secondsOf = (log: readonly Served[]): number => ((log.at(-1)?.endedAt ?? 0) - (log[0]?.arrivedAt ?? 0)) / 1000
   expect(load.seconds).toBeGreaterThan(secondsOf(sure) - 1)
-  // Successors sit a fio job out, so its log ends with the last kill.
   if (isRolling) expect(Math.abs(load.seconds - ROLLING_SECONDS)).toBeLessThan(1)
-  else expect(load.seconds).toBeLessThan(secondsOf(service.log) + 1)
+  expect(load.seconds).toBeLessThan(secondsOf(service.log) + 1)
   return Object.fromEntries(summary.checks.map(({ name, result }) => [name, result]))
 }
 
@@ -155,6 +154,8 @@ describe.each([
         max_below: 'broken',
         p50_below: 'held',
         errors_below: 'held',
+        in_step: 'held',
+        complete: 'held',
       })
     },
     240_000,

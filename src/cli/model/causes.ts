@@ -84,6 +84,11 @@ const GENERAL = {
     text: ({ count, killed, back, resumed = '', away = '' }: WorkValues) =>
       `The results have the work of ${plural(count, 'agent')}${killed && `, without ${killed}, which --kill ended`}${back && `, without ${back}, which came back within rejoin`}${resumed && `; that of ${resumed} only since the return`}${away && `; ${away} worked for a part of the time`}`,
   },
+  WORK_NOT_FINISHED: {
+    ...complete.broken,
+    text: 'Every agent was lost before its end, and no new process could continue its work',
+    advice: 'Keep one agent running, or use a load with a duration',
+  },
   PLAN_COMPLETED: { ...complete.held, text: 'The plan ran to its end, with results of {count:iteration}' },
   PLAN_NOT_COMPLETED: { ...complete.unchecked, followsEnd: true, text: 'The plan did not complete' },
   CONTINUED_ALONE: {

@@ -7,7 +7,7 @@ import type { ArmedStage, StageResult } from '../shared/types.ts'
 import { amending } from './editor.ts'
 
 /** A shorter load would measure little more than its own start, ms. */
-const LEFT_MS_MIN = 1000
+export const LEFT_MS_MIN = 1000
 
 /** Null if too little of the duration is left. */
 export function forTimeLeft<Work extends { readonly durationMs: number; readonly warmupMs?: number }>(
@@ -42,7 +42,7 @@ export function onStageClock(stage: ArmedStage, lateByMs: number): ArmedStage {
 }
 
 function movedResult(result: StageResult, lateByMs: number): StageResult {
-  const { startedAt, perf, pauses, partialOutages, failing } = result
+  const { startedAt, perf, pauses, partialOutages, failing, parts } = result
   const moved = <One extends Span>(span: One): One => ({ ...span, fromMs: span.fromMs + Math.round(lateByMs) })
   const second = Math.round(lateByMs) / 1000
   // A sample begins where the one before it ends, so the time without this process needs one too.
@@ -51,6 +51,7 @@ function movedResult(result: StageResult, lateByMs: number): StageResult {
   return {
     ...{ ...result, lateByMs, startedAt: startedAt - lateByMs },
     perf: [...(needsGap ? [gap] : []), ...perf.map((sample) => ({ ...sample, second: sample.second + second }))],
+    ...(parts && { parts: parts.map((part) => ({ ...part, afterMs: part.afterMs + lateByMs })) }),
     ...(pauses && { pauses: pauses.map(moved) }),
     ...(partialOutages && { partialOutages: partialOutages.map(moved) }),
     ...(failing && { failing: { ...failing, bursts: failing.bursts.map(moved) } }),

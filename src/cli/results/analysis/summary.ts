@@ -113,9 +113,9 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
   const onlySetsUp = record.outline.stages.some(
     ({ metrics, iterations }) => metrics.length === 0 && iterations.some((one) => one === planned),
   )
-  // A process that comes back does work without a duration from its beginning, or not at all.
-  const isPart = (one: AgentStage): boolean =>
-    one.partial || (!processesOf(one).some(isWhole) && planned?.expectedSeconds !== null)
+  // A process that comes back does work without a duration from its beginning, or not at all. Named parts have their own times.
+  const isTimed = ({ result }: AgentStage): boolean => planned?.expectedSeconds !== null || result.parts !== undefined
+  const isPart = (one: AgentStage): boolean => one.partial || (!processesOf(one).some(isWhole) && isTimed(one))
   const counted = figured.filter((one) => !isPart(one)).map(({ agent }) => agent)
   const partial = figured.filter(isPart).map(({ agent }) => agent)
   const missing = stage.members.filter((name) => !counted.includes(name) && !partial.includes(name))

@@ -19,7 +19,13 @@ export function complete(iteration: Checked): Claim[] {
     ...(resumed.length > 0 && { resumed: resumed.join(', ') }),
     ...(away.length > 0 && { away: away.join(', ') }),
   })
-  return [held, ...ofOutcome(iteration), ...claimsAbout(name, iteration)]
+  return [held, ...ofLostEnd(iteration), ...ofOutcome(iteration), ...claimsAbout(name, iteration)]
+}
+
+/** A successor can't continue a replay or an epoch. If all agents were restarted in its first minute, the rest was never done. */
+function ofLostEnd({ result: { agents, unseen } }: Checked): Claim[] {
+  const isEndLost = unseen !== undefined && agents.length > 0 && agents.every(({ partial }) => partial)
+  return isEndLost ? [claim('WORK_NOT_FINISHED', {})] : []
 }
 
 function ofOutcome({ result: { outcome, diagnostics, agents, excluded } }: Checked): Claim[] {

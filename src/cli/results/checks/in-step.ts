@@ -81,10 +81,10 @@ function wholeLoad(agent: Agent): Load {
 
 /** The rates of parts with one name are added too. Such parts of one agent are told apart by their order. */
 function loadsByPart(agents: readonly Agent[]): Load[][] {
-  const all = agents.flatMap(({ startedAt, offsetMs, parts = [], lateByMs = 0 }) =>
+  const all = agents.flatMap(({ startedAt, offsetMs, parts = [] }) =>
     [...Map.groupBy(parts, (part) => part.name).values()].flatMap((namesakes) =>
       namesakes.map((part, at) => {
-        const began = startedAt + offsetMs + lateByMs + part.afterMs
+        const began = startedAt + offsetMs + part.afterMs
         return { key: `${at} ${part.name}`, earliest: began, latest: began, ms: part.ms }
       }),
     ),

@@ -94,6 +94,7 @@ export function joinProcesses(processes: readonly [AgentStage, ...AgentStage[]])
     ...(last.result.lateByMs !== undefined && { lateByMs: last.result.lateByMs }),
     ...(last.result.soFar && { soFar: last.result.soFar }),
     ...amountsOf(results),
+    ...partsOf(results),
     ...evidenceOf(results, longest),
     measuring: measuringOf(results, longest),
     perf: joinSamples(processes, first, ({ result }) => result.perf),
@@ -136,6 +137,19 @@ function amountsOf(results: readonly StageResult[]): Partial<StageResult> {
     limits: [...new Set(results.flatMap((one) => one.limits))],
     storage: results.flatMap((one) => one.storage),
   }
+}
+
+/** A named part lasts from its start in the first process to its end in the last. Parts with one name are told apart by their order. */
+function partsOf(results: readonly StageResult[]): Pick<StageResult, 'parts'> {
+  const joined = new Map<string, NonNullable<StageResult['parts']>[number]>()
+  for (const { parts = [] } of results) {
+    for (const part of parts) {
+      const key = `${parts.filter(({ name }) => name === part.name).indexOf(part)} ${part.name}`
+      const { afterMs } = joined.get(key) ?? part
+      joined.set(key, { name: part.name, afterMs, ms: part.afterMs + part.ms - afterMs })
+    }
+  }
+  return joined.size === 0 ? {} : { parts: [...joined.values()] }
 }
 
 /** The processes have watched the same devices at different times, so their counters add up. */

@@ -3,9 +3,6 @@
 import { type AgentStage, figuredProcesses, type StageRecord } from '../analysis/record.ts'
 import { isWhole, knownSpanOf } from './join.ts'
 
-/** A named part was still running at a loss if its time is this close to that of its process, s. */
-const RUNNING_SLACK = 1.5
-
 /**
  * The measured time of the stage, or of its named part `job`: that of the slowest process, so that the total rate isn't higher than
  * what was really reached. A successor that enters at second 30 and measures 10 s shows that the stage took 40 s.
@@ -21,7 +18,7 @@ export function stageSeconds(stage: StageRecord, job?: string): number {
   // If every process was lost, none shows the end of the stage.
   const isEndLost = stage.decision?.kind === 'release' && measuring.every(({ partial }) => partial)
   const { plannedSeconds } = stage
-  if (isEndLost && plannedSeconds !== null && measuring.some((one) => wasRunning(one, job))) {
+  if (isEndLost && plannedSeconds !== null && measuring.length > 0) {
     const waited = Math.min(...measuring.map((one) => one.result.seconds - ownSeconds(one, job)))
     return Math.max(longest, inWholeMs(plannedSeconds - warmup - waited))
   }
@@ -39,12 +36,6 @@ function ownSeconds({ result }: AgentStage, job: string | undefined): number {
 /** The warm-up, if this process was there at its end; otherwise more. */
 function secondsBeforeMeasuring({ result }: AgentStage): number {
   return knownSpanOf(result).untilMs / 1000 - result.seconds
-}
-
-/** The sections of a fio job may follow each other, and say when they ran. */
-function wasRunning({ result }: AgentStage, job: string | undefined): boolean {
-  const part = result.parts?.findLast(({ name }) => name === job)
-  return part === undefined || part.afterMs + part.ms >= knownSpanOf(result).untilMs - 1000 * RUNNING_SLACK
 }
 
 function inWholeMs(seconds: number): number {

@@ -129,7 +129,10 @@ function writersIn(text: string, env: Readonly<Record<string, string>>): JobSect
 }
 
 /** Reads options with the values of these variables. */
-function optionsWith(env: Readonly<Record<string, string>>): (section: JobSection, name: string) => string | null {
+/** Reads options with the plan's variables filled in. */
+export function optionsWith(
+  env: Readonly<Record<string, string>>,
+): (section: JobSection, name: string) => string | null {
   return (section, name) =>
     optionOf(section, name)?.replace(/\$\{(\w+)\}/g, (written, variable: string) => env[variable] ?? written) ?? null
 }

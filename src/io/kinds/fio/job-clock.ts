@@ -1,11 +1,14 @@
 /**
  * fio counts every `startdelay` from the start of the whole job, once all files exist. Here each group of a job is a process of its own,
- * so its delays are shortened by the time that the groups before it took. Pure.
+ * so its delays are shortened by the time that the groups before it took. A process that enters a running group shortens its times too. Pure.
  */
 
+import { LEFT_MS_MIN } from '../../engine/late-start.ts'
 import type { FioWork } from './data.ts'
-import type { JobSection } from './job-file.ts'
-import { delayOf } from './timing.ts'
+import { datalessEngine } from './engines.ts'
+import { optionsWith } from './groups.ts'
+import { isOn, type JobSection, jobWithLines, readJobFile } from './job-file.ts'
+import { delayOf, msIn } from './timing.ts'
 
 /**
  * A group lasts from its common start to the common start of the next layout. Both are agreed, so all hosts get the same delays. The
@@ -49,4 +52,38 @@ export function withDelayLeft<Section extends JobSection>(section: Section, spen
   const ends = [delay.ms, delay.ms + delay.spreadMs].map((ms) => `${Math.max(0, Math.round(ms - spentMs))}ms`)
   const left = { name: 'startdelay', value: ends.join('-'), line: section.from }
   return { ...section, options: [...section.options, left] }
+}
+
+/** A section with one of these depends on how far its former process has come, or needs an unknown time to start. */
+const NOT_RESUMED = ['wait_for', 'read_iolog', 'pre_read']
+
+/**
+ * The group for a process that enters it `lateByMs` after its start: of `ramp_time=10` and `runtime=60`, 40 s without a ramp are left after
+ * 30 s. Null unless every section is `time_based`, and has time left.
+ */
+export function forTimeLeft({ group, ...work }: FioWork, lateByMs: number): FioWork | null {
+  const writtenIn = optionsWith(work.env)
+  const sections = readJobFile(work.job)
+  const lines = new Map<JobSection, string[]>()
+
+  for (const section of sections) {
+    const usesUpFiles = datalessEngine(writtenIn(section, 'ioengine'))?.does !== undefined
+    if (!isOn(section, 'time_based') || usesUpFiles || NOT_RESUMED.some((name) => isOn(section, name))) return null
+
+    const time = (name: string): number => msIn(writtenIn(section, name) ?? '0') ?? Number.NaN
+    const beginsMs = Math.max(0, time('startdelay') - (group?.plannedAtMs ?? 0))
+    const measuresMs = beginsMs + time('ramp_time')
+    const endsMs = measuresMs + time('runtime')
+    const leftOf = (fromMs: number, untilMs: number): number =>
+      Math.max(0, Math.round(untilMs - Math.max(fromMs, lateByMs)))
+
+    const runtimeMs = leftOf(measuresMs, endsMs)
+    if (Number.isNaN(runtimeMs) || runtimeMs < LEFT_MS_MIN) return null
+    lines.set(section, [
+      `startdelay=${leftOf(0, beginsMs)}ms`,
+      `ramp_time=${leftOf(beginsMs, measuresMs)}ms`,
+      `runtime=${runtimeMs}ms`,
+    ])
+  }
+  return { ...work, job: jobWithLines(work.job, sections, (section) => lines.get(section) ?? []) }
 }

@@ -10,7 +10,7 @@ import { failResult, type Removed } from '../../shared/results/result.ts'
 import type { Containment, FioWork, RunOptions, StageContext, StageResult } from '../../shared/types.ts'
 import { asFolder } from '../../shared/uri.ts'
 import { failedNow, resultSince, runStage } from '../../system/begin.ts'
-import { sleep } from '../../system/clock.ts'
+import { now, sleep } from '../../system/clock.ts'
 import { type PlacedJob, placeJob } from './check-job.ts'
 import { holdDevicesOf } from './devices.ts'
 import { datalessEngine } from './engines.ts'
@@ -137,6 +137,12 @@ export class FioStages {
     })
   }
 
+  /** Takes fio to the gate in a process that has replaced a lost one. Throws IoError. */
+  async startAgain(work: FioWork, context: StageContext, signal: AbortSignal): Promise<void> {
+    const { status, reason } = await this.layOut(work, context, { startAt: now(), signal })
+    if (status !== 'ok') throw new IoError('COMMAND_FAILED', reason)
+  }
+
   /** Keeps the devices of the job at the gate for the stage that runs it. If the guard refuses now, the job ends. Throws IoError. */
   async holdOn(context: StageContext): Promise<AbortSignal> {
     try {
@@ -149,7 +155,11 @@ export class FioStages {
   }
 
   /** Opens the gate at the common start, and waits for fio to end. The meters start with the measured time. */
-  async run(options: RunOptions, startMeters: StartMeters, agents: number): Promise<StageResult> {
+  async run(
+    options: RunOptions,
+    startMeters: StartMeters,
+    { agents, lateByMs = 0 }: StageContext,
+  ): Promise<StageResult> {
     const run = this.#atGate
     this.#atGate = null
     if (run === null) {
@@ -160,7 +170,7 @@ export class FioStages {
     }
     const sections = this.#job?.sections ?? []
     const meters = new DelayedMeters()
-    this.#clock.run(options.startAt)
+    this.#clock.run(options.startAt - lateByMs)
     const onStarted = (at: number): void => {
       // Before the gate opens, because a short job could end while the meters start.
       meters.start(startMeters, at, firstMeasuredMs(sections))
@@ -168,7 +178,7 @@ export class FioStages {
       options.onStarted?.(at)
     }
     try {
-      return await runStage({ ...options, onStarted }, (at) => this.#follow(run, at, options, meters, agents))
+      return await runStage({ ...options, onStarted }, (at) => this.#follow(run, at, options, meters, agents.length))
     } finally {
       meters.cancel()
       await run.stop()

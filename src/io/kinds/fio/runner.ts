@@ -5,15 +5,15 @@ import { devicesOf } from '../../engine/meters/devices.ts'
 import { measureTraffic } from '../../engine/meters/traffic.ts'
 import { dropCache } from '../../engine/objects/drop-cache.ts'
 import type { Runner } from '../../engine/runtime.ts'
-import { IoError, orElse } from '../../shared/errors.ts'
+import { orElse } from '../../shared/errors.ts'
 import { type Diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { failResult } from '../../shared/results/result.ts'
 import type { FioWork, StageResult } from '../../shared/types.ts'
 import { failedNow } from '../../system/begin.ts'
-import { now } from '../../system/clock.ts'
 import { measureCpu, measureRoom } from '../../system/cpu.ts'
 import { placeJob } from './check-job.ts'
 import { placesOf, watchJob } from './evidence.ts'
+import { forTimeLeft } from './job-clock.ts'
 import { writes } from './job-file.ts'
 import { lossesOfJob } from './losses.ts'
 import { FioStages } from './parts.ts'
@@ -52,9 +52,9 @@ export const fio: Runner<FioWork> = {
     // The fio that waited for the next stage has died with the former process.
     if (later.length > 1) return
     await runtime.checkConsent(work, context, false)
-    const { status, reason } = await jobs.layOut(work, context, { startAt: now(), signal: runtime.closing })
-    if (status !== 'ok') throw new IoError('COMMAND_FAILED', reason)
+    await jobs.startAgain(work, context, runtime.closing)
   },
+  takeUp: (work, lateByMs) => (work.phase === 'run' ? forTimeLeft(work, lateByMs) : null),
   async arm(work, context, runtime) {
     const jobs = runtime.stateOf(FioStages)
     if (work.phase === 'layout') {
@@ -65,6 +65,8 @@ export const fio: Runner<FioWork> = {
     let lost: AbortSignal
     let warning: Diagnostic | null = null
     try {
+      // The fio that `recall` has started has the job's whole time.
+      if ((context.lateByMs ?? 0) > 0) await jobs.startAgain(work, context, runtime.closing)
       lost = await jobs.holdOn(context)
       if (work.dropsCache === true) {
         const watch = jobs.watchOf(runtime.closing)
@@ -94,11 +96,7 @@ export const fio: Runner<FioWork> = {
           const { fioJson: _, ...result } = evidence?.soFar(soFar) ?? soFar
           return withDiagnostics(result, [warning])
         })
-        const ran = await jobs.run(
-          { ...inner, signal: AbortSignal.any([options.signal, lost]) },
-          startMeters,
-          context.agents.length,
-        )
+        const ran = await jobs.run({ ...inner, signal: AbortSignal.any([options.signal, lost]) }, startMeters, context)
         const result = withDiagnostics(lost.aborted ? failResult(ran, lost.reason) : ran, [warning])
         return (await evidence?.finish(result)) ?? result
       },

@@ -93,6 +93,12 @@ describe('a rolling restart', () => {
     expect(stage).toMatchObject({ seconds: 100, ops: [{ opsPerSecond: 12 }] })
   })
 
+  it("doesn't pass if no process has reached the end", () => {
+    const { verdict, checks } = resultsOf({ ...rolling(), works: {} }, 'expect: { p99_below: 1s }').summary(END)
+    expect(verdict).toBe('doubtful')
+    expect(checks.find(({ name }) => name === 'complete')?.causes).toMatchObject([{ code: 'WORK_NOT_FINISHED' }])
+  })
+
   it('leaves the warm-up out of that time', () => {
     const lost = Object.entries({ a: worked(0, 20, { seconds: 5 }), b: worked(0, 40, { seconds: 25 }) })
     expect(resultsOf({ ...rolling(), lost }).summary(END).stages[0]?.seconds).toBe(85)
@@ -143,6 +149,7 @@ describe('an agent that is lost for good', () => {
     ['left no edition', losing(null), ALL_BUT_RATE],
     ['died before its first edition', losing(null, { heardForMs: 700 }), 'each_agent.ops?'],
     ['outlived its witnesses', losing(worked(0, 20), { heardForMs: 80_000 }), ALL_BUT_RATE],
+    ['began its load late', losing({ ...worked(0, 20), soFar: { ranMs: 30_000 } }, { heardForMs: 30_500 }), ''],
     ['fell silent', losing(worked(0, 20), { isSilent: true }), ALL_BUT_RATE],
     [
       'ran a command',

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { parsePlan } from '../../../../src/cli/plan/mod.ts'
-import { JobClock, withDelayLeft } from '../../../../src/io/kinds/fio/job-clock.ts'
+import { forTimeLeft, JobClock, withDelayLeft } from '../../../../src/io/kinds/fio/job-clock.ts'
 import { readJobFile } from '../../../../src/io/kinds/fio/job-file.ts'
 import { delayOf } from '../../../../src/io/kinds/fio/timing.ts'
 
@@ -39,4 +39,22 @@ it('a plan tells each later group its place in the job', () => {
   const { stages } = parsePlan(JSON.stringify({ stages: [{ type: 'fio', job }] }))
 
   expect(stages.at(-2)?.workFor('a')).toMatchObject({ group: { position: 2, plannedAtMs: 65_000 } })
+})
+
+function timesLeft(options: string, lateByMs: number): string | null {
+  const job = `[global]\n${options.replaceAll(' ', '\n')}\n[one]\nsize=1m\n`
+  const left = forTimeLeft({ type: 'fio', phase: 'run', job, env: { TIME: '1m' } }, lateByMs)
+  return left?.job.slice(job.length).trim().replaceAll('\n', ' ') ?? null
+}
+
+it.each([
+  ['time_based startdelay=5 ramp_time=10 runtime=60', 2000, 'startdelay=3000ms ramp_time=10000ms runtime=60000ms'],
+  ['time_based startdelay=5 ramp_time=10 runtime=60', 8000, 'startdelay=0ms ramp_time=7000ms runtime=60000ms'],
+  [`time_based ramp_time=10 runtime=\${TIME}`, 30_000, 'startdelay=0ms ramp_time=0ms runtime=40000ms'],
+  ['time_based runtime=60', 59_500, null],
+  ['runtime=60', 1000, null],
+  ['time_based runtime=60 startdelay=1-5', 1000, null],
+  ['time_based runtime=60 ioengine=filedelete', 1000, null],
+])('a process that enters "%s" after %d ms works with %s', (options, lateByMs, expected) => {
+  expect(timesLeft(options, lateByMs)).toBe(expected)
 })
