@@ -73,8 +73,9 @@ interface Step extends Pick<AnswerPoint, 'steps'> {
 export function narrowEvidence(expectation: MetricExpectation, { results, steps }: Step): Evidence {
   const working = Number(steps.find(({ setting }) => setting === 'agents')?.value ?? Number.POSITIVE_INFINITY)
   const agents = [...new Set(results.flatMap(({ members, absent }) => [...members, ...absent].slice(0, working)))]
-  const hasFigures = ({ counted, partial, unseen }: StageSummary, name: string): boolean =>
-    counted.includes(name) || (unseen !== undefined && partial.includes(name))
+  const hasFigures = ({ counted, partial, agents: rows }: StageSummary, name: string): boolean =>
+    counted.includes(name) ||
+    (partial.includes(name) && rows.some((row) => row.name === name && row.processes !== undefined))
   const lost = agents.filter((name) => results.some((one) => !hasFigures(one, name)))
   const { entry } = expectation
   const found =

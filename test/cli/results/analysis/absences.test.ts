@@ -72,7 +72,7 @@ it('passes if agents come back within rejoin, and says when they were away', () 
   ])
   expect(summary.stages[1]?.diagnostics.map(({ code }) => code)).toEqual(['AGENT_LOST', 'AGENT_KNOWN_UNTIL'])
   expect(report.overview.checks.map(({ text }) => text)).toContain(
-    'a was away for 500 ms from 08:00:00 UTC, and came back within rejoin. Its earlier work counts in x',
+    'a was away for 500 ms from 08:00:00 UTC, and came back within rejoin. What it had measured counts in x',
   )
   expect(report.overview.warnings).toEqual([])
   expect(report.agents.map(({ name, fate }) => `${name} ${fate}`)).toEqual([

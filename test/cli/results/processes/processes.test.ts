@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Decision, Exclusion } from '../../../../src/barrier/mod.ts'
 import { ResultsSoFar, type RunSummary } from '../../../../src/cli/mod.ts'
+import { shownReturns } from '../../../../src/cli/report/absences.ts'
 import { reportOf } from '../../../../src/cli/report/data.ts'
 import { sum } from '../../../../src/cli/shared/numbers.ts'
 import type { Pause, StageResult } from '../../../../src/io/mod.ts'
@@ -97,6 +98,13 @@ describe('a rolling restart', () => {
     const { verdict, checks } = resultsOf({ ...rolling(), works: {} }, 'expect: { p99_below: 1s }').summary(END)
     expect(verdict).toBe('doubtful')
     expect(checks.find(({ name }) => name === 'complete')?.causes).toMatchObject([{ code: 'WORK_NOT_FINISHED' }])
+  })
+
+  it('names the work that a successor has not continued', () => {
+    const lastLine = (sketch: Partial<StageSketch>) => shownReturns(resultsOf(sketch).summary(END)).at(-1)?.text
+    const works = { b: worked(50, 100), c: worked(70, 100) }
+    expect(lastLine({ ...rolling(), works })).toBe('Nobody did the rest of the work of a in x')
+    expect(lastLine(rolling())).toContain('came back within rejoin')
   })
 
   it('leaves the warm-up out of that time', () => {
@@ -205,4 +213,13 @@ it('calls only the lost agent absent after an abort', () => {
   const lost = Object.entries({ a: worked(0, 19), b: worked(0, 20) })
   const summary = resultsOf({ lost, excluded, aborted: 'a was lost' }).summary({ ...END, status: 'aborted' })
   expect(summary.disturbances).toMatchObject([{ agents: ['a'], fromMs: 19_000, ms: 1000 }])
+})
+
+it("a stage without a decision doesn't call the work of its editions missing", () => {
+  const { results, decision } = sketchOf({ lost: ['a', 'b', 'c'].map((name) => [name, worked(0, 20)]) })
+  for (const report of decision.reports) results.addUndelivered(report)
+  const { checks } = results.summary({ ...END, status: 'quorum_lost' })
+  expect(checks.find(({ name }) => name === 'each_agent.ops_above')?.causes).toMatchObject([
+    { code: 'LIMIT_CUT_SHORT' },
+  ])
 })
