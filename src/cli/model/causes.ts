@@ -89,6 +89,11 @@ const GENERAL = {
     text: 'Every agent was lost before its end, and no new process could continue its work',
     advice: 'Keep one agent running, or use a load with a duration',
   },
+  STEP_WAS_LIGHTER: {
+    ...complete.broken,
+    text: 'The answer comes from a step that had less load than planned, because of the absence of {away}',
+    advice: 'Repeat that step',
+  },
   PLAN_COMPLETED: { ...complete.held, text: 'The plan ran to its end, with results of {count:iteration}' },
   PLAN_NOT_COMPLETED: { ...complete.unchecked, followsEnd: true, text: 'The plan did not complete' },
   CONTINUED_ALONE: {

@@ -56,6 +56,11 @@ export const DIAGNOSTICS = {
     text: '{count:operation} failed during the warm-up',
   },
   AGENT_FAILED: { ...failure, text: '{agents} failed: {reason}' },
+  WORK_DROPPED: {
+    ...failure,
+    text: 'After the return of {agents}, nobody did the rest of that work, so the storage had less load than planned',
+    advice: 'Only a load with a duration goes on after a restart',
+  },
   AGENT_LOST: { ...absence, text: '{agents} {was} lost', consequence: "Results don't include {them}" },
   AGENT_LEFT: { ...absence, text: '{agents} left the run' },
   AGENT_UNREACHABLE: { ...absence, text: '{agents} {was} not reachable' },

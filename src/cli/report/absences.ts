@@ -9,12 +9,12 @@ import { textColumns } from './tables.ts'
 const LINES_MAX = 8
 
 const IN_TIME = { names: [], result: 'held', verdict: 'passed', mark: '✓', tone: 'good' } as const
-const WARNING = { names: [], result: 'broken', verdict: 'passed', mark: '!', tone: 'warning' } as const
+const TOO_LATE = { names: [], result: 'broken', verdict: 'passed', mark: '!', tone: 'warning' } as const
 
 /** Lines among the checks. An agent that never came back has a warning already. */
 export function shownReturns(run: RunSummary): ShownCheck[] {
   const returns = (run.away ?? []).filter(({ backIn }) => backIn !== null)
-  const lines = [...Map.groupBy(returns, ({ isInTime }) => isInTime)].flatMap(([isInTime, own]) => {
+  return [...Map.groupBy(returns, ({ isInTime }) => isInTime)].flatMap(([isInTime, own]) => {
     const how = isInTime ? 'came back within rejoin' : 'came back later than rejoin allows'
     const texts = own.map((one) => {
       const lacking = one.lacking.length === 0 ? '' : `. ${whatLacks(one, run)} ${lackingText([one], run)}`
@@ -24,22 +24,8 @@ export function shownReturns(run: RunSummary): ShownCheck[] {
     const agents = plural(new Set(own.map(({ agent }) => agent)).size, 'agent')
     const longest = formatSeconds(Math.max(...own.map(secondsOf)))
     const all = `${agents} ${how}, after up to ${longest}. They missed time in ${lackingText(own, run)}`
-    return (texts.length > LINES_MAX ? [all] : texts).map((text) => ({ ...(isInTime ? IN_TIME : WARNING), text }))
+    return (texts.length > LINES_MAX ? [all] : texts).map((text) => ({ ...(isInTime ? IN_TIME : TOO_LATE), text }))
   })
-  return [...lines, ...undoneWork(run)]
-}
-
-/** An agent that comes back during a replay or an epoch only waits, so the stage lacks more than its absence. */
-function undoneWork({ stages }: RunSummary): ShownCheck[] {
-  const found = stages.flatMap(({ name: stage, agents, returned = [], unseen }) =>
-    agents
-      .filter(({ name, partial }) => unseen !== undefined && partial && returned.includes(name))
-      .map(({ name }) => ({ name, stage })),
-  )
-  if (found.length === 0) return []
-
-  const all = (key: 'name' | 'stage'): string => listed([...new Set(found.map((one) => one[key]))])
-  return [{ ...WARNING, text: `Nobody did the rest of the work of ${all('name')} in ${all('stage')}` }]
 }
 
 export function absencesTable(run: RunSummary): Table {

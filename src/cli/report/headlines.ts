@@ -125,7 +125,7 @@ function whoseWork(results: readonly StageSummary[]): Line[] {
     resumed = [],
     stopped = [],
   } = Object.groupBy(inPart, ({ processes, partial }) => {
-    if (processes?.[0]?.fromMs === 0) return 'away'
+    if (processes !== undefined) return 'away'
     return partial ? 'stopped' : 'resumed'
   })
   const names = [...new Set(away.map(({ name }) => name))]

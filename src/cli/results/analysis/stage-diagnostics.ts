@@ -29,7 +29,7 @@ export function diagnosticsOf(stage: StageRecord, facts: Facts): StageDiagnostic
   for (const failure of facts.failures) found.push(failureDiagnostic(failure, figured.length))
   const count = figured.reduce((sum, { result }) => sum + result.warmup.errors, 0)
   if (count > 0) found.push(diagnose('WARMUP_FAILED', { count }))
-  found.push(...missingWork(stage, facts))
+  found.push(...missingWork(stage, facts), ...droppedWork(stage, figured))
   found.push(...joinAgents(stage.agents.flatMap((one) => ofAgent(one, figured.includes(one)))))
   for (const reason of stage.unreadable) found.push(diagnose('REPORT_UNREADABLE', { reason }))
   if (decision?.kind === 'abort') found.push(diagnose('ABORTED', { reason: decision.reason }))
@@ -37,6 +37,26 @@ export function diagnosticsOf(stage: StageRecord, facts: Facts): StageDiagnostic
     found.push(diagnose('AGENT_CUT_OFF', { from: formatTimeOfDay(from), until: formatTimeOfDay(until) }, [agent]))
   }
   return [...found, ...startsApart(facts)]
+}
+
+/** An edition is up to a second old, and a successor doesn't begin in the last seconds of a load, ms. */
+const IDLE_MS_MAX = 4000
+
+/** `rejoin` excuses an absence, but not a successor that only waits: a replay that lacks a third of its load may meet any limit. */
+function droppedWork({ decision, isBeforeEditions }: StageRecord, figured: readonly AgentStage[]): StageDiagnostic[] {
+  if (decision?.kind !== 'release' || isBeforeEditions) return []
+
+  const endMs = Math.max(...figured.map(({ result }) => knownSpanOf(result).untilMs))
+  // If nobody has reached the end, the check `complete` says so.
+  const hasLoad = figured.some(({ partial, result }) => !partial && result.pauses !== undefined)
+  const lastLosses = new Map(decision.excluded.map((loss) => [loss.name, loss]))
+  const idle = [...lastLosses.values()].filter(({ name, lostAt, backAt }) => {
+    const own = figured.find(({ agent }) => agent === name)
+    if (!hasLoad || own?.partial === false || lostAt === undefined || backAt === undefined) return false
+    const workedMs = own === undefined ? 0 : knownSpanOf(own.result).untilMs
+    return endMs - workedMs - (backAt - lostAt) > IDLE_MS_MAX
+  })
+  return idle.map(({ name }) => diagnose('WORK_DROPPED', {}, [name]))
 }
 
 const EXCLUSIONS = {

@@ -19,13 +19,25 @@ export function complete(iteration: Checked): Claim[] {
     ...(resumed.length > 0 && { resumed: resumed.join(', ') }),
     ...(away.length > 0 && { away: away.join(', ') }),
   })
-  return [held, ...ofLostEnd(iteration), ...ofOutcome(iteration), ...claimsAbout(name, iteration)]
+  return [
+    held,
+    ...ofLostEnd(iteration),
+    ...ofLighterStep(iteration, inPart),
+    ...ofOutcome(iteration),
+    ...claimsAbout(name, iteration),
+  ]
 }
 
 /** A successor can't continue a replay or an epoch. If all agents were restarted in its first minute, the rest was never done. */
 function ofLostEnd({ result: { agents, unseen } }: Checked): Claim[] {
   const isEndLost = unseen !== undefined && agents.length > 0 && agents.every(({ partial }) => partial)
   return isEndLost ? [claim('WORK_NOT_FINISHED', {})] : []
+}
+
+/** A step may only have been the best one because an agent was away. */
+function ofLighterStep({ result, planned, isChosen }: Checked, away: readonly string[]): Claim[] {
+  const isLighter = isChosen && planned.steps.length > 0 && result.unseen !== undefined && away.length > 0
+  return isLighter ? [claim('STEP_WAS_LIGHTER', { away: away.join(', ') })] : []
 }
 
 function ofOutcome({ result: { outcome, diagnostics, agents, excluded } }: Checked): Claim[] {

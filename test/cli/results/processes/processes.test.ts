@@ -3,7 +3,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Decision, Exclusion } from '../../../../src/barrier/mod.ts'
 import { ResultsSoFar, type RunSummary } from '../../../../src/cli/mod.ts'
-import { shownReturns } from '../../../../src/cli/report/absences.ts'
 import { reportOf } from '../../../../src/cli/report/data.ts'
 import { sum } from '../../../../src/cli/shared/numbers.ts'
 import type { Pause, StageResult } from '../../../../src/io/mod.ts'
@@ -100,11 +99,22 @@ describe('a rolling restart', () => {
     expect(checks.find(({ name }) => name === 'complete')?.causes).toMatchObject([{ code: 'WORK_NOT_FINISHED' }])
   })
 
-  it('names the work that a successor has not continued', () => {
-    const lastLine = (sketch: Partial<StageSketch>) => shownReturns(resultsOf(sketch).summary(END)).at(-1)?.text
-    const works = { b: worked(50, 100), c: worked(70, 100) }
-    expect(lastLine({ ...rolling(), works })).toBe('Nobody did the rest of the work of a in x')
-    expect(lastLine(rolling())).toContain('came back within rejoin')
+  it.each([
+    [20, 'doubtful'],
+    [90, 'passed'],
+  ])('whose successor only waits after a loss at second %d is %s', (second, verdict) => {
+    const sketch: Partial<StageSketch> = {
+      lost: [['a', worked(0, second)]],
+      works: { b: worked(0, 100), c: worked(0, 100) },
+      excluded: [restart('a', second)],
+      returned: ['a'],
+    }
+    expect(resultsOf(sketch).summary(END).verdict).toBe(verdict)
+  })
+
+  it('makes a curve doubtful if it hits the step of the answer', () => {
+    const { checks } = resultsOf(rolling(), 'steps: { io_rate: [10] }').summary(END)
+    expect(checks.find(({ name }) => name === 'complete')?.causes).toMatchObject([{ code: 'STEP_WAS_LIGHTER' }])
   })
 
   it('leaves the warm-up out of that time', () => {
