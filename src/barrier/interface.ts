@@ -47,11 +47,13 @@ export type Input =
   | { readonly type: 'keeps_editions' }
   /** The answer to `editions_wanted`: its request, and the newest edition that the driver has of each wanted report. */
   | ({ readonly type: 'editions'; readonly reports: readonly StageReport[] } & EditionRequest)
-  /** This process is about to end. Other members keep its final report, but it doesn't become ready. `deposited` may follow. */
+  /** This process is about to end. Other members keep its last report, but it doesn't become ready. `deposited` may follow. */
   | {
       readonly type: 'deposit'
       readonly plan: PlanRef
       readonly sequence: number
+      /** Only if its work is unfinished. The report then counts as an edition, so a successor goes on with the stage. */
+      readonly serial?: number | undefined
       readonly status: ReadyStatus
       readonly payload: string
     }

@@ -1,10 +1,10 @@
 /** Connects the core with the agent's store of editions: the reports so far of running stages. */
 
-import { barrierLimits, type Input, type Output, type PlanRef, type ReadyStatus } from '../barrier/mod.ts'
+import { barrierLimits, type Input, type Output, type PlanRef } from '../barrier/mod.ts'
 import { atMost } from './clock.ts'
 import { limits } from './limits.ts'
 import { checkOwn } from './messages/wire.ts'
-import type { EditionSource, Editions } from './types.ts'
+import type { Deposit, EditionSource, Editions } from './types.ts'
 
 export class EditionDesk implements Editions {
   readonly #feed: (input: Input) => void
@@ -21,8 +21,15 @@ export class EditionDesk implements Editions {
     this.#feed({ type: 'keeps_editions' })
   }
 
-  async deposit(plan: PlanRef, sequence: number, status: ReadyStatus, payload: string): Promise<boolean> {
-    const deposit = { type: 'deposit', plan, sequence, status, payload } as const
+  async deposit(plan: PlanRef, { sequence, status, payload, serial }: Deposit): Promise<boolean> {
+    const deposit = {
+      type: 'deposit',
+      plan,
+      sequence,
+      status,
+      payload,
+      ...(serial !== undefined && { serial }),
+    } as const
     checkOwn(deposit)
     const over = Promise.withResolvers<void>()
     let isHeld = false

@@ -129,15 +129,18 @@ export type EditionSource = (
   wanted: WantedEdition,
 ) => Pick<StageReport, 'status' | 'payload' | 'serial'> | undefined
 
+/** It has a serial if the work is unfinished. */
+export type Deposit = Pick<StageReport, 'sequence' | 'status' | 'payload' | 'serial'>
+
 /** Brings the work of processes that don't become ready into the decisions. */
 export interface Editions {
   /** Call it before a plan is proposed. The agent must then answer the event `stop_stage` with `ready`. */
   keep(source: EditionSource): void
   /**
-   * Sends the final report without becoming ready. Resolves to true as soon as another member holds it, and to false after 2 s or at
+   * Sends the last report without becoming ready. Resolves to true as soon as another member holds it, and to false after 2 s or at
    * the end of the plan.
    */
-  deposit(plan: PlanRef, sequence: number, status: ReadyStatus, payload: string): Promise<boolean>
+  deposit(plan: PlanRef, report: Deposit): Promise<boolean>
 }
 
 export interface Mesh {

@@ -29,10 +29,19 @@ interface Trial {
   readonly isOnFiles?: boolean
   /** The first agent is killed this long after the first operation. */
   readonly killAtMs: number
+  readonly signal?: NodeJS.Signals
 }
 
 /** Kills the leader. With `rejoin`, all agents are replaced in turn. */
-async function runAndKill({ barrier, stage, behavior, runtime = 'node', isOnFiles = false, killAtMs }: Trial) {
+async function runAndKill({
+  barrier,
+  stage,
+  behavior,
+  runtime = 'node',
+  isOnFiles = false,
+  killAtMs,
+  signal = 'SIGKILL',
+}: Trial) {
   const cluster = await Cluster.create()
   const service = new Service(behavior)
   const programs: Program[] = []
@@ -83,7 +92,7 @@ stages:
   const victims = formers.toSorted((a, b) => Number(b.name === leader) - Number(a.name === leader))
   for (const { name, program, isOwn } of victims.slice(0, isRolling ? 3 : 1)) {
     const killedAt = now()
-    program.kill('SIGKILL')
+    program.kill(signal)
     mayBeLost.push((served) => isOwn(served) && served.endedAt > killedAt - LOST_MS)
     if (isRolling) await cluster.until(`${name} is back`, () => cluster.of('plan.accepted', name).length === 2, WAIT_MS)
   }
@@ -144,10 +153,10 @@ describe.each([
     240_000,
   )
 
-  itHere(
-    'keeps the work of all agents through a rolling restart',
-    async () => {
-      const checks = await runAndKill({ ...trial, barrier: ROLLING, stage: stageFor(ROLLING_SECONDS) })
+  itHere.each(['SIGKILL', 'SIGTERM'] as const)(
+    'keeps the work of all agents through a rolling restart with %s',
+    async (signal) => {
+      const checks = await runAndKill({ ...trial, signal, barrier: ROLLING, stage: stageFor(ROLLING_SECONDS) })
 
       expect(checks).toMatchObject({
         pause_below: 'broken',

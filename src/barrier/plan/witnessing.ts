@@ -3,6 +3,7 @@
 import type { Input } from '../interface.ts'
 import { isMember, nameOf, openPlan, samePlan, showPlan } from '../membership.ts'
 import { compareBallots, showBallot } from '../protocol/ballot.ts'
+import type { StageReport } from '../protocol/decisions.ts'
 import { newestReports, rankOf, workKey } from '../protocol/editions.ts'
 import type { Message } from '../protocol/messages.ts'
 import { fitting } from '../protocol/payloads.ts'
@@ -85,27 +86,23 @@ function onEditions({ state, now }: Step, plan: PlanState, from: PeerId, { nonce
   if (from === state.self.peer) collection.askAt = now
 }
 
-/** Sends the final report to the leader, and to the members that would replace it. This peer doesn't become ready. */
-export function deposit(
-  step: Step,
-  { plan: ref, sequence, status, payload }: Extract<Input, { type: 'deposit' }>,
-): void {
+/** Sends the last report to the leader, and to the members that would replace it. This peer doesn't become ready. */
+export function deposit(step: Step, input: Extract<Input, { type: 'deposit' }>): void {
   const { state } = step
   const plan = openPlan(state)
-  if (plan === null || plan.group !== null || !samePlan(plan.ref, ref)) return
-  keepEdition(plan, { ...state.self, sequence, status, payload })
+  if (plan === null || plan.group !== null || !samePlan(plan.ref, input.plan)) return
+  keepEdition(plan, reportIn(input, state.self))
   const leader = state.leader === null ? [] : [state.leader.peer]
-  step.sendEach(new Set([...leader, ...successors(state, plan)]), {
-    type: 'deposit',
-    plan: ref,
-    sequence,
-    status,
-    payload,
-  })
+  step.sendEach(new Set([...leader, ...successors(state, plan)]), input)
 }
 
-function onDeposit(step: Step, plan: PlanState, sender: Member, { sequence, status, payload }: Of<'deposit'>): void {
-  const report = { ...sender, sequence, status, payload }
+function reportIn({ sequence, status, payload, serial }: Of<'deposit'>, author: Member): StageReport {
+  return { ...author, sequence, status, payload, ...(serial !== undefined && { serial }) }
+}
+
+function onDeposit(step: Step, plan: PlanState, sender: Member, message: Of<'deposit'>): void {
+  const { sequence } = message
+  const report = reportIn(message, sender)
   keepEdition(plan, report)
   if (!plan.editions.held.has(workKey(report))) {
     step.reject('stale_sequence', sender.peer, 'deposit', `${plan.openSequence}`, `${sequence}`)

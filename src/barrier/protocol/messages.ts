@@ -236,11 +236,12 @@ export type Message =
       readonly nonce: number
       readonly reports: readonly StageReport[]
     }
-  /** The final report of a member that is about to end without being ready. A member that holds it answers with `deposited`. */
+  /** The last report of a member that is about to end without being ready. A member that holds it answers with `deposited`. */
   | {
       readonly type: 'deposit'
       readonly plan: PlanRef
       readonly sequence: number
+      readonly serial?: StageReport['serial']
       readonly status: ReadyStatus
       readonly payload: string
     }

@@ -277,7 +277,14 @@ const editionMessages = [
   z.strictObject({ type: z.literal('stop'), ballot, plan, sequence, reason: text }),
   z.strictObject({ type: z.literal('collect'), ballot, plan, nonce: count, wanted: wantedEditions }),
   z.strictObject({ type: z.literal('editions'), plan, nonce: count, reports }),
-  z.strictObject({ type: z.literal('deposit'), plan, sequence, status: readyStatus, payload }),
+  z.strictObject({
+    type: z.literal('deposit'),
+    plan,
+    sequence,
+    serial: count.optional(),
+    status: readyStatus,
+    payload,
+  }),
   z.strictObject({ type: z.literal('deposited'), plan, sequence }),
 ] as const
 

@@ -45,6 +45,11 @@ export class EditionExchange {
     this.#admit(options.start.members)
   }
 
+  /** Higher than that of each edition of the running stage. */
+  get nextSerial(): number {
+    return this.#own.serial + 1
+  }
+
   /** `recent`: the samples that no earlier edition has brought. */
   publish(sequence: number, report: ReportContent, recent: readonly ToldSample[]): void {
     if (sequence !== this.#own.sequence) this.#own = { sequence, serial: 0, samples: 0, bits: 0, hasToldAll: false }

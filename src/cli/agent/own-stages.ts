@@ -47,6 +47,7 @@ export class OwnStages {
   #running: { readonly sequence: number; readonly cancel: AbortController; readonly done: Promise<void> } | null = null
   /** The leader is about to abort the plan, and waits for the report of the cancelled stage. */
   #isAborting = false
+  #isLeaving = false
 
   constructor(options: OwnStagesOptions) {
     const { runtime } = options
@@ -81,13 +82,15 @@ export class OwnStages {
     const { mesh, exchange } = this.#options
     if (this.#running === null) return
     const { sequence, done } = this.#running
+    this.#isLeaving = true
     this.cancel(reason)
     await atMost(STOP_MS, done)
 
-    const report = exchange.editions.get({ sequence, peer: mesh.peerId })?.report
+    const held = exchange.editions.get({ sequence, peer: mesh.peerId })
     const { plan, members } = mesh.status()
-    if (report === undefined || report.serial !== undefined || plan === null || members.length < 2) return
-    await mesh.editions?.deposit(plan, sequence, report.status, report.payload)
+    // If the stage hasn't stopped yet, the witnesses have its last edition.
+    if (held === undefined || held.samples !== null || plan === null || members.length < 2) return
+    await mesh.editions?.deposit(plan, held.report)
   }
 
   async #run(event: RunStage, signal: AbortSignal): Promise<void> {
@@ -181,7 +184,16 @@ export class OwnStages {
 
     // A follower's ready takes its report to the leader, but the leader's own report would stay on its host.
     const atOnce = mesh.status().role === 'leader' ? 1 : 0
-    const report = { peer: mesh.peerId, name: this.#runtime.agent, sequence, status: result.status, payload }
+    // A final report would tell a successor that the work is done.
+    const unfinished = this.#isLeaving && result.code === 'CANCELLED' && { serial: exchange.nextSerial }
+    const report = {
+      peer: mesh.peerId,
+      name: this.#runtime.agent,
+      sequence,
+      status: result.status,
+      payload,
+      ...unfinished,
+    }
     // After a cancelled stage, the process may end at any moment.
     exchange.publishFinal(report, content, signal.aborted ? members.length : atOnce)
     return told

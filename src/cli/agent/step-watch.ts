@@ -90,9 +90,7 @@ export class StepWatch {
         if (report.sequence !== sequence) continue
 
         const known = isFinal(report) ? load : loadSoFarIn(report.payload)
-        const hasLeft = decision.excluded.some(({ peer, reason }) => peer === report.peer && reason === 'left')
-        const isCutShort = !isFinal(report) || (hasLeft && report.status === 'failed')
-        if (known !== undefined) loads.push({ ...known, name: report.name, isCutShort })
+        if (known !== undefined) loads.push({ ...known, name: report.name, isCutShort: !isFinal(report) })
       }
       this.#judge(decision, loads)
     }

@@ -85,7 +85,7 @@ export function killAtBarrier(kill: string, mesh: Mesh, log: Log): BeforeReady {
     if (wanted !== (/^\d+$/.test(wanted) ? `${sequence}` : stage)) return
 
     log({ event: 'barrier.waiting', plan: plan.number, sequence, stage })
-    await mesh.editions?.deposit(plan, sequence, status, payload)
+    await mesh.editions?.deposit(plan, { sequence, status, payload })
     log({ event: 'node.warning', code: 'KILLED', message: `Killing this node with SIGKILL, as --kill ${kill} asks` })
     process.kill(process.pid, 'SIGKILL')
   }
