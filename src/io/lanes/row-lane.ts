@@ -23,6 +23,8 @@ const AHEAD_MIN = 2
 const PACED_AHEAD_MS = 250
 /** Longest time between two turns for scripted rows, ms. */
 const TURN_MS_MAX = 5
+/** At a fixed rate, most turns would find nothing new. */
+const PACED_TURN_MS_MAX = 20
 
 export class RowLane {
   readonly lane: LaneContext
@@ -160,7 +162,8 @@ export class RowLane {
     // A lane that had to wait seems slower than it is.
     const wanted = this.#read === this.#written ? 2 * this.#ahead : enough
     this.#ahead = Math.max(AHEAD_MIN, Math.min(this.#queue.extra, wanted))
-    this.#halfMs = Math.min(TURN_MS_MAX, (this.#ahead * Math.max(ms, gapMs)) / 2)
+    const mostMs = schedule === undefined || this.#script.takesOne === true ? TURN_MS_MAX : PACED_TURN_MS_MAX
+    this.#halfMs = Math.min(mostMs, (this.#ahead * Math.max(ms, gapMs)) / 2)
   }
 
   /** `wasAgain`: it is the extra row, after which the lane waits as it does after a failure. */
