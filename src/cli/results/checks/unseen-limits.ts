@@ -39,7 +39,13 @@ export function unseenGain(
   all: readonly StageSummary[],
 ): Doubt | undefined {
   if (value === undefined || value > expectation.limit) return undefined
-  return doubtAbout(all, (one, stage) => lacksWork(one) && onlyGains(one, expectation, stage))
+  const mayReach = all.filter((stage) => value >= expectation.limit * seenShare(stage))
+  return doubtAbout(mayReach, (one, stage) => lacksWork(one) && onlyGains(one, expectation, stage))
+}
+
+/** The share of the members whose work is all known. If two of three reach 200 ops/s, a limit of 250 is open, and one of 1,000 is missed. */
+function seenShare({ members, unseen = [] }: StageSummary): number {
+  return 1 - new Set(unseen.filter(lacksWork).map(({ agent }) => agent)).size / members.length
 }
 
 function doubtAbout(
