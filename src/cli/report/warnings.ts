@@ -114,8 +114,8 @@ export function warningOf(group: readonly Found[], run: Run): Warning[] {
   const joined = total ? diagnosed(first.code, total, []) : diagnosed(first.code, rangesOf(own), agents, who)
   // The sentence of a later release can't be made again.
   const { code, severity, text, advice } = rule === undefined ? first : joined
-  const more =
-    consequence === undefined ? '' : `. ${fillIn(consequence, { them: agents.length === 1 ? 'it' : 'them' })}`
+  const effect = fillIn(consequence ?? '', { them: agents.length === 1 ? 'it' : 'them' })
+  const more = effect && `. ${isOnlyLater ? `Later ${effect.toLowerCase()}` : effect}`
   return [{ code, severity, text: text + when + more + worstOf(own, rule?.worstBy), advice, stages }]
 }
 
