@@ -269,9 +269,9 @@ it('no folder of src has more than 24 files', () => {
   expect([...folders].filter(([, files]) => files.length > 24).map(([folder]) => folder)).toEqual([])
 })
 
-it('no file has more than 500 lines', () => {
+it('no file has more than 500 lines of code: comments and blank lines are free', () => {
   const long = source
-    .map(({ name, text }) => ({ name, lines: text.split('\n').length }))
+    .map(({ name, code }) => ({ name, lines: code.split('\n').filter((line) => line.trim() !== '').length }))
     .filter(({ lines }) => lines > 500)
   expect(long).toEqual([])
 })

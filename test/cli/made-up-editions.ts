@@ -1,8 +1,8 @@
 /** Editions of a made-up stage, in which each agent does 10 gets a second. */
 
 import type { ReleaseDecision, StageReport, StartDecision } from '../../src/barrier/mod.ts'
-import { decodeReport, encodeReport, type ReportContent } from '../../src/cli/results/analysis/stage-report.ts'
 import type { ToldEdition } from '../../src/cli/results/mod.ts'
+import { decodeReport, encodeReport, type ReportContent } from '../../src/cli/results/reports/stage-report.ts'
 import type { ToldSample } from '../../src/io/mod.ts'
 import { editionOf, withSoFar } from '../../src/io/shared/results/editions.ts'
 import { madeUpRun } from './samples.ts'

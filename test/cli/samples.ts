@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import type { Decision, Exclusion, Member, Policy, StartDecision } from '../../src/barrier/mod.ts'
-import { encodeReport, type ReportContent } from '../../src/cli/results/analysis/stage-report.ts'
+import { encodeReport, type ReportContent } from '../../src/cli/results/reports/stage-report.ts'
 import { encodeHistogram, type OpStats, plainResult, type SoFar, type StageResult } from '../../src/io/mod.ts'
 import { withSoFar } from '../../src/io/shared/results/editions.ts'
 import { HISTOGRAM_LENGTH, histogramIndex } from '../../src/io/shared/results/histogram.ts'

@@ -38,7 +38,7 @@ export const mutations: readonly VerdictMutation[] = [
   bug(
     'an agent has only the work of its longest process',
     'kills',
-    'cli/results/processes/join.ts',
+    'cli/results/reports/processes.ts',
     'mergeStats(results.map((one) => one.stats))',
     'longest.stats',
   ),

@@ -28,7 +28,7 @@ import {
   withCommands,
 } from '../../io/mod.ts'
 import { describedOutline, type Plan, type PlanStage, parsePlan } from '../plan/mod.ts'
-import { decodeReport, ifReadable } from '../results/analysis/stage-report.ts'
+import { decodeReport, ifReadable } from '../results/reports/stage-report.ts'
 import { ChannelEnd, type Wires } from './channel-end.ts'
 import { findNoDirect, type NoDirect, withNoDirect } from './path-target.ts'
 import { withSameVersion } from './same-version.ts'

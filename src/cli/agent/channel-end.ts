@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { type Decision, isFinal, type Member, type PeerId, type StartDecision } from '../../barrier/mod.ts'
 import { Channel, type Post, postSchema, stateKeyOf, topicOf } from '../../io/mod.ts'
-import { decodeReport, ifReadable } from '../results/analysis/stage-report.ts'
+import { decodeReport, ifReadable } from '../results/reports/stage-report.ts'
 import { Packer, Unpacker } from '../shared/differences.ts'
 import { jsonIn } from '../shared/json-in.ts'
 

@@ -3,8 +3,8 @@
 import { z } from 'zod'
 import type { Decision, Member, PeerId, ReleaseDecision, StageReport, StartDecision } from '../../barrier/mod.ts'
 import type { StageResult, ToldSample } from '../../io/mod.ts'
-import { encodeReport, type ReportContent, toldReport } from '../results/analysis/stage-report.ts'
 import { EDITION_BITS, EditionCursor, Editions, roundedEdition, toldEditionSchema } from '../results/mod.ts'
+import { encodeReport, type ReportContent, toldReport } from '../results/reports/stage-report.ts'
 import { editionShare, witnessesOf } from './witnesses.ts'
 
 /** Most barriers are released sooner, and their decision brings the final report to everybody, ms. */

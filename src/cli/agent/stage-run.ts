@@ -2,7 +2,7 @@
 
 import { type Edition, IoError, NOT_BEGUN, now, type StageResult } from '../../io/mod.ts'
 import { PROGRESS_INTERVAL_SECONDS } from '../control/feed.ts'
-import { failedStage } from '../results/analysis/stage-result.ts'
+import { failedStage } from '../results/reports/stage-result.ts'
 import { unlessAborted } from '../shared/at-most.ts'
 import type { ReleasedStage, Start } from './stage-start.ts'
 

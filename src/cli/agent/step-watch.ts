@@ -8,7 +8,6 @@ import { type ArmedStage, plainResult } from '../../io/mod.ts'
 import type { IterationOutline, StageOutline } from '../model/mod.ts'
 import { describeOutside, outsideValues } from '../model/mod.ts'
 import { NEVER, type Plan, type PlanStage } from '../plan/mod.ts'
-import { decodeReport, ifReadable } from '../results/analysis/stage-report.ts'
 import {
   isKilled,
   leftOutOf,
@@ -23,6 +22,7 @@ import {
   stepRateOf,
   type Tried,
 } from '../results/mod.ts'
+import { decodeReport, ifReadable } from '../results/reports/stage-report.ts'
 import { plural } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import { searchOn } from './rate-search.ts'

@@ -2,8 +2,8 @@
 
 import { BIN_BOUNDS_NS, binsByOp, decodeHistogram, type LatencyBins } from '../../io/mod.ts'
 import { type AgentProgress, OPS_MAX, PROGRESS_INTERVAL_SECONDS } from '../control/feed.ts'
-import type { AgentStage } from '../results/analysis/record.ts'
-import { sumOf } from '../results/analysis/stage-result.ts'
+import type { AgentStage } from '../results/reports/plan-record.ts'
+import { sumOf } from '../results/reports/stage-result.ts'
 
 /** Limit on label values; further agents aren't counted. */
 export const AGENTS_MAX = 1024

@@ -1,6 +1,6 @@
 /** Results for people. */
 
-export { slowAgents, slowAgentsNow } from '../results/analysis/slow-agents.ts'
+export { slowAgents, slowAgentsNow } from '../results/checks/hosts/slow-agents.ts'
 export { type ComparedMore, type Comparison, compareMany, compareRuns } from './compare/compare.ts'
 export {
   comparisonInMarkdown,

@@ -9,10 +9,10 @@ export {
   type TargetOnStorage,
 } from '../model/mod.ts'
 export { medianOf } from '../shared/numbers.ts'
-export { joinReadings } from './analysis/answers.ts'
-export { type DecisionLine, PlanRecord } from './analysis/record.ts'
-export { isKilled, loadIn, type Outage, skippedIn, stepIn } from './analysis/stage-report.ts'
-export { startSpreadOf } from './analysis/start-spread.ts'
+export { chooseSuspects } from './checks/hosts/compare.ts'
+export { speedText } from './diagnosis/sentences.ts'
+export { type HostSample, type Trial, trialsIn } from './diagnosis/trials.ts'
+export { startSpreadOf } from './figures/start-spread.ts'
 export {
   isRefuted,
   leftOutOf,
@@ -25,11 +25,8 @@ export {
   stepLoadOf,
   stepRateOf,
   type Tried,
-} from './analysis/step-load.ts'
-export { describeStorage, namesItsDevice } from './analysis/target-storage.ts'
-export { chooseSuspects } from './bottlenecks/compare.ts'
-export { speedText } from './bottlenecks/sentences.ts'
-export { type HostSample, type Trial, trialsIn } from './bottlenecks/trials.ts'
+} from './figures/step-load.ts'
+export { describeStorage, namesItsDevice } from './figures/target-storage.ts'
 export { agentFolder, checkWritable, makeFolder, newFolder, safeName, writeWhole } from './folder/atomic-files.ts'
 export { damageClaim, damageError, withDamage, withUnwritten } from './folder/damage.ts'
 export { EditionJournal, readEditions, removeEditions } from './folder/editions/edition-journal.ts'
@@ -55,9 +52,12 @@ export { outlineIn } from './folder/old-formats.ts'
 export { readForReport, readPerf, readRemains } from './folder/read-thinned.ts'
 export { type ResultFolder, readDecisions } from './folder/reader.ts'
 export { readInspected, rebuildResults, rebuildWithoutKill, rewindResults } from './folder/rebuild.ts'
-export { EDITION_BITS, roundedEdition } from './folder/smaller-reports.ts'
 export { ResultsSoFar } from './folder/so-far.ts'
 export { openResults } from './folder/writer.ts'
+export { type DecisionLine, PlanRecord } from './reports/plan-record.ts'
+export { EDITION_BITS, roundedEdition } from './reports/smaller-reports.ts'
+export { isKilled, loadIn, type Outage, skippedIn, stepIn } from './reports/stage-report.ts'
 export type { Latency } from './tables/latency-log.ts'
 export type { PerfRow } from './tables/perf-log.ts'
 export type * from './types.ts'
+export { joinReadings } from './verdict/answers.ts'

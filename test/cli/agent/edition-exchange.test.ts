@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest'
 import { EditionExchange } from '../../../src/cli/agent/edition-exchange.ts'
 import { witnessesOf } from '../../../src/cli/agent/witnesses.ts'
-import { decodeReport } from '../../../src/cli/results/analysis/stage-report.ts'
+import { decodeReport } from '../../../src/cli/results/reports/stage-report.ts'
 import type { StageResult } from '../../../src/io/mod.ts'
 import { draftOf, finalOf, runOf, toldOf, workIn } from '../made-up-editions.ts'
 import { statsOf } from '../samples.ts'

@@ -2,7 +2,7 @@
 
 import { PAUSE_MS_MIN } from '../../../io/mod.ts'
 import { metricOf, readingIn, type StageSummary } from '../../model/mod.ts'
-import { isBelowRate } from '../../results/analysis/step-load.ts'
+import { isBelowRate } from '../../results/figures/step-load.ts'
 import { sum } from '../../shared/numbers.ts'
 import { SAME_SHARE } from './changes.ts'
 import type { Subject } from './subjects.ts'

@@ -5,7 +5,7 @@
 
 import { type Claim, claim, claimsIn, diagnose, type StageDiagnostic, type StageSummary } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
-import { startSpread } from '../analysis/start-spread.ts'
+import { startSpread } from '../figures/start-spread.ts'
 import { type Checked, claimsAbout } from './iteration.ts'
 
 const name = 'in_step'

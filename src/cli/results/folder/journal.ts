@@ -15,7 +15,7 @@ import {
   type StartDecision,
 } from '../../../barrier/mod.ts'
 import { type RunSummary, summarySchema } from '../../model/mod.ts'
-import { type DecisionLine, decisionLine, decisionLineSchema } from '../analysis/record.ts'
+import { type DecisionLine, decisionLine, decisionLineSchema } from '../reports/plan-record.ts'
 import type { OpenFolder, ResultsEnd, ResultsInit } from '../types.ts'
 import { agentReportText, readReports, reportFilesIn, reportStem } from './agent-report.ts'
 import { writeWhole } from './atomic-files.ts'

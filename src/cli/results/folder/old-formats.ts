@@ -15,9 +15,9 @@ import {
   type StageSummary,
 } from '../../model/mod.ts'
 import { describedOutline, readablePlan } from '../../plan/mod.ts'
-import { wasReplacedAtBarrier } from '../analysis/absences.ts'
-import { conclude } from '../analysis/answers.ts'
-import { failureDiagnostic, failuresOf } from '../analysis/failures.ts'
+import { wasReplacedAtBarrier } from '../figures/absences.ts'
+import { failureDiagnostic, failuresOf } from '../figures/failures.ts'
+import { conclude } from '../verdict/answers.ts'
 
 export function outlineIn(yaml: string, members: readonly { readonly name: string }[] = []): Outline {
   const plan = readablePlan(yaml)

@@ -2,11 +2,11 @@
 
 import type { StartDecision } from '../../../barrier/mod.ts'
 import type { Outline, RunSummary } from '../../model/mod.ts'
-import { PlanRecord, type StageRecord } from '../analysis/record.ts'
-import { summaryOf } from '../analysis/summary.ts'
+import { PlanRecord, type StageRecord } from '../reports/plan-record.ts'
 import { latenciesOf } from '../tables/latency-log.ts'
 import { perfRowsOf } from '../tables/perf-log.ts'
 import type { ResultsEnd } from '../types.ts'
+import { summaryOf } from '../verdict/summary.ts'
 import { OBSERVATIONS_MAX, type Observation } from './observed.ts'
 import type { ResultFolder } from './reader.ts'
 

@@ -8,22 +8,22 @@ import type { Decision, StageReport } from '../../../barrier/mod.ts'
 import type { Action, Post } from '../../../io/mod.ts'
 import { KIND_FILES, type Outline, type RunSummary } from '../../model/mod.ts'
 import { Yielder } from '../../shared/yielding.ts'
-import { mergeAhead, mergedStats } from '../analysis/merged.ts'
+import { mergeAhead, mergedStats } from '../figures/merged.ts'
+import { stageSeconds } from '../figures/stage-time.ts'
 import {
   type AgentStage,
   type DecisionLine,
   decisionLine,
   figuredAgents,
   type StageRecord,
-} from '../analysis/record.ts'
-import { readAhead } from '../analysis/stage-report.ts'
-import { summaryOfStage } from '../analysis/summary.ts'
-import { stageSeconds } from '../processes/stage-time.ts'
+} from '../reports/plan-record.ts'
+import { readAhead } from '../reports/stage-report.ts'
 import { LATENCY_LOG_HEAD, latencyLines } from '../tables/latency-log.ts'
 import { PERF_LOG_HEAD, perfLines } from '../tables/perf-log.ts'
 import { totalLines } from '../tables/perf-total.ts'
 import { resultsTsv } from '../tables/tsv.ts'
 import type { OpenFolder, PlanResults, ResultsEnd, ResultsInit } from '../types.ts'
+import { summaryOfStage } from '../verdict/summary.ts'
 import { agentReportText, readReportsOf, reportStem } from './agent-report.ts'
 import {
   agentFolder,

@@ -4,9 +4,9 @@
  */
 
 import { orElse } from '../../../io/mod.ts'
-import { byOp, summaryOfOp } from '../analysis/by-op.ts'
-import type { AgentStage, StageRecord } from '../analysis/record.ts'
+import { byOp, summaryOfOp } from '../figures/by-op.ts'
 import { safeName } from '../folder/atomic-files.ts'
+import type { AgentStage, StageRecord } from '../reports/plan-record.ts'
 
 export interface Latency {
   readonly sequence: number

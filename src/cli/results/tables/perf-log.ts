@@ -3,7 +3,7 @@
  */
 
 import type { GroupSample, PerfSample } from '../../../io/mod.ts'
-import type { AgentStage, StageRecord } from '../analysis/record.ts'
+import type { AgentStage, StageRecord } from '../reports/plan-record.ts'
 import { Cells } from './cells.ts'
 import { textOfCell, tsvLine } from './tsv.ts'
 

@@ -1,8 +1,8 @@
 /** perf_log_all.tsv has the columns of perf_log.tsv, with one row for all agents together. No I/O. */
 
 import type { Yielder } from '../../shared/yielding.ts'
-import type { AgentStage } from '../analysis/record.ts'
-import { processesOf } from '../processes/join.ts'
+import type { AgentStage } from '../reports/plan-record.ts'
+import { processesOf } from '../reports/processes.ts'
 import { type PerfGroup, type PerfRow, perfLine, rowsOf, volumeOf } from './perf-log.ts'
 
 /** The value in the column for the agent's name. */

@@ -1,7 +1,7 @@
 /** Tables with the columns of sai3-bench, for its users' tools. Pure. */
 
 import { OPERATIONS, OPS, type OpStats } from '../../../io/mod.ts'
-import { mergeIgnoringBucket, summaryOfOp, withoutJobs } from '../analysis/by-op.ts'
+import { mergeIgnoringBucket, summaryOfOp, withoutJobs } from '../figures/by-op.ts'
 
 const resultColumns = [
   'operation',

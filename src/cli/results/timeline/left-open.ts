@@ -2,8 +2,8 @@
 
 import { PAUSE_MS_MIN, USUAL_TIMES } from '../../../io/mod.ts'
 import { type Disturbance, endOf, type Unseen } from '../../model/mod.ts'
-import type { AgentStage } from '../analysis/record.ts'
-import { knownSpanOf } from '../processes/join.ts'
+import type { AgentStage } from '../reports/plan-record.ts'
+import { knownSpanOf } from '../reports/processes.ts'
 import { type Load, lagOf, SLACK_MS, seenBy, startOf } from './seen.ts'
 
 const NEVER = Number.POSITIVE_INFINITY

@@ -3,7 +3,7 @@
 import { type Burst, type Failing, GAPS_KEPT, PAUSE_MS_MIN, type Span, type StageResult } from '../../../io/mod.ts'
 import { type Disturbance, endOf, tenths } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
-import type { AgentStage } from '../analysis/record.ts'
+import type { AgentStage } from '../reports/plan-record.ts'
 
 /** The times of commands and of disturbances come from different clocks, and agree to about this much, ms. */
 export const SLACK_MS = 500

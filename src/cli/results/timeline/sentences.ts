@@ -13,7 +13,7 @@ import {
   tenths,
 } from '../../model/mod.ts'
 import { listed } from '../../shared/format.ts'
-import type { AgentStage } from '../analysis/record.ts'
+import type { AgentStage } from '../reports/plan-record.ts'
 import { lagOf, longestOf, overlapping, startOf } from './seen.ts'
 
 type Group = readonly [Disturbance, ...Disturbance[]]

@@ -11,9 +11,9 @@ import {
   type Unseen,
   withAdvice,
 } from '../../model/mod.ts'
-import { type AgentStage, figuredAgents, figuredProcesses, type StageRecord } from '../analysis/record.ts'
-import { heardOfLost, replacedOf } from '../processes/format-5.ts'
-import { knownSpanOf } from '../processes/join.ts'
+import { heardOfLost, replacedOf } from '../reports/format-5.ts'
+import { type AgentStage, figuredAgents, figuredProcesses, type StageRecord } from '../reports/plan-record.ts'
+import { knownSpanOf } from '../reports/processes.ts'
 import { leftOpenIn } from './left-open.ts'
 import { type Recovery, recoveriesOf, slowLoadOf } from './recovery.ts'
 import { lagOf, loadEndOf, seenIn, startOf } from './seen.ts'

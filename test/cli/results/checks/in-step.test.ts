@@ -2,9 +2,9 @@
 
 import { expect, it } from 'vitest'
 import type { StageSummary } from '../../../../src/cli/model/mod.ts'
-import { startSpread } from '../../../../src/cli/results/analysis/start-spread.ts'
 import { inStep, startsApart } from '../../../../src/cli/results/checks/in-step.ts'
 import type { Checked } from '../../../../src/cli/results/checks/iteration.ts'
+import { startSpread } from '../../../../src/cli/results/figures/start-spread.ts'
 
 type Agent = Partial<StageSummary['agents'][number]>
 

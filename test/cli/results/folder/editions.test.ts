@@ -5,7 +5,6 @@ import path from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { StageReport } from '../../../../src/barrier/mod.ts'
 import { parsePlan } from '../../../../src/cli/plan/mod.ts'
-import { decodeReport, encodeReport } from '../../../../src/cli/results/analysis/stage-report.ts'
 import {
   EditionJournal,
   Editions,
@@ -17,6 +16,7 @@ import {
   reportsToJoin,
   type ToldEdition,
 } from '../../../../src/cli/results/mod.ts'
+import { decodeReport, encodeReport } from '../../../../src/cli/results/reports/stage-report.ts'
 import { tempFolder } from '../../../io/helpers.ts'
 import { finalOf, runOf, toldOf, workIn } from '../../made-up-editions.ts'
 

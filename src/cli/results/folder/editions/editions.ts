@@ -13,7 +13,7 @@ import {
   type StartDecision,
 } from '../../../../barrier/mod.ts'
 import { samplesMax, withSamples } from '../../../../io/mod.ts'
-import { decodeReport, ifReadable, reportShare, toldReport } from '../../analysis/stage-report.ts'
+import { decodeReport, ifReadable, reportShare, toldReport } from '../../reports/stage-report.ts'
 import { SampleLog, sampleNewsSchema } from './sample-log.ts'
 
 /** Agents publish at the same moments. Listeners hear of a change this much later, so that one write has the editions of all, ms. */

@@ -1,7 +1,7 @@
 /** With more than 12 agents, each folder has the editions of only a few. This collects those of several folders. */
 
 import type { StageReport } from '../../../../barrier/mod.ts'
-import { decodeReport, ifReadable } from '../../analysis/stage-report.ts'
+import { decodeReport, ifReadable } from '../../reports/stage-report.ts'
 import { readReports } from '../agent-report.ts'
 import { ResultsError } from '../errors.ts'
 import { type Inspected, inspect } from '../inspect.ts'

@@ -1,0 +1,109 @@
+/** The work of a released iteration that no report shows. It only reads decisions, so all result folders say the same. Pure. */
+
+import type { Exclusion } from '../../../barrier/mod.ts'
+import type { StageSummary, Unseen } from '../../model/mod.ts'
+import { type AgentStage, figuredProcesses, type StageRecord } from '../reports/plan-record.ts'
+import { isWhole, knownSpanOf } from '../reports/processes.ts'
+
+/** A lost process may take this much of its work with it, ms. */
+const LOST_MS_MAX = 2000
+/** The time of a loss is that of a message at the leader, so it may be this much too late, ms. */
+const DELAY_MS = 1000
+
+/** Nothing if every member has one final report. timeline/left-open.ts adds the disturbances whose end nobody saw. */
+export function unseenIn(stage: StageRecord): Pick<StageSummary, 'unseen'> {
+  const { decision, members } = stage
+  if (decision?.kind !== 'release' || stage.isBeforeEditions) return {}
+
+  const processes = figuredProcesses(stage)
+  const byAgent = Map.groupBy(processes, ({ agent }) => agent)
+  const isFinal = (one: AgentStage): boolean => isWhole(one) && one.result.soFar === undefined
+  const eventful = members.filter((name) => !byAgent.get(name)?.some(isFinal))
+  if (eventful.length === 0) return {}
+
+  const starts = processes.map(({ result, offsetMs }) => result.startedAt + offsetMs)
+  // Losses have the time of the deciding leader, and that may not be the one with which the agents compared their clocks.
+  const leaderOffsetMs = byAgent.get(decision.leader)?.[0]?.offsetMs ?? 0
+  const load: Load = {
+    startAt: Math.max(starts.length === 0 ? 0 : Math.min(...starts) - leaderOffsetMs, decision.openedAt ?? 0),
+    isLong: processes.some(({ result }) => result.pauses !== undefined && knownSpanOf(result).untilMs > LOST_MS_MAX),
+  }
+  const unseen = eventful.flatMap((agent) => {
+    const losses = decision.excluded.filter(({ name, reason }) => name === agent && isLoss(reason))
+    return unseenOf(byAgent.get(agent) ?? [], losses, load).map((one) => ({ agent, ...one }))
+  })
+  return { unseen }
+}
+
+function isLoss(reason: Exclusion['reason']): boolean {
+  return reason === 'dead' || reason === 'left'
+}
+
+interface Load {
+  /** By the clock of the losses, ms. */
+  readonly startAt: number
+  /** It measures as it goes, and for longer than a process may lose. */
+  readonly isLong: boolean
+}
+
+type Found = Omit<Unseen, 'agent'>
+
+/** The processes and the losses of one agent, each in their order. */
+function unseenOf(processes: readonly AgentStage[], losses: readonly Exclusion[], { startAt, isLong }: Load): Found[] {
+  if (processes.length + losses.length === 0) return [{ why: 'no_report', fromMs: 0 }]
+
+  const found: Found[] = []
+  const left = [...processes]
+  for (const [at, loss] of losses.entries()) {
+    const lostMs = loss.lostAt === undefined ? loss.heardForMs : loss.lostAt - startAt
+    const own = left[0] !== undefined && isLostIn(left[0], at, lostMs) ? left.shift() : undefined
+
+    if (own !== undefined) {
+      found.push(...lacksOf(own), ...afterLastReport(own, loss, lostMs))
+      continue
+    }
+
+    // The first edition comes after a second. A process that dies before it loses no more than any other.
+    const fromMs = Math.max(0, Math.round((losses[at - 1]?.backAt ?? startAt) - startAt))
+    const livedMs = (lostMs ?? Number.POSITIVE_INFINITY) - fromMs
+    const hasLostLittle = isLong ? livedMs <= LOST_MS_MAX : livedMs <= 0 && loss.backAt !== undefined
+    if (!hasLostLittle || mayWorkOn(loss)) found.push({ why: 'no_report', fromMs })
+  }
+
+  // These weren't lost. If one isn't done, the barrier went on while it still worked.
+  for (const one of left) found.push(...lacksOf(one), ...(one.partial ? [from(one, 'worked_on')] : []))
+  return found
+}
+
+/** Whether the loss with this index is that of this process. The first one is that of the process that began the stage. */
+function isLostIn({ result, partial }: AgentStage, index: number, lostMs: number | undefined): boolean {
+  if (result.lateByMs === undefined || index === 0) return result.lateByMs === undefined
+  return lostMs === undefined ? partial : result.lateByMs <= lostMs
+}
+
+/** A host that falls silent may have lost its power, or only its network. A successor shows that it was restarted. */
+function mayWorkOn({ isSilent, backAt }: Exclusion): boolean {
+  return isSilent === true && backAt === undefined
+}
+
+function afterLastReport(one: AgentStage, loss: Exclusion, lostMs: number | undefined): Found[] {
+  const { soFar } = one.result
+  if (soFar === undefined || soFar.isOver) return []
+  if (mayWorkOn(loss)) return [from(one, 'worked_on')]
+
+  // `heardForMs` counts from the start that the leader has announced.
+  const sinceLoadMs = soFar.at - one.result.startedAt
+  const madeMs = loss.lostAt === undefined ? Math.max(sinceLoadMs, soFar.ranMs ?? 0) : sinceLoadMs
+  const livedOnMs = (lostMs ?? 0) - madeMs
+  return soFar.ageMs > LOST_MS_MAX || livedOnMs > LOST_MS_MAX + DELAY_MS ? [from(one, 'gap')] : []
+}
+
+/** What an edition says that it lacks. */
+function lacksOf({ result }: AgentStage): Found[] {
+  const fromMs = Math.round(knownSpanOf(result).fromMs)
+  return (result.soFar?.unknown ?? []).flatMap((why) => (why === 'holes' ? [] : { why, fromMs }))
+}
+
+function from({ result }: AgentStage, why: Unseen['why']): Found {
+  return { why, fromMs: Math.round(knownSpanOf(result).untilMs) }
+}

@@ -1,0 +1,41 @@
+/** Whether the wrong data that `verify` has read in a stage proves that the storage has changed it. Pure. */
+
+import type { Failure } from '../../../io/mod.ts'
+import { diagnose, type StageDiagnostic } from '../../model/mod.ts'
+import { sum } from '../../shared/numbers.ts'
+import { heardIn } from '../reports/format-5.ts'
+import { newestProcesses, type PlanRecord, type StageRecord } from '../reports/plan-record.ts'
+
+/** It counts the reads of the warm-up too, and those of agents whose work is in no total. */
+export function wrongDataIn(stage: StageRecord, { stages }: PlanRecord): StageDiagnostic[] {
+  const reads = [...newestProcesses(stage), ...heardIn(stage)].flatMap(({ agent, result }) =>
+    result.failures.flatMap((one) => (one.origin === undefined ? [] : { agent, ...one })),
+  )
+  if (reads.length === 0) return []
+  const earlier = stages.filter(({ sequence }) => sequence < stage.sequence)
+  const before = earlier.flatMap(newestProcesses).map(({ result }) => result)
+  // A prepare keeps any object of the right size, and fio writes contents of its own.
+  const hasPreparedAll =
+    before.some(({ objects }) => objects.created > 0) &&
+    before.every(({ objects, fioJson, parts }) => objects.existed === 0 && !fioJson && parts === undefined)
+  const hasWrittenAll = [...earlier, stage].every(hasFinishedWrites)
+  const isProof = ({ origin, code }: Failure): boolean => {
+    if (origin === 'written') return code !== 'TRUNCATED' || hasWrittenAll
+    return origin === 'recognized' || (origin === 'prepared' && hasPreparedAll)
+  }
+  return [...Map.groupBy(reads, isProof)].map(([isSure, own]) => {
+    const { object, reason = '' } = own[0] ?? {}
+    const values = { count: sum(own, ({ count }) => count), example: object ?? reason }
+    return diagnose(isSure ? 'WRONG_DATA' : 'WRONG_DATA_UNSURE', values, [...new Set(own.map(({ agent }) => agent))])
+  })
+}
+
+/** A put that failed, or whose agent was lost, may have left a short file. */
+function hasFinishedWrites({ members, agents, decision }: StageRecord): boolean {
+  return (
+    agents.length === members.length &&
+    !decision?.excluded.some(({ backAt }) => backAt !== undefined) &&
+    agents.every(({ result }) => result.lateByMs === undefined && result.soFar === undefined) &&
+    agents.every(({ result }) => result.failures.every(({ op }) => op !== 'put' && op !== 'write'))
+  )
+}
