@@ -151,6 +151,8 @@ const MEANINGS: Readonly<Record<string, string>> = {
   EBADMSG: 'the file system found a wrong checksum',
   EREMOTEIO: 'the server reported an I/O error',
   ENOTCONN: 'the mount has lost its connection',
+  EHOSTDOWN: 'the server is down or cannot be reached',
+  EHOSTUNREACH: 'the server cannot be reached',
   ENOMEDIUM: 'the device has no medium',
   ENOKEY: 'the key for encryption or authentication is missing',
   EKEYEXPIRED: 'the key or ticket has expired',

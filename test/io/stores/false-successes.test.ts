@@ -84,6 +84,41 @@ describe('an answer with status 200', () => {
     expect([await CALLS.get(store), await CALLS.stat(store)]).toEqual([0, 0])
   })
 
+  const VALUES = '<UploadId>1</UploadId><ETag>"a"</ETag>'
+
+  it.each([
+    `<InitiateMultipartUpload>${VALUES}</InitiateMultipartUpload>`,
+    `<?xml version="1.0"?>\n<!-- a gateway -->\n<Response xmlns="urn:x">\n${VALUES}\n</Response>`,
+    '<s3:Result xmlns:s3="urn:x"><s3:UploadId>1</s3:UploadId><s3:ETag>&#34;a&#34;</s3:ETag></s3:Result>',
+  ])('is enough for an upload and a copy, but not for a listing or a batch: %j', async (text) => {
+    const store = await storeAt(S3, (_request, response) => response.setHeader('etag', '"a"').end(text))
+    await CALLS.upload(store)
+    await CALLS.copy(store)
+
+    await expect(CALLS.list(store)).rejects.toThrow('has no listing')
+    await expect(CALLS.batch(store)).rejects.toThrow('has no DeleteResult')
+  })
+
+  it.each([
+    [`<Error xmlns="urn:x"><Code>InvalidPart</Code>${VALUES}</Error>`, 'InvalidPart'],
+    [`<Error>${VALUES}</Error>`, 'contains an error'],
+    [`<Fault><Code>Broken</Code>${VALUES}</Fault>`, 'Broken'],
+    [`<CopyObjectResult>${VALUES}<Error><Code>Broken</Code></Error></CopyObjectResult>`, 'Broken'],
+    [`<html>${VALUES}</html>`, 'is a web page'],
+    [`<ListBucketResult><Contents>${VALUES}</Contents></ListBucketResult>`, 'has no'],
+    ['<Response><UploadId> </UploadId><ETag/></Response>', 'has no'],
+  ])('neither copies, begins nor completes with %s', async (text, message) => {
+    const store = await storeAt(S3, sending(text, 'application/xml'))
+    await expect(CALLS.copy(store)).rejects.toThrow(message)
+
+    for (const query of ['?uploads=', '?uploadId=1']) {
+      const uploads = await storeAt(S3, ({ url }, response) =>
+        response.setHeader('etag', '"a"').end(url?.endsWith(query) ? text : `<Result>${VALUES}</Result>`),
+      )
+      await expect(CALLS.upload(uploads)).rejects.toThrow(message)
+    }
+  })
+
   it('completes no upload without a result', async () => {
     const begun = '<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>'
     const store = await storeAt(S3, ({ url }, response) => response.end(url?.endsWith('uploads=') ? begun : ''))

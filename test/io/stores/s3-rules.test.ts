@@ -182,7 +182,10 @@ interface Received {
   readonly body: Buffer
 }
 
-async function startReceiver(): Promise<{ readonly received: Received[]; readonly base: string }> {
+/** `confirm`: the checksum in its answer, for the one of the request. */
+async function startReceiver(
+  confirm = (crc: string): string | null => crc,
+): Promise<{ readonly received: Received[]; readonly base: string }> {
   const received: Received[] = []
   const server = createServer((request, response) => {
     const parts: Buffer[] = []
@@ -190,6 +193,10 @@ async function startReceiver(): Promise<{ readonly received: Received[]; readonl
     request.on('end', () => {
       const { method, url = '', headers } = request
       if (method !== 'HEAD') received.push({ headers, url, body: Buffer.concat(parts) })
+
+      const crc = method === 'PUT' ? confirm(String(headers['x-amz-checksum-crc32'])) : null
+      if (crc !== null) response.setHeader('X-Amz-Checksum-Crc32', crc)
+
       if (method === 'HEAD') response.writeHead(404).end()
       else if (url.endsWith('?uploads=')) {
         response.end('<InitiateMultipartUploadResult><UploadId>one</UploadId></InitiateMultipartUploadResult>')
@@ -240,6 +247,21 @@ describe('puts are sent with a checksum', () => {
     expect([first, second].map((part) => part?.headers['x-amz-checksum-crc32'])).toEqual(sums)
     const listed = [...String(completed?.body).matchAll(/<ChecksumCRC32>(.*?)<\/ChecksumCRC32>/g)].map((one) => one[1])
     expect(listed).toEqual(sums)
+  })
+
+  it('of each part, which the list leaves out if the server has not confirmed it', async () => {
+    const { received, base } = await startReceiver(() => null)
+    expect(countOf(await putInParts(base), 'put').errors).toBe(0)
+
+    const list = String(received.at(-1)?.body)
+    expect(list).toContain('<PartNumber>2</PartNumber>')
+    expect(list).not.toContain('Checksum')
+  })
+
+  it('of each part, and the upload fails if the server has found another one', async () => {
+    const { base } = await startReceiver(() => 'AAAAAA==')
+    const { errorSamples } = await putInParts(base)
+    expect(errorSamples[0]?.message).toContain("the server's checksum of a part differs")
   })
 
   it('that fit the new bytes of each version of an object', async () => {

@@ -171,6 +171,7 @@ const TRANSPORT: Readonly<Record<string, string>> = {
   ECONNRESET: 'the connection was reset',
   EPIPE: 'the connection was closed',
   EHOSTUNREACH: 'the host cannot be reached',
+  EHOSTDOWN: 'the host is down',
   ENETUNREACH: 'the network cannot be reached',
   ETIMEDOUT: 'the connection timed out',
   ENOTFOUND: 'the host name is unknown',
@@ -199,7 +200,9 @@ export function transportError(error: unknown, trust?: Trust): IoError {
 export function isUnconnected(error: unknown): boolean {
   if (certificateError(error) !== null || causeCodeOf(error) === NO_TUNNEL) return true
   const code = transportCode(error)
-  return /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ENOTFOUND|EAI_AGAIN)$/.test(code) || TRANSPORT[code] === NO_TLS
+  return (
+    /^(ECONNREFUSED|EHOSTUNREACH|EHOSTDOWN|ENETUNREACH|ENOTFOUND|EAI_AGAIN)$/.test(code) || TRANSPORT[code] === NO_TLS
+  )
 }
 
 /** The first cause may have the code, because attempts at several addresses fail together. */

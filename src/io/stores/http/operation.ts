@@ -281,7 +281,7 @@ export class Operation implements Receiver {
     const { status, text } = answer
     // S3 may send a status of 200 before the work is done, and an error after it.
     const code =
-      status >= 300 || (text.includes('<Error>') && text.trimStart().startsWith('<'))
+      status >= 300 || (text.includes('<Error') && text.trimStart().startsWith('<'))
         ? parseFault(text, answer.headers).code
         : ''
     const wrong = (status < 300 && code === '' ? falseSuccess(this.request.kind, answer) : null) ?? this.#wrong

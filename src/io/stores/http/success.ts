@@ -1,6 +1,7 @@
 /** A status of 200 is not a success: a proxy may have sent it. This table says what the answer to each request must contain. Pure. */
 
 import { IoError } from '../../shared/errors.ts'
+import { childOfRoot } from './xml.ts'
 
 /** What the patterns look at. They search the head as it arrived, so that no header has to be parsed. */
 export interface Success {
@@ -34,6 +35,23 @@ const OBJECT: Rule = {
 /** The makers promise only a status. The content type says nothing: Google calls its empty answers HTML. */
 const NO_PAGE: Rule = { needs: 'confirmation', isMet: ({ text }) => text === '' || !PAGE.test(text) }
 
+/** An error may repeat the value that was asked for: InvalidPart has an UploadId and an ETag. */
+const ERROR = /<(?:\w+:)?(?:Error\w*|Code)[\s/>]/
+
+/**
+ * XML with this value and no error, under any root: rclone begins an upload with InitiateMultipartUpload, where AWS has
+ * InitiateMultipartUploadResult. `usualRoot` is enough without the value, if no later request needs that.
+ */
+function withValue(needs: string, element: string, usualRoot?: string): Rule {
+  const isMet = ({ text }: Success): boolean => {
+    if (ERROR.test(text) || PAGE.test(text)) return false
+    if (usualRoot !== undefined && text.includes(`<${usualRoot}`)) return true
+
+    return childOfRoot(text, element) !== null
+  }
+  return { needs, isMet }
+}
+
 const SUCCESSES = {
   /** Only its headers tell an empty object from the empty answer of a proxy. */
   get: { ...OBJECT, isMet: (answer) => OBJECT.isMet(answer) && (answer.bytes > 0 || OF_OBJECT.test(answer.head)) },
@@ -50,17 +68,17 @@ const SUCCESSES = {
   /** Of deletes, at Azure and in Google's JSON API. */
   batch: inText('answers to the deletes', /^HTTP\/1\.1 \d{3}/m),
 
-  // S3, and Google's XML API.
+  // S3, and Google's XML API. Listings and bulk deletes may be empty, so only their root tells them from any other XML.
   list: inText('listing', /<ListBucketResult/),
   /** Google has a format of its own, and a server without versions may list the objects. */
   listVersions: inText('listing', /<List/),
   /** A server without uploads in parts ignores the query, and sends some other XML. */
   listUploads: { needs: 'listing', isMet: ({ text }) => /^\s*</.test(text) && !PAGE.test(text) },
-  versioning: inText('VersioningConfiguration', /<VersioningConfiguration/),
-  copy: inText('CopyObjectResult', /<CopyObjectResult/),
+  versioning: withValue('VersioningConfiguration', 'Status', 'VersioningConfiguration'),
+  copy: withValue('CopyObjectResult', 'ETag', 'CopyObjectResult'),
   deleteMany: inText('DeleteResult', /<DeleteResult/),
-  beginUpload: inText('upload ID', /<UploadId>/),
-  completeUpload: inText('CompleteMultipartUploadResult', /<CompleteMultipartUploadResult/),
+  beginUpload: withValue('upload ID', 'UploadId'),
+  completeUpload: withValue('CompleteMultipartUploadResult', 'ETag', 'CompleteMultipartUploadResult'),
 
   azureList: inText('listing', /<EnumerationResults/),
   azureBlock: { needs: 'status 201', isMet: ({ status }) => status === 201 },
@@ -80,6 +98,13 @@ export type RequestKind = keyof typeof SUCCESSES
 export function falseSuccess(kind: RequestKind, answer: Success): IoError | null {
   const { needs, isMet }: Rule = SUCCESSES[kind]
   if (isMet(answer)) return null
+
+  if (ERROR.test(answer.text)) {
+    const code = /<Code>(\w{1,100})</.exec(answer.text)?.[1] ?? 'without a code'
+    const message = `the answer (${answer.status}) contains an error (${code}): look at the server's log`
+    return new IoError('STORE_REFUSED', message, { errorClass: 'other' })
+  }
+
   const page = PAGE.test(answer.text) || (kind === 'get' && PAGE_TYPE.test(answer.head)) ? 'is a web page, and ' : ''
   const message = `the answer (${answer.status}) ${page}has no ${needs}: check whether a proxy answers in place of the storage`
   return new IoError('STORE_REFUSED', message, { errorClass: 'other' })

@@ -4,7 +4,13 @@ import { XMLParser } from 'fast-xml-parser'
 import { z } from 'zod'
 import { IoError, orElse } from '../../shared/errors.ts'
 
-const parser = new XMLParser({ ignoreAttributes: true, parseTagValue: false })
+const parser = new XMLParser({
+  ignoreAttributes: true,
+  ignoreDeclaration: true,
+  ignorePiTags: true,
+  removeNSPrefix: true,
+  parseTagValue: false,
+})
 
 const text = z.string().catch('')
 const errorBody = z.object({
@@ -33,13 +39,23 @@ export function parseFault(text: string, headers: Readonly<Record<string, unknow
   return { code, message, region, host }
 }
 
-const uploadBody = z.object({ InitiateMultipartUploadResult: z.object({ UploadId: z.string().min(1).max(2000) }) })
+const roots = z.record(z.string(), z.record(z.string(), z.unknown()))
+const shortValue = z.string().min(1).max(2000)
 
-/** Throws IoError STORE_REFUSED for anything else. */
+/**
+ * The text of an element directly below the root, whatever the root is called; null if there is none or if it's empty.
+ * Deeper elements don't count: a listing has ETags too, and so has a list of parts that a proxy sends back.
+ */
+export function childOfRoot(text: string, name: string): string | null {
+  const [root] = Object.values(roots.safeParse(parse(text)).data ?? {})
+  return shortValue.safeParse(root?.[name]).data ?? null
+}
+
+/** Throws IoError STORE_REFUSED if there is none. */
 export function parseUploadId(text: string): string {
-  const read = uploadBody.safeParse(parse(text))
-  if (!read.success) throw new IoError('STORE_REFUSED', 'the answer has no upload ID')
-  return read.data.InitiateMultipartUploadResult.UploadId
+  const id = childOfRoot(text, 'UploadId')
+  if (id === null) throw new IoError('STORE_REFUSED', 'the answer has no upload ID')
+  return id
 }
 
 /** XML or JSON. Null for other text, which the schemas then reject. */

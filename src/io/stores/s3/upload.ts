@@ -10,7 +10,8 @@ import { parseUploadId } from '../http/xml.ts'
 
 interface SentPart {
   readonly tag: string
-  readonly checksum: Header | null
+  /** Null unless the server has confirmed it. */
+  readonly crc: string | null
 }
 
 /** `creating`: headers of the first request. `headers`: of the others. */
@@ -40,7 +41,7 @@ export async function upload(
     const sent = await sendParts(parts, async ({ index, body, checksum }) => {
       const query = `partNumber=${index + 1}&uploadId=${id}`
       const answer = await endpoint.request({ ...common, kind: 'put', method: 'PUT', query, body, extra: checksum })
-      return { tag: tagOf(answer.headers.etag), checksum }
+      return { tag: tagOf(answer.headers.etag), crc: confirmedCrc(checksum, answer) }
     })
     const body = Buffer.from(listOf(sent))
     await complete({ ...common, kind: 'completeUpload', method: 'POST', query: `uploadId=${id}`, body }).catch(
@@ -70,10 +71,26 @@ function tagOf(header: string | string[] | undefined): string {
   throw new IoError('STORE_REFUSED', 'the answer has no ETag')
 }
 
+/**
+ * A server that knows CRC32 repeats it in its answer, and then needs it in the list of parts. One that doesn't, such as Swift 2.30,
+ * ignores the header, and refuses a list with checksums as MalformedXML.
+ */
+function confirmedCrc(sent: Header | null, answer: HttpResponse): string | null {
+  if (sent?.[0] !== 'x-amz-checksum-crc32') return null
+
+  const [name, crc] = sent
+  const confirmed = answer.headers[name]
+  if (confirmed === undefined || confirmed === '') return null
+  if (confirmed === crc) return crc
+
+  const advice = 'check whether the server or a proxy changes the data, or set "checksum: md5" in the plan'
+  throw new IoError('STORE_REFUSED', `the server's checksum of a part differs from the one that was sent: ${advice}`)
+}
+
 function listOf(sent: readonly SentPart[]): string {
-  const parts = sent.map(({ tag, checksum }, i) => {
-    const crc = checksum?.[0] === 'x-amz-checksum-crc32' ? `<ChecksumCRC32>${checksum[1]}</ChecksumCRC32>` : ''
-    return `<Part>${crc}<ETag>${tag}</ETag><PartNumber>${i + 1}</PartNumber></Part>`
+  const parts = sent.map(({ tag, crc }, i) => {
+    const checksum = crc === null ? '' : `<ChecksumCRC32>${crc}</ChecksumCRC32>`
+    return `<Part>${checksum}<ETag>${tag}</ETag><PartNumber>${i + 1}</PartNumber></Part>`
   })
   return `<CompleteMultipartUpload xmlns="http://s3.amazonaws.com/doc/2006-03-01/">${parts.join('')}</CompleteMultipartUpload>`
 }
