@@ -8,7 +8,7 @@
 #   The source also advises against NFS and other network file systems, which this plan doesn't check.
 
 name: OpenShift
-source: OpenShift's documentation, "Validate the hardware for etcd" (4.21) and "Recommended etcd practices". The load imitates etcd-perf/run.sh in github.com/cloud-bulldozer/images, commit 234e2fe. This is not a certification by Red Hat.
+source: OpenShift's documentation, "Validate the hardware for etcd" (4.21) and "Recommended etcd practices". The load imitates etcd-perf/run.sh in github.com/cloud-bulldozer/images, commit 234e2fe. Red Hat's later script (commit 6ac2515) also limits the p99.9 to 10 ms, which this plan doesn't check. This is not a certification by Red Hat.
 target: file:///TARGET # through the page cache, as etcd writes
 concurrency: 1
 distributed:

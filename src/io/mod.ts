@@ -55,6 +55,7 @@ export {
   type Diagnostic,
   type DiagnosticRule,
   type DiagnosticValues,
+  type Direction,
   describeDiagnostic,
   diagnostic,
   fillIn,

@@ -13,7 +13,7 @@ const storage = rowsAbout('reached_storage')
 const client = rowsAbout('client_had_room')
 const inStep = rowsAbout('in_step')
 /** It takes the place of any check that held. `complete` says what the gap means for the verdict. */
-const unseen = { doubts: [], verdict: 'passed' } as const
+const unseen = { doubts: [], verdict: 'passed', direction: 'none' } as const
 
 /** More files are only counted. */
 const FILES_MAX = 5
@@ -52,12 +52,12 @@ function hidden(why: string, advice: string) {
     const because = fillIn(why, { fileSystems: values.fileSystems || 'this target' })
     return `It is unknown whether ${what} the storage, because ${because}`
   }
-  return { ...storage.unchecked, when: why, text, advice }
+  return { ...storage.unchecked, direction: 'none', when: why, text, advice } as const
 }
 
 function roomUnknown<Why extends string>(why: Why, advice: string) {
   const text = `It is unknown whether the client had CPU time to spare, because ${why}` as const
-  return { ...client.unchecked, text, advice }
+  return { ...client.unchecked, direction: 'none', text, advice } as const
 }
 
 const FASTER = 'so the storage may be faster than these results'
@@ -71,7 +71,7 @@ function ofThreads(what: string) {
         : 'It had {threads:thread} and {cpus} CPUs: set threads in the plan, up to {useful}'
     return fillIn(`${what}, ${FASTER}. ${advice}`, values)
   }
-  return { ...client.broken, when: what, text }
+  return { ...client.broken, direction: 'worse', when: what, text } as const
 }
 
 /** Lists of agents. `away`: all their processes are in the results. `resumed`: only the last one is. */
@@ -129,7 +129,11 @@ const GENERAL = {
   UNSEEN_ITERATION: { ...unseen, text: 'There are no results of {iteration}' },
   UNSEEN_AGENTS: { ...unseen, text: 'The work of {count:agent} is missing', advice: 'Repeat the test with all agents' },
   UNSEEN_REST: { ...unseen, text: 'The stage was stopped early, so some checks are open' },
-  NO_AGENT_RESULTS: { doubts: ['reached_storage', 'client_had_room'], text: 'There are no results of {agent}' },
+  NO_AGENT_RESULTS: {
+    doubts: ['reached_storage', 'client_had_room'],
+    direction: 'either',
+    text: 'There are no results of {agent}',
+  },
 
   SERVER_ANSWERED: {
     ...storage.held,
@@ -149,43 +153,56 @@ const GENERAL = {
   NAMES_ANSWERED: { ...storage.held, text: 'The NFS server got a request for {percent} % of the {op} operations' },
   NOT_MOUNTED: {
     ...storage.broken,
+    direction: 'better',
     text: "/etc/fstab lists {mountPoint}, but it isn't mounted, so the file system above it was measured",
     advice: 'Mount it',
   },
   CREATED_ON_ROOT: {
     ...storage.broken,
+    direction: 'better',
     text: '{folder} had to be created on the root file system, so a mount may be missing at {mountPoint}',
     advice: 'Mount the storage, or create the folder yourself if you mean the root file system',
   },
   EMPTY_ON_ROOT: {
     ...storage.unchecked,
+    direction: 'none',
     text: 'It is unknown whether the right storage was measured, because {folder} was an empty folder on the root file system',
     advice: 'Make sure that no mount is missing there',
   },
   TARGET_IN_MEMORY: {
     ...storage.broken,
+    direction: 'better',
     text: '{folder} is in memory ({fileSystem}), so no storage was measured',
     advice: 'Choose a target on the storage',
   },
-  HOLES_READ: { ...storage.broken, when: 'Files have blocks that were never written', text: holes },
+  HOLES_READ: {
+    ...storage.broken,
+    direction: 'better',
+    when: 'Files have blocks that were never written',
+    text: holes,
+  },
   HOLES_CACHED: {
     ...storage.broken,
+    direction: 'better',
     verdict: 'passed',
     when: 'The same, and the plan asks for the cache',
     text: holes,
   },
   COMPRESSED_CACHED: {
     ...storage.broken,
+    direction: 'better',
     text: 'Only {percent} % of the data read came from the storage: btrfs serves compressed files from the page cache',
     advice: DIAGNOSTICS.DIRECT_FROM_CACHE.advice,
   },
   DIRECT_READS_SHORT: {
     ...storage.broken,
+    direction: 'better',
     text: 'Only {percent} % of the data read came from the storage. Direct I/O bypasses the cache, so the other blocks were probably never written, or the file system ignores direct I/O',
     advice: 'Write the files first, and check the mount options',
   },
   CACHE_ASKED_FOR: {
     ...storage.broken,
+    direction: 'better',
     verdict: 'passed',
     when: 'Reads came from the page cache, as the plan asks',
     text: 'Only {percent} % of the data read came from the storage. The rest came from the page cache',
@@ -193,33 +210,39 @@ const GENERAL = {
   },
   CACHE_REFILLED: {
     ...storage.broken,
+    direction: 'better',
     when: 'Reads came from the page cache, although it was dropped',
     text: 'Only {percent} % of the data read came from the storage. The rest came from the page cache',
     advice: '"cache: drop" only helps the first read of each block: use direct I/O, or more data',
   },
   NAMES_FROM_CACHE: {
     ...storage.broken,
+    direction: 'better',
     when: 'The NFS client answered stat, list or setattr from its cache',
     text: fromClient,
   },
   NAME_CACHE_ASKED_FOR: {
     ...storage.broken,
+    direction: 'better',
     verdict: 'passed',
     when: 'The NFS client answered from its cache, as the plan asks',
     text: fromClient,
   },
   NAME_REQUESTS_UNCLEAR: {
     ...storage.unchecked,
+    direction: 'none',
     text: 'It is unknown whether the {op} operations reached the NFS server, because they were too few, or other operations sent the same requests',
     advice: 'Measure them in a longer stage of their own',
   },
   TOO_FEW_READS: {
     ...storage.unchecked,
+    direction: 'none',
     text: 'It is unknown whether reads came from the storage, because there were too few of them',
     advice: 'Make the stage longer',
   },
   WRITES_MAY_BE_MERGED: {
     ...storage.unchecked,
+    direction: 'none',
     when: 'The storage received less than was written, and the page cache may have merged or kept the rest',
     text: (values: Parameters<typeof received>[0]) =>
       `It is unknown whether synced writes reached the storage, because the storage received ${received(values)}, and the page cache may have merged or kept the rest`,
@@ -227,10 +250,46 @@ const GENERAL = {
   },
   WRITES_NOT_RECEIVED: {
     ...storage.broken,
+    direction: 'better',
     when: 'The storage received less than was written, although each write was direct or synced',
     text: (values: Parameters<typeof received>[0]) =>
       `The storage received only ${received(values)}, although each write was direct or synced`,
     advice: 'Check whether the mount ignores syncs, or compresses the data',
+  },
+  TOO_FEW_WRITES: {
+    ...storage.unchecked,
+    direction: 'none',
+    text: 'It is unknown whether synced writes reached the storage, because logs and results on the same disk could explain so little traffic',
+    advice: 'Write more than 100 KB/s on each agent',
+  },
+  // Only an acceptance record has the next four, because a run may measure the cache on purpose.
+  WRITES_NOT_SYNCED: {
+    ...storage.broken,
+    verdict: 'passed',
+    direction: 'better',
+    text: 'Writes went into the page cache, and no sync waited for the storage',
+    advice: 'Use "sync: true" or direct I/O; in a fio job, fsync=1 or direct=1',
+  },
+  WRITES_STAYED_IN_CACHE: {
+    ...storage.broken,
+    verdict: 'passed',
+    direction: 'better',
+    text: 'The storage received only {percent} % of the data written. The page cache merged or kept the rest',
+    advice: 'Sync each write, or use direct I/O',
+  },
+  LATENCY_WITHOUT_SYNC: {
+    ...storage.broken,
+    verdict: 'passed',
+    direction: 'better',
+    text: 'This is the latency of writes into the page cache, without the sync that followed',
+    advice: 'Use "sync: true" or direct I/O; for a fio job, limit all operations, or its syncs',
+  },
+  WITHIN_ONE_MOUNT: {
+    ...storage.broken,
+    verdict: 'passed',
+    direction: 'better',
+    when: "A promise wasn't tested between different hosts or mounts",
+    text: "It wasn't tested between different hosts or mounts",
   },
   HIDDEN_BY_FUSE: hidden(
     'a FUSE or shared-folder mount hides that, and its program may have a cache of its own',
@@ -247,6 +306,7 @@ const GENERAL = {
   ),
   REACH_NOT_REPORTED: {
     ...storage.unchecked,
+    direction: 'none',
     text: "It is unknown whether the load reached the storage, because these results come from a command or an older release, and don't say where the load went",
     advice: 'Measure again with a workload',
   },
@@ -258,6 +318,7 @@ const GENERAL = {
   CPU_TO_SPARE: { ...client.held, text: 'The client had CPU time to spare: its CPUs were {percent} % busy' },
   CLIENT_THROTTLED: {
     ...client.broken,
+    direction: 'worse',
     when: 'A CPU quota held the client back',
     text: ({ quota, percent }: { quota: number | undefined; percent: number }) =>
       `${quota === undefined ? 'A CPU quota' : `A quota of ${quota} CPU`} held the client back for ${percent} % of the time, ${FASTER}`,
@@ -265,11 +326,13 @@ const GENERAL = {
   },
   CLIENT_SATURATED: {
     ...client.broken,
+    direction: 'worse',
     text: `The client's CPUs were saturated, ${FASTER}`,
     advice: 'Use more hosts, or stop other programs on them',
   },
   CLIENT_CONFINED: {
     ...client.broken,
+    direction: 'worse',
     text: `The client may use only {cpus} of {hostCpus:CPU}, and had no time to spare there, ${FASTER}`,
     advice: 'Give it more CPUs (taskset, cpuset, srun --cpus-per-task)',
   },
@@ -290,13 +353,15 @@ const GENERAL = {
   LOADS_OVERLAPPED: { ...inStep.held, when: "The agents' loads overlapped", text: overlap },
   OVERLAP_UNSURE: {
     ...inStep.unchecked,
+    direction: 'none',
     when: 'The loads are too short, or their starts too uncertain, to show that they overlapped',
     text: (values: Parameters<typeof overlap>[0]) =>
       `${overlap(values)}. That doesn't show that they worked together: let the load run longer`,
   },
-  OFFSETS_MISSING: { ...inStep.unchecked, text: 'The results lack the clock offsets of the agents' },
+  OFFSETS_MISSING: { ...inStep.unchecked, direction: 'none', text: 'The results lack the clock offsets of the agents' },
   CLOCK_NOT_COMPARED: {
     ...inStep.unchecked,
+    direction: 'none',
     text: "The clock of {agents} wasn't compared with the leader's before the stage began",
     advice: 'Run it again',
   },

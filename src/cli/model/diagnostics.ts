@@ -206,6 +206,7 @@ export const DIAGNOSTICS = {
   STARTS_APART: {
     severity: 'warning',
     breaks: ['in_step'],
+    direction: 'better',
     text: "Agents started up to {apart} s apart in a stage of {seconds} s: they didn't load the storage together all the time",
     advice: 'The sum of their rates is too high. Look for busy hosts, and for delays that differ between agents',
   },

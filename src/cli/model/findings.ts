@@ -117,6 +117,8 @@ export interface MetricOf<Stage> {
   ofStage?(stage: Measured<Stage>, op: string | null): number | null | undefined
   /** Instead of these: agents report it in `StageResult.metrics`, and this says how their values add up. */
   readonly agents?: 'sum' | 'mean' | 'max'
+  /** It is a rate, or follows from one, such as the time for a fixed amount of work. A busy client can only make it worse. */
+  readonly isRate?: true
   /** Of several iterations, the worst one counts instead of the median. */
   readonly takesWorst?: true
   /** Of a latency: if more than this share (0..1) of the operations had no answer, the true value may be any higher one. */

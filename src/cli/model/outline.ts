@@ -71,6 +71,8 @@ const stageOutlineSchema = z.object({
   steady: z.object({ window: number, range: number, slope: number }).nullable(),
   /** From `stop_when.p99_above`. In a search, the values of the first setting only number its steps: results have their rates. */
   limit: z.object({ p99Us: number, isSearch: z.boolean() }).optional(),
+  /** `stop_when` or `auto` may end its steps, although it has no `limit`. Missing before format 6. */
+  mayStopEarly: z.boolean().optional(),
   /** The limits on the figures of the whole stage. */
   expect: z.array(expectationSchema),
   /** All limits in the plan's order, with those for entries and each agent. Missing if `expect` says the same. */

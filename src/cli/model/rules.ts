@@ -67,7 +67,7 @@ export function diagnosticOf(
 type Sentence = string | ((values: never) => string)
 
 /** A row of the table of causes. An empty list of checks stands for any check. */
-export interface CauseRule extends Pick<Rule, 'breaks' | 'doubts' | 'advice' | 'followsEnd'> {
+export interface CauseRule extends Pick<Rule, 'breaks' | 'doubts' | 'advice' | 'followsEnd' | 'direction'> {
   /** The checks that it is evidence for. */
   readonly proves?: readonly string[]
   /** Its weight in the verdict. Default: what the table of checks says for its result. */

@@ -138,7 +138,12 @@ export interface Overview {
 
 export interface ShownRecord {
   readonly verdict: Overview['verdict']
+  readonly storage: readonly string[]
+  /** Of the test; empty if no stage began. */
+  readonly date: string
   readonly table: Table
+  /** The steps of each load curve. */
+  readonly curves: readonly Table[]
   /** Why runs didn't pass, and what they couldn't check. */
   readonly notes: readonly Line[]
   readonly runs: readonly { readonly name: string; readonly tested: readonly Tested[] }[]

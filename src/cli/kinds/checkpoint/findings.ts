@@ -61,6 +61,7 @@ export const checkpoint = {
       description: 'time until the slowest rank has saved (`put`) or read (`get`) its part of a checkpoint',
       unit: 's',
       better: 'lower',
+      isRate: true,
       ofStage: ({ checkpoint }, op) =>
         checkpoint?.op === op && checkpoint.isComplete && checkpoint.slowest !== null ? checkpoint.seconds : null,
       sentences,

@@ -172,8 +172,9 @@ export class Schedule {
   }
 }
 
-function limitOf({ repeats: { stopWhen: rule } }: Stage): Pick<StageOutline, 'limit'> {
-  if (rule?.p99AboveMs == null) return {}
+function limitOf({ repeats: { stopWhen: rule } }: Stage): Pick<StageOutline, 'limit' | 'mayStopEarly'> {
+  if (rule === null) return {}
+  if (rule.p99AboveMs === null) return { mayStopEarly: true }
   return { limit: { p99Us: rule.p99AboveMs * 1000, isSearch: rule.searchFrom !== undefined } }
 }
 

@@ -1,13 +1,16 @@
 /** An acceptance record as JUnit XML: a suite for each run, and a case for each row. Pure. */
 
 import { printable } from '../../shared/width.ts'
-import type { AcceptanceRecord, RecordRow } from './record.ts'
+import { madeDistinct, titlesOf } from './names.ts'
+import type { AcceptanceRecord, RecordRow } from './types.ts'
 
-type Case = Pick<RecordRow, 'requirement' | 'limit' | 'measured' | 'result' | 'why'>
+type Case = Pick<RecordRow, 'requirement' | 'target' | 'stage' | 'limit' | 'measured' | 'result' | 'why'>
 
 /** CI servers take a file without cases for a success. */
 const NO_ROWS: Case = {
   requirement: 'record',
+  target: '',
+  stage: null,
   limit: 'has a row',
   measured: '',
   result: 'unchecked',
@@ -15,32 +18,46 @@ const NO_ROWS: Case = {
 }
 
 export function recordInJunit({ rows, runs }: AcceptanceRecord): string {
-  const suites =
-    rows.length === 0
-      ? suiteOf('record', [NO_ROWS])
-      : runs.flatMap(({ name }, at) =>
-          suiteOf(
-            name,
-            rows.filter(({ run }) => run === at),
-          ),
-        )
+  const suites = titlesOf(runs).flatMap((title, at) =>
+    suiteOf(
+      title,
+      rows.filter(({ run }) => run === at),
+    ),
+  )
+  const body = rows.length === 0 ? suiteOf('record', [NO_ROWS]) : suites
+
   const all = attributes({ name: 'paceline', ...countsOf(rows.length === 0 ? [NO_ROWS] : rows) })
-  return ['<?xml version="1.0" encoding="UTF-8"?>', `<testsuites${all}>`, ...suites, '</testsuites>', ''].join('\n')
+  return ['<?xml version="1.0" encoding="UTF-8"?>', `<testsuites${all}>`, ...body, '</testsuites>', ''].join('\n')
+}
+
+/** GitLab keeps only one of the cases that have the same class and name. Several stages may serve one requirement. */
+function suiteOf(title: string, rows: readonly Case[]): string[] {
+  const names = madeDistinct(
+    rows.map(({ requirement, limit }) => `${requirement}: ${limit}`),
+    (at) => `stage ${rows[at]?.stage}`,
+    (at) => `row ${at + 1}`,
+  )
+
+  const cases = rows.flatMap((row, at) => caseOf(title, names[at] ?? '', row))
+  return [`  <testsuite${attributes({ name: title, ...countsOf(rows) })}>`, ...cases, '  </testsuite>']
 }
 
 /** A row that is unchecked or didn't run is an error, because CI servers let skipped cases pass. */
-function suiteOf(name: string, rows: readonly Case[]): string[] {
-  const cases = rows.flatMap(({ requirement, limit, measured, result, why }) => {
-    const message = [measured, why].filter((text) => text !== '').join('; ')
-    const tag = result === 'broken' ? 'failure' : 'error'
-    return [
-      `    <testcase${attributes({ classname: name, name: `${requirement}: ${limit}` })}>`,
-      ...(result === 'held' ? [] : [`      <${tag}${attributes({ type: result, message })}/>`]),
-      `      <system-out>${escaped(message)}</system-out>`,
-      '    </testcase>',
-    ]
-  })
-  return [`  <testsuite${attributes({ name, ...countsOf(rows) })}>`, ...cases, '  </testsuite>']
+function caseOf(classname: string, name: string, { target, limit, measured, result, why }: Case): string[] {
+  const message = [measured, why].filter((text) => text !== '').join('; ')
+  const tag = result === 'broken' ? 'failure' : 'error'
+
+  // GitLab shows the text of the element, and not its message.
+  const text = Object.entries({ target, limit, measured, result, why })
+    .flatMap(([title, value]) => (value === '' ? [] : escaped(`${title}: ${value}`)))
+    .join('\n')
+
+  return [
+    `    <testcase${attributes({ classname, name })}>`,
+    ...(result === 'held' ? [] : [`      <${tag}${attributes({ type: result, message })}>${text}</${tag}>`]),
+    `      <system-out>${escaped(message)}</system-out>`,
+    '    </testcase>',
+  ]
 }
 
 function countsOf(rows: readonly Case[]) {

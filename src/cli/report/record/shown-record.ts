@@ -1,14 +1,15 @@
 /** An acceptance record for people: in the terminal, and as a page. */
 
-import { inCapitals } from '../../model/mod.ts'
-import { plural } from '../../shared/format.ts'
+import { inCapitals, metricOf } from '../../model/mod.ts'
+import { formatDate, formatValue, plural } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import { columnsOf, printable } from '../../shared/width.ts'
 import { wrap } from '../../shared/wrap.ts'
 import { renderPage } from '../document.ts'
 import type { Line, ShownRecord, Table } from '../shown.ts'
 import { joinBlocks, type TableOptions, tableLines, textLines } from '../terminal-text.ts'
-import type { AcceptanceRecord, RecordRow } from './record.ts'
+import { placesOf, titlesOf } from './names.ts'
+import type { AcceptanceRecord, RecordRow, RecordStep } from './types.ts'
 
 const RESULTS: Readonly<Record<RecordRow['result'], Line & { readonly mark: string }>> = {
   held: { mark: '✓', text: 'held', tone: 'good' },
@@ -17,49 +18,29 @@ const RESULTS: Readonly<Record<RecordRow['result'], Line & { readonly mark: stri
   not_run: { mark: '…', text: 'not run', tone: 'warning' },
 }
 
-/** Terminal columns for the indent and the three gaps of the table. */
-const MARGINS = 9
+/** Terminal columns before the table, and between two of its columns. */
+const INDENT = 3
+const GAP = 2
 
-/** Rows refer to their reasons by number, because many rows may have the same long one. */
-export function shownRecord({ isAccepted, rows, runs }: AcceptanceRecord): ShownRecord {
+export function shownRecord(record: AcceptanceRecord): ShownRecord {
+  const { rows, runs } = record
   const reasons = [...new Set(rows.flatMap(({ why }) => why || []))]
-  const cellsOf = ({ requirement, limit, measured, result, why }: RecordRow): Line[] => {
-    const { mark, text, tone } = RESULTS[result]
-    const number = why === '' ? '' : ` (${reasons.indexOf(why) + 1})`
-    return [
-      { text: requirement },
-      { text: limit },
-      { text: measured || '-' },
-      { text: `${mark} ${text}${number}`, tone },
-    ]
-  }
-  const counts = Object.entries(RESULTS).flatMap(([result, { text }]) => {
-    const count = rows.filter((row) => row.result === result).length
-    return count === 0 ? [] : `${count} ${text}`
-  })
+  const titles = titlesOf(runs)
+
+  const isReason = (note: string): boolean => reasons.some((why) => why.includes(note.replace(/ \(stages? .*?\)/, '')))
+  const notes = runs.flatMap((run, at) =>
+    run.notes.filter((note) => !isReason(note)).map((note) => ({ text: `${titles[at]}: ${note}` })),
+  )
+
   return {
-    verdict: {
-      ...(isAccepted
-        ? { word: 'ACCEPTED', mark: '✓', tone: 'good' }
-        : { word: 'NOT ACCEPTED', mark: '✗', tone: 'bad' }),
-      text: rows.length === 0 ? 'no plan has a limit' : `${plural(rows.length, 'row')}: ${counts.join(', ')}`,
-    },
-    table: {
-      title: 'Requirements',
-      columns: ['requirement', 'limit', 'measured', 'result'].map((title) => ({ title, isText: true })),
-      rows: rows.map((row) => ({ cells: cellsOf(row) })),
-      isExact: true,
-    },
-    notes: [
-      ...reasons.map((why, at): Line => ({ text: `(${at + 1}) ${why}`, tone: 'warning' })),
-      ...runs.flatMap(({ name, notes }) =>
-        notes
-          .filter((note) => !reasons.includes(note) && !reasons.includes(note.replace(/ \(stages? .*?\)/, '')))
-          .map((note) => ({ text: `${name}: ${note}` })),
-      ),
-    ],
-    runs: runs.map(({ name, source, verdict, folder, tested }) => ({
-      name: `${name}: ${verdict === null ? 'no results' : inCapitals(verdict)}`,
+    verdict: verdictOf(record),
+    storage: [...new Set(runs.flatMap(({ storage }) => storage))],
+    date: dateOf(runs),
+    table: tableOfRows(record, reasons),
+    curves: runs.flatMap(({ steps }, at) => tablesOfSteps(steps, titles[at] ?? '')),
+    notes: [...reasons.map((why, at): Line => ({ text: `(${at + 1}) ${why}`, tone: 'warning' })), ...notes],
+    runs: runs.map(({ source, verdict, folder, tested }, at) => ({
+      name: `${titles[at]}: ${verdict === null ? 'no results' : inCapitals(verdict)}`,
       tested: [
         ...(source === '' ? [] : [{ title: 'Source', lines: [source] }]),
         ...tested,
@@ -69,13 +50,99 @@ export function shownRecord({ isAccepted, rows, runs }: AcceptanceRecord): Shown
   }
 }
 
+function verdictOf({ isAccepted, rows }: AcceptanceRecord): ShownRecord['verdict'] {
+  const counts = Object.entries(RESULTS).flatMap(([result, { text }]) => {
+    const count = rows.filter((row) => row.result === result).length
+    return count === 0 ? [] : `${count} ${text}`
+  })
+  const text = rows.length === 0 ? 'no plan has a limit' : `${plural(rows.length, 'row')}: ${counts.join(', ')}`
+
+  if (isAccepted) return { word: 'ACCEPTED', mark: '✓', tone: 'good', text }
+  return { word: 'NOT ACCEPTED', mark: '✗', tone: 'bad', text }
+}
+
+/** When the first and the last run began. */
+function dateOf(runs: AcceptanceRecord['runs']): string {
+  const starts = runs.flatMap(({ startedAt }) => startedAt ?? [])
+  if (starts.length === 0) return ''
+
+  const dates = new Set([Math.min(...starts), Math.max(...starts)].map(formatDate))
+  return [...dates].join(' to ')
+}
+
+/** Rows refer to their reasons by number, because many rows may have the same long one. */
+function tableOfRows({ rows, runs }: AcceptanceRecord, reasons: readonly string[]): Table {
+  const isJoined = runs.length > 1
+  const places = placesOf(runs)
+
+  const cellsOf = ({ run, requirement, limit, measured, result, why }: RecordRow): Line[] => {
+    const { mark, text, tone } = RESULTS[result]
+    const number = why === '' ? '' : ` (${reasons.indexOf(why) + 1})`
+    return [
+      { text: requirement },
+      ...(isJoined ? [{ text: places[run] || '-' }] : []),
+      { text: limit },
+      { text: measured || '-' },
+      { text: `${mark} ${text}${number}`, tone },
+    ]
+  }
+
+  const titles = ['requirement', ...(isJoined ? ['target'] : []), 'limit', 'measured', 'result']
+  return {
+    title: 'Requirements',
+    columns: titles.map((title) => ({ title, isText: true })),
+    rows: rows.map((row) => ({ cells: cellsOf(row) })),
+    isExact: true,
+  }
+}
+
+/** One table for each curve, with a column for each figure and for each limit that all steps must meet. */
+function tablesOfSteps(all: readonly RecordStep[], run: string): Table[] {
+  return [...Map.groupBy(all, ({ stage }) => stage)].map(([stage, steps]) => {
+    const metrics = [...new Set(steps.flatMap(({ figures }) => Object.keys(figures)))]
+    const limits = [...new Set(steps.flatMap((step) => step.limits.map(({ limit }) => limit)))]
+
+    const rows = steps.map((step) => ({
+      cells: [
+        { text: step.isChosen ? `${step.step} (best)` : step.step },
+        ...metrics.map((name) => figureCell(step, name)),
+        ...limits.map((limit) => limitCell(step, limit)),
+      ],
+    }))
+    const columns = [
+      { title: 'step', isText: true },
+      ...metrics.map((name) => ({ title: metricOf(name)?.title ?? name })),
+      ...limits.map((title) => ({ title, isText: true })),
+    ]
+    return { title: `${run}: steps of ${stage}`, columns, rows, isExact: true }
+  })
+}
+
+function figureCell({ figures }: RecordStep, metric: string): Line {
+  const value = figures[metric]
+  return { text: value === undefined ? '-' : formatValue(value, metricOf(metric)?.unit ?? 'count') }
+}
+
+function limitCell({ limits }: RecordStep, limit: string): Line {
+  const own = limits.find((one) => one.limit === limit)
+  if (own === undefined) return { text: '-' }
+
+  const { mark, text, tone } = RESULTS[own.result]
+  return { text: `${mark} ${own.measured || text}`, tone }
+}
+
 /** What was tested comes first, so that the rows stand next to the verdict, which the caller prints. */
-export function recordInTerminal({ table, notes, runs }: ShownRecord, look: TableOptions = {}): string {
+export function recordInTerminal(record: ShownRecord, look: TableOptions = {}): string {
+  const { storage, date, table, curves, notes, runs } = record
+  const head = ['Acceptance record', ...storage, date].filter((text) => text !== '').join(' | ')
+
   return joinBlocks([
+    textLines({ text: head }, look),
     ...runs.map(({ name, tested }) => [
       ...textLines({ text: name }, look),
       ...tested.flatMap(({ title, lines }) => textLines({ text: `${title}: ${lines.join('; ')}` }, look, '   ')),
     ]),
+    ...curves.map((curve) => [...textLines({ text: curve.title }, look), ...tableLines(curve, look)]),
     tableLines(wrapped(table, look.width || Infinity), look),
     notes.flatMap((note) => textLines(note, look, '   ')),
   ])
@@ -86,8 +153,11 @@ function wrapped(table: Table, width: number): Table {
   const widths = table.columns.map(({ title }, at) =>
     table.rows.reduce((most, { cells }) => Math.max(most, columnsOf(printable(cells[at]?.text ?? ''))), title.length),
   )
+
+  const margins = INDENT + GAP * (widths.length - 1)
   let most = Math.max(...widths)
-  while (most > 0 && MARGINS + sum(widths, (own) => Math.min(own, most)) > width) most -= 1
+  while (most > 0 && margins + sum(widths, (own) => Math.min(own, most)) > width) most -= 1
+
   const rows = table.rows.flatMap(({ cells }) => {
     const lines = cells.map(({ text }) => wrap(printable(text), most, '', ' '))
     return Array.from({ length: Math.max(...lines.map(({ length }) => length)) }, (_, line) => ({

@@ -1,6 +1,8 @@
 /** What an acceptance record needs besides the checks: what was tested, where, when, and with which versions. Pure. */
 
-import { describeStorage, namesItsDevice, type RunSummary } from '../../results/mod.ts'
+import { transferOf, type WriteMode } from '../../../io/mod.ts'
+import type { StageOutline, StageSummary } from '../../model/mod.ts'
+import type { RunSummary } from '../../results/mod.ts'
 import {
   formatBytes,
   formatDate,
@@ -11,6 +13,7 @@ import {
   withoutZeros,
 } from '../../shared/format.ts'
 import type { ReportData } from '../types.ts'
+import { storageLines } from './storage.ts'
 
 /** Longer lists end with their number, so that the record fits on one sheet. */
 const LINES_MAX = 10
@@ -18,23 +21,8 @@ const NAMES_MAX = 9
 
 /** `origin`: start of the run, UTC, ms; null if no stage began. */
 export function whatWasTested(summary: RunSummary, origin: number | null, seconds: number): ReportData['record'] {
-  const { outline, storage, machines, agents } = summary
-  const loads = outline.stages.flatMap(({ name, iterations }) => {
-    const [first] = iterations
-    if (!first?.description) return []
-    const time = first.expectedSeconds === null ? [] : [`for ${withoutZeros(formatSeconds(first.expectedSeconds))}`]
-    const steps = first.steps.map(({ setting, isTurn }) =>
-      isTurn ? `once for each ${setting}` : `then with other values of ${setting}`,
-    )
-    const commands = (first.actions ?? []).map(
-      (one) => `command "${one.name}" at ${withoutZeros(formatMilliseconds(one.atMs))}`,
-    )
-    return `${name}: ${[first.description, ...time, ...commands, ...steps].join(', ')}`
-  })
-  const described = storage.map((target) =>
-    namesItsDevice(target) ? `${target.uri}, a raw device` : `${target.uri} on ${describeStorage(target)}`,
-  )
-  const others = (outline.targets ?? []).filter((uri) => !storage.some((target) => target.uri === uri))
+  const { outline, machines, agents } = summary
+
   const alike = Map.groupBy(machines, ({ cpu, cores, memoryBytes, system }) =>
     [cpu, plural(cores, 'core'), memoryBytes && formatBytes(memoryBytes), system].filter(Boolean).join(', '),
   )
@@ -42,8 +30,8 @@ export function whatWasTested(summary: RunSummary, origin: number | null, second
     ([text, own]) => `${listed([...new Set(own.map(({ host }) => host))], NAMES_MAX)}: ${text}`,
   )
   const entries = {
-    Load: loads,
-    Storage: [...described, ...others],
+    Load: outline.stages.flatMap((stage) => describeLoad(stage, summary) ?? []),
+    Storage: storageLines(summary),
     Agents: [listed(agents, NAMES_MAX)],
     Hosts: hosts,
     Time: origin === null ? [] : [`${formatDate(origin)} to ${formatDate(origin + 1000 * seconds)}`],
@@ -56,4 +44,40 @@ export function whatWasTested(summary: RunSummary, origin: number | null, second
       lines.length <= LINES_MAX ? lines : [...lines.slice(0, LINES_MAX - 1), `and ${lines.length - LINES_MAX + 1} more`]
     return { title, lines: shown }
   })
+}
+
+/** Null for a stage without a load. */
+function describeLoad({ name, iterations }: StageOutline, { stages }: RunSummary): string | null {
+  const [first] = iterations
+  if (!first?.description) return null
+
+  const sequences = new Set(iterations.map(({ sequence }) => sequence))
+  const agents = stages.filter(({ sequence }) => sequences.has(sequence)).flatMap((one) => one.agents)
+  const writes = new Set(agents.flatMap(describeWrites))
+
+  const time = first.expectedSeconds === null ? [] : [`for ${withoutZeros(formatSeconds(first.expectedSeconds))}`]
+  const commands = (first.actions ?? []).map(
+    (one) => `command "${one.name}" at ${withoutZeros(formatMilliseconds(one.atMs))}`,
+  )
+  const steps = first.steps.map(({ setting, isTurn }) =>
+    isTurn ? `once for each ${setting}` : `then with other values of ${setting}`,
+  )
+
+  return `${name}: ${[first.description, ...writes, ...time, ...commands, ...steps].join(', ')}`
+}
+
+const SYNCS: Readonly<Record<WriteMode['sync'], string>> = {
+  each: 'with a sync after each',
+  later: 'with a later sync',
+  never: 'without a sync',
+}
+
+/** Formats 4 and 5 don't tell direct writes from synced ones. */
+const FORMER_SYNCS = { each: 'synced or direct writes', some: 'writes with some syncs', none: 'writes without a sync' }
+
+function describeWrites({ reach, ops }: StageSummary['agents'][number]): string[] {
+  if (reach?.on !== 'files' || !ops.some(({ op }) => transferOf(op) === 'put')) return []
+  if (reach.writes === undefined) return [FORMER_SYNCS[reach.syncs]]
+
+  return reach.writes.map(({ isDirect, sync }) => `${isDirect ? 'direct' : 'buffered'} writes ${SYNCS[sync]}`)
 }

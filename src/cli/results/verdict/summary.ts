@@ -6,6 +6,7 @@ import {
   countsInTotals,
   type EndpointTotals,
   type OpStats,
+  reachSchema,
   type StageResult,
   summarizeTimes,
 } from '../../../io/mod.ts'
@@ -300,7 +301,7 @@ function agentOf(
     exitCode: result.exitCode,
     cpu: { ...result.cpu },
     ...(result.room && { room: result.room }),
-    ...(result.reach && { reach: { ...result.reach, fileSystems: [...result.reach.fileSystems] } }),
+    ...(result.reach && { reach: reachSchema.parse(result.reach) }),
     ...(result.network && { network: result.network }),
     ...(result.nfs && { nfs: result.nfs }),
     ...(result.endpoints && { endpoints: result.endpoints.map(endpointOf) }),

@@ -16,7 +16,7 @@ import { findHollowFile } from './holes.ts'
 import type { MissingMounts } from './missing-mounts.ts'
 import { measureTraffic } from './traffic.ts'
 
-export interface LoadPath extends Pick<Reach, 'reads' | 'syncs'> {
+export interface LoadPath extends Pick<Reach, 'reads' | 'syncs' | 'writes'> {
   /** The folders and devices that the stage uses. */
   readonly uris: readonly string[]
   /** Default: what `uris` say. */
@@ -51,7 +51,9 @@ export function watchReach(load: LoadPath, mounts: MissingMounts): ReachWatch {
   const missingMount = mounts.signFor(paths)
   const on =
     load.on ?? (['files', 'objects'] as const).find((kind) => uris.some((uri) => kindOf(uri) === kind)) ?? 'nothing'
-  const reach: Reach = { on, reads, syncs, fileSystems, inMemory, missingMount, hollowFile: null }
+  const modes = new Map(load.writes?.map((mode) => [`${mode.isDirect} ${mode.sync}`, mode]))
+  const writes = on === 'files' && modes.size > 0 && { writes: [...modes.values()] }
+  const reach: Reach = { on, reads, syncs, ...writes, fileSystems, inMemory, missingMount, hollowFile: null }
   // The program behind a FUSE mount may report any number of blocks.
   const showsHoles = inMemory === null && !fileSystems.some((name) => name.startsWith('fuse'))
   // After a failure the mount may hang, and after Ctrl-C nobody wants to wait.

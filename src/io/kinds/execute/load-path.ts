@@ -7,7 +7,7 @@ import type { Listing } from '../../lanes/jobs.ts'
 import { isOnRawDevice, placesOf } from '../../shared/objects/glob.ts'
 import { numberAt } from '../../shared/objects/selection.ts'
 import { transferOf } from '../../shared/operations.ts'
-import { CACHEABLE_OPS } from '../../shared/results/evidence.ts'
+import { CACHEABLE_OPS, type WriteMode } from '../../shared/results/evidence.ts'
 import { localPath, supports } from '../../shared/schemes.ts'
 import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
 
@@ -25,11 +25,17 @@ export function loadPathOf(work: ExecuteWork, plan: SourcePlan | null, listings:
     uris: work.ops.flatMap(placesOf),
     reads: !readers.some(isBuffered) ? 'direct' : work.dropsCache === true ? 'dropped' : 'cached',
     syncs: !hasSyncs ? 'none' : writes.every(isSynced) ? 'each' : 'some',
+    writes: writes.map((op) => ({ isDirect: !isBuffered(op), sync: syncOf(op, work) })),
     samples:
       plan === null || work.ops.some(isOnRawDevice)
         ? []
         : samplesOf(work, plan, listings).flatMap((uri) => localPath(uri) ?? []),
   }
+}
+
+function syncOf({ syncs }: WorkloadOp, { syncsScripted }: ExecuteWork): WriteMode['sync'] {
+  if (syncs === true || syncsScripted === true) return 'each'
+  return syncs === 'end' ? 'later' : 'never'
 }
 
 /** Up to SAMPLES_MAX numbers below `count`, evenly spread. */

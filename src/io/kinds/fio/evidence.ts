@@ -8,6 +8,7 @@ import { type LoadPath, type ReachWatch, SAMPLES_MAX, watchReach } from '../../e
 import { busyPercent, cpuLimits, withWait } from '../../engine/meters/warnings.ts'
 import { orElse } from '../../shared/errors.ts'
 import { diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import type { WriteMode } from '../../shared/results/evidence.ts'
 import type { OpStats, Reach, StageResult } from '../../shared/types.ts'
 import type { PlacedJob } from './check-job.ts'
 import { isOn, type JobSection, optionOf, writes } from './job-file.ts'
@@ -28,6 +29,7 @@ export function watchJob(job: PlacedJob, isDropped: boolean, mounts: MissingMoun
     uris: placesOf(job).map((place) => `file://${place}`),
     reads: readers.every(isDirect) ? 'direct' : isDropped ? 'dropped' : 'cached',
     syncs: syncsOf(sections.filter(writes)),
+    writes: sections.filter(writes).map(writeModeOf),
     samples: [...new Set(readers.flatMap(({ files }) => files.slice(0, SAMPLES_MAX)))].slice(0, 4 * SAMPLES_MAX),
   }
   const reach = watchReach(load, mounts)
@@ -44,14 +46,20 @@ export function watchJob(job: PlacedJob, isDropped: boolean, mounts: MissingMoun
 
 const isDirect = (section: JobSection): boolean => isOn(section, 'direct') || optionOf(section, 'buffered') === '0'
 
+function writeModeOf(section: JobSection): WriteMode {
+  return { isDirect: isDirect(section), sync: syncOf(section) }
+}
+
+function syncOf(section: JobSection): WriteMode['sync'] {
+  if (isOn(section, 'sync') && optionOf(section, 'sync') !== 'none') return 'each'
+  if (['fsync', 'fdatasync'].some((name) => optionOf(section, name) === '1')) return 'each'
+  return ['fsync', 'fdatasync', 'end_fsync', 'fsync_on_close'].some((name) => isOn(section, name)) ? 'later' : 'never'
+}
+
 export function syncsOf(writers: readonly JobSection[]): Reach['syncs'] {
-  const each = (one: JobSection): boolean =>
-    isDirect(one) ||
-    (isOn(one, 'sync') && optionOf(one, 'sync') !== 'none') ||
-    ['fsync', 'fdatasync'].some((name) => optionOf(one, name) === '1')
-  const some = (one: JobSection): boolean =>
-    each(one) || ['fsync', 'fdatasync', 'end_fsync', 'fsync_on_close'].some((name) => isOn(one, name))
-  return !writers.some(some) ? 'none' : writers.every(each) ? 'each' : 'some'
+  const modes = writers.map(writeModeOf)
+  if (modes.every((mode) => !mode.isDirect && mode.sync === 'never')) return 'none'
+  return modes.every((mode) => mode.isDirect || mode.sync === 'each') ? 'each' : 'some'
 }
 
 /** If every section has reached a fixed rate: the longest latency in ms, because fio doesn't say how late operations began. */

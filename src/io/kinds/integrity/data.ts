@@ -256,6 +256,7 @@ export const integrityDiagnostics = {
   INTEGRITY_RATE_MISSED: {
     severity: 'warning',
     breaks: ['rate_reached'],
+    direction: 'none',
     verdict: 'passed',
     tells: 'slow',
     text: 'Only {reached} of {planned} ops/s were reached. The latencies include the wait for a free lane',

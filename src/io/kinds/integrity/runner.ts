@@ -192,6 +192,9 @@ class IntegrityStages {
       uris: work.bases.map(withoutDeviceSlash),
       reads: 'direct',
       syncs: work.syncs ? 'each' : 'none',
+      writes: [
+        { isDirect: work.bases.every((base) => base.startsWith('direct://')), sync: work.syncs ? 'each' : 'never' },
+      ],
     } as const
     const watched = work.phase === 'load' ? await armReach(path, this.#runtime.mounts) : null
     const perform = async (options: RunOptions, startedAt: number): Promise<StageResult> => {

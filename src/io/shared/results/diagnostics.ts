@@ -5,6 +5,12 @@
 
 import { KIND_DIAGNOSTICS } from '../../kinds/data.ts'
 
+/**
+ * How a figure may differ from what the storage can do. `better`: a cache answered, for example. `worse`: the client was busy.
+ * `none`: there is no evidence of a difference, as when counters are missing.
+ */
+export type Direction = 'better' | 'worse' | 'either' | 'none'
+
 export interface DiagnosticRule {
   readonly severity: 'error' | 'warning' | 'note'
   /** `{name}` stands for a value, `{name:}` for "1,000", and `{name:lane}` for "1 lane" or "3 lanes". */
@@ -18,6 +24,8 @@ export interface DiagnosticRule {
   readonly doubts?: readonly string[]
   /** Its weight in the verdict, as a cause of those checks. Default: what the table of checks says. */
   readonly verdict?: 'passed' | 'doubtful' | 'unfinished' | 'failed'
+  /** What it means for an acceptance record. Default: `either`. A row that leaves the verdict `passed` must say it. */
+  readonly direction?: Direction
   /** Something other than the storage limited the speed. */
   readonly isLimit?: true
   /** This check decides whether it matters, and then says it in its own words. */
@@ -37,6 +45,8 @@ export const IO_DIAGNOSTICS = {
   STALLED: {
     ...missing,
     breaks: ['client_had_room'],
+    // The storage could rest meanwhile.
+    direction: 'either',
     text: 'This agent was stalled for {seconds} s (suspended or starved of CPU)',
   },
   RATE_NOT_REACHED: { ...belowRate, text: 'Only {reached} of {planned} ops/s were reached' },
@@ -95,6 +105,7 @@ export const IO_DIAGNOSTICS = {
   CACHE_NOT_DROPPED: {
     ...missing,
     doubts: ['reached_storage'],
+    direction: 'better',
     verdict: 'doubtful',
     text: 'Cached files were not dropped, so reads may come from memory: {reason}',
   },
@@ -200,6 +211,7 @@ export const IO_DIAGNOSTICS = {
   NO_MORE_THREADS: {
     ...limit,
     doubts: ['client_had_room'],
+    direction: 'worse',
     verdict: 'doubtful',
     text: 'The agent could start no more threads, so {count:operation} held up other lanes, whose latencies include this',
     advice: 'Allow one thread for each lane (ulimit -u, TasksMax, or the PID limit of the pod)',

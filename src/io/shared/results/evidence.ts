@@ -44,6 +44,9 @@ const folder = text(5000)
  */
 const missingMount = z.object({ sign: z.enum(['fstab', 'created', 'empty']), folder, mountPoint: folder })
 
+/** `sync`: after `each` write, or `later`, such as at the end. Direct I/O without a sync may end in the cache of the device. */
+const writeMode = z.object({ isDirect: z.boolean(), sync: z.enum(['each', 'later', 'never']) })
+
 export const reachSchema = z.object({
   /** `files` if any target is on a file system. `nothing`: null://. */
   on: z.enum(['files', 'objects', 'nothing']),
@@ -54,6 +57,8 @@ export const reachSchema = z.object({
   reads: z.enum(['direct', 'dropped', 'cached']),
   /** `each` write must reach the device before it ends, or only `some`, as with a sync at the end. */
   syncs: z.enum(['each', 'some', 'none']),
+  /** The different ways in which the load writes to files. Missing if it doesn't, and before format 6. */
+  writes: z.array(writeMode).max(6).exactOptional(),
   /** Of the files. Empty if the system doesn't say. */
   fileSystems: z.array(text(100)).max(8),
   /** A target whose file system or device is in memory. */
@@ -92,4 +97,5 @@ export interface NameRequests extends Data<typeof requestsSchema> {}
 export interface CpuRoom extends Data<typeof roomSchema> {}
 /** How the load of an agent goes to the storage, and what is in its way. */
 export interface Reach extends Data<typeof reachSchema> {}
+export interface WriteMode extends Data<typeof writeMode> {}
 export interface MissingMount extends Data<typeof missingMount> {}

@@ -1,0 +1,34 @@
+/** Names that tell the runs of a record apart: one plan may have run on two volumes, on two hosts, or twice. Pure. */
+
+import { listed } from '../../shared/format.ts'
+import type { RunInRecord } from './types.ts'
+
+/** Equal names get details in brackets: each detail in turn, if it differs between them. `at`: the position of a name. */
+export function madeDistinct(names: readonly string[], ...details: readonly ((at: number) => string)[]): string[] {
+  const distinct = [...names]
+
+  for (const detailAt of details) {
+    for (const namesakes of Map.groupBy(distinct.keys(), (at) => distinct[at]).values()) {
+      if (new Set(namesakes.map(detailAt)).size === 1) continue
+      for (const at of namesakes) distinct[at] += ` (${detailAt(at)})`
+    }
+  }
+
+  return distinct
+}
+
+/** "etcd", and among several runs "etcd on /var/lib/etcd (node2)". */
+export function titlesOf(runs: readonly RunInRecord[]): string[] {
+  const places = placesOf(runs)
+  return runs.map(({ name }, at) => (runs.length === 1 || places[at] === '' ? name : `${name} on ${places[at]}`))
+}
+
+/** The target of each run. It has its hosts or its number if another run has the same name and target. */
+export function placesOf(runs: readonly RunInRecord[]): string[] {
+  const withNames = madeDistinct(
+    runs.map(({ name, target }) => `${name} ${target}`),
+    (at) => listed(runs[at]?.hosts ?? []) || 'no host',
+    (at) => `run ${at + 1}`,
+  )
+  return runs.map(({ name }, at) => withNames[at]?.slice(name.length).trim() ?? '')
+}

@@ -1,0 +1,190 @@
+/**
+ * Judges one run for an acceptance record. Each limit and promise begins with the result of its check, which doubts may then change:
+ *
+ *   the figure may be          met                  missed
+ *   better than the storage    unchecked            broken
+ *   worse than the storage     held, with a note    broken, with a note
+ *   either                     unchecked            broken, with a note
+ *
+ * Pure. src/cli/report/record puts the result into words.
+ */
+
+import {
+  type AnswerPoint,
+  type Check,
+  type Claim,
+  checkResultSchema,
+  claim,
+  isCurve,
+  isExpectation,
+  type MetricExpectation,
+  type RunSummary,
+  type StageOutline,
+  type StageSummary,
+  verdictOf,
+} from '../../model/mod.ts'
+import { doubtAboutWrites } from './buffered-writes.ts'
+import { type DirectedDoubt, doubtOf, doubtsAbout, doubtsIn, spoilsRun } from './doubts.ts'
+import { type Requirement, requirementsOf } from './requirements.ts'
+import { appliesToEachStep, checkOfStep, isAbout, isSearch, type MeasuredPoint, pointsOf } from './steps.ts'
+
+export interface Judged {
+  readonly result: Check['result']
+  /** It has the figure. Undefined if the run has no result for the requirement. */
+  readonly check: Check | undefined
+  /** Why a limit that was met is unchecked, or else the note of its row. */
+  readonly doubts: readonly Claim[]
+}
+
+export interface JudgedRow extends Requirement, Omit<Judged, 'result'> {
+  readonly result: Judged['result'] | 'not_run'
+}
+
+export interface JudgedStep {
+  readonly point: AnswerPoint
+  /** The limits that apply to each step, by the names of their checks. None in a search. */
+  readonly limits: ReadonlyMap<string, Judged>
+}
+
+export interface JudgedStage {
+  readonly stage: StageOutline
+  readonly rows: readonly JudgedRow[]
+  /** Empty unless the stage is a curve. */
+  readonly steps: readonly JudgedStep[]
+}
+
+export interface JudgedRun {
+  readonly stages: readonly JudgedStage[]
+  /** The doubts that prevent its acceptance, whatever its rows say. */
+  readonly objections: readonly Claim[]
+  /** It can be accepted if all its rows held. */
+  readonly isSound: boolean
+}
+
+/** What a run knows about one stage. */
+interface StageFacts {
+  readonly stage: StageOutline
+  readonly iterations: readonly StageSummary[]
+  readonly points: readonly MeasuredPoint[]
+  readonly checks: readonly Check[]
+  readonly doubts: readonly DirectedDoubt[]
+}
+
+export function judgeRun(run: RunSummary): JudgedRun {
+  const stages = run.outline.stages.map((stage) => factsOf(stage, run))
+
+  const otherChecks = run.checks.filter((check) => !stages.some(({ checks }) => checks.includes(check)))
+  const doubts = [...stages.flatMap((one) => one.doubts), ...doubtsIn(otherChecks, run.stages, [])]
+  const objections = doubts.filter(spoilsRun).map(({ cause }) => cause)
+
+  // Only doubts that are known can be weighed.
+  const isOnlyDoubtful = run.verdict === 'doubtful' && verdictOf(run.checks) === 'doubtful'
+  const isSound = (run.verdict === 'passed' || isOnlyDoubtful) && objections.length === 0
+
+  return { stages: stages.map(judgeStage), objections, isSound }
+}
+
+function factsOf(stage: StageOutline, run: RunSummary): StageFacts {
+  const sequences = new Set(stage.iterations.map(({ sequence }) => sequence))
+  const iterations = run.stages.filter(({ sequence }) => sequences.has(sequence))
+  const checks = run.checks.filter((check) => check.stage === stage.name)
+  const doubts = doubtsIn(checks, iterations, stage.limits ?? stage.expect)
+
+  return { stage, iterations, points: pointsOf(stage, iterations, run), checks, doubts }
+}
+
+function judgeStage(facts: StageFacts): JudgedStage {
+  const { stage, points, checks } = facts
+  const requirements = requirementsOf(stage, checks)
+
+  const ofSteps = isSearch(stage, points) ? [] : requirements
+  const steps = points.filter((point) => isCurve(point.steps)).map((point) => judgeStep(point, ofSteps, facts))
+
+  return { stage, steps, rows: requirements.map((one) => judgeRow(one, steps, facts)) }
+}
+
+function judgeStep(point: MeasuredPoint, requirements: readonly Requirement[], facts: StageFacts): JudgedStep {
+  const limits = new Map<string, Judged>()
+
+  for (const { name, limit } of requirements) {
+    if (limit === null || !appliesToEachStep(limit) || !isAbout(limit, point)) continue
+
+    const check = checkOfStep(facts.stage, limit, point)
+    limits.set(name, weigh(check, doubtsAboutLimit(limit, point.results, facts)))
+  }
+
+  return { point, limits }
+}
+
+function judgeRow(requirement: Requirement, steps: readonly JudgedStep[], facts: StageFacts): JudgedRow {
+  const { name, limit } = requirement
+
+  // Stages can share a name. Their worst check counts then.
+  const checks = facts.checks.filter((one) => one.name === name)
+  const check = checks.find(({ result }) => result !== 'held') ?? checks[0]
+
+  // A rate that an abort has cut short says nothing, but lost data does.
+  const hasRun = facts.iterations.some(({ outcome }) => outcome !== 'aborted')
+  const isBrokenPromise = check?.result === 'broken' && !isExpectation(check)
+  if (!hasRun && !isBrokenPromise) return { ...requirement, result: 'not_run', check: undefined, doubts: [] }
+
+  const own =
+    limit === null ? doubtsAboutPromise(checks, facts) : doubtsAboutLimit(limit, iterationsBehind(limit, facts), facts)
+  const ofAnswer = weigh(check, [...own, ...facts.doubts.filter(spoilsRun)])
+  const ofSteps = steps.flatMap(({ limits }) => limits.get(name) ?? [])
+
+  return { ...requirement, ...ofSteps.reduce(worseOf, ofAnswer) }
+}
+
+/** The table at the top of this file. */
+function weigh(check: Check | undefined, doubts: readonly DirectedDoubt[]): Judged {
+  const causesExcept = (left: DirectedDoubt['direction']): Claim[] =>
+    doubts.filter(({ direction }) => direction !== left).map(({ cause }) => cause)
+
+  if (check?.result === 'broken') return { result: 'broken', check, doubts: causesExcept('better') }
+
+  const against = causesExcept('worse')
+  if (check?.result !== 'held' || against.length > 0) return { result: 'unchecked', check, doubts: against }
+
+  return { result: 'held', check, doubts: doubts.map(({ cause }) => cause) }
+}
+
+/** For latencies and errors: the worse result, or else the higher value with the doubts of both. */
+function worseOf(a: Judged, b: Judged): Judged {
+  const rankOf = (result: Check['result'] = 'unchecked'): number => checkResultSchema.options.indexOf(result)
+  if (a.result !== b.result) return rankOf(a.result) > rankOf(b.result) ? a : b
+
+  // A check that is unchecked by itself has its own reason, which must not be lost.
+  const excess = rankOf(b.check?.result) - rankOf(a.check?.result) || (b.check?.value ?? 0) - (a.check?.value ?? 0)
+  return { ...(excess > 0 ? b : a), doubts: [...a.doubts, ...b.doubts] }
+}
+
+/** The iterations that the run's check of this limit is made from. */
+function iterationsBehind(limit: MetricExpectation, { points, iterations }: StageFacts): readonly StageSummary[] {
+  // It compares all steps.
+  if (limit.metric === 'efficiency') return iterations
+
+  const chosen = points.filter((point) => point.isChosen && isAbout(limit, point))
+  return chosen.length === 0 ? iterations : chosen.flatMap(({ results }) => results)
+}
+
+/** A doubt touches all operations of its iteration: if a cache answers the reads, the writes have the storage to themselves. */
+function doubtsAboutLimit(
+  limit: MetricExpectation,
+  judged: readonly StageSummary[],
+  { doubts }: StageFacts,
+): DirectedDoubt[] {
+  const ofWrites = judged.flatMap((iteration) => {
+    const cause = doubtAboutWrites(iteration, limit)
+    return cause === null ? [] : [doubtOf(cause, [iteration])]
+  })
+  return doubtsAbout(limit, judged, [...doubts, ...ofWrites])
+}
+
+function doubtsAboutPromise(checks: readonly Check[], { iterations, doubts }: StageFacts): DirectedDoubt[] {
+  // Within one mount, the kernel keeps a promise whatever the storage does. So such a test can only break it.
+  const causes = checks.flatMap((check) => check.causes)
+  const isWithinOneMount = causes.some(({ values }) => values.way === 'mount' && values.across === 0)
+
+  return isWithinOneMount ? [doubtOf(claim('WITHIN_ONE_MOUNT', {}), iterations)] : doubtsAbout(null, iterations, doubts)
+}

@@ -1,0 +1,54 @@
+/** A run judges a curve at its best step. A contract that lists steps means each of them. Pure. */
+
+import {
+  type AnswerPoint,
+  type Check,
+  isCurve,
+  joinClaims,
+  type MetricExpectation,
+  metricOf,
+  type RunSummary,
+  readingIn,
+  type StageOutline,
+  type StageSummary,
+} from '../../model/mod.ts'
+import { type Chosen, judgeExpectations } from '../checks/expectations.ts'
+
+/** A point of a stage's answer, with its iterations. */
+export type MeasuredPoint = AnswerPoint & Chosen
+
+/** Without the rounds that only come before the runs. `iterations`: those of the stage. */
+export function pointsOf(stage: StageOutline, iterations: readonly StageSummary[], run: RunSummary): MeasuredPoint[] {
+  const answering = new Set(stage.iterations.filter(({ role }) => role === 'answer').map(({ sequence }) => sequence))
+  const among = (sequences: readonly number[]): StageSummary[] =>
+    iterations.filter(({ sequence }) => sequences.includes(sequence))
+
+  return run.answers
+    .flatMap(({ points }) => points)
+    .filter(({ sequences }) => sequences.some((one) => answering.has(one)))
+    .map((point) => ({ ...point, results: among(point.counted), all: among(point.sequences) }))
+}
+
+/** A search overloads the storage on purpose. Older outlines lack `mayStopEarly`, but their steps say why later ones were left out. */
+export function isSearch(stage: StageOutline, points: readonly MeasuredPoint[]): boolean {
+  if (stage.limit !== undefined || stage.mayStopEarly === true) return true
+  return points.some(({ steps, ended }) => isCurve(steps) && ended !== '')
+}
+
+/** Limits on latency and errors. Nobody expects the full rate from one lane. */
+export function appliesToEachStep({ metric, side }: MetricExpectation): boolean {
+  return side === 'below' && (metric === 'errors' || metricOf(metric)?.unit === 'us')
+}
+
+/** False for a limit on gets at a step or in a part that has only puts. */
+export function isAbout({ op }: MetricExpectation, { metrics, isWhole }: MeasuredPoint): boolean {
+  if (op === null || !isWhole || metrics.length === 0) return true
+  return readingIn(metrics, 'errors', op) !== undefined
+}
+
+export function checkOfStep(stage: StageOutline, limit: MetricExpectation, step: MeasuredPoint): Check | undefined {
+  // Missing iterations and agents are doubts of the whole stage already.
+  const gaps = { lacking: [], excusedIn: ({ members }: StageSummary) => members }
+  const claims = judgeExpectations([limit], [step], gaps).map(({ claim }) => claim)
+  return joinClaims(stage.name, claims)[0]
+}
