@@ -9,5 +9,6 @@ barrier: { type: majority } # go on if a host dies with the storage
 stages:
   - type: consistency
     duration: 10s
+    max_duration: 1m # go on while a promise lacks rounds
     during: [{ at: 4s, name: flush, command: sync, args: [--file-system, /tmp/paceline/consistency] }]
   - { type: cleanup }

@@ -138,7 +138,7 @@ it('there are no import cycles, not even of types', () => {
 
 /** `plan` for src/cli/plan/yaml.ts. The findings and data of kinds count as the layer that they extend. */
 function subfolderOf({ name }: { readonly name: string }): string {
-  if (/^src\/cli\/kinds\/([\w-]+\/)?(findings|known-limits)\.ts$/.test(name)) return 'model'
+  if (/^src\/cli\/kinds\/([\w-]+\/)?(findings(\/[\w-]+)?|known-limits)\.ts$/.test(name)) return 'model'
   if (/^src\/io\/kinds\/([\w-]+\/)?data\.ts$/.test(name)) return 'shared'
   return name.split('/')[2] ?? ''
 }

@@ -19,14 +19,23 @@ export { samplesMax } from './engine/meters/samples.ts'
 export { deviceTopic } from './engine/plan-devices.ts'
 export {
   type ConsistencyWork,
-  keyOfWay,
   PROMISES,
   type PromiseName,
   promisesOn,
   type Report,
+  ROUND_KINDS,
+  type RoundKind,
   type Tally,
   type Way,
 } from './kinds/consistency/data.ts'
+export {
+  addKindCounts,
+  countedRounds,
+  countWays,
+  ROUNDS_NEEDED,
+  roundKindsOf,
+  waysApart,
+} from './kinds/consistency/enough-rounds.ts'
 export { consistencyFolder } from './kinds/consistency/runner.ts'
 export { describeFolder, workingFolder } from './kinds/fio/folder.ts'
 export { jobAmounts, jobDevices, jobFileWrites, jobLeaves } from './kinds/fio/groups.ts'
@@ -75,7 +84,7 @@ export { checkResult } from './shared/results/result-codec.ts'
 export { resultSchema } from './shared/results/result-schema.ts'
 export type { Data } from './shared/results/result-values.ts'
 export type { SoFar, ToldSample } from './shared/results/so-far.ts'
-export { PAUSE_MS_MIN, type Pause, pauseSchema, type Span } from './shared/results/spans.ts'
+export { HUNG_MS_MIN, PAUSE_MS_MIN, type Pause, pauseSchema, type Span } from './shared/results/spans.ts'
 export { timedIn } from './shared/results/stats.ts'
 export { USUAL_TIMES } from './shared/results/usual-time.ts'
 export {

@@ -144,7 +144,7 @@ stages: [{ name: first, type: integrity, duration: 60s, objects: 8, concurrency:
 
   it('checks a claim', async () => {
     const flags = ['--kubernetes', '--namespace', 'bench', ...FITTING, '--claim', 'data', '--agents', '2']
-    await endsWith(lab.start('', [lab.executable, 'check', '/mnt/bench', ...flags, '--duration', '3s']), 0)
+    await endsWith(lab.start('', [lab.executable, 'check', '/mnt/bench', ...flags, '--duration', '10s']), 0)
     expect(lab.summary().checks).toContainEqual(expect.objectContaining({ name: 'flock', result: 'held' }))
     expect(readdirSync(shared).filter((name) => name.startsWith('paceline-check'))).toEqual([])
   })

@@ -13,8 +13,8 @@ function answersOf({ summary }: Ran, name: string): string[] {
 
 describe.skipIf(noNfsLab !== null)('NFS', { timeout: 300_000 }, () => {
   let lab: NfsLab
-  const check = (promises: string, duration: string): Promise<Ran> =>
-    lab.run('check', '/mnt/1', '/mnt/2', '--agents', '2', '--promises', promises, '--duration', duration)
+  const check = (promises: string, ...flags: string[]): Promise<Ran> =>
+    lab.run('check', '/mnt/1', '/mnt/2', '--agents', '2', '--promises', promises, ...flags)
 
   /** The server loses its power after it has acknowledged some writes. The sync before that saves the stage's folder. */
   const failover = async (exported: 'sync' | 'async'): Promise<Ran> => {
@@ -41,7 +41,7 @@ stages:
   afterAll(async () => await lab?.down())
 
   it('check finds the limits of a default mount, and that its locks hold', async () => {
-    const ran = await check('append,read_after_write,flock', '20s')
+    const ran = await check('append,read_after_write,flock')
     expect(answersOf(ran, 'append'), ran.output).toEqual(['broken NFS_APPEND'])
     expect(answersOf(ran, 'read_after_write'), ran.output).toEqual(['broken NFS_CACHED_MISS'])
     expect(answersOf(ran, 'flock'), ran.output).toEqual(['held PROMISE_HELD'])
@@ -50,7 +50,7 @@ stages:
 
   it('check names nolock as the cause of broken locks', async () => {
     await lab.do('mount', 'vers=3,nolock')
-    const ran = await check('flock,range_lock', '8s')
+    const ran = await check('flock,range_lock', '--duration', '8s')
     expect(answersOf(ran, 'flock'), ran.output).toEqual(['broken NFS_LOCAL_FLOCK'])
     expect(answersOf(ran, 'range_lock'), ran.output).toEqual(['broken NFS_LOCAL_RANGE_LOCK'])
     expect(ran.output).toContain('The mount option nolock')

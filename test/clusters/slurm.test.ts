@@ -74,7 +74,7 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
   })
 
   it('checks a folder', async () => {
-    const flags = ['--slurm', '--nodes', '2', '--duration', '3s']
+    const flags = ['--slurm', '--nodes', '2', '--duration', '10s']
     await endsWith(lab.start('', [lab.executable, 'check', lab.folder, ...flags]), 0)
     expect(lab.summary().checks).toContainEqual(expect.objectContaining({ name: 'flock', result: 'held' }))
     expect(readdirSync(lab.folder).filter((name) => name.startsWith('paceline-check'))).toEqual([])

@@ -162,7 +162,7 @@ it('the bundle of this program runs a plan with peers and threads', async () => 
     const stages = [
       { type: 'execute', duration: '500ms', workload: [{ op: 'put', path: 'x', size: '4KiB' }] },
       { type: 'integrity', duration: '500ms', objects: 2, settle: '100ms' },
-      { type: 'consistency', duration: '500ms' },
+      { type: 'consistency', duration: '500ms', max_duration: '30s', promises: ['delete_stays'] },
     ]
     await writeFile(plan, JSON.stringify({ target: `file://${out}/`, io_rate: 100, concurrency: 1, stages }))
     const words = ['run', plan, '--agents', '2', '--out', path.join(out, 'results'), '--json']

@@ -10,15 +10,14 @@ import { expectPassed } from './outputs.ts'
 
 const namesIn = ({ folder }: Cluster, name: string) => readdirSync(path.join(folder, name), { recursive: true })
 
-it('two ways to one local folder break no promise', async () => {
+it('two ways to one local folder hold every promise', { timeout: 120_000 }, async () => {
   await using cluster = await Cluster.create()
   writeFileSync(path.join(cluster.folder, 'data/mine'), 'data')
   symlinkSync('data', path.join(cluster.folder, 'link'))
-  const program = cluster.command(['check', 'data', 'link', '--duration', '10s', '--json'])
+  const program = cluster.command(['check', 'data', 'link', '--json'])
   expect((await program.ended).code, program.stderr).toBe(0)
   const { agents, checks, verdict, stages }: RunSummary = JSON.parse(program.stdout).summary
-  // On a busy machine, some races have no contested round in so short a time.
-  const fine = checks.filter(({ result, text }) => result === 'held' || text.includes('no round was contested'))
+  const fine = checks.filter(({ result }) => result === 'held')
   expectPassed({ verdict, checks, stages })
   expect(agents).toHaveLength(3)
   expect(fine.map(({ name }) => name)).toEqual(expect.arrayContaining(promisesOn('files')))

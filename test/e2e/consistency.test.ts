@@ -79,7 +79,7 @@ async function check([target, other]: readonly string[], stage: object, keys: ob
  * Returns the exit code of the first stage, and each promise from its last one.
  */
 async function expectResults(ways: readonly string[], wanted: Record<string, string>, keys: object = {}) {
-  const first = await check(ways, { duration: '2s', promises: Object.keys(wanted) }, keys)
+  const first = await check(ways, { duration: '2s', max_duration: '40s', promises: Object.keys(wanted) }, keys)
   const results = { ...first.results }
   const tested = [...first.promises]
   for (const duration of ['8s', '25s']) {
@@ -197,7 +197,7 @@ async function killWithLock(pid: number): Promise<void> {
 
 it('an agent that is killed while it holds a lock raises no alarm, and the others finish', async () => {
   const locks = ['flock', 'range_lock']
-  const checked = check([`file://${folder('kill')}/`], { duration: '4s', promises: locks })
+  const checked = check([`file://${folder('kill')}/`], { duration: '4s', max_duration: '40s', promises: locks })
   await killWithLock(cluster.peers.get('c')?.process.pid ?? Number.NaN)
   const { results } = await checked
   expect({ results, living: cluster.living() }).toEqual({ results: all(locks, 'held'), living: ['a', 'b'] })

@@ -139,7 +139,7 @@ describe.skipIf(skipped !== null)('run --hosts', { timeout: RUNS_MS }, () => {
     const apart = ['h1', 'h2'].map((host) => path.join(set.folder, 'temp', host, 'apart'))
     for (const folder of [shared, ...apart]) mkdirSync(folder)
     const check = (folder: string, hosts: string) =>
-      set.start([executable], ['check', folder, '--hosts', hosts, '--duration', '3s']).ended
+      set.start([executable], ['check', folder, '--hosts', hosts, '--duration', '8s']).ended
     const good = await check('/root/shared', 'h4,h5')
     expect(good.code, good.text).toBe(0)
     expect(summaryOf(good.text).checks).toContainEqual(expect.objectContaining({ name: 'flock', result: 'held' }))

@@ -310,10 +310,15 @@ export function planOf(history: History): string {
   ]
   const expect = Object.entries(limits).map(([name, ms]) => [name, `${ms}ms`])
   const entries = { get: { op: 'get', path: 'old/*' }, put: { op: 'put', path: 'new/', object_size: 1024 } }
+  // A promise needs more rounds than these short stages play. Extra time would change a story that lasts until their end.
+  const endsCalmly = runs.every(
+    ({ faults, commandMs }) =>
+      Math.max((commandAtMs ?? 0) + commandMs, ...faults.map(({ untilMs }) => untilMs)) < history.durationMs,
+  )
   const own = {
     execute: { concurrency: lanes, workload: history.ops.map((op) => entries[op]) },
     integrity: { concurrency: lanes, objects: Math.max(10, 2 * lanes), size: 512, settle: '1s' },
-    consistency: { promises: history.promises },
+    consistency: { promises: history.promises, ...(endsCalmly && { max_duration: '2m' }) },
   }
   const test = {
     name: 'test',

@@ -66,7 +66,11 @@ export const check = command({
   options: {
     target: flag('TARGET', place),
     other: optional('TARGET', place),
-    duration: flag('TIME', runTime.prefault('25s'), 'how long all promises together are tested (default: 25s)'),
+    duration: optional(
+      'TIME',
+      runTime,
+      'how long all promises together are tested (default: 25s, and up to 60s while a promise lacks rounds)',
+    ),
     promises: optional(
       'LIST',
       path

@@ -2,10 +2,9 @@
 
 import { isRemote } from '../../io/mod.ts'
 import type { Options } from '../arguments/command-table.ts'
-import { planOfCheck, promiseFault } from '../kinds/mod.ts'
+import { planOfCheck, promiseFault, timeOfCheck } from '../kinds/mod.ts'
 import { launchInOwnFolder, ownFolderIn } from '../launch/own-folder.ts'
 import { PacelineError } from '../shared/errors.ts'
-import { formatSeconds, withoutZeros } from '../shared/format.ts'
 import { waysOf } from './own-target.ts'
 
 export async function checkTarget(given: Options<'check'>): Promise<number> {
@@ -15,6 +14,6 @@ export async function checkTarget(given: Options<'check'>): Promise<number> {
   const ways = [given.target, ...(given.other === null ? [] : [given.other])]
   const { command, parents } = await waysOf('check', ways, given)
   const uris = parents.map((parent) => `${isObjects ? '' : 'file://'}${ownFolderIn(parent, command.runId)}/`)
-  const announcement = `The check takes about ${withoutZeros(formatSeconds(given.duration / 1000))}. Agents race for small ${isObjects ? 'objects' : 'files'} in a new folder, which is deleted at the end: ${uris.join(' and ')}`
+  const announcement = `The check takes ${timeOfCheck(given.duration)}. Agents race for small ${isObjects ? 'objects' : 'files'} in a new folder, which is deleted at the end: ${uris.join(' and ')}`
   return await launchInOwnFolder(command, planOfCheck(uris, given.duration, given.promises), parents, announcement)
 }

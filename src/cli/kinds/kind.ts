@@ -142,8 +142,8 @@ export interface Part<Work extends StageWork = StageWork> {
   readonly setup?: string
   /** The operations whose expectations it is judged by. Default: all. None: it only prepares a later part. */
   readonly judged?: readonly string[]
-  /** Missing if no duration ends it. */
-  readonly time?: { readonly durationMs: number; readonly warmupMs: number }
+  /** Missing if no duration ends it. `extraMs`: it may go on for this long after its duration. */
+  readonly time?: { readonly durationMs: number; readonly warmupMs: number; readonly extraMs?: number }
   /** Agents may finish far apart, so the barrier waits for them unless the plan sets a time. */
   readonly isUneven?: boolean
   /** Its load begins later than the stage, so commands wait until an agent reports progress. */

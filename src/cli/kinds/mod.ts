@@ -1,7 +1,7 @@
 /** The kinds of stages: their keys, the work of an agent, what they write and delete, and their metrics. */
 
 export { claimOf } from './cleanup/stage.ts'
-export { planOfCheck } from './consistency/check-plan.ts'
+export { planOfCheck, timeOfCheck } from './consistency/check-plan.ts'
 export { promiseFault } from './consistency/stage.ts'
 export { commandKeys } from './custom/stage.ts'
 export { checkDevices } from './devices.ts'

@@ -1,6 +1,7 @@
 /** The timeline in summary.json: when something was wrong, and the windows of the faults that the user asked for. */
 
 import { z } from 'zod'
+import { HUNG_MS_MIN } from '../../io/mod.ts'
 
 const text = z.string().max(100_000)
 const number = z.number()
@@ -91,9 +92,6 @@ export function lacksWork({ why }: Unseen): boolean {
 export function endOf({ fromMs, ms }: Pick<Disturbance, 'fromMs' | 'ms'>): number {
   return fromMs + ms
 }
-
-/** Healthy networks delay single answers by a few seconds. */
-const HUNG_MS_MIN = 5000
 
 /** Such an outage counts for `pause_below`, but raises no doubt. */
 export function isSlowAnswer({ hasHung, hasTimedOut, isOpen, ms }: Disturbance): boolean {

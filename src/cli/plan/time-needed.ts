@@ -49,8 +49,8 @@ function timeOf(
   works: readonly Work[],
   agents: number,
 ): [part: Exclude<keyof TimeNeeded, 'unknown'>, seconds: number | null] {
-  const { expectedSeconds, timeoutMs } = stage
-  if (expectedSeconds !== null) return ['seconds', expectedSeconds]
+  const { expectedSeconds, extraSeconds = 0, timeoutMs } = stage
+  if (expectedSeconds !== null) return ['seconds', expectedSeconds + extraSeconds]
   if (timeoutMs !== null && timeoutMs < NO_TIMEOUT_MS) return ['limitedSeconds', timeoutMs / 1000]
 
   const working = stage.turn === undefined ? (stage.agents ?? agents) : 1

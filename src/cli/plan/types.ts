@@ -46,6 +46,8 @@ export interface PlanStage {
   readonly choice?: { readonly from: number; readonly among: readonly number[]; readonly needsSuspect: boolean }
   /** For "time left"; null if the stage has no duration. */
   readonly expectedSeconds: number | null
+  /** It may go on for this long after that. */
+  readonly extraSeconds?: number
   /** What ends the steps of its stage early. Default: nothing. */
   readonly stopWhen?: StopRule | null
   /** @deprecated Use `iterations` in the `outline` of the plan. */

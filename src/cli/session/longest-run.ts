@@ -7,8 +7,8 @@ const UNTIMED_STAGE_MS = 60 * 60 * 1000
 
 /** How long a plan can take until its end, as far as it says so. */
 export function longestRunMs({ stages }: Plan): number {
-  return stages.reduce((sum, { expectedSeconds, timeoutMs, spec }) => {
-    const workMs = expectedSeconds === null ? (timeoutMs ?? UNTIMED_STAGE_MS) : expectedSeconds * 1000
+  return stages.reduce((sum, { expectedSeconds, extraSeconds = 0, timeoutMs, spec }) => {
+    const workMs = expectedSeconds === null ? (timeoutMs ?? UNTIMED_STAGE_MS) : (expectedSeconds + extraSeconds) * 1000
     return sum + workMs + spec.barrier.barrierTimeoutMs + (spec.barrier.rejoinMs ?? 0)
   }, 0)
 }

@@ -50,6 +50,7 @@ describe('the plan', () => {
     [', promises: [compare_and_swap]', '/tmp/x', 'a file system has no compare_and_swap'],
     [', promises: [flok]', '/tmp/x', 'one of exclusive_create'],
     [', promises: []', '/tmp/x', 'promises'],
+    [', max_duration: 9s', '/tmp/x', 'must be at least 10s'],
     ['', 'null://x/', 'needs a target that stores data'],
   ])('with "%s" on %s is refused', (keys, target, why) => {
     expect(() => parsePlan(planOf(keys, target))).toThrow(why)
@@ -62,6 +63,12 @@ describe('the plan', () => {
     expect(workIn(planOf())).not.toHaveProperty('areNamed')
     const named = { promises: ['flock'], areNamed: true, opsPerSecond: 50 }
     expect(workIn(planOf(', promises: [flock, flock], io_rate: 50'))).toMatchObject(named)
+  })
+
+  it('of paceline check goes on for up to a minute, unless the user gives a duration', () => {
+    const workOf = (ms: number | null) => parsePlan(planOfCheck(['file:///a/'], ms, null)).stages[1]?.workFor('a')
+    expect(workOf(null)).toMatchObject({ durationMs: 25_000, extraMs: 35_000 })
+    expect(workOf(25_000)).not.toHaveProperty('extraMs')
   })
 
   it('of paceline check uses both endpoints, and --cleanup-run finds its objects', () => {
@@ -243,4 +250,59 @@ it.each([
     agents: ['a', 'b'],
   })
   expect([flockIn(summary)?.result, summary.verdict]).toEqual([result, verdict])
+})
+
+describe('a promise needs 20 rounds of each kind', () => {
+  /** Of its 50 early looks, this many were between mounts. */
+  const listing = (across: number, changes: Partial<Tally> = {}): Tally => {
+    const kinds = [
+      { kind: 'new_name', contested: 50, across: 50 },
+      { kind: 'early_look', contested: 50, across },
+    ] as const
+    return tally({ promise: 'list_after_write', kinds, ...changes })
+  }
+  const resultOf = ({ checks, verdict }: RunSummary) => [
+    checks.find(({ name }) => name === 'list_after_write')?.result,
+    verdict,
+  ]
+
+  it.each<[string, Tally[], Partial<Report>, string, string]>([
+    ['two agents have 10 each', [listing(10)], {}, 'held', 'passed'],
+    ['one is lacking', [listing(9), other], {}, 'unchecked', 'doubtful'],
+    ['one is lacking, and the plan names it', [listing(9), other], { areNamed: true }, 'unchecked', 'not_met'],
+    ['no promise has enough', [listing(9)], {}, 'unchecked', 'failed'],
+    ['there is only one mount', [listing(0)], { ways: [wayOf('a')] }, 'held', 'passed'],
+    ['half of them never got a verdict', [listing(10, { rounds: 0 }), other], {}, 'unchecked', 'doubtful'],
+    ['one round broke it', [listing(0, { broken: 1 })], {}, 'broken', 'not_met'],
+  ])('if %s', (_, second, changes, result, verdict) => {
+    expect(resultOf(runOf([listing(10)], second, changes))).toEqual([result, verdict])
+  })
+
+  it('names the kind that lacks them', () => {
+    const text = 'needs 20 rounds between mounts in which the reader had looked too early. It had 3. Raise the duration'
+    expect(renderTable(runOf([listing(3)], []))).toContain(text)
+  })
+
+  it('in all runs together', () => {
+    const one = work(report('a', [listing(10)], { ways: [wayOf('a'), wayOf('b')] }))
+    expect(resultOf(summaryOf(planOf(', repeat: 2'), [one, one]))).toEqual(['held', 'passed'])
+  })
+
+  it.each([
+    ['', 'doubtful'],
+    ['ENOLCK', 'passed'],
+  ])('without any, and with the refusal "%s", the run is %s', (refusal, verdict) => {
+    const none = { contested: 0, across: 0 }
+    expect(runOf([tally({ ...none, kinds: [{ kind: 'plain', ...none }], refusal }), other], []).verdict).toBe(verdict)
+  })
+})
+
+it.each([
+  [20_000, false],
+  [3000, true],
+])('with %i ms of extra time, a pause from second 12 to 14 is open: %s', (extendedMs, isOpen) => {
+  const { result } = work(report('a', [tally()]))
+  const pauses = [{ op: 'write', fromMs: 12_000, ms: 2000 }]
+  const summary = summaryOf(planOf(', max_duration: 1m'), [{ seconds: 30, result: { ...result, extendedMs, pauses } }])
+  expect(summary.disturbances).toMatchObject([{ isOpen }])
 })

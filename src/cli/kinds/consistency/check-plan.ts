@@ -3,13 +3,28 @@
 import { stringify } from 'yaml'
 import type { PromiseName } from '../../../io/mod.ts'
 import { durationText } from '../../language/quantities.ts'
+import { formatSeconds, withoutZeros } from '../../shared/format.ts'
 
-/** `uris`: of the new folder, one for each way to the storage. */
+const USUAL_SECONDS = 25
+const LONGEST_SECONDS = 60
+
+/** "about 10 s". */
+export function timeOfCheck(durationMs: number | null): string {
+  if (durationMs === null) return `about ${USUAL_SECONDS} s, or up to ${LONGEST_SECONDS} s if a promise lacks rounds`
+  return `about ${withoutZeros(formatSeconds(durationMs / 1000))}`
+}
+
+/** `uris`: of the new folder, one for each way to the storage. `durationMs`: null if the user gave none. */
 export function planOfCheck(
   uris: readonly string[],
-  durationMs: number,
+  durationMs: number | null,
   promises: readonly PromiseName[] | null,
 ): string {
+  const time =
+    durationMs === null
+      ? { duration: `${USUAL_SECONDS}s`, max_duration: `${LONGEST_SECONDS}s` }
+      : { duration: durationText(durationMs) }
+
   const plan = {
     name: 'check',
     target: uris[0],
@@ -17,7 +32,7 @@ export function planOfCheck(
     barrier: { type: 'majority' },
     stages: [
       { type: 'validation', barrier: { type: 'all_or_nothing' } },
-      { type: 'consistency', duration: durationText(durationMs), ...(promises === null ? {} : { promises }) },
+      { type: 'consistency', ...time, ...(promises === null ? {} : { promises }) },
       // Storage that breaks promises often fails here too, and that must not replace the answer.
       { type: 'cleanup', optional: true, remove_folders: true, barrier: { type: 'best_effort' } },
     ],

@@ -10,6 +10,7 @@ import {
   patienceOf,
   promisesOn,
 } from '../../../io/mod.ts'
+import { durationText } from '../../language/quantities.ts'
 import { ioRate } from '../../language/schema-storage.ts'
 import { oneOf } from '../../language/schema-values.ts'
 import { formatCount } from '../../shared/format.ts'
@@ -19,6 +20,11 @@ import { isStored, opIn, placesText, storeOf, urisOf } from '../work.ts'
 
 const keys = {
   duration: length.optional().describe('How long all promises together are tested. Default: that of the plan.'),
+  max_duration: length
+    .optional()
+    .describe(
+      'If a promise lacks rounds after the duration, go on until it has enough, at most until this time. Default: the duration.',
+    ),
   promises: z
     .array(oneOf(PROMISES))
     .min(1)
@@ -45,6 +51,14 @@ export const consistency = stageKind({
       const fault = promiseFault(name, isOnObjects)
       if (fault !== null) at.source.problem([...at.keys, 'promises', index], `: ${fault}`)
     }
+
+    const extraMs = (written.max_duration ?? durationMs) - durationMs
+    if (extraMs < 0)
+      at.source.problem(
+        [...at.keys, 'max_duration'],
+        `: it includes the duration, so it must be at least ${durationText(durationMs)}`,
+      )
+
     // A cleanup lists this folder to find the objects, so it shouldn't be the whole bucket.
     const folder = [opIn(isOnObjects ? 'consistency' : '', 'put', 0)]
     const promises = promisesOn(isOnObjects ? 'objects' : 'files').filter((name) => named?.includes(name) ?? true)
@@ -53,6 +67,7 @@ export const consistency = stageKind({
       ...storeOf(plan),
       bases: urisOf(folder, place),
       durationMs,
+      ...(extraMs > 0 && { extraMs }),
       promises,
       ...(named === undefined ? {} : { areNamed: true }),
       opsPerSecond: rate === undefined ? plan.settings.rate.opsPerSecond : rate.iops,
@@ -60,11 +75,14 @@ export const consistency = stageKind({
       opTimeoutMs: patienceOf(plan.settings).silenceMs,
     })
     // An agent whose storage hangs ends late, and may have seen a broken promise.
-    const part = { isUneven: true, isDelayed: true, time: { durationMs, warmupMs: 0 }, work }
+    const part = { isUneven: true, isDelayed: true, time: { durationMs, warmupMs: 0, extraMs }, work }
     return { metrics: ['broken_promises'], promises, parts: [part], mayPut: isOnObjects ? folder : [] }
   },
-  describe: ({ promises, opsPerSecond }) =>
-    `checks ${promises.join(', ')}${opsPerSecond === null ? '' : `; ${formatCount(opsPerSecond)} ops/s`}`,
+  describe({ promises, opsPerSecond, extraMs }) {
+    const rate = opsPerSecond === null ? '' : `; ${formatCount(opsPerSecond)} ops/s`
+    const extra = extraMs === undefined ? '' : `; up to ${durationText(extraMs)} longer if rounds are lacking`
+    return `checks ${promises.join(', ')}${rate}${extra}`
+  },
   needs: ({ bases }) => ({ folders: bases }),
   leaves: {
     what: 'Files of the consistency stage',

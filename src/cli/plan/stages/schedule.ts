@@ -127,6 +127,7 @@ export class Schedule {
         ...(role !== 'setup' && kinds[stage.type].waitsUntilArmed && { waitsUntilArmed: true }),
         cleans: stage.cleans === true,
         expectedSeconds: secondsOf(one),
+        ...(of.time?.extraMs ? { extraSeconds: of.time.extraMs / 1000 } : {}),
         ...agentsOf(one),
         ...this.#choiceOf(one),
         stopWhen: stage.repeats.stopWhen,

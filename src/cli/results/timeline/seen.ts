@@ -60,11 +60,12 @@ export function lagOf({ result, offsetMs, isOffsetUnknown }: AgentStage, startAt
 }
 
 /** No operation began after this time, ms after the agent's own start. */
-export function loadEndOf({ endedAt, startedAt }: StageResult, plannedMs: number): number {
-  return Math.min(plannedMs, endedAt - startedAt)
+export function loadEndOf({ endedAt, startedAt, extendedMs = 0 }: StageResult, plannedMs: number): number {
+  return Math.min(plannedMs + extendedMs, endedAt - startedAt)
 }
 
 export function seenBy({ agent, result, samples }: AgentStage, load: Load): Disturbance[] {
+  const dueMs = load.plannedMs + (result.extendedMs ?? 0)
   const failing = result.failing ?? failingIn(samples ?? [])
   const hasTimeouts = load.canTimeOut && result.failures.some(({ code }) => code === 'TIMED_OUT')
   const wait = (kind: 'pause' | 'outage', span: NonNullable<StageResult['partialOutages']>[number]): Disturbance => {
@@ -73,11 +74,11 @@ export function seenBy({ agent, result, samples }: AgentStage, load: Load): Dist
       burst.fromMs <= endOf(span) + SLACK_MS &&
       (hasHung ? endOf(burst) : burst.fromMs) >= endOf(span) - AFTER_TIMEOUT_MS
     // An operation that began in the load's last second didn't hang yet. It has one more second for its answer.
-    const isOnlyLate = hasHung && fromMs > load.plannedMs - PAUSE_MS_MIN && endOf(span) < load.plannedMs + PAUSE_MS_MIN
+    const isOnlyLate = hasHung && fromMs > dueMs - PAUSE_MS_MIN && endOf(span) < dueMs + PAUSE_MS_MIN
     return {
       ...{ kind, agents: [agent], op, fromMs, ms },
       // An answer that comes after the load has ended doesn't show that the storage works again.
-      isOpen: span.isOpen === true || (endOf(span) > load.plannedMs && !isOnlyLate),
+      isOpen: span.isOpen === true || (endOf(span) > dueMs && !isOnlyLate),
       ...(kind === 'outage' && { hasHung }),
       ...(hasTimeouts && !span.isOpen && failing.bursts.some(isEnding) && { hasTimedOut: true }),
     }

@@ -10,7 +10,7 @@ import { editionBits, withSoFar } from '../../shared/results/editions.ts'
 import { coarsenedShare } from '../../shared/results/histogram.ts'
 import { keyOf, OutageTracker } from '../../shared/results/outages.ts'
 import type { Activity } from '../../shared/results/pauses.ts'
-import { PAUSE_MS_MIN } from '../../shared/results/spans.ts'
+import { HUNG_MS_MIN, PAUSE_MS_MIN } from '../../shared/results/spans.ts'
 import type { StageResult } from '../../shared/types.ts'
 import { ObjectRef } from '../../stores/types.ts'
 import { resultSince } from '../../system/begin.ts'
@@ -35,8 +35,8 @@ export interface MeterOptions extends Reporting {
   readonly agents: number
   /** A call that fails after this long had no answer, whatever its error says. */
   readonly timeoutMs?: number
-  /** 0..1. */
-  readonly done: (seconds: number) => number
+  /** 0..1. Null if that is unknown. */
+  readonly done: (seconds: number) => number | null
 }
 
 /** The answer of a call that shows neither that the storage works nor that it fails. */
@@ -52,6 +52,8 @@ interface Running {
   readonly since: number
   /** At a fixed rate: how long it had waited for a free lane before that. Its latency includes this, and no pause does. */
   readonly waitedMs?: number
+  /** It began after the load, for example to finish a round. */
+  readonly isAfterLoad?: boolean
 }
 
 export class CallMeter {
@@ -149,7 +151,8 @@ export class CallMeter {
   ): Promise<T> => {
     const { size, timeoutMs = Number.POSITIVE_INFINITY } = this.#options
     const op: Op = kind === 'write' || kind === 'cold' ? 'write' : 'read'
-    const running = { call: op, ops: kind === 'check' ? (['read', 'write'] as const) : [op], since: now(), waitedMs }
+    const ops: Op[] = kind === 'check' ? ['read', 'write'] : [op]
+    const running = { call: op, ops, since: now(), waitedMs, isAfterLoad: this.#isOver }
     if (kind !== 'cold') this.#noteWait(waitedMs)
     this.#running.add(running)
     try {
@@ -197,7 +200,9 @@ export class CallMeter {
   }
 
   #activityOf(op: Op): Activity {
-    const starts = [...this.#running].flatMap(({ ops, since }) => (ops.includes(op) ? since : []))
+    // After the load, nothing else succeeds beside a slow call. So an answer after 3 s would look like a pause of the whole storage.
+    const watched = [...this.#running].filter(({ isAfterLoad, since }) => !isAfterLoad || now() - since >= HUNG_MS_MIN)
+    const starts = watched.flatMap(({ ops, since }) => (ops.includes(op) ? since : []))
     const oldestAt = starts.length === 0 ? 0 : Math.max(this.#startedAt, Math.min(...starts))
     const waiting = this.#isOver ? starts.filter((since) => this.#succeededAt[op] - since <= PAUSE_MS_MIN) : starts
     return { op, ...this.#counts[op], bytes: 0, waiting: waiting.length, oldestAt }

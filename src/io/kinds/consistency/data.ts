@@ -31,6 +31,10 @@ export function promisesOn(storage: 'files' | 'objects'): PromiseName[] {
   return PROMISES.filter((name) => (ONLY_ON[name] ?? storage) === storage)
 }
 
+/** What a round does before the calls that it judges. A promise with only one kind of round has `plain`. */
+export const ROUND_KINDS = ['plain', 'new_name', 'deleted_name', 'folder', 'early_look', 'longer', 'same_size'] as const
+export type RoundKind = (typeof ROUND_KINDS)[number]
+
 /** For each promise and agent. */
 export const EXAMPLES_MAX = 3
 export const TEXT_CHARS_MAX = 600
@@ -40,6 +44,8 @@ export interface ConsistencyWork extends OnStores {
   /** URIs of the folder in which the stage makes a folder of its own, one for each way to the storage. They take turns. */
   readonly bases: readonly string[]
   readonly durationMs: number
+  /** After the duration, the stage goes on for at most this long while a promise lacks rounds. Default: 0. */
+  readonly extraMs?: number
   /** All are among `promisesOn` this storage. */
   readonly promises: readonly PromiseName[]
   /** The plan lists the promises. Reports repeat this, because findings can't see the plan. */
@@ -91,6 +97,9 @@ export const violationSchema = z.object({
 })
 export type Violation = Data<typeof violationSchema>
 
+const kindCountSchema = z.object({ kind: z.enum(ROUND_KINDS), contested: count, across: count })
+export type KindCount = Data<typeof kindCountSchema>
+
 /** The rounds that one agent has led and judged. No round is in two tallies, so those of all agents add up. */
 export const tallySchema = z.object({
   promise: z.enum(PROMISES),
@@ -100,6 +109,8 @@ export const tallySchema = z.object({
   contested: count,
   /** Of `contested`: the rivals differed in `Way.through`. */
   across: count,
+  /** The same two counts for each kind of round. They only prove something if `rounds` isn't 0. Missing in formats 1 to 5. */
+  kinds: z.array(kindCountSchema).max(ROUND_KINDS.length).exactOptional(),
   /** When the last round of `contested` and of `across` began, ms after the start. Missing in formats 1 to 4. */
   latestMs: z.object({ contested: amount, across: amount }).exactOptional(),
   /** Rounds that broke the promise. */

@@ -4,7 +4,8 @@ import { PING_MS } from '../../engine/asking.ts'
 import { hashText, Random } from '../../shared/random.ts'
 import type { Access } from './access/access.ts'
 import type { Caller, Clock } from './caller.ts'
-import type { ConsistencyWork, PromiseName, Report } from './data.ts'
+import type { ConsistencyWork, PromiseName, Report, RoundKind } from './data.ts'
+import { roundKindsOf, roundsWanted } from './enough-rounds.ts'
 import type { Peers } from './peers.ts'
 import { append } from './promises/append.ts'
 import { atomicReplace } from './promises/atomic-replace.ts'
@@ -14,7 +15,7 @@ import { exclusiveCreate } from './promises/exclusive-create.ts'
 import { listAfterWrite } from './promises/list-after-write.ts'
 import { lockRule } from './promises/locks.ts'
 import { readAfterWrite } from './promises/read-after-write.ts'
-import { LATE_MS, Round, type Rule, type Table } from './round.ts'
+import { LATE_MS, NAME_REST_MS, Round, type Rule, type Table } from './round.ts'
 import { Score } from './score.ts'
 import { Sharing } from './sharing.ts'
 import { isDone, type Reply, type Seat } from './verdict.ts'
@@ -25,7 +26,7 @@ const RULES: Record<PromiseName, () => Rule> = {
   // The caller sends the conditional puts of this promise in parts.
   upload_in_parts: () => ({
     isRace: true,
-    play: (round) => (round.number % 2 === 0 ? exclusiveCreate : compareAndSwap).play(round),
+    play: (round, kind) => (kind === 'same_size' ? compareAndSwap : exclusiveCreate).play(round, kind),
   }),
   flock: () => lockRule('flock'),
   range_lock: () => lockRule('range_lock'),
@@ -41,11 +42,13 @@ const SEATS_MAX = 4
 const PARTNERS_MS = 1000
 /** The pause after a round without a verdict doubles up to this, so that a dead storage isn't flooded. */
 const REST_MS_MAX = 250
-/** The time for the last look of a promise, after its last round. */
-const LAST_LOOK_MS = 6000
+/** The time for the last look of a promise, after its last round. A listing and then a read may each take 5 s. */
+const LAST_LOOK_MS = 11_000
+/** The usual time between two reports to the other agents. */
+const TELL_MS = 1000
 /** After the duration, rounds get this long for their calls. On slow storage, the first round may outlast a short duration. */
 const OPEN_MS = 15_000
-/** The longest time that a leader needs after the duration. */
+/** The longest time that a leader needs after the duration and its extra time. */
 export const OVERTIME_MS = OPEN_MS + LAST_LOOK_MS + 4 * PING_MS
 
 export function folderOf(run: string): string {
@@ -53,7 +56,7 @@ export function folderOf(run: string): string {
 }
 
 export interface LeaderOptions {
-  readonly work: Pick<ConsistencyWork, 'promises' | 'durationMs' | 'opsPerSecond' | 'areNamed'>
+  readonly work: Pick<ConsistencyWork, 'promises' | 'durationMs' | 'extraMs' | 'opsPerSecond' | 'areNamed'>
   /** See `CallerOptions`. */
   readonly tag: string
   /** How much of the stage's time had passed before this leader. Default: 0. */
@@ -65,8 +68,12 @@ export interface LeaderOptions {
   readonly peers: Peers
   readonly caller: Caller
   readonly clock: Clock
-  /** Gets a report soon after a promise was seen broken. */
+  /** Passes a report on to the other agents. */
   tell(report: Report): void
+  /** The newest reports that agents have told, of any run. */
+  heard(): readonly Report[]
+  /** No round begins from now on. */
+  onRoundsEnd(): void
 }
 
 export class Leader {
@@ -78,17 +85,32 @@ export class Leader {
   readonly #names = { areLimited: false }
   #serial = 0
   #told = { broken: 0, promises: 0, at: 0 }
-  readonly #endsAt: number
+  /** The end of the duration. */
+  readonly #dueAt: number
+  /** No round begins after this time. It is the end of the extra time, until the agents have enough rounds. */
+  #endsAt: number
+  /** The kinds of rounds to play: all during the duration, and then those that are still wanted. */
+  #kinds: ReadonlyMap<PromiseName, readonly RoundKind[]>
   #isOver = false
 
   constructor(options: LeaderOptions) {
-    const { work, run, tag, peers, clock, lateByMs = 0 } = options
+    const { work, run, tag, accesses, peers, clock, lateByMs = 0 } = options
     this.#options = options
     const folder = `${folderOf(run)}${peers.own.folder}/`
-    this.#scores = new Map(work.promises.map((promise) => [promise, new Score(promise, `${folder}${promise}/${tag}`)]))
+    const isOnFiles = accesses[0]?.storage !== 'objects'
+    this.#kinds = new Map(work.promises.map((promise) => [promise, roundKindsOf(promise, isOnFiles)]))
+    this.#scores = new Map(
+      [...this.#kinds].map(([promise, kinds]) => [promise, new Score(promise, kinds, `${folder}${promise}/${tag}`)]),
+    )
     this.#random = new Random(hashText(`${run} ${peers.own.name}`))
     this.#startedAt = clock.now() - lateByMs
-    this.#endsAt = this.#startedAt + lateByMs + work.durationMs
+    this.#dueAt = this.#startedAt + lateByMs + work.durationMs
+    this.#endsAt = this.#dueAt + (work.extraMs ?? 0)
+  }
+
+  /** How much of the extra time it has used so far. */
+  get extendedMs(): number {
+    return Math.max(0, Math.round(Math.min(this.#endsAt, this.#options.clock.now()) - this.#dueAt))
   }
 
   /** Resolves when this agent's rounds are over and the others don't need it any more. Calls that hang delay that by less than OVERTIME_MS. */
@@ -105,10 +127,14 @@ export class Leader {
     void watch()
     const unjudged = this.#table('sharing', { judge: () => {}, took: () => {} })
     await Promise.all([
+      this.#useExtraTime().then(() => this.#options.onRoundsEnd()),
       this.#sharing.probe(unjudged, agent, accesses.length, (at) => this.#sleepUntil(at)),
       ...[...this.#scores].map(([promise, score]) => this.#play(promise, score)),
     ])
-    while (!peers.asking.isOver(unjudged.deadline) && peers.idleMs < PING_MS) await clock.sleep(PING_MS / 5)
+
+    // The last round of another agent may rest twice before it needs this one: before a delete, and before its race.
+    const quietMs = PING_MS + (this.#names.areLimited ? 2 * NAME_REST_MS : 0)
+    while (!peers.asking.isOver(this.#endsAt + OPEN_MS) && peers.idleMs < quietMs) await clock.sleep(PING_MS / 5)
   }
 
   /** Ends all rounds. `evidence`: the names that the examples are about, below the stage's folder. */
@@ -123,18 +149,48 @@ export class Leader {
     return { report: this.report(), evidence }
   }
 
+  /** Resolves when no more rounds begin: after the duration, as soon as none are wanted or the extra time is used up. */
+  async #useExtraTime(): Promise<void> {
+    const { run, clock, heard, tell } = this.#options
+
+    for (let at = this.#dueAt; await this.#waitUntil(at); at = clock.now() + PING_MS) {
+      const own = this.report()
+      const others = heard().filter((one) => one.run === run && one.agent !== own.agent)
+      this.#kinds = roundsWanted([own, ...others])
+      if (this.#kinds.size > 0) continue
+
+      this.#endsAt = at
+      // The others need these counts to come to the same conclusion.
+      tell(own)
+    }
+  }
+
+  /** The kinds take turns. Each agent begins with another one, so that many agents with a few rounds each play them all. */
+  #kindOf(promise: PromiseName, number: number): RoundKind | undefined {
+    const { agent, agents } = this.#options
+    const kinds = this.#kinds.get(promise)
+    return kinds?.[(number + agents.indexOf(agent)) % kinds.length]
+  }
+
+  /** The time for one call of a lane. The promises that are played share the rate equally. An agent serves about as many calls as it asks for. */
+  #callMs(lanes: number): number {
+    return (1000 * lanes * this.#kinds.size) / (this.#options.work.opsPerSecond ?? Number.POSITIVE_INFINITY)
+  }
+
   async #play(promise: PromiseName, score: Score): Promise<void> {
-    const { work, agent, accesses, peers, clock } = this.#options
+    const { agent, accesses, peers, clock } = this.#options
     const rule = RULES[promise]()
     if (rule.finish !== undefined) score.needLastLook()
-    let [number, restMs] = [0, 0]
+    let number = 0
+    let restMs = 0
+
     /** For a round that begins now. */
-    const newTable = (isNew: boolean): Table => {
+    const newTable = (kind: RoundKind | null): Table => {
       const beganMs = clock.now() - this.#startedAt
       const hasRival = !rule.isRace || accesses.length > 1 || peers.others().length > 0
       return this.#table(promise, {
         judge: (verdict) => {
-          score.add(verdict, hasRival, isNew, beganMs)
+          score.add(verdict, { kind, hasRival, beganMs })
           restMs = verdict.is === 'undecided' ? Math.min(REST_MS_MAX, 2 * restMs + 1) : 0
           if (verdict.is === 'broken') this.#tell()
         },
@@ -142,23 +198,26 @@ export class Leader {
       })
     }
     const { lanes = 1 } = rule
-    // Each promise gets an equal share of the rate. An agent serves about as many calls as it asks for.
-    const callMs = (1000 * lanes * work.promises.length) / (work.opsPerSecond ?? Number.POSITIVE_INFINITY)
     /** The rounds that hold a lane, and when they began. */
     const open = new Map<Round, number>()
     let lastCalls = 0
     const keepPlaying = async (firstAt: number): Promise<void> => {
       for (let nextAt = firstAt; await this.#waitUntil(nextAt); ) {
         const began = clock.now()
-        const round = new Round(newTable(true), number++, this.#seats())
+        const kind = this.#kindOf(promise, number)
+        // With enough rounds, a promise leaves the extra time to the others.
+        nextAt = began + PING_MS
+        if (kind === undefined) continue
+
+        const round = new Round(newTable(kind), number++, this.#seats())
         open.set(round, began)
-        await rule.play(round)
+        await rule.play(round, kind)
         const { remover } = round
         if (remover !== null && !score.evidence.has(String(round.number)))
           await round.call(round.seats[0], { op: remover })
         lastCalls = round.calls
         if (!open.delete(round)) return
-        nextAt = Math.max(began + round.calls * callMs, restMs === 0 ? 0 : clock.now() + restMs)
+        nextAt = Math.max(began + round.calls * this.#callMs(lanes), restMs === 0 ? 0 : clock.now() + restMs)
       }
     }
     const playing = new Set<Promise<unknown>>()
@@ -173,14 +232,14 @@ export class Leader {
     while (defects.length === 0 && (await this.#waitUntil(clock.now() + PING_MS))) {
       for (const [round, began] of [...open].filter(([one]) => this.#mayOvertake(one))) {
         open.delete(round)
-        startLane(began + Math.max(round.calls, lastCalls) * callMs)
+        startLane(began + Math.max(round.calls, lastCalls) * this.#callMs(lanes))
       }
     }
     await Promise.all(playing)
     if (defects.length > 0) throw defects[0]
     const [first, ...more] = accesses.map((_, way) => ({ agent, way }))
     if (first === undefined || rule.finish === undefined || score.counts.rounds === 0) return
-    const last = new Round({ ...newTable(false), deadline: clock.now() + LAST_LOOK_MS }, number, [first, ...more])
+    const last = new Round({ ...newTable(null), deadline: clock.now() + LAST_LOOK_MS }, number, [first, ...more])
     score.endLastLook(await rule.finish(last))
   }
 
@@ -196,13 +255,18 @@ export class Leader {
       if (isDone(read) || (read.is === 'missing' && ms >= LATE_MS)) this.#sharing.note(write, read, isDone(read))
     }
     const storage = accesses[0]?.storage ?? 'files'
-    const times = { endsAt: this.#endsAt, deadline: this.#endsAt + OPEN_MS }
+    const endsAt = this.#dueAt + this.extendedMs
+    const times = { endsAt, deadline: endsAt + OPEN_MS }
     return { ...scoring, ...times, peers, clock, storage, folder, saw, names: this.#names }
   }
 
-  /** False if the duration is over. */
+  /** False as soon as no more rounds begin. */
   async #waitUntil(at: number): Promise<boolean> {
-    return (await this.#sleepUntil(Math.min(at, this.#endsAt))) && this.#options.clock.now() < this.#endsAt
+    const { clock } = this.#options
+    const leftMs = (): number => Math.min(at, this.#endsAt) - clock.now()
+
+    while (!this.#isOver && leftMs() > 0) await clock.sleep(Math.min(PING_MS, leftMs()))
+    return !this.#isOver && clock.now() < this.#endsAt
   }
 
   /** False if the stage is over. */
@@ -238,8 +302,11 @@ export class Leader {
       at: this.#options.clock.now(),
     }
     const told = this.#told
-    if (this.#isOver || news.broken === told.broken || (news.promises === told.promises && news.at - told.at < 1000))
-      return
+    const mayNeedExtraTime = this.#endsAt > this.#dueAt && news.at > this.#dueAt - 2 * TELL_MS
+    const hasNews = news.broken > told.broken || mayNeedExtraTime
+    const isDue = news.promises > told.promises || news.at - told.at >= TELL_MS
+    if (this.#isOver || !hasNews || !isDue) return
+
     this.#told = news
     this.#options.tell(this.report())
   }

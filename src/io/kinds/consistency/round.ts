@@ -1,6 +1,7 @@
 /** One round of one promise, as its leader plays it: a fresh name, a few seats, and calls in the order that the promise needs. */
 
 import type { Clock } from './caller.ts'
+import type { RoundKind } from './data.ts'
 import type { Peers } from './peers.ts'
 import type { Ask } from './topic.ts'
 import {
@@ -29,7 +30,7 @@ const PAUSE_MS_MAX = 100
 /** A look that must get an answer is repeated this often. */
 export const AGAIN_MS = 500
 /** Some services allow one write a second to a name. They count a delete as a write. */
-const NAME_REST_MS = 1050
+export const NAME_REST_MS = 1050
 const WRITES: readonly Ask['op'][] = ['create', 'write', 'replace', 'swap', 'delete']
 
 export type Request = Pick<Ask, 'op' | 'contents' | 'version' | 'lock' | 'at'> & { readonly name?: string }
@@ -40,7 +41,7 @@ export interface Rule {
   /** Rounds that a leader plays at a time. Default: 1. */
   readonly lanes?: number
   /** Gives the round one verdict. The round's name is deleted afterwards, unless `round.remover` is changed. */
-  play(round: Round): Promise<void>
+  play(round: Round, kind: RoundKind): Promise<void>
   /**
    * The last look, which held rounds need in order to count. It has one seat for each way of this agent, and may add broken verdicts.
    * Gives the call that left it incomplete, or null.
@@ -53,7 +54,7 @@ export interface Table {
   readonly clock: Clock
   readonly storage: 'files' | 'objects'
   readonly folder: Ask['folder']
-  /** The end of the duration. */
+  /** The end of the duration. For a round in the extra time, its own start. */
   readonly endsAt: number
   /** Calls that have no answer by then are `unknown`. */
   readonly deadline: number

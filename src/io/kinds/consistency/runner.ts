@@ -122,7 +122,9 @@ class ConsistencyStages {
     const { agent, agents, lateByMs } = context
     const { channel } = this.#runtime
     const { signal, draft } = options
-    const done = (seconds: number): number => Math.min(1, (1000 * seconds) / work.durationMs)
+    // Nobody knows how much of the extra time the rounds will need.
+    const done = (seconds: number): number | null =>
+      leader.extendedMs > 0 ? null : Math.min(1, (1000 * seconds) / work.durationMs)
     const meter = new CallMeter({
       timeoutMs: work.opTimeoutMs,
       ...options,
@@ -141,11 +143,28 @@ class ConsistencyStages {
       // Gossip takes its time, and this agent may not have it.
       if (channel.isDirect) channel.send(brokenTopic, report, peers.others().slice(0, 3))
     }
-    const leader = new Leader({ work, run, tag, agent, agents, accesses, peers, caller, clock, tell, lateByMs })
+    const heard = (): Report[] => channel.snapshot(brokenTopic)
+    const onRoundsEnd = (): void => meter.endLoad()
+    const leader: Leader = new Leader({
+      work,
+      run,
+      tag,
+      agent,
+      agents,
+      accesses,
+      peers,
+      caller,
+      clock,
+      tell,
+      heard,
+      onRoundsEnd,
+      lateByMs,
+    })
     this.#removable.set(run, work)
     const complete = (measured: StageResult, report: Report): StageResult => {
-      const consistency = [report, ...othersBeside(report, channel.snapshot(brokenTopic))]
-      return withDiagnostics({ ...measured, consistency }, warnings)
+      const consistency = [report, ...othersBeside(report, heard())]
+      const { extendedMs } = leader
+      return withDiagnostics({ ...measured, consistency, ...(extendedMs > 0 && { extendedMs }) }, warnings)
     }
     draft?.show(() => complete(meter.soFar(), leader.report()), startedAt + AFTER_SAMPLE_MS)
 
@@ -153,9 +172,7 @@ class ConsistencyStages {
       () => null,
       (error: unknown) => error,
     )
-    const ending = setTimeout(() => meter.endLoad(), work.durationMs)
-    const defect = await within(work.durationMs + OVERTIME_MS, rounds, signal).catch(() => null)
-    clearTimeout(ending)
+    const defect = await within(work.durationMs + (work.extraMs ?? 0) + OVERTIME_MS, rounds, signal).catch(() => null)
     const { report, evidence } = leader.finish()
     const measured = meter.finish()
     draft?.show(() => withSoFar(complete(measured, report), { isOver: true }))

@@ -1,7 +1,15 @@
 /** Adds up the verdicts of one promise. Pure. */
 
 import { HISTOGRAM_LENGTH, highestAt, histogramIndex } from '../../shared/results/histogram.ts'
-import { type Call, EXAMPLES_MAX, type PromiseName, type Tally, TEXT_CHARS_MAX, type Violation } from './data.ts'
+import {
+  type Call,
+  EXAMPLES_MAX,
+  type PromiseName,
+  type RoundKind,
+  type Tally,
+  TEXT_CHARS_MAX,
+  type Violation,
+} from './data.ts'
 import type { Pair, Reply, Verdict } from './verdict.ts'
 
 const ANSWERS = {
@@ -10,6 +18,16 @@ const ANSWERS = {
   missing: 'not found',
   refused: 'not offered',
   unknown: 'no answer',
+}
+
+/** What a verdict is about. */
+export interface PlayedRound {
+  /** Null for the last look, which gives second verdicts on rounds that were held. */
+  readonly kind: RoundKind | null
+  /** False if no round of this agent can be a contest. */
+  readonly hasRival: boolean
+  /** After the start. A round that hangs through a fault says nothing about the time after it. */
+  readonly beganMs: number
 }
 
 export class Score {
@@ -21,22 +39,20 @@ export class Score {
   readonly #prefix: string
   readonly #examples: Violation[] = []
   readonly #latestMs = { contested: 0, across: 0 }
+  readonly #kinds: { readonly kind: RoundKind; contested: number; across: number }[]
   #error = ''
   #refusal = ''
   /** Why the held rounds don't count yet. Empty if they do. */
   #lacks = ''
   #times: { readonly bins: Uint32Array; count: number; longestMs: number; never: number } | null = null
 
-  constructor(promise: PromiseName, prefix: string) {
+  constructor(promise: PromiseName, kinds: readonly RoundKind[], prefix: string) {
     this.#promise = promise
+    this.#kinds = kinds.map((kind) => ({ kind, contested: 0, across: 0 }))
     this.#prefix = prefix
   }
 
-  /**
-   * `hasRival`: false if no round of this agent can be a contest. `isNew`: false for a second verdict on a round that was held.
-   * `beganMs`: when the round began, after the start. A round that hangs through a fault says nothing about the time after it.
-   */
-  add(verdict: Verdict, hasRival: boolean, isNew: boolean, beganMs: number): void {
+  add(verdict: Verdict, { kind, hasRival, beganMs }: PlayedRound): void {
     const { counts } = this
     if (verdict.is === 'undecided') {
       counts.undecided++
@@ -45,12 +61,15 @@ export class Score {
       this.#error ||= whyUndecided(verdict.calls)
       return
     }
-    if (isNew) {
+
+    const ofKind = this.#kinds.find((one) => one.kind === kind)
+    if (ofKind !== undefined) {
       const rivals = verdict.is === 'held' ? verdict.rivals : []
       const isAcross = ([one, other]: Pair): boolean => one.way.through !== other.way.through
       counts.rounds++
       const count = (key: 'contested' | 'across'): void => {
         counts[key]++
+        ofKind[key]++
         this.#latestMs[key] = Math.max(this.#latestMs[key], Math.round(beganMs))
       }
       if (hasRival && rivals.length > 0) count('contested')
@@ -95,6 +114,7 @@ export class Score {
     const tally = {
       promise: this.#promise,
       ...counts,
+      kinds: this.#kinds.map((one) => ({ ...one })),
       latestMs: { ...this.#latestMs },
       ...texts,
       examples: [...this.#examples],

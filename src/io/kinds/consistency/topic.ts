@@ -60,7 +60,10 @@ export type Answer = Data<typeof answerSchema>
 
 export const roundsTopic = askingTopic<Ask, Answer>('rounds', askSchema, answerSchema)
 
-/** An agent that has seen a broken promise tells the others, because it may not live to the end of the stage. */
+/**
+ * An agent that has seen a broken promise tells the others, because it may not live to the end of the stage. With extra time, the
+ * same reports show whether all agents together have enough rounds.
+ */
 export const brokenTopic: Topic<Report> = {
   name: 'broken',
   schema: reportSchema,

@@ -147,6 +147,8 @@ export const resultSchema = z.object({
   soFar: soFarSchema.exactOptional(),
   /** Only for a process that entered the running stage: it began its work this long after `startedAt`. */
   lateByMs: amount.exactOptional(),
+  /** Only if its load went on after the planned duration: for how long. */
+  extendedMs: amount.exactOptional(),
   /** Measured time in seconds, without the warm-up. */
   seconds: amount,
   stats: z.array(opStats).max(STATS_MAX),

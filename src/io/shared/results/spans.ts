@@ -6,6 +6,8 @@ import { z } from 'zod'
 export const PAUSES_MAX = 200
 /** Shorter times count neither as a pause nor as an outage. */
 export const PAUSE_MS_MIN = 1000
+/** Healthy networks delay single answers by a few seconds. From this length on, one wait raises a doubt. */
+export const HUNG_MS_MIN = 5000
 /** Their lengths are this exact. */
 export const TOLERANCE_MS = 200
 

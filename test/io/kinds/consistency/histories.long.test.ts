@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { promisesOn } from '../../../../src/io/kinds/consistency/data.ts'
-import { alarmsOf, having, play, sum, talliesOf } from './world.ts'
+import { addKindCounts } from '../../../../src/io/kinds/consistency/enough-rounds.ts'
+import { alarmsOf, having, play, type Setting, sum, talliesOf } from './world.ts'
 
 describe.each(['files', 'objects'] as const)('honest storage with %s', (storage) => {
   it('holds every promise in contested rounds although the clocks differ, and keeps no name', async () => {
@@ -45,4 +46,38 @@ it('keeps the rate, and ends with the duration', async () => {
   expect(calls / 3 / 10).toBeGreaterThan(80)
   expect(calls / 3 / 10).toBeLessThan(120)
   expect(ms).toBeLessThan(10_600)
+})
+
+describe('the extra time', () => {
+  const slow = { durationMs: 1000, extraMs: 59_000, opsPerSecond: 30 }
+
+  it.each(['files', 'objects'] as const)(
+    'on %s is spent on what lacks rounds, until all agents together have enough',
+    async (storage) => {
+      const played = await play({ ...slow, storage })
+
+      for (const promise of promisesOn(storage)) {
+        const counts = addKindCounts(talliesOf(played, promise).flatMap(({ kinds = [] }) => kinds)).map(
+          ({ across }) => across,
+        )
+        expect(Math.min(...counts), promise).toBeGreaterThanOrEqual(20)
+        expect(Math.max(...counts), promise).toBeLessThan(40)
+      }
+      expect(played.ms).toBeLessThan(50_000)
+    },
+  )
+
+  it('has an end', async () => {
+    expect((await play({ ...slow, extraMs: 4000 })).ms).toBeCloseTo(5300, -3)
+  })
+
+  it.each<[string, Setting]>([
+    ['has enough rounds', { opsPerSecond: 300 }],
+    ['is broken', { lie: 'has locks for each way' }],
+    ['is refused', { refuses: true }],
+    ['has no rival', { agents: 1 }],
+    ['is tried on different storages', { isApart: true }],
+  ])('is not used for a promise that %s', async (_, setting) => {
+    expect((await play({ ...slow, promises: ['flock'], ...setting })).ms).toBeLessThan(3000)
+  })
 })

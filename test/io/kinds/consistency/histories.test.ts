@@ -104,7 +104,7 @@ it('does not call a read that was cut short old data', async () => {
 
 describe('whether the ways lead to one storage', () => {
   const pairsIn = async (setting: Setting) => {
-    const { reports } = await play({ promises: ['exclusive_create'], ...setting })
+    const { reports } = await play({ promises: ['list_after_write'], ...setting })
     const named = (key: 'apart' | 'shared') =>
       reports.flatMap((one) => one[key] ?? []).map((ways) => ways.map(({ host }) => host).join(' '))
     return { apart: named('apart').sort(), shared: named('shared').sort() }

@@ -25,6 +25,7 @@ export interface Setting extends Faults {
   readonly ways?: number
   readonly promises?: readonly PromiseName[]
   readonly durationMs?: number
+  readonly extraMs?: number
   readonly opsPerSecond?: number
   /** Share of messages that are lost. */
   readonly loss?: number
@@ -49,7 +50,7 @@ export interface Played {
 const START = 1_000_000
 
 export async function play(setting: Setting): Promise<Played> {
-  const { storage: kind = 'files', durationMs = 400, opsPerSecond = null, loss = 0, skewMs = 0 } = setting
+  const { storage: kind = 'files', durationMs = 400, extraMs = 0, opsPerSecond = null, loss = 0, skewMs = 0 } = setting
   const random = new Random(setting.seed ?? 1)
   const timers: { at: number; wake(): void }[] = []
   let time = START
@@ -61,7 +62,7 @@ export async function play(setting: Setting): Promise<Played> {
     })
   const storage = new Storage({ now: () => time, sleep }, random, setting)
   const agents = Array.from({ length: setting.agents ?? 3 }, (_, index) => `a${index}`)
-  const work = { promises: setting.promises ?? promisesOn(kind), durationMs, opsPerSecond }
+  const work = { promises: setting.promises ?? promisesOn(kind), durationMs, extraMs, opsPerSecond }
   const channels = new Map<string, Channel>()
   const [reports, told, evidence]: [Report[], Report[], string[]] = [[], [], []]
   let [running, calls, failed] = [agents.length, 0, 0]
@@ -101,7 +102,15 @@ export async function play(setting: Setting): Promise<Played> {
         return outcome
       },
     })
-    const leader: Leader = new Leader({ ...common, work, peers, caller, tell: (report) => told.push(report) })
+    const leader: Leader = new Leader({
+      ...common,
+      work,
+      peers,
+      caller,
+      tell: (report) => told.push(report),
+      heard: () => [...new Map(told.map((one) => [one.agent, one])).values()],
+      onRoundsEnd: () => {},
+    })
     void leader.run().then(() => {
       const finished = leader.finish()
       if (!isKilled) reports.push(reportSchema.parse(finished.report))
@@ -111,7 +120,7 @@ export async function play(setting: Setting): Promise<Played> {
   }
   for (await setImmediate(); running > 0; await setImmediate()) {
     time = timers[0]?.at ?? Number.NaN
-    if (!(time < START + durationMs + 20_000)) throw new Error('The stage does not end')
+    if (!(time < START + durationMs + extraMs + 20_000)) throw new Error('The stage does not end')
     while (timers[0]?.at === time) timers.shift()?.wake()
   }
   return { reports, told, evidence, left: storage.names(), calls, failed, ms: time - START }

@@ -7,10 +7,10 @@ export const exclusiveCreate: Rule = {
   isRace: true,
   // Its calls are the shortest, so they meet in few rounds on a busy host.
   lanes: 3,
-  async play(round) {
-    const isFolder = round.table.storage === 'files' && round.number % 4 === 3
+  async play(round, kind) {
+    const isFolder = kind === 'folder'
     if (isFolder) round.remover = 'rmdir'
-    const old = !isFolder && round.number % 5 === 4 ? round.contents('former') : undefined
+    const old = kind === 'deleted_name' ? round.contents('former') : undefined
     if (old !== undefined) {
       if ((await round.setUp(old)) === null) return
       const remove = await round.call(round.seats[0], { op: 'delete' })

@@ -4,8 +4,8 @@ import type { Rule } from '../round.ts'
 
 export const listAfterWrite: Rule = {
   isRace: false,
-  async play(round) {
-    if (round.number % 3 === 1) await round.lookEarly('list')
+  async play(round, kind) {
+    if (kind === 'early_look') await round.lookEarly('list')
     const write = await round.call(round.seats[0], { op: 'write', contents: round.contents('listed') })
     await round.watch(write, 'list', ({ names }) =>
       names?.includes(write.name) ? null : 'got a listing without the name',

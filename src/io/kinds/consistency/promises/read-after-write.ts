@@ -5,18 +5,21 @@ import { isDone, undecided } from '../verdict.ts'
 
 export const readAfterWrite: Rule = {
   isRace: false,
-  async play(round) {
+  async play(round, kind) {
     // Caches only have something old if the readers have been there before: the old contents, or that the name is missing.
     const old = round.contents('old')
-    if (round.number % 2 === 1 && (await round.setUp(old)) === null) return
-    if (round.number % 4 === 2) await round.lookEarly('read')
+    const hasOldContents = kind !== 'new_name' && kind !== 'early_look'
+    if (hasOldContents && (await round.setUp(old)) === null) return
+    if (kind === 'early_look') await round.lookEarly('read')
+
     // The record of a deletion may hide the name when it returns.
-    if (round.number % 8 === 7) {
+    if (kind === 'deleted_name') {
       const remove = await round.call(round.seats[0], { op: 'delete' })
       if (!isDone(remove)) return round.table.judge(undecided([remove]))
     }
+
     // A cache that only compares sizes misses a version of equal size, and one that keeps sizes cuts a longer version short.
-    const contents = round.contents(round.number % 4 === 3 ? 'new' : 'newer')
+    const contents = round.contents(kind === 'longer' ? 'newer' : 'new')
     const write = await round.call(round.seats[0], { op: 'write', contents })
     await round.watch(write, 'read', ({ contents }) => faultOf(contents, write.sent, old))
   },

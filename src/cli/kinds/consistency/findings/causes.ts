@@ -1,0 +1,35 @@
+/** The rows of consistency stages in the table of causes. */
+
+import { claimerOf, rowsAbout } from '../../../model/findings.ts'
+import { describeBroken, describeHeld, whyUnchecked } from './sentences.ts'
+
+/** `promise` stands for the check of each promise. */
+const { held, unchecked, broken } = rowsAbout('promise')
+const open = { ...unchecked, text: whyUnchecked }
+
+const untested = {
+  ...unchecked,
+  text: '{name} is unchecked: no round was contested after the storage had recovered from "{fault}"',
+  advice: 'Make sure that it recovers, and let the stage run longer',
+} as const
+
+export const causes = {
+  PROMISE_HELD: { ...held, when: 'It had enough rounds of each kind, and none broke it', text: describeHeld },
+  PROMISE_BROKEN: { ...broken, when: 'Some rounds broke it', text: describeBroken },
+  PROMISE_UNCHECKED: { ...open, when: "It isn't offered, or a race had no rival" },
+  PROMISE_LACKS_ROUNDS: {
+    ...open,
+    verdict: 'doubtful',
+    when: 'No round broke it, but it had too few rounds of some kind',
+  },
+  NAMED_PROMISE_UNCHECKED: { ...open, verdict: 'not_met', when: 'It is unchecked, and the plan names it' },
+  PROMISE_NOT_MADE: { ...open, verdict: 'doubtful', when: 'No round broke it, but such a mount is known to' },
+  PROMISE_NOT_RETESTED: { ...untested, verdict: 'doubtful', when: 'No round was contested after the last fault' },
+  NAMED_PROMISE_NOT_RETESTED: { ...untested, verdict: 'not_met', when: 'The same, for a promise that the plan names' },
+  ALL_PROMISES_UNCHECKED: { ...open, verdict: 'failed', when: 'No promise of the stage could be checked' },
+  STORAGE_NOT_SHARED: { ...open, verdict: 'failed', when: "The agents don't seem to share one storage" },
+  PROMISE_STOPPED: { ...open, verdict: 'unfinished', when: 'The stage was aborted before it was checked' },
+  NO_PROMISE_TESTED: { doubts: ['complete'], text: 'No promise was tested in {iteration}' },
+} as const
+
+export const claim = claimerOf(causes)

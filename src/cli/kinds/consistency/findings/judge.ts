@@ -1,0 +1,152 @@
+/**
+ * Says of each promise whether it held, is broken or is unchecked. Pure.
+ *
+ * One round breaks a promise. To hold, it needs enough rounds of each kind in all runs together, and in each run a contested round
+ * after the last fault.
+ */
+
+import { countedRounds, ROUNDS_NEEDED } from '../../../../io/mod.ts'
+import type { Claim, StageFacts, StageWith } from '../../../model/findings.ts'
+import { knownLimitOf, type MountFacts } from '../known-limits.ts'
+import { claim } from './causes.ts'
+import type { Consistency, Own, Tested } from './fields.ts'
+import { joinRuns, runsOnOneStorage } from './join.ts'
+import type { Breach, Counts, Shortfall } from './sentences.ts'
+
+/** In formats 4 and 5, every fourth round of `read_after_write` had an early look. This many rounds had enough of them. */
+const FORMER_ROUNDS_FOR_MISSES = 100
+
+/** What decides how much an unchecked promise weighs. */
+interface Circumstances {
+  readonly isAborted: boolean
+  readonly areNamed: boolean
+  /** Some other promise has a result. */
+  readonly hasAnswer: boolean
+}
+
+/** All runs of a stage together. */
+interface AllRuns extends Circumstances, Pick<Consistency, 'ways' | 'isOnFiles'> {
+  readonly mounts: readonly MountFacts[]
+}
+
+export function judgePromises(iterations: readonly StageWith<Own>[], { type, isCutShort }: StageFacts): Claim[] {
+  const runs = runsOnOneStorage(iterations)
+  const ways = Math.min(...runs.map((run) => run.ways))
+  const isOnFiles = runs.some((run) => run.isOnFiles)
+  const tried = joinRuns(runs).filter((promise) => wasTried(promise, ways))
+
+  const all: AllRuns = {
+    ways,
+    isOnFiles,
+    // The known limits are between clients, so they explain nothing within one mount.
+    mounts: runs.flatMap(({ ways, mounts = [] }) => (ways > 1 ? mounts : [])),
+    isAborted: isCutShort || iterations.some(({ outcome }) => outcome === 'aborted'),
+    areNamed: runs.some((run) => run.areNamed),
+    hasAnswer: tried.some((promise) => promise.broken > 0 || shortfallOf(promise, ways) === undefined),
+  }
+
+  return [
+    ...tried.map((promise) => (promise.broken > 0 ? judgeBroken(promise, all) : judgeUnbroken(promise, all))),
+    ...iterations.flatMap((iteration) => gapsOfRun(iteration, type)),
+  ]
+}
+
+/** Whether a run says anything about any promise. */
+export function hasTriedAny({ apart, promises, ways }: Consistency): boolean {
+  return apart === undefined && promises.some((promise) => wasTried(promise, ways))
+}
+
+function wasTried(promise: Tested, ways: number): boolean {
+  return promise.broken > 0 || (promise.contested > 0 && countedRounds(promise, ways) > 0)
+}
+
+/** Undefined if the promise has enough rounds. Formats 4 and 5 don't count kinds, so they keep the results that they were released with. */
+function shortfallOf({ kinds = [] }: Tested, ways: number): Shortfall | undefined {
+  return kinds
+    .map((count) => ({ kind: count.kind, counted: countedRounds(count, ways), needed: ROUNDS_NEEDED }))
+    .sort((a, b) => a.counted - b.counted)
+    .find(({ counted, needed }) => counted < needed)
+}
+
+function judgeBroken({ name, broken, rounds, visible, examples }: Tested, { mounts }: AllRuns): Claim {
+  const { longestMs = 0, never = 0 } = visible ?? {}
+  const [first] = examples
+  const { uri, at, requestId } = first?.calls.at(-1) ?? {}
+  const areMisses = first !== undefined && examples.every(({ calls }) => calls.at(-1)?.isMiss)
+  const known = knownLimitOf(name, mounts, areMisses)
+  const values: Breach = { name, broken, rounds, longestMs, never, example: first?.what, uri, at, requestId, ...known }
+
+  const figure =
+    longestMs === 0 ? { value: broken, unit: 'count' as const } : { value: longestMs / 1000, unit: 's' as const }
+  return claim('PROMISE_BROKEN', values, { name, ...figure, ...(never > 0 && { isLowerBound: true }) })
+}
+
+function judgeUnbroken(promise: Tested, all: AllRuns): Claim {
+  const { name, contested } = promise
+  const counts = countsOf(promise, all.isOnFiles)
+  const shortfall = shortfallOf(promise, all.ways)
+
+  // Most known limits need a narrow timing, which any number of rounds may miss. But every early look shows a cache of missing names.
+  const mayMissCache = promise.kinds === undefined ? promise.across < FORMER_ROUNDS_FOR_MISSES : shortfall !== undefined
+  const known = knownLimitOf(name, all.mounts, mayMissCache)
+  if (known.knownLimit !== undefined) {
+    return claim(all.areNamed ? 'NAMED_PROMISE_UNCHECKED' : 'PROMISE_NOT_MADE', { ...counts, ...known }, { name })
+  }
+
+  if (shortfall === undefined) return claim('PROMISE_HELD', counts, { name, value: contested, unit: 'count' })
+  return claim(codeIfUnchecked(promise, all), { ...counts, ...shortfall }, { name })
+}
+
+/** What one run leaves unchecked, whatever the other runs have shown. */
+function gapsOfRun(
+  { consistency: run, name: iteration, outcome, windows = [] }: StageWith<Own>,
+  type: string,
+): Claim[] {
+  if (run === undefined || run.promises.length === 0) {
+    const isSilent = type === 'consistency' && outcome === 'complete'
+    return isSilent ? [claim('NO_PROMISE_TESTED', { iteration })] : []
+  }
+
+  const isAborted = outcome === 'aborted'
+  const circumstances = { isAborted, areNamed: run.areNamed, hasAnswer: hasTriedAny(run) }
+
+  return run.promises.flatMap((promise) => {
+    const { name } = promise
+    const where = { name, iterations: [iteration] }
+
+    if (run.apart !== undefined) return claim(isAborted ? 'PROMISE_STOPPED' : 'STORAGE_NOT_SHARED', run.apart, where)
+    if (promise.broken > 0) return []
+    if (!wasTried(promise, run.ways))
+      return claim(codeIfUnchecked(promise, circumstances), countsOf(promise, run.isOnFiles), where)
+
+    // Rounds before a fault say nothing about the storage after it.
+    const latestMs = promise.latestMs?.[run.ways === 1 ? 'contested' : 'across'] ?? Number.MAX_VALUE
+    const fault = windows.findLast(({ untilMs }) => untilMs === null || untilMs >= latestMs)?.name
+    if (fault === undefined) return []
+    return claim(
+      run.areNamed && !isAborted ? 'NAMED_PROMISE_NOT_RETESTED' : 'PROMISE_NOT_RETESTED',
+      { name, fault },
+      where,
+    )
+  })
+}
+
+/** The cause of an unchecked promise, which gives it its weight. */
+function codeIfUnchecked(promise: Tested, { isAborted, areNamed, hasAnswer }: Circumstances) {
+  if (isAborted) return 'PROMISE_STOPPED'
+  if (areNamed) return 'NAMED_PROMISE_UNCHECKED'
+  if (!hasAnswer) return 'ALL_PROMISES_UNCHECKED'
+  if (promise.kinds === undefined) return 'PROMISE_UNCHECKED'
+
+  // A refusal doesn't outweigh contested rounds: a server that restarts may refuse locks for a while.
+  const isNotOffered = promise.refusal !== '' && promise.kinds.some(({ contested }) => contested === 0)
+  return isNotOffered ? 'PROMISE_UNCHECKED' : 'PROMISE_LACKS_ROUNDS'
+}
+
+function countsOf(
+  { name, contested, across, undecided, refusal, error, visible, reach }: Tested,
+  isOnFiles: boolean,
+): Counts {
+  const way = isOnFiles ? 'mount' : 'endpoint'
+  return { name, contested, across, undecided, refusal, error, way, reach, longestMs: visible?.longestMs }
+}

@@ -1,0 +1,77 @@
+/** When the rounds of all agents together are enough for a promise to hold. Agents and results use the same rule. Pure. */
+
+import { type KindCount, keyOfWay, type PromiseName, type Report, type RoundKind, type Way } from './data.ts'
+
+/** Of each kind. A fault that strikes in 1 of 7 such rounds then shows with a probability of 95 %. */
+export const ROUNDS_NEEDED = 20
+
+/** Each kind finds faults that the others can't: only a reader that has looked too early meets a cache of missing names. */
+export function roundKindsOf(promise: PromiseName, isOnFiles: boolean): readonly RoundKind[] {
+  switch (promise) {
+    case 'exclusive_create':
+      return isOnFiles ? ['new_name', 'deleted_name', 'folder'] : ['new_name', 'deleted_name']
+    case 'upload_in_parts':
+      return ['new_name', 'same_size', 'deleted_name']
+    case 'read_after_write':
+      return ['new_name', 'longer', 'early_look', 'same_size', 'deleted_name']
+    case 'list_after_write':
+      return ['new_name', 'early_look']
+    default:
+      return ['plain']
+  }
+}
+
+/** One count for each kind, from those of several agents or runs. */
+export function addKindCounts(counts: readonly KindCount[]): KindCount[] {
+  return [...Map.groupBy(counts, ({ kind }) => kind)].map(([kind, own]) => ({
+    kind,
+    contested: own.reduce((sum, { contested }) => sum + contested, 0),
+    across: own.reduce((sum, { across }) => sum + across, 0),
+  }))
+}
+
+/** The number of different mounts or endpoints. */
+export function countWays(reports: readonly Report[]): number {
+  return new Set(reports.flatMap(({ ways }) => ways.map(({ through }) => through))).size
+}
+
+/** With several mounts or endpoints, only rounds between them count: one mount has one cache and one table of locks. */
+export function countedRounds(rounds: Pick<KindCount, 'contested' | 'across'>, ways: number): number {
+  return ways > 1 ? rounds.across : rounds.contested
+}
+
+/** A writer and a reader that missed its names, unless some agent has seen them linked, also over other ways. */
+export function waysApart(reports: readonly Report[]): readonly [Way, Way] | undefined {
+  const parents = new Map<string, string>()
+  const rootOf = (way: Way): string => {
+    let key = keyOfWay(way)
+    while (parents.has(key)) key = parents.get(key) as string
+    return key
+  }
+
+  for (const [one, other] of reports.flatMap(({ shared = [] }) => shared)) {
+    if (rootOf(one) !== rootOf(other)) parents.set(rootOf(one), rootOf(other))
+  }
+  return reports.flatMap(({ apart = [] }) => apart).find(([one, other]) => rootOf(one) !== rootOf(other))
+}
+
+/** The kinds of rounds that are worth more time, for each promise that has any. `reports`: the newest one of each agent. */
+export function roundsWanted(reports: readonly Report[]): Map<PromiseName, RoundKind[]> {
+  const wanted = new Map<PromiseName, RoundKind[]>()
+  if (waysApart(reports) !== undefined) return wanted
+
+  const ways = countWays(reports)
+  const allTallies = reports.flatMap(({ tallies }) => tallies)
+  for (const [promise, tallies] of Map.groupBy(allTallies, ({ promise }) => promise)) {
+    // One round is enough to break a promise.
+    if (tallies.some(({ broken }) => broken > 0)) continue
+
+    const counts = addKindCounts(tallies.flatMap(({ kinds = [] }) => kinds))
+    const isRefused = tallies.some(({ refusal }) => refusal !== '')
+    if (isRefused && counts.some(({ contested }) => contested === 0)) continue
+
+    const lacking = counts.filter((count) => countedRounds(count, ways) < ROUNDS_NEEDED).map(({ kind }) => kind)
+    if (lacking.length > 0) wanted.set(promise, lacking)
+  }
+  return wanted
+}
