@@ -22,6 +22,9 @@ const CURVE_FILES: Files = { count: 1024, bytes: 64 * KIB }
 export const CURVE = 'load curve, 64 KiB files'
 const CURVE_THREADS = [1, 2, 4, 8, 16, 32]
 
+/** A strong skew gains from the CPU's caches. With a weak one, only the cost of choosing is left. */
+const SKEWS = { 'zipf 1.1': { zipf: 1.1 }, 'zipf 0.1': { zipf: 0.1 }, '80/20': { hot: '20%', share: '80%' } }
+
 const STARTED_LANES = 512
 
 /** Folders that a round makes. */
@@ -42,6 +45,8 @@ export type Kind =
       readonly writePercent?: number
       readonly isListed?: boolean
       readonly hasRate?: boolean
+      /** As in a plan. Such a case is compared with the same reads without it. */
+      readonly skew?: object | undefined
     }
   | { readonly kind: 'folders' }
   /** New objects, written in blocks of 1 MiB. */
@@ -83,6 +88,9 @@ export function allCases(threads: readonly number[]): Case[] {
         cases.push({ ...shared, ...random, isListed: true, name: '4 KiB random read, existing files' })
         cases.push({ ...shared, ...random, writePercent: 30, name: '4 KiB 70/30 mix, cached' })
         cases.push({ ...shared, ...random, hasRate: true, name: '4 KiB random read, fixed rate' })
+        for (const [name, skew] of Object.entries(SKEWS)) {
+          cases.push({ ...shared, ...random, skew, name: `4 KiB skewed read, ${name}` })
+        }
         cases.push({ ...shared, kind: 'folders', unit: 'ops', name: 'folders, mkdir' })
       }
       cases.push({ ...shared, ...whole, name: `1 MiB sequential read, ${how}` })

@@ -104,13 +104,20 @@ async function main(): Promise<void> {
 
 /** What takes part in a case. `limit`: the path of its program. */
 function systemsFor(one: Case, folder: string, limit: string | null): System[] {
+  const runtimes = values.runtimes
+    .split(',')
+    .map((name): System => ({ name, run: (...args) => runPaceline(commands[name] ?? [name], ...args) }))
+  if (one.kind === 'read' && one.skew !== undefined) {
+    const [first] = runtimes as [System]
+    return [{ name: 'uniform', run: (_, ...args) => first.run({ ...one, skew: undefined }, ...args) }, ...runtimes]
+  }
+
   const systems: System[] = []
   const usesFiles = one.kind !== 'null' && one.kind !== 'start'
   if (limit !== null && usesFiles && !hasRate(one))
     systems.push({ name: 'limit', run: (...args) => runLimit(limit, ...args) })
   for (const way of waysOfFio(one)) systems.push({ name: way, run: (...args) => runFio(way, ...args) })
-  for (const name of values.runtimes.split(','))
-    systems.push({ name, run: (...args) => runPaceline(commands[name] ?? [name], ...args) })
+  systems.push(...runtimes)
   // elbencho refuses folders below /dev.
   if (usesFiles && suitsElbencho(one) && !folder.startsWith('/dev/') && hasElbencho())
     systems.push({ name: 'elbencho', run: runElbencho })
@@ -211,7 +218,7 @@ function curves(rows: readonly Row[]): string[] {
 
 const BEST = 'the fastest peer'
 
-/** Of fio's ways and elbencho, by its median in one case. */
+/** Of fio's ways and elbencho, by its median in one case. The only peer of skewed reads is `uniform`. */
 function fastestPeer(rows: readonly Row[]): Row | undefined {
   const rate = ({ figures, case: one }: Row): number => median(figures.map((each) => rateOf(each, one.unit)))
   const peers = rows.filter(({ system }) => system !== 'limit' && !(system in commands))
@@ -237,7 +244,9 @@ function overall(rows: readonly Row[]): string[] {
   })
 }
 
-function groupOf({ kind, direct }: Case): string {
+function groupOf(one: Case): string {
+  const { kind, direct } = one
+  if (kind === 'read' && one.skew !== undefined) return 'skewed reads'
   if (direct) return 'direct I/O'
   if (kind === 'small' || kind === 'folders') return kind === 'small' ? 'small files' : 'folders'
   return kind === 'read' ? 'cached reads and mixes' : 'cached writes'

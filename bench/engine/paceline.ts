@@ -68,9 +68,9 @@ export function planOf(
     ...{ workload, ...more },
   })
   const create = (count: number, size: number): object => ({ type: 'prepare', ensure_objects: [{ count, size }] })
-  const blocks = (writePercent: number): object[] =>
+  const blocks = (writePercent: number, skew?: object): object[] =>
     [
-      { op: 'read', path: '*', weight: 100 - writePercent },
+      { op: 'read', path: '*', weight: 100 - writePercent, skew },
       { op: 'write', path: '*', weight: writePercent },
     ].filter(({ weight }) => weight > 0)
   const stagesOf = (): object[] => {
@@ -89,7 +89,7 @@ export function planOf(
       ]
     if (one.kind === 'read') {
       const rate = one.hasRate ? { io_rate: { iops: FIXED_RATE, distribution: 'fixed' } } : {}
-      const measured = timed(one.random ? blocks(one.writePercent ?? 0) : [{ op: 'get', path: '*' }], rate)
+      const measured = timed(one.random ? blocks(one.writePercent ?? 0, one.skew) : [{ op: 'get', path: '*' }], rate)
       // The prepare finds the files, and keeps them.
       return one.isListed ? [measured] : [create(READ_FILES.count, READ_FILES.bytes), measured]
     }

@@ -16,6 +16,7 @@ export { LoadStart, NOT_BEGUN, runAction, withCommands } from './engine/commands
 export { commandsTopic } from './engine/commands/topic.ts'
 export { memoryOf, type StageMemory } from './engine/memory.ts'
 export { samplesMax } from './engine/meters/samples.ts'
+export { skewFault } from './engine/objects/skew-fault.ts'
 export { deviceTopic } from './engine/plan-devices.ts'
 export {
   type ConsistencyWork,
@@ -57,6 +58,7 @@ export { ERROR_CLASSES, type ErrorClass, isFull, orElse } from './shared/errors.
 export { EDITION_MS, KEPT_LISTINGS_BYTES, PERF_SAMPLES_ALL_MAX, THREAD_BYTES, THREADS_MAX } from './shared/limits.ts'
 export { isOnRawDevice, placesOf } from './shared/objects/glob.ts'
 export { type Claim, foldersOf } from './shared/objects/ownership.ts'
+export type { SkewSpec } from './shared/objects/skew.ts'
 export { countsInTotals, MEASURED_OPS, OPERATIONS, OPS, traitsOf, transferOf } from './shared/operations.ts'
 export { isMissingHere, isOfOneHost } from './shared/paths.ts'
 export { givenTimeoutMs, onlyRaised, onlySilence, patienceOf } from './shared/progress.ts'

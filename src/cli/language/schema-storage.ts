@@ -1,8 +1,9 @@
 /** The keys about storage: objects to create, and the workload. */
 
 import { z } from 'zod'
-import { OPERATIONS, OPS, type OpName, type SizeSpec } from '../../io/mod.ts'
+import { OPERATIONS, OPS, type OpName, type SizeSpec, type SkewSpec } from '../../io/mod.ts'
 import {
+  amount,
   count,
   duration,
   flag,
@@ -10,6 +11,7 @@ import {
   notThis,
   oneOf,
   path,
+  percentage,
   rate,
   size,
   text,
@@ -234,6 +236,35 @@ function opsThatNeed(storage: 'files' | 'objects'): string {
   return `${ops.slice(0, -1).join(', ')} and ${ops.at(-1)}`
 }
 
+const skew = z
+  .strictObject({
+    zipf: amount(0.01, 10)
+      .optional()
+      .describe('Exponent of a Zipf distribution: the k-th hottest is chosen in proportion to 1 / k^zipf.'),
+    hot: percentage()
+      .refine((hot) => hot > 0 && hot < 1, 'must be above 0% and below 100%')
+      .optional()
+      .describe('Instead of zipf: the part of the objects or blocks that is hot.'),
+    share: percentage()
+      .refine((share) => share <= 1, 'must be at most 100%')
+      .optional()
+      .describe('The part of the operations that goes to the hot ones.'),
+  })
+  .transform((written, context): SkewSpec => {
+    const { zipf, hot, share } = written
+    const refuse = (message: string): never => {
+      context.issues.push({ code: 'custom', message, input: written })
+      return z.NEVER
+    }
+
+    if (zipf !== undefined && hot === undefined && share === undefined) return { kind: 'zipf', exponent: zipf }
+    if (zipf !== undefined || hot === undefined || share === undefined) {
+      return refuse('needs either zipf, as in { zipf: 1.1 }, or hot and share, as in { hot: 20%, share: 80% }')
+    }
+    if (share < hot) return refuse('would choose the hot ones less often than the others: share must be at least hot')
+    return { kind: 'hot', hot, share }
+  })
+
 const agent = z.union([z.number().int().min(1), text('the name of an agent', 200)])
 
 export const workload = z
@@ -265,6 +296,7 @@ export const workload = z
         .describe(
           'Order of the blocks. sequential: each lane has a stretch of its own. interleaved: lane i of n takes blocks i, i + n, ...',
         ),
+      skew: skew.optional().describe('Choose some objects more often; with read and write, some blocks. See skew.md.'),
       sync: z
         .union([z.literal('end'), flag()], { error: ({ input }) => notThis('true, false or end', input) })
         .prefault(false)

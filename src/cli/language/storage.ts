@@ -52,6 +52,8 @@ export interface OpTemplate {
   readonly agents?: readonly string[]
   /** Its own `offset` and `size`, within those of the plan. They only count on a raw device. */
   readonly region?: DeviceRegion
+  /** Where the plan has its `skew`. */
+  readonly skewAt?: Path
   readonly op: Omit<WorkloadOp, 'uris' | 'pattern'>
 }
 
@@ -186,6 +188,7 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
       ...(agents === undefined ? {} : { agents: agents.map(String) }),
       spread: written.use_multi_endpoint ?? null,
       ...(hasRegion ? { region: { offset: written.offset ?? 0, bytes: written.size ?? null } } : {}),
+      ...(written.skew === undefined ? {} : { skewAt: [...path, 'skew'] }),
       op: {
         op: op === 'multi_delete' ? 'delete' : (op satisfies OpName),
         ...(op === 'multi_delete' ? { batch: written.batch_size } : {}),
@@ -201,6 +204,7 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
         ...(op !== 'multi_delete' && OPERATIONS[op].isOnBlocks
           ? { blockBytes: written.block_size, order: written.pattern }
           : {}),
+        ...(written.skew === undefined ? {} : { skew: written.skew }),
         ...(written.folder === 'per_lane' ? { hasLaneFolders: true } : {}),
         ...(written.name === undefined ? {} : { name: written.name }),
         ...(rate === undefined ? {} : { rate: { opsPerSecond: rate.iops, arrivals: rate.distribution } }),

@@ -13,6 +13,7 @@ import { asFolder, isRelative, type PrepareTemplate, readPrepare, readWorkload }
 import { checkPlan } from './keys/check-keys.ts'
 import type { WrittenAgent, WrittenDistributed, WrittenErrorHandling, WrittenPlan } from './keys/schema.ts'
 import { noteLargeCopies } from './pitfalls.ts'
+import { checkSkews } from './skews.ts'
 import { checkRejoin, noteUnusedSettings } from './stages/barriers.ts'
 import { impliedStage, readStages } from './stages/read-stages.ts'
 import { Schedule } from './stages/schedule.ts'
@@ -52,6 +53,8 @@ export function parsePlan(
   const opLog = opLogName(source, written)
   noteUnusedSettings(source, written)
   checkRejoin(source, written, all)
+  // Only a plan without problems has works to look at.
+  if (source.problems.length === 0) checkSkews(source, context, stages, schedule)
   source.finish()
   noteUnusedThreads(source, written, stages, schedule)
   if (skipped.length > 0) setKey(source, 'skip', `[${skip.join(', ')}]`)

@@ -10,6 +10,7 @@ import {
   slotsFor,
   transferBytes,
 } from '../lanes/lane-plan.ts'
+import { hasBlocksAsTurns } from '../lanes/load/workload-load.ts'
 import { mostThreads } from '../lanes/thread-count.ts'
 import {
   EPOCH_OBJECTS_MAX,
@@ -67,7 +68,10 @@ export function memoryOf(work: StageWork, hasModule: boolean): StageMemory {
     keptBytes: threads * (THREAD_BYTES + histograms) + requests * REQUEST_BYTES,
     entriesBytes,
     listingsBytes: isWorkload(work) && work.replay == null ? entriesBytes : 0,
-    otherBytes: histograms + fileLanesBytes(work, hasModule) + (isWorkload(work) ? tablesBytes(work) : 0),
+    otherBytes:
+      histograms +
+      fileLanesBytes(work, hasModule) +
+      (isWorkload(work) ? tablesBytes(work) + startsBytes(work, threads) : 0),
   }
 }
 
@@ -93,6 +97,14 @@ function entriesOf(work: ExecuteWork): number {
   return work.ops
     .filter((op) => mayNeedListing(op, work))
     .reduce((sum, op) => sum + (isDivided(op, work) ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX), 0)
+}
+
+/** If files differ in size, each thread that counts their blocks has the first block of each file. */
+function startsBytes(work: ExecuteWork, threads: number): number {
+  const sets = [...work.prepared, ...work.trees].filter(({ size }) => size.kind !== 'fixed')
+  const files = sets.reduce((sum, set) => sum + ('count' in set ? set.count : treeFiles(set)), 0)
+  const ops = work.ops.filter((op) => hasBlocksAsTurns(op, work)).length
+  return Float64Array.BYTES_PER_ELEMENT * files * ops * Math.max(1, threads)
 }
 
 function tablesBytes({ prepared, trees, ops }: ExecuteWork): number {

@@ -1,5 +1,7 @@
 #include "choose.h"
 #include "contents.h"
+#include "maths.h"
+#include "skew.h"
 
 enum {
   PARTS_PER_LANE = 4, // lanes take less at once towards the end, so that they finish together
@@ -14,16 +16,8 @@ enum {
   PAGE_BLOCKS = PAGE_WORDS / BLOCK_WORDS,
 };
 
-/** SplitMix64. */
-static uint64_t random_of(Chooser *c) {
-  uint64_t z = c->random += 0x9e3779b97f4a7c15;
-  z = (z ^ z >> 30) * 0xbf58476d1ce4e5b9;
-  z = (z ^ z >> 27) * 0x94d049bb133111eb;
-  return z ^ z >> 31;
-}
-
-static Int below(Chooser *c, Int n) { return RARELY(n == 1) ? 0 : (Int)((unsigned __int128)random_of(c) * (uint64_t)n >> 64); }
-static double fraction(Chooser *c) { return (random_of(c) >> 11) * 0x1p-53; }
+static Int below(Chooser *c, Int n) { return RARELY(n == 1) ? 0 : random_below(&c->random, n); }
+static double fraction(Chooser *c) { return random_fraction(&c->random); }
 
 /** The same order as Permutation in shared/objects/permutation.ts, because agents with and without this module share an epoch. */
 static Int shuffled(Int index, Int count, Int seed) {
@@ -47,7 +41,7 @@ static Int shuffled(Int index, Int count, Int seed) {
 Chooser new_chooser(Load *load, Int lane) {
   const Seat *seat = AT(Seat, load, load->seats) + lane;
   Chooser c = {load, AT(Progress, load, seat->progress), 0, seat->seed};
-  c.random = random_of(&c);
+  c.random = random_bits(&c.random);
   for (Int i = 0; i < load->entry_count; i++) c.weights += c.progress[i].weight;
   return c;
 }
@@ -182,11 +176,17 @@ static bool choose_in_stretch(Chooser *c, Entry *e, Progress *own, Row *r) {
   return point_to_turn(c, e, r, turn);
 }
 
+__attribute__((noinline)) static bool choose_skewed(Chooser *c, const Entry *e, Row *r) {
+  const Skew *skew = AT(Skew, c->load, e->skew);
+  return point_to_turn(c, e, r, scatter(skew, draw_rank(skew, &c->random)));
+}
+
 static bool choose_file(Chooser *c, Entry *e, Progress *own, Row *r) {
   switch ((enum Order)__builtin_expect(e->order, RANDOM)) {
     case RANDOM: return choose_any(c, e, r);
     case ONCE: return choose_once(c, e, own, r);
     case STRETCH: return choose_in_stretch(c, e, own, r);
+    case SKEWED: return choose_skewed(c, e, r);
     case FRESH: break;
   }
   return point(c, r, e->first_part, own->made++);
@@ -198,11 +198,15 @@ static bool refills(const Chooser *c, const Entry *e) {
   return false;
 }
 
+/** Whether the turn has chosen the offset too. */
+static bool has_blocks_as_turns(const Part *p) { return p->blocks > 0 || p->starts != 0; }
+
 static void choose_bytes(Chooser *c, const Entry *e, Row *r) {
   if (RARELY(e->kind == PUT && e->least >= 0)) {
     r->size = e->sizes ? AT(double, c->load, e->sizes)[below(c, e->size_count)] : e->least + below(c, e->most - e->least + 1);
   }
-  if (RARELY(e->block == 0 || e->order == STRETCH)) return;
+  if (RARELY(e->block == 0)) return;
+  if (RARELY(e->order != RANDOM) && has_blocks_as_turns(part_at(c, r->part))) return;
   if (RARELY(r->size < 0)) r->pick = fraction(c);
   else if (MOSTLY(r->size >= 2 * e->block)) r->offset = below(c, (Int)r->size / e->block) * e->block;
 }

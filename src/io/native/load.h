@@ -15,7 +15,7 @@ typedef int64_t At;
 
 enum { WATCHED = 1024 };
 
-enum Order { RANDOM, ONCE, STRETCH, FRESH };
+enum Order { RANDOM, ONCE, STRETCH, FRESH, SKEWED };
 enum Naming { NUMBERED, LISTED, NEW, FOLDERS };
 
 /** A folder URI. `path` is 0 for null://. `prefix`: the start of the names. */
@@ -47,6 +47,14 @@ typedef struct {
   At page_before, page_stored, page_words;
 } Part;
 
+/** See shared/objects/skew.ts. */
+typedef struct {
+  Int count, stride;
+  Int hot_ranks;
+  double hot_share;
+  double exponent, low_area, high_area, sure_distance;
+} Skew;
+
 typedef struct {
   _Atomic Int cursor;
   _Atomic uint32_t in_use; char pad[52];
@@ -58,7 +66,9 @@ typedef struct {
   Int least, most; At sizes; Int size_count;
   At tag;
   Int shares_stretch;
-  Int pad2[4];
+  /** Only in the order SKEWED. */
+  At skew;
+  Int pad2[3];
 } Entry;
 
 /**

@@ -1,17 +1,6 @@
 #include "schedule.h"
 #include "contents.h"
-
-/** For 0 < x <= 1, to 14 digits. The C library's would need glibc 2.29. */
-static double logarithm(double x) {
-  int halvings = 0;
-  for (; x < 0.7; x *= 2) halvings++;
-
-  double y = (x - 1) / (x + 1);
-  double z = y * y;
-  double tail = 1. / 9 + z * (1. / 11 + z * (1. / 13 + z * (1. / 15 + z * (1. / 17))));
-  double series = 1 + z * (1. / 3 + z * (1. / 5 + z * (1. / 7 + z * tail)));
-  return 2 * y * series - halvings * 0.6931471805599453;
-}
+#include "maths.h"
 
 /** In ticks. */
 static Int draw_gap(Schedule *s) {

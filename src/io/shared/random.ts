@@ -68,9 +68,14 @@ export class Random {
     return this.next() / TWO_POW_32
   }
 
+  /** The same with 53 bits instead of 32. */
+  fineFraction(): number {
+    return (this.next() * 2097152 + (this.next() >>> 11)) / 9007199254740992
+  }
+
   /** 0 <= i < n, for n up to 2^53. The bias is at most n / 2^32 for n up to 2^32. */
   below(n: number): number {
     if (n <= TWO_POW_32) return Math.floor((this.next() / TWO_POW_32) * n)
-    return Math.floor(((this.next() * 2097152 + (this.next() >>> 11)) / 9007199254740992) * n)
+    return Math.floor(this.fineFraction() * n)
   }
 }

@@ -1,6 +1,7 @@
 /** Data of the storage engine: the work of a stage, and its results. */
 
 import type { FioWork, KindWork, KindWorks } from '../kinds/data.ts'
+import type { SkewSpec } from './objects/skew.ts'
 import type { OpName } from './operations.ts'
 import type { TimeLimits } from './progress.ts'
 import type { Failing } from './results/failing.ts'
@@ -118,6 +119,8 @@ export interface WorkloadOp {
   readonly blockBytes?: number
   /** Of the blocks. Default: random. */
   readonly order?: 'random' | 'sequential' | 'interleaved'
+  /** Some objects are chosen more often; with read and write, some blocks. Default: all equally often. */
+  readonly skew?: SkewSpec
   /** Only for a read or write on a raw device. Default: all of it. */
   readonly device?: DeviceUse
   /** Each lane creates its objects or folders in a folder of its own. Default: no. */

@@ -81,7 +81,7 @@ it.skipIf(!hasCompiler)('rows.ts and load-layout.ts describe the layouts of the 
 
 it('each C file only includes the headers of files before it', () => {
   const order =
-    'row load system urgency cache contents tally progress files names choose schedule lane deputy ring threads module'.split(
+    'row load maths skew system urgency cache contents tally progress files names choose schedule lane deputy ring threads module'.split(
       ' ',
     )
   const folder = `${root}/src/io/native`

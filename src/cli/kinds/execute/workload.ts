@@ -9,6 +9,7 @@ import {
   meanBytes,
   OPERATIONS,
   patternsOf,
+  type SkewSpec,
   type WorkloadOp,
 } from '../../../io/mod.ts'
 import { parseSize } from '../../language/quantities.ts'
@@ -179,11 +180,20 @@ function opText(op: WorkloadOp, work: ExecuteWork): string {
   const share = shareOf(op, work) === 1 ? '' : ` ${Math.round(100 * shareOf(op, work))}%`
   const more = [
     ...(order === undefined ? [] : [order]),
+    ...(op.skew === undefined ? [] : [skewText(op.skew)]),
     ...(agents === undefined ? [] : [`on ${agents.join(', ')}`]),
     ...(rate?.opsPerSecond == null ? [] : [`${formatCount(rate.opsPerSecond)} ops/s`]),
   ]
   const what = `${name === undefined ? '' : `${name}: `}${op.op}${share}${sizesText(size === null ? [] : [size])}`
   return more.length === 0 ? what : `${what} (${more.join(', ')})`
+}
+
+/** "zipf 1.1", or "80% on the hot 20%". */
+function skewText(skew: SkewSpec): string {
+  if (skew.kind === 'zipf') return `zipf ${skew.exponent}`
+
+  const percent = (fraction: number): string => `${Number((100 * fraction).toPrecision(12))}%`
+  return `${percent(skew.share)} on the hot ${percent(skew.hot)}`
 }
 
 /** Among the ops that share its lanes on some agent. */

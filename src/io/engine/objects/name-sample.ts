@@ -15,10 +15,10 @@ const TEXT_BYTES_MAX = 2 ** 31
 const ROW = { START: 0, END: 1, BASE: 2, SIZE: 3, LOT: 4, LENGTH: 5 } as const
 
 export class NameSample {
-  /** All names that were added. */
-  found = 0
   readonly #most: number
   readonly #seed: number
+  readonly #isDistinct: boolean
+  #added = 0
   #text = Buffer.alloc(1024)
   #textBytes = 0
   #rows = new Float64Array(64 * ROW.LENGTH)
@@ -26,9 +26,19 @@ export class NameSample {
   /** Names with this lot or a higher one have lost already. */
   #losingLot = Number.POSITIVE_INFINITY
 
-  constructor(most: number, seed: number) {
+  /**
+   * `isDistinct`: a name that several bases show counts once, and the result is sorted by names alone. So a name has the same position on
+   * agents with different endpoints.
+   */
+  constructor(most: number, seed: number, isDistinct = false) {
     this.#most = most
     this.#seed = seed
+    this.#isDistinct = isDistinct
+  }
+
+  /** The number of names. If only a sample is left, repeated names can't be told any more, and all count. */
+  get found(): number {
+    return Number.isFinite(this.#losingLot) ? this.#added : this.#count
   }
 
   /** The memory in use. */
@@ -38,8 +48,8 @@ export class NameSample {
 
   /** `size`: -1 if it isn't known. Throws IoError BAD_WORK. */
   add(path: string, base: number, size: number): void {
-    this.found++
-    const lot = lotOf(path, this.#seed + base)
+    this.#added++
+    const lot = lotOf(path, this.#isDistinct ? this.#seed : this.#seed + base)
     if (lot >= this.#losingLot) return
 
     this.#makeRoom(3 * path.length)
@@ -83,10 +93,11 @@ export class NameSample {
   /** Throws out the highest lots. The others keep their order. */
   #thin(): void {
     const count = this.#count
-    if (count <= this.#most) return
+    if (this.#isDistinct) this.#markRepeats()
+    else if (count <= this.#most) return
 
     const lots = new Float64Array(count).map((_, index) => this.#field(index, ROW.LOT))
-    this.#losingLot = lots.sort()[this.#most] as number
+    this.#losingLot = Math.min(this.#losingLot, lots.sort()[this.#most] ?? Number.POSITIVE_INFINITY)
     this.#count = 0
     this.#textBytes = 0
 
@@ -102,6 +113,24 @@ export class NameSample {
     }
   }
 
+  /** Of equal names, all but one get a lot that always loses. A hash chooses that one, so each base keeps about as many names. */
+  #markRepeats(): void {
+    const winners = new Map<number, number>()
+    for (let index = 0; index < this.#count; index++) {
+      const lot = this.#field(index, ROW.LOT)
+      const rival = winners.get(lot)
+      if (rival === undefined || this.#compare(rival, index) !== 0) {
+        winners.set(lot, index)
+        continue
+      }
+
+      const wins = mix32(lot + this.#field(index, ROW.BASE)) < mix32(lot + this.#field(rival, ROW.BASE))
+      if (wins) winners.set(lot, index)
+      const loser = wins ? rival : index
+      this.#rows[ROW.LENGTH * loser + ROW.LOT] = Number.POSITIVE_INFINITY
+    }
+  }
+
   /** Returns where the copy ends. For texts this short, a loop is quicker than a call. */
   #copyName(index: number, into: Uint8Array, start: number): number {
     const text = this.#text
@@ -113,7 +142,7 @@ export class NameSample {
 
   #compare(a: number, b: number): number {
     const byBase = this.#field(a, ROW.BASE) - this.#field(b, ROW.BASE)
-    if (byBase !== 0) return byBase
+    if (byBase !== 0 && !this.#isDistinct) return byBase
 
     const text = this.#text
     const endOfA = this.#field(a, ROW.END)
@@ -131,7 +160,7 @@ export class NameSample {
     this.#thin()
     const count = this.#count
     const order = Array.from({ length: count }, (_, index) => index)
-    if (sorts) {
+    if (sorts || this.#isDistinct) {
       order.sort((a, b) => {
         beat()
         return this.#compare(a, b)

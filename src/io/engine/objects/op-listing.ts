@@ -3,7 +3,7 @@
 import type { Listing } from '../../lanes/jobs.ts'
 import { isOwnOp } from '../../lanes/lane-plan.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
-import { blockOf, hasStretches } from '../../lanes/load/workload-load.ts'
+import { blockOf, hasBlocksAsTurns, hasStretches } from '../../lanes/load/workload-load.ts'
 import { codeOf, IoError } from '../../shared/errors.ts'
 import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../../shared/limits.ts'
 import { putNames } from '../../shared/objects/collections.ts'
@@ -71,7 +71,14 @@ function wantsSizes(op: WorkloadOp): boolean {
 
 /** The same for ops that can use the same listing. */
 export function listingKey(op: WorkloadOp, work: ExecuteWork): string {
-  return JSON.stringify([op.uris, op.pattern, isDivided(op, work), linksOf(op, work), work.store])
+  return JSON.stringify([
+    op.uris,
+    op.pattern,
+    isDivided(op, work),
+    op.skew !== undefined,
+    linksOf(op, work),
+    work.store,
+  ])
 }
 
 /** `allowed`: the agent's places. `targets`: the same with all of the plan's targets. */
@@ -83,6 +90,7 @@ export function queryOf(op: WorkloadOp, work: ExecuteWork, allowed: Containment,
     ...(pattern === undefined ? {} : { pattern }),
     most: isDivided(op, work) ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX,
     sorts: isDivided(op, work),
+    isDistinct: op.skew !== undefined,
     linksTo: { none: null, allowed, targets }[linksOf(op, work)],
     wantsSizes: wantsSizes(op),
   }
@@ -114,7 +122,7 @@ async function listFor(op: WorkloadOp, lister: Lister): Promise<Listing> {
     lister.warnings.push(diagnostic('LISTING_SAMPLED', { uri: op.uris.join(', '), found, used: listing.count }))
   }
 
-  const countsBlocks = hasStretches(op, work) && op.op !== 'rename'
+  const countsBlocks = hasBlocksAsTurns(op, work)
   const share = uncontested(listing, dealt(listing, op, lister, countsBlocks), op, lister)
   if (countsBlocks) await findSizes(listing, share, reader)
 
@@ -140,6 +148,9 @@ function performersOf(op: WorkloadOp, { work, context }: Lister): { agents: stri
  */
 function dealt(listing: Listing, op: WorkloadOp, lister: Lister, countsBlocks: boolean): number[] | null {
   const { work, context } = lister
+  // The hot objects must be the same on all agents.
+  if (op.skew !== undefined) return null
+
   const isNeeded = countsBlocks ? op.order !== 'interleaved' : takesAway(op) || work.shift !== undefined
   if (!isNeeded || work.sharing === 'isolated') return null
   const { agents, chosen } = performersOf(op, lister)

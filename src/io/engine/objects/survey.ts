@@ -22,6 +22,8 @@ export interface Query extends Pick<WorkloadOp, 'uris' | 'pattern'> {
   readonly most: number
   /** All agents need the same order. */
   readonly sorts: boolean
+  /** See `NameSample`. Default: no. */
+  readonly isDistinct?: boolean
   /** A link to a file in these places stands for that file; null leaves all links out. */
   readonly linksTo: Containment | null
   /** Only object storage has them in its listings. */
@@ -107,7 +109,7 @@ class Collector {
 
   constructor(query: Query, seed: number) {
     this.query = query
-    this.sample = new NameSample(query.most, seed)
+    this.sample = new NameSample(query.most, seed, query.isDistinct)
     this.#patterns = patternsOf(query)
     for (const [base, { single, prefix }] of this.#patterns.entries()) if (single) this.sample.add(prefix, base, -1)
   }

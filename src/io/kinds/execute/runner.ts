@@ -18,6 +18,7 @@ import {
 } from '../../engine/meters/warnings.ts'
 import { dropForWorkload, isRead, listedToRead, preparedToRead, readsCached } from '../../engine/objects/drop-cache.ts'
 import { type ListJob, listingKey } from '../../engine/objects/op-listing.ts'
+import { skewFault } from '../../engine/objects/skew-fault.ts'
 import { checkOps, formsOf, isSpecial, planSources, type SourcePlan } from '../../engine/objects/sources.ts'
 import type { Armed, Runner } from '../../engine/runtime.ts'
 import { compute } from '../../engine/tasks/run-task.ts'
@@ -109,6 +110,7 @@ class Workload {
   }
 
   async setUp(script: Scripted | undefined): Promise<SetUp> {
+    checkSkews(this.#work)
     if (script === undefined) await this.#readLog()
     else this.#follow(script)
     if (this.#work.ops.some(isOnRawDevice)) await this.#useDevices()
@@ -324,6 +326,14 @@ class Workload {
     const { runtime, context } = this.#stage
     const did = { plan: this.#plan, isLog: this.#replay?.times === null, cursors, isComplete }
     remember(this.#work, context, runtime, did)
+  }
+}
+
+/** For work that doesn't come from a plan. Throws IoError BAD_WORK. */
+function checkSkews(work: ExecuteWork): void {
+  for (const op of work.ops) {
+    const fault = skewFault(op, work)
+    if (fault !== null) throw new IoError('BAD_WORK', `The skew on ${op.uris.join(', ')} ${fault}`)
   }
 }
 

@@ -11,9 +11,10 @@ export const LAYOUT = {
     ...words('turns first step count low end run foreign shuffle all blocks starts'),
     ...words('number_first number_step pages page_before page_stored page_words'),
   ],
+  Skew: words('count stride hot_ranks hot_share exponent low_area high_area sure_distance'),
   Entry: [
     ...words('cursor in_use _ _ _ _ _ _ kind flags op order is_epoch first_part part_count turns'),
-    ...words('batch shuffle limit block own own_count least most sizes size_count tag shares_stretch _ _ _ _'),
+    ...words('batch shuffle limit block own own_count least most sizes size_count tag shares_stretch skew _ _ _'),
   ],
   Progress: words('weight first step count made removed ran_out seed period written'),
   Schedule: words('ticks drawn per_second first_ms arrivals seed _ _'),
@@ -24,12 +25,18 @@ export const LAYOUT = {
   ],
 } as const
 
-export const ORDERS = ['random', 'once', 'stretch', 'fresh'] as const
+export const ORDERS = ['random', 'once', 'stretch', 'fresh', 'skewed'] as const
 export const ARRIVALS = ['fixed', 'uniform', 'exponential'] as const
 export const NAMINGS = ['numbered', 'listed', 'new', 'folders'] as const
 
 /** The other fields are integers. */
-const DOUBLES: ReadonlySet<string> = new Set(['foreign', 'per_second', 'first_ms', 'slow_ms'])
+const DOUBLES: ReadonlySet<string> = new Set([
+  'foreign',
+  'per_second',
+  'first_ms',
+  'slow_ms',
+  ...words('hot_share exponent low_area high_area sure_distance'),
+])
 /** Structures that lanes change begin at a cache line. */
 const CACHE_LINE = 64
 

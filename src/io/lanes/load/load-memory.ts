@@ -4,6 +4,7 @@ import { formOf } from '../../shared/contents/content.ts'
 import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { flatLayout, renameTag, stageTag } from '../../shared/objects/collections.ts'
 import { drawSize } from '../../shared/objects/sizes.ts'
+import type { Skew } from '../../shared/objects/skew.ts'
 import { patienceOf } from '../../shared/progress.ts'
 import { Random } from '../../shared/random.ts'
 import { WATCHED, type WatchList } from '../../shared/results/outages.ts'
@@ -154,6 +155,7 @@ export class LoadMemory {
       kind: kindOf(step, block),
       flags: flagsOf({ ...entry, syncs: spec?.syncs ?? false }),
       order: ORDERS.indexOf(entry.order),
+      skew: entry.skew === null ? 0 : this.#skew(entry.skew),
       is_epoch: Number(entry.isEpoch),
       shares_stretch: Number(entry.sharesStretch),
       first_part: parts[0] === undefined ? 0 : this.parts.indexOf(parts[0]),
@@ -165,6 +167,20 @@ export class LoadMemory {
       ...this.#putSizes(spec?.size ?? null),
       tag: this.#text(renameTag(this.#job.context)),
     }
+  }
+
+  #skew(skew: Skew): number {
+    const values = {
+      count: skew.count,
+      stride: skew.stride,
+      hot_ranks: skew.hotRanks,
+      hot_share: skew.hotShare,
+      exponent: skew.exponent,
+      low_area: skew.lowArea,
+      high_area: skew.highArea,
+      sure_distance: skew.sureDistance,
+    }
+    return this.#writer.records('Skew', [values])
   }
 
   #putSizes(size: SizeSpec | null): Values<'Entry'> {

@@ -13,6 +13,7 @@ import type { Collection } from '../../shared/objects/collections.ts'
 import type { Pattern } from '../../shared/objects/glob.ts'
 import type { Selection } from '../../shared/objects/selection.ts'
 import type { Partition, Share } from '../../shared/objects/shares.ts'
+import type { Skew } from '../../shared/objects/skew.ts'
 import type { DataSpec, WorkloadOp } from '../../shared/types.ts'
 import type { DeviceFile, Purpose, Step } from '../../stores/operation.ts'
 import type { Listing } from '../jobs.ts'
@@ -54,15 +55,17 @@ export interface LoadPart extends Partition {
 
 /**
  * `random`: any turn. `once`: the lanes share a cursor. `stretch`: each lane goes through turns of its own, again and again unless it is
- * an epoch. `fresh`: each lane counts up.
+ * an epoch. `fresh`: each lane counts up. `skewed`: any turn, but some more often than others.
  */
-export type Order = 'random' | 'once' | 'stretch' | 'fresh'
+export type Order = 'random' | 'once' | 'stretch' | 'fresh' | 'skewed'
 
 export interface LoadEntry extends Purpose {
   readonly step: Step
   /** Null in prepares and cleanups. */
   readonly spec: WorkloadOp | null
   readonly order: Order
+  /** Null unless the order is `skewed`. */
+  readonly skew: Skew | null
   readonly isEpoch: boolean
   readonly parts: readonly LoadPart[]
   /** Most turns that a lane takes from the cursor at once. */
@@ -120,6 +123,7 @@ export function newEntry(
     row: given.op,
     gate: null,
     spec: null,
+    skew: null,
     isEpoch: false,
     batch: 1,
     shuffle: -1,

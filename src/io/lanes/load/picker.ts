@@ -4,6 +4,7 @@ import { laneTag, renameTag, shardFolder } from '../../shared/objects/collection
 import { Permutation } from '../../shared/objects/permutation.ts'
 import { lastUpTo, numberAt } from '../../shared/objects/selection.ts'
 import { type Share, selectIn } from '../../shared/objects/shares.ts'
+import { drawRank, scatter } from '../../shared/objects/skew.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { ObjectRef, Store } from '../../stores/types.ts'
 import type { LaneContext } from '../lane.ts'
@@ -95,6 +96,8 @@ export class Picker {
     switch (own.entry.order) {
       case 'random':
         return this.#nextAny(own, ref)
+      case 'skewed':
+        return this.#nextSkewed(own, ref)
       case 'once':
         return this.#nextOnce(own, position, ref)
       case 'stretch':
@@ -116,6 +119,11 @@ export class Picker {
     }
     const [part] = partOf(entry, turn)
     return part === undefined ? null : this.#pointToPosition(part, selectIn(part, random), ref)
+  }
+
+  #nextSkewed({ entry }: Progress, ref: ObjectRef): Store | null {
+    const { skew } = entry
+    return skew === null ? null : this.#pointToTurn(entry, scatter(skew, drawRank(skew, this.#lane.random)), ref)
   }
 
   #nextOnce({ entry, turns, order }: Progress, position: number, ref: ObjectRef): Store | null {

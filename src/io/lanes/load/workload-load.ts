@@ -4,6 +4,7 @@ import { type Collection, collectionsIn } from '../../shared/objects/collections
 import { pathsOf, patternsOf } from '../../shared/objects/glob.ts'
 import { numberAt, type Selection } from '../../shared/objects/selection.ts'
 import { partitionOf, type Seat, type Share, seatAmong, shareOf, stretchOf } from '../../shared/objects/shares.ts'
+import { type SkewSpec, skewOf } from '../../shared/objects/skew.ts'
 import { OPERATIONS, OPS, transferOf } from '../../shared/operations.ts'
 import { hashNumbers } from '../../shared/random.ts'
 import type { DataSpec, ExecuteWork, OpName, WorkloadOp } from '../../shared/types.ts'
@@ -106,6 +107,11 @@ export function hasStretches({ op, order = 'random' }: WorkloadOp, { isEpoch, sh
   return order !== 'random' || isEpoch === true || shift !== undefined
 }
 
+/** Whether its turns are the blocks of all its files, which takes their sizes. Other ops choose a file first, and then a block in it. */
+export function hasBlocksAsTurns(spec: WorkloadOp, work: ExecuteWork): boolean {
+  return OPERATIONS[spec.op].isOnBlocks === true && (spec.skew !== undefined || hasStretches(spec, work))
+}
+
 type Choice = Pick<LoadEntry, 'order' | 'parts'> & Partial<LoadEntry>
 
 class Describer {
@@ -127,9 +133,10 @@ class Describer {
   }
 
   describe(source: Source): Choice {
-    const { op } = this.#spec
+    const { op, skew } = this.#spec
     if (source.kind === 'fresh' || source.kind === 'folders') return { order: 'fresh', parts: [this.#freshPart()] }
     const groups = this.#groupsOf(source)
+    if (skew !== undefined) return this.#skewed(groups, skew)
     if (OPERATIONS[op].maker !== undefined) return this.#removals(groups)
     if (hasStretches(this.#spec, this.#work)) return this.#stretches(groups)
     if (this.#work.isEpoch === true) return { order: 'once', parts: this.#epochParts(groups), shuffle: this.#seed }
@@ -162,7 +169,7 @@ class Describer {
         },
       ]
     }
-    const isSized = source.sized || hasStretches(this.#spec, this.#work)
+    const isSized = source.sized || hasBlocksAsTurns(this.#spec, this.#work)
     return source.parts.flatMap(({ collection: index, numbers, rotation, run }) => {
       const collection = this.#collections[index]
       if (collection === undefined) return []
@@ -208,6 +215,13 @@ class Describer {
     const selection = group.naming.kind === 'listed' ? 'random' : pathSelection
     const rule = { selection, overlap: partitionOverlap, ...group.seat }
     return { ...this.#wholePart(group), ...partitionOf(group.run, { first: 0, end: group.count }, rule) }
+  }
+
+  /** Every agent has all turns, in the same order. */
+  #skewed(groups: readonly Group[], spec: SkewSpec): Choice {
+    const parts = groups.map((group) => this.#inBlocks(this.#wholePart(group)))
+    const turns = turnsOf({ parts })
+    return turns === 0 ? { order: 'once', parts: [] } : { order: 'skewed', parts, skew: skewOf(spec, turns) }
   }
 
   /** All agents shuffle the objects alike, and each takes its share. A shift needs the same shares as the stage before. */
@@ -274,8 +288,9 @@ class Describer {
 
   /** A file that is smaller than a block has one short block. Other files have whole blocks only. */
   #inBlocks(part: LoadPart): LoadPart {
+    if (!hasBlocksAsTurns(this.#spec, this.#work)) return part
+
     const block = blockOf(this.#spec)
-    if (block === 0) return part
     const blocksIn = (size: number): number => Math.max(1, Math.floor(size / block))
     const { naming, first, step, count, numbers } = part
     if (naming.kind === 'numbered' && naming.collection.size.kind === 'fixed') {
@@ -290,6 +305,10 @@ class Describer {
       starts[at] = turns
       turns += blocksIn(naming.kind === 'numbered' ? naming.collection.sizeOf(number) : (listed[number] ?? 0))
     }
-    return { ...part, starts, turns }
+
+    // If all files have as many blocks, a division finds the file of a turn sooner than a search.
+    const blocks = turns / count
+    const areEqual = count > 0 && starts.every((start, at) => start === at * blocks)
+    return areEqual ? { ...part, blocks, turns } : { ...part, starts, turns }
   }
 }

@@ -1,0 +1,12 @@
+// Chooses some turns more often than others. shared/objects/skew.ts explains how, and computes the fields of a Skew.
+#ifndef SKEW_H
+#define SKEW_H
+
+#include "load.h"
+
+/** From 1 to the count. `random`: the state of the lane's random numbers. */
+Int draw_rank(const Skew *s, uint64_t *random);
+/** The turn of a rank. */
+Int scatter(const Skew *s, Int rank);
+
+#endif
