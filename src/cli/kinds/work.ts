@@ -8,6 +8,7 @@ import {
   type LaneWork,
   mayRequest,
   mostLanes,
+  namesFolders,
   type ObjectSet,
   patternsOf,
   type SizeSpec,
@@ -99,7 +100,7 @@ function opsOf(on: Scene, templates: readonly OpTemplate[]): WorkloadOp[] {
     expandOps([template], on.place).map((op) => ({
       ...op,
       ...(template.agents === undefined ? {} : { agents: template.agents.map(nameOf) }),
-      ...(op.op === 'delete' ? sharersOf(on.place, template) : {}),
+      ...(op.op === 'delete' || namesFolders(op) ? sharersOf(on.place, template) : {}),
       ...(isOnRawDevice(op) ? { device: deviceUseOf(on, template) } : {}),
     })),
   )

@@ -16,6 +16,8 @@ export interface OpTraits {
   readonly needs?: 'files' | 'objects'
   /** Its path names a folder, so prepared objects mean nothing to it. */
   readonly isOnFolders?: true
+  /** If its path matches no file, it may stand for folders: see objects/folder-paths.ts. */
+  readonly acceptsFolders?: true
   /** It works on one block of a file. */
   readonly isOnBlocks?: true
   /** The operation that creates what this one removes. */
@@ -44,7 +46,7 @@ const onFiles = { group: 'meta', needs: 'files' } as const
 const TABLE = {
   get: { ...common, group: 'get', does: 'read', row: 'GET' },
   put: { ...common, group: 'put', does: 'create', row: 'PUT', fio: 'too' },
-  stat: { ...common, group: 'meta', does: 'read', row: 'STAT', logName: 'HEAD', fio: 'too' },
+  stat: { ...common, group: 'meta', does: 'read', row: 'STAT', logName: 'HEAD', fio: 'too', acceptsFolders: true },
   list: { ...common, group: 'meta', does: 'read', row: 'LIST', isOnFolders: true },
   delete: { ...common, group: 'meta', does: 'change', destroys: 'deletes', row: 'REMOVE', maker: 'put', fio: 'too' },
   copy: { ...onObjects, does: 'create' },
@@ -66,7 +68,7 @@ const TABLE = {
   mkdir: { ...onFiles, does: 'create', row: 'MKDIR', isOnFolders: true, fio: 'too' },
   // It only removes empty folders that a mkdir of the same run has made.
   rmdir: { ...onFiles, does: 'change', row: 'RMDIR', isOnFolders: true, maker: 'mkdir', fio: 'too' },
-  rename: { ...onFiles, does: 'change', destroys: 'renames', row: 'RENAME' },
+  rename: { ...onFiles, does: 'change', destroys: 'renames', row: 'RENAME', acceptsFolders: true },
   setattr: { ...onFiles, does: 'change', destroys: 'changes the times of', row: 'SETATTR', isInPlace: true },
   truncate: ofFio,
   allocate: ofFio,

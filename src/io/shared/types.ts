@@ -129,7 +129,7 @@ export interface WorkloadOp {
   readonly name?: string
   /** The agents that perform it. Default: all. */
   readonly agents?: readonly string[]
-  /** For a delete: the agents that see the same objects, including this one. They divide them. Default: all. */
+  /** For a delete, or a path of folders: the agents that see the same objects, including this one. They divide them. Default: all. */
   readonly sharers?: readonly string[]
   /** It has lanes of its own, which keep this rate. Default: it shares the lanes and the rate of the stage. */
   readonly rate?: RateSpec

@@ -87,3 +87,22 @@ it('answers later stages only as far as their names fit in the spare memory', as
   const { names, seen } = await listFiles(folder, '*', { count: 5, spareBytes: 500 })
   expect([names.length, seen]).toEqual([1 + 2, 1])
 })
+
+it.each([100, 5000])(
+  'gives a name one position, whichever endpoints show it in whichever order (at most %i)',
+  (most) => {
+    const paths = Array.from({ length: 3000 }, (_, number) => `name-${number}`)
+    const listingOf = (bases: readonly string[], all: readonly string[]) => {
+      const sample = new NameSample(most, 1, true)
+      for (const base of bases.keys()) for (const path of all) sample.add(path, base, -1)
+      const listing = sample.finish(bases, false, () => {})
+      expect(sample.found > listing.count).toBe(most < paths.length)
+      return listing
+    }
+
+    const ofThree = listingOf(['null://a/', 'null://b/', 'null://c/'], paths.toReversed())
+    expect(namesIn(ofThree)).toEqual(namesIn(listingOf(['null://a/'], paths)))
+    expect(ofThree.count).toBe(Math.min(most, paths.length))
+    expect(new Set(new Uint16Array(ofThree.baseOf)).size).toBe(3)
+  },
+)

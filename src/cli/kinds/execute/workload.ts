@@ -3,10 +3,12 @@
 import {
   type ExecuteWork,
   isOnRawDevice,
+  isPathOfFolders,
   isRemote,
   listSchemes,
   localPath,
   meanBytes,
+  namesFolders,
   OPERATIONS,
   patternsOf,
   type SkewSpec,
@@ -67,7 +69,10 @@ export function readOps(written: WrittenLoad, at: Reading): readonly OpTemplate[
     written.workload === undefined
       ? plan.workload
       : readWorkload(source, written.workload, [...keys, 'workload'], shards)
-  if (ops.length === 0) source.problem(path, `: stage "${name}" needs a workload`)
+  if (ops.length === 0 && (written.workload?.length ?? 0) > 0) {
+    const why = 'object storage has no folders for mkdir and rmdir, and on files, rmdir needs a mkdir'
+    source.problem(path, `: stage "${name}" has nothing to do: ${why}`)
+  } else if (ops.length === 0) source.problem(path, `: stage "${name}" needs a workload`)
   else if (ops.every(({ op }) => op.weight === 0)) {
     source.problem(path, `: stage "${name}": all weights are 0, so no operation would run`)
   }
@@ -121,6 +126,9 @@ function placeFault({ op: { op }, path }: OpTemplate, target: string | null): st
   if (OPERATIONS[op].needs === 'files' && isRemote(uri)) {
     if (op === 'write') return 'write needs files, because an object can only be replaced as a whole. Use put'
     return `${op} needs files: ${listSchemes('files')}`
+  }
+  if (OPERATIONS[op].acceptsFolders && isPathOfFolders(path) && isRemote(uri)) {
+    return `${path} names folders, but object storage has none. For objects, remove the slash at its end`
   }
   return null
 }
@@ -220,7 +228,8 @@ export function loadEffects(stage: StageWorks<ExecuteWork>): Effects {
   const sentences = [...changing].flatMap(([op, own]) => {
     const uris = own.flatMap(({ uris }) => uris).filter(isStored)
     const { destroys } = OPERATIONS[op]
-    const does = destroys === undefined ? `uses ${op} on what this run has made` : `${destroys} objects`
+    const things = own.every(namesFolders) ? 'folders' : 'objects'
+    const does = destroys === undefined ? `uses ${op} on what this run has made` : `${destroys} ${things}`
     return uris.length === 0 ? [] : [`The workload ${does} in ${placesText(uris)}.`]
   })
   return {

@@ -1,9 +1,10 @@
 /** Looks for objects that a plan doesn't own. These are tasks: they block the thread. */
 
-import type { Listing } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
 import { type Claim, type Owners, Ownership } from '../../shared/objects/ownership.ts'
+import { outerFolders } from './folder-shares.ts'
 import { type ListAccess, openReader, pagesIn } from './listing.ts'
+import { type ListedObjects, type Query, survey } from './survey.ts'
 
 /** `claims` and `owners` stand for an Ownership, which can't be sent to a thread. */
 export async function hasForeignObject(
@@ -24,15 +25,39 @@ export async function hasForeignObject(
   }
 }
 
-/** The bases in which a listing has such objects. */
-export function foreignBases(listing: Listing, claims: readonly Claim[], owners: Owners): string[] {
+/** The bases in which a listing has such objects, or such folders that a rename would take. */
+export function foreignBases(
+  objects: Pick<ListedObjects, 'listing' | 'folders'>,
+  claims: readonly Claim[],
+  owners: Owners,
+): string[] {
+  const { listing } = objects.folders ?? objects
   const owned = new Ownership(claims, owners)
+  const outer = objects.folders === undefined ? null : outerFolders(listing)
+  const isForeign = (base: string, path: string): boolean =>
+    outer === null ? owned.isForeign(base + path) : !outer.has(path) && owned.isForeignFolder(base + path)
+
   const names = new ListedNames(listing)
   const found = new Set<string>()
-
   for (let number = 0; number < listing.count; number++) {
     const base = listing.bases[names.baseOf(number)] ?? ''
-    if (!found.has(base) && owned.isForeign(base + names.pathOf(number))) found.add(base)
+    if (!found.has(base) && isForeign(base, names.pathOf(number))) found.add(base)
   }
   return [...found]
+}
+
+/** Whether a path matches anything foreign. */
+export async function hasForeignMatch(
+  query: Query,
+  claims: readonly Claim[],
+  owners: Owners,
+  access: ListAccess,
+): Promise<boolean> {
+  const reader = await openReader(access)
+  try {
+    const answers = await survey({ queries: [query], later: [], spareBytes: 0, seed: 0 }, reader)
+    return answers.values().some((objects) => foreignBases(objects, claims, owners).length > 0)
+  } finally {
+    reader.close()
+  }
 }

@@ -11,6 +11,7 @@ import type { ArmingOptions, Containment, ExecuteWork, StageWork, WorkloadOp } f
 import type { Watched } from '../../system/answering.ts'
 import { inOwnThread, inThread, type Threads } from '../tasks/run-task.ts'
 import { type Changes, mayAffect } from './changes.ts'
+import { mayContestFolders } from './folder-shares.ts'
 import type { Gaps } from './gaps.ts'
 import { COUNTER, type ListAccess } from './listing.ts'
 import { type Listed, type ListJob, listingKey, queryOf } from './op-listing.ts'
@@ -74,9 +75,12 @@ export class KeptListings {
     const { sequence } = context
     const { containment, pool } = this.#host
     const withTargets = allowReads(containment, context.targets ?? [])
-    const ask = (need: Omit<Need, 'sequence'>): Query => queryOf(need.op, need.work, containment, withTargets)
+    const ask = (need: Omit<Need, 'sequence'>): Query => queryOf(need.op, need.work, context, containment, withTargets)
 
-    const own = job.ops.filter((op) => isOwnOp(op, context) && op.op !== 'rmdir').map((op) => ask({ op, work }))
+    // Only its listing shows whether the entry of another agent works on folders.
+    const performed = job.ops.filter((op) => isOwnOp(op, context))
+    const needed = job.ops.filter((op) => performed.some((one) => one === op || mayContestFolders(one, op)))
+    const own = needed.filter(({ op }) => op !== 'rmdir').map((op) => ask({ op, work }))
     const keys = new Set(own.map(({ key }) => key))
     this.#forgetChanged(sequence)
     const spareBytes = this.#makeRoom(keys, sequence)
@@ -165,7 +169,7 @@ export class KeptListings {
 
     let left = KEPT_LISTINGS_BYTES
     for (const [key, { objects }] of others) {
-      const { text, offsets, baseOf, sizes } = objects.listing
+      const { text, offsets, baseOf, sizes } = (objects.folders ?? objects).listing
       const bytes = text.byteLength + offsets.byteLength + baseOf.byteLength + sizes.byteLength
       if (bytes > left) this.#kept.delete(key)
       else left -= bytes

@@ -6,7 +6,8 @@ import { ListedNames } from '../../lanes/load/parts.ts'
 import { blockOf, hasBlocksAsTurns, hasStretches } from '../../lanes/load/workload-load.ts'
 import { codeOf, IoError } from '../../shared/errors.ts'
 import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../../shared/limits.ts'
-import { putNames } from '../../shared/objects/collections.ts'
+import { agentFolder, putNames } from '../../shared/objects/collections.ts'
+import { namesFolders } from '../../shared/objects/folder-paths.ts'
 import { pathsOf, patternsOf } from '../../shared/objects/glob.ts'
 import { OPERATIONS } from '../../shared/operations.ts'
 import { hashText } from '../../shared/random.ts'
@@ -17,10 +18,11 @@ import { FileStore } from '../../stores/file.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
 import type { RemoteSettings } from '../../stores/remote.ts'
 import { ObjectRef } from '../../stores/types.ts'
+import { outerFolders, sideOf } from './folder-shares.ts'
 import { type ListAccess, openReader, packNames, type Reader } from './listing.ts'
 import { NameSample } from './name-sample.ts'
 import { takesAway } from './select.ts'
-import { type ListedObjects, type Query, type Survey, survey } from './survey.ts'
+import { type ListedObjects, type Matches, type Query, type Survey, survey } from './survey.ts'
 
 /** Sizes that are asked for at the same time. */
 const SIZES_AT_ONCE = 64
@@ -82,7 +84,13 @@ export function listingKey(op: WorkloadOp, work: ExecuteWork): string {
 }
 
 /** `allowed`: the agent's places. `targets`: the same with all of the plan's targets. */
-export function queryOf(op: WorkloadOp, work: ExecuteWork, allowed: Containment, targets: Containment): Query {
+export function queryOf(
+  op: WorkloadOp,
+  work: ExecuteWork,
+  context: StageContext,
+  allowed: Containment,
+  targets: Containment,
+): Query {
   const { uris, pattern } = op
   return {
     key: listingKey(op, work),
@@ -91,9 +99,15 @@ export function queryOf(op: WorkloadOp, work: ExecuteWork, allowed: Containment,
     most: isDivided(op, work) ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX,
     sorts: isDivided(op, work),
     isDistinct: op.skew !== undefined,
+    runTag: putNames(context, context.agent).runTag,
     linksTo: { none: null, allowed, targets }[linksOf(op, work)],
     wantsSizes: wantsSizes(op),
   }
+}
+
+/** The folders that an op works on. Undefined if it works on files. */
+export function foldersFor(op: WorkloadOp, work: ExecuteWork, objects: Listed['objects']): Matches | undefined {
+  return OPERATIONS[op.op].acceptsFolders ? objects.get(listingKey(op, work))?.folders : undefined
 }
 
 /** It blocks the thread. */
@@ -115,12 +129,16 @@ async function listFor(op: WorkloadOp, lister: Lister): Promise<Listing> {
   if (!isOwnOp(op, context)) return await packNames([], [])
   if (op.op === 'rmdir') return await listFolders(op, lister)
 
-  const { listing, found, warnings } = lister.objects.get(listingKey(op, work)) as ListedObjects
+  const { warnings, ...files } = lister.objects.get(listingKey(op, work)) as ListedObjects
+  const folders = foldersFor(op, work, lister.objects)
+  const { listing, found } = folders ?? files
   lister.warnings.push(...warnings)
   if (listing.count === 0 && !isFed(op, work)) failEmpty(op, warnings)
   if (found > listing.count) {
     lister.warnings.push(diagnostic('LISTING_SAMPLED', { uri: op.uris.join(', '), found, used: listing.count }))
   }
+
+  if (folders !== undefined) return { ...partOf(listing, shareOfFolders(listing, op, lister), reader), isDealt: true }
 
   const countsBlocks = hasBlocksAsTurns(op, work)
   const share = uncontested(listing, dealt(listing, op, lister, countsBlocks), op, lister)
@@ -147,12 +165,21 @@ function performersOf(op: WorkloadOp, { work, context }: Lister): { agents: stri
  * agent may list while another one already deletes or renames. Null: positions decide.
  */
 function dealt(listing: Listing, op: WorkloadOp, lister: Lister, countsBlocks: boolean): number[] | null {
-  const { work, context } = lister
+  const { work } = lister
   // The hot objects must be the same on all agents.
   if (op.skew !== undefined) return null
 
   const isNeeded = countsBlocks ? op.order !== 'interleaved' : takesAway(op) || work.shift !== undefined
   if (!isNeeded || work.sharing === 'isolated') return null
+
+  const { own, isEven } = dealByNames(listing, op, lister)
+  // Otherwise the agents divide the blocks, which also works for a single file.
+  return countsBlocks && !isEven ? null : own
+}
+
+/** An agent gets what it has created, and a hash divides the rest. `isEven`: there is no rest, and each agent has created something. */
+function dealByNames(listing: Listing, op: WorkloadOp, lister: Lister): { own: number[]; isEven: boolean } {
+  const { context } = lister
   const { agents, chosen } = performersOf(op, lister)
   const { runTag, agentTag } = putNames(context, context.agent)
   const makers = new Map(agents.map((agent, at) => [putNames(context, agent).agentTag, at]))
@@ -168,11 +195,49 @@ function dealt(listing: Listing, op: WorkloadOp, lister: Lister, countsBlocks: b
     if (maker !== undefined && place.name.startsWith(`${context.plan}_${context.sequence}_`, from + agentTag.length))
       continue
     seen.add(maker)
-    if ((maker ?? hashText(path) % agents.length) === chosen) own.push(number)
+    if ((maker ?? ownerOf(path, agents, lister)) === chosen) own.push(number)
   }
-  // Otherwise the agents divide the blocks, which also works for a single file.
-  if (countsBlocks && (seen.has(undefined) || seen.size < agents.length)) return null
-  return own
+  return { own, isEven: !seen.has(undefined) && seen.size >= agents.length }
+}
+
+/** The position of the agent that gets a path whose name has no agent's tag. */
+function ownerOf(path: string, agents: readonly string[], { work, context }: Lister): number {
+  if (work.sharing !== 'isolated') return hashText(path) % agents.length
+
+  // Isolated agents divide nothing, but they may see each other's trees.
+  const owner = agents.findIndex((agent) => `/${path}/`.includes(`/${agentFolder(work.sharing, agent)}`))
+  return owner >= 0 ? owner : agents.indexOf(context.agent)
+}
+
+/**
+ * The folders that this agent uses for a stat or a rename. Names decide, not positions: so each folder of a mkdir is used once, whether
+ * the agents share a file system or each sees only its own folders. Throws IoError NO_OBJECTS.
+ */
+function shareOfFolders(listing: Listing, op: WorkloadOp, lister: Lister): number[] {
+  const { work, reader } = lister
+  const numbers = isDivided(op, work)
+    ? dealByNames(listing, op, lister).own
+    : Array.from({ length: listing.count }, (_, number) => number)
+  if (numbers.length === 0 && work.shift !== undefined && !namesFolders(op)) {
+    const { agents, chosen } = performersOf(op, lister)
+    const fault = `${op.op} has no objects: ${op.uris.join(', ')} matches no folder of ${agents[chosen]}`
+    throw new IoError('NO_OBJECTS', `${fault}. With shift, all agents must make their folders in one file system`)
+  }
+
+  const names = new ListedNames(listing)
+  const outer = op.op === 'rename' ? outerFolders(listing) : new Set()
+  const isLeft = foldersLeftTo(op, lister)
+  return numbers.filter((number) => {
+    reader.beat()
+    const path = names.pathOf(number)
+    return !outer.has(path) && isLeft(listing.bases[names.baseOf(number)] + path)
+  })
+}
+
+function foldersLeftTo(op: WorkloadOp, { ops, work, context, objects }: Lister): (uri: string) => boolean {
+  const usesFolders = (one: WorkloadOp): boolean => one.op === 'rmdir' || foldersFor(one, work, objects) !== undefined
+  const users = ops.filter((one) => one === op || (one.weight > 0 && usesFolders(one)))
+  return sideOf(op, users, putNames(context, context.agent).runTag)
 }
 
 /** An object that several deletes of a stage match goes to one of them. Its name decides, so all agents choose the same one. */
@@ -242,9 +307,10 @@ async function listFolders(op: WorkloadOp, lister: Lister): Promise<Listing> {
   const distinct = [...new Map(names.map((name) => [name.path, name])).values()]
   if (distinct.length === 0 && !isFed(op, work)) failEmpty(op)
 
+  const isLeft = foldersLeftTo(op, lister)
   return await packNames(
     places.map(({ folder }) => folder),
-    distinct,
+    distinct.filter(({ path, base }) => isLeft(places[base]?.folder + path)),
   )
 }
 
@@ -273,8 +339,11 @@ async function findSizes(listing: ListedObjects['listing'], numbers: number[] | 
 /** Throws IoError NO_OBJECTS, because the stage could only measure errors. */
 export function failEmpty(op: WorkloadOp, causes: readonly Diagnostic[] = []): never {
   const where = op.uris.join(', ')
-  const maker = op.op === 'rmdir' ? 'a mkdir' : 'a prepare stage'
-  const hint = causes.map(describeDiagnostic).join('. ') || `Add ${maker} that creates them, or correct the path`
+  const maker = op.op === 'rmdir' || namesFolders(op) ? 'a mkdir' : 'a prepare stage'
+  const mayMeanFolders = OPERATIONS[op.op].acceptsFolders && !namesFolders(op) && !op.uris.some(isRemote)
+  const forFolders = mayMeanFolders ? '. For existing folders, end it with */' : ''
+  const hint =
+    causes.map(describeDiagnostic).join('. ') || `Add ${maker} that creates them, or correct the path${forFolders}`
   throw new IoError('NO_OBJECTS', `${op.op} has no objects: nothing matches ${where}. ${hint}`)
 }
 

@@ -15,6 +15,7 @@ import { kindOf, listSchemes, supports } from '../../shared/schemes.ts'
 import type { DataSpec, ExecuteWork, StageContext, WorkloadOp } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
 import { compute, type Threads } from '../tasks/run-task.ts'
+import { checkFolderRenames } from './folder-shares.ts'
 import { Gaps } from './gaps.ts'
 import { failEmpty, isFed } from './op-listing.ts'
 import { type Consumed, canUse, type Selected, type SelectJob, selectObjects, takesAway, type Use } from './select.ts'
@@ -68,10 +69,11 @@ function checkOnFiles({ op, uris }: WorkloadOp): void {
   throw new IoError('BAD_WORK', `${op} isn't possible on ${wrong}: ${advice}`)
 }
 
-/** Throws IoError BAD_WORK if an op isn't possible on its kind of storage. */
+/** Throws IoError BAD_WORK if an op isn't possible on its kind of storage, or beside another op. */
 export function checkOps({ ops }: ExecuteWork): void {
   for (const op of ops) checkOnFiles(op)
   for (const op of ops.filter(isSpecial)) checkPossible(op)
+  checkFolderRenames(ops)
 }
 
 /** Throws IoError BAD_WORK, or NO_OBJECTS if all objects of an op are in gaps. */

@@ -4,6 +4,7 @@ import { realpathSync, statSync } from 'node:fs'
 import { relative } from 'node:path'
 import type { Listing } from '../../lanes/jobs.ts'
 import { allowedRoot, resolvePath } from '../../shared/containment.ts'
+import { type FolderPattern, folderPatternsOf } from '../../shared/objects/folder-paths.ts'
 import { type Pattern, patternsOf } from '../../shared/objects/glob.ts'
 import { isMark } from '../../shared/objects/ownership.ts'
 import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
@@ -24,17 +25,24 @@ export interface Query extends Pick<WorkloadOp, 'uris' | 'pattern'> {
   readonly sorts: boolean
   /** See `NameSample`. Default: no. */
   readonly isDistinct?: boolean
+  /** Tells the folders that this run has made. Without it, no folders are collected. */
+  readonly runTag?: string
   /** A link to a file in these places stands for that file; null leaves all links out. */
   readonly linksTo: Containment | null
   /** Only object storage has them in its listings. */
   readonly wantsSizes: boolean
 }
 
-export interface ListedObjects {
+export interface Matches {
   /** A size is -1 until somebody has asked for it. */
   readonly listing: Listing & { readonly sizes: SharedArrayBuffer }
   /** Number of matching objects. Larger than `listing.count` if only a sample was kept. */
   readonly found: number
+}
+
+export interface ListedObjects extends Matches {
+  /** Only if the path matches no file, but folders: see shared/objects/folder-paths.ts. */
+  readonly folders?: Matches
   /** Links have matched, so it also depends on the places that they lead to. */
   readonly hasLinks: boolean
   /** About matching links that were left out. */
@@ -63,7 +71,7 @@ export async function survey(
 
   const spare = later.filter((query) => patternsOf(query).every((one) => walks.some((walk) => covers(walk, one))))
   const collectors = [...queries, ...spare].map((query) => new Collector(query, seed))
-  const spareUsed = (): number => collectors.slice(queries.length).reduce((sum, { sample }) => sum + sample.bytes, 0)
+  const spareUsed = (): number => collectors.slice(queries.length).reduce((sum, { bytes }) => sum + bytes, 0)
 
   for (const walk of walks) {
     for (const collector of collectors) collector.begin(walk)
@@ -72,7 +80,10 @@ export async function survey(
       start: walk.prefix,
       hasSizes: collectors.some(({ query }) => query.wantsSizes),
       links,
-      enters: (dir) => collectors.some((collector) => collector.mayMatchIn(dir)),
+      enters(dir) {
+        for (const collector of collectors) collector.takeFolder(dir)
+        return collectors.some((collector) => collector.mayMatchIn(dir))
+      },
     })
 
     for await (const page of pages) {
@@ -102,6 +113,9 @@ class Collector {
   readonly query: Query
   readonly sample: NameSample
   readonly #patterns: readonly Pattern[]
+  readonly #folders: NameSample
+  /** By base, like `#patterns`. */
+  readonly #folderPatterns: readonly FolderPattern[]
   /** Links that were left out, by folder. */
   readonly #skipped = new Map<string, { count: number; example: string }>()
   #sought: readonly Sought[] = []
@@ -111,7 +125,14 @@ class Collector {
     this.query = query
     this.sample = new NameSample(query.most, seed, query.isDistinct)
     this.#patterns = patternsOf(query)
+    // Several endpoints may show the same folders.
+    this.#folders = new NameSample(query.most, seed, true)
+    this.#folderPatterns = query.runTag === undefined ? [] : folderPatternsOf(query, query.runTag)
     for (const [base, { single, prefix }] of this.#patterns.entries()) if (single) this.sample.add(prefix, base, -1)
+  }
+
+  get bytes(): number {
+    return this.sample.bytes + this.#folders.bytes
   }
 
   begin(walk: Pattern): void {
@@ -122,7 +143,20 @@ class Collector {
   }
 
   mayMatchIn(dir: string): boolean {
-    return this.#sought.some(({ rest }) => rest.allowsStart(dir))
+    return this.#sought.some(
+      ({ rest, base }) => this.#foldersSoughtIn(base)?.mayMatchBelow(dir.slice(0, -1)) ?? rest.allowsStart(dir),
+    )
+  }
+
+  takeFolder(dir: string): void {
+    const path = dir.slice(0, -1)
+    for (const { base } of this.#sought)
+      if (this.#foldersSoughtIn(base)?.matches(path)) this.#folders.add(path, base, -1)
+  }
+
+  /** After the first file, folders no longer matter. */
+  #foldersSoughtIn(base: number): FolderPattern | undefined {
+    return this.sample.found === 0 ? this.#folderPatterns[base] : undefined
   }
 
   take({ names, sizes }: ListedPage, links: readonly string[]): void {
@@ -158,9 +192,15 @@ class Collector {
 
   finish(beat: () => void): ListedObjects {
     const bases = this.#patterns.map(({ folder }) => folder)
+    const matchesIn = (sample: NameSample): Matches => ({
+      listing: sample.finish(bases, this.query.sorts, beat),
+      found: sample.found,
+    })
+    const hasOnlyFolders = this.sample.found === 0 && this.#folders.found > 0
+
     return {
-      listing: this.sample.finish(bases, this.query.sorts, beat),
-      found: this.sample.found,
+      ...matchesIn(this.sample),
+      ...(hasOnlyFolders ? { folders: matchesIn(this.#folders) } : {}),
       hasLinks: this.#hasLinks,
       warnings: [...this.#skipped].map(([uri, skipped]) => diagnostic('LINKS_SKIPPED', { uri, ...skipped })),
     }

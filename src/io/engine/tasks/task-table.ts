@@ -1,7 +1,7 @@
 /** Work that blocks its thread, so threads.ts runs it in another one. Arguments and results are copied. */
 
 import { measureEpoch } from '../../lanes/load/workload-load.ts'
-import { foreignBases, hasForeignObject } from '../objects/foreign-names.ts'
+import { foreignBases, hasForeignMatch, hasForeignObject } from '../objects/foreign-names.ts'
 import { listAll } from '../objects/op-listing.ts'
 import { selectObjects } from '../objects/select.ts'
 import { checkFolder } from './folder-check.ts'
@@ -12,6 +12,7 @@ export const TASKS = {
   checkFolder,
   checkSpace,
   foreignBases,
+  hasForeignMatch,
   hasForeignObject,
   measureEpoch,
   selectObjects,

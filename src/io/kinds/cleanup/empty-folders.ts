@@ -2,7 +2,7 @@
 
 import { beat, isMissing, type LaneContext, storesOf } from '../../lanes/lane.ts'
 import { messageOf } from '../../shared/errors.ts'
-import { shardFolders } from '../../shared/objects/collections.ts'
+import { isRenamed, shardFolders } from '../../shared/objects/collections.ts'
 import type { Ownership } from '../../shared/objects/ownership.ts'
 import { deletionOf } from '../../shared/objects/subtrees.ts'
 import { diagnostic } from '../../shared/results/diagnostics.ts'
@@ -39,11 +39,17 @@ export function removeFolders(lane: LaneContext, work: CleanupWork, owned: Owner
 
 /** Folders of mkdir and of single lanes have names like the run's puts. Each agent tries all, and the last one succeeds. */
 function removeNewFolders(lane: LaneContext, owned: Ownership): void {
-  for (const { folder, nameStart } of owned.puts) {
+  for (const { folder, prefix, nameStart } of owned.puts) {
     const store = lane.openStore(folder)
     if (!(store instanceof FileStore)) continue
     try {
       for (const dir of store.foldersCalled(nameStart)) removeFolder(lane, store, dir)
+      if (prefix === '') continue
+
+      // An agent that is killed in a rename leaves names without the prefix.
+      for (const dir of store.foldersCalled(nameStart.slice(prefix.length))) {
+        if (isRenamed(dir.slice(0, -1))) removeFolder(lane, store, dir)
+      }
     } catch (error) {
       if (!isMissing(error)) lane.warn(diagnostic('FOLDER_NOT_REMOVED', { folder, reason: messageOf(error) }))
     }

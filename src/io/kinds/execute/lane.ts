@@ -243,7 +243,7 @@ export class ExecuteLane implements Script {
         if (op.store instanceof FileStore) op.store.renameBack(op)
       } catch (error) {
         const reason = describeOpError('rename', op.at.describe(op.ref), error)
-        this.#lane.fail('FAILED', `A file could not get its name back after the stage: ${reason}`, false)
+        this.#lane.fail('FAILED', `A file or folder could not get its name back after the stage: ${reason}`, false)
       }
     }
   }

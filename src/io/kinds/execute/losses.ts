@@ -3,13 +3,16 @@
 import { lstat } from 'node:fs/promises'
 import { watchListing } from '../../engine/objects/kept-listings.ts'
 import { inTurns, openReader, pagesIn } from '../../engine/objects/listing.ts'
+import { queryOf } from '../../engine/objects/op-listing.ts'
 import { listingOps } from '../../engine/objects/sources.ts'
+import type { ListedObjects } from '../../engine/objects/survey.ts'
 import type { PlanRuntime } from '../../engine/runtime.ts'
 import { compute, inOwnThread } from '../../engine/tasks/run-task.ts'
-import type { Listing, ReplayLog } from '../../lanes/jobs.ts'
+import type { ReplayLog } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
 import { checkLoss, isAllowed, type Loss, mayLose } from '../../shared/containment.ts'
 import { codeOf } from '../../shared/errors.ts'
+import { namesFolders } from '../../shared/objects/folder-paths.ts'
 import { isOnRawDevice, patternsOf } from '../../shared/objects/glob.ts'
 import type { Claim } from '../../shared/objects/ownership.ts'
 import { OPERATIONS, OPS } from '../../shared/operations.ts'
@@ -50,9 +53,10 @@ export async function* lossesOfWorkload(
 
   for (const op of await listingOps({ ...work, ops: destroying }, context, runtime)) {
     for (const loss of unallowedLosses(op, runtime)) {
-      const mayBeOwn = runtime.ownership(context).putsInto(loss.uri) && isAllowed(loss.uri, runtime.containment)
+      const mayBeOwn =
+        (namesFolders(op) || runtime.ownership(context).putsInto(loss.uri)) && isAllowed(loss.uri, runtime.containment)
       // The stage itself needs no look at the folder: `checkListed` sees each name that it may destroy.
-      if (!mayBeOwn || (isAhead && (await hasForeignObject(loss.uri, work, context, runtime)))) yield loss
+      if (!mayBeOwn || (isAhead && (await meetsForeign(op, loss.uri, work, context, runtime)))) yield loss
     }
   }
 }
@@ -65,7 +69,7 @@ function unallowedLosses(op: WorkloadOp, { containment }: PlanRuntime): Loss[] {
   return patternsOf(op)
     .map(({ folder }) => ({
       uri: folder,
-      what: `The workload ${destroys} objects in ${folder} that this plan doesn't create`,
+      what: `The workload ${destroys} ${namesFolders(op) ? 'folders' : 'objects'} in ${folder} that this plan doesn't create`,
     }))
     .filter((loss) => !mayLose(loss, containment))
 }
@@ -73,36 +77,41 @@ function unallowedLosses(op: WorkloadOp, { containment }: PlanRuntime): Loss[] {
 /** Throws IoError NOT_ALLOWED if an op would destroy a listed object that the plan doesn't own. */
 export async function checkListed(
   op: WorkloadOp,
-  listing: Listing,
+  objects: Pick<ListedObjects, 'listing' | 'folders'>,
   context: StageContext,
   runtime: PlanRuntime,
 ): Promise<void> {
   const losses = unallowedLosses(op, runtime)
   if (losses.length === 0) return
 
-  const foreign = await compute(runtime, 'foreignBases', listing, runtime.ownership(context).claims, context)
+  const foreign = await compute(runtime, 'foreignBases', objects, runtime.ownership(context).claims, context)
   for (const loss of losses) if (foreign.includes(loss.uri)) checkLoss(loss, runtime.containment)
 }
 
 /** A validation asks for each entry of each step, but one look is enough. */
-async function hasForeignObject(
+async function meetsForeign(
+  op: WorkloadOp,
   folder: string,
   work: ExecuteWork,
   context: StageContext,
   runtime: PlanRuntime,
 ): Promise<boolean> {
-  const key = JSON.stringify([folder, context.sequence])
+  const key = JSON.stringify([namesFolders(op) ? op.uris : folder, context.sequence])
   if (runtime.harmless.has(key)) return false
 
   const { watched, access } = await listingOf(folder, work, runtime)
-  const isFound = await inOwnThread(
-    watched,
-    'hasForeignObject',
-    folder,
-    runtime.ownership(context).claims,
-    context,
-    access,
-  )
+  const { claims } = runtime.ownership(context)
+  const { containment } = runtime
+  const isFound = namesFolders(op)
+    ? await inOwnThread(
+        watched,
+        'hasForeignMatch',
+        queryOf(op, work, context, containment, containment),
+        claims,
+        context,
+        access,
+      )
+    : await inOwnThread(watched, 'hasForeignObject', folder, claims, context, access)
   if (!isFound) runtime.harmless.add(key)
   return isFound
 }

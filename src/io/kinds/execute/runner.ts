@@ -17,7 +17,7 @@ import {
   withWait,
 } from '../../engine/meters/warnings.ts'
 import { dropForWorkload, isRead, listedToRead, preparedToRead, readsCached } from '../../engine/objects/drop-cache.ts'
-import { type ListJob, listingKey } from '../../engine/objects/op-listing.ts'
+import { foldersFor, type ListJob, listingKey } from '../../engine/objects/op-listing.ts'
 import { skewFault } from '../../engine/objects/skew-fault.ts'
 import { checkOps, formsOf, isSpecial, planSources, type SourcePlan } from '../../engine/objects/sources.ts'
 import type { Armed, Runner } from '../../engine/runtime.ts'
@@ -28,6 +28,7 @@ import { isOwnOp, laneGroups, urisOf } from '../../lanes/lane-plan.ts'
 import { allowReads } from '../../shared/containment.ts'
 import { IoError } from '../../shared/errors.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
+import { namesFolders } from '../../shared/objects/folder-paths.ts'
 import { isOnRawDevice } from '../../shared/objects/glob.ts'
 import { OPERATIONS } from '../../shared/operations.ts'
 import { diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
@@ -63,7 +64,7 @@ export const workload: Runner<ExecuteWork> = {
   },
   check(work, context, runtime) {
     checkDeviceOps(work, context, runtime)
-    if (work.ops.some(isSpecial)) checkOps(work)
+    if (work.ops.some((op) => isSpecial(op) || namesFolders(op))) checkOps(work)
   },
   owns: claimOfWorkload,
   fills: (work) => claimOfWorkload(work).putUris.map((uri) => uri.slice(0, uri.lastIndexOf('/') + 1)),
@@ -165,7 +166,8 @@ class Workload {
     for (const op of job.ops.filter((one) => isOwnOp(one, context))) {
       const all = listed.objects.get(listingKey(op, work))?.listing
       if (all === undefined) continue
-      await checkListed(op, all, context, runtime)
+      const folders = foldersFor(op, work, listed.objects)
+      await checkListed(op, { listing: all, ...(folders && { folders }) }, context, runtime)
       if (readsCached(op)) cached.add(all)
     }
 

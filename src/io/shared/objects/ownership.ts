@@ -52,10 +52,14 @@ export class Ownership {
 
   /** Whether the plan prepares this object, or its run has put it. */
   has(uri: string): boolean {
+    return this.#isOwned(uri, (owned, path) => owned.hasObject(path))
+  }
+
+  #isOwned(uri: string, has: (owned: Owned, path: string) => boolean): boolean {
     this.#byFolder ??= Map.groupBy(this.#places(), ([folder]) => placeOf(folder))
     const place = placeOf(uri)
     for (let end = place.indexOf('/') + 1; end > 0; end = place.indexOf('/', end) + 1) {
-      if (this.#byFolder.get(place.slice(0, end))?.some(([, owned]) => owned.hasObject(place.slice(end)))) return true
+      if (this.#byFolder.get(place.slice(0, end))?.some(([, owned]) => has(owned, place.slice(end)))) return true
     }
     return false
   }
@@ -66,6 +70,11 @@ export class Ownership {
    */
   isForeign(uri: string): boolean {
     return !hasNameStart(uri, this.#runTag) && !isMark(uri) && !this.has(uri)
+  }
+
+  /** The same for a folder, without a slash at its end. Those of a mkdir have names like puts; a prepare makes trees and shards. */
+  isForeignFolder(uri: string): boolean {
+    return this.isForeign(uri) && !this.#isOwned(uri, (owned, path) => owned.hasFolder?.(`${path}/`) === true)
   }
 
   /** This folder, and those that share a set of objects with it. They may be ways to one storage, and so show each other's objects. */

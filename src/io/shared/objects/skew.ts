@@ -64,7 +64,7 @@ export function drawRank(skew: Skew, random: Random): number {
 }
 
 /**
- * The number of a rank. With 100 objects, the stride is 61, and the ranks 1, 2 and 3 are the objects 61, 22 and 83.
+ * The number of a rank. With 100 objects, the stride is 73, and the ranks 1, 2 and 3 are the objects 73, 46 and 19.
  *
  * A `Permutation` would leave it to chance whether the hottest ones share a file, and its six rounds would slow down cached reads.
  */

@@ -1,0 +1,70 @@
+/** Decides which of the listed folders an op may use, so that no op takes away a folder that another one needs. Pure. */
+
+import type { Listing } from '../../lanes/jobs.ts'
+import { ListedNames } from '../../lanes/load/parts.ts'
+import { IoError } from '../../shared/errors.ts'
+import { folderPatternsOf, namesFolders, parentOf } from '../../shared/objects/folder-paths.ts'
+import { placesOf } from '../../shared/objects/glob.ts'
+import { OPERATIONS } from '../../shared/operations.ts'
+import { hashText } from '../../shared/random.ts'
+import { localPath } from '../../shared/schemes.ts'
+import type { WorkloadOp } from '../../shared/types.ts'
+
+/** Whether both ops may work on the same folders, and one of them renames or removes them. */
+export function mayContestFolders(one: WorkloadOp, other: WorkloadOp): boolean {
+  const both = [one, other]
+  if (one === other || both.some(({ weight }) => weight === 0)) return false
+  if (!both.every(({ op }) => op === 'rmdir' || OPERATIONS[op].acceptsFolders)) return false
+  return both.some(({ op }) => OPERATIONS[op].does === 'change') && havePlaceInCommon(one, other)
+}
+
+function havePlaceInCommon(one: WorkloadOp, other: WorkloadOp): boolean {
+  const foldersOf = (op: WorkloadOp): string[] => placesOf(op).flatMap((uri) => localPath(uri) ?? [])
+  return foldersOf(one).some((a) => foldersOf(other).some((b) => a.startsWith(b) || b.startsWith(a)))
+}
+
+/** Throws IoError BAD_WORK if an op may work within a folder that another one renames. It would fail on a healthy storage. */
+export function checkFolderRenames(ops: readonly WorkloadOp[]): void {
+  for (const rename of ops.filter((op) => op.op === 'rename' && namesFolders(op))) {
+    // Entries with the same path divide its folders.
+    const victim = ops.find((other) => other.uris[0] !== rename.uris[0] && havePlaceInCommon(rename, other))
+    if (victim === undefined) continue
+
+    const conflict = `A rename of ${rename.uris[0]} may take away folders that the ${victim.op} of ${victim.uris[0]} needs`
+    throw new IoError('BAD_WORK', `${conflict}. Give each of them its own folder, or its own stage`)
+  }
+}
+
+/**
+ * Returns whether the folder with a URI is left to `op`. `users`: the ops of the stage that work on folders, including `op`.
+ *
+ * All stats are one side, all rmdirs are one because each agent removes its own folders, and each rename is one. With a stat, a rename
+ * and a rmdir, each gets about a third. The name decides, so all agents choose the same side.
+ */
+export function sideOf(op: WorkloadOp, users: readonly WorkloadOp[], runTag: string): (uri: string) => boolean {
+  const sideFor = (one: WorkloadOp): WorkloadOp | string => (one.op === 'rename' ? one : one.op)
+  const rivals = users.map((one) => ({ side: sideFor(one), patterns: folderPatternsOf(one, runTag) }))
+  if (rivals.every(({ side }) => side === sideFor(op))) return () => true
+
+  return (uri) => {
+    const wanting = rivals.filter(
+      ({ side, patterns }) =>
+        side === sideFor(op) ||
+        patterns.some(({ folder, matches }) => uri.startsWith(folder) && matches(uri.slice(folder.length))),
+    )
+    const sides = [...new Set(wanting.map(({ side }) => side))]
+    const name = uri.slice(uri.lastIndexOf('/') + 1)
+    return sides[hashText(name, 1) % sides.length] === sideFor(op)
+  }
+}
+
+/** The paths that have listed folders below them. A rename leaves these out: while `a` has another name, no lane would find `a/b`. */
+export function outerFolders(listing: Listing): ReadonlySet<string> {
+  const names = new ListedNames(listing)
+  const outer = new Set<string>()
+  for (let number = 0; number < listing.count; number++) {
+    let parent = parentOf(names.pathOf(number))
+    for (; parent !== '' && !outer.has(parent); parent = parentOf(parent)) outer.add(parent)
+  }
+  return outer
+}
