@@ -9,13 +9,12 @@ import { commandsTable } from './sections/commands.ts'
 import { eventsTable } from './sections/events.ts'
 import { metricsTable } from './sections/metrics.ts'
 import { ignoredKeys, planJsonSchema, planReference } from './sections/plan.ts'
-import { causesTable, checksTable, diagnosticsTable, resultsTable, stageMetricsTable } from './sections/results.ts'
+import { causesTable, checksTable, resultsTable, stageMetricsTable } from './sections/results.ts'
 
 const folder = import.meta.dirname ?? 'docs'
 
 const sections: Readonly<Record<string, () => string>> = {
   commands: commandsTable,
-  diagnostics: diagnosticsTable,
   events: eventsTable,
   metrics: metricsTable,
   ignored: ignoredKeys,

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { stageTypes } from '../src/cli/kinds/mod.ts'
-import { DIAGNOSTICS } from '../src/cli/model/mod.ts'
+import { CAUSES } from '../src/cli/model/mod.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test', '..')
 
@@ -195,7 +195,7 @@ describe('each thing has one mechanism', () => {
   })
 
   it('reports ask the table of diagnostics instead of naming codes', () => {
-    const codes = new RegExp(`'(${Object.keys(DIAGNOSTICS).join('|')})'`)
+    const codes = new RegExp(`'(${Object.keys(CAUSES).join('|')})'`)
     // The page marks the bars of slow agents.
     expect(filesWith(codes, /^src\/cli\/(report|live)\//)).toEqual(['src/cli/report/page/hosts.ts'])
   })

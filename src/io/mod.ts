@@ -63,17 +63,12 @@ export type { SkewSpec } from './shared/objects/skew.ts'
 export { countsInTotals, MEASURED_OPS, OPERATIONS, OPS, traitsOf, transferOf } from './shared/operations.ts'
 export { isMissingHere, isOfOneHost } from './shared/paths.ts'
 export { givenTimeoutMs, onlyRaised, onlySilence, patienceOf } from './shared/progress.ts'
+export * from './shared/results/cause-row.ts'
 export {
   type Diagnostic,
-  type DiagnosticRule,
-  type DiagnosticValues,
-  type Direction,
   describeDiagnostic,
   diagnostic,
-  fillIn,
-  IO_DIAGNOSTICS,
-  knownValues,
-  type ValuesOf,
+  IO_CAUSES,
   withDiagnostics,
 } from './shared/results/diagnostics.ts'
 export { type Edition, toldSamplesSchema, withSamples } from './shared/results/editions.ts'

@@ -1,12 +1,11 @@
 /** Shows that no code reads a sentence: it makes the same results again, with other words in all tables. */
 
 import { deepStrictEqual } from 'node:assert'
-import { KIND_RULES } from '../../src/cli/kinds/findings.ts'
 import { CAUSES, CHECKS, type RunSummary } from '../../src/cli/model/mod.ts'
 import { overviewOf } from '../../src/cli/report/mod.ts'
-import { IO_DIAGNOSTICS } from '../../src/io/mod.ts'
+import { IO_CAUSES } from '../../src/io/mod.ts'
 
-const WORDED = ['text', 'line', 'advice', 'consequence', 'when', 'claim']
+const WORDED = ['text', 'advice', 'when', 'claim']
 
 /** The nonsense has the marks at which sentences are joined, and each one contains all shorter ones. */
 const WORDINGS: Readonly<Record<string, (at: number) => string>> = {
@@ -14,9 +13,9 @@ const WORDINGS: Readonly<Record<string, (at: number) => string>> = {
   'one sentence for all': () => 'Something happened',
 }
 
-/** Calls `make` while all sentences of the tables of causes, diagnostics and checks are replaced. */
+/** Calls `make` while all sentences of the tables of causes and checks are replaced. */
 function reworded<Made>(wordsAt: (at: number) => string, make: () => Made): Made {
-  const tables = [CAUSES, IO_DIAGNOSTICS, KIND_RULES, CHECKS]
+  const tables = [CAUSES, IO_CAUSES, CHECKS]
   const rows = [...new Set(tables.flatMap((table) => Object.values<Record<string, unknown>>(table as never)))]
   const originals = rows.map((row) => ({ ...row }))
   for (const [at, row] of rows.entries()) for (const key of WORDED) if (key in row) row[key] = wordsAt(at)
@@ -38,7 +37,7 @@ function decidedIn(summary: RunSummary) {
     verdict: summary.verdict,
     answers: summary.answers.map(({ verdict, metrics }) => [verdict, metrics]),
     checks: summary.checks.map(({ text: _, ...check }) => check),
-    stages: summary.stages.map(({ outcome, diagnostics }) => [outcome, diagnostics.map(({ code }) => code)]),
+    stages: summary.stages.map(({ outcome, causes }) => [outcome, causes.map(({ code }) => code)]),
     shown,
   }
 }

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { CAUSES, DIAGNOSTICS } from '../../src/cli/model/mod.ts'
+import { CAUSES } from '../../src/cli/model/mod.ts'
 import { IO_ERROR_CODES } from '../../src/io/shared/errors.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/docs', '../..')
@@ -33,7 +33,7 @@ describe('docs/reference/troubleshooting.md', () => {
   it('explains every error code, once', () => {
     const used = sources.flatMap((source) => [...source.matchAll(CODES)].map(([, code = '']) => code))
     // The causes of checks have codes too, and docs/reference/results.md lists those.
-    const errors = used.filter((code) => !Object.hasOwn(CAUSES, code) || Object.hasOwn(DIAGNOSTICS, code))
+    const errors = used.filter((code) => !Object.hasOwn(CAUSES, code) || CAUSES[code]?.severity !== undefined)
     const codes = new Set([...errors, ...Object.keys(IO_ERROR_CODES)])
     expect(codes.size).toBeGreaterThan(50)
     expect(explained('Errors by code').sort()).toEqual([...codes].sort())

@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import type { RunSummary } from '../../src/cli/mod.ts'
-import { diagnosed } from '../../src/cli/model/mod.ts'
+import { causeOf } from '../../src/cli/model/mod.ts'
 import { overviewOf } from '../../src/cli/report/mod.ts'
 import { Cluster } from './cluster.ts'
 
@@ -25,7 +25,7 @@ it('two ways to one folder take turns, and report rebuilds the answer', { timeou
   expect(summary.bottlenecks?.length).toBeGreaterThan(0)
   expect(summary.bottlenecks?.filter(({ cause }) => cause === 'host' || cause === 'link')).toEqual([])
   // One measurement that finds an agent slow must not reach the page.
-  stageOf('large-reads-together')?.diagnostics.push(diagnosed('SLOW_AGENT', { percent: 37 }, ['agent-2']))
+  stageOf('large-reads-together')?.causes.push(causeOf('SLOW_AGENT', { percent: 37 }, { agents: ['agent-2'] }))
   const { verdict, checks, headlines } = overviewOf(summary)
   const isKnown = summary.bottlenecks?.some(({ cause }) => cause !== 'unknown')
   expect([verdict.word, headlines]).toEqual([isKnown ? 'DIAGNOSED' : 'CAUSE UNKNOWN', []])

@@ -18,12 +18,12 @@ export const lookup = stageKind({
 
   'src/cli/kinds/lookup/findings.ts': `
 import { z } from 'zod'
-import { diagnoserOf, type Findings, type ValuesIn, whole } from '../../model/findings.ts'
+import { causeMakerOf, type Findings, type ValuesIn, whole } from '../../model/findings.ts'
 import { sum } from '../../shared/numbers.ts'
 
 const fields = { lookup: z.object({ misses: z.number() }).optional().describe('lookups that found nothing') }
-const rules = { LOOKUPS_MISSED: { severity: 'warning', text: '{count:lookup} found nothing' } } as const
-const diagnose = diagnoserOf(rules)
+const causes = { LOOKUPS_MISSED: { severity: 'warning', text: '{count:lookup} found nothing' } } as const
+const causeOf = causeMakerOf<typeof causes>()
 
 export const lookup = {
   fields,
@@ -41,8 +41,8 @@ export const lookup = {
       sentences: (counted) => ['misses of ' + counted.length + ' runs were counted'],
     },
   },
-  rules,
-  diagnose: ({ lookup }) => (lookup?.misses ? [diagnose('LOOKUPS_MISSED', { count: lookup.misses })] : []),
+  causes,
+  causesOfIteration: ({ lookup }) => (lookup?.misses ? [causeOf('LOOKUPS_MISSED', { count: lookup.misses })] : []),
 } as const satisfies Findings<ValuesIn<typeof fields>>`,
 
   'src/io/kinds/lookup/data.ts': `
@@ -55,7 +55,7 @@ export interface LookupWork {
 }
 
 export const lookupResult = { misses: count.exactOptional() }
-export const lookupDiagnostics = { LOOKED_UP: { severity: 'note', text: 'Looked up {path}' } } as const`,
+export const lookupCauses = { LOOKED_UP: { severity: 'note', text: 'Looked up {path}' } } as const`,
 
   'src/io/kinds/lookup/runner.ts': `
 import { existsSync } from 'node:fs'
@@ -102,11 +102,11 @@ export const tables: Readonly<Record<string, TableEdit>> = {
     rows: [[/^const table = \[/m, 'lookup,']],
   },
   'src/io/kinds/data.ts': {
-    imports: "import { type LookupWork, lookupDiagnostics, lookupResult } from './lookup/data.ts'",
+    imports: "import { type LookupWork, lookupCauses, lookupResult } from './lookup/data.ts'",
     rows: [
       [/interface KindWorks \{/, 'lookup: LookupWork;'],
       [/KIND_RESULTS = \{/, '...lookupResult,'],
-      [/KIND_DIAGNOSTICS = \{/, '...lookupDiagnostics,'],
+      [/KIND_CAUSES = \{/, '...lookupCauses,'],
     ],
   },
   'src/io/kinds/table.ts': {

@@ -1,6 +1,6 @@
 import { expect } from 'vitest'
 import type { RunSummary } from '../../src/cli/mod.ts'
-import { ruleOf } from '../../src/cli/model/mod.ts'
+import { checksOf, resultOf } from '../../src/cli/model/mod.ts'
 
 /** The last line of a plan that completed. On a busy machine, its results may be doubtful. */
 export const COMPLETED = /^(PASSED|DOUBTFUL) {3}\S+report\.html$/m
@@ -38,5 +38,5 @@ export function expectPassed(
 }
 
 function breaks(code: string, check: string): boolean {
-  return ruleOf(code)?.breaks?.some((name) => name === check) === true
+  return resultOf({ code }) === 'broken' && checksOf({ code }).includes(check)
 }

@@ -10,7 +10,7 @@ import { pathToFileURL } from 'node:url'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ResultsSoFar } from '../../src/cli/mod.ts'
-import { diagnose } from '../../src/cli/model/mod.ts'
+import { causeOf } from '../../src/cli/model/mod.ts'
 import { compareRuns, reportPage, writeComparison } from '../../src/cli/report/mod.ts'
 import type { ResultFolder } from '../../src/cli/results/mod.ts'
 import { abortedRun, cleanRun, madeUpFolder, slowHostRun, stagedRun, troubledRun } from '../cli/made-up-reports.ts'
@@ -95,7 +95,7 @@ describe.skipIf(!hasChromium)('a report', () => {
 
   it('marks only the agents as slow that a warning names', async () => {
     const results = await slowHostRun()
-    const stages = results.summary.stages.map((stage) => ({ ...stage, diagnostics: [] }))
+    const stages = results.summary.stages.map((stage) => ({ ...stage, causes: [] }))
     const page = await open({ ...results, summary: { ...results.summary, stages } })
     const hosts = page.locator('.hosts').first()
     expect(await hosts.locator('.host').first().textContent()).toMatch(/^host-5/)
@@ -246,8 +246,7 @@ describe.skipIf(!hasChromium)('a report', () => {
     const stages = folder.summary.stages.map((stage) => ({
       ...stage,
       name: stage.name === 'read' ? 'ab\u202ecd' : stage.name,
-      diagnostics:
-        stage.name === 'read' ? [diagnose('OTHER_NOTE', { text: 'x \u200fname\u200f: 7 of 9 and so on' })] : [],
+      causes: stage.name === 'read' ? [causeOf('OTHER_NOTE', { text: 'x \u200fname\u200f: 7 of 9 and so on' })] : [],
     }))
     const page = await open({ ...folder, summary: { ...folder.summary, run: 'turned', stages } })
     const places: number[] = await page.evaluate(`(() => {

@@ -7,10 +7,10 @@ import { setEnvironment } from '../arguments/env-file.ts'
 import { joinRuns, type PastRun, verifyRun } from '../kinds/mod.ts'
 import { asFolder } from '../language/storage.ts'
 import type { HostAudits } from '../launch/ssh/audit-hosts.ts'
-import { type Damage, joinClaims, VERDICTS, verdictOf } from '../model/mod.ts'
+import { checksFrom, type Damage, VERDICTS, verdictOf } from '../model/mod.ts'
 import { type Plan, parsePlan } from '../plan/mod.ts'
 import { checkLines, shownChecks, textLines } from '../report/mod.ts'
-import { damageClaim, damageError, inspect, readDecisions, readHeard } from '../results/mod.ts'
+import { damageCause, damageError, inspect, readDecisions, readHeard } from '../results/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { printJson } from '../terminal/json.ts'
 import { lookOf, sayVerdict } from '../terminal/say.ts'
@@ -35,9 +35,9 @@ export async function verifyResults(command: Options<'verify'>): Promise<number>
   if (hosts === undefined && command.envFile !== null) await setEnvironment(command.envFile)
   const options = { target, endpoint, insecure, proxy, patienceMs: command.wait, hosts }
   const verified = await verifyRun(run, options).finally(() => hosts?.close())
-  const ofFolder = joinClaims(
+  const ofFolder = checksFrom(
     null,
-    folders.flatMap(({ damaged }) => (damaged.length === 0 ? [] : damageClaim(damaged))),
+    folders.flatMap(({ damaged }) => (damaged.length === 0 ? [] : damageCause(damaged))),
   )
   const checks = [...verified.checks, ...ofFolder]
   const verdict = verdictOf(checks)

@@ -15,7 +15,7 @@ type Merged<Key extends string, List = typeof table> = List extends readonly [in
   ? (First extends Record<Key, infer Member> ? Member : unknown) & Merged<Key, Rest>
   : unknown
 
-function merged<Key extends 'fields' | 'metrics' | 'rules' | 'checks' | 'causes'>(key: Key): Merged<Key> & object {
+function merged<Key extends 'fields' | 'metrics' | 'checks' | 'causes'>(key: Key): Merged<Key> & object {
   return Object.assign({}, ...table.map((kind) => (kind as Partial<Record<Key, object>>)[key]))
 }
 
@@ -24,7 +24,6 @@ export const KIND_METRICS = merged('metrics')
 export const KIND_FILES = table.flatMap((kind) => ('files' in kind ? kind.files : []))
 export const KIND_CHECKS = merged('checks')
 export const KIND_CAUSES = merged('causes')
-export const KIND_RULES = merged('rules')
 
 export type KindValues = ValuesIn<typeof KIND_FIELDS>
 

@@ -28,7 +28,7 @@ export const readingSchema = z.object({
 })
 
 export const diagnosticSchema = z.object({
-  code: text.describe('a stable [code](#diagnostics)'),
+  code: text.describe('a stable [code](#causes)'),
   severity: z.enum(['error', 'warning', 'note']).describe('`error`, `warning` or `note`'),
   agents: z.array(text).describe('agents that it is about; empty if it is about the whole stage'),
   values: z.record(text, z.unknown()).transform(knownValues).describe('the numbers and names in the text'),

@@ -9,10 +9,23 @@ const text = z.string().max(100_000)
 export const checkResultSchema = z.enum(['held', 'unchecked', 'broken'])
 
 export const causeSchema = z.object({
-  code: text.describe('a stable code of a [cause](#causes) or a [diagnostic](#diagnostics)'),
+  code: text.describe('a stable code of a [cause](#causes)'),
   agents: z.array(text).describe('agents that it is about; empty if it is about all'),
   iterations: z.array(text).describe('names of the iterations that it is about; empty if it is about the whole stage'),
   values: diagnosticSchema.shape.values,
+})
+
+export const iterationCauseSchema = causeSchema.omit({ iterations: true }).extend({
+  disturbances: z
+    .array(z.number())
+    .optional()
+    .describe("of a pause or an outage: its positions in the iteration's `disturbances`, from 0"),
+  excuse: z
+    .enum(['fault', 'kill', 'return', 'overload', 'no_answer'])
+    .optional()
+    .describe(
+      'why no check counts it: it is the result of a `fault` that you asked for, of a `kill`, of a `return` within `rejoin`, or of the `overload` of a step; or it is about figures that are `no_answer`',
+    ),
 })
 
 export const checkSchema = z.object({
@@ -33,12 +46,8 @@ export const checkSchema = z.object({
 })
 
 export type Check = z.infer<typeof checkSchema>
-export type Cause = z.infer<typeof causeSchema>
-
-/** What one piece of evidence says about a check. All claims with one name are joined into the check of their stage. */
-export interface Claim extends Omit<Check, 'stage' | 'causes' | 'text' | 'verdict'>, Pick<Cause, 'code' | 'values'> {
-  readonly iterations?: Cause['iterations']
-}
+export type IterationCause = z.infer<typeof iterationCauseSchema>
+export type Excuse = NonNullable<IterationCause['excuse']>
 
 /** A row of the table of checks. */
 export interface CheckRule {

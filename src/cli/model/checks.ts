@@ -1,12 +1,11 @@
-/** The table of checks, and how claims are joined into checks. Pure. */
+/** The table of checks, and how causes become checks. Pure. */
 
 import { KIND_CHECKS } from '../kinds/findings.ts'
 import { listed } from '../shared/format.ts'
-import { type StageDiagnostic, type Verdict, verdictSchema, worstOf } from './answer-schema.ts'
-import { causeRuleOf, describeCause } from './causes.ts'
-import { type Cause, type Check, type CheckRule, type Claim, checkResultSchema } from './check-schema.ts'
-import { causeValues, ruleOf } from './diagnostics.ts'
-import { resultOf } from './rules.ts'
+import { type Verdict, verdictSchema, worstOf } from './answer-schema.ts'
+import type { Cause } from './causes/cause.ts'
+import { checksOf, describeCause, resultOf, rowOf } from './causes/table.ts'
+import { type Check, type CheckRule, checkResultSchema } from './check-schema.ts'
 
 const condition = { broken: 'doubtful', unchecked: 'passed' } as const
 
@@ -51,109 +50,134 @@ export function isExpectation({ name }: Pick<Check, 'name'>): boolean {
   return /_(above|below)$/.test(name)
 }
 
+/** Whether the user asked about it: a limit or a promise. The other checks are conditions of a valid measurement. */
+export function isRequirement({ name }: Pick<Check, 'name'>): boolean {
+  return ['not_met', 'data_lost'].includes(checkRuleOf(name).broken)
+}
+
 /** A name without a row is a key of `expect`, or as strict as one. */
 export function checkRuleOf(name: string): CheckRule {
   return Object.hasOwn(CHECKS, name) ? CHECKS[name as keyof typeof CHECKS] : EXPECTATION
 }
 
 /** What a cause means for the verdict. Only the tables decide that. */
-export function weightOf({ name, result, code }: Pick<Claim, 'name' | 'result' | 'code'>): Verdict {
-  return result === 'held' ? 'passed' : (causeRuleOf(code)?.verdict ?? checkRuleOf(name)[result])
+export function weightOf(cause: Pick<Cause, 'code' | 'check'>): Verdict {
+  const result = resultOf(cause)
+  if (result === 'held') return 'passed'
+
+  return rowOf(cause.code)?.verdict ?? worstOf(checksOf(cause).map((name) => checkRuleOf(name)[result]))
 }
 
-/** The claims that diagnostics make: the row of each says which checks it breaks or leaves unchecked. */
-export function claimsIn(diagnostics: readonly Pick<StageDiagnostic, 'code' | 'values' | 'agents'>[]): Claim[] {
-  return diagnostics.flatMap((one) => {
-    const { code, agents } = one
-    const [rule, values] = [ruleOf(code), causeValues(one)]
-    const { effect, doubts = [] } = rule ?? {}
-    const breaks = rule?.breaks ?? (effect !== undefined && doubts.length === 0 ? ['complete'] : [])
-    return [
-      ...breaks.map((name): Claim => ({ name, result: 'broken', code, values, agents })),
-      ...doubts.map((name): Claim => ({ name, result: 'unchecked', code, values, agents })),
-    ]
-  })
-}
-
-/** The causes of a check as claims, to join them with others. A cause of a later release has the result of its check. */
-export function claimsOfCheck({ name, result, causes }: Check): Claim[] {
-  return causes.map((cause) => {
-    const rule = causeRuleOf(cause.code)
-    return { ...cause, name, result: rule === undefined ? result : resultOf(rule, name) }
-  })
+/** The causes that a check lists, each with the name of that check. */
+export function causesOfCheck({ name, causes }: Check): Cause[] {
+  return causes.map((cause) => ({ ...cause, check: name }))
 }
 
 /** Whether a cause gives its check the result or the verdict. Sentences leave the others out. */
-export function isDeciding(claim: Claim, { result, verdict }: Pick<Check, 'result' | 'verdict'>): boolean {
-  return claim.result === result || (verdict !== 'passed' && weightOf(claim) === verdict)
+export function isDeciding(cause: Cause, { result, verdict }: Pick<Check, 'result' | 'verdict'>): boolean {
+  return resultOf(cause) === result || (verdict !== 'passed' && weightOf(cause) === verdict)
 }
 
-/** Sentences in the text of a check that didn't hold. More are only counted. */
-const TEXTS_MAX = 3
+/** One check for each name that these causes are about. `stage`: null for the whole run. */
+export function checksFrom(stage: string | null, causes: readonly Cause[]): Check[] {
+  const single = causes.flatMap((cause) => checksOf(cause).map((check) => ({ ...cause, check })))
+  const byCheck = Map.groupBy(single, ({ check }) => check)
+
+  return [...byCheck].map(([name, own]) => checkFrom(stage, name, own))
+}
 
 /**
- * One check for each name. `broken` wins over `unchecked`, and that over `held`. The verdict is the worst of all claims, because
- * an unchecked one may weigh more than a broken one.
+ * The worst cause gives the result: `broken` wins over `unchecked`, and that over `held`. The weightiest one gives the verdict. They may
+ * differ: a lost agent breaks `complete` and is only doubtful, while an iteration that never ran leaves it unchecked and is unfinished.
  */
-export function joinClaims(stage: string | null, claims: readonly Claim[]): Check[] {
-  return [...Map.groupBy(claims, ({ name }) => name)].flatMap(([name, all]) => {
-    const ranked = all.toSorted((a, b) => rank(b) - rank(a) || weight(b) - weight(a) || badness(b) - badness(a))
-    const [first] = ranked
-    if (first === undefined) return []
-    const { result, limit, value, unit } = first
-    const verdict = worstOf(all.map(weightOf))
-    const weighty = ranked.find((one) => weightOf(one) === verdict) ?? first
-    const against = [...new Set([first, weighty, ...ranked])].filter((one) => one.result !== 'held')
-    // Evidence for a check comes from every agent and iteration. The closest call of each code stands for the rest.
-    const closest = [...Map.groupBy(ranked, ({ code }) => code).values()].flatMap((own) => own.slice(0, 1))
-    const joined = joinSame(result === 'held' ? closest : against)
-    const causes = joined.map(({ code, agents = [], iterations = [], values }) => ({
+function checkFrom(stage: string | null, name: string, causes: readonly Cause[]): Check {
+  const ranked = causes.toSorted(worstFirst)
+  const worst = ranked[0] as Cause
+  const result = resultOf(worst)
+  const verdict = worstOf(causes.map(weightOf))
+
+  const kept = joinEqual(result === 'held' ? closestCalls(ranked) : objections(ranked, verdict))
+  const deciding = kept.filter((cause) => isDeciding(cause, { result, verdict }))
+  const agents = new Set(ranked.filter((cause) => resultOf(cause) === result).flatMap((cause) => cause.agents))
+
+  const { limit, value, unit } = worst
+  const isLowerBound = value !== undefined && causes.some((cause) => cause.isLowerBound)
+
+  return {
+    stage,
+    name,
+    result,
+    causes: kept.map(({ code, agents, iterations = [], values }) => ({
       code,
       agents,
-      iterations,
+      iterations: [...iterations],
       values,
-    }))
-    const deciding = causes.filter((_, at) => isDeciding(joined[at] as Claim, { result, verdict }))
-    const agents = [...new Set(ranked.flatMap((one) => (one.result === result && one.agents) || []))]
-    const isLowerBound = value !== undefined && all.some((one) => one.isLowerBound) ? true : undefined
-    const known = Object.entries({ limit, value, isLowerBound, unit }).filter(([, one]) => one !== undefined)
-    const check: Check = {
-      stage,
-      name,
-      result,
-      causes,
-      text: textOf(stage, deciding, result === 'held' ? '. ' : '; '),
-      verdict,
-    }
-    return [{ ...check, ...Object.fromEntries(known), ...(agents.length === 0 ? {} : { agents }) }]
-  })
+    })),
+    text: textOf(stage, deciding, result === 'held' ? '. ' : '; '),
+    verdict,
+    ...(limit !== undefined && { limit }),
+    ...(value !== undefined && { value }),
+    ...(isLowerBound && { isLowerBound }),
+    ...(unit !== undefined && { unit }),
+    ...(agents.size > 0 && { agents: [...agents] }),
+  }
+}
+
+function worstFirst(a: Cause, b: Cause): number {
+  const result = (cause: Cause): number => checkResultSchema.options.indexOf(resultOf(cause))
+  const weight = (cause: Cause): number => verdictSchema.options.indexOf(weightOf(cause))
+
+  return result(b) - result(a) || weight(b) - weight(a) || excessOf(b) - excessOf(a)
+}
+
+/** How far a value is beyond its limit. For a limit of 10 ms, that is 2 with 12 ms, and -3 with 7 ms. */
+function excessOf(cause: Cause): number {
+  const { limit, value } = cause
+  if (limit === undefined || value === undefined) return 0
+
+  const distance = Math.abs(value - limit)
+  return resultOf(cause) === 'held' ? -distance : distance
+}
+
+/** Evidence for a check comes from every agent and iteration. The closest call of each code stands for the rest. */
+function closestCalls(ranked: readonly Cause[]): Cause[] {
+  return [...Map.groupBy(ranked, ({ code }) => code).values()].flatMap((own) => own.slice(0, 1))
+}
+
+/** All causes against a check. The one that gives the result comes first, and then the one that gives the verdict. */
+function objections(ranked: readonly Cause[], verdict: Verdict): Cause[] {
+  const against = ranked.filter((cause) => resultOf(cause) !== 'held')
+  const weightiest = against.filter((cause) => weightOf(cause) === verdict)
+
+  return [...new Set([...against.slice(0, 1), ...weightiest.slice(0, 1), ...against])]
 }
 
 /** Joins the agents that say the same about an iteration, and then the iterations in which the same agents say it. */
-function joinSame(claims: readonly Claim[]): Claim[] {
-  const by = (all: readonly Claim[], same: 'agents' | 'iterations', joined: typeof same): Claim[] =>
-    [...Map.groupBy(all, (one) => JSON.stringify([one.code, one.values, one[same] ?? []])).values()].map((own) => ({
-      ...(own[0] as Claim),
-      [joined]: [...new Set(own.flatMap((one) => one[joined] ?? []))],
-    }))
-  return by(by(claims, 'iterations', 'agents'), 'agents', 'iterations')
+function joinEqual(causes: readonly Cause[]): Cause[] {
+  return joinedOver('iterations', joinedOver('agents', causes))
 }
+
+/** Makes one cause of those that only differ in this list. */
+export function joinedOver(list: 'agents' | 'iterations', causes: readonly Cause[]): Cause[] {
+  const other = list === 'agents' ? 'iterations' : 'agents'
+  const groups = Map.groupBy(causes, (cause) => JSON.stringify([cause.code, cause.values, cause[other] ?? []]))
+
+  return [...groups.values()].map((own) => ({
+    ...(own[0] as Cause),
+    [list]: [...new Set(own.flatMap((cause) => cause[list] ?? []))],
+  }))
+}
+
+/** Sentences in the text of a check. More are only counted. */
+const TEXTS_MAX = 3
 
 function textOf(stage: string | null, causes: readonly Cause[], separator: string): string {
-  const shown = causes.slice(0, TEXTS_MAX).map((cause) => {
-    const isNamed = cause.iterations.some((name) => name !== stage)
-    return `${isNamed ? `${listed(cause.iterations)}: ` : ''}${describeCause(cause)}`
+  const sentences = causes.slice(0, TEXTS_MAX).map((cause) => {
+    const { iterations = [] } = cause
+    const isOfWholeStage = iterations.every((name) => name === stage)
+    return isOfWholeStage ? describeCause(cause) : `${listed(iterations)}: ${describeCause(cause)}`
   })
-  return [...shown, ...(causes.length > shown.length ? [`and ${causes.length - shown.length} more`] : [])].join(
-    separator,
-  )
-}
 
-const rank = ({ result }: Claim): number => checkResultSchema.options.indexOf(result)
-const weight = (claim: Claim): number => verdictSchema.options.indexOf(weightOf(claim))
-
-/** Among claims with one result: the furthest beyond its limit, or the closest to it, is the worst. */
-function badness({ result, limit, value }: Claim): number {
-  const distance = limit === undefined || value === undefined ? 0 : Math.abs(value - limit)
-  return result === 'held' ? -distance : distance
+  if (causes.length > TEXTS_MAX) sentences.push(`and ${causes.length - TEXTS_MAX} more`)
+  return sentences.join(separator)
 }

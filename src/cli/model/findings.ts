@@ -4,17 +4,16 @@
  */
 
 import type { z } from 'zod'
-import type { StageResult } from '../../io/mod.ts'
-import type { StageDiagnostic, Unit } from './answer-schema.ts'
-import type { CheckRule, Claim } from './check-schema.ts'
-import type { CauseRule, Rule } from './rules.ts'
+import type { CauseRows, StageResult } from '../../io/mod.ts'
+import type { Unit } from './answer-schema.ts'
+import type { Cause } from './causes/cause.ts'
+import type { CheckRule } from './check-schema.ts'
 import type { CommonStage, Figures } from './stage-schema.ts'
 import type { Table } from './table.ts'
 
-export type { StageDiagnostic } from './answer-schema.ts'
-export type { Claim } from './check-schema.ts'
+export { type Cause, causeMakerOf, failure, rowsAbout, sentenceFrom } from './causes/cause.ts'
+export type { Check } from './check-schema.ts'
 export { describePauses, feltPauseMs } from './pause-sentence.ts'
-export { claimerOf, diagnoserOf, failure, type Rule, rowsAbout } from './rules.ts'
 export type { Column, Row, Table } from './table.ts'
 
 /** The values of a kind's `fields`. */
@@ -27,7 +26,7 @@ export type StageWith<Own> = CommonStage & Own
 export type Measured<Stage> = Omit<Stage, 'metrics'>
 
 /** An iteration before anything is concluded from it. */
-export type Facts<Stage> = Omit<Stage, 'outcome' | 'metrics' | 'diagnostics' | 'notes'>
+export type Facts<Stage> = Omit<Stage, 'outcome' | 'metrics' | 'causes' | 'diagnostics' | 'notes'>
 
 export interface AgentResult {
   readonly agent: string
@@ -65,18 +64,16 @@ export interface Findings<Own = object> {
   join?(agents: readonly AgentResult[]): Own
   /** Its rows in the table of metrics. Each row says how iterations are joined. */
   readonly metrics?: Readonly<Record<string, MetricOf<StageWith<Own>>>>
-  /** Its rows in the table of diagnostics. A row says which checks it `breaks` or `doubts`. */
-  readonly rules?: Readonly<Record<string, Rule>>
   /** Its rows in the table of checks. */
   readonly checks?: Readonly<Record<string, CheckRule>>
-  /** Its rows in the table of causes, for its `claims`. */
-  readonly causes?: Readonly<Record<string, CauseRule>>
-  /** What its figures say about checks, besides the claims of its diagnostics. `iterations`: those of one stage that ran. */
-  claims?(iterations: readonly StageWith<Own>[], stage: StageFacts): Claim[]
-  /** The diagnostics of one iteration. */
-  diagnose?(stage: Facts<StageWith<Own>>, reports: Reports): StageDiagnostic[]
-  /** More diagnostics for the iterations that the answer is made from, and not for the other steps of a curve. */
-  diagnoseChosen?(stage: StageWith<Own>): StageDiagnostic[]
+  /** Its rows in the table of causes. */
+  readonly causes?: CauseRows
+  /** The causes that one iteration shows. */
+  causesOfIteration?(stage: Facts<StageWith<Own>>, reports: Reports): Cause[]
+  /** More causes for the iterations that the answer is made from, and not for the other steps of a curve. */
+  causesOfChosen?(stage: StageWith<Own>): Cause[]
+  /** What the iterations of one stage together say about checks. `iterations`: those that ran. */
+  causesOfStage?(iterations: readonly StageWith<Own>[], stage: StageFacts): Cause[]
   /** `text` of the stage's answer, from all its iterations that ran: for an answer that is a sentence and not a number. */
   answer?(iterations: readonly StageWith<Own>[]): string
   /** Whether that sentence has the value of this metric, so that the line above it can show another figure. */
@@ -128,10 +125,10 @@ export interface MetricOf<Stage> {
    * A limit for such a metric applies to every run and round.
    */
   atLeast?(stage: Stage, op: string | null): number | null
-  /** Why `ofStage` has no value: a cause of limit-causes.ts. */
+  /** Why `ofStage` has no value: a cause of causes/limits.ts. */
   whyUnknown?(stage: Stage): {
     code: `LIMIT_${'STILL_OPEN' | 'STILL_FAILING' | 'NOT_BACK' | 'NO_LEVEL'}`
-    values?: Claim['values']
+    values?: Cause['values']
   }
   /** What nobody has looked for in this iteration, such as "outages". */
   leftOut?(stage: Stage): string | undefined

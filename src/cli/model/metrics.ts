@@ -101,7 +101,7 @@ const PAUSE_METRICS = {
     atLeast: (stage, op) => (stage.watchesPauses ? longestSeconds(interruptionsOf(stage, op)) : null),
     ofStage: (stage, op) => {
       const longest = longestSeconds(interruptionsOf(stage, op))
-      const mayHide = stage.diagnostics.some(
+      const mayHide = stage.causes.some(
         ({ code, values }) => code === 'PAUSE_UNSURE' && Number(values.seconds) > longest,
       )
       return stage.watchesPauses && !mayHide && !endsDisturbed(stage) ? longest : null

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { classOfOldText, ERROR_CLASSES, networkSchema, nfsSchema, reachSchema, roomSchema } from '../../io/mod.ts'
 import { diagnosticSchema, expectationResultSchema, readingSchema } from './answer-schema.ts'
+import { iterationCauseSchema } from './check-schema.ts'
 import { commandFields } from './command-fields.ts'
 import { pauseFields } from './pause-fields.ts'
 import { timelineFields } from './timeline-fields.ts'
@@ -262,7 +263,11 @@ export const firstFields = {
 export const lastFields = {
   agents: z.array(agentSchema),
   metrics: z.array(readingSchema).default([]),
-  diagnostics: z.array(diagnosticSchema).default([]),
+  causes: z.array(iterationCauseSchema).default([]).describe('all that was noticed in it'),
+  diagnostics: z
+    .array(diagnosticSchema)
+    .default([])
+    .describe('its `causes` with sentences, and with at most five pauses and five outages'),
   notes: z.array(text).describe('sentences of the diagnostics about failures, missing work and limits'),
   ...timelineFields,
 }
@@ -280,8 +285,8 @@ export function backInTime({ excluded, returned = [] }: CommonStage): string[] {
 }
 
 /** False if the run was aborted in this iteration, or ended without a decision about it. */
-export function isReleased({ outcome, diagnostics }: CommonStage): boolean {
-  return outcome !== 'aborted' && !diagnostics.some(({ code }) => code === 'NOT_RELEASED')
+export function isReleased({ outcome, causes }: CommonStage): boolean {
+  return outcome !== 'aborted' && !causes.some(({ code }) => code === 'NOT_RELEASED')
 }
 
 /** Only for format 5. True if the results lack the beginning of the iteration, because no process that began it has reported. */

@@ -2,6 +2,7 @@
 
 import { countsInTotals } from '../../io/mod.ts'
 import {
+  type Cause,
   describeValue,
   FINDINGS,
   isMeasurement,
@@ -9,16 +10,17 @@ import {
   metricOf,
   type Reading,
   readingIn,
-  ruleOf,
-  type StageDiagnostic,
+  rowOf,
   type StageSummary,
   speedOf,
   VERDICTS,
 } from '../model/mod.ts'
 import { formatBytes, formatCount, formatShare, formatValue, listed, plural, withoutZeros } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
+import { topicsOf } from './causes/topics.ts'
 import type { Part } from './charts.ts'
 import type { Figure, Headline, Line } from './shown.ts'
+import { mergedSentence } from './warnings.ts'
 
 /** People say IOPS for these operations, which use blocks of a file. */
 const ON_BLOCKS = ['read', 'write', 'trim']
@@ -87,15 +89,22 @@ function loadOf(results: readonly StageSummary[]): string {
   return `${size} x ${least === most ? most : `${least}-${most}`}`.trim()
 }
 
-export function isNoteOfStage({ code, severity }: Pick<StageDiagnostic, 'code' | 'severity'>): boolean {
-  return severity === 'note' && ruleOf(code)?.isAnswer === true
+export function isNoteOfStage({ code }: Cause): boolean {
+  const row = rowOf(code)
+  return row?.severity === 'note' && row.shown === 'as_answer'
 }
 
-/** For example, how long the storage took to recover. */
+/** For example, how long the storage took to recover, or how many reads were verified. */
 function answersIn(all: readonly StageSummary[]): Line[] {
-  return all.flatMap(({ name, diagnostics }) =>
-    diagnostics.filter(isNoteOfStage).map(({ text }) => ({ text: all.length > 1 ? `${name}: ${text}` : text })),
+  const notes = all.flatMap(({ sequence, causes }) =>
+    causes.filter(isNoteOfStage).map((cause) => ({ ...cause, sequence })),
   )
+
+  return [...topicsOf(notes, all).values()].map(({ told }) => {
+    const { text } = mergedSentence(told, all[0]?.members ?? [])
+    const names = all.filter(({ sequence }) => told.some((one) => one.sequence === sequence)).map(({ name }) => name)
+    return { text: names.length === all.length ? text : `${listed(names)}: ${text}` }
+  })
 }
 
 /** Rates leave failed operations out, and so do latencies unless they timed out. So the line must not look like a success. */

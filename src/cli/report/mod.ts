@@ -1,6 +1,7 @@
 /** Results for people. */
 
 export { slowAgents, slowAgentsNow } from '../results/checks/hosts/slow-agents.ts'
+export { describeEnd } from './causes/plan-end.ts'
 export { type ComparedMore, type Comparison, compareMany, compareRuns } from './compare/compare.ts'
 export {
   comparisonInMarkdown,
@@ -20,7 +21,7 @@ export { recordInJunit } from './record/junit.ts'
 export { hasRows, recordOf } from './record/record.ts'
 export { recordInTerminal, recordPage, shownRecord } from './record/shown-record.ts'
 export type { AcceptanceRecord, RecordedRun } from './record/types.ts'
-export { describeEnd, shownChecks } from './shown-checks.ts'
+export { shownChecks } from './shown-checks.ts'
 export { checkLines, renderOverview, renderTable, type TableOptions, textLines } from './terminal-text.ts'
 export { type SeriesRow, stageSeries } from './timeline/series.ts'
 export type * from './types.ts'

@@ -12,6 +12,7 @@ export { medianOf } from '../shared/numbers.ts'
 export { chooseSuspects } from './checks/hosts/compare.ts'
 export { speedText } from './diagnosis/sentences.ts'
 export { type HostSample, type Trial, trialsIn } from './diagnosis/trials.ts'
+export { joinReadings } from './figures/points.ts'
 export { startSpreadOf } from './figures/start-spread.ts'
 export {
   isRefuted,
@@ -19,7 +20,6 @@ export {
   outsideOf,
   reasonToStop,
   SAME_RATE,
-  type StepLoad,
   type StepRate,
   type StepRun,
   stepLoadOf,
@@ -28,7 +28,7 @@ export {
 } from './figures/step-load.ts'
 export { describeStorage, namesItsDevice } from './figures/target-storage.ts'
 export { agentFolder, checkWritable, makeFolder, newFolder, safeName, writeWhole } from './folder/atomic-files.ts'
-export { damageClaim, damageError, withDamage, withUnwritten } from './folder/damage.ts'
+export { damageCause, damageError, withDamage, withUnwritten } from './folder/damage.ts'
 export { EditionJournal, readEditions, removeEditions } from './folder/editions/edition-journal.ts'
 export {
   EditionCursor,
@@ -55,11 +55,12 @@ export { readInspected, rebuildResults, rebuildWithoutKill, rewindResults } from
 export { ResultsSoFar } from './folder/so-far.ts'
 export { openResults } from './folder/writer.ts'
 export { type JudgedRow, type JudgedRun, type JudgedStep, judgeRun } from './record/judge-run.ts'
-export { isRequirement, type Requirement, requirementsOf } from './record/requirements.ts'
+export { type Requirement, requirementsOf } from './record/requirements.ts'
 export { type DecisionLine, PlanRecord } from './reports/plan-record.ts'
 export { EDITION_BITS, roundedEdition } from './reports/smaller-reports.ts'
 export { isKilled, loadIn, type Outage, skippedIn, stepIn } from './reports/stage-report.ts'
+export type { StepLoad } from './reports/step-load-schema.ts'
 export type { Latency } from './tables/latency-log.ts'
 export type { PerfRow } from './tables/perf-log.ts'
 export type * from './types.ts'
-export { joinReadings } from './verdict/answers.ts'
+export { shortened } from './verdict/views.ts'

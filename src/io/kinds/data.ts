@@ -1,11 +1,11 @@
 /** What the kinds add to the general data of the engine. Unlike the table of runners, this table loads no code that runs a stage. */
 
 import { acceleratorsResult, type PacedWork } from './accelerators/data.ts'
-import { type CheckpointWork, checkpointDiagnostics, checkpointResult } from './checkpoint/data.ts'
+import { type CheckpointWork, checkpointCauses, checkpointResult } from './checkpoint/data.ts'
 import { type ConsistencyWork, consistencyResult } from './consistency/data.ts'
-import { type FioWork, fioDiagnostics, fioResult } from './fio/data.ts'
-import { type IntegrityWork, integrityDiagnostics, integrityResult } from './integrity/data.ts'
-import { type KvCacheWork, kvCacheDiagnostics, kvCacheResult } from './kv-cache/data.ts'
+import { type FioWork, fioCauses, fioResult } from './fio/data.ts'
+import { type IntegrityWork, integrityCauses, integrityResult } from './integrity/data.ts'
+import { type KvCacheWork, kvCacheCauses, kvCacheResult } from './kv-cache/data.ts'
 
 export type { FioWork } from './fio/data.ts'
 
@@ -29,10 +29,10 @@ export const KIND_RESULTS = {
   ...consistencyResult,
 }
 
-/** Rows of the table of diagnostics that an agent reports. */
-export const KIND_DIAGNOSTICS = {
-  ...checkpointDiagnostics,
-  ...kvCacheDiagnostics,
-  ...fioDiagnostics,
-  ...integrityDiagnostics,
+/** Rows of the table of causes that an agent reports. */
+export const KIND_CAUSES = {
+  ...checkpointCauses,
+  ...kvCacheCauses,
+  ...fioCauses,
+  ...integrityCauses,
 }

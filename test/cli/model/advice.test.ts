@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { judge, type Policy } from '../../../src/barrier/mod.ts'
-import { adviceOnFailure, DIAGNOSTICS, type Rule } from '../../../src/cli/model/mod.ts'
+import { adviceOnFailure, CAUSES } from '../../../src/cli/model/mod.ts'
 import { parsePlan } from '../../../src/cli/plan/mod.ts'
 import { whyOf } from '../../../src/cli/session/ending.ts'
 import { failResult, IoError, plainResult } from '../../../src/io/mod.ts'
@@ -101,9 +101,8 @@ const FOLLOWED: Readonly<Record<string, readonly (readonly [named: string, keys:
 }
 
 it.each(Object.entries(FOLLOWED))('the advice of %s gives a valid plan', (code, changes) => {
-  const rules: Readonly<Record<string, Rule>> = DIAGNOSTICS
   for (const [named, keys] of changes) {
-    expect(rules[code]?.advice).toContain(named)
+    expect(CAUSES[code]?.advice).toContain(named)
     const workload = keys.includes('workload') ? '' : 'workload: [{ op: get, path: "a/*" }]'
     const prepare = 'prepare: { ensure_objects: [{ base_uri: a/, count: 10, size: 1MiB }] }'
     expect(() => parsePlan(`target: file:///mnt/x/\n${prepare}\n${workload}\n${keys}\n`)).not.toThrow()

@@ -1,25 +1,29 @@
-/** How claims are joined into checks, and checks into the verdict. */
+/** How causes are joined into checks, and checks into the verdict. */
 
 import { expect, it } from 'vitest'
 import { KIND_CAUSES } from '../../../src/cli/kinds/findings.ts'
+import { CLIENT_CAUSES } from '../../../src/cli/model/causes/client.ts'
+import { HOST_CAUSES } from '../../../src/cli/model/causes/hosts.ts'
+import { LIMIT_CAUSES } from '../../../src/cli/model/causes/limits.ts'
+import { LOAD_CAUSES } from '../../../src/cli/model/causes/load.ts'
+import { STORAGE_CAUSES } from '../../../src/cli/model/causes/storage.ts'
+import { WORK_CAUSES } from '../../../src/cli/model/causes/work.ts'
 import {
   CAUSES,
   CHECKS,
-  type Claim,
-  claim,
-  claimsIn,
-  claimsOfCheck,
-  DIAGNOSTICS,
+  causeOf,
+  causesOfCheck,
+  checksFrom,
   describeCause,
-  joinClaims,
   verdictOf,
 } from '../../../src/cli/model/mod.ts'
 import { shownChecks } from '../../../src/cli/report/mod.ts'
+import { IO_CAUSES } from '../../../src/io/mod.ts'
 
 const OF_DATA = {
-  held: claim('NONE_LOST', {}),
-  unchecked: claim('AUDIT_MISSING', {}),
-  broken: claimsIn([{ code: 'DATA_LOST', values: { count: 1 }, agents: [] }])[0] as Claim,
+  held: causeOf('NONE_LOST', {}),
+  unchecked: causeOf('AUDIT_MISSING', {}, { check: 'no_loss' }),
+  broken: causeOf('DATA_LOST', { count: 1 }),
 }
 
 it.each([
@@ -27,7 +31,7 @@ it.each([
   [['held', 'unchecked', 'held'], 'unchecked', 'failed', ['AUDIT_MISSING']],
   [['unchecked', 'broken', 'held'], 'broken', 'data_lost', ['DATA_LOST', 'AUDIT_MISSING']],
 ] as const)('%j is %s', (results, result, verdict, codes) => {
-  const checks = joinClaims(
+  const checks = checksFrom(
     'load',
     results.map((one) => OF_DATA[one]),
   )
@@ -37,38 +41,38 @@ it.each([
   expect(verdictOf(checks)).toBe(verdict)
 })
 
-it('an unchecked claim still lowers the verdict if a broken one weighs less', () => {
-  const claims = [claim('STAGE_DEGRADED', {}), claim('NOT_RUN', { iteration: 'b' })]
+it('an unchecked cause still lowers the verdict if a broken one weighs less', () => {
+  const causes = [causeOf('STAGE_DEGRADED', {}), causeOf('NOT_RUN', { iteration: 'b' })]
   const text = 'Operations failed, or work is missing; There are no results of b'
-  expect(joinClaims(null, claims)).toMatchObject([{ result: 'broken', verdict: 'unfinished', text }])
+  expect(checksFrom(null, causes)).toMatchObject([{ result: 'broken', verdict: 'unfinished', text }])
 })
 
 it('a check has the worst value, and all agents that it is about', () => {
-  const claims = [12, 30, 11].map((value) =>
-    claim(
+  const causes = [12, 30, 11].map((value) =>
+    causeOf(
       'LIMIT_MISSED',
       { metric: 'p99', side: 'below', limit: 10, value },
-      { name: 'p99_below', limit: 10, value, agents: [`a${value}`] },
+      { check: 'p99_below', limit: 10, value, agents: [`a${value}`] },
     ),
   )
-  expect(joinClaims('load', claims)).toMatchObject([{ value: 30, verdict: 'not_met', agents: ['a30', 'a12', 'a11'] }])
+  expect(checksFrom('load', causes)).toMatchObject([{ value: 30, verdict: 'not_met', agents: ['a30', 'a12', 'a11'] }])
 })
 
 it('joined causes keep which agents were concerned in which iterations, also when checks are joined again', () => {
   const saturated = (agent: string, iteration: string) =>
-    claim('CLIENT_SATURATED', {}, { agents: [agent], iterations: [iteration] })
-  const claims = [...['1', '2'].flatMap((one) => [saturated('a', one), saturated('b', one)]), saturated('a', '3')]
-  const checks = joinClaims('load', claims)
+    causeOf('CLIENT_SATURATED', {}, { agents: [agent], iterations: [iteration] })
+  const causes = [...['1', '2'].flatMap((one) => [saturated('a', one), saturated('b', one)]), saturated('a', '3')]
+  const checks = checksFrom('load', causes)
   expect(checks[0]?.causes).toEqual([
     { code: 'CLIENT_SATURATED', agents: ['a', 'b'], iterations: ['1', '2'], values: {} },
     { code: 'CLIENT_SATURATED', agents: ['a'], iterations: ['3'], values: {} },
   ])
-  expect(joinClaims('load', checks.flatMap(claimsOfCheck))).toEqual(checks)
+  expect(checksFrom('load', checks.flatMap(causesOfCheck))).toEqual(checks)
 })
 
-it('a claim cannot override the weight of its cause', () => {
+it('a cause cannot override the weight in its row', () => {
   const forged = { ...OF_DATA.broken, verdict: 'passed' }
-  expect(joinClaims('load', [forged])).toMatchObject([{ verdict: 'data_lost' }])
+  expect(checksFrom('load', [forged])).toMatchObject([{ verdict: 'data_lost' }])
 })
 
 it('a check with a cause of a later release is shown with its own text and verdict', () => {
@@ -79,20 +83,45 @@ it('a check with a cause of a later release is shown with its own text and verdi
 
 it('no sentence throws if its values are missing, and the manual can say what each cause means', () => {
   for (const [code, { text, when }] of Object.entries(CAUSES)) {
-    expect(describeCause({ code, values: {} })).toBeTypeOf('string')
+    expect(describeCause({ code, values: {}, agents: [] })).toBeTypeOf('string')
     expect(when ?? text, code).toBeTypeOf('string')
   }
 })
 
-it('no diagnostic hides a cause with the same code', () => {
-  for (const code of Object.keys(KIND_CAUSES)) expect(DIAGNOSTICS).not.toHaveProperty(code)
+it('no part of the table hides a row of another', () => {
+  const parts = [
+    IO_CAUSES,
+    KIND_CAUSES,
+    CLIENT_CAUSES,
+    HOST_CAUSES,
+    LIMIT_CAUSES,
+    LOAD_CAUSES,
+    STORAGE_CAUSES,
+    WORK_CAUSES,
+  ]
+  // That one only gets other words.
+  expect(parts.flatMap(Object.keys).sort()).toEqual([...Object.keys(CAUSES), 'STALLED'].sort())
+})
+
+it('a row with checks has a result, and a row that changes an outcome has a check', () => {
+  for (const [code, { checks, result, effect }] of Object.entries(CAUSES)) {
+    if (checks !== undefined) expect(result, code).toBeDefined()
+    if (effect !== undefined) expect(checks, code).toBeDefined()
+  }
+})
+
+it('what explains a cause exists, and never leads back to it', () => {
+  const follow = (name: string, way: readonly string[]): void => {
+    expect(way).not.toContain(name)
+    expect(name in CAUSES || name in CHECKS || name === 'plan_end', name).toBe(true)
+    for (const next of CAUSES[name]?.explainedBy ?? []) follow(next, [...way, name])
+  }
+  for (const code of Object.keys(CAUSES)) follow(code, [])
 })
 
 it('nothing passes without a check', () => expect(verdictOf([])).toBe('unfinished'))
 
 it('causes only name checks that exist', () => {
-  const named = Object.values(CAUSES).flatMap(({ proves = [], breaks = [], doubts = [] }) =>
-    [proves, breaks, doubts].flat(),
-  )
+  const named = Object.values(CAUSES).flatMap(({ checks = [] }) => checks)
   expect([...new Set(named.filter((name) => !Object.hasOwn(CHECKS, name)))].sort()).toEqual(['expect', 'promise'])
 })

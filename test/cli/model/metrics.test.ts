@@ -4,8 +4,8 @@ import { METRICS } from '../../../src/cli/model/metrics.ts'
 it('the longest pause is unknown if the stage may hide a longer one', () => {
   const longest = (ms: number[], unsureSeconds: number[]) => {
     const pauses = ms.map((one) => ({ op: 'get', ms: one, isOpen: false }))
-    const diagnostics = unsureSeconds.map((seconds) => ({ code: 'PAUSE_UNSURE', values: { seconds } }))
-    return METRICS.pause.ofStage({ watchesPauses: true, pauses, diagnostics } as never, null)
+    const causes = unsureSeconds.map((seconds) => ({ code: 'PAUSE_UNSURE', values: { seconds } }))
+    return METRICS.pause.ofStage({ watchesPauses: true, pauses, causes } as never, null)
   }
   expect([longest([], []), longest([], [2]), longest([1500], [2]), longest([3000], [2])]).toEqual([0, null, null, 3])
 })

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { openResults } from '../../../src/cli/mod.ts'
-import { diagnose, readingsOf } from '../../../src/cli/model/mod.ts'
+import { causeOf, readingsOf } from '../../../src/cli/model/mod.ts'
 import { type ReportData, renderTable, reportOf, reportPage } from '../../../src/cli/report/mod.ts'
 import { observationOf, type ResultFolder, readResults } from '../../../src/cli/results/mod.ts'
 import { madeUpRun, type RunSketch, STARTED_AT } from '../samples.ts'
@@ -262,7 +262,7 @@ describe('hostile or unusual texts and numbers', () => {
     await rm(out, { recursive: true, force: true })
     const stages = summary.stages.map((stage) => ({
       ...stage,
-      diagnostics: ['cannot read a\u001b[2J\u009b2Jb\nc'].map((text) => diagnose('OTHER_NOTE', { text })),
+      causes: ['cannot read a\u001b[2J\u009b2Jb\nc'].map((text) => causeOf('OTHER_NOTE', { text })),
     }))
     expect(renderTable({ ...summary, stages })).toContain('! cannot read a\\x1b[2J\\u009b2Jb\\nc (stages ')
   })

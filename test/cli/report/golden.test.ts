@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { planOfProfile } from '../../../src/cli/commands/profile-plan.ts'
 import type { RunSummary } from '../../../src/cli/model/mod.ts'
 import { overviewOf, renderOverview } from '../../../src/cli/report/mod.ts'
-import { conclude } from '../../../src/cli/results/verdict/answers.ts'
+import { conclude } from '../../../src/cli/results/verdict/conclude.ts'
 import { verdictLine } from '../../../src/cli/terminal/say.ts'
 import { plainResult } from '../../../src/io/mod.ts'
 import { type Load, resultOfLoads } from '../loads.ts'
@@ -57,14 +57,13 @@ function failover(): RunSummary {
   const run = summaryOf(plan, [load, { seconds: 1 }])
   const counts = { acknowledged: 4000, unknown: 0, lost: 0, corrupt: 0, stale: 0, staleMsMax: 0, unchecked: 0 }
   const pause = { name: 'pause', op: null, value: 0, unit: 's' } as const
-  const text = 'The load recovered 2 s after "restart"'
-  const recovered = { code: 'RECOVERED', severity: 'note' as const, agents: [], values: {}, text, advice: '' }
+  const recovered = { code: 'RECOVERED', agents: [], values: { seconds: 2, name: 'restart' } }
   const [first, audit] = run.stages
   if (first === undefined || audit === undefined) throw new Error('An integrity stage has two iterations')
   const stages = [
     {
       ...first,
-      diagnostics: [...first.diagnostics, recovered],
+      causes: [...first.causes, recovered],
       watchesPauses: true,
       longestOutageMs: 0,
       metrics: [...first.metrics.filter(({ name }) => name !== 'pause'), pause],
@@ -112,7 +111,7 @@ const RUNS: Readonly<Record<string, readonly [make: () => RunSummary | Promise<R
     acceptance,
     /database .* p99 6.12 ms +27,000 ops\/s[\s\S]*✗ database: expected p99 below 2 ms, got .*\n\nNOT MET /,
   ],
-  failover: [failover, /4,000 acknowledged writes: none lost[\s\S]*\n {5}The load recovered/],
+  failover: [failover, /4,000 acknowledged writes: none lost[\s\S]*\n {5}Recovery took 2 s/],
   curve: [curve, /The highest rate with p99 below 5 ms is /],
   scaling: [scaling, /speed-up 2.80 with 4 agents, efficiency 70 %/],
   'slow-host': [async () => (await madeUpFolder(4, { speeds: [1, 1, 0.6] })).summary, /host-3 was .* slower/],

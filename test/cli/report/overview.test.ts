@@ -5,7 +5,7 @@ import type { RunSummary, StageSummary } from '../../../src/cli/model/mod.ts'
 import { renderTable, reportOf } from '../../../src/cli/report/mod.ts'
 import { overviewOf } from '../../../src/cli/report/overview.ts'
 import type { ShownAnswer } from '../../../src/cli/report/shown.ts'
-import { conclude } from '../../../src/cli/results/verdict/answers.ts'
+import { conclude } from '../../../src/cli/results/verdict/conclude.ts'
 import { resultOfLoads } from '../loads.ts'
 import { cleanRun, type Iteration, slowHostRun, stagedRun, troubledRun } from '../made-up-reports.ts'
 

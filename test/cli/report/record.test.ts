@@ -2,7 +2,7 @@
 
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
-import { diagnosed, NO_OUTLINE, type RunSummary } from '../../../src/cli/model/mod.ts'
+import { causeOf, NO_OUTLINE, type RunSummary } from '../../../src/cli/model/mod.ts'
 import { parsePlan, planInFolder } from '../../../src/cli/plan/mod.ts'
 import {
   type RecordedRun,
@@ -165,8 +165,8 @@ it('names the commands that ran during a stage', () => {
 })
 
 it('has the warnings that leave the verdict alone', () => {
-  const diagnostics = [diagnosed('FIO_VERSIONS_DIFFER', { versions: '3.1, 3.2' }, [])]
-  const stages = good.summary?.stages.map((stage) => ({ ...stage, diagnostics })) ?? []
+  const causes = [causeOf('FIO_VERSIONS_DIFFER', { versions: '3.1, 3.2' }, { agents: [] })]
+  const stages = good.summary?.stages.map((stage) => ({ ...stage, causes })) ?? []
   expect(recordOf([ran(yamlOf('A'), { stages })]).runs[0]?.notes.join()).toContain('different versions of fio')
 })
 

@@ -3,12 +3,10 @@
 import { z } from 'zod'
 import {
   type AgentResult,
-  type Claim,
-  claimerOf,
-  diagnoserOf,
+  type Cause,
+  causeMakerOf,
   type Findings,
   failure,
-  type StageDiagnostic,
   type StageWith,
   type ValuesIn,
   whole,
@@ -28,24 +26,24 @@ const fields = {
 type Own = ValuesIn<typeof fields>
 type Stage = StageWith<Own>
 
-const rules = {
+const causes = {
   TOO_FEW_BATCHES: {
     ...failure,
-    doubts: ['accelerators_fed'],
+    checks: ['accelerators_fed'],
+    result: 'unchecked',
     text: 'The accelerators got fewer than two batches, too few to measure them',
     advice: 'Use more samples, or a longer duration',
   },
   ACCELERATORS_STARVED: {
     severity: 'warning',
-    breaks: ['accelerators_fed'],
+    checks: ['accelerators_fed'],
+    result: 'broken',
     text: 'The storage did not feed {count:accelerator}: busy {busy} % of the time, needed {needed} %',
   },
+  ALL_FED: { checks: ['accelerators_fed'], result: 'held', text: 'The storage fed {count:accelerator}' },
 } as const
 
-const causes = { ALL_FED: { proves: ['accelerators_fed'], text: 'The storage fed {count:accelerator}' } } as const
-
-const diagnose = diagnoserOf(rules)
-const claim = claimerOf(causes)
+const causeOf = causeMakerOf<typeof causes>()
 
 export const accelerators = {
   fields,
@@ -72,7 +70,6 @@ export const accelerators = {
       sentences: ofNeed,
     },
   },
-  rules,
   checks: {
     accelerators_fed: {
       claim: 'the accelerators were as busy as `pace` needs',
@@ -81,9 +78,9 @@ export const accelerators = {
     },
   },
   causes,
-  claims,
-  diagnose: ({ accelerators }) => (accelerators?.busy === null ? [diagnose('TOO_FEW_BATCHES', {})] : []),
-  diagnoseChosen,
+  causesOfStage,
+  causesOfIteration: ({ accelerators }) => (accelerators?.busy === null ? [causeOf('TOO_FEW_BATCHES', {})] : []),
+  causesOfChosen,
   consumers: {
     busyIn: ({ accelerators }) => accelerators?.busy,
     tooIdle(busy, needed) {
@@ -118,18 +115,18 @@ function busyOf(processes: readonly AgentResult[]): number | null {
   return sum(known, (one) => one.busy * one.seconds) / seconds
 }
 
-function claims(iterations: readonly Stage[]): Claim[] {
+function causesOfStage(iterations: readonly Stage[]): Cause[] {
   const fed = iterations.flatMap(({ accelerators }) => (accelerators?.isFed ? accelerators.count : []))
-  return fed.length === 0 ? [] : [claim('ALL_FED', { count: Math.max(...fed) })]
+  return fed.length === 0 ? [] : [causeOf('ALL_FED', { count: Math.max(...fed) })]
 }
 
 /** Only for the chosen point: a curve goes on until accelerators starve. */
-function diagnoseChosen({ accelerators }: Stage): StageDiagnostic[] {
+function causesOfChosen({ accelerators }: Stage): Cause[] {
   if (accelerators?.busy == null || accelerators.busy >= accelerators.needed) return []
   // Rounded down, so that 89.99 % doesn't look like enough.
   const percent = (share: number): number => Math.floor(share * 1000 + 1e-6) / 10
   const { count, busy, needed } = accelerators
-  return [diagnose('ACCELERATORS_STARVED', { count, busy: percent(busy), needed: percent(needed) })]
+  return [causeOf('ACCELERATORS_STARVED', { count, busy: percent(busy), needed: percent(needed) })]
 }
 
 function ofNeed([first]: readonly Stage[]): string[] {

@@ -3,9 +3,8 @@
 import { z } from 'zod'
 import {
   type AgentResult,
-  type Claim,
-  claimerOf,
-  diagnoserOf,
+  type Cause,
+  causeMakerOf,
   type Findings,
   failure,
   type StageWith,
@@ -37,20 +36,18 @@ const fields = {
 type Own = ValuesIn<typeof fields>
 type Stage = StageWith<Own>
 
-const rules = {
+const causes = {
   CHECKPOINT_INCOMPLETE: {
     ...failure,
-    breaks: ['whole_checkpoints'],
+    checks: ['whole_checkpoints'],
+    result: 'broken',
     text: 'The checkpoint is incomplete: only {parts} of {ranks} parts were {done}',
   },
+
+  ALL_PARTS: { checks: ['whole_checkpoints'], result: 'held', text: 'The ranks saved or read all {parts:part}' },
 } as const
 
-const causes = {
-  ALL_PARTS: { proves: ['whole_checkpoints'], text: 'The ranks saved or read all {parts:part}' },
-} as const
-
-const diagnose = diagnoserOf(rules)
-const claim = claimerOf(causes)
+const causeOf = causeMakerOf<typeof causes>()
 
 export const checkpoint = {
   fields,
@@ -68,7 +65,6 @@ export const checkpoint = {
       cells,
     },
   },
-  rules,
   checks: {
     whole_checkpoints: {
       claim: 'every rank saved or read its part of each checkpoint',
@@ -77,11 +73,11 @@ export const checkpoint = {
     },
   },
   causes,
-  claims,
-  diagnose({ checkpoint }) {
+  causesOfStage,
+  causesOfIteration({ checkpoint }) {
     if (checkpoint === undefined || checkpoint.isComplete) return []
     const { op, parts, ranks } = checkpoint
-    return [diagnose('CHECKPOINT_INCOMPLETE', { parts, ranks, done: op === 'put' ? 'saved' : 'read' })]
+    return [causeOf('CHECKPOINT_INCOMPLETE', { parts, ranks, done: op === 'put' ? 'saved' : 'read' })]
   },
   isUneven: ({ checkpoint }) => checkpoint !== undefined,
   endsAtOnce: ({ checkpoint }) => checkpoint !== undefined,
@@ -104,9 +100,9 @@ function join(agents: readonly AgentResult[]): Own {
   return { checkpoint: { op, ranks, parts, isComplete: parts === ranks, bytes, seconds, gibPerSecond, slowest } }
 }
 
-function claims(iterations: readonly Stage[]): Claim[] {
+function causesOfStage(iterations: readonly Stage[]): Cause[] {
   const parts = sum(iterations, ({ checkpoint }) => (checkpoint?.isComplete ? checkpoint.parts : 0))
-  return parts === 0 ? [] : [claim('ALL_PARTS', { parts })]
+  return parts === 0 ? [] : [causeOf('ALL_PARTS', { parts })]
 }
 
 function sentences(_: readonly Stage[], stages: readonly Stage[]): string[] {

@@ -1,31 +1,13 @@
 /** Findings of a consistency stage: which promises held, which are broken, and which couldn't be checked. Pure. */
 
-import { PROMISES, type PromiseName } from '../../../io/mod.ts'
-import {
-  diagnoserOf,
-  type Findings,
-  type StageDiagnostic,
-  type StageWith,
-  type Table,
-  whole,
-} from '../../model/findings.ts'
+import { type CauseRows, PROMISES, type PromiseName } from '../../../io/mod.ts'
+import { type Cause, type Findings, type StageWith, type Table, whole } from '../../model/findings.ts'
 import { plural } from '../../shared/format.ts'
-import { causes } from './findings/causes.ts'
+import { causeOf, causes } from './findings/causes.ts'
 import { type Consistency, fields, type Own } from './findings/fields.ts'
 import { joinAgents, joinRuns, runsOnOneStorage } from './findings/join.ts'
 import { hasTriedAny, judgePromises } from './findings/judge.ts'
 import { MEANINGS } from './findings/sentences.ts'
-
-const rules = {
-  ONE_MOUNT: {
-    severity: 'warning',
-    isAnswer: true,
-    text: 'All agents shared one mount of one host, so these results prove little about several hosts',
-    advice: 'Use several hosts, or two mounts: paceline check A B',
-  },
-} as const
-
-const diagnose = diagnoserOf(rules)
 
 const rowOf = (name: PromiseName) =>
   ({ claim: MEANINGS[name][0], broken: 'not_met', unchecked: 'passed', survivesLoss: true, namesItself: true }) as const
@@ -43,14 +25,13 @@ export const consistency = {
       ofStage: whole(({ consistency }) => (consistency && hasTriedAny(consistency) ? brokenIn(consistency) : null)),
     },
   },
-  rules,
   checks: Object.fromEntries(PROMISES.map((name) => [name, rowOf(name)])) as Record<
     PromiseName,
     ReturnType<typeof rowOf>
   >,
   causes,
-  claims: judgePromises,
-  diagnose: diagnosticsOf,
+  causesOfStage: judgePromises,
+  causesOfIteration,
   answer,
   table: examplesTable,
   isNoMeasurement: ({ consistency }) => consistency !== undefined,
@@ -60,15 +41,16 @@ function brokenIn({ promises }: Consistency): number {
   return promises.filter(({ broken }) => broken > 0).length
 }
 
-function diagnosticsOf({ consistency: found }: Own): StageDiagnostic[] {
-  return found?.isOnFiles && found.ways === 1 && hasTriedAny(found) ? [diagnose('ONE_MOUNT', {})] : []
+function causesOfIteration({ consistency: found }: Own): Cause[] {
+  return found?.isOnFiles && found.ways === 1 && hasTriedAny(found) ? [causeOf('ONE_MOUNT', {})] : []
 }
 
 /** "8 promises: 5 held, 2 broken, 1 unchecked". Empty for other stages. */
 function answer(iterations: readonly StageWith<Own>[]): string {
-  const all = Map.groupBy(judgePromises(iterations, { type: '', isCutShort: false }), ({ name }) => name)
+  const rows: CauseRows = causes
+  const all = Map.groupBy(judgePromises(iterations, { type: '', isCutShort: false }), ({ check }) => check)
   const results = [...all.values()].map((own) =>
-    (['broken', 'unchecked', 'held'] as const).find((worst) => own.some(({ result }) => result === worst)),
+    (['broken', 'unchecked', 'held'] as const).find((worst) => own.some(({ code }) => rows[code]?.result === worst)),
   )
   const counts = (['held', 'broken', 'unchecked'] as const).flatMap((word) => {
     const count = results.filter((result) => result === word).length

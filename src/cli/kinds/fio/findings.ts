@@ -1,30 +1,34 @@
 /** Findings of fio jobs. Their sections are named parts of a stage, which results have for every kind. Pure. */
 
-import { diagnoserOf, type Findings } from '../../model/findings.ts'
+import { causeMakerOf, type Findings } from '../../model/findings.ts'
 
-const rules = {
-  FIO_VERSIONS_DIFFER: { severity: 'warning', isExact: true, text: 'Agents run different versions of fio: {versions}' },
+const causes = {
+  FIO_VERSIONS_DIFFER: {
+    severity: 'warning',
+    merge: 'never',
+    text: 'Agents run different versions of fio: {versions}',
+  },
   FIO_COMPLETION_LATENCY: {
     severity: 'note',
-    changesMeaning: true,
+    shown: 'in_comparisons',
     text: "The latencies of fio are completion latencies (clat) here. Later releases show fio's total latency (lat), which includes the time to submit an operation",
   },
 } as const
 
-const diagnose = diagnoserOf(rules)
+const causeOf = causeMakerOf<typeof causes>()
 
 /** The output of a validation stage that has checked a job. */
 const VERSION = /^fio-[\w.-]+$/
 
 export const fio = {
-  rules,
-  diagnose(_, { all }) {
+  causes,
+  causesOfIteration(_, { all }) {
     const versions = Map.groupBy(
       all.filter(({ result }) => VERSION.test(result.output)),
       ({ result }) => result.output,
     )
     const who = [...versions].map(([version, own]) => `${version} on ${own.map(({ agent }) => agent).join(', ')}`)
-    return who.length < 2 ? [] : [diagnose('FIO_VERSIONS_DIFFER', { versions: who.join('; ') })]
+    return who.length < 2 ? [] : [causeOf('FIO_VERSIONS_DIFFER', { versions: who.join('; ') })]
   },
   isAfterPauses: true,
   files: [{ field: 'fioJson', ending: 'fio.json' }],

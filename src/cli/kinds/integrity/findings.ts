@@ -13,18 +13,17 @@ import {
 import { examplesTable } from '../../model/audit-table.ts'
 import {
   type AgentResult,
-  type Claim,
-  claimerOf,
+  type Cause,
+  causeMakerOf,
   describePauses,
-  diagnoserOf,
   type Findings,
   failure,
   feltPauseMs,
   type Reports,
   rowsAbout,
-  type StageDiagnostic,
   type StageFacts,
   type StageWith,
+  sentenceFrom,
   type ValuesIn,
   whole,
 } from '../../model/findings.ts'
@@ -105,14 +104,23 @@ type Own = ValuesIn<typeof fields>
 const COUNTS = ['acknowledged', 'lost', 'lostWrites', 'corrupt', 'diverged', 'stale', 'unchecked'] as const
 /** A writer may die after it has told only some agents. Then their ledgers differ by one turn, which a busy host stretches, ms. */
 const LAST_MOMENT_MS = 50
-const CLAIMED = ['no_loss', 'no_corruption'] as const
-const unsure = { ...failure, doubts: CLAIMED } as const
+const DATA_CHECKS = ['no_loss', 'no_corruption'] as const
+const NOT_READ = 'The audit could not check {count:object}{example}: {reason}'
+const unsure = { ...failure, checks: DATA_CHECKS, result: 'unchecked' } as const
 const ofData = { broken: 'data_lost', unchecked: 'failed', survivesLoss: true } as const
 
-const rules = {
+const { held, unchecked: open } = rowsAbout(...DATA_CHECKS)
+const noAudit = {
+  ...open,
+  text: 'An audit has no results',
+  advice: 'Run "paceline verify" on the result folder',
+} as const
+
+const causes = {
   DATA_LOST: {
     ...failure,
-    breaks: ['no_loss'],
+    checks: ['no_loss'],
+    result: 'broken',
     text: '{least}{count:object} lost what the storage had acknowledged{writes}{example}',
     phrases: (values: Example & Partial<LostWrites>) => ({
       least: values.mayHaveLostMore ? 'At least ' : '',
@@ -122,13 +130,15 @@ const rules = {
   },
   DATA_CORRUPT: {
     ...failure,
-    breaks: ['no_corruption'],
+    checks: ['no_corruption'],
+    result: 'broken',
     text: '{count:object} returned corrupt data{example}',
     phrases: suchAs,
   },
   DATA_DIVERGED: {
     ...failure,
-    breaks: CLAIMED,
+    checks: DATA_CHECKS,
+    result: 'broken',
     text: '{count:object} read wrong through some endpoints or agents, and right through others{example}',
     phrases: suchAs,
     advice: 'Check the replicas and the caches of the mounts. If they may lag for longer, raise settle',
@@ -136,7 +146,7 @@ const rules = {
   UNCHECKED: {
     ...unsure,
     effect: 'failed',
-    text: 'The audit could not check {count:object}{example}: {reason}',
+    text: NOT_READ,
     phrases: suchAs,
     advice: 'Run "paceline verify" on the result folder while the storage can be read',
   },
@@ -153,7 +163,7 @@ const rules = {
   },
   WRITER_RETURNED: {
     severity: 'note',
-    toldBy: 'no_loss',
+    explainedBy: ['no_loss'],
     text: '{agents} came back, and its writes up to {until} were audited. Nobody heard of writes in its last 10 ms',
   },
   OWN_STORAGE: {
@@ -174,27 +184,18 @@ const rules = {
   },
   STALE_READS: {
     severity: 'warning',
-    isExact: true,
+    merge: 'never',
     text: '{count:read} returned old data, up to {seconds} s after the reader had heard of a newer version',
   },
-} as const
 
-const { held, unchecked: open } = rowsAbout(...CLAIMED)
-const noAudit = {
-  ...open,
-  text: 'An audit has no results',
-  advice: 'Run "paceline verify" on the result folder',
-} as const
-
-const causes = {
   READ_BACK: {
     ...held,
     when: 'The latest versions of all acknowledged writes were read back',
     text: ({ writes, endpoints }: { writes: number; endpoints: number }) =>
       `The latest versions of ${plural(writes, 'acknowledged write')} were read back${endpoints > 1 ? ` through ${endpoints} endpoints` : ''}`,
   },
-  NONE_LOST: { proves: ['no_loss'], text: 'No object was missing or too old' },
-  NONE_CORRUPT: { proves: ['no_corruption'], text: 'No object that was found is corrupt' },
+  NONE_LOST: { checks: ['no_loss'], result: 'held', text: 'No object was missing or too old' },
+  NONE_CORRUPT: { checks: ['no_corruption'], result: 'held', text: 'No object that was found is corrupt' },
   ONLY_RESTART_UNKNOWN: { ...held, text: 'Only the last 10 ms before the restart of {writers} are unknown' },
   NOTHING_ACKNOWLEDGED: {
     ...open,
@@ -204,7 +205,7 @@ const causes = {
   AUDIT_MISSING: noAudit,
   AUDIT_NOT_REACHED: { ...noAudit, verdict: 'unfinished', when: 'The run ended before an audit had results' },
   // Those of `paceline verify`.
-  STILL_UNCHECKED: { ...open, text: rules.UNCHECKED.text },
+  STILL_UNCHECKED: { ...open, text: NOT_READ, phrases: suchAs },
   LOAD_UNHEARD: { ...open, text: 'This folder knows of none of its writes, so they were not checked' },
   OVERWRITTEN: { ...open, text: "Stage {stage} has written to its device since, so its objects can't be checked" },
   WRITERS_UNKNOWN: {
@@ -215,8 +216,7 @@ const causes = {
   },
 } as const
 
-const diagnose = diagnoserOf(rules)
-const claim = claimerOf(causes)
+const causeOf = causeMakerOf<typeof causes>()
 
 export const integrity = {
   fields,
@@ -241,14 +241,13 @@ export const integrity = {
       atLeast: ({ integrity }, op) => (integrity === undefined || op !== null ? null : wrongObjects(integrity)),
     },
   },
-  rules,
   checks: {
     no_loss: { ...ofData, claim: 'the storage has every write that it acknowledged' },
     no_corruption: { ...ofData, claim: 'every object has the contents that were written' },
   },
   causes,
-  claims,
-  diagnose: diagnosticsOf,
+  causesOfStage,
+  causesOfIteration,
   answer,
   states: (metric, loads) =>
     metric === 'pause' && loads.some((one) => one.type === 'integrity' && feltPauseMs(one) > 0),
@@ -283,14 +282,14 @@ function shownExample(finding: Ledger['examples'][number]): IntegritySummary['ex
 }
 
 /** What loads have seen whose audit has no results. */
-function seenUnaudited(iterations: readonly StageWith<Own>[]): (StageDiagnostic & { iteration: string })[] {
+function seenUnaudited(iterations: readonly StageWith<Own>[]): Cause[] {
   return iterations.flatMap(({ seenInLoad, name }, at) =>
-    (iterations[at + 1]?.integrity ? [] : seenDiagnostics(seenInLoad)).map((one) => ({ ...one, iteration: name })),
+    (iterations[at + 1]?.integrity ? [] : seenFindings(seenInLoad)).map((one) => ({ ...one, iterations: [name] })),
   )
 }
 
-function seenDiagnostics(seen: Own['seenInLoad']): StageDiagnostic[] {
-  return seen === undefined ? [] : auditDiagnostics({ ...integrityOf([]), ...seen })
+function seenFindings(seen: Own['seenInLoad']): Cause[] {
+  return seen === undefined ? [] : auditFindings({ ...integrityOf([]), ...seen })
 }
 
 /** Whether one agent has heard of writes that the audit lacks, beyond those of the writer's last moment. */
@@ -370,11 +369,11 @@ export function integrityOf(audited: readonly Audited[]): IntegritySummary {
   }
 }
 
-function diagnosticsOf({ integrity, seenInLoad }: Own, { figured, isReleased }: Reports): StageDiagnostic[] {
-  if (integrity !== undefined) return auditDiagnostics(integrity)
+function causesOfIteration({ integrity, seenInLoad }: Own, { figured, isReleased }: Reports): Cause[] {
+  if (integrity !== undefined) return auditFindings(integrity)
   // Only the load reports ledgers, and the audit follows its barrier.
   const isLoad = figured.some(({ result }) => result.ledgers !== undefined)
-  return isLoad && !isReleased ? [...seenDiagnostics(seenInLoad), diagnose('NOT_AUDITED', {})] : []
+  return isLoad && !isReleased ? [...seenFindings(seenInLoad), causeOf('NOT_AUDITED', {})] : []
 }
 
 function isAudited({ acknowledged, unchecked, unfinished }: IntegritySummary): boolean {
@@ -382,28 +381,18 @@ function isAudited({ acknowledged, unchecked, unfinished }: IntegritySummary): b
 }
 
 /** Each run has two iterations, and the second one is its audit. */
-function claims(iterations: readonly StageWith<Own>[], { type, isCutShort }: StageFacts): Claim[] {
+function causesOfStage(iterations: readonly StageWith<Own>[], { type, isCutShort }: StageFacts): Cause[] {
   const audits = iterations.flatMap(({ integrity }) => integrity ?? [])
   if (type !== 'integrity' && audits.length === 0) return []
-  const found = audits.length === 0 ? [] : auditClaims(audits)
+  const found = audits.length === 0 ? [] : auditCoverage(audits)
   const isStopped = isCutShort || iterations.some(({ outcome }) => outcome === 'aborted')
   if (!isCutShort && 2 * audits.length >= iterations.length) return found
-  const broken = seenUnaudited(iterations).flatMap(({ code, values, iteration }) => {
-    const rule = rules[code as keyof typeof rules]
-    const cause = { result: 'broken', code, values, iterations: [iteration] } satisfies Partial<Claim>
-    return ('breaks' in rule ? rule.breaks : []).map((name): Claim => ({ name, ...cause }))
-  })
-  return [...found, ...broken, ...dataClaims(isStopped ? 'AUDIT_NOT_REACHED' : 'AUDIT_MISSING', {})]
+  return [...found, ...seenUnaudited(iterations), causeOf(isStopped ? 'AUDIT_NOT_REACHED' : 'AUDIT_MISSING', {})]
 }
 
-/** The same claim about both checks. */
-export function dataClaims<Code extends keyof typeof causes>(code: Code, values: Parameters<typeof claim<Code>>[1]) {
-  return CLAIMED.map((name) => claim(code, values, { name }))
-}
-
-/** How much the audits checked. Their diagnostics say what they found wrong, or left open. */
-export function auditClaims(audits: readonly IntegritySummary[]): Claim[] {
-  if (audits.some(({ acknowledged }) => acknowledged === 0)) return dataClaims('NOTHING_ACKNOWLEDGED', {})
+/** How much the audits checked. `auditFindings` says what they found wrong, or left open. */
+export function auditCoverage(audits: readonly IntegritySummary[]): Cause[] {
+  if (audits.some(({ acknowledged }) => acknowledged === 0)) return [causeOf('NOTHING_ACKNOWLEDGED', {})]
   const writes = sum(audits, ({ acknowledged }) => acknowledged)
   const endpoints = Math.min(...audits.map((one) => one.endpoints))
   const returned = audits.flatMap(({ unfinished }) =>
@@ -412,14 +401,14 @@ export function auditClaims(audits: readonly IntegritySummary[]): Claim[] {
   // One of the two may hold while the other is broken.
   const isWrong = audits.some((one) => wrongObjects(one) > 0)
   return [
-    ...(isWrong ? [claim('NONE_LOST', {}), claim('NONE_CORRUPT', {})] : dataClaims('READ_BACK', { writes, endpoints })),
-    ...(returned.length === 0
-      ? []
-      : dataClaims('ONLY_RESTART_UNKNOWN', { writers: [...new Set(returned)].join(', ') })),
+    ...(isWrong
+      ? [causeOf('NONE_LOST', {}), causeOf('NONE_CORRUPT', {})]
+      : [causeOf('READ_BACK', { writes, endpoints })]),
+    ...(returned.length === 0 ? [] : [causeOf('ONLY_RESTART_UNKNOWN', { writers: [...new Set(returned)].join(', ') })]),
   ]
 }
 
-export function auditDiagnostics(integrity: IntegritySummary): StageDiagnostic[] {
+export function auditFindings(integrity: IntegritySummary): Cause[] {
   const { lost, corrupt, diverged, stale, staleMsMax, unchecked, reason, examples, unfinished } = integrity
   const { lostWrites, lostFrom, lostUntil, mayHaveLostMore } = integrity
   const writes = { lostWrites, lostFrom, lostUntil, ...(mayHaveLostMore && { mayHaveLostMore: 1 }) }
@@ -429,18 +418,20 @@ export function auditDiagnostics(integrity: IntegritySummary): StageDiagnostic[]
   }
   const seconds = Number((staleMsMax / 1000).toFixed(2))
   return [
-    ...(lost === 0 ? [] : [diagnose('DATA_LOST', { count: lost, ...writes, ...example('lost') })]),
-    ...(corrupt === 0 ? [] : [diagnose('DATA_CORRUPT', { count: corrupt, ...example('corrupt') })]),
-    ...(diverged === 0 ? [] : [diagnose('DATA_DIVERGED', { count: diverged, ...example('diverged') })]),
-    ...(unchecked === 0 ? [] : [diagnose('UNCHECKED', { count: unchecked, ...example('unchecked'), reason })]),
-    ...(stale === 0 ? [] : [diagnose('STALE_READS', { count: stale, seconds })]),
-    ...(integrity.ownStorage === undefined ? [] : [diagnose('OWN_STORAGE', {}, integrity.ownStorage)]),
+    ...(lost === 0 ? [] : [causeOf('DATA_LOST', { count: lost, ...writes, ...example('lost') })]),
+    ...(corrupt === 0 ? [] : [causeOf('DATA_CORRUPT', { count: corrupt, ...example('corrupt') })]),
+    ...(diverged === 0 ? [] : [causeOf('DATA_DIVERGED', { count: diverged, ...example('diverged') })]),
+    ...(unchecked === 0 ? [] : [causeOf('UNCHECKED', { count: unchecked, ...example('unchecked'), reason })]),
+    ...(stale === 0 ? [] : [causeOf('STALE_READS', { count: stale, seconds })]),
+    ...(integrity.ownStorage === undefined ? [] : [causeOf('OWN_STORAGE', {}, { agents: integrity.ownStorage })]),
     ...unfinished.map(({ writer, until, isBehind, hasReturned }) =>
       until === null
-        ? diagnose('WRITER_UNHEARD', {}, [writer])
-        : diagnose(isBehind ? 'WRITER_BEHIND' : hasReturned ? 'WRITER_RETURNED' : 'WRITER_UNFINISHED', { until }, [
-            agentOfWriter(writer),
-          ]),
+        ? causeOf('WRITER_UNHEARD', {}, { agents: [writer] })
+        : causeOf(
+            isBehind ? 'WRITER_BEHIND' : hasReturned ? 'WRITER_RETURNED' : 'WRITER_UNFINISHED',
+            { until },
+            { agents: [agentOfWriter(writer)] },
+          ),
     ),
   ]
 }
@@ -462,7 +453,10 @@ export function describeAudit(integrity: IntegritySummary): string {
 /** The answer of an integrity stage in one line, from all its iterations. Empty for other stages. */
 function answer(iterations: readonly StageWith<Own>[]): string {
   const [first, ...later] = iterations.flatMap(({ integrity }) => integrity ?? [])
-  const seen = seenUnaudited(iterations).map(({ text }) => ` Without an audit: ${text}.`)
+  const seen = seenUnaudited(iterations).map((cause) => {
+    const { text } = sentenceFrom(causes[cause.code as keyof typeof causes], cause, '')
+    return ` Without an audit: ${text}.`
+  })
   if (first === undefined) return seen.join('').trim()
   const all = { ...first }
   for (const one of later) {

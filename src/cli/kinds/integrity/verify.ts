@@ -17,12 +17,11 @@ import {
   unreadLedgers,
   verifyLedgers,
 } from '../../../io/mod.ts'
-import { type Check, claimsIn, describeCause, diagnose, joinClaims, type Verdict, verdictOf } from '../../model/mod.ts'
+import { type Check, causeOf, checksFrom, describeCause, type Verdict, verdictOf } from '../../model/mod.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import {
-  auditClaims,
-  auditDiagnostics,
-  dataClaims,
+  auditCoverage,
+  auditFindings,
   describeAudit,
   describeFinding,
   type IntegritySummary,
@@ -148,7 +147,7 @@ export async function verifyRun(run: PastRun, options: VerifyOptions): Promise<V
     const later = iterations.slice(sequence, begun).find((one) => all.some((ledger) => overwrites(one, ledger)))
     if (isOriginal && later !== undefined) {
       overwritten.push(
-        joinClaims(iterations[sequence - 1]?.name ?? '', dataClaims('OVERWRITTEN', { stage: later.name })),
+        checksFrom(iterations[sequence - 1]?.name ?? '', [causeOf('OVERWRITTEN', { stage: later.name })]),
       )
       continue
     }
@@ -177,7 +176,7 @@ export async function verifyRun(run: PastRun, options: VerifyOptions): Promise<V
     throw new PacelineError('NOTHING_TO_VERIFY', `The cleanup of this run has deleted its objects: ${advice}`)
   }
   const unheard = unheardLoads(run, (sequence) => isOriginal && cleanupAfter(sequence) <= begun)
-  const unread = [...unheard.map((name) => joinClaims(name, dataClaims('LOAD_UNHEARD', {}))), ...overwritten]
+  const unread = [...unheard.map((name) => checksFrom(name, [causeOf('LOAD_UNHEARD', {})])), ...overwritten]
   checks.push(...unread.flat())
   const lines = [...stages.flatMap(linesOf), ...unread.map(([one]) => `${one?.stage}: ${one?.text}.`)]
   const verdict = verdictOf(checks)
@@ -265,7 +264,7 @@ async function verifyLoad(
     ),
   )
   const integrity = { ...found, unfinished: [...found.unfinished, ...unheard] }
-  const unknown = began === undefined ? dataClaims('WRITERS_UNKNOWN', {}) : []
+  const unknown = began === undefined ? [causeOf('WRITERS_UNKNOWN', {})] : []
   const notes = [
     ...integrity.unfinished.map(({ writer, until }) =>
       until === null
@@ -279,11 +278,11 @@ async function verifyLoad(
     ...unknown.slice(0, 1).map((one) => describeCause(one)),
     ...(isCached ? ['This file system has no direct I/O, so reads may have come from the page cache'] : []),
   ]
-  const diagnostics = [...auditDiagnostics(integrity), ...(isCached ? [diagnose('READS_CACHED', { uri: folder })] : [])]
-  const checks = joinClaims(stage.name, [
-    ...auditClaims([integrity]),
+  const findings = [...auditFindings(integrity), ...(isCached ? [causeOf('READS_CACHED', { uri: folder })] : [])]
+  const checks = checksFrom(stage.name, [
+    ...auditCoverage([integrity]),
     // The advice for unchecked objects is to run this command.
-    ...claimsIn(diagnostics).map((one) => (one.code === 'UNCHECKED' ? { ...one, code: 'STILL_UNCHECKED' } : one)),
+    ...findings.map((one) => (one.code === 'UNCHECKED' ? { ...one, code: 'STILL_UNCHECKED' } : one)),
     ...unknown,
   ])
   return { stage: { name: stage.name, folder, integrity, notes }, checks }

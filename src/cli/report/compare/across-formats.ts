@@ -64,7 +64,7 @@ function isPaced({ results }: Subject): boolean {
 
 /** With a schedule for each lane, operations waited for their own lane while others were free. That also lowered what a search found. */
 function oneSchedule(older: Subject, _: Subject, metric: string): Recounted | null {
-  const wasHeldBack = older.results.some((one) => one.ioRate !== undefined || isBelowRate(one))
+  const wasHeldBack = older.results.some((one) => one.ioRate !== undefined || isBelowRate(one.causes))
   if (!isPaced(older) || !(isLatency(metric) || (isRate(metric) && wasHeldBack))) return null
   return { how: 'gives each operation of a fixed rate to the next free lane', factor: 1, mayLookWorse: true }
 }
@@ -73,7 +73,7 @@ function dueCounts(older: Subject, newer: Subject, metric: string, op: string | 
   if (!isPaced(newer) || !isLatency(metric)) return null
 
   // An older run that kept its rate had no such operations to leave out.
-  const leftOut = older.results.some(isBelowRate) && has(newer, 'unanswered', op)
+  const leftOut = older.results.some(({ causes }) => isBelowRate(causes)) && has(newer, 'unanswered', op)
   // Failover tests at a fixed rate measured from the actual start of each operation.
   if (!leftOut && isPaced(older)) return null
   return { how: 'counts the wait of every operation that was due, also if it was never sent', factor: null }

@@ -6,13 +6,13 @@ import {
   metricOf,
   type RunSummary,
   readingIn,
-  ruleOf,
+  rowOf,
   type StageSummary,
   type Unit,
 } from '../../model/mod.ts'
 import { describeDamage, type PerfRow } from '../../results/mod.ts'
 import { listed } from '../../shared/format.ts'
-import { warningOf } from '../warnings.ts'
+import { mergedSentence } from '../warnings.ts'
 import { factorOfFormats, recounted } from './across-formats.ts'
 import { SAME_SHARE } from './changes.ts'
 import {
@@ -365,20 +365,26 @@ function differences(runs: readonly Digest[], isListed: boolean): string[] {
 
 /** One sentence for each cause, which begins with the runs that have it. */
 function doubts(runs: readonly Digest[], called: readonly string[]): string[] {
-  const found = runs.flatMap((run, at) => [...run.causes].map(([cause, group]) => ({ cause, group, run, at })))
-  return [...Map.groupBy(found, ({ cause }) => cause).values()].flatMap((own) => {
-    const told = own
-      .flatMap(({ group }) => group)
-      .filter(({ code }) => {
-        const { isLimit, effect, breaks, doubts, changesMeaning } = ruleOf(code) ?? {}
-        return changesMeaning
-          ? own.length < runs.length
-          : isLimit || (effect === undefined && (breaks ?? doubts) !== undefined)
-      })
+  const all = runs.flatMap((run, at) => [...run.causes].map(([key, topic]) => ({ key, topic, run, at })))
+
+  return [...Map.groupBy(all, ({ key }) => key).values()].flatMap((own) => {
+    const causes = own.flatMap(({ topic }) => [...topic.told, ...topic.explained])
+    const [first, ...others] = causes.filter(({ code }) => distortsComparison(code, own.length === runs.length))
+    if (first === undefined) return []
+
     const agents = [...new Set(own.flatMap(({ run }) => run.agents))]
     const letters = listed(own.map(({ at }) => (own.length === 1 && called[at]) || letterOf(at, runs.length)))
-    return warningOf(told, { stages: [], answers: [], reason: '', agents }).map(({ text }) => `${letters}: ${text}`)
+    const { text } = mergedSentence([first, ...others.filter(({ code }) => code === first.code)], agents)
+    return `${letters}: ${text}`
   })
+}
+
+function distortsComparison(code: string, isInAllRuns: boolean): boolean {
+  const { severity, effect, checks, shown } = rowOf(code) ?? {}
+  if (shown === 'in_comparisons') return !isInAllRuns
+
+  // `gaps` names the stages whose outcome a cause has changed.
+  return severity === 'limit' || (effect === undefined && checks !== undefined)
 }
 
 /** The stages that went wrong in a run, and those that only one run has. */

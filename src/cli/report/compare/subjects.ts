@@ -18,7 +18,7 @@ import {
 } from '../../model/mod.ts'
 import { joinReadings, medianOf, type PerfRow } from '../../results/mod.ts'
 import { type Samples, samplesOf } from '../timeline/stage-samples.ts'
-import { causesIn } from '../warnings.ts'
+import { warningTopics } from '../warnings.ts'
 import { LOGGED, noiseOf, noiseOfIterations } from './noise.ts'
 
 export interface ComparedRun {
@@ -61,7 +61,7 @@ export interface Digest extends Pick<RunSummary, 'hash' | 'status' | 'verdict' |
   readonly answers: readonly string[]
   /** Iterations that weren't a plain success, except for steps that broke the limit of their curve. */
   readonly troubled: readonly Pick<StageSummary, 'name' | 'outcome'>[]
-  readonly causes: ReturnType<typeof causesIn>
+  readonly causes: ReturnType<typeof warningTopics>
 }
 
 export function digestOf(summary: RunSummary, folder?: string): Digest {
@@ -81,7 +81,7 @@ export function digestOf(summary: RunSummary, folder?: string): Digest {
     troubled: stages.flatMap(({ name, sequence, outcome }) =>
       outcome === 'complete' || overloaded.includes(sequence) ? [] : { name, outcome },
     ),
-    causes: causesIn(summary),
+    causes: warningTopics(summary),
   }
 }
 

@@ -43,17 +43,17 @@ function worstStages(stages: readonly ReportStage[]): readonly ReportStage[] {
 }
 
 /** Bars show the rate. If agents are only slow by their latency, as at a fixed rate, they show that latency. */
-function latencyIn({ diagnostics }: ReportStage): { op: string; metric: 'p50' | 'p99' } | null {
-  const late = diagnostics.find(({ code }) => code === 'SLOW_AGENT_LATENCY')
-  if (late === undefined || diagnostics.some(({ code }) => code === 'SLOW_AGENT')) return null
+function latencyIn({ causes }: ReportStage): { op: string; metric: 'p50' | 'p99' } | null {
+  const late = causes.find(({ code }) => code === 'SLOW_AGENT_LATENCY')
+  if (late === undefined || causes.some(({ code }) => code === 'SLOW_AGENT')) return null
   return { op: String(late.values.op), metric: late.values.metric === 'p99' ? 'p99' : 'p50' }
 }
 
 /** The slowest first. `lag` orders hosts of all stages: the higher, the slower. */
 function hostsOf(stage: ReportStage) {
-  const { agents, medianRate, diagnostics } = stage
+  const { agents, medianRate, causes } = stage
   const latency = latencyIn(stage)
-  const slow = new Set(diagnostics.flatMap(({ code, agents: names }) => (code.startsWith('SLOW_AGENT') ? names : [])))
+  const slow = new Set(causes.flatMap(({ code, agents: names }) => (code.startsWith('SLOW_AGENT') ? names : [])))
   const included = new Set(agents.filter((one) => isCompared(stage, one)).map(({ name }) => name))
   const hosts = agents.flatMap(({ name, ops }) => {
     if (!included.has(name) || ops.length === 0) return []

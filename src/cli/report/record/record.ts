@@ -1,10 +1,11 @@
 /** Joins runs into one acceptance record with its exit code. src/cli/results/record judges each run that has results. Pure. */
 
-import { exitOf, type Outline, type RunSummary, VERDICTS } from '../../model/mod.ts'
-import { describeDamage, isRequirement, type JudgedRun, judgeRun, requirementsOf } from '../../results/mod.ts'
+import { exitOf, isRequirement, type Outline, type RunSummary, VERDICTS } from '../../model/mod.ts'
+import { describeDamage, type JudgedRun, judgeRun, requirementsOf } from '../../results/mod.ts'
 import { EXIT_DATA_LOST, EXIT_EXPECTATION_NOT_MET, EXIT_INTERRUPTED } from '../../shared/exit-codes.ts'
+import { describeEnd } from '../causes/plan-end.ts'
 import { startOf } from '../compare/subjects.ts'
-import { describeEnd, reasonsOf } from '../shown-checks.ts'
+import { reasonsOf } from '../shown-checks.ts'
 import { warningText } from '../warnings.ts'
 import { describeDoubts, describeRequirement, describeResult, describeStep } from './rows.ts'
 import { briefStorageLines, noteOnMixedStorage, targetOf } from './storage.ts'

@@ -1,13 +1,13 @@
 /** Puts the judged rows and steps of a record into words. Pure. */
 
 import {
+  type Cause,
   type Check,
-  type Claim,
   checkRuleOf,
+  checksFrom,
   describeLimit,
   describeReached,
   isExpectation,
-  joinClaims,
   type LimitValues,
   metricOf,
   readingIn,
@@ -34,8 +34,8 @@ export function describeRequirement({ name, limit }: Requirement): string {
 }
 
 /** `stage`: its name is left out of the sentences. */
-export function describeDoubts(stage: string | null, doubts: readonly Claim[]): string {
-  const texts = joinClaims(stage, doubts).map(({ text }) => text)
+export function describeDoubts(stage: string | null, doubts: readonly Cause[]): string {
+  const texts = checksFrom(stage, doubts).map(({ text }) => text)
   return [...new Set(texts)].join('; ')
 }
 

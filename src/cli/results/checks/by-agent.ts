@@ -1,19 +1,18 @@
 /** For checks that judge the evidence of each agent. Pure. */
 
-import { type Claim, claim, type StageSummary } from '../../model/mod.ts'
-import { type Checked, claimsAbout } from './iteration.ts'
+import { type Cause, causeOf, resultOf, type StageSummary } from '../../model/mod.ts'
+import type { Checked } from './iteration.ts'
 
 export type Agent = StageSummary['agents'][number]
 
-/** The claims of diagnostics, and those about each agent whose operations are in the figures of a measurement. */
-export function judgeAgents(name: string, iteration: Checked, judge: (agent: Agent) => readonly Claim[]): Claim[] {
+/** The causes about each agent whose operations are in the figures of a measurement. */
+export function judgeAgents(name: string, iteration: Checked, judge: (agent: Agent) => readonly Cause[]): Cause[] {
   const { agents, counted, partial } = iteration.result
   const byName = new Map(agents.map((agent) => [agent.name, agent]))
-  const claims = (iteration.isMeasured ? [...counted, ...partial] : []).flatMap((who): Claim[] => {
+  return (iteration.isMeasured ? [...counted, ...partial] : []).flatMap((who): Cause[] => {
     const agent = byName.get(who)
-    if (agent === undefined) return [claim('NO_AGENT_RESULTS', { agent: who }, { name })]
+    if (agent === undefined) return [causeOf('NO_AGENT_RESULTS', { agent: who }, { check: name })]
     const own = agent.ops.some(({ count }) => count > 0) ? judge(agent) : []
-    return own.map((one) => (one.result === 'held' ? one : { ...one, agents: [who] }))
+    return own.map((one) => (resultOf(one) === 'held' ? one : { ...one, agents: [who] }))
   })
-  return [...claimsAbout(name, iteration), ...claims]
 }

@@ -1,11 +1,11 @@
-/** Evidence for the smaller conditions of a valid measurement. Diagnostics are the evidence against them. Pure. */
+/** Evidence for the smaller conditions of a valid measurement. The causes of iterations are the evidence against them. Pure. */
 
-import { type Claim, claim, isMeasurement } from '../../model/mod.ts'
+import { type Cause, causeOf, isMeasurement } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import type { Checked } from './iteration.ts'
 
 /** `iterations`: those of one stage. */
-export function conditionsMet(iterations: readonly Checked[]): Claim[] {
+export function conditionsMet(iterations: readonly Checked[]): Cause[] {
   const all = iterations.map(({ result }) => result)
   // The errors, pauses and rate of a disturbed stage are its results, so these checks don't apply.
   const calm = iterations.some(({ isDisturbed }) => isDisturbed) ? [] : all
@@ -19,10 +19,10 @@ export function conditionsMet(iterations: readonly Checked[]): Claim[] {
   const seconds = Number(sum(watched, (one) => one.seconds).toFixed(1))
   const isWhole = watched.every(({ longestOutageMs }) => longestOutageMs !== undefined)
   return [
-    count > 0 && errors === 0 && claim('NONE_FAILED', { count }),
-    watched.length > 0 && claim(isWhole ? 'NO_PAUSE_SEEN' : 'NO_WHOLE_PAUSE_SEEN', { seconds }),
-    paced.length > 0 && count > 0 && claim('RATE_KEPT', {}),
-    rounds.length > 0 && claim('BECAME_STEADY', { rounds: Math.max(...rounds) }),
-    commands.length > 0 && claim('COMMANDS_SUCCEEDED', { names: commands.join(', ') }),
+    count > 0 && errors === 0 && causeOf('NONE_FAILED', { count }),
+    watched.length > 0 && causeOf(isWhole ? 'NO_PAUSE_SEEN' : 'NO_WHOLE_PAUSE_SEEN', { seconds }),
+    paced.length > 0 && count > 0 && causeOf('RATE_KEPT', {}),
+    rounds.length > 0 && causeOf('BECAME_STEADY', { rounds: Math.max(...rounds) }),
+    commands.length > 0 && causeOf('COMMANDS_SUCCEEDED', { names: commands.join(', ') }),
   ].filter((one) => one !== false)
 }

@@ -4,8 +4,8 @@ import { countsInTotals } from '../../../io/mod.ts'
 import {
   type Answer,
   type AnswerPoint,
-  type Claim,
-  claim,
+  type Cause,
+  causeOf,
   type Doubt,
   describeLimit,
   describeReached,
@@ -53,7 +53,7 @@ export interface Gaps {
 }
 
 export interface Judged {
-  readonly claim: Claim
+  readonly cause: Cause
   /** The same as an entry of `expectations`, and the iteration that gets it. None if no iteration ran to its end. */
   readonly entry: Answer['expectations'][number]
   readonly into: StageSummary | undefined
@@ -107,13 +107,13 @@ export function judgeExpectations(
 }
 
 /** Formats 1 and 2 lack the percentiles that their runs judged, so their entries stand. */
-export function recordedClaims(expectations: readonly MetricExpectation[], results: readonly StageSummary[]): Claim[] {
+export function recordedCauses(expectations: readonly MetricExpectation[], results: readonly StageSummary[]): Cause[] {
   const entries = results.flatMap((one) => one.expectations)
-  return entries.map(({ text, value, isMet }, at): Claim => {
+  return entries.map(({ text, value, isMet }, at): Cause => {
     const known = expectations.find((one) => describeLimit(valuesOfLimit(one)) === text) ?? expectations[at]
     const name =
       known === undefined ? `expectation_${at + 1}_${text.includes(' above ') ? 'above' : 'below'}` : keyOf(known)
-    return claim(isMet ? 'RECORDED_MET' : 'RECORDED_MISSED', { limit: text, value }, { name })
+    return causeOf(isMet ? 'RECORDED_MET' : 'RECORDED_MISSED', { limit: text, value }, { check: name })
   })
 }
 
@@ -212,7 +212,7 @@ function judge(expectation: MetricExpectation, evidence: Evidence, where: Partia
   const figures = { limit, unit: metricOf(metric)?.unit ?? 'count', ...(isKnown && { value, isLowerBound }) }
   const code = open === undefined ? (isBroken ? 'LIMIT_MISSED' : 'LIMIT_MET') : open.code
   return {
-    claim: claim(code, values, { name: keyOf(expectation), ...figures }),
+    cause: causeOf(code, values, { check: keyOf(expectation), ...figures }),
     entry: { text: describeLimit(values), value: describeReached(values), isMet: code === 'LIMIT_MET' },
   }
 }

@@ -51,7 +51,7 @@ export function unlessRounded(
   results: readonly StageSummary[],
 ): Evidence {
   const isPercentile = metricOf(metric)?.unit === 'us' && metric !== 'mean' && metric !== 'max'
-  const roundings = results.flatMap(({ diagnostics }) => diagnostics.filter(({ code }) => code === 'LATENCIES_ROUNDED'))
+  const roundings = results.flatMap(({ causes }) => causes.filter(({ code }) => code === 'LATENCIES_ROUNDED'))
   const editions = results.flatMap(({ agents }) => agents.flatMap(({ processes = [] }) => processes))
   const percent = Math.max(
     0,

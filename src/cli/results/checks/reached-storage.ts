@@ -10,7 +10,7 @@ import {
   traitsOf,
   transferOf,
 } from '../../../io/mod.ts'
-import { type Claim, claim, diagnose, type StageDiagnostic, type StageSummary, weightOf } from '../../model/mod.ts'
+import { type Cause, causeOf, resultOf, type StageSummary, weightOf } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { type Agent, judgeAgents } from './by-agent.ts'
 import type { Checked } from './iteration.ts'
@@ -27,7 +27,7 @@ const HIDDEN = [
   [/^(zfs|gpfs)$/, 'HIDDEN_BY_OWN_CACHE'],
 ] as const
 
-export function reachedStorage(iteration: Checked): Claim[] {
+export function reachedStorage(iteration: Checked): Cause[] {
   const { result, targets } = iteration
   return judgeAgents('reached_storage', iteration, (agent) =>
     agent.reach === undefined ? withoutReach(result, targets) : withReach(result, agent, agent.reach),
@@ -35,7 +35,7 @@ export function reachedStorage(iteration: Checked): Claim[] {
 }
 
 /** The warnings about the page cache, for iterations that are measured. The check names other causes. */
-export function memoryDiagnostics({ fromDevice, toDevice, agents }: StageSummary): StageDiagnostic[] {
+export function memoryCauses({ fromDevice, toDevice, agents }: StageSummary): Cause[] {
   const isCache = agents.some(
     ({ reach, ops }) =>
       ops.length > 0 && (reach === undefined || (reach.reads !== 'direct' && reach.hollowFile === null)),
@@ -45,7 +45,7 @@ export function memoryDiagnostics({ fromDevice, toDevice, agents }: StageSummary
     ['WRITTEN_TO_MEMORY', toDevice],
   ] as const
   return shares.flatMap(([code, share]) =>
-    share === null || share >= REACHED_MIN ? [] : [diagnose(code, { percent: Math.round(100 * share) })],
+    share === null || share >= REACHED_MIN ? [] : [causeOf(code, { percent: Math.round(100 * share) })],
   )
 }
 
@@ -54,55 +54,55 @@ const bytesOf = ({ ops }: Pick<Agent, 'ops'>, group: 'get' | 'put'): number =>
 
 const countOf = ({ ops }: Pick<Agent, 'ops'>, op: string): number => sum(ops, (one) => (one.op === op ? one.count : 0))
 
-function withReach(stage: StageSummary, agent: Agent, reach: Reach): Claim[] {
+function withReach(stage: StageSummary, agent: Agent, reach: Reach): Cause[] {
   const { on, inMemory, missingMount } = reach
   if (on === 'nothing') return []
   if (on === 'objects') return [answered(stage)]
   if (missingMount !== null && missingMount.sign !== 'empty') {
     const { sign, folder, mountPoint } = missingMount
-    return [claim(sign === 'fstab' ? 'NOT_MOUNTED' : 'CREATED_ON_ROOT', { folder, mountPoint })]
+    return [causeOf(sign === 'fstab' ? 'NOT_MOUNTED' : 'CREATED_ON_ROOT', { folder, mountPoint })]
   }
-  if (inMemory !== null) return [claim('TARGET_IN_MEMORY', inMemory)]
+  if (inMemory !== null) return [causeOf('TARGET_IN_MEMORY', inMemory)]
   const parts = [
     bytesOf(agent, 'get') > 0 ? ofReads(stage, agent, reach) : null,
     bytesOf(agent, 'put') > 0 && reach.syncs !== 'none' ? ofWrites(stage, reach) : null,
     ...CACHEABLE_OPS.map((op) => (countOf(agent, op) > 0 ? ofNames(stage, op, reach) : null)),
-    missingMount && claim('EMPTY_ON_ROOT', { folder: missingMount.folder }),
+    missingMount && causeOf('EMPTY_ON_ROOT', { folder: missingMount.folder }),
   ].filter((part) => part !== null)
-  const faults = parts.filter(({ result }) => result === 'broken')
+  const faults = parts.filter((one) => resultOf(one) === 'broken')
   const worst =
-    faults.find((one) => weightOf(one) !== 'passed') ?? faults[0] ?? parts.find(({ result }) => result === 'unchecked')
+    faults.find((one) => weightOf(one) !== 'passed') ?? faults[0] ?? parts.find((one) => resultOf(one) === 'unchecked')
   return worst === undefined ? parts : [worst]
 }
 
 /** Paceline keeps no objects, so each one comes from the server. */
-function answered({ ops }: StageSummary): Claim {
-  return claim('SERVER_ANSWERED', { count: sum(ops, (one) => one.count) })
+function answered({ ops }: StageSummary): Cause {
+  return causeOf('SERVER_ANSWERED', { count: sum(ops, (one) => one.count) })
 }
 
-function ofReads(stage: StageSummary, agent: Agent, reach: Reach): Claim {
-  const { fromDevice: share, diagnostics, ops } = stage
+function ofReads(stage: StageSummary, agent: Agent, reach: Reach): Cause {
+  const { fromDevice: share, causes, ops } = stage
   const isAsked = reach.reads === 'cached'
   const percent = Math.round(100 * (share ?? 0))
   const isDelivered = share !== null && share >= REACHED_MIN
   // An NFS server sends the zeros of a hole like other data, but its disks do nothing.
   if (reach.hollowFile !== null && (!isDelivered || reach.fileSystems.some(isNfs))) {
     const values = { percent: share === null || isDelivered ? undefined : percent, file: reach.hollowFile }
-    return claim(isAsked ? 'HOLES_CACHED' : 'HOLES_READ', values)
+    return causeOf(isAsked ? 'HOLES_CACHED' : 'HOLES_READ', values)
   }
-  if (isDelivered) return claim('READS_DELIVERED', { percent, bytes: bytesOf(stage, 'get') })
-  const compressed = diagnostics.find(({ code, agents }) => code === 'DIRECT_FROM_CACHE' && agents.includes(agent.name))
-  if (compressed !== undefined) return claim('COMPRESSED_CACHED', { percent: Number(compressed.values.percent) })
+  if (isDelivered) return causeOf('READS_DELIVERED', { percent, bytes: bytesOf(stage, 'get') })
+  const compressed = causes.find(({ code, agents }) => code === 'DIRECT_FROM_CACHE' && agents.includes(agent.name))
+  if (compressed !== undefined) return causeOf('COMPRESSED_CACHED', { percent: Number(compressed.values.percent) })
   if (share === null) return hidden('get', reach)
   if (share >= CLEARLY_LESS && sum(ops, ({ op, count }) => (transferOf(op) === 'get' ? count : 0)) < READS_MIN) {
-    return claim('TOO_FEW_READS', {})
+    return causeOf('TOO_FEW_READS', {})
   }
-  if (reach.reads === 'direct') return claim('DIRECT_READS_SHORT', { percent })
-  return claim(isAsked ? 'CACHE_ASKED_FOR' : 'CACHE_REFILLED', { percent })
+  if (reach.reads === 'direct') return causeOf('DIRECT_READS_SHORT', { percent })
+  return causeOf(isAsked ? 'CACHE_ASKED_FOR' : 'CACHE_REFILLED', { percent })
 }
 
 /** Null on other file systems than NFS: the kernel doesn't count their requests. */
-function ofNames(stage: StageSummary, op: string, reach: Reach): Claim | null {
+function ofNames(stage: StageSummary, op: string, reach: Reach): Cause | null {
   const share = stage.fromServer?.[op]
   if (share === undefined) return reach.fileSystems.some(isNfs) ? hidden('get', reach) : null
   const values = { op, percent: Math.round(100 * share) }
@@ -110,32 +110,35 @@ function ofNames(stage: StageSummary, op: string, reach: Reach): Claim | null {
     // Each operation that opens or looks up a name may send the same requests as a stat.
     const isMixed =
       op === 'stat' && stage.ops.some((one) => one.op !== op && one.count > 0 && !traitsOf(one.op)?.isOnBlocks)
-    return isMixed ? claim('NAME_REQUESTS_UNCLEAR', { op }) : claim('NAMES_ANSWERED', values)
+    return isMixed ? causeOf('NAME_REQUESTS_UNCLEAR', { op }) : causeOf('NAMES_ANSWERED', values)
   }
-  if (share >= CLEARLY_LESS && countOf(stage, op) < READS_MIN) return claim('NAME_REQUESTS_UNCLEAR', { op })
-  return claim(reach.reads === 'cached' ? 'NAME_CACHE_ASKED_FOR' : 'NAMES_FROM_CACHE', values)
+  if (share >= CLEARLY_LESS && countOf(stage, op) < READS_MIN) return causeOf('NAME_REQUESTS_UNCLEAR', { op })
+  return causeOf(reach.reads === 'cached' ? 'NAME_CACHE_ASKED_FOR' : 'NAMES_FROM_CACHE', values)
 }
 
-function ofWrites(stage: StageSummary, reach: Reach): Claim {
+function ofWrites(stage: StageSummary, reach: Reach): Cause {
   const share = stage.toDevice
   if (share === null) return hidden('put', reach)
   const values = { percent: Math.round(100 * share), bytes: bytesOf(stage, 'put') }
-  if (share >= REACHED_MIN) return claim('WRITES_RECEIVED', values)
+  if (share >= REACHED_MIN) return causeOf('WRITES_RECEIVED', values)
   // The page cache merges writes to the same block until a sync, so less may arrive although every sync worked.
-  return claim(reach.syncs === 'some' || share >= CLEARLY_LESS ? 'WRITES_MAY_BE_MERGED' : 'WRITES_NOT_RECEIVED', values)
+  return causeOf(
+    reach.syncs === 'some' || share >= CLEARLY_LESS ? 'WRITES_MAY_BE_MERGED' : 'WRITES_NOT_RECEIVED',
+    values,
+  )
 }
 
-function hidden(transfer: 'get' | 'put', { fileSystems }: Reach): Claim {
+function hidden(transfer: 'get' | 'put', { fileSystems }: Reach): Cause {
   const known = HIDDEN.find(([name]) => fileSystems.some((one) => name.test(one)))
-  return claim(known?.[1] ?? 'NO_COUNTERS', { transfer, fileSystems: fileSystems.join(', ') })
+  return causeOf(known?.[1] ?? 'NO_COUNTERS', { transfer, fileSystems: fileSystems.join(', ') })
 }
 
 /** Results of older releases and of commands. Their shares can break the claim, but don't show a missing mount. */
-function withoutReach(stage: StageSummary, targets: readonly string[]): Claim[] {
+function withoutReach(stage: StageSummary, targets: readonly string[]): Cause[] {
   const kinds = new Set(targets.map(kindOf))
   if (kinds.size === 1 && kinds.has('nothing')) return []
   if (kinds.size === 1 && kinds.has('objects') && stage.firstByte.length > 0) return [answered(stage)]
-  if (stage.fromDevice === null || stage.fromDevice >= REACHED_MIN) return [claim('REACH_NOT_REPORTED', {})]
+  if (stage.fromDevice === null || stage.fromDevice >= REACHED_MIN) return [causeOf('REACH_NOT_REPORTED', {})]
   const isAsked = targets.length === 0 || targets.some((uri) => supports(uri, 'pageCache'))
-  return [claim(isAsked ? 'CACHE_ASKED_FOR' : 'DIRECT_READS_SHORT', { percent: Math.round(100 * stage.fromDevice) })]
+  return [causeOf(isAsked ? 'CACHE_ASKED_FOR' : 'DIRECT_READS_SHORT', { percent: Math.round(100 * stage.fromDevice) })]
 }

@@ -1,27 +1,28 @@
-/** Collects the claims about one stage, and joins them into its checks. Pure. */
+/** Collects the causes of one stage, and makes its checks from them. Pure. */
 
 import {
+  type Cause,
   type Check,
-  type Claim,
+  causeOf,
+  causesOfCheck,
   checkRuleOf,
-  claim,
-  claimsIn,
-  claimsOfCheck,
+  checksFrom,
+  checksOf,
   FINDINGS,
   isReleased,
-  joinClaims,
+  resultOf,
   type StageOutline,
   weightOf,
 } from '../../model/mod.ts'
+import { overlapIn } from '../figures/overlap.ts'
 import { clientHadRoom } from './client-had-room.ts'
 import { complete, notRun } from './complete.ts'
 import { conditionsMet } from './conditions.ts'
-import { inStep } from './in-step.ts'
 import { type Checked, unreported } from './iteration.ts'
 import { reachedStorage } from './reached-storage.ts'
 
-/** Checks with a file of their own, which also decides what their diagnostics mean. */
-const GENERAL: Readonly<Record<string, (iteration: Checked) => Claim[]>> = {
+/** The checks that find more causes in the figures of each iteration. Results list them in this order. */
+const FROM_FIGURES: Readonly<Record<string, (iteration: Checked) => Cause[]>> = {
   complete,
   reached_storage: reachedStorage,
   client_had_room: clientHadRoom,
@@ -33,64 +34,84 @@ export interface StageEvidence {
   readonly iterations: readonly Checked[]
   /** Names of the iterations that the plan has, and the results don't. */
   readonly lacking: readonly string[]
-  /** The claims of its expectations, and of the limit of its curve. */
-  readonly expected: readonly Claim[]
+  /** The causes of its expectations, and of the limit of its curve. */
+  readonly expected: readonly Cause[]
 }
 
 export function checksOfStage({ stage, iterations, lacking, expected }: StageEvidence): Check[] {
   const results = iterations.map(({ result }) => result)
-  const claims = [
-    ...FINDINGS.flatMap((kind) => kind.claims?.(results, { type: stage.type, isCutShort: lacking.length > 0 }) ?? []),
-    ...iterations.flatMap((one) =>
-      withoutOverload(claimsOf(one), one).map((own) => ({ ...own, iterations: [one.result.name] })),
-    ),
+  const facts = { type: stage.type, isCutShort: lacking.length > 0 }
+
+  const causes = [
+    ...FINDINGS.flatMap((kind) => kind.causesOfStage?.(results, facts) ?? []),
+    ...iterations.flatMap(causesOfIteration),
     ...conditionsMet(iterations.filter(({ overload }) => overload === undefined)),
     ...lacking.slice(0, 1).map(notRun),
   ]
-  const checks = joinClaims(stage.name, [...expected, ...claims, ...unseen(claims, iterations, lacking)])
+  const checks = checksFrom(stage.name, [...expected, ...causes, ...unseenCauses(causes, iterations, lacking)])
+
   const undecided = results.find((one) => !isReleased(one) && one.outcome === 'degraded')
   return undecided === undefined ? checks : checks.map((check) => asUnfinished(check, undecided.name))
 }
 
-/** An iteration without a decision hasn't failed: an audit, for example, might still have checked the rest of its objects. */
-function asUnfinished(check: Check, undecided: string): Check {
-  const failing = claimsOfCheck(check).filter((one) => weightOf(one) === 'failed')
-  const isEarlier = failing.some(({ iterations = [] }) => iterations.some((name) => name !== undecided))
-  return check.verdict === 'failed' && !isEarlier ? { ...check, verdict: 'unfinished' } : check
+/** Those that it has already, and those that its figures give. */
+function causesOfIteration(iteration: Checked): Cause[] {
+  const ordered = Object.entries(FROM_FIGURES).flatMap(([name, find]) => [
+    ...iteration.causes.filter((cause) => checksOf(cause).includes(name)),
+    ...find(iteration).filter((cause) => concernsAnswer(cause, iteration)),
+  ])
+
+  return [...new Set([...ordered, ...iteration.causes])].map((cause) => ({
+    ...cause,
+    iterations: [iteration.result.name],
+  }))
 }
 
-function claimsOf(iteration: Checked): Claim[] {
-  return [
-    ...Object.values(GENERAL).flatMap((check) => check(iteration)),
-    ...claimsIn(iteration.problems).filter(({ name }) => !Object.hasOwn(GENERAL, name)),
-  ]
+function inStep({ result, causes, isMeasured }: Checked): Cause[] {
+  if (!isMeasured || causes.some(({ code }) => code === 'STARTS_APART')) return []
+
+  const overlap = overlapIn(result)
+  return overlap === null ? [] : [overlap]
 }
 
-/**
- * The figures of an overloaded step aren't the answer, so it doesn't matter how well they were measured. But if the client held back
- * the step that bounds the answer, the answer may be the client's limit.
- */
-function withoutOverload(claims: readonly Claim[], { overload }: Checked): Claim[] {
-  return claims.filter(({ name, result }) => {
-    if (overload === undefined || name === 'complete' || !Object.hasOwn(GENERAL, name)) return true
-    return overload.isBound && name === 'client_had_room' && result === 'broken'
-  })
+/** False for a cause that says how well figures were measured which aren't the answer: those of a set-up, or of an overloaded step. */
+export function concernsAnswer(
+  cause: Cause,
+  { isMeasured, overload }: Pick<Checked, 'isMeasured' | 'overload'>,
+): boolean {
+  const checks = checksOf(cause)
+  if (checks.includes('in_step')) return isMeasured && overload === undefined
+  if (overload === undefined) return true
+
+  // If the client held back the step that bounds the answer, the answer may be the client's limit.
+  if (checks.includes('client_had_room')) return overload.isBound && resultOf(cause) === 'broken'
+  return !checks.includes('reached_storage')
 }
 
 /**
  * The evidence against a check may be in the work that is missing, so none holds without it. `complete` says what that means for
  * the verdict.
  */
-function unseen(claims: readonly Claim[], iterations: readonly Checked[], lacking: readonly string[]): Claim[] {
-  const agents = [...new Set(iterations.flatMap(({ result, excused }) => unreported(result, excused)))]
-  if (lacking.length + agents.length === 0) return []
-  const held = claims.filter(({ name, result }) => result === 'held' && name !== 'complete')
-  const names = [...new Set(held.map(({ name }) => name))]
+function unseenCauses(causes: readonly Cause[], iterations: readonly Checked[], lacking: readonly string[]): Cause[] {
+  const proofs = causes.filter((cause) => resultOf(cause) === 'held')
+  const held = [...new Set(proofs.flatMap(checksOf))].filter((check) => check !== 'complete')
+
   const [iteration] = lacking
-  if (iteration !== undefined) return names.map((name) => claim('UNSEEN_ITERATION', { iteration }, { name }))
+  if (iteration !== undefined) return held.map((check) => causeOf('UNSEEN_ITERATION', { iteration }, { check }))
+
+  const agents = [...new Set(iterations.flatMap(({ result, excused }) => unreported(result, excused)))]
+  if (agents.length === 0) return []
+
   // An abort stops all agents, and the end of the run says why.
-  const isAborted = iterations.some(({ result }) => !isReleased(result))
-  return names
-    .filter((name) => !checkRuleOf(name).survivesLoss)
-    .map((name) => claim(isAborted ? 'UNSEEN_REST' : 'UNSEEN_AGENTS', { count: agents.length }, { name, agents }))
+  const code = iterations.every(({ result }) => isReleased(result)) ? 'UNSEEN_AGENTS' : 'UNSEEN_REST'
+  return held
+    .filter((check) => !checkRuleOf(check).survivesLoss)
+    .map((check) => causeOf(code, { count: agents.length }, { check, agents }))
+}
+
+/** An iteration without a decision hasn't failed: an audit, for example, might still have checked the rest of its objects. */
+function asUnfinished(check: Check, undecided: string): Check {
+  const failing = causesOfCheck(check).filter((one) => weightOf(one) === 'failed')
+  const isEarlier = failing.some(({ iterations = [] }) => iterations.some((name) => name !== undecided))
+  return check.verdict === 'failed' && !isEarlier ? { ...check, verdict: 'unfinished' } : check
 }

@@ -2,8 +2,8 @@
 
 import {
   type AnswerPoint,
-  type Claim,
-  claim,
+  type Cause,
+  causeOf,
   outsideValues,
   readingIn,
   type StageOutline,
@@ -16,16 +16,16 @@ export function withinLimit(
   points: readonly AnswerPoint[],
   metrics: readonly string[],
   isCutShort: boolean,
-): Claim[] {
+): Cause[] {
   const limit = { limit: p99Us, unit: 'us' } as const
   const parts = [...Map.groupBy(points, ({ part }) => part).values()]
-  return (parts.length === 0 ? [[]] : parts).map((part: readonly AnswerPoint[]): Claim => {
+  return (parts.length === 0 ? [[]] : parts).map((part: readonly AnswerPoint[]): Cause => {
     const of = { p99Us, part: parts.length > 1 ? part[0]?.part : undefined }
     const chosen = part.find(({ isChosen, isWhole }) => isChosen && isWhole)
     const outside = part.findLast((point) => point.outside !== undefined)
     if (chosen === undefined) {
       const code = outside === undefined || isCutShort ? 'NO_STEP_YET' : 'NO_STEP_WITHIN'
-      return claim(code, { ...of, ...stepValues(outside?.steps ?? []), ...outsideValues(outside?.outsideBy) }, limit)
+      return causeOf(code, { ...of, ...stepValues(outside?.steps ?? []), ...outsideValues(outside?.outsideBy) }, limit)
     }
     const curve = part.filter(({ steps }) => steps[1]?.value === chosen.steps[1]?.value)
     const isEnded = curve.some(({ ended }) => ended !== '')
@@ -36,7 +36,7 @@ export function withinLimit(
     const [metric = ''] = metrics
     const best = { metric, [isOpen ? 'atLeast' : 'value']: readingIn(chosen.metrics, metric)?.value }
     const values = { ...of, ...stepValues(chosen.steps), ...best, ...(isSearch && !isOpen && gapAbove(chosen, curve)) }
-    return claim('BEST_STEP', values, value === undefined ? limit : { ...limit, value })
+    return causeOf('BEST_STEP', values, value === undefined ? limit : { ...limit, value })
   })
 }
 

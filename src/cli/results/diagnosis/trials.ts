@@ -92,23 +92,23 @@ export function trialsIn(run: Measured): Trial[] {
   })
 }
 
-function flawOf(agents: StageSummary['agents'], { diagnostics }: StageSummary): Trial['flaw'] {
+function flawOf(agents: StageSummary['agents'], { causes }: StageSummary): Trial['flaw'] {
   const hasFailed = ({ status, ops }: StageSummary['agents'][number]): boolean =>
     status === 'failed' || sum(ops, (one) => one.errors) > LIMITS.errors * sum(ops, (one) => one.count + one.errors)
   if (agents.some(hasFailed)) return 'errors'
-  return diagnostics.some(({ code }) => code === 'READ_FROM_MEMORY') ? 'cache' : null
+  return causes.some(({ code }) => code === 'READ_FROM_MEMORY') ? 'cache' : null
 }
 
 function sampleOf(
   { name, ops, endpoints = [], room, network, reach }: StageSummary['agents'][number],
-  { diagnostics }: StageSummary,
+  { causes }: StageSummary,
   names: ReadonlyMap<string | undefined, string>,
   isTypical: boolean,
 ): HostSample {
   const { busy = null, throttled = null, quota = null, seesThreads = true } = room ?? {}
   const isFull =
     (busy ?? 0) >= CPU_FULL ||
-    diagnostics.some(({ code, agents }) => /THREAD_BUSY$|^CPU_SATURATED/.test(code) && agents.includes(name))
+    causes.some(({ code, agents }) => /THREAD_BUSY$|^CPU_SATURATED/.test(code) && agents.includes(name))
   const isKnown = busy !== null && throttled !== null && seesThreads
   const shareOf = (part?: number | null, all?: number | null): number => (part && all ? Math.min(1, part / all) : 0)
   return {

@@ -2,13 +2,12 @@
 
 import type { Action } from '../../../io/mod.ts'
 import {
-  diagnose,
+  type Cause,
+  causeOf,
   type IterationOutline,
   isReleased,
-  type StageDiagnostic,
   type StageSummary,
   SUBMITTER,
-  withAdvice,
 } from '../../model/mod.ts'
 import type { AgentStage, StageRecord } from '../reports/plan-record.ts'
 
@@ -63,7 +62,7 @@ export function withActions(
 ): StageSummary {
   if (planned.length === 0 || stage.skipped !== '') return stage
   const known = [...stage.actions, ...submitted.map((action) => ({ ...action, on: SUBMITTER }))]
-  const found: StageDiagnostic[] = []
+  const causes: Cause[] = []
   const isCutShort = isBeforeEditions ? stage.outcome === 'aborted' : !isReleased(stage)
   const actions = planned.flatMap(({ name, on, atMs }) => {
     const action = known.find((one) => one.name === name)
@@ -72,19 +71,18 @@ export function withActions(
     // Reports up to format 4 have no `commands`.
     const isOld = reports.length > 0 && reports.every(({ commands, result }) => commands === undefined && !result.soFar)
     if (!isOld && stage.outcome === 'aborted') return cutShort(name, atMs, reports)
-    found.push(diagnose(isOld ? 'ACTION_ELSEWHERE' : 'ACTION_UNKNOWN', { name }))
+    causes.push(causeOf(isOld ? 'ACTION_ELSEWHERE' : 'ACTION_UNKNOWN', { name }))
     return []
   })
   // If the stage didn't reach its end, that is the cause.
   const failed = isCutShort ? [] : actions.filter(({ reason }) => reason !== '')
-  found.push(...failed.map(({ name, reason }) => diagnose('ACTION_FAILED', { name, reason })))
+  causes.push(...failed.map(({ name, reason }) => causeOf('ACTION_FAILED', { name, reason })))
   const counted = agents.filter(({ agent }) => !stage.missing.includes(agent))
   return {
     ...stage,
     actions: withLoads(actions, counted),
     outcome: failed.length > 0 ? 'failed' : stage.outcome,
-    diagnostics: [...stage.diagnostics, ...found],
-    notes: [...stage.notes, ...found.map(withAdvice)],
+    causes: [...stage.causes, ...causes],
   }
 }
 

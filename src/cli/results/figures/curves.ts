@@ -92,7 +92,7 @@ function runOf(result: StageSummary, point: Point, { excusedIn }: CurveRules): S
     }),
     p99Us: readingIn(result.metrics, 'p99')?.value ?? null,
     errorShare: (readingIn(result.metrics, 'errors')?.value ?? 0) / 100,
-    isBelowRate: isBelowRate(result),
+    isBelowRate: isBelowRate(result.causes),
   }
 }
 

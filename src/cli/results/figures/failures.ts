@@ -1,7 +1,8 @@
 /** What failed in a stage, by operation, with the most frequent reasons. Pure. */
 
 import { type Failure, failuresInOldSamples, isFull, type StageResult } from '../../../io/mod.ts'
-import { diagnose, type OpFailures, type StageDiagnostic } from '../../model/mod.ts'
+import type { Cause, OpFailures } from '../../model/mod.ts'
+import { causeOf } from '../../model/mod.ts'
 import { formatShare } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 
@@ -49,13 +50,10 @@ function byFrequency<Key>(failures: readonly Failure[], keyOf: (one: Failure) =>
 }
 
 /** "107,616 of 502,053 gets failed (21.4 %): does not exist (ENOENT)". `agents`: of the stage. */
-export function failureDiagnostic(
-  { op, failed, of, agents: names, reasons }: OpFailures,
-  agents: number,
-): StageDiagnostic {
+export function failureCause({ op, failed, of, agents: names, reasons }: OpFailures, agents: number): Cause {
   const onlyOn = names.length === 1 && agents > 1 ? names[0] : undefined
   const [error1, error2, error3, ...others] = reasons
   const errors = { onlyOn, error1, error2, error3, otherErrors: others.length || undefined }
   const counts = { failed, of, share: formatShare(failed / of) }
-  return { ...diagnose('OPERATIONS_FAILED', { ...counts, op, ...errors }), agents: names }
+  return causeOf('OPERATIONS_FAILED', { ...counts, op, ...errors }, { agents: names })
 }

@@ -1,49 +1,58 @@
-/** The diagnostics of one iteration: what readers must know about its results. Pure. */
+/** The causes that the reports and the decision of one iteration show. Pure. */
 
 import {
-  type DiagnosticCode,
-  diagnose,
-  diagnosed,
+  type Cause,
+  causeOf,
   type Facts as FactsOf,
   FINDINGS,
-  ruleOf,
-  type StageDiagnostic,
+  joinedOver,
+  rowOf,
   type StageSummary,
   tenths,
 } from '../../model/mod.ts'
 import { formatTimeOfDay } from '../../shared/format.ts'
-import { startsApart } from '../checks/in-step.ts'
 import { type AgentStage, figuredAgents, figuredProcesses, type StageRecord } from '../reports/plan-record.ts'
 import { isWhole, knownSpanOf, processesOf, shiftOf } from '../reports/processes.ts'
-import { failureDiagnostic } from './failures.ts'
+import { failureCause } from './failures.ts'
+import { overlapIn } from './overlap.ts'
 
 type Facts = FactsOf<StageSummary>
 
-export function diagnosticsOf(stage: StageRecord, facts: Facts): StageDiagnostic[] {
+export function reportedCauses(stage: StageRecord, facts: Facts): Cause[] {
   const { decision } = stage
   const figured = figuredAgents(stage)
   const reports = { figured: figuredProcesses(stage), all: stage.agents, isReleased: decision?.kind === 'release' }
-  const found = FINDINGS.flatMap((kind) => kind.diagnose?.(facts, reports) ?? [])
-  if (decision === null) found.push(diagnose('NOT_RELEASED', {}))
-  if (stage.unilateral) found.push(diagnose('RELEASED_ALONE', {}))
-  for (const failure of facts.failures) found.push(failureDiagnostic(failure, figured.length))
+  const causes = FINDINGS.flatMap((kind) => kind.causesOfIteration?.(facts, reports) ?? [])
+
+  if (decision === null) causes.push(causeOf('NOT_RELEASED', {}))
+  if (stage.unilateral) causes.push(causeOf('RELEASED_ALONE', {}))
+
+  for (const failure of facts.failures) causes.push(failureCause(failure, figured.length))
   const count = figured.reduce((sum, { result }) => sum + result.warmup.errors, 0)
-  if (count > 0) found.push(diagnose('WARMUP_FAILED', { count }))
-  found.push(...missingWork(stage, facts), ...droppedWork(stage, figured))
-  found.push(...joinAgents(stage.agents.flatMap((one) => ofAgent(one, figured.includes(one)))))
-  for (const reason of stage.unreadable) found.push(diagnose('REPORT_UNREADABLE', { reason }))
-  if (decision?.kind === 'abort') found.push(diagnose('ABORTED', { reason: decision.reason }))
+  if (count > 0) causes.push(causeOf('WARMUP_FAILED', { count }))
+
+  const ofAgents = stage.agents.flatMap((one) => ofAgent(one, figured.includes(one)))
+  causes.push(...missingWork(stage, facts), ...droppedWork(stage, figured), ...joinedOver('agents', ofAgents))
+
+  for (const reason of stage.unreadable) causes.push(causeOf('REPORT_UNREADABLE', { reason }))
+  if (decision?.kind === 'abort') causes.push(causeOf('ABORTED', { reason: decision.reason }))
+
   for (const { agent, from, until } of facts.outages) {
-    found.push(diagnose('AGENT_CUT_OFF', { from: formatTimeOfDay(from), until: formatTimeOfDay(until) }, [agent]))
+    const times = { from: formatTimeOfDay(from), until: formatTimeOfDay(until) }
+    causes.push(causeOf('AGENT_CUT_OFF', times, { agents: [agent] }))
   }
-  return [...found, ...startsApart(facts)]
+
+  const overlap = overlapIn(facts)
+  if (overlap?.code === 'STARTS_APART') causes.push(overlap)
+
+  return causes
 }
 
 /** An edition is up to a second old, and a successor doesn't begin in the last seconds of a load, ms. */
 const IDLE_MS_MAX = 4000
 
 /** `rejoin` excuses an absence, but not a successor that only waits: a replay that lacks a third of its load may meet any limit. */
-function droppedWork({ decision, isBeforeEditions }: StageRecord, figured: readonly AgentStage[]): StageDiagnostic[] {
+function droppedWork({ decision, isBeforeEditions }: StageRecord, figured: readonly AgentStage[]): Cause[] {
   if (decision?.kind !== 'release' || isBeforeEditions) return []
 
   const endMs = Math.max(...figured.map(({ result }) => knownSpanOf(result).untilMs))
@@ -56,7 +65,7 @@ function droppedWork({ decision, isBeforeEditions }: StageRecord, figured: reado
     const workedMs = own === undefined ? 0 : knownSpanOf(own.result).untilMs
     return endMs - workedMs - (backAt - lostAt) > IDLE_MS_MAX
   })
-  return idle.map(({ name }) => diagnose('WORK_DROPPED', {}, [name]))
+  return idle.map(({ name }) => causeOf('WORK_DROPPED', {}, { agents: [name] }))
 }
 
 const EXCLUSIONS = {
@@ -67,10 +76,7 @@ const EXCLUSIONS = {
   unreachable: 'AGENT_UNREACHABLE',
 } as const
 
-function missingWork(
-  { decision, agents }: StageRecord,
-  { missing, absent, partial, returned = [] }: Facts,
-): StageDiagnostic[] {
+function missingWork({ decision, agents }: StageRecord, { missing, absent, partial, returned = [] }: Facts): Cause[] {
   // The reason of an abort names the agents that caused it.
   const release = decision?.kind === 'release' ? decision : null
   // A `best_effort` barrier stops waiting for some members, and they stay members.
@@ -78,27 +84,26 @@ function missingWork(
     release?.policy === 'best_effort' ? release.members.filter(({ name }) => !returned.includes(name)) : []
   const late = waitedFor.filter(({ peer, name }) => !release?.ready.includes(peer) && missing.includes(name))
   const lateNames = late.map(({ name }) => name)
-  const lists: readonly (readonly [DiagnosticCode, readonly string[]])[] = [
-    ...new Map(
-      (release?.excluded ?? []).map(({ name, reason }) => [`${name} ${reason}`, [EXCLUSIONS[reason], [name]] as const]),
-    ).values(),
-    ['RESULTS_LACKING', missing.filter((name) => !lateNames.includes(name))],
-    ['RESULTS_TOO_LATE', lateNames],
-    ['AGENT_ABSENT', absent],
-    [
-      'AGENT_STOPPED',
-      partial.filter((name) => agents.some((one) => one.agent === name && one.partial && !one.result.soFar)),
-    ],
-  ]
-  return lists.flatMap(([code, names]) => (names.length === 0 ? [] : [diagnosed(code, {}, names)]))
+
+  // An agent that was lost twice has one cause.
+  const exclusions = new Map(release?.excluded.map((one) => [`${one.name} ${one.reason}`, one]))
+  const stopped = partial.filter((name) => agents.some((one) => one.agent === name && one.partial && !one.result.soFar))
+
+  return [
+    ...[...exclusions.values()].map(({ name, reason }) => causeOf(EXCLUSIONS[reason], {}, { agents: [name] })),
+    causeOf('RESULTS_LACKING', {}, { agents: missing.filter((name) => !lateNames.includes(name)) }),
+    causeOf('RESULTS_TOO_LATE', {}, { agents: lateNames }),
+    causeOf('AGENT_ABSENT', {}, { agents: absent }),
+    causeOf('AGENT_STOPPED', {}, { agents: stopped }),
+  ].filter((cause) => cause.agents.length > 0)
 }
 
 /** Says which part of an agent's time is in the results, unless all of it is. */
-function ofAbsences(row: AgentStage): StageDiagnostic[] {
+function ofAbsences(row: AgentStage): Cause[] {
   const processes = processesOf(row)
   if (processes.some(isWhole)) return []
 
-  const found: StageDiagnostic[] = []
+  const causes: Cause[] = []
   let until: number | undefined
   for (const one of processes) {
     const { fromMs, untilMs } = knownSpanOf(one.result)
@@ -107,41 +112,45 @@ function ofAbsences(row: AgentStage): StageDiagnostic[] {
 
     const shift = shiftOf(one, row)
     const seconds = tenths(shift + fromMs)
-    if (until !== undefined) found.push(diagnose('AGENT_WAS_AWAY', { from: until, until: seconds }, [row.agent]))
-    else if (one.result.lateByMs !== undefined) found.push(diagnose('AGENT_CAME_BACK', { seconds }, [row.agent]))
+    if (until !== undefined)
+      causes.push(causeOf('AGENT_WAS_AWAY', { from: until, until: seconds }, { agents: [row.agent] }))
+    else if (one.result.lateByMs !== undefined)
+      causes.push(causeOf('AGENT_CAME_BACK', { seconds }, { agents: [row.agent] }))
     until = tenths(shift + untilMs)
   }
 
   const { soFar } = row.result
-  if (soFar?.unknown.includes('figures')) return [...found, diagnose('AGENT_WITHOUT_FIGURES', {}, [row.agent])]
-  if (soFar && row.partial) found.push(diagnose('AGENT_KNOWN_UNTIL', { seconds: until ?? 0 }, [row.agent]))
-  return found
+  if (soFar?.unknown.includes('figures'))
+    return [...causes, causeOf('AGENT_WITHOUT_FIGURES', {}, { agents: [row.agent] })]
+  if (soFar && row.partial) causes.push(causeOf('AGENT_KNOWN_UNTIL', { seconds: until ?? 0 }, { agents: [row.agent] }))
+  return causes
 }
 
-function ofAgent(row: AgentStage, isCounted: boolean): StageDiagnostic[] {
-  const { agent, late, partial } = row
+function ofAgent(row: AgentStage, isCounted: boolean): Cause[] {
+  const { late, partial } = row
   const { status, reason } = row.result
-  const diagnostics = processesOf(row).flatMap(({ result }) => result.diagnostics ?? [])
-  const found = isCounted ? ofAbsences(row) : []
-  if (late) found.push(diagnose(isCounted ? 'AGENT_LATE' : 'AGENT_LATE_APART', {}, [agent]))
-  if (partial && !isCounted) found.push(diagnose('AGENT_STOPPED_APART', {}, [agent]))
-  if (status === 'failed' && !partial) found.push(diagnose('AGENT_FAILED', { reason }, [agent]))
-  const limits: StageDiagnostic[] = []
-  for (const { code, values } of diagnostics) {
-    const rule = ruleOf(code)
-    // A code of a later release may mean that work is missing.
-    if (rule === undefined)
-      found.push(diagnose('OTHER_PROBLEM', { text: `${code} ${JSON.stringify(values)}` }, [agent]))
-    else (rule.isLimit ? limits : found).push(diagnosed(code, values, [agent]))
-  }
-  return isCounted ? [...found, ...limits] : found
+  const about = { agents: [row.agent] }
+
+  const causes = isCounted ? ofAbsences(row) : []
+  if (late) causes.push(causeOf(isCounted ? 'AGENT_LATE' : 'AGENT_LATE_APART', {}, about))
+  if (partial && !isCounted) causes.push(causeOf('AGENT_STOPPED_APART', {}, about))
+  if (status === 'failed' && !partial) causes.push(causeOf('AGENT_FAILED', { reason }, about))
+
+  const noticed = processesOf(row).flatMap(({ result }) => noticedIn(result, row.agent))
+  const isLimit = ({ code }: Cause): boolean => rowOf(code)?.severity === 'limit'
+  causes.push(...noticed.filter((cause) => !isLimit(cause)))
+  // Nobody asks what limited work that is in no figure.
+  if (isCounted) causes.push(...noticed.filter(isLimit))
+
+  return causes
 }
 
-/** One entry for all agents that report the same. */
-function joinAgents(all: readonly StageDiagnostic[]): StageDiagnostic[] {
-  const groups = Map.groupBy(all, ({ code, values }) => JSON.stringify([code, values]))
-  return [...groups.values()].flatMap((group) => {
-    const agents = [...new Set(group.flatMap((one) => one.agents))]
-    return group.slice(0, 1).map(({ code, values }) => diagnosed(code, values, agents))
+/** The causes that an agent has noticed by itself. */
+function noticedIn(result: AgentStage['result'], agent: string): Cause[] {
+  return (result.diagnostics ?? []).map(({ code, values }) => {
+    if (rowOf(code) !== undefined) return { code, agents: [agent], values }
+
+    // A code of a later release may mean that work is missing.
+    return causeOf('OTHER_PROBLEM', { text: `${code} ${JSON.stringify(values)}` }, { agents: [agent] })
   })
 }

@@ -1,6 +1,5 @@
 /** What a step of a load curve reached, whether it is within the limit, and whether the curve should go on. Pure. */
 
-import { z } from 'zod'
 import {
   countsInTotals,
   decodeHistogram,
@@ -9,32 +8,17 @@ import {
   totalOf,
   valueAtPercentile,
 } from '../../../io/mod.ts'
-import { FINDINGS, type Outside, ruleOf } from '../../model/mod.ts'
+import { checksOf, FINDINGS, type Outside } from '../../model/mod.ts'
 import type { StopRule } from '../../plan/mod.ts'
 import { formatNanoseconds, formatShare } from '../../shared/format.ts'
 import { meanOfAll, medianOf, sumOfCounts } from '../../shared/numbers.ts'
+import type { StepLoad } from '../reports/step-load-schema.ts'
 import { mergeIgnoringBucket } from './by-op.ts'
 import { steadinessOf } from './steady.ts'
 
-/** One agent's part. It is in its report beside the whole result, which takes longer to read. */
-export const stepLoadSchema = z.object({
-  ops: z.number(),
-  seconds: z.number(),
-  /** Of all operations, see OpStats. */
-  histogram: z.string(),
-  /** Share of the time in which the consumers of its reads were busy, 0..1. */
-  busy: z.number().optional(),
-  /** Failed operations. Missing if there are none. */
-  errors: z.number().optional(),
-  isBelowRate: z.boolean().optional(),
-  /** See `Measuring`. */
-  hungMs: z.number().optional(),
-})
-export type StepLoad = z.infer<typeof stepLoadSchema>
-
-/** Whether an agent, or an iteration, fell behind its fixed rate. */
-export function isBelowRate({ diagnostics = [] }: Pick<StageResult, 'diagnostics'>): boolean {
-  return diagnostics.some(({ code }) => ruleOf(code)?.breaks?.includes('rate_reached'))
+/** Whether the agent, or the iteration, with these causes fell behind its fixed rate. */
+export function isBelowRate(causes: readonly { readonly code: string }[]): boolean {
+  return causes.some((cause) => checksOf(cause).includes('rate_reached'))
 }
 
 /** Undefined if no operation succeeded, failed or waited. */
@@ -49,7 +33,7 @@ export function stepLoadOf(result: StageResult): StepLoad | undefined {
     histogram: all.histogram,
     ...(busy === undefined ? {} : { busy }),
     ...(all.errors === 0 ? {} : { errors: all.errors }),
-    ...(isBelowRate(result) ? { isBelowRate: true } : {}),
+    ...(isBelowRate(result.diagnostics ?? []) ? { isBelowRate: true } : {}),
     ...(measuring.hungMs === undefined ? {} : { hungMs: measuring.hungMs }),
   }
 }

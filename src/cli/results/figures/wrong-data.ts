@@ -1,13 +1,13 @@
 /** Whether the wrong data that `verify` has read in a stage proves that the storage has changed it. Pure. */
 
 import type { Failure } from '../../../io/mod.ts'
-import { diagnose, type StageDiagnostic } from '../../model/mod.ts'
+import { type Cause, causeOf } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { heardIn } from '../reports/format-5.ts'
 import { newestProcesses, type PlanRecord, type StageRecord } from '../reports/plan-record.ts'
 
 /** It counts the reads of the warm-up too, and those of agents whose work is in no total. */
-export function wrongDataIn(stage: StageRecord, { stages }: PlanRecord): StageDiagnostic[] {
+export function wrongDataIn(stage: StageRecord, { stages }: PlanRecord): Cause[] {
   const reads = [...newestProcesses(stage), ...heardIn(stage)].flatMap(({ agent, result }) =>
     result.failures.flatMap((one) => (one.origin === undefined ? [] : { agent, ...one })),
   )
@@ -26,7 +26,9 @@ export function wrongDataIn(stage: StageRecord, { stages }: PlanRecord): StageDi
   return [...Map.groupBy(reads, isProof)].map(([isSure, own]) => {
     const { object, reason = '' } = own[0] ?? {}
     const values = { count: sum(own, ({ count }) => count), example: object ?? reason }
-    return diagnose(isSure ? 'WRONG_DATA' : 'WRONG_DATA_UNSURE', values, [...new Set(own.map(({ agent }) => agent))])
+    return causeOf(isSure ? 'WRONG_DATA' : 'WRONG_DATA_UNSURE', values, {
+      agents: [...new Set(own.map(({ agent }) => agent))],
+    })
   })
 }
 

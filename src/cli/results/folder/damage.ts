@@ -1,13 +1,13 @@
 /** What the user is told about a result folder that isn't whole. Pure. */
 
 import {
+  type Cause,
   type Check,
-  type Claim,
-  claim,
-  claimsOfCheck,
+  causeOf,
+  causesOfCheck,
+  checksFrom,
   type Damage,
   describeDamage,
-  joinClaims,
   type RunSummary,
   verdictOf,
   worstOf,
@@ -22,23 +22,23 @@ export function damageError(dir: string, damaged: readonly Damage[]): ResultsErr
   )
 }
 
-export function damageClaim(damaged: readonly Damage[]): Claim {
-  return claim('FOLDER_DAMAGED', Object.fromEntries(damaged.map(({ file, problem }) => [file, problem])))
+export function damageCause(damaged: readonly Damage[]): Cause {
+  return causeOf('FOLDER_DAMAGED', Object.fromEntries(damaged.map(({ file, problem }) => [file, problem])))
 }
 
 export function withDamage(summary: RunSummary, damaged: readonly Damage[]): RunSummary {
-  return incomplete({ ...summary, damaged: [...damaged] }, damageClaim(damaged))
+  return incomplete({ ...summary, damaged: [...damaged] }, damageCause(damaged))
 }
 
 /** For results in memory whose folder couldn't be written. `why`: the message of that error. */
 export function withUnwritten(summary: RunSummary, why: string): RunSummary {
-  return incomplete(summary, claim('FOLDER_UNWRITTEN', { reason: why }))
+  return incomplete(summary, causeOf('FOLDER_UNWRITTEN', { reason: why }))
 }
 
-/** Adds a claim to the check `complete` of the whole run. */
-function incomplete(summary: RunSummary, added: Claim): RunSummary {
+/** Adds a cause to the check `complete` of the whole run. */
+function incomplete(summary: RunSummary, added: Cause): RunSummary {
   const isOwn = ({ stage, name }: Check): boolean => stage === null && name === 'complete'
-  const joined = joinClaims(null, [added, ...summary.checks.filter(isOwn).flatMap(claimsOfCheck)])
+  const joined = checksFrom(null, [added, ...summary.checks.filter(isOwn).flatMap(causesOfCheck)])
   const checks = [...summary.checks.filter((one) => !isOwn(one)), ...joined]
   return { ...summary, checks, verdict: worstOf([summary.verdict, verdictOf(checks, summary.status)]) }
 }

@@ -6,7 +6,7 @@
 import { z } from 'zod'
 import { countsInTotals } from '../../../io/mod.ts'
 import {
-  diagnose,
+  causeOf,
   type Figures,
   NO_OUTLINE,
   type Outline,
@@ -16,8 +16,9 @@ import {
 } from '../../model/mod.ts'
 import { describedOutline, readablePlan } from '../../plan/mod.ts'
 import { wasReplacedAtBarrier } from '../figures/absences.ts'
-import { failureDiagnostic, failuresOf } from '../figures/failures.ts'
-import { conclude } from '../verdict/answers.ts'
+import { failureCause, failuresOf } from '../figures/failures.ts'
+import { diagnosticOf } from '../verdict/views.ts'
+import { concludedAgain } from './old-causes.ts'
 
 export function outlineIn(yaml: string, members: readonly { readonly name: string }[] = []): Outline {
   const plan = readablePlan(yaml)
@@ -39,10 +40,10 @@ export function upgraded(summary: RunSummary, written: unknown, yaml: string): R
     .map(upgradedStage)
     .map((stage) => (summary.format === 1 ? withTroubles(stage, summary.agents) : stage))
   if (!laterRelease.safeParse(written).success) {
-    for (const { jobs, diagnostics } of stages)
-      if (jobs.length > 0) diagnostics.push(diagnose('FIO_COMPLETION_LATENCY', {}))
+    for (const stage of stages)
+      if (stage.jobs.length > 0) stage.diagnostics.push(diagnosticOf(causeOf('FIO_COMPLETION_LATENCY', {}), stage))
   }
-  return conclude({ ...summary, outline, stages })
+  return concludedAgain({ ...summary, outline, stages })
 }
 
 /** Format 4 has no `isBackInTime`. */
@@ -65,12 +66,18 @@ function withTroubles(stage: StageSummary, agents: readonly string[]): StageSumm
   )
   const absent = agents.filter((name) => !stage.members.includes(name))
 
-  const found = failures.map((one) => failureDiagnostic(one, figured.length))
-  if (absent.length > 0) found.push(diagnose('AGENT_ABSENT', {}, absent))
+  const found = failures.map((one) => failureCause(one, figured.length))
+  if (absent.length > 0) found.push(causeOf('AGENT_ABSENT', {}, { agents: absent }))
   if (found.length === 0) return stage
 
   const outcome = stage.outcome === 'complete' ? 'degraded' : stage.outcome
-  return { ...stage, failures, absent, outcome, diagnostics: [...found, ...stage.diagnostics] }
+  return {
+    ...stage,
+    failures,
+    absent,
+    outcome,
+    diagnostics: [...found.map((cause) => diagnosticOf(cause, stage)), ...stage.diagnostics],
+  }
 }
 
 function upgradedStage(stage: StageSummary): StageSummary {
@@ -81,13 +88,13 @@ function upgradedStage(stage: StageSummary): StageSummary {
       .map(({ name }) => name)
   const ofAgents = [
     ...stage.agents.flatMap(({ name, warnings }) =>
-      warnings.map((text) => diagnose('OTHER_PROBLEM', { text }, [name])),
+      warnings.map((text) => causeOf('OTHER_PROBLEM', { text }, { agents: [name] })),
     ),
-    ...[...limits].map((text) => diagnose('OTHER_LIMIT', { text }, who(text))),
-  ]
+    ...[...limits].map((text) => causeOf('OTHER_LIMIT', { text }, { agents: who(text) })),
+  ].map((cause) => diagnosticOf(cause, stage))
   // `outcome` already says whether the other notes degraded the stage.
   const diagnostics = stage.notes.map(
-    (text) => ofAgents.find((one) => one.text === text) ?? diagnose('OTHER_NOTE', { text }),
+    (text) => ofAgents.find((one) => one.text === text) ?? diagnosticOf(causeOf('OTHER_NOTE', { text }), stage),
   )
   return { ...stage, diagnostics, metrics: readingsOf(stage, together(stage.ops)) }
 }

@@ -10,9 +10,9 @@ import { describeFailure } from '../../shared/failure.ts'
 import { type DecisionLine, decisionLineSchema } from '../reports/plan-record.ts'
 import { isLatencyLogNote, type Latency, parseLatencyLine } from '../tables/latency-log.ts'
 import { PERF_LOG_HEAD, type PerfRow, perfRowReader } from '../tables/perf-log.ts'
-import { conclude } from '../verdict/answers.ts'
 import { ResultsError } from './errors.ts'
 import { type Observation, observationSchema } from './observed.ts'
+import { concludedAgain, withOldCauses } from './old-causes.ts'
 import { outlineIn, upgraded, withReturns } from './old-formats.ts'
 import { parseSummaryLines } from './summary-text.ts'
 
@@ -116,6 +116,9 @@ async function readLines<T>(dir: string, name: string, schema: z.ZodType<T>): Pr
   return lines.filter((line) => line !== '').map((line) => checkJson(dir, name, schema, line))
 }
 
+/** The format doesn't tell: an old folder that was written again has format 5, and causes. */
+const HAS_CAUSES = z.object({ stages: z.array(z.object({ causes: z.array(z.unknown()) })) })
+
 /** The summary in a result folder. Throws ResultsError if it isn't one, is damaged, or too new for this version. */
 export async function readSummary(dir: string): Promise<RunSummary> {
   const document = await readSummaryDocument(dir)
@@ -126,8 +129,8 @@ export async function readSummary(dir: string): Promise<RunSummary> {
   const summary = checkDocument(dir, 'summary.json', summarySchema, document)
   if (format < 3) return upgraded(summary, document, await readText(path.join(dir, 'plan.yaml'), ''))
   if (format > 3 && summary.checks.length === 0) damaged(dir, 'summary.json', 'it has no checks')
-  // Checks with causes are made from the figures.
-  return format < 5 ? conclude(withReturns(summary)) : summary
+  if (format < 5) return concludedAgain(withReturns(summary))
+  return HAS_CAUSES.safeParse(document).success ? summary : withOldCauses(summary)
 }
 
 /** 1,000 agents add about 4 MB to a summary with each iteration, and no string may have more than 512 MiB. */

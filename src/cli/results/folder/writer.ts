@@ -8,6 +8,7 @@ import type { Decision, StageReport } from '../../../barrier/mod.ts'
 import type { Action, Post } from '../../../io/mod.ts'
 import { KIND_FILES, type Outline, type RunSummary } from '../../model/mod.ts'
 import { Yielder } from '../../shared/yielding.ts'
+import { summaryOfStage } from '../figures/iteration.ts'
 import { mergeAhead, mergedStats } from '../figures/merged.ts'
 import { stageSeconds } from '../figures/stage-time.ts'
 import {
@@ -23,7 +24,6 @@ import { PERF_LOG_HEAD, perfLines } from '../tables/perf-log.ts'
 import { totalLines } from '../tables/perf-total.ts'
 import { resultsTsv } from '../tables/tsv.ts'
 import type { OpenFolder, PlanResults, ResultsEnd, ResultsInit } from '../types.ts'
-import { summaryOfStage } from '../verdict/summary.ts'
 import { agentReportText, readReportsOf, reportStem } from './agent-report.ts'
 import {
   agentFolder,

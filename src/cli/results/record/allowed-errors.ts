@@ -1,13 +1,13 @@
 /** Errors within `errors_below` make a run doubtful, but a contract that allows them must not be refused for them. Pure. */
 
 import { countsInTotals } from '../../../io/mod.ts'
-import { type Claim, type Figures, type MetricExpectation, type StageSummary, weightOf } from '../../model/mod.ts'
+import { type Cause, type Figures, type MetricExpectation, type StageSummary, weightOf } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 
 /** Whether a doubt says only that operations failed. One that hung, or a time in which all failed, is more than an error. */
-export function isOnlyAboutErrors(doubt: Claim): boolean {
+export function isOnlyAboutErrors(doubt: Cause): boolean {
   if (doubt.code === 'OUTAGE') return doubt.values.hasHung === 0
-  return doubt.name === 'no_errors' && weightOf(doubt) === 'doubtful'
+  return doubt.check === 'no_errors' && weightOf(doubt) === 'doubtful'
 }
 
 /** Whether each error of an iteration falls under a limit on errors that this iteration meets. */

@@ -1,29 +1,29 @@
 /** Finds figures of writes that describe the page cache. A run may want those, so `reached_storage` only judges synced writes. Pure. */
 
 import { REACHED_MIN, type Reach, transferOf, type WriteMode } from '../../../io/mod.ts'
-import { type Claim, claim, type MetricExpectation, metricOf, type StageSummary } from '../../model/mod.ts'
+import { type Cause, causeOf, type MetricExpectation, metricOf, type StageSummary } from '../../model/mod.ts'
 
 /** Closing a file waits until the server has its data. */
 const FLUSHES_ON_CLOSE = /^(nfs4?|cifs|smb3)$/
 
 /** Null if nothing suggests that the page cache has improved the figure of this limit. */
-export function doubtAboutWrites(iteration: StageSummary, limit: MetricExpectation): Claim | null {
+export function doubtAboutWrites(iteration: StageSummary, limit: MetricExpectation): Cause | null {
   const { toDevice } = iteration
   const writers = iteration.agents.filter(({ ops }) => ops.some(({ op, bytes }) => isWrite(op) && bytes > 0))
   const reaches = writers.flatMap(({ reach }) => reach ?? [])
   const syncs = reaches.filter((reach) => !isFlushedOnClose(reach, iteration)).flatMap(syncsOfBufferedWrites)
 
   // Counters can't clear this: in a short stage, the disk may still be receiving what the prepare wrote.
-  if (syncs.includes('never')) return claim('WRITES_NOT_SYNCED', {})
+  if (syncs.includes('never')) return causeOf('WRITES_NOT_SYNCED', {})
 
   // A load may overwrite 1 MiB a thousand times before its sync. Format 3 has only the counters.
   const mayBeMerged = syncs.includes('later') || reaches.length < writers.length
   if (mayBeMerged && toDevice !== null && toDevice < REACHED_MIN) {
-    return claim('WRITES_STAYED_IN_CACHE', { percent: Math.round(100 * toDevice) })
+    return causeOf('WRITES_STAYED_IN_CACHE', { percent: Math.round(100 * toDevice) })
   }
 
   // The time of the stage includes a later sync, so its rates are true.
-  if (syncs.includes('later') && isLatencyOfWritesAlone(limit, iteration)) return claim('LATENCY_WITHOUT_SYNC', {})
+  if (syncs.includes('later') && isLatencyOfWritesAlone(limit, iteration)) return causeOf('LATENCY_WITHOUT_SYNC', {})
 
   return null
 }

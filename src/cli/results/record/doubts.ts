@@ -2,21 +2,21 @@
 
 import type { Direction } from '../../../io/mod.ts'
 import {
+  type Cause,
   type Check,
-  type Claim,
-  causeRuleOf,
-  claimsOfCheck,
+  causesOfCheck,
+  isRequirement,
   type MetricExpectation,
   metricOf,
+  rowOf,
   type StageSummary,
   weightOf,
 } from '../../model/mod.ts'
 import { areErrorsAllowed, isOnlyAboutErrors } from './allowed-errors.ts'
-import { isRequirement } from './requirements.ts'
 
 /** A cause against a condition of a valid measurement. */
 export interface DirectedDoubt {
-  readonly cause: Claim
+  readonly cause: Cause
   readonly direction: Direction
   /** The iterations that it is about. */
   readonly iterations: readonly StageSummary[]
@@ -24,8 +24,8 @@ export interface DirectedDoubt {
   readonly lowersVerdict: boolean
 }
 
-export function doubtOf(cause: Claim, iterations: readonly StageSummary[]): DirectedDoubt {
-  const direction = causeRuleOf(cause.code)?.direction ?? 'either'
+export function doubtOf(cause: Cause, iterations: readonly StageSummary[]): DirectedDoubt {
+  const direction = rowOf(cause.code)?.direction ?? 'either'
   return { cause, direction, iterations, lowersVerdict: weightOf(cause) !== 'passed' }
 }
 
@@ -37,7 +37,7 @@ export function doubtsIn(
 ): DirectedDoubt[] {
   const conditions = checks.filter((check) => !isRequirement(check) && check.result !== 'held')
 
-  return conditions.flatMap(claimsOfCheck).flatMap((cause) => {
+  return conditions.flatMap(causesOfCheck).flatMap((cause) => {
     const named = iterations.filter(({ name }) => cause.iterations?.includes(name))
     if (isOnlyAboutErrors(cause) && named.length > 0 && named.every((one) => areErrorsAllowed(one, limits))) return []
 

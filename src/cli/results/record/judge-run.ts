@@ -11,10 +11,10 @@
 
 import {
   type AnswerPoint,
+  type Cause,
   type Check,
-  type Claim,
+  causeOf,
   checkResultSchema,
-  claim,
   isCurve,
   isExpectation,
   type MetricExpectation,
@@ -33,7 +33,7 @@ export interface Judged {
   /** It has the figure. Undefined if the run has no result for the requirement. */
   readonly check: Check | undefined
   /** Why a limit that was met is unchecked, or else the note of its row. */
-  readonly doubts: readonly Claim[]
+  readonly doubts: readonly Cause[]
 }
 
 export interface JudgedRow extends Requirement, Omit<Judged, 'result'> {
@@ -56,7 +56,7 @@ export interface JudgedStage {
 export interface JudgedRun {
   readonly stages: readonly JudgedStage[]
   /** The doubts that prevent its acceptance, whatever its rows say. */
-  readonly objections: readonly Claim[]
+  readonly objections: readonly Cause[]
   /** It can be accepted if all its rows held. */
   readonly isSound: boolean
 }
@@ -138,7 +138,7 @@ function judgeRow(requirement: Requirement, steps: readonly JudgedStep[], facts:
 
 /** The table at the top of this file. */
 function weigh(check: Check | undefined, doubts: readonly DirectedDoubt[]): Judged {
-  const causesExcept = (left: DirectedDoubt['direction']): Claim[] =>
+  const causesExcept = (left: DirectedDoubt['direction']): Cause[] =>
     doubts.filter(({ direction }) => direction !== left).map(({ cause }) => cause)
 
   if (check?.result === 'broken') return { result: 'broken', check, doubts: causesExcept('better') }
@@ -186,5 +186,7 @@ function doubtsAboutPromise(checks: readonly Check[], { iterations, doubts }: St
   const causes = checks.flatMap((check) => check.causes)
   const isWithinOneMount = causes.some(({ values }) => values.way === 'mount' && values.across === 0)
 
-  return isWithinOneMount ? [doubtOf(claim('WITHIN_ONE_MOUNT', {}), iterations)] : doubtsAbout(null, iterations, doubts)
+  return isWithinOneMount
+    ? [doubtOf(causeOf('WITHIN_ONE_MOUNT', {}), iterations)]
+    : doubtsAbout(null, iterations, doubts)
 }

@@ -1,17 +1,12 @@
 /** What a stage asks of the storage. Each requirement is a row of an acceptance record. Pure. */
 
-import { type Check, checkRuleOf, type MetricExpectation, pathOfLimit, type StageOutline } from '../../model/mod.ts'
+import { type Check, isRequirement, type MetricExpectation, pathOfLimit, type StageOutline } from '../../model/mod.ts'
 
 export interface Requirement {
   /** The name of its check. */
   readonly name: string
   /** Null for a promise, such as `flock`. */
   readonly limit: MetricExpectation | null
-}
-
-/** Whether a check is a limit or a promise, and not a condition of a valid measurement. */
-export function isRequirement({ name }: Pick<Check, 'name'>): boolean {
-  return ['not_met', 'data_lost'].includes(checkRuleOf(name).broken)
 }
 
 /** `checks`: those of the stage. They add what the outline doesn't list, such as the promises in older folders. */

@@ -3,8 +3,8 @@
 import {
   type AnswerPoint,
   type Check,
+  checksFrom,
   isCurve,
-  joinClaims,
   type MetricExpectation,
   metricOf,
   type RunSummary,
@@ -49,6 +49,6 @@ export function isAbout({ op }: MetricExpectation, { metrics, isWhole }: Measure
 export function checkOfStep(stage: StageOutline, limit: MetricExpectation, step: MeasuredPoint): Check | undefined {
   // Missing iterations and agents are doubts of the whole stage already.
   const gaps = { lacking: [], excusedIn: ({ members }: StageSummary) => members }
-  const claims = judgeExpectations([limit], [step], gaps).map(({ claim }) => claim)
-  return joinClaims(stage.name, claims)[0]
+  const causes = judgeExpectations([limit], [step], gaps).map(({ cause }) => cause)
+  return checksFrom(stage.name, causes)[0]
 }

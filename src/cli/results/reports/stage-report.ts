@@ -19,9 +19,9 @@ import { FORMAT } from '../../model/mod.ts'
 import { type About, aboutSchema } from '../../shared/about.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import type { Yielder } from '../../shared/yielding.ts'
-import { type StepLoad, stepLoadSchema } from '../figures/step-load.ts'
 import { type Witnessed, witnessedSchema } from './format-5-schema.ts'
 import { smallerReports } from './smaller-reports.ts'
+import { type StepLoad, stepLoadSchema } from './step-load-schema.ts'
 
 export interface ReportContent {
   /** The result format by whose rules it was measured. `encodeReport` adds it. Missing up to format 5. */

@@ -1,19 +1,28 @@
-/** Says which disturbances are results, because the user asked for their fault, and which diagnostics are therefore no problem. Pure. */
+/** Decides which disturbances are results, because the user asked for their fault, and which causes therefore have an excuse. Pure. */
 
 import {
   type Absence,
   backInTime,
+  type Cause,
   type Disturbance,
-  endOf,
+  type Excuse,
   isMeasurement,
   type RunDisturbance,
-  ruleOf,
-  type StageDiagnostic,
+  rowOf,
   type StageSummary,
 } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
-import type { Excuses } from '../checks/iteration.ts'
 import { absencesIn } from './absent.ts'
+
+/** The agents whose loss the user asked for, as one iteration sees them. */
+export interface Losses {
+  /** `--kill` ended them, and they weren't back when it began. */
+  readonly killed: readonly string[]
+  /** Nobody expects their work in it: those of `killed`, and those that its barrier lost and admitted again. */
+  readonly excused: readonly string[]
+  /** They came back within `rejoin` at an earlier barrier. */
+  readonly restarted: readonly string[]
+}
 
 /** A limit of `expect` for a pause or for the recovery that is met. */
 export interface MetLimit {
@@ -22,22 +31,26 @@ export interface MetLimit {
   readonly ms: number
 }
 
-export interface Circumstances extends Excuses {
+export interface Circumstances extends Losses {
   readonly limits: readonly MetLimit[]
   /** It is a step beyond the limit of its curve. Its window is the whole iteration. */
   readonly isOverloaded: boolean
 }
 
-/** A load had its fixed rate before a fault if it reached this share of it, less three standard deviations of the count. */
+/**
+ * A load had its fixed rate before a fault if it reached this share of it, less three standard deviations of the count.
+ * If 400 operations were due, that is 360 - 3 * 20 = 300.
+ */
 const RATE_BEFORE_SHARE = 0.9
 
 /** `eventful`: the iterations of the run that have `killed` or `returned`, in order. */
-export function excusesIn(result: StageSummary, eventful: readonly StageSummary[]): Excuses {
+export function lossesIn(result: StageSummary, eventful: readonly StageSummary[]): Losses {
   const earlier = eventful.filter(({ sequence }) => sequence < result.sequence)
   const gone = earlier.flatMap(({ killed = [] }, at) =>
     killed.filter((name) => !earlier.slice(at).some(({ returned }) => returned?.includes(name))),
   )
   const killed = [...gone, ...(result.killed ?? [])]
+
   // An iteration in which nobody has worked shows nothing.
   const back = result.agents.length === 0 ? [] : backInTime(result)
   return { killed, excused: [...new Set([...killed, ...back])], restarted: earlier.flatMap(backInTime) }
@@ -49,53 +62,99 @@ export function disturbancesOf(stage: StageSummary, given: Circumstances, away: 
   return all.map((one) => ({ sequence: stage.sequence, ...one, isResult: isResult(one, stage, given) }))
 }
 
-function isResult(one: Disturbance, stage: StageSummary, { excused, limits, isOverloaded }: Circumstances): boolean {
-  if (one.kind === 'absence') return one.agents.every((name) => excused.includes(name))
-  if (isOverloaded && (one.kind !== 'errors' || isOnlyBusy(stage, undefined))) return true
-  if (!stage.windows?.some(({ name, untilMs }) => name === one.fault && untilMs !== null)) return false
-  if (one.kind === 'errors') return true
-  if (one.kind === 'slow' && !one.isOpen) return true
-  // A limit is judged at one step of a curve, so the pauses of other steps may be longer.
-  const covers = ({ op, ms }: MetLimit): boolean => one.kind === 'slow' || ((op ?? one.op) === one.op && one.ms < ms)
-  return !isMeasurement(stage) || limits.some(covers)
+function isResult(disturbance: Disturbance, stage: StageSummary, given: Circumstances): boolean {
+  const { kind, agents, op, ms, fault, isOpen } = disturbance
+  if (kind === 'absence') return agents.every((name) => given.excused.includes(name))
+
+  // Too much load explains waiting and "busy", but no other errors.
+  if (given.isOverloaded && (kind !== 'errors' || isOnlyBusy(stage.failures))) return true
+
+  // A fault only excuses its own window, and only if the storage recovered from it.
+  const isInClosedWindow = stage.windows?.some(({ name, untilMs }) => name === fault && untilMs !== null)
+  if (!isInClosedWindow) return false
+
+  if (kind === 'errors' || !isMeasurement(stage)) return true
+  if (kind === 'slow') return !isOpen || given.limits.length > 0
+
+  // The plan must say how long a pause may be. A limit is judged at one step of a curve, so the pauses of other steps may be longer.
+  return given.limits.some((limit) => (limit.op === null || limit.op === op) && ms < limit.ms)
 }
 
-/** The diagnostics of an iteration, without those that only tell results. */
-export function problemsOf(stage: StageSummary, given: Circumstances): StageDiagnostic[] {
-  const { disturbances = [], windows = [] } = stage
-  const areResults = (own: readonly Disturbance[]): boolean =>
-    own.length > 0 && own.every((one) => isResult(one, stage, given))
-  const tellsResult = (one: StageDiagnostic): boolean => {
-    const { code, values } = one
-    if (isOfLoss(one, values.agent === undefined ? given.excused : [...given.excused, ...given.restarted])) return true
-    if (given.isOverloaded && isOfOverload(one, stage)) return true
-    switch (ruleOf(code)?.tells) {
-      case 'errors': {
-        // An outage explains errors, but never wrong data.
-        if (failuresOf(stage, values.op).some(({ hasWrongData }) => hasWrongData)) return false
-        const errors = disturbances.filter(({ kind }) => kind === 'errors')
-        if (values.percent === undefined || errors.length === 0) return areResults(errors)
-        // A limit for the share of errors only counts those that are no results.
-        const left = errors.filter((own) => !isResult(own, stage, given))
-        const own = stage.agents.filter(({ name }) => one.agents.includes(name)).flatMap(({ ops }) => ops)
-        const failed = sum(left, (span) => span.failed ?? Number.POSITIVE_INFINITY)
-        return 100 * failed <= Number(values.percent) * sum(own, (op) => op.count + op.errors)
-      }
-      case 'pause': {
-        const middleMs = 1000 * (Number(values.from) + Number(values.seconds) / 2)
-        return areResults(
-          disturbances.filter((own) => own.op !== null && own.fromMs <= middleMs && middleMs <= endOf(own)),
-        )
-      }
-      case 'slow':
-        if (windows.length === 0 || windows.some(({ untilMs }) => untilMs === null)) return false
-        if (!hadRateBefore(stage, Number(values.planned ?? 0))) return false
-        return given.limits.length > 0 || !isMeasurement(stage) || areResults(disturbances)
-      default:
-        return false
-    }
+/** False if there are none: then nothing shows when it happened. */
+function areResults(disturbances: readonly Disturbance[], stage: StageSummary, given: Circumstances): boolean {
+  return disturbances.length > 0 && disturbances.every((one) => isResult(one, stage, given))
+}
+
+/** What the user asked for that has led to this cause. Undefined if there is nothing. */
+export function excuseOf(cause: Cause, stage: StageSummary, given: Circumstances): Excuse | undefined {
+  switch (rowOf(cause.code)?.tells) {
+    case 'absence':
+      return excuseOfAbsence(cause, stage, given)
+    case 'errors':
+      return excuseOfErrors(cause, stage, given)
+    case 'pause':
+      return excuseOfPause(cause, stage, given)
+    case 'slow':
+      return excuseOfSlowness(cause, stage, given)
+    default:
+      return undefined
   }
-  return stage.diagnostics.filter((one) => !tellsResult(one))
+}
+
+function excuseOfAbsence({ agents, values }: Cause, stage: StageSummary, given: Losses): Excuse | undefined {
+  // With `agent`, others report what that agent left undone, maybe in an earlier iteration.
+  const isOfOther = values.agent !== undefined
+  const absent = isOfOther ? [String(values.agent)] : agents
+  const areAmong = (names: readonly string[]): boolean =>
+    absent.length > 0 && absent.every((name) => names.includes(name))
+
+  if (areAmong(given.excused)) return areAmong(backInTime(stage)) ? 'return' : 'kill'
+  if (isOfOther && areAmong(given.restarted)) return 'fault'
+  return undefined
+}
+
+function excuseOfErrors({ agents, values }: Cause, stage: StageSummary, given: Circumstances): Excuse | undefined {
+  const failures = stage.failures.filter(({ op }) => values.op === undefined || op === values.op)
+  if (given.isOverloaded && isOnlyBusy(failures)) return 'overload'
+
+  // An outage explains errors, but never wrong data.
+  if (failures.some(({ hasWrongData }) => hasWrongData)) return undefined
+
+  const errors = (stage.disturbances ?? []).filter(({ kind }) => kind === 'errors')
+  if (areResults(errors, stage, given)) return 'fault'
+  if (values.percent === undefined || errors.length === 0) return undefined
+
+  // `max_error_share` only counts the errors that are no results: 1 % allows 300 of 1,000 within a window, and 10 outside it.
+  const outside = errors.filter((one) => !isResult(one, stage, given))
+  const failed = sum(outside, (one) => one.failed ?? Number.POSITIVE_INFINITY)
+  const ops = stage.agents.filter(({ name }) => agents.includes(name)).flatMap((agent) => agent.ops)
+  const tried = sum(ops, (op) => op.count + op.errors)
+  return 100 * failed <= Number(values.percent) * tried ? 'fault' : undefined
+}
+
+function excuseOfPause(cause: Cause, stage: StageSummary, given: Circumstances): Excuse | undefined {
+  if (given.isOverloaded) return 'overload'
+
+  return areResults(disturbancesBehind(cause, stage), stage, given) ? 'fault' : undefined
+}
+
+/** A missed rate or a retry has no time of its own, so the whole iteration must show that the fault led to it. */
+function excuseOfSlowness({ values }: Cause, stage: StageSummary, given: Circumstances): Excuse | undefined {
+  if (given.isOverloaded) return 'overload'
+
+  const { disturbances = [], windows = [] } = stage
+  const hasRecovered = windows.length > 0 && windows.every(({ untilMs }) => untilMs !== null)
+  if (!hasRecovered || !hadRateBefore(stage, Number(values.planned ?? 0))) return undefined
+
+  const isAboutFault = given.limits.length > 0 || !isMeasurement(stage)
+  return isAboutFault || areResults(disturbances, stage, given) ? 'fault' : undefined
+}
+
+function disturbancesBehind(
+  { disturbances: positions = [] }: Cause,
+  { disturbances = [] }: StageSummary,
+): Disturbance[] {
+  return positions.flatMap((at) => disturbances[at] ?? [])
 }
 
 /** A fault doesn't explain a fixed rate that the load had missed before it. `planned`: operations per second of one agent. */
@@ -107,23 +166,6 @@ function hadRateBefore({ actions, counted, partial }: StageSummary, planned: num
   return first.before.opsPerSecond * seconds >= RATE_BEFORE_SHARE * due - 3 * Math.sqrt(due)
 }
 
-/** Whether a diagnostic only says what the loss of these agents caused. */
-export function isOfLoss({ code, agents, values }: StageDiagnostic, lost: readonly string[]): boolean {
-  const absent = values.agent === undefined ? agents : [String(values.agent)]
-  return ruleOf(code)?.tells === 'absence' && absent.length > 0 && absent.every((name) => lost.includes(name))
-}
-
-/** Whether too much load explains a diagnostic of a step that is outside the limit of its curve. */
-export function isOfOverload({ code, values }: StageDiagnostic, stage: StageSummary): boolean {
-  const tells = ruleOf(code)?.tells
-  return tells === 'pause' || tells === 'slow' || (tells === 'errors' && isOnlyBusy(stage, values.op))
-}
-
-function isOnlyBusy(stage: StageSummary, op: string | number | undefined): boolean {
-  return failuresOf(stage, op).every(({ classes }) => classes.every((one) => one === 'busy' || one === 'no_answer'))
-}
-
-/** `op`: undefined for all operations. */
-function failuresOf({ failures }: StageSummary, op: string | number | undefined): StageSummary['failures'] {
-  return failures.filter((one) => (op ?? one.op) === one.op)
+function isOnlyBusy(failures: StageSummary['failures']): boolean {
+  return failures.every(({ classes }) => classes.every((one) => one === 'busy' || one === 'no_answer'))
 }

@@ -9,31 +9,17 @@ import {
   readingsOf,
   type StageSummary,
   type Unseen,
-  withAdvice,
 } from '../../model/mod.ts'
 import { heardOfLost, replacedOf } from '../reports/format-5.ts'
 import { type AgentStage, figuredAgents, figuredProcesses, type StageRecord } from '../reports/plan-record.ts'
 import { knownSpanOf } from '../reports/processes.ts'
+import { faultCauses, interruptionCauses } from './causes.ts'
 import { leftOpenIn } from './left-open.ts'
 import { type Recovery, recoveriesOf, slowLoadOf } from './recovery.ts'
 import { lagOf, loadEndOf, seenIn, startOf } from './seen.ts'
-import { sentencesOf } from './sentences.ts'
 import { type Fault, windowsOf } from './windows.ts'
 
 type Views = Pick<StageSummary, 'watchesPauses' | 'pauses' | 'longestPauseMs' | 'partialOutages' | 'longestOutageMs'>
-
-/** What the agents looked for, without what they found: `withTimeline` adds that. */
-export function watchedBy(agents: readonly AgentStage[]): Views {
-  const watches = ({ result }: AgentStage): boolean => result.pauses !== undefined
-  const seesOutages = agents.some(({ result }) => result.partialOutages !== undefined)
-  return {
-    // An agent that worked without watching may have had the longest pause.
-    watchesPauses: agents.some(watches) && agents.every((one) => watches(one) || one.result.stats.length === 0),
-    pauses: [],
-    longestPauseMs: 0,
-    ...(seesOutages ? { partialOutages: [], longestOutageMs: 0 } : {}),
-  }
-}
 
 /** `stage` has its commands already. `targets`: the URIs of the plan's storage. */
 export function withTimeline(
@@ -44,22 +30,26 @@ export function withTimeline(
 ): StageSummary {
   const agents = [...figuredProcesses(record), ...heardOfLost(record)]
   if (stage.skipped !== '' || !agents.some(({ result }) => result.pauses !== undefined)) return stage
+
   const startAt = startOf(agents)
   const plannedMs = 1000 * (planned?.expectedSeconds ?? Number.POSITIVE_INFINITY)
   const loadEndMs = Math.max(...agents.map((one) => lagOf(one, startAt) + loadEndOf(one.result, plannedMs)))
   const commands = commandsOf(stage, planned)
   const commandsAt = commands.map(({ fromMs }) => fromMs)
   const load = { agents, plannedMs, commandsAt, canTimeOut: targets.some(isRemote) }
+
   const slowestMs = Math.max(0, ...stage.ops.map(({ p90Us }) => p90Us / 1000))
   const lost = [...leftOpenIn(load, slowestMs)]
   const outlived = lost.flatMap(([one, open]) => (open.every(({ atMostMs }) => atMostMs !== undefined) ? one : []))
   const seen = seenIn({ ...load, outlived })
+
   const usualMs = (op: string): number => (stage.ops.find((one) => one.op === op)?.p50Us ?? 0) / 1000
   const faults = [...commands, ...lossesOf(stage, record, startAt, loadEndMs)]
   const { windows, disturbances: placed } = windowsOf(faults, seen, usualMs, loadEndMs)
   const recoveries = recoveriesIn(stage, figuredAgents(record), commands)
   const slow = (recoveries ?? []).flatMap((one) => slowLoadOf(one, stage))
   const disturbances = [...placed, ...slow].sort((a, b) => a.fromMs - b.fromMs)
+
   const timed: StageSummary = {
     ...stage,
     ...viewsOf(placed, stage),
@@ -73,10 +63,10 @@ export function withTimeline(
         lost.flatMap(([, open]) => open),
       )),
   }
+
   const outlasting = commands.filter(({ endMs }) => endMs > loadEndMs).map(({ name }) => name)
-  const { first, last } = sentencesOf(timed, agents, outlasting)
-  const diagnostics = [...first, ...stage.diagnostics, ...last]
-  return { ...timed, diagnostics, notes: diagnostics.map(withAdvice), metrics: metricsOf(timed) }
+  const causes = [...interruptionCauses(timed, agents), ...stage.causes, ...faultCauses(timed, outlasting)]
+  return { ...timed, causes, metrics: metricsOf(timed) }
 }
 
 /** `open`: the disturbances in which processes were lost. */

@@ -32,10 +32,9 @@ export const checkpointResult = {
     .exactOptional(),
 }
 
-export const checkpointDiagnostics = {
+export const checkpointCauses = {
   READ_OWN_PARTS: {
-    severity: 'warning',
-    isLimit: true,
+    severity: 'limit',
     text: 'No other agent shares this storage, so the writer read its own parts',
   },
 } as const

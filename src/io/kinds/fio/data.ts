@@ -32,11 +32,10 @@ export const fioResult = {
     .exactOptional(),
 }
 
-export const fioDiagnostics = {
+export const fioCauses = {
   FIO_THREAD_BUSY: {
-    severity: 'warning',
-    isLimit: true,
-    toldBy: 'client_had_room',
+    severity: 'limit',
+    explainedBy: ['client_had_room'],
     text: 'fio was the limit, not the storage: a thread was busy for {percent} % of the time, and latencies include waiting for it',
   },
   FIO_PERCENTILES_END: {

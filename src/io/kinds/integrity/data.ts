@@ -234,15 +234,19 @@ export const integrityResult = {
   audit: z.array(auditedSchema).exactOptional(),
 }
 
-export const integrityDiagnostics = {
+export const integrityCauses = {
   WRITING_STOPPED: {
     severity: 'warning',
     effect: 'degraded',
+    checks: ['complete'],
+    result: 'broken',
     text: 'Writing stopped early, because {count} objects had failed writes or read wrong. All acknowledged writes are audited',
   },
   ENDPOINT_SILENT: {
     severity: 'warning',
     effect: 'degraded',
+    checks: ['complete'],
+    result: 'broken',
     text: 'No operation of the load succeeded through {uri}, so the test ran without this endpoint',
     advice: 'Make sure that it works before the stage begins',
   },
@@ -255,10 +259,12 @@ export const integrityDiagnostics = {
   // The stage tests data and not speed, so this doesn't lower the verdict.
   INTEGRITY_RATE_MISSED: {
     severity: 'warning',
-    breaks: ['rate_reached'],
+    checks: ['rate_reached'],
+    result: 'broken',
     direction: 'none',
     verdict: 'passed',
     tells: 'slow',
+    explainedBy: ['PAUSED', 'OUTAGE'],
     text: 'Only {reached} of {planned} ops/s were reached. The latencies include the wait for a free lane',
     advice: 'Raise concurrency, or lower io_rate',
   },
@@ -270,12 +276,15 @@ export const integrityDiagnostics = {
   NO_ROOM_FOR_WRITER: {
     severity: 'warning',
     effect: 'degraded',
+    checks: ['complete'],
+    result: 'broken',
     text: "After its restart, this agent wrote nothing: its region of the device has no room beside its former process's objects",
     advice: 'Use more of the device, or lower objects',
   },
   READS_CACHED: {
     severity: 'warning',
-    doubts: ['no_loss', 'no_corruption'],
+    checks: ['no_loss', 'no_corruption'],
+    result: 'unchecked',
     verdict: 'doubtful',
     text: '{uri} has no direct I/O, so reads may have come from the page cache and hidden a loss',
   },

@@ -26,10 +26,12 @@ export const kvCacheResult = {
     .exactOptional(),
 }
 
-export const kvCacheDiagnostics = {
+export const kvCacheCauses = {
   TRACE_ENDS_EARLY: {
     severity: 'warning',
     effect: 'degraded',
+    checks: ['complete'],
+    result: 'broken',
     text: 'The trace ends early: only {count:request} can be repeated',
   },
   TRACE_UNIT_UNSURE: {

@@ -7,7 +7,7 @@ import {
   describeDiagnostic,
   diagnosedWith,
   diagnostic,
-  IO_DIAGNOSTICS,
+  IO_CAUSES,
   isLimit,
 } from './diagnostics.ts'
 import { LIMITS_MAX, NOTE_CHARS_MAX, WARNINGS_MAX } from './result-schema.ts'
@@ -23,7 +23,7 @@ export function diagnosticsToSend(result: Diagnosed): readonly Diagnostic[] {
 /** Reports of releases up to 0.2.0 have sentences. Those of format 3 have codes too, except for sentences that were shortened. */
 export function receivedDiagnostics({ diagnostics, warnings, limits }: Required<Diagnosed>): Diagnosed {
   const sentences = warnings.length + limits.length
-  const known = diagnostics.filter(({ code }) => Object.hasOwn(IO_DIAGNOSTICS, code))
+  const known = diagnostics.filter(({ code }) => Object.hasOwn(IO_CAUSES, code))
   // Counting is enough to see that no code is missing, and still works after a sentence was reworded.
   const isCoded = sentences === 0 || sentences === known.length
   return diagnosedWith(fitted(isCoded ? diagnostics : ofSentences({ diagnostics: known, warnings, limits })))

@@ -1,50 +1,21 @@
-/**
- * What a reader of results must know, as a code and values. The sentence and the advice are made from these, so no code has to
- * read English. This file has the codes that the engine reports; src/cli/model/diagnostics.ts adds those about several agents.
- */
+/** The causes that one agent can notice by itself. Their rows are a part of the table in src/cli/model/causes. Pure. */
 
-import { KIND_DIAGNOSTICS } from '../../kinds/data.ts'
+import { KIND_CAUSES } from '../../kinds/data.ts'
+import { type CauseRow, type CauseRows, type CauseValues, fillIn, type ValuesOf } from './cause-row.ts'
 
-/**
- * How a figure may differ from what the storage can do. `better`: a cache answered, for example. `worse`: the client was busy.
- * `none`: there is no evidence of a difference, as when counters are missing.
- */
-export type Direction = 'better' | 'worse' | 'either' | 'none'
-
-export interface DiagnosticRule {
-  readonly severity: 'error' | 'warning' | 'note'
-  /** `{name}` stands for a value, `{name:}` for "1,000", and `{name:lane}` for "1 lane" or "3 lanes". */
-  readonly text: string
-  readonly advice?: string
-  /** The `outcome` of its iteration. `degraded`: operations failed or work is missing. */
-  readonly effect?: 'degraded' | 'failed'
-  /** The checks that it is evidence against. Default for a row with an `effect` and without `doubts`: `complete`. */
-  readonly breaks?: readonly string[]
-  /** The checks that it leaves unchecked. */
-  readonly doubts?: readonly string[]
-  /** Its weight in the verdict, as a cause of those checks. Default: what the table of checks says. */
-  readonly verdict?: 'passed' | 'doubtful' | 'unfinished' | 'failed'
-  /** What it means for an acceptance record. Default: `either`. A row that leaves the verdict `passed` must say it. */
-  readonly direction?: Direction
-  /** Something other than the storage limited the speed. */
-  readonly isLimit?: true
-  /** This check decides whether it matters, and then says it in its own words. */
-  readonly toldBy?: string
-  /** The kind of disturbance that it is about. It is a result, and no problem, if a fault that the user asked for explains that. */
-  readonly tells?: 'pause' | 'errors' | 'slow' | 'absence'
-}
-
-const missing = { severity: 'warning', effect: 'degraded' } as const
-const belowRate = { ...missing, breaks: ['rate_reached'], tells: 'slow' } as const
-const leftOver = { ...missing, breaks: ['cleaned_up'] } as const
-const limit = { severity: 'warning', isLimit: true } as const
-const ofClient = { ...limit, toldBy: 'client_had_room' } as const
+const missing = { severity: 'warning', effect: 'degraded', checks: ['complete'], result: 'broken' } as const
+const afterPause = { explainedBy: ['PAUSED', 'OUTAGE'] } as const
+const belowRate = { ...missing, ...afterPause, checks: ['rate_reached'], result: 'broken', tells: 'slow' } as const
+const leftOver = { ...missing, checks: ['cleaned_up'], result: 'broken' } as const
+const limit = { severity: 'limit' } as const
+const ofClient = { ...limit, explainedBy: ['client_had_room'] } as const
 const MORE_LANES = 'Raise concurrency. If the latencies stay as high, the storage is at its limit'
 
-export const IO_DIAGNOSTICS = {
+export const IO_CAUSES = {
   STALLED: {
     ...missing,
-    breaks: ['client_had_room'],
+    checks: ['client_had_room'],
+    result: 'broken',
     // The storage could rest meanwhile.
     direction: 'either',
     text: 'This agent was stalled for {seconds} s (suspended or starved of CPU)',
@@ -52,10 +23,13 @@ export const IO_DIAGNOSTICS = {
   RATE_NOT_REACHED: { ...belowRate, text: 'Only {reached} of {planned} ops/s were reached' },
   RATE_LAGGED: {
     ...belowRate,
+    merge: { worstBy: 'lagMs' },
     text: 'Only {reached} of {planned} ops/s were reached. Operations started up to {lagMs} ms late',
     advice: MORE_LANES,
   },
   WAITED_FOR_LANES: {
+    ...afterPause,
+    merge: { worstBy: 'ms' },
     severity: 'warning',
     tells: 'slow',
     text: '{percent} % of the operations waited for a free lane, {ms} ms on average, because concurrency allowed no more at once. The latencies include this',
@@ -63,7 +37,8 @@ export const IO_DIAGNOSTICS = {
   },
   ERROR_SHARE_EXCEEDED: {
     ...missing,
-    breaks: ['no_errors'],
+    checks: ['no_errors'],
+    result: 'broken',
     verdict: 'failed',
     tells: 'errors',
     text: 'More than {percent} % of the operations failed. max_error_share allows that only within the window of a fault',
@@ -104,7 +79,8 @@ export const IO_DIAGNOSTICS = {
   OP_LOG_INCOMPLETE: { ...missing, text: 'The operation log {file} is incomplete: {reason}' },
   CACHE_NOT_DROPPED: {
     ...missing,
-    doubts: ['reached_storage'],
+    checks: ['reached_storage'],
+    result: 'unchecked',
     direction: 'better',
     verdict: 'doubtful',
     text: 'Cached files were not dropped, so reads may come from memory: {reason}',
@@ -113,7 +89,8 @@ export const IO_DIAGNOSTICS = {
   OBJECTS_LEFT: { ...leftOver, text: 'After the cleanup, {folder} still lists {count} of its objects: {examples}' },
   CLEANUP_UNCHECKED: {
     severity: 'warning',
-    doubts: ['cleaned_up'],
+    checks: ['cleaned_up'],
+    result: 'unchecked',
     verdict: 'doubtful',
     text: 'Objects may be left, because the listing after the cleanup failed: {reason}',
   },
@@ -123,12 +100,20 @@ export const IO_DIAGNOSTICS = {
 
   PAUSE_UNSURE: {
     severity: 'warning',
-    doubts: ['no_pause'],
+    checks: ['no_pause'],
+    result: 'unchecked',
     tells: 'slow',
     text: 'No operation of one kind succeeded for {seconds} s, but this agent or its usual operations were too slow to tell whether the storage paused',
     advice: 'Repeat the test with less load on the host',
   },
-  SLOW_OPERATIONS: { severity: 'warning', breaks: ['no_pause'], tells: 'pause', text: '{operations}' },
+  SLOW_OPERATIONS: {
+    ...afterPause,
+    severity: 'warning',
+    checks: ['no_pause'],
+    result: 'broken',
+    tells: 'pause',
+    text: '{operations}',
+  },
   RETRIED: {
     severity: 'warning',
     tells: 'slow',
@@ -160,6 +145,7 @@ export const IO_DIAGNOSTICS = {
     advice: 'Add --allow for the place that they point to',
   },
   CACHE_UNKNOWN: {
+    explainedBy: ['HIDDEN_BY_FUSE'],
     severity: 'note',
     text: 'The page cache was dropped, but the program behind this mount ({fileSystem}) may have a cache of its own',
   },
@@ -210,7 +196,8 @@ export const IO_DIAGNOSTICS = {
   },
   NO_MORE_THREADS: {
     ...limit,
-    doubts: ['client_had_room'],
+    checks: ['client_had_room'],
+    result: 'unchecked',
     direction: 'worse',
     verdict: 'doubtful',
     text: 'The agent could start no more threads, so {count:operation} held up other lanes, whose latencies include this',
@@ -223,6 +210,7 @@ export const IO_DIAGNOSTICS = {
   CPU_SATURATED: { ...ofClient, text: 'Client CPU was saturated; the storage may be faster than these results' },
   CPU_SATURATED_BY_CACHE: {
     ...limit,
+    explainedBy: ['client_had_room', 'READ_FROM_MEMORY'],
     text: 'Client CPU was saturated: mostly the page cache was measured, not the storage',
   },
   CPU_THROTTLED: {
@@ -231,6 +219,7 @@ export const IO_DIAGNOSTICS = {
   },
   DIRECT_FROM_CACHE: {
     ...limit,
+    explainedBy: ['COMPRESSED_CACHED'],
     text: 'The device delivered only {percent} % of the data read: btrfs serves compressed files from the page cache, even with direct://',
     advice: 'Use files that are not compressed, or more data than the host has memory',
   },
@@ -241,6 +230,8 @@ export const IO_DIAGNOSTICS = {
   },
   FITS_IN_MEMORY: {
     ...limit,
+    shown: 'for_run',
+    explainedBy: ['READ_FROM_MEMORY'],
     text: 'The data to read ({size}) fits into the memory of the host ({memory}), so it may not come from the storage',
     advice: 'Use direct:// instead of file://, cache: drop, or more data',
   },
@@ -250,67 +241,39 @@ export const IO_DIAGNOSTICS = {
   },
   OBJECTS_STAY: {
     ...limit,
+    shown: 'for_run',
     text: '{count} objects stay in {folder}, because this run did not create them: {examples}',
   },
 
   // Sentences without a code: those of formats 1 and 2, and those that a program puts into a result.
   OTHER_PROBLEM: { ...missing, text: '{text}' },
-  OTHER_LIMIT: { ...limit, text: '{text}' },
+  OTHER_LIMIT: { ...limit, shown: 'for_run', text: '{text}' },
 
-  ...KIND_DIAGNOSTICS,
-} as const satisfies Readonly<Record<string, DiagnosticRule>>
+  ...KIND_CAUSES,
+} as const satisfies CauseRows
 
-export type DiagnosticValues = Readonly<Record<string, string | number>>
-
+/** A cause as one agent reports it, in `StageResult.diagnostics`. */
 export interface Diagnostic {
   readonly code: string
-  readonly values: DiagnosticValues
+  readonly values: CauseValues
 }
 
-type NamesIn<Text> = Text extends `${string}{${infer Name}}${infer Rest}`
-  ? (Name extends `${infer Counted}:${string}` ? Counted : Name) | NamesIn<Rest>
-  : never
+type IoCode = keyof typeof IO_CAUSES
 
-/** The values that the sentence of a rule needs. The compiler refuses a diagnostic that lacks one. */
-export type ValuesOf<Rule extends DiagnosticRule> = Readonly<Record<NamesIn<Rule['text']>, string | number>>
-
-type IoCode = keyof typeof IO_DIAGNOSTICS
-
-export function diagnostic<Code extends IoCode>(
-  code: Code,
-  values: ValuesOf<(typeof IO_DIAGNOSTICS)[Code]>,
-): Diagnostic {
+export function diagnostic<Code extends IoCode>(code: Code, values: ValuesOf<(typeof IO_CAUSES)[Code]>): Diagnostic {
   return { code, values }
 }
 
-/** The texts and numbers among values that were read. A later release may have added values of other types. */
-export function knownValues(read: Readonly<Record<string, unknown>>): Record<string, string | number> {
-  const entries = Object.entries(read).flatMap(([name, value]) =>
-    typeof value === 'string' || typeof value === 'number' ? [[name, value] as const] : [],
-  )
-  return Object.fromEntries(entries)
-}
-
-/** Puts values into the text or the advice of a rule. */
-export function fillIn(template: string, values: DiagnosticValues): string {
-  return template.replace(/\{(\w+)(?::([\w ]*))?\}/g, (_, name: string, noun: string | undefined) => {
-    const value = values[name] ?? ''
-    if (noun === undefined) return String(value)
-    const count = value.toLocaleString('en-US')
-    return noun === '' ? count : `${count} ${noun}${value === 1 ? '' : 's'}`
-  })
-}
-
-const RULES: Readonly<Record<string, DiagnosticRule>> = IO_DIAGNOSTICS
+const ROWS: Readonly<Record<string, CauseRow & { readonly text: string }>> = IO_CAUSES
 
 /** The sentence with its advice. */
 export function describeDiagnostic({ code, values }: Diagnostic): string {
-  const { text = code, advice } = RULES[code] ?? {}
+  const { text = code, advice } = ROWS[code] ?? {}
   return fillIn(advice === undefined ? text : `${text}. ${advice}`, values)
 }
 
 export function isLimit({ code }: Diagnostic): boolean {
-  return RULES[code]?.isLimit === true
+  return ROWS[code]?.severity === 'limit'
 }
 
 export interface Diagnosed {

@@ -1,9 +1,8 @@
 /** Rates of agents may only be added if their loads overlapped. */
 
 import { expect, it } from 'vitest'
-import type { StageSummary } from '../../../../src/cli/model/mod.ts'
-import { inStep, startsApart } from '../../../../src/cli/results/checks/in-step.ts'
-import type { Checked } from '../../../../src/cli/results/checks/iteration.ts'
+import { describeCause, resultOf, type StageSummary } from '../../../../src/cli/model/mod.ts'
+import { overlapIn } from '../../../../src/cli/results/figures/overlap.ts'
 import { startSpread } from '../../../../src/cli/results/figures/start-spread.ts'
 
 type Agent = Partial<StageSummary['agents'][number]>
@@ -24,7 +23,10 @@ function stageOf(...own: readonly Agent[]): StageSummary {
   return { agents, counted: agents.map(({ name }) => name), partial: [], startSpreadMs } as unknown as StageSummary
 }
 
-const claimsOf = (result: StageSummary) => inStep({ result, isMeasured: true, problems: [] } as unknown as Checked)
+function resultIn(stage: StageSummary) {
+  const cause = overlapIn(stage)
+  return cause === null ? undefined : resultOf(cause)
+}
 
 /** A fio job whose sections of 3 s began at these times. */
 const sections = (...starts: number[]): Agent => ({
@@ -69,16 +71,16 @@ it.each<[string, string | undefined, ...Agent[]]>([
   ['a late agent without work', undefined, {}, { startedAt: 3400, ops: [] }],
 ])('%s: %s', (_, result, ...agents) => {
   const stage = stageOf(...agents)
-  expect(claimsOf(stage).map((claim) => claim.result)).toEqual(result === undefined ? [] : [result])
-  expect(startsApart(stage).map(({ code }) => code)).toEqual(result === 'broken' ? ['STARTS_APART'] : [])
+  expect(resultIn(stage)).toBe(result)
+  expect(overlapIn(stage)?.code === 'STARTS_APART').toBe(result === 'broken')
 })
 
 it('the warning says how far apart the agents started', () => {
-  const [warning] = startsApart(stageOf({}, { startedAt: 3400 }))
-  expect(warning?.text).toContain('started up to 3.4 s apart in a stage of 3 s')
+  const cause = overlapIn(stageOf({}, { startedAt: 3400 }))
+  expect(cause && describeCause(cause)).toContain('started up to 3.4 s apart in a stage of 3 s')
 })
 
 it('a summary without the clock offsets is unchecked', () => {
-  expect(claimsOf({ ...stageOf({}, { startedAt: 60_000 }), startSpreadMs: 2 })).toMatchObject([{ result: 'unchecked' }])
-  expect(claimsOf({ ...stageOf({}, {}), startSpreadMs: 900 })).toMatchObject([{ result: 'unchecked' }])
+  expect(resultIn({ ...stageOf({}, { startedAt: 60_000 }), startSpreadMs: 2 })).toBe('unchecked')
+  expect(resultIn({ ...stageOf({}, {}), startSpreadMs: 900 })).toBe('unchecked')
 })

@@ -2,8 +2,9 @@
 
 import { describe, expect, it } from 'vitest'
 import type { StageSummary } from '../../../../src/cli/model/mod.ts'
+import { sentenceOf } from '../../../../src/cli/model/mod.ts'
 import { fullLinksIn } from '../../../../src/cli/results/checks/hosts/full-links.ts'
-import { endpointDiagnostics } from '../../../../src/cli/results/checks/hosts/slow-endpoints.ts'
+import { endpointCauses } from '../../../../src/cli/results/checks/hosts/slow-endpoints.ts'
 import { type Sampled, whileAllWorked } from '../../../../src/cli/results/figures/all-working.ts'
 import { spreadsEvenly } from '../../../../src/io/lanes/lane-plan.ts'
 
@@ -23,7 +24,7 @@ describe('an endpoint', () => {
   const seeing = (...endpoints: object[]) => ({ endpoints, hasEndpointsAlike: true })
   const withThird = (ms: number, more: object = {}) => seeing(way('gw1', 5), way('gw2', 6), way('gw3', ms, more))
   const told = (agents: readonly object[], classes?: string[]) =>
-    endpointDiagnostics(stageOf(agents, classes)).map(({ text }) => text)
+    endpointCauses(stageOf(agents, classes)).map((cause) => sentenceOf(cause).text)
   const dead = { ops: 0, bytes: 0, errors: 6 }
 
   it('is named if it is much slower for most agents', () => {
@@ -80,7 +81,7 @@ describe('a link', () => {
     ops: [{ op: 'get', bytes }],
     network: { interface: 'eth1', id: 'one', speedMbps: 1000, receivedBytes: 1.22e9, sentBytes: 1e6, ...network },
   })
-  const told = (...agents: object[]) => fullLinksIn(stageOf(agents)).map(({ text }) => text)
+  const told = (...agents: object[]) => fullLinksIn(stageOf(agents)).map((cause) => sentenceOf(cause).text)
 
   it('is named if the load fills it, once for the agents that share it', () => {
     expect(told(reading(1e8, { id: 'other', receivedBytes: 1e8 }), reading(1.175e9))).toEqual([

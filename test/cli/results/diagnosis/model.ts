@@ -128,7 +128,7 @@ export function diagnose(world: World, seed: number): Bottleneck[] {
     })
     rates.set(sequence, new Map(agents.map(({ name, ops }) => [name, sum(ops, (one) => one.opsPerSecond)])))
     const skipped = agents.length === 0 ? 'left out' : ''
-    return { sequence, name: iteration, skipped, outcome: 'complete', excluded, diagnostics: [], agents }
+    return { sequence, name: iteration, skipped, outcome: 'complete', excluded, causes: [], agents }
   })
   const machines = names.map((name) => ({ name, host: world.isOneMachine ? 'laptop' : name }))
   return bottlenecksOf({ outline, stages, machines } as never).bottlenecks ?? []

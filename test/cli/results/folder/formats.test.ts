@@ -24,7 +24,7 @@ import {
   renderTable,
   reportOf,
 } from '../../../../src/cli/mod.ts'
-import { conclude } from '../../../../src/cli/results/verdict/answers.ts'
+import { conclude } from '../../../../src/cli/results/verdict/conclude.ts'
 import { readSecret } from '../../../../src/cli/session/mesh-options.ts'
 import { sameInOtherWords } from '../../reworded.ts'
 

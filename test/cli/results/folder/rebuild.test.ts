@@ -8,7 +8,7 @@ import type { StageReport } from '../../../../src/barrier/mod.ts'
 import { rebuildReport } from '../../../../src/cli/commands/report.ts'
 import { openResults, PlanRecord } from '../../../../src/cli/mod.ts'
 import { readSummary, rebuildResults, writeWhole } from '../../../../src/cli/results/mod.ts'
-import { summaryOf } from '../../../../src/cli/results/verdict/summary.ts'
+import { summaryOf } from '../../../../src/cli/results/verdict/run-summary.ts'
 import { madeUpRun, STARTED_AT } from '../../samples.ts'
 
 const latencies = Array.from({ length: 200 }, (_, at) => 1000 + at * 777)

@@ -1,6 +1,6 @@
 /**
  * The summaries of the sample folders are byte for byte those of release fee0bd6, in the same order of keys, except
- * for the checks, the timeline, the classes and single texts of errors, and the lists of slow agents that they get, and two wordings.
+ * for the checks, the causes, the timeline, the classes and single texts of errors, and the lists of slow agents that they get, and two wordings.
  * The digests (SHA-256) were made with that release. To see a difference,
  * rebuild a sample in a checkout of each version, and compare the two files.
  */
@@ -18,8 +18,8 @@ const samples = fileURLToPath(new URL('../../formats/', import.meta.url))
 
 const ADDED = /,\s*"(slow|classes)": ?\[[^\]]*\]|,\s*"(onlyOn|error[123])": ?"[^"]*"/g
 const withoutTimeline = (key: string, value: unknown) =>
-  key === 'disturbances' || key === 'windows' ? undefined : value
-const TIMELINE = /,\n( +)"(disturbances|windows)": (\[\]|\[\n.*?\n\1\])/gs
+  ['disturbances', 'windows', 'causes'].includes(key) ? undefined : value
+const TIMELINE = /,\n( +)"(disturbances|windows|causes)": (\[\]|\[\n.*?\n\1\])/gs
 
 /** Formats 1 and 2 have no descriptions, so they get today's. The release said "get 100%", and sizes in bytes. */
 function inReleasedWords(description: string): string {

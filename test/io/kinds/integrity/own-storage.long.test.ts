@@ -1,7 +1,8 @@
 /** Seeded histories on storage that isn't shared, and with writers that come back. PACELINE_TEST_SEEDS sets how many of each are played. */
 
 import { describe, expect, it } from 'vitest'
-import { auditDiagnostics } from '../../../../src/cli/kinds/integrity/findings.ts'
+import { auditFindings } from '../../../../src/cli/kinds/integrity/findings.ts'
+import { rowOf } from '../../../../src/cli/model/mod.ts'
 import { DURATION_MS, play, type Scenario } from './world.ts'
 
 const seeds = Array.from({ length: Number(process.env.PACELINE_TEST_SEEDS ?? 2) }, (_, seed) => seed + 1)
@@ -22,7 +23,7 @@ describe.each<[string, Partial<Scenario>, string[] | undefined]>([
     for await (const { integrity } of played({ ...storage, isUnreliable: true, dies, returns: true })) {
       expect(integrity).toMatchObject({ ...NO_ALARM, unfinished: dies ? [{ writer: 'a', hasReturned: true }] : [] })
       expect(integrity.ownStorage).toEqual(own)
-      expect(auditDiagnostics(integrity).filter(({ severity }) => severity !== 'note')).toEqual([])
+      expect(auditFindings(integrity).filter(({ code }) => rowOf(code)?.severity !== 'note')).toEqual([])
     }
   })
 

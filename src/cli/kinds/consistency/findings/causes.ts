@@ -1,6 +1,6 @@
 /** The rows of consistency stages in the table of causes. */
 
-import { claimerOf, rowsAbout } from '../../../model/findings.ts'
+import { causeMakerOf, rowsAbout } from '../../../model/findings.ts'
 import { describeBroken, describeHeld, whyUnchecked } from './sentences.ts'
 
 /** `promise` stands for the check of each promise. */
@@ -14,6 +14,13 @@ const untested = {
 } as const
 
 export const causes = {
+  ONE_MOUNT: {
+    severity: 'warning',
+    shown: 'as_answer',
+    text: 'All agents shared one mount of one host, so these results prove little about several hosts',
+    advice: 'Use several hosts, or two mounts: paceline check A B',
+  },
+
   PROMISE_HELD: { ...held, when: 'It had enough rounds of each kind, and none broke it', text: describeHeld },
   PROMISE_BROKEN: { ...broken, when: 'Some rounds broke it', text: describeBroken },
   PROMISE_UNCHECKED: { ...open, when: "It isn't offered, or a race had no rival" },
@@ -29,7 +36,7 @@ export const causes = {
   ALL_PROMISES_UNCHECKED: { ...open, verdict: 'failed', when: 'No promise of the stage could be checked' },
   STORAGE_NOT_SHARED: { ...open, verdict: 'failed', when: "The agents don't seem to share one storage" },
   PROMISE_STOPPED: { ...open, verdict: 'unfinished', when: 'The stage was aborted before it was checked' },
-  NO_PROMISE_TESTED: { doubts: ['complete'], text: 'No promise was tested in {iteration}' },
+  NO_PROMISE_TESTED: { checks: ['complete'], result: 'unchecked', text: 'No promise was tested in {iteration}' },
 } as const
 
-export const claim = claimerOf(causes)
+export const causeOf = causeMakerOf<typeof causes>()

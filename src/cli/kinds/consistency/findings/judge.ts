@@ -6,9 +6,9 @@
  */
 
 import { countedRounds, ROUNDS_NEEDED } from '../../../../io/mod.ts'
-import type { Claim, StageFacts, StageWith } from '../../../model/findings.ts'
+import type { Cause, StageFacts, StageWith } from '../../../model/findings.ts'
 import { knownLimitOf, type MountFacts } from '../known-limits.ts'
-import { claim } from './causes.ts'
+import { causeOf } from './causes.ts'
 import type { Consistency, Own, Tested } from './fields.ts'
 import { joinRuns, runsOnOneStorage } from './join.ts'
 import type { Breach, Counts, Shortfall } from './sentences.ts'
@@ -29,7 +29,7 @@ interface AllRuns extends Circumstances, Pick<Consistency, 'ways' | 'isOnFiles'>
   readonly mounts: readonly MountFacts[]
 }
 
-export function judgePromises(iterations: readonly StageWith<Own>[], { type, isCutShort }: StageFacts): Claim[] {
+export function judgePromises(iterations: readonly StageWith<Own>[], { type, isCutShort }: StageFacts): Cause[] {
   const runs = runsOnOneStorage(iterations)
   const ways = Math.min(...runs.map((run) => run.ways))
   const isOnFiles = runs.some((run) => run.isOnFiles)
@@ -68,7 +68,7 @@ function shortfallOf({ kinds = [] }: Tested, ways: number): Shortfall | undefine
     .find(({ counted, needed }) => counted < needed)
 }
 
-function judgeBroken({ name, broken, rounds, visible, examples }: Tested, { mounts }: AllRuns): Claim {
+function judgeBroken({ name, broken, rounds, visible, examples }: Tested, { mounts }: AllRuns): Cause {
   const { longestMs = 0, never = 0 } = visible ?? {}
   const [first] = examples
   const { uri, at, requestId } = first?.calls.at(-1) ?? {}
@@ -78,10 +78,10 @@ function judgeBroken({ name, broken, rounds, visible, examples }: Tested, { moun
 
   const figure =
     longestMs === 0 ? { value: broken, unit: 'count' as const } : { value: longestMs / 1000, unit: 's' as const }
-  return claim('PROMISE_BROKEN', values, { name, ...figure, ...(never > 0 && { isLowerBound: true }) })
+  return causeOf('PROMISE_BROKEN', values, { check: name, ...figure, ...(never > 0 && { isLowerBound: true }) })
 }
 
-function judgeUnbroken(promise: Tested, all: AllRuns): Claim {
+function judgeUnbroken(promise: Tested, all: AllRuns): Cause {
   const { name, contested } = promise
   const counts = countsOf(promise, all.isOnFiles)
   const shortfall = shortfallOf(promise, all.ways)
@@ -90,21 +90,25 @@ function judgeUnbroken(promise: Tested, all: AllRuns): Claim {
   const mayMissCache = promise.kinds === undefined ? promise.across < FORMER_ROUNDS_FOR_MISSES : shortfall !== undefined
   const known = knownLimitOf(name, all.mounts, mayMissCache)
   if (known.knownLimit !== undefined) {
-    return claim(all.areNamed ? 'NAMED_PROMISE_UNCHECKED' : 'PROMISE_NOT_MADE', { ...counts, ...known }, { name })
+    return causeOf(
+      all.areNamed ? 'NAMED_PROMISE_UNCHECKED' : 'PROMISE_NOT_MADE',
+      { ...counts, ...known },
+      { check: name },
+    )
   }
 
-  if (shortfall === undefined) return claim('PROMISE_HELD', counts, { name, value: contested, unit: 'count' })
-  return claim(codeIfUnchecked(promise, all), { ...counts, ...shortfall }, { name })
+  if (shortfall === undefined) return causeOf('PROMISE_HELD', counts, { check: name, value: contested, unit: 'count' })
+  return causeOf(codeIfUnchecked(promise, all), { ...counts, ...shortfall }, { check: name })
 }
 
 /** What one run leaves unchecked, whatever the other runs have shown. */
 function gapsOfRun(
   { consistency: run, name: iteration, outcome, windows = [] }: StageWith<Own>,
   type: string,
-): Claim[] {
+): Cause[] {
   if (run === undefined || run.promises.length === 0) {
     const isSilent = type === 'consistency' && outcome === 'complete'
-    return isSilent ? [claim('NO_PROMISE_TESTED', { iteration })] : []
+    return isSilent ? [causeOf('NO_PROMISE_TESTED', { iteration })] : []
   }
 
   const isAborted = outcome === 'aborted'
@@ -112,18 +116,18 @@ function gapsOfRun(
 
   return run.promises.flatMap((promise) => {
     const { name } = promise
-    const where = { name, iterations: [iteration] }
+    const where = { check: name, iterations: [iteration] }
 
-    if (run.apart !== undefined) return claim(isAborted ? 'PROMISE_STOPPED' : 'STORAGE_NOT_SHARED', run.apart, where)
+    if (run.apart !== undefined) return causeOf(isAborted ? 'PROMISE_STOPPED' : 'STORAGE_NOT_SHARED', run.apart, where)
     if (promise.broken > 0) return []
     if (!wasTried(promise, run.ways))
-      return claim(codeIfUnchecked(promise, circumstances), countsOf(promise, run.isOnFiles), where)
+      return causeOf(codeIfUnchecked(promise, circumstances), countsOf(promise, run.isOnFiles), where)
 
     // Rounds before a fault say nothing about the storage after it.
     const latestMs = promise.latestMs?.[run.ways === 1 ? 'contested' : 'across'] ?? Number.MAX_VALUE
     const fault = windows.findLast(({ untilMs }) => untilMs === null || untilMs >= latestMs)?.name
     if (fault === undefined) return []
-    return claim(
+    return causeOf(
       run.areNamed && !isAborted ? 'NAMED_PROMISE_NOT_RETESTED' : 'PROMISE_NOT_RETESTED',
       { name, fault },
       where,

@@ -1,7 +1,7 @@
 /** Finds the links that the load of a stage has filled. Pure. */
 
 import { transferOf } from '../../../../io/mod.ts'
-import { diagnose, type StageDiagnostic, type StageSummary } from '../../../model/mod.ts'
+import { type Cause, causeOf, type StageSummary } from '../../../model/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
 
 /** Shares of a link's speed. Its counters lack some framing, and a virtual link that carries more than its speed has no such limit. */
@@ -16,7 +16,7 @@ const DIRECTIONS = [
   { load: 'writes', transfer: 'put', counter: 'sentBytes' },
 ] as const
 
-export function fullLinksIn({ agents, counted }: Pick<StageSummary, 'agents' | 'counted'>): StageDiagnostic[] {
+export function fullLinksIn({ agents, counted }: Pick<StageSummary, 'agents' | 'counted'>): Cause[] {
   const working = agents.filter(({ name }) => counted.includes(name))
   // Agents that share an interface have all counted the same bytes. The one that worked longest has seen most of them.
   return [...Map.groupBy(working, ({ network }) => network?.id).values()].flatMap((sharing) => {
@@ -34,7 +34,7 @@ export function fullLinksIn({ agents, counted }: Pick<StageSummary, 'agents' | '
       // Some reads may have come from a cache.
       const mib = Number((Math.min(own, carried) / 2 ** 20 / seconds).toPrecision(3))
       const names = sharing.map(({ name }) => name)
-      return diagnose('LINK_FULL', { interface: network.interface, gbps, mib, load }, names)
+      return causeOf('LINK_FULL', { interface: network.interface, gbps, mib, load }, { agents: names })
     })
   })
 }

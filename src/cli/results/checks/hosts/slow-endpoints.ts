@@ -1,6 +1,6 @@
 /** Finds endpoints, and addresses behind one name, that fail or are much slower than the others. Pure. */
 
-import { diagnose, type StageDiagnostic, type StageSummary } from '../../../model/mod.ts'
+import { type Cause, causeOf, type StageSummary } from '../../../model/mod.ts'
 import { isCompared } from '../../../shared/compared-agents.ts'
 import { medianOf, sum } from '../../../shared/numbers.ts'
 import { lateAmong, schedulerSlack } from './slow-agents.ts'
@@ -22,7 +22,7 @@ type Compared = Pick<StageSummary, 'seconds' | 'agents' | 'counted' | 'failures'
 /** An endpoint, or one kind of request to one address. */
 type Way = StageSummary['endpoints'][number] & { readonly name: string; readonly request?: string | undefined }
 
-export function endpointDiagnostics(stage: Compared): StageDiagnostic[] {
+export function endpointCauses(stage: Compared): Cause[] {
   const agents = stage.agents.filter((one) => isCompared(stage, one))
   const mayFail = stage.failures.some(({ classes }) => classes.some((one) => !OF_OBJECTS.includes(one)))
   const endpoints = ({ endpoints = [], hasEndpointsAlike }: Agent): Way[][] =>
@@ -38,11 +38,11 @@ export function endpointDiagnostics(stage: Compared): StageDiagnostic[] {
   return [
     ...failing.map(([endpoint, seen]) => {
       const percent = Math.round((100 * sum(seen, ({ errors }) => errors)) / sum(seen, ({ tried }) => tried))
-      return diagnose('ENDPOINT_FAILED', { endpoint, percent })
+      return causeOf('ENDPOINT_FAILED', { endpoint, percent })
     }),
     ...slow.flatMap(([endpoint, seen]) => {
       const { ms, usualMs } = seen.toSorted((a, b) => a.ms - b.ms)[Math.floor(seen.length / 2)] ?? { ms: 0, usualMs: 0 }
-      return diagnose('SLOW_ENDPOINT', { endpoint, ms, usualMs })
+      return causeOf('SLOW_ENDPOINT', { endpoint, ms, usualMs })
     }),
   ]
 }

@@ -1,14 +1,11 @@
 /**
- * The check `in_step`: the agents' loads overlapped, so their rates may be added. A total rate is the work of all agents in the
+ * Whether the agents' loads overlapped, so their rates may be added. A total rate is the work of all agents in the
  * time of the slowest. So agents may end at different times, but no load may reach far beyond that time. Pure.
  */
 
-import { type Claim, claim, claimsIn, diagnose, type StageDiagnostic, type StageSummary } from '../../model/mod.ts'
+import { type Cause, causeOf, type StageSummary } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
-import { startSpread } from '../figures/start-spread.ts'
-import { type Checked, claimsAbout } from './iteration.ts'
-
-const name = 'in_step'
+import { startSpread } from './start-spread.ts'
 
 /** Together, the loads may take this much longer than the longest one. */
 const EXCESS_SHARE_MAX = 0.1
@@ -29,41 +26,23 @@ interface Load {
   readonly isSuccessor?: boolean
 }
 
-interface Judged {
-  readonly claim: Claim
-  readonly warning?: StageDiagnostic
-}
-
-export function inStep(iteration: Checked): Claim[] {
-  if (!iteration.isMeasured) return []
-  const own = judge(iteration.result)
-  if (own?.claim.result === 'broken') return [own.claim]
-  return [...(own === null ? [] : [own.claim]), ...claimsAbout(name, iteration)]
-}
-
-/** The warning of a stage in which the check is broken. */
-export function startsApart(stage: Stage): StageDiagnostic[] {
-  const warning = judge(stage)?.warning
-  return warning === undefined ? [] : [warning]
-}
-
 /** Null if no rates are added. */
-function judge(stage: Stage): Judged | null {
+export function overlapIn(stage: Stage): Cause | null {
   const figured = stage.agents.filter((one) => stage.counted.includes(one.name) || stage.partial.includes(one.name))
   const working = figured.filter(({ ops }) => ops.some(({ count }) => count > 0))
   if (working.length < 2) return null
   // Summaries of early releases have no offsets, which then read as 0.
   const spreadMs = startSpread(figured.filter(({ late, lateByMs }) => !late && lateByMs === undefined))
-  if (Math.abs((spreadMs ?? 0) - (stage.startSpreadMs ?? 0)) > 1) return { claim: claim('OFFSETS_MISSING', {}) }
+  if (Math.abs((spreadMs ?? 0) - (stage.startSpreadMs ?? 0)) > 1) return causeOf('OFFSETS_MISSING', {})
   const timed = working.filter(({ isOffsetUnknown }) => isOffsetUnknown !== true)
   const all = [timed.map(wholeLoad), ...loadsByPart(timed)].flatMap((loads) =>
-    loads.length < 2 ? [] : judgeLoads(loads),
+    loads.length < 2 ? [] : overlapOf(loads),
   )
-  const broken = all.find(({ claim }) => claim.result === 'broken')
+  const broken = all.find(({ code }) => code === 'STARTS_APART')
   if (broken !== undefined) return broken
   const agents = working.filter((one) => !timed.includes(one)).map((one) => one.name)
-  if (agents.length > 0) return { claim: claim('CLOCK_NOT_COMPARED', {}, { agents }) }
-  return all.find(({ claim }) => claim.result === 'unchecked') ?? all[0] ?? null
+  if (agents.length > 0) return causeOf('CLOCK_NOT_COMPARED', {}, { agents })
+  return all.find(({ code }) => code === 'OVERLAP_UNSURE') ?? all[0] ?? null
 }
 
 function wholeLoad(agent: Agent): Load {
@@ -92,7 +71,7 @@ function loadsByPart(agents: readonly Agent[]): Load[][] {
   return [...Map.groupBy(all, ({ key }) => key).values()]
 }
 
-function judgeLoads(loads: readonly Load[]): Judged {
+function overlapOf(loads: readonly Load[]): Cause {
   const max = (timeOf: (load: Load) => number): number => Math.max(...loads.map(timeOf))
   const min = (timeOf: (load: Load) => number): number => Math.min(...loads.map(timeOf))
   const longest = max(({ ms }) => ms)
@@ -104,10 +83,9 @@ function judgeLoads(loads: readonly Load[]): Judged {
   if (leastExcess >= (longest < SHORT_MS ? SHORT_MS : allowed)) {
     const tenths = (ms: number): number => Number((ms / 1000).toFixed(1))
     const apart = tenths(max(({ earliest }) => earliest) - min(({ latest }) => latest))
-    const warning = diagnose('STARTS_APART', { apart, seconds: tenths(longest) })
-    return { claim: claimsIn([warning])[0] as Claim, warning }
+    return causeOf('STARTS_APART', { apart, seconds: tenths(longest) })
   }
   const withinMs = max(({ latest }) => latest) - min(({ earliest }) => earliest)
   const values = { count: loads.length, withinMs, longestMs: longest }
-  return { claim: claim(mostExcess < allowed ? 'LOADS_OVERLAPPED' : 'OVERLAP_UNSURE', values) }
+  return causeOf(mostExcess < allowed ? 'LOADS_OVERLAPPED' : 'OVERLAP_UNSURE', values)
 }

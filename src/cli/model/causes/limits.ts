@@ -1,12 +1,12 @@
 /** The rows of the table of causes for the keys of `expect` and for the limit of a load curve. Pure. */
 
-import { fillIn } from '../../io/mod.ts'
-import { formatCount, formatMicroseconds, formatShare, formatValue, listed, withoutZeros } from '../shared/format.ts'
-import type { AnswerPoint } from './answer-schema.ts'
-import { metricOf } from './metrics.ts'
-import type { MetricExpectation } from './outline.ts'
-import { tenths } from './pause-fields.ts'
-import { rowsAbout } from './rules.ts'
+import { type CauseValues, fillIn } from '../../../io/mod.ts'
+import { formatCount, formatMicroseconds, formatShare, formatValue, listed, withoutZeros } from '../../shared/format.ts'
+import type { AnswerPoint } from '../answer-schema.ts'
+import { metricOf } from '../metrics.ts'
+import type { MetricExpectation } from '../outline.ts'
+import { tenths } from '../pause-fields.ts'
+import { rowsAbout } from './cause.ts'
 
 /** Stands for every key of `expect`. */
 const expected = rowsAbout('expect')
@@ -84,11 +84,18 @@ const reached = (values: LimitValues): string =>
 
 const judged = {
   text: (values: LimitValues) => `${describeLimit(values)}: ${reached(values)}`,
-  line: (values: LimitValues) => `expected ${describeLimit(values)}, got ${reached(values)}`,
 }
 
 /** Formats 1 and 2 have the limit and the value only as texts. */
-const recorded = { text: '{limit}: {value}', line: 'expected {limit}, got {value}' } as const
+const recorded = { text: '{limit}: {value}' } as const
+
+/** "expected p99 below 10 ms, got 12 ms", from the values of a limit that is met or missed. */
+export function describeExpected(values: CauseValues): string {
+  // Formats 1 and 2 only have the two texts.
+  if (values.metric === undefined) return `expected ${values.limit}, got ${values.value}`
+
+  return `expected ${describeLimit(values as LimitValues)}, got ${reached(values as LimitValues)}`
+}
 
 /** `why`: why the value can't show that the limit is met. */
 function open(why: string) {
@@ -98,7 +105,7 @@ function open(why: string) {
     const all = { ...(values as Record<string, string | number>), missed: shown(missed, metric) }
     return `${describeLimit(values)}: ${known}${fillIn(why, all)}`
   }
-  return { ...expected.unchecked, when: why, text, line: (values: LimitValues) => `not checked: ${text(values)}` }
+  return { ...expected.unchecked, when: why, text }
 }
 
 type CurveValues = Where & { p99Us: number }

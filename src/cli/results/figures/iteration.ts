@@ -1,8 +1,9 @@
-/** Creates the content of summary.json: the results, the agents that they include, and what is missing. */
+/** The figures of one iteration: its results, the agents that they include, and what is missing. Pure. */
 
 import {
   addEndpoints,
   addFirstBytes,
+  type CauseRow,
   countsInTotals,
   type EndpointTotals,
   type OpStats,
@@ -11,31 +12,15 @@ import {
   summarizeTimes,
 } from '../../../io/mod.ts'
 import {
-  diagnose,
+  type Cause,
+  causeOf,
   type Figures,
   joinFindings,
-  type Rule,
-  type RunSummary,
   readingsOf,
-  ruleOf,
-  type StageDiagnostic,
+  rowOf,
   type StageSummary,
-  withAdvice,
 } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
-import { absencesOf, returnOf } from '../figures/absences.ts'
-import { whileAllWorked } from '../figures/all-working.ts'
-import { byOp, jobsIn, mergeIgnoringBucket, summaryOfOp } from '../figures/by-op.ts'
-import { actionsOf, withActions } from '../figures/command-results.ts'
-import { deviceShares, serverShares } from '../figures/device-shares.ts'
-import { failuresOf } from '../figures/failures.ts'
-import { mergedStats } from '../figures/merged.ts'
-import { diagnosticsOf } from '../figures/reported-causes.ts'
-import { stageSeconds } from '../figures/stage-time.ts'
-import { startSpread } from '../figures/start-spread.ts'
-import { storageOf } from '../figures/target-storage.ts'
-import { unseenIn } from '../figures/unseen.ts'
-import { wrongDataIn } from '../figures/wrong-data.ts'
 import { heardOfLost } from '../reports/format-5.ts'
 import { memo } from '../reports/memo.ts'
 import {
@@ -50,39 +35,18 @@ import {
 import { isWhole, knownSpanOf, processesOf, shiftOf } from '../reports/processes.ts'
 import { isKilled } from '../reports/stage-report.ts'
 import { sumOf } from '../reports/stage-result.ts'
-import { watchedBy, withTimeline } from '../timeline/timeline.ts'
-import type { ResultsEnd } from '../types.ts'
-import { conclude } from './answers.ts'
-
-export function summaryOf(record: PlanRecord, runId: string, { status, reason, unilateral }: ResultsEnd): RunSummary {
-  const { start } = record
-  const agents = start.members.map(({ name }) => name)
-  const iterations = record.outline.stages.flatMap((stage) => stage.iterations)
-  const outlines = new Map(iterations.map((one) => [one.sequence, one]))
-  const stages = record.stages.map((stage) => {
-    const planned = outlines.get(stage.sequence)
-    const submitted = record.actions.get(stage.sequence) ?? []
-    const summary = withActions(summaryOfStage(stage, record), planned?.actions ?? [], submitted, stage)
-    return withTimeline(summary, stage, planned, record.outline.targets ?? [])
-  })
-  return conclude({
-    format: record.format,
-    run: runId,
-    plan: start.plan.number,
-    hash: start.spec.hash,
-    status,
-    reason,
-    unilateral,
-    agents,
-    ...absencesOf(record.lines, record.stages, stages),
-    stages,
-    notReached: start.spec.stages.map(({ name }) => name).slice(record.stages.at(-1)?.sequence ?? 0),
-    leaders: leadersOf(record),
-    machines: machinesOf(record),
-    storage: storageOf(record),
-    outline: record.outline,
-  })
-}
+import { returnOf } from './absences.ts'
+import { whileAllWorked } from './all-working.ts'
+import { byOp, jobsIn, mergeIgnoringBucket, summaryOfOp } from './by-op.ts'
+import { actionsOf } from './command-results.ts'
+import { deviceShares, serverShares } from './device-shares.ts'
+import { failuresOf } from './failures.ts'
+import { mergedStats } from './merged.ts'
+import { reportedCauses } from './reported-causes.ts'
+import { stageSeconds } from './stage-time.ts'
+import { startSpread } from './start-spread.ts'
+import { unseenIn } from './unseen.ts'
+import { wrongDataIn } from './wrong-data.ts'
 
 function figuresByOp(stats: readonly OpStats[], seconds: number): Figures[] {
   return byOp(stats).map((one) => ({ op: one.op, ...summaryOfOp(one, seconds) }))
@@ -183,17 +147,20 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
       ...(!stage.isBeforeEditions && spansOf(agent)),
     })),
   }
-  const diagnostics = [
-    ...diagnosticsOf(stage, facts),
+
+  const causes = [
+    ...reportedCauses(stage, facts),
     ...wrongDataIn(stage, record),
     ...(facts.killed === undefined ? missedKills(stage) : []),
   ]
-  const effects = diagnostics.map(({ code }) => ruleOf(code)?.effect)
+  const effects = causes.map(({ code }) => rowOf(code)?.effect)
   const measured = {
     ...facts,
     outcome: outcomeOf(stage, figured, effects),
-    diagnostics,
-    notes: diagnostics.map(withAdvice),
+    causes,
+    // These views are made last.
+    diagnostics: [],
+    notes: [],
   }
   const reported = figured.map(({ result }) => result.metrics ?? {})
   return { ...measured, metrics: readingsOf(measured, togetherOf(mergedStats(stage), seconds), reported) }
@@ -251,9 +218,9 @@ function killedAt(stage: StageRecord, { kills, machines, lines, outline }: PlanR
 }
 
 /** For a stage at whose barrier nobody was killed. */
-function missedKills(stage: StageRecord): StageDiagnostic[] {
+function missedKills(stage: StageRecord): Cause[] {
   const kill = figuredAgents(stage).find((one) => victimOf(one.kill, stage) !== undefined)?.kill
-  return kill === undefined || stage.decision?.kind !== 'release' ? [] : [diagnose('KILL_MISSED', { kill })]
+  return kill === undefined || stage.decision?.kind !== 'release' ? [] : [causeOf('KILL_MISSED', { kill })]
 }
 
 function verifiedBy(agents: readonly AgentStage[]): Pick<StageSummary, 'verified'> {
@@ -326,7 +293,7 @@ function measuredOf(result: StageResult): Partial<StageSummary['agents'][number]
 function outcomeOf(
   stage: StageRecord,
   figured: readonly AgentStage[],
-  effects: readonly Rule['effect'][],
+  effects: readonly CauseRow['effect'][],
 ): StageSummary['outcome'] {
   if (stage.decision?.kind === 'abort') return 'aborted'
   // Nobody knows how a stage without a decision would have ended.
@@ -337,19 +304,17 @@ function outcomeOf(
   return effects.includes('degraded') ? 'degraded' : 'complete'
 }
 
-function leadersOf(record: PlanRecord): RunSummary['leaders'] {
-  const leaders: RunSummary['leaders'] = []
-  for (const { sequence, term, leader, unilateral } of record.lines) {
-    const last = leaders.at(-1)
-    if (unilateral || (last?.term === term && last.name === leader)) continue
-    leaders.push({ fromSequence: sequence, term, name: leader })
+/** What the agents looked for, without what they found: `withTimeline` adds that. */
+function watchedBy(
+  agents: readonly AgentStage[],
+): Pick<StageSummary, 'watchesPauses' | 'pauses' | 'longestPauseMs' | 'partialOutages' | 'longestOutageMs'> {
+  const watches = ({ result }: AgentStage): boolean => result.pauses !== undefined
+  const seesOutages = agents.some(({ result }) => result.partialOutages !== undefined)
+  return {
+    // An agent that worked without watching may have had the longest pause.
+    watchesPauses: agents.some(watches) && agents.every((one) => watches(one) || one.result.stats.length === 0),
+    pauses: [],
+    longestPauseMs: 0,
+    ...(seesOutages ? { partialOutages: [], longestOutageMs: 0 } : {}),
   }
-  return leaders
-}
-
-function machinesOf(record: PlanRecord): RunSummary['machines'] {
-  return record.start.members.flatMap(({ name }) => {
-    const about = record.machines.get(name)
-    return about === undefined ? [] : [{ name, ...about }]
-  })
 }

@@ -1,0 +1,66 @@
+/** Causes that compare the agents, or the endpoints, with each other. Pure. */
+
+import type { CauseRows } from '../../../io/mod.ts'
+import { formatMilliseconds } from '../../shared/format.ts'
+import { rowsAbout } from './cause.ts'
+
+const inStep = rowsAbout('in_step')
+
+const overlap = ({ count, withinMs, longestMs }: { count: number; withinMs: number; longestMs: number }): string =>
+  `${count} agents began within ${formatMilliseconds(withinMs)}, and worked for up to ${formatMilliseconds(longestMs)}`
+
+export const HOST_CAUSES = {
+  LOADS_OVERLAPPED: { ...inStep.held, when: "The agents' loads overlapped", text: overlap },
+  OVERLAP_UNSURE: {
+    ...inStep.unchecked,
+    direction: 'none',
+    when: 'The loads are too short, or their starts too uncertain, to show that they overlapped',
+    text: (values: Parameters<typeof overlap>[0]) =>
+      `${overlap(values)}. That doesn't show that they worked together: let the load run longer`,
+  },
+  OFFSETS_MISSING: { ...inStep.unchecked, direction: 'none', text: 'The results lack the clock offsets of the agents' },
+  CLOCK_NOT_COMPARED: {
+    ...inStep.unchecked,
+    direction: 'none',
+    text: "The clock of {agents} wasn't compared with the leader's before the stage began",
+    advice: 'Run it again',
+  },
+
+  STARTS_APART: {
+    severity: 'warning',
+    checks: ['in_step'],
+    result: 'broken',
+    direction: 'better',
+    text: "Agents started up to {apart} s apart in a stage of {seconds} s: they didn't load the storage together all the time",
+    advice: 'The sum of their rates is too high. Look for busy hosts, and for delays that differ between agents',
+  },
+  SLOW_AGENT: {
+    severity: 'warning',
+    text: '{agents} {was} {percent} % slower than the median agent',
+    tells: 'slow',
+    merge: { worstBy: 'percent' },
+    shown: 'as_answer',
+  },
+  SLOW_AGENT_LATENCY: {
+    severity: 'warning',
+    text: '{agents} {was} slower than the median agent: the {metric} of {op}s was {ms} ms instead of {usualMs} ms',
+    tells: 'slow',
+    merge: { worstBy: 'ms' },
+    shown: 'as_answer',
+  },
+  SLOW_ENDPOINT: {
+    severity: 'warning',
+    text: '{endpoint} was slower than the other endpoints: its p50 was {ms} ms instead of {usualMs} ms',
+    shown: 'as_answer',
+  },
+  ENDPOINT_FAILED: {
+    severity: 'warning',
+    text: '{percent} % of the attempts at {endpoint} failed while other endpoints worked',
+    shown: 'as_answer',
+  },
+  LINK_FULL: {
+    severity: 'warning',
+    text: 'The link of {agents} was full: {interface} ({gbps} Gb/s) carried {mib} MiB/s of {load}',
+    shown: 'as_answer',
+  },
+} as const satisfies CauseRows

@@ -1,0 +1,206 @@
+/** Causes about the course of a load: its errors, pauses, commands and rate, and the data that it read. Pure. */
+
+import type { CauseRows, CauseValues } from '../../../io/mod.ts'
+import { formatShare } from '../../shared/format.ts'
+import { sum } from '../../shared/numbers.ts'
+import { failure } from './cause.ts'
+
+function totalOf(all: readonly CauseValues[], name: string): number {
+  return sum(all, (values) => Number(values[name]))
+}
+
+function failedInAll(all: readonly CauseValues[]): CauseValues {
+  const failed = totalOf(all, 'failed')
+  const of = totalOf(all, 'of')
+  return { ...all[0], failed, of, share: formatShare(failed / of) }
+}
+
+function verifiedInAll(all: readonly CauseValues[]): CauseValues {
+  return { reads: totalOf(all, 'reads'), mib: Number(totalOf(all, 'mib').toFixed(2)) }
+}
+
+/** `error1` to `error3`: the most frequent errors. `onlyOn`: the one agent of several that had them. */
+type Errors = Partial<Record<'onlyOn' | 'error1' | 'error2' | 'error3', string | undefined>> & {
+  otherErrors?: number | undefined
+}
+
+function failurePhrases({ onlyOn, error1, error2, error3, otherErrors }: Errors): { details: string } {
+  const errors = [error1, error2, error3].filter((one) => one !== undefined)
+  const more = otherErrors === undefined ? '' : ` and ${otherErrors} other reasons`
+  const why = errors.length === 0 ? '' : `: ${errors.join('; ')}${more}`
+  return { details: (onlyOn === undefined ? '' : `, all on ${onlyOn}`) + why }
+}
+
+type Ending = { isOpen?: number; lost?: string }
+
+function endingPhrase(what: string, { isOpen, lost }: Ending): string {
+  if (lost !== undefined) return `. After the loss of ${lost}, nobody saw this ${what} end`
+  return isOpen ? `. The stage ended during this ${what}` : ''
+}
+
+export const LOAD_CAUSES = {
+  NONE_FAILED: { checks: ['no_errors'], result: 'held', text: '{count:operation} succeeded, and none failed' },
+  NO_PAUSE_SEEN: { checks: ['no_pause'], result: 'held', text: 'The agents saw no pause in {seconds} s' },
+  NO_WHOLE_PAUSE_SEEN: {
+    checks: ['no_pause'],
+    result: 'held',
+    text: 'The agents saw no pause in {seconds} s, without looking for outages',
+  },
+  RATE_KEPT: { checks: ['rate_reached'], result: 'held', text: 'The agents kept up with the planned rate' },
+  BECAME_STEADY: { checks: ['steady'], result: 'held', text: 'The rate was steady after {rounds:round}' },
+  COMMANDS_SUCCEEDED: {
+    checks: ['commands_ran'],
+    result: 'held',
+    when: 'All commands succeeded',
+    text: ({ names }: { names: string }) => `${names} succeeded`,
+  },
+
+  OPERATIONS_FAILED: {
+    ...failure,
+    checks: ['no_errors'],
+    result: 'broken',
+    tells: 'errors',
+    text: '{failed:} of {of:} {op}s failed ({share}){details}',
+    phrases: failurePhrases,
+    merge: { same: ['op', 'onlyOn', 'error1', 'error2', 'error3', 'otherErrors', 'details'], total: failedInAll },
+  },
+  WARMUP_FAILED: {
+    ...failure,
+    checks: ['no_errors'],
+    result: 'broken',
+    tells: 'errors',
+    text: '{count:operation} failed during the warm-up',
+  },
+
+  ACTION_FAILED: {
+    ...failure,
+    effect: 'failed',
+    checks: ['commands_ran'],
+    result: 'broken',
+    text: 'The test did not take place, because "{name}" failed: {reason}',
+  },
+  ACTION_UNKNOWN: {
+    severity: 'warning',
+    checks: ['commands_ran'],
+    result: 'unchecked',
+    text: 'The agents never heard from the submitter whether "{name}" succeeded',
+    advice: 'Keep the command that submitted the plan running and connected, or name an agent with "on"',
+  },
+  KILL_MISSED: {
+    severity: 'warning',
+    checks: ['commands_ran'],
+    result: 'unchecked',
+    text: '--kill {kill} killed nobody, so the run did not test that loss',
+  },
+  // Only in folders of format 4 or older.
+  ACTION_ELSEWHERE: {
+    severity: 'warning',
+    checks: ['commands_ran'],
+    result: 'unchecked',
+    text: 'Only the results of the process that submitted the plan say whether "{name}" ran',
+  },
+  PAUSED: {
+    severity: 'warning',
+    checks: ['no_pause'],
+    result: 'broken',
+    tells: 'pause',
+    merge: 'never',
+    text: 'No {ops} succeeded on {agents} for {seconds} s, from second {from} ({time} UTC){rest}',
+    phrases: ({ continued, ...ending }: Ending & { continued?: string }) => ({
+      rest: (continued ? `; ${continued} continued` : '') + endingPhrase('pause', ending),
+    }),
+  },
+  MORE_PAUSES: { severity: 'warning', text: 'summary.json lists {count:shorter pause} too' },
+  OUTAGE: {
+    severity: 'warning',
+    checks: ['no_pause'],
+    result: 'broken',
+    tells: 'pause',
+    merge: 'never',
+    text: 'Some {ops} {what} on {agents} for {seconds} s while others worked, from second {from} ({time} UTC){rest}',
+    phrases: ({ hasHung, ...ending }: Ending & { hasHung?: number }) => ({
+      what: hasHung ? 'hung' : 'failed',
+      rest: endingPhrase('outage', ending),
+    }),
+  },
+  MORE_OUTAGES: { severity: 'warning', text: 'summary.json lists {count:shorter outage} too' },
+  SLOW_ANSWER: {
+    severity: 'note',
+    explainedBy: ['SLOW_OPERATIONS'],
+    text: 'The slowest {op} took {seconds} s while others went on',
+  },
+  ENDED_BY_TIMEOUT: {
+    shown: 'as_answer',
+    severity: 'warning',
+    merge: 'never',
+    text: "Paceline's own op_timeout ended the wait that began at second {from}, so the storage may have been back earlier",
+    advice: 'Lower op_timeout to measure the storage',
+  },
+  OUTSIDE_FAULT: {
+    severity: 'warning',
+    shown: 'as_answer',
+    merge: 'never',
+    text: 'No fault that you asked for explains what went wrong from second {from}',
+  },
+  STILL_FAILING: {
+    severity: 'warning',
+    checks: ['no_errors'],
+    result: 'broken',
+    tells: 'errors',
+    text: 'Operations on {agents} were still failing when the stage ended',
+    advice: 'If the storage only needs more time, let the stage run longer',
+  },
+  FAULT_OUTLASTED: {
+    severity: 'warning',
+    checks: ['commands_ran'],
+    result: 'unchecked',
+    text: 'The load ended before "{name}" did, so nothing shows how the storage works after it',
+    advice: 'Let the stage run longer',
+  },
+  RECOVERED: {
+    shown: 'as_answer',
+    severity: 'note',
+    merge: 'never',
+    text: 'Recovery took {seconds} s after "{name}"',
+  },
+  NOT_RECOVERED: {
+    severity: 'warning',
+    merge: 'never',
+    text: 'The stage ended before the rate and the p99 were steady at their level before "{name}": that takes at least {seconds} s',
+  },
+
+  NOT_STEADY: {
+    severity: 'warning',
+    checks: ['steady'],
+    result: 'broken',
+    merge: 'never',
+    text: 'Not steady after {rounds:round}: {reason}',
+    advice: 'Raise until_steady.at_most, or make the rounds longer',
+  },
+  NOTHING_VERIFIED: {
+    severity: 'warning',
+    checks: ['no_corruption'],
+    result: 'unchecked',
+    verdict: 'doubtful',
+    text: 'Nothing was verified: the stage read no object whose contents Paceline knows',
+  },
+  WRONG_DATA: {
+    ...failure,
+    checks: ['no_corruption'],
+    result: 'broken',
+    text: '{count:read} returned wrong data, such as {example}',
+  },
+  WRONG_DATA_UNSURE: {
+    ...failure,
+    checks: ['no_corruption'],
+    result: 'unchecked',
+    text: '{count:read} returned unexpected data, such as {example}. The storage may have changed it, or it was written that way: by another program, with other settings, or by writes that overlapped',
+    advice: 'To be sure, let this plan write the objects (force_overwrite: true), and keep puts away from them',
+  },
+  VERIFIED: {
+    severity: 'note',
+    shown: 'as_answer',
+    merge: { same: [], total: verifiedInAll },
+    text: 'Verified {reads:read} ({mib} MiB)',
+  },
+} as const satisfies CauseRows

@@ -1,0 +1,130 @@
+/** Causes about whose work is in the results, and how the plan ended. Pure. */
+
+import type { CauseRows } from '../../../io/mod.ts'
+import { plural } from '../../shared/format.ts'
+import { failure, rowsAbout } from './cause.ts'
+
+const complete = rowsAbout('complete')
+const absence = { ...failure, tells: 'absence' } as const
+const afterLoss = { ...absence, explainedBy: ['AGENT_LOST'] } as const
+const afterEnd = { ...failure, explainedBy: ['plan_end'] } as const
+/** It takes the place of any check that held. `complete` says what the gap means for the verdict. */
+const unseen = { result: 'unchecked', verdict: 'passed', direction: 'none' } as const
+
+/** More files are only counted. */
+const FILES_MAX = 5
+
+/** "plan.yaml is missing, decisions.jsonl is cut short". */
+export function describeDamage(damaged: readonly { readonly file: string; readonly problem: string }[]): string {
+  const named = damaged.slice(0, FILES_MAX).map(({ file, problem }) => `${file} is ${problem}`)
+  const others = damaged.length - named.length
+  return `${named.join(', ')}${others === 0 ? '' : `, and ${plural(others, 'other file')} can't be used`}`
+}
+
+/** Lists of agents. `away`: all their processes are in the results. `resumed`: only the last one is. */
+type WorkValues = { count: number; killed: string; back: string; resumed?: string; away?: string }
+
+export const WORK_CAUSES = {
+  WORK_COUNTED: {
+    ...complete.held,
+    when: 'The results have the work of all agents, except for absences after --kill or within rejoin',
+    text: ({ count, killed, back, resumed = '', away = '' }: WorkValues) =>
+      `The results have the work of ${plural(count, 'agent')}${killed && `, without ${killed}, which --kill ended`}${back && `, without ${back}, which came back within rejoin`}${resumed && `; that of ${resumed} only since the return`}${away && `; ${away} worked for a part of the time`}`,
+  },
+  WORK_NOT_FINISHED: {
+    ...complete.broken,
+    text: 'Every agent was lost before its end, and no new process could continue its work',
+    advice: 'Keep one agent running, or use a load with a duration',
+  },
+  STEP_WAS_LIGHTER: {
+    ...complete.broken,
+    text: 'The answer comes from a step that had less load than planned, because of the absence of {away}',
+    advice: 'Repeat that step',
+  },
+  PLAN_COMPLETED: { ...complete.held, text: 'The plan ran to its end, with results of {count:iteration}' },
+  PLAN_NOT_COMPLETED: { ...complete.unchecked, explainedBy: ['plan_end'], text: 'The plan did not complete' },
+  CONTINUED_ALONE: {
+    ...complete.broken,
+    text: 'This agent lost the others and continued alone: from then on, results contain only its own work',
+  },
+  STAGE_STOPPED: {
+    ...complete.broken,
+    verdict: 'unfinished',
+    when: 'Somebody stopped the run',
+    text: 'The stage was aborted',
+  },
+  STAGE_ABORTED: {
+    ...complete.broken,
+    verdict: 'failed',
+    when: 'Agents caused an abort',
+    text: 'The stage was aborted',
+  },
+  STAGE_FAILED: { ...complete.broken, verdict: 'failed', explainedBy: ['AGENT_FAILED'], text: 'The stage failed' },
+  STAGE_DEGRADED: { ...complete.broken, text: 'Operations failed, or work is missing' },
+  NOT_RUN: { ...complete.unchecked, text: 'There are no results of {iteration}' },
+  FOLDER_DAMAGED: {
+    ...complete.unchecked,
+    when: 'Files of the result folder are not whole. Its values have the problem of each',
+    text: (files: Record<string, string>) =>
+      `The result folder is incomplete: ${describeDamage(Object.entries(files).map(([file, problem]) => ({ file, problem })))}`,
+    advice: 'Copy the folder again, or use the folder of another agent',
+  },
+  FOLDER_UNWRITTEN: { ...complete.unchecked, text: 'The result folder is incomplete: {reason}' },
+
+  UNSEEN_ITERATION: { ...unseen, text: 'There are no results of {iteration}' },
+  UNSEEN_AGENTS: { ...unseen, text: 'The work of {count:agent} is missing', advice: 'Repeat the test with all agents' },
+  UNSEEN_REST: { ...unseen, text: 'The stage was stopped early, so some checks are open' },
+  NO_AGENT_RESULTS: {
+    checks: ['reached_storage', 'client_had_room'],
+    result: 'unchecked',
+    direction: 'either',
+    text: 'There are no results of {agent}',
+  },
+
+  NOT_RELEASED: { ...afterEnd, text: 'The run ended before this stage was released' },
+  RELEASED_ALONE: { ...failure, text: 'Released without a quorum: only the work of this peer is included' },
+  ABORTED: { ...afterEnd, text: 'aborted: {reason}' },
+  AGENT_FAILED: { ...failure, text: '{agents} failed: {reason}' },
+  WORK_DROPPED: {
+    ...failure,
+    text: 'After the return of {agents}, nobody did the rest of that work, so the storage had less load than planned',
+    advice: 'Only a load with a duration goes on after a restart',
+  },
+  AGENT_LOST: { ...absence, text: '{agents} {was} lost' },
+  AGENT_LEFT: { ...absence, text: '{agents} left the run' },
+  AGENT_UNREACHABLE: { ...absence, text: '{agents} {was} not reachable' },
+  EXCLUDED_FAILED: { ...afterEnd, text: '{agents} {was} excluded because its stage failed' },
+  EXCLUDED_LATE: { ...absence, text: '{agents} {was} excluded because it was too late' },
+  RESULTS_LACKING: { ...afterLoss, text: "Results don't include {agents}" },
+  RESULTS_TOO_LATE: { ...absence, text: "Results don't include {agents}: too late for the barrier" },
+  AGENT_ABSENT: { ...afterLoss, text: '{agents} took no part: lost or excluded in an earlier stage' },
+  AGENT_STOPPED: { ...afterEnd, ...absence, text: 'Incomplete: {agents} {was} stopped before the end' },
+  AGENT_CAME_BACK: {
+    ...afterLoss,
+    text: 'The results have the work of {agents} only from {seconds} s on, after it came back',
+  },
+  AGENT_WAS_AWAY: {
+    ...absence,
+    merge: 'never',
+    text: 'The results have no work of {agents} from second {from} to {until}',
+  },
+  AGENT_KNOWN_UNTIL: {
+    ...absence,
+    merge: 'never',
+    text: 'The results have the work of {agents} up to second {seconds}',
+  },
+  AGENT_WITHOUT_FIGURES: { ...absence, text: '{agents} had reported no figures yet' },
+  AGENT_STOPPED_APART: {
+    ...absence,
+    text: '{agents} {was} stopped before the end; its work is listed separately and not included in the totals',
+  },
+  AGENT_LATE: { ...failure, text: '{agents} finished after the barrier was released' },
+  AGENT_LATE_APART: {
+    ...failure,
+    text: '{agents} finished after the barrier was released; its work is listed separately and not included in the totals',
+  },
+  REPORT_UNREADABLE: { ...failure, text: 'Cannot read the report of {reason}' },
+  AGENT_CUT_OFF: { severity: 'warning', text: '{agents} {was} cut off from {from} to {until} UTC, and is back' },
+  // A note in a summary of format 1 or 2.
+  OTHER_NOTE: { result: 'broken', severity: 'warning', text: '{text}' },
+} as const satisfies CauseRows

@@ -1,0 +1,72 @@
+/**
+ * Collects the causes that a report may mention. Those that count come from the checks, and all others from their iterations. No cause is
+ * in both, so none has to be recognized again. Pure.
+ */
+
+import { type Cause, type Check, causesOfCheck, checksOf, isDeciding, type RunSummary, rowOf } from '../../model/mod.ts'
+import { shortened } from '../../results/mod.ts'
+
+/** A cause in one place. */
+export interface Mention extends Cause {
+  /** Of its iteration. Missing if it is about a whole stage, or the whole run. */
+  readonly sequence?: number
+  /** The check that has its result or its verdict from this cause. */
+  readonly decides?: Check
+}
+
+/** The causes against these checks, and the causes of the run that no check counts. The earliest iteration comes first. */
+export function mentionsIn(run: RunSummary, checks: readonly Check[]): Mention[] {
+  const sequences = new Map(run.stages.map(({ name, sequence }) => [name, sequence]))
+  const counted = checks.flatMap((check) => mentionsOfCheck(check, sequences))
+  const others = mentionsOfIterations(run).filter((one) => one.excuse !== undefined || checksOf(one).length === 0)
+
+  return inShort([...counted, ...others])
+}
+
+/** One for each cause and iteration. `sequences`: by the names of the iterations. */
+export function mentionsOfCheck(check: Check, sequences: ReadonlyMap<string, number> = new Map()): Mention[] {
+  return causesOfCheck(check).flatMap((cause) => {
+    // No stage tells the causes of the whole run, such as a damaged folder.
+    const isReason = check.stage === null || isDeciding(cause, check)
+    if (!isReason && !isWarning(cause)) return []
+
+    const mention: Mention = isReason ? { ...cause, decides: check } : cause
+    const own = (cause.iterations ?? []).flatMap((name) => sequences.get(name) ?? [])
+    return own.length === 0 ? [mention] : own.map((sequence) => ({ ...mention, sequence }))
+  })
+}
+
+/** The causes of all iterations, as far as a reader cares about them. */
+export function mentionsOfIterations({ stages, answers }: RunSummary): Mention[] {
+  const measured = new Set(answers.flatMap(({ points }) => points.flatMap(({ sequences }) => sequences)))
+
+  return stages.flatMap(({ sequence, causes }) =>
+    causes.filter((cause) => isOfInterest(cause, measured.has(sequence))).map((cause) => ({ ...cause, sequence })),
+  )
+}
+
+function isOfInterest({ code, excuse }: Cause, isMeasured: boolean): boolean {
+  // Such a step of a curve broke its limit on purpose.
+  if (excuse === 'overload') return false
+  // The line about an agent's return says which work is missing.
+  if (excuse === 'return') return false
+
+  // Nobody asks what limited a stage that only sets up.
+  const row = rowOf(code)
+  return isMeasured || row?.severity !== 'limit' || row.shown === 'for_run'
+}
+
+/** Sorts them by their iterations, and keeps only a few pauses of each. */
+export function inShort(mentions: readonly Mention[]): Mention[] {
+  const sorted = mentions.toSorted((a, b) => (a.sequence ?? 0) - (b.sequence ?? 0))
+
+  return [...Map.groupBy(sorted, ({ sequence }) => sequence)].flatMap(([sequence, own]) =>
+    sequence === undefined ? own : shortened(own).map((cause) => ({ ...cause, sequence })),
+  )
+}
+
+/** Whether a cause is worth a line by itself. The others only say why their check has its result. */
+export function isWarning({ code }: Cause): boolean {
+  const row = rowOf(code)
+  return row === undefined || row.severity !== undefined
+}

@@ -1,0 +1,61 @@
+/** The sentence about a plan that didn't complete. Pure. */
+
+import { adviceOnAbort, type RunSummary, rowOf, type StageSummary } from '../../model/mod.ts'
+import { listed } from '../../shared/format.ts'
+import { isWarning, type Mention } from './mentions.ts'
+
+const ENDS: Readonly<Record<Exclude<RunSummary['status'], 'completed'>, string>> = {
+  aborted: 'The plan was aborted',
+  quorum_lost: 'The plan lost its quorum',
+  excluded: 'This agent was excluded from the plan',
+  running: "The run didn't end: it was killed, or is still running",
+}
+
+/** Whether any early end of a plan has this cause. */
+export function followsEnd({ code }: Mention): boolean {
+  return rowOf(code)?.explainedBy?.includes('plan_end') === true
+}
+
+/** Whether the sentence about the early end of this run says what the cause says. */
+export function isToldByEnd(mention: Mention, run: RunSummary): boolean {
+  const { decides, agents, values } = mention
+  if (followsEnd(mention)) return true
+
+  // It says which work is missing.
+  if (!isWarning(mention)) return decides?.name === 'complete' && decides.stage !== null
+
+  return agents.length > 0 && failedAtEnd(run).some(({ reason }) => reason === values.reason)
+}
+
+function abortedIn({ stages }: Pick<RunSummary, 'stages'>): StageSummary | undefined {
+  return stages.findLast(({ outcome }) => outcome === 'aborted')
+}
+
+/** The agents whose failure aborted the plan. */
+function failedAtEnd(run: Pick<RunSummary, 'stages'>): StageSummary['agents'] {
+  const { agents = [], excluded = [] } = abortedIn(run) ?? {}
+  return agents.filter(({ name, partial }) => !partial && excluded.some((one) => one.name === name))
+}
+
+/** Why a plan didn't complete, and what to do about it. Empty if it completed. */
+export function describeEnd(run: Pick<RunSummary, 'status' | 'reason' | 'stages' | 'notReached'>): string {
+  const { status, reason, notReached } = run
+  if (status === 'completed') return ''
+
+  const stage = abortedIn(run)
+  const failed = failedAtEnd(run)
+  const errors = [...new Set(failed.map((agent) => agent.reason))].filter((text) => !reason.includes(text))
+  const where = stage === undefined ? '' : ` in stage ${stage.name}`
+  const advice = stage === undefined ? '' : adviceOnAbort(stage)
+  return [
+    [ENDS[status] + where, reason, ...errors].filter((text) => text !== '').join(': ') + codesOf(failed),
+    ...(advice === '' ? [] : [`To fix it, ${advice}`]),
+    ...(notReached.length === 0 ? [] : [`There are no results of ${listed(notReached)}`]),
+  ].join('. ')
+}
+
+/** " [ENOSPC]": the error codes of these agents, to look up in docs/reference/troubleshooting.md. */
+export function codesOf(agents: StageSummary['agents']): string {
+  const codes = [...new Set(agents.flatMap(({ code }) => code || []))]
+  return codes.length === 0 ? '' : ` [${codes.join(', ')}]`
+}

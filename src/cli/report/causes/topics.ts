@@ -1,0 +1,114 @@
+/** Says each thing once: decides which causes share a line, and which need none because another line explains them. Pure. */
+
+import {
+  type Check,
+  isExpectation,
+  isRequirement,
+  type RunSummary,
+  rowOf,
+  type StageSummary,
+  weightOf,
+} from '../../model/mod.ts'
+import { sum } from '../../shared/numbers.ts'
+import { isWarning, type Mention } from './mentions.ts'
+
+/** What one line is about. */
+export interface Topic {
+  /** The causes that it tells. They have one code. */
+  readonly told: readonly [Mention, ...Mention[]]
+  /** The causes that follow from those. The line stands for their checks too, and has their weight. */
+  readonly explained: readonly Mention[]
+}
+
+/** By a key that the same topic has in any run. */
+export function topicsOf(mentions: readonly Mention[], stages: readonly StageSummary[]): Map<string, Topic> {
+  const byCode = Map.groupBy(mentions, ({ code }) => code)
+  const bySequence = new Map(stages.map((stage) => [stage.sequence, stage]))
+
+  const rootOf = (mention: Mention): Mention => {
+    const candidates = (rowOf(mention.code)?.explainedBy ?? []).flatMap((code) => byCode.get(code) ?? [])
+    const explanation = explanationOf(mention, candidates, bySequence.get(mention.sequence ?? 0))
+    return explanation === undefined ? mention : rootOf(explanation)
+  }
+  const rooted = mentions.map((mention) => ({ mention, root: rootOf(mention) }))
+
+  const topics = new Map<string, Topic>()
+  for (const [key, own] of Map.groupBy(rooted, ({ root }) => topicKeyOf(root))) {
+    const [first, ...others] = own.flatMap(({ mention, root }) => (mention === root ? mention : []))
+    const explained = own.flatMap(({ mention, root }) => (mention === root ? [] : mention))
+    if (first !== undefined) topics.set(key, { told: [first, ...others], explained })
+  }
+  return topics
+}
+
+/** `candidates`: the causes whose codes its row names in `explainedBy`. */
+function explanationOf(
+  mention: Mention,
+  candidates: readonly Mention[],
+  stage: StageSummary | undefined,
+): Mention | undefined {
+  if (candidates.length === 0) return undefined
+
+  const { tells, shown } = rowOf(mention.code) ?? {}
+  // An agent that is lost in one stage is missing in all later ones.
+  const isOfRun = tells === 'absence' || shown === 'for_run'
+  const near = candidates
+    .filter((one) => isOfRun || one.sequence === mention.sequence)
+    // A pause that the plan allows must not look like the reason for the verdict.
+    .filter((one) => lowersVerdict(one) || !lowersVerdict(mention))
+
+  const isAbout = (name: string) => (one: Mention) => one.agents.length === 0 || one.agents.includes(name)
+  if (!mention.agents.every((name) => near.some(isAbout(name)))) return undefined
+  if (tells === 'slow' && stage !== undefined && !isAsSlowAsPauses(mention, stage)) return undefined
+
+  const [agent] = mention.agents
+  return agent === undefined ? near[0] : near.find(isAbout(agent))
+}
+
+export function lowersVerdict(mention: Mention): boolean {
+  return mention.decides !== undefined && weightOf(mention) !== 'passed'
+}
+
+/** The operations that were due in a pause hold up later ones, so it may affect this many times its own length. */
+const BACKLOG_FACTOR = 3
+
+/** A pause of 2 s in a stage of 20 s explains that 30 % of the operations waited or are missing. If 60 % do, there is another reason. */
+function isAsSlowAsPauses({ values }: Mention, { causes, seconds }: StageSummary): boolean {
+  const pauses = causes.filter(({ disturbances }) => disturbances !== undefined)
+  const pausedShare = sum(pauses, (pause) => Number(pause.values.seconds ?? 0)) / seconds
+
+  const { percent = 0, reached, planned } = values
+  const affectedShare = planned === undefined ? Number(percent) / 100 : 1 - Number(reached) / Number(planned)
+  return affectedShare <= BACKLOG_FACTOR * pausedShare
+}
+
+/** The check of its stage that its row names in `explainedBy`. That check decides whether the cause matters, and says it in its own words. */
+export function checkExplaining({ code, sequence }: Mention, { outline, checks }: RunSummary): Check | undefined {
+  const names = rowOf(code)?.explainedBy
+  if (names === undefined) return undefined
+
+  const stage = outline.stages.find(({ iterations }) => iterations.some((one) => one.sequence === sequence))
+  return checks.find((check) => check.stage === stage?.name && names.includes(check.name))
+}
+
+/** Causes with the same key share a line. */
+function topicKeyOf(mention: Mention): string {
+  return JSON.stringify([mention.code, distinctionsOf(mention)])
+}
+
+/** What must be equal in two causes with one code, so that one sentence can tell both. */
+function distinctionsOf(mention: Mention): unknown[] {
+  const { code, values, decides } = mention
+  const all = Object.values(values)
+
+  if (decides !== undefined && !isWarning(mention)) {
+    if (isExpectation(decides)) return [decides.stage, decides.name, ...all]
+    // A condition of a valid measurement has one line for each code, whatever its values.
+    return isRequirement(decides) || decides.name === 'complete' ? all : []
+  }
+
+  const row = rowOf(code)
+  if (row === undefined || row.merge === 'never') return all
+  if (row.merge !== undefined && 'same' in row.merge) return row.merge.same.map((name) => values[name])
+  return all.filter((value) => typeof value === 'string')
+}

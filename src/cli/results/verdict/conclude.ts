@@ -1,0 +1,263 @@
+/** From the figures and timelines of a run to its verdict. `concludeStage` has the steps, in their order. Pure. */
+
+import {
+  type Cause,
+  causeOf,
+  checksFrom,
+  countsWaiting,
+  FINDINGS,
+  isMeasurement,
+  isNarrow,
+  type RunSummary,
+  resultOf,
+  rowOf,
+  type StageOutline,
+  type StageSummary,
+  verdictOf,
+} from '../../model/mod.ts'
+import { completeRun } from '../checks/complete.ts'
+import { type Gaps, judgeExpectations, keyOf, recordedCauses } from '../checks/expectations.ts'
+import type { Checked } from '../checks/iteration.ts'
+import type { Scaled } from '../checks/limit-evidence.ts'
+import { measuredCauses, slowIn } from '../checks/measured.ts'
+import { checksOfStage, concernsAnswer } from '../checks/stage-checks.ts'
+import { withinLimit } from '../checks/within-limit.ts'
+import { bottlenecksOf } from '../diagnosis/judge.ts'
+import { type CurveRules, chooseAmong, type Point } from '../figures/curves.ts'
+import { type Iteration, pointKeyOf, pointsOf } from '../figures/points.ts'
+import { describeUnsteady } from '../figures/steady.ts'
+import { type Circumstances, disturbancesOf, excuseOf, lossesIn, type MetLimit } from '../timeline/excuses.ts'
+import { type AnswerRules, answerOf } from './answers.ts'
+
+/** For a stage that the outline doesn't know, and for a plan that only prepares or cleans up. */
+const USUAL_METRICS = ['ops', 'throughput', 'p99']
+
+type Conclusions = Pick<RunSummary, 'answers' | 'checks' | 'disturbances'>
+
+/** What each stage needs to know about its run. Older formats keep the knee that their runs had, which was judged by the mean. */
+interface Run extends AnswerRules, Pick<CurveRules, 'latency'> {
+  readonly bySequence: ReadonlyMap<number, StageSummary>
+  /** The iterations at whose barrier `--kill` ended an agent, or an agent came back. */
+  readonly losses: readonly StageSummary[]
+  /** Its expectations can't be judged again. */
+  readonly isRecorded: boolean
+  readonly targets: readonly string[]
+  readonly away: NonNullable<RunSummary['away']>
+}
+
+/** Adds the answers, the checks and the verdict. It also takes a summary that has these already, and makes them again. */
+export function conclude(run: Omit<RunSummary, keyof Conclusions | 'verdict'>): RunSummary {
+  // The steps write into these copies.
+  const stages = run.stages.map((stage) => ({ ...stage }))
+  const whole: Run = {
+    bySequence: new Map(stages.map((stage) => [stage.sequence, stage])),
+    losses: stages.filter(({ killed, returned }) => killed !== undefined || returned !== undefined),
+    isRecorded: run.format < 3,
+    hasHeadlines: run.format >= 4,
+    countsWaiting: countsWaiting(run.format),
+    latency: run.format < 4 ? 'mean' : 'p99',
+    targets: run.outline.targets ?? [],
+    away: run.away ?? [],
+  }
+
+  const outlined = new Set(run.outline.stages.flatMap((one) => one.iterations.map(({ sequence }) => sequence)))
+  const planned = [...run.outline.stages, ...stages.filter(({ sequence }) => !outlined.has(sequence)).map(outlineOf)]
+  const hasLoad = planned.some(({ metrics }) => metrics.length > 0)
+  const concluded = planned.map((stage) => concludeStage(stage, hasLoad ? stage.metrics : USUAL_METRICS, whole))
+
+  const ofStages = concluded.flatMap(({ checks }) => checks)
+  const checks = [...checksFrom(null, completeRun({ ...run, stages }, ofStages)), ...ofStages]
+  const answers = concluded.flatMap(({ answers }) => answers)
+  const disturbances = concluded.flatMap((one) => one.disturbances).sort((a, b) => a.sequence - b.sequence)
+
+  return {
+    ...run,
+    stages,
+    verdict: verdictOf(checks, run.status),
+    answers,
+    disturbances,
+    checks,
+    ...bottlenecksOf(run),
+  }
+}
+
+/** `metrics`: those that the stage is judged by; none if it only sets up. */
+function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclusions {
+  const iterations = stage.iterations.flatMap((one) => {
+    const result = run.bySequence.get(one.sequence)
+    return result === undefined ? [] : [{ ...one, result }]
+  })
+  for (const { result } of iterations) result.type = stage.type
+  const lacking = stage.iterations.filter(({ sequence }) => !run.bySequence.has(sequence)).map(({ name }) => name)
+  const results = iterations.map(({ result }) => result).filter(({ skipped }) => skipped === '')
+
+  // 1. Join the runs of each step into a point, and choose the points that answer for the stage.
+  const { limit } = stage
+  const excusedIn = (one: StageSummary) => lossesIn(one, run.losses).excused
+  const points = metrics.length === 0 ? [] : pointsOf(stage, iterations, run.countsWaiting)
+  const wanted = chooseAmong(points, metrics, {
+    limit,
+    latency: run.latency,
+    excusedIn: run.countsWaiting ? excusedIn : null,
+  })
+  const chosen = points.filter(({ isChosen }) => isChosen)
+  for (const point of points) addCausesOfPoint(point, stage, run)
+
+  // 2. Compare the answer with the limits of the plan.
+  const limited = limit === undefined ? [] : withinLimit(limit, points, wanted, lacking.length > 0)
+  const isUnanswered = limited.some((cause) => resultOf(cause) === 'broken')
+  const gaps = { lacking, excusedIn, isUnanswered, scaled: scaledIn(stage, points) }
+  const expected = run.isRecorded ? recordedCauses(stage.expect, results) : judgeInto(results, stage, chosen, gaps)
+
+  // 3. Excuse what the user asked for. An agent can also be lost at the barrier of a step that was left out.
+  const eventful = iterations.filter(({ result }) => result.skipped === '' || result.outcome !== 'complete')
+  const answered = { stage, points, limits: metLimits(stage, expected) }
+  const excused = eventful.map((iteration) => excuseIteration(iteration, answered, run))
+
+  // 4. All other causes make the checks, and the worst check makes the verdict.
+  const checks = checksOfStage({ stage, iterations: excused, lacking, expected: [...expected, ...limited] })
+  const answers = answerOf(stage, { points, wanted, results, limited, verdict: verdictOf(checks) }, run)
+
+  return { answers, checks, disturbances: excused.flatMap(({ disturbances }) => disturbances) }
+}
+
+/** Gives the iterations of a point the causes that only a measurement has, such as a slow host. */
+function addCausesOfPoint(point: Point, stage: StageOutline, run: Run): void {
+  const ran = point.sequences.flatMap((sequence) => run.bySequence.get(sequence) ?? [])
+  for (const result of ran.filter(isMeasurement)) addCauses(result, measuredCauses(result))
+
+  const slow = slowIn(point.results)
+  if (slow.length > 0) point.slow = slow
+
+  // Until the last round has run, it may still become steady.
+  const last = point.results.at(-1)
+  if (last?.steady && point.steady?.isSteady === false && hasAllRounds(point, stage, run)) {
+    addCauses(last, [causeOf('NOT_STEADY', { rounds: last.steady.rounds, reason: describeUnsteady(point.steady) })])
+  }
+
+  if (!point.isChosen) return
+  for (const result of point.results) {
+    const ofKinds = FINDINGS.flatMap((kind) => kind.causesOfChosen?.(result) ?? [])
+    addCauses(result, ofKinds)
+  }
+}
+
+function hasAllRounds({ sequences }: Point, { iterations }: StageOutline, run: Run): boolean {
+  const first = iterations.find(({ sequence }) => sequence === sequences[0])
+  const rounds = iterations.filter((one) => first !== undefined && pointKeyOf(one) === pointKeyOf(first))
+
+  return rounds.every(({ sequence }) => run.bySequence.has(sequence))
+}
+
+/** A summary that is concluded again has these causes already. */
+function addCauses(result: StageSummary, causes: readonly Cause[]): void {
+  const subjectOf = ({ code, agents }: Cause): string => `${code} ${agents}`
+  const known = new Set(result.causes.map(subjectOf))
+
+  result.causes = [...result.causes, ...causes.filter((cause) => !known.has(subjectOf(cause)))]
+}
+
+interface AnsweredStage {
+  readonly stage: StageOutline
+  readonly points: readonly Point[]
+  readonly limits: readonly MetLimit[]
+}
+
+/** The only place that gives causes their `excuse`. Checks and reports read that mark. */
+function excuseIteration(
+  { result, ...planned }: Iteration,
+  { stage, points, limits }: AnsweredStage,
+  run: Run,
+): Checked & Pick<RunSummary, 'disturbances'> {
+  const losses = lossesIn(result, run.losses)
+  const overload = overloadOf(result, points)
+  const given: Circumstances = { ...losses, limits, isOverloaded: overload !== undefined }
+
+  const hasFigures = points.some(({ sequences }) => sequences.includes(result.sequence))
+  const role = {
+    isMeasured: hasFigures && isMeasurement(result) && !onlyCleans(stage, result),
+    isChosen: points.some(({ isChosen, results }) => isChosen && results.includes(result)),
+    ...(overload && { overload }),
+  }
+
+  result.causes = result.causes.map(({ excuse: _, ...cause }) => {
+    const excuse = concernsAnswer(cause, role) ? excuseOf(cause, result, given) : 'no_answer'
+    return excuse === undefined ? cause : { ...cause, excuse }
+  })
+  const hasResults = result.causes.some(({ code, excuse }) => excuse === 'fault' && rowOf(code)?.tells !== 'absence')
+
+  return {
+    result,
+    stage,
+    planned,
+    targets: run.targets,
+    ...losses,
+    ...role,
+    isDisturbed: overload === undefined && hasResults,
+    causes: result.causes.filter(({ excuse }) => excuse === undefined),
+    disturbances: disturbancesOf(result, given, run.away),
+  }
+}
+
+/** Undefined unless the iteration belongs to a step outside the limit of its curve. */
+function overloadOf(result: StageSummary, points: readonly Point[]): Checked['overload'] {
+  const chosen = points.filter(({ isChosen }) => isChosen)
+  const outside = points.filter((point) => point.outside !== undefined)
+  const own = outside.find(({ all }) => all.includes(result))
+  // Without an answer, the causes of such steps say why there is none.
+  if (own === undefined || chosen.length === 0) return undefined
+
+  const isBound = chosen.some((answer) => {
+    const curve = outside.filter((one) => one.part === answer.part && one.steps[1]?.value === answer.steps[1]?.value)
+    const next = curve.find((one) => points.indexOf(one) > points.indexOf(answer))
+    return own === next || own === curve.at(-1)
+  })
+  return { isBound }
+}
+
+function scaledIn({ iterations }: StageOutline, points: readonly Point[]): Scaled[] {
+  return iterations
+    .filter(({ role, steps }) => role === 'answer' && steps.some(({ setting }) => setting === 'agents'))
+    .map(({ part, steps }) => {
+      const point = points.find(
+        (one) => one.role === 'answer' && one.part === part && JSON.stringify(one.steps) === JSON.stringify(steps),
+      )
+      return { steps, efficiency: point?.scaling?.efficiency }
+    })
+}
+
+/** `expected`: the causes of the stage's expectations. */
+function metLimits({ expect }: StageOutline, expected: readonly Cause[]): MetLimit[] {
+  return expect.flatMap((one) => {
+    const own = expected.filter(({ check }) => check === keyOf(one))
+    const isMet = own.length > 0 && own.every((cause) => resultOf(cause) === 'held')
+    const isOfPauses = (one.metric === 'pause' || one.metric === 'recovery') && one.side === 'below'
+    return isMet && isOfPauses ? { op: one.op, ms: 1000 * one.limit } : []
+  })
+}
+
+/** A cleanup by itself shows its figures, but its verdict only says whether the objects are gone. */
+function onlyCleans({ metrics }: StageOutline, { ops }: StageSummary): boolean {
+  return metrics.length === 0 && ops.length > 0 && ops.every(({ op }) => op === 'delete')
+}
+
+/** Returns the causes of the stage's expectations, and writes the same into `expectations` of its iterations. */
+function judgeInto(
+  results: readonly StageSummary[],
+  stage: StageOutline,
+  chosen: readonly Point[],
+  gaps: Gaps,
+): Cause[] {
+  const judged = judgeExpectations([...stage.expect, ...(stage.limits ?? []).filter(isNarrow)], chosen, gaps)
+  for (const result of results)
+    result.expectations = judged.filter(({ into }) => into === result).map(({ entry }) => entry)
+  return judged.map(({ cause }) => cause)
+}
+
+function outlineOf({ sequence, name, policy }: StageSummary): StageOutline {
+  const iteration = { sequence, name, optional: false, policy, part: name, steps: [], repeat: null }
+  const iterations = [
+    { ...iteration, role: 'answer' as const, expectedSeconds: null, isUneven: false, description: '' },
+  ]
+  return { name, type: '', metrics: USUAL_METRICS, steady: null, expect: [], iterations }
+}

@@ -1,0 +1,64 @@
+/** Makes the content of summary.json, in the order of the folders: reports, figures, timeline, checks, verdict. Pure. */
+
+import type { RunSummary } from '../../model/mod.ts'
+import { absencesOf } from '../figures/absences.ts'
+import { withActions } from '../figures/command-results.ts'
+import { summaryOfStage } from '../figures/iteration.ts'
+import { storageOf } from '../figures/target-storage.ts'
+import type { PlanRecord } from '../reports/plan-record.ts'
+import { withTimeline } from '../timeline/timeline.ts'
+import { conclude } from './conclude.ts'
+import { withViews } from './views.ts'
+
+type End = Pick<RunSummary, 'status' | 'reason' | 'unilateral'>
+
+export function summaryOf(record: PlanRecord, runId: string, { status, reason, unilateral }: End): RunSummary {
+  const { start } = record
+  const agents = start.members.map(({ name }) => name)
+  const iterations = record.outline.stages.flatMap((stage) => stage.iterations)
+  const outlines = new Map(iterations.map((one) => [one.sequence, one]))
+
+  const stages = record.stages.map((stage) => {
+    const planned = outlines.get(stage.sequence)
+    const submitted = record.actions.get(stage.sequence) ?? []
+    const figures = withActions(summaryOfStage(stage, record), planned?.actions ?? [], submitted, stage)
+    return withTimeline(figures, stage, planned, record.outline.targets ?? [])
+  })
+
+  const run = conclude({
+    format: record.format,
+    run: runId,
+    plan: start.plan.number,
+    hash: start.spec.hash,
+    status,
+    reason,
+    unilateral,
+    agents,
+    ...absencesOf(record.lines, record.stages, stages),
+    stages,
+    notReached: start.spec.stages.map(({ name }) => name).slice(record.stages.at(-1)?.sequence ?? 0),
+    leaders: leadersOf(record),
+    machines: machinesOf(record),
+    storage: storageOf(record),
+    outline: record.outline,
+  })
+
+  return { ...run, stages: run.stages.map((stage, at) => withViews(stage, stages[at]?.causes.length ?? 0)) }
+}
+
+function leadersOf(record: PlanRecord): RunSummary['leaders'] {
+  const leaders: RunSummary['leaders'] = []
+  for (const { sequence, term, leader, unilateral } of record.lines) {
+    const last = leaders.at(-1)
+    if (unilateral || (last?.term === term && last.name === leader)) continue
+    leaders.push({ fromSequence: sequence, term, name: leader })
+  }
+  return leaders
+}
+
+function machinesOf(record: PlanRecord): RunSummary['machines'] {
+  return record.start.members.flatMap(({ name }) => {
+    const about = record.machines.get(name)
+    return about === undefined ? [] : [{ name, ...about }]
+  })
+}

@@ -1,0 +1,79 @@
+/** The released fields `diagnostics` and `notes`: views of an iteration's causes. They are made last, and nothing judges by them. Pure. */
+
+import {
+  type Cause,
+  causeOf,
+  rowOf,
+  type StageDiagnostic,
+  type StageSummary,
+  sentenceOf,
+  withAdvice,
+  withPhrases,
+} from '../../model/mod.ts'
+
+/** The pauses of an iteration that get a sentence, and the same number of outages. */
+const SENTENCES_MAX = 5
+
+/** By the code of a cause that an iteration may have hundreds of: the cause that counts those without a sentence. */
+const COUNTED_BY = { PAUSED: 'MORE_PAUSES', OUTAGE: 'MORE_OUTAGES' } as const
+
+/** `noted`: how many of its first causes belong in `notes`. As released, those that only the judging of a measurement adds don't. */
+export function withViews(stage: StageSummary, noted: number): StageSummary {
+  const viewOf = (causes: readonly Cause[]) => shortened(causes).map((cause) => diagnosticOf(cause, stage))
+
+  return {
+    ...stage,
+    diagnostics: viewOf(stage.causes),
+    notes: viewOf(stage.causes.slice(0, noted)).map(withAdvice),
+  }
+}
+
+export function diagnosticOf(cause: Cause, stage: StageSummary): StageDiagnostic {
+  const { code, agents, values } = cause
+  const row = rowOf(code)
+  const { severity = 'warning' } = row ?? {}
+
+  return {
+    code,
+    severity: severity === 'limit' ? 'warning' : severity,
+    agents: [...agents],
+    values: withPhrases(row, values),
+    ...sentenceOf(cause, namesOf(cause, stage)),
+  }
+}
+
+function namesOf({ code, agents }: Cause, { counted, partial }: StageSummary): string {
+  const isEverywhere = (): boolean =>
+    agents.length > 1 && [...counted, ...partial].every((name) => agents.includes(name))
+
+  if (code === 'PAUSED' && isEverywhere()) return 'any agent'
+  if (code === 'OUTAGE' && isEverywhere()) return 'every agent'
+  return agents.join(', ')
+}
+
+/** The causes of one iteration for people: of 8 pauses, 5 stay, and one more cause says that there are 3 others. */
+export function shortened<Own extends Cause>(causes: readonly Own[]): (Own | Cause)[] {
+  let kept: (Own | Cause)[] = [...causes]
+
+  for (const [code, counter] of Object.entries(COUNTED_BY)) {
+    const surplus = new Set(mostTellingFirst(kept.filter((one) => one.code === code)).slice(SENTENCES_MAX))
+    if (surplus.size === 0) continue
+
+    kept = kept.filter((one) => !surplus.has(one))
+    const last = kept.findLastIndex((one) => one.code === code)
+    kept.splice(last + 1, 0, causeOf(counter, { count: surplus.size }))
+  }
+  return kept
+}
+
+/** The longest one, and then those without an excuse, because they explain the verdict. */
+function mostTellingFirst(causes: readonly Cause[]): Cause[] {
+  const byLength = causes.toSorted((a, b) => Number(b.values.seconds) - Number(a.values.seconds))
+  const others = byLength.slice(1)
+
+  return [
+    ...byLength.slice(0, 1),
+    ...others.filter(({ excuse }) => excuse === undefined),
+    ...others.filter(({ excuse }) => excuse !== undefined),
+  ]
+}
