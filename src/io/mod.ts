@@ -51,7 +51,7 @@ export { checkedTopic, ledgerTopic } from './kinds/integrity/topic.ts'
 export { unreadLedgers, verifyLedgers } from './kinds/integrity/verify.ts'
 export { postSchema, stateKeyOf, TOPICS, topicOf } from './kinds/topics.ts'
 export type { LaneWork } from './lanes/jobs.ts'
-export { isLaneWork, mayRequest, mostLanes } from './lanes/lane-plan.ts'
+export { byTenant, isLaneWork, mayRequest, mostLanes } from './lanes/lane-plan.ts'
 export * from './public.ts'
 export { dedupRatio } from './shared/contents/repeats.ts'
 export { ERROR_CLASSES, type ErrorClass, isFull, orElse } from './shared/errors.ts'
@@ -100,6 +100,7 @@ export {
   shortUri,
   supports,
 } from './shared/schemes.ts'
+export { credentialsIn, type FolderOwner, signedBy } from './shared/store-options.ts'
 export { readText, readWithin } from './shared/text.ts'
 export * from './shared/timed-command.ts'
 export type * from './shared/types.ts'

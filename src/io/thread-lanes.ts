@@ -26,6 +26,7 @@ import { runRequests } from './lanes/request-lane.ts'
 import { RowLane } from './lanes/row-lane.ts'
 import { SharedWalks } from './lanes/shared-walk.ts'
 import { noteStop } from './lanes/stop-time.ts'
+import { profileOfLane } from './lanes/tenants.ts'
 import { ContentPools } from './shared/contents/content.ts'
 import { codeOf, type IoErrorCode, isIoErrorCode, messageOf } from './shared/errors.ts'
 import { Ownership } from './shared/objects/ownership.ts'
@@ -361,7 +362,6 @@ function createLane(state: JobState, seat: LaneSeat): Seated {
   const board = openBoard(seat, slots)
   const counter = new ErrorCounter((error) => send({ kind: 'error', id: job.id, lane: seat.index, error }))
   state.errors.push(counter)
-  const tenant = (context.agentIndex * job.lanes + seat.index) % (work.store?.credentials?.length ?? 1)
   const lane: LaneContext = {
     job,
     seat,
@@ -379,7 +379,7 @@ function createLane(state: JobState, seat: LaneSeat): Seated {
     endpoints: state.endpoints,
     firstBytes: state.firstBytes,
     timing: state.timing,
-    openStore: (base) => stores.open(base, tenant),
+    openStore: (base) => stores.open(base, profileOfLane(job, seat, base)),
     alternativesTo: (store) => stores.alternativesTo(store),
     warn: (found) => outcome.diagnostics.push(found),
     fail: (code, message, stop) => {

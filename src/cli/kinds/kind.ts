@@ -178,6 +178,8 @@ export interface Whole {
   readonly prepared: readonly PrepareTemplate[]
   /** The operations of the stages that run. */
   readonly ops: readonly OpTemplate[]
+  /** The same with those of skipped stages. */
+  readonly entries: readonly OpTemplate[]
   /** Operations that create objects, also those of skipped stages. */
   readonly puts: readonly OpTemplate[]
   readonly mayPut: readonly OpTemplate[]

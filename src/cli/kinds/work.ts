@@ -28,6 +28,7 @@ import {
 } from '../language/storage.ts'
 import { formatBytes, formatCount, plural, withoutZeros } from '../shared/format.ts'
 import type { PlanContext, Reading, Scene, Shares, Whole } from './kind.ts'
+import { ownersOf } from './owners.ts'
 
 /** `own`: the stage's `concurrency`. */
 export function lanesOf({ steps, place, plan }: Scene, own: number | null | undefined): number {
@@ -42,15 +43,27 @@ export function threadsOf({ steps, place, plan }: Scene, own?: number): Pick<Exe
 
 /** "16 lanes per agent", or "16 lanes on 4 threads per agent" if the plan sets them. */
 export function lanesText(work: LaneWork): string {
-  const { concurrency, threads } = work
+  const { threads } = work
+  const hasTenants = 'ops' in work && work.ops.some(({ credentials }) => credentials !== undefined)
+  const lanes = hasTenants ? `up to ${plural(mostLanes(work), 'lane')}` : plural(work.concurrency, 'lane')
   const shared =
     threads === undefined || !mayRequest(work) ? '' : ` on ${plural(Math.min(threads, mostLanes(work)), 'thread')}`
-  return `${plural(concurrency, 'lane')}${shared} per agent`
+  return `${lanes}${shared} per agent`
 }
 
 /** The plan's settings for object storage, to spread into a work. */
 export function storeOf({ settings: { store } }: PlanContext): Pick<ExecuteWork, 'store'> {
   return store === undefined ? {} : { store }
+}
+
+/** The same with the owners of the folders, for work on prepared objects and those of entries. */
+export function ownedStoreOf({
+  plan,
+  whole,
+  place,
+}: Pick<Scene, 'plan' | 'whole' | 'place'>): Pick<ExecuteWork, 'store'> {
+  const owners = ownersOf(plan, whole, place)
+  return owners.length === 0 ? storeOf(plan) : { store: { ...plan.settings.store, owners } }
 }
 
 /** An agent's variables win over those of the stage, and those that change from step to step win over both. */
@@ -120,6 +133,7 @@ export function workloadOf(on: Scene, ops: readonly OpTemplate[], concurrency: n
     warmupMs: 0,
     opsMax: null,
     ...on.plan.settings,
+    ...ownedStoreOf(on),
     rate: { opsPerSecond: null, arrivals: 'fixed' },
     prepared: withRepeats(objects, before.objects.length),
     trees: withRepeats(trees, before.trees.length),

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import {
   type Feature,
+  listSchemes,
   type OpOptions,
   type ServiceTraits,
   type StoreOptions,
@@ -50,14 +51,19 @@ export const requestKeys = {
     .describe('More HTTP headers for requests to object storage.'),
 }
 
+const profileName = text('the name of a profile', 200).refine((name) => name.trim() !== '', 'must not be empty')
+
+/** Only names: a plan is sent to other hosts and kept with the results. */
+export const profiles = z
+  .array(profileName, {
+    error: 'must be a list of 1 to 1000 profiles in ~/.aws, such as [alice]. Keys never go into a plan',
+  })
+  .min(1)
+  .max(1000)
+
 export const storeKeys = {
   ...requestKeys,
-  credentials: z
-    .array(text('the name of a profile', 200))
-    .min(1)
-    .max(1000)
-    .optional()
-    .describe('Profiles in ~/.aws of each agent. The lanes use them in turn.'),
+  credentials: profiles.optional().describe('Profiles in ~/.aws of each agent. The lanes use them in turn.'),
   addressing: oneOf(['path', 'virtual_host'])
     .optional()
     .describe('S3: whether the bucket is in the path or in the host name. Default: as the profile says, or path.'),
@@ -91,6 +97,15 @@ function noteOthers(source: PlanSource, path: Path, keys: readonly string[], nee
   if (schemes.some((scheme) => source.mentions(scheme))) return
   for (const key of keys)
     if (source.has([...path, key])) source.notice([...path, key], `has no effect: it is for ${schemes.join(', ')}`)
+}
+
+/** Without profiles, all tenants would be the same user. `uri`: where an entry works; null if that depends on the endpoints. */
+export function checkTenant(source: PlanSource, path: Path, uri: string | null): void {
+  const schemes = [...schemesWith('profiles'), ...schemesWith('nothing')]
+  if (schemes.some((scheme) => (uri === null ? source.mentions(scheme) : uri.startsWith(scheme)))) return
+
+  const advice = 'Elsewhere, start an agent as each user, and give each entry its agents'
+  source.problem([...path, 'credentials'], `needs ${listSchemes('profiles')}. ${advice}`)
 }
 
 export function opOptionsOf(

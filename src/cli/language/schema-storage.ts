@@ -18,7 +18,7 @@ import {
   typeIn,
   uri,
 } from '../language/schema-values.ts'
-import { requestKeys } from './object-storage.ts'
+import { profiles, requestKeys } from './object-storage.ts'
 
 /** Most objects of a plan. Their numbers stay exact, even multiplied by a stride. */
 export const objectsMax = 1_000_000_000_000
@@ -27,6 +27,7 @@ const weightMax = 1_000_000_000
 /** Most lanes per agent. The engine may use fewer, and says so. */
 export const lanesMax = 65_536
 const endpointsMax = 256
+export const entryNameCharsMax = 100
 const entriesMax = 1000
 export const blockSize = size(1).refine((bytes) => bytes <= 2 ** 30, 'must be at most 1 GiB')
 
@@ -126,6 +127,9 @@ const objects = z.strictObject({
     .describe(
       'Content of the objects: random bytes, which cannot be compressed, or zeros. prand is the same as random. none: files get their size without being written.',
     ),
+  credentials: profiles
+    .optional()
+    .describe('Profiles in ~/.aws that prepare and clean up this folder. Default: see tenants.md.'),
   use_multi_endpoint: flag().optional().describe(useMultiEndpoint),
 })
 
@@ -306,7 +310,7 @@ export const workload = z
       folder: oneOf(['shared', 'per_lane'])
         .prefault('shared')
         .describe('Where new files and folders go: into path, or into a folder of each lane below it.'),
-      name: text('a name', 100).optional().describe('Gives this entry a row of its own in all results.'),
+      name: text('a name', entryNameCharsMax).optional().describe('Gives this entry a row of its own in all results.'),
       agents: z
         .union([agent.transform((one) => [one]), z.array(agent).min(1).max(entriesMax)], {
           error: ({ input }) => notThis('a list of names of agents, or of their numbers from 1', input),
@@ -316,6 +320,11 @@ export const workload = z
       io_rate: ioRate
         .optional()
         .describe('Its own rate. The entry then has lanes of its own: its concurrency, or as many as the stage.'),
+      credentials: profiles
+        .optional()
+        .describe(
+          'Profiles in ~/.aws of a tenant, which has its own lanes and rows. Default: those of the plan. See tenants.md.',
+        ),
       ...requestKeys,
       batch_size: count(1, 1000).prefault(100).describe('Objects that one multi_delete deletes.'),
       versions: count(1, factorMax).prefault(1).describe('Object storage: put each object this many times.'),

@@ -18,6 +18,7 @@ import {
   type WorkloadOp,
 } from '../../io/mod.ts'
 import {
+  entryNameCharsMax,
   opsOfKey,
   storageOfOp,
   type WrittenObjects,
@@ -27,19 +28,21 @@ import {
 } from '../language/schema-storage.ts'
 import type { Path } from '../language/schema-walk.ts'
 import type { PlanSource } from '../language/source.ts'
-import { noteCaveat, opOptionsOf, servicesIn } from './object-storage.ts'
+import { checkTenant, noteCaveat, opOptionsOf, servicesIn } from './object-storage.ts'
 import type { AgentPlace, Place } from './places.ts'
 
 export interface ObjectsTemplate {
   readonly baseUri: string | null
   /** `use_multi_endpoint`; null if omitted. */
   readonly spread: boolean | null
+  /** Of the owner of its folder. Default: the entries that use the folder decide. */
+  readonly credentials?: readonly string[] | undefined
   readonly set: Omit<ObjectSet, 'baseUris'>
 }
 
 export interface PrepareTemplate {
   readonly objects: readonly ObjectsTemplate[]
-  readonly tree: (Omit<TreeSpec, 'baseUris'> & Pick<ObjectsTemplate, 'baseUri' | 'spread'>) | null
+  readonly tree: (Omit<TreeSpec, 'baseUris'> & Pick<ObjectsTemplate, 'baseUri' | 'spread' | 'credentials'>) | null
   readonly prefixShards: number
   /** For its other settings. */
   readonly written: WrittenPrepare
@@ -108,12 +111,14 @@ function readTree(
     ...(fill === undefined && first?.set.isHollow === true ? { isHollow: true } : {}),
     baseUri: first?.baseUri ?? null,
     spread: first?.spread ?? null,
+    credentials: first?.credentials,
   }
   if (dedup_factor !== undefined || file_size !== undefined) noteFewCopies(source, path, tree.size, tree.data)
   return tree
 }
 
 function readObjects(source: PlanSource, written: WrittenObjects, path: Path, prefixShards: number): ObjectsTemplate {
+  if (written.credentials !== undefined) checkTenant(source, path, storageOf(source, written.base_uri ?? ''))
   if (written.fill === 'none' && isOnObjects(source, written.base_uri ?? '')) {
     source.problem([...path, 'fill'], ": none needs files: an object can't have a size without being written")
   }
@@ -121,6 +126,7 @@ function readObjects(source: PlanSource, written: WrittenObjects, path: Path, pr
   noteFewCopies(source, path, size, dataOf(written))
   return {
     baseUri: written.base_uri ?? null,
+    credentials: written.credentials,
     spread: written.use_multi_endpoint ?? null,
     set: {
       count: written.count,
@@ -149,6 +155,24 @@ function hasMkdir(value: unknown): boolean {
 /** Whether a path of the plan is on object storage, as far as the plan shows that. */
 function isOnObjects(source: PlanSource, path: string): boolean {
   return isRemote(path) || (servicesIn(source).length > 0 && !schemesWith('files').some((one) => source.mentions(one)))
+}
+
+/** A URI itself, or the target of a relative path. Null if the plan has none. */
+function storageOf({ value }: PlanSource, path: string): string | null {
+  if (!isRelative(path)) return path
+  return typeof value === 'object' && value !== null && 'target' in value ? String(value.target) : null
+}
+
+/** An entry without a name gets that of its tenant, so that each tenant has its own figures and limits: `alice`, or `alice+bob`. */
+function readTenant(source: PlanSource, written: WrittenOp, path: Path): Pick<WorkloadOp, 'name' | 'credentials'> {
+  const { credentials } = written
+  if (credentials === undefined) return {}
+  checkTenant(source, path, storageOf(source, written.path))
+
+  const name = written.name ?? credentials.join('+')
+  if (name.length > entryNameCharsMax)
+    source.problem([...path, 'credentials'], 'is too long to name a row: give the entry a name')
+  return { name, credentials }
 }
 
 function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards: number): OpTemplate[] {
@@ -207,6 +231,7 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
         ...(written.skew === undefined ? {} : { skew: written.skew }),
         ...(written.folder === 'per_lane' ? { hasLaneFolders: true } : {}),
         ...(written.name === undefined ? {} : { name: written.name }),
+        ...readTenant(source, written, path),
         ...(rate === undefined ? {} : { rate: { opsPerSecond: rate.iops, arrivals: rate.distribution } }),
         prefixShards: op === 'put' ? prefixShards : 1,
       },
@@ -257,7 +282,7 @@ export function expandObjects(templates: readonly ObjectsTemplate[], place: Agen
 
 export function expandTree(template: PrepareTemplate['tree'], place: AgentPlace): TreeSpec[] {
   if (template === null) return []
-  const { baseUri, spread, ...tree } = template
+  const { baseUri, spread, credentials: _, ...tree } = template
   return [{ ...tree, ...placed(baseUri, spread, place) }]
 }
 
@@ -280,7 +305,7 @@ export function expandOps(templates: readonly OpTemplate[], place: Place): Workl
 }
 
 /** The folders of objects, one per endpoint. `baseUri` may be a path below the target. */
-function basesOf(baseUri: string | null, spread: boolean | null, place: Place): string[] {
+export function basesOf(baseUri: string | null, spread: boolean | null, place: Place): string[] {
   const { bases, rest } = locate(baseUri ?? '', spread, place)
   return bases.map((base) => asFolder(base + rest))
 }

@@ -1,7 +1,7 @@
 /** The output of `paceline validate`. Pure. */
 
 import { type BarrierSpec, limitRules, type Wanted } from '../../barrier/mod.ts'
-import { cacheNote, storeNeeds, THREAD_BYTES } from '../../io/mod.ts'
+import { byTenant, cacheNote, type StoreOptions, signedBy, storeNeeds, THREAD_BYTES } from '../../io/mod.ts'
 import { type Amount, type Effects, isStored, kinds, placesText, type Shares, type StageType } from '../kinds/mod.ts'
 import { nowhere } from '../language/storage.ts'
 import type { IterationOutline, Outline } from '../model/mod.ts'
@@ -90,7 +90,7 @@ export function describePlan(
     stages,
     targets,
     ...(paths.length === 0 ? {} : { paths }),
-    needs: storeNeeds(targets, plan.store),
+    needs: tenantsOf(plan, agents).flatMap(({ uris, options }) => storeNeeds(uris, options)),
     ...sumOf(stages),
     effects,
     memoryBytes: largest.bytes,
@@ -303,4 +303,13 @@ export function renderPlanDescription(description: PlanDescription): string {
 function agentsText(wanted: Wanted): string {
   if (wanted.kind === 'names') return wanted.names.join(', ')
   return wanted.kind === 'count' ? String(wanted.count) : 'all present'
+}
+
+/** The places of each tenant, and those that the plan's own credentials reach. */
+export function tenantsOf(plan: Plan, agents: number | null = null): { uris: string[]; options: StoreOptions }[] {
+  const places = plan.alike(namesOf(wantedAgents(plan, agents))).flatMap(([name = '']) => plan.placesFor(name))
+  return byTenant(places).map((own) => ({
+    uris: [...new Set(own.map(({ uri }) => uri))],
+    options: signedBy(plan.store, own[0]?.credentials),
+  }))
 }

@@ -5,7 +5,7 @@ export { PlanError, type PlanErrorCode, type PlanProblem } from '../language/err
 export { rateMax } from '../language/schema-values.ts'
 export { planChanges } from './changes.ts'
 export { type CurveStep, type Expectation, isRepeat, type LoadCurve } from './deprecated.ts'
-export { describedOutline, describePlan, type PlanDescription, renderPlanDescription } from './describe.ts'
+export { describedOutline, describePlan, type PlanDescription, renderPlanDescription, tenantsOf } from './describe.ts'
 export { planInFolder } from './in-folder.ts'
 export { planSchema } from './keys/schema.ts'
 export { parsePlan, readablePlan, toPlanSpec, withAgents } from './parse.ts'

@@ -74,7 +74,7 @@ export function parsePlan(
       const target = distributed.agents.find(({ id }) => id === agentName)?.target_override ?? written.target
       return target?.startsWith('/') && devicePath(`file://${target}`) === null ? target : null
     },
-    placesFor: (agentName) => usedPlaces(schedule.whole, schedule.placeOf(agentName)),
+    placesFor: (agentName) => usedPlaces(context, schedule.whole, schedule.placeOf(agentName)),
     claimFor: (agentName) => claimOf(context, schedule.whole, schedule.placeOf(agentName)),
     wanted: wantedOf(context.agents, mostAgents(iterations)),
     ...(stages.some(({ repeats }) => repeats.needsNames) ? { needsNames: true } : {}),

@@ -12,7 +12,7 @@ import {
   resolveContainment,
   workingFolder,
 } from '../../io/mod.ts'
-import { describePlan, type Plan } from '../plan/mod.ts'
+import { describePlan, type Plan, tenantsOf } from '../plan/mod.ts'
 import { printable } from '../shared/width.ts'
 import { say } from './say.ts'
 
@@ -33,7 +33,8 @@ export function tellNotices(
 
 /** `endpoint`: from the command line. For peers on this host, which have the same environment. */
 export async function tellAws(plan: Plan, endpoint: string | null): Promise<void> {
-  for (const note of await impliedClouds(describePlan(plan).targets, endpoint, plan.store)) {
+  const notes = await Promise.all(tenantsOf(plan).map(({ uris, options }) => impliedClouds(uris, endpoint, options)))
+  for (const note of new Set(notes.flat())) {
     say(`note: ${note}. For another server, use --endpoint`)
   }
 }

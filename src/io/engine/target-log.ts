@@ -63,7 +63,10 @@ function onFileSystem(uri: string, created: boolean): TargetStorage {
 
 /** None if the settings are wrong: the stage itself reports that. */
 async function onServer(uri: string, endpoint: string | null, options?: StoreOptions): Promise<TargetStorage[]> {
-  const servers = await serversOf(uri, endpoint, options).catch(() => [])
+  // Only the profiles of the tenants below the target may name the endpoint.
+  const owned = options?.owners?.map(({ folder }) => folder).filter((folder) => folder.startsWith(uri)) ?? []
+  const folders = owned.length > 0 ? owned : [uri]
+  const servers = (await Promise.all(folders.map((one) => serversOf(one, endpoint, options).catch(() => [])))).flat()
   const device = [...new Set(servers.map(({ url }) => url))].slice(0, 8).join(', ')
   return servers.slice(0, 1).map(({ name }) => ({ uri, fileSystem: name, device, mountPoint: '', created: false }))
 }

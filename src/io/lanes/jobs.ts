@@ -109,6 +109,8 @@ export interface LaneSeat extends BoardMemory {
   readonly peers: { readonly index: number; readonly count: number }
   /** Missing without a fixed rate. */
   readonly schedule?: SharedSchedule | undefined
+  /** Its number among the lanes of its tenant on all agents, which use the tenant's profiles in turn. */
+  readonly turn?: number
 }
 
 /** Memory that the operation log shares with a thread. */

@@ -78,18 +78,47 @@ const NO_RATE: RateSpec = { opsPerSecond: null, arrivals: 'fixed' }
 export interface LaneGroup extends Pick<LaneSeat, 'ops'> {
   readonly rate: RateSpec
   readonly lanes: number
+  readonly credentials?: readonly string[] | undefined
 }
 
-/** An op with its own rate has its own lanes, so that it never waits for other ops. None if the agent has nothing to do. `context` null: all ops. */
+/** The entries of each tenant. Those without `credentials` are one more. */
+export function byTenant<Entry extends Pick<LaneGroup, 'credentials'>>(entries: readonly Entry[]): Entry[][] {
+  return [...Map.groupBy(entries, ({ credentials }) => JSON.stringify(credentials)).values()]
+}
+
+/**
+ * Each tenant has its own lanes, and so has an op with its own rate, so that they never wait for other ops. None if the agent has nothing
+ * to do. `context` null: all ops.
+ */
 export function laneGroups(work: LaneWork, context: { readonly agent: string } | null): LaneGroup[] {
   const lanes = Math.max(1, work.concurrency)
   if (!isWorkload(work)) return [{ ops: [], rate: NO_RATE, lanes }]
-  const own = [...work.ops.entries()].filter(([, op]) => (context === null || isOwnOp(op, context)) && op.weight > 0)
-  const common = own.filter(([, { rate }]) => rate === undefined).map(([position]) => position)
-  const apart = own.flatMap(([position, { rate, concurrency }]) =>
-    rate === undefined ? [] : { ops: [position], rate, lanes: concurrency ?? lanes },
+
+  const own = work.ops
+    .map((op, position) => ({ ...op, position }))
+    .filter((op) => (context === null || isOwnOp(op, context)) && op.weight > 0)
+  const apart = own.flatMap(({ position, rate, concurrency, credentials }) =>
+    rate === undefined ? [] : { ops: [position], rate, lanes: concurrency ?? lanes, credentials },
   )
-  return common.length === 0 ? apart : [{ ops: common, rate: work.rate, lanes }, ...apart]
+
+  const weighted = own.filter(({ rate }) => rate === undefined)
+  const tenants = byTenant(weighted).map((ops) => {
+    const credentials = ops[0]?.credentials
+    return {
+      ops: ops.map(({ position }) => position),
+      rate: shareOfRate(work.rate, weightOf(ops) / weightOf(weighted)),
+      lanes: credentials === undefined ? lanes : Math.max(...ops.map(({ concurrency }) => concurrency ?? lanes)),
+      credentials,
+    }
+  })
+  return [...tenants, ...apart]
+}
+
+const weightOf = (ops: readonly WorkloadOp[]): number => ops.reduce((sum, { weight }) => sum + weight, 0)
+
+/** The stage's rate stays that of the agent: at 100 ops/s, tenants with the weights 3 and 1 get 75 and 25. */
+function shareOfRate(rate: RateSpec, share: number): RateSpec {
+  return rate.opsPerSecond === null ? rate : { ...rate, opsPerSecond: rate.opsPerSecond * share }
 }
 
 /** The lanes of all groups. If they are more than `possible`, each group gives up the same share. */
@@ -97,15 +126,20 @@ export function lanesOf(
   work: LaneWork,
   context: StageContext,
   possible: number,
-): Pick<LaneSeat, 'ops' | 'schedule' | 'peers'>[] {
+): Pick<LaneSeat, 'ops' | 'schedule' | 'peers' | 'turn'>[] {
   const groups = laneGroups(work, context)
   const durationMs = isWorkload(work) ? work.durationMs : null
   const wanted = groups.reduce((sum, { lanes }) => sum + lanes, 0)
-  return groups.flatMap(({ ops, rate, lanes }, group) => {
+  const seats = groups.flatMap(({ ops, rate, lanes, credentials }, group) => {
     const schedule = scheduleOf(rate, group, context, durationMs)
     const count = Math.max(1, Math.min(lanes, Math.floor((lanes * possible) / wanted)))
-    return Array.from({ length: count }, (_, index) => ({ ops, schedule, peers: { index, count } }))
+    return Array.from({ length: count }, (_, index) => ({ ops, schedule, peers: { index, count }, credentials }))
   })
+
+  // With the profiles a, b, c and two lanes each, the first agent uses a and b, and the second c and a.
+  return byTenant(seats).flatMap((own) =>
+    own.map(({ ops, schedule, peers }, at) => ({ ops, schedule, peers, turn: context.agentIndex * own.length + at })),
+  )
 }
 
 /** Each group, agent and stage has other times. Undefined without a fixed rate. */

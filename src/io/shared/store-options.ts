@@ -10,9 +10,19 @@ export interface OpOptions {
   readonly headers?: Readonly<Record<string, string>> | undefined
 }
 
+/** Whose credentials prepare, lock and clean up a folder. */
+export interface FolderOwner {
+  /** A URI that ends with a slash. */
+  readonly folder: string
+  /** Undefined: those of the plan. */
+  readonly credentials: readonly string[] | undefined
+}
+
 export interface StoreOptions extends OpOptions {
   /** Profiles in `~/.aws`, which the lanes use in turn. */
   readonly credentials?: readonly string[] | undefined
+  /** Only in a plan with tenants. */
+  readonly owners?: readonly FolderOwner[] | undefined
   readonly addressing?: 'path' | 'virtual_host' | undefined
   readonly createBucket?: 'plain' | 'versioned' | undefined
   readonly encryption?: 'sse-s3' | 'sse-kms' | 'sse-c' | undefined
@@ -27,4 +37,16 @@ export interface OnStores {
   readonly store?: StoreOptions
   /** Threads that the lanes share for their requests. Default: as many as the load needs and the host allows. */
   readonly threads?: number
+}
+
+/** The profiles for a URI: those of the nearest folder above it that has an owner. Undefined: the agent's usual credentials. */
+export function credentialsIn(options: StoreOptions | undefined, uri: string): readonly string[] | undefined {
+  const above = options?.owners?.filter(({ folder }) => uri.startsWith(folder)) ?? []
+  const [nearest] = above.sort((a, b) => b.folder.length - a.folder.length)
+  return nearest?.credentials ?? options?.credentials
+}
+
+/** The options of an entry, which uses its own `credentials` or those of the plan, whoever owns the folder. */
+export function signedBy(options: StoreOptions | undefined, credentials: readonly string[] | undefined): StoreOptions {
+  return { ...options, owners: undefined, credentials: credentials ?? options?.credentials }
 }

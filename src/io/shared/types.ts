@@ -109,6 +109,8 @@ export interface WorkloadOp {
   /** Part size of multipart uploads to S3. Null: one request per object, up to the limit of S3. */
   readonly partBytes: number | null
   readonly options?: OpOptions
+  /** Profiles of its tenant, which has lanes of its own. Default: those of the plan. */
+  readonly credentials?: readonly string[]
   /** A delete removes this many objects with one request. */
   readonly batch?: number
   /** A put writes each object this many times. */
@@ -172,6 +174,8 @@ export interface ValidationWork extends TimeLimits, OnStores {
   readonly targets: readonly {
     readonly uri: string
     readonly writes: boolean
+    /** Of a tenant. A folder is listed once for each. Default: those of the plan. */
+    readonly credentials?: readonly string[]
     readonly ranges?: readonly number[]
     readonly blocks?: readonly number[]
   }[]

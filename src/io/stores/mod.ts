@@ -24,13 +24,13 @@ export class Stores {
     this.#remote = remote
   }
 
-  /** `tenant`: position in the plan's `credentials`. */
-  open(uri: string, tenant = 0): Store {
+  /** `profile`: see `Remote.open`. */
+  open(uri: string, profile?: string | null): Store {
     const base = asFolder(uri)
-    const key = tenant > 0 && isRemote(base) ? `${tenant} ${base}` : base
+    const key = profile != null && isRemote(base) ? `${profile} ${base}` : base
     let store = this.#stores.get(key)
     if (store === undefined) {
-      store = this.#create(base, tenant)
+      store = this.#create(base, profile)
       this.#stores.set(key, store)
     }
     return store
@@ -42,12 +42,12 @@ export class Stores {
     return [...this.#stores.values()].filter(({ place }) => place === store.place)
   }
 
-  #create(base: string, tenant: number): Store {
+  #create(base: string, profile?: string | null): Store {
     const { scheme } = parseUri(base)
     if (scheme === 'null') return new NullStore(base)
     if (!isRemote(base)) return new FileStore(base, this.#folders)
     if (this.#remote === null) throw new IoError('BAD_WORK', `${base} was not expected: there is no client for it`)
-    return this.#remote.open(base, tenant)
+    return this.#remote.open(base, profile)
   }
 
   /** Ends requests that are under way; files have none. */

@@ -4,6 +4,7 @@ import { codeOf, IoError, messageOf, orElse } from '../shared/errors.ts'
 import { SILENCE_MS } from '../shared/progress.ts'
 import { type Diagnostic, diagnostic } from '../shared/results/diagnostics.ts'
 import { type RemoteScheme, SCHEMES, SERVICES, type ServiceTraits } from '../shared/schemes.ts'
+import { credentialsIn } from '../shared/store-options.ts'
 import type { Containment, StoreOptions } from '../shared/types.ts'
 import { isRemote } from '../shared/uri.ts'
 import { within } from '../system/clock.ts'
@@ -36,12 +37,10 @@ const schemesOf = (uris: readonly string[]): RemoteScheme[] => [...new Set(uris.
 
 const hasProfiles = (scheme: RemoteScheme): boolean => SCHEMES[scheme].features.includes('profiles')
 
-function choicesFor(scheme: RemoteScheme, endpoint: string | null, options: StoreOptions): Choice[] {
-  return ((hasProfiles(scheme) ? options.credentials : null) ?? [null]).map((profile) => ({
-    endpoint,
-    profile,
-    options,
-  }))
+/** One for each profile that these URIs of one service need. */
+function choicesFor(uris: readonly string[], endpoint: string | null, options: StoreOptions): Choice[] {
+  const profiles = uris.flatMap((uri) => (hasProfiles(schemeOf(uri)) ? credentialsIn(options, uri) : null) ?? [null])
+  return [...new Set(profiles)].map((profile) => ({ endpoint, profile, options }))
 }
 
 /** `endpoint`: from the command line; null: as the environment says. Throws IoError NO_CREDENTIALS or BAD_URI. */
@@ -55,7 +54,8 @@ export async function readSettings(
   for (const scheme of schemesOf(uris)) {
     const { service } = await CLIENTS[scheme]()
     const proxy = readProxySettings(isUsed)
-    for (const choice of choicesFor(scheme, endpoint, options).map((one) => ({ ...one, proxy })))
+    const own = uris.filter((uri) => schemeOf(uri) === scheme)
+    for (const choice of choicesFor(own, endpoint, options).map((one) => ({ ...one, proxy })))
       settings.push({
         scheme,
         choice,
@@ -130,7 +130,7 @@ export async function serversOf(
 ): Promise<(Server & Pick<ServiceTraits, 'name' | 'cloud'>)[]> {
   const { name, cloud } = SERVICES[schemeOf(uri)]
   const { service } = await CLIENTS[schemeOf(uri)]()
-  return choicesFor(schemeOf(uri), endpoint, options).map((choice) => ({
+  return choicesFor([uri], endpoint, options).map((choice) => ({
     ...service.serverOf(uri, choice),
     name,
     cloud,
@@ -160,8 +160,8 @@ export async function impliedAws(uris: readonly string[], endpoint: string | nul
 
 /** All services of a stage, on one thread. */
 export interface Remote {
-  /** `tenant` chooses the credentials, counted in a circle. Sends nothing yet. */
-  open(base: string, tenant?: number): HttpStore
+  /** `profile` null: the agent's usual credentials. Default: the first of the settings. Sends nothing yet. */
+  open(base: string, profile?: string | null): HttpStore
   /** Whether it is fetching credentials, for which the thread must not block. */
   isRenewing(): boolean
   /** Ends all current operations, and later ones too. */
@@ -193,9 +193,12 @@ export async function openRemote(settings: RemoteSettings, options: RemoteOption
 
   return {
     isRenewing: () => clients.some(({ isRenewing }) => isRenewing),
-    open(base, tenant = 0) {
-      const own = clients.filter((_, at) => settings[at]?.scheme === schemeOf(base))
-      const client = own[tenant % own.length]
+    open(base, profile) {
+      const takesAny = profile === undefined || !hasProfiles(schemeOf(base))
+      const at = settings.findIndex(
+        ({ scheme, choice }) => scheme === schemeOf(base) && (takesAny || choice.profile === profile),
+      )
+      const client = clients[at]
       if (client === undefined) throw new IoError('BAD_WORK', `${base} was not expected: there is no client for it`)
       return client.open(base)
     },
@@ -213,7 +216,8 @@ export class RemoteProbe {
   readonly #options: StoreOptions
   readonly #signal: AbortSignal
   readonly #timeoutMs: number
-  readonly #settings = new Map<RemoteScheme, RemoteSettings>()
+  /** By service and profiles. */
+  readonly #settings = new Map<string, RemoteSettings>()
   /** What users should know about the buckets that were created. */
   readonly notes: Diagnostic[] = []
 
@@ -251,8 +255,9 @@ export class RemoteProbe {
   }
 
   async #visit(folder: string, action: (store: HttpStore) => Promise<void>): Promise<void> {
-    const settings = this.#settings.get(schemeOf(folder)) ?? (await settingsFor([folder], this.#access, this.#options))
-    this.#settings.set(schemeOf(folder), settings)
+    const key = JSON.stringify([schemeOf(folder), credentialsIn(this.#options, folder)])
+    const settings = this.#settings.get(key) ?? (await settingsFor([folder], this.#access, this.#options))
+    this.#settings.set(key, settings)
     for (const one of settings) {
       const persistence = new Persistence({ limitMs: PROBE_MS, isLimitFixed: true })
       const remote = await openRemote([one], { persistence, timeoutMs: this.#timeoutMs, signal: this.#signal })

@@ -59,6 +59,7 @@ export function paceMetrics({ varied }: Reading): MetricName[] {
 /** Why this workload can't have a pace; null if it can. `hasRate`: the stage or the plan has an `io_rate`. */
 export function paceFault(ops: readonly OpTemplate[], hasRate: boolean): string | null {
   if (hasRate || ops.some(({ op }) => op.rate !== undefined)) return "pace can't be combined with io_rate"
+  if (ops.some(({ op }) => op.credentials !== undefined)) return "pace can't be combined with credentials in an entry"
   return ops.some(({ op }) => op.op !== 'get') ? 'with pace, the workload can only have gets' : null
 }
 

@@ -6,7 +6,17 @@ import { flag } from '../../language/schema-values.ts'
 import { lanes, threads, uncounted } from '../keys.ts'
 import { type PlanContext, type Scene, stageKind, type Whole } from '../kind.ts'
 import { secondsOfSets } from '../slow-storage.ts'
-import { isStored, lanesOf, lanesText, placesText, putUrisOf, setsOf, storeOf, threadsOf, urisOf } from '../work.ts'
+import {
+  isStored,
+  lanesOf,
+  lanesText,
+  ownedStoreOf,
+  placesText,
+  putUrisOf,
+  setsOf,
+  threadsOf,
+  urisOf,
+} from '../work.ts'
 
 export const cleanup = stageKind({
   about:
@@ -75,7 +85,7 @@ function workOf(on: Scene, ownLanes: number | undefined): CleanupWork {
   const putSharers = place.members.sharersOf(place, 'puts', (at) => allPutUris(whole, at))
   return {
     type: 'cleanup',
-    ...storeOf(plan),
+    ...ownedStoreOf(on),
     ...claimOf(plan, whole, place),
     ...(putSharers === undefined ? {} : { putSharers }),
     ...(whole.puts.length > 0 && whole.mayPut.length === 0 && { putsAreShallow: true }),

@@ -1,6 +1,7 @@
 /** What execute and hybrid stages have in common: a weighted mix of operations. */
 
 import {
+  byTenant,
   type ExecuteWork,
   isOnRawDevice,
   isPathOfFolders,
@@ -189,6 +190,7 @@ function opText(op: WorkloadOp, work: ExecuteWork): string {
   const more = [
     ...(order === undefined ? [] : [order]),
     ...(op.skew === undefined ? [] : [skewText(op.skew)]),
+    ...(op.credentials === undefined ? [] : [`as ${op.credentials.join(', ')}`]),
     ...(agents === undefined ? [] : [`on ${agents.join(', ')}`]),
     ...(rate?.opsPerSecond == null ? [] : [`${formatCount(rate.opsPerSecond)} ops/s`]),
   ]
@@ -205,7 +207,10 @@ function skewText(skew: SkewSpec): string {
 }
 
 /** Among the ops that share its lanes on some agent. */
-function shareOf(op: WorkloadOp, { ops }: ExecuteWork): number {
+function shareOf(op: WorkloadOp, work: ExecuteWork): number {
+  // Tenants have their own lanes, but they divide a fixed rate of the stage.
+  const tenant = byTenant(work.ops).find((own) => own.includes(op)) ?? []
+  const ops = work.rate.opsPerSecond === null ? tenant : work.ops
   const meets = ({ agents }: WorkloadOp): boolean =>
     agents === undefined || (op.agents?.some((agent) => agents.includes(agent)) ?? false)
   const rivals = op.rate === undefined ? ops.filter((other) => other.rate === undefined && meets(other)) : [op]

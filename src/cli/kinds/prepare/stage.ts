@@ -7,7 +7,7 @@ import { formatBytes } from '../../shared/format.ts'
 import { lanes, threads, uncounted } from '../keys.ts'
 import { type Amount, type Reading, type Scene, type Shares, type StageDraft, stageKind } from '../kind.ts'
 import { secondsOfSets } from '../slow-storage.ts'
-import { lanesOf, lanesText, notePlaceless, setsOf, sizesText, storeOf, threadsOf } from '../work.ts'
+import { lanesOf, lanesText, notePlaceless, ownedStoreOf, setsOf, sizesText, threadsOf } from '../work.ts'
 
 export const prepare = stageKind({
   about: 'Creates objects: those in its own ensure_objects, or else those of the plan.',
@@ -72,7 +72,7 @@ function workOf(on: Scene, template: PrepareTemplate, ownLanes: number | undefin
     forceOverwrite: written.force_overwrite,
     strategy: written.prepare_strategy,
     postDelayMs: written.post_prepare_delay,
-    ...storeOf(on.plan),
+    ...ownedStoreOf(on),
     ...(checksum === undefined ? {} : { checksum }),
   }
 }

@@ -1,13 +1,22 @@
 /** Validation stages check what the other stages need, before any of them starts. */
 
-import { meanBytes, OPERATIONS, placesOf, treeFiles, type ValidationWork, type WorkloadOp } from '../../../io/mod.ts'
+import {
+  credentialsIn,
+  meanBytes,
+  OPERATIONS,
+  placesOf,
+  treeFiles,
+  type ValidationWork,
+  type WorkloadOp,
+} from '../../../io/mod.ts'
 import type { AgentPlace } from '../../language/places.ts'
 import { expandOps, isBelow } from '../../language/storage.ts'
 import { plural } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import { timeoutSecs, uncounted } from '../keys.ts'
-import { type Scene, stageKind, type Whole } from '../kind.ts'
-import { putUrisOf, setsOf, storeOf, urisOf } from '../work.ts'
+import { type PlanContext, type Scene, stageKind, type Whole } from '../kind.ts'
+import { ownersOf } from '../owners.ts'
+import { ownedStoreOf, putUrisOf, setsOf, urisOf } from '../work.ts'
 
 export const validation = stageKind({
   about:
@@ -38,8 +47,8 @@ function workOf({ plan, whole, place }: Scene): ValidationWork {
   const own = timed.filter(({ on }) => on === place.name).map(({ command }) => command)
   return {
     type: 'validation',
-    ...storeOf(plan),
-    targets: targetsOf(whole, place, needs),
+    ...ownedStoreOf({ plan, whole, place }),
+    targets: targetsOf(plan, whole, place),
     bytesNeeded: Math.round(sum(bytes)),
     space: { objects, trees, sharing: plan.settings.sharing, others },
     opTimeoutMs: plan.settings.opTimeoutMs,
@@ -51,37 +60,54 @@ function workOf({ plan, whole, place }: Scene): ValidationWork {
   }
 }
 
-function targetsOf(whole: Whole, place: AgentPlace, needs = whole.needs(place)): ValidationWork['targets'] {
-  // Objects that an earlier run has prepared may be on read-only storage.
-  const { objects, trees } = setsOf(whole.cleans ? whole.prepared : whole.prepares, place)
-  const targets = new Map<string, { writes: boolean; readonly ranges: Set<number>; readonly blocks: Set<number> }>()
-  const add = (uri: string, writes: boolean, op?: WorkloadOp): void => {
-    const target = targets.get(uri) ?? { writes: false, ranges: new Set(), blocks: new Set() }
-    targets.set(uri, target)
+/** What one tenant does in one folder. */
+interface Target {
+  readonly uri: string
+  readonly credentials: readonly string[] | undefined
+  writes: boolean
+  readonly ranges: Set<number>
+  readonly blocks: Set<number>
+}
+
+function targetsOf(plan: PlanContext, whole: Whole, place: AgentPlace): ValidationWork['targets'] {
+  const targets = new Map<string, Target>()
+  const keyOf = (uri: string, credentials: Target['credentials']): string => JSON.stringify([uri, credentials])
+  const add = (uri: string, credentials: Target['credentials'], writes: boolean, op?: WorkloadOp): void => {
+    const key = keyOf(uri, credentials)
+    const target = targets.get(key) ?? { uri, credentials, writes, ranges: new Set(), blocks: new Set() }
+    targets.set(key, target)
     target.writes ||= writes
     if (op?.op === 'get' && op.rangeBytes !== null) target.ranges.add(op.rangeBytes)
     if (op?.blockBytes !== undefined) target.blocks.add(op.blockBytes)
   }
-  for (const { baseUris } of [...objects, ...trees]) for (const uri of baseUris) add(uri, true)
-  for (const { folders = [] } of needs) for (const uri of folders) add(uri, true)
+  const owners = ownersOf(plan, whole, place)
+  const addOwned = (uri: string): void => add(uri, credentialsIn({ owners }, uri), true)
+
+  // Objects that an earlier run has prepared may be on read-only storage.
+  const { objects, trees } = setsOf(whole.cleans ? whole.prepared : whole.prepares, place)
+  for (const { baseUris } of [...objects, ...trees]) for (const uri of baseUris) addOwned(uri)
+  for (const { folders = [] } of whole.needs(place)) for (const uri of folders) add(uri, undefined, true)
+
   for (const op of expandOps(whole.ops, place)) {
     const folders = placesOf(op)
     // A folder that prepare creates through one endpoint doesn't exist yet on the others either.
-    const isMade = folders.some((folder) => targets.get(folder)?.writes === true)
-    for (const folder of folders) add(folder, isMade || OPERATIONS[op.op].does !== 'read', op)
+    const isMade = folders.some((folder) => targets.get(keyOf(folder, op.credentials))?.writes === true)
+    for (const folder of folders) add(folder, op.credentials, isMade || OPERATIONS[op.op].does !== 'read', op)
   }
-  if (whole.cleans) for (const uri of putUrisOf(whole, place)) add(uri.slice(0, uri.lastIndexOf('/') + 1), true)
-  return [...targets].map(([uri, { writes, ranges, blocks }]) => ({
+  if (whole.cleans) for (const uri of putUrisOf(whole, place)) addOwned(uri.slice(0, uri.lastIndexOf('/') + 1))
+
+  return [...targets.values()].map(({ uri, credentials, writes, ranges, blocks }) => ({
     uri,
     writes,
+    ...(credentials === undefined ? {} : { credentials }),
     ...(ranges.size === 0 ? {} : { ranges: [...ranges] }),
     ...(blocks.size === 0 ? {} : { blocks: [...blocks] }),
   }))
 }
 
 /** All places that a plan names for an agent, and the logs that it replays. */
-export function usedPlaces(whole: Whole, place: AgentPlace): ValidationWork['targets'] {
-  const targets = targetsOf(whole, place)
+export function usedPlaces(plan: PlanContext, whole: Whole, place: AgentPlace): ValidationWork['targets'] {
+  const targets = targetsOf(plan, whole, place)
   // A cleanup looks there even if the stage that puts there is skipped.
   const others = urisOf(whole.mayPut, place).filter((uri) => !targets.some((one) => isBelow(uri, one.uri)))
   const { objects, trees } = setsOf(whole.prepared, place)

@@ -57,6 +57,7 @@ export class Schedule {
       prepared: [...new Set(prepared.length === 0 && plan.prepare !== null ? [plan.prepare] : prepared)],
       prepares: [...new Set(stages.flatMap(({ prepares }) => prepares ?? []))],
       ops: [...new Set(stages.flatMap(({ ops }) => ops ?? []))],
+      entries: [...new Set(ops)],
       puts: [...new Set(ops)].filter(({ op }) => OPERATIONS[op.op].does === 'create'),
       mayPut: written.flatMap(({ mayPut }) => mayPut ?? []),
       cleans: stages.some(({ cleans }) => cleans),

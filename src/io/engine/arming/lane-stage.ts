@@ -13,6 +13,7 @@ import {
   slotsFor,
   urisOf,
 } from '../../lanes/lane-plan.ts'
+import { storeUsesOf } from '../../lanes/tenants.ts'
 import { threadsFor } from '../../lanes/thread-count.ts'
 import { checkAllowed, checkOutsideDev, resolveUri } from '../../shared/containment.ts'
 import { IoError } from '../../shared/errors.ts'
@@ -112,11 +113,16 @@ export class LaneStage {
     const paths = uris.flatMap((uri) => localPath(uri) ?? [])
     this.#devices = paths.length === uris.length ? devicesOf(paths) : null
     if (!needsRequests(work)) return
-    const options = 'checksum' in work ? { ...work.store, checksum: work.checksum } : (work.store ?? {})
-    this.remote = await settingsFor(uris, this.runtime, options)
-    this.warnings.push(...(await uncheckedServers(uris, this.runtime, options)))
+
+    const settings: RemoteSettings[] = []
+    for (const use of storeUsesOf(work)) {
+      settings.push(await settingsFor(use.uris, this.runtime, use.options))
+      this.warnings.push(...(await uncheckedServers(use.uris, this.runtime, use.options)))
+    }
+    this.remote = settings.flat()
+
     // The plan may have no validation stage.
-    const probe = new RemoteProbe(this.runtime, options, closing)
+    const probe = new RemoteProbe(this.runtime, work.store ?? {}, closing)
     if (createsBuckets) for (const uri of unused.filter(isRemote)) await probe.createBucket(uri)
   }
 

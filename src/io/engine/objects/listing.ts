@@ -33,7 +33,8 @@ export interface ListAccess {
 }
 
 export interface Reader {
-  open(folder: string): Store
+  /** `profile`: see `Remote.open`. */
+  open(folder: string, profile?: string | null): Store
   /** Shows that the work goes on. */
   beat(): void
   count(names: number): void
@@ -55,7 +56,7 @@ export async function openReader(
   // Requests have limits of their own, so waiting for one counts as progress. A call that hangs on a mount stops this timer too.
   const timer = setInterval(beat, BEAT_MS)
   return {
-    open: (folder) => stores.open(folder),
+    open: (folder, profile) => stores.open(folder, profile),
     beat,
     count: (names) => add(COUNTER.NAMES, names),
     close() {
@@ -63,6 +64,11 @@ export async function openReader(
       stores.close()
     },
   }
+}
+
+/** The same reader for the listings of one tenant. */
+export function withProfile(reader: Reader, profile: string | null): Reader {
+  return { ...reader, open: (folder) => reader.open(folder, profile) }
 }
 
 interface Wanted {

@@ -12,6 +12,7 @@ import { pathsOf, patternsOf } from '../../shared/objects/glob.ts'
 import { OPERATIONS } from '../../shared/operations.ts'
 import { hashText } from '../../shared/random.ts'
 import { type Diagnostic, describeDiagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import { signedBy } from '../../shared/store-options.ts'
 import type { Containment, ExecuteWork, StageContext, WorkloadOp } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
 import { FileStore } from '../../stores/file.ts'
@@ -19,7 +20,7 @@ import type { HttpStore } from '../../stores/http/store.ts'
 import type { RemoteSettings } from '../../stores/remote.ts'
 import { ObjectRef } from '../../stores/types.ts'
 import { outerFolders, sideOf } from './folder-shares.ts'
-import { type ListAccess, openReader, packNames, type Reader } from './listing.ts'
+import { type ListAccess, openReader, packNames, type Reader, withProfile } from './listing.ts'
 import { NameSample } from './name-sample.ts'
 import { takesAway } from './select.ts'
 import { type ListedObjects, type Matches, type Query, type Survey, survey } from './survey.ts'
@@ -71,6 +72,11 @@ function wantsSizes(op: WorkloadOp): boolean {
   return op.uris.some(isRemote) && blockOf(op) > 0
 }
 
+/** The profile that lists for an op; null for the agent's usual credentials. */
+function profileOf({ credentials }: WorkloadOp, { store }: ExecuteWork): string | null {
+  return signedBy(store, credentials).credentials?.[0] ?? null
+}
+
 /** The same for ops that can use the same listing. */
 export function listingKey(op: WorkloadOp, work: ExecuteWork): string {
   return JSON.stringify([
@@ -79,7 +85,8 @@ export function listingKey(op: WorkloadOp, work: ExecuteWork): string {
     isDivided(op, work),
     op.skew !== undefined,
     linksOf(op, work),
-    work.store,
+    profileOf(op, work),
+    signedBy(work.store, undefined),
   ])
 }
 
@@ -94,6 +101,7 @@ export function queryOf(
   const { uris, pattern } = op
   return {
     key: listingKey(op, work),
+    profile: profileOf(op, work),
     uris,
     ...(pattern === undefined ? {} : { pattern }),
     most: isDivided(op, work) ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX,
@@ -142,7 +150,7 @@ async function listFor(op: WorkloadOp, lister: Lister): Promise<Listing> {
 
   const countsBlocks = hasBlocksAsTurns(op, work)
   const share = uncontested(listing, dealt(listing, op, lister, countsBlocks), op, lister)
-  if (countsBlocks) await findSizes(listing, share, reader)
+  if (countsBlocks) await findSizes(listing, share, withProfile(reader, profileOf(op, work)))
 
   const { sizes, ...own } = share === null ? listing : partOf(listing, share, reader)
   return {

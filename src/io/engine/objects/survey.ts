@@ -12,13 +12,15 @@ import { localPath } from '../../shared/schemes.ts'
 import type { Containment, WorkloadOp } from '../../shared/types.ts'
 import { isRemote, parseUri } from '../../shared/uri.ts'
 import type { ListedPage } from '../../stores/http/bulk/listing.ts'
-import { pagesIn, type Reader } from './listing.ts'
+import { pagesIn, type Reader, withProfile } from './listing.ts'
 import { NameSample } from './name-sample.ts'
 
 /** What an op needs to have listed. */
 export interface Query extends Pick<WorkloadOp, 'uris' | 'pattern'> {
   /** Queries with the same key get the same names. */
   readonly key: string
+  /** Of the tenant that lists. Default: the agent's usual credentials. */
+  readonly profile?: string | null
   /** If more objects match, it gets a sample of this many. */
   readonly most: number
   /** All agents need the same order. */
@@ -59,7 +61,21 @@ export interface Survey {
 }
 
 /** The answers by the keys of their queries. Missing folders have no objects. */
-export async function survey(
+export async function survey(all: Survey, reader: Reader): Promise<Map<string, ListedObjects>> {
+  // Other credentials may see other objects, so tenants share no listing.
+  const byProfile = Map.groupBy(all.queries, ({ profile }) => profile)
+  const answers = new Map<string, ListedObjects>()
+
+  for (const [profile, queries] of byProfile) {
+    const later = all.later.filter((query) => query.profile === profile)
+    const own = { ...all, queries, later, spareBytes: all.spareBytes / byProfile.size }
+    for (const [key, objects] of await surveyOfTenant(own, withProfile(reader, profile ?? null)))
+      answers.set(key, objects)
+  }
+  return answers
+}
+
+async function surveyOfTenant(
   { queries, later, spareBytes, seed }: Survey,
   reader: Reader,
 ): Promise<Map<string, ListedObjects>> {

@@ -4,6 +4,7 @@ import { totalmem } from 'node:os'
 import { probeName } from '../../engine/retention.ts'
 import type { PlanRuntime, Runner } from '../../engine/runtime.ts'
 import { inThread } from '../../engine/tasks/run-task.ts'
+import { byTenant } from '../../lanes/lane-plan.ts'
 import { checkAllowed, checkExecAllowed, isOrdinaryFolder } from '../../shared/containment.ts'
 import { codeOf, describeReason, IoError, messageOf, orElse } from '../../shared/errors.ts'
 import { fitsInMemory } from '../../shared/objects/amounts.ts'
@@ -13,6 +14,7 @@ import { givenTimeoutMs, onlyRaised, patienceOf } from '../../shared/progress.ts
 import { type Diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
 import { failResult } from '../../shared/results/result.ts'
 import { devicePath, kindOf } from '../../shared/schemes.ts'
+import { signedBy } from '../../shared/store-options.ts'
 import type { StageContext, StageResult, ValidationWork } from '../../shared/types.ts'
 import { asFolder, isRemote } from '../../shared/uri.ts'
 import { RemoteProbe, uncheckedServers } from '../../stores/remote.ts'
@@ -89,9 +91,13 @@ async function validate(
   }
   for (const log of logs) await attempt(() => checkReplayLog(log, containment, work))
   retention.expect(works)
-  const remote = new RemoteProbe(runtime, work.store ?? {}, signal, givenTimeoutMs(work))
+  const tenants = byTenant(targets).map((own) => {
+    const options = signedBy(work.store, own[0]?.credentials)
+    return { own, options, remote: new RemoteProbe(runtime, options, signal, givenTimeoutMs(work)) }
+  })
+  const checks = tenants.flatMap(({ own, remote }) => own.map((target) => ({ target, remote })))
   // A folder that is written to may have to be created before it can be read.
-  for (const target of targets.toSorted((a, b) => Number(b.writes) - Number(a.writes))) {
+  for (const { target, remote } of checks.sort((a, b) => Number(b.target.writes) - Number(a.target.writes))) {
     await attempt(async () => {
       if (isDevice(target.uri) && (target.writes || target.blocks !== undefined)) {
         return target.writes ? await runtime.devices.hold(target.uri, context) : runtime.devices.look(target.uri)
@@ -108,9 +114,11 @@ async function validate(
       else await remote.checkReads(asFolder(folder), sampleIn(folder, work, context))
     })
   }
-  const all = targets.map(({ uri }) => uri)
-  warnings.push(...remote.notes, ...(await uncheckedServers(all, runtime, work.store)))
-  const uris = all.filter((uri) => kindOf(uri) === 'files' && !isDevice(uri))
+  for (const { own, options, remote } of tenants) {
+    const folders = own.map(({ uri }) => uri)
+    warnings.push(...remote.notes, ...(await uncheckedServers(folders, runtime, options)))
+  }
+  const uris = targets.map(({ uri }) => uri).filter((uri) => kindOf(uri) === 'files' && !isDevice(uri))
   const stillMs = patienceOf(onlyRaised(work)).longCallMs
   if (failures.length === 0 && uris.length > 0) {
     const watched = { what: 'The check of free space', uris, ms, stillMs, signal }

@@ -10,7 +10,7 @@ import { hashNumbers } from '../../shared/random.ts'
 import type { DataSpec, ExecuteWork, OpName, WorkloadOp } from '../../shared/types.ts'
 import { rowsOf } from '../counters/board.ts'
 import type { Job, Source } from '../jobs.ts'
-import { isOwnOp } from '../lane-plan.ts'
+import { isOwnOp, laneGroups } from '../lane-plan.ts'
 import { type LoadEntry, type LoadPart, type Naming, newEntry, newPart, turnsOf } from './load.ts'
 
 const ALONE: Seat = { agentIndex: 0, agents: 1 }
@@ -36,6 +36,10 @@ interface Group {
 export function describeWorkload(job: Given, work: ExecuteWork): LoadEntry[] {
   const collections = collectionsIn(work, job.context)
   const rows = rowsOf(work)
+  const groups = laneGroups(work, job.context)
+  const lanesFor = (position: number): number =>
+    Math.min(job.lanes, groups.find(({ ops }) => ops.includes(position))?.lanes ?? 0)
+
   return work.ops.map((spec, position) => {
     const op = OPS.indexOf(spec.op)
     const source = job.sources[position] ?? { kind: 'fresh' }
@@ -53,9 +57,7 @@ export function describeWorkload(job: Given, work: ExecuteWork): LoadEntry[] {
       spec,
       block,
       isEpoch: work.isEpoch === true,
-      // An entry with its own rate has no more lanes than its concurrency.
-      limit:
-        spec.rate === undefined && spec.concurrency !== null && spec.concurrency < job.lanes ? spec.concurrency : 0,
+      limit: spec.concurrency !== null && spec.concurrency < lanesFor(position) ? spec.concurrency : 0,
       verifies: work.verify && transferOf(spec.op) === 'get' && !('isHollow' in source),
       ...choice,
       parts: choice.parts.map((part) => ({ ...part, variantSlot: slotOf(part.naming) })),

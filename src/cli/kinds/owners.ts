@@ -1,0 +1,59 @@
+/** In a plan with tenants, decides whose credentials prepare, lock and clean up each folder. Pure. */
+
+import { type FolderOwner, OPERATIONS, patternsOf } from '../../io/mod.ts'
+import type { AgentPlace } from '../language/places.ts'
+import { basesOf, expandOps } from '../language/storage.ts'
+import type { PlanContext, Whole } from './kind.ts'
+
+/** An entry of a workload, in one of its folders. */
+interface Use extends FolderOwner {
+  /** What the URIs of its objects start with. */
+  readonly start: string
+  readonly writes: boolean
+}
+
+/** One for each folder of a prepared set or an entry. None if only the plan itself has `credentials`. */
+export function ownersOf(plan: PlanContext, whole: Whole, place: AgentPlace): FolderOwner[] {
+  const entries = [...whole.entries, ...whole.mayPut]
+  const sets = whole.prepared.flatMap(({ objects, tree }) => [...objects, ...(tree === null ? [] : [tree])])
+  if ([...sets, ...entries.map(({ op }) => op)].every(({ credentials }) => credentials === undefined)) return []
+
+  const uses = expandOps(entries, place).flatMap((op) =>
+    patternsOf(op).map(({ folder, prefix }) => ({
+      folder,
+      start: folder + prefix,
+      credentials: op.credentials,
+      writes: op.weight > 0 && OPERATIONS[op.op].does !== 'read',
+    })),
+  )
+  const prepared = sets.flatMap(({ baseUri, spread, credentials }) =>
+    basesOf(baseUri, spread, place).map((folder) => ({ folder, credentials })),
+  )
+
+  const folders = new Set([...prepared, ...uses].map(({ folder }) => folder))
+  return [...folders].map((folder) => {
+    const named = prepared.find((set) => set.folder === folder && set.credentials !== undefined)
+    return named ?? { folder, credentials: ownerAmong(usesOf(folder, uses), plan) }
+  })
+}
+
+/** The entries with exactly this folder. Without any: those that read above or below it, as `data/**` does for `data/small/`. */
+function usesOf(folder: string, all: readonly Use[]): Use[] {
+  const exact = all.filter((use) => use.folder === folder)
+  if (exact.length > 0) return exact
+
+  const near = all.filter((use) => use.folder.startsWith(folder) || folder.startsWith(use.start))
+  const readers = near.filter(({ writes }) => !writes)
+  return readers.length > 0 ? readers : near
+}
+
+/** Undefined for the credentials of the plan. */
+function ownerAmong(uses: readonly Use[], plan: PlanContext): FolderOwner['credentials'] {
+  const writers = uses.filter(({ writes }) => writes)
+  // Readers may lack the right to write, so they are only asked if the plan names nobody else.
+  if (writers.length === 0 && plan.settings.store?.credentials !== undefined) return undefined
+
+  const candidates = writers.length > 0 ? writers : uses
+  if (candidates.some(({ credentials }) => credentials === undefined)) return undefined
+  return candidates[0]?.credentials
+}

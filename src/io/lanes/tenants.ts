@@ -1,0 +1,34 @@
+/** Says which credentials the lanes of a stage use. A tenant is made of the entries that have the same `credentials`. Pure. */
+
+import { placesOf } from '../shared/objects/glob.ts'
+import { credentialsIn, signedBy } from '../shared/store-options.ts'
+import type { StoreOptions } from '../shared/types.ts'
+import type { Job, LaneSeat, LaneWork } from './jobs.ts'
+import { byTenant, isWorkload, urisOf } from './lane-plan.ts'
+
+/** Folders, and the settings with which a stage reaches them. */
+interface StoreUse {
+  readonly uris: readonly string[]
+  readonly options: StoreOptions
+}
+
+/** A workload has one for each tenant. A prepare and a cleanup work in each folder as its owner. */
+export function storeUsesOf(work: LaneWork): StoreUse[] {
+  const options = 'checksum' in work ? { ...work.store, checksum: work.checksum } : (work.store ?? {})
+  if (!isWorkload(work)) return [{ uris: [...new Set(urisOf(work))], options }]
+
+  return byTenant(work.ops).map((ops) => ({
+    uris: [...new Set(ops.flatMap(placesOf))],
+    options: signedBy(options, ops[0]?.credentials),
+  }))
+}
+
+/** The profile with which a lane works in a folder; null for the agent's usual credentials. */
+export function profileOfLane({ work }: Job, { ops, turn = 0 }: LaneSeat, folder: string): string | null {
+  const [position = 0] = ops
+  const options = isWorkload(work) ? signedBy(work.store, work.ops[position]?.credentials) : work.store
+  const profiles = credentialsIn(options, folder)
+  if (profiles === undefined) return null
+
+  return profiles[turn % profiles.length] ?? null
+}
