@@ -11,6 +11,7 @@ import { isRoot, startDisk } from '../io/helpers.ts'
 import { Cluster } from './cluster.ts'
 import { expectPassed } from './outputs.ts'
 import { holdUntil } from './plans.ts'
+import { profilesOf } from './tenant-gateway.ts'
 
 const page = readFileSync(path.join(root, 'docs/reference/recipes.md'), 'utf8')
 const recipes = page.split(/^## /m).slice(1)
@@ -26,6 +27,7 @@ beforeAll(async () => {
   storage.createBucket('bucket')
   for (const name of ['bench', 'results']) mkdirSync(path.join(cluster.folder, name))
   writeFileSync(path.join(cluster.folder, 'job.fio'), JOB)
+  writeFileSync(path.join(cluster.folder, 'profiles'), profilesOf('shop', 'backup'))
 })
 afterAll(async () => {
   await storage?.stop()
@@ -113,6 +115,7 @@ const stageWith = (fields: object) => ({ stages: expect.arrayContaining([expect.
 const bothAgents = stageWith({ counted: ['agent-1', 'agent-2'] })
 const scaled = { scaling: { speedUp: expect.any(Number), efficiency: expect.any(Number) } }
 const paced = expect.objectContaining({ latencyFrom: 'intended_start' })
+const limitOfShop = { expectations: [{ entry: 'shop', isMet: true }] }
 
 const PROMISES: Readonly<Record<string, Promised>> = {
   'How fast is this disk?': { ops: ['read', 'write'] },
@@ -143,6 +146,12 @@ const PROMISES: Readonly<Record<string, Promised>> = {
   'How does my fio job run on eight hosts at once?': { ops: ['read'], summary: bothAgents },
   'How does the storage cope with many small files?': { ops: ['get', 'put', 'stat'] },
   'How fast is my S3 server?': { ops: ['get', 'put'] },
+  'Does a noisy neighbour slow a tenant down?': {
+    held: ['p99_below'],
+    bySpeed: RATE,
+    ops: ['get', 'put'],
+    summary: { answers: [limitOfShop, limitOfShop] },
+  },
   'What does a snapshot do to latency?': { bySpeed: OUTLASTED, summary: stageWith({ actions: ran('snapshot') }) },
   'Does the cluster survive a restart of each host?': {
     held: [...NO_LOSS, 'pause_below'],
@@ -194,7 +203,8 @@ it.for(recipes.map((recipe) => [recipe.split('\n')[0], recipe] as const))(
     if (plan !== null) writeFileSync(path.join(cluster.folder, args[1] ?? ''), held(small(plan)))
     const hosts = args.indexOf('--hosts')
     const own = hosts < 0 ? args : args.toSpliced(hosts, 2, '--agents', '2')
-    const program = cluster.command(own, { env: CREDENTIALS })
+    const env = { ...CREDENTIALS, AWS_SHARED_CREDENTIALS_FILE: path.join(cluster.folder, 'profiles') }
+    const program = cluster.command(own, { env })
     expect((await program.ended).code, program.stdout + program.stderr).toBe(0)
     const promised = PROMISES[title] ?? {}
     if (promised.says !== undefined) expect(program.stdout).toMatch(promised.says)

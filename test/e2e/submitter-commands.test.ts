@@ -1,6 +1,6 @@
 /** The outcomes of the submitter's commands reach every result folder. */
 
-import { existsSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it, vi } from 'vitest'
 import type { RunSummary } from '../../src/cli/mod.ts'
@@ -81,4 +81,27 @@ it('Ctrl-C ends the wait for a command', async () => {
   submit.kill('SIGINT')
   expect((await submit.ended).code).toBe(130)
   expect(await cluster.summary()).toMatchObject({ status: 'aborted', stages: [{ actions: [{ exitCode: null }] }] })
+})
+
+it("only the submitter's commands get the user's environment, and it stays out of the results", async () => {
+  await using cluster = await Cluster.create()
+  const env = { KUBECONFIG: 'the-private-cluster', REGION: 'of-the-user' }
+  const note = (file: string): string => `echo "$KUBECONFIG,$REGION" | tee ${path.join(cluster.folder, file)}`
+  const during = [
+    { at: '0s', command: 'sh', args: ['-c', `${note('own')}; exit 1`], env: { REGION: 'of-the-plan' } },
+    { at: '0s', command: 'sh', args: ['-c', note('agent')], on: 'agent-1' },
+  ]
+  const args = ['-c', `cd ${cluster.folder}; until test -e own -a -e agent; do sleep 0.02; done`]
+  const plan = { stages: [{ type: 'custom', command: 'sh', args, during }] }
+  writeFileSync(path.join(cluster.folder, 'plan.yaml'), JSON.stringify(plan))
+
+  await cluster.command(['run', 'plan.yaml', '--agents', '1'], { env }).ended
+  expect(readFileSync(path.join(cluster.folder, 'own'), 'utf8')).toBe('the-private-cluster,of-the-plan\n')
+  expect(readFileSync(path.join(cluster.folder, 'agent'), 'utf8')).toBe(',\n')
+
+  const stored = readdirSync(path.join(cluster.folder, 'results'), { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => readFileSync(path.join(parentPath, name), 'utf8'))
+  expect(stored.some((text) => text.includes('exit code 1: $KUBECONFIG,of-the-plan'))).toBe(true)
+  expect(stored.some((text) => text.includes(env.KUBECONFIG))).toBe(false)
 })

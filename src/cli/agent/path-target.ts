@@ -1,4 +1,4 @@
-/** A target that is written as a path means direct I/O where it is possible. Each agent finds that out on its own host. */
+/** A folder that is written as a path means direct I/O where it is possible. Each agent finds that out on its own host. */
 
 import {
   type ArmedStage,
@@ -8,21 +8,24 @@ import {
   whyNotDirect,
   withDiagnostics,
 } from '../../io/mod.ts'
+import { isBelow } from '../language/storage.ts'
 import type { Plan } from '../plan/mod.ts'
 
 export type NoDirect = { readonly path: string; readonly reason: string }
 
-/** Null if the agent's target isn't a path, or if direct I/O is possible there. `ms`: how long its mount may take to answer. */
+/** Null if direct I/O is possible in all of the agent's paths. `ms`: how long a mount may take to answer. */
 export async function findNoDirect(
   plan: Plan,
   agent: string,
   containment: Containment,
   ms: number,
 ): Promise<NoDirect | null> {
-  const path = plan.pathFor?.(agent) ?? null
-  if (path === null) return null
-  const base = `direct://${path.replace(/\/?$/, '/')}`
-  for (const place of plan.placesFor(agent).filter(({ uri }) => uri.startsWith(base))) {
+  const paths = plan.pathsFor?.(agent) ?? []
+
+  for (const place of plan.placesFor(agent)) {
+    const path = paths.find((one) => isBelow(place.uri, `direct://${one}`))
+    if (path === undefined) continue
+
     // If the mount hangs, the first stage that uses it says so.
     const isAnswering = await untilAnswering([place.uri], ms).then(
       () => true,

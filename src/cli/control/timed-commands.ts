@@ -1,7 +1,15 @@
 /** Runs the commands of `during` that name no agent, in the process that submitted the plan, and tells the agents what became of them. */
 
 import { barrierLimits, type Decision } from '../../barrier/mod.ts'
-import { type CommandNews, LoadStart, now, runAction, type StageProgress, type ToldAction } from '../../io/mod.ts'
+import {
+  type CommandNews,
+  LoadStart,
+  now,
+  runAction,
+  type StageProgress,
+  type ToldAction,
+  userEnvironment,
+} from '../../io/mod.ts'
 import { SUBMITTER } from '../model/mod.ts'
 import type { Plan } from '../plan/mod.ts'
 import { COMMAND_NEWS_MS } from './client-protocol.ts'
@@ -84,12 +92,10 @@ export class TimedCommands {
       start: stage.start,
       ended: stage.ended.signal,
       signal: this.#cancel.signal,
+      inherited: userEnvironment(),
     }
-    // Without it, ssh couldn't use the keys of the user's agent.
-    const { SSH_AUTH_SOCK } = process.env
-    for (const { on, env, ...command } of planned.during ?? []) {
+    for (const { on, ...own } of planned.during ?? []) {
       if (on !== null) continue
-      const own = { ...command, env: { ...(SSH_AUTH_SOCK === undefined ? {} : { SSH_AUTH_SOCK }), ...env } }
       const note = (action: ToldAction, begunAt: number | null): void => {
         stage.told.set(action.name, { action, begunAt })
         this.#tell()

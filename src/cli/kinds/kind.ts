@@ -63,8 +63,8 @@ export function stageKind<Keys extends z.ZodRawShape, Work extends StageWork>(
 
 /** The settings of a plan outside its stages. */
 export interface PlanContext extends PlacesContext {
-  /** This agent's target is a path on which it can't use direct I/O. Workloads then sync their writes and drop the cache. */
-  readonly lacksDirect: boolean
+  /** The folders that the plan names by their paths, if this host can't use direct I/O in one of them. Otherwise none. */
+  readonly bufferedPaths: readonly string[]
   /** `offset` and `size`: the part of a raw device that stages may use. */
   readonly region: DeviceRegion
   /** From `agent_names`; null until a launcher has set it. */

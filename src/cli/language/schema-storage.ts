@@ -14,9 +14,9 @@ import {
   percentage,
   rate,
   size,
+  target,
   text,
   typeIn,
-  uri,
 } from '../language/schema-values.ts'
 import { profiles, requestKeys } from './object-storage.ts'
 
@@ -341,10 +341,10 @@ export const multiEndpoint = z.strictObject({
       'round_robin: endpoints take turns. least_connections (S3 only): the one with the fewest requests in progress.',
     ),
   endpoints: z
-    .array(uri())
+    .array(target())
     .min(1)
     .max(endpointsMax)
-    .describe('URIs of the same storage: mount points, or addresses of an S3 server.'),
+    .describe('Ways to the same storage: full paths or URIs of mount points, or addresses of an S3 server.'),
 })
 
 export type WrittenObjects = z.output<typeof objects>

@@ -189,12 +189,7 @@ export function oneOf<const T extends readonly string[]>(values: T) {
   return z.enum(values, { error: ({ input }) => notThis(`one of ${values.join(', ')}`, input) })
 }
 
-/** Where objects are. `checkPlan` checks the kind of storage. */
-export function uri() {
-  return text('a URI such as file:///tmp/paceline/x/').overwrite(shortUri).meta({ storage: 'absolute' })
-}
-
-/** A URI, or the full path of a folder. */
+/** A URI, or the full path of a folder. `checkPlan` checks the kind of storage. */
 export function target() {
   return text('a URI or a full path such as /mnt/bench').overwrite(shortUri).meta({ storage: 'target' })
 }

@@ -77,13 +77,16 @@ export class PlanSource extends YamlText {
 /** Keys whose values are free text. */
 const freeText = /^(name|command|args|env|job|job_file|tags|headers|from)$/
 
-/** All keys, the schemes of all URIs, and /dev/ for a device. A path as target stands for direct://. */
+/** All keys, the schemes of all URIs, and /dev/ for a device. A path as target or endpoint stands for direct://. */
 function wordsIn(value: unknown): string[] {
   if (typeof value === 'string')
     return [...(/^\w+:\/\//.exec(value) ?? []), ...(devicePath(value) === null ? [] : ['/dev/'])]
   if (typeof value !== 'object' || value === null) return []
   return Object.entries(value).flatMap(([key, item]) => {
-    if (/^target(_override)?$/.test(key) && String(item).startsWith('/')) return [key, ...wordsIn(`direct://${item}`)]
+    if (/^(target|target_override|endpoints)$/.test(key)) {
+      const uris = [item].flat().map((place) => String(place).replace(/^\//, 'direct:///'))
+      return [key, ...uris.flatMap(wordsIn)]
+    }
     return freeText.test(key) ? [key] : [key, ...wordsIn(item)]
   })
 }

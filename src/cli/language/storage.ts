@@ -154,7 +154,8 @@ function hasMkdir(value: unknown): boolean {
 
 /** Whether a path of the plan is on object storage, as far as the plan shows that. */
 function isOnObjects(source: PlanSource, path: string): boolean {
-  return isRemote(path) || (servicesIn(source).length > 0 && !schemesWith('files').some((one) => source.mentions(one)))
+  if (!isRelative(path)) return isRemote(path)
+  return servicesIn(source).length > 0 && !schemesWith('files').some((one) => source.mentions(one))
 }
 
 /** A URI itself, or the target of a relative path. Null if the plan has none. */

@@ -79,7 +79,7 @@ export function describePlan(
   const logs = new Set(shares.flat().flatMap(({ work }) => ('replay' in work ? `file://${work.replay?.log}` : [])))
   const places = plan.alike(names).flatMap(([name = '']) => plan.placesFor(name).map(({ uri }) => uri))
   const targets = [...new Set(places)].filter((uri) => !uri.startsWith(nowhere) && !logs.has(uri))
-  const paths = [...new Set(names.flatMap((name) => plan.pathFor?.(name) ?? []))]
+  const paths = [...new Set(names.flatMap((name) => plan.pathsFor?.(name) ?? []))]
   const effects = effectsOf(plan, shares)
   const grows = wanted.kind === 'all' && effectsOf(plan, sharesOf(plan, ['#1', '#2'])).join() !== effects.join()
   if (grows) effects.push('These numbers are for one agent, and grow with more. --agents N shows those of N agents.')

@@ -3,14 +3,15 @@
 import { createHash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { PlanSpec, Wanted } from '../../barrier/mod.ts'
-import { devicePath, type ErrorLimitSpec, onlySilence, orElse, type RetrySpec, type SharingMode } from '../../io/mod.ts'
+import { type ErrorLimitSpec, onlySilence, orElse, type RetrySpec, type SharingMode } from '../../io/mod.ts'
 import { checkDevices, claimOf, type PlanContext, type StageType, usedPlaces } from '../kinds/mod.ts'
 import type { JobFiles } from '../language/job-files.ts'
 import { storeOptionsOf } from '../language/object-storage.ts'
 import { alikeAmong } from '../language/places.ts'
 import { PlanSource } from '../language/source.ts'
-import { asFolder, isRelative, type PrepareTemplate, readPrepare, readWorkload } from '../language/storage.ts'
-import { checkPlan } from './keys/check-keys.ts'
+import { isRelative, type PrepareTemplate, readPrepare, readWorkload } from '../language/storage.ts'
+import { checkPlan, checkPlanWithUris } from './keys/check-keys.ts'
+import { foldersAmong, pathsOfAgent } from './keys/full-paths.ts'
 import type { WrittenAgent, WrittenDistributed, WrittenErrorHandling, WrittenPlan } from './keys/schema.ts'
 import { noteLargeCopies } from './pitfalls.ts'
 import { checkSkews } from './skews.ts'
@@ -26,7 +27,7 @@ import { mostAgents, wantedAgents } from './wanted.ts'
 /**
  * Throws PlanError with every problem as file:line:column. `file`: how messages name the text. `jobFiles`: texts of the fio jobs
  * it names. `skipped`: types of stages to leave out. `cleanupRun`: replaces `cleanup_run`. The YAML of the result says so, and has the jobs.
- * `buffered`: a target, written as a path, on which this host can't use direct I/O.
+ * `buffered`: a path of the plan in which this host can't use direct I/O. All its paths then mean file://.
  */
 export function parsePlan(
   text: string,
@@ -37,9 +38,9 @@ export function parsePlan(
   buffered: string | null = null,
 ): Plan {
   const source = new PlanSource(text, file)
-  const written = checkPlan(source)
+  const { written, paths } = checkPlanWithUris(source, buffered !== null)
   const { distributed } = written
-  const context = contextOf(source, written, buffered)
+  const context = contextOf(source, written, buffered === null ? [] : foldersAmong(paths))
   const all = readStages(source, written, context, jobFiles)
   const cleaned = cleanupRun ?? written.cleanup_run ?? null
   const { skip, implied } = skipOf(written.skip, skipped, cleaned)
@@ -60,6 +61,7 @@ export function parsePlan(
   if (skipped.length > 0) setKey(source, 'skip', `[${skip.join(', ')}]`)
   if (cleanupRun !== null) setKey(source, 'cleanup_run', JSON.stringify(cleanupRun))
   const yaml = source.changed
+  const pathsFor = (agent: string): string[] => foldersAmong(pathsOfAgent(paths, distributed.agents, agent))
   const iterations = schedule.iterations(written)
   return {
     yaml,
@@ -70,10 +72,8 @@ export function parsePlan(
       const { endpoints, target } = schedule.placeOf(agentName)
       return endpoints ?? (target === null ? [] : [target])
     },
-    pathFor: (agentName) => {
-      const target = distributed.agents.find(({ id }) => id === agentName)?.target_override ?? written.target
-      return target?.startsWith('/') && devicePath(`file://${target}`) === null ? target : null
-    },
+    pathFor: (agentName) => pathsFor(agentName)[0] ?? null,
+    pathsFor,
     placesFor: (agentName) => usedPlaces(context, schedule.whole, schedule.placeOf(agentName)),
     claimFor: (agentName) => claimOf(context, schedule.whole, schedule.placeOf(agentName)),
     wanted: wantedOf(context.agents, mostAgents(iterations)),
@@ -129,23 +129,18 @@ function sshOf({ ssh }: WrittenDistributed): Plan['ssh'] {
   return { user: ssh.user ?? null, keyFile: ssh.key_path ?? null, knownHosts: ssh.known_hosts ?? null }
 }
 
-function contextOf(source: PlanSource, written: WrittenPlan, buffered: string | null): PlanContext {
+function contextOf(source: PlanSource, written: WrittenPlan, bufferedPaths: readonly string[]): PlanContext {
   const { distributed, multi_endpoint, io_rate, error_handling } = written
   const prepare = written.prepare === undefined ? null : readPrepare(source, written.prepare, ['prepare'])
   const workload = readWorkload(source, written.workload, ['workload'], prepare?.prefixShards ?? 1)
   const store = storeOptionsOf(source, written)
-  const uriOf = (target: string | undefined): string | null => {
-    if (target === undefined) return null
-    const uri = target.startsWith('/') ? asFolder(`${target === buffered ? 'file' : 'direct'}://${target}`) : target
-    return devicePath(uri) === null || !target.startsWith('/') ? uri : uri.replace(/\/+$/, '')
-  }
   return {
-    lacksDirect: buffered !== null,
+    bufferedPaths,
     region: { offset: written.offset, bytes: written.size ?? null },
     prepare,
     workload,
-    agents: readAgents(source, distributed.agents, uriOf),
-    target: uriOf(written.target) ?? impliedTarget(source, written, prepare),
+    agents: readAgents(source, distributed.agents),
+    target: written.target ?? impliedTarget(source, written, prepare),
     endpoints: multi_endpoint?.endpoints ?? null,
     endpointStrategy: multi_endpoint?.strategy ?? 'round_robin',
     agentNames: written.agent_names ?? null,
@@ -193,11 +188,7 @@ function impliedTarget(source: PlanSource, written: WrittenPlan, prepare: Prepar
   return base
 }
 
-function readAgents(
-  source: PlanSource,
-  written: readonly WrittenAgent[],
-  uriOf: (target: string | undefined) => string | null,
-): AgentOverride[] {
+function readAgents(source: PlanSource, written: readonly WrittenAgent[]): AgentOverride[] {
   const seen = new Set<string>()
   const named = written.filter(({ id }) => id !== undefined).length
   if (named > 0 && named < written.length) {
@@ -208,7 +199,7 @@ function readAgents(
     if (id !== undefined && seen.has(id))
       source.problem(['distributed', 'agents', at, 'id'], `: "${id}" is already the id of another agent`)
     const own = {
-      target: uriOf(target_override),
+      target: target_override ?? null,
       concurrency: concurrency_override ?? null,
       threads: threads ?? null,
       endpoints: multi_endpoint?.endpoints ?? null,

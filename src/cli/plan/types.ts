@@ -73,7 +73,9 @@ export interface Plan {
   readonly outline: Outline
   /** URIs at which an agent's paths begin; none if each path of the plan is absolute. */
   readonly targetsFor: (agentName: string) => readonly string[]
-  /** The agent's target if it is written as a path; otherwise null. Its URIs begin with direct://, unless the agent finds that impossible. */
+  /** The agent's folders that are written as paths. Their URIs begin with direct://, unless the agent finds that impossible. */
+  readonly pathsFor?: (agentName: string) => readonly string[]
+  /** @deprecated The first of `pathsFor`, or null. */
   readonly pathFor?: (agentName: string) => string | null
   /** All places that the plan names for an agent, and the logs that it repeats. */
   readonly placesFor: (agentName: string) => ValidationWork['targets']

@@ -62,3 +62,46 @@ describe('a path as target', () => {
     })
   })
 })
+
+describe('a path in place of another URI', () => {
+  const PUT = 'workload: [{ op: put, size: 1 }]'
+  const worksOf = (text: string, buffered: string | null = null) =>
+    parsePlan(text, 'plan.yaml', new Map(), [], null, buffered).stages.map((stage) => stage.workFor('a'))
+
+  it.each([
+    [`multi_endpoint: { endpoints: [/mnt/a/, /mnt/b/] }\n${PUT}`, ['/mnt/a/', '/mnt/b/']],
+    [
+      `target: /mnt/a/x/\nmulti_endpoint: { endpoints: [/mnt/a/, /mnt/b/] }\n${PUT}`,
+      ['/mnt/a/x/', '/mnt/a/', '/mnt/b/'],
+    ],
+    [
+      `distributed: { agents: [{ id: a, multi_endpoint: { endpoints: [/mnt/a/] } }, { id: b, target_override: /mnt/b/ }] }\n${PUT}`,
+      ['/mnt/a/'],
+    ],
+    ['stages: [{ type: replay, log: /log.tsv, target: /mnt/a/ }]', ['/mnt/a/']],
+    ['stages: [{ config: { type: replay, log: /log.tsv, target: /mnt/a/ } }]', ['/mnt/a/']],
+    [
+      'prepare: { ensure_objects: [{ base_uri: /mnt/a/, count: 1 }] }\nworkload: [{ op: get, path: /mnt/a/p* }]',
+      ['/mnt/a/'],
+    ],
+    ['stages: [{ type: checkpoint, size: 1MiB, path: /mnt/a/ }]', ['/mnt/a/']],
+  ])('means direct I/O where it is possible: %s', (text, paths) => {
+    expect(worksOf(text)).toEqual(worksOf(text.replaceAll('/mnt', 'direct:///mnt')))
+    expect(parsePlan(text).pathsFor?.('a')).toEqual(paths)
+    expect(JSON.stringify(worksOf(text, '/mnt/a/'))).not.toContain('direct://')
+  })
+
+  it('syncs the puts to a full path on a host without direct I/O', () => {
+    const works = worksOf('workload: [{ op: put, path: /mnt/a/, size: 1 }]', '/mnt/a/')
+    expect(works.at(-1)).toMatchObject({ ops: [{ uris: ['file:///mnt/a/'], syncs: true }] })
+  })
+
+  it('stays below the target if the plan has one', () => {
+    const works = worksOf('target: s3://b/\nworkload: [{ op: put, path: /new/, size: 1 }]')
+    expect(works.at(-1)).toMatchObject({ ops: [{ uris: ['s3://b/new/'] }] })
+  })
+
+  it('must be a full path', () => {
+    expect(() => parsePlan(`multi_endpoint: { endpoints: [a] }\n${PUT}`)).toThrow(/:1:31: .* a URI or a full path/)
+  })
+})

@@ -18,7 +18,7 @@ import {
 import { parseSize } from '../../language/quantities.ts'
 import { ioRate, workload } from '../../language/schema-storage.ts'
 import { count, duration } from '../../language/schema-values.ts'
-import { asFolder, isRelative, type OpTemplate, readWorkload } from '../../language/storage.ts'
+import { asFolder, isBelow, isRelative, type OpTemplate, readWorkload } from '../../language/storage.ts'
 import { pathOfLimit } from '../../model/mod.ts'
 import { formatBytes, formatCount, formatSeconds, plural } from '../../shared/format.ts'
 import { cache, expectationsIn, expectOf, lanes, repeat, stepped, threads, workloadOps } from '../keys.ts'
@@ -135,7 +135,7 @@ function placeFault({ op: { op }, path }: OpTemplate, target: string | null): st
 }
 
 export function dropsCache({ cache }: WrittenLoad, plan: PlanContext): boolean {
-  return cache === 'drop' || plan.lacksDirect
+  return cache === 'drop' || plan.bufferedPaths.length > 0
 }
 
 /** The commands of `during`, and a loss within `rejoin`, excuse errors that stop. So such a stage has to find out whether they have. */
@@ -146,10 +146,15 @@ export function lastLookOf({ source, path }: Reading, type: string): Pick<Execut
   return faults.some((key) => source.has(key)) ? { takesLastLook: true } : {}
 }
 
+/** Whether an entry uses the page cache only because this host lacks direct I/O. */
+function isBuffered({ path }: OpTemplate, { bufferedPaths }: PlanContext): boolean {
+  return bufferedPaths.some((folder) => isRelative(path) || isBelow(path, `file://${folder}`))
+}
+
 /** Without direct I/O, only a sync brings data to the storage: after each put, and at the end for blocks. */
 function withSync(one: OpTemplate): OpTemplate {
   const syncs = one.op.op === 'put' ? true : one.op.op === 'write' ? 'end' : undefined
-  return syncs === undefined || !isRelative(one.path) ? one : { ...one, op: { syncs, ...one.op } }
+  return syncs === undefined ? one : { ...one, op: { syncs, ...one.op } }
 }
 
 /** `ownLanes`: instead of the plan's, if the stage has no `concurrency`. */
@@ -161,7 +166,7 @@ export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate
   return {
     ...workloadOf(
       on,
-      on.plan.lacksDirect ? sized.map(withSync) : sized,
+      sized.map((one) => (isBuffered(one, on.plan) ? withSync(one) : one)),
       lanesOf(on, written.concurrency ?? ownLanes),
       written.threads,
     ),

@@ -1,7 +1,7 @@
 /** Replay stages repeat the operations of a log. Only the agents can look into it. */
 
 import type { ExecuteWork } from '../../../io/mod.ts'
-import { speed, text, uri } from '../../language/schema-values.ts'
+import { target as place, speed, text } from '../../language/schema-values.ts'
 import { plural } from '../../shared/format.ts'
 import { expectOf, lanes, threads, workloadOps } from '../keys.ts'
 import { type Effects, type Scene, type StageWorks, stageKind } from '../kind.ts'
@@ -16,7 +16,9 @@ export const replay = stageKind({
     speed: speed()
       .prefault(1)
       .describe('2: twice as fast as it was. max or 0: as fast as possible. Latencies count from the planned start.'),
-    target: uri().optional().describe('Another place for the objects. Default: where they were.'),
+    target: place()
+      .optional()
+      .describe('Another place for the objects: a URI or a full path. Default: where they were.'),
     from: text()
       .optional()
       .describe('What the target takes the place of. Default: the folder that all objects have in common.'),

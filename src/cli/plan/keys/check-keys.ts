@@ -8,6 +8,7 @@ import { type PlanSource, pathText } from '../../language/source.ts'
 import { isRelative } from '../../language/storage.ts'
 import { nearestWord } from '../../shared/nearest.ts'
 import { noteDecimalSizes, noteDoubtfulNumbers, notePastedCharacters, noteUselessLimits } from '../pitfalls.ts'
+import { type FullPath, fullPathsAmong, withUris } from './full-paths.ts'
 import { hintForStageKey, hintForWord } from './other-words.ts'
 import { planSchema, type WrittenPlan } from './schema.ts'
 
@@ -35,6 +36,16 @@ export function checkPlan(source: PlanSource): WrittenPlan {
   noteUselessLimits(source, known)
   if (!checked.success) throw new TypeError('A plan with problems got past the check')
   return checked.data
+}
+
+/** The same with URIs in place of its full paths. `lacksDirect`: this host must use the page cache in them. */
+export function checkPlanWithUris(
+  source: PlanSource,
+  lacksDirect: boolean,
+): { written: WrittenPlan; paths: FullPath[] } {
+  const written = checkPlan(source)
+  const paths = fullPathsAmong(knownKeysOf(planSchema, source.value))
+  return { written: withUris(written, paths, lacksDirect) as WrittenPlan, paths }
 }
 
 /** Messages for values whose schema has none. */
@@ -106,7 +117,7 @@ function isStage(path: Path): boolean {
 /** `form`: what the key takes besides URIs. `relative`: a path below the target. `target`: a full path. */
 function checkUri(source: PlanSource, path: Path, value: string, form: unknown): void {
   if (form === 'relative' && isRelative(value)) return
-  const uri = form === 'target' && value.startsWith('/') ? `direct://${value}` : value
+  const uri = value.startsWith('/') ? `direct://${value}` : value
   if (schemeOf(uri) !== null) {
     const fault = uriFault(uri)
     if (fault !== null) source.problem(path, `: ${fault}`)

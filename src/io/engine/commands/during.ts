@@ -1,5 +1,6 @@
 /** Runs the commands of `during`, each at its time. */
 
+import { withoutValues } from '../../shared/environment.ts'
 import { withSoFar } from '../../shared/results/editions.ts'
 import type { Action, TimedCommand } from '../../shared/timed-command.ts'
 import type { ArmedStage, Containment, RunOptions, StageContext, StageResult } from '../../shared/types.ts'
@@ -68,6 +69,8 @@ export interface ActionOptions {
   readonly ended: AbortSignal
   /** Ends commands that are running. */
   readonly signal: AbortSignal
+  /** Variables that the plan doesn't name. They may be secret, so the outcome doesn't quote them. */
+  readonly inherited?: Readonly<Record<string, string>>
   /** The command begins now. */
   readonly onBegun?: () => void
 }
@@ -75,7 +78,7 @@ export interface ActionOptions {
 /** Resolves when the command has ended, or can no longer begin. */
 export async function runAction(timed: TimedCommand, options: ActionOptions): Promise<Action> {
   const { name, atMs, ...command } = timed
-  const { context, containment, start, ended, signal } = options
+  const { context, containment, start, ended, signal, inherited = {} } = options
   try {
     const over = AbortSignal.any([ended, signal])
     const leftMs = (): number => start.at + atMs - now()
@@ -85,8 +88,9 @@ export async function runAction(timed: TimedCommand, options: ActionOptions): Pr
     return { name, atMs, ms: 0, exitCode: null, reason: 'it never ran, because the stage ended first' }
   }
   options.onBegun?.()
-  const result = await runCommand(command, context, containment, { startAt: now(), signal })
-  const output = result.output.trim().replace(/\s+/g, ' ').slice(-OUTPUT_CHARS)
+  const env = { ...inherited, ...command.env }
+  const result = await runCommand({ ...command, env }, context, containment, { startAt: now(), signal })
+  const output = withoutValues(result.output, inherited).trim().replace(/\s+/g, ' ').slice(-OUTPUT_CHARS)
   const reason = result.status === 'ok' ? '' : `${result.reason}${output === '' ? '' : `: ${output}`}`
   return {
     name,

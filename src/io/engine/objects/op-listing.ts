@@ -86,7 +86,7 @@ export function listingKey(op: WorkloadOp, work: ExecuteWork): string {
     op.skew !== undefined,
     linksOf(op, work),
     profileOf(op, work),
-    signedBy(work.store, undefined),
+    work.store,
   ])
 }
 

@@ -3,6 +3,7 @@
 import { inTurns, packNames } from '../../engine/objects/listing.ts'
 import type { ReplayLog } from '../../lanes/jobs.ts'
 import { IoError } from '../../shared/errors.ts'
+import { kindOf, schemeOf } from '../../shared/schemes.ts'
 import type { ReplaySpec } from '../../shared/types.ts'
 import { asFolder, parseUri } from '../../shared/uri.ts'
 import { isWriting } from './lane.ts'
@@ -121,13 +122,19 @@ async function placesIn(target: string, uris: readonly string[], from: string | 
   }
   const names: { path: string; base: number }[] = []
   await inTurns(uris, (uri) => {
+    const start = spelledLike(uri, prefix)
     // An object can't be the folder that the target stands for.
-    if (!uri.startsWith(prefix) || (uri === prefix && !uri.endsWith('/'))) {
+    if (!uri.startsWith(start) || (uri === start && !uri.endsWith('/'))) {
       throw new IoError('BAD_LOG', `${log} has an object outside ${prefix}, which the target stands for: ${uri}`)
     }
-    names.push({ path: uri.slice(prefix.length), base: 0 })
+    names.push({ path: uri.slice(start.length), base: 0 })
   })
   return { bases: [asFolder(target)], names }
+}
+
+/** A path names a folder, whether the log has reached it with file:// or with direct://. */
+function spelledLike(uri: string, from: string): string {
+  return from.startsWith('/') && kindOf(uri) === 'files' ? `${schemeOf(uri)}://${asFolder(from)}` : from
 }
 
 /** Objects where they were: on each storage, below the folder that they have in common. */
