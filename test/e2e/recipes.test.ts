@@ -115,7 +115,7 @@ const stageWith = (fields: object) => ({ stages: expect.arrayContaining([expect.
 const bothAgents = stageWith({ counted: ['agent-1', 'agent-2'] })
 const scaled = { scaling: { speedUp: expect.any(Number), efficiency: expect.any(Number) } }
 const paced = expect.objectContaining({ latencyFrom: 'intended_start' })
-const limitOfShop = { expectations: [{ entry: 'shop', isMet: true }] }
+const limitOfShop = { expectations: [{ text: expect.stringContaining('shop'), isMet: true }] }
 
 const PROMISES: Readonly<Record<string, Promised>> = {
   'How fast is this disk?': { ops: ['read', 'write'] },

@@ -73,8 +73,9 @@ it.each(['s3', 'gs'])(
 
     const served = (method: string, start: string): number =>
       gateway.served.filter((one) => one.method === method && !one.isListing && one.place.startsWith(start)).length
-    const rows = summary.stages.find(({ name }) => name === 'load')?.rows ?? []
-    expect(Object.fromEntries(rows.map(({ name, op, count }) => [`${name} ${op}`, count]))).toEqual({
+    const entries = summary.stages.find(({ name }) => name === 'load')?.jobs ?? []
+    const counts = entries.flatMap(({ name, ops }) => ops.map(({ op, count }) => [`${name} ${op}`, count]))
+    expect(Object.fromEntries(counts)).toEqual({
       'alice get': served('GET', 'alice/data/prepared'),
       'alice put': served('PUT', 'alice/new/obj'),
       'bob put': served('PUT', 'bob/new/obj'),
@@ -116,8 +117,8 @@ it("the plan's credentials prepare for tenants that may only read, and each tena
   )
   expect(summary.verdict).toBe('not_met')
   expect(summary.answers[0]?.expectations).toMatchObject([
-    { entry: 'alice', isMet: true },
-    { entry: 'bob+carol', isMet: false },
+    { text: expect.stringContaining('alice'), isMet: true },
+    { text: expect.stringContaining('bob+carol'), isMet: false },
   ])
 })
 

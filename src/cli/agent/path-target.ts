@@ -8,7 +8,6 @@ import {
   whyNotDirect,
   withDiagnostics,
 } from '../../io/mod.ts'
-import { isBelow } from '../language/storage.ts'
 import type { Plan } from '../plan/mod.ts'
 
 export type NoDirect = { readonly path: string; readonly reason: string }
@@ -23,7 +22,7 @@ export async function findNoDirect(
   const paths = plan.pathsFor?.(agent) ?? []
 
   for (const place of plan.placesFor(agent)) {
-    const path = paths.find((one) => isBelow(place.uri, `direct://${one}`))
+    const path = paths.find((one) => place.uri.startsWith(`direct://${one.replace(/\/?$/, '/')}`))
     if (path === undefined) continue
 
     // If the mount hangs, the first stage that uses it says so.

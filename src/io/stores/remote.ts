@@ -39,7 +39,9 @@ const hasProfiles = (scheme: RemoteScheme): boolean => SCHEMES[scheme].features.
 
 /** One for each profile that these URIs of one service need. */
 function choicesFor(uris: readonly string[], endpoint: string | null, options: StoreOptions): Choice[] {
-  const profiles = uris.flatMap((uri) => (hasProfiles(schemeOf(uri)) ? credentialsIn(options, uri) : null) ?? [null])
+  const profiles = uris.flatMap<string | null>(
+    (uri) => (hasProfiles(schemeOf(uri)) ? credentialsIn(options, uri) : null) ?? [null],
+  )
   return [...new Set(profiles)].map((profile) => ({ endpoint, profile, options }))
 }
 

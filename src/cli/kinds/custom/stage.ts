@@ -18,7 +18,9 @@ export const commandKeys = {
     .max(1000)
     .prefault([])
     .describe('Its arguments. There is no shell, so nothing in them is expanded.'),
-  env: environment.describe('Environment variables, in addition to PATH, HOME, TMPDIR and PACELINE_...'),
+  env: environment.describe(
+    "Environment variables, in addition to PATH, HOME, TMPDIR and PACELINE_... The submitter's commands also get all of the user's.",
+  ),
   timeout: length.optional().describe('Stop the command after this time and fail the stage.'),
 }
 

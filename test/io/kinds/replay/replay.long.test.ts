@@ -231,6 +231,12 @@ describe('logs of other tools', () => {
     expect(existsSync(`${folder}/new/c`)).toBe(true)
   })
 
+  it('are moved from a path, whichever scheme they have used there', async () => {
+    const rows = [row('PUT', 123, 'file://', '/old/a/b', 1), row('PUT', 7, 'direct://', '/old/c', 2)]
+    const { folder } = await replayed(rows, { from: '/old', target: 'new/' })
+    expect([statSync(`${folder}/new/a/b`).size, statSync(`${folder}/new/c`).size]).toEqual([123, 7])
+  })
+
   it('that end early, because their program was killed, are repeated as far as they go', async () => {
     const { folder, log } = await recorded()
     const packed = readFileSync(log)
