@@ -30,6 +30,7 @@ export const accept = command({
   summary: 'test a folder or a bucket against requirements, and write one record',
   options: {
     target: optional('TARGET', place),
+    other: optional('TARGET', place),
     for: repeatable('NAME|PLAN', path, 'a name from --list, or a plan with expect; may be repeated'),
     list: toggle('show the requirements that come with Paceline, each with its source'),
     junit,
@@ -51,7 +52,8 @@ export const accept = command({
   ],
   notes: [
     'TARGET is a folder, or a URI such as s3://bucket/prefix. Each plan runs in a new subfolder, which is removed, also after Ctrl-C. Plans must name no other place.',
-    'Exit codes: 0 ACCEPTED: every row held and every run passed; 2 bad usage or plan. Otherwise the first that applies: 8 data was lost; 1 a run failed or is incomplete; 130 interrupted; 7 NOT ACCEPTED.',
+    'A second TARGET is another mount or endpoint of the same storage. A plan with promises, such as locks, uses both at once. Any other plan runs once on each.',
+    'Exit codes: 0 ACCEPTED: every row held; 2 bad usage or plan. Otherwise the first that applies: 8 data was lost; 1 a run failed or is incomplete; 130 interrupted; 7 NOT ACCEPTED.',
   ],
 })
 

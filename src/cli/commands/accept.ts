@@ -3,10 +3,10 @@
 import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
-import { type Options, run } from '../arguments/command-table.ts'
+import type { Options } from '../arguments/command-table.ts'
 import { REQUIREMENTS } from '../arguments/record-commands.ts'
-import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
-import { launchInOwnFolder, newRunId, ownFolderIn } from '../launch/own-folder.ts'
+import { isSlurmTask } from '../arguments/where.ts'
+import { launchInOwnFolder, ownFolderIn } from '../launch/own-folder.ts'
 import { type Plan, PlanError, planInFolder, readPlanFile, readPlanText } from '../plan/mod.ts'
 import { hasRows, type RecordedRun } from '../report/mod.ts'
 import { type tellEnd, whyOf } from '../session/ending.ts'
@@ -17,47 +17,46 @@ import { watchSignals } from '../session/signals.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { EXIT_INTERRUPTED } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
+import { listed } from '../shared/format.ts'
 import { nearestWord } from '../shared/nearest.ts'
 import { printable } from '../shared/width.ts'
 import { printJson } from '../terminal/json.ts'
 import { fitted, say } from '../terminal/say.ts'
-import { folderOf, writableDisk } from './own-target.ts'
+import { waysOf } from './own-target.ts'
 import { tellRecord } from './record.ts'
 
 /** A plan that is checked and ready to run. */
 interface Prepared {
   readonly name: string
   readonly runId: string
+  /** The folders or URIs in which it gets its subfolder. */
+  readonly parents: readonly string[]
   readonly plan: Plan
 }
 
 export async function acceptTarget(given: Options<'accept'>): Promise<number> {
   const { target } = given
   if (target === null) return await listShipped(given.json)
-  const isTask = isSlurmTask(given)
-  const isHere = !hasLauncher(given) && !isTask
-  const folder = folderOf('accept', target, isHere)
-  const parent = folder ?? target
-  const id = newRunId('accept', isTask)
+
+  const targets = given.other === null ? [target] : [target, given.other]
+  const { command, parents } = await waysOf('accept', targets, given)
   // The user's file:// or direct:// counts for plans that don't choose.
-  const written = folder === null || target.includes('://') ? target : folder
+  const scheme = /^(file|direct):\/\//.exec(target)?.[0] ?? ''
+
   const plans: Prepared[] = []
-  for (const [at, name] of given.for.entries()) plans.push(await prepare(name, `${id}-${at + 1}`, written, parent))
-  if (isHere && folder !== null) await writableDisk('accept', folder, 'Name the folder that it is in')
-  const out = path.resolve(given.out, id)
+  for (const name of given.for) {
+    const runIdAt = (at: number): string => `${command.runId}-${plans.length + at + 1}`
+    plans.push(...(await prepare(await fileOf(name), scheme, parents, runIdAt)))
+  }
+
+  const out = path.resolve(given.out, command.runId)
   if (given.junit !== null) await checkJunit(given.junit)
   await checkOut(given.out)
-  const command = {
-    ...run.schema.parse({}).options,
-    ...given,
-    out,
-    // On other hosts this also checks that the folder exists, which finds a forgotten mount.
-    allow: isHere || folder === null ? [] : [folder],
-    mount: given.mount ?? (given.kubernetes ? folder : null),
-  }
-  const runs = await runAll(plans, command, parent)
+
+  const runs = await runAll(plans, { ...command, out })
+
   // Only the first task of srun follows the plans.
-  if (isTask && Number(process.env.SLURM_PROCID) !== 0) return 0
+  if (isSlurmTask(given) && Number(process.env.SLURM_PROCID) !== 0) return 0
   return await tellRecord(runs, path.join(out, 'record.html'), given)
 }
 
@@ -89,8 +88,8 @@ async function listShipped(json: boolean): Promise<number> {
   return 0
 }
 
-/** A shipped name wins over a file of the same name, which ./NAME still reaches. `written`: `parent` with the user's scheme. */
-async function prepare(name: string, runId: string, written: string, parent: string): Promise<Prepared> {
+/** A shipped name wins over a file of the same name, which ./NAME still reaches. */
+async function fileOf(name: string): Promise<string> {
   const names = await shippedNames()
   await checkAnswering(name)
   if (!names.includes(name) && /^\w[\w-]*$/.test(name) && !existsSync(name)) {
@@ -98,15 +97,36 @@ async function prepare(name: string, runId: string, written: string, parent: str
     const hint = near === undefined ? `Choose among ${names.join(', ')}, or name a plan` : `Did you mean "${near}"?`
     throw new PacelineError('USAGE', `--for: there is no requirement or file "${name}". ${hint}`, { exitCode: 2 })
   }
-  const file = names.includes(name) ? shippedFile(name) : name
-  const plan = planInFolder(await readPlanText(file), file, written, ownFolderIn(parent, runId))
-  if (!hasRows(plan.outline))
-    throw new PlanError('PLAN_INVALID', `${file} has no limit to accept. Add expect to a stage`)
-  return { name: path.parse(name).name, runId, plan }
+  return names.includes(name) ? shippedFile(name) : name
+}
+
+/**
+ * Promises need both mounts at once, and find out if those aren't one storage. Other plans run on each mount by itself, so that a fast
+ * one can't make up for a slow one.
+ */
+async function prepare(
+  file: string,
+  scheme: string,
+  parents: readonly string[],
+  runIdAt: (at: number) => string,
+): Promise<Prepared[]> {
+  const text = await readPlanText(file)
+  const runIn = (own: readonly string[], runId: string): Prepared => {
+    const folders = own.map((parent) => ownFolderIn(parent, runId))
+    const plan = planInFolder(text, file, scheme + parents[0], ...folders)
+    return { name: path.parse(file).name, runId, parents: own, plan }
+  }
+
+  const together = runIn(parents, runIdAt(0))
+  const { outline } = together.plan
+  if (!hasRows(outline)) throw new PlanError('PLAN_INVALID', `${file} has no limit to accept. Add expect to a stage`)
+
+  const hasPromises = outline.stages.some(({ promises = [] }) => promises.length > 0)
+  return hasPromises ? [together] : parents.map((parent, at) => runIn([parent], runIdAt(at)))
 }
 
 /** A plan that doesn't pass lets the others run. Ctrl-C, or a launcher that can't start, ends all. */
-async function runAll(plans: readonly Prepared[], command: Options<'run'>, parent: string): Promise<RecordedRun[]> {
+async function runAll(plans: readonly Prepared[], command: Options<'run'>): Promise<RecordedRun[]> {
   // Each run adds listeners for signals.
   process.setMaxListeners(process.getMaxListeners() + 2 * plans.length)
   let stop: Pick<RecordedRun, 'reason' | 'exit'> | undefined
@@ -115,10 +135,16 @@ async function runAll(plans: readonly Prepared[], command: Options<'run'>, paren
   })
   const runs: RecordedRun[] = []
   for (const [at, one] of plans.entries()) {
-    const without = { name: one.name, outline: one.plan.outline, summary: null, folder: null }
+    const without = {
+      name: one.name,
+      target: listed(one.parents),
+      outline: one.plan.outline,
+      summary: null,
+      folder: null,
+    }
     try {
       if (stop === undefined && !command.json) say(printable(`Plan ${at + 1} of ${plans.length}: ${one.name}`))
-      runs.push({ ...without, ...(stop ?? (await runOne(one, command, parent))) })
+      runs.push({ ...without, ...(stop ?? (await runOne(one, command))) })
     } catch (error) {
       const { expected, code, message, exitCode: exit } = describeFailure(error)
       if (!expected || (at === 0 && code === 'USAGE')) throw error
@@ -130,15 +156,17 @@ async function runAll(plans: readonly Prepared[], command: Options<'run'>, paren
   return runs
 }
 
-async function runOne({ name, runId, plan }: Prepared, command: Options<'run'>, parent: string) {
+async function runOne({ name, runId, parents, plan }: Prepared, command: Options<'run'>) {
   const ends: SessionEnd[] = []
   const keep: typeof tellEnd = (end, id, started) => {
     ends.push(end)
     for (const line of describeLeftovers(end, id, started)) say(line)
   }
-  const announcement = `It works in a new folder, which is deleted at the end: ${ownFolderIn(parent, runId)}`
+
+  const folders = parents.map((parent) => ownFolderIn(parent, runId))
+  const announcement = `It works in a new folder, which is deleted at the end: ${folders.join(' and ')}`
   const own = { ...command, plan: `${name}.yaml`, runId }
-  const exit = await launchInOwnFolder(own, plan.yaml, [parent], announcement, { show: keep })
+  const exit = await launchInOwnFolder(own, plan.yaml, parents, announcement, { show: keep })
   const end = ends.at(-1)
   const reason = end === undefined ? 'no results arrived' : whyOf(end)
   return { summary: end?.summary ?? null, folder: end?.results?.dir ?? null, reason, exit }

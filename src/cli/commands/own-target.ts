@@ -22,7 +22,7 @@ export interface Ways {
 export async function waysOf(
   verb: string,
   ways: readonly string[],
-  given: Options<'check' | 'diagnose'>,
+  given: Options<'check' | 'diagnose' | 'accept'>,
 ): Promise<Ways> {
   const isTask = isSlurmTask(given)
   const isHere = !hasLauncher(given) && !isTask

@@ -18,7 +18,9 @@ const text = z.string().nullable()
 const plansSchema = z.object({
   exit: z.number(),
   rows: z.array(z.object({ run: z.number(), requirement: z.string(), stage: text, check: text, limit: z.string() })),
-  runs: z.array(z.object({ name: z.string(), folder: text, notes: z.array(z.string()) })).min(1),
+  runs: z
+    .array(z.object({ name: z.string(), target: z.string().optional(), folder: text, notes: z.array(z.string()) }))
+    .min(1),
 })
 
 /** Only reads the folders. One that can't be read stays in the record, which then isn't accepted. */
@@ -35,10 +37,10 @@ async function runsIn(dir: string): Promise<(string | RecordedRun)[]> {
     const entries = await readdir(dir, { withFileTypes: true })
     if (entries.some(({ name }) => name === 'plan.yaml')) return [dir]
     const { runs, rows, exit } = plansSchema.parse(JSON.parse(await readFile(path.join(dir, 'record.json'), 'utf8')))
-    const listed = runs.map(({ name, folder, notes }, at) => {
+    const listed = runs.map(({ name, target, folder, notes }, at) => {
       if (folder !== null) return path.join(dir, path.basename(folder))
       const notRun = rows.filter(({ run }) => run === at)
-      return { name, folder, outline: NO_OUTLINE, summary: null, reason: notes.join('; '), exit, notRun }
+      return { name, target, folder, outline: NO_OUTLINE, summary: null, reason: notes.join('; '), exit, notRun }
     })
     // An old record.json must not hide newer runs beside it.
     return [...listed, ...entries.filter((one) => !one.isFile()).map(({ name }) => path.join(dir, name))]

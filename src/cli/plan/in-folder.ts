@@ -18,10 +18,13 @@ const UNREAD_JOBS: JobFiles = { get: () => '[job]\n' }
 
 const placeIn = (uri: string): string => uri.replace(SCHEME_OF_FILES, '').replace(/\/+$/, '')
 
-/** `parent`: the storage under test, as a full path or a URI. `folder`: the new one in it. Throws PlanError. */
-export function planInFolder(text: string, file: string, parent: string, folder: string): Plan {
+/**
+ * `parent`: the storage under test, as a full path or a URI. `folders`: the new one in it, through each mount or endpoint that the plan
+ * is to use. Throws PlanError.
+ */
+export function planInFolder(text: string, file: string, parent: string, ...folders: readonly string[]): Plan {
   const source = new PlanSource(text, file)
-  const { target, skip, cleanup_run: cleanupRun } = checkPlan(source)
+  const { target, skip, cleanup_run: cleanupRun, error_handling: errorHandling } = checkPlan(source)
   if (target !== undefined && placeIn(target) === ANY_FOLDER) {
     if (isRemote(parent) && SCHEME_OF_FILES.test(target))
       source.problem(['target'], `: this plan needs a file system, and ${parent} is object storage`)
@@ -30,12 +33,23 @@ export function planInFolder(text: string, file: string, parent: string, folder:
   }
   if (skip.length > 0 || cleanupRun !== undefined)
     source.problem([skip.length > 0 ? 'skip' : 'cleanup_run'], ': an acceptance test runs all stages. Remove this key')
+  if (folders.length > 1 && source.has(['multi_endpoint']))
+    source.problem(['multi_endpoint'], ': the two targets are the endpoints of this plan. Remove this key')
   source.finish()
+
   const scheme = (SCHEME_OF_FILES.exec(target ?? '') ?? SCHEME_OF_FILES.exec(parent))?.[0] ?? ''
-  const moved = withTarget(source, text, `target: ${JSON.stringify(`${scheme}${placeIn(folder)}/`)}`)
-  const plan = parsePlan(moved, file, UNREAD_JOBS)
+  const endpoints = folders.map((folder) => `${scheme}${placeIn(folder)}/`)
+  let moved = withKey(text, file, 'target', endpoints[0])
+  if (endpoints.length > 1) moved = withKey(moved, file, 'multi_endpoint', { endpoints })
+
+  let plan = parsePlan(moved, file, UNREAD_JOBS)
+  // With `errors_below: 20%`, the default of max_error_share would fail the stage at 10 %. The record judges all errors anyway.
+  if (!source.has(['error_handling']) && errorsAllowedBy(plan) >= 100 * errorHandling.max_error_share) {
+    plan = parsePlan(withKey(moved, file, 'error_handling', { max_error_share: 1 }), file, UNREAD_JOBS)
+  }
+
   const refusal = (why: string) => new PlanError('PLAN_INVALID', printable(`${file} ${why}`))
-  const other = placesOf(plan).find((uri) => !isInside(uri, folder))
+  const other = placesOf(plan).find((uri) => !folders.some((folder) => isInside(uri, folder)))
   if (other !== undefined) throw refusal(`names another place, ${other}. Use paths that are relative to the target`)
   const foreign = plan.outline.stages.find(({ type }) => kinds[type as StageType].programs !== undefined)
   if (foreign !== undefined) {
@@ -48,9 +62,18 @@ export function planInFolder(text: string, file: string, parent: string, folder:
   return plan
 }
 
+/** The highest limit on errors, %. */
+function errorsAllowedBy({ outline }: Plan): number {
+  const limits = outline.stages.flatMap((stage) => stage.limits ?? stage.expect)
+  return Math.max(0, ...limits.filter(({ metric }) => metric === 'errors').map(({ limit }) => limit))
+}
+
 /** A new key goes to the end if it can, so that problems keep their line numbers. */
-function withTarget(source: PlanSource, text: string, line: string): string {
-  if (source.has(['target'])) source.replace(['target'], () => line)
+function withKey(text: string, file: string, key: string, value: unknown): string {
+  const source = new PlanSource(text, file)
+  const line = `${key}: ${JSON.stringify(value)}`
+
+  if (source.has([key])) source.replace([key], () => line)
   else if (/^\w+:/m.test(text) && !/^(\.\.\.|\{)/m.test(text)) return `${text.trimEnd()}\n${line}\n`
   else source.prepend(line)
   return source.changed
