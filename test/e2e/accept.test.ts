@@ -1,6 +1,15 @@
 /** `paceline accept` judges real storage, writes a record however it ends, and leaves the target empty. */
 
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { REQUIREMENTS } from '../../src/cli/arguments/record-commands.ts'
@@ -42,15 +51,28 @@ it('a disk is accepted, and report --record says the same', async () => {
   )
   const record = await recordFrom(cluster.command(['accept', 'data', '--for', plan, '--json']))
   const [run] = record.runs
-  // A busy machine makes the run doubtful.
-  if (!run?.notes.some((note) => note.includes('saturated')))
-    expect(record).toMatchObject({ isAccepted: true, exit: 0 })
+  expect(record).toMatchObject({ isAccepted: true, exit: 0 })
   expect(readdirSync(path.join(cluster.folder, 'data'))).toEqual([])
   expect(await recordFrom(cluster.command(['report', '--record', run?.folder ?? '', '--json']))).toEqual(record)
   const whole = path.dirname(run?.folder ?? '')
   expect(await recordFrom(cluster.command(['report', '--record', whole, '--json']))).toEqual(record)
   mkdirSync(path.join(whole, 'later'))
   expect(await recordFrom(cluster.command(['report', '--record', whole, '--json']))).toMatchObject({ exit: 1 })
+})
+
+it('with two mounts, promises use both, and other plans run on each', { timeout: 120_000 }, async () => {
+  await using cluster = await Cluster.create()
+  symlinkSync('data', path.join(cluster.folder, 'other'))
+  const locks = 'stages: [{ type: consistency, duration: 1s, io_rate: 200, promises: [flock] }]'
+  writeFileSync(path.join(cluster.folder, 'locks.yaml'), locks)
+
+  const plans = ['--for', 'locks.yaml', '--for', writeEtcd(cluster, '200ms')]
+  const { runs, rows } = await recordFrom(cluster.command(['accept', 'data', 'other', ...plans, '--json']))
+
+  expect(runs.map(({ target }) => target.replaceAll(/\S*\//g, ''))).toEqual(['data and other', 'data', 'other'])
+  // A link isn't another mount.
+  expect(rows[0]).toMatchObject({ check: 'flock', result: 'unchecked' })
+  expect(readdirSync(path.join(cluster.folder, 'data'))).toEqual([])
 })
 
 it.skipIf(!existsSync('/dev/shm'))("tmpfs isn't accepted", async () => {

@@ -6,7 +6,7 @@ import { type History, historyOf, inWords, planOf } from './history.ts'
 import { mistakeInTotals } from './kills.ts'
 import { wrongLengthIn } from './lengths.ts'
 import { loadWorld } from './load.ts'
-import { mistakeIn, type Truth, truthOf } from './truth.ts'
+import { mistakeIn, mistakeInRecord, type Truth, truthOf } from './truth.ts'
 import type { Played } from './world.ts'
 
 interface Judged {
@@ -50,7 +50,8 @@ async function judge(history: History): Promise<Judged> {
     const mistake =
       mistakeInTotals(history, played.summary, played.served) ??
       wrongLengthIn(played, history) ??
-      mistakeIn(played.summary, truth)
+      mistakeIn(played.summary, truth) ??
+      mistakeInRecord(played.record, truth, history)
     return { mistake, played: { ...played, truth } }
   } catch (error) {
     if (values.trace) console.error(error)

@@ -2,22 +2,23 @@
 
 import { parseArgs } from 'node:util'
 import { inCopy, mutated, root, run } from '../sim/mutate.ts'
-import { mutations, type VerdictMutation } from './mutations.ts'
+import { mutations, RECORDS, type VerdictMutation } from './mutations.ts'
 
-const MAIN = 'test/verdicts/main.ts'
 const { values } = parseArgs({
   options: { runs: { type: 'string', default: '200' }, only: { type: 'string', default: '' } },
 })
 
 /** The line about a history that only the bug makes wrong; null if there is none. */
 async function hunt(mutation: VerdictMutation, folder: string, from = 1): Promise<string | null> {
-  const flags = ['--bail', '--only', mutation.only, '--from', `${from}`, '--runs', values.runs]
-  const { code, text } = await run([MAIN, ...flags], folder)
+  const main =
+    mutation.only === RECORDS ? ['test/verdicts/records/main.ts'] : ['test/verdicts/main.ts', '--only', mutation.only]
+  const flags = ['--bail', '--from', `${from}`, '--runs', values.runs]
+  const { code, text } = await run([...main, ...flags], folder)
   if (code === 0) return null
   const [line, seed] = /^WRONG seed=(\d+).*/m.exec(text) ?? []
   if (line === undefined || seed === undefined) throw new Error(`The simulation itself failed (exit ${code}):\n${text}`)
   // Neither a crash nor a verdict that is wrong anyway proves anything.
-  const isFound = !line.includes('no verdict') && (await run([MAIN, '--seed', seed], root)).code === 0
+  const isFound = !line.includes('no verdict') && (await run([...main, '--seed', seed], root)).code === 0
   if (isFound) return line
   return Number(seed) > 100 * Number(values.runs) ? null : await hunt(mutation, folder, Number(seed) + 1)
 }
@@ -27,7 +28,7 @@ if (chosen.length === 0) throw new Error(`--only: no bug has "${values.only}" in
 
 let found = 0
 for (const mutation of chosen) {
-  const parts = ['src', 'test/sim', 'test/verdicts']
+  const parts = ['src', 'test/sim', 'test/verdicts', 'test/cli/samples.ts', 'test/barrier/plans.ts']
   const line = await inCopy(parts, mutated(mutation, 'src'), (folder) => hunt(mutation, folder))
   if (line !== null) found++
   process.stdout.write(line === null ? `NOT FOUND  ${mutation.name}\n` : `found      ${mutation.name}\n  ${line}\n`)

@@ -7,6 +7,9 @@ export interface VerdictMutation extends Pick<Mutation, 'name' | 'edits'> {
   readonly only: string
 }
 
+/** In place of a kind of history: the contracts in the folder `records`. */
+export const RECORDS = 'records'
+
 const bug = (name: string, only: string, ...change: Parameters<typeof edit>): VerdictMutation => ({
   name,
   only,
@@ -14,6 +17,42 @@ const bug = (name: string, only: string, ...change: Parameters<typeof edit>): Ve
 })
 
 export const mutations: readonly VerdictMutation[] = [
+  bug(
+    'record: a busy client proves the latency of many lanes',
+    RECORDS,
+    'cli/results/record/doubts.ts',
+    'lanes === 1 ||',
+    'lanes !== 0 ||',
+  ),
+  bug('record: a busy client proves no rate', RECORDS, 'cli/results/record/doubts.ts', ' || metric?.isRate', ''),
+  bug(
+    'record: a doubt in a stage without limits is ignored',
+    RECORDS,
+    'cli/results/record/judge-run.ts',
+    ' && objections.length === 0',
+    '',
+  ),
+  bug(
+    'record: only the best step of a curve is judged',
+    RECORDS,
+    'cli/results/record/judge-run.ts',
+    'ofSteps.reduce(worseOf, ofAnswer)',
+    'ofAnswer',
+  ),
+  bug(
+    'record: a limit on gets allows failed puts',
+    RECORDS,
+    'cli/results/record/allowed-errors.ts',
+    'sum(limited, amountOf) >= amountOf(total)',
+    'limited.length >= 0',
+  ),
+  bug(
+    'record: the counters of a busy disk clear buffered writes',
+    RECORDS,
+    'cli/results/record/buffered-writes.ts',
+    "syncs.includes('never')",
+    "syncs.includes('never') && toDevice !== 1",
+  ),
   bug(
     'a pause is measured at a quarter of its length',
     'execute: heals too slowly',

@@ -4,6 +4,7 @@
  */
 
 import type { RunSummary } from '../../src/cli/model/mod.ts'
+import type { AcceptanceRecord } from '../../src/cli/report/mod.ts'
 import { type Fault, type History, isMeasured, type Run } from './history.ts'
 import { truthAfterKills } from './kills.ts'
 import { lengthOf } from './lengths.ts'
@@ -160,4 +161,14 @@ export function mistakeIn({ verdict, checks }: RunSummary, { best, worst, unmet 
     if (own.every(({ result }) => result === 'held')) return `${name} is met, but must not be`
   }
   return null
+}
+
+/** These histories have no cache, no busy client and no limit on errors. So exactly the healthy ones are accepted, if they ask for anything. */
+export function mistakeInRecord({ isAccepted, rows }: AcceptanceRecord, truth: Truth, history: History): string | null {
+  const hasRequirement = history.stage !== 'execute' || Object.keys(history.limits).length > 0
+  if (isAccepted && truth.best !== 'passed') return 'accepted, but must be refused'
+  if (!isAccepted && truth.worst === 'passed' && hasRequirement) return 'refused, but must be accepted'
+
+  const ticked = rows.find(({ check, result }) => result === 'held' && truth.unmet.includes(check ?? ''))
+  return ticked === undefined ? null : `the row of ${ticked.check} held, but must not`
 }

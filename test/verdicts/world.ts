@@ -7,6 +7,7 @@ import { hasSatOut } from '../../src/cli/agent/stage-start.ts'
 import { describePauses } from '../../src/cli/model/findings.ts'
 import { NO_OUTLINE, type RunSummary } from '../../src/cli/model/mod.ts'
 import { parsePlan, toPlanSpec } from '../../src/cli/plan/mod.ts'
+import { type AcceptanceRecord, recordOf } from '../../src/cli/report/mod.ts'
 import { ResultsSoFar } from '../../src/cli/results/folder/so-far.ts'
 import { toldReport } from '../../src/cli/results/reports/stage-report.ts'
 import { type Edition, now as engineNow, type StageResult, withSamples } from '../../src/io/mod.ts'
@@ -19,6 +20,7 @@ import { after, inVirtualTime, now, wait } from './time.ts'
 
 export interface Played {
   readonly summary: RunSummary
+  readonly record: AcceptanceRecord
   /** For each run that began. */
   readonly hits: readonly (readonly Hit[])[]
   /** In the last iteration, with times from its start. */
@@ -97,7 +99,8 @@ class World {
       }
       const end = decision.kind === 'abort' ? decision.reason : ''
       const summary = results.summary({ status: end === '' ? 'completed' : 'aborted', reason: end, unilateral: false })
-      return { summary, hits: this.#hits, served: this.#served, describePauses }
+      const record = recordOf([{ name: 'history', outline: summary.outline, summary, folder: null, reason: end }])
+      return { summary, record, hits: this.#hits, served: this.#served, describePauses }
     } finally {
       for (const agent of this.#agents) await agent.close()
     }

@@ -198,3 +198,50 @@ it('/TARGET also stands for a bucket', () => {
     's3://bucket/new/',
   ])
 })
+
+it('a plan may allow more errors than max_error_share does by default', () => {
+  const shareFor = (limit: string, more = '') => {
+    const text = `${PUTS}${more}stages: [{ type: execute, expect: { errors_below: ${limit} } }]`
+    return planInFolder(text, 'plan.yaml', '/mnt', '/mnt/new').stages[0]?.workFor('a')
+  }
+  expect([
+    shareFor('5%'),
+    shareFor('20%'),
+    shareFor('20%', 'error_handling: { max_error_share: 0.3 }\n'),
+  ]).toMatchObject([0.1, 1, 0.3].map((errorShareMax) => ({ errorShareMax })))
+})
+
+function onStorage(...mounts: readonly (readonly [folder: string, mountPoint: string, device: string])[]): RecordedRun {
+  const storage = mounts.map(([folder, mountPoint, device], at) => {
+    const uri = `file://${folder}/paceline-made-up/`
+    return { agents: [`node${at + 1}`], uri, fileSystem: 'xfs', device, mountPoint, createdBy: 'prepare' }
+  })
+  return ran(yamlOf('A'), { storage, outline: { ...good.outline, targets: storage.map(({ uri }) => uri) } }, 20)
+}
+
+it('the head names the storage and the date, and joined rows name their target', () => {
+  const log = onStorage(['/log', '/log', '/dev/sdb'])
+  const { storage, date, table } = shownRecord(recordOf([onStorage(['/data', '/data', '/dev/sdc']), log, log]))
+
+  expect(storage).toEqual(['/data on /dev/sdc (xfs, mounted at /data)', '/log on /dev/sdb (xfs, mounted at /log)'])
+  expect(date).toBe('2027-01-15 08:00 UTC')
+  expect([...new Set(table.rows.map(({ cells }) => cells[1]?.text))]).toEqual(['/data', '/log (run 2)', '/log (run 3)'])
+})
+
+it('names the host that used its root disk, but not one whose device has another name', () => {
+  const notesWith = (mountPoint: string) =>
+    recordOf([onStorage(['/log', '/log', '/dev/sdb'], ['/log', mountPoint, '/dev/sda'])]).runs[0]?.notes.join()
+
+  expect(notesWith('/')).toContain('node1 used a mount of xfs; node2 used the root file system')
+  expect(notesWith('/log')).not.toContain('node2')
+})
+
+it('JUnit cases differ, and failures have text', () => {
+  const stage = 'type: execute, requirement: A, expect: { p99_below: 5ms }'
+  const summary = summaryOf(planOf(`name: x, ${stage}`, `name: y, ${stage}`), [gets(100, 20), gets(100, 20)])
+  const run = { ...good, outline: summary.outline, summary }
+  const xml = recordInJunit(recordOf([run, run]))
+
+  expect(new Set(xml.match(/<testcase .*>/g)).size).toBe(4)
+  expect(xml.match(/measured: 20 ms\nresult: broken<\/failure>/g)).toHaveLength(4)
+})

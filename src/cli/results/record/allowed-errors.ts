@@ -4,14 +4,22 @@ import { countsInTotals } from '../../../io/mod.ts'
 import { type Cause, type Figures, type MetricExpectation, type StageSummary, weightOf } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 
-/** Whether a doubt says only that operations failed. One that hung, or a time in which all failed, is more than an error. */
-export function isOnlyAboutErrors(doubt: Cause): boolean {
-  if (doubt.code === 'OUTAGE') return doubt.values.hasHung === 0
-  return doubt.check === 'no_errors' && weightOf(doubt) === 'doubtful'
+/** A slower answer is an outage by itself. It may hide in a longer outage of errors. */
+const HANG_US = 5e6
+
+/** Whether a doubt about this iteration says no more than its limits allow. A hang, or a time in which all failed, is more than an error. */
+export function isAllowedBy(limits: readonly MetricExpectation[], doubt: Cause, iteration: StageSummary): boolean {
+  const isOfErrors = doubt.check === 'no_errors' && weightOf(doubt) === 'doubtful'
+
+  // An object that fails for 3 s also counts as an outage.
+  const hasHung = doubt.values.hasHung !== 0 || iteration.ops.some(({ maxUs }) => maxUs >= HANG_US)
+  const isOutageOfErrors = doubt.code === 'OUTAGE' && !hasHung
+
+  return (isOfErrors || isOutageOfErrors) && areErrorsAllowed(iteration, limits)
 }
 
 /** Whether each error of an iteration falls under a limit on errors that this iteration meets. */
-export function areErrorsAllowed(iteration: StageSummary, all: readonly MetricExpectation[]): boolean {
+function areErrorsAllowed(iteration: StageSummary, all: readonly MetricExpectation[]): boolean {
   if (iteration.failures.some(({ hasWrongData }) => hasWrongData)) return false
 
   const limits = all.filter((one) => one.metric === 'errors' && one.side === 'below' && isMet(one, iteration))

@@ -48,7 +48,10 @@ function isFlushedOnClose({ fileSystems }: Reach, { ops, toDevice }: StageSummar
 }
 
 /** If syncs have figures of their own, a limit for all operations applies to them too. */
-function isLatencyOfWritesAlone({ metric, op }: MetricExpectation, { ops }: StageSummary): boolean {
+function isLatencyOfWritesAlone({ metric, op, entry }: MetricExpectation, iteration: StageSummary): boolean {
   if (metricOf(metric)?.unit !== 'us') return false
-  return op === null ? ops.every((one) => one.op !== 'sync') : isWrite(op)
+
+  const { ops } = iteration.jobs.find(({ name }) => name === entry) ?? iteration
+  const limited = op === null ? ops.map((one) => one.op) : [op]
+  return limited.some(isWrite) && !limited.includes('sync')
 }

@@ -12,7 +12,7 @@ import {
   type StageSummary,
   weightOf,
 } from '../../model/mod.ts'
-import { areErrorsAllowed, isOnlyAboutErrors } from './allowed-errors.ts'
+import { isAllowedBy } from './allowed-errors.ts'
 
 /** A cause against a condition of a valid measurement. */
 export interface DirectedDoubt {
@@ -39,7 +39,7 @@ export function doubtsIn(
 
   return conditions.flatMap(causesOfCheck).flatMap((cause) => {
     const named = iterations.filter(({ name }) => cause.iterations?.includes(name))
-    if (isOnlyAboutErrors(cause) && named.length > 0 && named.every((one) => areErrorsAllowed(one, limits))) return []
+    if (named.length > 0 && named.every((one) => isAllowedBy(limits, cause, one))) return []
 
     const doubt = doubtOf(cause, named.length > 0 ? named : iterations)
     return doubt.direction === 'none' ? [] : [doubt]

@@ -17,6 +17,7 @@ import {
   checkResultSchema,
   isCurve,
   isExpectation,
+  isRequirement,
   type MetricExpectation,
   type RunSummary,
   type StageOutline,
@@ -77,8 +78,10 @@ export function judgeRun(run: RunSummary): JudgedRun {
   const doubts = [...stages.flatMap((one) => one.doubts), ...doubtsIn(otherChecks, run.stages, [])]
   const objections = doubts.filter(spoilsRun).map(({ cause }) => cause)
 
-  // Only doubts that are known can be weighed.
-  const isOnlyDoubtful = run.verdict === 'doubtful' && verdictOf(run.checks) === 'doubtful'
+  // Only conditions that didn't hold have been weighed, so they must explain the verdict.
+  const requirements = run.checks.filter(isRequirement)
+  const areKept = requirements.every(({ verdict }) => verdict === 'passed')
+  const isOnlyDoubtful = run.verdict === 'doubtful' && verdictOf(run.checks) === 'doubtful' && areKept
   const isSound = (run.verdict === 'passed' || isOnlyDoubtful) && objections.length === 0
 
   return { stages: stages.map(judgeStage), objections, isSound }
