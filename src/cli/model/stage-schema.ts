@@ -211,7 +211,7 @@ export const firstFields = {
   fromServer: z
     .record(z.string().max(20), number)
     .optional()
-    .describe('only on NFS: requests to the server for each `stat`, `list` and `setattr`, 0 to 1'),
+    .describe('only on NFS and SMB: requests to the server for each `stat`, `list` and `setattr`, 0 to 1'),
   endpoints: z
     .array(endpoint)
     .default([])

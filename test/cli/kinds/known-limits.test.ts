@@ -1,4 +1,4 @@
-/** What a promise says about the limits of NFS and of its mount options. */
+/** What a promise says about the limits of NFS and SMB, and of their settings. */
 
 import { expect, it } from 'vitest'
 import type { PromiseName, Report } from '../../../src/io/kinds/consistency/data.ts'
@@ -13,6 +13,8 @@ interface Situation {
   readonly goodRounds?: number
   readonly areNamed?: true
 }
+
+const SMB: Situation = { fileSystem: 'cifs' }
 
 /** Two agents have tested the promise. If one mount is enough to break it, only the second one has the options. */
 function runOf(promise: PromiseName, options: string, situation: Situation) {
@@ -54,6 +56,11 @@ it.each<[PromiseName, string, Situation, RegExp]>([
   ['delete_stays', 'lookupcache=pos', {}, /Mount with lookupcache=none/],
   ['list_after_write', 'nocto', {}, /option nocto /],
   ['read_after_write', 'local_lock=none', { isMiss: true }, /Mount with lookupcache=positive/],
+  ['append', 'vers=3.1.1', { fileSystem: 'smb3' }, /SMB mount never promises this/],
+  ['flock', 'nobrl', SMB, /option nobrl /],
+  ['range_lock', 'nobrl', SMB, /option nobrl /],
+  ['read_after_write', 'LookupCacheEnabled=1', { ...SMB, isMiss: true }, /Write 0 to \S+LookupCacheEnabled/],
+  ['delete_stays', 'closetimeo=5', SMB, /closetimeo=5.*Mount with closetimeo=0/],
 ])('%s with %s stays broken, and names the known limit', (promise, options, situation, sentence) => {
   expect(checkOf(promise, options, situation).text).toMatch(sentence)
 })
@@ -64,7 +71,11 @@ it.each<[string, PromiseName, string, Situation]>([
   ['old contents', 'read_after_write', 'local_lock=none', {}],
   ['a miss that no cache explains', 'read_after_write', 'lookupcache=pos', { isMiss: true }],
   ['a promise that no option changes', 'exclusive_create', 'nolock,nocto', {}],
-  ['another file system', 'append', 'nolock', { fileSystem: 'cifs' }],
+  ['another file system', 'append', 'nolock', { fileSystem: 'ceph' }],
+  ['an option of another protocol', 'flock', 'nobrl', {}],
+  ['old contents on SMB', 'read_after_write', 'LookupCacheEnabled=1', SMB],
+  ['a miss on SMB without its cache', 'read_after_write', 'LookupCacheEnabled=0', { ...SMB, isMiss: true }],
+  ['a deleted file that SMB has closed at once', 'delete_stays', 'closetimeo=0', SMB],
   ['one mount', 'append', 'nolock', { isOneMount: true }],
 ])('no known limit excuses %s', (_, promise, options, situation) => {
   const { values } = checkOf(promise, options, situation)

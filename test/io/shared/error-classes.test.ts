@@ -67,6 +67,10 @@ it('errors with one code keep their classes apart, and many other errors hide no
   ])
 })
 
+it('an SMB server that is away gets plain words', () => {
+  expect(describeReason(system('EHOSTDOWN'))).toBe('the server is down or cannot be reached (EHOSTDOWN)')
+})
+
 it('the failures in an older report get their class when it is read', () => {
   const failures = [{ op: 'get', reason: 'the storage was too busy (503 SlowDown)', count: 1 }]
   const old = { ...plainResult({ startedAt: 0, endedAt: 1 }), failures }

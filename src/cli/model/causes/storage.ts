@@ -18,7 +18,7 @@ const NAME_ADVICE: Readonly<Record<string, string>> = {
 }
 
 const fromClient = ({ percent, op }: { percent: number; op: string }): string =>
-  `The NFS server got a request for only ${percent} % of the ${op} operations. The client answered the rest from its cache. ${NAME_ADVICE[op] ?? 'Use more files, or turn off delegations on the server'}`
+  `The file server got a request for only ${percent} % of the ${op} operations. The client answered the rest from its cache. ${NAME_ADVICE[op] ?? 'Use more files, or turn off delegations on the server'}`
 
 const received = ({ percent, bytes }: { percent: number; bytes: number }): string =>
   `${percent} % of the ${formatBytes(bytes)} written`
@@ -49,7 +49,7 @@ export const STORAGE_CAUSES = {
     when: 'The storage received the data that was written',
     text: (values: Parameters<typeof received>[0]) => `The storage received ${received(values)}`,
   },
-  NAMES_ANSWERED: { ...storage.held, text: 'The NFS server got a request for {percent} % of the {op} operations' },
+  NAMES_ANSWERED: { ...storage.held, text: 'The file server got a request for {percent} % of the {op} operations' },
   NOT_MOUNTED: {
     ...storage.broken,
     direction: 'better',
@@ -117,20 +117,20 @@ export const STORAGE_CAUSES = {
   NAMES_FROM_CACHE: {
     ...storage.broken,
     direction: 'better',
-    when: 'The NFS client answered stat, list or setattr from its cache',
+    when: 'The NFS or SMB client answered stat, list or setattr from its cache',
     text: fromClient,
   },
   NAME_CACHE_ASKED_FOR: {
     ...storage.broken,
     direction: 'better',
     verdict: 'passed',
-    when: 'The NFS client answered from its cache, as the plan asks',
+    when: 'The NFS or SMB client answered from its cache, as the plan asks',
     text: fromClient,
   },
   NAME_REQUESTS_UNCLEAR: {
     ...storage.unchecked,
     direction: 'none',
-    text: 'It is unknown whether the {op} operations reached the NFS server, because they were too few, or other operations sent the same requests',
+    text: 'It is unknown whether the {op} operations reached the file server, because they were too few, or other operations sent the same requests',
     advice: 'Measure them in a longer stage of their own',
   },
   TOO_FEW_READS: {

@@ -1,8 +1,8 @@
-/** The check `reached_storage`: reads came from the storage, and synced writes went there. On NFS, so did operations on names. Pure. */
+/** The check `reached_storage`: reads came from the storage, and synced writes went there. On NFS and SMB, so did operations on names. Pure. */
 
 import {
   CACHEABLE_OPS,
-  isNfs,
+  fileProtocolOf,
   kindOf,
   REACHED_MIN,
   type Reach,
@@ -54,6 +54,8 @@ const bytesOf = ({ ops }: Pick<Agent, 'ops'>, group: 'get' | 'put'): number =>
 
 const countOf = ({ ops }: Pick<Agent, 'ops'>, op: string): number => sum(ops, (one) => (one.op === op ? one.count : 0))
 
+const isOnFileServer = ({ fileSystems }: Reach): boolean => fileSystems.some((one) => fileProtocolOf(one) !== null)
+
 function withReach(stage: StageSummary, agent: Agent, reach: Reach): Cause[] {
   const { on, inMemory, missingMount } = reach
   if (on === 'nothing') return []
@@ -85,8 +87,8 @@ function ofReads(stage: StageSummary, agent: Agent, reach: Reach): Cause {
   const isAsked = reach.reads === 'cached'
   const percent = Math.round(100 * (share ?? 0))
   const isDelivered = share !== null && share >= REACHED_MIN
-  // An NFS server sends the zeros of a hole like other data, but its disks do nothing.
-  if (reach.hollowFile !== null && (!isDelivered || reach.fileSystems.some(isNfs))) {
+  // A file server sends the zeros of a hole like other data, but its disks do nothing.
+  if (reach.hollowFile !== null && (!isDelivered || isOnFileServer(reach))) {
     const values = { percent: share === null || isDelivered ? undefined : percent, file: reach.hollowFile }
     return causeOf(isAsked ? 'HOLES_CACHED' : 'HOLES_READ', values)
   }
@@ -101,10 +103,10 @@ function ofReads(stage: StageSummary, agent: Agent, reach: Reach): Cause {
   return causeOf(isAsked ? 'CACHE_ASKED_FOR' : 'CACHE_REFILLED', { percent })
 }
 
-/** Null on other file systems than NFS: the kernel doesn't count their requests. */
+/** Null on other file systems than NFS and SMB: the kernel doesn't count their requests. */
 function ofNames(stage: StageSummary, op: string, reach: Reach): Cause | null {
   const share = stage.fromServer?.[op]
-  if (share === undefined) return reach.fileSystems.some(isNfs) ? hidden('get', reach) : null
+  if (share === undefined) return isOnFileServer(reach) ? hidden('get', reach) : null
   const values = { op, percent: Math.round(100 * share) }
   if (share >= REACHED_MIN) {
     // Each operation that opens or looks up a name may send the same requests as a stat.

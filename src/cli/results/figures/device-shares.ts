@@ -29,7 +29,7 @@ export function deviceShares(
   }
 }
 
-/** How many operations on names caused a request to an NFS server. Empty unless all agents that made such operations used only NFS. */
+/** How many operations on names caused a request to an NFS or SMB server. Empty unless all agents that made such operations used only those. */
 export function serverShares(
   results: readonly Pick<StageResult, 'stats' | 'traffic'>[],
 ): Pick<StageSummary, 'fromServer'> {

@@ -3,8 +3,9 @@
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
 import path from 'node:path'
 import { resolvePath } from '../../shared/containment.ts'
-import { isNfs } from '../../shared/results/evidence.ts'
+import { fileProtocolOf } from '../../shared/results/evidence.ts'
 import { mountOf, rawNumberOf } from '../../stores/mounts.ts'
+import { shareOf } from './smb-counters.ts'
 
 export interface Disk {
   /** As in /proc/diskstats. */
@@ -15,8 +16,12 @@ export interface Disk {
   readonly below: readonly Disk[]
 }
 
+type NetworkMount =
+  | { readonly protocol: 'NFS'; readonly mountPoint: string }
+  | { readonly protocol: 'SMB'; readonly mountPoint: string; readonly share: string }
+
 /** `id`: the same for all processes of a host, and different on each host. */
-export type Device = { readonly id: string } & ({ readonly disk: Disk } | { readonly mountPoint: string })
+export type Device = { readonly id: string } & ({ readonly disk: Disk } | NetworkMount)
 
 /** `files`: absolute paths, which need not exist yet. Null if one of them is somewhere else. */
 export function devicesOf(files: readonly string[]): readonly Device[] | null {
@@ -38,8 +43,16 @@ function deviceOf(place: string, host: string): Device | null {
   const mount = mountOf(place)
   if (mount === null) return null
   const { fileSystem, mountPoint, number } = mount
+
+  const protocol = fileProtocolOf(fileSystem)
   // Two mounts of one export may share their caches and counters. They then have the same number.
-  if (isNfs(fileSystem)) return { id: `${host} ${number}`, mountPoint }
+  if (protocol === 'NFS') return { id: `${host} ${number}`, protocol, mountPoint }
+  // All mounts of a share are counted together, so they are one device.
+  if (protocol === 'SMB') {
+    const share = shareOf(mount.device)
+    return { id: `${host} ${share}`, protocol, mountPoint, share }
+  }
+
   // With FUSE, another process does the reads.
   if (fileSystem.startsWith('fuse')) return null
   // /sys/dev/block has no entry for file systems that aren't on one disk. A raw device has counters of its own.

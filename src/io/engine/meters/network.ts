@@ -3,7 +3,7 @@
 import { readlinkSync } from 'node:fs'
 import os from 'node:os'
 import { orElse } from '../../shared/errors.ts'
-import type { NetworkUse } from '../../shared/results/evidence.ts'
+import type { FileProtocol, NetworkUse } from '../../shared/results/evidence.ts'
 import type { Ends } from '../../stores/http/connections.ts'
 import { textOf } from '../../system/cpu.ts'
 
@@ -14,7 +14,7 @@ export interface NetworkHost {
 
 const THIS_HOST: NetworkHost = { read: textOf, interfaces: () => orElse(os.networkInterfaces, {}) }
 const LOOPBACK = 'lo'
-const NFS_PORT = 2049
+const USUAL_PORTS: Readonly<Record<FileProtocol, number>> = { NFS: 2049, SMB: 445 }
 
 /** Call the returned function at the end. It returns null if the system doesn't say, or if the connections use several interfaces. */
 export function measureNetwork(host: NetworkHost = THIS_HOST): (connections: readonly Ends[]) => NetworkUse | null {
@@ -89,8 +89,8 @@ function tcpCounter(tables: string, counter: string): number {
  * The open connections to the server of a mount with these options. A container doesn't see those of a mount that its host has made,
  * and its own interface doesn't carry them.
  */
-export function connectionsOfNfs(options: readonly string[], read = textOf): Ends[] {
-  const port = Number(options.find((one) => one.startsWith('port='))?.slice('port='.length)) || NFS_PORT
+export function connectionsOfMount(protocol: FileProtocol, options: readonly string[], read = textOf): Ends[] {
+  const port = Number(options.find((one) => one.startsWith('port='))?.slice('port='.length)) || USUAL_PORTS[protocol]
   const open = `${read('/proc/net/tcp')}\n${read('/proc/net/tcp6')}`.matchAll(/: (\w+):\w+ (\w+):(\w+) 01 /g)
   return [...open]
     .filter(([, , , to]) => Number(`0x${to}`) === port)

@@ -9,7 +9,8 @@ import { mountOf } from '../../stores/mounts.ts'
 import { now } from '../../system/clock.ts'
 import { textOf } from '../../system/cpu.ts'
 import type { Device, Disk } from './devices.ts'
-import { connectionsOfNfs, measureNetwork } from './network.ts'
+import { connectionsOfMount, measureNetwork } from './network.ts'
+import { trafficOfShare } from './smb-counters.ts'
 
 export interface Bytes {
   readonly read: number
@@ -23,9 +24,16 @@ export interface MountCounters extends Bytes, Omit<NameRequests, 'folders'> {
   readonly rpc: NfsUse
 }
 
+/** Only network mounts have `requests`. */
+interface DeviceTraffic extends Bytes {
+  readonly requests?: NameRequests
+}
+
 interface Counters {
   readonly disks: ReadonlyMap<string, Bytes>
   readonly mounts: ReadonlyMap<string, MountCounters>
+  /** The text of /proc/fs/cifs/Stats. */
+  readonly smbStats: string
   readonly ownRead: number
 }
 
@@ -46,8 +54,9 @@ export function measureTraffic(
   { child, since, connections }: TrafficOptions = {},
 ): () => Pick<StageResult, 'traffic' | 'network' | 'nfs'> {
   const before = countersOf(devices)
-  const mountPoints = devices?.flatMap((device) => ('mountPoint' in device ? device.mountPoint : [])) ?? []
-  const carried = connections !== undefined || mountPoints.length > 0 ? measureNetwork() : null
+  const mounts = devices?.filter((device) => 'protocol' in device) ?? []
+  const nfsMountPoints = mounts.filter(({ protocol }) => protocol === 'NFS').map(({ mountPoint }) => mountPoint)
+  const carried = connections !== undefined || mounts.length > 0 ? measureNetwork() : null
   const at = now()
   const childRead = child === undefined ? 0 : ownReadIn(textOf(`/proc/${child}/io`))
   return () => {
@@ -56,15 +65,16 @@ export function measureTraffic(
     const whole = (bytes: number): number =>
       since === undefined ? bytes : Math.round((bytes * (end - since)) / Math.max(1, end - at))
     const network = carried?.(
-      connections?.() ?? mountPoints.flatMap((one) => connectionsOfNfs(mountOf(one)?.options ?? [])),
+      connections?.() ??
+        mounts.flatMap(({ protocol, mountPoint }) => connectionsOfMount(protocol, mountOf(mountPoint)?.options ?? [])),
     )
     const ways = network ? { network: withWholeBytes(network, whole) } : {}
     if (devices === null || before === null || after === null) return ways
     const moved = devices.map((device) => {
-      const read = movedBy(device, 'read', before, after)
-      const written = movedBy(device, 'written', before, after)
-      if (read === null || written === null) return null
-      const sent = requestsTo(device, before, after)
+      const counted = trafficOf(device, before, after)
+      if (counted === null) return null
+
+      const { read, written, requests: sent } = counted
       const requests = sent && { ...sent, stat: whole(sent.stat), list: whole(sent.list), setattr: whole(sent.setattr) }
       return { id: device.id, read: whole(read), written: whole(written), ...(requests && { requests }) }
     })
@@ -79,7 +89,7 @@ export function measureTraffic(
     return {
       ...ways,
       traffic,
-      ...(mountPoints.length > 0 && { nfs: nfsUse(mountPoints, before.mounts, after.mounts) }),
+      ...(nfsMountPoints.length > 0 && { nfs: nfsUse(nfsMountPoints, before.mounts, after.mounts) }),
     }
   }
 }
@@ -109,10 +119,11 @@ export function nfsUse(
 function countersOf(devices: readonly Device[] | null): Counters | null {
   if (devices === null) return null
   try {
-    const onNetwork = devices.some((device) => 'mountPoint' in device)
+    const protocols = devices.flatMap((device) => ('protocol' in device ? device.protocol : []))
     return {
       disks: bytesByDisk(readFileSync('/proc/diskstats', 'utf8')),
-      mounts: onNetwork ? countersByMount(readFileSync('/proc/self/mountstats', 'utf8')) : new Map(),
+      mounts: protocols.includes('NFS') ? countersByMount(readFileSync('/proc/self/mountstats', 'utf8')) : new Map(),
+      smbStats: protocols.includes('SMB') ? readFileSync('/proc/fs/cifs/Stats', 'utf8') : '',
       ownRead: ownReadBytes(),
     }
   } catch {
@@ -163,19 +174,27 @@ export function countersByMount(mountstats: string): Map<string, MountCounters> 
   return mounts
 }
 
-/** Null unless the device is an NFS mount. */
-function requestsTo(device: Device, before: Counters, after: Counters): NameRequests | null {
-  if ('disk' in device) return null
-  const more = (what: 'stat' | 'list' | 'setattr' | 'opens' | 'getdents'): number =>
-    difference(before.mounts.get(device.mountPoint), after.mounts.get(device.mountPoint), what) ?? 0
-  // The kernel doesn't count the folders that are read, but each takes one open and at least two calls of getdents.
-  const folders = Math.min(more('opens'), Math.floor(more('getdents') / 2))
-  return { stat: more('stat'), list: more('list'), setattr: more('setattr'), folders }
+/** Null if the counters don't tell. */
+function trafficOf(device: Device, before: Counters, after: Counters): DeviceTraffic | null {
+  if ('disk' in device) {
+    const read = movedByDisk(device.disk, 'read', before.disks, after.disks)
+    const written = movedByDisk(device.disk, 'written', before.disks, after.disks)
+    return read === null || written === null ? null : { read, written }
+  }
+  if (device.protocol === 'SMB') return trafficOfShare(device.share, before.smbStats, after.smbStats)
+
+  return trafficOfNfs(before.mounts.get(device.mountPoint), after.mounts.get(device.mountPoint))
 }
 
-function movedBy(device: Device, what: keyof Bytes, before: Counters, after: Counters): number | null {
-  if ('disk' in device) return movedByDisk(device.disk, what, before.disks, after.disks)
-  return difference(before.mounts.get(device.mountPoint), after.mounts.get(device.mountPoint), what)
+function trafficOfNfs(before: MountCounters | undefined, after: MountCounters | undefined): DeviceTraffic | null {
+  if (before === undefined || after === undefined) return null
+
+  const more = (what: Exclude<keyof MountCounters, 'rpc'>): number => Math.max(0, after[what] - before[what])
+  // The kernel doesn't count the folders that are read, but each takes one open and at least two calls of getdents.
+  const folders = Math.min(more('opens'), Math.floor(more('getdents') / 2))
+  const requests = { stat: more('stat'), list: more('list'), setattr: more('setattr'), folders }
+
+  return { read: more('read'), written: more('written'), requests }
 }
 
 /**

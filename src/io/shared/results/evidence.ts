@@ -12,12 +12,19 @@ export const JUDGED_SECONDS_MIN = 0.5
 /** From this share of the data, the load counts as having reached the storage. */
 export const REACHED_MIN = 0.9
 
-export const isNfs = (fileSystem: string): boolean => /^nfs4?$/.test(fileSystem)
+/** The network file systems whose counters and limits are known. */
+export type FileProtocol = 'NFS' | 'SMB'
 
-/** Operations on names that an NFS client may answer from its memory: `setattr` if it holds a delegation. */
+export function fileProtocolOf(fileSystem: string): FileProtocol | null {
+  if (fileSystem === 'nfs' || fileSystem === 'nfs4') return 'NFS'
+  if (fileSystem === 'cifs' || fileSystem === 'smb3') return 'SMB'
+  return null
+}
+
+/** Operations on names that an NFS or SMB client may answer from its memory: `setattr` if it holds a delegation. */
 export const CACHEABLE_OPS = ['stat', 'list', 'setattr'] as const
 
-/** The requests that an NFS client has sent for each of these operations, and the `folders` that programs have read there. */
+/** The requests that such a client has sent for each of these operations, and the `folders` that programs have read there. */
 export const requestsSchema = z.object({ stat: count, list: count, setattr: count, folders: count })
 
 export const roomSchema = z.object({

@@ -90,8 +90,11 @@ describe('reached_storage', () => {
     ['listings that were only revalidated', {}, sent({ stat: 1000, list: 1 }, calls('list')), /^broken doubtful/],
     ['a tree that was fetched once', {}, sent({ list: 1000, folders: 1e6 }, calls('list')), /^broken doubtful/],
     ['holes that the server sent', { hollowFile: '/a/f' }, moved(1), /^broken doubtful \[\] Files such as \/a\/f/],
-  ])('on NFS: %s', (_, reach, more, expected) => {
-    expect(judged('reached_storage', 'file:///a/', { reach: { ...onNfs, ...reach }, ...more })).toMatch(expected)
+  ])('on NFS and SMB: %s', (_, reach, more, expected) => {
+    for (const fileSystem of ['nfs4', 'cifs', 'smb3']) {
+      const agent = { reach: { ...REACH, fileSystems: [fileSystem], ...reach }, ...more }
+      expect(judged('reached_storage', 'file:///a/', agent)).toMatch(expected)
+    }
   })
 
   it('counts the requests of a mount once if agents share it, and judges no stats on a local disk', () => {

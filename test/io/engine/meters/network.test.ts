@@ -1,7 +1,7 @@
 /** The interface that leads to the storage, and the counters of NFS, from made-up files of /proc and /sys. */
 
 import { describe, expect, it } from 'vitest'
-import { connectionsOfNfs, measureNetwork } from '../../../../src/io/engine/meters/network.ts'
+import { connectionsOfMount, measureNetwork } from '../../../../src/io/engine/meters/network.ts'
 import { countersByMount, nfsUse } from '../../../../src/io/engine/meters/traffic.ts'
 
 const interfaces = () => ({
@@ -79,10 +79,10 @@ describe('an NFS mount', () => {
     const v4 = `  0: 016433C6:0321 096433C6:0801 01 0\n  1: 010200C0:0321 090200C0:0016 01 0\n  2: 010200C0:0322 090200C0:0801 06 0\n`
     const v6 = '  0: B80D0120000000000000000001000000:0322 B80D0120000000000000000009000000:0801 01 0\n'
     const read = (file: string) => (file.endsWith('6') ? v6 : v4)
-    expect(connectionsOfNfs(['vers=4.2', 'addr=198.51.100.9'], read)).toEqual([overEth1])
-    expect(connectionsOfNfs(['port=0', 'addr=2001:db8::9'], read)).toEqual([
+    expect(connectionsOfMount('NFS', ['vers=4.2', 'addr=198.51.100.9'], read)).toEqual([overEth1])
+    expect(connectionsOfMount('NFS', ['port=0', 'addr=2001:db8::9'], read)).toEqual([
       { local: '2001:db8::1', remote: '2001:db8::9' },
     ])
-    expect(connectionsOfNfs(['addr=192.0.2.9'], read)).toEqual([])
+    expect(connectionsOfMount('NFS', ['addr=192.0.2.9'], read)).toEqual([])
   })
 })
