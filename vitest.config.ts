@@ -10,7 +10,7 @@ const smoke = ['test/e2e/policies.test.ts']
 /** Linux shares the CPUs equally among login sessions, so the many sessions of these would starve all suites but each other. */
 const launchers = ['test/hosts/{ssh,ssh-restarts,readme}.test.ts', 'test/clusters/{kubernetes,slurm}.test.ts']
 /** These judge rates or races on hosts of their own, so nothing runs beside them. */
-const alone = ['test/hosts/diagnose.test.ts', 'test/clusters/nfs.test.ts']
+const alone = ['test/hosts/diagnose.test.ts', 'test/clusters/{nfs,smb,storage}.test.ts']
 /** These only compute or build, so one runs on each core, with long time limits. */
 const compute = [
   'test/{barrier,fuzz,sim}/**/*.long.test.ts',

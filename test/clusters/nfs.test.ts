@@ -2,17 +2,10 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { UP_MS } from './lab.ts'
-import { NfsLab, noNfsLab, type Ran } from './nfs-lab.ts'
+import { answersOf, noGuest, type Ran, StorageLab } from './storage-lab.ts'
 
-/** The result of each check with this name, with the code of its cause, or with the known limit that it names. */
-function answersOf({ summary }: Ran, name: string): string[] {
-  return summary.checks
-    .filter((check) => check.name === name)
-    .map(({ result, causes }) => `${result} ${causes.map(({ code, values }) => values.knownLimit ?? code)}`)
-}
-
-describe.skipIf(noNfsLab !== null)('NFS', { timeout: 300_000 }, () => {
-  let lab: NfsLab
+describe.skipIf(noGuest !== null)('NFS', { timeout: 300_000 }, () => {
+  let lab: StorageLab
   const check = (promises: string, ...flags: string[]): Promise<Ran> =>
     lab.run('check', '/mnt/1', '/mnt/2', '--agents', '2', '--promises', promises, ...flags)
 
@@ -35,7 +28,7 @@ stages:
   }
 
   beforeAll(async () => {
-    lab = new NfsLab()
+    lab = new StorageLab('nfs.sh')
     await lab.up()
   }, UP_MS)
   afterAll(async () => await lab?.down())

@@ -1,4 +1,4 @@
-/** Linux's NFS server and three clients in a guest, started by nfs.sh. The clients' mounts are /mnt/1 to /mnt/3. */
+/** A real storage, started by nfs.sh, smb.sh or storage.sh, and Paceline beside it. File systems are mounted as /mnt/1 and /mnt/2. */
 
 import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -9,8 +9,8 @@ import type { RunSummary } from '../../src/cli/model/mod.ts'
 import { Program } from '../e2e/cluster.ts'
 import { whyNoNamespaces } from '../hosts/netns.ts'
 
-/** Why the lab can't run here, or null. */
-export const noNfsLab: string | null = process.arch === 'x64' ? whyNoNamespaces() : 'User-mode Linux needs x64'
+/** Why the guest of NFS and SMB can't run here, or null. */
+export const noGuest: string | null = process.arch === 'x64' ? whyNoNamespaces() : 'User-mode Linux needs x64'
 
 const here = import.meta.dirname ?? path.resolve('test/clusters')
 
@@ -25,17 +25,31 @@ export interface Ran {
   readonly summary: RunSummary
 }
 
-export class NfsLab {
-  /** The guest sees it too, and its commands start there. */
-  readonly folder: string = mkdtempSync('/tmp/pl-nfs-')
-  /** It also works in the guest, so the commands of a plan can call it. */
-  readonly script: string = path.join(here, 'nfs.sh')
-  /** Linux allows no shorter grace period than 10 s. */
+/** The result of each check with this name, with the code of its cause, or with the known limit that it names. */
+export function answersOf({ summary }: Ran, name: string): string[] {
+  return summary.checks
+    .filter((check) => check.name === name)
+    .map(({ result, causes }) => `${result} ${causes.map(({ code, values }) => values.knownLimit ?? code)}`)
+}
+
+export class StorageLab {
+  /** The lab sees it too, and its commands start there. */
+  readonly folder: string = mkdtempSync('/tmp/pl-storage-')
+  /** It also works inside the lab, so the commands of a plan can call it. */
+  readonly script: string
+  readonly #firstArgs: readonly string[]
+  /** Linux's NFS allows no shorter grace period than 10 s. */
   readonly #env = { ...process.env, LAB: `pl${randomBytes(2).toString('hex')}`, GRACE: '10' }
 
   #main = ''
 
-  /** Paceline runs from its bundle: system calls are slow in the guest, and bin/paceline.js looks at every source file. */
+  /** `firstArgs` come before each command of the script: storage.sh needs the name of a storage. */
+  constructor(script: 'nfs.sh' | 'smb.sh' | 'storage.sh', ...firstArgs: readonly string[]) {
+    this.script = path.join(here, script)
+    this.#firstArgs = firstArgs
+  }
+
+  /** Paceline runs from its bundle: system calls are slow in a guest, and bin/paceline.js looks at every source file. */
   async up(): Promise<void> {
     const { freshBundle, makeBundle }: Bundling = await import(path.join(here, '../../scripts/bundle.js'))
     await makeBundle()
@@ -43,9 +57,11 @@ export class NfsLab {
     await this.do('up')
   }
 
-  /** Runs a command of nfs.sh, such as `mount`, and returns what it prints. */
+  /** Runs a command of the script, such as `mount`, and returns what it prints. */
   async do(...args: readonly string[]): Promise<string> {
-    return (await promisify(execFile)(this.script, [...args], { cwd: this.folder, env: this.#env })).stdout.trim()
+    const options = { cwd: this.folder, env: this.#env }
+    const { stdout } = await promisify(execFile)(this.script, [...this.#firstArgs, ...args], options)
+    return stdout.trim()
   }
 
   async down(): Promise<void> {
@@ -53,9 +69,9 @@ export class NfsLab {
     rmSync(this.folder, { recursive: true, force: true })
   }
 
-  /** Starts Paceline in the guest. SIGINT is passed on to it. */
+  /** Starts Paceline in the lab. */
   start(...args: readonly string[]): Program {
-    const words = [this.script, 'run', process.execPath, this.#main, ...args]
+    const words = [this.script, ...this.#firstArgs, 'run', process.execPath, this.#main, ...args]
     return new Program(words, { cwd: this.folder, env: this.#env })
   }
 
@@ -70,7 +86,7 @@ export class NfsLab {
     return { code, output, summary: JSON.parse(readFileSync(path.join(out, made, 'summary.json'), 'utf8')) }
   }
 
-  /** With one agent, because the guest has one CPU. */
+  /** With one agent, because a guest has one CPU. */
   runPlan(plan: string): Promise<Ran> {
     writeFileSync(path.join(this.folder, 'plan.yaml'), plan)
     return this.run('run', 'plan.yaml', '--agents', '1')
