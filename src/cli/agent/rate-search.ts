@@ -4,7 +4,7 @@ import { rateMax, SEARCH_GAP } from '../plan/mod.ts'
 import { isRefuted, SAME_RATE, type Tried } from '../results/mod.ts'
 import { formatShare } from '../shared/format.ts'
 
-/** Operations per second and agent. */
+/** Per agent, in the unit of the search: operations per second, or such as MiB/s. */
 const RATE_MIN = 1
 /** The last steps only measure the answer again: one for the best rate, and one for the next if that fails. */
 const STEPS_KEPT = 2

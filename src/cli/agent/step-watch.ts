@@ -251,6 +251,7 @@ function medianRate(runs: readonly Rate[], isTotal: boolean): StepRate {
   const busy = runs.flatMap((run) => run.busy ?? [])
   return {
     opsPerSecond: medianOf(runs.map(({ opsPerSecond, agents = 1 }) => opsPerSecond * (isTotal ? agents : 1))),
+    meanBytes: medianOf(runs.map(({ meanBytes = 0 }) => meanBytes)),
     p99Ns: medianOf(runs.map(({ p99Ns }) => p99Ns)),
     ...(busy.length === 0 ? {} : { busy: Math.min(...busy) }),
   }

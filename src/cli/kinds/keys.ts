@@ -1,7 +1,7 @@
 /** Keys that several kinds of stages have. */
 
 import { z } from 'zod'
-import { MEASURED_OPS, OPERATIONS, OPS, THREADS_MAX } from '../../io/mod.ts'
+import { MEASURED_OPS, OPERATIONS, OPS, type RateSpec, THREADS_MAX } from '../../io/mod.ts'
 import { lanesMax } from '../language/schema-storage.ts'
 import {
   amount,
@@ -59,8 +59,8 @@ export const stepped = {
       z
         .string()
         .regex(
-          /^(concurrency|io_rate|block_size|agents?|endpoint|threads|accelerators|env\.[A-Za-z_][A-Za-z0-9_]*)$/,
-          'must be concurrency, io_rate, block_size, agents or env.NAME; with a pace, also accelerators; on object storage, also threads; for turns, agent or endpoint',
+          /^(concurrency|io_rate|size|block_size|agents?|endpoint|threads|accelerators|env\.[A-Za-z_][A-Za-z0-9_]*)$/,
+          'must be concurrency, io_rate, block_size, agents or env.NAME; with puts or gets, also size; with a pace, also accelerators; on object storage, also threads; for turns, agent or endpoint',
         ),
       z.union([oneOf(['auto', 'each', 'sample', 'suspects']), z.array(argument()).min(1).max(stepsMax)], {
         error: ({ input }) => notThis('a list of values', input),
@@ -77,7 +77,9 @@ export const stepped = {
         .describe('The 99th percentile of the latency was above this. The answer is the best step within this limit.'),
       gain_below: percentage()
         .optional()
-        .describe('Operations per second grew by less than this over the highest rate before.'),
+        .describe(
+          'Operations per second grew by less than this over the highest rate before. Steps over size compare their throughput.',
+        ),
     })
     .optional()
     .describe('Leave out the remaining steps after one for which this is true.'),
@@ -180,7 +182,7 @@ export type Limits = { readonly [key: string]: number | Limits | undefined }
 /** The keys that the parser reads for every kind that has them. */
 export type WrittenRepeats = Partial<Written<typeof stepped & typeof repeat & typeof untilSteady>> & {
   readonly expect?: Limits | undefined
-  readonly io_rate?: { readonly iops: number | null } | undefined
+  readonly io_rate?: RateSpec | undefined
   readonly pace?: { readonly needed: number } | undefined
 }
 

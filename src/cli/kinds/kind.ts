@@ -122,6 +122,8 @@ export interface StageDraft<Work extends StageWork = StageWork> {
   readonly prepares?: PrepareTemplate | null
   /** Its operations. A validation stage checks their folders, and a cleanup deletes what they put. */
   readonly ops?: readonly OpTemplate[]
+  /** Those of them whose prepared objects must have the size of each step, if it has `steps: { size }`. */
+  readonly sizedReads?: readonly OpTemplate[]
   /** Puts that it may turn out to do. A cleanup looks for their objects too. */
   readonly mayPut?: readonly OpTemplate[]
   /** The variables that its work reads, if the kind can tell. */
@@ -146,6 +148,8 @@ export interface Part<Work extends StageWork = StageWork> {
   readonly time?: { readonly durationMs: number; readonly warmupMs: number; readonly extraMs?: number }
   /** Agents may finish far apart, so the barrier waits for them unless the plan sets a time. */
   readonly isUneven?: boolean
+  /** Agents have different loads, although they end together. */
+  readonly hasUnequalLoads?: boolean
   /** Its load begins later than the stage, so commands wait until an agent reports progress. */
   readonly isDelayed?: boolean
   readonly dropsCache?: boolean
@@ -158,12 +162,14 @@ export interface Part<Work extends StageWork = StageWork> {
 export interface Scene {
   readonly plan: PlanContext
   readonly whole: Whole
-  /** How many of `whole.prepared` come before this stage. */
+  /** `whole.prepared`, with the sets of other steps marked as repeats. */
+  readonly prepared: readonly PrepareTemplate[]
+  /** How many of them come before this stage. */
   readonly preparedBefore: number
   readonly place: AgentPlace
   /** The value of each setting that `steps` changes. */
   readonly steps: Readonly<Record<string, string>>
-  /** Only in a search: the rate of this step, in operations per second and agent. Null while it isn't known. */
+  /** Only in a search: the rate of this step, per agent, in the unit of the search. Null while it isn't known. */
   readonly searched?: number | null
   /** Counts runs, rounds or the part's own `times` from 1. */
   readonly number: number
@@ -186,6 +192,8 @@ export interface Whole {
   readonly cleans: boolean
   /** The part of `prepared` that the stages of this run create. */
   readonly prepares: readonly PrepareTemplate[]
+  /** What the `prepares` of a stage create, with the sets for steps over the size. */
+  createdBy(prepare: PrepareTemplate): readonly PrepareTemplate[]
   /** For each iteration that needs something, in order. */
   needs(place: AgentPlace): readonly IterationNeeds[]
 }

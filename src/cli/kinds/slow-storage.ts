@@ -4,6 +4,7 @@ import {
   type ExecuteWork,
   meanBytes,
   type ObjectSet,
+  opsPerSecondAt,
   type PrepareWork,
   treeFiles,
   type WorkloadOp,
@@ -21,7 +22,7 @@ export interface Effort {
 }
 
 type Sets = Pick<PrepareWork, 'objects' | 'trees' | 'sharing'>
-type CountedSet = Pick<ObjectSet, 'baseUris' | 'count' | 'size' | 'sharers'>
+type CountedSet = Pick<ObjectSet, 'baseUris' | 'count' | 'size' | 'sharers' | 'isRepeat'>
 
 /** `agents` do the same at the same time. */
 export function slowSeconds({ ops, bytes }: Effort, lanes: number, agents: number): number {
@@ -66,22 +67,24 @@ export function secondsOfLoad(work: ExecuteWork, agents: number): number | null 
     if (effort === null) return null
 
     const lanes = Math.min(work.concurrency, op.concurrency ?? work.concurrency)
-    seconds += Math.max(slowSeconds(effort, lanes, agents), effort.ops / highestRate(op, work))
+    seconds += Math.max(slowSeconds(effort, lanes, agents), effort.ops / highestRate(op, work, effort))
   }
   return seconds
 }
 
 /** The operations per second that the plan allows. */
-function highestRate(op: WorkloadOp, { rate, pace }: ExecuteWork): number {
+function highestRate(op: WorkloadOp, { rate, pace }: ExecuteWork, { ops, bytes }: Effort): number {
   if (pace !== undefined) return (1000 * pace.accelerators * pace.batch) / pace.computeMs
-  return (op.rate ?? rate).opsPerSecond ?? Number.POSITIVE_INFINITY
+  return opsPerSecondAt(op.rate ?? rate, bytes / Math.max(1, ops))
 }
 
 /** The prepared sets that the path of an operation may match. */
 function setsUnder({ uris }: WorkloadOp, { prepared, trees }: ExecuteWork): CountedSet[] {
   const starts = uris.map((uri) => uri.replace(/[*?[{].*/s, ''))
   const overlaps = (base: string): boolean => starts.some((start) => start.startsWith(base) || base.startsWith(start))
-  return countedSets({ objects: prepared, trees }).filter(({ baseUris }) => baseUris.some(overlaps))
+  return countedSets({ objects: prepared, trees }).filter(
+    ({ baseUris, isRepeat }) => !isRepeat && baseUris.some(overlaps),
+  )
 }
 
 /** Null for an operation on whole objects. */

@@ -122,8 +122,8 @@ function opsOf(on: Scene, templates: readonly OpTemplate[]): WorkloadOp[] {
 /** Operations on the plan's objects with the plan's settings, but without a rate or an end. `threads`: those of the stage. */
 export function workloadOf(on: Scene, ops: readonly OpTemplate[], concurrency: number, threads?: number): ExecuteWork {
   const { place } = on
-  const { objects, trees } = setsOf(on.whole.prepared, place)
-  const before = setsOf(on.whole.prepared.slice(0, on.preparedBefore), place)
+  const { objects, trees } = setsOf(on.prepared, place)
+  const before = setsOf(on.prepared.slice(0, on.preparedBefore), place)
   return {
     type: 'execute',
     ops: opsOf(on, ops),
@@ -153,7 +153,9 @@ function withRepeats<T extends ObjectSet | TreeSpec>(sets: readonly T[], before:
       : [set.baseUris, set.width, set.depth, set.filesPerDir, set.distribution, set.dirMask, set.fileMask]
   const countOf = (set: ObjectSet | TreeSpec): number => ('count' in set ? set.count : 0)
   const ranked = [...sets.slice(before).reverse(), ...sets.slice(0, before).sort((a, b) => countOf(a) - countOf(b))]
-  const used = new Set(new Map(ranked.map((set) => [JSON.stringify(namesOf(set)), set])).values())
+  const used = new Set(
+    new Map(ranked.filter(({ isRepeat }) => !isRepeat).map((set) => [JSON.stringify(namesOf(set)), set])).values(),
+  )
   return sets.map((set) => (used.has(set) ? set : { ...set, isRepeat: true }))
 }
 

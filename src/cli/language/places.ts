@@ -6,6 +6,7 @@ export interface AgentOverride {
   readonly target: string | null
   readonly concurrency: number | null
   readonly threads?: number | null
+  readonly accelerators?: number
   readonly endpoints: readonly string[] | null
   readonly endpointStrategy: 'round_robin' | 'least_connections' | null
   /** For commands. */

@@ -1,5 +1,7 @@
 /** Reads sizes, durations and counts as people write them; undefined if a text isn't one. Pure. */
 
+import type { ByteRate } from '../../io/mod.ts'
+
 /** Units of time in milliseconds, with the words that sai3-bench accepts. */
 const timeUnits: Readonly<Record<string, number>> = Object.fromEntries(
   (
@@ -26,11 +28,37 @@ export function parseSize(text: string): number | undefined {
   return number === undefined ? undefined : Math.round(number * unit)
 }
 
+/** `200MiB/s`, `1.5 GB/s`. Not `10Gb/s`, which means bits, and not `5k/s`, which may mean operations. */
+export function parseByteRate(text: string): ByteRate | undefined {
+  const [, number = '', prefix = '', letter] = /^(.{0,40}\d)\s*([kmgt]i?)?(b)\s*\/\s*s$/i.exec(text.trim()) ?? []
+  const amount = parseNumber(number)
+  const unitBytes = parseSize(`1${prefix}B`)
+  const meansBits = letter === 'b' && prefix !== prefix.toLowerCase()
+  if (amount === undefined || unitBytes === undefined || meansBits) return undefined
+
+  return { amount, unit: `${prefix.toUpperCase().replace('I', 'i')}B/s`, unitBytes }
+}
+
+/** A search goes down to 1 of its unit, so one that starts at 2GiB/s counts in MiB/s. */
+export function inSearchUnit(rate: ByteRate): ByteRate {
+  const mega = rate.unit.includes('i') ? { unit: 'MiB/s', unitBytes: 2 ** 20 } : { unit: 'MB/s', unitBytes: 1e6 }
+  if (rate.unitBytes <= mega.unitBytes) return rate
+  return { ...mega, amount: Number(((rate.amount * rate.unitBytes) / mega.unitBytes).toPrecision(12)) }
+}
+
 /** As one would write it: `4PiB`, `100B`. */
 export function sizeText(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
   const at = units.findLastIndex((_, power) => bytes >= 1024 ** power && bytes % 1024 ** power === 0)
   return `${bytes / 1024 ** Math.max(0, at)}${units[Math.max(0, at)]}`
+}
+
+/** The same, but `64MB` instead of `62500KiB`. */
+export function shortSizeText(bytes: number): string {
+  const units = ['B', 'KB', 'MB', 'GB', 'TB', 'PB']
+  const power = units.findLastIndex((_, at) => bytes % 1000 ** at === 0)
+  const amount = bytes / 1000 ** power
+  return amount < Number.parseFloat(sizeText(bytes)) ? `${amount}${units[power]}` : sizeText(bytes)
 }
 
 /** As one would write it: `1h`, `100ms`. */

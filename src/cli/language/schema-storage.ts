@@ -1,9 +1,11 @@
 /** The keys about storage: objects to create, and the workload. */
 
 import { z } from 'zod'
-import { OPERATIONS, OPS, type OpName, type SizeSpec, type SkewSpec } from '../../io/mod.ts'
+import { OPERATIONS, OPS, type OpName, type RateSpec, type SizeSpec, type SkewSpec } from '../../io/mod.ts'
 import {
   amount,
+  anyRate,
+  byteRate,
   count,
   duration,
   flag,
@@ -195,16 +197,36 @@ export const prepareSection = z.strictObject({
 
 const rateKeys = z.strictObject({
   iops: rate().prefault('max').describe('Operations per second and agent, over all its lanes. max or 0: no limit.'),
+  throughput: byteRate().optional().describe('Instead of iops: bytes per second and agent, such as 200MiB/s.'),
   distribution: oneOf(['exponential', 'uniform', 'deterministic', 'fixed'])
     .transform((kind) => (kind === 'exponential' ? kind : 'fixed'))
-    .prefault('exponential')
-    .describe('exponential: random gaps between operations, as from independent clients. Others: equal gaps.'),
+    .optional()
+    .describe(
+      'exponential: random gaps between operations, as from independent clients. Others: equal gaps. Default: exponential for iops, equal for throughput.',
+    ),
 })
 
-/** `io_rate: 500` is short for `io_rate: { iops: 500 }`. */
-export const ioRate = z.union([rateKeys, rate().transform((iops) => ({ ...rateKeys.parse({}), iops }))], {
-  error: ({ input }) => notThis('operations per second, or a mapping with iops', input),
-})
+function rateSpecOf({ iops, throughput, distribution }: z.output<typeof rateKeys>): RateSpec {
+  if (throughput === undefined) return { opsPerSecond: iops, arrivals: distribution ?? 'exponential' }
+  // Large operations are few: with random gaps, 400 of them would miss the rate by 5 % just by chance.
+  return { opsPerSecond: null, throughput, arrivals: distribution ?? 'fixed' }
+}
+
+/** `io_rate: 500` is short for `io_rate: { iops: 500 }`, and `io_rate: 200MiB/s` for `io_rate: { throughput: 200MiB/s }`. */
+export const ioRate = z
+  .union(
+    [
+      rateKeys.refine(
+        ({ iops, throughput }) => iops === null || throughput === undefined,
+        'has both iops and throughput: keep one',
+      ),
+      anyRate(0).transform((rate) =>
+        typeof rate === 'number' ? { iops: rate || null } : { iops: null, throughput: rate },
+      ),
+    ],
+    { error: ({ input }) => notThis('operations or bytes per second, or a mapping with iops or throughput', input) },
+  )
+  .transform(rateSpecOf)
 
 const blockOps = OPS.filter((op) => OPERATIONS[op].isOnBlocks)
 const dataOps = OPS.filter((op) => OPERATIONS[op].group !== 'meta')

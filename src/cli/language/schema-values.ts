@@ -1,9 +1,10 @@
 /** The types of values in plans, as zod schemas. */
 
 import { z } from 'zod'
-import { shortUri } from '../../io/mod.ts'
+import { type ByteRate, bytesPerSecondOf, shortUri } from '../../io/mod.ts'
 import {
   durationText,
+  parseByteRate,
   parseCount,
   parseDuration,
   parseNumber,
@@ -139,6 +140,27 @@ export function speed() {
 /** Operations a second; null for no limit. */
 export function rate() {
   return limit(`max, or a whole number up to ${rateMax}`, parseCount, 1, rateMax)
+}
+
+const byteRateExpected = 'bytes per second such as 200MiB/s or 200MB/s'
+
+function byteRateFault(rate: ByteRate): string | null {
+  return bounded(1, 2 ** 40, (bytes) => `${sizeText(bytes)}/s`)(bytesPerSecondOf(rate))
+}
+
+/** A fixed rate in bytes, with its unit. */
+export function byteRate() {
+  return quantity('throughput', byteRateExpected, parseByteRate, byteRateFault)
+}
+
+/** Operations or bytes a second. 0 stands for no limit. */
+export function anyRate(min: 0 | 1) {
+  const ops = min === 0 ? `max, or a whole number up to ${rateMax}` : `a whole number from 1 to ${rateMax}`
+  const read = (text: string): ByteRate | number | undefined =>
+    parseByteRate(text) ?? within(text.toLowerCase() === 'max' ? 0 : parseCount(text), min, rateMax)
+  return quantity('number', `${ops}, or ${byteRateExpected}`, read, (rate) =>
+    typeof rate === 'number' ? null : byteRateFault(rate),
+  )
 }
 
 /** A text that `fits`. Editors and programs take some for a number or a boolean. */

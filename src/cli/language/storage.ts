@@ -57,6 +57,10 @@ export interface OpTemplate {
   readonly region?: DeviceRegion
   /** Where the plan has its `skew`. */
   readonly skewAt?: Path
+  /** The place of its own `io_rate` in the plan, if that is in bytes. */
+  readonly byteRateAt?: Path
+  /** A put without a size. Only a stage with `steps: { size }` can run it. */
+  readonly needsSize?: true
   readonly op: Omit<WorkloadOp, 'uris' | 'pattern'>
 }
 
@@ -152,6 +156,11 @@ function hasMkdir(value: unknown): boolean {
   return ('op' in value && String(value.op).toLowerCase() === 'mkdir') || Object.values(value).some(hasMkdir)
 }
 
+function hasSizeSteps(value: unknown, key = ''): boolean {
+  if (typeof value !== 'object' || value === null) return false
+  return (key === 'steps' && 'size' in value) || Object.entries(value).some(([name, one]) => hasSizeSteps(one, name))
+}
+
 /** Whether a path of the plan is on object storage, as far as the plan shows that. */
 function isOnObjects(source: PlanSource, path: string): boolean {
   if (!isRelative(path)) return isRemote(path)
@@ -205,7 +214,9 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
   if (op === 'put' && written.versions > 1) noteCaveat(source, [...path, 'versions'], 'rewrites')
   const { io_rate: rate, agents } = written
   const size = op === 'put' ? sizeOf(source, written, path) : null
-  if (op === 'put' && size === null) source.problem(path, 'is a put and needs object_size or size_spec')
+  const lacksSize = op === 'put' && size === null
+  const needsSize = lacksSize && hasSizeSteps(source.value)
+  if (lacksSize && !needsSize) source.problem(path, 'is a put and needs object_size or size_spec')
   if (size !== null) noteFewCopies(source, path, size, dataOf(written))
   return [
     {
@@ -214,6 +225,8 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
       spread: written.use_multi_endpoint ?? null,
       ...(hasRegion ? { region: { offset: written.offset ?? 0, bytes: written.size ?? null } } : {}),
       ...(written.skew === undefined ? {} : { skewAt: [...path, 'skew'] }),
+      ...(needsSize && { needsSize }),
+      ...(rate?.throughput && { byteRateAt: [...path, 'io_rate'] }),
       op: {
         op: op === 'multi_delete' ? 'delete' : (op satisfies OpName),
         ...(op === 'multi_delete' ? { batch: written.batch_size } : {}),
@@ -233,7 +246,7 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
         ...(written.folder === 'per_lane' ? { hasLaneFolders: true } : {}),
         ...(written.name === undefined ? {} : { name: written.name }),
         ...readTenant(source, written, path),
-        ...(rate === undefined ? {} : { rate: { opsPerSecond: rate.iops, arrivals: rate.distribution } }),
+        ...(rate === undefined ? {} : { rate }),
         prefixShards: op === 'put' ? prefixShards : 1,
       },
     },

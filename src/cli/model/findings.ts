@@ -94,6 +94,8 @@ export interface Findings<Own = object> {
   /** For a kind whose reads feed consumers. A load curve can end when they wait too much. Shares are 0..1 of the time. */
   readonly consumers?: {
     busyIn(result: StageResult): number | null | undefined
+    /** How many consumers that share is about. */
+    countIn(result: StageResult): number | undefined
     /** Why the curve ends; null if it goes on. */
     tooIdle(busy: number | undefined, needed: number): string | null
   }

@@ -69,8 +69,8 @@ const stageOutlineSchema = z.object({
   metrics: z.array(text),
   /** The last `window` rounds are steady if they differ by at most `range` and drift by at most `slope` of their mean. */
   steady: z.object({ window: number, range: number, slope: number }).nullable(),
-  /** From `stop_when.p99_above`. In a search, the values of the first setting only number its steps: results have their rates. */
-  limit: z.object({ p99Us: number, isSearch: z.boolean() }).optional(),
+  /** From `stop_when.p99_above`. In a search, the values of the first setting only number its steps: results have their rates, in `rateUnit` or ops/s. */
+  limit: z.object({ p99Us: number, isSearch: z.boolean(), rateUnit: text.optional() }).optional(),
   /** `stop_when` or `auto` may end its steps, although it has no `limit`. Missing before format 6. */
   mayStopEarly: z.boolean().optional(),
   /** The limits on the figures of the whole stage. */

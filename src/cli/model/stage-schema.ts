@@ -163,7 +163,9 @@ export const firstFields = {
     .enum(['complete', 'degraded', 'failed', 'aborted'])
     .describe('`complete`, `failed`, `aborted`, or `degraded` if operations failed or work is missing'),
   skipped: text.default('').describe('why this step of a load curve, or this round, was left out; empty if it ran'),
-  ioRate: number.optional().describe('with `io_rate: auto`: the rate of this step, in operations per second and agent'),
+  ioRate: number
+    .optional()
+    .describe('with `io_rate: auto`: the rate of this step, per agent, in ops/s or in the unit of the search'),
   unilateral: z.boolean().describe('released by this peer alone, without a quorum'),
   leader: text.describe('leader that released it'),
   term: number.describe('term of that leader'),

@@ -5,7 +5,7 @@ import { byTenant, cacheNote, type StoreOptions, signedBy, storeNeeds, THREAD_BY
 import { type Amount, type Effects, isStored, kinds, placesText, type Shares, type StageType } from '../kinds/mod.ts'
 import { nowhere } from '../language/storage.ts'
 import type { IterationOutline, Outline } from '../model/mod.ts'
-import { formatBytes, formatCount, formatNanoseconds, formatShare, plural, withoutZeros } from '../shared/format.ts'
+import { formatBytes, formatNanoseconds, formatShare, plural, withoutZeros } from '../shared/format.ts'
 import { printable } from '../shared/width.ts'
 import { memoriesOf } from './memory.ts'
 import { describeCommand } from './stages/during.ts'
@@ -211,7 +211,7 @@ function effectsOf({ outline, stages }: Plan, shares: readonly Shares[]): string
 function searchText(name: string, { stopWhen }: PlanStage): string[] {
   if (stopWhen?.searchFrom === undefined) return []
   const limit = withoutZeros(formatNanoseconds((stopWhen.p99AboveMs ?? 0) * 1e6))
-  const start = `starts at ${formatCount(stopWhen.searchFrom)} ops/s per agent`
+  const start = `starts at ${stopWhen.searchFrom.toLocaleString('en-US')} ${stopWhen.searchUnit ?? 'ops/s'} per agent`
   return [
     `Stage "${name}" overloads the storage on purpose: it ${start}, and doubles that until p99 is above ${limit} or the rate isn't reached.`,
   ]
@@ -244,6 +244,7 @@ function curvesOf({ stages, outline }: Plan): string[] {
       gainSteps = 1,
       busyBelow,
       searchFrom,
+      searchUnit = '',
     } = stages[(own[0]?.sequence ?? 0) - 1]?.stopWhen ?? {}
     const ends = [
       ...(busyBelow === undefined ? [] : [`they are less than ${formatShare(busyBelow)} busy`]),
@@ -254,7 +255,7 @@ function curvesOf({ stages, outline }: Plan): string[] {
     ]
     if (searchFrom !== undefined) {
       const then = `then the gap is halved down to ${formatShare(SEARCH_GAP)}, in at most ${values.length} steps`
-      return `${name}: ${setting} doubles from ${searchFrom} until ${ends.join()}; ${then}`
+      return `${name}: ${setting} doubles from ${searchFrom}${searchUnit} until ${ends.join()}; ${then}`
     }
     return `${name}: ${setting} ${values.join(', ')}${ends.length === 0 ? '' : `, until ${ends.join(' or ')}`}`
   })

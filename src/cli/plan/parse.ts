@@ -150,7 +150,7 @@ function contextOf(source: PlanSource, written: WrittenPlan, bufferedPaths: read
     warmupMs: written.warmup_period,
     endpointsShared: distributed.shared_filesystem === true,
     settings: {
-      rate: { opsPerSecond: io_rate?.iops ?? null, arrivals: io_rate?.distribution ?? 'fixed' },
+      rate: io_rate ?? { opsPerSecond: null, arrivals: 'fixed' },
       verify: written.verify,
       ...(written.checksum === undefined ? {} : { checksum: written.checksum }),
       ...(store === undefined ? {} : { store }),
@@ -195,13 +195,15 @@ function readAgents(source: PlanSource, written: readonly WrittenAgent[]): Agent
     const what = `: only ${named} of ${written.length} agents have an id, so any ${written.length} agents may be chosen, not necessarily the named ones`
     source.notice(['distributed', 'agents'], what)
   }
-  return written.map(({ id, target_override, concurrency_override, threads, multi_endpoint, env }, at) => {
+  return written.map((agent, at) => {
+    const { id, target_override, concurrency_override, threads, accelerators, multi_endpoint, env } = agent
     if (id !== undefined && seen.has(id))
       source.problem(['distributed', 'agents', at, 'id'], `: "${id}" is already the id of another agent`)
     const own = {
       target: target_override ?? null,
       concurrency: concurrency_override ?? null,
       threads: threads ?? null,
+      ...(accelerators === undefined ? {} : { accelerators }),
       endpoints: multi_endpoint?.endpoints ?? null,
       endpointStrategy: multi_endpoint?.strategy ?? null,
     }

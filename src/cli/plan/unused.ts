@@ -24,6 +24,13 @@ export function noteUnused(
   }
   noteEndpoints(source, written, written.target === undefined ? null : plan.target)
   noteWarmup(source, stages)
+  noteAccelerators(source, plan, stages)
+}
+
+function noteAccelerators(source: PlanSource, { agents }: PlanContext, stages: readonly Stage[]): void {
+  const first = agents.findIndex(({ accelerators }) => accelerators !== undefined)
+  if (first < 0 || stages.some(({ keys }) => source.has([...keys, 'pace']))) return
+  source.notice(['distributed', 'agents', first, 'accelerators'], 'has no effect: no stage has a pace')
 }
 
 /** Warns about objects in the prepare section that no stage creates. */

@@ -57,12 +57,9 @@ export function chartOf(part: Part, headline: Reading): Chart | null {
   const isFlat = first.isTurn && points.every(({ metrics }) => readingIn(metrics, headline.name)?.value === 0)
   if (points.length < 2 || isFlat) return null
   const isLoad = LOADS.includes(first.setting) && metricOf(headline.name)?.ofOp !== undefined
-  if (second !== undefined || (!isLoad && limitUs === undefined)) return bySetting({ ...part, points }, headline)
-  // A search tries its rates in any order.
-  const steps =
-    first.setting === 'io_rate'
-      ? points.toSorted((a, b) => Number(a.steps[0]?.value) - Number(b.steps[0]?.value))
-      : points
+  if (second !== undefined || first.setting === 'size' || (!isLoad && limitUs === undefined))
+    return bySetting({ ...part, points }, headline)
+  const steps = first.setting === 'io_rate' ? byPlannedRate(points) : points
   const lines = ['p99', 'p50'].map((name, at) => ({
     label: name,
     points: latencyByRate(steps, name, at === 0, limitUs),
@@ -73,6 +70,14 @@ export function chartOf(part: Part, headline: Reading): Chart | null {
   if (limitUs === undefined) return chart
   const label = `limit: p99 below ${withoutZeros(formatMicroseconds(limitUs))}. Red steps broke it, or didn't reach their rate`
   return { ...chart, limit: { y: limitUs, label } }
+}
+
+/** A search tries its rates in any order. A list with several units, such as 500MiB/s and 1GiB/s, keeps the order of the plan. */
+function byPlannedRate(points: readonly Point[]): readonly Point[] {
+  const rateOf = ({ steps }: Point): string => steps[0]?.value ?? ''
+  const units = new Set(points.map((point) => rateOf(point).replace(/^[\d.]+/, '')))
+  if (units.size > 1) return points
+  return points.toSorted((a, b) => Number.parseFloat(rateOf(a)) - Number.parseFloat(rateOf(b)))
 }
 
 export function latencyChart(title: string, lines: Chart['lines']): Chart {

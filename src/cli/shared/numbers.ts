@@ -22,7 +22,11 @@ export function sumOfCounts(histograms: readonly Float64Array[]): Float64Array {
 }
 
 /** Null if one of the values is unknown. */
-export function meanOfAll(values: readonly (number | null | undefined)[]): number | null {
-  const known = values.flatMap((value) => value ?? [])
-  return known.length < values.length ? null : sum(known) / known.length
+export function meanOfAll(
+  values: readonly (number | null | undefined)[],
+  weights: readonly number[] = values.map(() => 1),
+): number | null {
+  const known = values.filter((value) => value != null)
+  if (known.length === 0 || known.length < values.length) return null
+  return sum(known.map((value, at) => value * (weights[at] ?? 0))) / sum(weights)
 }

@@ -2,11 +2,13 @@
 
 import os from 'node:os'
 import { CHUNK_BYTES, LANES_MAX, PAGE_BYTES } from '../shared/limits.ts'
+import { leastMeanBytes } from '../shared/objects/amounts.ts'
 import { isOnRawDevice, placesOf } from '../shared/objects/glob.ts'
 import { putPatternsOf } from '../shared/objects/ownership.ts'
 import { BUCKETS, bucketOf, largestOf, smallestOf } from '../shared/objects/sizes.ts'
 import { movesData, OPERATIONS } from '../shared/operations.ts'
 import { hashNumbers } from '../shared/random.ts'
+import { bytesPerSecondOf, isFixedRate } from '../shared/rates.ts'
 import { newSchedule, type SharedSchedule } from '../shared/schedule.ts'
 import { supports } from '../shared/schemes.ts'
 import type { ExecuteWork, RateSpec, StageContext, StageWork, WorkloadOp } from '../shared/types.ts'
@@ -118,6 +120,8 @@ const weightOf = (ops: readonly WorkloadOp[]): number => ops.reduce((sum, { weig
 
 /** The stage's rate stays that of the agent: at 100 ops/s, tenants with the weights 3 and 1 get 75 and 25. */
 function shareOfRate(rate: RateSpec, share: number): RateSpec {
+  const { throughput } = rate
+  if (throughput !== undefined) return { ...rate, throughput: { ...throughput, amount: throughput.amount * share } }
   return rate.opsPerSecond === null ? rate : { ...rate, opsPerSecond: rate.opsPerSecond * share }
 }
 
@@ -128,10 +132,9 @@ export function lanesOf(
   possible: number,
 ): Pick<LaneSeat, 'ops' | 'schedule' | 'peers' | 'turn'>[] {
   const groups = laneGroups(work, context)
-  const durationMs = isWorkload(work) ? work.durationMs : null
   const wanted = groups.reduce((sum, { lanes }) => sum + lanes, 0)
   const seats = groups.flatMap(({ ops, rate, lanes, credentials }, group) => {
-    const schedule = scheduleOf(rate, group, context, durationMs)
+    const schedule = isWorkload(work) ? scheduleOf({ ops, rate }, group, context, work) : undefined
     const count = Math.max(1, Math.min(lanes, Math.floor((lanes * possible) / wanted)))
     return Array.from({ length: count }, (_, index) => ({ ops, schedule, peers: { index, count }, credentials }))
   })
@@ -144,20 +147,26 @@ export function lanesOf(
 
 /** Each group, agent and stage has other times. Undefined without a fixed rate. */
 function scheduleOf(
-  { opsPerSecond, arrivals }: RateSpec,
+  { ops, rate }: Pick<LaneGroup, 'ops' | 'rate'>,
   group: number,
   context: StageContext,
-  durationMs: number | null,
+  work: ExecuteWork,
 ): SharedSchedule | undefined {
-  if (opsPerSecond === null) return undefined
+  const { opsPerSecond, throughput, arrivals } = rate
   const { sequence, agentIndex, agents, working = agents.length } = context
   const seed = hashNumbers(context.seed, sequence, agentIndex, group)
-  return newSchedule({ perSecond: opsPerSecond, arrivals, seed, phase: (agentIndex % working) / working, durationMs })
+  const common = { arrivals, seed, phase: (agentIndex % working) / working, durationMs: work.durationMs }
+  if (opsPerSecond !== null) return newSchedule({ ...common, perSecond: opsPerSecond })
+
+  // The entries that move bytes may all be for other agents.
+  const mix = ops.flatMap((position) => work.ops[position] ?? [])
+  if (throughput === undefined || !mix.some(({ op }) => movesData(op))) return undefined
+  return newSchedule({ ...common, perSecond: bytesPerSecondOf(throughput), meanBytes: leastMeanBytes(mix, work) })
 }
 
 /** Whether any lane of the stage has a fixed rate. */
 export function isPaced(work: LaneWork): boolean {
-  return isWorkload(work) && work.ops.some(({ rate = work.rate }) => rate.opsPerSecond !== null)
+  return isWorkload(work) && work.ops.some(({ rate = work.rate }) => isFixedRate(rate))
 }
 
 /** Number of combinations of result row and size bucket that a lane may count. */

@@ -1,8 +1,9 @@
 /** Chooses how many JavaScript threads send the requests of a stage. A thread costs memory and time to start, so a load gets only those it can use. Pure. */
 
 import { THREAD_BYTES, THREADS_MAX } from '../shared/limits.ts'
-import { meanBytes, treeFiles } from '../shared/objects/amounts.ts'
+import { leastMeanBytes, meanBytes, treeFiles } from '../shared/objects/amounts.ts'
 import { movesData } from '../shared/operations.ts'
+import { opsPerSecondAt } from '../shared/rates.ts'
 import type { ExecuteWork, StageContext, WorkloadOp } from '../shared/types.ts'
 import type { LaneWork } from './jobs.ts'
 import { isWorkload, type LaneGroup, laneGroups, mostLanes, needsRequests } from './lane-plan.ts'
@@ -66,11 +67,13 @@ function neededByGroup(work: ExecuteWork, { ops, lanes, rate }: LaneGroup): numb
   const own = ops.flatMap((position) => work.ops[position] ?? [])
   const weights = own.reduce((sum, { weight }) => sum + weight, 0)
   const bytes = own.reduce((sum, op) => sum + (op.weight / weights) * bytesOf(op, work), 0)
+  // At a rate in bytes, small objects need most threads.
+  const pacedBytes = rate.throughput === undefined ? bytes : leastMeanBytes(own, work)
   // The warm-up has no limit of operations.
   const count = work.warmupMs > 0 ? null : work.opsMax
   return Math.min(
     filledBy(lanes, bytes),
-    ((rate.opsPerSecond ?? Number.POSITIVE_INFINITY) * costOf(bytes)) / PACED_SHARE_MAX,
+    (opsPerSecondAt(rate, pacedBytes) * costOf(pacedBytes)) / PACED_SHARE_MAX,
     ((count ?? Number.POSITIVE_INFINITY) * costOf(bytes)) / WORTH_SECONDS,
   )
 }
@@ -85,6 +88,6 @@ const filledBy = (lanes: number, bytes: number): number =>
 function bytesOf({ op, size, blockBytes, rangeBytes }: WorkloadOp, { prepared, trees }: ExecuteWork): number {
   if (!movesData(op)) return 0
   if (size !== null) return meanBytes({ size })
-  const sizes = [...prepared, ...trees].map(meanBytes)
+  const sizes = [...prepared, ...trees].filter(({ isRepeat }) => !isRepeat).map(meanBytes)
   return blockBytes ?? rangeBytes ?? (sizes.length === 0 ? UNKNOWN_BYTES : Math.max(...sizes))
 }

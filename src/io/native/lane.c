@@ -167,6 +167,21 @@ __attribute__((noinline)) static double await_turn(Lane *l, double t) {
   return m->start + next_due(l->schedule) < m->deadline ? t : wait_until(l, m->deadline);
 }
 
+static bool moves_data(enum Kind kind) { return kind == RANGE || kind == GET || kind == PUT || kind == WRITE; }
+
+/** As `#bytesOf` in kinds/execute/lane-pace.ts. */
+static Int bytes_of(const Lane *l, const Entry *e, const Row *r) {
+  if (!moves_data(e->kind)) return 0;
+  if (r->size < 0) return e->block > 0 ? e->block : GET_NOW(l->schedule->guess);
+  return e->block > 0 && e->block < r->size ? e->block : (Int)r->size;
+}
+
+/** Returns when the row that was just chosen is due. */
+__attribute__((noinline)) static double take_time(Lane *l, const Entry *e, const Row *r) {
+  l->taken_bytes = bytes_of(l, e, r);
+  return l->marks->start + take_due(l->schedule, l->taken_bytes);
+}
+
 /** Chooses nothing that would start too late: another lane or stage may need the file. */
 static Row *next_of_load(Lane *l, double *t, int64_t *state) {
   Marks *m = l->marks;
@@ -182,9 +197,9 @@ static Row *next_of_load(Lane *l, double *t, int64_t *state) {
     if (load->ops_max >= 0) atomic_fetch_sub(&load->taken, 1);
     return end_load(l, *t);
   }
-  // The time comes after the file: a lane that has no file left would take a time with it.
-  r->start = RARELY(l->schedule) ? m->start + take_due(l->schedule) : 0;
   Entry *e = AT(Entry, load, load->entries) + r->entry;
+  // The time comes after the file: a lane that has no file left would take a time with it.
+  r->start = RARELY(l->schedule) ? take_time(l, e, r) : 0;
   if (RARELY(e->limit > 0)) *t = enter(l, e, wait_until(l, r->start < m->deadline ? r->start : m->deadline));
   // Opening a folder may hang too.
   SET(m->busy_op, e->op), SET(m->busy, *t);
@@ -250,7 +265,7 @@ static bool count_plain(Lane *l, const Row *r) {
   // This one decides when the lane's measured time begins.
   if (RARELY(is_warm && r->ended >= m->measured_from)) return false;
   enum Kind kind = AT(Entry, l->load, l->load->entries)[r->entry].kind;
-  int64_t bytes = 1 << kind & (1 << RANGE | 1 << GET | 1 << PUT | 1 << WRITE) ? (int64_t)r->result : 0;
+  int64_t bytes = moves_data(kind) ? (int64_t)r->result : 0;
   uint32_t key = (r->entry * l->load->endpoints + l->endpoint) * (SIZE_BUCKETS + 1) + (is_warm ? WARM_BUCKET : bucket_of(bytes));
   int64_t ns = (r->ended - (is_paced ? r->start : r->begun)) * 1e6;
   return count(&l->tallies, key, bytes, ns > 0 ? ns : 0);
@@ -287,6 +302,12 @@ __attribute__((noinline)) static void note_wait(Lane *l, const Row *r) {
   SET(m->queued_ms, GET_NOW(m->queued_ms) + turn - r->start);
 }
 
+/** A row that has failed keeps its bytes. Otherwise errors would speed up the load. */
+__attribute__((noinline)) static void settle_row(Lane *l, const Row *r) {
+  if (r != &l->own || r->result < 0 || !is_in_bytes(l->schedule)) return;
+  if (moves_data(AT(Entry, l->load, l->load->entries)[r->entry].kind)) settle_bytes(l->schedule, l->taken_bytes, r->result);
+}
+
 /** The time was up before a row of the load could begin. If it was due, JavaScript counts its wait. */
 __attribute__((noinline, cold)) static void drop_row(Lane *l, const Row *r) {
   if (l->load->ops_max >= 0) atomic_fetch_sub(&l->load->taken, 1);
@@ -295,7 +316,10 @@ __attribute__((noinline, cold)) static void drop_row(Lane *l, const Row *r) {
 
 void end_row(Lane *l, Row *r) {
   Marks *m = l->marks;
-  if (RARELY(l->schedule)) note_wait(l, r);
+  if (RARELY(l->schedule)) {
+    note_wait(l, r);
+    settle_row(l, r);
+  }
   if (MOSTLY(r == &l->own && count_plain(l, r))) return;
   r->moving = moving_ms(m, r, l->io.apart);
   bool is_again = r == &l->rows[l->mask + 1], failed = has_failed(r->result);

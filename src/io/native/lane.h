@@ -34,6 +34,7 @@ typedef struct {
   Row own; char own_name[NAME]; // the current row of the load
   Int endpoint;
   Schedule *schedule; // null without a fixed rate
+  Int taken_bytes;    // what the current row has taken of it
   double free_at;     // see lanes/counters/lane-waits.ts
   Entry *entered;     // whose limit of concurrency this lane counts against
 } Lane;

@@ -85,7 +85,8 @@ typedef struct {
   _Atomic Int ticks, drawn;
   double per_second, first_ms;
   Int arrivals, seed;
-  Int pad[2];
+  /** Both are 0 for a rate in operations. */
+  _Atomic Int bytes, guess;
 } Schedule;
 
 /** `schedule`: 0 without a fixed rate. */

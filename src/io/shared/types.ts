@@ -4,6 +4,7 @@ import type { FioWork, KindWork, KindWorks } from '../kinds/data.ts'
 import type { SkewSpec } from './objects/skew.ts'
 import type { OpName } from './operations.ts'
 import type { TimeLimits } from './progress.ts'
+import type { RateSpec } from './rates.ts'
 import type { Failing } from './results/failing.ts'
 import type { Outage } from './results/outages.ts'
 import type { Waiting } from './results/pauses.ts'
@@ -15,6 +16,7 @@ import type { Action } from './timed-command.ts'
 
 export type { FioWork } from '../kinds/data.ts'
 export type { MeasuredOp, OpName } from './operations.ts'
+export type { ByteRate, RateSpec } from './rates.ts'
 export type { CpuRoom, MissingMount, Reach } from './results/evidence.ts'
 export type { GroupSample, PerfSample } from './results/measuring.ts'
 export type * from './results/result-schema.ts'
@@ -55,6 +57,8 @@ interface Prepared {
   readonly isHollow?: boolean
   /** Another set of the workload has the same names, so operations don't choose from this one. Default: no. */
   readonly isRepeat?: boolean
+  /** The objects are in this folder below each base, such as `size-4KiB/`. Paths match them as if they weren't. Default: none. */
+  readonly subfolder?: string
   /** Agents that see the same objects there, including this one. Default: all. */
   readonly sharers?: readonly string[]
 }
@@ -137,12 +141,6 @@ export interface WorkloadOp {
   readonly rate?: RateSpec
   /** Objects of a put are spread over this many folders. Default: 1, none. */
   readonly prefixShards?: number
-}
-
-/** The rate of all lanes of one agent together. Null: as fast as possible. */
-export interface RateSpec {
-  readonly opsPerSecond: number | null
-  readonly arrivals: 'fixed' | 'uniform' | 'exponential'
 }
 
 /** Errors that end or slow down a workload on an agent. Those of the warm-up count too. */

@@ -140,6 +140,16 @@ static void test_loads(int direct, uint32_t lanes_each) {
   CHECK(o.counted == OPS && x->schedule.ticks == OPS * TICKS_PER_GAP);
   leave_load(&x->load);
 
+  // A rate in bytes ends up with the bytes that were moved, although the sizes weren't known. Stats move none.
+  x = new_load(ALL, 0, -1, 2, (Entry[]){{.kind = GET, .order = ONCE, .shuffle = -1}, {.kind = STAT, .order = ONCE, .shuffle = -1}});
+  set_rate(x, 100000, FIXED);
+  x->schedule.guess = 1;
+  x->part.size = -1;
+  x->load.owners++;
+  o = run_load(x, 1, 0);
+  CHECK(o.counted == 2 * FILES && x->schedule.bytes == FILES * BLOCKS * PAGE);
+  leave_load(&x->load);
+
   // With an operation log, JavaScript hears of every row, and the lanes wait for it.
   x = new_load(ALL, direct, OPS, 1, mix);
   x->load.tells_all = 1;

@@ -83,6 +83,7 @@ export const accelerators = {
   causesOfChosen,
   consumers: {
     busyIn: ({ accelerators }) => accelerators?.busy,
+    countIn: ({ accelerators }) => accelerators?.count,
     tooIdle(busy, needed) {
       if (busy === undefined) return 'the accelerators got fewer than two batches'
       return busy < needed ? `the accelerators were only ${formatShare(busy)} busy` : null
@@ -90,19 +91,20 @@ export const accelerators = {
   },
 } as const satisfies Findings<Own>
 
-/** All agents have the same number of accelerators. */
+/** Each accelerator counts the same: 3 that are 100 % busy on one agent, and 1 with 60 % on another, give 90 %. */
 function join(agents: readonly AgentResult[]): Own {
   const paced = agents.filter(({ result }) => result.accelerators !== undefined)
   const first = paced[0]?.result.accelerators
   if (first === undefined) return {}
 
-  const { count, needed } = first
+  const { needed } = first
   const all = [...Map.groupBy(paced, ({ agent }) => agent).values()]
-  const busy = meanOfAll(all.map(busyOf))
+  const counts = all.map(([process]) => process?.result.accelerators?.count ?? 0)
+  const busy = meanOfAll(all.map(busyOf), counts)
   // A read that fails may be quick, but feeds nobody.
   const hasErrors = agents.some(({ result }) => result.stats.some(({ errors }) => errors > 0))
   const isFed = busy !== null && busy >= needed && !hasErrors
-  return { accelerators: { count: count * all.length, busy, needed, isFed } }
+  return { accelerators: { count: sum(counts), busy, needed, isFed } }
 }
 
 /** Of one agent, in the time that its processes were there. One that was lost before its second batch has no value. */

@@ -59,6 +59,11 @@ export const consistency = stageKind({
         `: it includes the duration, so it must be at least ${durationText(durationMs)}`,
       )
 
+    if ((rate ?? at.plan.settings.rate).throughput !== undefined) {
+      const advice = 'Give it an io_rate in calls per second, or max'
+      const path = rate === undefined ? ['io_rate'] : [...at.keys, 'io_rate']
+      at.source.problem(path, `is in bytes, but stage "${at.name}" counts calls. ${advice}`)
+    }
     // A cleanup lists this folder to find the objects, so it shouldn't be the whole bucket.
     const folder = [opIn(isOnObjects ? 'consistency' : '', 'put', 0)]
     const promises = promisesOn(isOnObjects ? 'objects' : 'files').filter((name) => named?.includes(name) ?? true)
@@ -70,7 +75,7 @@ export const consistency = stageKind({
       ...(extraMs > 0 && { extraMs }),
       promises,
       ...(named === undefined ? {} : { areNamed: true }),
-      opsPerSecond: rate === undefined ? plan.settings.rate.opsPerSecond : rate.iops,
+      opsPerSecond: (rate ?? plan.settings.rate).opsPerSecond,
       // Its objects are small, so their whole time is silence.
       opTimeoutMs: patienceOf(plan.settings).silenceMs,
     })

@@ -1,11 +1,13 @@
 /** Execute stages run a workload for a given time or in epochs. */
 
-import type { ExecuteWork } from '../../../io/mod.ts'
+import { type ExecuteWork, isFixedRate } from '../../../io/mod.ts'
 import { count } from '../../language/schema-values.ts'
 import type { OpTemplate } from '../../language/storage.ts'
 import {
+  checkPaceSteps,
   defaultLanes,
   describePace,
+  ownAccelerators,
   paceFault,
   paceKeys,
   paceMetrics,
@@ -16,13 +18,13 @@ import { length, uncounted, untilSteady } from '../keys.ts'
 import { type Part, type Reading, type Scene, stageKind, type Written } from '../kind.ts'
 import { secondsOfLoad } from '../slow-storage.ts'
 import { placeOfStage } from '../work.ts'
+import { opsOfAllSteps } from './sizes.ts'
 import {
   describeLoad,
   dropsCache,
   lastLookOf,
   loadEffects,
   loadOf,
-  opsOfAllSteps,
   readOps,
   workloadKeys,
   workloadSettings,
@@ -55,6 +57,7 @@ export const execute = stageKind({
     if (fault !== null)
       at.source.problem(placeOfStage(at, pace === undefined ? 'epochs' : 'pace'), `: stage "${at.name}": ${fault}`)
     if (epochs !== undefined) checkEpochs(written, at)
+    if (pace !== undefined) checkPaceSteps(at)
     const hasLanes = at.source.has(['concurrency'])
     const time = {
       durationMs: written.duration ?? at.plan.durationMs,
@@ -68,6 +71,7 @@ export const execute = stageKind({
     const lastLook = lastLookOf(at, 'execute')
     const part: Part<ExecuteWork> = {
       ...(epochs === undefined ? { time } : { times: { word: 'epoch', count: epochs }, isUneven: true }),
+      hasUnequalLoads: pace !== undefined && ownAccelerators(at.plan).length > 0,
       dropsCache: dropsCache(written, at.plan),
       work: (on) => ({
         ...loadIn(on),
@@ -78,11 +82,11 @@ export const execute = stageKind({
     return {
       metrics: [...(pace === undefined ? [] : paceMetrics(at)), 'ops', 'throughput', 'p99'],
       parts: [part],
-      ops: opsOfAllSteps(written, ops),
+      ...opsOfAllSteps(written, ops),
     }
   },
   describe: (work, shares) =>
-    work.pace === undefined ? describeLoad(work, shares) : describePace(work.pace, work.concurrency),
+    work.pace === undefined ? describeLoad(work, shares) : describePace(work.pace, work.concurrency, shares),
   estimate: secondsOfLoad,
   effects: loadEffects,
 })
@@ -94,9 +98,7 @@ function trainingFault(
   at: Reading,
 ): string | null {
   if (pace === undefined && epochs === undefined) return null
-  const hasRate =
-    at.varied.includes('io_rate') ||
-    (io_rate === undefined ? at.plan.settings.rate.opsPerSecond : io_rate.iops) !== null
+  const hasRate = at.varied.includes('io_rate') || isFixedRate(io_rate ?? at.plan.settings.rate)
   const fault = pace === undefined ? null : paceFault(ops, hasRate)
   if (fault !== null || epochs === undefined) return fault
   const endless = ops.find(({ op }) => /^(put|mkdir|list|versions)$/.test(op.op))?.op.op

@@ -3,19 +3,21 @@
 import {
   byTenant,
   type ExecuteWork,
+  isFixedRate,
   isOnRawDevice,
   isPathOfFolders,
   isRemote,
+  leastMeanBytes,
   listSchemes,
   localPath,
   meanBytes,
   namesFolders,
   OPERATIONS,
+  opsPerSecondAt,
   patternsOf,
   type SkewSpec,
   type WorkloadOp,
 } from '../../../io/mod.ts'
-import { parseSize } from '../../language/quantities.ts'
 import { ioRate, workload } from '../../language/schema-storage.ts'
 import { count, duration } from '../../language/schema-values.ts'
 import { asFolder, isBelow, isRelative, type OpTemplate, readWorkload } from '../../language/storage.ts'
@@ -34,6 +36,8 @@ import {
   sizesText,
   workloadOf,
 } from '../work.ts'
+import { checkByteRates, rateIn, ratesText, rateText } from './rates.ts'
+import { checkSizes, withSizes } from './sizes.ts'
 
 export const workloadKeys = {
   concurrency: lanes,
@@ -56,7 +60,7 @@ export const workloadKeys = {
 
 type WrittenLoad = Written<typeof workloadKeys>
 
-export const workloadSettings = ['concurrency', 'io_rate', 'block_size', 'agents', 'threads', 'endpoint']
+export const workloadSettings = ['concurrency', 'io_rate', 'size', 'block_size', 'agents', 'threads', 'endpoint']
 
 /** A search overloads the storage on purpose, so its steps only fail if hardly any operation succeeds. */
 const SEARCH_ERROR_SHARE_MAX = 0.99
@@ -103,22 +107,9 @@ export function readOps(written: WrittenLoad, at: Reading): readonly OpTemplate[
   if (written.steps?.io_rate === 'auto' && ops.length > 0 && ops.every(({ op }) => op.rate !== undefined)) {
     source.problem([...keys, 'steps', 'io_rate'], ': auto needs a workload entry without an io_rate of its own')
   }
-  if (at.varied.includes('block_size') && ops.every(({ op }) => op.blockBytes === undefined)) {
-    source.problem([...keys, 'steps', 'block_size'], 'needs a workload with op: read or write')
-  }
+  checkSizes(ops, at)
+  checkByteRates(written, ops, at)
   return ops
-}
-
-/** The operations with every block size of the steps, so that a validation stage checks each size. */
-export function opsOfAllSteps({ steps }: WrittenLoad, ops: readonly OpTemplate[]): OpTemplate[] {
-  const sizes = Array.isArray(steps?.block_size) ? steps.block_size : []
-  return [...new Set([...ops, ...sizes.flatMap((size) => withBlocks(ops, size))])]
-}
-
-function withBlocks(ops: readonly OpTemplate[], size: string | undefined): readonly OpTemplate[] {
-  const blockBytes = size === undefined ? undefined : parseSize(size)
-  if (blockBytes === undefined) return ops
-  return ops.map((one) => (one.op.blockBytes === undefined ? one : { ...one, op: { ...one.op, blockBytes } }))
 }
 
 /** Why an op can't work on its target; null if it can. */
@@ -159,10 +150,7 @@ function withSync(one: OpTemplate): OpTemplate {
 
 /** `ownLanes`: instead of the plan's, if the stage has no `concurrency`. */
 export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate[], ownLanes?: number): ExecuteWork {
-  const own = written.io_rate
-  const rate: ExecuteWork['rate'] =
-    own === undefined ? on.plan.settings.rate : { opsPerSecond: own.iops, arrivals: own.distribution }
-  const sized = withBlocks(ops, on.steps.block_size)
+  const sized = withSizes(ops, on.steps)
   return {
     ...workloadOf(
       on,
@@ -172,10 +160,8 @@ export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate
     ),
     durationMs: on.durationMs,
     warmupMs: written.warmup_period ?? on.plan.warmupMs,
-    rate: on.steps.io_rate === undefined ? rate : { ...rate, opsPerSecond: Number(on.steps.io_rate) },
-    ...(on.searched === undefined
-      ? {}
-      : { rate: { ...rate, opsPerSecond: on.searched }, errorShareMax: SEARCH_ERROR_SHARE_MAX }),
+    rate: rateIn(on, written.io_rate),
+    ...(on.searched === undefined ? {} : { errorShareMax: SEARCH_ERROR_SHARE_MAX }),
     ...(written.shift === undefined ? {} : { shift: written.shift }),
     ...(dropsCache(written, on.plan) ? { dropsCache: true } : {}),
   }
@@ -183,7 +169,7 @@ export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate
 
 export function describeLoad(work: ExecuteWork, shares: Shares<ExecuteWork>): string {
   const ops = work.ops.map((op) => opText(op, work))
-  const rate = work.rate.opsPerSecond === null ? '' : `, ${rateText(work.rate.opsPerSecond, agentsIn(shares))}`
+  const rate = isFixedRate(work.rate) ? `, ${rateText(work.rate, agentsIn(shares))}` : ''
   return `${ops.join(', ')}, ${lanesText(work)}${rate}`
 }
 
@@ -197,7 +183,7 @@ function opText(op: WorkloadOp, work: ExecuteWork): string {
     ...(op.skew === undefined ? [] : [skewText(op.skew)]),
     ...(op.credentials === undefined ? [] : [`as ${op.credentials.join(', ')}`]),
     ...(agents === undefined ? [] : [`on ${agents.join(', ')}`]),
-    ...(rate?.opsPerSecond == null ? [] : [`${formatCount(rate.opsPerSecond)} ops/s`]),
+    ...(rate !== undefined && isFixedRate(rate) ? [rateText(rate)] : []),
   ]
   const what = `${name === undefined ? '' : `${name}: `}${op.op}${share}${sizesText(size === null ? [] : [size])}`
   return more.length === 0 ? what : `${what} (${more.join(', ')})`
@@ -211,21 +197,19 @@ function skewText(skew: SkewSpec): string {
   return `${percent(skew.share)} on the hot ${percent(skew.hot)}`
 }
 
-/** Among the ops that share its lanes on some agent. */
-function shareOf(op: WorkloadOp, work: ExecuteWork): number {
+/** The ops that share its lanes or its rate on some agent, including itself. */
+function mixOf(op: WorkloadOp, work: ExecuteWork): WorkloadOp[] {
   // Tenants have their own lanes, but they divide a fixed rate of the stage.
   const tenant = byTenant(work.ops).find((own) => own.includes(op)) ?? []
-  const ops = work.rate.opsPerSecond === null ? tenant : work.ops
+  const ops = isFixedRate(work.rate) ? work.ops : tenant
   const meets = ({ agents }: WorkloadOp): boolean =>
     agents === undefined || (op.agents?.some((agent) => agents.includes(agent)) ?? false)
-  const rivals = op.rate === undefined ? ops.filter((other) => other.rate === undefined && meets(other)) : [op]
-  const weights = rivals.reduce((sum, { weight }) => sum + weight, 0)
-  return op.weight / Math.max(1, weights)
+  return op.rate === undefined ? ops.filter((other) => other.rate === undefined && meets(other)) : [op]
 }
 
-/** "3 agents × 500 = 1,500 ops/s". */
-function rateText(each: number, agents: number): string {
-  return `${agents === 1 ? '' : `${agents} agents × ${formatCount(each)} = `}${formatCount(agents * each)} ops/s`
+function shareOf(op: WorkloadOp, work: ExecuteWork): number {
+  const weights = mixOf(op, work).reduce((sum, { weight }) => sum + weight, 0)
+  return op.weight / Math.max(1, weights)
 }
 
 export function loadEffects(stage: StageWorks<ExecuteWork>): Effects {
@@ -257,26 +241,6 @@ function overwriteText({ uris: [uri = ''], device }: WorkloadOp): string[] {
   return [`The workload overwrites ${amount} of the raw device ${localPath(uri)}${from}. The data there is lost.`]
 }
 
-/** The highest fixed rate of the stage, and of each entry that has its own. */
-function ratesText({ iterations }: StageWorks<ExecuteWork>): string[] {
-  const rates = iterations.flatMap((shares) =>
-    (shares[0]?.work.ops ?? []).flatMap(({ op, name, rate, agents: only }) => {
-      const each = (rate ?? shares[0]?.work.rate)?.opsPerSecond ?? null
-      const agents = Math.min(
-        agentsIn(shares),
-        (rate === undefined ? undefined : only?.length) ?? Number.POSITIVE_INFINITY,
-      )
-      return each === null
-        ? []
-        : { who: rate === undefined ? 'The workload' : `The entry "${name ?? op}"`, each, agents }
-    }),
-  )
-  return [...Map.groupBy(rates, ({ who }) => who)].map(([who, own]) => {
-    const texts = own.sort((a, b) => b.each * b.agents - a.each * a.agents).map((one) => rateText(one.each, one.agents))
-    return `${who} runs at ${new Set(texts).size > 1 ? 'up to ' : ''}${texts[0]}.`
-  })
-}
-
 function creates({ op, weight }: WorkloadOp): boolean {
   return weight > 0 && OPERATIONS[op].does === 'create'
 }
@@ -291,8 +255,10 @@ function createdText({ iterations, mayEndEarly }: StageWorks<ExecuteWork>): stri
       const counted = work.warmupMs > 0 ? null : work.opsMax
       if (at === 0) seconds += own
       for (const op of work.ops.filter(creates)) {
-        const { opsPerSecond } = op.rate ?? work.rate
-        const most = Math.min(counted ?? Number.POSITIVE_INFINITY, own * (opsPerSecond ?? Number.POSITIVE_INFINITY))
+        const rate = op.rate ?? work.rate
+        const tenant = byTenant(mixOf(op, work)).find((mix) => mix.includes(op)) ?? []
+        const opsPerSecond = opsPerSecondAt(rate, rate.throughput ? leastMeanBytes(tenant, work) : 0)
+        const most = Math.min(counted ?? Number.POSITIVE_INFINITY, own * opsPerSecond)
         const performers = Math.min(agentsIn(shares), op.agents?.length ?? Number.POSITIVE_INFINITY)
         const count = ((agents * performers) / agentsIn(shares)) * most * shareOf(op, work)
         objects += count

@@ -3,13 +3,13 @@
 import type { ExecuteWork } from '../../../io/mod.ts'
 import { objectsMax } from '../../language/schema-storage.ts'
 import { count } from '../../language/schema-values.ts'
+import { opsOfAllSteps } from '../execute/sizes.ts'
 import {
   describeLoad,
   dropsCache,
   lastLookOf,
   loadEffects,
   loadOf,
-  opsOfAllSteps,
   readOps,
   workloadKeys,
   workloadSettings,
@@ -42,7 +42,7 @@ export const hybrid = stageKind({
       dropsCache: dropsCache(written, at.plan),
       work: (on) => ({ ...loadOf(on, written, ops), ...lastLook, type: 'hybrid', opsMax }),
     }
-    return { metrics: ['ops', 'throughput', 'p99'], parts: [part], ops: opsOfAllSteps(written, ops) }
+    return { metrics: ['ops', 'throughput', 'p99'], parts: [part], ...opsOfAllSteps(written, ops) }
   },
   describe: describeLoad,
   estimate: secondsOfLoad,

@@ -5,7 +5,9 @@ import {
   INTEGRITY_LANES_MAX,
   type IntegrityWork,
   integrityFolder,
+  isFixedRate,
   isRemote,
+  opsPerSecondAt,
   SECTOR_BYTES,
   withoutDeviceSlash,
 } from '../../../io/mod.ts'
@@ -145,7 +147,7 @@ function workOf(
   written: Written<typeof keys>,
   at: Reading,
 ): Omit<IntegrityWork, 'phase' | 'durationMs'> {
-  const own = written.io_rate?.iops
+  const rate = written.io_rate ?? plan.settings.rate
   const { part_size: partBytes, repeat: runs = 1 } = written
   // A later fault may destroy the objects of an earlier run or step, so the last audit covers them all.
   const lists = Object.entries(written.steps ?? {})
@@ -161,7 +163,8 @@ function workOf(
     objects: written.objects,
     size: written.size,
     concurrency: written.concurrency,
-    opsPerSecond: own === undefined ? plan.settings.rate.opsPerSecond : own,
+    opsPerSecond: isFixedRate(rate) ? opsPerSecondAt(rate, written.size) : null,
+    ...(rate.throughput && { throughput: rate.throughput }),
     syncs: written.sync,
     opTimeoutMs: plan.settings.opTimeoutMs,
     silenceMs: plan.settings.silenceMs,

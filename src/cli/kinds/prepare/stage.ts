@@ -63,7 +63,7 @@ function workOf(on: Scene, template: PrepareTemplate, ownLanes: number | undefin
   const { written } = template
   return {
     type: 'prepare',
-    ...setsOf([template], on.place),
+    ...setsOf(on.whole.createdBy(template), on.place),
     sharing,
     concurrency: lanesOf(on, ownLanes),
     opTimeoutMs: on.plan.settings.opTimeoutMs,

@@ -4,7 +4,8 @@ import { kinds, stageTypes } from '../../kinds/mod.ts'
 
 /** What to write, and the words that other tools have for it. */
 const advice: Readonly<Record<string, string>> = {
-  '"io_rate", in operations per second and agent': 'rate rate_iops iops rps rps_limit limitread limitwrite',
+  '"io_rate", in operations per second and agent': 'rate rate_iops iops rps rps_limit',
+  '"io_rate" in bytes per second and agent, such as 200MiB/s': 'limitread limitwrite bandwidth bwlimit',
   '"concurrency", the operations in progress on each agent':
     'iodepth numjobs concurrent workers jobs lanes queue_depth qd',
   '"duration"': 'runtime time_based timelimit time',

@@ -5,7 +5,7 @@
 
 import { z } from 'zod'
 import { barrierLimits } from '../../../barrier/mod.ts'
-import { agentsMax, environment, execute, hybrid, stageTypes, threads } from '../../kinds/mod.ts'
+import { acceleratorsMax, agentsMax, environment, execute, hybrid, stageTypes, threads } from '../../kinds/mod.ts'
 import { storeKeys } from '../../language/object-storage.ts'
 import { ioRate, lanesMax, multiEndpoint, prepareSection, workload } from '../../language/schema-storage.ts'
 import {
@@ -28,6 +28,9 @@ const agent = z.strictObject({
   target_override: target().optional().describe('Target for this agent: a URI or a full path.'),
   concurrency_override: count(1, lanesMax).optional().describe('Lanes on this agent, in every stage.'),
   threads: threads.describe('Object storage: threads on this agent, in every stage.'),
+  accelerators: count(1, acceleratorsMax)
+    .optional()
+    .describe('Accelerators of this agent, in every stage with a pace and in each of its steps.'),
   multi_endpoint: multiEndpoint.optional().describe('Endpoints for this agent.'),
   address: text('a host').optional().describe('Host of this agent, for paceline run --ssh.'),
   listen_port: ignored('use --listen when you start the node'),
@@ -158,7 +161,9 @@ export const planSchema = z.strictObject({
     .describe('Run the workload this long before the measurement starts. It comes on top of the duration.'),
   prepare: prepareSection.optional().describe('Objects to create before the workload.'),
   workload: workload.prefault([]).describe('Operations of execute stages.'),
-  io_rate: ioRate.optional().describe('Run at a fixed rate instead of as fast as possible.'),
+  io_rate: ioRate
+    .optional()
+    .describe('Run at a fixed rate instead of as fast as possible: 500 (operations) or 200MiB/s, per agent.'),
   stages: stages.describe('What the agents do, in the order of the list. Each stage ends at a barrier.'),
   ...stageKeys,
   barrier: commonKeys.barrier.describe(

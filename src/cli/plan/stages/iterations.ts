@@ -1,5 +1,6 @@
 /** Turns a stage into iterations, each of which ends at a barrier: steps, rounds, runs, and the repeats of its own parts. */
 
+import type { z } from 'zod'
 import { THREADS_MAX } from '../../../io/mod.ts'
 import {
   acceleratorsMax,
@@ -10,9 +11,9 @@ import {
   type StageKind,
   type WrittenRepeats,
 } from '../../kinds/mod.ts'
-import { durationText, sizeText } from '../../language/quantities.ts'
+import { durationText, inSearchUnit, parseByteRate, shortSizeText, sizeText } from '../../language/quantities.ts'
 import { blockSize, lanesMax } from '../../language/schema-storage.ts'
-import { count, rateMax } from '../../language/schema-values.ts'
+import { anyRate, count, size } from '../../language/schema-values.ts'
 import type { Path } from '../../language/schema-walk.ts'
 import type { PlanSource } from '../../language/source.ts'
 import type { IterationOutline } from '../../model/mod.ts'
@@ -25,11 +26,15 @@ export interface StopRule {
   readonly gainBelow: number | null
   /** In this many steps in a row. One slow step may be chance. */
   readonly gainSteps: number
+  /** The throughput must grow, and not the number of operations. */
+  readonly gainsBytes?: true
   readonly steady?: SteadyRule
   /** The accelerators computed for less than this share of the time, 0..1. */
   readonly busyBelow?: number
   /** The steps search for the highest rate within `p99AboveMs`. They start at this rate, in operations per second and agent. */
   readonly searchFrom?: number
+  /** If the search counts bytes instead: the unit of its rates, such as MiB/s. */
+  readonly searchUnit?: string
 }
 
 /** The last rounds are steady if their rates differ by at most `range`, and rise or fall by at most `slope`: shares of their mean. */
@@ -86,7 +91,7 @@ export function readRepeats(
   if (steps !== undefined && (at.varied.length < 1 || at.varied.length > 2)) {
     source.problem(
       [...keys, 'steps'],
-      'must have one or two settings: concurrency, threads, io_rate, block_size, agents, agent, endpoint or env.NAME',
+      'must have one or two settings: concurrency, threads, io_rate, size, block_size, agents, agent, endpoint or env.NAME',
     )
   }
   // A rule that ends the steps asks for a curve, and would leave out turns.
@@ -151,7 +156,7 @@ export function readRepeats(
   return {
     ...ofAgents,
     settings,
-    stopWhen: steps?.io_rate === 'auto' ? searchRuleOf(written, at) : stopRuleOf(written),
+    stopWhen: steps?.io_rate === 'auto' ? searchRuleOf(written, at) : stopRuleOf(written, settings[0]?.setting),
     rounds: readRounds(written, at),
     runs,
   }
@@ -159,13 +164,15 @@ export function readRepeats(
 
 /** Of two settings, the one that says more about the load is the x axis. Of two variables, it is the first. */
 function axisRank(setting: string): number {
-  return ['accelerators', 'io_rate', 'concurrency', 'threads', 'agents', 'env', 'block_size'].indexOf(
+  return ['accelerators', 'io_rate', 'concurrency', 'threads', 'agents', 'env', 'block_size', 'size'].indexOf(
     setting.replace(/\..*/, ''),
   )
 }
 
-function stopRuleOf({ steps, stop_when: rule, pace }: WrittenRepeats): StopRule | null {
+/** `axis`: the setting that changes along a curve. */
+function stopRuleOf({ steps, stop_when: rule, pace }: WrittenRepeats, axis: string | undefined): StopRule | null {
   const own = rule && { ...NEVER, p99AboveMs: rule.p99_above ?? null, gainBelow: rule.gain_below ?? null }
+  if (own !== undefined && axis === 'size') return { ...own, gainsBytes: true }
   if (steps?.accelerators === 'auto') return { ...(own ?? NEVER), busyBelow: pace?.needed ?? 0 }
   return own ?? (steps?.concurrency === 'auto' ? { ...NEVER, gainBelow: 0.05, gainSteps: 2 } : null)
 }
@@ -183,8 +190,13 @@ function searchRuleOf({ stop_when: rule, io_rate: own }: WrittenRepeats, { sourc
   ]) {
     if (source.has(path)) source.notice(path, 'has no effect on a stage with io_rate: auto')
   }
-  const first = own === undefined ? plan.settings.rate.opsPerSecond : own.iops
-  return { ...NEVER, p99AboveMs: rule?.p99_above ?? null, searchFrom: first ?? searchFromDefault }
+
+  const limit = { ...NEVER, p99AboveMs: rule?.p99_above ?? null }
+  const { opsPerSecond, throughput } = own ?? plan.settings.rate
+  if (throughput === undefined) return { ...limit, searchFrom: opsPerSecond ?? searchFromDefault }
+
+  const { amount, unit } = inSearchUnit(throughput)
+  return { ...limit, searchFrom: amount, searchUnit: unit }
 }
 
 function readRounds({ until_steady: written, repeat }: WrittenRepeats, { source, keys }: Reading): Repeats['rounds'] {
@@ -207,18 +219,28 @@ function readValues(source: PlanSource, setting: string, written: readonly strin
   for (const [at, value] of values.entries()) {
     if (values.indexOf(value) < at) source.problem([...path, at], `: ${value} is in the list twice`)
   }
+
+  // In [100MiB/s, 200], the unit was forgotten.
+  const plain = values.findIndex((value) => /^\d+$/.test(value))
+  if (setting === 'io_rate' && plain >= 0 && values.some((value) => parseByteRate(value) !== undefined)) {
+    source.problem([...path, plain], 'is in operations, but other steps are in bytes: give all of them a unit, or none')
+  }
   return values
 }
 
-/** Each value has one spelling: "1,000" is 1000, and 4096 bytes are 4KiB. */
+/** Each value has one spelling: "1,000" is 1000, and 4096 bytes are 4KiB. A rate keeps its unit. */
+const valuesOfSetting: Readonly<Record<string, z.ZodType<string>>> = {
+  concurrency: count(1, lanesMax).transform(String),
+  threads: count(1, THREADS_MAX).transform(String),
+  accelerators: count(1, acceleratorsMax).transform(String),
+  agents: count(1, agentsMax).transform(String),
+  io_rate: anyRate(1).transform((rate) => (typeof rate === 'number' ? String(rate) : `${rate.amount}${rate.unit}`)),
+  block_size: blockSize.transform(sizeText),
+  size: size().transform(shortSizeText),
+}
+
 function readValue(source: PlanSource, setting: string, text: string, path: Path): string {
-  if (setting.startsWith('env.')) return text
-  const max =
-    { concurrency: lanesMax, threads: THREADS_MAX, accelerators: acceleratorsMax, agents: agentsMax }[setting] ??
-    rateMax
-  const { data, error } = (
-    setting === 'block_size' ? blockSize.transform(sizeText) : count(1, max).transform(String)
-  ).safeParse(text)
+  const { data, error } = valuesOfSetting[setting]?.safeParse(text) ?? {}
   for (const { message } of error?.issues ?? []) source.problem(path, message)
   return data ?? text
 }

@@ -6,6 +6,7 @@ import { OPERATIONS, type StageWork } from '../../../io/mod.ts'
 import { kinds, type PlanContext, variablesIn, type Whole } from '../../kinds/mod.ts'
 import { type AgentPlace, Places } from '../../language/places.ts'
 import type { PlanSource } from '../../language/source.ts'
+import type { PrepareTemplate } from '../../language/storage.ts'
 import type { Outline, StageOutline } from '../../model/mod.ts'
 import { releasedExpectations, releasedStep } from '../deprecated.ts'
 import type { WrittenPlan } from '../keys/schema.ts'
@@ -13,6 +14,7 @@ import type { PlanStage } from '../types.ts'
 import { resolveBarrier } from './barriers.ts'
 import { countOf, type Iteration, iterationsOf } from './iterations.ts'
 import type { Stage } from './read-stages.ts'
+import { StepSets } from './step-sets.ts'
 
 /** Stages that end like this have a fixed amount of work, for which one host may need hours more than another. */
 const FIXED_WORK = ['tasks_done', 'duration_or_tasks', 'validation_passed']
@@ -26,6 +28,9 @@ export class Schedule {
   readonly whole: Whole
   readonly #plan: PlanContext
   readonly #all: readonly Scheduled[]
+  /** As the plan has written them. */
+  readonly #prepared: readonly PrepareTemplate[]
+  readonly #sets: StepSets
   readonly #preparedBefore = new Map<Stage, number>()
   /** Stages are asked for the work of one member after another, with the same list of members each time. */
   readonly #places = new WeakMap<readonly string[], { all: Places; byAgent: Map<string, AgentPlace> }>()
@@ -43,19 +48,26 @@ export class Schedule {
       .flatMap((stage) => [...iterationsOf(stage.name, stage.parts, stage.repeats)].map((one) => ({ ...one, stage })))
       .map((one, at) => ({ ...one, sequence: at + 1 }))
     this.#plan = plan
-    const before = new Set<object>()
+
+    const prepared = written.flatMap(({ prepares }) => prepares ?? [])
+    this.#prepared = [...new Set(prepared.length === 0 && plan.prepare !== null ? [plan.prepare] : prepared)]
+    this.#sets = new StepSets(source, plan, written, this.#prepared)
+    const createdBy = (prepare: PrepareTemplate): PrepareTemplate[] => this.#sets.createdBy(prepare)
+
+    const before = new Set<PrepareTemplate>()
     for (const stage of written) {
       this.#preparedBefore.set(stage, before.size)
-      if (stage.prepares != null) before.add(stage.prepares)
+      if (stage.prepares != null) for (const one of createdBy(stage.prepares)) before.add(one)
     }
-    const prepared = written.flatMap(({ prepares }) => prepares ?? [])
+
     // Without stages that prepare or put, the plan's sections say what an earlier run has left.
     const ops = written.some((stage) => stage.ops !== undefined)
       ? written.flatMap(({ ops }) => ops ?? [])
       : plan.workload
     this.whole = {
-      prepared: [...new Set(prepared.length === 0 && plan.prepare !== null ? [plan.prepare] : prepared)],
-      prepares: [...new Set(stages.flatMap(({ prepares }) => prepares ?? []))],
+      prepared: this.#prepared.flatMap(createdBy),
+      createdBy,
+      prepares: [...new Set(stages.flatMap(({ prepares }) => prepares ?? []))].flatMap(createdBy),
       ops: [...new Set(stages.flatMap(({ ops }) => ops ?? []))],
       entries: [...new Set(ops)],
       puts: [...new Set(ops)].filter(({ op }) => OPERATIONS[op.op].does === 'create'),
@@ -96,6 +108,7 @@ export class Schedule {
     return of.work({
       plan: this.#plan,
       whole: this.whole,
+      prepared: this.#prepared.flatMap((prepare) => this.#sets.seenIn(prepare, stage, bySetting(steps).size)),
       preparedBefore: this.#preparedBefore.get(stage) ?? 0,
       place: { ...place, ...endpointOf(stage, steps) },
       steps: bySetting(steps),
@@ -166,7 +179,8 @@ export class Schedule {
         const { sequence, name, part, steps, repeat, role } = one
         const { policy } = barrierOf(one, written)
         const actions = commandsOf(one).map(({ name, on, atMs }) => ({ name, on, atMs }))
-        const shown = { expectedSeconds: secondsOf(one), isUneven: one.of.isUneven === true, description: '' }
+        const isUneven = one.of.isUneven === true || one.of.hasUnequalLoads === true
+        const shown = { expectedSeconds: secondsOf(one), isUneven, description: '' }
         return { sequence, name, optional: stage.common.optional, policy, part, steps, repeat, role, actions, ...shown }
       }),
     }))
@@ -177,7 +191,8 @@ export class Schedule {
 function limitOf({ repeats: { stopWhen: rule } }: Stage): Pick<StageOutline, 'limit' | 'mayStopEarly'> {
   if (rule === null) return {}
   if (rule.p99AboveMs === null) return { mayStopEarly: true }
-  return { limit: { p99Us: rule.p99AboveMs * 1000, isSearch: rule.searchFrom !== undefined } }
+  const limit = { p99Us: rule.p99AboveMs * 1000, isSearch: rule.searchFrom !== undefined }
+  return { limit: rule.searchUnit === undefined ? limit : { ...limit, rateUnit: rule.searchUnit } }
 }
 
 function agentsOf({ steps }: Iteration): Pick<PlanStage, 'agents' | 'turn'> {

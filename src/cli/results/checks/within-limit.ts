@@ -45,7 +45,7 @@ const NARROW = 1.06
 
 /** If a search has used up its steps, the true limit may be anywhere below the next rate that was outside. */
 function gapAbove(chosen: AnswerPoint, curve: readonly AnswerPoint[]): { nextRate?: number } {
-  const rateOf = ({ steps }: AnswerPoint): number => Number(steps[0]?.value)
+  const rateOf = ({ steps }: AnswerPoint): number => Number.parseFloat(steps[0]?.value ?? '')
   const above = curve.filter((one) => one.outside !== undefined && rateOf(one) > rateOf(chosen))
   const nextRate = Math.min(...above.map(rateOf))
   return above.length > 0 && nextRate > rateOf(chosen) * NARROW ? { nextRate } : {}

@@ -39,9 +39,8 @@ export function chooseAmong(
   metrics: readonly string[],
   rules: CurveRules,
 ): readonly string[] {
-  // The smallest block nearly always has the most operations per second, so block sizes are compared by their throughput.
-  const variesSize = points.some(({ steps }) => steps.some(({ setting }) => setting === 'block_size'))
-  const wanted = variesSize && metrics[0] === 'ops' ? ['throughput', ...metrics] : metrics
+  const wanted =
+    points.some(({ steps }) => steps.some(isAboutBytes)) && metrics[0] === 'ops' ? ['throughput', ...metrics] : metrics
   const headline = wanted.find((name) => points.some(({ metrics }) => readingIn(metrics, name) !== undefined))
   for (const point of points) {
     const runs = point.results.map((result) => runOf(result, point, rules))
@@ -55,6 +54,14 @@ export function chooseAmong(
   for (const own of rivals.values()) choose(own, headline ?? '', rules)
   addScaling(points)
   return wanted
+}
+
+/**
+ * Such steps are compared by their throughput. The smallest size nearly always has the most operations per second, and a rate in bytes
+ * asks for an answer in bytes.
+ */
+function isAboutBytes({ setting, value }: Point['steps'][number]): boolean {
+  return setting === 'size' || setting === 'block_size' || (setting === 'io_rate' && value.endsWith('B/s'))
 }
 
 function markOutside(point: Point, outside: Outside): void {

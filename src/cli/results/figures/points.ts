@@ -68,7 +68,9 @@ function pointOf(
   const ioRate = ran.find((one) => one.ioRate !== undefined)?.ioRate
   return {
     part,
-    steps: steps.map((step, at) => (at === 0 && ioRate !== undefined ? { ...step, value: String(ioRate) } : step)),
+    steps: steps.map((step, at) =>
+      at === 0 && ioRate !== undefined ? { ...step, value: `${ioRate}${stage.limit?.rateUnit ?? ''}` } : step,
+    ),
     repeat: repeat?.word ?? null,
     sequences: ran.map(({ sequence }) => sequence),
     counted: results.map(({ sequence }) => sequence),

@@ -27,11 +27,13 @@ export function stepLoadOf(result: StageResult): StepLoad | undefined {
   const all = mergeIgnoringBucket(stats.filter(({ op }) => countsInTotals(op)))
   if (all === undefined || timedIn(all) + all.errors === 0) return undefined
   const [busy] = FINDINGS.flatMap((kind) => kind.consumers?.busyIn(result) ?? [])
+  const [consumers] = FINDINGS.flatMap((kind) => kind.consumers?.countIn(result) ?? [])
   return {
     ops: all.count,
+    bytes: all.bytes,
     seconds,
     histogram: all.histogram,
-    ...(busy === undefined ? {} : { busy }),
+    ...(busy === undefined ? {} : { busy, consumers }),
     ...(all.errors === 0 ? {} : { errors: all.errors }),
     ...(isBelowRate(result.diagnostics ?? []) ? { isBelowRate: true } : {}),
     ...(measuring.hungMs === undefined ? {} : { hungMs: measuring.hungMs }),
@@ -41,6 +43,8 @@ export function stepLoadOf(result: StageResult): StepLoad | undefined {
 export interface StepRate {
   /** Of one agent, on average: the steps may have different numbers of them. */
   readonly opsPerSecond: number
+  /** Of one operation. */
+  readonly meanBytes?: number
   /** Infinite if no operation succeeded. */
   readonly p99Ns: number
   readonly busy?: number
@@ -50,11 +54,16 @@ export interface StepRate {
 export function stepRateOf(loads: readonly StepLoad[]): StepRate | null {
   if (loads.length === 0) return null
   const ops = loads.reduce((sum, load) => sum + load.ops, 0)
+  const bytes = loads.reduce((sum, load) => sum + (load.bytes ?? 0), 0)
   const seconds = loads.reduce((longest, load) => Math.max(longest, load.seconds), 0)
   const counts = sumOfCounts(loads.map(({ histogram }) => decodeHistogram(histogram)))
-  const busy = meanOfAll(loads.map((load) => load.busy))
+  const busy = meanOfAll(
+    loads.map((load) => load.busy),
+    loads.map((load) => load.consumers ?? 1),
+  )
   return {
     opsPerSecond: ops === 0 ? 0 : ops / seconds / loads.length,
+    ...(bytes > 0 && { meanBytes: bytes / ops }),
     p99Ns: ops === 0 ? Number.POSITIVE_INFINITY : valueAtPercentile(counts, 99, totalOf(counts)),
     ...(busy === null ? {} : { busy }),
   }
@@ -62,12 +71,12 @@ export function stepRateOf(loads: readonly StepLoad[]): StepRate | null {
 
 /** Why no further step is needed after the last of `steps`; null if one is. */
 export function reasonToStop(
-  { p99AboveMs, gainBelow, gainSteps, steady, busyBelow }: StopRule,
+  { p99AboveMs, gainBelow, gainSteps, gainsBytes, steady, busyBelow }: StopRule,
   steps: readonly StepRate[],
 ): string | null {
   const last = steps.at(-1)
   if (last === undefined) return null
-  const rates = steps.map(({ opsPerSecond }) => opsPerSecond)
+  const rates = steps.map(({ opsPerSecond, meanBytes = 0 }) => opsPerSecond * (gainsBytes ? meanBytes : 1))
   if (steady !== undefined && steadinessOf(rates, steady).isSteady) return 'steady'
   if (steady === undefined && !Number.isFinite(last.p99Ns)) return 'no operation succeeded'
   const [idle] = FINDINGS.flatMap((kind) =>
@@ -81,9 +90,10 @@ export function reasonToStop(
   const latest = gains.slice(-gainSteps)
   if (gainBelow === null || latest.length < gainSteps || latest.some((gain) => gain >= gainBelow)) return null
   const gain = latest.at(-1) ?? 0
-  if (gainSteps > 1) return `operations per second grew by less than ${formatShare(gainBelow)} in ${gainSteps} steps`
-  if (gain < 0) return `operations per second fell by ${formatShare(-gain)}`
-  return `operations per second grew by ${formatShare(gain)}, less than ${formatShare(gainBelow)}`
+  const what = gainsBytes ? 'the throughput' : 'operations per second'
+  if (gainSteps > 1) return `${what} grew by less than ${formatShare(gainBelow)} in ${gainSteps} steps`
+  if (gain < 0) return `${what} fell by ${formatShare(-gain)}`
+  return `${what} grew by ${formatShare(gain)}, less than ${formatShare(gainBelow)}`
 }
 
 /** One run of a step, all agents together. */

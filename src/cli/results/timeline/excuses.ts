@@ -144,7 +144,7 @@ function excuseOfSlowness({ values }: Cause, stage: StageSummary, given: Circums
 
   const { disturbances = [], windows = [] } = stage
   const hasRecovered = windows.length > 0 && windows.every(({ untilMs }) => untilMs !== null)
-  if (!hasRecovered || !hadRateBefore(stage, Number(values.planned ?? 0))) return undefined
+  if (!hasRecovered || !hadRateBefore(stage, Number(values.plannedOfAll ?? values.planned ?? 0))) return undefined
 
   const isAboutFault = given.limits.length > 0 || !isMeasurement(stage)
   return isAboutFault || areResults(disturbances, stage, given) ? 'fault' : undefined

@@ -1,8 +1,10 @@
 /** Warnings for results that don't show what the plan asked for, or that show the engine instead of the storage. Pure. */
 
 import { type Board, HEAD } from '../../lanes/counters/board.ts'
-import { isPaced, isWorkload } from '../../lanes/lane-plan.ts'
+import type { LaneSeat } from '../../lanes/jobs.ts'
+import { isPaced, isWorkload, laneGroups } from '../../lanes/lane-plan.ts'
 import { OPS, transferOf } from '../../shared/operations.ts'
+import { type ByteRate, missedThroughput } from '../../shared/rates.ts'
 import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
 import { isUnderWay } from '../../shared/results/editions.ts'
 import { CPU_FULL, JUDGED_SECONDS_MIN, THROTTLED_MAX } from '../../shared/results/evidence.ts'
@@ -27,6 +29,9 @@ const LATE_FACTOR_MIN = 10
 /** An edition only says that a rate is missed from this delay: in its first second, a hiccup of 60 ms would be enough, ms. */
 const CAUGHT_UP_MS = 1000
 
+const LAGGED_CODES = ['RATE_LAGGED', 'BYTE_RATE_LAGGED']
+const MISSED_CODES = ['RATE_NOT_REACHED', 'BYTE_RATE_NOT_REACHED', ...LAGGED_CODES]
+
 /** For all stages that measure. `throttled`: attempts that were retried because the storage was too busy. */
 export function engineWarnings({ measuring, repeated }: StageResult, throttled: number): Diagnostic[] {
   const found: Diagnostic[] = []
@@ -38,7 +43,7 @@ export function engineWarnings({ measuring, repeated }: StageResult, throttled: 
 }
 
 /** For workloads: operations that ended long after the stage's time, and a fixed rate that wasn't reached. */
-export function loadWarnings(launched: Launched, result: StageResult, half: Halfway | null): Diagnostic[] {
+export function loadWarnings(launched: Launched, result: StageResult, halves: readonly Halfway[]): Diagnostic[] {
   const { boards, job } = launched
   const late = describeLate(boards)
   const found = late === '' ? [] : [diagnostic('SLOW_OPERATIONS', { operations: late })]
@@ -46,9 +51,12 @@ export function loadWarnings(launched: Launched, result: StageResult, half: Half
 
   // A stage that was cancelled may have been about to catch up.
   const mayCatchUp = result.code === 'CANCELLED' || isOnlyBehind(result)
-  // The second half of a stage can only be judged when it is over.
-  const rate = mayCatchUp ? [] : rateWarnings(launched, result, isUnderWay(result) ? null : half, late !== '')
-  const namesLanes = rate.some(({ code }) => code === 'RATE_LAGGED')
+  const rate = (mayCatchUp ? [] : pacedGroups(launched)).flatMap((group, at) => {
+    // The second half of a stage can only be judged when it is over.
+    const half = isUnderWay(result) ? undefined : halves[at]
+    return rateWarnings(launched, group, result, half ?? null, late !== '')
+  })
+  const namesLanes = rate.some(({ code }) => LAGGED_CODES.includes(code))
   return [...found, ...rate, ...(namesLanes ? [] : waitWarnings(launched, result.endedAt))]
 }
 
@@ -58,18 +66,29 @@ export function isOnlyBehind(result: StageResult): boolean {
 }
 
 /** For the first schedule whose operations had to wait. */
-function waitWarnings({ job, boards, seats, control }: Launched, at: number): Diagnostic[] {
-  for (const group of Map.groupBy(seats, ({ schedule }) => schedule).values()) {
-    const own = group.flatMap(({ index }) => boards[index] ?? [])
-    const warning = waitWarning(own, unsentOf({ job, boards, control, seats: group }, at))
+function waitWarnings(launched: Launched, at: number): Diagnostic[] {
+  for (const { seats, boards } of pacedGroups(launched)) {
+    const warning = waitWarning(boards, unsentOf({ ...launched, seats }, at))
     if (warning !== null) return [warning]
   }
   return []
 }
 
-/** Those of the lanes that have a fixed rate. */
-export function pacedBoards({ boards, seats }: Launched): Board[] {
-  return boards.filter((_, lane) => seats[lane]?.schedule !== undefined)
+/** The lanes of one schedule. Each is judged by itself: an entry with 10 of 20 ops/s would vanish beside one with 1,000. */
+interface PacedGroup {
+  readonly seats: readonly LaneSeat[]
+  readonly boards: readonly Board[]
+  /** Only for a rate in bytes. */
+  readonly throughput: ByteRate | undefined
+}
+
+export function pacedGroups({ job: { work, context }, boards, seats }: Launched): PacedGroup[] {
+  const groups = laneGroups(work, context)
+  const paced = seats.filter(({ schedule }) => schedule !== undefined)
+  return [...Map.groupBy(paced, ({ schedule }) => schedule).values()].map((own) => {
+    const throughput = groups.find(({ ops }) => ops[0] === own[0]?.ops[0])?.rate.throughput
+    return { seats: own, boards: own.flatMap(({ index }) => boards[index] ?? []), throughput }
+  })
 }
 
 /** Such as "5 gets took 20 s". Empty if no operation held up the end. */
@@ -98,32 +117,57 @@ export function errorShareFault({ stats, failures }: StageResult, max = 1): stri
   return `${percent(share)} of all operations failed; max_error_share allows ${percent(max)}: ${why}`
 }
 
+/** The operations of these lanes that were due in the measured time, until `at`. */
+function plannedFor(launched: Launched, { seats, boards }: Pick<PacedGroup, 'seats' | 'boards'>, at: number): number {
+  const { work } = launched.job
+  const warmupMs = isWorkload(work) ? work.warmupMs : 0
+  const unsent = unsentOf({ ...launched, seats }, at).flatMap(({ due }) => due)
+  return headSum(boards, HEAD.PLANNED) + countOf(unsent.filter(([dueMs]) => dueMs >= warmupMs))
+}
+
 /** Gaps between operations are random by default, so the number of operations that were planned counts, not the plan's rate. */
 function rateWarnings(
   launched: Launched,
+  { seats, boards, throughput }: PacedGroup,
   result: StageResult,
   half: Halfway | null,
   isExplained: boolean,
 ): Diagnostic[] {
   const { seconds, measuring } = result
-  const { lagMs, lanes } = measuring
-  const [boards, { work }] = [pacedBoards(launched), launched.job]
+  const { lagMs } = measuring
+  const { work } = launched.job
   const durationMs = (isWorkload(work) ? work.durationMs : null) ?? Number.POSITIVE_INFINITY
-  const unsent = unsentOf(launched, result.endedAt).flatMap(({ due }) => due)
-  const warmupMs = isWorkload(work) ? work.warmupMs : 0
-  const planned = headSum(boards, HEAD.PLANNED) + countOf(unsent.filter(([dueMs]) => dueMs >= warmupMs))
+  const planned = plannedFor(launched, { seats, boards }, result.endedAt)
   const totals = totalsOf(boards)
   // The rate counts a delete of many objects once, and the totals count each object.
   const hasBatches = isWorkload(work) && work.ops.some(({ batch }) => batch !== undefined)
   const ops = hasBatches ? headSum(boards, HEAD.PLANNED) : totals.ops + totals.errors
   if (seconds < JUDGED_SECONDS_MIN || ops === 0) return []
+
   // A short queue at the end of the stage may be chance.
-  const isShort = ops + lanes < planned && ops < planned * RATE_SHARE_MIN
-  const reached = isShort ? ops / seconds : half && rateBehind(half, progressIn(boards), planned, durationMs)
+  const isShort = ops + seats.length < planned && ops < planned * RATE_SHARE_MIN
+  // Empty objects take no time of a rate in bytes, so no backlog may show that they miss it.
+  const isEmpty = throughput !== undefined && totals.bytes === 0 && totals.errors === 0
+  const reached = isShort || isEmpty ? ops / seconds : half && rateBehind(half, progressIn(boards), planned, durationMs)
   if (reached === null) return []
-  const rates = { reached: Math.round(reached), planned: Math.round(planned / Math.min(seconds, durationMs / 1000)) }
-  if (!isShort || lagMs < 1 || isExplained) return [diagnostic('RATE_NOT_REACHED', rates)]
-  return [diagnostic('RATE_LAGGED', { ...rates, lagMs: Math.round(lagMs) })]
+
+  const perSecond = (count: number): number => Math.round(count / Math.min(seconds, durationMs / 1000))
+  const ofAll = plannedFor(launched, launched, result.endedAt)
+  // Results only have the rate of all schedules together before a fault, so they need what all had planned.
+  const rates = {
+    reached: Math.round(reached),
+    planned: perSecond(planned),
+    ...(ofAll > planned && { plannedOfAll: perSecond(ofAll) }),
+  }
+  const lag = isShort && !isEmpty && lagMs >= 1 && !isExplained ? { lagMs: Math.round(lagMs) } : null
+  if (throughput === undefined) {
+    return [lag === null ? diagnostic('RATE_NOT_REACHED', rates) : diagnostic('RATE_LAGGED', { ...rates, ...lag })]
+  }
+
+  const values = { ...rates, ...missedThroughput(throughput, (reached * totals.bytes) / ops) }
+  return [
+    lag === null ? diagnostic('BYTE_RATE_NOT_REACHED', values) : diagnostic('BYTE_RATE_LAGGED', { ...values, ...lag }),
+  ]
 }
 
 /** Reasons other than the storage that limited the speed. */
@@ -179,7 +223,7 @@ export function withWait(result: StageResult, waitedMs: number | null): StageRes
 
 /** The longest wait of a workload whose lanes all had a fixed rate and reached it, ms. Otherwise null. */
 export function waitOfLanes({ seats }: Launched, { diagnostics = [], measuring }: StageResult): number | null {
-  const isReached = !diagnostics.some(({ code }) => code === 'RATE_NOT_REACHED' || code === 'RATE_LAGGED')
+  const isReached = !diagnostics.some(({ code }) => MISSED_CODES.includes(code))
   return isReached && seats.every(({ schedule }) => schedule !== undefined) ? measuring.lagMs : null
 }
 

@@ -9,7 +9,7 @@ import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../../shared/limits.ts'
 import { agentFolder, putNames } from '../../shared/objects/collections.ts'
 import { namesFolders } from '../../shared/objects/folder-paths.ts'
 import { pathsOf, patternsOf } from '../../shared/objects/glob.ts'
-import { OPERATIONS } from '../../shared/operations.ts'
+import { movesData, OPERATIONS } from '../../shared/operations.ts'
 import { hashText } from '../../shared/random.ts'
 import { type Diagnostic, describeDiagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
 import { signedBy } from '../../shared/store-options.ts'
@@ -67,9 +67,14 @@ function linksOf({ op, uris }: WorkloadOp, { ops }: ExecuteWork): 'none' | 'allo
   return ops.every((one) => OPERATIONS[one.op].does === 'read') ? 'targets' : 'allowed'
 }
 
-/** Whether lanes on object storage would otherwise ask for the size of each object. */
-function wantsSizes(op: WorkloadOp): boolean {
-  return op.uris.some(isRemote) && blockOf(op) > 0
+/** A rate in bytes needs the size of an object to know when the next operation is due. */
+function isPacedBySize({ op, rate }: WorkloadOp, work: ExecuteWork): boolean {
+  return movesData(op) && (rate ?? work.rate).throughput !== undefined
+}
+
+/** Whether an agent would otherwise ask object storage for the size of each object. */
+function wantsSizes(op: WorkloadOp, work: ExecuteWork): boolean {
+  return op.uris.some(isRemote) && (blockOf(op) > 0 || isPacedBySize(op, work))
 }
 
 /** The profile that lists for an op; null for the agent's usual credentials. */
@@ -109,7 +114,7 @@ export function queryOf(
     isDistinct: op.skew !== undefined,
     runTag: putNames(context, context.agent).runTag,
     linksTo: { none: null, allowed, targets }[linksOf(op, work)],
-    wantsSizes: wantsSizes(op),
+    wantsSizes: wantsSizes(op, work),
   }
 }
 
@@ -150,12 +155,13 @@ async function listFor(op: WorkloadOp, lister: Lister): Promise<Listing> {
 
   const countsBlocks = hasBlocksAsTurns(op, work)
   const share = uncontested(listing, dealt(listing, op, lister, countsBlocks), op, lister)
-  if (countsBlocks) await findSizes(listing, share, withProfile(reader, profileOf(op, work)))
+  const needsSizes = countsBlocks || isPacedBySize(op, work)
+  if (needsSizes) await findSizes(listing, share, withProfile(reader, profileOf(op, work)))
 
   const { sizes, ...own } = share === null ? listing : partOf(listing, share, reader)
   return {
     ...own,
-    ...(countsBlocks || wantsSizes(op) ? { sizes } : {}),
+    ...(needsSizes || wantsSizes(op, work) ? { sizes } : {}),
     isDealt: share !== null,
     hasOnlyOwnPuts: work.verify && hasOnlyOwnPuts(own, lister),
   }

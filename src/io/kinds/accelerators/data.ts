@@ -6,6 +6,8 @@ import { count, share } from '../../shared/results/result-values.ts'
 /** The accelerators of one agent. In each step, all of them compute on one batch each. */
 export interface PaceSpec {
   readonly accelerators: number
+  /** Only if agents may differ: the accelerators of some by name, and of all others. They decide the shares of an epoch. */
+  readonly ofAgents?: { readonly own: readonly (readonly [string, number])[]; readonly usual: number }
   /** Samples in one batch. */
   readonly batch: number
   readonly computeMs: number

@@ -29,10 +29,11 @@ export function removeFolders(lane: LaneContext, work: CleanupWork, owned: Owner
   for (const [at, { collection, stores }] of all.entries()) {
     const below = trees.find((tree) => tree.collection === at)?.subtrees.level ?? Number.POSITIVE_INFINITY
     for (const dir of collection.folders(below - 1)) for (const store of stores) removeFolder(lane, store, dir)
-    // The agent's own folder, which may be deeper than one level.
+    // The agent's own folder, and then the subfolder of the set.
     for (const [i, logical] of collection.logicalBases.entries()) {
       const own = collection.bases[i]?.slice(logical.length) ?? ''
-      if (own !== '') removeFolder(lane, lane.openStore(logical), own)
+      for (let dir = own; dir !== ''; dir = dir.replace(/[^/]*\/?$/, ''))
+        removeFolder(lane, lane.openStore(logical), dir)
     }
   }
 }

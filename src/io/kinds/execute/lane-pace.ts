@@ -30,6 +30,8 @@ export class LanePace {
   readonly #waits: LaneWaits
   /** Null until this class has given a time. It never does if the C module runs the load, which then counts the waits. */
   #lastDue: number | null = null
+  /** What the current operation has taken of a rate in bytes. */
+  #takenBytes = 0
 
   constructor(lane: LaneContext, work: ExecuteWork, window: Window, replay: ReplayScript | null) {
     const { job, seat, entries } = lane
@@ -43,7 +45,8 @@ export class LanePace {
     const isEndless = work.opsMax === null && work.isEpoch !== true
     const isIndependent = seat.ops.every((at) => entries[at]?.order !== 'once' && entries[at]?.limit === 0)
     const hasWorker = job.remote === null && native() === null
-    this.choosesAhead = this.#schedule !== null && hasWorker && isEndless && isIndependent
+    // A rate in bytes must learn what each operation has moved before the next one.
+    this.choosesAhead = this.#schedule?.isInBytes === false && hasWorker && isEndless && isIndependent
   }
 
   /** When the first operation that no lane has taken is due. In a replay: not before this time. */
@@ -61,8 +64,18 @@ export class LanePace {
     this.wasHeld = false
     if (this.choosesAhead) this.#lastDue = WHEN_DUE
     else if (this.#schedule === null) this.#lastDue = this.#replay?.next(op) ?? 0
-    else this.#lastDue = this.#lane.timing.startAt + this.#schedule.take()
+    else {
+      this.#takenBytes = this.#bytesOf(op, this.#schedule)
+      this.#lastDue = this.#lane.timing.startAt + this.#schedule.take(this.#takenBytes)
+    }
     return this.#lastDue
+  }
+
+  /** As `bytes_of` in native/lane.c. */
+  #bytesOf({ action, size, range }: Operation, schedule: Schedule): number {
+    if (action === null || !movesData(action.name)) return 0
+    if (size < 0) return range > 0 ? range : schedule.guessedBytes
+    return range > 0 ? Math.min(range, size) : size
   }
 
   /** The current operation of a replay still waits for an earlier one on its object. */
@@ -72,7 +85,12 @@ export class LanePace {
 
   /** After the last attempt of an operation. */
   noteEnded(op: Operation): void {
-    if (this.#lastDue !== null) this.#waits.note(op, this.#window.measuredFrom, this.wasHeld)
+    if (this.#lastDue === null) return
+    this.#waits.note(op, this.#window.measuredFrom, this.wasHeld)
+
+    // An operation that has failed keeps its bytes. Otherwise errors would speed up the load.
+    const hasMoved = op.error === undefined && op.action !== null && movesData(op.action.name)
+    if (hasMoved && this.#schedule?.isInBytes) this.#schedule.settle(this.#takenBytes, op.answer)
   }
 
   /** The lane has taken an operation, and the stage ended before it could begin. engine/meters/unsent.ts counts those that nobody took. */

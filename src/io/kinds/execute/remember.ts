@@ -82,9 +82,10 @@ export function changesOfWorkload({ ops, replay, sharing, prepared, trees }: Exe
   const folders = ops
     .filter(({ op }) => OPERATIONS[op].does !== 'read' && OPERATIONS[op].isInPlace !== true)
     .flatMap(placesOf)
-  if (sharing !== 'isolated') return folders
 
-  // The path `data/d1_3/` then means `data/AGENT/d1_3/`.
-  const bases = [...prepared, ...trees].flatMap(({ baseUris }) => baseUris)
+  // The path `data/d1_3/` may mean `data/AGENT/d1_3/` or `data/size-4KiB/d1_3/`.
+  const bases = [...prepared, ...trees]
+    .filter(({ subfolder }) => sharing === 'isolated' || subfolder !== undefined)
+    .flatMap(({ baseUris }) => baseUris)
   return [...folders, ...bases.filter((base) => folders.some((folder) => folder.startsWith(base)))]
 }

@@ -12,7 +12,7 @@ import {
   engineLimits,
   errorShareFault,
   loadWarnings,
-  pacedBoards,
+  pacedGroups,
   waitOfLanes,
   withWait,
 } from '../../engine/meters/warnings.ts'
@@ -265,9 +265,9 @@ class Workload {
 
   async #run(launched: Launched, options: RunOptions): Promise<StageResult> {
     const [work, { job }] = [this.#work, launched]
-    let half: Halfway | null = null
+    let halves: readonly Halfway[] = []
     const onHalfway = (leftMs: number): void => {
-      half = { ...progressIn(pacedBoards(launched)), leftMs }
+      halves = pacedGroups(launched).map(({ boards }) => ({ ...progressIn(boards), leftMs }))
     }
     const rules = {
       done: progressOf(work, launched, this.#epochLength),
@@ -282,7 +282,7 @@ class Workload {
     listings.release(job.context.sequence)
     expectVariants(job, work, variants)
 
-    const complete = (watched: StageResult): StageResult => this.#complete(watched, launched, half, options)
+    const complete = (watched: StageResult): StageResult => this.#complete(watched, launched, halves, options)
     const result = complete(await this.#stage.watch(launched, amending({ ...options, signal }, complete), rules))
     if (result.status === 'ok' && result.stats.every(({ errors }) => errors === 0)) this.#devices?.noteComplete()
     await untilComputed(result, options.signal)
@@ -292,7 +292,7 @@ class Workload {
   }
 
   /** Adds what only a workload knows, to the final result and to each edition. */
-  #complete(watched: StageResult, launched: Launched, half: Halfway | null, options: RunOptions): StageResult {
+  #complete(watched: StageResult, launched: Launched, halves: readonly Halfway[], options: RunOptions): StageResult {
     const work = this.#work
     const { job, boards } = launched
     const lost = this.#devices?.lost
@@ -302,7 +302,7 @@ class Workload {
     const verified = { reads: headSum(boards, HEAD.VERIFIED), bytes: headSum(boards, HEAD.VERIFIED_BYTES) }
     let result = withDiagnostics(
       { ...watched, ...(verifies ? { verified } : {}) },
-      loadWarnings(launched, watched, half),
+      loadWarnings(launched, watched, halves),
     )
     result = withWait(result, waitOfLanes(launched, result))
     const tooMany = errorShareFault(result, work.errorShareMax)

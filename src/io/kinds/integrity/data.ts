@@ -1,6 +1,7 @@
 /** The work of an integrity stage, what its writers acknowledge, and what its audit finds. */
 
 import { z } from 'zod'
+import type { ByteRate } from '../../shared/rates.ts'
 import type { Data } from '../../shared/results/result-values.ts'
 import type { OnStores } from '../../shared/store-options.ts'
 
@@ -38,6 +39,8 @@ export interface IntegrityWork extends OnStores {
   readonly concurrency: number
   /** Writes and reads together. Null: as fast as possible. */
   readonly opsPerSecond: number | null
+  /** The same rate, if the plan has written it in bytes. */
+  readonly throughput?: ByteRate
   /** Files: a write is acknowledged after fsync. */
   readonly syncs: boolean
   /** See TimeLimits. */
@@ -234,6 +237,18 @@ export const integrityResult = {
   audit: z.array(auditedSchema).exactOptional(),
 }
 
+/** The stage tests data and not speed, so this doesn't lower the verdict. */
+const missedRate = {
+  severity: 'warning',
+  checks: ['rate_reached'],
+  result: 'broken',
+  direction: 'none',
+  verdict: 'passed',
+  tells: 'slow',
+  explainedBy: ['PAUSED', 'OUTAGE'],
+  advice: 'Raise concurrency, or lower io_rate',
+} as const
+
 export const integrityCauses = {
   WRITING_STOPPED: {
     severity: 'warning',
@@ -256,17 +271,13 @@ export const integrityCauses = {
     text: 'Only {count} of {wanted} cold objects were written in the time that they get',
     advice: 'Raise duration, or lower objects',
   },
-  // The stage tests data and not speed, so this doesn't lower the verdict.
   INTEGRITY_RATE_MISSED: {
-    severity: 'warning',
-    checks: ['rate_reached'],
-    result: 'broken',
-    direction: 'none',
-    verdict: 'passed',
-    tells: 'slow',
-    explainedBy: ['PAUSED', 'OUTAGE'],
+    ...missedRate,
     text: 'Only {reached} of {planned} ops/s were reached. The latencies include the wait for a free lane',
-    advice: 'Raise concurrency, or lower io_rate',
+  },
+  INTEGRITY_BYTE_RATE_MISSED: {
+    ...missedRate,
+    text: 'Only {moved} of {wanted} {unit} were reached. The latencies include the wait for a free lane',
   },
   FEWER_OBJECTS: {
     severity: 'note',

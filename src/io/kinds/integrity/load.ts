@@ -34,7 +34,10 @@ export type Measure = <T>(
 ) => Promise<T>
 
 export interface LoadOptions {
-  readonly work: Pick<IntegrityWork, 'bases' | 'objects' | 'size' | 'opsPerSecond' | 'durationMs' | 'settleMs'>
+  readonly work: Pick<
+    IntegrityWork,
+    'bases' | 'objects' | 'size' | 'opsPerSecond' | 'throughput' | 'durationMs' | 'settleMs'
+  >
   /** Decides with which endpoint this agent begins. */
   readonly agentIndex: number
   readonly run: string
@@ -134,7 +137,7 @@ export class Load {
   constructor(options: LoadOptions) {
     const { work, run, agent, agentIndex, place, clock } = options
     this.#options = options
-    this.pace = new Pace(work.opsPerSecond, clock)
+    this.pace = new Pace(work.opsPerSecond, clock, work.throughput)
     this.#random = new Random(hashText(agent))
     this.#endpoints = new Endpoints(
       work.bases.map((base) => base + folderOf(run)),

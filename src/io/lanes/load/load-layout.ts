@@ -17,7 +17,7 @@ export const LAYOUT = {
     ...words('batch shuffle limit block own own_count least most sizes size_count tag shares_stretch skew _ _ _'),
   ],
   Progress: words('weight first step count made removed ran_out seed period written'),
-  Schedule: words('ticks drawn per_second first_ms arrivals seed _ _'),
+  Schedule: words('ticks drawn per_second first_ms arrivals seed bytes guess'),
   Seat: words('schedule seed progress'),
   Load: [
     ...words('owners taken _ _ _ _ _ _ entries entry_count parts seats lanes allowed allowed_count'),

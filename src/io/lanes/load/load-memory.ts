@@ -278,8 +278,8 @@ export class LoadMemory {
   /** The lanes of a group follow each other, and the first one adds their schedule. */
   #seat({ index, schedule, peers }: LaneSeat): Values<'Seat'> {
     if (schedule !== undefined && peers.index === 0) {
-      const { perSecond, firstMs, arrivals, seed } = schedule
-      const values = { per_second: perSecond, first_ms: firstMs, arrivals: ARRIVALS.indexOf(arrivals), seed }
+      const { perSecond, firstMs, arrivals, seed, meanBytes: guess = 0 } = schedule
+      const values = { per_second: perSecond, first_ms: firstMs, arrivals: ARRIVALS.indexOf(arrivals), seed, guess }
       this.#schedules.push({ at: this.#writer.records('Schedule', [values]), copy: new Schedule(schedule) })
     }
     return {

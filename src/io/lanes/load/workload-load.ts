@@ -3,10 +3,19 @@
 import { type Collection, collectionsIn } from '../../shared/objects/collections.ts'
 import { pathsOf, patternsOf } from '../../shared/objects/glob.ts'
 import { numberAt, type Selection } from '../../shared/objects/selection.ts'
-import { partitionOf, type Seat, type Share, seatAmong, shareOf, stretchOf } from '../../shared/objects/shares.ts'
+import {
+  partitionOf,
+  type Seat,
+  type Share,
+  seatAmong,
+  shareOf,
+  stretchOf,
+  weightedShare,
+} from '../../shared/objects/shares.ts'
 import { type SkewSpec, skewOf } from '../../shared/objects/skew.ts'
 import { OPERATIONS, OPS, transferOf } from '../../shared/operations.ts'
 import { hashNumbers } from '../../shared/random.ts'
+import { isFixedRate } from '../../shared/rates.ts'
 import type { DataSpec, ExecuteWork, OpName, WorkloadOp } from '../../shared/types.ts'
 import { rowsOf } from '../counters/board.ts'
 import type { Job, Source } from '../jobs.ts'
@@ -189,12 +198,18 @@ class Describer {
   }
 
   #seatAmong(sharers: readonly string[] | undefined): Seat {
-    const { sharing, shift = 0 } = this.#work
+    const { sharing, shift = 0, pace } = this.#work
     if (sharing === 'isolated') return ALONE
     const { context } = this.#job
     const performers = (sharers ?? context.agents).filter((agent) => isOwnOp(this.#spec, { agent }))
     const { agentIndex, agents } = seatAmong(performers, context)
-    return { agentIndex: (agentIndex + shift) % agents, agents }
+    const seat = { agentIndex: (agentIndex + shift) % agents, agents }
+    if (pace?.ofAgents === undefined) return seat
+
+    const { own, usual } = pace.ofAgents
+    const accelerators = new Map(own)
+    const present = context.agents.filter((agent) => agent === context.agent || performers.includes(agent))
+    return { ...seat, weights: present.map((agent) => accelerators.get(agent) ?? usual) }
   }
 
   #partOf({ naming, forms, numbers }: Group, share: Share, more: Partial<LoadPart> = {}): LoadPart {
@@ -231,7 +246,11 @@ class Describer {
     if (this.#work.shift !== undefined) return groups.map((group) => this.#sharePart(group))
     let before = 0
     return groups.map((group, at) => {
-      const share = shareOf(group.seat, -before, 0, group.count)
+      const { weights, agentIndex } = group.seat
+      const share =
+        weights === undefined
+          ? shareOf(group.seat, -before, 0, group.count)
+          : weightedShare(weights, agentIndex, before, group.count)
       before += group.count
       return this.#partOf(group, share, { all: group.count, shuffle: hashNumbers(this.#seed, at) })
     })
@@ -272,7 +291,7 @@ class Describer {
     const own = stretchOf(all, agentIndex, agents, isInterleaved)
     // At a fixed rate, the last blocks of a slow lane would wait for it while the others have ended. A sequential stretch stays with
     // its lane, whose open file reads ahead, and so do renames, which the lane takes back.
-    const isPaced = (this.#spec.rate ?? this.#work.rate).opsPerSecond !== null
+    const isPaced = isFixedRate(this.#spec.rate ?? this.#work.rate)
     const sharesStretch = isEpoch && isPaced && order !== 'sequential' && op !== 'rename'
     return {
       order: 'stretch',

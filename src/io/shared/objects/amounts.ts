@@ -3,8 +3,10 @@
 import { transferOf } from '../operations.ts'
 import { type Diagnostic, describeDiagnostic, diagnostic } from '../results/diagnostics.ts'
 import { supports } from '../schemes.ts'
-import type { ObjectSet, StageWork, TreeSpec } from '../types.ts'
-import { patternsOf } from './glob.ts'
+import type { ExecuteWork, ObjectSet, StageWork, TreeSpec, WorkloadOp } from '../types.ts'
+import { collectionsOf } from './collections.ts'
+import { pathsOf, patternsOf } from './glob.ts'
+import { matchesAny } from './matching.ts'
 import { readable } from './sizes.ts'
 
 /** Number of files in a folder tree. */
@@ -19,6 +21,33 @@ type TreeShape = Pick<TreeSpec, 'width' | 'depth' | 'distribution' | 'filesPerDi
 export function meanBytes({ size }: Pick<ObjectSet, 'size'>): number {
   if (size.kind === 'fixed') return size.bytes
   return size.kind === 'uniform' ? (size.min + size.max) / 2 : Math.min(size.max, Math.max(size.min, size.mean))
+}
+
+/** Whether the path of an op may match objects of a set. It is quick for any number of objects. */
+export function mayMatch(op: WorkloadOp, set: ObjectSet | TreeSpec): boolean {
+  const [collection] = collectionsOf('count' in set ? [set] : [], 'count' in set ? [] : [set], 'concurrent', {
+    agent: '',
+  })
+  return collection !== undefined && matchesAny(collection, pathsOf(op)) !== false
+}
+
+/** Assumed for objects that the plan hasn't prepared. */
+const SMALL_BYTES = 4096
+
+/** A low estimate of what one operation of a mix moves. With 3 stats for each put of 1 MiB, that is 256 KiB. */
+export function leastMeanBytes(mix: readonly WorkloadOp[], { prepared, trees }: ExecuteWork): number {
+  const bytesOf = (op: WorkloadOp): number => {
+    if (transferOf(op.op) === undefined) return 0
+    if (op.size !== null) return meanBytes({ size: op.size })
+
+    const sizes = [...prepared, ...trees].filter((set) => set.isRepeat !== true && mayMatch(op, set)).map(meanBytes)
+    const block = op.blockBytes ?? op.rangeBytes
+    if (block !== null) sizes.push(block)
+    return sizes.length === 0 ? SMALL_BYTES : Math.min(...sizes)
+  }
+
+  const weights = mix.reduce((sum, { weight }) => sum + weight, 0)
+  return mix.reduce((sum, op) => sum + (op.weight / weights) * bytesOf(op), 0)
 }
 
 /** Null unless a workload reads so little data that it may come from the memory of the host. */
@@ -41,7 +70,8 @@ function cachedBytes(work: StageWork): number {
     .filter(({ op }) => transferOf(op) === 'get')
     .flatMap((op) => patternsOf(op).map(({ folder }) => folder))
   const cached = folders.filter((uri) => supports(uri, 'pageCache')).map(placeOf)
-  const isCached = ({ baseUris }: Pick<ObjectSet, 'baseUris'>): boolean =>
+  const isCached = ({ baseUris, isRepeat }: Pick<ObjectSet, 'baseUris' | 'isRepeat'>): boolean =>
+    isRepeat !== true &&
     baseUris.map(placeOf).some((base) => cached.some((folder) => base.startsWith(folder) || folder.startsWith(base)))
   const inSets = work.prepared.filter(isCached).reduce((sum, set) => sum + set.count * meanBytes(set), 0)
   return work.trees.filter(isCached).reduce((sum, tree) => sum + treeFiles(tree) * meanBytes(tree), inSets)

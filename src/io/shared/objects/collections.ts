@@ -29,7 +29,7 @@ export interface ObjectPath {
 export abstract class Collection {
   /** Folder URIs, one per endpoint, each ending with a slash. */
   readonly bases: readonly string[]
-  /** The bases without the agent's own folder: patterns of the plan are compared with these. */
+  /** The bases without the set's subfolder and the agent's own folder: patterns of the plan are compared with these. */
   readonly logicalBases: readonly string[]
   readonly data: DataSpec
   readonly size: SizeSpec
@@ -48,14 +48,15 @@ export abstract class Collection {
 
   /** `folder`: the agent's own, or ''. `kind` tells it from other collections in the same place. Sizes depend on `mask`. */
   constructor(spec: ObjectSet | TreeSpec, folder: string, kind: string, mask: string) {
+    const { subfolder = '' } = spec
     this.logicalBases = spec.baseUris.map(asFolder)
-    this.bases = this.logicalBases.map((base) => base + folder)
+    this.bases = this.logicalBases.map((base) => base + subfolder + folder)
     this.data = spec.data
     this.size = spec.size
     this.sharers = spec.sharers
     this.isHollow = spec.isHollow === true
     this.isRepeat = spec.isRepeat === true
-    this.id = `${this.logicalBases.join(' ')} ${kind}${mask}`
+    this.id = `${this.logicalBases.join(' ')} ${subfolder}${kind}${mask}`
     this.#seed = hashText(mask)
   }
 

@@ -15,6 +15,8 @@ export interface Share {
 export interface Seat {
   readonly agentIndex: number
   readonly agents: number
+  /** How much of an epoch each of them reads. Default: the same. */
+  readonly weights?: readonly number[]
 }
 
 type Shared = Pick<Collection, 'count' | 'sharers'>
@@ -57,6 +59,23 @@ const modulo = (value: number, by: number): number => ((value % by) + by) % by
 export function shareOf({ agentIndex, agents }: Seat, rotation: number, low: number, end: number): Share {
   const first = low + modulo(agentIndex + rotation - low, agents)
   return { first, step: agents, count: Math.max(0, Math.ceil((end - first) / agents)) }
+}
+
+/**
+ * The share of agent `index` in `count` numbers, by the weights of all agents. With the weights 2 and 1, they get 0 to 39 and 40 to 59 of
+ * 60 numbers. `before`: numbers of earlier sets, so that the remainders of many small sets don't all go to the first agent.
+ */
+export function weightedShare(weights: readonly number[], index: number, before: number, count: number): Share {
+  const weightOfFirst = (agents: number): number => weights.slice(0, agents).reduce((sum, weight) => sum + weight, 0)
+  const total = weightOfFirst(weights.length)
+
+  // As if cards were dealt in rounds, in which each agent gets as many as its weight.
+  const dealtToFirst = (agents: number): number => {
+    const weight = weightOfFirst(agents)
+    const among = (cards: number): number => Math.floor(cards / total) * weight + Math.min(cards % total, weight)
+    return among(before + count) - among(before)
+  }
+  return { first: dealtToFirst(index), step: 1, count: dealtToFirst(index + 1) - dealtToFirst(index) }
 }
 
 /** Piece `index` of a share that is cut into `pieces`: in one stretch, or every `pieces`-th number. */

@@ -27,6 +27,12 @@ export const IO_CAUSES = {
     text: 'Only {reached} of {planned} ops/s were reached. Operations started up to {lagMs} ms late',
     advice: MORE_LANES,
   },
+  BYTE_RATE_NOT_REACHED: { ...belowRate, text: 'Only {moved} of {wanted} {unit} were reached' },
+  BYTE_RATE_LAGGED: {
+    ...belowRate,
+    text: 'Only {moved} of {wanted} {unit} were reached. Operations started up to {lagMs} ms late',
+    advice: MORE_LANES,
+  },
   WAITED_FOR_LANES: {
     ...afterPause,
     merge: { worstBy: 'ms' },

@@ -3,6 +3,7 @@
 import { RATE_SHARE_MIN } from '../../../engine/meters/backlog.ts'
 import { countOf, dealOut, withUnsent } from '../../../engine/meters/unsent.ts'
 import { isOnlyBehind } from '../../../engine/meters/warnings.ts'
+import { type ByteRate, bytesPerSecondOf, missedThroughput } from '../../../shared/rates.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../../../shared/results/diagnostics.ts'
 import { newSchedule, Schedule } from '../../../shared/schedule.ts'
 import type { StageResult } from '../../../shared/types.ts'
@@ -17,13 +18,16 @@ export class Pace {
   readonly #clock: Clock
   /** Null without a fixed rate. */
   readonly #schedule: Schedule | null
+  readonly #throughput: ByteRate | undefined
   #startAt: number | null = null
   #endAt = Number.POSITIVE_INFINITY
   #taken = 0
 
-  constructor(perSecond: number | null, clock: Clock) {
+  /** `throughput`: the same rate, if the plan has written it in bytes. */
+  constructor(perSecond: number | null, clock: Clock, throughput?: ByteRate) {
     const equalGaps = { arrivals: 'fixed', seed: 0, phase: 0, durationMs: null } as const
     this.#clock = clock
+    this.#throughput = throughput
     this.#schedule = perSecond === null ? null : new Schedule(newSchedule({ ...equalGaps, perSecond }))
   }
 
@@ -66,11 +70,16 @@ export class Pace {
 
     const planned = this.#taken + countOf(due)
     const isShort = this.#taken + measuring.lanes < planned && this.#taken < RATE_SHARE_MIN * planned
-    const rateOf = (count: number): number => Math.round((1000 * count) / untilMs)
-    const said =
-      isShort && !isOnlyBehind(result)
-        ? diagnostic('INTEGRITY_RATE_MISSED', { reached: rateOf(this.#taken), planned: rateOf(planned) })
-        : waited
+    const said = isShort && !isOnlyBehind(result) ? this.#missed(planned, untilMs) : waited
     return withDiagnostics({ ...result, stats, measuring }, [said])
+  }
+
+  #missed(planned: number, ms: number): Diagnostic {
+    const rateOf = (count: number): number => Math.round((1000 * count) / ms)
+    const rates = { reached: rateOf(this.#taken), planned: rateOf(planned) }
+    if (this.#throughput === undefined) return diagnostic('INTEGRITY_RATE_MISSED', rates)
+
+    const moved = (bytesPerSecondOf(this.#throughput) * this.#taken) / planned
+    return diagnostic('INTEGRITY_BYTE_RATE_MISSED', { ...rates, ...missedThroughput(this.#throughput, moved) })
   }
 }

@@ -1,0 +1,39 @@
+/** Fixed rates, in operations or in bytes per second. Pure. */
+
+/** A rate in bytes. Messages use the unit that the plan has written. */
+export interface ByteRate {
+  /** 200MB/s has the amount 200, the unit "MB/s", and 1,000,000 `unitBytes`. */
+  readonly amount: number
+  readonly unit: string
+  readonly unitBytes: number
+}
+
+/** The rate of all lanes of one agent together. Without `opsPerSecond` and `throughput`: as fast as possible. */
+export interface RateSpec {
+  readonly opsPerSecond: number | null
+  /** Instead of `opsPerSecond`. */
+  readonly throughput?: ByteRate
+  readonly arrivals: 'fixed' | 'uniform' | 'exponential'
+}
+
+export function isFixedRate({ opsPerSecond, throughput }: RateSpec): boolean {
+  return opsPerSecond !== null || throughput !== undefined
+}
+
+export function bytesPerSecondOf({ amount, unitBytes }: ByteRate): number {
+  return amount * unitBytes
+}
+
+/** For operations that move `meanBytes` on average. Infinite without a fixed rate. */
+export function opsPerSecondAt({ opsPerSecond, throughput }: RateSpec, meanBytes: number): number {
+  if (throughput !== undefined) return bytesPerSecondOf(throughput) / meanBytes
+  return opsPerSecond ?? Number.POSITIVE_INFINITY
+}
+
+/** The values of "Only 143 of 200 MB/s were reached". */
+export function missedThroughput(
+  { amount, unit, unitBytes }: ByteRate,
+  bytesPerSecond: number,
+): { moved: number; wanted: number; unit: string } {
+  return { moved: Number((bytesPerSecond / unitBytes).toPrecision(3)), wanted: Number(amount.toPrecision(7)), unit }
+}
