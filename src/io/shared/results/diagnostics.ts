@@ -30,6 +30,7 @@ export const IO_CAUSES = {
   BYTE_RATE_NOT_REACHED: { ...belowRate, text: 'Only {moved} of {wanted} {unit} were reached' },
   BYTE_RATE_LAGGED: {
     ...belowRate,
+    merge: { worstBy: 'lagMs' },
     text: 'Only {moved} of {wanted} {unit} were reached. Operations started up to {lagMs} ms late',
     advice: MORE_LANES,
   },
