@@ -61,6 +61,7 @@ const chapters: readonly Chapter[] = [
     text: 'For puts, also the keys of "Size and content".',
   },
   { title: '## Size and content', steps: inObjects, only: contentKeys },
+  { title: '## skew', steps: ['workload', '[]', 'skew'] },
   { title: '## io_rate', steps: ['io_rate'] },
   {
     title: '## steps',
