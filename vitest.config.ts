@@ -29,7 +29,7 @@ const timed = [
 /** These start first, so that no worker idles at the end. Vitest only knows the sizes of the files in a fresh clone. */
 const slowest = [
   ...['clusters/slurm', 'clusters/kubernetes', 'hosts/ssh', 'hosts/ssh-restarts'],
-  ...['e2e/policies', 'e2e/operator', 'e2e/rolling', 'e2e/failover'],
+  ...['e2e/policies', 'e2e/operator', 'e2e/rolling', 'e2e/failover', 'e2e/other-tools'],
   ...['e2e/readme', 'e2e/package', 'e2e/release', 'e2e/profile', 'e2e/recipes', 'e2e/examples', 'e2e/new-kind'],
   ...['e2e/check', 'e2e/devices', 'e2e/installs', 'mesh/spreading.long', 'mesh/messages/subscribers.long'],
 ]

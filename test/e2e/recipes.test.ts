@@ -147,7 +147,7 @@ const PROMISES: Readonly<Record<string, Promised>> = {
   'How does the storage cope with many small files?': { ops: ['get', 'put', 'stat'] },
   'How fast is my S3 server?': { ops: ['get', 'put'] },
   'Does a noisy neighbour slow a tenant down?': {
-    held: ['p99_below'],
+    held: ['entries.shop.p99_below'],
     bySpeed: RATE,
     ops: ['get', 'put'],
     summary: { answers: [limitOfShop, limitOfShop] },

@@ -1,0 +1,77 @@
+/** Each plan of the guide's page "From other tools" runs with its command, and does the work of the other tool. Only the amounts are smaller. */
+
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { expect, it } from 'vitest'
+import type { RunSummary } from '../../src/cli/mod.ts'
+import { parsePlan } from '../../src/cli/plan/mod.ts'
+import { pacelineArguments, read } from '../docs/pages.ts'
+import { Cluster } from './cluster.ts'
+import { expectPassed } from './outputs.ts'
+import { startGateway } from './tenant-gateway.ts'
+
+const CREDENTIALS = { AWS_ACCESS_KEY_ID: 'AKTEST', AWS_SECRET_ACCESS_KEY: 'a-secret' }
+
+const examples = read('docs/guide/other-tools.md')
+  .split(/^### /m)
+  .filter((section) => section.includes('```yaml'))
+  .map((section) => ({
+    title: section.slice(0, section.indexOf('\n')),
+    plan: /```yaml\n(.*?)```/s.exec(section)?.[1] ?? '',
+    command: /```sh\n(.*)\n```/.exec(section)?.[1] ?? '',
+  }))
+
+/** Each GiB becomes 4 MiB, and each phase has 40 files or folders. */
+function small(plan: string): string {
+  return plan
+    .replace(/size: (\d)GiB/, (_, count) => `size: ${4 * count}MiB`)
+    .replace(/duration: \d+s/g, 'duration: 1s')
+    .replace(/count: \d{3,}/, 'count: 20')
+    .replaceAll('expected_tasks: 10000', 'expected_tasks: 40')
+    .replace(/(?<!block_)size: 1MiB/g, 'size: 1KiB')
+    .replace('1MiB, 16MiB]', '8KiB, 16KiB]')
+}
+
+const some = expect.toSatisfy((count: number) => count > 0)
+const phases = (...ops: string[]): object[] => ops.map((op) => ({ [op]: 40 }))
+
+/** The number of operations in each measured iteration. */
+const COUNTS: Readonly<Record<string, readonly object[]>> = {
+  'warp get': [{ get: some }],
+  'warp put': [{ put: some }],
+  'warp mixed': [{ get: some, stat: some, put: some, delete: some }],
+  'warp list': [{ list: some }],
+  'warp with several sizes': [{ get: some }, { get: some }, { get: some }],
+  'elbencho with large files': [{ write: 4 }, { read: 4 }, { read: some }],
+  'elbencho with many files': phases('put', 'stat', 'get', 'delete'),
+  'IOR with a file for each rank': [{ write: 16 }, { read: 16 }],
+  'IOR with one shared file': [{ write: 16 }, { read: 16 }],
+  'mdtest with folders and files': phases('mkdir', 'stat', 'rename', 'rmdir', 'put', 'stat', 'get', 'delete'),
+}
+
+it('each plan of the page has its counts here', () => {
+  expect(examples.map(({ title }) => title)).toEqual(Object.keys(COUNTS))
+})
+
+it.for(examples)('$title', { timeout: 180_000 }, async ({ title, plan, command }) => {
+  expect(parsePlan(plan).notices).toEqual([])
+
+  await using cluster = await Cluster.create()
+  await using gateway = await startGateway()
+  const mount = path.join(cluster.folder, 'bench')
+  mkdirSync(mount)
+  const args = pacelineArguments(command.replace('http://127.0.0.1:9000', gateway.endpoint)) ?? []
+  writeFileSync(path.join(cluster.folder, args[1] ?? ''), small(plan).replace('/mnt/bench', mount))
+
+  const program = cluster.command(args, { env: CREDENTIALS })
+  expect((await program.ended).code, program.stdout + program.stderr).toBe(0)
+
+  const [, folder = ''] = /(\S+)report\.html$/m.exec(program.stdout) ?? []
+  const summary: RunSummary = JSON.parse(readFileSync(path.resolve(cluster.folder, folder, 'summary.json'), 'utf8'))
+  const loads = summary.stages.filter(({ type }) => type === 'execute' || type === 'hybrid')
+  expectPassed(summary, ['reached_storage'])
+  expect(loads.map(({ ops }) => Object.fromEntries(ops.map(({ op, count }) => [op, count])))).toEqual(COUNTS[title])
+
+  expect(await gateway.keysIn('bench')).toEqual([])
+  expect(readdirSync(mount, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())).toEqual([])
+})
