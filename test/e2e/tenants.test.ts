@@ -131,3 +131,11 @@ it('the validation names a profile that is refused and one that is missing, befo
   expect(output).toMatch(/profile\s+"nobody",\s+which\s+has\s+no\s+credentials/)
   expect(await gateway.keysIn('shared')).toEqual([])
 })
+
+it('the validation says what to do if the owner of a folder may only read', async () => {
+  await using gateway = await startGateway(({ method }) => method === 'GET')
+  const { code, output } = await run(READERS.replace('credentials: [admin]', ''), gateway.endpoint)
+
+  expect(code).not.toBe(0)
+  expect(output.replace(/\s+/g, ' ')).toMatch(/With profile "alice": .* give the set in ensure_objects the credentials/)
+})

@@ -56,10 +56,10 @@ const profileName = text('the name of a profile', 200).refine((name) => name.tri
 /** Only names: a plan is sent to other hosts and kept with the results. */
 export const profiles = z
   .array(profileName, {
-    error: 'must be a list of 1 to 1000 profiles in ~/.aws, such as [alice]. Keys never go into a plan',
+    error: 'must be a list of profiles in ~/.aws, such as [alice]. Keys never go into a plan',
   })
-  .min(1)
-  .max(1000)
+  .min(1, 'must have at least 1 profile')
+  .max(1000, 'has more than 1000 profiles')
 
 export const storeKeys = {
   ...requestKeys,

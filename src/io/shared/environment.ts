@@ -27,7 +27,7 @@ export function commandEnvironment(
   }
 }
 
-/** All variables of this process, for commands that a user runs on their own host. Deno may only show those that `--allow-env` names. */
+/** All variables of this process, for commands that a user runs on their own host. With a list in `--allow-env`, Deno can only be asked by name. */
 export function userEnvironment(): Record<string, string> {
   const names = orElse(() => Object.keys(process.env), ['SSH_AUTH_SOCK'])
   return Object.fromEntries(

@@ -52,9 +52,15 @@ it.each([
   expect(credentialsIn(store, 's3://bucket/data/agent-1/')).toEqual(owner)
 })
 
+it('a tenant owns the sets of all steps over the size', () => {
+  const more = 'prepare: { ensure_objects: [{ base_uri: data/, count: 1 }] }\nsteps: { size: [1KiB, 2KiB] }'
+  const { store, prepared } = loadOf(planOf([as('a', GET)], more))
+  expect(prepared.flatMap(({ baseUris }) => baseUris).map((uri) => credentialsIn(store, uri))).toEqual([['a'], ['a']])
+})
+
 it.each([
   ['alice', 's3://b/', /must be a list .* such as \[alice\]/],
-  ['[]', 's3://b/', /must be a list of 1 to/],
+  ['[]', 's3://b/', /at least 1 profile/],
   ['[""]', 's3://b/', /must not be empty/],
   ['{ key: k }', 's3://b/', /Keys never go into a plan/],
   [`[${'a'.repeat(101)}]`, 's3://b/', /give the entry a name/],

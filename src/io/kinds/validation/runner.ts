@@ -110,8 +110,10 @@ async function validate(
       }
       checkAllowed(folder, containment)
       if (!isRemote(folder)) return
-      if (target.writes) warnings.push(await retention.probe(remote, asFolder(folder), context))
-      else await remote.checkReads(asFolder(folder), sampleIn(folder, work, context))
+      if (!target.writes) return await remote.checkReads(asFolder(folder), sampleIn(folder, work, context))
+
+      const probe = retention.probe(remote, asFolder(folder), context)
+      warnings.push(await (target.credentials === undefined ? probe : probe.catch(adviseOtherOwner)))
     })
   }
   for (const { own, options, remote } of tenants) {
@@ -132,6 +134,14 @@ async function validate(
   const limits = works.map((one) => fitsInMemory(one, orElse(totalmem, null)))
   const result = withDiagnostics({ ...resultSince(startedAt), output: fioVersion }, [...warnings, ...limits])
   return failures.length === 0 ? result : failResult(result, joinFailures(failures))
+}
+
+/** A tenant that only reads a folder may still be its owner, who prepares it. */
+function adviseOtherOwner(error: unknown): never {
+  if (codeOf(error) !== 'FORBIDDEN') throw error
+
+  const advice = 'If this tenant only reads there, give the set in ensure_objects the credentials that may prepare it'
+  throw new IoError('FORBIDDEN', `${messageOf(error).replace(/\.$/, '')}. ${advice}`, { cause: error })
 }
 
 function isDevice(uri: string): boolean {
