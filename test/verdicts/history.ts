@@ -23,7 +23,7 @@ const STORIES = {
 } as const
 /** Stories that are about the length of a pause. Their loads are quick enough to measure it, and their limits are close to it. */
 const MEASURED_STORIES = ['endpoints return one by one', 'faults in a row'] as const
-export type Story = keyof typeof STORIES | (typeof MEASURED_STORIES)[number]
+export type Story = 'the command acts minutes late' | keyof typeof STORIES | (typeof MEASURED_STORIES)[number]
 
 export interface Fault {
   readonly effect: 'errors' | 'hangs' | 'wrong data'
@@ -87,15 +87,39 @@ const LIMIT_MS = { wide: 30_000, tight: 1500 }
 const SLOW_MS = 3500
 const MEASURED_EVERY = 7
 const KILLS_EVERY = 5
+const VERY_LATE_EVERY = 101
 const PROMISES = ['exclusive_create', 'compare_and_swap', 'read_after_write', 'list_after_write', 'atomic_replace']
 
 export function historyOf(seed: number): History {
   const history = judgedHistoryOf(seed)
+  if (seed % VERY_LATE_EVERY === 0) return veryLate(history)
   if (seed % MEASURED_EVERY === 0) return measured(history)
   return seed % KILLS_EVERY === 0 && history.stage === 'execute' ? withKills(history) : history
 }
 
 export const isMeasured = ({ story }: History): boolean => MEASURED_STORIES.some((one) => one === story)
+
+/** The fault shows a little less or a little more than five minutes after its command. One slow agent keeps that cheap. */
+function veryLate(history: History): History {
+  const fromMs = history.seed % 2 === 0 ? 295_000 : 310_000
+  const fault: Fault = { effect: 'errors', share: 1, agent: null, fromMs, untilMs: fromMs + 3000 }
+
+  return {
+    ...history,
+    stage: 'execute',
+    story: 'the command acts minutes late',
+    agents: history.agents.slice(0, 1),
+    runs: [{ faults: [fault], commandMs: 20, exitCode: 0 }],
+    eventful: 0,
+    takesTurns: false,
+    durationMs: fromMs + 10_000,
+    commandAtMs: 3000,
+    repairAtMs: null,
+    commandOn: 'a',
+    rate: 12,
+    limits: { pause_below: LIMIT_MS.wide },
+  }
+}
 
 /** One command lasts as long as all the faults, so only their lengths decide. */
 function measured(history: History): History {

@@ -110,6 +110,13 @@ export const mutations: readonly VerdictMutation[] = [
     'const CALM_MS = 100_000',
   ),
   bug(
+    'a command excuses a fault that comes much later',
+    'the command acts minutes late',
+    'cli/results/timeline/windows.ts',
+    'const LATE_MS_MAX = 5 * 60_000',
+    'const LATE_MS_MAX = 50 * 60_000',
+  ),
+  bug(
     'a command also excuses what began before it',
     'execute: before the command',
     'cli/results/timeline/windows.ts',

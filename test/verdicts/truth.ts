@@ -32,6 +32,8 @@ const SLOW_ANSWER_MS = 5000
 const GAP_MS = { same: 1000, other: 3000 }
 /** A fault that shows this long before the command isn't its effect. */
 const EARLY_MS = 1500
+/** Nor is one that shows this long after the command has ended. */
+const TOO_LATE_MS = 300_000
 /** A consistency stage doesn't judge the contents of every read. */
 const WRONG_READS_MIN = 20
 
@@ -83,6 +85,7 @@ function ofFaults(history: History, run: Run, all: readonly Hit[]): Truth {
   const commandEndMs = (commandAtMs ?? 0) + run.commandMs
   const isOutside = (hit: Hit): boolean => {
     if (commandAtMs === null || hit.fromMs <= commandAtMs - EARLY_MS) return true
+    if (first.fromMs > commandEndMs + TOO_LATE_MS) return true
     const before = hits.filter(
       ({ fault, fromMs }) => fault !== hit.fault && fromMs >= commandAtMs && fromMs < hit.fromMs,
     )

@@ -92,6 +92,8 @@ export const outlineSchema = z.object({
   /** URIs of the storage under test. */
   targets: z.array(text).optional(),
   stages: z.array(stageOutlineSchema),
+  /** The plan has `verify: true`, so the run is doubtful unless it verifies a read. */
+  mustVerify: z.boolean().optional(),
   /** The logs of the peers show that `--kill` killed nobody. Only the command that started the peers knows that. */
   isKillMissed: z.boolean().optional(),
 })

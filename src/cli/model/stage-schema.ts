@@ -104,10 +104,18 @@ export const agentSchema = z.object({
     .optional()
     .describe('if it came back during the iteration: its last process began this long after `startedAt`'),
   processes: z
-    .array(z.object({ fromMs: number, untilMs: number, isFinal: z.boolean(), roundedShare: number.optional() }))
+    .array(
+      z.object({
+        fromMs: number,
+        untilMs: number,
+        isFinal: z.boolean(),
+        roundedShare: number.optional(),
+        mayHaveReadHoles: z.boolean().optional(),
+      }),
+    )
     .optional()
     .describe(
-      'if it was lost, stopped or restarted: the time of each process whose work this row contains, after `startedAt`. Without `isFinal`, that is its last [edition](policies.md#the-work-of-a-lost-process), whose percentiles may be too high by `roundedShare`',
+      'if it was lost, stopped or restarted: the time of each process whose work this row contains, after `startedAt`. Without `isFinal`, that is its last [edition](policies.md#the-work-of-a-lost-process), whose percentiles may be too high by `roundedShare`. With `mayHaveReadHoles`, it was lost before it could search its files for holes',
     ),
   exitCode: number.nullable().describe('of a custom command'),
   cpu: z

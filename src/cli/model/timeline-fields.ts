@@ -36,6 +36,8 @@ const windowSchema = z.object({
   fromMs: number,
   /** Null if it never closed. */
   untilMs: number.nullable(),
+  /** Only if a command acted late: from its end to its first disturbance. */
+  lateMs: number.optional(),
 })
 
 const unseenSchema = z.object({
@@ -60,7 +62,7 @@ export const timelineFields = {
     .array(windowSchema)
     .optional()
     .describe(
-      'for each command, and each agent that came back within `rejoin`: the [time that this fault excuses](pauses.md#the-rules), ms; `untilMs` is null if the storage never recovered',
+      'for each command, and each agent that came back within `rejoin`: the [time that this fault excuses](pauses.md#the-rules), ms; `untilMs` is null if the storage never recovered; `lateMs`: how long after its end a command acted',
     ),
   unseen: z
     .array(unseenSchema)

@@ -147,8 +147,14 @@ export function describedOutline(plan: Plan, agents: readonly { readonly name: s
     return own.length > 0 ? own : plan.placesFor(name).map(({ uri }) => uri)
   })
   // In the order of the schema, so that a rebuilt folder has the same bytes.
-  const { name, source } = plan.outline
-  return { name, ...(source !== undefined && { source }), targets: [...new Set(targets)], stages }
+  const { name, source, mustVerify } = plan.outline
+  return {
+    name,
+    ...(source !== undefined && { source }),
+    targets: [...new Set(targets)],
+    stages,
+    ...(mustVerify && { mustVerify }),
+  }
 }
 
 function describeIteration(stage: PlanStage, shares: Shares): Omit<StageDescription, 'run' | 'memoryBytes'> {

@@ -22,6 +22,7 @@ import { skipOf } from './stages/skip.ts'
 import type { AgentOverride, Plan } from './types.ts'
 import { noteUnused } from './unused.ts'
 import { noteUnusedThreads } from './unused-threads.ts'
+import { mustVerify, noteNothingToVerify } from './verifying.ts'
 import { mostAgents, wantedAgents } from './wanted.ts'
 
 /**
@@ -58,6 +59,8 @@ export function parsePlan(
   if (source.problems.length === 0) checkSkews(source, context, stages, schedule)
   source.finish()
   noteUnusedThreads(source, written, stages, schedule)
+  const verifies = mustVerify(context, stages, all)
+  if (verifies) noteNothingToVerify(source, context, stages, schedule)
   if (skipped.length > 0) setKey(source, 'skip', `[${skip.join(', ')}]`)
   if (cleanupRun !== null) setKey(source, 'cleanup_run', JSON.stringify(cleanupRun))
   const yaml = source.changed
@@ -67,7 +70,7 @@ export function parsePlan(
     yaml,
     hash: createHash('sha256').update(yaml).digest('hex'),
     stages: iterations,
-    outline: schedule.outline(written),
+    outline: { ...schedule.outline(written), ...(verifies && { mustVerify: true }) },
     targetsFor: (agentName) => {
       const { endpoints, target } = schedule.placeOf(agentName)
       return endpoints ?? (target === null ? [] : [target])

@@ -113,8 +113,8 @@ function incompleteLine(stage: StageSummary, began: number): Line {
     count === began ? plural(count, 'agent') : `${count} of ${plural(began, 'agent')}`
   const wereAway = stage.unseen !== undefined || stage.agents.some(({ lateByMs }) => lateByMs !== undefined)
   const how = wereAway ? 'for a part of the time' : 'stopped early'
-  const stopped =
-    counted.length === 0 ? `${of(partial.length)}, ${how}` : `${of(counted.length)}, ${partial.length} ${how}`
+  const which = counted.length === 0 ? how : `${partial.length} of them ${how}`
+  const stopped = `${of(counted.length + partial.length)}, ${which}`
   const parts = [
     `${sequence} ${name}`,
     outcome,

@@ -157,6 +157,12 @@ export const LOAD_CAUSES = {
     text: 'The load ended before "{name}" did, so nothing shows how the storage works after it',
     advice: 'Let the stage run longer',
   },
+  COMMAND_ACTED_LATE: {
+    shown: 'as_answer',
+    severity: 'note',
+    merge: 'never',
+    text: '"{name}" acted late: the first disturbance came {seconds} s after it had ended',
+  },
   RECOVERED: {
     shown: 'as_answer',
     severity: 'note',
@@ -183,6 +189,7 @@ export const LOAD_CAUSES = {
     result: 'unchecked',
     verdict: 'doubtful',
     text: 'Nothing was verified: the stage read no object whose contents Paceline knows',
+    advice: 'Read what the plan has written, or remove verify',
   },
   WRONG_DATA: {
     ...failure,

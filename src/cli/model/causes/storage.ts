@@ -133,6 +133,11 @@ export const STORAGE_CAUSES = {
     text: 'It is unknown whether the {op} operations reached the file server, because they were too few, or other operations sent the same requests',
     advice: 'Measure them in a longer stage of their own',
   },
+  HOLES_UNKNOWN: {
+    ...storage.unchecked,
+    direction: 'none',
+    text: 'It is unknown whether the server sent data or the zeros of holes, because the agent was lost before it had searched its files',
+  },
   TOO_FEW_READS: {
     ...storage.unchecked,
     direction: 'none',

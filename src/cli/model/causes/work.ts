@@ -31,15 +31,15 @@ export const WORK_CAUSES = {
     text: ({ count, killed, back, resumed = '', away = '' }: WorkValues) =>
       `The results have the work of ${plural(count, 'agent')}${killed && `, without ${killed}, which --kill ended`}${back && `, without ${back}, which came back within rejoin`}${resumed && `; that of ${resumed} only since the return`}${away && `; ${away} worked for a part of the time`}`,
   },
-  WORK_NOT_FINISHED: {
+  LOAD_MISSING: {
     ...complete.broken,
-    text: 'Every agent was lost before its end, and no new process could continue its work',
-    advice: 'Keep one agent running, or use a load with a duration',
-  },
-  STEP_WAS_LIGHTER: {
-    ...complete.broken,
-    text: 'The answer comes from a step that had less load than planned, because of the absence of {away}',
-    advice: 'Repeat that step',
+    direction: 'better',
+    when: 'Agents were away for so long that the storage had less load than planned',
+    text: ({ away, percent }: { away: string; percent?: number }) =>
+      percent === undefined
+        ? 'The end of the load is missing: every agent was lost before it, and no new process continued the work'
+        : `Without ${away}, the load was lighter than planned for ${percent} % of the time, so the storage may look better than it is`,
+    advice: 'Repeat it with all agents. To test restarts, use a load with a long duration',
   },
   PLAN_COMPLETED: { ...complete.held, text: 'The plan ran to its end, with results of {count:iteration}' },
   PLAN_NOT_COMPLETED: { ...complete.unchecked, explainedBy: ['plan_end'], text: 'The plan did not complete' },
@@ -85,11 +85,6 @@ export const WORK_CAUSES = {
   RELEASED_ALONE: { ...failure, text: 'Released without a quorum: only the work of this peer is included' },
   ABORTED: { ...afterEnd, text: 'aborted: {reason}' },
   AGENT_FAILED: { ...failure, text: '{agents} failed: {reason}' },
-  WORK_DROPPED: {
-    ...failure,
-    text: 'After the return of {agents}, nobody did the rest of that work, so the storage had less load than planned',
-    advice: 'Only a load with a duration goes on after a restart',
-  },
   AGENT_LOST: { ...absence, text: '{agents} {was} lost' },
   AGENT_LEFT: { ...absence, text: '{agents} left the run' },
   AGENT_UNREACHABLE: { ...absence, text: '{agents} {was} not reachable' },

@@ -1,6 +1,11 @@
-/** Compares the answer of a stage with what its plan expects. Each limit is a check. Pure. */
+/**
+ * Compares the answer of a stage with the limits of its `expect`. Each limit is a check, and the run is NOT MET unless all hold. Pure.
+ *
+ * 1. Find the points of the answer that the limit is about. Usually there is one.
+ * 2. Read the value of each (limit-evidence.ts), and look for a reason not to trust it (unseen-limits.ts).
+ * 3. Compare. With `p99_below: 10ms`, 12 ms break the limit. 8 ms hold it, or leave it unchecked if there is such a doubt.
+ */
 
-import { countsInTotals } from '../../../io/mod.ts'
 import {
   type Answer,
   type AnswerPoint,
@@ -9,8 +14,6 @@ import {
   type Doubt,
   describeLimit,
   describeReached,
-  isNarrow,
-  isReleased,
   type LimitValues,
   type MetricExpectation,
   metricOf,
@@ -20,32 +23,16 @@ import {
   stepValues,
   valuesOfLimit,
 } from '../../model/mod.ts'
-import { listed } from '../../shared/format.ts'
-import { unwatchedIn, withReplaced } from './format-5.ts'
-import { unreported } from './iteration.ts'
-import {
-  type Evidence,
-  hidesLatency,
-  narrowEvidence,
-  type Scaled,
-  scalingEvidence,
-  unlessRounded,
-} from './limit-evidence.ts'
-import { unseenDoubt, unseenGain } from './unseen-limits.ts'
+import { unwatchedIn } from './format-5.ts'
+import type { Evidence } from './iteration.ts'
+import { evidenceFor, type Measurements, type Scaled, scalingEvidence, whyNoValue } from './limit-evidence.ts'
+import { type MissingWork, unfinishedDoubt, unseenDoubt, unseenGain } from './unseen-limits.ts'
 
 /** A point that the answer is made from. */
-export interface Chosen extends Pick<AnswerPoint, 'part' | 'metrics' | 'steps' | 'isWhole'> {
-  /** The iterations that its metrics are made from. */
-  readonly results: readonly StageSummary[]
-  /** All iterations of its part and step that ran: also earlier rounds, and those that were cut short. */
-  readonly all: readonly StageSummary[]
-}
+export interface Chosen extends Measurements, Pick<AnswerPoint, 'part' | 'isWhole'> {}
 
-export interface Gaps {
-  /** Names of the iterations that the plan has, and the results don't. */
-  readonly lacking: readonly string[]
-  /** Agents whose work nobody expects in an iteration. */
-  excusedIn(result: StageSummary): readonly string[]
+/** What the chosen points don't say about their stage. */
+export interface Gaps extends MissingWork {
   /** No step of the curve was within its limit. */
   readonly isUnanswered?: boolean
   /** All steps with `agents` that the plan has. */
@@ -54,8 +41,9 @@ export interface Gaps {
 
 export interface Judged {
   readonly cause: Cause
-  /** The same as an entry of `expectations`, and the iteration that gets it. None if no iteration ran to its end. */
+  /** The same in words, for the released field `expectations`. */
   readonly entry: Answer['expectations'][number]
+  /** The iteration that gets that entry. None if no iteration ran to its end. */
   readonly into: StageSummary | undefined
 }
 
@@ -64,155 +52,156 @@ export function keyOf(expectation: MetricExpectation): string {
   return pathOfLimit(expectation).join('.')
 }
 
-/** Judges each part that has the operation or the metric. If no part has it, the limit is unchecked. */
+/** `chosen`: one point for each part of the stage, and for each turn. */
 export function judgeExpectations(
   expectations: readonly MetricExpectation[],
   chosen: readonly Chosen[],
   gaps: Gaps,
 ): Judged[] {
-  return expectations.flatMap((expectation) => {
-    if (expectation.metric === 'efficiency') {
-      const found = scalingEvidence(expectation, gaps.scaled ?? [])
-      const judged = judge(
-        expectation,
-        { ...found, doubt: gapIn(chosen, gaps) ?? found.doubt },
-        stepValues(found.steps),
-      )
-      return [{ ...judged, into: chosen.at(-1)?.results.at(-1) }]
-    }
-    const concerned = chosen.filter((point) => isConcerned(expectation, point))
-    // A part that didn't run to its end may be the one that has it.
-    const last = chosen.every(({ isWhole }) => isWhole) ? chosen.at(-1) : undefined
-    if (concerned.length === 0) {
-      const nothing: Doubt = gaps.isUnanswered ? { code: 'LIMIT_NO_STEP' } : nothingFor(expectation)
-      const [iteration] = gaps.lacking
-      const doubt: Doubt = iteration === undefined ? nothing : { code: 'LIMIT_NOT_RUN', values: { iteration } }
-      return [{ ...judge(expectation, { doubt }, {}), into: last?.results.at(-1) }]
-    }
-    return concerned.map((point) => {
-      const measured = isNarrow(expectation)
-        ? narrowEvidence(expectation, point)
-        : withReplaced(evidenceOf(expectation, point), expectation, point.results)
-      const found = unlessRounded(measured, expectation, point.results)
-      // Several parts may have the same metrics, so each result names its part.
-      const part = found.worstIn ?? (concerned.some((other) => other.part !== point.part) ? point.part : undefined)
-      const where = { ...stepValues(point.steps), part }
-      const gain = unseenGain(expectation, found.value, point.results)
-      const unseen = gain ?? unseenDoubt(expectation, point.all)
-      const doubt = unseen ?? found.doubt ?? gapIn(chosen, gaps) ?? unwatchedIn(expectation, point.all)
-      const judged = judge(expectation, { ...found, doubt, ...(gain && { isLowerBound: true }) }, where)
-      return { ...judged, into: point.isWhole ? point.results.at(-1) : undefined }
-    })
+  return expectations.flatMap((expectation) => judgeLimit(expectation, chosen, gaps))
+}
+
+/** For a step of a curve by itself. Iterations that never ran and agents that failed are doubts of its whole stage already. */
+export function judgeLimitAtStep(expectation: MetricExpectation, step: Chosen): Cause[] {
+  const gaps: Gaps = { lacking: [], excusedIn: ({ members }) => members }
+  return judgeLimit(expectation, [step], gaps).map(({ cause }) => cause)
+}
+
+function judgeLimit(expectation: MetricExpectation, chosen: readonly Chosen[], gaps: Gaps): Judged[] {
+  if (expectation.metric === 'efficiency') return [judgeScaling(expectation, chosen, gaps)]
+
+  const concerned = chosen.filter((point) => isAbout(expectation, point))
+  if (concerned.length === 0) return [judgeUnmeasured(expectation, chosen, gaps)]
+
+  // An audit that loses an agent says nothing about the pauses of its load. But a part that no agent finished may have had the metric.
+  const parts = new Set(concerned.map(({ part }) => part))
+  const needed = chosen.filter((point) => parts.has(point.part) || !wasFinishedByAny(point))
+  const unfinished = unfinishedDoubt(iterationsOf(needed), gaps)
+
+  return concerned.map((point) => {
+    const evidence = evidenceWithDoubts(expectation, point, unfinished)
+    // Several parts may have the same metrics, so each result names its part.
+    const part = evidence.worstIn ?? (parts.size > 1 ? point.part : undefined)
+
+    const judged = compare(expectation, evidence, { ...stepValues(point.steps), part })
+    return { ...judged, into: point.isWhole ? point.results.at(-1) : undefined }
   })
 }
 
-/** Formats 1 and 2 lack the percentiles that their runs judged, so their entries stand. */
-export function recordedCauses(expectations: readonly MetricExpectation[], results: readonly StageSummary[]): Cause[] {
-  const entries = results.flatMap((one) => one.expectations)
-  return entries.map(({ text, value, isMet }, at): Cause => {
-    const known = expectations.find((one) => describeLimit(valuesOfLimit(one)) === text) ?? expectations[at]
-    const name =
-      known === undefined ? `expectation_${at + 1}_${text.includes(' above ') ? 'above' : 'below'}` : keyOf(known)
-    return causeOf(isMet ? 'RECORDED_MET' : 'RECORDED_MISSED', { limit: text, value }, { check: name })
-  })
-}
+/** Whether a point has the limit's operation or metric. */
+function isAbout({ metric, op }: MetricExpectation, { metrics, all }: Chosen): boolean {
+  if (readingIn(metrics, metric, op) !== undefined) return true
 
-function isConcerned({ metric, op }: MetricExpectation, { metrics, all }: Chosen): boolean {
+  // If all its gets failed, a point has no latency of gets. It still has their `errors`.
   const { ofOp, atLeast } = metricOf(metric) ?? {}
-  // Every part with the operation has `errors`, also if none of them succeeded.
-  const signs = ofOp === undefined ? [metric] : [metric, 'errors']
-  return (
-    signs.some((sign) => readingIn(metrics, sign, op) !== undefined) || all.some((one) => atLeast?.(one, op) != null)
-  )
+  if (ofOp !== undefined && readingIn(metrics, 'errors', op) !== undefined) return true
+
+  // A pause that never ended has no value, but a lower bound.
+  return all.some((iteration) => atLeast?.(iteration, op) != null)
 }
 
-function nothingFor({ metric, op }: MetricExpectation): Doubt {
-  if (metricOf(metric)?.ofOp === undefined) return { code: 'LIMIT_NOT_MEASURED' }
-  return { code: 'LIMIT_NO_SUCCESS', values: { failedOp: op ?? 'operation' } }
+function wasFinishedByAny({ all }: Chosen): boolean {
+  return all.some(({ agents }) => agents.some(({ status, partial }) => status === 'ok' && !partial))
 }
 
-function evidenceOf(expectation: MetricExpectation, point: Chosen): Evidence {
-  const { metric, op, side } = expectation
-  const { atLeast, ofOp, better } = metricOf(metric) ?? {}
-  if (atLeast !== undefined) return faultsIn(expectation, point.all)
-  // Syncs aren't in the totals, because they would count each write twice. Their latencies and errors must meet the limit too.
-  const apart = op === null && ofOp !== undefined && better === 'lower' && side === 'below'
-  const others = point.metrics.flatMap((one) =>
-    apart && one.name === 'errors' && !countsInTotals(one.op ?? '') ? one.op : [],
-  )
-  const found = [op, ...others].map((own): Evidence => {
-    const reading = readingIn(point.metrics, metric, own)
-    const named = own === op || own === null ? {} : { op: own }
-    if (reading === undefined) return { doubt: nothingFor({ ...expectation, op: own }) }
-    const without = point.results.find(({ metrics }) => readingIn(metrics, metric, own) === undefined)
-    const { value, worstIn } = reading
-    const cut = point.results.find((one) => hidesLatency(one, metric, own))
-    if (cut !== undefined) {
-      return {
-        value,
-        worstIn,
-        ...named,
-        isLowerBound: true,
-        doubt: { code: 'LIMIT_TIMED_OUT', values: { iteration: cut.name } },
-      }
-    }
-    const doubt: Doubt | undefined = without && { code: 'LIMIT_NO_VALUE', values: { iteration: without.name } }
-    return { value, worstIn, ...named, doubt }
-  })
-  const [worst] = found.filter(({ value }) => value !== undefined).sort((a, b) => Number(b.value) - Number(a.value))
-  return { ...worst, doubt: found.find(({ doubt }) => doubt !== undefined)?.doubt }
+function iterationsOf(points: readonly Chosen[]): StageSummary[] {
+  return points.flatMap(({ all }) => all)
 }
 
-/** The worst of all iterations. One that doesn't know its value still gives a lower bound. */
-function faultsIn(expectation: MetricExpectation, all: readonly StageSummary[]): Evidence {
-  const { metric, op, side, limit } = expectation
-  const { atLeast, resolution = 0, unnoticed, ofStage, whyUnknown, leftOut } = metricOf(metric) ?? {}
-  const values = all.map((one) => atLeast?.(one, op) ?? 0)
-  const value = Math.max(...values)
-  const worstIn = values.some((one) => one < value) ? all[values.indexOf(value)]?.name : undefined
-  const open = all.find((one) => (ofStage?.(one, op) ?? null) === null)
-  if (open !== undefined) {
-    const { code, values }: Doubt = whyUnknown?.(open) ?? { code: 'LIMIT_STILL_OPEN' }
-    return { value, worstIn, isLowerBound: true, doubt: { code, values: { ...values, iteration: open.name } } }
-  }
-  if (op !== null && !all.some(({ ops }) => ops.some((one) => one.op === op)))
-    return { doubt: { code: 'LIMIT_NO_OPERATION' } }
-  const missed = Math.max(resolution, ...all.map((one) => unnoticed?.(one, op) ?? 0))
-  if (side === 'below' && value < limit && limit < missed) {
-    return { doubt: { code: 'LIMIT_TOO_FINE', values: { missed } } }
-  }
-  return { value, worstIn, leftOut: all.map((one) => leftOut?.(one)).find((text) => text !== undefined) }
+/** The value of a point, with the most specific reason to doubt it. */
+function evidenceWithDoubts(expectation: MetricExpectation, point: Chosen, unfinished: Doubt | undefined): Evidence {
+  const evidence = evidenceFor(expectation, point)
+
+  const gain = unseenGain(expectation, evidence.value, point.results)
+  if (gain !== undefined) return { ...evidence, isLowerBound: true, doubt: gain }
+
+  const doubt =
+    unseenDoubt(expectation, point.all) ?? evidence.doubt ?? unfinished ?? unwatchedIn(expectation, point.all)
+  return { ...evidence, doubt }
 }
 
-/** Work that is missing may have been the worst. */
-function gapIn(points: readonly Chosen[], { lacking, excusedIn }: Gaps): Doubt | undefined {
-  if (lacking[0] !== undefined) return { code: 'LIMIT_NOT_RUN', values: { iteration: lacking[0] } }
-  const all = points.flatMap((point) => point.all)
-  const stopped = all.find((one) => !isReleased(one) || one.outcome === 'failed')
-  if (stopped !== undefined) return { code: 'LIMIT_CUT_SHORT', values: { iteration: stopped.name } }
-  // `unseenDoubt` judges what nobody saw, for each limit.
-  const others = all.map((one) => (one.unseen === undefined ? one : { ...one, unseen: [] }))
-  const agents = [...new Set(others.flatMap((one) => unreported(one, excusedIn(one))))]
-  return agents.length === 0 ? undefined : { code: 'LIMIT_LACKS_AGENTS', values: { missing: listed(agents) } }
+/** Efficiency compares steps, so it is no value of one point. */
+function judgeScaling(expectation: MetricExpectation, chosen: readonly Chosen[], gaps: Gaps): Judged {
+  const evidence = scalingEvidence(expectation, gaps.scaled ?? [])
+  const doubt = unfinishedDoubt(iterationsOf(chosen), gaps) ?? evidence.doubt
+
+  const judged = compare(expectation, { ...evidence, doubt }, stepValues(evidence.steps))
+  return { ...judged, into: chosen.at(-1)?.results.at(-1) }
 }
 
-function judge(expectation: MetricExpectation, evidence: Evidence, where: Partial<LimitValues>): Omit<Judged, 'into'> {
-  const { metric, side, limit } = expectation
-  const { value, isLowerBound = false, op, worstAgent, doubt, leftOut } = evidence
-  // "Below 0" means none.
-  const isWithin = value !== undefined && (side === 'above' ? value > limit : value < limit || value === 0)
-  const isBroken = value !== undefined && !isWithin && !(isLowerBound && side === 'above')
+/** No point has what the limit is about, so it is unchecked. */
+function judgeUnmeasured(expectation: MetricExpectation, chosen: readonly Chosen[], gaps: Gaps): Judged {
+  const judged = compare(expectation, { doubt: whyUnmeasured(expectation, gaps) }, {})
+
+  // A part that didn't run to its end may be the one that has it.
+  const hasEnded = chosen.every(({ isWhole }) => isWhole)
+  return { ...judged, into: hasEnded ? chosen.at(-1)?.results.at(-1) : undefined }
+}
+
+function whyUnmeasured(expectation: MetricExpectation, { lacking, isUnanswered }: Gaps): Doubt {
+  const [iteration] = lacking
+  if (iteration !== undefined) return { code: 'LIMIT_NOT_RUN', values: { iteration } }
+  if (isUnanswered) return { code: 'LIMIT_NO_STEP' }
+  return whyNoValue(expectation)
+}
+
+interface LimitOutcome extends Pick<Doubt, 'values'> {
+  readonly code: Doubt['code'] | 'LIMIT_MET' | 'LIMIT_MISSED'
+}
+
+/** The one place that decides whether a limit is met. */
+function outcomeOf(expectation: MetricExpectation, { value, isLowerBound, doubt }: Evidence): LimitOutcome {
+  if (value === undefined) return doubt ?? whyNoValue(expectation)
+  if (isWithin(value, expectation)) return doubt ?? { code: 'LIMIT_MET' }
+
+  // "At least 200 ops/s" may still be above 250. But "at least 12 ms" is never below 10 ms.
+  if (isLowerBound && expectation.side === 'above') return doubt ?? whyNoValue(expectation)
+  return { code: 'LIMIT_MISSED' }
+}
+
+function isWithin(value: number, { side, limit }: MetricExpectation): boolean {
+  if (side === 'above') return value > limit
+
+  // `errors_below: 0%` means none.
+  return value < limit || value === 0
+}
+
+/** Makes the cause of the outcome. `where`: the step and the part that the value is from. */
+function compare(
+  expectation: MetricExpectation,
+  evidence: Evidence,
+  where: Partial<LimitValues>,
+): Omit<Judged, 'into'> {
+  const { metric, limit } = expectation
+  const { value, isLowerBound = false, op, worstAgent, leftOut } = evidence
+  const outcome = outcomeOf(expectation, evidence)
+  const isMet = outcome.code === 'LIMIT_MET'
+
+  // "At least 0" says nothing.
   const isKnown = value !== undefined && !(isLowerBound && value === 0)
-  const open = isBroken ? undefined : (doubt ?? (isWithin ? undefined : nothingFor(expectation)))
+  const reached = isLowerBound ? { atLeast: value } : { value }
   const values: LimitValues = {
     ...valuesOfLimit(expectation),
-    ...(isKnown && { [isLowerBound ? 'atLeast' : 'value']: value, worstOp: op, worstAgent, ...where }),
-    ...(isBroken || open ? open?.values : { leftOut }),
+    ...(isKnown && { ...reached, worstOp: op, worstAgent, ...where }),
+    ...(isMet ? { leftOut } : outcome.values),
   }
   const figures = { limit, unit: metricOf(metric)?.unit ?? 'count', ...(isKnown && { value, isLowerBound }) }
-  const code = open === undefined ? (isBroken ? 'LIMIT_MISSED' : 'LIMIT_MET') : open.code
+
   return {
-    cause: causeOf(code, values, { check: keyOf(expectation), ...figures }),
-    entry: { text: describeLimit(values), value: describeReached(values), isMet: code === 'LIMIT_MET' },
+    cause: causeOf(outcome.code, values, { check: keyOf(expectation), ...figures }),
+    entry: { text: describeLimit(values), value: describeReached(values), isMet },
   }
+}
+
+/** Formats 1 and 2 lack the percentiles that their runs judged, so their entries stand. An entry's text only finds the name of its check. */
+export function recordedCauses(expectations: readonly MetricExpectation[], results: readonly StageSummary[]): Cause[] {
+  const entries = results.flatMap((iteration) => iteration.expectations)
+
+  return entries.map(({ text, value, isMet }, at): Cause => {
+    const known = expectations.find((one) => describeLimit(valuesOfLimit(one)) === text) ?? expectations[at]
+    const side = text.includes(' above ') ? 'above' : 'below'
+    const check = known === undefined ? `expectation_${at + 1}_${side}` : keyOf(known)
+
+    return causeOf(isMet ? 'RECORDED_MET' : 'RECORDED_MISSED', { limit: text, value }, { check })
+  })
 }

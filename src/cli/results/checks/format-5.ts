@@ -3,7 +3,7 @@
 import { countsInTotals } from '../../../io/mod.ts'
 import { type Doubt, lacksBeginning, type MetricExpectation, metricOf, type StageSummary } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
-import type { Evidence } from './limit-evidence.ts'
+import type { Evidence } from './iteration.ts'
 
 /** The metrics that replaced processes have told, and what each millisecond of a hidden pause adds to them. */
 const PER_HIDDEN_MS: Readonly<Record<string, number>> = { pause: 0.001, max: 1000, errors: 0 }

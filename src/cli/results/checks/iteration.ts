@@ -1,6 +1,13 @@
 /** What a check is made from. */
 
-import { type Cause, type IterationOutline, lacksWork, type StageOutline, type StageSummary } from '../../model/mod.ts'
+import {
+  type Cause,
+  type Doubt,
+  type IterationOutline,
+  lacksWork,
+  type StageOutline,
+  type StageSummary,
+} from '../../model/mod.ts'
 import type { Losses } from '../timeline/excuses.ts'
 
 /** An iteration that ran. Checks only read the summary, so that old result folders get them too. */
@@ -27,4 +34,20 @@ export function unreported({ missing, partial, agents, unseen }: StageSummary, e
   const failed = agents.filter((one) => one.status === 'failed' && !one.partial).map(({ name }) => name)
   const lacking = unseen?.filter(lacksWork).map(({ agent }) => agent) ?? [...missing, ...partial]
   return [...new Set([...lacking, ...failed])].filter((name) => !excused.includes(name))
+}
+
+/** What was measured for one limit. */
+export interface Evidence {
+  readonly value?: number | undefined
+  readonly isLowerBound?: boolean
+  /** The operation that the value is of, if the limit doesn't name it. */
+  readonly op?: string | undefined
+  /** The agent that the value is of, if there are several. */
+  readonly worstAgent?: string | undefined
+  /** The run that the value is from, if it is the worst of several. */
+  readonly worstIn?: string | undefined
+  /** Why the value can't show that the limit is met. */
+  readonly doubt?: Doubt | undefined
+  /** What nobody has looked for. */
+  readonly leftOut?: string | undefined
 }

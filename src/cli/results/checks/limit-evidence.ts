@@ -1,4 +1,4 @@
-/** What was measured for a limit on one workload entry, on each agent, or on scaling. Pure. */
+/** Finds the value that a limit is compared with, and says if the measurement itself can't be trusted. Pure. */
 
 import { countsInTotals, timedIn } from '../../../io/mod.ts'
 import {
@@ -7,128 +7,182 @@ import {
   type Figures,
   type MetricExpectation,
   metricOf,
+  readingIn,
   type StageSummary,
 } from '../../model/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
+import { agentsOfStep } from '../figures/curves.ts'
+import { withReplaced } from './format-5.ts'
+import type { Evidence } from './iteration.ts'
 
-export interface Evidence {
-  readonly value?: number | undefined
-  readonly isLowerBound?: boolean
-  /** The operation that the value is of, if the limit doesn't name it. */
-  readonly op?: string
-  /** The agent that the value is of, if there are several. */
-  readonly worstAgent?: string | undefined
-  /** The run that the value is from, if it is the worst of several. */
-  readonly worstIn?: string | undefined
-  /** Why the value can't show that the limit is met. */
-  readonly doubt?: Doubt | undefined
-  /** What nobody has looked for. */
-  readonly leftOut?: string | undefined
-}
-
-/** Whether so many operations timed out that the latency only shows how long they were allowed to wait. */
-export function hidesLatency(
-  { ops, agents }: Pick<StageSummary, 'ops' | 'agents'>,
-  metric: string,
-  op: string | null,
-): boolean {
-  const own = ops.filter((one) => (op === null ? countsInTotals(one.op) : one.op === op))
-  let timedOut = sum(own, ({ unanswered = 0, errors }) => Math.min(unanswered, errors))
-  // In an edition, the operations in flight have no answer either.
-  if (agents.some(({ processes }) => processes?.some(({ isFinal }) => !isFinal)))
-    timedOut = Math.min(
-      timedOut,
-      sum(agents, (one) => one.timedOut ?? 0),
-    )
-  return timedOut > (metricOf(metric)?.tail ?? 1) * sum(own, timedIn)
-}
-
-/** A p99 of 10.2 ms that was rounded up by up to 3.2 % may be on either side of a limit of 10 ms. */
-export function unlessRounded(
-  found: Evidence,
-  { metric, limit }: MetricExpectation,
-  results: readonly StageSummary[],
-): Evidence {
-  const isPercentile = metricOf(metric)?.unit === 'us' && metric !== 'mean' && metric !== 'max'
-  const roundings = results.flatMap(({ causes }) => causes.filter(({ code }) => code === 'LATENCIES_ROUNDED'))
-  const editions = results.flatMap(({ agents }) => agents.flatMap(({ processes = [] }) => processes))
-  const percent = Math.max(
-    0,
-    ...roundings.map(({ values }) => Number(values.percent)),
-    ...editions.map(({ roundedShare = 0 }) => Math.ceil(1000 * roundedShare) / 10),
-  )
-  if (!isPercentile || percent === 0 || found.value === undefined) return found
-
-  const isOpen = found.value >= limit && found.value <= limit * (1 + percent / 100)
-  return isOpen ? { doubt: { code: 'LIMIT_ROUNDED', values: { percent } } } : found
-}
-
-/** The iterations that a step's figures are made from. */
-interface Step extends Pick<AnswerPoint, 'steps'> {
+/** What a stage has measured with one set of settings. */
+export interface Measurements extends Pick<AnswerPoint, 'metrics' | 'steps'> {
+  /** The iterations that its metrics are made from. */
   readonly results: readonly StageSummary[]
+  /** All iterations of its part and step that ran: also earlier rounds, and those that were cut short. */
+  readonly all: readonly StageSummary[]
 }
 
-/** The figures of an entry, or those of the worst agent. An agent without figures may have been the worst, even if its loss was planned. */
-export function narrowEvidence(expectation: MetricExpectation, { results, steps }: Step): Evidence {
-  const working = Number(steps.find(({ setting }) => setting === 'agents')?.value ?? Number.POSITIVE_INFINITY)
-  const agents = [...new Set(results.flatMap(({ members, absent }) => [...members, ...absent].slice(0, working)))]
-  const hasFigures = ({ counted, partial, agents: rows }: StageSummary, name: string): boolean =>
-    counted.includes(name) ||
-    (partial.includes(name) && rows.some((row) => row.name === name && row.processes !== undefined))
-  const lost = agents.filter((name) => results.some((one) => !hasFigures(one, name)))
-  const { entry } = expectation
-  const found =
-    entry === undefined
-      ? agents
-          .filter((name) => !lost.includes(name))
-          .map((name) => ({
-            ...ofRuns(expectation, name, results, (one) => one.agents),
-            worstAgent: agents.length > 1 ? name : undefined,
-          }))
-      : [ofRuns(expectation, entry, results, (one) => one.jobs)]
-  const lacks: Doubt | undefined =
-    lost.length === 0 ? undefined : { code: 'LIMIT_LACKS_AGENTS', values: { missing: listed(lost) } }
-  return { ...worstOf(expectation, found), doubt: lacks ?? found.find(({ doubt }) => doubt)?.doubt }
+export function evidenceFor(expectation: MetricExpectation, point: Measurements): Evidence {
+  return unlessRounded(measuredFor(expectation, point), expectation, point.results)
 }
 
-/** The median of the runs, unless the metric takes the worst. `name`: of an agent or an entry in `listIn`. */
+function measuredFor(expectation: MetricExpectation, point: Measurements): Evidence {
+  if (expectation.entry !== undefined) return ofEntry(expectation, expectation.entry, point)
+  if (expectation.isOfEachAgent) return ofWorstAgent(expectation, point)
+
+  const countsFaults = metricOf(expectation.metric)?.atLeast !== undefined
+  if (countsFaults) return ofFaults(expectation, point.all)
+
+  return withReplaced(ofTotals(expectation, point), expectation, point.results)
+}
+
+export function whyNoValue({ metric, op }: MetricExpectation): Doubt {
+  if (metricOf(metric)?.ofOp === undefined) return { code: 'LIMIT_NOT_MEASURED' }
+  return { code: 'LIMIT_NO_SUCCESS', values: { failedOp: op ?? 'operation' } }
+}
+
+/** A figure of all agents together, such as their p99. */
+function ofTotals(expectation: MetricExpectation, point: Measurements): Evidence {
+  const { metric, op, side } = expectation
+  const { ofOp, better } = metricOf(metric) ?? {}
+  const total = ofReading(expectation, point)
+
+  const limitsEveryOperation = op === null && ofOp !== undefined && better === 'lower' && side === 'below'
+  if (!limitsEveryOperation) return total
+
+  // Syncs aren't in the totals, because they would count each write twice. Their latencies and errors must meet the limit too.
+  const uncounted = point.metrics.flatMap(({ name, op }) =>
+    name === 'errors' && op !== null && !countsInTotals(op) ? op : [],
+  )
+  const others = uncounted.map((op) => ({ ...ofReading({ ...expectation, op }, point), op }))
+
+  return { ...worstOf(expectation, [...others, total]), doubt: firstDoubt([total, ...others]) }
+}
+
+function ofReading(expectation: MetricExpectation, { metrics, results }: Measurements): Evidence {
+  const { metric, op } = expectation
+  const reading = readingIn(metrics, metric, op)
+  if (reading === undefined) return { doubt: whyNoValue(expectation) }
+
+  const { value, worstIn } = reading
+  const timedOut = results.find((run) => timeoutsHideLatency(run, metric, op))
+  if (timedOut !== undefined) return asTimedOut({ value, worstIn }, timedOut.name)
+
+  // The run without a value may have been the worst.
+  const empty = results.find((run) => readingIn(run.metrics, metric, op) === undefined)
+  return { value, worstIn, doubt: empty && { code: 'LIMIT_NO_VALUE', values: { iteration: empty.name } } }
+}
+
+/** For pauses, lost objects and the like: the worst of all iterations. One that doesn't know its value still gives a lower bound. */
+function ofFaults({ metric, op, side, limit }: MetricExpectation, all: readonly StageSummary[]): Evidence {
+  const { atLeast, resolution = 0, unnoticed, ofStage, whyUnknown, leftOut } = metricOf(metric) ?? {}
+  const values = all.map((iteration) => atLeast?.(iteration, op) ?? 0)
+  const value = Math.max(...values)
+  const worstIn = values.some((other) => other < value) ? all[values.indexOf(value)]?.name : undefined
+
+  const open = all.find((iteration) => ofStage?.(iteration, op) == null)
+  if (open !== undefined) {
+    const why: Doubt = whyUnknown?.(open) ?? { code: 'LIMIT_STILL_OPEN' }
+    return { value, worstIn, isLowerBound: true, doubt: { ...why, values: { ...why.values, iteration: open.name } } }
+  }
+
+  // A stage without puts has no pause of puts, which proves nothing.
+  const hasOperation = op === null || all.some(({ ops }) => ops.some((figures) => figures.op === op))
+  if (!hasOperation) return { doubt: { code: 'LIMIT_NO_OPERATION' } }
+
+  // Pauses are noticed from 1 s on. So "no pause" doesn't show that there was none of 0.7 s, as `pause_below: 500ms` demands.
+  const missed = Math.max(resolution, ...all.map((iteration) => unnoticed?.(iteration, op) ?? 0))
+  if (side === 'below' && value < limit && limit < missed)
+    return { doubt: { code: 'LIMIT_TOO_FINE', values: { missed } } }
+
+  return { value, worstIn, leftOut: all.map((iteration) => leftOut?.(iteration)).find((what) => what !== undefined) }
+}
+
+/** An entry's figures are totals of all agents, so a loss means the same for them as for those of the stage. */
+function ofEntry(expectation: MetricExpectation, entry: string, { results, steps }: Measurements): Evidence {
+  const evidence = ofRuns(expectation, entry, results, 'jobs')
+
+  // Results up to format 5 don't list what nobody saw.
+  const lost = results
+    .filter(({ unseen }) => unseen === undefined)
+    .flatMap((run) => run.members.slice(0, agentsOfStep(steps)).filter((name) => !hasFigures(run, name)))
+
+  return { ...evidence, doubt: lacksAgents(lost) ?? evidence.doubt }
+}
+
+/** An agent without figures may have been the worst, even if its loss was planned. */
+function ofWorstAgent(expectation: MetricExpectation, { results, steps }: Measurements): Evidence {
+  const planned = results.flatMap(({ members, absent }) => [...members, ...absent].slice(0, agentsOfStep(steps)))
+  const agents = [...new Set(planned)]
+  const lost = agents.filter((name) => results.some((run) => !hasFigures(run, name)))
+
+  const ofAgents = agents
+    .filter((name) => !lost.includes(name))
+    .map((name) => ({
+      ...ofRuns(expectation, name, results, 'agents'),
+      worstAgent: agents.length > 1 ? name : undefined,
+    }))
+
+  return { ...worstOf(expectation, ofAgents), doubt: lacksAgents(lost) ?? firstDoubt(ofAgents) }
+}
+
+/** Whether the work of all processes of this agent is in the results. */
+function hasFigures({ counted, partial, agents }: StageSummary, name: string): boolean {
+  if (counted.includes(name)) return true
+  return partial.includes(name) && agents.some((row) => row.name === name && row.processes !== undefined)
+}
+
+/** Undefined if there are none. */
+export function lacksAgents(names: readonly string[]): Doubt | undefined {
+  if (names.length === 0) return undefined
+  return { code: 'LIMIT_LACKS_AGENTS', values: { missing: listed([...new Set(names)]) } }
+}
+
+/** For one agent or entry: the median of the runs, unless the metric takes the worst. `list`: the field that has its row. */
 function ofRuns(
   expectation: MetricExpectation,
   name: string,
   results: readonly StageSummary[],
-  listIn: (result: StageSummary) => readonly { readonly name: string; readonly ops: Figures[] }[],
+  list: 'agents' | 'jobs',
 ): Evidence {
   const { metric, op } = expectation
-  const runs = results.map((result) => {
-    const all = listIn(result).find((one) => one.name === name)?.ops ?? []
-    const ops = all.filter((one) => (op ?? one.op) === one.op && timedIn(one) + one.errors > 0)
-    const isCut = ops.some((one) => hidesLatency({ ...result, ops }, metric, one.op))
-    return { iteration: result.name, isCut, ...ofOperations(expectation, ops) }
+  const runs = results.map((run) => {
+    const all = run[list].find((row) => row.name === name)?.ops ?? []
+    const ops = all.filter((figures) => (op === null || figures.op === op) && timedIn(figures) + figures.errors > 0)
+    const hasTimedOut = ops.some((figures) => timeoutsHideLatency({ ...run, ops }, metric, figures.op))
+
+    return { iteration: run.name, hasTimedOut, ...ofOperations(expectation, ops) }
   })
+
   const values = runs.flatMap(({ value }) => value ?? [])
   const worst = worstOf(expectation, runs)
   const value = metricOf(metric)?.takesWorst || values.length === 0 ? worst?.value : medianOf(values)
-  const found = { value, ...(worst?.op && { op: worst.op }) }
-  const cut = runs.find(({ isCut }) => isCut)?.iteration
-  if (cut !== undefined)
-    return { ...found, isLowerBound: true, doubt: { code: 'LIMIT_TIMED_OUT', values: { iteration: cut } } }
-  const iteration = runs.find((one) => one.value === undefined)?.iteration
-  return iteration === undefined
-    ? found
-    : { ...found, doubt: { code: 'LIMIT_IDLE', values: { idle: name, iteration } } }
+  const evidence = { value, op: worst?.op }
+
+  const timedOut = runs.find(({ hasTimedOut }) => hasTimedOut)
+  if (timedOut !== undefined) return asTimedOut(evidence, timedOut.iteration)
+
+  const empty = runs.find((run) => run.value === undefined)
+  return { ...evidence, doubt: empty && { code: 'LIMIT_IDLE', values: { idle: name, iteration: empty.iteration } } }
 }
 
 /** Rates add up. Percentiles can't be joined from figures, so each operation must meet a limit on latency or errors. */
 function ofOperations(expectation: MetricExpectation, ops: readonly Figures[]): Evidence {
   const { ofOp, better } = metricOf(expectation.metric) ?? {}
-  const all = ops.map((one) => ({ value: ofOp?.(one) ?? undefined, op: one.op }))
+  const all = ops.map((figures) => ({ value: ofOp?.(figures) ?? undefined, op: figures.op }))
+
   if (better === 'higher') {
-    const rates = all.flatMap(({ value, op }) => (expectation.op !== null || countsInTotals(op) ? (value ?? []) : []))
+    const counted = all.filter(({ op }) => expectation.op !== null || countsInTotals(op))
+    const rates = counted.flatMap(({ value }) => value ?? [])
     return rates.length === 0 ? {} : { value: sum(rates) }
   }
-  const worst = all.some(({ value }) => value === undefined) ? undefined : worstOf(expectation, all)
-  return (ops.length > 1 ? worst : { value: worst?.value }) ?? {}
+
+  if (all.some(({ value }) => value === undefined)) return {}
+
+  const worst = worstOf(expectation, all)
+  return { value: worst?.value, op: ops.length > 1 ? worst?.op : undefined }
 }
 
 /** A step of `steps: { agents }`. It has no efficiency if it was left out, or lacks the work of an agent. */
@@ -141,16 +195,65 @@ export function scalingEvidence(
   expectation: MetricExpectation,
   scaled: readonly Scaled[],
 ): Evidence & Pick<Scaled, 'steps'> {
-  const agentsIn = ({ steps }: Scaled): number => Number(steps.find(({ setting }) => setting === 'agents')?.value)
+  const agentsIn = ({ steps }: Scaled): number => agentsOfStep(steps) ?? 0
   const fewest = Math.min(...scaled.map(agentsIn))
-  const larger = scaled.filter((one) => agentsIn(one) > fewest)
+  const larger = scaled.filter((step) => agentsIn(step) > fewest)
   const values = larger.map(({ steps, efficiency }) => ({ steps, value: efficiency && 100 * efficiency }))
+
   const open = scaled.findLast(({ efficiency }) => efficiency === undefined)
   const doubt: Doubt | undefined = open && { code: 'LIMIT_NO_SCALING', values: { agents: agentsIn(open) } }
+
   return { steps: [], ...worstOf(expectation, values), doubt }
 }
 
+/** If 2 % of the gets timed out after 5 s, their p99 is 5 s, whatever the storage would have needed. Their p90 is still true. */
+function timeoutsHideLatency(
+  { ops, agents }: Pick<StageSummary, 'ops' | 'agents'>,
+  metric: string,
+  op: string | null,
+): boolean {
+  const own = ops.filter((figures) => (op === null ? countsInTotals(figures.op) : figures.op === op))
+  const failedUnanswered = sum(own, ({ unanswered = 0, errors }) => Math.min(unanswered, errors))
+
+  // In an edition, the operations in flight have no answer either. So there, only the agents' own counts tell the timeouts.
+  const hasEdition = agents.some(({ processes }) => processes?.some(({ isFinal }) => !isFinal))
+  const reported = sum(agents, ({ timedOut = 0 }) => timedOut)
+  const timedOut = hasEdition ? Math.min(failedUnanswered, reported) : failedUnanswered
+
+  return timedOut > (metricOf(metric)?.tail ?? 1) * sum(own, timedIn)
+}
+
+function asTimedOut(evidence: Evidence, iteration: string): Evidence {
+  return { ...evidence, isLowerBound: true, doubt: { code: 'LIMIT_TIMED_OUT', values: { iteration } } }
+}
+
+/** Editions and very large reports have coarser histograms. A p99 of 10.2 ms that may be 3.2 % too high is on either side of 10 ms. */
+function unlessRounded(
+  evidence: Evidence,
+  { metric, limit }: MetricExpectation,
+  results: readonly StageSummary[],
+): Evidence {
+  const { value } = evidence
+  const isPercentile = metricOf(metric)?.unit === 'us' && metric !== 'mean' && metric !== 'max'
+  if (!isPercentile || value === undefined) return evidence
+
+  const ofReports = results
+    .flatMap(({ causes }) => causes.filter(({ code }) => code === 'LATENCIES_ROUNDED'))
+    .map(({ values }) => Number(values.percent))
+  const ofEditions = results
+    .flatMap(({ agents }) => agents.flatMap(({ processes = [] }) => processes))
+    .map(({ roundedShare = 0 }) => 100 * roundedShare)
+  const percent = Math.max(0, ...ofReports, ...ofEditions)
+
+  const isTooClose = percent > 0 && value >= limit && value <= limit * (1 + percent / 100)
+  return isTooClose ? { doubt: { code: 'LIMIT_ROUNDED', values: { percent: Math.ceil(10 * percent) / 10 } } } : evidence
+}
+
 function worstOf<T extends Pick<Evidence, 'value'>>({ side }: MetricExpectation, all: readonly T[]): T | undefined {
-  const known = all.filter(({ value }) => value !== undefined).sort((a, b) => Number(a.value) - Number(b.value))
-  return known.at(side === 'above' ? 0 : -1)
+  const rising = all.filter(({ value }) => value !== undefined).sort((a, b) => Number(a.value) - Number(b.value))
+  return side === 'above' ? rising.at(0) : rising.at(-1)
+}
+
+function firstDoubt(all: readonly Evidence[]): Doubt | undefined {
+  return all.find(({ doubt }) => doubt !== undefined)?.doubt
 }

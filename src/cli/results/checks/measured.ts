@@ -1,6 +1,6 @@
 /** Causes that only matter if an iteration is a measurement. Pure. */
 
-import { type Cause, causeOf, interruptionsOf, type StageSummary } from '../../model/mod.ts'
+import { type Cause, causeOf, interruptionsOf, type RunSummary, type StageSummary } from '../../model/mod.ts'
 import { fullLinksIn } from './hosts/full-links.ts'
 import { lateAgentsIn, slowAgentsIn } from './hosts/slow-agents.ts'
 import { endpointCauses } from './hosts/slow-endpoints.ts'
@@ -39,4 +39,21 @@ function verifiedIn({ verified, causes }: StageSummary): Cause[] {
       ? causeOf('NOTHING_VERIFIED', {})
       : causeOf('VERIFIED', { reads, mib: Number((bytes / 2 ** 20).toFixed(2)) }),
   ]
+}
+
+/** If a plan with `verify: true` has no stage that tried to verify: the iteration that says so. Early formats don't count verified reads. */
+export function lastLoadIfUnverified({
+  format,
+  status,
+  outline,
+  stages,
+}: Pick<RunSummary, 'format' | 'status' | 'outline' | 'stages'>): StageSummary | undefined {
+  if (outline.mustVerify !== true || format < 6 || status !== 'completed') return undefined
+  if (stages.some(({ verified }) => verified !== undefined)) return undefined
+
+  const loads = outline.stages.flatMap(({ metrics, iterations }) => (metrics.length > 0 ? iterations : []))
+  const sequences = new Set(loads.map(({ sequence }) => sequence))
+  const ran = stages.filter(({ skipped }) => skipped === '')
+
+  return ran.findLast(({ sequence }) => sequences.has(sequence)) ?? ran.at(-1)
 }

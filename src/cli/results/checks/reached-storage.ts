@@ -92,6 +92,9 @@ function ofReads(stage: StageSummary, agent: Agent, reach: Reach): Cause {
     const values = { percent: share === null || isDelivered ? undefined : percent, file: reach.hollowFile }
     return causeOf(isAsked ? 'HOLES_CACHED' : 'HOLES_READ', values)
   }
+  // Only a process that reaches the end of the stage searches its files.
+  const isUnsearched = agent.partial && agent.processes?.some(({ mayHaveReadHoles }) => mayHaveReadHoles)
+  if (isDelivered && isUnsearched && isOnFileServer(reach)) return causeOf('HOLES_UNKNOWN', {})
   if (isDelivered) return causeOf('READS_DELIVERED', { percent, bytes: bytesOf(stage, 'get') })
   const compressed = causes.find(({ code, agents }) => code === 'DIRECT_FROM_CACHE' && agents.includes(agent.name))
   if (compressed !== undefined) return causeOf('COMPRESSED_CACHED', { percent: Number(compressed.values.percent) })

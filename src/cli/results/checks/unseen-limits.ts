@@ -1,8 +1,9 @@
-/** What nobody saw leaves the limits unchecked that it could break, and no others. Pure. */
+/** Work that nobody saw leaves the limits unchecked that it could break, and no others. Pure. */
 
 import { timedIn } from '../../../io/mod.ts'
 import {
   type Doubt,
+  isReleased,
   lacksWork,
   type MetricExpectation,
   metricOf,
@@ -12,9 +13,13 @@ import {
 } from '../../model/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
+import { unreported } from './iteration.ts'
+import { lacksAgents } from './limit-evidence.ts'
 
 /** The metrics that come from the timeline, in seconds. */
 const OF_TIMELINE = ['pause', 'recovery']
+/** The times of commands and of disturbances may differ by this much. */
+const CLOCKS_APART_MS = 1000
 
 const CODES = {
   no_report: 'LIMIT_LACKS_AGENTS',
@@ -27,7 +32,27 @@ const CODES = {
   failing: 'LIMIT_LEFT_OPEN',
 } as const satisfies Record<Unseen['why'], Doubt['code']>
 
-/** Undefined if the limit can be judged. */
+export interface MissingWork {
+  /** Names of the iterations that the plan has, and the results don't. */
+  readonly lacking: readonly string[]
+  /** Agents whose work nobody expects in an iteration. */
+  excusedIn(result: StageSummary): readonly string[]
+}
+
+/** Work that was never done might have broken any limit. Undefined if all of it was done. */
+export function unfinishedDoubt(all: readonly StageSummary[], { lacking, excusedIn }: MissingWork): Doubt | undefined {
+  const [notRun] = lacking
+  if (notRun !== undefined) return { code: 'LIMIT_NOT_RUN', values: { iteration: notRun } }
+
+  const stopped = all.find((iteration) => !isReleased(iteration) || iteration.outcome === 'failed')
+  if (stopped !== undefined) return { code: 'LIMIT_CUT_SHORT', values: { iteration: stopped.name } }
+
+  // `unseenDoubt` judges lost processes, for each limit. That leaves agents that failed, and the losses of older formats.
+  const rest = all.map((iteration) => (iteration.unseen === undefined ? iteration : { ...iteration, unseen: [] }))
+  return lacksAgents(rest.flatMap((iteration) => unreported(iteration, excusedIn(iteration))))
+}
+
+/** For what lost processes took with them. Undefined if that couldn't have broken this limit. */
 export function unseenDoubt(expectation: MetricExpectation, all: readonly StageSummary[]): Doubt | undefined {
   return doubtAbout(all, (one, stage) => couldBreak(one, expectation, stage))
 }
@@ -39,15 +64,18 @@ export function unseenGain(
   all: readonly StageSummary[],
 ): Doubt | undefined {
   if (value === undefined || value > expectation.limit) return undefined
+
   const mayReach = all.filter((stage) => value >= expectation.limit * seenShare(stage))
   return doubtAbout(mayReach, (one, stage) => lacksWork(one) && onlyGains(one, expectation, stage))
 }
 
 /** The share of the members whose work is all known. If two of three reach 200 ops/s, a limit of 250 is open, and one of 1,000 is missed. */
 function seenShare({ members, unseen = [] }: StageSummary): number {
-  return 1 - new Set(unseen.filter(lacksWork).map(({ agent }) => agent)).size / members.length
+  const lacking = new Set(unseen.filter(lacksWork).map(({ agent }) => agent))
+  return 1 - lacking.size / members.length
 }
 
+/** The first case that matters, with all agents of its iteration that have the same one. */
 function doubtAbout(
   all: readonly StageSummary[],
   matters: (one: Unseen, stage: StageSummary) => boolean,
@@ -70,16 +98,25 @@ function couldBreak(unseen: Unseen, expectation: MetricExpectation, stage: Stage
   if (metricOf(metric)?.atLeast !== undefined && !OF_TIMELINE.includes(metric)) return false
 
   switch (unseen.why) {
+    // Operations are missing, and they may have been the slowest.
     case 'no_report':
     case 'worked_on':
     case 'gap':
       return !onlyGains(unseen, expectation, stage)
+
+    // A command has reported nothing at all.
     case 'figures':
       return true
+
+    // Its operations are known. Only the metrics that its kind of stage adds are missing.
     case 'findings':
       return metricOf(metric)?.ofOp === undefined && !OF_TIMELINE.includes(metric) && metric !== 'first_byte'
+
+    // Only the recovery is read from the chart.
     case 'samples':
       return metric === 'recovery'
+
+    // The process was lost in a disturbance.
     case 'waiting':
     case 'failing':
       return mayLastTooLong(unseen, expectation, stage)
@@ -94,28 +131,49 @@ function onlyGains({ agent }: Unseen, expectation: MetricExpectation, { excluded
   return isTotalRate && side === 'above' && (reason === 'dead' || reason === 'left')
 }
 
+/** Whether a wait or a time of failures would break the limit if it lasted as long as it can have. */
 function mayLastTooLong(unseen: Unseen, expectation: MetricExpectation, stage: StageSummary): boolean {
-  const { metric, op, side, limit, isOfEachAgent, entry } = expectation
+  const { metric, op, side, limit } = expectation
   const { fromMs, atMostMs = Number.POSITIVE_INFINITY } = unseen
-  if (side === 'above' || (op !== null && (unseen.op ?? op) !== op)) return false
+
+  const isOfOtherOperation = op !== null && unseen.op !== undefined && unseen.op !== op
+  if (side === 'above' || isOfOtherOperation) return false
+
   if (metric === 'pause') return atMostMs >= 1000 * limit
+
+  // After a command at second 10, a wait of up to 5 s from second 12 makes a recovery of up to 7 s.
   if (metric === 'recovery') {
-    // The times of commands and of disturbances may differ by a second.
-    const commands = stage.actions.map(({ atMs }) => atMs).filter((atMs) => atMs <= fromMs + 1000)
-    return fromMs + atMostMs - (commands.length === 0 ? fromMs : Math.max(...commands)) >= 1000 * limit
+    const earlier = stage.actions.map(({ atMs }) => atMs).filter((atMs) => atMs <= fromMs + CLOCKS_APART_MS)
+    const commandMs = earlier.length === 0 ? fromMs : Math.max(...earlier)
+    return fromMs + atMostMs - commandMs >= 1000 * limit
   }
 
-  const tail = metricOf(metric)?.tail
-  if (tail === undefined || unseen.why === 'failing' || 1000 * atMostMs < limit) return false
-  if (tail === 0) return true
+  return unseen.why === 'waiting' && mayBreakLatency(unseen.agent, 1000 * atMostMs, expectation, stage)
+}
 
-  // 8 open operations can move the p99 of 500 anywhere, but not that of 5,000.
-  const isMeant = (one: { readonly op: string }): boolean => (op ?? one.op) === one.op
-  const own = stage.agents.find(({ name }) => name === unseen.agent)
-  const whose = isOfEachAgent ? own : (stage.jobs.find(({ name }) => name === entry) ?? stage)
-  const ops = whose?.ops.filter(isMeant) ?? []
-  const open = sum(ops, ({ unanswered = 0 }) => unanswered) || (own?.lanes ?? 1)
+/** Whether the open operations of this agent would break a limit on latency if each had taken `longestUs`. */
+function mayBreakLatency(
+  agent: string,
+  longestUs: number,
+  expectation: MetricExpectation,
+  stage: StageSummary,
+): boolean {
+  const { metric, op, limit, isOfEachAgent, entry } = expectation
+  const tail = metricOf(metric)?.tail
+  if (tail === undefined || longestUs < limit) return false
+
+  const own = stage.agents.find(({ name }) => name === agent)
+  const subject = isOfEachAgent ? own : (stage.jobs.find(({ name }) => name === entry) ?? stage)
+  const ops = subject?.ops.filter((figures) => op === null || figures.op === op) ?? []
   const timed = sum(ops, timedIn)
-  if (metric !== 'mean') return open > tail * timed
-  return sum(ops, (one) => one.meanUs * timedIn(one)) + open * 1000 * atMostMs >= limit * timed
+  // If the report doesn't count them, each lane may have had one.
+  const open = sum(ops, ({ unanswered = 0 }) => unanswered) || Math.max(1, own?.lanes ?? 1)
+
+  if (metric === 'mean') {
+    const knownUs = sum(ops, (figures) => figures.meanUs * timedIn(figures))
+    return knownUs + open * longestUs >= limit * timed
+  }
+
+  // 8 open operations can move the p99 of 500 anywhere, but not that of 5,000. One is enough for `max`.
+  return open > tail * timed
 }

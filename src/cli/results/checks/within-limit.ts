@@ -1,4 +1,4 @@
-/** The check `within_limit`: a step of a load curve was within its limit. Its text is the answer of the stage. Pure. */
+/** The check `within_limit`: a step of a load curve was within the limit of `stop_when`. Its text is the answer of the stage. Pure. */
 
 import {
   type AnswerPoint,
@@ -10,43 +10,87 @@ import {
   stepValues,
 } from '../../model/mod.ts'
 
-/** One claim for each part. `metrics`: those of the stage, its headline first. `isCutShort`: some steps have no results. */
+/** A search narrows its answer to 5 %, and rounds its rates. */
+const NARROW = 1.06
+
+type CurveLimit = NonNullable<StageOutline['limit']>
+
+/** What is asked of one part of the stage. */
+interface Question extends CurveLimit {
+  /** The headline of the stage. */
+  readonly metric: string
+  /** Some steps have no results. */
+  readonly isCutShort: boolean
+  /** Its name, if the stage has several. */
+  readonly part?: string | undefined
+}
+
+/** One cause for each part. `metrics`: those of the stage, its headline first. */
 export function withinLimit(
-  { p99Us, isSearch }: NonNullable<StageOutline['limit']>,
+  limit: CurveLimit,
   points: readonly AnswerPoint[],
   metrics: readonly string[],
   isCutShort: boolean,
 ): Cause[] {
-  const limit = { limit: p99Us, unit: 'us' } as const
-  const parts = [...Map.groupBy(points, ({ part }) => part).values()]
-  return (parts.length === 0 ? [[]] : parts).map((part: readonly AnswerPoint[]): Cause => {
-    const of = { p99Us, part: parts.length > 1 ? part[0]?.part : undefined }
-    const chosen = part.find(({ isChosen, isWhole }) => isChosen && isWhole)
-    const outside = part.findLast((point) => point.outside !== undefined)
-    if (chosen === undefined) {
-      const code = outside === undefined || isCutShort ? 'NO_STEP_YET' : 'NO_STEP_WITHIN'
-      return causeOf(code, { ...of, ...stepValues(outside?.steps ?? []), ...outsideValues(outside?.outsideBy) }, limit)
-    }
-    const curve = part.filter(({ steps }) => steps[1]?.value === chosen.steps[1]?.value)
-    const isEnded = curve.some(({ ended }) => ended !== '')
-    const isBounded = curve.some((point) => point.outside !== undefined)
-    // Steps that never ran might have reached more.
-    const isOpen = isSearch ? !isBounded || (isCutShort && !isEnded) : !isBounded && !isEnded && curve.at(-1) === chosen
-    const value = readingIn(chosen.metrics, 'p99')?.value
-    const [metric = ''] = metrics
-    const best = { metric, [isOpen ? 'atLeast' : 'value']: readingIn(chosen.metrics, metric)?.value }
-    const values = { ...of, ...stepValues(chosen.steps), ...best, ...(isSearch && !isOpen && gapAbove(chosen, curve)) }
-    return causeOf('BEST_STEP', values, value === undefined ? limit : { ...limit, value })
+  const ofStage = { ...limit, metric: metrics[0] ?? '', isCutShort }
+  if (points.length === 0) return [noStepWithin([], ofStage)]
+
+  const parts = Map.groupBy(points, ({ part }) => part)
+  return [...parts].map(([name, steps]) => {
+    const question = { ...ofStage, part: parts.size > 1 ? name : undefined }
+    const best = steps.find(({ isChosen, isWhole }) => isChosen && isWhole)
+
+    return best === undefined ? noStepWithin(steps, question) : bestStep(best, steps, question)
   })
 }
 
-/** The search narrows its answer to 5 %, and rounds its rates. */
-const NARROW = 1.06
+function noStepWithin(points: readonly AnswerPoint[], { p99Us, part, isCutShort }: Question): Cause {
+  const last = points.findLast(isOutside)
+  const code = last === undefined || isCutShort ? 'NO_STEP_YET' : 'NO_STEP_WITHIN'
+  const values = { p99Us, part, ...stepValues(last?.steps ?? []), ...outsideValues(last?.outsideBy) }
 
-/** If a search has used up its steps, the true limit may be anywhere below the next rate that was outside. */
-function gapAbove(chosen: AnswerPoint, curve: readonly AnswerPoint[]): { nextRate?: number } {
+  return causeOf(code, values, { limit: p99Us, unit: 'us' })
+}
+
+function bestStep(best: AnswerPoint, points: readonly AnswerPoint[], question: Question): Cause {
+  const { p99Us, part, metric, isSearch } = question
+  // With two settings, each value of the second has its own curve.
+  const curve = points.filter(({ steps }) => steps[1]?.value === best.steps[1]?.value)
+
+  const value = readingIn(best.metrics, metric)?.value
+  const nextRate = isSearch ? distantRateAbove(best, curve) : undefined
+  const reached = mayReachMore(best, curve, question) ? { atLeast: value } : { value, nextRate }
+
+  const p99 = readingIn(best.metrics, 'p99')
+  const values = { p99Us, part, ...stepValues(best.steps), metric, ...reached }
+  return causeOf('BEST_STEP', values, { limit: p99Us, unit: 'us', ...(p99 && { value: p99.value }) })
+}
+
+/** Whether a step that never ran might have been better, so that the answer says "at least". */
+function mayReachMore(best: AnswerPoint, curve: readonly AnswerPoint[], { isSearch, isCutShort }: Question): boolean {
+  const hasCrossedLimit = curve.some(isOutside)
+  const wasEndedByRule = curve.some(({ ended }) => ended !== '')
+
+  // The search never found a rate that is too high.
+  if (isSearch && !hasCrossedLimit) return true
+
+  // The search was stopped while it narrowed its answer.
+  if (isSearch) return isCutShort && !wasEndedByRule
+
+  // The plan's list of steps ran out while they still got better.
+  return !hasCrossedLimit && !wasEndedByRule && curve.at(-1) === best
+}
+
+/** A search may use up its steps with 400 ops/s within the limit and 800 outside it. The true answer is then anywhere below 800. */
+function distantRateAbove(best: AnswerPoint, curve: readonly AnswerPoint[]): number | undefined {
   const rateOf = ({ steps }: AnswerPoint): number => Number.parseFloat(steps[0]?.value ?? '')
-  const above = curve.filter((one) => one.outside !== undefined && rateOf(one) > rateOf(chosen))
+  const above = curve.filter((point) => isOutside(point) && rateOf(point) > rateOf(best))
+  if (above.length === 0) return undefined
+
   const nextRate = Math.min(...above.map(rateOf))
-  return above.length > 0 && nextRate > rateOf(chosen) * NARROW ? { nextRate } : {}
+  return nextRate > rateOf(best) * NARROW ? nextRate : undefined
+}
+
+function isOutside({ outsideBy }: AnswerPoint): boolean {
+  return outsideBy !== undefined
 }

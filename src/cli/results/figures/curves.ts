@@ -39,19 +39,16 @@ export function chooseAmong(
   metrics: readonly string[],
   rules: CurveRules,
 ): readonly string[] {
-  const wanted =
-    points.some(({ steps }) => steps.some(isAboutBytes)) && metrics[0] === 'ops' ? ['throughput', ...metrics] : metrics
-  const headline = wanted.find((name) => points.some(({ metrics }) => readingIn(metrics, name) !== undefined))
-  for (const point of points) {
-    const runs = point.results.map((result) => runOf(result, point, rules))
-    const outside = rules.limit && point.isWhole ? outsideOf(runs, rules.limit.p99Us) : null
-    if (outside !== null) markOutside(point, outside)
-  }
-  const curves = Map.groupBy(points, ({ part, steps }) => JSON.stringify([part, steps.slice(1)]))
-  if (endsWithAnswer(rules)) for (const search of curves.values()) markRefuted(search)
-  // Every turn must meet the limits, so each has a point that answers for it.
-  const rivals = Map.groupBy(points, ({ part, steps }) => JSON.stringify([part, turnsIn(steps)]))
-  for (const own of rivals.values()) choose(own, headline ?? '', rules)
+  const comparesBytes = points.some(({ steps }) => steps.some(isAboutBytes))
+  const wanted = comparesBytes && metrics[0] === 'ops' ? ['throughput', ...metrics] : metrics
+  const headline = wanted.find((name) => points.some((point) => valueAt(point, name) !== undefined)) ?? ''
+
+  markStepsOutside(points, rules)
+
+  // Every part and every turn must meet the limits, so each has a point that answers for it.
+  const groups = Map.groupBy(points, ({ part, steps }) => JSON.stringify([part, turnsIn(steps)]))
+  for (const group of groups.values()) markAnswer(group, headline, rules)
+
   addScaling(points)
   return wanted
 }
@@ -64,6 +61,35 @@ function isAboutBytes({ setting, value }: Point['steps'][number]): boolean {
   return setting === 'size' || setting === 'block_size' || (setting === 'io_rate' && value.endsWith('B/s'))
 }
 
+/** With `steps: { agents }`, only this many members work, from the first on. Undefined if all do. */
+export function agentsOfStep(steps: AnswerPoint['steps']): number | undefined {
+  const step = steps.find(({ setting }) => setting === 'agents')
+  return step === undefined ? undefined : Number(step.value)
+}
+
+function valueAt({ metrics }: Point, metric: string): number | undefined {
+  return readingIn(metrics, metric)?.value
+}
+
+/** `{ concurrency: [1, 4, 16], block_size: [4KiB, 1MiB] }` makes two curves of three steps. */
+function curvesIn(points: readonly Point[]): Point[][] {
+  return [...Map.groupBy(points, ({ part, steps }) => JSON.stringify([part, steps.slice(1)])).values()]
+}
+
+/** Marks the steps that are outside the limit of `stop_when`. */
+function markStepsOutside(points: readonly Point[], rules: CurveRules): void {
+  if (rules.limit === undefined) return
+
+  for (const point of points.filter(({ isWhole }) => isWhole)) {
+    const runs = point.results.map((result) => stepRunOf(result, point, rules))
+    const outside = outsideOf(runs, rules.limit.p99Us)
+    if (outside !== null) markOutside(point, outside)
+  }
+
+  if (!endsWithAnswer(rules)) return
+  for (const search of curvesIn(points)) markRefuted(search)
+}
+
 function markOutside(point: Point, outside: Outside): void {
   point.outside = describeOutside(outsideValues(outside))
   point.outsideBy = outside
@@ -74,27 +100,30 @@ function endsWithAnswer({ limit, excusedIn }: CurveRules): boolean {
   return limit?.isSearch === true && excusedIn !== null
 }
 
+/** If 400 ops/s were within the limit, and later 380 weren't, the storage can't keep up 400. */
 function markRefuted(search: readonly Point[]): void {
   const steps = search.filter(({ role, isWhole }) => role === 'answer' && isWhole)
   const tried = steps.map((point) => {
     const { ioRate = 0, members = [], missing = [] } = point.results.at(-1) ?? {}
-    const isWithin = point.outside === undefined
-    const agents = workersIn(members, point).filter((name) => !(isWithin && missing.includes(name)))
-    return { point, isWithin, total: ioRate * agents.length }
+    const isWithin = point.outsideBy === undefined
+    const workers = members.slice(0, agentsOfStep(point.steps))
+    // A step within the limit only proves the rate of the agents that reported.
+    const counted = isWithin ? workers.filter((name) => !missing.includes(name)) : workers
+
+    return { point, isWithin, total: ioRate * counted.length }
   })
+
   for (const { point } of tried.filter(isRefuted)) markOutside(point, point.outsideBy ?? { why: 'refuted' })
 }
 
-/** With `steps: { agents }`, only the first members work. */
-function workersIn(members: readonly string[], { steps }: Point): string[] {
-  return members.slice(0, Number(steps.find(({ setting }) => setting === 'agents')?.value ?? members.length))
-}
+/** The same facts that the members had when they decided whether the curve goes on. */
+function stepRunOf(result: StageSummary, { steps }: Point, { excusedIn }: CurveRules): StepRun {
+  const excused = excusedIn === null ? result.members : excusedIn(result)
+  const expected = result.members.slice(0, agentsOfStep(steps)).filter((name) => !excused.includes(name))
 
-function runOf(result: StageSummary, point: Point, { excusedIn }: CurveRules): StepRun {
-  const expected = workersIn(result.members, point).filter((name) => excusedIn?.(result).includes(name) === false)
   return {
     workers: expected.map((name) => {
-      const { status, late, hungMs } = result.agents.find((one) => one.name === name) ?? {}
+      const { status, late, hungMs } = result.agents.find((row) => row.name === name) ?? {}
       return { name, isDone: result.counted.includes(name) && status === 'ok' && !late, hungMs }
     }),
     p99Us: readingIn(result.metrics, 'p99')?.value ?? null,
@@ -103,65 +132,90 @@ function runOf(result: StageSummary, point: Point, { excusedIn }: CurveRules): S
   }
 }
 
-/**
- * Marks the point that answers for the part. With a limit, that is the best step within it, and there may be none. Otherwise it is the
- * best knee of its curves, or without one the best step.
- */
-function choose(part: readonly Point[], headline: string, rules: CurveRules): void {
-  const { limit, latency } = rules
-  const wanted = part.filter(({ role }) => role === 'answer')
-  const whole = wanted.some(({ isWhole }) => isWhole) ? wanted.filter(({ isWhole }) => isWhole) : wanted
-  const usable = whole.filter(({ outside }) => outside === undefined)
-  const sign = metricOf(headline)?.better === 'lower' ? -1 : 1
-  const score = ({ metrics }: Point): number => sign * (readingIn(metrics, headline)?.value ?? -sign * Number.MAX_VALUE)
-  const bestOf = (points: readonly Point[]): Point[] => points.toSorted((a, b) => score(b) - score(a)).slice(0, 1)
-  const curves = Map.groupBy(usable, ({ steps }) => JSON.stringify(steps.slice(1)))
+/** Each curve has a candidate, and the best of them is the answer. There is none if all steps are outside the limit. */
+function markAnswer(points: readonly Point[], headline: string, rules: CurveRules): void {
+  const steps = points.filter(({ role }) => role === 'answer')
+  const whole = steps.filter(({ isWhole }) => isWhole)
+  // A step that was cut short only answers if there is nothing else.
+  const usable = (whole.length > 0 ? whole : steps).filter(({ outsideBy }) => outsideBy === undefined)
+
+  const candidates = curvesIn(usable).flatMap((curve) => candidateOf(curve, headline, rules) ?? [])
+  const answer = bestOf(candidates, headline)
+  if (answer !== undefined) answer.isChosen = true
+}
+
+/** It also marks the knee. */
+function candidateOf(curve: readonly Point[], headline: string, rules: CurveRules): Point | undefined {
+  if (endsWithAnswer(rules)) return curve.at(-1)
+
+  // The plan says which latency is acceptable, and all these steps have it.
+  if (rules.limit !== undefined) return bestOf(curve, headline)
+
   // A knee weighs rate against latency, which says nothing about other headlines.
-  const hasKnee = limit === undefined && (headline === 'ops' || headline === 'throughput')
-  const best = [...curves.values()].flatMap((curve) => {
-    if (endsWithAnswer(rules)) return curve.slice(-1)
-    const knee = hasKnee ? kneeOf(curve, headline, latency) : undefined
-    if (knee === undefined) return bestOf(curve)
-    knee.isKnee = true
-    return [knee]
-  })
-  for (const point of bestOf(best)) point.isChosen = true
+  const isRate = headline === 'ops' || headline === 'throughput'
+  const knee = isRate ? kneeOf(curve, headline, rules.latency) : undefined
+  if (knee === undefined) return bestOf(curve, headline)
+
+  knee.isKnee = true
+  return knee
+}
+
+/** The first point if none has the metric. */
+function bestOf(points: readonly Point[], metric: string): Point | undefined {
+  const values = points.flatMap((point) => valueAt(point, metric) ?? [])
+  const best = metricOf(metric)?.better === 'lower' ? Math.min(...values) : Math.max(...values)
+
+  return points.find((point) => valueAt(point, metric) === best) ?? points[0]
 }
 
 /**
- * The step that gets most of the highest rate with little of the highest latency: the largest difference between the two shares.
- * None if that is the last step, because a higher load might be better still.
+ * The step that gets most of the highest rate with little of the highest latency. Say that three steps reach 300, 900 and 1,000 ops/s
+ * with 1, 2 and 10 ms. The second has 90 % of the rate for 20 % of the latency, and no step has a larger difference.
  */
-function kneeOf(curve: readonly Point[], headline: string, latency: string): Point | undefined {
+function kneeOf(curve: readonly Point[], rateMetric: string, latencyMetric: string): Point | undefined {
   const measured = curve.flatMap((point) => {
-    const [rate, delay] = [headline, latency].map((name) => readingIn(point.metrics, name)?.value)
-    const { counted = [], partial = [] } = point.results.at(-1) ?? {}
+    const rate = valueAt(point, rateMetric)
+    const latency = valueAt(point, latencyMetric)
+    if (rate === undefined || latency === undefined) return []
+
     // A lost agent takes its load with it, so rates are those of one agent, unless their number is the setting.
+    const { counted = [], partial = [] } = point.results.at(-1) ?? {}
     const agents = point.steps[0]?.setting === 'agents' ? 1 : Math.max(1, counted.length + partial.length)
-    return rate === undefined || delay === undefined ? [] : [{ point, rate: rate / agents, delay }]
+    return [{ point, rate: rate / agents, latency }]
   })
-  const fastest = Math.max(...measured.map(({ rate }) => rate))
-  const slowest = Math.max(...measured.map(({ delay }) => delay))
-  const gains = measured.map(({ rate, delay }) => rate / fastest - delay / slowest)
-  const knee = gains.indexOf(Math.max(...gains))
-  return measured.length < KNEE_STEPS_MIN || knee === measured.length - 1 ? undefined : measured[knee]?.point
+  if (measured.length < KNEE_STEPS_MIN) return undefined
+
+  const highestRate = Math.max(...measured.map(({ rate }) => rate))
+  const highestLatency = Math.max(...measured.map(({ latency }) => latency))
+  const gains = measured.map(({ rate, latency }) => rate / highestRate - latency / highestLatency)
+  const knee = measured[gains.indexOf(Math.max(...gains))]
+
+  // The last step is no knee, because a higher load might be better still.
+  return knee === measured.at(-1) ? undefined : knee?.point
 }
 
-/** Compares each step with the one that has the fewest agents and otherwise the same settings. Steps that lack work are left out. */
+/**
+ * Compares each step with the one that has the fewest agents and otherwise the same settings. If 2 agents reach 200 ops/s and 8 reach
+ * 600, the speed-up is 3 and the efficiency 75 %.
+ */
 function addScaling(points: readonly Point[]): void {
   const measured = points.flatMap((point) => {
-    const agents = point.steps.find(({ setting }) => setting === 'agents')?.value
-    const rate = readingIn(point.metrics, 'ops')?.value
-    const lacksWork = point.results.some(({ missing, partial }) => missing.length + partial.length > 0)
-    const isComparable = agents !== undefined && point.role === 'answer' && point.isWhole && !lacksWork
-    return isComparable && rate ? [{ point, agents: Number(agents), rate }] : []
+    const agents = agentsOfStep(point.steps)
+    const rate = valueAt(point, 'ops') ?? 0
+    if (agents === undefined || rate === 0 || point.role !== 'answer') return []
+
+    const lacksWork =
+      !point.isWhole || point.results.some(({ missing, partial }) => missing.length + partial.length > 0)
+    return lacksWork ? [] : [{ point, agents, rate }]
   })
+
   const groups = Map.groupBy(measured, ({ point: { part, steps } }) =>
     JSON.stringify([part, steps.filter(({ setting }) => setting !== 'agents')]),
   )
   for (const group of groups.values()) {
     const [base] = group.toSorted((a, b) => a.agents - b.agents)
     if (base === undefined || group.every(({ agents }) => agents === base.agents)) continue
+
     for (const { point, agents, rate } of group) {
       const speedUp = rate / base.rate
       point.scaling = { speedUp, efficiency: (speedUp * base.agents) / agents }

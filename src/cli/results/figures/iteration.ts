@@ -184,6 +184,7 @@ function spansOf(agent: AgentStage): Pick<StageSummary['agents'][number], 'proce
       fromMs: Math.round(shift + fromMs),
       untilMs: Math.round(shift + untilMs),
       isFinal: soFar === undefined,
+      ...(soFar?.unknown.includes('holes') && { mayHaveReadHoles: true }),
       ...(soFar?.roundedShare !== undefined && { roundedShare: soFar.roundedShare }),
     }
   })

@@ -32,7 +32,7 @@ export function reportedCauses(stage: StageRecord, facts: Facts): Cause[] {
   if (count > 0) causes.push(causeOf('WARMUP_FAILED', { count }))
 
   const ofAgents = stage.agents.flatMap((one) => ofAgent(one, figured.includes(one)))
-  causes.push(...missingWork(stage, facts), ...droppedWork(stage, figured), ...joinedOver('agents', ofAgents))
+  causes.push(...missingWork(stage, facts), ...joinedOver('agents', ofAgents))
 
   for (const reason of stage.unreadable) causes.push(causeOf('REPORT_UNREADABLE', { reason }))
   if (decision?.kind === 'abort') causes.push(causeOf('ABORTED', { reason: decision.reason }))
@@ -46,26 +46,6 @@ export function reportedCauses(stage: StageRecord, facts: Facts): Cause[] {
   if (overlap?.code === 'STARTS_APART') causes.push(overlap)
 
   return causes
-}
-
-/** An edition is up to a second old, and a successor doesn't begin in the last seconds of a load, ms. */
-const IDLE_MS_MAX = 4000
-
-/** `rejoin` excuses an absence, but not a successor that only waits: a replay that lacks a third of its load may meet any limit. */
-function droppedWork({ decision, isBeforeEditions }: StageRecord, figured: readonly AgentStage[]): Cause[] {
-  if (decision?.kind !== 'release' || isBeforeEditions) return []
-
-  const endMs = Math.max(...figured.map(({ result }) => knownSpanOf(result).untilMs))
-  // If nobody has reached the end, the check `complete` says so.
-  const hasLoad = figured.some(({ partial, result }) => !partial && result.pauses !== undefined)
-  const lastLosses = new Map(decision.excluded.map((loss) => [loss.name, loss]))
-  const idle = [...lastLosses.values()].filter(({ name, lostAt, backAt }) => {
-    const own = figured.find(({ agent }) => agent === name)
-    if (!hasLoad || own?.partial === false || lostAt === undefined || backAt === undefined) return false
-    const workedMs = own === undefined ? 0 : knownSpanOf(own.result).untilMs
-    return endMs - workedMs - (backAt - lostAt) > IDLE_MS_MAX
-  })
-  return idle.map(({ name }) => causeOf('WORK_DROPPED', {}, { agents: [name] }))
 }
 
 const EXCLUSIONS = {

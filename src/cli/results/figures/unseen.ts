@@ -6,7 +6,7 @@ import { type AgentStage, figuredProcesses, type StageRecord } from '../reports/
 import { isWhole, knownSpanOf } from '../reports/processes.ts'
 
 /** A lost process may take this much of its work with it, ms. */
-const LOST_MS_MAX = 2000
+export const LOST_MS_MAX = 2000
 /** The time of a loss is that of a message at the leader, so it may be this much too late, ms. */
 const DELAY_MS = 1000
 
@@ -101,6 +101,7 @@ function afterLastReport(one: AgentStage, loss: Exclusion, lostMs: number | unde
 /** What an edition says that it lacks. */
 function lacksOf({ result }: AgentStage): Found[] {
   const fromMs = Math.round(knownSpanOf(result).fromMs)
+  // Holes break no limit. The check `reached_storage` asks about them.
   return (result.soFar?.unknown ?? []).flatMap((why) => (why === 'holes' ? [] : { why, fromMs }))
 }
 

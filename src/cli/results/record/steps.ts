@@ -12,7 +12,7 @@ import {
   type StageOutline,
   type StageSummary,
 } from '../../model/mod.ts'
-import { type Chosen, judgeExpectations } from '../checks/expectations.ts'
+import { type Chosen, judgeLimitAtStep } from '../checks/expectations.ts'
 
 /** A point of a stage's answer, with its iterations. */
 export type MeasuredPoint = AnswerPoint & Chosen
@@ -47,8 +47,5 @@ export function isAbout({ op }: MetricExpectation, { metrics, isWhole }: Measure
 }
 
 export function checkOfStep(stage: StageOutline, limit: MetricExpectation, step: MeasuredPoint): Check | undefined {
-  // Missing iterations and agents are doubts of the whole stage already.
-  const gaps = { lacking: [], excusedIn: ({ members }: StageSummary) => members }
-  const causes = judgeExpectations([limit], [step], gaps).map(({ cause }) => cause)
-  return checksFrom(stage.name, causes)[0]
+  return checksFrom(stage.name, judgeLimitAtStep(limit, step))[0]
 }

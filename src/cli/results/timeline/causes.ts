@@ -46,6 +46,10 @@ export function faultCauses(stage: StageSummary, outlasting: readonly string[]):
   if (!isReleased(stage) || actions.some(({ reason }) => reason !== '')) return []
 
   const causes: Cause[] = []
+  for (const { name, lateMs } of windows) {
+    if (lateMs !== undefined) causes.push(causeOf('COMMAND_ACTED_LATE', { name, seconds: tenths(lateMs) }))
+  }
+
   const outside = disturbances.find((one) => one.fault === undefined && !isSlowAnswer(one))
   if (outside !== undefined) causes.push(causeOf('OUTSIDE_FAULT', { from: tenths(outside.fromMs) }))
 

@@ -6,6 +6,8 @@ import { SLACK_MS } from './seen.ts'
 
 /** Operations succeed again if nothing goes wrong for this long, ms. */
 const CALM_MS = 1000
+/** `reboot` returns at once, and the server stops 20 s later. A disturbance that comes over five minutes later has another cause. */
+const LATE_MS_MAX = 5 * 60_000
 
 /** A command from its start to its end, or an agent from its loss to its return; ms after the start of the load. */
 export interface Fault extends Pick<FaultWindow, 'cause' | 'name' | 'fromMs'> {
@@ -28,15 +30,25 @@ export function windowsOf(
   const names = new Map<Disturbance, string>()
   // A wait counts from the start of its operation, which may have been under way when the fault came.
   const leadMs = ({ op }: Disturbance): number => (op === null ? SLACK_MS : Math.max(PAUSE_MS_MIN, 2 * usualMs(op)))
-  const windows = faults
-    .toSorted((a, b) => a.fromMs - b.fromMs)
-    .map(({ endMs, ...fault }): FaultWindow => {
-      const chain = chainOf(fault.fromMs, endMs, seen, fault.cause === 'command')
-      for (const one of chain)
-        if (one.fromMs >= fault.fromMs - leadMs(one) && !names.has(one)) names.set(one, fault.name)
-      const isOpen = endMs > loadEndMs || chain.some((one) => one.isOpen)
-      return { ...fault, untilMs: isOpen ? null : Math.max(endMs, ...chain.map(endOf)) }
-    })
+  const isPrompt = (one: Disturbance): boolean =>
+    faults.some(({ fromMs, endMs }) => one.fromMs >= fromMs - leadMs(one) && one.fromMs <= endMs + CALM_MS)
+
+  const windowOf = ({ endMs, ...fault }: Fault): FaultWindow => {
+    const later = seen.filter((one) => endOf(one) >= fault.fromMs - SLACK_MS)
+    const late = fault.cause === 'command' ? lateEffectOf(endMs, later) : undefined
+    const chain = chainFrom(late?.fromMs ?? endMs, later, seen)
+
+    for (const one of chain) {
+      if (one.fromMs >= fault.fromMs - leadMs(one) && !names.has(one)) names.set(one, fault.name)
+    }
+
+    const isOpen = endMs > loadEndMs || chain.some((one) => one.isOpen)
+    const window = { ...fault, untilMs: isOpen ? null : Math.max(endMs, ...chain.map(endOf)) }
+    // If it came right with a later fault, nothing says that this command has acted late.
+    return late === undefined || isPrompt(late) ? window : { ...window, lateMs: Math.round(late.fromMs - endMs) }
+  }
+
+  const windows = faults.toSorted((a, b) => a.fromMs - b.fromMs).map(windowOf)
   const disturbances = seen.map((one) => {
     const fault = names.get(one)
     return fault === undefined ? one : { ...one, fault }
@@ -44,11 +56,16 @@ export function windowsOf(
   return { windows, disturbances }
 }
 
-/** The disturbances of this time, and those that follow them without a calm time in between. `mayActLate`: or else the next one. */
-function chainOf(fromMs: number, endMs: number, seen: readonly Disturbance[], mayActLate: boolean): Disturbance[] {
-  const later = seen.filter((one) => endOf(one) >= fromMs - SLACK_MS)
-  const first = mayActLate ? later.find((one) => !isSlowAnswer(one)) : undefined
-  let untilMs = Math.max(endMs, first?.fromMs ?? 0)
+/** The first disturbance after a command, if nothing went wrong while it ran. `later`: those that weren't over when it began. */
+function lateEffectOf(endMs: number, later: readonly Disturbance[]): Disturbance | undefined {
+  const first = later.find((one) => !isSlowAnswer(one))
+  const isLate = first !== undefined && first.fromMs > endMs && first.fromMs <= endMs + LATE_MS_MAX
+  return isLate ? first : undefined
+}
+
+/** The disturbances that begin until `actsUntilMs`, and those that follow them without a calm time in between. */
+function chainFrom(actsUntilMs: number, later: readonly Disturbance[], seen: readonly Disturbance[]): Disturbance[] {
+  let untilMs = actsUntilMs
   return later.filter((one) => {
     const isLinked = one.fromMs <= untilMs + CALM_MS
     if (isLinked) untilMs = Math.max(untilMs, surelyUntil(one, seen))

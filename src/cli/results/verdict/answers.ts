@@ -1,3 +1,5 @@
+/** Makes the entry of a stage in `answers`: its figures with the headline first, and its sentence. It decides no check. Pure. */
+
 import {
   type Answer,
   type Cause,
@@ -12,7 +14,6 @@ import {
   type Verdict,
 } from '../../model/mod.ts'
 import type { Point } from '../figures/curves.ts'
-
 import { joinReadings } from '../figures/points.ts'
 
 /** The rules that differ between the formats of results. */
@@ -25,6 +26,7 @@ export interface AnswerRules {
 
 interface Concluded {
   readonly points: readonly Point[]
+  /** The metrics by which its kind is judged. */
   readonly wanted: readonly string[]
   /** The iterations that ran. */
   readonly results: readonly StageSummary[]
@@ -34,45 +36,64 @@ interface Concluded {
 }
 
 /** None if nothing was measured and nothing is expected. */
-export function answerOf(
-  stage: StageOutline,
-  { points, wanted, results: ran, limited, verdict }: Concluded,
-  rules: AnswerRules,
-): Answer[] {
-  const chosen = worstOfTurns(
-    points.filter(({ isChosen }) => isChosen),
-    rules,
-  )
-  const expectations = ran.flatMap((one) => one.expectations)
-  const readings = chosen.flatMap(({ metrics }) => metrics)
+export function answerOf(stage: StageOutline, concluded: Concluded, rules: AnswerRules): Answer[] {
+  const { points, results, verdict } = concluded
+  const expectations = results.flatMap((iteration) => iteration.expectations)
   if (points.every(({ metrics }) => metrics.length === 0) && expectations.length === 0) return []
 
-  const names = new Set(points.flatMap(({ metrics }) => metrics.map(({ name }) => name)))
-  const special = [...names].filter((name) => metricOf(name)?.ofOp === undefined && !metricOf(name)?.isSecondary)
-  const main = [...new Set([...wanted.filter((name) => names.has(name)), ...special])]
+  const chosen = points.filter(({ isChosen }) => isChosen)
+  const parts = worstOfTurns(chosen, rules)
+  const main = mainMetricsOf(concluded)
+  const headline = rules.hasHeadlines ? headlineOfStage(stage, parts, main) : undefined
 
-  // The first expectation, or the kind's own metric, may be about a later part.
-  const heads = (rules.hasHeadlines ? chosen : []).flatMap((point) => headlineOf(point, main, stage.expect) ?? [])
-  const asked = [firstExpected(stage.expect)?.metric, ...main.slice(0, 1).filter((name) => special.includes(name))]
-  const [headline] = [...asked.flatMap((metric) => heads.filter(({ name }) => name === metric)), ...heads]
-  const rank = (one: Reading): number => {
-    if (one === headline) return -1
-    return main.includes(one.name) ? main.indexOf(one.name) : main.length
+  const rank = (reading: Reading): number => {
+    if (reading === headline) return -1
+    return main.includes(reading.name) ? main.indexOf(reading.name) : main.length
   }
 
   const answer: Answer = {
     name: stage.name,
     type: stage.type,
-    sequences: ran.map(({ sequence }) => sequence),
+    sequences: results.map(({ sequence }) => sequence),
     verdict,
-    metrics: readings.toSorted((a, b) => rank(a) - rank(b)),
-    text:
-      FINDINGS.map((kind) => kind.answer?.(ran) ?? '').join('') || limited.map((one) => describeCause(one)).join('. '),
+    metrics: parts.flatMap(({ metrics }) => metrics).sort((a, b) => rank(a) - rank(b)),
+    text: answerInWords(concluded),
     main,
     expectations,
-    points: points.map(({ role: _, results: __, all: ___, ...point }) => point),
+    points: points.map(({ role: _role, results: _results, all: _all, ...stored }) => stored),
   }
   return [answer]
+}
+
+/** Those of its kind that it has measured, and then the special ones that it has. */
+function mainMetricsOf({ points, wanted }: Concluded): string[] {
+  const measured = points.flatMap(({ metrics }) => metrics.map(({ name }) => name))
+  return [...new Set([...wanted.filter((name) => measured.includes(name)), ...measured.filter(isSpecial)])]
+}
+
+/** Only some stages have such a metric, so it is worth showing: the number of lost objects, for example. */
+function isSpecial(name: string): boolean {
+  const { ofOp, isSecondary } = metricOf(name) ?? {}
+  return ofOp === undefined && !isSecondary
+}
+
+/** Each part has a headline. The first limit, or the kind's own metric, may be about a later part: `lost` comes from the audit. */
+function headlineOfStage(
+  { expect }: StageOutline,
+  parts: readonly Point[],
+  main: readonly string[],
+): Reading | undefined {
+  const ofParts = parts.flatMap((point) => headlineOf(point, main, expect) ?? [])
+  const expected = ofParts.find(({ name }) => name === firstExpected(expect)?.metric)
+  const ofKind = ofParts.find(({ name }) => name === main[0] && isSpecial(name))
+
+  return expected ?? ofKind ?? ofParts[0]
+}
+
+/** "8 promises: 8 held", or the best step within the limit of a curve. Empty if the figures say all. */
+function answerInWords({ results, limited }: Concluded): string {
+  const ofKind = FINDINGS.map((kind) => kind.answer?.(results) ?? '').join('')
+  return ofKind || limited.map((cause) => describeCause(cause)).join('. ')
 }
 
 /** One point for each part. Only a part with turns has several chosen points. */

@@ -19,7 +19,7 @@ import { completeRun } from '../checks/complete.ts'
 import { type Gaps, judgeExpectations, keyOf, recordedCauses } from '../checks/expectations.ts'
 import type { Checked } from '../checks/iteration.ts'
 import type { Scaled } from '../checks/limit-evidence.ts'
-import { measuredCauses, slowIn } from '../checks/measured.ts'
+import { lastLoadIfUnverified, measuredCauses, slowIn } from '../checks/measured.ts'
 import { checksOfStage, concernsAnswer } from '../checks/stage-checks.ts'
 import { withinLimit } from '../checks/within-limit.ts'
 import { bottlenecksOf } from '../diagnosis/judge.ts'
@@ -59,6 +59,9 @@ export function conclude(run: Omit<RunSummary, keyof Conclusions | 'verdict'>): 
     targets: run.outline.targets ?? [],
     away: run.away ?? [],
   }
+
+  const unverified = lastLoadIfUnverified({ ...run, stages })
+  if (unverified !== undefined) addCauses(unverified, [causeOf('NOTHING_VERIFIED', {})])
 
   const outlined = new Set(run.outline.stages.flatMap((one) => one.iterations.map(({ sequence }) => sequence)))
   const planned = [...run.outline.stages, ...stages.filter(({ sequence }) => !outlined.has(sequence)).map(outlineOf)]

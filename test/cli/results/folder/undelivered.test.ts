@@ -98,7 +98,7 @@ describe('a stage that was aborted', () => {
     const { perf } = await readResults(results.dir)
     expect(new Set(perf.map(({ agent }) => agent))).toEqual(new Set(['alpha', 'beta', 'gamma']))
     expect(renderTable(await readSummary(results.dir))).toContain(
-      '1 read | aborted | 1 of 3 agents, 2 stopped early | 4.00 s',
+      '1 read | aborted | 3 agents, 2 of them stopped early | 4.00 s',
     )
   })
 

@@ -8,7 +8,7 @@ import { sum } from '../../../../src/cli/shared/numbers.ts'
 import type { Pause, StageResult } from '../../../../src/io/mod.ts'
 import { emptyReading, intervalOf } from '../../../../src/io/shared/results/measuring.ts'
 import { madeUpRun, STARTED_AT, type StageSketch, statsOf, type Work } from '../../samples.ts'
-import { MS, planOf } from '../runs.ts'
+import { MS, planOf, summaryOf } from '../runs.ts'
 
 const LIMITS =
   'p99_below: 400ms, max_below: 5s, pause_below: 5s, errors_below: 1%, ops_above: 15, each_agent: { ops_above: 9 }'
@@ -64,6 +64,97 @@ const pause = (from: number, until: number): Pause => ({ op: 'get', fromMs: 1000
 const inPause = worked(0, 20, { pauses: [{ ...pause(18, 20), isOpen: true }] })
 const ALL_BUT_RATE = 'each_agent.ops? errors? max? p99? pause?'
 
+describe('the load that an absent agent leaves out', () => {
+  const P99 = 'expect: { p99_below: 1s }'
+
+  /** Agent a is away between these seconds. At second 0, it has no edition yet. */
+  function awayRun(from: number, until: number, stage: string, agents = 3): RunSummary {
+    const others = Array.from({ length: agents - 1 }, (_, at) => `b${at}`)
+    const last: Partial<StageSketch> = {
+      leader: 'b0',
+      lost: from === 0 ? [] : [['a', worked(0, from)]],
+      works: {
+        ...Object.fromEntries(others.map((name) => [name, worked(0, 100)])),
+        ...(until < 100 && { a: worked(until, 100) }),
+      },
+      excluded: [{ ...restart('a', from), backAt: STARTED_AT + 1000 * until, dueAt: STARTED_AT + 600_000 }],
+      returned: ['a'],
+    }
+    return summaryOf(planOf(stage), [worked(0, 100)], { agents: ['a', ...others], last })
+  }
+
+  it.each([
+    [20, 72, P99, 'passed'],
+    [20, 73, P99, 'doubtful'],
+    [0, 80, P99, 'doubtful'],
+    [20, 90, 'expect: { each_agent: { ops_above: 5 } }', 'doubtful'],
+    [20, 90, 'expect: { pause_below: 5s, errors_below: 1%, ops_above: 5 }', 'passed'],
+    [0, 100, 'steps: { io_rate: [10] }', 'doubtful'],
+  ])('from second %i to %i with "%s" is %s', (from, until, keys, verdict) => {
+    const run = awayRun(from, until, `type: execute, duration: 100s, ${keys}`)
+    expect([run.verdict, run.checks[0]?.causes[0]?.code]).toEqual([
+      verdict,
+      verdict === 'passed' ? 'PLAN_COMPLETED' : 'LOAD_MISSING',
+    ])
+  })
+
+  it('is never made up for in a replay', () => {
+    const { verdict, checks } = awayRun(80, 100, 'type: replay, log: /log')
+    expect([verdict, checks[0]?.text]).toEqual(['doubtful', expect.stringContaining('for 18 % of the time')])
+  })
+
+  it.each([
+    [10, 'doubtful'],
+    [11, 'passed'],
+  ])('among %i agents is %s', (agents, verdict) => {
+    expect(awayRun(20, 90, `type: execute, duration: 100s, ${P99}`, agents).verdict).toBe(verdict)
+  })
+})
+
+describe('a loss only touches the limits that are about its work', () => {
+  const dead = [{ name: 'a', reason: 'dead' }] as const
+
+  function runOf(yaml: string, ...sketches: readonly Partial<StageSketch>[]): RunSummary {
+    const stages = sketches.map((sketch, at) => ({ name: `x${at}`, leader: 'c', term: 1, works: {}, ...sketch }))
+    const { start, decisions } = madeUpRun({ agents: ['a', 'b', 'c'], yaml, stages })
+    const results = new ResultsSoFar('made-up', start)
+    for (const decision of decisions) results.add(decision, false, 0)
+    return results.summary(END)
+  }
+
+  it('in the first of two runs, it leaves that of an entry like that of the total', () => {
+    const work = worked(0, 100, { stats: [{ ...statsOf('get', [MS]), job: 'log', seconds: 100 }] })
+    const limits = 'p99_below: 1s, entries: { log: { p99_below: 1s } }, each_agent: { p99_below: 1s }'
+    const yaml = planOf(`type: execute, repeat: 2, workload: [{ name: log, op: get, path: x }], expect: { ${limits} }`)
+    const works = { b: work, c: work }
+
+    expect(unmet(runOf(yaml, { works, lost: [['a', work]], excluded: dead }, { works }))).toBe('each_agent.p99?')
+  })
+
+  it('in an audit, it leaves those of the load alone', () => {
+    const yaml = 'target: /x\nstages: [{ type: integrity, duration: 100s, expect: { pause_below: 5s, lost_below: 1 } }]'
+    const load = { works: { a: worked(0, 100), b: worked(0, 100), c: worked(0, 100) } }
+    const failed: Work = { seconds: 1, result: { status: 'failed', code: 'TIMED_OUT', reason: 'no answer' } }
+
+    expect(unmet(runOf(yaml, load, { works: { b: failed, c: { seconds: 1 } }, excluded: dead }))).toBe('lost?')
+  })
+
+  it('it leaves open whether an NFS server sent holes', () => {
+    const clean = { inMemory: null, missingMount: null, hollowFile: null }
+    const work = worked(0, 100, {
+      reach: { on: 'files', reads: 'direct', syncs: 'none', fileSystems: ['nfs4'], ...clean },
+      traffic: { devices: [{ id: 'server', read: 1e12, written: 0 }], ownRead: null },
+    })
+    const { checks } = runOf(planOf('type: execute'), {
+      works: { b: work, c: work },
+      lost: [['a', { ...work, soFar: { unknown: ['holes'] } }]],
+      excluded: dead,
+    })
+
+    expect(checks.find(({ name }) => name === 'reached_storage')?.causes).toMatchObject([{ code: 'HOLES_UNKNOWN' }])
+  })
+})
+
 describe('a rolling restart', () => {
   const rolling = ({ a = worked(0, 20), b = worked(0, 40), next = worked(30, 100) } = {}): Partial<StageSketch> => ({
     lost: Object.entries({ a, b, c: worked(0, 60) }),
@@ -96,7 +187,7 @@ describe('a rolling restart', () => {
   it("doesn't pass if no process has reached the end", () => {
     const { verdict, checks } = resultsOf({ ...rolling(), works: {} }, 'expect: { p99_below: 1s }').summary(END)
     expect(verdict).toBe('doubtful')
-    expect(checks.find(({ name }) => name === 'complete')?.causes).toMatchObject([{ code: 'WORK_NOT_FINISHED' }])
+    expect(checks.find(({ name }) => name === 'complete')?.causes).toMatchObject([{ code: 'LOAD_MISSING' }])
   })
 
   it.each([
@@ -114,7 +205,7 @@ describe('a rolling restart', () => {
 
   it('makes a curve doubtful if it hits the step of the answer', () => {
     const { checks } = resultsOf(rolling(), 'steps: { io_rate: [10] }').summary(END)
-    expect(checks.find(({ name }) => name === 'complete')?.causes).toMatchObject([{ code: 'STEP_WAS_LIGHTER' }])
+    expect(checks.find(({ name }) => name === 'complete')?.causes).toMatchObject([{ code: 'LOAD_MISSING' }])
   })
 
   it('leaves the warm-up out of that time', () => {

@@ -12,16 +12,16 @@ const actions = [{ name: 'x', atMs: 0, ms: 1, exitCode: 0, reason: '' }]
 it.each<[string, NonNullable<StageResult['partialOutages']>[number], string, string]>([
   ['expect: { pause_below: 4s }', OUTAGE, 'not_met', 'OUTAGE'],
   ['expect: { pause_below: 30s }', OUTAGE, 'doubtful', 'OUTAGE'],
-  [`${DURING}, expect: { pause_below: 30s }`, OUTAGE, 'passed', 'OUTAGE'],
-  [`${DURING}, expect: { pause_below: 30s }`, { ...OUTAGE, isOpen: true }, 'not_met', 'OUTAGE'],
+  [`${DURING}, expect: { pause_below: 30s }`, OUTAGE, 'passed', 'OUTAGE COMMAND_ACTED_LATE'],
+  [`${DURING}, expect: { pause_below: 30s }`, { ...OUTAGE, isOpen: true }, 'not_met', 'OUTAGE COMMAND_ACTED_LATE'],
   ['name: hung', { ...OUTAGE, hasHung: true }, 'doubtful', 'OUTAGE'],
   ['name: slow', { ...OUTAGE, ms: 2500, hasHung: true }, 'passed', 'SLOW_ANSWER'],
   ['expect: { pause_below: 2s }', { ...OUTAGE, ms: 2500, hasHung: true }, 'not_met', 'SLOW_ANSWER'],
-])('with %s, %j is %s', (keys, outage, verdict, code) => {
+])('with %s, %j is %s', (keys, outage, verdict, codes) => {
   const work = gets(10, 1, { pauses: [], partialOutages: [outage], actions: keys.includes('during') ? actions : [] })
   const summary = summaryOf(planOf(`type: execute, ${keys}`), [work])
   const [stage] = summary.stages
-  expect([summary.verdict, stage?.diagnostics.map((one) => one.code)]).toEqual([verdict, [code]])
+  expect([summary.verdict, stage?.diagnostics.map((one) => one.code)]).toEqual([verdict, codes.split(' ')])
   expect(stage).toMatchObject({ longestPauseMs: 0, longestOutageMs: outage.ms })
 })
 

@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest'
 import type { RunSummary } from '../../../../src/cli/model/mod.ts'
+import { renderTable } from '../../../../src/cli/report/mod.ts'
 import type { StageResult } from '../../../../src/io/mod.ts'
 import { classOf } from '../../../../src/io/shared/errors.ts'
 import { diagnosedWith } from '../../../../src/io/shared/results/diagnostics.ts'
@@ -163,4 +164,35 @@ it.each<[string, Errors[], string]>([
 ])('more errors than max_error_share allows, %s', (_, errors, verdict) => {
   const diagnosed = diagnosedWith([{ code: 'ERROR_SHARE_EXCEEDED', values: { percent: 10 } }])
   expect(runOf([[5, 0]], errors, '', diagnosed).verdict).toBe(verdict)
+})
+
+it.each([
+  [10.5, 'passed', undefined],
+  [30, 'passed', '20'],
+  [310, 'passed', '300'],
+  [310.5, 'doubtful', undefined],
+])('after a command that ends at second 10, a pause from second %d is %s', (second, verdict, late) => {
+  const result = {
+    stats: [statsOf('get', [MS])],
+    pauses: [{ op: 'get', fromMs: 1000 * second, ms: 3000 }],
+    actions: [{ name: 'reboot', atMs: 8000, ms: 2000, exitCode: 0, reason: '' }],
+  }
+  const plan = planOf(`type: execute, duration: 400s, during: [{ at: 8s, name: reboot, command: x, on: a }], ${LIMIT}`)
+  const run = summaryOf(plan, [{ seconds: 400, result }])
+
+  expect([run.verdict, /"reboot" acted late: \D*(\d+) s/.exec(renderTable(run))?.[1]]).toEqual([verdict, late])
+})
+
+it("doesn't call a command late if the disturbance came with the next one", () => {
+  expect(
+    codesIn(
+      runOf(
+        [
+          [5, 0],
+          [15, 0],
+        ],
+        [[15, 17, 1]],
+      ),
+    ),
+  ).not.toContain('COMMAND_ACTED_LATE')
 })
