@@ -34,11 +34,19 @@ export interface StageView {
   readonly expectedSeconds: number | null
   /** Agents get different amounts of work, so their rates can't be compared. */
   readonly isUneven?: boolean
+  /** Groups of agents with other work than the rest. */
+  readonly otherWork?: readonly (readonly string[])[]
 }
 
 export function stageViews({ stages }: Outline): StageView[] {
   return stages.flatMap(({ type, iterations }) =>
-    iterations.map(({ name, expectedSeconds, isUneven }) => ({ name, type, expectedSeconds, isUneven })),
+    iterations.map(({ name, expectedSeconds, isUneven, otherWork }) => ({
+      name,
+      type,
+      expectedSeconds,
+      isUneven,
+      ...(otherWork && { otherWork }),
+    })),
   )
 }
 

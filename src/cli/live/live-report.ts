@@ -73,7 +73,7 @@ export function planNow(
     seconds: whole.to,
     notice: [silence || pause, ...underWay].filter((part) => part !== '').join(', '),
     totals: { ...totals, mibPerSecond: bytesPerSecond / 2 ** 20, p99Us: p99NsMax / 1000 },
-    slow: slowAgentsNow(agents, stage.isUneven),
+    slow: slowAgentsNow(agents, stage),
     open: { sequence, ...stage, from, agents: agents.map((agent) => openAgent(agent, timeShare(view, now))) },
     lanes: agents.map((agent) => laneOf(agent, whole, seconds(changedAt.get(agent.peer) ?? openedAt))),
     series: samples.series(sequence, from),

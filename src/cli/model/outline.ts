@@ -60,6 +60,8 @@ const iterationSchema = z.object({
   isUneven: z.boolean().default(false),
   /** What the agents do, as `paceline validate` says it. */
   description: text.default(''),
+  /** Groups of agents with other entries, lanes or settings than the rest. Missing if all have the same work. */
+  otherWork: z.array(z.array(text)).optional(),
 })
 
 const stageOutlineSchema = z.object({
@@ -81,6 +83,8 @@ const stageOutlineSchema = z.object({
   promises: z.array(text).optional(),
   /** Its name in an acceptance record. */
   requirement: text.optional(),
+  /** The first stage with its workload, if agents or endpoints take turns in one of these stages. They are judged together. */
+  sameWorkloadAs: text.optional(),
   iterations: z.array(iterationSchema),
 })
 
@@ -102,6 +106,11 @@ export type Outline = z.infer<typeof outlineSchema>
 export type StageOutline = z.infer<typeof stageOutlineSchema>
 export type IterationOutline = z.infer<typeof iterationSchema>
 export type MetricExpectation = z.infer<typeof expectationSchema>
+
+/** The same number for agents that have the same work in an iteration. */
+export function workGroupOf(agent: string, otherWork: readonly (readonly string[])[] = []): number {
+  return otherWork.findIndex((names) => names.includes(agent))
+}
 
 /** The keys that lead to a limit below `expect`. Joined by dots, they are the name of its check. */
 export function pathOfLimit({ entry, isOfEachAgent, op, metric, side }: MetricExpectation): string[] {

@@ -41,7 +41,14 @@ export const figuresSchema = z.object({
 
 const times = z.object({ meanUs: number, p50Us: number, p90Us: number, p99Us: number, maxUs: number })
 
-const endpoint = z.object({ uri: text, ops: number, bytes: number, errors: number, ...times.partial().shape })
+const endpoint = z.object({
+  uri: text,
+  ops: number,
+  bytes: number,
+  errors: number,
+  retries: number.optional(),
+  ...times.partial().shape,
+})
 
 const spread = z.object({ median: number, lowest: number, highest: number })
 
@@ -117,13 +124,14 @@ export const agentSchema = z.object({
     .describe(
       'if it was lost, stopped or restarted: the time of each process whose work this row contains, after `startedAt`. Without `isFinal`, that is its last [edition](policies.md#the-work-of-a-lost-process), whose percentiles may be too high by `roundedShare`. With `mayHaveReadHoles`, it was lost before it could search its files for holes',
     ),
+  retries: number.optional().describe('attempts that failed and were repeated, with those of the warm-up'),
   exitCode: number.nullable().describe('of a custom command'),
   cpu: z
     .object({ host: number.nullable(), process: number.nullable() })
     .describe('CPU use of the host and of the agent, 0 to 1 of all cores'),
   room: roomSchema.optional().describe('the evidence of [client_had_room](checks.md#client_had_room)'),
   reach: reachSchema.optional().describe('the evidence of [reached_storage](checks.md#reached_storage)'),
-  network: networkSchema.optional().describe('the [interface](#links-and-endpoints) that led to the storage'),
+  network: networkSchema.optional().describe('the [interface](slow-hosts.md#links) that led to the storage'),
   nfs: nfsSchema.optional().describe('only on NFS: requests, their total ms in the client and on the way, and repeats'),
   endpoints: z.array(endpoint).optional().describe("its share of the stage's `endpoints`"),
   hasEndpointsAlike: z.boolean().optional().describe('each of them got the same mix of operations'),

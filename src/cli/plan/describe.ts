@@ -12,6 +12,7 @@ import { describeCommand } from './stages/during.ts'
 import { curveName, SEARCH_GAP } from './stages/iterations.ts'
 import type { Plan, PlanStage } from './types.ts'
 import { agentsNotice, rejoinNotice, wantedAgents } from './wanted.ts'
+import { otherWorkIn } from './work-groups.ts'
 
 export interface StageDescription {
   readonly position: number
@@ -137,8 +138,10 @@ export function describedOutline(plan: Plan, agents: readonly { readonly name: s
     // Runs and rounds repeat the same work.
     const alike = Map.groupBy(stage.iterations, ({ part, steps, role }) => JSON.stringify([part, steps, role]))
     const iterations = [...alike.values()].flatMap((own) => {
-      const description = describe(plan.stages[(own[0]?.sequence ?? 0) - 1])
-      return own.map((one) => ({ ...one, description }))
+      const first = plan.stages[(own[0]?.sequence ?? 0) - 1]
+      const description = describe(first)
+      const otherWork = first === undefined || stage.metrics.length === 0 ? [] : otherWorkIn(first, members, groups)
+      return own.map((one) => ({ ...one, description, ...(otherWork.length > 0 && { otherWork }) }))
     })
     return { ...stage, iterations: iterations.sort((a, b) => a.sequence - b.sequence) }
   })

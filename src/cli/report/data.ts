@@ -1,7 +1,7 @@
 /** Turns the results of a plan, finished or running, into what a report shows. Pure. */
 
 import { someOf } from '../../barrier/mod.ts'
-import { medianRate } from '../results/checks/hosts/slow-agents.ts'
+import { medianRate } from '../results/checks/hosts/rates.ts'
 import type { ResultFolder, RunSummary, StageSummary } from '../results/mod.ts'
 import { formatDate, listed, plural } from '../shared/format.ts'
 import { AGENT_CURVES_MAX, curvesOf } from './curves.ts'

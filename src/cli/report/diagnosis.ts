@@ -1,12 +1,12 @@
 /** The answer of a diagnosis, ready to show: its causes, and for each load a table of hosts by endpoints. Pure. */
 
 import { type Bottleneck, isCulprit, type RunSummary } from '../model/mod.ts'
-import { type HostSample, speedText, type Trial, trialsIn } from '../results/mod.ts'
-import { sum } from '../shared/numbers.ts'
+import { bestSpeed, type HostSample, type Speed, speedText, type Trial, totalSpeed, trialsIn } from '../results/mod.ts'
 import type { Cell, Overview, Table } from './shown.ts'
 
 /** Of more hosts, the tables have the culprits and those that ran alone. */
 const HOSTS_SHOWN = 16
+const NO_FIGURE: Cell = { text: '-' }
 
 /** The causes of a complete diagnosis take the place of its verdict: PASSED above a culprit, or FAILED for a lost host, would mislead. */
 export function isDiagnosed({ status, bottlenecks, damaged }: RunSummary): boolean {
@@ -44,33 +44,38 @@ export function withDiagnosis(overview: Overview, summary: RunSummary): Overview
 
 /** The last row is the total. */
 function tableOf({ load, through, alone, together }: Trial, culprits: readonly Bottleneck[]): Table {
-  const [first = 0, last = 0] = together.map((samples) => sum(samples, ({ rate }) => rate))
-  // As in the sentences: a culprit was slow at the end, and the sum is that of the better pass.
-  const shown = together[culprits.length === 0 && first > last ? 0 : 1]
-  const columns = [...through, ['alone', alone] as const, ['together', shown] as const]
+  const [first, last] = together
+  // As in the sentences: a culprit was slow at the end, and the sum is that of the better turn.
+  const shown = culprits.length === 0 && totalSpeed(first).rate > totalSpeed(last).rate ? first : last
+  const samplesAlone = [...alone.values()].flat()
+  const columns = [...through, ['alone', samplesAlone] as const, ['together', shown] as const]
+
   const toneOf = (host: string, endpoint: string): Pick<Cell, 'tone'> => {
     const fits = (names: readonly string[], name: string): boolean => names.length === 0 || names.includes(name)
     return culprits.some((one) => fits(one.agents, host) && fits(one.endpoints, endpoint)) ? { tone: 'bad' } : {}
   }
-  const cellOf = (samples: readonly HostSample[], host: string, endpoint: string): Cell => {
-    if (samples.length === 0) return { text: '-' }
-    const speed = { rate: sum(samples, (one) => one.rate), mibPerSecond: sum(samples, (one) => one.mibPerSecond) }
-    return { text: speedText(load, speed), value: speed.rate, ...toneOf(host, endpoint) }
+  const cellOf = (speed: Speed, host: string, endpoint: string): Cell => ({
+    text: speedText(load, speed),
+    value: speed.rate,
+    ...toneOf(host, endpoint),
+  })
+  // A suspect has worked alone twice, and is judged by its better turn.
+  const cellOfHost = (host: string, endpoint: string, samples: readonly HostSample[]): Cell => {
+    const own = samples.filter(({ name }) => name === host)
+    return own.length === 0 ? NO_FIGURE : cellOf(bestSpeed(own), host, endpoint)
   }
-  const all = together[1].map(({ name }) => name)
-  const notable = new Set([...alone.map(({ name }) => name), ...culprits.flatMap(({ agents }) => agents)])
+
+  const all = last.map(({ name }) => name)
+  const notable = new Set([...alone.keys(), ...culprits.flatMap(({ agents }) => agents)])
   const hosts = all.length <= HOSTS_SHOWN ? all : [...notable].slice(0, HOSTS_SHOWN)
   const rows = hosts.map((host) => [
     { text: host, ...toneOf(host, '') },
-    ...columns.map(([title, samples]) =>
-      cellOf(
-        samples.filter(({ name }) => name === host),
-        host,
-        title,
-      ),
-    ),
+    ...columns.map(([title, samples]) => cellOfHost(host, title, samples)),
   ])
-  const total = columns.map(([title, samples]) => cellOf(samples === alone ? [] : samples, '', title))
+  const total = columns.map(([title, samples]) =>
+    samples === samplesAlone || samples.length === 0 ? NO_FIGURE : cellOf(totalSpeed(samples), '', title),
+  )
+
   return {
     title: load.replace('-', ' '),
     columns: [{ title: load.replace('-', ' '), isText: true }, ...columns.map(([title]) => ({ title }))],

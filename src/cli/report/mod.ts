@@ -1,6 +1,6 @@
 /** Results for people. */
 
-export { slowAgents, slowAgentsNow } from '../results/checks/hosts/slow-agents.ts'
+export { slowAgents, slowAgentsNow } from '../results/checks/hosts/rates.ts'
 export { describeEnd } from './causes/plan-end.ts'
 export { type ComparedMore, type Comparison, compareMany, compareRuns } from './compare/compare.ts'
 export {

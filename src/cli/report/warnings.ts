@@ -4,6 +4,7 @@ import { someOf } from '../../barrier/mod.ts'
 import type { CauseValues } from '../../io/mod.ts'
 import { type RunSummary, rowOf, type Sentence, sentenceOf, withAdvice } from '../model/mod.ts'
 import { listed, plural } from '../shared/format.ts'
+import { besideCulprits } from './causes/culprits.ts'
 import { inShort, type Mention, mentionsOfIterations } from './causes/mentions.ts'
 import { followsEnd } from './causes/plan-end.ts'
 import { checkExplaining, type Topic, topicsOf } from './causes/topics.ts'
@@ -35,7 +36,7 @@ export function warningTopics(run: RunSummary): Map<string, Topic> {
     // The verdict already says why the plan ended.
     .filter((one) => run.reason === '' || !followsEnd(one) || one.values.reason === undefined)
 
-  return topicsOf(inShort(mentions), run.stages)
+  return topicsOf(besideCulprits(inShort(mentions), run), run.stages)
 }
 
 /** The warning with its stages and its advice. */

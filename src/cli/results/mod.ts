@@ -9,9 +9,18 @@ export {
   type TargetOnStorage,
 } from '../model/mod.ts'
 export { medianOf } from '../shared/numbers.ts'
-export { chooseSuspects } from './checks/hosts/compare.ts'
+export {
+  culpritsAmong,
+  explainsErrors,
+  explainsWaits,
+  isFailingHost,
+  namesCulprit,
+  roleOf,
+} from './checks/hosts/consequences.ts'
+export { chooseSuspects } from './checks/hosts/rates.ts'
+export type { HostSample } from './checks/hosts/turns.ts'
 export { speedText } from './diagnosis/sentences.ts'
-export { type HostSample, type Trial, trialsIn } from './diagnosis/trials.ts'
+export { bestSpeed, type Speed, type Trial, totalSpeed, trialsIn } from './diagnosis/trials.ts'
 export { joinReadings } from './figures/points.ts'
 export { startSpreadOf } from './figures/start-spread.ts'
 export {

@@ -252,6 +252,11 @@ class Session {
         // The process that submitted the plan may have run some of them already.
         if (this.#options.attachedTo === null) this.#commands.decided(document.decision)
         for (const peer of stoppedBy(document.decision)) this.#collector.ask(peer)
+        if (document.decision.kind === 'start') {
+          // Only the names of the agents say which of them have the same work.
+          const outline = describedOutline(this.#options.plan, document.decision.members)
+          this.#view = { ...this.#view, stages: stageViews(outline) }
+        }
         this.#show(withDecision(this.#view, document.decision, document.unilateral, now))
         this.#write(document)
         return

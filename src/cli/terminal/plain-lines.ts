@@ -63,7 +63,7 @@ function agentChanges(before: PlanView, after: PlanView): string[] {
 
 /** "a (-41%)" for each running agent that is far below the median, the slowest first. */
 export function slowIn({ agents, stages, sequence }: PlanView): string[] {
-  return slowAgentsNow(agents, stages[sequence - 1]?.isUneven).map(({ name, percent }) => `${name} (-${percent}%)`)
+  return slowAgentsNow(agents, stages[sequence - 1]).map(({ name, percent }) => `${name} (-${percent}%)`)
 }
 
 /** Says which stage has started, if another one has. */

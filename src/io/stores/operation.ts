@@ -91,6 +91,8 @@ export class Operation {
   progress: CallProgress | undefined
   /** Number of the attempt that has ended. */
   attempt = 1
+  /** By the client of an object storage, within those attempts: see Call. */
+  retries = 0
   /** The time was up before the next attempt. */
   isCalledOff = false
 
@@ -104,6 +106,7 @@ export class Operation {
   /** Prepares it for another use. */
   renew(): void {
     this.attempt = 1
+    this.retries = 0
     this.movingMs = 0
     this.key = 0
     this.variant = 0

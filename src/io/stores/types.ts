@@ -122,6 +122,8 @@ export interface Call {
   sentAt: number
   /** When the latest answer began. */
   firstByteAt: number
+  /** Requests that failed and were sent again. */
+  retries?: number
   readonly progress?: CallProgress | undefined
 }
 

@@ -9,6 +9,11 @@ const inStep = rowsAbout('in_step')
 const overlap = ({ count, withinMs, longestMs }: { count: number; withinMs: number; longestMs: number }): string =>
   `${count} agents began within ${formatMilliseconds(withinMs)}, and worked for up to ${formatMilliseconds(longestMs)}`
 
+/** `isMajority`: the median of all agents was slow too. */
+function standardPhrase({ isMajority }: { isMajority?: number }): { among?: string } {
+  return isMajority ? { among: ' among the fast ones' } : {}
+}
+
 export const HOST_CAUSES = {
   LOADS_OVERLAPPED: { ...inStep.held, when: "The agents' loads overlapped", text: overlap },
   OVERLAP_UNSURE: {
@@ -36,14 +41,16 @@ export const HOST_CAUSES = {
   },
   SLOW_AGENT: {
     severity: 'warning',
-    text: '{agents} {was} {percent} % slower than the median agent',
+    text: '{agents} {was} {percent} % slower than the median agent{among}',
+    phrases: standardPhrase,
     tells: 'slow',
     merge: { worstBy: 'percent' },
     shown: 'as_answer',
   },
   SLOW_AGENT_LATENCY: {
     severity: 'warning',
-    text: '{agents} {was} slower than the median agent: the {metric} of {op}s was {ms} ms instead of {usualMs} ms',
+    text: '{agents} {was} slower than the median agent{among}: the {metric} of {op}s was {ms} ms instead of {usualMs} ms',
+    phrases: standardPhrase,
     tells: 'slow',
     merge: { worstBy: 'ms' },
     shown: 'as_answer',
@@ -56,6 +63,21 @@ export const HOST_CAUSES = {
   ENDPOINT_FAILED: {
     severity: 'warning',
     text: '{percent} % of the attempts at {endpoint} failed while other endpoints worked',
+    shown: 'as_answer',
+  },
+  SLOW_PATH: {
+    severity: 'warning',
+    text: 'Only for {agents}, {endpoint} was slower than the other endpoints: its p50 was {ms} ms instead of {usualMs} ms',
+    shown: 'as_answer',
+  },
+  PATH_FAILED: {
+    severity: 'warning',
+    text: '{percent} % of the attempts of {agents} at {endpoint} failed while other agents and endpoints worked',
+    shown: 'as_answer',
+  },
+  HOST_FAILED: {
+    severity: 'warning',
+    text: '{percent} % of the attempts of {agents} failed while other agents worked',
     shown: 'as_answer',
   },
   LINK_FULL: {

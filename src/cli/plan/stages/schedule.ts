@@ -159,13 +159,14 @@ export class Schedule {
       0,
       this.#all.findIndex((one) => one.stage === stage),
     )
-    const alike = before.filter((one) => isDeepStrictEqual(one.stage.ops, stage.ops) && one.stage.type === stage.type)
+    const alike = before.filter((one) => haveOneWorkload(one.stage, stage))
     const among = alike.map(({ sequence }) => sequence)
     return { choice: { from: before.length + 1, among, needsSuspect: choice === 'suspects' } }
   }
 
   outline(written: WrittenPlan): Outline {
-    const stages = [...Map.groupBy(this.#all, ({ stage }) => stage)].map(([stage, own]) => ({
+    const byStage = Map.groupBy(this.#all, ({ stage }) => stage)
+    const stages = [...byStage].map(([stage, own]) => ({
       name: stage.name,
       type: stage.type,
       metrics: [...stage.metrics],
@@ -175,6 +176,7 @@ export class Schedule {
       ...(stage.limits.some((one, at) => one !== stage.expect[at]) && { limits: [...stage.limits] }),
       ...(stage.promises && { promises: [...stage.promises] }),
       ...(stage.common.requirement && { requirement: stage.common.requirement }),
+      ...sameWorkloadOf(stage, [...byStage.keys()]),
       iterations: own.map((one) => {
         const { sequence, name, part, steps, repeat, role } = one
         const { policy } = barrierOf(one, written)
@@ -186,6 +188,19 @@ export class Schedule {
     }))
     return { name: written.name ?? '', ...(written.source && { source: written.source }), stages }
   }
+}
+
+function haveOneWorkload(one: Stage, other: Stage): boolean {
+  return one.type === other.type && isDeepStrictEqual(one.ops, other.ops)
+}
+
+function sameWorkloadOf(stage: Stage, all: readonly Stage[]): Pick<StageOutline, 'sameWorkloadAs'> {
+  const hasTurns = ({ repeats }: Stage): boolean =>
+    repeats.settings.some(({ setting }) => setting === 'agent' || setting === 'endpoint')
+  if (stage.parts.length > 1 || !all.some((one) => hasTurns(one) && haveOneWorkload(one, stage))) return {}
+
+  const first = all.find((one) => haveOneWorkload(one, stage)) ?? stage
+  return { sameWorkloadAs: first.name }
 }
 
 function limitOf({ repeats: { stopWhen: rule } }: Stage): Pick<StageOutline, 'limit' | 'mayStopEarly'> {

@@ -12,6 +12,8 @@ export interface Mention extends Cause {
   readonly sequence?: number
   /** The check that has its result or its verdict from this cause. */
   readonly decides?: Check
+  /** The slow or failing endpoint whose line stands for it. */
+  readonly culprit?: Mention
 }
 
 /** The causes against these checks, and the causes of the run that no check counts. The earliest iteration comes first. */

@@ -26,6 +26,8 @@ export function topicsOf(mentions: readonly Mention[], stages: readonly StageSum
   const bySequence = new Map(stages.map((stage) => [stage.sequence, stage]))
 
   const rootOf = (mention: Mention): Mention => {
+    if (mention.culprit !== undefined) return mention.culprit
+
     const candidates = (rowOf(mention.code)?.explainedBy ?? []).flatMap((code) => byCode.get(code) ?? [])
     const explanation = explanationOf(mention, candidates, bySequence.get(mention.sequence ?? 0))
     return explanation === undefined ? mention : rootOf(explanation)

@@ -1,25 +1,10 @@
 /** Causes that only matter if an iteration is a measurement. Pure. */
 
-import { type Cause, causeOf, interruptionsOf, type RunSummary, type StageSummary } from '../../model/mod.ts'
-import { fullLinksIn } from './hosts/full-links.ts'
-import { lateAgentsIn, slowAgentsIn } from './hosts/slow-agents.ts'
-import { endpointCauses } from './hosts/slow-endpoints.ts'
+import { type Cause, causeOf, type RunSummary, type StageSummary } from '../../model/mod.ts'
 import { memoryCauses } from './reached-storage.ts'
 
 export function measuredCauses(stage: StageSummary): Cause[] {
-  return [...memoryCauses(stage), ...verifiedIn(stage), ...slowHostsIn(stage), ...fullLinksIn(stage)]
-}
-
-function slowHostsIn(stage: StageSummary): Cause[] {
-  // A pause or an outage that a command caused hits agents unevenly, so their figures say nothing about their hosts.
-  if (stage.actions.length > 0 && interruptionsOf(stage).length > 0) return []
-  const slow = slowAgentsIn(stage)
-  const late = lateAgentsIn(stage).filter(({ name }) => !slow.some((one) => one.name === name))
-  return [
-    ...slow.map(({ name, percent }) => causeOf('SLOW_AGENT', { percent }, { agents: [name] })),
-    ...late.map(({ name, ...values }) => causeOf('SLOW_AGENT_LATENCY', values, { agents: [name] })),
-    ...endpointCauses(stage),
-  ]
+  return [...memoryCauses(stage), ...verifiedIn(stage)]
 }
 
 /** The agents that were slow in most of these iterations, which have their causes. */

@@ -266,6 +266,7 @@ function agentOf(
     ops: figuresByOp(result.stats, result.seconds),
     warnings: [...result.warnings],
     errors: result.errorSamples.map(({ message, count }) => ({ message, count })),
+    ...(result.repeated > 0 && { retries: result.repeated }),
     exitCode: result.exitCode,
     cpu: { ...result.cpu },
     ...(result.room && { room: result.room }),

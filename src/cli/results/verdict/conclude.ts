@@ -17,12 +17,13 @@ import {
 } from '../../model/mod.ts'
 import { completeRun } from '../checks/complete.ts'
 import { type Gaps, judgeExpectations, keyOf, recordedCauses } from '../checks/expectations.ts'
+import { hostCausesIn } from '../checks/hosts/causes.ts'
 import type { Checked } from '../checks/iteration.ts'
 import type { Scaled } from '../checks/limit-evidence.ts'
 import { lastLoadIfUnverified, measuredCauses, slowIn } from '../checks/measured.ts'
 import { checksOfStage, concernsAnswer } from '../checks/stage-checks.ts'
 import { withinLimit } from '../checks/within-limit.ts'
-import { bottlenecksOf } from '../diagnosis/judge.ts'
+import { bottlenecksOf } from '../diagnosis/bottlenecks.ts'
 import { type CurveRules, chooseAmong, type Point } from '../figures/curves.ts'
 import { type Iteration, pointKeyOf, pointsOf } from '../figures/points.ts'
 import { describeUnsteady } from '../figures/steady.ts'
@@ -39,6 +40,8 @@ interface Run extends AnswerRules, Pick<CurveRules, 'latency'> {
   readonly bySequence: ReadonlyMap<number, StageSummary>
   /** The iterations at whose barrier `--kill` ended an agent, or an agent came back. */
   readonly losses: readonly StageSummary[]
+  /** By sequence: slow and failing hosts and endpoints. The turns of one load may be in several stages. */
+  readonly hostCauses: ReadonlyMap<number, readonly Cause[]>
   /** Its expectations can't be judged again. */
   readonly isRecorded: boolean
   readonly targets: readonly string[]
@@ -52,6 +55,7 @@ export function conclude(run: Omit<RunSummary, keyof Conclusions | 'verdict'>): 
   const whole: Run = {
     bySequence: new Map(stages.map((stage) => [stage.sequence, stage])),
     losses: stages.filter(({ killed, returned }) => killed !== undefined || returned !== undefined),
+    hostCauses: hostCausesIn(run),
     isRecorded: run.format < 3,
     hasHeadlines: run.format >= 4,
     countsWaiting: countsWaiting(run.format),
@@ -127,7 +131,9 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
 /** Gives the iterations of a point the causes that only a measurement has, such as a slow host. */
 function addCausesOfPoint(point: Point, stage: StageOutline, run: Run): void {
   const ran = point.sequences.flatMap((sequence) => run.bySequence.get(sequence) ?? [])
-  for (const result of ran.filter(isMeasurement)) addCauses(result, measuredCauses(result))
+  for (const result of ran.filter(isMeasurement)) {
+    addCauses(result, [...measuredCauses(result), ...(run.hostCauses.get(result.sequence) ?? [])])
+  }
 
   const slow = slowIn(point.results)
   if (slow.length > 0) point.slow = slow

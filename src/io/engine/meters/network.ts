@@ -45,6 +45,8 @@ export function measureNetwork(host: NetworkHost = THIS_HOST): (connections: rea
       sentBytes: more(8),
       receivedPackets: more(1),
       sentPackets: more(9),
+      receivedSegments: moreTcp('InSegs'),
+      sentSegments: moreTcp('OutSegs'),
       retransmitted: moreTcp('RetransSegs'),
       outOfOrder: moreTcp('TCPOFOQueue'),
       dropped: more(2, 3, 10, 11),

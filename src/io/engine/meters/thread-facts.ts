@@ -78,9 +78,16 @@ export class FactsOfThreads {
 /** It has latencies only if every thread has sent them. */
 function addEndpoint(group: readonly CountedEndpoint[], bits: number): EndpointTotals {
   const { times: _, ...first } = group[0] as CountedEndpoint
-  const sum = (key: 'ops' | 'bytes' | 'errors'): number => group.reduce((total, one) => total + one[key], 0)
+  const sum = (key: 'ops' | 'bytes' | 'errors' | 'retries'): number =>
+    group.reduce((total, one) => total + (one[key] ?? 0), 0)
   const times = group.flatMap((one) => one.times ?? [])
-  const totals = { ...first, ops: sum('ops'), bytes: sum('bytes'), errors: sum('errors') }
+  const totals = {
+    ...first,
+    ops: sum('ops'),
+    bytes: sum('bytes'),
+    errors: sum('errors'),
+    ...(sum('retries') > 0 && { retries: sum('retries') }),
+  }
 
   return times.length < group.length ? totals : { ...totals, times: addTimes(times, bits) }
 }

@@ -184,8 +184,14 @@ export function engineLimits(work: ExecuteWork, result: StageResult): Diagnostic
   const limits: Diagnostic[] = []
   // Only object storage reports first bytes. Its lanes share threads too, but without a ring.
   const isRing = measuring.threads === 'shared' && result.firstByte === undefined
+  // After the duration, lanes only wait for the last operations. If a slow endpoint stretches 1 s to 1.4 s, busy lanes may have 75 %.
+  const stretch = work.durationMs === null ? 1 : Math.max(1, (1000 * seconds) / work.durationMs)
   // If the CPU was saturated, it was the limit.
-  if (busyShare < (isRing ? RING_BUSY_SHARE_MIN : BUSY_SHARE_MIN) && errors === 0 && cpuLimits(result).length === 0) {
+  if (
+    busyShare * stretch < (isRing ? RING_BUSY_SHARE_MIN : BUSY_SHARE_MIN) &&
+    errors === 0 &&
+    cpuLimits(result).length === 0
+  ) {
     limits.push(diagnostic('LANES_IDLE', { percent: Math.round(busyShare * 100) }))
   }
   const mean = ops / lanes

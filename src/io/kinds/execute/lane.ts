@@ -282,6 +282,7 @@ export class ExecuteLane implements Script {
     const isWarm = this.#isWarm(op)
     const isAfter = endedAt > this.deadline
     if (isAfter && !isWarm) recorder.add(op.error === undefined ? HEAD.SUCCEEDED_AFTER : HEAD.FAILED_AFTER, 1)
+    if (!isWarm) endpoints?.retried(op.at, op.retries + op.attempt - 1)
     if (op.error !== undefined) this.#fail(op, action, from)
     else {
       const bytes = movesData(action.name) ? op.answer : 0

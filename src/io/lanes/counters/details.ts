@@ -24,6 +24,7 @@ class Tally {
   ops = 0
   bytes = 0
   errors = 0
+  retries = 0
   #totalNs = 0
   #counts: Float64Array | null = null
 
@@ -98,8 +99,21 @@ export class EndpointCounts {
     if (tally !== undefined) tally.errors++
   }
 
+  /** For an operation that has ended: how many of its attempts failed and were repeated. */
+  retried(store: Store, count: number): void {
+    const tally = count === 0 ? undefined : this.#of(store)
+    if (tally !== undefined) tally.retries += count
+  }
+
   totals(): readonly CountedEndpoint[] {
-    return this.#tallies.map(([uri, { ops, bytes, errors, times }]) => ({ uri, ops, bytes, errors, times }))
+    return this.#tallies.map(([uri, { ops, bytes, errors, retries, times }]) => ({
+      uri,
+      ops,
+      bytes,
+      errors,
+      ...(retries > 0 && { retries }),
+      times,
+    }))
   }
 
   /** Undefined for a store elsewhere. */

@@ -87,7 +87,10 @@ export const networkSchema = z.object({
   sentBytes: count.nullable(),
   receivedPackets: count.nullable(),
   sentPackets: count.nullable(),
-  /** TCP segments on all interfaces. Loss on the way out causes retransmissions; after loss on the way in, segments arrive out of order. */
+  /** TCP segments on all interfaces. With offloading, one sent packet is many of them. Missing up to format 5. */
+  receivedSegments: count.nullable().exactOptional(),
+  sentSegments: count.nullable().exactOptional(),
+  /** TCP segments too. Loss on the way out causes retransmissions; after loss on the way in, segments arrive out of order. */
   retransmitted: count.nullable(),
   outOfOrder: count.nullable(),
   /** Packets that the interface dropped or found damaged, in both directions. */

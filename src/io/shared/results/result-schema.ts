@@ -80,6 +80,8 @@ const endpointTotals = z.object({
   ops: count,
   bytes: count,
   errors: count,
+  /** Only in `endpoints`: attempts that failed and were repeated. Missing if there were none. */
+  retries: count.exactOptional(),
   times: times.exactOptional(),
 })
 

@@ -116,13 +116,15 @@ export function summarize(stats: OpStats, seconds: number): Summary {
 export function addEndpoints(all: readonly (readonly EndpointTotals[])[]): EndpointTotals[] {
   return [...Map.groupBy(all.flat(), ({ uri, address, request }) => `${uri} ${address} ${request}`).values()].map(
     (group) => {
-      const sum = (key: 'ops' | 'bytes' | 'errors'): number => group.reduce((total, one) => total + one[key], 0)
+      const sum = (key: 'ops' | 'bytes' | 'errors' | 'retries'): number =>
+        group.reduce((total, one) => total + (one[key] ?? 0), 0)
       const times = group.flatMap((one) => one.times ?? [])
       return {
         ...(group[0] as EndpointTotals),
         ops: sum('ops'),
         bytes: sum('bytes'),
         errors: sum('errors'),
+        ...(sum('retries') > 0 && { retries: sum('retries') }),
         ...(times.length === 0 ? {} : { times: addTimes(times) }),
       }
     },

@@ -373,6 +373,8 @@ export class Operation implements Receiver {
     const cost = this.#host.payRepeat(isTimeout)
     if (cost === 0) return false
     this.repeatCost = cost
+    const { call } = this.request
+    if (call?.retries !== undefined) call.retries++
     this.#host.onRepeat(isThrottle)
     this.#timer = setTimeout(() => this.start(), wait)
     return true

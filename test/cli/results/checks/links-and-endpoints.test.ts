@@ -2,19 +2,28 @@
 
 import { describe, expect, it } from 'vitest'
 import type { StageSummary } from '../../../../src/cli/model/mod.ts'
-import { sentenceOf } from '../../../../src/cli/model/mod.ts'
-import { fullLinksIn } from '../../../../src/cli/results/checks/hosts/full-links.ts'
-import { endpointCauses } from '../../../../src/cli/results/checks/hosts/slow-endpoints.ts'
+import { NO_OUTLINE, sentenceOf } from '../../../../src/cli/model/mod.ts'
+import { hostCausesIn } from '../../../../src/cli/results/checks/hosts/causes.ts'
 import { type Sampled, whileAllWorked } from '../../../../src/cli/results/figures/all-working.ts'
 import { spreadsEvenly } from '../../../../src/io/lanes/lane-plan.ts'
 
 const stageOf = (agents: readonly object[], classes: readonly string[] = []) =>
   ({
+    sequence: 1,
+    skipped: '',
+    actions: [],
     seconds: 10,
     counted: agents.map((_, at) => `host${at + 1}`),
-    agents: agents.map((one, at) => ({ name: `host${at + 1}`, seconds: 10, ops: [], ...one })),
+    agents: agents.map((one, at) => ({
+      name: `host${at + 1}`,
+      seconds: 10,
+      ops: [{ op: 'get', count: 0, errors: 0, opsPerSecond: 0 }],
+      ...one,
+    })),
     failures: [{ classes }],
   }) as unknown as StageSummary
+
+const causesIn = (stage: StageSummary) => hostCausesIn({ outline: NO_OUTLINE, stages: [stage] }).get(1) ?? []
 
 describe('an endpoint', () => {
   const way = (uri: string, ms: number, more: object = {}) => {
@@ -24,14 +33,16 @@ describe('an endpoint', () => {
   const seeing = (...endpoints: object[]) => ({ endpoints, hasEndpointsAlike: true })
   const withThird = (ms: number, more: object = {}) => seeing(way('gw1', 5), way('gw2', 6), way('gw3', ms, more))
   const told = (agents: readonly object[], classes?: string[]) =>
-    endpointCauses(stageOf(agents, classes)).map((cause) => sentenceOf(cause).text)
+    causesIn(stageOf(agents, classes)).map((cause) => sentenceOf(cause).text)
   const dead = { ops: 0, bytes: 0, errors: 6 }
 
   it('is named if it is much slower for most agents', () => {
     expect(told([withThird(100), withThird(100), withThird(7)])).toEqual([
       'gw3 was slower than the other endpoints: its p50 was 100 ms instead of 6 ms',
     ])
-    expect(told([withThird(100), withThird(7)])).toEqual([])
+    expect(told([withThird(100), withThird(7)])).toEqual([
+      'Only for host1, gw3 was slower than the other endpoints: its p50 was 100 ms instead of 6 ms',
+    ])
     expect(told([withThird(12)])).toEqual([])
   })
 
@@ -81,7 +92,7 @@ describe('a link', () => {
     ops: [{ op: 'get', bytes }],
     network: { interface: 'eth1', id: 'one', speedMbps: 1000, receivedBytes: 1.22e9, sentBytes: 1e6, ...network },
   })
-  const told = (...agents: object[]) => fullLinksIn(stageOf(agents)).map((cause) => sentenceOf(cause).text)
+  const told = (...agents: object[]) => causesIn(stageOf(agents)).map((cause) => sentenceOf(cause).text)
 
   it('is named if the load fills it, once for the agents that share it', () => {
     expect(told(reading(1e8, { id: 'other', receivedBytes: 1e8 }), reading(1.175e9))).toEqual([

@@ -1,7 +1,9 @@
 /** Slow hosts, and the description of a disk. */
 
 import { describe, expect, it } from 'vitest'
-import { lateAgentsIn, medianRate, slowAgentsIn } from '../../../../src/cli/results/checks/hosts/slow-agents.ts'
+import { NO_OUTLINE } from '../../../../src/cli/model/mod.ts'
+import { hostCausesIn } from '../../../../src/cli/results/checks/hosts/causes.ts'
+import * as rates from '../../../../src/cli/results/checks/hosts/rates.ts'
 import { describeStorage } from '../../../../src/cli/results/mod.ts'
 
 const figures = { count: 1, bytes: 0, errors: 0, mibPerSecond: 0, meanUs: 0, minUs: 0, p50Us: 0, p90Us: 0 }
@@ -27,6 +29,15 @@ const stageOf = (rates: readonly number[]) => {
   }
 }
 
+function namedBy(wanted: string, stage: object) {
+  const stages = [{ sequence: 1, skipped: '', actions: [], failures: [], ...stage }] as never
+  const causes = hostCausesIn({ outline: NO_OUTLINE, stages }).get(1) ?? []
+  return causes.filter(({ code }) => code === wanted).map(({ agents, values }) => ({ name: agents[0], ...values }))
+}
+const slowAgentsIn = (stage: object) => namedBy('SLOW_AGENT', stage)
+const lateAgentsIn = (stage: object) => namedBy('SLOW_AGENT_LATENCY', stage)
+const medianRate = (stage: object) => rates.medianRate(stage as never)
+
 describe('slow hosts', () => {
   it('are those 20 % or more below the median', () => {
     expect(medianRate(stageOf([100, 80, 110]))).toBe(100)
@@ -34,6 +45,32 @@ describe('slow hosts', () => {
     expect(medianRate(stageOf([100]))).toBeNull()
     expect(slowAgentsIn(stageOf([100, 80, 110]))).toEqual([{ name: 'agent-2', percent: 20 }])
     expect(slowAgentsIn(stageOf([100, 81, 110]))).toEqual([])
+  })
+
+  it.each([
+    [
+      [100, 100, 60, 60, 60],
+      [40, 40, 40],
+    ],
+    [
+      [100, 30, 30],
+      [70, 70],
+    ],
+    [[100, 50, 50], []],
+    [[100, 30, 30, 30, 30], []],
+  ])('may be the majority, unless one host may be lucky: %j', (all, percents) => {
+    expect(slowAgentsIn(stageOf(all))).toMatchObject(percents.map((percent) => ({ percent, isMajority: 1 })))
+  })
+
+  it('follow the same rules while a stage runs', () => {
+    const agents = Array.from({ length: 12 }, (_, at) => ({
+      name: `h${at}`,
+      state: 'working',
+      progress: { opsPerSecond: at < 3 ? 1000 : 200 },
+    }))
+
+    expect(rates.slowAgentsNow(agents)).toHaveLength(9)
+    expect(rates.slowAgentsNow(agents, { otherWork: [['h0', 'h1', 'h2']] })).toEqual([])
   })
 
   it('are not looked for in a stage of some milliseconds', () => {

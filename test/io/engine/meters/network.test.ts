@@ -14,7 +14,7 @@ const filesAt = (n: number): Record<string, string> => ({
     lo: ${n} ${n} 0 0 0 0 0 0 ${n} ${n} 0 0 0 0 0 0
   eth0: 5 5 0 0 0 0 0 0 5 5 0 0 0 0 0 0
   eth1:${9000 * n} ${9 * n} ${n} ${n} 0 0 0 0 ${400 * n} ${4 * n} 0 ${n} 0 0 0 0\n`,
-  '/proc/net/snmp': `Ip: Forwarding\nIp: 1\nTcp: OutSegs RetransSegs\nTcp: 77 ${2 * n}\n`,
+  '/proc/net/snmp': `Ip: Forwarding\nIp: 1\nTcp: InSegs OutSegs RetransSegs\nTcp: ${10 * n} ${77 * n} ${2 * n}\n`,
   '/proc/net/netstat': `TcpExt: TCPOFOQueue TCPOFODrop\nTcpExt: ${7 * n} 0\n`,
   '/sys/class/net/eth1/address': 'bb\n',
   '/sys/class/net/eth1/speed': '1000\n',
@@ -33,6 +33,8 @@ describe('the interface of an agent', () => {
     expect(measured([overEth1])).toMatchObject({
       ...{ interface: 'eth1', speedMbps: 1000, receivedBytes: 9000, sentBytes: 400 },
       ...{ receivedPackets: 9, sentPackets: 4, retransmitted: 2, outOfOrder: 7, dropped: 3 },
+      receivedSegments: 10,
+      sentSegments: 77,
     })
   })
 

@@ -1,87 +1,165 @@
-/** Finds endpoints, and addresses behind one name, that fail or are much slower than the others. Pure. */
+/**
+ * Finds slow endpoints, and slow paths from one host to one endpoint. Lanes use all endpoints equally often, so only latencies differ.
+ * Each host compares its own paths, so that a slow host doesn't make its endpoints look slow. Pure.
+ */
 
-import { type Cause, causeOf, type StageSummary } from '../../../model/mod.ts'
-import { isCompared } from '../../../shared/compared-agents.ts'
 import { medianOf, sum } from '../../../shared/numbers.ts'
-import { lateAmong, schedulerSlack } from './slow-agents.ts'
+import {
+  healthyAmong,
+  isEvidentIn,
+  isSignificantlyLate,
+  LAG,
+  type LatencyRule,
+  lagAtBest,
+  lagIn,
+  type Measurement,
+  middleOf,
+  type Suspect,
+  turnsWithLag,
+} from './compare.ts'
+import { type Failing, failsIn } from './failing.ts'
+import { groupsOf, type HostSample, type PathSample, type Turn } from './turns.ts'
 
-/** Endpoints take turns, so their rates are equal, and only their latencies differ. */
-const RULES = { p50: { key: 'p50Us', times: 2, us: 1000, ops: 20, seconds: 0.9 } } as const
+/** Beside 5 ms through the others, an endpoint is slow from 11 ms on. */
+const RULE: LatencyRule = { key: 'p50Us', times: 2, us: 1000, seconds: 0.9 }
+/** A warning needs this many slow operations, of all hosts and turns together. */
+const OPS_MIN = 20
 /** An endpoint with this many times the usual operations may be slow because of them: it takes the turns of a dead address. */
 const LOAD_TIMES = 1.5
-/** An endpoint fails if this share of its operations do, which must be this many times the share of the others. */
-const FAILED_SHARE = 0.25
-const FAILED_TIMES = 10
-/** Errors that say enough: if nothing has succeeded, and otherwise. */
-const ERRORS_MIN = { dead: 2, failing: 20 }
-/** Errors of these classes may come from the object, which is often requested through the same endpoint each time. */
-const OF_OBJECTS = ['missing', 'denied', 'wrong_data']
+/** If more than this share of the hosts reach an endpoint quickly, the paths of the other hosts are slow, and not the endpoint. */
+const QUICK_SHARE_MAX = 0.1
 
-type Agent = StageSummary['agents'][number]
-type Compared = Pick<StageSummary, 'seconds' | 'agents' | 'counted' | 'failures'>
-/** An endpoint, or one kind of request to one address. */
-type Way = StageSummary['endpoints'][number] & { readonly name: string; readonly request?: string | undefined }
-
-export function endpointCauses(stage: Compared): Cause[] {
-  const agents = stage.agents.filter((one) => isCompared(stage, one))
-  const mayFail = stage.failures.some(({ classes }) => classes.some((one) => !OF_OBJECTS.includes(one)))
-  const endpoints = ({ endpoints = [], hasEndpointsAlike }: Agent): Way[][] =>
-    hasEndpointsAlike === true ? [endpoints.map((one) => ({ ...one, name: one.uri }))] : []
-  const addresses = ({ addresses = [] }: Agent): Way[][] => {
-    const named = addresses.map((one) => ({ ...one, name: `${one.address} of ${one.uri}` }))
-    return [...Map.groupBy(named, ({ uri }) => uri).values()]
-  }
-  const all = agents.flatMap((agent) => [...endpoints(agent), ...addresses(agent)])
-  // The client sends a request to the next address if one fails, so the stage may have no errors.
-  const failing = agreed(mayFail ? all : agents.flatMap(addresses), failingAmong)
-  const slow = agreed(all, (ways) => slowAmong(ways, stage)).filter(([name]) => !failing.some(([one]) => one === name))
-  return [
-    ...failing.map(([endpoint, seen]) => {
-      const percent = Math.round((100 * sum(seen, ({ errors }) => errors)) / sum(seen, ({ tried }) => tried))
-      return causeOf('ENDPOINT_FAILED', { endpoint, percent })
-    }),
-    ...slow.flatMap(([endpoint, seen]) => {
-      const { ms, usualMs } = seen.toSorted((a, b) => a.ms - b.ms)[Math.floor(seen.length / 2)] ?? { ms: 0, usualMs: 0 }
-      return causeOf('SLOW_ENDPOINT', { endpoint, ms, usualMs })
-    }),
-  ]
+interface UsedPath {
+  readonly sample: HostSample
+  readonly path: PathSample
+  readonly turn: Turn
 }
 
-/**
- * Each agent compares only what it has used itself, so that a slow host doesn't make its endpoint look slow. Most agents that have
- * used an endpoint must agree. `find` returns each name at most once.
- */
-function agreed<Found extends { readonly name: string }>(
-  views: readonly (readonly Way[])[],
-  find: (ways: readonly Way[]) => Found[],
-): [string, Found[]][] {
-  const found = Map.groupBy(views.flatMap(find), ({ name }) => name)
-  return [...found].filter(
-    ([name, seen]) => 2 * seen.length > views.filter((ways) => ways.some((one) => one.name === name)).length,
+export interface PathMeasurement extends Measurement, UsedPath {
+  /** A healthy path of the same host. */
+  readonly usual: PathSample
+}
+
+export interface SlowEndpoint extends Suspect {
+  readonly endpoint: string
+  readonly measurements: readonly PathMeasurement[]
+}
+
+/** All measurements of one path. */
+type History = readonly [PathMeasurement, ...PathMeasurement[]]
+
+/** `failing`: their retries take time, so they aren't called slow too. */
+export function slowEndpointsIn(turns: readonly Turn[], failing: readonly Failing[]): SlowEndpoint[] {
+  const used = turns
+    .flatMap((turn) => turn.samples.flatMap((sample) => sample.paths.map((path) => ({ turn, sample, path }))))
+    .filter(({ path }) => path.count > 0 && path.meanUs > 0)
+    .filter(({ sample, path }) => !failsIn(sample, path.endpoint, failing))
+
+  const comparable = groupsOf(used, ({ turn, path }) => {
+    const when = turn.endpoint === '' ? turn.stage.sequence : turn.pass
+    return `${when} ${path.server} ${path.request}`
+  })
+  const measurements = comparable.flatMap(measurePaths)
+  const suspects = groupsOf(measurements, ({ path }) => `${path.endpoint} ${path.request}`).flatMap(judgeEndpoint)
+
+  // An address may be slow for several kinds of request.
+  return groupsOf(suspects, ({ agent, endpoint }) => `${agent} ${endpoint}`).map(
+    (same) => same.find(({ isEvident }) => isEvident) ?? same[0],
   )
 }
 
-function slowAmong(ways: readonly Way[], stage: Compared) {
-  const figures = ways.map(({ name, request = '', ops, bytes, meanUs = 0, p50Us = 0, p90Us = 0, p99Us = 0 }) => {
-    return { name, op: request, count: ops, bytes, meanUs, p50Us, p90Us, p99Us }
-  })
-  const late = [...Map.groupBy(figures, ({ op }) => op).values()].flatMap((alike) => {
-    const others = (name: string): number => medianOf(alike.flatMap((one) => (one.name === name ? [] : one.count)))
-    const isBusier = (name: string): boolean =>
-      alike.some((one) => one.name === name && one.count > LOAD_TIMES * others(name))
-    return lateAmong(alike, stage.seconds, schedulerSlack(stage), RULES).filter(({ name }) => !isBusier(name))
-  })
-  return [...Map.groupBy(late, ({ name }) => name).values()].flatMap((own) => own.slice(0, 1))
+const speedOf = ({ meanUs }: PathSample): number => 1 / meanUs
+
+/** A single fast endpoint can be the standard for any number of slow ones, because several hosts must agree. */
+function healthyOne<One>(all: readonly One[], speed: (one: One) => number): One {
+  return middleOf(healthyAmong(all, speed, Number.POSITIVE_INFINITY))
 }
 
-function failingAmong(ways: readonly Way[]) {
-  const all = [...Map.groupBy(ways, ({ name }) => name)].map(([name, own]) => {
-    const [ops, errors] = [sum(own, (one) => one.ops), sum(own, (one) => one.errors)]
-    return { name, ops, errors, tried: ops + errors, share: errors / (ops + errors) }
+/** `used`: all paths in one turn, or in one pass through the endpoints. */
+function measurePaths(used: readonly UsedPath[]): PathMeasurement[] {
+  const byEndpoint = groupsOf(used, ({ path }) => path.endpoint)
+  const speeds = byEndpoint.map((own) => medianOf(own.map(({ path }) => speedOf(path))))
+  const healthySpeed = healthyOne(speeds, (speed) => speed)
+
+  return groupsOf(used, ({ sample }) => sample.name).flatMap((ofHost) => {
+    if (ofHost.length < 2) return []
+
+    const paths = ofHost.map(({ path }) => path).sort((a, b) => a.meanUs - b.meanUs)
+    // Each host may have one gateway next to it. That doesn't make the others slow, if they answer as they do for everybody.
+    const isMedianHealthy = LAG.suspect * speedOf(middleOf(paths)) > healthySpeed
+    const usual = isMedianHealthy ? middleOf(paths) : healthyOne(paths, speedOf)
+
+    return ofHost.map(({ turn, sample, path }) => {
+      const isBusier = path.count > LOAD_TIMES * usual.count + OPS_MIN
+      return {
+        turn,
+        sample,
+        path,
+        usual,
+        speed: speedOf(path),
+        usualSpeed: speedOf(usual),
+        isOwnTurn: turn.endpoint !== '',
+        isSignificant: !isBusier && isSignificantlyLate(path, usual, RULE, sample),
+      }
+    })
   })
-  return all.filter(({ name, ops, errors, share }) => {
-    const working = all.filter((one) => one.name !== name && one.ops >= ERRORS_MIN.dead)
-    const isEnough = errors >= (ops === 0 ? ERRORS_MIN.dead : ERRORS_MIN.failing) && working.length > 0
-    return isEnough && share >= Math.max(FAILED_SHARE, FAILED_TIMES * medianOf(working.map((one) => one.share)))
-  })
+}
+
+/** `all`: the measurements of one endpoint. It is slow itself, or some paths to it are, or nothing is. */
+function judgeEndpoint(all: History): SlowEndpoint[] {
+  const { endpoint } = all[0].path
+  const byHost = (own: readonly PathMeasurement[]): History[] => groupsOf(own, ({ sample }) => sample.name)
+
+  // A weak server may keep up with a single host, so such turns don't clear it.
+  const underLoad = all.filter(({ turn }) => turn.kind !== 'alone')
+  const paths = byHost(underLoad.length > 0 ? underLoad : all)
+  const slow = paths.filter(isSuspected)
+  if (slow.length === 0) return []
+
+  const quick = quickAmong(
+    paths.filter((one) => !isSuspected(one)),
+    slow,
+  )
+  if (quick.length > QUICK_SHARE_MAX * paths.length) {
+    return byHost(all)
+      .filter(isSuspected)
+      .map((history) => ({
+        agent: history[0].sample.name,
+        endpoint,
+        measurements: history,
+        isEvident: isEvidentIn(history) && hasEnoughOps(history),
+        isConfirmed: isConfirmedIn(history),
+      }))
+  }
+
+  const measurements = slow.flat()
+  const isEvident = 2 * slow.filter(isEvidentIn).length > paths.length && hasEnoughOps(measurements)
+  const isConfirmed = slow.filter(isConfirmedIn).length >= Math.max(2, slow.length / 2)
+  return [{ agent: null, endpoint, measurements, isEvident, isConfirmed }]
+}
+
+/** A host that is slow anyway may see no difference. So only a path that beats the slow ones in most turns speaks for its endpoint. */
+function quickAmong(others: readonly History[], slow: readonly History[]): History[] {
+  const byTurn = groupsOf(slow.flat(), ({ turn }) => turn)
+  const slowSpeeds = new Map(byTurn.map((own) => [own[0].turn, medianOf(own.map(({ speed }) => speed))]))
+  // In its turn alone, a host has nobody beside it.
+  const overall = medianOf([...slowSpeeds.values()])
+  const leadIn = ({ turn, speed }: PathMeasurement): number => speed / (slowSpeeds.get(turn) ?? overall)
+
+  return others.filter((history) => medianOf(history.map(leadIn)) >= LAG.suspect)
+}
+
+function isSuspected(history: History): boolean {
+  return lagAtBest(history) >= LAG.suspect || isEvidentIn(history)
+}
+
+function hasEnoughOps(measurements: readonly PathMeasurement[]): boolean {
+  return sum(measurements, ({ isSignificant, path }) => (isSignificant ? path.count : 0)) >= OPS_MIN
+}
+
+/** If all endpoints are at their limit, lanes queue at the slowest one, however small the difference is. So its own turn must agree. */
+function isConfirmedIn(history: History): boolean {
+  const isSlowByItself = history.some((one) => one.isOwnTurn && lagIn(one) >= LAG.culprit)
+
+  return isSlowByItself && lagAtBest(history) >= LAG.culprit && turnsWithLag(history, LAG.culprit) >= 2
 }

@@ -25,6 +25,10 @@ const ROWS: readonly (readonly [name: string, world: World, answer: readonly str
   ['full CPUs on one host', { odd: { h2: { most: TENTH, busy: 1 } } }, ['host h2']],
   ['a slow path', { odd: path }, ['path h1 gw3']],
   ['a slow link and a slow gateway', { odd: link, slow: { gw3: 10 } }, ['link h2', 'endpoint gw3']],
+  ['two slow paths to one gateway', { odd: { ...path, h2: path.h1 } }, ['path h1 gw3', 'path h2 gw3']],
+  ['a failing host', { odd: { h2: { most: TENTH, fails: 0.5 } } }, ['host h2']],
+  ['a failing gateway', { failing: { gw2: 0.5 } }, ['endpoint gw2']],
+  ['a failing path', { odd: { h1: { fails: 0.5, through: 'gw3' } } }, ['path h1 gw3']],
   ['a host that dies', { odd: { h2: { diesIn: 'large-writes-together' } } }, ['clients', 'unknown h2']],
 ]
 
@@ -82,9 +86,13 @@ describe('the answer is unknown for', () => {
     ['a slow host that hides its CPUs', { odd: { h2: { most: TENTH, busy: null } } }, 'unknown h2'],
     ['a slow disk of one host', { odd: link, all: { fileSystem: 'ext4' } }, 'unknown h2'],
     ['one host', { hosts: 1 }, 'unknown'],
-    ['one host that is much faster', { odd: { h3: { times: 0.1 } } }, 'unknown h3'],
-    ['a gateway that one of the hosts reaches well', { odd: { ...path, h2: path.h1 } }, 'unknown gw3'],
-    ['operations that fail', { odd: { h2: { most: TENTH, errors: 100 } } }, 'unknown'],
+    ['one host of five that is much faster', { hosts: 5, odd: { h3: { times: 0.1 } } }, 'unknown h3'],
+    [
+      'hosts that are slower than the one on the server',
+      { odd: { h3: { times: 0.1, interface: 'lo' } } },
+      'unknown h1',
+    ],
+    ['operations that fail everywhere', { odd: link, all: { fails: 0.5 } }, 'unknown'],
   ])('%s', (_, world, answer) => expectAnswers(world, [answer], 100))
 })
 
@@ -101,6 +109,10 @@ describe('a diagnosis', () => {
   it("doesn't advise more hosts while one loses packets and is slow at times", () => {
     const h2 = { times: 1.4, loss: 0.04, slowIn: 'large-reads-together' }
     expect(diagnose({ noise: 0.02, odd: { h2 } }, 1).map(answerOf)).toEqual(['unknown h2'])
+  })
+
+  it('finds a slow link that a shared limit hides when all hosts work', () => {
+    expectAnswers({ hosts: 6, most: HEALTHY, odd: { h2: { most: HEALTHY / 4 } } }, ['link h2'], 50)
   })
 
   it('finds a slow link with a single target', () => expectAnswers({ gateways: 1, odd: link }, ['link h2'], 50))

@@ -1,0 +1,162 @@
+/** What the judge of hosts and endpoints reads: the figures of each host in each turn of a load. Pure. */
+
+import {
+  DIAGNOSIS,
+  FINDINGS,
+  type Figures,
+  type IterationOutline,
+  interruptionsOf,
+  isMeasurement,
+  LOADS,
+  type RunSummary,
+  type StageOutline,
+  type StageSummary,
+  workGroupOf,
+} from '../../../model/mod.ts'
+import { isCompared } from '../../../shared/compared-agents.ts'
+import { sum } from '../../../shared/numbers.ts'
+
+type Agent = StageSummary['agents'][number]
+
+export type Latencies = Pick<Figures, 'count' | 'bytes' | 'meanUs' | 'p50Us' | 'p90Us' | 'p99Us'>
+
+/** The requests of one host to one endpoint. */
+export interface PathSample extends Latencies {
+  /** Its URI, or "192.0.2.1 of http://gateway" for one of several addresses of a name. */
+  readonly endpoint: string
+  /** For an address: the name that it belongs to, and the kind of request. Otherwise both are empty. */
+  readonly server: string
+  readonly request: string
+  /** Operations that failed in the end, and attempts that failed and were repeated. */
+  readonly errors: number
+  readonly retries: number
+}
+
+/** One host in one turn. */
+export interface HostSample {
+  readonly name: string
+  readonly stage: StageSummary
+  readonly agent: Agent
+  /** The same for hosts that have the same work. Only those are compared. */
+  readonly work: string
+  /** Operations per second. */
+  readonly rate: number
+  readonly mibPerSecond: number
+  /** Only paths that it used, and that got the same mix of operations. */
+  readonly paths: readonly PathSample[]
+  /** It got this turn because it was slow before, so it is no standard for other hosts. */
+  readonly isSuspect: boolean
+}
+
+/** One iteration of a load. */
+export interface Turn {
+  readonly stage: StageSummary
+  /** `together`: all hosts through all endpoints. `through`: all hosts through one endpoint. `alone`: one host. */
+  readonly kind: 'together' | 'through' | 'alone'
+  /** The endpoint that had this turn, as `steps` names it. Empty if all were used. */
+  readonly endpoint: string
+  /** The same for the turns that go once through all hosts or endpoints. */
+  readonly pass: string
+  readonly samples: readonly HostSample[]
+}
+
+/** The turns of a run, by their load. In a diagnosis, the keys are the names of its loads. */
+export function loadsIn({ outline, stages }: Pick<RunSummary, 'outline' | 'stages'>): Map<string, Turn[]> {
+  const ran = new Map(stages.filter(({ skipped }) => skipped === '').map((one) => [one.sequence, one]))
+  const loads = new Map<string, Turn[]>()
+  const add = (load: string, turn: Turn): void => {
+    const turns = loads.get(load) ?? []
+    turns.push(turn)
+    loads.set(load, turns)
+  }
+
+  for (const planned of outline.stages) {
+    const iterations = planned.iterations.filter(({ sequence }) => ran.has(sequence))
+    const diagnosed = outline.name === DIAGNOSIS ? LOADS.find((load) => planned.name.startsWith(load)) : undefined
+
+    for (const iteration of iterations) {
+      const stage = ran.get(iteration.sequence) as StageSummary
+      ran.delete(iteration.sequence)
+      if (iteration.role !== 'setup')
+        add(diagnosed ?? loadOf(iteration, planned, iterations), turnOf(stage, iteration, planned.name))
+    }
+  }
+
+  // The outline lacks these, because this version can't read their plan.
+  for (const stage of ran.values()) add(String(stage.sequence), turnOf(stage))
+  return loads
+}
+
+/** Runs and turns repeat a load, and each step of a curve is another one. `ran`: the iterations of its stage. */
+function loadOf(iteration: IterationOutline, planned: StageOutline, ran: readonly IterationOutline[]): string {
+  const { part, steps, repeat, sequence, description } = iteration
+  const settings = steps.filter(({ isTurn }) => !isTurn)
+
+  if (planned.steady !== null && repeat?.word === 'round') {
+    // A disk may be fast only until its cache is full, so the rounds before the steady window clear nobody.
+    const later = ran.find((one) => one.sequence === sequence + (planned.steady?.window ?? 0))
+    const isEarly = later?.repeat?.word === 'round' && later.repeat.number > repeat.number
+    return JSON.stringify([part, settings, isEarly])
+  }
+
+  return JSON.stringify([planned.sameWorkloadAs ?? part, settings, description])
+}
+
+export function turnOf(stage: StageSummary, planned?: IterationOutline, stageName = ''): Turn {
+  const step = (wanted: string): string => planned?.steps.find(({ setting }) => setting === wanted)?.value ?? ''
+  const endpoint = step('endpoint')
+  const worker = step('agent')
+
+  const working = stage.agents.filter((agent) => isCompared(stage, agent) && agent.ops.length > 0)
+  const samples = working.map((agent) => ({
+    name: agent.name,
+    stage,
+    agent,
+    work: workOf(agent, stage, planned),
+    rate: sum(agent.ops, (one) => one.opsPerSecond),
+    mibPerSecond: sum(agent.ops, (one) => one.mibPerSecond),
+    paths: pathsOf(agent, endpoint !== ''),
+    isSuspect: /^suspect\d+$/.test(worker),
+  }))
+
+  const turn = { stage, endpoint, samples, pass: `${stageName} ${planned?.repeat?.number}` }
+  if (worker !== '') return { ...turn, kind: 'alone' }
+  return { ...turn, kind: endpoint === '' ? 'together' : 'through' }
+}
+
+function workOf({ name, lanes, ops }: Agent, stage: StageSummary, planned?: IterationOutline): string {
+  if (FINDINGS.some((kind) => kind.isUneven?.(stage))) return `only ${name}`
+
+  // An agent may get fewer lanes than the plan asks for, and older outlines have no groups.
+  return `${workGroupOf(name, planned?.otherWork)} ${lanes} ${ops.map(({ op }) => op)}`
+}
+
+function pathsOf({ endpoints = [], addresses = [], hasEndpointsAlike }: Agent, isTurnOfOne: boolean): PathSample[] {
+  const used = endpoints.filter(({ ops, errors }) => ops + errors > 0)
+  const areAlike = hasEndpointsAlike === true || (isTurnOfOne && used.length === 1)
+  const all: typeof addresses = areAlike ? [...used, ...addresses] : addresses
+
+  return all.map((one) => ({
+    endpoint: one.address === undefined ? one.uri : `${one.address} of ${one.uri}`,
+    server: one.address === undefined ? '' : one.uri,
+    request: one.request ?? '',
+    count: one.ops,
+    bytes: one.bytes,
+    errors: one.errors,
+    retries: one.retries ?? 0,
+    meanUs: one.meanUs ?? 0,
+    p50Us: one.p50Us ?? 0,
+    p90Us: one.p90Us ?? 0,
+    p99Us: one.p99Us ?? 0,
+  }))
+}
+
+/** A pause or an outage that a command caused hits hosts unevenly, so the figures of that turn say nothing about them. */
+export function isComparable({ stage }: Turn): boolean {
+  return isMeasurement(stage) && (stage.actions.length === 0 || interruptionsOf(stage).length === 0)
+}
+
+/** `items`, divided into lists with the same key. */
+export function groupsOf<Item>(items: readonly Item[], keyOf: (item: Item) => unknown): [Item, ...Item[]][] {
+  return [...Map.groupBy(items, keyOf).values()] as [Item, ...Item[]][]
+}

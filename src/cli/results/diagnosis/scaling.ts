@@ -1,0 +1,70 @@
+/** For a load without a suspect: do the rates of the hosts add up, or do they share a limit? Pure. */
+
+import { sum } from '../../shared/numbers.ts'
+import { LAG } from '../checks/hosts/compare.ts'
+import type { HostSample } from '../checks/hosts/turns.ts'
+import { countMachines, type Finding, type Machines } from './findings.ts'
+import { cpuOf } from './host-evidence.ts'
+import { bestSpeed, medianSpeed, type Speed, type Trial, totalSpeed } from './trials.ts'
+
+/** Three hosts that get 100 ops/s each alone share a limit if they get up to 195 together. From 240 on, the storage has room. */
+const SHARED_MAX = 0.65
+const ADDED_UP_MIN = 0.8
+
+export function findingOfScaling(trial: Trial, machines: Machines): Finding {
+  const [worse = [], all = []] = trial.together.toSorted((a, b) => totalSpeed(a).rate - totalSpeed(b).rate)
+  const own = totalSpeed(all)
+  const alone = speedsAlone(trial)
+  const usual = medianSpeed([...alone.values()])
+
+  if (usual.rate === 0 || own.rate === 0) return { reason: 'nothing' }
+  if (all.length < 2) return { reason: 'oneHost', own }
+
+  // They are too few to be the standard for the others. One such turn may be luck.
+  const fastTurns = trial.turns.flatMap(({ samples }) => samples).filter(({ rate }) => rate >= LAG.culprit * usual.rate)
+  const fast = [...Map.groupBy(fastTurns, ({ name }) => name)].filter(([, turns]) => turns.length >= 2)
+  if (fast.length > 0 && 2 * fast.length < all.length) {
+    const speeds = fast.flatMap(([, turns]) => turns)
+    return { reason: 'faster', agents: fast.map(([name]) => name), own: medianSpeed(speeds), usual }
+  }
+
+  const share = own.rate / sum(all, ({ name }) => (alone.get(name) ?? usual).rate)
+  const facts = { own, usual, hosts: all.length, factor: own.rate / usual.rate }
+
+  if (mayLackCpus(all, share, machines)) return { reason: 'cpusFull', ...facts }
+  if (own.rate >= LAG.culprit * totalSpeed(worse).rate) return { reason: 'varies', own, usual: totalSpeed(worse) }
+  if (share >= ADDED_UP_MIN) return { reason: 'clients', ...facts }
+
+  // Hosts that were lucky alone would fake a limit. So no total may come close to the sum of hosts like the slowest.
+  const highest = bestSpeed([own, ...[...trial.through.values()].map(totalSpeed)]).rate
+  const undisturbed = [...alone.values(), ...[...trial.alone.values()].flat()].filter(
+    ({ rate }) => LAG.culprit * rate > usual.rate,
+  )
+  const lowestSum = all.length * Math.min(...undisturbed.map(({ rate }) => rate))
+  if (share > SHARED_MAX || highest >= ADDED_UP_MIN * lowestSum) return { reason: 'between', ...facts }
+
+  return { reason: countMachines(all, machines) === 1 ? 'sharedHere' : 'shared', ...facts }
+}
+
+/** What each host can do alone. If it was much faster in company, its own turns were disturbed, and that speed counts. */
+function speedsAlone({ alone, together }: Trial): Map<string, Speed> {
+  const speeds = new Map<string, Speed>()
+
+  for (const [name, turns] of alone) {
+    const own = bestSpeed(turns)
+    const inCompany = bestSpeed(together.flat().filter((one) => one.name === name))
+    speeds.set(name, inCompany.rate >= LAG.suspect * own.rate ? inCompany : own)
+  }
+  return speeds
+}
+
+/** `share`: the rate of all hosts together, as a share of the sum of their own rates. */
+function mayLackCpus(all: readonly HostSample[], share: number, machines: Machines): boolean {
+  const areHalf = (...states: readonly ReturnType<typeof cpuOf>[]): boolean =>
+    2 * all.filter((one) => states.includes(cpuOf(one))).length >= all.length
+
+  // Agents that share a machine take CPU time from each other, so they must show that there was enough.
+  if (countMachines(all, machines) < all.length) return areHalf('full', 'throttled', 'unknown')
+
+  return share < ADDED_UP_MIN && areHalf('full', 'throttled')
+}
