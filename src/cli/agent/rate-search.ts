@@ -1,21 +1,33 @@
 /** Chooses the next rate of a search for the highest rate within a limit. Pure. */
 
-import { rateMax, SEARCH_GAP } from '../plan/mod.ts'
+import { rateMax, SEARCH_GAP, type StopRule } from '../plan/mod.ts'
 import { isRefuted, SAME_RATE, type Tried } from '../results/mod.ts'
 import { formatShare } from '../shared/format.ts'
 
-/** Per agent, in the unit of the search: operations per second, or such as MiB/s. */
+/** Operations per second and agent. */
 const RATE_MIN = 1
+/** A search in bytes goes down to this part of its first rate: from 2 GiB/s to 0.002 GiB/s. */
+const BYTES_DIVISOR_MAX = 1000
 /** The last steps only measure the answer again: one for the best rate, and one for the next if that fails. */
 const STEPS_KEPT = 2
+
+/** Of one agent, in the unit of the search. It is rounded like the rates of the steps, so that one of them can reach it. */
+export function lowestRateOf({ searchFrom = RATE_MIN, searchUnit }: StopRule): number {
+  return searchUnit === undefined ? RATE_MIN : Number((searchFrom / BYTES_DIVISOR_MAX).toPrecision(3))
+}
 
 /**
  * The rate of each of these agents in the next step, or why the search is over. `tried`: all steps so far, in order. `left`: how many
  * more may run.
  */
-export function searchOn(tried: readonly Tried[], agents: number, left: number): { rate: number } | { ended: string } {
+export function searchOn(
+  tried: readonly Tried[],
+  agents: number,
+  left: number,
+  lowest = RATE_MIN,
+): { rate: number } | { ended: string } {
   const each = (total: number): { rate: number } => {
-    const rate = Math.min(rateMax, Math.max(RATE_MIN, total / agents))
+    const rate = Math.min(rateMax, Math.max(lowest, total / agents))
     return { rate: rate < 100 ? Number(rate.toPrecision(3)) : Math.round(rate) }
   }
   // The first step also pays for new connections and cold caches. If it breaks the limit, it runs again and doesn't count.
@@ -26,7 +38,7 @@ export function searchOn(tried: readonly Tried[], agents: number, left: number):
   const low = Math.max(0, ...standing.map(({ total }) => total))
   const above = counted.flatMap(({ total, isWithin }) => (isWithin || total < low * SAME_RATE ? [] : total))
   const high = Math.min(...above)
-  const ended = reasonToEnd(low, high, agents, left)
+  const ended = reasonToEnd(low, high, agents, left, lowest)
   if (ended !== null) {
     // One good step may have been luck, so the last step measures the answer again.
     const best = standing.filter(({ total }) => total * SAME_RATE > low)
@@ -40,9 +52,9 @@ export function searchOn(tried: readonly Tried[], agents: number, left: number):
 }
 
 /** `low`: the highest total within the limit, or 0. `high`: the lowest above it that is outside, or infinite. */
-function reasonToEnd(low: number, high: number, agents: number, left: number): string | null {
+function reasonToEnd(low: number, high: number, agents: number, left: number, lowest: number): string | null {
   if (low >= agents * rateMax) return 'no higher rate is possible'
   if (high <= low * (1 + SEARCH_GAP)) return `the search came within ${formatShare(SEARCH_GAP)} of the limit`
-  if (high <= agents * RATE_MIN) return 'no lower rate is possible'
+  if (high <= agents * lowest) return 'no lower rate is possible'
   return low > 0 && left <= STEPS_KEPT ? 'the search has used up its steps' : null
 }

@@ -25,7 +25,7 @@ import {
 import { decodeReport, ifReadable } from '../results/reports/stage-report.ts'
 import { plural } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
-import { searchOn } from './rate-search.ts'
+import { lowestRateOf, searchOn } from './rate-search.ts'
 
 interface Iteration extends IterationOutline, Pick<PlanStage, 'stopWhen' | 'agents'>, Pick<StageOutline, 'steady'> {
   /** Equal for all iterations of one curve, of one of its steps, and for the runs or rounds of that step. */
@@ -171,7 +171,7 @@ export class StepWatch {
     const tried = [...(this.#tried.get(curve) ?? []), { total, isWithin }]
     this.#tried.set(curve, tried)
     const later = this.#iterations.slice(sequence).filter((one) => one.curve === curve && one.step !== step)
-    const next = searchOn(tried, agents, new Set(later.map((one) => one.step)).size)
+    const next = searchOn(tried, agents, new Set(later.map((one) => one.step)).size, lowestRateOf(stopWhen ?? NEVER))
     const [following] = later
     if ('ended' in next) this.#ended.set(curve, { sequence, reason: next.ended })
     else if (following !== undefined) this.#searched.set(following.step, next.rate)

@@ -39,13 +39,6 @@ export function parseByteRate(text: string): ByteRate | undefined {
   return { amount, unit: `${prefix.toUpperCase().replace('I', 'i')}B/s`, unitBytes }
 }
 
-/** A search goes down to 1 of its unit, so one that starts at 2GiB/s counts in MiB/s. */
-export function inSearchUnit(rate: ByteRate): ByteRate {
-  const mega = rate.unit.includes('i') ? { unit: 'MiB/s', unitBytes: 2 ** 20 } : { unit: 'MB/s', unitBytes: 1e6 }
-  if (rate.unitBytes <= mega.unitBytes) return rate
-  return { ...mega, amount: Number(((rate.amount * rate.unitBytes) / mega.unitBytes).toPrecision(12)) }
-}
-
 /** As one would write it: `4PiB`, `100B`. */
 export function sizeText(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']

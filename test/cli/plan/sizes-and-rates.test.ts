@@ -1,6 +1,7 @@
 /** What plans with steps over the size, rates in bytes, and accelerators for each agent mean. */
 
 import { describe, expect, it } from 'vitest'
+import { lowestRateOf, searchOn } from '../../../src/cli/agent/rate-search.ts'
 import { describePlan, parsePlan } from '../../../src/cli/plan/mod.ts'
 import { reasonToStop } from '../../../src/cli/results/mod.ts'
 import { laneGroups } from '../../../src/io/lanes/lane-plan.ts'
@@ -64,7 +65,7 @@ describe('a rate in bytes', () => {
     [['io_rate: 200MB/s'], 'fixed'],
     [['io_rate: { throughput: 200MB/s, distribution: exponential }'], 'exponential'],
     [['io_rate: 5', 'steps: { io_rate: [200 mb/s] }'], 'fixed'],
-    [['io_rate: 1GB/s', 'steps: { io_rate: auto }', 'stop_when: { p99_above: 1s }'], 'fixed'],
+    [['io_rate: 1MB/s', 'steps: { io_rate: auto }', 'stop_when: { p99_above: 1s }'], 'fixed'],
   ])('can be written as %s', (lines, arrivals) => {
     const work = planOf(PUT, ...lines).stages[1]?.workFor('a', ['a'], 200) as ExecuteWork
     expect(work.rate).toEqual({
@@ -74,8 +75,22 @@ describe('a rate in bytes', () => {
     })
   })
 
+  it('is searched below 1 of its unit', () => {
+    const { stages } = planOf(PUT, 'io_rate: 1GiB/s', 'steps: { io_rate: auto }', 'stop_when: { p99_above: 1s }')
+    const lowest = lowestRateOf(stages[1]?.stopWhen ?? expect.fail())
+    const following = (...totals: number[]) =>
+      searchOn(
+        totals.map((total) => ({ total, isWithin: false })),
+        1,
+        9,
+        lowest,
+      )
+    expect(following(1, 1)).toEqual({ rate: 0.5 })
+    expect(following(1, 1, 0.001)).toEqual({ ended: 'no lower rate is possible' })
+  })
+
   it('is divided among tenants by their weights', () => {
-    const entries = '{ op: put, size: 1MB, credentials: a, weight: 3 }, { op: put, size: 1KB, credentials: b }'
+    const entries = '{ op: put, size: 1MB, credentials: [a], weight: 3 }, { op: put, size: 1KB, credentials: [b] }'
     const plan = parsePlan(`target: s3://bucket/\nduration: 1s\nio_rate: 4MB/s\nworkload: [${entries}]`)
     const groups = laneGroups(plan.stages[1]?.workFor('a') as ExecuteWork, null)
     expect(groups.map(({ rate }) => rate.throughput?.amount)).toEqual([3, 1])

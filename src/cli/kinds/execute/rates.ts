@@ -9,7 +9,7 @@ import {
   type RateSpec,
   transferOf,
 } from '../../../io/mod.ts'
-import { inSearchUnit, parseByteRate, parseSize } from '../../language/quantities.ts'
+import { parseByteRate, parseSize } from '../../language/quantities.ts'
 import type { Path } from '../../language/schema-walk.ts'
 import type { OpTemplate } from '../../language/storage.ts'
 import { formatCount } from '../../shared/format.ts'
@@ -24,7 +24,7 @@ export function rateIn({ plan, steps, searched }: Scene, own: RateSpec | undefin
 
   if (searched !== undefined) {
     if (searched === null || rate.throughput === undefined) return { opsPerSecond: searched, arrivals }
-    return { ...rate, throughput: { ...inSearchUnit(rate.throughput), amount: searched } }
+    return { ...rate, throughput: { ...rate.throughput, amount: searched } }
   }
   if (steps.io_rate === undefined) return rate
 

@@ -11,7 +11,7 @@ import {
   type StageKind,
   type WrittenRepeats,
 } from '../../kinds/mod.ts'
-import { durationText, inSearchUnit, parseByteRate, shortSizeText, sizeText } from '../../language/quantities.ts'
+import { durationText, parseByteRate, shortSizeText, sizeText } from '../../language/quantities.ts'
 import { blockSize, lanesMax } from '../../language/schema-storage.ts'
 import { anyRate, count, size } from '../../language/schema-values.ts'
 import type { Path } from '../../language/schema-walk.ts'
@@ -194,9 +194,7 @@ function searchRuleOf({ stop_when: rule, io_rate: own }: WrittenRepeats, { sourc
   const limit = { ...NEVER, p99AboveMs: rule?.p99_above ?? null }
   const { opsPerSecond, throughput } = own ?? plan.settings.rate
   if (throughput === undefined) return { ...limit, searchFrom: opsPerSecond ?? searchFromDefault }
-
-  const { amount, unit } = inSearchUnit(throughput)
-  return { ...limit, searchFrom: amount, searchUnit: unit }
+  return { ...limit, searchFrom: throughput.amount, searchUnit: throughput.unit }
 }
 
 function readRounds({ until_steady: written, repeat }: WrittenRepeats, { source, keys }: Reading): Repeats['rounds'] {
