@@ -69,7 +69,7 @@ it('with two mounts, promises use both, and other plans run on each', { timeout:
   const plans = ['--for', 'locks.yaml', '--for', writeEtcd(cluster, '200ms')]
   const { runs, rows } = await recordFrom(cluster.command(['accept', 'data', 'other', ...plans, '--json']))
 
-  expect(runs.map(({ target }) => target.replaceAll(/\S*\//g, ''))).toEqual(['data and other', 'data', 'other'])
+  expect(runs.map(({ target }) => target.replaceAll(/\S*\//g, ''))).toEqual(['data, other', 'data', 'other'])
   // A link isn't another mount.
   expect(rows[0]).toMatchObject({ check: 'flock', result: 'unchecked' })
   expect(readdirSync(path.join(cluster.folder, 'data'))).toEqual([])

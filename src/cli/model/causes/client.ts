@@ -52,6 +52,13 @@ export const CLIENT_CAUSES = {
   },
   CLIENT_LANES_IDLE: ofThreads("The client's lanes spent only {percent} % of their time in operations"),
   CLIENT_THREAD_BUSY: ofThreads('A thread of the client was busy for {percent} % of the time'),
+  // Only an acceptance record has it.
+  LOAD_MAY_BE_LIGHTER: {
+    ...client.broken,
+    direction: 'either',
+    text: 'A busy client may make less load than planned, so this figure may also be too good',
+    advice: 'For a latency, use one lane or an io_rate',
+  },
   ROOM_NOT_REPORTED: roomUnknown(
     'these results come from a command or an older release, and lack its CPU limits',
     'Measure again with a workload',

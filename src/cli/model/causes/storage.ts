@@ -222,7 +222,7 @@ export const STORAGE_CAUSES = {
     advice: 'Use direct:// instead of file://, cache: drop, or more data',
   },
   WRITTEN_TO_MEMORY: {
-    explainedBy: ['WRITES_NOT_RECEIVED', 'WRITES_MAY_BE_MERGED', 'TARGET_IN_MEMORY'],
+    explainedBy: ['WRITES_NOT_SYNCED', 'WRITES_NOT_RECEIVED', 'WRITES_MAY_BE_MERGED', 'TARGET_IN_MEMORY'],
     severity: 'warning',
     text: 'At most {percent} % of the data written had reached the storage when the stage ended, the rest was in the page cache',
   },

@@ -1,6 +1,6 @@
 /** Joins runs into one acceptance record with its exit code. src/cli/results/record judges each run that has results. Pure. */
 
-import { exitOf, isRequirement, type Outline, type RunSummary, VERDICTS } from '../../model/mod.ts'
+import { exitOf, isRequirement, type Outline, type RunSummary, rowOf, VERDICTS } from '../../model/mod.ts'
 import { describeDamage, type JudgedRun, judgeRun, requirementsOf } from '../../results/mod.ts'
 import { EXIT_DATA_LOST, EXIT_EXPECTATION_NOT_MET, EXIT_INTERRUPTED } from '../../shared/exit-codes.ts'
 import { describeEnd } from '../causes/plan-end.ts'
@@ -134,17 +134,20 @@ function describeRun(run: RecordedRun, judged: JudgedRun, rows: readonly Row[]):
     hosts: [...new Set(summary.machines.map(({ host }) => host))],
     startedAt,
     verdict: summary.verdict,
-    notes: [...notesOf(summary), ...(rows.length === 0 ? ['its plan has no limits'] : [])],
+    notes: [...notesOf(summary, judged), ...(rows.length === 0 ? ['its plan has no limits'] : [])],
     steps: judged.stages.flatMap(({ stage, steps }) => steps.map((step) => describeStep(stage, step))),
     tested: whatWasTested(summary, startedAt, (endedAt - (startedAt ?? 0)) / 1000),
   }
 }
 
 /** The rows say what became of limits and promises, and which stages weren't reached. */
-function notesOf(summary: RunSummary): string[] {
+function notesOf(summary: RunSummary, judged: JudgedRun): string[] {
   const { checks, remarks } = reasonsOf({ ...summary, notReached: [] }, false)
   const others = checks.filter(({ names }) => names.length === 0 || !names.every((name) => isRequirement({ name })))
 
-  const notes = [noteOnMixedStorage(summary), ...others.map(({ text }) => text), ...remarks.map(warningText)]
+  const doubts = judged.stages.flatMap(({ rows }) => rows).flatMap((row) => row.doubts)
+  const untold = remarks.filter(({ code }) => !doubts.some((doubt) => rowOf(code)?.explainedBy?.includes(doubt.code)))
+
+  const notes = [noteOnMixedStorage(summary), ...others.map(({ text }) => text), ...untold.map(warningText)]
   return notes.filter((note) => note !== null)
 }

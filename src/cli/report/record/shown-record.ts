@@ -9,6 +9,7 @@ import { renderPage } from '../document.ts'
 import type { Line, ShownRecord, Table } from '../shown.ts'
 import { joinBlocks, type TableOptions, tableLines, textLines } from '../terminal-text.ts'
 import { placesOf, titlesOf } from './names.ts'
+import { firstLines } from './tested.ts'
 import type { AcceptanceRecord, RecordRow, RecordStep } from './types.ts'
 
 const RESULTS: Readonly<Record<RecordRow['result'], Line & { readonly mark: string }>> = {
@@ -34,7 +35,7 @@ export function shownRecord(record: AcceptanceRecord): ShownRecord {
 
   return {
     verdict: verdictOf(record),
-    storage: [...new Set(runs.flatMap(({ storage }) => storage))],
+    storage: firstLines(runs.flatMap(({ storage }) => storage)),
     date: dateOf(runs),
     table: tableOfRows(record, reasons),
     curves: runs.flatMap(({ steps }, at) => tablesOfSteps(steps, titles[at] ?? '')),
@@ -112,7 +113,7 @@ function tablesOfSteps(all: readonly RecordStep[], run: string): Table[] {
     const columns = [
       { title: 'step', isText: true },
       ...metrics.map((name) => ({ title: metricOf(name)?.title ?? name })),
-      ...limits.map((title) => ({ title, isText: true })),
+      ...limits.map((title) => ({ title })),
     ]
     return { title: `${run}: steps of ${stage}`, columns, rows, isExact: true }
   })

@@ -38,17 +38,24 @@ export function whatWasTested(summary: RunSummary, origin: number | null, second
     Versions: machines.map(({ version, runtime }) => `Paceline ${version} on ${runtime}`),
     Plan: [`${summary.run} plan ${summary.plan}, SHA-256 ${summary.hash}`],
   }
-  return Object.entries(entries).map(([title, all]) => {
-    const lines = all.length === 0 ? ['not recorded'] : [...new Set(all)]
-    const shown =
-      lines.length <= LINES_MAX ? lines : [...lines.slice(0, LINES_MAX - 1), `and ${lines.length - LINES_MAX + 1} more`]
-    return { title, lines: shown }
-  })
+
+  return Object.entries(entries).map(([title, lines]) => ({
+    title,
+    lines: lines.length === 0 ? ['not recorded'] : firstLines(lines),
+  }))
+}
+
+/** Each line once. */
+export function firstLines(all: readonly string[]): string[] {
+  const lines = [...new Set(all)]
+  if (lines.length <= LINES_MAX) return lines
+
+  return [...lines.slice(0, LINES_MAX - 1), `and ${lines.length - LINES_MAX + 1} more`]
 }
 
 /** Null for a stage without a load. */
 function describeLoad({ name, iterations }: StageOutline, { stages }: RunSummary): string | null {
-  const [first] = iterations
+  const first = iterations.find(({ role }) => role !== 'setup') ?? iterations[0]
   if (!first?.description) return null
 
   const sequences = new Set(iterations.map(({ sequence }) => sequence))

@@ -19,6 +19,8 @@ import type { Checked } from './iteration.ts'
 const CLEARLY_LESS = 0.5
 /** With fewer reads, they can. */
 const READS_MIN = 100
+/** The most that an agent writes to its result folder during a stage. */
+const RESULT_BYTES_PER_SECOND = 100_000
 
 /** File systems that keep their traffic from the kernel's counters. */
 const HIDDEN = [
@@ -83,7 +85,7 @@ function answered({ ops }: StageSummary): Cause {
 }
 
 function ofReads(stage: StageSummary, agent: Agent, reach: Reach): Cause {
-  const { fromDevice: share, causes, ops } = stage
+  const { fromDevice: share, causes } = stage
   const isAsked = reach.reads === 'cached'
   const percent = Math.round(100 * (share ?? 0))
   const isDelivered = share !== null && share >= REACHED_MIN
@@ -99,9 +101,9 @@ function ofReads(stage: StageSummary, agent: Agent, reach: Reach): Cause {
   const compressed = causes.find(({ code, agents }) => code === 'DIRECT_FROM_CACHE' && agents.includes(agent.name))
   if (compressed !== undefined) return causeOf('COMPRESSED_CACHED', { percent: Number(compressed.values.percent) })
   if (share === null) return hidden('get', reach)
-  if (share >= CLEARLY_LESS && sum(ops, ({ op, count }) => (transferOf(op) === 'get' ? count : 0)) < READS_MIN) {
-    return causeOf('TOO_FEW_READS', {})
-  }
+
+  if (share >= CLEARLY_LESS && areReadsTooFew(stage, share, isAsked)) return causeOf('TOO_FEW_READS', {})
+
   if (reach.reads === 'direct') return causeOf('DIRECT_READS_SHORT', { percent })
   return causeOf(isAsked ? 'CACHE_ASKED_FOR' : 'CACHE_REFILLED', { percent })
 }
@@ -121,16 +123,39 @@ function ofNames(stage: StageSummary, op: string, reach: Reach): Cause | null {
   return causeOf(reach.reads === 'cached' ? 'NAME_CACHE_ASKED_FOR' : 'NAMES_FROM_CACHE', values)
 }
 
+/** Whether the reads at the edge of the measured time may be all that the devices lack. */
+function areReadsTooFew({ ops, agents }: StageSummary, share: number, isCacheAskedFor: boolean): boolean {
+  const reads = sum(ops, ({ op, count }) => (transferOf(op) === 'get' ? count : 0))
+  if (reads >= READS_MIN) return false
+  if (!isCacheAskedFor) return true
+
+  // Each lane has one read at each edge. If 2 lanes made 40 large reads, and the devices lack 16, the cache has answered some.
+  const lanes = sum(agents, (agent) => agent.lanes || READS_MIN)
+  return (1 - share) * reads <= 2 * lanes
+}
+
 function ofWrites(stage: StageSummary, reach: Reach): Cause {
   const share = stage.toDevice
   if (share === null) return hidden('put', reach)
+
   const values = { percent: Math.round(100 * share), bytes: bytesOf(stage, 'put') }
-  if (share >= REACHED_MIN) return causeOf('WRITES_RECEIVED', values)
+  if (share >= REACHED_MIN) {
+    return mayBeOtherWrites(stage, reach) ? causeOf('TOO_FEW_WRITES', {}) : causeOf('WRITES_RECEIVED', values)
+  }
+
   // The page cache merges writes to the same block until a sync, so less may arrive although every sync worked.
-  return causeOf(
-    reach.syncs === 'some' || share >= CLEARLY_LESS ? 'WRITES_MAY_BE_MERGED' : 'WRITES_NOT_RECEIVED',
-    values,
-  )
+  if (reach.syncs === 'some' || share >= CLEARLY_LESS) return causeOf('WRITES_MAY_BE_MERGED', values)
+
+  return causeOf('WRITES_NOT_RECEIVED', values)
+}
+
+/**
+ * The counters of a disk include result folders on it. So it seems to receive all of ten writes of 4 KiB a second, even if it ignores
+ * their syncs. Before format 6, which added `writes`, result folders were quiet during a stage.
+ */
+function mayBeOtherWrites(stage: StageSummary, reach: Reach): boolean {
+  if (reach.writes === undefined) return false
+  return bytesOf(stage, 'put') < RESULT_BYTES_PER_SECOND * stage.agents.length * stage.seconds
 }
 
 function hidden(transfer: 'get' | 'put', { fileSystems }: Reach): Cause {

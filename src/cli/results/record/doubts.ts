@@ -4,6 +4,7 @@ import type { Direction } from '../../../io/mod.ts'
 import {
   type Cause,
   type Check,
+  causeOf,
   causesOfCheck,
   isRequirement,
   type MetricExpectation,
@@ -65,7 +66,11 @@ export function doubtsAbout(
     if (limit === null && !doubt.lowersVerdict) return []
 
     const own = { ...doubt, iterations }
-    return [{ ...own, direction: directionFor(limit, own) }]
+    const direction = directionFor(limit, own)
+    if (doubt.direction !== 'worse' || direction === 'worse') return [{ ...own, direction }]
+
+    // "The storage may be faster" alone wouldn't explain why a limit that was met doesn't count.
+    return [{ ...own, direction }, doubtOf(causeOf('LOAD_MAY_BE_LIGHTER', {}), iterations)]
   })
 }
 

@@ -29,6 +29,11 @@ function judged(name: string, target: string, ...all: readonly Evidence[]): stri
 const moved = (share: number): Evidence => ({
   traffic: { devices: [{ id: 'disk', read: share * 1e6, written: share * 1e6 }], ownRead: share * 1e6 },
 })
+const fewReadsIn = (lanes: number): Evidence => ({
+  ...moved(0.6),
+  stats: [{ ...statsOf('get', Array(40).fill(1000)), bytes: 1e6 }],
+  measuring: { ...plainResult({ startedAt: 0, endedAt: 0 }).measuring, lanes },
+})
 const puts = { stats: [{ ...statsOf('put', [1000]), bytes: 1e6 }] }
 
 describe('reached_storage', () => {
@@ -53,6 +58,14 @@ describe('reached_storage', () => {
     ['an empty folder for a mount', mount('empty'), moved(1), /^unchecked passed .*empty folder/],
     ['FUSE', { fileSystems: ['fuse.rclone'] }, {}, /^unchecked passed .*FUSE.*cache/],
     ['synced writes', {}, { ...puts, ...moved(1) }, /^held passed .*received/],
+    [
+      'synced writes that a result folder would outweigh',
+      { writes: [{ isDirect: false, sync: 'each' }] },
+      { stats: [statsOf('put', Array(10).fill(1000))], ...moved(0.065) },
+      /^unchecked passed .*so little traffic/,
+    ],
+    ['40 cached reads in 2 lanes', { reads: 'cached' }, fewReadsIn(2), /^broken passed .*60 %/],
+    ['40 cached reads in 16 lanes', { reads: 'cached' }, fewReadsIn(16), /^unchecked passed .*too few/],
     ['syncs without effect', {}, { ...puts, ...moved(0) }, /^broken doubtful .*ignores syncs/],
     ['writes that were merged until a sync', { syncs: 'some' }, { ...puts, ...moved(0.1) }, /^unchecked passed/],
     ['writes without a sync', { syncs: 'none' }, { ...puts, ...moved(0) }, /^absent passed \[WRITTEN_TO_MEMORY\]/],

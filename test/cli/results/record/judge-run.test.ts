@@ -61,6 +61,7 @@ describe('writes', () => {
     const traffic = { devices: [{ id: 'disk', read: 0, written: 2 ** 30 }], ownRead: 0 }
 
     const record = recordFor('expect: { p99_below: 5ms }', { seconds: 1, result: { stats, reach, traffic } })
+    expect(record.runs[0]?.tested[0]?.lines.join().includes('sync')).toBe(reach.on === 'files')
     expect(record).toMatchObject({ isAccepted, runs: [{ verdict: 'passed' }] })
   })
 })
