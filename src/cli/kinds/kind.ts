@@ -148,8 +148,6 @@ export interface Part<Work extends StageWork = StageWork> {
   readonly time?: { readonly durationMs: number; readonly warmupMs: number; readonly extraMs?: number }
   /** Agents may finish far apart, so the barrier waits for them unless the plan sets a time. */
   readonly isUneven?: boolean
-  /** Agents have different loads, although they end together. */
-  readonly hasUnequalLoads?: boolean
   /** Its load begins later than the stage, so commands wait until an agent reports progress. */
   readonly isDelayed?: boolean
   readonly dropsCache?: boolean

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { lowestRateOf, searchOn } from '../../../src/cli/agent/rate-search.ts'
-import { describePlan, parsePlan } from '../../../src/cli/plan/mod.ts'
+import { describedOutline, describePlan, parsePlan } from '../../../src/cli/plan/mod.ts'
 import { reasonToStop } from '../../../src/cli/results/mod.ts'
 import { laneGroups } from '../../../src/io/lanes/lane-plan.ts'
 import type { ExecuteWork } from '../../../src/io/mod.ts'
@@ -101,6 +101,16 @@ describe('a rate in bytes', () => {
     const [load] = planOf('io_rate: 4MiB/s', 'stages: [{ type: integrity, size: 64KiB }]').stages
     expect(load?.workFor('a')).toMatchObject({ opsPerSecond: 64 })
   })
+})
+
+it('an agent is only compared with those that have as many accelerators', () => {
+  const plan = planOf(
+    GET,
+    PACE,
+    'distributed: { agents: [{ id: a }, { id: b, accelerators: 1 }, { id: c, accelerators: 2 }] }',
+  )
+  const { stages } = describedOutline(plan, [{ name: 'a' }, { name: 'b' }, { name: 'c' }])
+  expect(stages[1]?.iterations[0]?.otherWork).toEqual([['c']])
 })
 
 it('steps only change the agents without accelerators of their own', () => {

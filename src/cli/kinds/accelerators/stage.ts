@@ -40,7 +40,7 @@ export const paceSettings = ['accelerators']
 type WrittenPace = NonNullable<Written<typeof paceKeys>['pace']>
 
 /** The agents that have a number of their own. */
-export function ownAccelerators({ agents }: PlanContext): [string, number][] {
+function ownAccelerators({ agents }: PlanContext): [string, number][] {
   return agents.flatMap(({ name, accelerators }) =>
     name === '' || accelerators === undefined ? [] : [[name, accelerators]],
   )

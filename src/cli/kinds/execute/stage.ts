@@ -7,7 +7,6 @@ import {
   checkPaceSteps,
   defaultLanes,
   describePace,
-  ownAccelerators,
   paceFault,
   paceKeys,
   paceMetrics,
@@ -71,7 +70,6 @@ export const execute = stageKind({
     const lastLook = lastLookOf(at, 'execute')
     const part: Part<ExecuteWork> = {
       ...(epochs === undefined ? { time } : { times: { word: 'epoch', count: epochs }, isUneven: true }),
-      hasUnequalLoads: pace !== undefined && ownAccelerators(at.plan).length > 0,
       dropsCache: dropsCache(written, at.plan),
       work: (on) => ({
         ...loadIn(on),

@@ -181,8 +181,7 @@ export class Schedule {
         const { sequence, name, part, steps, repeat, role } = one
         const { policy } = barrierOf(one, written)
         const actions = commandsOf(one).map(({ name, on, atMs }) => ({ name, on, atMs }))
-        const isUneven = one.of.isUneven === true || one.of.hasUnequalLoads === true
-        const shown = { expectedSeconds: secondsOf(one), isUneven, description: '' }
+        const shown = { expectedSeconds: secondsOf(one), isUneven: one.of.isUneven === true, description: '' }
         return { sequence, name, optional: stage.common.optional, policy, part, steps, repeat, role, actions, ...shown }
       }),
     }))
