@@ -86,9 +86,9 @@ export class StorageLab {
     return { code, output, summary: JSON.parse(readFileSync(path.join(out, made, 'summary.json'), 'utf8')) }
   }
 
-  /** With one agent, because a guest has one CPU. */
-  runPlan(plan: string): Promise<Ran> {
+  /** By default with one agent, because a guest has one CPU. */
+  runPlan(plan: string, agents = 1): Promise<Ran> {
     writeFileSync(path.join(this.folder, 'plan.yaml'), plan)
-    return this.run('run', 'plan.yaml', '--agents', '1')
+    return this.run('run', 'plan.yaml', '--agents', String(agents))
   }
 }
