@@ -126,6 +126,8 @@ export interface StageDraft<Work extends StageWork = StageWork> {
   readonly sizedReads?: readonly OpTemplate[]
   /** Puts that it may turn out to do. A cleanup looks for their objects too. */
   readonly mayPut?: readonly OpTemplate[]
+  /** It reads those objects back, so `verify` has something to compare. */
+  readonly readsItsPuts?: boolean
   /** The variables that its work reads, if the kind can tell. */
   readonly variables?: readonly string[]
   /** It deletes what the other stages create. */

@@ -21,6 +21,8 @@ export function noteNothingToVerify(
   stages: readonly Stage[],
   schedule: Schedule,
 ): void {
+  if (stages.some(({ readsItsPuts }) => readsItsPuts)) return
+
   const agents = plan.agents.length === 0 ? [''] : plan.agents.map(({ name }) => name)
   const works = stages.flatMap((stage) => agents.flatMap((agent) => schedule.worksOf(stage, agent)))
 

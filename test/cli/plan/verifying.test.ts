@@ -21,6 +21,7 @@ it.each([
   ['fills these files first', planOf(['{ type: prepare }', FILL, GET], HOLLOW), false],
   ['reads its writes', planOf([PUT, GET]), false],
   ['reads checkpoints', planOf(['{ type: checkpoint, size: 1MiB }']), false],
+  ['reads the blocks of a KV cache', planOf(['{ type: replay, log: /log, cache_blocks: 5 }']), false],
   ['audits its writes', planOf(['{ type: integrity }']), false],
   ['skips its load', planOf(['{ type: prepare }', GET], `${HOLLOW}\nskip: [execute]`), false],
 ])('if a plan %s', (_, yaml, isWarned) => {
@@ -35,4 +36,14 @@ it('the run is doubtful unless some stage has verified a read', () => {
 
   const reading = gets(10, 1, { verified: { reads: 10, bytes: 10 } })
   expect(summaryOf(planOf([GET, PUT], '', 'null://x/'), [reading, gets(10)]).verdict).toBe('passed')
+})
+
+it('a read of null:// verifies nothing', () => {
+  const clean = { fileSystems: [], inMemory: null, missingMount: null, hollowFile: null }
+  const reading = gets(10, 1, {
+    verified: { reads: 10, bytes: 0 },
+    reach: { on: 'nothing', reads: 'direct', syncs: 'none', ...clean },
+  })
+
+  expect(summaryOf(planOf([GET], '', 'null://x/'), [reading]).verdict).toBe('doubtful')
 })

@@ -38,7 +38,7 @@ export const replayWithTraces = stageKind({
       ...part,
       work: (on) => ({ ...part.work(on), kvCache: { folders: urisOf(mayPut, on.place), blockBytes, memoryBlocks } }),
     })
-    return { metrics: ['prefix_load', ...metrics], parts: parts.map(withBlocks), mayPut }
+    return { metrics: ['prefix_load', ...metrics], parts: parts.map(withBlocks), mayPut, readsItsPuts: isTrace }
   },
   needs: (work, place) => ({
     ...replay.needs?.(work, place),

@@ -15,15 +15,16 @@ export function slowIn(results: readonly StageSummary[]): string[] {
   return [...Map.groupBy(names, (name) => name)].flatMap(([name, own]) => (2 * own.length > results.length ? name : []))
 }
 
-function verifiedIn({ verified, causes }: StageSummary): Cause[] {
+function verifiedIn({ verified, causes, agents }: StageSummary): Cause[] {
   if (verified === undefined) return []
-  if (verified.reads === 0 && causes.some(({ code }) => code.startsWith('WRONG_DATA'))) return []
+
   const { reads, bytes } = verified
-  return [
-    reads === 0
-      ? causeOf('NOTHING_VERIFIED', {})
-      : causeOf('VERIFIED', { reads, mib: Number((bytes / 2 ** 20).toFixed(2)) }),
-  ]
+  // A read of null:// has no data to compare.
+  const hasStorage = agents.some(({ reach }) => reach?.on !== 'nothing')
+  if (reads > 0 && hasStorage) return [causeOf('VERIFIED', { reads, mib: Number((bytes / 2 ** 20).toFixed(2)) })]
+
+  const hasWrongData = causes.some(({ code }) => code.startsWith('WRONG_DATA'))
+  return hasWrongData ? [] : [causeOf('NOTHING_VERIFIED', {})]
 }
 
 /** If a plan with `verify: true` has no stage that tried to verify: the iteration that says so. Early formats don't count verified reads. */

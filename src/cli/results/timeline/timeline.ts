@@ -16,7 +16,7 @@ import { knownSpanOf } from '../reports/processes.ts'
 import { faultCauses, interruptionCauses } from './causes.ts'
 import { leftOpenIn } from './left-open.ts'
 import { type Recovery, recoveriesOf, slowLoadOf } from './recovery.ts'
-import { lagOf, loadEndOf, seenIn, startOf } from './seen.ts'
+import { lagOf, loadEndOf, SLACK_MS, seenIn, startOf } from './seen.ts'
 import { type Fault, windowsOf } from './windows.ts'
 
 type Views = Pick<StageSummary, 'watchesPauses' | 'pauses' | 'longestPauseMs' | 'partialOutages' | 'longestOutageMs'>
@@ -46,7 +46,7 @@ export function withTimeline(
   const usualMs = (op: string): number => (stage.ops.find((one) => one.op === op)?.p50Us ?? 0) / 1000
   const faults = [...commands, ...lossesOf(stage, record, startAt, loadEndMs)]
   const { windows, disturbances: placed } = windowsOf(faults, seen, usualMs, loadEndMs)
-  const recoveries = recoveriesIn(stage, figuredAgents(record), commands)
+  const recoveries = recoveriesIn(stage, figuredAgents(record), commands, plannedMs)
   const slow = (recoveries ?? []).flatMap((one) => slowLoadOf(one, stage))
   const disturbances = [...placed, ...slow].sort((a, b) => a.fromMs - b.fromMs)
 
@@ -110,9 +110,14 @@ function recoveriesIn(
   { watchesPauses, agents: figures }: StageSummary,
   agents: readonly AgentStage[],
   commands: readonly Fault[],
+  plannedMs: number,
 ): Recovery[] | undefined {
   const sampled = agents.filter(({ samples = [] }) => samples.length > 0)
-  const samples = sampled.map(({ samples = [] }) => samples)
+  // After its duration, a stage only does what it still lacks. That lower rate is no slow storage.
+  const isExtended = agents.some(({ result }) => result.extendedMs !== undefined)
+  const samples = sampled.map(({ samples = [] }) =>
+    isExtended ? samples.filter(({ second }) => 1000 * second <= plannedMs + SLACK_MS) : samples,
+  )
   const presences = sampled.map(({ agent, result }) => {
     const spans = figures.find(({ name }) => name === agent)?.processes
     // Results of format 5 only say when an agent came back.

@@ -30,12 +30,16 @@ export function windowsOf(
   const names = new Map<Disturbance, string>()
   // A wait counts from the start of its operation, which may have been under way when the fault came.
   const leadMs = ({ op }: Disturbance): number => (op === null ? SLACK_MS : Math.max(PAUSE_MS_MIN, 2 * usualMs(op)))
-  const isPrompt = (one: Disturbance): boolean =>
-    faults.some(({ fromMs, endMs }) => one.fromMs >= fromMs - leadMs(one) && one.fromMs <= endMs + CALM_MS)
+  const comesWith = (one: Disturbance, { fromMs, endMs }: Fault): boolean =>
+    one.fromMs >= fromMs - leadMs(one) && endOf(one) >= fromMs - SLACK_MS && one.fromMs <= endMs + CALM_MS
+  const commands = faults.filter(({ cause }) => cause === 'command')
 
   const windowOf = ({ endMs, ...fault }: Fault): FaultWindow => {
     const later = seen.filter((one) => endOf(one) >= fault.fromMs - SLACK_MS)
-    const late = fault.cause === 'command' ? lateEffectOf(endMs, later) : undefined
+    const next = fault.cause === 'command' ? lateEffectOf(endMs, later) : undefined
+    // With commands at seconds 2 and 10, a pause from second 10 belongs to the second one. A lost agent may be the late effect itself.
+    const isPrompt = next !== undefined && commands.some((command) => comesWith(next, command))
+    const late = isPrompt ? undefined : next
     const chain = chainFrom(late?.fromMs ?? endMs, later, seen)
 
     for (const one of chain) {
@@ -44,8 +48,7 @@ export function windowsOf(
 
     const isOpen = endMs > loadEndMs || chain.some((one) => one.isOpen)
     const window = { ...fault, untilMs: isOpen ? null : Math.max(endMs, ...chain.map(endOf)) }
-    // If it came right with a later fault, nothing says that this command has acted late.
-    return late === undefined || isPrompt(late) ? window : { ...window, lateMs: Math.round(late.fromMs - endMs) }
+    return late === undefined ? window : { ...window, lateMs: Math.round(late.fromMs - endMs) }
   }
 
   const windows = faults.toSorted((a, b) => a.fromMs - b.fromMs).map(windowOf)

@@ -120,3 +120,15 @@ it.each([
   const { checks } = summaryOf(planOf(`type: execute, duration: 7680s, ${keys}`), [work])
   expect(checks.find(({ name }) => name === 'recovery_below')?.result).toBe(result)
 })
+
+it.each([
+  [{ extendedMs: 20_000 }, false],
+  [{}, true],
+])('with %o, a lower rate after the duration leaves a recovery open: %s', (more, isOpen) => {
+  const perf = seriesOf(1, (second) => second >= 40 && { rate: 0.2 })
+  const actions = [{ name: 'x', atMs: 20_000, ms: 1, exitCode: 0, reason: '' }]
+  const plan = planOf('type: execute, duration: 40s, during: [{ at: 20s, name: x, command: x, on: a }]')
+  const { stages } = summaryOf(plan, [{ ...gets(10, 1, { perf, actions, pauses: [], ...more }), seconds: 60 }])
+
+  expect(stages[0]?.recoveries).toMatchObject([{ isOpen }])
+})

@@ -183,16 +183,19 @@ it.each([
   expect([run.verdict, /"reboot" acted late: \D*(\d+) s/.exec(renderTable(run))?.[1]]).toEqual([verdict, late])
 })
 
-it("doesn't call a command late if the disturbance came with the next one", () => {
-  expect(
-    codesIn(
-      runOf(
-        [
-          [5, 0],
-          [15, 0],
-        ],
-        [[15, 17, 1]],
-      ),
-    ),
-  ).not.toContain('COMMAND_ACTED_LATE')
+it('gives a disturbance to the command that it came with, and not to a harmless one before it', () => {
+  const run = runOf(
+    [
+      [5, 0],
+      [15, 0],
+    ],
+    [[15, 17, 1]],
+  )
+
+  expect([run.verdict, run.disturbances[0]?.fault, run.stages[0]?.windows?.[0]?.untilMs]).toEqual([
+    'passed',
+    'at 15',
+    5000,
+  ])
+  expect(codesIn(run)).not.toContain('COMMAND_ACTED_LATE')
 })
