@@ -79,7 +79,7 @@ describe('results say', () => {
 })
 
 describe('warnings and limits', () => {
-  const work = execute([op('put', 'null://x/')])
+  const work = execute([op('put', 'null://x/')], { durationMs: 1000 })
   const puts: StageResult['stats'][number] = {
     op: 'put',
     bucket: 'zero',
@@ -116,6 +116,12 @@ describe('warnings and limits', () => {
         .map(describeDiagnostic)
         .join(),
     ).toContain('Client CPU')
+  })
+
+  it("don't call lanes idle that wait for the last slow answer", () => {
+    const codesAt = (busyShare: number) =>
+      engineLimits(work, { ...fine, seconds: 1.4, measuring: { ...measuring, busyShare } }).map(({ code }) => code)
+    expect([codesAt(0.75), codesAt(0.5)]).toEqual([[], ['LANES_IDLE']])
   })
 
   it('let the lanes of a ring wait for each other, unless their thread never sleeps', () => {

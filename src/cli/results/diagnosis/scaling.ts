@@ -1,6 +1,6 @@
 /** For a load without a suspect: do the rates of the hosts add up, or do they share a limit? Pure. */
 
-import { sum } from '../../shared/numbers.ts'
+import { medianOf, sum } from '../../shared/numbers.ts'
 import { LAG } from '../checks/hosts/compare.ts'
 import type { HostSample } from '../checks/hosts/turns.ts'
 import { countMachines, type Finding, type Machines } from './findings.ts'
@@ -10,6 +10,8 @@ import { bestSpeed, medianSpeed, type Speed, type Trial, totalSpeed } from './tr
 /** Three hosts that get 100 ops/s each alone share a limit if they get up to 195 together. From 240 on, the storage has room. */
 const SHARED_MAX = 0.65
 const ADDED_UP_MIN = 0.8
+/** If equal hosts differ by 25 %, a shared limit must cost more than half of their sum: e to the 3 times 0.25 is 2.1. */
+const SCATTERS_MIN = 3
 
 export function findingOfScaling(trial: Trial, machines: Machines): Finding {
   const [worse = [], all = []] = trial.together.toSorted((a, b) => totalSpeed(a).rate - totalSpeed(b).rate)
@@ -28,7 +30,8 @@ export function findingOfScaling(trial: Trial, machines: Machines): Finding {
     return { reason: 'faster', agents: fast.map(([name]) => name), own: medianSpeed(speeds), usual }
   }
 
-  const share = own.rate / sum(all, ({ name }) => (alone.get(name) ?? usual).rate)
+  const sumAlone = sum(all, ({ name }) => (alone.get(name) ?? usual).rate)
+  const share = own.rate / sumAlone
   const facts = { own, usual, hosts: all.length, factor: own.rate / usual.rate }
 
   if (mayLackCpus(all, share, machines)) return { reason: 'cpusFull', ...facts }
@@ -41,9 +44,22 @@ export function findingOfScaling(trial: Trial, machines: Machines): Finding {
     ({ rate }) => LAG.culprit * rate > usual.rate,
   )
   const lowestSum = all.length * Math.min(...undisturbed.map(({ rate }) => rate))
-  if (share > SHARED_MAX || highest >= ADDED_UP_MIN * lowestSum) return { reason: 'between', ...facts }
+  if (highest > SHARED_MAX * sumAlone || highest >= ADDED_UP_MIN * lowestSum) return { reason: 'between', ...facts }
+  if (Math.log(sumAlone / highest) < SCATTERS_MIN * scatterIn(trial)) return { reason: 'between', ...facts }
 
   return { reason: countMachines(all, machines) === 1 ? 'sharedHere' : 'shared', ...facts }
+}
+
+/** By which share hosts usually differ that work at once: the standard deviation of the logarithms of their rates. */
+function scatterIn({ turns }: Trial): number {
+  const deviations = turns.flatMap(({ samples }) => {
+    const logs = samples.filter(({ rate }) => rate > 0).map(({ rate }) => Math.log(rate))
+    if (logs.length < 2) return []
+
+    const mean = sum(logs) / logs.length
+    return Math.sqrt(sum(logs, (log) => (log - mean) ** 2) / (logs.length - 1))
+  })
+  return medianOf(deviations)
 }
 
 /** What each host can do alone. If it was much faster in company, its own turns were disturbed, and that speed counts. */

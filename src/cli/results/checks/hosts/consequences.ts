@@ -1,10 +1,10 @@
 /** Says which other causes of an iteration follow from its slow or failing hosts and endpoints. Pure. */
 
-import { type CAUSES, type Cause, rowOf, type StageSummary } from '../../../model/mod.ts'
+import { type Cause, type causeOf, rowOf, type StageSummary } from '../../../model/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { groupsOf } from './turns.ts'
 
-type CauseCode = keyof typeof CAUSES
+type CauseCode = Parameters<typeof causeOf>[0]
 
 const FAILING: readonly string[] = ['HOST_FAILED', 'ENDPOINT_FAILED', 'PATH_FAILED'] satisfies CauseCode[]
 const SLOW: readonly string[] = ['SLOW_AGENT', 'SLOW_AGENT_LATENCY', 'SLOW_ENDPOINT', 'SLOW_PATH'] satisfies CauseCode[]

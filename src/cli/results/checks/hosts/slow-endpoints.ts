@@ -15,7 +15,6 @@ import {
   type Measurement,
   middleOf,
   type Suspect,
-  turnsWithLag,
 } from './compare.ts'
 import { type Failing, failsIn } from './failing.ts'
 import { groupsOf, type HostSample, type PathSample, type Turn } from './turns.ts'
@@ -56,7 +55,7 @@ export function slowEndpointsIn(turns: readonly Turn[], failing: readonly Failin
     .filter(({ sample, path }) => !failsIn(sample, path.endpoint, failing))
 
   const comparable = groupsOf(used, ({ turn, path }) => {
-    const when = turn.endpoint === '' ? turn.stage.sequence : turn.pass
+    const when = turn.kind === 'together' ? turn.stage.sequence : turn.pass
     return `${when} ${path.server} ${path.request}`
   })
   const measurements = comparable.flatMap(measurePaths)
@@ -75,7 +74,7 @@ function healthyOne<One>(all: readonly One[], speed: (one: One) => number): One 
   return middleOf(healthyAmong(all, speed, Number.POSITIVE_INFINITY))
 }
 
-/** `used`: all paths in one turn, or in one pass through the endpoints. */
+/** `used`: all paths in one turn, or in one pass through the endpoints or the hosts. */
 function measurePaths(used: readonly UsedPath[]): PathMeasurement[] {
   const byEndpoint = groupsOf(used, ({ path }) => path.endpoint)
   const speeds = byEndpoint.map((own) => medianOf(own.map(({ path }) => speedOf(path))))
@@ -159,7 +158,9 @@ function hasEnoughOps(measurements: readonly PathMeasurement[]): boolean {
 
 /** If all endpoints are at their limit, lanes queue at the slowest one, however small the difference is. So its own turn must agree. */
 function isConfirmedIn(history: History): boolean {
-  const isSlowByItself = history.some((one) => one.isOwnTurn && lagIn(one) >= LAG.culprit)
+  const slow = history.filter((one) => lagIn(one) >= LAG.culprit)
+  const isSlowByItself = slow.some(({ isOwnTurn }) => isOwnTurn)
+  const isSlowBesideOthers = slow.some(({ turn }) => turn.kind === 'together')
 
-  return isSlowByItself && lagAtBest(history) >= LAG.culprit && turnsWithLag(history, LAG.culprit) >= 2
+  return isSlowByItself && isSlowBesideOthers && lagAtBest(history) >= LAG.culprit
 }

@@ -10,6 +10,7 @@ import {
   LAG,
   type LatencyRule,
   lagAtBest,
+  lagIn,
   type Measurement,
   middleOf,
   type Suspect,
@@ -34,6 +35,8 @@ export interface RateMeasurement extends Measurement {
   readonly healthy: readonly HostSample[]
   /** Of all hosts. It is below `usualSpeed` if half of them are slow. */
   readonly medianRate: number
+  /** Less than half of the hosts are healthy. */
+  readonly isMajority: boolean
 }
 
 export interface LatencyMeasurement extends Measurement {
@@ -97,11 +100,6 @@ function judgeHost(agent: string, rates: readonly RateMeasurement[], timed: read
     .filter(isEvidentIn)
     .flat()
 
-  // Beside a slow endpoint, only a few turns have rates. The latencies of the other turns must agree with them.
-  const ofPaths = timed.filter(({ isOfPath, metric }) => isOfPath && metric === 'p50')
-  const doPathsAgree = ofPaths.length === 0 || lagAtBest(ofPaths) >= LAG.behind
-  const isRepeated = turnsWithLag([...rates, ...ofPaths], LAG.suspect) >= 2
-
   return {
     agent,
     endpoint: null,
@@ -109,8 +107,31 @@ function judgeHost(agent: string, rates: readonly RateMeasurement[], timed: read
     rates,
     latencies,
     isEvident: latencies.length > 0 || (rates.length > 0 && isEvidentIn(rates)),
-    isConfirmed: lag >= LAG.culprit && isRepeated && doPathsAgree,
+    isConfirmed: lag >= LAG.culprit && doTurnsAgree(rates, timed),
   }
+}
+
+/** Whether several turns show that the host itself is slow. */
+function doTurnsAgree(rates: readonly RateMeasurement[], timed: readonly LatencyMeasurement[]): boolean {
+  // Beside a slow endpoint, only a few turns have rates. The latencies of the other turns must agree with them.
+  const ofPaths = timed.filter(({ isOfPath, metric }) => isOfPath && metric === 'p50')
+  if (ofPaths.length > 0 && lagAtBest(ofPaths) < LAG.behind) return false
+
+  const slow = rates.filter((one) => lagIn(one) >= LAG.suspect)
+  // A few hosts may be lucky in their own turns. To count against most others, they must also lead when all work at once.
+  if (slow.every(({ isOwnTurn, isMajority }) => isOwnTurn && isMajority)) return false
+
+  // Its other paths are slow then, and not the host.
+  const mixed = slow.filter(({ sample }) => sample.paths.length > 1)
+  if (2 * mixed.filter(hasHealthyPath).length > mixed.length) return false
+
+  return turnsWithLag([...rates, ...ofPaths], LAG.suspect) >= 2
+}
+
+function hasHealthyPath({ sample, healthy }: RateMeasurement): boolean {
+  const latenciesOf = ({ paths }: HostSample): number[] => paths.map(({ meanUs }) => meanUs).filter((us) => us > 0)
+
+  return Math.min(...latenciesOf(sample)) < LAG.suspect * medianOf(latenciesOf(middleOf(healthy)))
 }
 
 /**
@@ -142,12 +163,13 @@ function measureRates(alike: readonly HostSample[], isOwnTurn: boolean): RateMea
   if (usualSpeed === 0) return []
 
   const medianRate = medianOf(alike.map(({ rate }) => rate))
+  const isMajority = 2 * healthy.length < alike.length
   const lagByChance = Math.exp(CHANCE * medianOf(healthy.map(errorOfRate)))
   const slowRate = usualSpeed / Math.max(significantLag(isOwnTurn), lagByChance)
 
   return alike.map((sample) => {
     const isSignificant = sample.rate <= slowRate && sample.stage.seconds >= SECONDS_MIN
-    return { sample, speed: sample.rate, usualSpeed, isOwnTurn, isSignificant, healthy, medianRate }
+    return { sample, speed: sample.rate, usualSpeed, isOwnTurn, isSignificant, healthy, medianRate, isMajority }
   })
 }
 
