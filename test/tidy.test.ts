@@ -122,6 +122,33 @@ describe('imports go down only', () => {
     })
   }
 
+  it('each step of src/cli/results imports only earlier steps', () => {
+    const steps = [
+      'reports',
+      'figures',
+      'timeline',
+      'checks',
+      'diagnosis',
+      'verdict',
+      'record',
+      'tables',
+      'folder',
+      'mod.ts',
+    ]
+    const stepOf = (name: string): string | undefined => /^src\/cli\/results\/([^/]+)/.exec(name)?.[1]
+    const placeOf = (name: string): number => steps.indexOf(stepOf(name) ?? '')
+
+    const files = source.filter(({ name }) => stepOf(name) !== undefined)
+    expect(new Set(files.map(({ name }) => stepOf(name)))).toEqual(new Set(steps))
+
+    const wrong = files.flatMap((file) =>
+      ownImports(file)
+        .filter((target) => placeOf(target) > placeOf(file.name))
+        .map((target) => `${file.name} imports ${target}`),
+    )
+    expect(wrong).toEqual([])
+  })
+
   it('only src/mesh knows libp2p', () => {
     const wrong = source
       .filter((file) => !file.name.startsWith('src/mesh/'))
@@ -194,7 +221,16 @@ describe('each thing has one mechanism', () => {
     ])
   })
 
-  it('reports ask the table of diagnostics instead of naming codes', () => {
+  it('only the readers of old folders read the view `diagnostics`', () => {
+    // In the result of one agent, that field has the causes themselves.
+    const reads = /(?<!\bresult)\.diagnostics\b|[{,]\s*diagnostics\s*[,}=]/
+    expect(filesWith(reads, /^src\/cli\//)).toEqual([
+      'src/cli/results/folder/old-causes.ts',
+      'src/cli/results/folder/old-formats.ts',
+    ])
+  })
+
+  it('reports ask the table of causes instead of naming codes', () => {
     const codes = new RegExp(`'(${Object.keys(CAUSES).join('|')})'`)
     // The page marks the bars of slow agents.
     expect(filesWith(codes, /^src\/cli\/(report|live)\//)).toEqual(['src/cli/report/page/hosts.ts'])

@@ -85,7 +85,7 @@ export { checkResult } from './shared/results/result-codec.ts'
 export { resultSchema } from './shared/results/result-schema.ts'
 export type { Data } from './shared/results/result-values.ts'
 export type { SoFar, ToldSample } from './shared/results/so-far.ts'
-export { HUNG_MS_MIN, PAUSE_MS_MIN, type Pause, pauseSchema, type Span } from './shared/results/spans.ts'
+export { HUNG_MS_MIN, PAUSE_MS_MIN, PAUSES_MAX, type Pause, pauseSchema, type Span } from './shared/results/spans.ts'
 export { timedIn } from './shared/results/stats.ts'
 export { USUAL_TIMES } from './shared/results/usual-time.ts'
 export {

@@ -3,6 +3,7 @@
 import { deepStrictEqual } from 'node:assert'
 import { CAUSES, CHECKS, type RunSummary } from '../../src/cli/model/mod.ts'
 import { overviewOf } from '../../src/cli/report/mod.ts'
+import { conclude } from '../../src/cli/results/verdict/conclude.ts'
 import { IO_CAUSES } from '../../src/io/mod.ts'
 
 const WORDED = ['text', 'advice', 'when', 'claim']
@@ -42,9 +43,24 @@ function decidedIn(summary: RunSummary) {
   }
 }
 
+/** Throws if the views of a summary change what is concluded from it, or what is shown. */
+function sameWithOtherViews(summary: RunSummary): void {
+  const invented = { code: 'DATA_LOST', severity: 'error' as const, agents: [], values: {}, text: 'zorp', advice: '' }
+  const stages = summary.stages.map((stage) => ({
+    ...stage,
+    diagnostics: [invented],
+    notes: ['zorp'],
+    agents: stage.agents.map((agent) => ({ ...agent, warnings: ['zorp'], limits: ['zorp'] })),
+  }))
+
+  deepStrictEqual(decidedIn(conclude({ ...summary, stages })), decidedIn(summary))
+}
+
 /** Returns what `make` returns. Throws if other sentences change a verdict, a cause, or which causes share a line. */
 export function sameInOtherWords(make: () => RunSummary): RunSummary {
   const summary = make()
+  sameWithOtherViews(summary)
+
   const decided = decidedIn(summary)
   for (const wordsAt of Object.values(WORDINGS)) {
     reworded(wordsAt, () => {

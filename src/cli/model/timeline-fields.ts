@@ -96,6 +96,11 @@ export function endOf({ fromMs, ms }: Pick<Disturbance, 'fromMs' | 'ms'>): numbe
 }
 
 /** Such an outage counts for `pause_below`, but raises no doubt. */
-export function isSlowAnswer({ hasHung, hasTimedOut, isOpen, ms }: Disturbance): boolean {
+export function isSlowAnswer({
+  hasHung,
+  hasTimedOut,
+  isOpen,
+  ms,
+}: Pick<Disturbance, 'hasHung' | 'hasTimedOut' | 'isOpen' | 'ms'>): boolean {
   return hasHung === true && hasTimedOut !== true && !isOpen && ms < HUNG_MS_MIN
 }

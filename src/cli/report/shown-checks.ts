@@ -58,6 +58,8 @@ export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
       lines.push(lineOfTopic(topic, run))
       continue
     }
+
+    // Its check says it in other words, or has found that it did no harm.
     if (topic.told.every((one) => checkExplaining(one, run) !== undefined)) continue
 
     const warning = warningOf(topic, run)

@@ -36,7 +36,7 @@ export {
   type Tried,
 } from './figures/step-load.ts'
 export { describeStorage, namesItsDevice } from './figures/target-storage.ts'
-export { agentFolder, checkWritable, makeFolder, newFolder, safeName, writeWhole } from './folder/atomic-files.ts'
+export { agentFolder, checkWritable, makeFolder, newFolder, writeWhole } from './folder/atomic-files.ts'
 export { damageCause, damageError, withDamage, withUnwritten } from './folder/damage.ts'
 export { EditionJournal, readEditions, removeEditions } from './folder/editions/edition-journal.ts'
 export {
@@ -62,6 +62,7 @@ export { readForReport, readPerf, readRemains } from './folder/read-thinned.ts'
 export { type ResultFolder, readDecisions } from './folder/reader.ts'
 export { readInspected, rebuildResults, rebuildWithoutKill, rewindResults } from './folder/rebuild.ts'
 export { ResultsSoFar } from './folder/so-far.ts'
+export type * from './folder/types.ts'
 export { openResults } from './folder/writer.ts'
 export { type JudgedRow, type JudgedRun, type JudgedStep, judgeRun } from './record/judge-run.ts'
 export { type Requirement, requirementsOf } from './record/requirements.ts'
@@ -71,5 +72,5 @@ export { isKilled, loadIn, type Outage, skippedIn, stepIn } from './reports/stag
 export type { StepLoad } from './reports/step-load-schema.ts'
 export type { Latency } from './tables/latency-log.ts'
 export type { PerfRow } from './tables/perf-log.ts'
-export type * from './types.ts'
+export { safeName } from './tables/safe-name.ts'
 export { shortened } from './verdict/views.ts'

@@ -4,6 +4,7 @@ import { expect, it } from 'vitest'
 import { overviewOf } from '../../../src/cli/report/mod.ts'
 import { warningsOf } from '../../../src/cli/report/warnings.ts'
 import { withDamage } from '../../../src/cli/results/mod.ts'
+import type { StageResult } from '../../../src/io/mod.ts'
 import { type Diagnostic, diagnostic, withDiagnostics } from '../../../src/io/shared/results/diagnostics.ts'
 import { gets, planOf, summaryOf } from '../results/runs.ts'
 
@@ -93,5 +94,69 @@ it('a condition that is broken in several stages gets one line, whatever its val
   const summary = summaryOf(planOf(READ, 'name: again, type: execute'), [throttled(0.5), throttled(0.6)])
   expect(overviewOf(summary).checks.map(({ text }) => text)).toEqual([
     expect.stringMatching(/for 50 % of the time.*\(stage read\)\. The same applies to again, with other values$/),
+  ])
+})
+
+/** The lines with a `!`, of 20 s with these results of the agents a, b and so on. */
+function warningsWith(...results: readonly Partial<StageResult>[]): string[] {
+  const works = results.map((result) => ({ ...gets(1000, 1, result), seconds: 20 }))
+  const summary = summaryOf(planOf(`${READ}, duration: 20s`), [works], { agents: [...'abc'].slice(0, works.length) })
+
+  const { checks, remarks } = overviewOf(summary)
+  return [...checks.filter(({ mark }) => mark === '!').map(({ text }) => text), ...remarks]
+}
+
+const lagged = (reached: number, planned: number, lagMs: number) =>
+  told(diagnostic('RATE_LAGGED', { reached, planned, lagMs }))
+
+it('a cached read gets one line, and the CPUs that it saturates get one', () => {
+  const traffic = { devices: [{ id: 'disk', read: 0, written: 0 }], ownRead: 0 }
+  const cache = expect.stringContaining('page cache')
+  const cpus = expect.stringContaining('saturated')
+  const saturated = told(diagnostic('CPU_SATURATED_BY_CACHE', {}))
+
+  expect(warningsWith({ traffic })).toEqual([cache])
+  expect(warningsWith({ traffic, ...saturated })).toEqual([cpus, cache])
+  expect(warningsWith(saturated)).toEqual([cpus])
+})
+
+it('verified reads are a note of their stage, for all its runs together', () => {
+  const work = gets(16, 1, { verified: { reads: 16, bytes: 2 ** 20 } })
+  const { remarks, headlines } = overviewOf(summaryOf(planOf(`${READ}, repeat: 2`), [work, work]))
+
+  expect(remarks).toEqual([])
+  expect(headlines[0]?.notes).toContainEqual({ text: 'Verified 32 reads (2 MiB)' })
+})
+
+it('a pause explains a missed rate, unless it is too short for that', () => {
+  const pauses = [{ op: 'get', fromMs: 17_000, ms: 2000 }]
+  const paused = expect.stringContaining('No get succeeded')
+
+  expect(warningsWith({ pauses, ...lagged(88, 100, 2000) })).toEqual([paused])
+  expect(warningsWith({ pauses, ...lagged(40, 100, 9000) })).toEqual([
+    paused,
+    expect.stringContaining('Raise concurrency'),
+  ])
+})
+
+it('the pause of one agent does not explain the rate of another', () => {
+  const pauses = [{ op: 'get', fromMs: 17_000, ms: 2000 }]
+  expect(warningsWith({ pauses }, { pauses: [], ...lagged(88, 100, 2000) })).toContainEqual(
+    expect.stringContaining('b: Only 88'),
+  )
+})
+
+it('one slow last get gets one line', () => {
+  const result = {
+    partialOutages: [{ op: 'get', fromMs: 19_600, ms: 4000, hasHung: true as const }],
+    pauses: [{ op: 'get', fromMs: 20_050, ms: 3550 }],
+    ...told(diagnostic('SLOW_OPERATIONS', { operations: '1 get took 4 s' })),
+  }
+  expect(warningsWith(result)).toEqual([expect.stringContaining('Some gets hung on a for 4 s')])
+})
+
+it('a sentence has at most one range', () => {
+  expect(warningsWith(lagged(10, 19, 400), lagged(9, 20, 500))).toEqual([
+    expect.stringContaining('b: Only 9 of 20 ops/s were reached. Operations started up to 500 ms late; likewise a'),
   ])
 })

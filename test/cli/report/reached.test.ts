@@ -49,7 +49,7 @@ describe('shares of the storage', () => {
 
 describe('the terminal and the report', () => {
   it.each([
-    [0.012, null, /^ +! 1 % of the data read came from the storage, the rest from the page cache \(stage read\)/m],
+    [0.012, null, /^ +! (Only )?1 % of the data read came from the storage.* from the page cache.* \(stage read\)/m],
     [null, 0.25, /! At most 25 % of the data written had reached the storage when the stage ended/],
     [0.99, 1, /^The storage delivered as much data as was read \(stage read\)$/m],
     [0.95, 1, /^The storage delivered at least 95 % of the data read \(stage read\)$/m],
@@ -59,7 +59,7 @@ describe('the terminal and the report', () => {
       stage.name === 'read' ? { ...stage, fromDevice, toDevice } : stage,
     )
     const summary = conclude({ ...folder.summary, stages })
-    expect(renderTable(summary)).toMatch(words)
+    expect(renderTable(summary).match(new RegExp(words, 'gm'))).toHaveLength(1)
     const {
       overview: { warnings },
       notes,

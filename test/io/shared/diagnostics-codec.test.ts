@@ -36,8 +36,14 @@ it('keeps the limits if there are too many warnings', () => {
   expect(received(withDiagnostics(plain, [...many, saturated])).diagnostics).toEqual([
     ...many.slice(0, 63),
     saturated,
-    diagnostic('OTHER_PROBLEM', { text: 'and 37 more' }),
+    diagnostic('MORE_WARNINGS', { text: 'and 37 more' }),
   ])
+})
+
+it('keeps a cause that decides a check, however many warnings came before it', () => {
+  const many = Array.from({ length: 100 }, (_, count) => diagnostic('RETRIED', { count }))
+  const exceeded = diagnostic('ERROR_SHARE_EXCEEDED', { percent: 1 })
+  expect(received(withDiagnostics(plain, [...many, exceeded])).diagnostics).toContainEqual(exceeded)
 })
 
 it('sends the sentences that a program has added, and not those that it has removed', () => {

@@ -124,6 +124,14 @@ export const LOAD_CAUSES = {
     }),
   },
   MORE_OUTAGES: { severity: 'warning', text: 'summary.json lists {count:shorter outage} too' },
+  PAUSES_LEFT_OUT: {
+    checks: ['no_pause'],
+    result: 'unchecked',
+    tells: 'pause',
+    severity: 'warning',
+    text: 'A report has room for {count} pauses and as many outages, so shorter ones may be missing',
+    advice: 'Divide the stage with repeat',
+  },
   SLOW_ANSWER: {
     severity: 'note',
     explainedBy: ['SLOW_OPERATIONS'],

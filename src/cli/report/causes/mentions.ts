@@ -60,7 +60,9 @@ function isOfInterest({ code, excuse }: Cause, isMeasured: boolean): boolean {
 
 /** Sorts them by their iterations, and keeps only a few pauses of each. */
 export function inShort(mentions: readonly Mention[]): Mention[] {
-  const sorted = mentions.toSorted((a, b) => (a.sequence ?? 0) - (b.sequence ?? 0))
+  // Causes of a whole stage come last.
+  const placeOf = ({ sequence = Number.MAX_SAFE_INTEGER }: Mention): number => sequence
+  const sorted = mentions.toSorted((a, b) => placeOf(a) - placeOf(b))
 
   return [...Map.groupBy(sorted, ({ sequence }) => sequence)].flatMap(([sequence, own]) =>
     sequence === undefined ? own : shortened(own).map((cause) => ({ ...cause, sequence })),

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { type FileHandle, mkdir, open, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { Yielder } from '../../shared/yielding.ts'
+import { safeName } from '../tables/safe-name.ts'
 import { ResultsError } from './errors.ts'
 
 /** `text`: all of it, or parts, between which other work can run. Throws ResultsError. */
@@ -113,12 +114,6 @@ export async function makeFolder(dir: string): Promise<void> {
 async function isFolder(dir: string): Promise<boolean> {
   if (path.dirname(dir) === dir) return true
   return (await stat(dir).catch(() => null))?.isDirectory() ?? false
-}
-
-/** A name from a plan or a peer, as part of a file name. */
-export function safeName(name: string): string {
-  const safe = name.replace(/[^A-Za-z0-9._-]+/g, '_').slice(0, 80)
-  return safe === '' || safe.startsWith('.') ? `_${safe}` : safe
 }
 
 /** Folder of an agent's own results, in any result folder. */

@@ -6,9 +6,9 @@
 import { constants, copyFile, open, readdir, readFile, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { TOPICS } from '../../../io/mod.ts'
-import type { OpenFolder } from '../types.ts'
 import { agentFolder, makeFolder, writeWhole } from './atomic-files.ts'
 import { readHeard } from './heard-log.ts'
+import type { OpenFolder } from './types.ts'
 
 /** Names the plan and the agent, because several agents and the submitter may share the parent folder. */
 const OWNER = 'owner.json'

@@ -16,7 +16,6 @@ import {
 } from '../../../barrier/mod.ts'
 import { type RunSummary, summarySchema } from '../../model/mod.ts'
 import { type DecisionLine, decisionLine, decisionLineSchema } from '../reports/plan-record.ts'
-import type { OpenFolder, ResultsEnd, ResultsInit } from '../types.ts'
 import { agentReportText, readReports, reportFilesIn, reportStem } from './agent-report.ts'
 import { writeWhole } from './atomic-files.ts'
 import { readEditions } from './editions/edition-journal.ts'
@@ -36,6 +35,7 @@ import {
 } from './reader.ts'
 import { decisionOf, endOf, type Report, specOf, stageReport, startOf } from './restored.ts'
 import { ResultsSoFar } from './so-far.ts'
+import type { OpenFolder, ResultsEnd, ResultsInit } from './types.ts'
 import { openResults, ResultsFolder } from './writer.ts'
 
 export const JOURNAL = 'journal.jsonl'

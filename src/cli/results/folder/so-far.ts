@@ -5,10 +5,10 @@ import type { Outline, RunSummary } from '../../model/mod.ts'
 import { PlanRecord, type StageRecord } from '../reports/plan-record.ts'
 import { latenciesOf } from '../tables/latency-log.ts'
 import { perfRowsOf } from '../tables/perf-log.ts'
-import type { ResultsEnd } from '../types.ts'
 import { summaryOf } from '../verdict/run-summary.ts'
 import { OBSERVATIONS_MAX, type Observation } from './observed.ts'
 import type { ResultFolder } from './reader.ts'
+import type { ResultsEnd } from './types.ts'
 
 export class ResultsSoFar extends PlanRecord {
   readonly observed: Observation[] = []

@@ -22,15 +22,14 @@ import { readAhead } from '../reports/stage-report.ts'
 import { LATENCY_LOG_HEAD, latencyLines } from '../tables/latency-log.ts'
 import { PERF_LOG_HEAD, perfLines } from '../tables/perf-log.ts'
 import { totalLines } from '../tables/perf-total.ts'
+import { safeName } from '../tables/safe-name.ts'
 import { resultsTsv } from '../tables/tsv.ts'
-import type { OpenFolder, PlanResults, ResultsEnd, ResultsInit } from '../types.ts'
 import { agentReportText, readReportsOf, reportStem } from './agent-report.ts'
 import {
   agentFolder,
   type FileToWrite,
   makeFolder,
   newFolder,
-  safeName,
   stagePrefix,
   writeAllWhole,
   writeWhole,
@@ -41,6 +40,7 @@ import { HeardLog } from './heard-log.ts'
 import type { Observation } from './observed.ts'
 import { ResultsSoFar } from './so-far.ts'
 import { summaryText } from './summary-text.ts'
+import type { OpenFolder, PlanResults, ResultsEnd, ResultsInit } from './types.ts'
 
 /** Creates `<out>/<run-id>-<plan>-<UTC time>/` with the plan in it. Throws ResultsError. */
 export async function openResults(init: ResultsInit): Promise<OpenFolder> {

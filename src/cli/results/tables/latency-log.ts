@@ -5,8 +5,8 @@
 
 import { orElse } from '../../../io/mod.ts'
 import { byOp, summaryOfOp } from '../figures/by-op.ts'
-import { safeName } from '../folder/atomic-files.ts'
 import type { AgentStage, StageRecord } from '../reports/plan-record.ts'
+import { safeName } from './safe-name.ts'
 
 export interface Latency {
   readonly sequence: number

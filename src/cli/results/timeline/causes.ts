@@ -1,6 +1,6 @@
 /** The causes that the timeline of one iteration gives. Every pause and outage has one, however many there are. Pure. */
 
-import { transferOf } from '../../../io/mod.ts'
+import { PAUSES_MAX, transferOf } from '../../../io/mod.ts'
 import {
   type Cause,
   causeOf,
@@ -13,17 +13,20 @@ import {
 } from '../../model/mod.ts'
 import { listed } from '../../shared/format.ts'
 import type { AgentStage } from '../reports/plan-record.ts'
-import { lagOf, longestOf, overlapping, startOf } from './seen.ts'
+import { lagOf, longestOf, overlapping, SLACK_MS, startOf } from './seen.ts'
 
 /** Disturbances of one kind at the same time, such as the pause of gets and that of puts. They have one cause. */
 type Group = readonly [Disturbance, ...Disturbance[]]
 
 /** About the times in which the storage didn't answer. `figured`: the processes whose work is in the figures. */
-export function interruptionCauses(stage: StageSummary, figured: readonly AgentStage[]): Cause[] {
+export function interruptionCauses(stage: StageSummary, figured: readonly AgentStage[], loadEndMs: number): Cause[] {
   const { disturbances = [] } = stage
+  const outages = ofKind('outage', stage)
+  const pauses = ofKind('pause', stage).filter((pause) => !outages.some((outage) => isTailOf(outage, pause, loadEndMs)))
+
   const causes = [
-    ...overlapping(ofKind('pause', stage)).map((group) => pauseCause(group, stage, figured)),
-    ...overlapping(ofKind('outage', stage)).map((group) => outageCause(group, stage, figured)),
+    ...overlapping(pauses).map((group) => pauseCause(group, stage, figured)),
+    ...overlapping(outages).map((group) => outageCause(group, stage, figured)),
   ]
 
   const [slowest] = disturbances.filter(isSlowAnswer).sort(byLength)
@@ -35,7 +38,28 @@ export function interruptionCauses(stage: StageSummary, figured: readonly AgentS
   const [timedOut] = disturbances.filter(({ hasTimedOut }) => hasTimedOut).sort(byLength)
   if (timedOut !== undefined) causes.push(causeOf('ENDED_BY_TIMEOUT', { from: tenths(timedOut.fromMs) }))
 
+  const agents = [...new Set(figured.filter(mayLackSome).map(({ agent }) => agent))]
+  if (agents.length > 0) causes.push(causeOf('PAUSES_LEFT_OUT', { count: PAUSES_MAX }, { agents }))
+
   return causes
+}
+
+/**
+ * One get hangs from second 59 to 64 of a load of 60 s. From second 60 on no get succeeds, but only because no other begins. The cause
+ * of the outage stands for that pause too. Both are open, so no window excuses either.
+ */
+function isTailOf(outage: Disturbance, pause: Disturbance, loadEndMs: number): boolean {
+  const isSameWait =
+    outage.op === pause.op && outage.ms >= pause.ms && pause.agents.every((name) => outage.agents.includes(name))
+
+  return isSameWait && outage.isOpen && outage.hasHung === true && pause.fromMs >= loadEndMs - SLACK_MS
+}
+
+/** A full list has only the longest, and a shorter one may lie outside every fault. What is shorter than a slow answer is harmless. */
+function mayLackSome({ result: { pauses = [], partialOutages = [] } }: AgentStage): boolean {
+  if (pauses.length >= PAUSES_MAX) return true
+
+  return partialOutages.length >= PAUSES_MAX && !partialOutages.some((one) => isSlowAnswer({ isOpen: false, ...one }))
 }
 
 /** About the faults that the user asked for, and the recovery from them. `outlasting`: the commands that ended after the load. */

@@ -65,7 +65,7 @@ export function withTimeline(
   }
 
   const outlasting = commands.filter(({ endMs }) => endMs > loadEndMs).map(({ name }) => name)
-  const causes = [...interruptionCauses(timed, agents), ...stage.causes, ...faultCauses(timed, outlasting)]
+  const causes = [...interruptionCauses(timed, agents, loadEndMs), ...stage.causes, ...faultCauses(timed, outlasting)]
   return { ...timed, causes, metrics: metricsOf(timed) }
 }
 

@@ -188,7 +188,8 @@ export class StageMeter {
         ? {}
         : { pauses: this.#pauses.pauses(), partialOutages: this.#pauses.outages(failing(), largestIn(built.stats)) }),
     }
-    const seconds = Math.round(this.#pauses.unsureMs / 100) / 10
+    // It is compared with the longest pause, so it is as exact as that.
+    const seconds = Math.round(this.#pauses.unsureMs) / 1000
     const unsure = seconds === 0 ? null : diagnostic('PAUSE_UNSURE', { seconds })
     return withDiagnostics(result, [...engineWarnings(result, headSum(boards, HEAD.THROTTLED)), unsure])
   }

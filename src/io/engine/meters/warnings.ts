@@ -151,11 +151,11 @@ function rateWarnings(
   const reached = isShort || isEmpty ? ops / seconds : half && rateBehind(half, progressIn(boards), planned, durationMs)
   if (reached === null) return []
 
-  const perSecond = (count: number): number => Math.round(count / Math.min(seconds, durationMs / 1000))
+  const perSecond = (count: number): number => rateValue(count / Math.min(seconds, durationMs / 1000))
   const ofAll = plannedFor(launched, launched, result.endedAt)
   // Results only have the rate of all schedules together before a fault, so they need what all had planned.
   const rates = {
-    reached: Math.round(reached),
+    reached: rateValue(reached),
     planned: perSecond(planned),
     ...(ofAll > planned && { plannedOfAll: perSecond(ofAll) }),
   }
@@ -168,6 +168,11 @@ function rateWarnings(
   return [
     lag === null ? diagnostic('BYTE_RATE_NOT_REACHED', values) : diagnostic('BYTE_RATE_LAGGED', { ...values, ...lag }),
   ]
+}
+
+/** Results ask whether 90 % of the planned rate was reached before a fault, so 1.4 ops/s must not become 1, nor 0.4 become 0. */
+function rateValue(perSecond: number): number {
+  return perSecond < 100 ? Number(perSecond.toPrecision(3)) : Math.round(perSecond)
 }
 
 /** Reasons other than the storage that limited the speed. */

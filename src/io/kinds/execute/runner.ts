@@ -310,7 +310,8 @@ class Workload {
     const isJudgedLater = isUnderWay(result) || options.hasFaults?.() === true
     // A stage that allows no error at all lacks work after one.
     if (tooMany !== null && isJudgedLater && work.errorShareMax) {
-      const percent = Number((100 * work.errorShareMax).toFixed(1))
+      // Results judge by this value, so 0.25 must not become 0.3. Only the noise of the multiplication goes.
+      const percent = Number((100 * work.errorShareMax).toPrecision(12))
       result = withDiagnostics(result, [diagnostic('ERROR_SHARE_EXCEEDED', { percent })])
     } else if (tooMany !== null) result = failResult(result, new IoError('TOO_MANY_ERRORS', tooMany))
     if (lost?.aborted === true) result = failResult({ ...result, status: 'ok' }, lost.reason)

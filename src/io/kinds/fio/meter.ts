@@ -114,7 +114,7 @@ export class FioMeter {
     const slowestMs = Math.max(0, ...stats.map(({ maxNs = 0 }) => maxNs / 1e6))
     if (this.#stalls.totalMs === 0 || slowestMs <= PAUSE_MS_MIN) return null
 
-    return diagnostic('PAUSE_UNSURE', { seconds: Math.round(slowestMs / 100) / 10 })
+    return diagnostic('PAUSE_UNSURE', { seconds: Math.round(slowestMs) / 1000 })
   }
 
   #tick(): void {

@@ -1,6 +1,7 @@
 /** How the diagnostics of a result travel: once, as codes with values. Released forms with sentences are converted here. Pure. */
 
 import { isDeepStrictEqual } from 'node:util'
+import { keepingEachKind } from '../shorten.ts'
 import {
   type Diagnosed,
   type Diagnostic,
@@ -8,6 +9,7 @@ import {
   diagnosedWith,
   diagnostic,
   IO_CAUSES,
+  isHarmless,
   isLimit,
 } from './diagnostics.ts'
 import { LIMITS_MAX, NOTE_CHARS_MAX, WARNINGS_MAX } from './result-schema.ts'
@@ -37,19 +39,34 @@ function ofSentences({ diagnostics = [], warnings, limits }: Diagnosed): Diagnos
   ]
 }
 
-/** Cuts diagnostics down to what a peer accepts. If there are too many warnings or limits, the last one says how many are missing. */
+/**
+ * Cuts diagnostics down to what a peer accepts. Each code stays at least once, so 100 skipped links can't hide a failed cleanup.
+ * If there are too many warnings or limits, the last one says how many are missing.
+ */
 function fitted(all: readonly Diagnostic[]): Diagnostic[] {
-  const surplus = (some: readonly Diagnostic[], max: number) => (some.length > max ? some.slice(max - 1) : [])
-  const warnings = surplus(
+  const warnings = surplusOf(
     all.filter((one) => !isLimit(one)),
     WARNINGS_MAX,
   )
-  const limits = surplus(all.filter(isLimit), LIMITS_MAX)
+  const limits = surplusOf(all.filter(isLimit), LIMITS_MAX)
+
   const dropped = new Set([...warnings, ...limits])
   const kept = all.filter((one) => !dropped.has(one)).map(shortened)
-  if (warnings.length > 0) kept.push(diagnostic('OTHER_PROBLEM', { text: `and ${warnings.length} more` }))
+
+  if (warnings.length > 0) {
+    // Nobody can tell whether a cause that is missing had an excuse.
+    const code = warnings.every(isHarmless) ? 'MORE_WARNINGS' : 'OTHER_PROBLEM'
+    kept.push(diagnostic(code, { text: `and ${warnings.length} more` }))
+  }
   if (limits.length > 0) kept.push(diagnostic('OTHER_LIMIT', { text: `and ${limits.length} more` }))
   return kept
+}
+
+function surplusOf(all: readonly Diagnostic[], max: number): Diagnostic[] {
+  if (all.length <= max) return []
+
+  const kept = new Set(keepingEachKind(all, max - 1, ({ code }) => code))
+  return all.filter((one) => !kept.has(one))
 }
 
 function shortened({ code, values }: Diagnostic): Diagnostic {

@@ -252,6 +252,8 @@ export const IO_CAUSES = {
     text: '{count} objects stay in {folder}, because this run did not create them: {examples}',
   },
 
+  MORE_WARNINGS: { severity: 'note', when: 'A report has no room for all warnings of its agent', text: '{text}' },
+
   // Sentences without a code: those of formats 1 and 2, and those that a program puts into a result.
   OTHER_PROBLEM: { ...missing, text: '{text}' },
   OTHER_LIMIT: { ...limit, shown: 'for_run', text: '{text}' },
@@ -281,6 +283,12 @@ export function describeDiagnostic({ code, values }: Diagnostic): string {
 
 export function isLimit({ code }: Diagnostic): boolean {
   return ROWS[code]?.severity === 'limit'
+}
+
+/** Whether it is known to change no verdict. */
+export function isHarmless({ code }: Diagnostic): boolean {
+  const row = ROWS[code]
+  return row !== undefined && row.checks === undefined
 }
 
 export interface Diagnosed {

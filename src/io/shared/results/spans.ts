@@ -1,6 +1,7 @@
 /** What pauses and outages have in common: each is a span of a stage's time, for one kind of operation. Pure. */
 
 import { z } from 'zod'
+import { keepingEachKind } from '../shorten.ts'
 
 /** Pauses in one agent's result, and the same number of outages. If there are more, the longest are kept. */
 export const PAUSES_MAX = 200
@@ -23,8 +24,13 @@ export type Pause = z.infer<typeof pauseSchema>
 
 export type Span = Pick<Pause, 'fromMs' | 'ms'>
 
-export function longest<T extends Span>(spans: readonly T[]): T[] {
-  return spans.toSorted((a, b) => b.ms - a.ms).slice(0, PAUSES_MAX)
+/**
+ * At most PAUSES_MAX, the longest first. Those that a limit is judged by always stay: for each operation the longest, and the longest
+ * that hasn't ended. Otherwise 200 pauses of gets would hide a shorter one of puts from `put: { pause_below }`.
+ */
+export function longest<T extends Span & Partial<Pause>>(spans: readonly T[]): T[] {
+  const sorted = spans.toSorted((a, b) => b.ms - a.ms)
+  return keepingEachKind(sorted, PAUSES_MAX, ({ op, isOpen }) => `${op} ${isOpen}`)
 }
 
 export function endOf({ fromMs, ms }: Span): number {

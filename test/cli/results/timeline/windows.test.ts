@@ -199,3 +199,46 @@ it('gives a disturbance to the command that it came with, and not to a harmless 
   ])
   expect(codesIn(run)).not.toContain('COMMAND_ACTED_LATE')
 })
+
+it.each([1, 5, 8])(
+  'a pause that no limit allows is judged and shown beside %i longer ones that are results',
+  (count) => {
+    const commands = Array.from({ length: count + 1 }, (_, at): Command => [1 + 3 * at, 0])
+    const pauses = commands.map(([second], at) => ({
+      fromMs: 1000 * second,
+      ...(at < count ? { op: 'get', ms: 1500 } : { op: 'put', ms: 1200 }),
+    }))
+    const run = runOf(commands, [], 'expect: { get: { pause_below: 10s } }', { pauses })
+
+    const check = run.checks.find(({ name }) => name === 'no_pause')
+    expect(check).toMatchObject({ result: 'broken', causes: [{ code: 'PAUSED', values: { ops: 'put' } }] })
+    expect(run.stages[0]?.causes.filter(({ code, excuse }) => code === 'PAUSED' && excuse === 'fault')).toHaveLength(
+      count,
+    )
+
+    expect(codesIn(run).filter((code) => code === 'PAUSED')).toHaveLength(Math.min(5, count + 1))
+    expect(run.stages[0]?.notes.join()).toContain('No put succeeded')
+  },
+)
+
+it('a full list of pauses may lack one that no fault excuses, but a full list of slow answers is harmless', () => {
+  const spans = (length: number) => Array.from({ length }, () => ({ op: 'get', fromMs: 5000, ms: 2000 }))
+  const verdictWith = (more: Partial<StageResult>) => runOf([[5, 1]], [], LIMIT, more).verdict
+
+  expect(verdictWith({ pauses: spans(199) })).toBe('passed')
+  expect(verdictWith({ pauses: spans(200) })).toBe('doubtful')
+  expect(verdictWith({ partialOutages: spans(200).map((one) => ({ ...one, hasHung: true })) })).toBe('passed')
+})
+
+it('the example of ARCHITECTURE.md is NOT MET for the reasons that it gives', () => {
+  const pauses = [{ op: 'get', fromMs: 5012, ms: 3480 }]
+  const { checks, stages } = runOf([[5, 1]], [[5, 5.125, 1]], 'expect: { pause_below: 3s }', { pauses })
+
+  expect(checks.filter(({ verdict }) => verdict !== 'passed')).toMatchObject([
+    { name: 'pause_below', verdict: 'not_met', causes: [{ code: 'LIMIT_MISSED' }] },
+    { name: 'no_pause', verdict: 'doubtful', causes: [{ code: 'PAUSED', values: { seconds: 3.5, from: 5 } }] },
+  ])
+  expect(stages[0]?.causes.filter(({ excuse }) => excuse)).toMatchObject([
+    { code: 'OPERATIONS_FAILED', values: { failed: 12 } },
+  ])
+})
